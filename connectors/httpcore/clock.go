@@ -38,8 +38,13 @@ func (c *clock) observe(h http.Header, t0, t1 time.Time) {
 	c.lo, c.hi, c.at, c.observed = lo, hi, t1, true
 }
 
+// offset is 0 for as long as no answer says otherwise: most clocks are right to
+// milliseconds, and the middle of a wide interval would put them half a second off.
 func (c *clock) offset() (time.Duration, bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.lo <= 0 && 0 <= c.hi {
+		return 0, c.observed
+	}
 	return c.lo + (c.hi-c.lo)/2, c.observed
 }

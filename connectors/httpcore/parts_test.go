@@ -113,6 +113,19 @@ func TestClock(t *testing.T) {
 	}
 }
 
+// Of two edits in two systems with right clocks the later one must be the later one,
+// in whichever part of a second their answers came.
+func TestARightClockIsNotCorrected(t *testing.T) {
+	second := time.Date(2026, 11, 23, 10, 0, 0, 0, time.UTC)
+	for part := time.Duration(0); part < time.Second; part += 110 * time.Millisecond {
+		var c clock
+		c.observe(http.Header{"Date": {second.Format(http.TimeFormat)}}, second.Add(part), second.Add(part+time.Millisecond))
+		if offset, ok := c.offset(); !ok || offset != 0 {
+			t.Errorf("asked %s into the second: offset %s, known %t", part, offset, ok)
+		}
+	}
+}
+
 func TestDecodeErrorsQuoteNothing(t *testing.T) {
 	type shape struct {
 		N int
