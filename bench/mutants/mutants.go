@@ -29,7 +29,7 @@ type Mutant struct {
 	Scope string // hub or agent
 	Slug  string // name of its file
 	Name  string
-	File  string // from the project's root, or mod:<module>/<file> of a dependency
+	File  string // from the project's root
 	Old   string
 	New   string
 	// Runs are arguments of go test, the quickest first; the first that fails has
@@ -102,13 +102,8 @@ func parse(text []byte) (Mutant, error) {
 }
 
 // Patch returns the file of the mutant and its content with the bug.
-func (m *Mutant) Patch(ctx context.Context, root string) (file, content string, err error) {
+func (m *Mutant) Patch(root string) (file, content string, err error) {
 	file = filepath.Join(root, filepath.FromSlash(m.File))
-	if rest, ok := strings.CutPrefix(m.File, "mod:"); ok {
-		if file, err = moduleFile(ctx, root, rest); err != nil {
-			return "", "", err
-		}
-	}
 	src, err := os.ReadFile(file)
 	if err != nil {
 		return "", "", err
@@ -117,21 +112,6 @@ func (m *Mutant) Patch(ctx context.Context, root string) (file, content string, 
 		return "", "", fmt.Errorf("%w: %s: %s holds the text to be changed %d times", ErrStale, m.Name, m.File, n)
 	}
 	return file, strings.Replace(string(src), m.Old, m.New, 1), nil
-}
-
-// moduleFile finds a file of a dependency: <module of three elements>/<path>.
-func moduleFile(ctx context.Context, root, name string) (string, error) {
-	elements := strings.SplitN(name, "/", 4)
-	if len(elements) < 4 {
-		return "", fmt.Errorf("%w: %s names no file of a module", ErrStale, name)
-	}
-	cmd := exec.CommandContext(ctx, "go", "list", "-m", "-f", "{{.Dir}}", strings.Join(elements[:3], "/"))
-	cmd.Dir = root
-	dir, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("module of %s: %w", name, err)
-	}
-	return filepath.Join(strings.TrimSpace(string(dir)), filepath.FromSlash(elements[3])), nil
 }
 
 // Result is how a mutant ended.
@@ -145,14 +125,16 @@ type Result struct {
 // is for what it writes.
 func (m *Mutant) Play(ctx context.Context, root, dir string) (Result, error) {
 	began := time.Now()
-	list, err := m.overlay(ctx, root, dir)
+	list, err := m.overlay(root, dir)
 	if err != nil {
 		return Result{}, err
 	}
 	// Through the environment, so that a test which builds the binary builds the
 	// mutant.
-	env := append(os.Environ(), "RAPID_NOFAILFILE=true", "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+list))
-	build := exec.CommandContext(ctx, "go", "build", "./hub/...", "./agent/...", "./crdt/...", "./cmd/...")
+	env := append(os.Environ(), "GOFLAGS="+strings.TrimSpace(os.Getenv("GOFLAGS")+" -overlay="+list))
+	// The same cases in every run; nobody reads a smaller example of a bug that is known.
+	env = append(env, "RAPID_SEED=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=1ms", "SHRINK=1")
+	build := exec.CommandContext(ctx, "go", "build", "./"+path.Dir(m.File))
 	build.Dir, build.Env = root, env
 	if out, err := build.CombinedOutput(); err != nil {
 		return Result{}, fmt.Errorf("%w: %s does not build: %w\n%s", ErrStale, m.Name, err, out)
@@ -170,8 +152,8 @@ func (m *Mutant) Play(ctx context.Context, root, dir string) (Result, error) {
 }
 
 // overlay writes the changed file and the list that puts it in its place.
-func (m *Mutant) overlay(ctx context.Context, root, dir string) (list string, err error) {
-	file, content, err := m.Patch(ctx, root)
+func (m *Mutant) overlay(root, dir string) (list string, err error) {
+	file, content, err := m.Patch(root)
 	if err != nil {
 		return "", err
 	}
@@ -193,7 +175,7 @@ func test(ctx context.Context, root string, env []string, run string) (out strin
 	for len(words) > 0 && strings.Contains(words[0], "=") {
 		env, words = append(env, words[0]), words[1:]
 	}
-	script := fmt.Sprintf(`ulimit -v %d; exec go test -count=1 -timeout 9m "$@"`, memoryMax)
+	script := fmt.Sprintf(`ulimit -v %d; exec go test -count=1 -failfast -vet=off -timeout 9m "$@"`, memoryMax)
 	cmd := exec.CommandContext(ctx, "sh", append([]string{"-c", script, "sh"}, words...)...)
 	cmd.Dir, cmd.Env = root, env
 	text, err := cmd.CombinedOutput()

@@ -22,7 +22,7 @@ func TestFit(t *testing.T) {
 	count := map[string]int{}
 	for _, m := range load(t, mutants.ScopeAll) {
 		count[m.Scope]++
-		if _, _, err := m.Patch(t.Context(), root); err != nil {
+		if _, _, err := m.Patch(root); err != nil {
 			t.Error(err)
 		}
 	}
