@@ -124,7 +124,7 @@ Set($DatabasePassword, '');
 Set($Timezone, 'Europe/Berlin');
 Set($MailCommand, 'testfile');
 Set($SendmailPath, '/bin/true');
-Set($BcryptCost, 10); # 12 costs 0.2 s on every call with a token
+Set($BcryptCost, 4); # the default of 12 costs 0.2 s on every call with a token
 Set($LogToSyslog, undef);
 Set($LogToFile, undef);
 Set($LogToSTDERR, 'warning');

@@ -45,8 +45,12 @@ plan['people'].reject { |p| p['admin'] }.each do |p|
   Member.create!(:project => project, :principal => User.find_by!(:login => p['login']), :roles => [role])
 end
 
+# One request at a time: a thread that waits for SQLite's lock keeps Ruby's, so that
+# whoever has the first cannot go on, and one of the two ends in an error.
+database = Mutex.new
+
 # A web server in front would date every answer; puma does not.
 run(lambda do |env|
-  status, headers, body = Rails.application.call(env)
+  status, headers, body = database.synchronize { Rails.application.call(env) }
   [status, headers.merge('Date' => Time.now.httpdate), body]
 end)
