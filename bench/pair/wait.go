@@ -26,6 +26,7 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 	var busy string
 	for {
 		busy = ""
+		listed := true // an agent that waits for a slow listing has nothing to do, too
 		for _, site := range []string{Acme, Globex} {
 			status, err := p.Agent(site).Status(ctx)
 			if err != nil {
@@ -33,12 +34,15 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 			} else if reason := waits(&status); reason != "" {
 				busy = site + ": " + reason
 			}
+			listed = listed && listedSince(&status, since.Add(idle/2))
 		}
 		switch {
 		case busy != "":
 			since = time.Time{}
 		case since.IsZero():
 			since = time.Now()
+		case !listed:
+			busy = "a listing does not end"
 		case time.Since(since) > idle:
 			return nil
 		}
@@ -46,6 +50,16 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 			return fmt.Errorf("%w: %s", ErrNotSettled, busy)
 		}
 	}
+}
+
+// listedSince reports whether every listing has reached its end since the second of t.
+func listedSince(s *admin.Status, t time.Time) bool {
+	for _, system := range s.Systems {
+		if system.Listed == nil || system.Listed.Unix() < t.Unix() {
+			return false
+		}
+	}
+	return true
 }
 
 // waits says what an agent still has to do, "" if nothing.
