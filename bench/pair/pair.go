@@ -11,7 +11,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/process"
 	"github.com/entente-sync/entente/connectors/realtest"
+	"github.com/entente-sync/entente/proto/porttest"
 )
 
 // Names of the processes.
@@ -69,7 +69,7 @@ func Start(ctx context.Context, root, dir string, progress io.Writer) (*Pair, er
 // configure copies the example, with this run's addresses, makes certificates
 // by the command line, and stores the credentials.
 func (p *Pair) configure(ctx context.Context, example string) error {
-	ports, err := FreePorts(4)
+	ports, err := porttest.Reserve(4)
 	if err != nil {
 		return err
 	}
@@ -199,18 +199,4 @@ func (p *Pair) Close() error {
 		errs = append(errs, p.RT.Close())
 	}
 	return errors.Join(errs...)
-}
-
-// FreePorts returns loopback addresses that were free a moment ago.
-func FreePorts(n int) ([]string, error) {
-	var out []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close() // after all were chosen, so that they differ
-		out = append(out, l.Addr().String())
-	}
-	return out, nil
 }

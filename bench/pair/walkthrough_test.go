@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/bench/pair"
+	"github.com/entente-sync/entente/proto/porttest"
 )
 
 // TestWalkThrough types docs/two-real-systems.md line by line, against real
@@ -26,7 +27,7 @@ func TestWalkThrough(t *testing.T) {
 	if len(blocks) < 6 || setup != 1 {
 		t.Fatalf("the page has %d blocks of commands and %d for the setup", len(blocks), setup)
 	}
-	ports, err := pair.FreePorts(4)
+	ports, err := porttest.Reserve(4)
 	must(t, err)
 	// The reader's working copy: the product's files, without what was built.
 	work := t.TempDir()

@@ -22,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/porttest"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -204,7 +205,9 @@ func (n *Node) take(tb testing.TB, held *net.Listener, address string) net.Liste
 func listen(tb testing.TB, address string) net.Listener {
 	tb.Helper()
 	if address == "" {
-		address = "127.0.0.1:0"
+		reserved, err := porttest.Reserve(1) // a node comes back at its address
+		check(tb, err)
+		address = reserved[0]
 	}
 	l, err := net.Listen("tcp", address)
 	check(tb, err)

@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/porttest"
 )
 
 const (
@@ -105,7 +106,11 @@ func (c *cluster) listen(name string) (net.Listener, error) {
 	defer c.mu.Unlock()
 	addr := c.addrs[name]
 	if addr == "" {
-		addr = "127.0.0.1:0"
+		reserved, err := porttest.Reserve(1)
+		if err != nil {
+			return nil, err
+		}
+		addr = reserved[0]
 	}
 	l, err := net.Listen("tcp", addr)
 	if err == nil {

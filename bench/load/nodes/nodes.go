@@ -10,7 +10,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -23,6 +22,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/porttest"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -64,7 +64,7 @@ func layOut(dir string, size int, kind string, checkpoint time.Duration) (*Clust
 	if err != nil {
 		return nil, err
 	}
-	ports, err := freePorts(4 * size)
+	ports, err := porttest.Reserve(4 * size)
 	if err != nil {
 		return nil, err
 	}
@@ -128,21 +128,6 @@ func (c *Cluster) writeNode(n *Node) error {
 		}
 	}
 	return nil
-}
-
-// freePorts returns loopback addresses that were free a moment ago. A node's
-// address must be known to the others before it starts.
-func freePorts(n int) ([]string, error) {
-	var out []string
-	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close() // all at once, so that none is given twice
-		out = append(out, l.Addr().String())
-	}
-	return out, nil
 }
 
 // Start runs every node and returns when all are ready and one leads.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"net/url"
 	"regexp"
@@ -15,6 +14,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/proto/porttest"
 )
 
 // person fills in a form of a sandbox's pages: person URL WHO KEY FIELD=VALUE...
@@ -108,15 +108,12 @@ func grab(ts *testscript.TestScript, neg bool, args []string) {
 	ts.Setenv(args[0], m[1])
 }
 
-// freePorts names places on loopback at which nobody listens now.
+// freePorts names ports on loopback that nobody else gets.
 func freePorts(env *testscript.Env, names ...string) error {
-	for _, name := range names {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return err
-		}
-		defer l.Close()
-		env.Setenv(name, fmt.Sprint(l.Addr().(*net.TCPAddr).Port))
+	addresses, err := porttest.Reserve(len(names))
+	for i, address := range addresses {
+		_, port, _ := strings.Cut(address, ":")
+		env.Setenv(names[i], port)
 	}
-	return nil
+	return err
 }
