@@ -33,7 +33,7 @@ func main() {
 type settings struct {
 	Rounds  int           `json:"rounds"`
 	Records int           `json:"records"` // linked, beside a tenth of which the rest is measured first
-	Large   int           `json:"large"`   // linked in the last round, for memory; 0 for none
+	Large   int           `json:"large"`   // linked at the end of the last round; 0 for none
 	Singles int           `json:"singles"` // edits whose way is timed one by one
 	Window  time.Duration `json:"window_ns"`
 
@@ -45,7 +45,7 @@ func parse(args []string) (*settings, error) {
 	f := flag.NewFlagSet("agent", flag.ContinueOnError)
 	f.IntVar(&s.Rounds, "rounds", 3, "rounds; figures are medians")
 	f.IntVar(&s.Records, "records", 100_000, "linked records")
-	f.IntVar(&s.Large, "large", 0, "linked records of the last round, for memory; 0 for none")
+	f.IntVar(&s.Large, "large", 1_000_000, "linked records at the end of the last round; 0 for none")
 	f.IntVar(&s.Singles, "singles", 200, "edits that are timed one by one")
 	f.DurationVar(&s.Window, "window", 25*time.Second, "of idleness, before memory at rest is read: an agent gives back what it does not need each 10 s")
 	f.StringVar(&s.dir, "dir", "", "where everything is kept, for as long as it takes; default a temporary one")

@@ -12,7 +12,7 @@ import (
 )
 
 // orderMax bounds every order.
-const orderMax = 10 * time.Minute
+const orderMax = 30 * time.Minute
 
 // profiled obeys, and writes down what that cost, if somebody wants to know.
 func (s *staff) profiled(o order) (answer, error) {

@@ -54,7 +54,7 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 		func() error { return b.capture("first capture of new records, the rest", "fill", s.Records-few) },
 		func() error { return b.capture("captured with changes", "edit", few/2) },
 		b.scan,
-		func() error { return b.rest(ctx, s.Records) },
+		func() error { return b.rest(ctx, s.Records, "idle") },
 	} {
 		if err := part(); err != nil {
 			return err
@@ -63,10 +63,22 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string, last boo
 	if !last || s.Large <= s.Records {
 		return nil
 	}
-	if _, err := b.source.ask("fill", s.Large-s.Records); err != nil {
+	return b.large(ctx, few/2)
+}
+
+// large links records until there are settings.Large, in portions that each end within
+// orderMax, and measures again what must not grow with them.
+func (b *bed) large(ctx context.Context, edits int) error {
+	for linked := b.s.Records; linked < b.s.Large; linked += b.s.Records {
+		if _, err := b.source.ask("fill", min(b.s.Records, b.s.Large-linked)); err != nil {
+			return err
+		}
+	}
+	at := fmt.Sprintf(" at %s linked records", report.Short(float64(b.s.Large)))
+	if err := b.rest(ctx, b.s.Large, "idle"+at); err != nil {
 		return err
 	}
-	return b.memory(s.Large, ", as soon as they are")
+	return b.capture("captured with changes"+at, "edit", edits)
 }
 
 // capture measures records that a listing found changed: until their ops are on the
@@ -147,7 +159,7 @@ func (b *bed) singles() error {
 	return nil
 }
 
-func (b *bed) rest(ctx context.Context, linked int) error {
+func (b *bed) rest(ctx context.Context, linked int, idleName string) error {
 	if err := b.memory(linked, ", as soon as they are"); err != nil {
 		return err
 	}
@@ -155,7 +167,7 @@ func (b *bed) rest(ctx context.Context, linked int) error {
 	if err != nil {
 		return err
 	}
-	b.r.Add("idle", "ms of CPU a second", idle)
+	b.r.Add(idleName, "ms of CPU a second", idle)
 	return b.memory(linked, "")
 }
 

@@ -49,7 +49,7 @@ func TestSmall(t *testing.T) {
 		"captured with changes", "scanned without changes", "applied: created", "applied: changed", "memory at 200 linked records",
 		"memory at 200 linked records, as soon as they are, without mapped files",
 		"memory at 300 linked records, as soon as they are", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
-		"from the feed to the system's write, p99",
+		"from the feed to the system's write, p99", "memory at 300 linked records", "captured with changes at 300 linked records",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)
