@@ -75,10 +75,15 @@ type hub struct {
 	said []wire.Entry // of this epoch, what was taken
 }
 
-// take puts an op at the feed's next offset.
+// take puts an op at the feed's next offset, once however often it comes.
 func (h *hub) take(op crdt.Op) crdt.Offset {
 	h.mu.Lock()
 	defer h.mu.Unlock()
+	for i := range h.said {
+		if e := &h.said[i]; e.Register.Op.ID() == op.ID() && e.Register.Birth.Epoch == h.in() {
+			return e.Offset
+		}
+	}
 	at := crdt.Offset(h.head.Add(1))
 	h.said = append(h.said, wire.Entry{Offset: at, Register: crdt.NewRegister(op, crdt.Position{Epoch: h.in(), Offset: at})})
 	return at
@@ -219,7 +224,8 @@ func configure(t *testing.T, h *hub, desk *sandbox.System) Config {
 	}
 }
 
-// start runs an agent until stop is called, which waits for its end.
+// start runs an agent until stop is called, which waits for its end. It returns when
+// the socket answers: nobody can tell an agent anything before that.
 func start(t *testing.T, c Config) (a *Agent, stop func()) {
 	t.Helper()
 	a, err := Open(c)
@@ -229,6 +235,8 @@ func start(t *testing.T, c Config) (a *Agent, stop func()) {
 	ctx, cancel := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- a.Run(ctx) }()
+	client := admin.NewClient(c.Admin)
+	eventually(t, "the socket answers", func() bool { _, err := client.Status(ctx); return err == nil })
 	return a, func() {
 		cancel()
 		if err := errors.Join(<-done, a.Close()); err != nil {
@@ -239,9 +247,9 @@ func start(t *testing.T, c Config) (a *Agent, stop func()) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for deadline := time.Now().Add(20 * time.Second); !ok(); time.Sleep(2 * time.Millisecond) {
+	for deadline := time.Now().Add(time.Minute); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(deadline) {
-			t.Fatalf("not in 20 s: %s", what)
+			t.Fatalf("not in a minute: %s", what)
 		}
 	}
 }

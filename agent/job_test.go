@@ -55,7 +55,6 @@ func TestRereadWithoutHub(t *testing.T) {
 	_, stop := start(t, c)
 	defer stop()
 	client := admin.NewClient(c.Admin)
-	eventually(t, "the socket answers", func() bool { _, err := client.Status(t.Context()); return err == nil })
 	jobs, err := client.StartJob(t.Context(), admin.JobStart{Kind: "resync", Name: "tickets"})
 	if err != nil || len(jobs) != 1 || jobs[0].Waits != "hub.feed" {
 		t.Errorf("%+v, %v", jobs, err)
@@ -68,7 +67,6 @@ func TestJobErrors(t *testing.T) {
 	_, stop := start(t, c)
 	defer stop()
 	client := admin.NewClient(c.Admin)
-	eventually(t, "the socket answers", func() bool { _, err := client.Status(t.Context()); return err == nil })
 	for want, do := range map[string]func(context.Context) error{
 		`no job "reset" (known: backfill, resync)`: func(ctx context.Context) error {
 			_, err := client.StartJob(ctx, admin.JobStart{Kind: "reset", Name: "desk"})

@@ -31,7 +31,10 @@ func TestOfferIsTold(t *testing.T) {
 		}
 		return s.Pacts[0]
 	}
-	eventually(t, "the feed is read", func() bool { return at().Cursor == 2 && len(a.notReady()) == 0 }) // with this agent's word that it works
+	eventually(t, "the feed is read", func() bool { // with this agent's word that it works
+		p := at()
+		return p.Cursor == 2 && p.Outbox == 0 && len(a.notReady()) == 0
+	})
 	h.epoch.Store(1)
 	eventually(t, "an offer that is put off", func() bool {
 		_, body := get(a, "/readyz")

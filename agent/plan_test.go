@@ -89,6 +89,11 @@ func TestAppliedBindingOutlivesARestartUntilItsFileIsChanged(t *testing.T) {
 		t.Fatalf("apply %+v", applied)
 	}
 	eventually(t, "what the plan showed", func() bool { return h.head.Load() == said+1 })
+	eventually(t, "all records compared", func() bool {
+		jobs, err := a.Jobs()
+		return err == nil && len(jobs) == 1 && jobs[0].State == "done"
+	})
+	settled(t, a)
 	_, second := inForceNow(t, a)
 	stop()
 
@@ -98,6 +103,7 @@ func TestAppliedBindingOutlivesARestartUntilItsFileIsChanged(t *testing.T) {
 		t.Errorf("after a restart version %d (%s) is in force", number, revision)
 	}
 	eventually(t, "that this copy works now, and nothing else", func() bool { return h.head.Load() == said+2 })
+	settled(t, a)
 	stop()
 
 	changed, findings := binding.Load("binding.yaml", []byte(bindingText+"# by hand\n"), c.Pacts...)
