@@ -134,23 +134,28 @@ func (b *bed) apply(n int) error {
 	return nil
 }
 
+// singles makes each edit when the one before is written: two that wait together
+// become one write.
 func (b *bed) singles() error {
-	acks, err := b.source.ask("singles", b.s.Singles)
-	if err != nil {
-		return err
+	var acked, fed, written []float64
+	for range b.s.Singles {
+		ack, err := b.source.ask("singles", 1)
+		if err != nil {
+			return err
+		}
+		write, err := b.target.ask("written", 1)
+		if err != nil {
+			return err
+		}
+		acked, written, fed = append(acked, ack.Each[0]), append(written, write.Each[0]), append(fed, write.Each[1])
 	}
-	writes, err := b.target.ask("written", b.s.Singles)
-	if err != nil {
-		return err
-	}
-	half := len(writes.Each) / 2
 	for _, f := range []struct {
 		name string
 		each []float64
 	}{
-		{"from an edit to the hub's ack", acks.Each},
-		{"from the feed to the system's write", writes.Each[half:]},
-		{"from an edit to the other system's write", writes.Each[:half]},
+		{"from an edit to the hub's ack", acked},
+		{"from the feed to the system's write", fed},
+		{"from an edit to the other system's write", written},
 	} {
 		slices.Sort(f.each)
 		b.r.Add(f.name+", p50", "ms", 1e3*f.each[len(f.each)/2])
