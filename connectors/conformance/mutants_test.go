@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -415,7 +416,7 @@ func abilityFlaws() map[string]flaw {
 				return err
 			}
 		}, want: "set-whole"},
-		"leaks a goroutine": {mutate: func(*mutant) { go func() { time.Sleep(5 * time.Second) }() }, want: "no-goroutine-leak"},
+		"leaks a goroutine": {mutate: func(*mutant) { go func() { time.Sleep(leakLife) }() }, want: "no-goroutine-leak"},
 		"undeclared revisions": {
 			caps:   func(c *caps) { c.Revisions, c.Conditional, c.WriteRevision = false, false, false },
 			mutate: func(*mutant) {}, want: "undeclared-revisions",
@@ -430,6 +431,9 @@ func abilityFlaws() map[string]flaw {
 	}
 }
 
+// leakLife is how long a leaked goroutine lives, in virtual time.
+const leakLife = time.Hour
+
 // TestMutants: each mistake is caught by the case that is there for it, and the
 // correct connector passes all.
 func TestMutants(t *testing.T) {
@@ -439,15 +443,18 @@ func TestMutants(t *testing.T) {
 	}
 	for name, m := range flaws {
 		t.Run(name, func(t *testing.T) {
-			s := memory.New(memory.Config{Now: time.Now})
-			c := memory.All()
-			if m.caps != nil {
-				m.caps(&c)
-			}
-			got := failing(t.Context(), environment(s, c, m.mutate), Cases())
-			if m.want == "" && len(got) > 0 || m.want != "" && !slices.Contains(got, m.want) {
-				t.Errorf("failing cases %v, want %q among them", got, m.want)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				defer time.Sleep(2 * leakLife)
+				s := memory.New(memory.Config{Now: time.Now})
+				c := memory.All()
+				if m.caps != nil {
+					m.caps(&c)
+				}
+				got := failing(t.Context(), environment(s, c, m.mutate), Cases())
+				if m.want == "" && len(got) > 0 || m.want != "" && !slices.Contains(got, m.want) {
+					t.Errorf("failing cases %v, want %q among them", got, m.want)
+				}
+			})
 		})
 	}
 }

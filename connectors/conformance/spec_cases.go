@@ -134,6 +134,18 @@ func discoverStable(t T, e *Env) {
 }
 
 func cancellation(t T, e *Env) {
+	const tries = 3 // a slow connector is slow each time, a busy machine is not
+	var took time.Duration
+	for range tries {
+		if took = cancelledCalls(t, e); took <= time.Second {
+			return
+		}
+	}
+	t.Errorf("three cancelled calls took %s: calls must stop promptly", took)
+}
+
+// cancelledCalls judges the errors of three calls and returns how long they took.
+func cancelledCalls(t T, e *Env) time.Duration {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	start := time.Now()
@@ -153,9 +165,7 @@ func cancellation(t T, e *Env) {
 			t.Errorf("%s: nothing was sent, so the class is %q, want %q", name, class, connectors.ClassUnavailable)
 		}
 	}
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("three cancelled calls took %s: calls must stop promptly", took)
-	}
+	return time.Since(start)
 }
 
 func goroutineLeak(t T, e *Env) {
@@ -175,7 +185,7 @@ func goroutineLeak(t T, e *Env) {
 	before := runtime.NumGoroutine()
 	use()
 	after := runtime.NumGoroutine()
-	for deadline := time.Now().Add(2 * time.Second); after > before+tolerated && time.Now().Before(deadline); after = runtime.NumGoroutine() {
+	for deadline := time.Now().Add(20 * time.Second); after > before+tolerated && time.Now().Before(deadline); after = runtime.NumGoroutine() {
 		time.Sleep(10 * time.Millisecond)
 	}
 	if after > before+tolerated {

@@ -218,6 +218,7 @@ func await(t T, e *Env, cursor connectors.Cursor, keys ...connectors.Key) connec
 	}
 	deadline := time.Now().Add(e.Caps.StaleMax + e.Driver.Settle)
 	for {
+		late := time.Now().After(deadline) // only a look that begins late proves absence
 		var found seen
 		found, cursor = drain(t, e, e.C, cursor, 0)
 		for k := range found {
@@ -226,7 +227,7 @@ func await(t T, e *Env, cursor connectors.Cursor, keys ...connectors.Key) connec
 		if len(missing) == 0 {
 			return cursor
 		}
-		if time.Now().After(deadline) {
+		if late {
 			t.Fatalf("Changes never listed %v although they changed after its cursor was handed out (StaleMax %s)",
 				slices.Sorted(maps.Keys(missing)), e.Caps.StaleMax)
 		}
@@ -247,8 +248,9 @@ func atRest(t T, e *Env, key connectors.Key) connectors.Cursor {
 	t.Helper()
 	cursor := now(t, e)
 	for deadline := time.Now().Add(e.Caps.StaleMax + e.Driver.Settle); ; time.Sleep(20 * time.Millisecond) {
+		late := time.Now().After(deadline)
 		found, next := drain(t, e, e.C, cursor, 0)
-		if _, ok := found[key]; !ok || time.Now().After(deadline) {
+		if _, ok := found[key]; !ok || late {
 			return next
 		}
 		cursor = next

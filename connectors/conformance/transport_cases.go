@@ -118,8 +118,9 @@ func throttled(t T, e *Env) {
 	c, _ := e.behind(t, func(r *http.Request, _ http.RoundTripper) (*http.Response, error) {
 		return answer(r, http.StatusTooManyRequests, http.Header{"Retry-After": {"30"}}, `{"error":"slow down"}`), nil
 	})
+	began := time.Now()
 	_, err := c.Changes(e.context(t), nil, 1)
-	if got := refusal(t, e, err, connectors.ClassThrottled, "Changes answered with 429").RetryAfter; got < wait-time.Second {
+	if got := refusal(t, e, err, connectors.ClassThrottled, "Changes answered with 429").RetryAfter; got < wait-time.Second-time.Since(began) {
 		t.Errorf("Error.RetryAfter is %s, the system said %s", got, wait)
 	}
 	_, err = c.Write(e.context(t), connectors.Write{Kind: connectors.WriteCreate, Fields: e.draft("throttled")})

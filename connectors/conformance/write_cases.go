@@ -191,6 +191,7 @@ func createIsFound(t T, e *Env) {
 	key := e.create(t, "correlated", correlation, nil)
 	deadline := time.Now().Add(e.Caps.StaleMax)
 	for {
+		late := time.Now().After(deadline) // only a look that begins late proves absence
 		keys, err := finder.Find(e.context(t), correlation)
 		if err != nil {
 			t.Fatalf("Find failed: %v", err)
@@ -201,7 +202,7 @@ func createIsFound(t T, e *Env) {
 		if len(keys) > 0 {
 			t.Fatalf("Find returned %v for the one record %s", keys, key)
 		}
-		if time.Now().After(deadline) {
+		if late {
 			t.Fatalf("Find does not find what was created %s (StaleMax) ago: an agent would now create it again", e.Caps.StaleMax)
 		}
 		time.Sleep(20 * time.Millisecond)

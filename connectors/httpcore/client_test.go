@@ -46,7 +46,7 @@ const secret = "s3cr3t-token"
 func newClient(t *testing.T, url string, w *world, change ...func(*Config)) *Client {
 	t.Helper()
 	cfg := Config{
-		Settings: connectors.Settings{Name: "desk", URL: url, Credential: connectors.NewSecret(secret), Timeout: 5 * time.Second, Now: w.Now},
+		Settings: connectors.Settings{Name: "desk", URL: url, Credential: connectors.NewSecret(secret), Timeout: time.Minute, Now: w.Now},
 		Sleep:    w.Sleep, Random: func() float64 { return 0.5 }, Authorize: Bearer, RatePerSecond: 1000,
 	}
 	for _, f := range change {

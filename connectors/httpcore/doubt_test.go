@@ -3,7 +3,6 @@ package httpcore
 import (
 	"context"
 	"errors"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
@@ -57,12 +56,7 @@ func TestDoubtOutlivesCancelling(t *testing.T) {
 }
 
 func TestUnreachableDidNotHappen(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	refused := "http://" + l.Addr().String()
-	l.Close()
+	const refused = "http://127.0.0.1:1"                       // a port that no other test is given
 	tlsServer := httptest.NewTLSServer(http.NotFoundHandler()) // its certificate is not trusted
 	t.Cleanup(tlsServer.Close)
 	tlsServer.Config.ErrorLog = nil

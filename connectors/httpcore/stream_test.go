@@ -2,14 +2,17 @@ package httpcore
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"errors"
 	"io"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/iotest"
+	"testing/synctest"
 	"time"
 
 	"github.com/entente-sync/entente/connectors"
@@ -31,12 +34,52 @@ func (s *slow) Read(p []byte) (int, error) {
 	return 1, nil
 }
 
+// pipes is a listener in memory.
+type pipes chan net.Conn
+
+func (p pipes) Addr() net.Addr { return &net.UnixAddr{} }
+func (p pipes) Close() error   { close(p); return nil }
+
+func (p pipes) Accept() (net.Conn, error) {
+	if conn, ok := <-p; ok {
+		return conn, nil
+	}
+	return nil, net.ErrClosed
+}
+
+func (p pipes) dial(context.Context, string, string) (net.Conn, error) {
+	near, far := net.Pipe()
+	p <- far
+	return near, nil
+}
+
+// impatient returns a client of h with a timeout of one second. Its connections are
+// in memory, so that this second can be virtual.
+func impatient(t *testing.T, h http.HandlerFunc) *Client {
+	t.Helper()
+	listener := make(pipes)
+	server := &http.Server{Handler: h}
+	go func() { _ = server.Serve(listener) }() // until it is closed
+	t.Cleanup(func() {
+		synctest.Wait() // for whoever still dials
+		_ = server.Close()
+		time.Sleep(time.Minute) // whatever stalls comes to its end
+	})
+	transport := newTransport(newGuard("localhost", false))
+	transport.DialContext = listener.dial
+	return newClient(t, "http://localhost", newWorld(), func(cfg *Config) {
+		cfg.Settings.Timeout, cfg.Settings.Transport = time.Second, transport
+	})
+}
+
 // TestUpload: a body of any length goes as it comes, once, and may take longer
 // than the timeout for as long as it moves.
-func TestUpload(t *testing.T) {
+func TestUpload(t *testing.T) { synctest.Test(t, uploads) }
+
+func uploads(t *testing.T) {
 	var calls atomic.Int32
 	var got atomic.Value // of [32]byte
-	s := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	client := impatient(t, func(w http.ResponseWriter, r *http.Request) {
 		calls.Add(1)
 		b, err := io.ReadAll(r.Body)
 		if err != nil {
@@ -46,9 +89,8 @@ func TestUpload(t *testing.T) {
 			w.WriteHeader(400)
 		}
 	})
-	patient := func(cfg *Config) { cfg.Settings.Timeout = time.Second }
 	send := func(content io.Reader, size int) error {
-		_, err := newClient(t, s.URL, newWorld(), patient).Do(t.Context(), Request{
+		_, err := client.Do(t.Context(), Request{
 			Op: "upload", Method: "POST", Path: "files", Content: content, ContentBytes: int64(size), Repeatable: true,
 		})
 		return err
@@ -78,11 +120,13 @@ func TestUpload(t *testing.T) {
 	}
 }
 
-func TestOpen(t *testing.T) {
+func TestOpen(t *testing.T) { synctest.Test(t, downloads) }
+
+func downloads(t *testing.T) {
 	large := bytes.Repeat([]byte("entente "), 4<<20) // more than BodyBytesMax
 	stalled := make(chan struct{})
 	t.Cleanup(func() { close(stalled) })
-	s := serve(t, func(w http.ResponseWriter, r *http.Request) {
+	client := impatient(t, func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/large":
 			_, _ = w.Write(large)
@@ -101,7 +145,6 @@ func TestOpen(t *testing.T) {
 			http.Error(w, "no such file", http.StatusNotFound)
 		}
 	})
-	client := newClient(t, s.URL, newWorld(), func(cfg *Config) { cfg.Settings.Timeout = time.Second })
 	open := func(path string) (io.ReadCloser, error) {
 		return client.Open(t.Context(), Request{Op: "download", Path: path})
 	}
