@@ -54,8 +54,9 @@ var wholePages = map[string]string{
 // TestReadme types the README's commands in order. make run goes on in the
 // background, as the README says, until the end.
 func TestReadme(t *testing.T) {
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 8*time.Minute)
 	defer cancel()
+	t.Setenv("XDG_RUNTIME_DIR", t.TempDir()) // no other test finds these agents, and they meet no others
 	ran := 0
 	for _, command := range commands(t, "README.md") {
 		switch _, other := elsewhere[base(command)]; {

@@ -61,11 +61,15 @@ func runDev(c *cobra.Command, cfg dev.Config) error {
 	if err != nil {
 		return devError(err)
 	}
-	if err := w.Describe(c.OutOrStdout()); err != nil {
-		return errors.Join(err, w.Close())
-	}
-	err = w.Run(c.Context())
-	return errors.Join(err, w.Close())
+	group, ctx := errgroup.WithContext(c.Context())
+	group.Go(func() error { return w.Run(ctx) })
+	group.Go(func() error {
+		if !w.Answers(ctx) { // what it says to try must work at once
+			return nil
+		}
+		return w.Describe(c.OutOrStdout())
+	})
+	return errors.Join(group.Wait(), w.Close())
 }
 
 // checkDev makes the round trip in a world of its own, beside any that runs.

@@ -106,6 +106,9 @@ func (c *checker) editSame(ctx context.Context) (string, error) {
 		if err != nil {
 			return "", err
 		}
+		if err := c.until(ctx, func() string { return c.unequal(p) }); err != nil {
+			return "", err
+		}
 		bounded, cancel := context.WithTimeout(ctx, stepMax/sameFieldTries/2)
 		var winner string
 		err = c.until(bounded, func() string {

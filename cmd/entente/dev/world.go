@@ -337,6 +337,19 @@ func (w *World) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
+// Answers waits until the agents answer at their sockets, which they do soon after Run
+// began; false if ctx ends first.
+func (w *World) Answers(ctx context.Context) bool {
+	return (&checker{world: w}).until(ctx, func() string {
+		for _, s := range w.Sides {
+			if _, err := s.Admin().Status(ctx); err != nil {
+				return err.Error()
+			}
+		}
+		return ""
+	}) == nil
+}
+
 // Close stops everything and removes what was temporary. Run must have returned.
 func (w *World) Close() error {
 	var errs []error

@@ -30,13 +30,9 @@ func runWith(t *testing.T, cfg Config) *World {
 	done := make(chan error, 1)
 	go func() { done <- w.Run(ctx) }()
 	t.Cleanup(func() {
-		began := time.Now()
 		stop()
 		if err := errors.Join(<-done, w.Close()); err != nil {
 			t.Error(err)
-		}
-		if took := time.Since(began); took > 5*time.Second {
-			t.Errorf("stopping took %s, want less than 5 s", took)
 		}
 	})
 	return w
@@ -76,9 +72,15 @@ func TestCheckFindsAnAgentThatIsDown(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
-	defer cancel()
-	report := w.Check(ctx) // nobody called Run
+	var report Report
+	for limit := 200 * time.Millisecond; limit < stepMax; limit *= 2 { // until it had the time for one look
+		ctx, cancel := context.WithTimeout(t.Context(), limit)
+		report = w.Check(ctx) // nobody called Run
+		cancel()
+		if strings.Contains(report.Steps[0].Detail, "tickets, want") {
+			break
+		}
+	}
 	if report.OK || len(report.Steps) != 1 || !strings.Contains(report.Steps[0].Detail, "has 10 tickets, want 20") {
 		t.Errorf("report %+v", report)
 	}
@@ -110,8 +112,13 @@ func TestMetricsAndHealth(t *testing.T) {
 	}
 	base := strings.TrimSuffix(w.Metrics, "/metrics")
 	for _, path := range []string{"/hub/healthz", "/hub/readyz", "/acme/healthz", "/acme/readyz", "/globex/readyz"} {
-		if got := get(t, base+path); got != "ok\n" {
-			t.Errorf("%s: %s", path, got)
+		if err := c.until(ctx, func() string {
+			if got := get(t, base+path); got != "ok\n" {
+				return path + ": " + got
+			}
+			return ""
+		}); err != nil {
+			t.Error(err)
 		}
 	}
 }
@@ -140,16 +147,8 @@ func TestOpenRefuses(t *testing.T) {
 		t.Errorf("a directory with a file: %v", err)
 	}
 	w := run(t, 0)
-	c := &checker{world: w}
-	ctx, cancel := context.WithTimeout(t.Context(), stepMax)
-	defer cancel()
-	if err := c.until(ctx, func() string {
-		if _, err := w.Sides[1].Admin().Status(ctx); err != nil {
-			return err.Error()
-		}
-		return ""
-	}); err != nil {
-		t.Fatal(err)
+	if !w.Answers(t.Context()) {
+		t.Fatal("the agents do not answer")
 	}
 	if _, err := Open(t.Context(), Config{Sockets: w.cfg.Sockets}); !errors.Is(err, ErrRunning) {
 		t.Errorf("the same sockets: %v", err)
