@@ -42,7 +42,7 @@ generate: ## Go code of the schemas
 	.ci/tool buf generate
 
 sim: ## simulation from SEEDS seeds
-	SEEDS=$(SEEDS) go test -count=1 -timeout 60m ./bench/sim
+	SEEDS=$(SEEDS) go test -count=1 -v -timeout 120m ./bench/sim
 
 crash: ## ROUNDS rounds of faults against a hub of three processes (root, FUSE)
 	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -count=1 -v -timeout 120m -run '^TestHub$$' ./bench/crash

@@ -73,7 +73,21 @@ func (s *step) leave(v *view, why shadow.Away, set tuple) error {
 		what = journal.Ended
 	}
 	v.line(s, "", what, crdt.OpID{}, "")
-	err := s.eachHoldOf(v, func(h *Hold) error { return s.free(h.System, h.Record, h.Field) })
+	return s.freeAway(v)
+}
+
+// freeAway ends the holds of a record that is away. A return finds them again by what is
+// shown then, all but that of a number in doubt, whose difference would be a movement.
+func (s *step) freeAway(v *view) error {
+	err := s.eachHoldOf(v, func(h *Hold) error {
+		if h.Code == codeCounted {
+			if v.sh.Away == shadow.Left {
+				return nil
+			}
+			delete(v.sh.Fields, h.Field) // should it live again, two numbers meet
+		}
+		return s.free(h.System, h.Record, h.Field)
+	})
 	return errors.Join(err, s.passedBy(v.system, v.sh.ID, ""))
 }
 

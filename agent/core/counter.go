@@ -314,8 +314,8 @@ func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
 		}
 	case in.State == stateDone:
 		s.image(v, f, overlay(w.Before, w.Writes), w.Version)
-	case in.Revision != "" && in.Revision == v.rec.Revision:
-		return nil // not written
+	case in.Revision != "" && in.Revision == v.rec.Revision && equalTuple(shown, w.Before):
+		return nil // not written; a coarse revision alone may have stayed
 	default:
 		return s.doubtCount(v, f, w.Version.ID)
 	}

@@ -248,8 +248,8 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 	return s.rename(e.Op.Key, e.Op.ID(), onBase)
 }
 
-// restamp says a refused op again, no later than the hub's clock and above every
-// version of the register that is known here.
+// restamp says a refused op again, no later than the hub's clock and above what it
+// was made on.
 func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
 	if ahead := s.now - hubMillis; hubMillis > 0 && ahead > s.self.AheadMillis {
 		s.self.AheadMillis = ahead
@@ -257,16 +257,9 @@ func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.V
 			return shadow.Version{}, false, err
 		}
 	}
-	cur, err := s.desired(e.Op.Key)
+	above, err := s.stampUnder(&e)
 	if err != nil {
 		return shadow.Version{}, false, err
-	}
-	base := e.Base()
-	var above crdt.Stamp
-	if saw, err := s.saw(base, &cur); err != nil {
-		return shadow.Version{}, false, err
-	} else if saw {
-		above = cur.Op.Stamp
 	}
 	now := s.now - s.self.AheadMillis
 	stamp, err := hlc.Next(e.Op.Stamp.Millis(), now, above)
@@ -280,8 +273,30 @@ func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.V
 			return shadow.Version{}, false, err
 		}
 	}
-	again, err := s.resay(e.Op, base, stamp)
+	again, err := s.resay(e.Op, e.Base(), stamp)
 	return again, err == nil, err
+}
+
+// stampUnder returns a stamp that is no less than that of any version which the author
+// of an op had seen.
+func (s *step) stampUnder(e *outbox.Entry) (crdt.Stamp, error) {
+	base := e.Base()
+	cur, err := s.desired(e.Op.Key)
+	if err != nil {
+		return 0, err
+	}
+	if saw, err := s.saw(base, &cur); err != nil || saw {
+		return cur.Op.Stamp, err
+	}
+	if base.Pred.IsZero() {
+		return 0, nil
+	}
+	if own, ok, err := outbox.Find(s.tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
+		return own.Op.Stamp, err
+	}
+	// Its stamp is not kept: it lies under the op's, and not above what replaced it.
+	fed, err := inbox.Register(s.tx, e.Op.Key)
+	return min(fed.Op.Stamp, e.Op.Stamp-1), err
 }
 
 // resay puts a copy of an op, which leaves or has left the outbox, at its end

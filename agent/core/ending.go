@@ -69,6 +69,9 @@ func (s *step) spared(v *view, life *crdt.Register, l *crdt.Life) (string, error
 	if err != nil || unseen {
 		return "the other side deleted this record without having seen an edit that was made since", err
 	}
+	if beaten, err := s.beaten(v); err != nil || beaten {
+		return "the other side deleted this record without having seen an edit made here, which lost to a newer one", err
+	}
 	held := false
 	if err := s.eachHoldOf(v, func(h *Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
 		return "the other side deleted this record, and an edit that was made here waits for a person", err
@@ -114,6 +117,25 @@ func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Life) (bool, error) 
 		}
 	}
 	return false, err
+}
+
+// beaten reports whether an edit that was made here has lost and nobody answered that,
+// or waits in the outbox under another version.
+func (s *step) beaten(v *view) (bool, error) {
+	ops, err := s.waitingOf(v.key(""))
+	if err != nil {
+		return false, err
+	}
+	for i := range ops {
+		if r, err := s.desired(ops[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != ops[i].ID() {
+			return true, err
+		}
+	}
+	open, err := inbox.OpenOf(s.tx, v.key(crdt.FieldLife))
+	return slices.ContainsFunc(open, func(r crdt.Register) bool {
+		l, err := crdt.DecodeLost(&r.Op)
+		return err == nil && !l.Loser.Key.Field.Reserved() && s.own(l.Loser.Author)
+	}), err
 }
 
 // touchedSince reports whether somebody else than us changed a local record after it
@@ -241,8 +263,7 @@ func (s *step) keepHere(h *Hold) error {
 	sh.Away = shadow.Ended
 	s.touch(h.System, sh)
 	v := &view{system: h.System, sys: s.cfg.Systems[h.System], pact: s.pactOf(h.System), sh: sh}
-	err = s.eachHoldOf(v, func(h *Hold) error { return s.free(h.System, h.Record, h.Field) })
-	return errors.Join(err, s.passedBy(h.System, h.Record, ""))
+	return s.freeAway(v)
 }
 
 // eachHoldOf calls fn for each hold of a record.

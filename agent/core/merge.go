@@ -251,30 +251,37 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 	return errors.Join(s.sayLink(system, leader, key), s.look(system, keyItem(key)))
 }
 
-// disjoin ties a record that follows nobody any more to the local record that it had.
+// disjoin makes a record that follows nobody any more one of its own in every system.
 func (s *step) disjoin(p *pact.Pact, id crdt.RecordID) error {
 	for _, system := range s.systemsOf(p.Name) {
-		key, ok, err := s.apartFrom(p, system, id)
-		if err != nil || !ok {
-			return err
-		}
-		if other, taken, err := s.linked(system, key); err != nil {
-			return err
-		} else if taken { // the leader had none of its own, and is made anew
-			sh, err := s.shadow(system, other)
-			if err != nil {
-				return err
-			}
-			if err := errors.Join(s.unlink(system, sh), s.sayTie(system, other, value.Text("")), s.look(system, recordItem(other))); err != nil {
-				return err
-			}
-		}
-		if _, err := s.link(system, id, key, s.self.Generation); err != nil {
-			return err
-		}
-		if err := errors.Join(s.tx.Delete(apartKey(system, key)), s.sayLink(system, id, key), s.look(system, keyItem(key))); err != nil {
+		if err := s.unfollow(p, system, id); err != nil {
 			return err
 		}
 	}
-	return nil
+	return s.repoint(p, id)
+}
+
+// unfollow ties a record to the local record that it had, or has one made.
+func (s *step) unfollow(p *pact.Pact, system string, id crdt.RecordID) error {
+	key, ok, err := s.apartFrom(p, system, id)
+	if err != nil || !ok {
+		return errors.Join(err, s.look(system, recordItem(id)))
+	}
+	if other, taken, err := s.linked(system, key); err != nil {
+		return err
+	} else if taken { // the leader had none of its own, and is made anew
+		sh, err := s.shadow(system, other)
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(
+			s.unlink(system, sh), s.sayTie(system, other, value.Text("")), s.look(system, recordItem(other)), s.repoint(p, other),
+		); err != nil {
+			return err
+		}
+	}
+	if _, err := s.link(system, id, key, s.self.Generation); err != nil {
+		return err
+	}
+	return errors.Join(s.tx.Delete(apartKey(system, key)), s.sayLink(system, id, key), s.look(system, keyItem(key)))
 }

@@ -330,14 +330,15 @@ func (s *step) missing(e Missing) error {
 	again := func(wait time.Duration) error { return s.later(e.System, it, before.Attempts, wait) }
 	switch e.Fault.Class {
 	case connectors.ClassNotFound, connectors.ClassDenied:
-		if !linked {
+		sh, err := s.shadow(e.System, id)
+		if err != nil {
+			return err
+		}
+		if !linked || sh.Away != shadow.Here || sh.Detached { // nobody misses it, but it may have come back
 			if before.Attempts >= unlinkedMax {
 				return s.gone(e.System, e.Key)
 			}
 			return again(0)
-		}
-		if sh, err := s.shadow(e.System, id); err != nil || sh.Away != shadow.Here {
-			return err // nothing travels anyway
 		}
 		if ours, err := s.endedBy(e.System, id); err != nil || ours {
 			return err

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
@@ -155,7 +157,7 @@ func (p *pointing) shown(id crdt.RecordID) (connectors.Key, *Problem) {
 }
 
 // standsFor returns the record of the pact that a local one is, zero for none. What
-// was joined to another record is that one.
+// was joined to another record keeps its name, since the two may be told apart again.
 func (s *step) standsFor(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
 	id, ok, err := s.linked(system, key)
 	if err != nil || ok {
@@ -170,8 +172,31 @@ func (s *step) standsFor(p *pact.Pact, system string, key connectors.Key) (id cr
 	if err != nil {
 		return crdt.RecordID{}, err
 	}
-	id, _, err = s.leads(p, id)
-	return id, err
+	if leader, _, err := s.leads(p, id); err != nil || leader.IsZero() {
+		return crdt.RecordID{}, err
+	}
+	return id, nil
+}
+
+// repoint has the single links to a record written again: its local record may be
+// another one now. Where the pact has such fields it reads all its registers.
+func (s *step) repoint(p *pact.Pact, id crdt.RecordID) error {
+	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type == pact.TypeLink }) {
+		return nil
+	}
+	var links []crdt.Op
+	err := inbox.Walk(s.tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
+		if f, ok := p.Field(r.Op.Key.Field); ok && f.Type == pact.TypeLink {
+			if v, ok := readable(p, &r); ok && v.Equal(value.Bytes(id[:])) {
+				links = append(links, r.Op)
+			}
+		}
+		return nil
+	})
+	for i := 0; err == nil && i < len(links); i++ { // what is shown becomes an image of nothing
+		err = errors.Join(s.rename(links[i].Key, links[i].ID(), shadow.Version{}), s.lookAgain(links[i].Key))
+	}
+	return err
 }
 
 // here returns the local key of a record that the system still shows, else "".

@@ -387,4 +387,8 @@ func TestLinkFollowsAMerge(t *testing.T) {
 	acme.edit(keys[2], "parent", string(keys[follower]))
 	w.rest()
 	globex.shows(twins[2], "parent", string(twins[leader]))
+	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two, Apart: true})
+	w.rest()
+	acme.shows(keys[2], "parent", string(keys[follower]))
+	globex.shows(twins[2], "parent", string(twins[follower]))
 }

@@ -127,6 +127,11 @@ func (h *hub) named(p *command.Publish) {
 func (h *hub) causal(p *command.Publish, results []state.OpResult) {
 	for i := range p.Ops {
 		op := &p.Ops[i]
+		if h.w.trace.keep {
+			v, _ := crdt.OpenPlain(op.Value) // null for what is sealed
+			h.w.trace.logf(h.w.nowMillis, "hub %v %s %s/%s = %s: %s at %d on %s", results[i].Outcome, results[i].Reason,
+				short(op.Key.Record), op.Key.Field, v, op.ID(), op.Stamp.Millis()-startMillis, op.Base.Pred)
+		}
 		if results[i].Outcome != state.OutcomeApplied {
 			continue
 		}

@@ -109,7 +109,7 @@ func (f *final) belongs() {
 				f.fail("1 convergence", f.names(id), "%s belongs to %q, which is %s; the register is %s", d.at(key), shown, short(got), short(want))
 			}
 		}
-		if all := said[id]; len(all) == 1 && !held && f.ids[place{all[0].place.desk, all[0].parent}] != want {
+		if all := said[id]; len(all) == 1 && !held && f.standsFor(all[0].place.desk, all[0].parent) != want {
 			f.fail("2 no lost update", f.names(id), "%s was said to belong to %q, the register is %s", all[0].place.desk.at(all[0].place.key), all[0].parent, short(want))
 		}
 	}

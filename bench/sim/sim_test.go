@@ -58,7 +58,7 @@ func report(t *testing.T, l *sim.Lab, r sim.Result) {
 	if again.Hash != r.Hash {
 		t.Errorf("SEED=%d: run again it was another run", r.Seed)
 	}
-	if played.Only != nil {
+	if played.Only != nil || os.Getenv("SHRINK") == "0" {
 		return
 	}
 	small := l.Shrink(r, int(number("SHRINK", shrinkDefault)))
@@ -99,9 +99,11 @@ func TestSeeds(t *testing.T) {
 				steps.Add(uint64(r.Steps))
 				if r.Violation != nil {
 					mu.Lock()
-					failed = append(failed, r)
+					t.Logf("seed %d: %s", r.Seed, r.Violation)
+					if failed = append(failed, r); uint64(len(failed)) >= number("FAILURES", 1) {
+						next.Store(n) // enough is known
+					}
 					mu.Unlock()
-					next.Add(n / number("FAILURES", 1)) // enough is known
 				}
 			}
 		})

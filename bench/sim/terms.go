@@ -146,7 +146,7 @@ func (f *final) spared() {
 			}
 			for _, e := range f.truth.edits {
 				if e.place == (place{d, key}) && !seen[e.id] && !f.truth.excused[e.id] {
-					f.fail("15 delete safety", []string{d.at(key), e.id}, "%s was deleted with edit %s, which nobody elsewhere had seen", d.at(key), e.id)
+					f.fail("15 delete safety", f.names(f.standsFor(d, key), d.at(key), e.id), "%s was deleted with edit %s, which nobody elsewhere had seen", d.at(key), e.id)
 				}
 			}
 		}

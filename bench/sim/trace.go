@@ -38,6 +38,9 @@ func (t *trace) logf(atMillis int64, format string, args ...any) {
 // about returns the lines that mention one of the names, at most linesMax, the
 // newest; all of them for no names.
 func (t *trace) about(names []string, linesMax int) []string {
+	if len(names) > 0 { // and what befalls all records
+		names = append([]string{"CRASH", "goes back", "steps back", "loses", "heals"}, names...)
+	}
 	var out []string
 	for _, line := range t.lines {
 		for _, name := range names {

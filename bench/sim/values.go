@@ -14,7 +14,7 @@ import (
 type tag struct {
 	id    string
 	place place
-	taken bool // somebody who saw it took it off
+	taken []place // where somebody who saw it took it off
 }
 
 // vip is the label that one of the bindings keeps at home.
@@ -31,7 +31,9 @@ func (w *world) label(p place, rec *connectors.Record) {
 	case len(now) > 0 && w.rng.IntN(3) == 0:
 		i := w.rng.IntN(len(now))
 		for _, t := range w.truth.tags {
-			t.taken = t.taken || t.id == marker(now[i])
+			if t.id == marker(now[i]) {
+				t.taken = append(t.taken, p)
+			}
 		}
 		now = slices.Delete(now, i, i+1)
 	case p.desk.words.vip && w.rng.IntN(6) == 0:
@@ -74,6 +76,9 @@ func (f *final) tagged() {
 		if !known || f.deleted[id] || f.truth.deleted[t.place] {
 			continue
 		}
+		taken := len(t.taken) > 0
+		// What was done in a record that is deleted now, no agent may have come to see.
+		sure := !f.forgetful() && slices.ContainsFunc(t.taken, func(p place) bool { return !f.truth.deleted[p] })
 		for _, d := range f.desks {
 			key := f.links[d][id]
 			if f.truth.deleted[place{d, key}] || !d.takes(d.words.labels) {
@@ -81,8 +86,8 @@ func (f *final) tagged() {
 			}
 			rec, _ := d.sys.Get(key)
 			n := strings.Count(strings.ToLower(fmt.Sprint(rec.Fields[d.words.labels])), t.id)
-			if n > 1 || n == 1 == t.taken && !(t.taken && f.forgetful()) {
-				f.fail("2 no lost update", f.names(id, t.id), "label %s of %s, taken off %v, is %d times in %s", t.id, t.place.desk.at(t.place.key), t.taken, n, d.at(key))
+			if n > 1 || n == 1 && sure || n == 0 && !taken {
+				f.fail("2 no lost update", f.names(id, t.id), "label %s of %s, taken off %v, is %d times in %s", t.id, t.place.desk.at(t.place.key), taken, n, d.at(key))
 			}
 			if !d.words.vip && strings.Contains(fmt.Sprint(rec.Fields[d.words.labels]), vip) {
 				f.fail("14 privacy", f.names(id), "%s shows a label that stays at home", d.at(key))

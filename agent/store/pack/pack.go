@@ -59,7 +59,7 @@ func Parts(key []byte, want int) ([]string, error) {
 type Writer struct{ b []byte }
 
 // NewWriter begins a value of the given version.
-func NewWriter(version byte) *Writer { return &Writer{b: []byte{version}} }
+func NewWriter(version byte) *Writer { return &Writer{b: append(make([]byte, 0, 64), version)} }
 
 // Bytes returns what was written.
 func (w *Writer) Bytes() []byte { return w.b }
