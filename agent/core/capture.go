@@ -140,7 +140,7 @@ func answersComment(r *connectors.Record, wroteMillis int64, changed time.Time) 
 func person(v *view, locals []string) bool {
 	for _, c := range slices.Backward(v.rec.History) {
 		switch {
-		case c.ID == v.sh.Mark:
+		case c.ID == v.sh.Mark && c.ID != "": // the change of an element has no name
 			return false
 		case !slices.Contains(locals, c.Field), c.Actor.Automation:
 			continue

@@ -55,6 +55,11 @@ func ofFile(id crdt.OpID) *intent {
 	}
 }
 
+func sweepAgain(b []byte) ([]byte, error) {
+	v, err := decodeSweep(b)
+	return encodeSweep(v), err
+}
+
 func pauseAgain(b []byte) ([]byte, error) {
 	v, err := decodePause(b)
 	return encodePause(v), err
@@ -95,6 +100,7 @@ func codecs() []codec {
 			}),
 			func(b []byte) ([]byte, error) { v, err := decodeJob(b); return encodeJob(&v), err },
 		},
+		{"sweep", encodeSweep(sweep{DueMillis: 1, After: "k"}), sweepAgain},
 		{"pause", encodePause(Pause{SinceMillis: 1, UntilMillis: 2, By: "ana", Reason: "r"}), pauseAgain},
 		{
 			"queued", encodeQueued(queued{issued: true, own: true, dry: true}),

@@ -33,6 +33,8 @@ type Config struct {
 	EchoMax time.Duration
 	// JournalKeep is how long the journal remembers; 30 days.
 	JournalKeep time.Duration
+	// SweepRest is the time between two sweeps over a system's linked records; 24 h.
+	SweepRest time.Duration
 }
 
 // System is one business system beside the agent.
@@ -126,6 +128,7 @@ func (c *Config) backoffMin() time.Duration { return orDuration(c.BackoffMin, ti
 func (c *Config) backoffMax() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
 func (c *Config) doubtMin() time.Duration   { return orDuration(c.DoubtMin, 5*time.Second) }
 func (c *Config) echoMax() time.Duration    { return orDuration(c.EchoMax, 10*time.Minute) }
+func (c *Config) sweepRest() time.Duration  { return orDuration(c.SweepRest, 24*time.Hour) }
 func (c *Config) journalKeep() time.Duration {
 	return orDuration(c.JournalKeep, 30*24*time.Hour)
 }

@@ -1,6 +1,9 @@
 package core
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -135,5 +138,10 @@ func (s *step) keepJournal() error {
 
 // woken does what only time asks for.
 func (s *step) woken() error {
+	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
+		if err := s.sweepOn(system); err != nil {
+			return err
+		}
+	}
 	return journal.Prune(s.tx, s.now-s.cfg.journalKeep().Milliseconds(), journalPruneMax)
 }

@@ -186,7 +186,8 @@ func (s *step) meetKey(v *view, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err == nil && l.Deleted && s.since(v, &life) {
+	moved := sh != nil && s.own(life.Op.Author) // its old place was read first, and taken for a delete
+	if l, err := crdt.DecodeLife(life.Op.Value); err == nil && l.Deleted && (moved || s.since(v, &life)) {
 		return s.revive(v, id, &life)
 	}
 	return s.rejoin(v, id)

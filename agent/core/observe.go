@@ -343,6 +343,9 @@ func (s *step) missing(e Missing) error {
 		if ours, err := s.endedBy(e.System, id); err != nil || ours {
 			return err
 		}
+		if h, _, err := s.holdOf(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
+			return errors.Join(err, again(s.cfg.backoffMax())) // that hold stays, with a person's word on it
+		}
 		code := codeGone
 		if e.Fault.Class == connectors.ClassDenied {
 			code = codeDenied

@@ -60,7 +60,7 @@ func TestCoarseRevisionDoesNotDisproveAMovement(t *testing.T) {
 func TestStampThatIsSaidAgainStaysAboveItsBase(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	base := acme.register(a, "title").Op
-	w.ahead = 600_000
+	w.hub.drift, w.ahead = 5000, 600_000
 	acme.edit(a, "title", "mine")
 	acme.observe(a)
 	globex.edit(b, "title", "theirs")
@@ -120,4 +120,49 @@ func TestReturnOutlastsAFailedRead(t *testing.T) {
 	acme.sys.SetFaults()
 	w.rest()
 	globex.shows(b, "title", "back")
+}
+
+func TestMoveWhoseOldPlaceIsReadFirst(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	grant(w, core.Ending{}, "acme")
+	old := acme.thing("b-1", "bolt")
+	w.rest()
+	acme.thing("b-1", "moved")
+	w.must(acme.sys.Delete(old))
+	acme.tell(old)
+	w.rest()
+	globex.shows(globex.sys.Keys()[0], "title", "moved")
+	if len(acme.holds())+len(globex.holds()) > 0 {
+		t.Errorf("holds %+v and %+v", acme.holds(), globex.holds())
+	}
+}
+
+func TestLabelHidesNoPersonBehindAnAutomation(t *testing.T) {
+	w := newWorld(t, 1, memory.All(), memory.Fault{
+		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
+	})
+	acme, globex := w.sites[0], w.sites[1]
+	a := acme.sys.Create("jane", fields("title", "printer", "description", "smokes"), time.Time{})
+	w.rest()
+	b := globex.sys.Keys()[0]
+	globex.edit(b, "description", "**out**")
+	globex.tag(b, "hot")
+	w.now += 60_000
+	w.rest()
+	acme.shows(a, "description", "__out__")
+}
+
+func TestWordOnARestoredRecordOutlastsAFailedRead(t *testing.T) {
+	w, acme, _, a, _ := calm(t, nil)
+	backup := acme.sys.Snapshot()
+	acme.edit(a, "title", "newer")
+	w.rest()
+	acme.sys.Restore(backup)
+	acme.observe(a)
+	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
+	acme.step(core.BrakeTold{NowMillis: w.now, System: "desk", Kind: core.BrakeRestored, Discard: true})
+	acme.idle(1)
+	acme.sys.SetFaults()
+	w.rest()
+	acme.shows(a, "title", "newer")
 }

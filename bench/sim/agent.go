@@ -32,6 +32,7 @@ type agent struct {
 	crashes int
 
 	copied     *store.Memory // an older copy of the store
+	recovery   [32]byte      // the key of a store that was lost
 	deaf, mute bool          // what the hub sends does not arrive; what is sent there neither
 }
 
@@ -73,7 +74,11 @@ func (a *agent) clock() int64 {
 func (a *agent) open() {
 	a.tasks, a.answers = nil, nil
 	a.hangUp()
-	a.step(core.Opened{NowMillis: a.clock(), Entropy: [32]byte{byte(len(a.site())), a.site()[0]}})
+	entropy := [32]byte{byte(len(a.site())), a.site()[0]}
+	if a.recovery != [32]byte{} {
+		entropy[0]++
+	}
+	a.step(core.Opened{NowMillis: a.clock(), Entropy: entropy, Recovery: a.recovery})
 }
 
 func (a *agent) crash(where string) {

@@ -116,6 +116,7 @@ func (d *desk) write(e core.Write) task {
 		if key == "" {
 			key = receipt.Key
 		}
+		d.w.ring(place{d, key})
 		if key == "" || fault != nil && fault.Class != connectors.ClassUnknown && fault.Class != connectors.ClassConflict ||
 			d.w.stormy(true, 8) {
 			return nil, done

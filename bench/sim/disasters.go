@@ -6,8 +6,11 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/outbox"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -18,6 +21,8 @@ type disasters struct {
 	oldDisk bool // the first agent's disk is replaced by an older copy of itself
 	cleared bool // somebody deletes nearly all of the first system
 	second  bool // another pact lives on the hub
+	noDisk  bool // the first agent's disk is lost; its recovery key is not
+	hints   bool // webhooks tell of changes, or not, twice, late and in any order
 }
 
 // clearedLimit is the brake on deletes where somebody clears a system.
@@ -46,6 +51,52 @@ func (p *plan) disasters(rng *rand.Rand) {
 	}
 }
 
+// losses draws, from chances of their own, lost webhooks and a lost disk. That one befalls
+// an agent whose system is given all that certain asks for.
+func (p *plan) losses(rng *rand.Rand) {
+	p.worse.hints = rng.IntN(8) == 0
+	if rng.IntN(8) > 0 || len(p.terms.endings) > 0 || p.worse.oldDisk {
+		return
+	}
+	d, was := &p.desks[0], p.desks[0]
+	d.caps, d.commentKeys, d.standing, d.lossy = memory.All(), true, nil, nil
+	d.caps.StaleMax, d.caps.Deltas = staleMax, was.caps.Deltas
+	d.words = append(d.words, "but able to do all, and without habits")
+	if p.worse.noDisk = p.certain(); !p.worse.noDisk {
+		*d = was
+	}
+}
+
+// loseDisk starts an agent with nothing but its recovery key.
+func (a *agent) loseDisk() {
+	a.w.trace.logf(a.w.nowMillis, "%s loses its disk", a.site())
+	a.view(func(tx store.Tx) (err error) { a.recovery, _, err = core.RecoveryKey(tx); return err })
+	a.replaceDisk(store.NewMemory())
+}
+
+// replaceDisk starts an agent on another store. With the old one go the edits that had lost
+// to a newer version, may be written over for that, and never reached the hub.
+func (a *agent) replaceDisk(with *store.Memory) {
+	a.view(func(tx store.Tx) error {
+		all, err := outbox.List(tx, pactName)
+		for i := range all {
+			op := &all[i].Op
+			stands, _, err := core.Desired(tx, op.Key)
+			if err != nil {
+				return err
+			}
+			_, applied := a.w.hub.stamps[op.ID()]
+			if v, err := crdt.OpenPlain(op.Value); err == nil && !applied && stands.Op.Author.Site != a.site() {
+				a.w.truth.excuse(marker(v))
+			}
+		}
+		return err
+	})
+	a.crashes++
+	a.store = with
+	a.open()
+}
+
 // certain reports whether the first agent can always tell what became of a write:
 // of an older disk only such an agent can make up for everything.
 func (p *plan) certain() bool {
@@ -71,12 +122,13 @@ func (w *world) strike(i int) {
 		first.copied = first.store.Clone()
 	case worse.oldDisk && at(5) && first.copied != nil:
 		w.trace.logf(w.nowMillis, "%s goes back to an older disk", first.site())
-		first.crashes++
-		first.store = first.copied
-		first.open()
+		first.replaceDisk(first.copied)
+	case worse.noDisk && at(5):
+		first.loseDisk()
 	case worse.cleared && at(6):
 		w.clear(first.desks[0])
 	}
+	w.hint()
 	if w.second != nil && i%16 == 0 {
 		w.second.write()
 	}

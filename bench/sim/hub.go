@@ -27,8 +27,9 @@ type hub struct {
 	backup    int          // entries of the log that a backup has; 0: none
 	epochs    uint64
 
-	ops    map[crdt.OpID]crdt.Digest // every op that ever came, by name
-	stamps map[crdt.OpID]crdt.Stamp
+	ops     map[crdt.OpID]crdt.Digest // every op that ever came, by name
+	stamps  map[crdt.OpID]crdt.Stamp
+	applied []crdt.Op // in any epoch
 }
 
 func newHub(w *world) *hub {
@@ -90,7 +91,11 @@ func (h *hub) commit(commands ...command.Command) state.Result {
 	h.log = append(h.log, b.Bytes())
 	h.w.trace.mix(uint64(len(h.log)), h.log[len(h.log)-1])
 	h.w.private(h.log[len(h.log)-1])
+	before, _ := h.machine.Pact(pactName) // zero before there is one
 	res := h.apply(h.machine, len(h.log))
+	if after, _ := h.machine.Pact(pactName); after.Head != before.Head && after.Digest.Registers == before.Digest.Registers {
+		h.w.fail("16 divergence", nil, "a replica that missed entry %d would have the same digest", len(h.log))
+	}
 	for i, c := range commands {
 		if p, ok := c.(*command.Publish); ok {
 			h.causal(p, res.Commands[i].Ops)
@@ -123,7 +128,8 @@ func (h *hub) named(p *command.Publish) {
 	}
 }
 
-// causal checks that an op that was made on another has the greater stamp.
+// causal checks that an op that was made on another has the greater stamp, and that
+// none is further ahead than the bound.
 func (h *hub) causal(p *command.Publish, results []state.OpResult) {
 	for i := range p.Ops {
 		op := &p.Ops[i]
@@ -135,7 +141,10 @@ func (h *hub) causal(p *command.Publish, results []state.OpResult) {
 		if results[i].Outcome != state.OutcomeApplied {
 			continue
 		}
-		h.stamps[op.ID()] = op.Stamp
+		h.stamps[op.ID()], h.applied = op.Stamp, append(h.applied, *op)
+		if ahead := op.Stamp.Millis() - h.w.nowMillis; ahead > driftMaxMillis {
+			h.w.fail("9 bounded clocks", []string{short(op.Key.Record)}, "%s was applied %d ms before its time", op.ID(), ahead)
+		}
 		if before, ok := h.stamps[op.Base.Pred]; ok && op.Stamp <= before {
 			h.w.fail("10 causality", []string{short(op.Key.Record)}, "%s on %s was made on %s and has no greater stamp",
 				op.ID(), op.Key, op.Base.Pred)

@@ -33,7 +33,7 @@ type heldAt struct {
 }
 
 // check asks whether the invariants hold at rest.
-func (w *world) check() {
+func (w *world) check() *final {
 	f := &final{
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
 		links: map[*desk]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*desk]map[heldAt]core.Hold{},
@@ -81,6 +81,8 @@ func (w *world) check() {
 	f.counted()
 	f.belongs()
 	f.bounded()
+	f.durable()
+	return f
 }
 
 // names is what to look for in the trace to learn about a record.
@@ -399,5 +401,16 @@ func (f *final) bounded() {
 	others := len(f.desks) - 1
 	if limit := others * (4*f.truth.acts + 8*excuse); landed > limit {
 		f.fail("8 no echo", nil, "%d fields and comments were written for %d edits, %d doubts and crashes", landed, f.truth.acts, excuse)
+	}
+}
+
+// durable checks that every op which the hub answered as applied stands, or lies under a
+// newer one, whatever the hub lost since.
+func (f *final) durable() {
+	for i := range f.hub.applied {
+		op := &f.hub.applied[i]
+		if r := f.registers[op.Key]; op.Key.Pact == pactName && (r == nil || r.Op.Stamp < op.Stamp) {
+			f.fail("3 durable after ack", f.names(op.Key.Record), "%s on %s was applied, and is gone", op.ID(), op.Key)
+		}
 	}
 }

@@ -98,7 +98,7 @@ func (w *world) private(entry []byte) {
 // echoed checks that an agent says only what people in its own systems wrote,
 // whatever its systems make of that and tell of it.
 func (w *world) echoed(op *crdt.Op) {
-	if op.Key.Type != w.agreed.pact.Record || op.Key.Field.Reserved() || w.plan.terms.policy != "" {
+	if op.Key.Type != w.agreed.pact.Record || op.Key.Field.Reserved() || w.plan.terms.policy != "" || w.retied {
 		return // a policy says again what stands, and merges what others wrote
 	}
 	v, err := crdt.OpenPlain(op.Value)
@@ -134,6 +134,7 @@ func (w *world) act(d *desk) {
 	}
 	p := place{d, keys[min(w.rng.IntN(len(keys)), w.rng.IntN(len(keys)))]} // the older, the busier
 	rec, _ := d.sys.Get(p.key)
+	w.ring(p)
 	if w.plan.terms.leaves && w.rng.IntN(10) == 0 {
 		w.leave(p, &rec)
 		return
@@ -179,6 +180,9 @@ func (w *world) create(d *desk) {
 	if w.rng.IntN(3) == 0 {
 		delete(fields, d.words.description)
 	}
+	if w.plan.sequel == sequelMoved {
+		fields[reference] = value.Text(fmt.Sprint("thing ", w.truth.creates))
+	}
 	parent := w.parent(d)
 	if parent != "" {
 		fields[d.words.parent] = value.Text(string(parent))
@@ -193,6 +197,7 @@ func (w *world) create(d *desk) {
 	}
 	w.truth.acts++
 	w.truth.creates++
+	w.ring(p)
 	w.logf(p, "somebody creates %v", fields)
 }
 

@@ -26,6 +26,7 @@ type plan struct {
 	actions int
 	terms   terms
 	worse   disasters
+	sequel  sequel
 }
 
 // deskPlan is one system: what it can do, and what goes wrong with it.
@@ -157,6 +158,9 @@ func (p plan) String() string {
 		{p.worse.oldDisk, "older disk of the first agent"},
 		{p.worse.cleared, "first system cleared"},
 		{p.worse.second, "a second pact"},
+		{p.worse.noDisk, "lost disk of the first agent"},
+		{p.worse.hints, "webhooks"},
+		{p.sequel != "", string(p.sequel)},
 	} {
 		if w.on {
 			words = append(words, w.name)

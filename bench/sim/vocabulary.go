@@ -58,7 +58,7 @@ func vocabularies() []*vocabulary {
 				{Name: "title", Kind: connectors.FieldText, Required: true},
 				field("description", connectors.FieldRichText),
 				enum("status", "new", "open", "waiting", "done"), enum("priority", "low", "normal", "high", "urgent"),
-				field("due", connectors.FieldDate), field("notes", connectors.FieldText),
+				field("due", connectors.FieldDate), field("notes", connectors.FieldText), field(reference, connectors.FieldText),
 				field("labels", connectors.FieldSet), field("stock", connectors.FieldNumber), field("parent", connectors.FieldLink), field(audience, connectors.FieldText),
 			},
 		},
@@ -70,7 +70,7 @@ func vocabularies() []*vocabulary {
 				{Name: "subject", Kind: connectors.FieldText, Required: true},
 				field("details", connectors.FieldRichText),
 				enum("state", "Open", "Pending", "On hold", "Solved"), field("level", connectors.FieldNumber),
-				field("deadline", connectors.FieldDate), field("memo", connectors.FieldText),
+				field("deadline", connectors.FieldDate), field("memo", connectors.FieldText), field(reference, connectors.FieldText),
 				field("tags", connectors.FieldSet), field("quantity", connectors.FieldNumber), field("belongs_to", connectors.FieldLink), field(audience, connectors.FieldText),
 			},
 		},
@@ -82,7 +82,7 @@ func vocabularies() []*vocabulary {
 				{Name: "name", Kind: connectors.FieldText, Required: true},
 				field("text", connectors.FieldRichText),
 				enum("column", "Inbox", "Triage", "Doing", "Parked", "Done"), enum("flag", "red", "none", "blue", "pink"),
-				field("until", connectors.FieldDate), field("scratch", connectors.FieldText),
+				field("until", connectors.FieldDate), field("scratch", connectors.FieldText), field(reference, connectors.FieldText),
 				field("marks", connectors.FieldSet), field("amount", connectors.FieldNumber), field("within", connectors.FieldLink), field(audience, connectors.FieldText), field("lane", connectors.FieldText),
 			},
 		},
@@ -98,16 +98,13 @@ type agreed struct {
 	bindings []*binding.Binding
 }
 
-// load reads the files; with links, records also say which one they belong to.
-func load(links bool) (*agreed, error) {
-	read := func(name, parent string) ([]byte, error) {
+// load reads the files; the pact and each binding get more lines behind their fields.
+func load(more string, bound func(*vocabulary) string) (*agreed, error) {
+	read := func(name, lines string) ([]byte, error) {
 		src, err := files.ReadFile(path.Join("world", name))
-		if links { // fields come last in every file
-			src = append(src, "  parent: "+parent+"\n"...)
-		}
-		return src, err
+		return append(src, lines...), err
 	}
-	src, err := read("pact.yaml", "{type: link}")
+	src, err := read("pact.yaml", more)
 	if err != nil {
 		return nil, err
 	}
@@ -117,7 +114,7 @@ func load(links bool) (*agreed, error) {
 	}
 	a := &agreed{pact: p, document: p.Encode(), second: secondPact(p)}
 	for _, v := range vocabularies() {
-		if src, err = read(v.file, v.parent); err != nil {
+		if src, err = read(v.file, bound(v)); err != nil {
 			return nil, err
 		}
 		b, findings := binding.Load(v.file, src, p)

@@ -17,13 +17,14 @@ import (
 const startMillis int64 = 1_767_225_600_000
 
 // Lab holds what all runs share. It is immutable; runs may go on beside each other.
-type Lab struct{ plain, linked *agreed }
+type Lab struct{ plain, linked, keyed *agreed }
 
 // NewLab compiles the pact and the bindings.
 func NewLab() (*Lab, error) {
-	plain, err := load(false)
-	linked, linkedErr := load(true)
-	return &Lab{plain, linked}, errors.Join(err, linkedErr)
+	plain, err := load("", func(*vocabulary) string { return "" })
+	linked, linkedErr := load("  parent: {type: link}\n", func(v *vocabulary) string { return "  parent: " + v.parent + "\n" })
+	keyed, keyedErr := load("  reference: {type: text, required: true}\nkey: [reference]\n", func(*vocabulary) string { return "  reference: reference\n" })
+	return &Lab{plain, linked, keyed}, errors.Join(err, linkedErr, keyedErr)
 }
 
 // Options of a run.
@@ -70,10 +71,12 @@ type world struct {
 	rng       *rand.Rand
 	nowMillis int64
 	chaos     bool
+	retied    bool // records were moved or merged: values are said again by whoever has them
 	hub       *hub
 	agents    []*agent
 	desks     []*desk
-	late      []sent // batches of sessions that are over
+	late      []sent  // batches of sessions that are over
+	hints     []place // webhooks on their way
 	truth     *truth
 	trace     *trace
 	second    *second // nil: no other pact
@@ -95,6 +98,10 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	}
 	w.agreed = w.agreed.under(w.plan.terms.policy)
 	w.plan.disasters(chance(seed, 1<<34))
+	w.plan.losses(chance(seed, 1<<36))
+	if w.plan.sequel = drawSequel(seed, &w.plan); w.plan.sequel == sequelMoved {
+		w.agreed = l.keyed
+	}
 	res.Seed, res.World = seed, w.plan.String()
 	res.actions, res.mishaps = w.plan.actions, len(w.plan.mishaps())
 	w.plan.without(o.Script.Without)
@@ -120,8 +127,9 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	w.play()
 	w.heal()
 	w.rest()
-	w.check()
+	f := w.check()
 	w.sweep()
+	f.goOn()
 	return res
 }
 
@@ -228,10 +236,13 @@ func (w *world) lull() {
 	}
 }
 
+// actsPercent of what happens is done by people.
+const actsPercent = 8
+
 func (w *world) happen(a *agent, k int) {
 	d := a.desks[w.rng.IntN(len(a.desks))]
 	switch {
-	case k < 8:
+	case k < actsPercent:
 		w.act(d)
 	case k < 18:
 		a.list(d, 1+w.rng.IntN(5))

@@ -6,6 +6,7 @@ metadata: {name: tickets, version: 1}
 members: [acme, globex, initech]
 record: ticket
 delete: {grant: [acme]}
+merge: {grant: [acme, globex, initech]}
 fields:
   title:       {type: text, max: 255, required: true}
   description: {type: richtext}
