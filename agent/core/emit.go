@@ -37,6 +37,10 @@ type draft struct {
 	why    string // code for the journal, "" for an edit by somebody
 }
 
+// clampedMin is how far in the future an edit must be dated for the journal to tell that it
+// was clamped; less is the error of any clock.
+const clampedMin = 5 * time.Second
+
 // say numbers a draft and puts it into the outbox. ok is false if it cannot be
 // said at all; the reason is a hold.
 func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
@@ -81,9 +85,13 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 	if s.listen {
 		s.said = append(s.said, op)
 	}
+	note := ""
+	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampedMin {
+		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
+	}
 	s.line(d.key.Pact, d.key.Record, journal.Line{
 		What: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
-		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.why,
+		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.why, Note: note,
 	})
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Birth: d.base.Birth}, true, nil
 }
