@@ -134,6 +134,9 @@ type Record struct {
 	Attachments []Entry
 	// History has the field changes, oldest first, if Capabilities.History.
 	History []Change
+	// Workflows by local field, as far as the system tells them for this record and
+	// account: whole, only the next steps, or not at all. Read-only.
+	Workflows map[string]Workflow
 }
 
 // Change is one entry of a system's own history: one field, one moment.

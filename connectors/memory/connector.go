@@ -191,6 +191,7 @@ func (c *Connector) Read(ctx context.Context, key connectors.Key) (connectors.Re
 	}
 	rec := c.s.show(r, c.account)
 	rec.Revision = c.s.shown(r)
+	rec.Workflows = c.s.workflows
 	if !c.s.caps.Comments {
 		rec.Comments = nil
 	}

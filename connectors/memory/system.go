@@ -81,6 +81,8 @@ type System struct {
 	changes uint64 // last history entry or comment anywhere
 	due     []answer
 	counts  Counts
+
+	workflows map[string]connectors.Workflow // by field; replaced, never changed
 }
 
 // record is a ticket. Its actors have only a name; who is Self depends on the

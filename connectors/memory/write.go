@@ -109,6 +109,9 @@ func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*reco
 		if err := c.validate(call, name, w.Fields[name]); err != nil {
 			return nil, false, err
 		}
+		if !s.moves(r, name, w.Fields[name]) {
+			return nil, false, c.fail(connectors.ClassInvalid, call, name, "the workflow has no such transition")
+		}
 	}
 	if err := c.validateRequired(call, w); err != nil {
 		return nil, false, err

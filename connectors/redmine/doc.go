@@ -12,6 +12,8 @@
 //	            parents_keep: which of priority, due_date and done_ratio an issue with
 //	            children has of its own ("priority,due_date"); the administration's settings
 //	            for parent tasks say "Independent of subtasks" there. Without it: none
+//	            workflow: "ask" lets each read ask which statuses may come next for that
+//	            issue (Redmine 5), which is all that the API tells of a workflow
 //
 // # What the account needs
 //

@@ -81,6 +81,18 @@ func (i issue) custom(id int) string {
 	return ""
 }
 
+// workflows has the next steps of the issue's status, if they were told.
+func (i issue) workflows() map[string]connectors.Workflow {
+	if i.Allowed == nil {
+		return nil
+	}
+	var next []string
+	for _, status := range i.Allowed {
+		next = append(next, status.Name)
+	}
+	return map[string]connectors.Workflow{fieldStatus: {i.Status.Name: next}}
+}
+
 type journal struct {
 	ID      int       `json:"id"`
 	User    named     `json:"user"`
@@ -109,7 +121,11 @@ func (c *client) Read(ctx context.Context, key connectors.Key) (connectors.Recor
 	if err != nil {
 		return connectors.Record{}, err
 	}
-	i, err := c.get(ctx, op, n, key, "journals,attachments,children")
+	include := "journals,attachments,children"
+	if c.workflow {
+		include += ",allowed_statuses"
+	}
+	i, err := c.get(ctx, op, n, key, include)
 	if err != nil {
 		return connectors.Record{}, err
 	}
@@ -118,6 +134,7 @@ func (c *client) Read(ctx context.Context, key connectors.Key) (connectors.Recor
 		return rec, err
 	}
 	rec.Partial = c.partial(i, r)
+	rec.Workflows = i.workflows()
 	err = c.addWork(ctx, op, n, &rec)
 	rec.Revision += entriesMark(&rec)
 	return rec, err

@@ -41,6 +41,7 @@ type client struct {
 	project     string
 	correlation string // name of the custom field
 	activity    string // of time entries; "" if there are none for us
+	workflow    bool   // reads ask which statuses may come next
 	now         func() time.Time
 	parentsKeep map[string]bool // derived fields that parents have of their own
 	names       directory
@@ -56,6 +57,15 @@ func open(s connectors.Settings) (connectors.Connector, error) {
 		return nil, &connectors.Error{
 			Class: connectors.ClassInvalid, System: s.Name, Op: "open", Field: "scope.project",
 			Message: "name the project's identifier",
+		}
+	}
+	switch s.Options["workflow"] {
+	case "":
+	case "ask":
+		c.workflow = true
+	default:
+		return nil, &connectors.Error{
+			Class: connectors.ClassInvalid, System: s.Name, Op: "open", Field: "options.workflow", Message: "write ask, or remove it",
 		}
 	}
 	var ok bool
