@@ -62,6 +62,7 @@ const (
 	CodeInvalid    = "value.invalid"    // the pact's field does not allow it
 	CodeNotShown   = "value.not_shown"  // the system did not show the field; means nothing
 	CodeExpression = "value.expression" // an expression failed
+	CodeNoPath     = "value.no_path"    // the workflow does not lead there
 	CodeSize       = "value.size"       // too much for an expression
 )
 
@@ -83,6 +84,7 @@ type Binding struct {
 	names    []crdt.Field // sorted keys of fields
 	logs     []LogRule    // in order of the file
 	tests    []testCase
+	refers   bool // a rule reads the record's number or URL
 }
 
 // Name returns the binding's own name.

@@ -21,6 +21,7 @@ type testCase struct {
 	receive map[crdt.Field]value.Value
 	sent    map[crdt.Field]value.Value // nil: not asked
 	writes  map[string]value.Value     // nil: not asked
+	steps   map[string][]string        // by field of the pact
 	enters  *bool
 	entry   connectors.Entry
 	log     LogRule // of entry
@@ -35,6 +36,7 @@ type caseFile struct {
 	Expect  struct {
 		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"fields of the pact as they are sent"`
 		Writes yamlfile.Node `yaml:"writes" as:"shown" doc:"exactly what is written to the system; {} is nothing"`
+		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"field of the pact with via: the local statuses that are written, in their order"`
 		Enters *bool         `yaml:"enters" doc:"whether the record matches"`
 		Leaves *bool         `yaml:"leaves" doc:"whether the entry travels"`
 	} `yaml:"expect,required" doc:"what is to come of it, at least one of them"`
@@ -69,13 +71,13 @@ func (l *loader) tests(n yamlfile.Node) []testCase {
 		at := item.Position()
 		c := testCase{
 			name: in.Name, doc: l.doc, path: item.Path, line: at.Line, column: at.Column, local: l.values(in.Local), enters: in.Expect.Enters,
-			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent),
+			receive: l.pactValues(in.Receive), sent: l.pactValues(in.Expect.Sent), steps: l.statuses(in.Expect.Steps),
 		}
 		if in.Expect.Writes.Shape() != yamlfile.Absent {
 			c.writes = l.values(in.Expect.Writes)
 		}
 		l.entry(item, &in, &c)
-		if c.sent == nil && c.writes == nil && c.enters == nil && c.leaves == nil {
+		if c.sent == nil && c.writes == nil && c.enters == nil && c.leaves == nil && len(c.steps) == 0 {
 			item.Fail("binding.test", "state under expect what is sent, what it writes, whether it enters, or whether the entry leaves", "the case expects nothing")
 		}
 		out = append(out, c)

@@ -2,6 +2,7 @@ package binding
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -120,6 +121,30 @@ func (p *program) sees(n yamlfile.Node, known ...string) (ok bool) {
 		}
 	}
 	return ok
+}
+
+// mistyped says what is wrong with an expression when the parts of it have these types.
+// Each may also be null.
+func mistyped(source string, parts map[string]*cel.Type) (messages []string) {
+	c, err := newCompiler()
+	if err != nil {
+		return []string{err.Error()}
+	}
+	declared := []cel.EnvOption{cel.Variable("it", itParts())}
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		declared = append(declared, cel.Variable("it."+name, parts[name])) // the longest name counts
+	}
+	env, err := c.base.Extend(declared...)
+	if err != nil {
+		return []string{err.Error()}
+	}
+	_, issues := env.Compile(source)
+	for _, e := range issues.Errors() {
+		if message, _, _ := strings.Cut(e.Message, "\n"); !strings.Contains(message, "null") {
+			messages = append(messages, message)
+		}
+	}
+	return messages
 }
 
 // Ordinary sizes, for judging an expression before it meets a value.

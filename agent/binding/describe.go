@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -62,6 +63,9 @@ func (a Around) shapes() yamlfile.Shapes {
 		"on_meet":    yamlfile.Either(yamlfile.Words(meetNewest, meetHold), &yamlfile.Schema{Type: "string", Title: "prefer SITE", Pattern: "^" + preferPrefix + "."}),
 		"direction":  yamlfile.Words(directions...),
 		"format":     yamlfile.Words(markup.Formats()...),
+		"via":        yamlfile.Words(viaTransition),
+		"statuses":   yamlfile.MapOf(yamlfile.ListOf(yamlfile.Either(text, &yamlfile.Schema{Type: "integer"}))).As("lists of statuses"),
+		"settle":     {Type: "string", Title: "time, such as 30s", Pattern: "^([0-9.]+(ms|s|m|h))+$"},
 		"match_by":   yamlfile.Words("email"),
 		"unmapped":   yamlfile.Words(unmappedWords...),
 		"size":       yamlfile.Either(&yamlfile.Schema{Type: "string", Pattern: "^[0-9]+ ?([KMG]iB)?$"}, &yamlfile.Schema{Type: "integer", Minimum: one}).As("size, such as 25 MiB"),
@@ -154,7 +158,7 @@ func cells(cell *yamlfile.Schema) *yamlfile.Schema {
 // localNames are the system's own fields, with what its people call them.
 func localNames(system *connectors.Schema) *yamlfile.Schema {
 	out := &yamlfile.Schema{Type: "string"}
-	for _, f := range system.Fields {
+	for _, f := range slices.Concat(system.Fields, references) {
 		out.Enum = append(out.Enum, f.Name)
 		out.Notes = append(out.Notes, localNote(f))
 	}
@@ -215,7 +219,10 @@ func options(system *connectors.Schema) *yamlfile.Schema {
 				Required:   []string{"field"},
 				Properties: yamlfile.Properties{{Name: "field", Schema: &yamlfile.Schema{Const: f.Name}}},
 			},
-			Then: &yamlfile.Schema{Properties: yamlfile.Properties{{Name: "map", Schema: yamlfile.MapOf(cells(values))}}},
+			Then: &yamlfile.Schema{Properties: yamlfile.Properties{
+				{Name: "map", Schema: yamlfile.MapOf(cells(values))},
+				{Name: "workflow", Schema: yamlfile.MapOf(yamlfile.ListOf(values))},
+			}},
 		})
 	}
 	return out

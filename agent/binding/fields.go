@@ -1,7 +1,6 @@
 package binding
 
 import (
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -13,10 +12,10 @@ import (
 )
 
 type fieldFile struct {
-	Field     string        `yaml:"field" as:"local" doc:"the local field"`
+	Field     string        `yaml:"field" as:"local" doc:"the local field; $number and $url are what people call the record here, and its page"`
 	Fields    []string      `yaml:"fields" as:"local" doc:"several local fields that are one in the pact; map, or read and write, say how"`
 	Direction Direction     `yaml:"direction" as:"direction" doc:"both (the default), send (only from here), receive (only to here). One way only where the pact names the writer"`
-	Format    string        `yaml:"format" as:"format" doc:"how the system writes a richtext; without it the text crosses as it stands"`
+	Format    string        `yaml:"format" as:"format" doc:"how the system writes a richtext or a comment; without it the text crosses as it stands"`
 	MatchBy   string        `yaml:"match_by" as:"match_by" doc:"how a person is found in the system; every person needs it"`
 	People    yamlfile.Node `yaml:"people" as:"people" doc:"who is who where addresses differ: a table, or the path of a file of kind People"`
 	Map       yamlfile.Node `yaml:"map" as:"map" doc:"value of the pact: local value. Of a list the first is written and all are read; {write: VALUE} is written and never read; with several local fields a value is a list with one element for each"`
@@ -31,9 +30,11 @@ type fieldFile struct {
 	Max    yamlfile.Node `yaml:"max" as:"size" doc:"largest attachment that travels; 100 MiB without it"`
 	// Of sets.
 	Except yamlfile.Node `yaml:"except" as:"elements" doc:"elements of a set that stay at home"`
+	// Of single values.
+	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
+	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
+	Settle   yamlfile.Node `yaml:"settle" as:"settle" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
 	// Of the language, but not executed: refused, so that no file pretends.
-	Via       yamlfile.Node `yaml:"via" as:"-"`
-	Settle    yamlfile.Node `yaml:"settle" as:"-"`
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }
 
@@ -45,23 +46,6 @@ const (
 )
 
 var unmappedWords = []string{unmappedHold, unmappedKeep, unmappedClear}
-
-// notExecuted says of each key of the language that no agent executes what to do
-// instead.
-func notExecuted(in *fieldFile) map[string]struct {
-	node    yamlfile.Node
-	instead string
-} {
-	type key = struct {
-		node    yamlfile.Node
-		instead string
-	}
-	return map[string]key{
-		"via":       {in.Via, "remove the key; a status that the workflow does not allow is held, with the system's own words"},
-		"settle":    {in.Settle, "remove the key; a value travels as soon as it is saved"},
-		"transform": {in.Transform, "use map, or read and write; scripts are left out, since nothing here could bound their memory"},
-	}
-}
 
 func (l *loader) fields(n yamlfile.Node) {
 	if !n.Want(yamlfile.Mapping) {
@@ -91,11 +75,10 @@ func (l *loader) fields(n yamlfile.Node) {
 
 // common checks what all kinds of fields share.
 func (l *loader) common(n yamlfile.Node, f *pact.Field, in *fieldFile) bool {
-	for _, key := range slices.Sorted(maps.Keys(notExecuted(in))) {
-		if later := notExecuted(in)[key]; later.node.Shape() != yamlfile.Absent {
-			later.node.FailKey("binding.unsupported", later.instead, "%s is not available: no agent would do it", key)
-			later.node.FixedWithout()
-		}
+	if in.Transform.Shape() != yamlfile.Absent {
+		in.Transform.FailKey("binding.unsupported", "use map, or read and write; scripts are left out, since nothing here could bound their memory",
+			"transform is not available: no agent would do it")
+		in.Transform.FixedWithout()
 	}
 	if (in.Field == "") == (len(in.Fields) == 0) {
 		n.Fail("binding.local_field", "state field: LOCAL_FIELD", "names no local field, or both field and fields")
@@ -213,6 +196,9 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	if in.With.Shape() != yamlfile.Absent {
 		r.with = l.with(f, in.With)
 	}
+	l.via(n, r, in)
+	l.settle(r, in)
+	l.reference(n, r)
 	l.b.addField(f.Name, r)
 }
 

@@ -1,6 +1,7 @@
 package binding
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
@@ -38,7 +39,7 @@ type file struct {
 }
 
 type systemFile struct {
-	Name      string            `yaml:"name,required" doc:"name of the system in the agent's file"`
+	Name      string            `yaml:"name" doc:"name of the system in the agent's file; without it that of the connector"`
 	Connector string            `yaml:"connector" as:"connector" doc:"connector that the binding was written for"`
 	Object    string            `yaml:"object" doc:"kind of local record, for people: issue, ticket"`
 	Scope     map[string]string `yaml:"scope" doc:"part of the system that is shared, in the connector's words: project, queue"`
@@ -92,6 +93,9 @@ func LoadFrom(name string, src []byte, from Sources) (*Binding, []Finding) {
 	}}
 	if c := in.System.Connector; c != "" && from.Connectors != nil && !slices.Contains(from.Connectors, c) {
 		doc.Fail("binding.connector", "/system/connector", yamlfile.DidYouMean(c, from.Connectors), "there is no connector %q", c)
+	}
+	if l.b.system.Name = cmp.Or(in.System.Name, in.System.Connector); l.b.system.Name == "" {
+		doc.Fail("binding.system", "/system", "state name: as the agent's file calls it", "names neither a system nor a connector")
 	}
 	if l.choosePact(in.Pact, from.Pacts) {
 		l.header(&in)

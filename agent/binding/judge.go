@@ -62,6 +62,7 @@ func (b *Binding) judge() ([]Result, map[string]bool) {
 		j.match()
 		j.sent()
 		j.writes()
+		j.steps()
 		j.leaves()
 		out = append(out, Result{Name: c.name, File: c.doc.File, Line: c.line, Failures: j.out})
 	}
@@ -127,6 +128,24 @@ func (j *judge) writes() {
 	for _, name := range slices.Sorted(maps.Keys(writes)) {
 		if _, ok := c.writes[name]; !ok {
 			j.fail("/expect/writes", name, "", writes[name].String(), "writes %s as %s, want nothing", name, writes[name])
+		}
+	}
+}
+
+// steps judges the ways of statuses.
+func (j *judge) steps() {
+	for _, name := range slices.Sorted(maps.Keys(j.c.steps)) {
+		f, want, path := crdt.Field(name), j.c.steps[name], yamlfile.Join("/expect/steps", name)
+		v, arrives := j.c.receive[f]
+		if !arrives || !j.b.Walks(f) {
+			j.fail(path, name, "", "", "%s is not received via transition", name)
+			continue
+		}
+		j.used(f, v)
+		if got, p := j.b.steps(f, v, j.c.local); p != nil {
+			j.fail(path, name, fmt.Sprint(want), "", "%s", p.Message)
+		} else if !slices.Equal(got, want) {
+			j.fail(path, name, fmt.Sprint(want), fmt.Sprint(got), "got %q, want %q", got, want)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -22,10 +23,11 @@ type LogRule struct {
 	direction Direction
 	send      *program // nil means every entry that is not internal
 	// internal: the send expression decides about internal comments too, since it
-	// looks at it.internal.
+	// looks at it.internal and the pact's class allows them.
 	internal bool
 	byline   *program // nil means "name (site):"
 	bytesMax int64    // of an attachment
+	text     *rule    // of a comment with a format, else nil
 }
 
 // Field returns the pact's log field.
@@ -48,7 +50,7 @@ func (r LogRule) Sends(c connectors.Entry) (bool, *Problem) {
 		return false, nil
 	}
 	if r.send == nil {
-		return true, nil
+		return r.legible(c)
 	}
 	author := map[string]value.Value{"name": value.Text(c.Author.Name), "email": value.Text(c.Author.Email)}
 	v, p := r.send.eval(value.Map(map[string]value.Value{
@@ -60,8 +62,30 @@ func (r LogRule) Sends(c connectors.Entry) (bool, *Problem) {
 		return false, p
 	case v.Kind() != value.KindBool:
 		return false, &Problem{Code: CodeExpression, Message: fmt.Sprintf("send: gives %s, want bool", v.Kind())}
+	case !v.AsBool():
+		return false, nil
 	}
-	return v.AsBool(), nil
+	return r.legible(c)
+}
+
+// legible reports whether an entry has the format that the binding states.
+func (r LogRule) legible(c connectors.Entry) (bool, *Problem) {
+	if r.text == nil {
+		return true, nil
+	}
+	_, p := r.text.fromMarkup(value.Text(c.Body))
+	return p == nil, p
+}
+
+// Text returns the body of a local entry as the pact has it: CommonMark where the binding
+// states a format. What cannot be read so stays as it is, and Sends keeps it.
+func (r LogRule) Text(body string) string {
+	if r.text != nil {
+		if v, p := r.text.fromMarkup(value.Text(body)); p == nil {
+			return v.AsText()
+		}
+	}
+	return body
 }
 
 // kindOf is "work" for a worklog, "file" for an attachment, "note" for an internal comment, otherwise
@@ -80,7 +104,7 @@ func (r LogRule) kindOf(c connectors.Entry) string {
 
 // Body renders the text of somebody elsewhere: the byline, an empty line, the text;
 // of a worklog all on one line, since many systems keep no more. The same entry
-// always has the same body.
+// always has the same body. With a format, byline and text are CommonMark and are translated.
 func (r LogRule) Body(author string, site crdt.Site, body string) string {
 	byline := author + " (" + string(site) + "):"
 	if r.byline != nil {
@@ -95,10 +119,14 @@ func (r LogRule) Body(author string, site crdt.Site, body string) string {
 	switch {
 	case r.log == connectors.LogWorklogs:
 		return strings.Join(strings.Fields(byline+" "+body), " ")
-	case byline == "":
-		return body
+	case byline != "":
+		body = byline + "\n\n" + body
 	}
-	return byline + "\n\n" + body
+	if r.text != nil {
+		// It cannot fail: the format is known, and values are far below markup.BytesMax.
+		body, _ = markup.Write(r.text.format, body, "")
+	}
+	return body
 }
 
 // LogOf is the system's log behind a field of the pact.
@@ -156,8 +184,8 @@ func (l *loader) bytesMax(rule *LogRule, in *fieldFile) {
 
 func (l *loader) log(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	log := LogOf(f.Type)
-	for _, other := range []yamlfile.Node{in.Map, in.With, in.Read, in.Write} {
-		if other.Shape() != yamlfile.Absent {
+	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "settle"} {
+		if other, stated := n.Get(key); stated {
 			other.Fail("binding.comments", "remove the key", "a log has no such rule")
 		}
 	}
@@ -169,11 +197,16 @@ func (l *loader) log(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 		n.Fail("binding.comments", "keep one of them", "%s are bound twice: also to %s", log, l.b.logs[i].field)
 		return
 	}
+	text := &rule{field: f, locals: []string{in.Field}}
 	rule := LogRule{field: f.Name, log: log, direction: in.Direction, bytesMax: fileBytesMax}
+	if in.Format != "" && l.format(n, text, in) {
+		rule.text = text
+	}
 	l.bytesMax(&rule, in)
 	if in.Send.Shape() != yamlfile.Absent {
 		rule.send = l.compiler.compile(in.Send, "send", itParts(), cel.BoolType)
 		rule.internal = rule.send.sees(in.Send, sendParts(log)...) && (rule.send.selects("internal") || rule.send.selects("kind"))
+		rule.internal = rule.internal && f.Visibility != pact.VisibilityPublic
 	}
 	if in.Byline.Shape() != yamlfile.Absent {
 		rule.byline = l.compiler.compile(in.Byline, "byline", itParts(), cel.StringType)

@@ -22,7 +22,7 @@ func (l *loader) format(n yamlfile.Node, r *rule, in *fieldFile) bool {
 		known = append(known, string(f))
 	}
 	switch {
-	case r.field.Type != pact.TypeRichText:
+	case r.field.Type != pact.TypeRichText && r.field.Type != pact.TypeComments:
 		l.doc.Fail("binding.format", path, "remove the key, or make the pact's field richtext", "%s has no markup", r.field.Type)
 		if word, ok := n.Get("format"); ok {
 			word.FixedWithout()

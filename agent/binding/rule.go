@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -29,6 +31,9 @@ type rule struct {
 	read      *program
 	write     *program
 	with      map[string]map[string]value.Value // by pact value
+	walks     bool                              // via: transition
+	workflow  connectors.Workflow               // as the file states it
+	settle    time.Duration
 }
 
 func (r *rule) blame(p *Problem) *Problem {

@@ -23,6 +23,12 @@ func (b *Binding) CheckSchema(schema connectors.Schema) []Finding {
 		c.fields[f.Name] = f
 		c.names = append(c.names, f.Name)
 	}
+	if b.refers {
+		for _, f := range references {
+			c.fields[f.Name] = f
+		}
+	}
+	c.typed("/match", b.match)
 	for _, name := range b.names {
 		c.rule(b.fields[name])
 	}
@@ -91,7 +97,8 @@ func (c *schemaCheck) rule(r *rule) {
 			continue
 		}
 		if r.direction != Send {
-			c.written[name] = true
+			c.written[name] = !r.walks // a create leaves that out
+			c.workflow(r, f)
 			if f.ReadOnly {
 				c.fail("binding.read_only", path, "state direction: send", "the system does not let %q be written", name)
 			}
@@ -105,6 +112,9 @@ func (c *schemaCheck) rule(r *rule) {
 			c.expressions(r, f)
 		}
 	}
+	if len(r.locals) > 1 {
+		c.typed(r.path+"/read", r.read)
+	}
 	for _, label := range slices.Sorted(maps.Keys(r.with)) {
 		extras := r.with[label]
 		for _, name := range slices.Sorted(maps.Keys(extras)) {
@@ -112,6 +122,7 @@ func (c *schemaCheck) rule(r *rule) {
 			if f, ok := c.known(at, name); ok && f.ReadOnly {
 				c.fail("binding.read_only", at, "", "the system does not let %q be written", name)
 			}
+			c.label(at, c.fields[name], extras[name])
 		}
 	}
 }
@@ -140,6 +151,26 @@ func (c *schemaCheck) expressions(r *rule, f connectors.FieldSchema) {
 	}
 	if r.write != nil && !oneOf(r.write.gives, writeTypes(f.Kind)) {
 		c.fail("binding.expression", r.path+"/write", convert, "write gives %s, but %q is %s", r.write.gives, f.Name, f.Kind)
+	}
+}
+
+// typed compiles anew an expression whose it.NAME are local fields, each with the type
+// that it has there. p may be nil.
+func (c *schemaCheck) typed(path string, p *program) {
+	if p == nil {
+		return
+	}
+	types := map[string]*cel.Type{}
+	for _, part := range p.parts() {
+		if types[part.name] == nil {
+			f, _ := c.known(path, part.name)
+			types[part.name] = localType(f.Kind)
+		}
+	}
+	n, _ := c.b.doc.Get(path)
+	source, _ := n.Text()
+	for _, message := range mistyped(source, types) {
+		c.fail("binding.expression", path, "compare with a value of the field's own type, or convert with string(), int()", "%s: %s", p.what, message)
 	}
 }
 

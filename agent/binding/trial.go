@@ -52,7 +52,7 @@ func (b *Binding) Try(local map[string]value.Value, arriving map[crdt.Field]valu
 		if r.direction != Send && (told || p == nil) {
 			t.Arriving = v
 			t.Writes, p = b.Put(name, v, local)
-			if p == nil {
+			if p == nil && !r.walks { // else a create leaves it out
 				t.Fresh, p = b.Put(name, v, nil)
 			}
 			t.Refused = b.blamed(r, p)

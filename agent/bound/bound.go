@@ -34,6 +34,11 @@ func (b bound) Put(f crdt.Field, v value.Value, local map[string]value.Value) (m
 	return writes, problem(p)
 }
 
+func (b bound) Step(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *core.Problem) {
+	writes, p := b.Binding.Step(f, goal, rec, passed)
+	return writes, problem(p)
+}
+
 // Merge implements core.Merger.
 func (b bound) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
 	v, p := b.Binding.Merge(f, had, before, after)

@@ -2,6 +2,7 @@ package core_test
 
 import (
 	"slices"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/connectors"
@@ -129,4 +130,15 @@ func (testLog) Sends(c connectors.Entry) (bool, *core.Problem) {
 
 func (testLog) Body(author string, site crdt.Site, body string) string {
 	return author + " (" + string(site) + "):\n" + body
+}
+
+func (testLog) Text(body string) string { return body }
+
+func (testBinding) Walks(crdt.Field) bool                              { return false }
+func (testBinding) Settle(crdt.Field) time.Duration                    { return 0 }
+func (testBinding) Refers(crdt.Field) bool                             { return false }
+func (testBinding) Referred(rec *connectors.Record) *connectors.Record { return rec }
+
+func (testBinding) Step(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *core.Problem) {
+	return goal, nil
 }

@@ -44,8 +44,24 @@ func (s *step) capture(v *view, f crdt.Field) error {
 	}
 	sh := v.sh.Fields[f]
 	if sh.Shown != nil && equalTuple(shown, sh.Shown) {
+		if sh.Draft != nil { // it was taken back
+			s.image(v, f, shown, sh.Version)
+		}
 		return s.crossed(v, f, false)
 	}
+	if sh.Draft == nil && v.atStop(f, shown) && !person(v, b.Locals(f)) { // a step that came late
+		s.stopped(v, f, shown, s.systemNow(v.ahead))
+		return nil
+	}
+	if waits, err := s.drafting(v, f, shown); err != nil || waits {
+		return err
+	}
+	return s.captureChange(v, f, shown)
+}
+
+// captureChange takes in a field that shows something else than its shadow.
+func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
+	b, sh := v.sys.Binding, v.sh.Fields[f]
 	val, problem := b.Get(f, shown)
 	if problem != nil {
 		return s.unsaid(v, f, problem)
@@ -72,7 +88,7 @@ func (s *step) capture(v *view, f crdt.Field) error {
 		s.image(v, f, shown, sh.Version) // rule 7
 		return s.crossed(v, f, true)
 	}
-	when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, v.sh.Updated)
+	when := v.edited(f, shown)
 	if sh.Shown == nil && sh.Version.ID.IsZero() {
 		return s.meet(v, f, shown, val, &want, when)
 	}
@@ -108,6 +124,9 @@ func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) 
 	locals := v.sys.Binding.Locals(f)
 	if !recorded(&v.sys.Capabilities, locals) || sh.Shown == nil && sh.Version.ID.IsZero() {
 		return false
+	}
+	if sh.Draft != nil {
+		return false // it began as somebody's edit
 	}
 	last, ok := lastChange(v.rec.History, locals)
 	if !ok || !last.New.Equal(shown[last.Field]) {
@@ -168,7 +187,11 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 	}
 	wanted, ok := readable(v.pact, want)
 	local := false
-	switch v.sys.OnMeet {
+	policy := v.sys.OnMeet
+	if v.sys.Binding.Refers(f) {
+		policy = MeetLocal // nobody else knows it better
+	}
+	switch policy {
 	case MeetLocal:
 		local = !val.IsNull()
 	case MeetPact:
@@ -273,6 +296,10 @@ func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when m
 // image notes that shown is an image of version.
 func (s *step) image(v *view, f crdt.Field, shown tuple, version shadow.Version) {
 	sh := v.sh.Fields[f]
+	if version.ID != sh.Version.ID {
+		sh.Walk = nil
+	}
+	sh.Draft = nil
 	sh.Shown, sh.Version = shown, version
 	v.sh.Fields[f] = sh
 	s.touch(v.system, v.sh)

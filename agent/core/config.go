@@ -99,6 +99,18 @@ type Binding interface {
 	// Logs are the rules for the pact's logs that the binding maps, one for each
 	// local log.
 	Logs() []LogRule
+
+	// Walks reports whether f is a status, in one local field, that is reached by
+	// transitions. Step returns the next write on the way to goal, which Put gave,
+	// through none of the statuses passed.
+	Walks(f crdt.Field) bool
+	Step(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
+	// Settle is how long a local value of f must stand before it travels, at most an hour.
+	Settle(f crdt.Field) time.Duration
+	// Refers reports whether f is made of the record's number or URL, which Referred
+	// puts among the fields of a copy of rec.
+	Refers(f crdt.Field) bool
+	Referred(rec *connectors.Record) *connectors.Record
 }
 
 // Merger is a Binding with fields that show less than the pact has.
@@ -119,6 +131,8 @@ type LogRule interface {
 	Receives() bool
 	// BytesMax bounds an attachment, in either direction.
 	BytesMax() int64
+	// Text is the body of a local entry in the pact's markup.
+	Text(body string) string
 	// Body renders the text of an entry from elsewhere, with its byline.
 	Body(author string, site crdt.Site, body string) string
 }

@@ -205,7 +205,7 @@ func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
 			}
 			continue
 		}
-		if val.IsNull() || len(writes) == 0 {
+		if val.IsNull() || len(writes) == 0 || b.Walks(f) { // a status walks from where the system begins
 			continue
 		}
 		version, err := s.versionOf(&r)

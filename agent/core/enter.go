@@ -1,6 +1,7 @@
 package core
 
 import (
+	"errors"
 	"maps"
 	"slices"
 
@@ -46,11 +47,19 @@ func (s *step) enter(v *view) error {
 		}
 		return s.takeIn(v.system, v.rec, v.ahead)
 	}
+	return s.admit(v)
+}
+
+// admit links an unlinked record that no open create of ours made, or lets it be born.
+func (s *step) admit(v *view) error {
 	id, known, err := s.which(v)
 	if err != nil {
 		return err
 	}
 	in, problem := v.sys.Binding.Enters(v.rec.Fields)
+	if due := s.ripe(v); in && due > s.now && !v.rec.CreatedBy.Self {
+		return errors.Join(s.stranger(v, false), s.lookAt(v.system, keyItem(v.rec.Key), due))
+	}
 	if known && in && problem == nil {
 		return s.meetKey(v, id)
 	}
@@ -132,10 +141,10 @@ func (s *step) which(v *view) (id crdt.RecordID, known bool, err error) {
 	return s.meant(v, own)
 }
 
-// silent reports whether nothing of this system leaves it.
+// silent reports whether nothing of this system leaves it but the names of its copies.
 func (s *step) silent(v *view) bool {
 	for _, f := range v.sys.Binding.Fields() {
-		if v.sys.Binding.Sends(f) {
+		if v.sys.Binding.Sends(f) && !v.sys.Binding.Refers(f) {
 			return false
 		}
 	}

@@ -21,13 +21,14 @@ type entry struct {
 	atMillis int64
 	content  map[string]value.Value // see contentOf
 	deleted  bool
+	classed  bool // the pact makes every copy internal
 	// standing is the version that says how it stands: of its life if it is deleted,
 	// else of its content.
 	standing crdt.OpID
 }
 
 func (e *entry) text(part string) string { return e.content[part].AsText() }
-func (e *entry) internal() bool          { return e.content["internal"].AsBool() }
+func (e *entry) internal() bool          { return e.classed || e.content["internal"].AsBool() }
 
 // contentOf is what an edit of an entry can change, by the names that the pact has
 // for it. Who wrote it, when, and to which record is told once.
@@ -42,6 +43,13 @@ func contentOf(log connectors.Log, e *connectors.Entry) map[string]value.Value {
 		return map[string]value.Value{"body": value.Text(e.Body), "seconds": value.Int(e.Seconds)}
 	}
 	return map[string]value.Value{"body": value.Text(e.Body), "internal": value.Bool(e.Internal)}
+}
+
+// saidOf is contentOf as the pact gets it.
+func saidOf(rule LogRule, e *connectors.Entry) map[string]value.Value {
+	said := *e
+	said.Body = rule.Text(e.Body)
+	return contentOf(rule.Log(), &said)
 }
 
 // framed names the parts of an entry that are told once.
@@ -66,10 +74,13 @@ func draftOf(rule LogRule, e *entry) connectors.EntryDraft {
 const secondsGrain = 60
 
 // shows reports whether a local entry is what d was to leave, whatever the system
-// did to spaces and line ends.
-func shows(c *connectors.Entry, d *connectors.EntryDraft) bool {
+// did to spaces, line ends and the spelling of a markup that the binding names.
+func (v *view) shows(log connectors.Log, c *connectors.Entry, d *connectors.EntryDraft) bool {
 	apart := c.Seconds - d.Seconds
-	return trimmed(c.Body) == trimmed(d.Body) && -secondsGrain < apart && apart < secondsGrain &&
+	same := trimmed(c.Body) == trimmed(d.Body) || slices.ContainsFunc(v.sys.Binding.Logs(), func(rule LogRule) bool {
+		return rule.Log() == log && rule.Text(c.Body) == rule.Text(d.Body)
+	})
+	return same && -secondsGrain < apart && apart < secondsGrain &&
 		c.Bytes == d.Bytes && spelling(value.Text(c.Name)).Equal(spelling(value.Text(d.Name)))
 }
 
@@ -128,6 +139,7 @@ func (s *step) entry(v *view, rule LogRule, child crdt.RecordID) (e entry, ok bo
 		return e, false, nil
 	}
 	e = entryOf(child, &r, val)
+	e.classed = field.Visibility == pact.VisibilityInternal
 	if l.Deleted {
 		e.deleted, e.standing = true, life.Op.ID()
 	}

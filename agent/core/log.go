@@ -62,7 +62,7 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		return s.compareEntry(v, l, in, c, &tie)
 	}
 	if c.Author.Self {
-		if in != nil && in.Kind == connectors.WriteAppend && in.Log == l.rule.Log() && appended(l.shown, in, c) {
+		if in != nil && in.Kind == connectors.WriteAppend && in.Log == l.rule.Log() && v.appended(in, c) {
 			return nil // it may be that write's, which its answer tells
 		}
 		if matched, err := s.matchOwn(v, l, c); err != nil || matched {
@@ -102,7 +102,7 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 		if err != nil {
 			return false, err
 		}
-		if draft := draftOf(l.rule, e); e.deleted || tied && tie.Key != "" || !shows(c, &draft) {
+		if draft := draftOf(l.rule, e); e.deleted || tied && tie.Key != "" || !v.shows(l.rule.Log(), c, &draft) {
 			continue
 		}
 		return true, s.tie(v, l.rule, c, e.child, digest(e.content))
@@ -131,7 +131,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if err != nil {
 		return err
 	}
-	content := contentOf(rule.Log(), c)
+	content := saidOf(rule, c)
 	when := moment{at: c.At, class: crdt.EvidenceHistory}
 	live := draft{key: at.Sibling(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, when: when, ahead: v.ahead}
 	if !had.IsZero() { // said before by a newer copy of this store, perhaps half

@@ -49,10 +49,10 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		return s.amended(v, l.rule, c, &e, tie)
 	}
 	draft := draftOf(l.rule, &e)
-	if tie.Shown != "" && !shows(c, &draft) {
+	if tie.Shown != "" && !v.shows(tie.Log, c, &draft) {
 		return s.holdEntry(v, l.rule, tie.Child, codeEntryCopy, "somebody changed the copy of an entry from elsewhere; that stays here", true)
 	}
-	if tie.Means == "" || shows(c, &draft) {
+	if tie.Means == "" || v.shows(tie.Log, c, &draft) {
 		tie.Means = digest(e.content)
 	}
 	tie.Shown = shown
@@ -63,7 +63,7 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 // has of it.
 func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie *shadow.Entry) error {
 	sends, problem := rule.Sends(*c)
-	content := contentOf(tie.Log, c)
+	content := saidOf(rule, c)
 	changed := digest(content) != digest(e.content)
 	switch {
 	case problem != nil:
@@ -77,7 +77,7 @@ func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie
 			return err
 		}
 	}
-	tie.Shown, tie.Means = digest(content), digest(content)
+	tie.Shown, tie.Means = digest(contentOf(tie.Log, c)), digest(content)
 	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.free(v.system, e.child, rule.Field()))
 }
 

@@ -105,11 +105,11 @@ func lastEntry(shown []connectors.Entry) string {
 
 // appended reports whether c may be what a write of ours left in the log: by our
 // account, newer than what was shown before it, and of equal content.
-func appended(shown []connectors.Entry, in *intent, c *connectors.Entry) bool {
+func (v *view) appended(in *intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
 		return true
 	}
-	return c.Author.Self && newer(shown, in.Mark, c.Key) && shows(c, &in.Entry)
+	return c.Author.Self && newer(v.rec.Log(in.Log), in.Mark, c.Key) && v.shows(in.Log, c, &in.Entry)
 }
 
 // newer reports whether an entry stands behind mark; if mark is gone, every entry
@@ -136,7 +136,7 @@ func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
 	switch {
 	case in.Kind == connectors.WriteWithdraw && (at < 0 || in.State == stateDone):
 		err = shadow.Untie(s.tx, v.system, v.sh.ID, &tie)
-	case in.Kind == connectors.WriteAmend && at >= 0 && (in.State == stateDone || shows(&shown[at], &in.Entry)):
+	case in.Kind == connectors.WriteAmend && at >= 0 && (in.State == stateDone || v.shows(in.Log, &shown[at], &in.Entry)):
 		tie.Shown, tie.Means = digest(contentOf(in.Log, &shown[at])), in.Means
 		err = shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie)
 	default:
@@ -167,7 +167,7 @@ func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
 		_, tied := ties[c.Key]
 		switch {
 		case tied:
-		case appended(shown, in, c):
+		case v.appended(in, c):
 			key = c.Key
 		case c.Author.Self && newer(shown, in.Mark, c.Key):
 			strange = append(strange, c.Key)

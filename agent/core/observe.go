@@ -22,6 +22,7 @@ type view struct {
 	// restored: the record was deleted here, and is back. returned: it had left the
 	// match, and entered again. links: the binding has fields that name records.
 	restored, returned, links bool
+	drafts                    []crdt.Field // whose edits wait for their settle time
 }
 
 func (v *view) key(f crdt.Field) crdt.Key {
@@ -109,7 +110,7 @@ func (s *step) observed(e Observed) error {
 // takeIn takes one record in: capture, then apply.
 func (s *step) takeIn(system string, rec *connectors.Record, ahead time.Duration) error {
 	sys := s.cfg.Systems[system]
-	v := &view{system: system, sys: sys, pact: s.pactOf(system), rec: rec, ahead: ahead}
+	v := &view{system: system, sys: sys, pact: s.pactOf(system), rec: sys.Binding.Referred(rec), ahead: ahead}
 	id, ok, err := s.linked(system, rec.Key)
 	if err != nil {
 		return err

@@ -3,6 +3,7 @@ package core
 import (
 	"errors"
 	"maps"
+	"slices"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -24,7 +25,7 @@ func (s *step) reconcile(v *view) error {
 		return errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
 	}
 	if l, err := crdt.DecodeLife(life.Op.Value); err == nil && l.Deleted {
-		if v.pact.CheckEntry(&life.Op) != "" {
+		if v.pact.CheckEntry(&life.Op) != "" || len(v.drafts) > 0 { // a draft is said first
 			return nil
 		}
 		return s.end(v, &life, &l)
@@ -84,7 +85,7 @@ func (s *step) wanted(v *view, f crdt.Field) (w intentField, ok bool, err error)
 		return s.wantedCount(v, f)
 	}
 	b := v.sys.Binding
-	if !b.Receives(f) {
+	if !b.Receives(f) || slices.Contains(v.drafts, f) {
 		return w, false, nil
 	}
 	r, err := s.desired(v.key(f))
@@ -132,6 +133,9 @@ func (s *step) wanted(v *view, f crdt.Field) (w intentField, ok bool, err error)
 		Message: "more fields were to be changed here within an hour than the brake allows",
 	}); err != nil || stopped {
 		return w, false, err
+	}
+	if changed, problem = s.stride(v, f, r.Op.ID(), changed); problem != nil {
+		return w, false, park(problem.Code, problem.Message, problem.Keep)
 	}
 	version, err := s.versionOf(&r)
 	return intentField{Before: shown, Writes: changed, Version: version}, err == nil, err

@@ -100,6 +100,9 @@ func (s *step) settleField(v *view, in *intent, f crdt.Field) error {
 	c := &v.sys.Capabilities
 	t := traceOf(c, v.rec.History, in.Mark, locals, w.Before)
 	done := in.State == stateDone || in.Kind == connectors.WriteCreate
+	if done && v.thrownBack(f, shown, t) {
+		return s.stuck(v, f, w, shown)
+	}
 	if t.known {
 		if in.Kind == connectors.WriteCreate && (t.foreign || t.after) {
 			return s.shows(v, f, w, want, s.systemNow(v.ahead)) // capture finds the edit
@@ -164,6 +167,10 @@ func (s *step) settleByHistory(v *view, f crdt.Field, w intentField, t trace, sh
 
 // shows makes shown the image of what was written.
 func (s *step) shows(v *view, f crdt.Field, w intentField, shown tuple, atMillis int64) error {
+	if v.atStop(f, w.Writes) {
+		s.stopped(v, f, shown, atMillis)
+		return nil
+	}
 	version, err := s.settleVersion(v.key(f), w.Version)
 	if err != nil {
 		return err
@@ -246,10 +253,10 @@ func digest(t tuple) string {
 }
 
 // settleRest takes in the fields that a create did not set: what the system
-// filled in by itself is no edit.
+// filled in by itself is no edit, but for its number and URL, which capture says.
 func (s *step) settleRest(v *view, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
-		if _, set := in.Fields[f]; set || counts(v.pact, f) {
+		if _, set := in.Fields[f]; set || counts(v.pact, f) || v.sys.Binding.Refers(f) {
 			continue
 		}
 		locals := v.sys.Binding.Locals(f)
@@ -261,7 +268,7 @@ func (s *step) settleRest(v *view, in *intent) error {
 		switch proof := in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision; {
 		case t.known && (t.foreign || t.after):
 			shown = original(v.rec.History, locals, shown) // capture finds the edit
-		case !t.known && !proof:
+		case !t.known && !proof && !v.setsOut(f, shown):
 			val, problem := v.sys.Binding.Get(f, shown)
 			if problem != nil && problem.Code == codeAway {
 				continue // no system fills in a link by itself: capture holds the edit

@@ -10,7 +10,13 @@ import (
 )
 
 func encode(r *Record) []byte {
-	w := pack.NewWriter(recordVersion)
+	format := byte(4)
+	for _, f := range r.Fields { // in any order
+		if f.Walk != nil || f.Draft != nil {
+			format = recordVersion
+		}
+	}
+	w := pack.NewWriter(format)
 	w.Record(r.ID)
 	w.String(string(r.Key))
 	w.String(r.Revision)
@@ -37,6 +43,9 @@ func encode(r *Record) []byte {
 		w.Int(f.WroteMillis)
 		w.String(f.EchoWritten)
 		w.String(f.EchoShown)
+		if format > 4 {
+			f.encodeUnderWay(w)
+		}
 	}
 	w.Int(r.Created)
 	w.Uint(uint64(r.Away))
@@ -73,6 +82,9 @@ func decode(b []byte) (*Record, error) {
 		f.Version.Birth = r.Position()
 		f.WroteMillis = r.Int()
 		f.EchoWritten, f.EchoShown = r.String(), r.String()
+		if b[0] > 4 {
+			f.decodeUnderWay(r)
+		}
 		out.Fields[name] = f
 	}
 	if len(b) > 0 && b[0] > 2 { // version 2 did not know
@@ -82,4 +94,30 @@ func decode(b []byte) (*Record, error) {
 		out.Away, out.In = Away(r.Uint()&0xff), r.Bool()
 	}
 	return out, r.Close("shadow record")
+}
+
+func (f *Field) encodeUnderWay(w *pack.Writer) {
+	if w.Bool(f.Walk != nil); f.Walk != nil {
+		w.OpID(f.Walk.Toward)
+		w.Values(map[string]value.Value{"passed": value.List(f.Walk.Passed...), "stop": f.Walk.Stop})
+	}
+	if w.Bool(f.Draft != nil); f.Draft != nil {
+		w.String(f.Draft.Shown)
+		w.Int(f.Draft.SeenMillis)
+		w.Int(f.Draft.BeforeMillis)
+		w.Int(f.Draft.UpdatedMillis)
+	}
+}
+
+func (f *Field) decodeUnderWay(r *pack.Reader) {
+	if r.Bool() {
+		toward, parts := r.OpID(), r.Values()
+		f.Walk = &Walk{Toward: toward, Stop: parts["stop"]}
+		for i := range parts["passed"].Len() {
+			f.Walk.Passed = append(f.Walk.Passed, parts["passed"].At(i))
+		}
+	}
+	if r.Bool() {
+		f.Draft = &Draft{Shown: r.String(), SeenMillis: r.Int(), BeforeMillis: r.Int(), UpdatedMillis: r.Int()}
+	}
 }

@@ -23,8 +23,8 @@ const (
 const version = 1
 
 // recordVersion 2 knows the binding, 3 when the record was created, 4 whether it is
-// in the binding's match.
-const recordVersion = 4
+// in the binding's match, 5 walks and drafts. A record without those is written as 4.
+const recordVersion = 5
 
 // linkVersion 2 knows whether anything travels.
 const linkVersion = 2
@@ -53,6 +53,26 @@ type Field struct {
 	// EchoWritten and EchoShown are digests of the last unproven pair of what we
 	// wrote and what came back (SEMANTICS rule 7); empty if there was none.
 	EchoWritten, EchoShown string
+	Walk                   *Walk  // nil: the field is on no way
+	Draft                  *Draft // nil: no edit waits
+}
+
+// Walk is the way of a status through its workflow, from the first step that does not
+// arrive until the field is an image of another version.
+type Walk struct {
+	Toward crdt.OpID     // the version that is to be shown
+	Passed []value.Value // local statuses from which a step was made
+	// Stop is where the newest step leads; null if that is the end.
+	Stop value.Value
+}
+
+// Draft is a local edit that has not stood for its settle time.
+type Draft struct {
+	Shown      string // digest of the local values
+	SeenMillis int64  // when they were first read, on the agent's clock
+	// UpdatedMillis is the record's time at that read and BeforeMillis at the one before,
+	// on the system's clock: the edit was made between them.
+	BeforeMillis, UpdatedMillis int64
 }
 
 // Away says why nothing travels between a record and its local one, which is there.

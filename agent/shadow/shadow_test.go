@@ -44,10 +44,15 @@ func TestOldBytesStayReadable(t *testing.T) {
 	for _, old := range []*Record{first, second, third} {
 		old.Away, old.In = Here, false
 	}
-	for name, want := range map[string]*Record{"record-1.hex": first, "record-2.hex": second, "record-3.hex": third, "record-4.hex": sample()} {
+	fifth := sample()
+	fifth.Fields["status"] = Field{
+		Walk:  &Walk{Toward: fifth.Fields["title"].Version.ID, Passed: []value.Value{value.Text("new")}, Stop: value.Int(2)},
+		Draft: &Draft{Shown: "d", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
+	}
+	for name, want := range map[string]*Record{"record-1.hex": first, "record-2.hex": second, "record-3.hex": third, "record-4.hex": sample(), "record-5.hex": fifth} {
 		path := filepath.Join("testdata", name)
-		if *update && name == "record-4.hex" {
-			if err := os.WriteFile(path, []byte(hex.EncodeToString(encode(sample()))+"\n"), 0o644); err != nil {
+		if *update && name == "record-5.hex" {
+			if err := os.WriteFile(path, []byte(hex.EncodeToString(encode(want))+"\n"), 0o644); err != nil {
 				t.Fatal(err)
 			}
 		}

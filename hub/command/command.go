@@ -39,11 +39,14 @@ const (
 	// KindSole is a publish under which only the newest incarnation of an agent says
 	// anything new: see Publish.Sole.
 	KindSole Kind = 14
+	// KindClasses is no command. Who says that it knows kind 15 reads pacts of format 4:
+	// visibility classes.
+	KindClasses Kind = 15
 
 	// KindNewest is the newest kind that this program knows. What a command Needs
 	// is proposed only once every member of the hub says that it knows it: see
 	// Node.Speaks.
-	KindNewest = KindSole
+	KindNewest = KindClasses
 	// KindFirst is what every program knows that ever was a hub's.
 	KindFirst = KindAudit
 )
@@ -51,7 +54,7 @@ const (
 func (k Kind) String() string {
 	names := [...]string{
 		"none", "found", "fork", "put-pact", "publish", "audit", "offer", "offer-pact", "node", "token", "tally", "level",
-		"history", "vocabulary", "sole-publish",
+		"history", "vocabulary", "sole-publish", "classes",
 	}
 	if int(k) < len(names) {
 		return names[k]
@@ -69,6 +72,9 @@ type Command interface {
 // LevelPactFormat is the newest format of pact documents that who speaks
 // KindLevel surely knows.
 const LevelPactFormat = 2
+
+// vocabularyPactFormat is the same of KindVocabulary.
+const vocabularyPactFormat = 3
 
 // Needs returns the kind that every member must speak for c to be proposed. A
 // member that does not know a kind stops at it; one that does not know a pact's
@@ -91,6 +97,9 @@ func Needs(c Command) Kind {
 
 // needsOf returns what a document of format 2 or newer needs.
 func needsOf(document []byte) Kind {
+	if len(document) > 0 && document[0] > vocabularyPactFormat {
+		return KindClasses
+	}
 	if len(document) > 0 && document[0] > LevelPactFormat {
 		return KindVocabulary
 	}

@@ -239,13 +239,15 @@ func TestNeeds(t *testing.T) {
 		{&command.OfferPact{}, command.KindLevel},
 		{&command.PutPact{Document: []byte{3}}, command.KindVocabulary},
 		{&command.OfferPact{Document: []byte{3}}, command.KindVocabulary},
+		{&command.PutPact{Document: []byte{4}}, command.KindClasses},
+		{&command.OfferPact{Document: []byte{4}}, command.KindClasses},
 	} {
 		if got := command.Needs(tc.c); got != tc.want {
 			t.Errorf("%s needs %s, want %s", tc.c.Kind(), got, tc.want)
 		}
 	}
-	if pact.Format != 3 {
-		t.Errorf("pacts of format %d need a level of their own: nobody who says %s is known to read them", pact.Format, command.KindVocabulary)
+	if pact.Format != 4 {
+		t.Errorf("pacts of format %d need a level of their own: nobody who says %s is known to read them", pact.Format, command.KindClasses)
 	}
 }
 

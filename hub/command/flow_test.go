@@ -21,6 +21,7 @@ func TestFlows(t *testing.T) {
 		command.KindLevel:      "no command",
 		command.KindHistory:    "no command",
 		command.KindVocabulary: "no command",
+		command.KindClasses:    "no command",
 	}
 	of := command.Flow{Pact: "tickets", Site: "acme"}
 	members := map[command.Kind]command.Command{

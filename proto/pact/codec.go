@@ -12,10 +12,10 @@ import (
 
 // Format is the newest version byte of a pact's canonical bytes. Format 2 added
 // the limits on bytes, registers and history; format 3 natural keys, merges,
-// withdrawals, preferred sites and the types that earlier ones cannot name. A pact
-// is written in the lowest format that can say it, so that its bytes are the same
-// for ever.
-const Format = 3
+// withdrawals, preferred sites and the types that earlier ones cannot name; format 4
+// visibility classes. A pact is written in the lowest format that can say it, so that
+// its bytes are the same for ever.
+const Format = 4
 
 // DocumentBytesMax bounds a pact's canonical bytes.
 const DocumentBytesMax = 1 << 20
@@ -42,8 +42,9 @@ func (p *Pact) Encode() []byte {
 	for i := range p.Fields {
 		b = p.Fields[i].append(b)
 	}
+	classed := slices.ContainsFunc(p.Fields, func(f Field) bool { return f.Visibility != "" })
 	switch {
-	case !p.early():
+	case classed || !p.early():
 		b[0] = 3
 		b = p.Limits.append(b)
 		b = putStrings(b, p.Key)
@@ -54,6 +55,12 @@ func (p *Pact) Encode() []byte {
 	case !p.Limits.plain():
 		b[0] = 2
 		b = p.Limits.append(b)
+	}
+	if classed {
+		b[0] = 4
+		for i := range p.Fields {
+			b = putString(b, string(p.Fields[i].Visibility))
+		}
 	}
 	return b
 }
@@ -151,6 +158,11 @@ func Decode(b []byte) (*Pact, error) {
 		p.Key, p.Merges = readStrings[crdt.Field](&d), readStrings[crdt.Site](&d)
 		for i := range p.Fields {
 			p.Fields[i].Withdraw = d.uvarint(1) == 1
+		}
+	}
+	if b[0] > 3 {
+		for i := range p.Fields {
+			p.Fields[i].Visibility = Visibility(d.string())
 		}
 	}
 	if d.failed || len(d.rest) != 0 {

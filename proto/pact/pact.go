@@ -50,6 +50,9 @@ type Field struct {
 	// Withdraw lets who may write a log delete entries of it, whether or not
 	// deletes of records are granted.
 	Withdraw bool
+	// Visibility is the class of a log's entries; "" means that each is shown as its
+	// author wrote it.
+	Visibility Visibility
 	// Since is the pact version in which the field last changed: older ops on it
 	// are refused.
 	Since uint32
@@ -90,6 +93,22 @@ func (t FieldType) IsSet() bool { return t == TypeTextSet || t == TypeLinkSet }
 
 // IsLink reports whether fields of type t name other records of the pact.
 func (t FieldType) IsLink() bool { return t == TypeLink || t == TypeLinkSet }
+
+// Visibility is a class of comments or attachments: who sees them inside the members'
+// systems. It keeps nothing that travels from any member, nor from the hub.
+type Visibility string
+
+// Classes.
+const (
+	VisibilityPublic   Visibility = "public"   // internal entries never travel, whatever a binding says
+	VisibilityInternal Visibility = "internal" // every copy is internal, or is not written
+)
+
+// Visibilities lists the classes.
+func Visibilities() []Visibility { return []Visibility{VisibilityPublic, VisibilityInternal} }
+
+// HasVisibility reports whether entries of a log of type t can be internal.
+func (t FieldType) HasVisibility() bool { return t == TypeComments || t == TypeAttachments }
 
 // Policy says who settles a conflict; the merge always keeps the newest.
 type Policy string

@@ -250,6 +250,28 @@ func TestEncodeIsCanonical(t *testing.T) {
 	})
 }
 
+// A class takes format 4, and a public log has no internal entries.
+func TestClasses(t *testing.T) {
+	for _, class := range pact.Visibilities() {
+		p := sample()
+		f, _ := p.Field("comments")
+		f.Visibility = class
+		b := p.Encode()
+		q, err := pact.Decode(b)
+		if err != nil || b[0] != 4 {
+			t.Fatalf("format %d: %v", b[0], err)
+		}
+		f, _ = q.Field("comments")
+		err = pact.CheckValue(f, value.Map(map[string]value.Value{
+			"parent": value.Bytes([]byte("0123456789abcdef")), "author": value.Map(map[string]value.Value{"name": value.Text("Ann")}),
+			"at": value.Millis(1), "body": value.Text("x"), "internal": value.Bool(true),
+		}))
+		if f.Visibility != class || (err != nil) != (class == pact.VisibilityPublic) {
+			t.Errorf("%s became %s: %v", class, f.Visibility, err)
+		}
+	}
+}
+
 func TestDecodeRefuses(t *testing.T) {
 	b := sample().Encode()
 	newer := slices.Clone(b)

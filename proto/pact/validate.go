@@ -143,6 +143,7 @@ func (c *collector) field(p *Pact, f *Field) {
 	}
 	c.sites(p, path+"/writers", f.Writers)
 	c.enum(path, f)
+	c.visibility(path+"/visibility", f)
 	if f.BytesMax < 0 || f.BytesMax > crdt.ValueBytesMax || f.BytesMax > 0 && !isText(f.Type) {
 		c.add(path+"/max", "only texts have a limit, of 1 to %d bytes", crdt.ValueBytesMax)
 	}
@@ -188,6 +189,16 @@ func (c *collector) policy(p *Pact, path string, f *Field) {
 	case "", PolicyNewest, PolicyAsk, PolicyMerge:
 	default:
 		c.add(path, "unknown policy %q: newest, ask, merge or prefer <site>", clip(string(f.Conflict)))
+	}
+}
+
+func (c *collector) visibility(path string, f *Field) {
+	switch {
+	case f.Visibility == "":
+	case !f.Type.HasVisibility():
+		c.add(path, "only comments and attachments have a class: nothing would hide this field from anybody")
+	case !slices.Contains(Visibilities(), f.Visibility):
+		c.add(path, "unknown class %q; none keeps what travels from a member or from the hub", clip(string(f.Visibility)))
 	}
 }
 

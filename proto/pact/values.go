@@ -108,6 +108,11 @@ func (t FieldType) kind() (value.Kind, bool) {
 
 func (c Checker) check(v value.Value) string {
 	f := c.field
+	if f.Visibility == VisibilityPublic {
+		if internal, _ := v.Get("internal"); internal.AsBool() {
+			return "the entry is internal, and the log is public"
+		}
+	}
 	if v.IsNull() {
 		if f.Required {
 			return "is required and would become empty"

@@ -108,7 +108,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.take(&out, b, &record); err != nil {
+	if err := f.take(&out, b, b.Referred(&record)); err != nil {
 		return err
 	}
 	ok, summary := out.ok(), "nothing was written"

@@ -52,6 +52,8 @@ type field struct {
 	Share    []string       `yaml:"share" as:"share" doc:"what of a person travels"`
 	Withdraw bool           `yaml:"withdraw" doc:"who may write a log may delete entries of it"`
 	Since    uint32         `yaml:"since" doc:"version of the pact in which the field changed last; older edits of it are refused"`
+
+	Visibility pact.Visibility `yaml:"visibility" as:"visibility" doc:"class of comments or attachments inside the members' systems. public: internal ones never travel, whatever a binding says. internal: every copy is written as an internal one, or held. Without it each stays what it was. Every member and the hub can read all that travels"`
 }
 
 // Load reads one pact; src is the content of the file called name. The pact is
@@ -129,6 +131,6 @@ func (f field) field(doc *yamlfile.Document, name string) pact.Field {
 	return pact.Field{
 		Name: crdt.Field(name), Type: f.Type, Values: f.Values, Writers: writers, BytesMax: f.Max, Required: f.Required,
 		Default: f.Default, Pattern: f.Pattern, Conflict: f.Conflict, Share: f.Share, Withdraw: f.Withdraw,
-		Since: f.Since,
+		Since: f.Since, Visibility: f.Visibility,
 	}
 }

@@ -12,7 +12,8 @@ func Schema() *yamlfile.Schema {
 		"share": yamlfile.Words(shared...),
 		"conflict": yamlfile.Either(yamlfile.Words(policies...),
 			&yamlfile.Schema{Type: "string", Title: "prefer SITE", Pattern: "^prefer [a-z0-9-]+$"}),
-		"limit": {Type: "integer", Minimum: new(int)},
+		"visibility": yamlfile.Words(pact.Visibilities()...),
+		"limit":      {Type: "integer", Minimum: new(int)},
 	}.Describe(Kind, "what sites agree to share: one version, accepted by every member", file{})
 }
 

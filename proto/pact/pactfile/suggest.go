@@ -139,6 +139,12 @@ func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message str
 	case "max", "withdraw", "share":
 		n.Fail("pact.invalid", "remove the key", "%s", message)
 		n.FixedWithout()
+	case "visibility":
+		instead := "remove the key"
+		if f.Type.HasVisibility() {
+			instead = "public or internal"
+		}
+		n.Fail("pact.invalid", instead+"; what only some members may read needs a pact of those members", "%s", message)
 	case "pattern":
 		n.Fail("pact.invalid", "write a regular expression (RE2), such as '^[A-Z]+-[0-9]+$'", "%s", message)
 	default:

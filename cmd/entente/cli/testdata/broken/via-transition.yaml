@@ -5,4 +5,4 @@ pact: tickets@4
 system: {name: tracker, connector: redmine, scope: {project: ops}}
 fields:
   number: id
-  status: {field: status, via: transition}
+  status: {field: status, via: transitions}

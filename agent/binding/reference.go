@@ -1,0 +1,60 @@
+package binding
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/yamlfile"
+)
+
+// Local fields that every record has, by which a partner's people refer to it.
+const (
+	localNumber = "$number"
+	localURL    = "$url"
+)
+
+// references describes them as a system would.
+var references = []connectors.FieldSchema{
+	{Name: localNumber, Label: "what people call the record", Kind: connectors.FieldText, ReadOnly: true},
+	{Name: localURL, Label: "the record's page", Kind: connectors.FieldText, ReadOnly: true},
+}
+
+func (r *rule) refers() bool {
+	return slices.Contains(r.locals, localNumber) || slices.Contains(r.locals, localURL)
+}
+
+// reference checks a rule that reads the record's number or URL.
+func (l *loader) reference(n yamlfile.Node, r *rule) {
+	if !r.refers() {
+		return
+	}
+	l.b.refers = true
+	if r.direction != Send || len(r.field.Writers) != 1 {
+		n.Fail("binding.reference", "state direction: send, with this site as the one writer in the pact",
+			"a record's number and URL are its system's own: nobody else can write them")
+	}
+}
+
+// Refers reports whether f is made of the record's number or URL.
+func (b *Binding) Refers(f crdt.Field) bool {
+	r := b.fields[f]
+	return r != nil && r.refers()
+}
+
+// Referred returns rec with its number and URL among its fields, if a rule reads them.
+// rec is not changed.
+func (b *Binding) Referred(rec *connectors.Record) *connectors.Record {
+	if !b.refers {
+		return rec
+	}
+	out := *rec
+	out.Fields = map[string]value.Value{
+		localNumber: value.Text(cmp.Or(rec.Number, string(rec.Key))), localURL: canonical(value.Text(rec.URL)),
+	}
+	maps.Copy(out.Fields, rec.Fields)
+	return &out
+}

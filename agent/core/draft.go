@@ -1,0 +1,66 @@
+package core
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// An edit of a field with a settle time is a draft until it has stood that long. A draft
+// is neither said nor written over, and the field's shadow stays, so that the op has the
+// base and the time that it would have had at once.
+
+// drafting reports whether shown, which differs from the shadow of f, is still a draft;
+// the record is read again when that ends. A first meeting and a recovery do not wait:
+// what they know of a difference is gone by the next read.
+func (s *step) drafting(v *view, f crdt.Field, shown tuple) (bool, error) {
+	settle, sh := v.sys.Binding.Settle(f), v.sh.Fields[f]
+	if settle == 0 || sh.Shown == nil || v.sh.Generation < s.self.Generation || s.consequence(v, f, sh, shown) {
+		return false, nil
+	}
+	if d := sh.Draft; d == nil || d.Shown != digest(shown) || d.SeenMillis > s.now {
+		sh.Draft = &shadow.Draft{Shown: digest(shown), SeenMillis: s.now, BeforeMillis: v.sh.Updated, UpdatedMillis: millis(v.rec.Updated)}
+		v.sh.Fields[f] = sh
+		s.touch(v.system, v.sh)
+	}
+	since := sh.Draft.SeenMillis
+	if at := v.edited(f, shown).at; !at.IsZero() {
+		since = min(since, at.Add(-v.ahead).UnixMilli())
+	}
+	due := since + settle.Milliseconds()
+	if due <= s.now {
+		return false, nil
+	}
+	v.drafts = append(v.drafts, f)
+	return true, s.lookAt(v.system, keyItem(v.rec.Key), due)
+}
+
+// edited is when the shown values of f came about. Changes of other fields while they
+// were a draft do not make them newer.
+func (v *view) edited(f crdt.Field, shown tuple) moment {
+	rec, before := v.rec, v.sh.Updated
+	if d := v.sh.Fields[f].Draft; d != nil && d.UpdatedMillis != 0 && d.Shown == digest(shown) {
+		then := *rec
+		then.Updated = time.UnixMilli(d.UpdatedMillis)
+		rec, before = &then, d.BeforeMillis
+	}
+	return editMoment(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), shown, before)
+}
+
+// ripe returns when the fields of an unlinked record will have stood for their settle
+// times, by what its system tells. A time that lies further ahead than that tells nothing.
+func (s *step) ripe(v *view) (dueMillis int64) {
+	b := v.sys.Binding
+	for _, f := range b.Fields() {
+		settle := b.Settle(f).Milliseconds()
+		if settle == 0 {
+			continue
+		}
+		at := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), v.rec.Fields, 0).at
+		if since := at.Add(-v.ahead).UnixMilli(); !at.IsZero() && since <= s.now+settle {
+			dueMillis = max(dueMillis, since+settle)
+		}
+	}
+	return dueMillis
+}

@@ -1,0 +1,152 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/bound"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact/pactfile"
+)
+
+// eachSystem runs a test with systems that tell who did what, and with ones that prove nothing.
+func eachSystem(t *testing.T, test func(*testing.T, connectors.Capabilities)) {
+	poor := memory.All()
+	poor.History, poor.WriteRevision, poor.Conditional = false, false, false
+	t.Run("history", func(t *testing.T) { test(t, memory.All()) })
+	t.Run("no history", func(t *testing.T) { test(t, poor) })
+}
+
+// spoken is a world made from files: the fields of the pact besides a title, and all fields
+// of acme's and globex's bindings.
+func spoken(t *testing.T, seed uint64, caps connectors.Capabilities, shared string, rules ...string) (w *world, acme, globex *site) {
+	t.Helper()
+	p, findings := pactfile.Load("p.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: ops, version: 1}\n"+
+		"members: [acme, globex]\nrecord: ticket\nfields: {title: {type: text, required: true, writers: [acme, globex]}, "+shared+"}"))
+	if p == nil {
+		t.Fatal(findings)
+	}
+	w = newWorld(t, seed, caps)
+	for i, s := range w.sites {
+		b, findings := binding.Load("b.yaml", []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops\n"+
+			"system: {name: desk}\nfields: {"+rules[i]+"}"), p)
+		if b == nil {
+			t.Fatal(findings)
+		}
+		sys := s.cfg.Systems["desk"]
+		sys.Binding = bound.To(b)
+		s.cfg.Systems["desk"], s.cfg.Pacts["ops"] = sys, p
+	}
+	return w, w.sites[0], w.sites[1]
+}
+
+// share creates the world's first ticket at acme and waits for its copy.
+func (w *world) share(pairs ...string) (a, b connectors.Key) {
+	w.t.Helper()
+	a = w.sites[0].sys.Create("jane", fields(append(pairs, "title", "printer")...), time.Time{})
+	w.rest()
+	keys := w.sites[1].sys.Keys()
+	if len(keys) != 1 {
+		w.fatalf("globex shows %d tickets", len(keys))
+	}
+	return a, keys[0]
+}
+
+// losers lists the texts that lost a conflict.
+func (w *world) losers() (texts []string) {
+	for key, r := range w.hub.regs {
+		if key.Field.IsLost() {
+			lost, err := crdt.DecodeLost(&r.Op)
+			w.must(err)
+			v, err := crdt.OpenPlain(lost.Loser.Value)
+			w.must(err)
+			texts = append(texts, v.AsText())
+		}
+	}
+	return texts
+}
+
+// Each side shows the other's number. Who sends nothing else brings no records of his own.
+func TestNumbersOfPartners(t *testing.T) {
+	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+		w, acme, globex := spoken(t, 1, caps, "ours: {type: text, writer: acme}, theirs: {type: text, writer: globex}",
+			"title: title, ours: {field: $number, direction: send}, theirs: {field: description, direction: receive}",
+			"title: {field: title, direction: receive}, theirs: {field: $number, direction: send}, ours: {field: description, direction: receive}")
+		globex.sys.Create("joe", fields("title", "our own"), time.Time{})
+		a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
+		w.rest()
+		acme.shows(a, "description", "T-2")
+		globex.shows("2", "description", "T-1")
+		shared := acme.register(a, "title").Op.Key.Record
+		for key := range w.hub.regs {
+			if key.Field == "theirs" && key.Record != shared {
+				t.Error("globex's own ticket entered the pact")
+			}
+		}
+	})
+}
+
+func TestCommentsAreTranslated(t *testing.T) {
+	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}",
+		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
+		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
+	a, b := w.share()
+	first := acme.comment(a, "it _smokes_", false)
+	w.rest()
+	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>", false)
+	acme.amend(a, connectors.LogComments, connectors.EntryDraft{Key: first, Body: "it _burns_"})
+	w.rest()
+	here, _ := acme.sys.Get(a)
+	there, _ := globex.sys.Get(b)
+	if len(here.Comments) != 2 || here.Comments[1].Body != "turn it *off*" {
+		t.Errorf("acme shows %+v", here.Comments)
+	}
+	if len(there.Comments) != 2 || there.Comments[0].Body != "<p><strong>acme</strong></p>\n<p>it <em>burns</em></p>" {
+		t.Errorf("globex shows %+v", there.Comments)
+	}
+}
+
+// A comment whose answer is lost is known again, however the system spells its markup.
+func TestRespelledCommentIsWrittenOnce(t *testing.T) {
+	const rules = "title: title, comments: {field: comments, format: markdown}"
+	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	a, _ := w.share()
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
+	acme.comment(a, "it **smokes**", false)
+	w.rest()
+	globex.wrote(connectors.WriteAppend, 1)
+	acme.wrote(connectors.WriteAppend, 0)
+}
+
+func TestVisibilityClasses(t *testing.T) {
+	const rules = "title: title, comments: {field: comments, send: 'it.internal || true'}"
+	for _, c := range []struct {
+		class                   string
+		hides                   bool // the systems have internal comments
+		public, internal, holds int
+	}{
+		{"", true, 1, 1, 0},
+		{", visibility: public", true, 1, 0, 0},
+		{", visibility: internal", true, 0, 2, 0},
+		{", visibility: internal", false, 0, 0, 1},
+	} {
+		caps := memory.All()
+		caps.InternalComments = c.hides
+		w, acme, globex := spoken(t, 1, caps, "comments: {type: log<comment>"+c.class+"}", rules, rules)
+		a, b := w.share()
+		acme.comment(a, "hello", false)
+		acme.comment(a, "ask legal", c.hides)
+		w.rest()
+		rec, _ := globex.sys.Get(b)
+		got := map[bool]int{}
+		for _, e := range rec.Comments {
+			got[e.Internal]++
+		}
+		if got[false] != c.public || got[true] != c.internal || len(globex.holds()) != c.holds || len(acme.holds()) != 0 {
+			t.Errorf("%+v: globex shows %v, holds %v and %v", c, got, globex.holds(), acme.holds())
+		}
+	}
+}

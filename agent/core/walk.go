@@ -1,0 +1,94 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A status that is reached by transitions is written step by step, each an ordinary
+// write with its own intent. A status on the way is an image of the version that was
+// shown before the walk: capture finds no edit in it, reconcile finds the register still
+// ahead and takes the next step, and what a person does meanwhile is made on what he saw.
+
+// codeStuck is the code of a walk whose step the system took, and took back.
+const codeStuck = "write.stuck"
+
+// stride returns what to write next so that f comes to show a version, whose own writes
+// are goal, and notes the step. No walk visits a status twice, so that each one ends.
+func (s *step) stride(v *view, f crdt.Field, toward crdt.OpID, goal tuple) (tuple, *Problem) {
+	b := v.sys.Binding
+	if !b.Walks(f) {
+		return goal, nil
+	}
+	sh, local := v.sh.Fields[f], b.Locals(f)[0]
+	walk := &shadow.Walk{Toward: toward}
+	if sh.Walk != nil && sh.Walk.Toward == toward {
+		walk.Passed = sh.Walk.Passed
+	}
+	if here := v.rec.Fields[local]; !slices.ContainsFunc(walk.Passed, here.Equal) {
+		walk.Passed = append(slices.Clip(walk.Passed), here)
+	}
+	writes, problem := b.Step(f, goal, v.rec, walk.Passed)
+	switch {
+	case problem != nil:
+		walk.Passed = nil // a retry may go anywhere again
+	case !writes[local].Equal(goal[local]):
+		walk.Stop = writes[local]
+	}
+	if sh.Walk != nil || !walk.Stop.IsNull() {
+		sh.Walk = walk
+		v.sh.Fields[f] = sh
+		s.touch(v.system, v.sh)
+	}
+	return changes(writes, v.rec.Fields), problem
+}
+
+// atStop reports whether local values are the status on the way that the newest step of
+// f leads to.
+func (v *view) atStop(f crdt.Field, local tuple) bool {
+	walk := v.sh.Fields[f].Walk
+	return walk != nil && !walk.Stop.IsNull() && walk.Stop.Equal(v.status(f, local))
+}
+
+// status picks the value of a field that walks; null if the binding in force lacks it.
+func (v *view) status(f crdt.Field, local tuple) value.Value {
+	if locals := v.sys.Binding.Locals(f); len(locals) > 0 {
+		return local[locals[0]]
+	}
+	return value.Null()
+}
+
+// stopped notes that shown is a status on the way, since atMillis on the system's clock.
+func (s *step) stopped(v *view, f crdt.Field, shown tuple, atMillis int64) {
+	sh := v.sh.Fields[f]
+	sh.Shown, sh.WroteMillis = shown, atMillis
+	v.sh.Fields[f] = sh
+	s.touch(v.system, v.sh)
+	v.line(s, f, journal.Echo, sh.Walk.Toward, "echo.transition")
+}
+
+// thrownBack reports whether a walk stands where it was before, by no person's doing as
+// far as the history tells.
+func (v *view) thrownBack(f crdt.Field, shown tuple, t trace) bool {
+	walk := v.sh.Fields[f].Walk
+	return walk != nil && !t.foreign && !t.after && slices.ContainsFunc(walk.Passed, v.status(f, shown).Equal)
+}
+
+// stuck holds a walk that was thrown back.
+func (s *step) stuck(v *view, f crdt.Field, w intentField, shown tuple) error {
+	s.stopped(v, f, shown, s.systemNow(v.ahead))
+	return s.hold(Hold{
+		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: codeStuck, Version: w.Version.ID,
+		Message: "the system took a transition, and shows an earlier status of the way again",
+	})
+}
+
+// setsOut reports whether shown is the status from which a record that we created is to
+// walk: the one of on_create, or without that any.
+func (v *view) setsOut(f crdt.Field, shown tuple) bool {
+	return v.sys.Binding.Walks(f) && equalTuple(shown, overlay(shown, v.sys.Binding.OnCreate()))
+}

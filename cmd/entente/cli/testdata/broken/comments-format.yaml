@@ -1,0 +1,8 @@
+apiVersion: entente/v1
+kind: Binding
+metadata: {name: acme}
+pact: tickets@4
+system: {name: tracker, connector: redmine, scope: {project: ops}}
+fields:
+  number: id
+  comments: {field: comments, format: textil}
