@@ -216,7 +216,8 @@ func (a *Agent) logNotice(n core.Notice) {
 		attrs = append(attrs, "code", n.Code)
 	}
 	switch n.Kind {
-	case core.NoticeHeld, core.NoticeRefused, core.NoticeDoubt, core.NoticeOldDisk, core.NoticeNewEpoch, core.NoticeBraked, core.NoticeSuperseded:
+	case core.NoticeHeld, core.NoticeRefused, core.NoticeDoubt, core.NoticeOldDisk, core.NoticeNewEpoch, core.NoticeBraked, core.NoticeSuperseded,
+		core.NoticeUnsent:
 		a.config.Log.Warn("sync", attrs...)
 	case core.NoticeRestored, core.NoticeResumed:
 		a.config.Log.Info("sync", attrs...)

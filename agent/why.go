@@ -168,6 +168,8 @@ func systemSentence(s *admin.WhySystem) string {
 	case s.Last == nil:
 	case s.Last.What == string(journal.Echo):
 		text += fmt.Sprintf(" What it showed at %s followed from our own write, and was not sent.", s.Last.At.Format(time.DateTime+" MST"))
+	case s.Last.What == string(journal.Unsent):
+		text += fmt.Sprintf(" An edit that was seen there at %s was not sent: the field is only received.", s.Last.At.Format(time.DateTime+" MST"))
 	case s.Last.What == string(journal.Same):
 		text += fmt.Sprintf(" At %s it showed an equivalent value already, so nothing was written.", s.Last.At.Format(time.DateTime+" MST"))
 	default:

@@ -80,6 +80,10 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 		return errors.Join(s.adopt(v, f, shown, &want), s.agreed(v, f), s.crossed(v, f, true)) // rule 11
 	}
 	if !b.Sends(f) {
+		if sh.Shown != nil && !s.consequence(v, f, sh, shown) { // never dropped without a word
+			v.line(s, f, journal.Unsent, sh.Version.ID, "")
+			s.emit(Notice{Kind: NoticeUnsent, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
+		}
 		s.image(v, f, shown, sh.Version)
 		return nil
 	}

@@ -71,6 +71,7 @@ const (
 	NoticeFreed    NoticeKind = "freed"    // a hold was closed
 	NoticeBorn     NoticeKind = "born"     // a local record entered the pact
 	NoticeEdit     NoticeKind = "edit"     // a local edit became an op
+	NoticeUnsent   NoticeKind = "unsent"   // a local edit of a field that is only received stays at home
 	NoticeCreated  NoticeKind = "created"  // a record of the feed was created here
 	NoticeSettled  NoticeKind = "settled"  // an update of ours is shown
 	NoticeEntry    NoticeKind = "entry"    // what we wrote to a log is shown

@@ -1,11 +1,13 @@
 package core_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -148,5 +150,18 @@ func TestVisibilityClasses(t *testing.T) {
 		if got[false] != c.public || got[true] != c.internal || len(globex.holds()) != c.holds || len(acme.holds()) != 0 {
 			t.Errorf("%+v: globex shows %v, holds %v and %v", c, got, globex.holds(), acme.holds())
 		}
+	}
+}
+
+func TestEditOfAOneWayFieldIsReported(t *testing.T) {
+	w, acme, globex := spoken(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
+	a, b := w.share()
+	acme.edit(a, "title", "scanner")
+	w.rest()
+	globex.edit(b, "title", "mine")
+	w.rest()
+	acme.shows(a, "title", "scanner")
+	if got := slices.DeleteFunc(globex.notices, func(n core.Notice) bool { return n.Kind != core.NoticeUnsent }); len(got) != 1 {
+		t.Errorf("reported: %v", got)
 	}
 }

@@ -46,6 +46,7 @@ const (
 	Shown    What = "shown"    // the system shows what was written
 	Same     What = "same"     // the system showed an equivalent value already; nothing was written
 	Echo     What = "echo"     // what the system shows follows from our own write, and stays at home
+	Unsent   What = "unsent"   // somebody edited a field that is only received; that stays at home
 	Failed   What = "failed"   // a write to the system failed
 	Doubt    What = "doubt"    // a write may have happened
 	Held     What = "held"     // something waits for a person
