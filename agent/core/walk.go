@@ -15,7 +15,7 @@ import (
 // ahead and takes the next step, and what a person does meanwhile is made on what he saw.
 
 // codeStuck is the code of a walk whose step the system took, and took back.
-const codeStuck = "write.stuck"
+const codeStuck = "value.stuck"
 
 // stride returns what to write next so that f comes to show a version, whose own writes
 // are goal, and notes the step. No walk visits a status twice, so that each one ends.

@@ -67,7 +67,7 @@ func TestWalkIsHeld(t *testing.T) {
 		"system.invalid": func(s *memory.System) {
 			s.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status", Value: value.Text("waiting")})
 		},
-		"write.stuck":   func(s *memory.System) { s.SetFaults(memory.Fault{Kind: memory.Ignore, Field: "status", Skip: 1}) },
+		"value.stuck":   func(s *memory.System) { s.SetFaults(memory.Fault{Kind: memory.Ignore, Field: "status", Skip: 1}) },
 		"value.no_path": func(s *memory.System) { s.SetWorkflows(map[string]connectors.Workflow{"status": {"new": {"open"}}}) },
 	} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
