@@ -90,6 +90,9 @@ type Limits struct {
 	QueueBytes, PactQueueBytes int
 	// FileBytesPerSecond bounds the attachments that the agents of one site receive.
 	FileBytesPerSecond int
+	// FloodPercent is for how much of the time the log may be busy with pacts that send
+	// far more than another one; 100 lets them go at full speed.
+	FloodPercent int
 }
 
 func (l Limits) withDefaults() Limits {
@@ -100,11 +103,12 @@ func (l Limits) withDefaults() Limits {
 	set(&l.QueueBytes, 64<<20)
 	set(&l.PactQueueBytes, l.QueueBytes/4)
 	set(&l.FileBytesPerSecond, 32<<20)
+	set(&l.FloodPercent, 20)
 	return l
 }
 
 func (l Limits) negative() bool {
-	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.FileBytesPerSecond) < 0
+	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.FileBytesPerSecond, l.FloodPercent) < 0
 }
 
 // Peer is one node of the hub and where it is reached now.

@@ -46,7 +46,10 @@ type settings struct {
 }
 
 // allParts in the order of a round.
-const allParts = "core,ceiling,throughput,latency,fanout,contested,catchup,restart,idle,snapshot,scale"
+const allParts = "core,ceiling," + filledParts + ",neighbour,scale"
+
+// filledParts are measured on one hub, which is filled first.
+const filledParts = "throughput,latency,fanout,contested,catchup,restart,idle,snapshot"
 
 func (s *settings) has(part string) bool {
 	return strings.Contains(","+s.Parts+",", ","+part+",")

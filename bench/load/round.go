@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/bench/load/client"
@@ -50,8 +51,15 @@ func round(ctx context.Context, s *settings, r *report.Run, dir string) error {
 			return err
 		}
 	}
-	if err := ours(ctx, s, r, filepath.Join(dir, "hub")); err != nil {
-		return err
+	if slices.ContainsFunc(strings.Split(filledParts, ","), s.has) {
+		if err := ours(ctx, s, r, filepath.Join(dir, "hub")); err != nil {
+			return err
+		}
+	}
+	if s.has("neighbour") {
+		if err := neighbour(ctx, s, r, filepath.Join(dir, "shared")); err != nil {
+			return fmt.Errorf("neighbour: %w", err)
+		}
 	}
 	if s.has("scale") {
 		return scale(ctx, s, r, dir)

@@ -46,6 +46,7 @@ func TestSmall(t *testing.T) {
 	for _, name := range []string{
 		"ceiling", "fill", "merged", "p99 at half of maximum, follower", "catch-up of a newcomer", "burst to 100 subscribers",
 		"restart after kill -9 until ready", "memory a register at rest", "restore, from the file to disk and memory", "merged, 3000 registers",
+		"p99 beside a flood, over alone",
 	} {
 		if f := r.Figure(name); f == nil || f.Median <= 0 {
 			t.Errorf("%s: %+v", name, f)

@@ -58,6 +58,9 @@ type Config struct {
 	// Site is the limit of one site in one pact that sets none itself, Pact that of
 	// each pact as a whole.
 	Site, Pact Rate
+	// FloodPercent is for how much of the time the log may be busy with floods beside
+	// a quiet pact, from 1 on; 100: they are not paced.
+	FloodPercent int
 	// Answered is told each answer as it is given; it must not wait.
 	Answered func(wire.BatchResult)
 	// Offered is told each answer to an offer, without the result for its end, and
@@ -69,12 +72,18 @@ type Config struct {
 type Admission struct {
 	cfg      Config
 	quotas   *quotas
+	loads    *loads
+	lane     *lane
+	waste    waste
 	accepted acceptances
 }
 
 // New returns the admission of a node, whether it leads or not.
 func New(cfg Config) *Admission {
-	return &Admission{cfg: cfg, quotas: newQuotas(), accepted: newAcceptances()}
+	return &Admission{
+		cfg: cfg, quotas: newQuotas(), accepted: newAcceptances(),
+		loads: newLoads(), lane: newLane(cfg.Log, cfg.FloodPercent), waste: waste{of: map[identity.Agent]bucket{}},
+	}
 }
 
 // Pending is a batch that was admitted or turned away.
@@ -93,17 +102,24 @@ type Pending struct {
 // part is a run of the batch's ops that went into the log as one command.
 type part struct {
 	from int
-	wait func(context.Context) (state.CommandResult, error)
+	wait outcome
 }
 
-// Admit starts what of b may go into the log, and returns at once. Batches of
-// one caller must be admitted in the order sent, by one goroutine.
-func (a *Admission) Admit(who identity.Agent, b wire.Batch) *Pending {
+// Admit starts what of b may go into the log, and returns at once unless b is
+// part of a flood: that goes through the lane first, and meanwhile nothing more of
+// its stream is read. Batches of one caller must be admitted in the order sent,
+// by one goroutine.
+func (a *Admission) Admit(ctx context.Context, who identity.Agent, b wire.Batch) *Pending {
 	p := &Pending{admission: a, batch: b.ID, results: make([]wire.OpResult, len(b.Ops))}
+	bytes := 0
+	for i := range b.Ops {
+		bytes += wire.OpBytes(&b.Ops[i])
+	}
+	defer p.countWaste(who, bytes)
 	if p.forged(who, b.Ops) {
 		return p
 	}
-	if reason, retry := a.check(who, b); reason != "" {
+	if reason, retry := a.mayTake(who, b.Pact, b.Epoch, len(b.Ops), bytes); reason != "" {
 		p.turnAway(0, reason, retry)
 		return p
 	}
@@ -111,9 +127,15 @@ func (a *Admission) Admit(who identity.Agent, b wire.Batch) *Pending {
 		Site: who.Site, Agent: who.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
 		Sole: a.cfg.Log.Allowed() >= command.KindSole,
 	}
+	road, err := a.road(ctx, quotaKey{b.Pact, who.Site}, bytes)
+	if err != nil {
+		p.failed(0, err)
+		return p
+	}
+	defer road.leave()
 	from := 0
-	for _, c := range whole.Split(replica.CommandBytesMax) {
-		if !p.start(c, from) {
+	for _, c := range whole.Split(road.bytesMax) {
+		if !p.start(road, c, from) {
 			return p
 		}
 		from += len(c.Ops)
@@ -121,9 +143,29 @@ func (a *Admission) Admit(who identity.Agent, b wire.Batch) *Pending {
 	return p
 }
 
+// road counts a batch that may be taken, and finds its way into the log. Loads and
+// waste go by the clock that their waits go by, not by Config.Now.
+func (a *Admission) road(ctx context.Context, key quotaKey, bytes int) (road, error) {
+	if a.cfg.FloodPercent < 100 && a.loads.floods(time.Now(), key, bytes) {
+		return a.lane.enter(ctx, key.pact)
+	}
+	return a.straight(), nil
+}
+
+func (a *Admission) straight() road {
+	return road{bytesMax: replica.CommandBytesMax, start: a.cfg.Log.Start, leave: func() {}}
+}
+
+// countWaste holds a batch against its sender if nothing of it went into the log.
+func (p *Pending) countWaste(who identity.Agent, bytes int) {
+	if len(p.parts) == 0 {
+		p.admission.waste.add(time.Now(), who, bytes)
+	}
+}
+
 // start puts a command into the log that answers the results from an index on.
-func (p *Pending) start(c command.Command, from int) bool {
-	wait, err := p.admission.cfg.Log.Start(c)
+func (p *Pending) start(by road, c command.Command, from int) bool {
+	wait, err := by.start(c)
 	if err != nil {
 		p.failed(from, err)
 		return false
@@ -145,15 +187,6 @@ func (p *Pending) forged(who identity.Agent, ops []crdt.Op) bool {
 		}
 	}
 	return found
-}
-
-// check says why the batch as a whole cannot be taken now.
-func (a *Admission) check(who identity.Agent, b wire.Batch) (wire.Reason, time.Duration) {
-	bytes := 0
-	for i := range b.Ops {
-		bytes += wire.OpBytes(&b.Ops[i])
-	}
-	return a.mayTake(who, b.Pact, b.Epoch, len(b.Ops), bytes)
 }
 
 // mayTake says why a number of ops, or of offered registers, cannot be taken now.

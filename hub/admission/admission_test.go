@@ -60,7 +60,7 @@ func (s fakeState) Pact(name crdt.Pact) (state.PactInfo, error) {
 func testConfig(log *fakeLog) Config {
 	return Config{
 		Log: log, State: fakeState{&pact.Pact{Name: "tickets", Members: []crdt.Site{"acme"}}}, Self: "n1",
-		Now: func() time.Time { return time.Unix(1000, 0) }, Site: Rate{100, 1 << 21}, Pact: Rate{1000, 1 << 24},
+		Now: func() time.Time { return time.Unix(1000, 0) }, Site: Rate{100, 1 << 21}, Pact: Rate{1000, 1 << 24}, FloodPercent: 25,
 		AgentAddress: func(node string) string {
 			if node == "" {
 				return ""
@@ -72,7 +72,7 @@ func testConfig(log *fakeLog) Config {
 }
 
 func admit(log *fakeLog, b wire.Batch) wire.BatchResult {
-	return New(testConfig(log)).Admit(who, b).Wait(context.Background())
+	return New(testConfig(log)).Admit(context.Background(), who, b).Wait(context.Background())
 }
 
 // batchOf has ops of 60 kB, so that four of them fill an entry.

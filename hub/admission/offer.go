@@ -16,11 +16,11 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// AdmitOffer starts what of o may go into the log, and returns at once. The end of
+// AdmitOffer starts what of o may go into the log, as Admit does. The end of
 // one that is cut waits for what is before it: see Pending.Wait. Parts
 // of one offer must be admitted in the order sent, by one goroutine. That only
 // ops of members come, and only what a member may write, Apply decides.
-func (a *Admission) AdmitOffer(who identity.Agent, o wire.Offer) *Pending {
+func (a *Admission) AdmitOffer(ctx context.Context, who identity.Agent, o wire.Offer) *Pending {
 	results := len(o.Registers)
 	if o.End != nil {
 		results++
@@ -40,18 +40,25 @@ func (a *Admission) AdmitOffer(who identity.Agent, o wire.Offer) *Pending {
 	if o.End != nil {
 		whole.End = &command.OfferEnd{After: o.End.After, Held: o.End.Held}
 	}
+	defer p.countWaste(who, bytes)
 	if reason, wait := a.mayTake(who, o.Pact, o.Epoch, len(o.Registers), bytes); reason != "" {
 		p.turnAway(0, reason, wait)
 		return p
 	}
+	road, err := a.road(ctx, quotaKey{o.Pact, who.Site}, bytes)
+	if err != nil {
+		p.failed(0, err)
+		return p
+	}
+	defer road.leave()
 	from := 0
-	for _, c := range whole.Split(replica.CommandBytesMax) {
+	for _, c := range whole.Split(road.bytesMax) {
 		if c.End != nil && from > 0 {
-			p.end = func() bool { return p.start(c, from) }
+			p.end = func() bool { return p.start(a.straight(), c, from) }
 			p.turnAway(from, wire.ReasonHubBusy, 0) // as long as it is not started
 			return p
 		}
-		if !p.start(c, from) {
+		if !p.start(road, c, from) {
 			return p
 		}
 		from += len(c.Registers)

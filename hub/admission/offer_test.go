@@ -75,7 +75,7 @@ func offerTo(log Log) (a *Admission, told *[]bool) {
 func TestLargeOfferIsCut(t *testing.T) {
 	log := &offerLog{result: takenWhole}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(who, offerOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitOffer(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
 	next, held := crdt.Seq(1), 0
 	for i, c := range log.taken {
 		o := c.(*command.Offer)
@@ -120,7 +120,7 @@ func (l *waitLog) Start(c command.Command) (func(context.Context) (state.Command
 func TestEndOfOfferWaits(t *testing.T) {
 	log := &waitLog{offerLog: offerLog{result: takenWhole}, fail: 2, err: replica.ErrBusy}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(who, offerOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitOffer(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
 	for i, c := range log.taken {
 		if c.(*command.Offer).End != nil {
 			t.Errorf("command %d has the end", i)
@@ -158,7 +158,7 @@ func TestOfferTurnedAway(t *testing.T) {
 			a, told := offerTo(tc.log)
 			o := offerOf(3, 10)
 			tc.change(&o)
-			result := a.AdmitOffer(tc.who, o).Wait(t.Context())
+			result := a.AdmitOffer(context.Background(), tc.who, o).Wait(t.Context())
 			if len(tc.log.taken) != 0 || len(result.Results) != 4 || result.Leader != tc.leader || !slices.Equal(*told, []bool{false}) {
 				t.Fatalf("%d commands, answer %+v, told %v", len(tc.log.taken), result, *told)
 			}
@@ -176,7 +176,7 @@ func TestOfferTakesQuota(t *testing.T) {
 	log := &offerLog{result: takenWhole}
 	a, _ := offerTo(log)
 	for i := 0; ; i++ {
-		result := a.AdmitOffer(who, offerOf(1000, 10)).Wait(t.Context())
+		result := a.AdmitOffer(context.Background(), who, offerOf(1000, 10)).Wait(t.Context())
 		if r := result.Results[0]; r.Outcome == wire.OutcomeRetry {
 			if r.Reason != wire.ReasonQuotaOps || result.RetryAfter <= 0 || i == 0 {
 				t.Errorf("put off at part %d: %+v, wait %s", i, r, result.RetryAfter)
@@ -191,7 +191,7 @@ func TestOfferTakesQuota(t *testing.T) {
 	for i := range ops.Ops {
 		ops.Ops[i].Value = nil
 	}
-	if result := a.Admit(who, ops).Wait(t.Context()); result.Results[0].Reason != wire.ReasonQuotaOps {
+	if result := a.Admit(context.Background(), who, ops).Wait(t.Context()); result.Results[0].Reason != wire.ReasonQuotaOps {
 		t.Errorf("ops behind them: %+v", result.Results[0])
 	}
 }
@@ -206,7 +206,7 @@ func TestOfferRefusedByApply(t *testing.T) {
 		return out
 	}}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(who, offerOf(3, 10)).Wait(t.Context())
+	result := a.AdmitOffer(context.Background(), who, offerOf(3, 10)).Wait(t.Context())
 	var got []wire.Reason
 	for _, r := range result.Results {
 		got = append(got, r.Reason)

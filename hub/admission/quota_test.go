@@ -138,13 +138,13 @@ func TestNamesLeaveNoTrace(t *testing.T) {
 	b := batchOf(1)
 	for i := range 100_000 {
 		b.Pact = crdt.Pact(fmt.Sprint("pact-", i))
-		if r := a.Admit(who, b).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactUnknown {
+		if r := a.Admit(context.Background(), who, b).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactUnknown {
 			t.Fatalf("%s: %+v", b.Pact, r)
 		}
 		stranger := identity.Agent{Site: crdt.Site(fmt.Sprint("site-", i)), Name: "main"}
 		mine := wire.Batch{Pact: "tickets", Epoch: 7, Ops: []crdt.Op{b.Ops[0]}}
 		mine.Ops[0].Author.Site = stranger.Site
-		if r := a.Admit(stranger, mine).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactNotMember {
+		if r := a.Admit(context.Background(), stranger, mine).Wait(context.Background()).Results[0]; r.Reason != wire.ReasonPactNotMember {
 			t.Fatalf("%s: %+v", stranger.Site, r)
 		}
 	}

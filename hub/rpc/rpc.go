@@ -24,8 +24,9 @@ import (
 
 // Admission takes batches, offers and pact documents.
 type Admission interface {
-	Admit(who identity.Agent, b wire.Batch) *admission.Pending
-	AdmitOffer(who identity.Agent, o wire.Offer) *admission.Pending
+	Listen(ctx context.Context, who identity.Agent)
+	Admit(ctx context.Context, who identity.Agent, b wire.Batch) *admission.Pending
+	AdmitOffer(ctx context.Context, who identity.Agent, o wire.Offer) *admission.Pending
 	AcceptPact(ctx context.Context, who identity.Agent, document []byte) (wire.Acceptance, error)
 }
 
@@ -140,7 +141,7 @@ func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
 		return err
 	}
 	defer leave()
-	return pipe(ctx, s.draining, stream, func(b wire.Batch) *admission.Pending { return s.cfg.Admission.Admit(who, b) })
+	return pipe(ctx, s, who, stream, s.cfg.Admission.Admit)
 }
 
 // Offer implements wire.Server. An offer is a publisher among the others.
@@ -150,7 +151,7 @@ func (s *Server) Offer(ctx context.Context, stream wire.OfferStream) error {
 		return err
 	}
 	defer leave()
-	return pipe(ctx, s.draining, stream, func(o wire.Offer) *admission.Pending { return s.cfg.Admission.AdmitOffer(who, o) })
+	return pipe(ctx, s, who, stream, s.cfg.Admission.AdmitOffer)
 }
 
 // OfferPact implements wire.Server.
@@ -180,25 +181,28 @@ type asked[M any] interface {
 
 // pipe admits what comes while what came before is answered, until the stream or
 // this node ends.
-func pipe[M any](ctx context.Context, draining <-chan struct{}, stream asked[M], admit func(M) *admission.Pending) error {
+func pipe[M any](ctx context.Context, s *Server, who identity.Agent, stream asked[M],
+	admit func(context.Context, identity.Agent, M) *admission.Pending,
+) error {
 	admitted := make(chan *admission.Pending, wire.InFlightMax)
 	ended := make(chan error, 1)
 	go func() { // ends with the stream, which ends when this call returns
 		defer close(admitted)
 		for {
+			s.cfg.Admission.Listen(ctx, who)
 			message, err := stream.Recv()
 			if err != nil {
 				ended <- err
 				return
 			}
 			select {
-			case <-draining:
+			case <-s.draining:
 				ended <- wire.Errorf(wire.ReasonHubDraining, "not taken: send it again elsewhere")
 				return
 			default:
 			}
 			select {
-			case admitted <- admit(message):
+			case admitted <- admit(ctx, who, message):
 			case <-ctx.Done():
 				ended <- context.Cause(ctx)
 				return
@@ -214,7 +218,7 @@ func pipe[M any](ctx context.Context, draining <-chan struct{}, stream asked[M],
 			if err := stream.Send(pending.Wait(ctx)); err != nil {
 				return err
 			}
-		case <-draining:
+		case <-s.draining:
 			return answerRest(ctx, stream, admitted)
 		}
 	}

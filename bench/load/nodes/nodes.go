@@ -35,6 +35,7 @@ type Cluster struct {
 	ca         *authority.Authority
 	kind       string        // of child
 	checkpoint time.Duration // at least so often; 0 for the default
+	shared     bool          // with OtherPact, and the product's own limits
 	extra      []string      // of each child's environment
 }
 
@@ -42,20 +43,28 @@ type Cluster struct {
 // Nothing runs yet.
 // Checkpoints are taken at least so often, checkpoint 0 meaning the default.
 func New(dir string, size int, checkpoint time.Duration) (*Cluster, error) {
-	return layOut(dir, size, kindHub, checkpoint)
+	return layOut(&Cluster{dir: dir, kind: kindHub, checkpoint: checkpoint}, size)
+}
+
+// OtherPact is the workload's pact under another name.
+const OtherPact = "other"
+
+// NewShared is New for a hub that has OtherPact too, and default settings.
+func NewShared(dir string, size int) (*Cluster, error) {
+	return layOut(&Cluster{dir: dir, kind: kindHub, shared: true}, size)
 }
 
 // NewCeiling is New for nodes that run nothing but raft, and whose leader
 // proposes entries for as long as took says, after a second of warming up.
 func NewCeiling(dir string, size int, took time.Duration) (*Cluster, error) {
-	c, err := layOut(dir, size, kindCeiling, 0)
+	c, err := layOut(&Cluster{dir: dir, kind: kindCeiling}, size)
 	if err == nil {
 		c.extra = append(c.extra, envTook+"="+took.String())
 	}
 	return c, err
 }
 
-func layOut(dir string, size int, kind string, checkpoint time.Duration) (*Cluster, error) {
+func layOut(c *Cluster, size int) (*Cluster, error) {
 	ca, err := authority.New("bench", time.Now)
 	if err != nil {
 		return nil, err
@@ -68,18 +77,20 @@ func layOut(dir string, size int, kind string, checkpoint time.Duration) (*Clust
 	if err != nil {
 		return nil, err
 	}
-	c := &Cluster{dir: dir, id: id.String(), ca: ca, kind: kind, checkpoint: checkpoint}
+	c.id, c.ca = id.String(), ca
 	for i := range size {
 		c.Nodes = append(c.Nodes, &Node{
 			Name: fmt.Sprintf("n%d", i+1), cluster: c,
 			Agents: ports[4*i], nodes: ports[4*i+1], metrics: ports[4*i+2], pprof: ports[4*i+3],
 		})
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := os.MkdirAll(c.dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "pact.yaml"), []byte(pactText()), 0o600); err != nil {
-		return nil, err
+	for file, pact := range map[string]string{"pact.yaml": workload.Pact, "other.yaml": OtherPact} {
+		if err := os.WriteFile(filepath.Join(c.dir, file), []byte(pactText(pact)), 0o600); err != nil {
+			return nil, err
+		}
 	}
 	for _, n := range c.Nodes {
 		if err := c.writeNode(n); err != nil {
@@ -89,10 +100,10 @@ func layOut(dir string, size int, kind string, checkpoint time.Duration) (*Clust
 	return c, nil
 }
 
-func pactText() string {
+func pactText(name string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Pact\nmetadata: {name: %s, version: 1}\nmembers: [%s]\nrecord: %s\ndelete: {grant: []}\nfields:\n",
-		workload.Pact, strings.Join(workload.Sites(), ", "), workload.Type)
+		name, strings.Join(workload.Sites(), ", "), workload.Type)
 	for _, f := range workload.Fields() {
 		fmt.Fprintf(&b, "  %s: {type: text, max: 255}\n", f)
 	}
@@ -109,8 +120,14 @@ func (c *Cluster) writeNode(n *Node) error {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "apiVersion: entente/v1\nkind: Hub\ndir: store\ntls: {cert: node.crt, key: node.key, ca: ca.crt}\n"+
-		"listen: {agents: %[1]q, nodes: %[2]q}\nmetrics: %[3]q\npacts: [../pact.yaml]\nlimits: {ops_per_second: %[4]d, bytes_per_second: %[5]d, pact_ops_per_second: %[4]d, pact_bytes_per_second: %[5]d}\npeers:\n",
-		n.Agents, n.nodes, n.metrics, opsPerSecond, opsPerSecond*wire.BatchBytesMax/wire.BatchOpsMax)
+		"listen: {agents: %q, nodes: %q}\nmetrics: %q\n", n.Agents, n.nodes, n.metrics)
+	if c.shared {
+		b.WriteString("pacts: [../pact.yaml, ../other.yaml]\n")
+	} else {
+		fmt.Fprintf(&b, "pacts: [../pact.yaml]\nlimits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
+			opsPerSecond, opsPerSecond*wire.BatchBytesMax/wire.BatchOpsMax)
+	}
+	b.WriteString("peers:\n")
 	for _, p := range c.Nodes {
 		fmt.Fprintf(&b, "  %s: {agents: %q, nodes: %q}\n", p.Name, p.Agents, p.nodes)
 	}
@@ -199,7 +216,7 @@ func (c *Cluster) Issue(agent identity.Agent, dir string) error {
 		return err
 	}
 	for name, text := range map[string][]byte{
-		"agent.crt": pair.CertPEM, "agent.key": pair.KeyPEM, "ca.crt": c.ca.CertPEM(), "pact.yaml": []byte(pactText()),
+		"agent.crt": pair.CertPEM, "agent.key": pair.KeyPEM, "ca.crt": c.ca.CertPEM(), "pact.yaml": []byte(pactText(workload.Pact)),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
 			return err

@@ -12,6 +12,7 @@ type limitsFile struct {
 	QueueBytes         int64 `yaml:"queue_bytes"`
 	PactQueueBytes     int64 `yaml:"pact_queue_bytes"`
 	FileBytesPerSecond int64 `yaml:"file_bytes_per_second"`
+	FloodPercent       int64 `yaml:"flood_percent"`
 }
 
 // load checks the ranges.
@@ -28,6 +29,7 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		{"/limits/queue_bytes", f.QueueBytes, mib, 16 * gib},
 		{"/limits/pact_queue_bytes", f.PactQueueBytes, 512 * kib, 16 * gib},
 		{"/limits/file_bytes_per_second", f.FileBytesPerSecond, 64 * kib, 1024 * gib},
+		{"/limits/flood_percent", f.FloodPercent, 1, 100},
 	} {
 		if s.got != 0 && (s.got < s.min || s.got > s.max) {
 			r.doc.Fail("config.range", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
@@ -37,6 +39,6 @@ func (f *limitsFile) load(r *reader) hub.Limits {
 		OpsPerSecond: int(f.OpsPerSecond), BytesPerSecond: int(f.BytesPerSecond),
 		PactOpsPerSecond: int(f.PactOpsPerSecond), PactBytesPerSecond: int(f.PactBytesPerSecond),
 		QueueBytes: int(f.QueueBytes), PactQueueBytes: int(f.PactQueueBytes),
-		FileBytesPerSecond: int(f.FileBytesPerSecond),
+		FileBytesPerSecond: int(f.FileBytesPerSecond), FloodPercent: int(f.FloodPercent),
 	}
 }

@@ -73,7 +73,7 @@ func (in *hubFile) fill(r *reader) {
 	in.Limits = limitsFile{
 		OpsPerSecond: int64(l.OpsPerSecond), BytesPerSecond: int64(l.BytesPerSecond), PactOpsPerSecond: int64(l.PactOpsPerSecond),
 		PactBytesPerSecond: int64(l.PactBytesPerSecond), QueueBytes: int64(l.QueueBytes), PactQueueBytes: int64(l.PactQueueBytes),
-		FileBytesPerSecond: int64(l.FileBytesPerSecond),
+		FileBytesPerSecond: int64(l.FileBytesPerSecond), FloodPercent: int64(l.FloodPercent),
 	}
 	in.Timing = timingFile{
 		Heartbeat: t.Heartbeat, Message: t.Message, Audit: t.Audit, Scrub: t.Scrub,
