@@ -39,6 +39,10 @@ type raftPort struct {
 	entry   func() func([]byte) error // makes a vetter's question; nil: none
 	gone    func(peer string) bool    // whoever has left for good; nil: nobody
 
+	// committed is what a leader said last that it has committed. Raft's own commit
+	// index never passes the end of this node's log.
+	committed atomic.Uint64
+
 	mu       sync.Mutex
 	peers    map[string]*callers
 	open     int
@@ -210,6 +214,9 @@ func (c *raftConn) next() error {
 	follows, err := c.vetter.vet(c.frame.bytes)
 	if err != nil {
 		return err
+	}
+	if c.vetter.committed > 0 {
+		c.port.committed.Store(c.vetter.committed)
 	}
 	c.rest, c.follows, c.patience = c.frame.bytes, follows, c.port.timeout
 	return c.SetReadDeadline(time.Time{})

@@ -266,8 +266,12 @@ func (r *Replica) Status() Status {
 	s.ScrubLast, s.ScrubRows, s.ScrubDamage = r.scrubber.last, r.scrubber.rows, r.scrubber.bad
 	r.scrubber.mu.Unlock()
 	s.QueueBytes = r.queue.waiting()
+	committed := s.CommitIndex
+	if !s.Leading {
+		committed = max(committed, r.stream.port.committed.Load())
+	}
 	s.CaughtUp = s.Leader != "" && s.CommitIndex > 0 && s.Stopped == nil &&
-		r.machine.index.Load()+lagEntriesMax >= s.CommitIndex
+		max(r.machine.index.Load(), s.AppliedIndex)+lagEntriesMax >= committed
 	return s
 }
 

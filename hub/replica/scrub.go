@@ -13,8 +13,7 @@ import (
 
 // ErrRotten is wrapped by what a scrub found: bytes on this node's disk are not
 // those that were written.
-var ErrRotten = errors.New("the scrub found damage on this node's disk: look at the disk, " +
-	"then empty the node's directory and let it join again from the others")
+var ErrRotten = errors.New("the scrub found damage on this node's disk")
 
 // scrubStepBytes is read at once; the store's other work waits for that long.
 const scrubStepBytes = 1 << 20

@@ -70,17 +70,21 @@ type vetter struct {
 	peer string // "": unknown, without TLS
 	// entry says why this node could not apply a command; nil: nothing is asked.
 	entry func(data []byte) error
+	// committed is what the last message said is committed; 0: it said nothing of that.
+	committed uint64
 }
 
 // vet returns how many bytes follow the message, or a *refused. What it lets
 // through raft decodes without panic: it is decoded here before, by the same code.
 func (v *vetter) vet(message []byte) (follow int64, err error) {
+	v.committed = 0
 	switch message[0] {
 	case rpcAppendEntries:
 		var req raft.AppendEntriesRequest
 		if err := unpack(message[1:], &req); err != nil {
 			return 0, err
 		}
+		v.committed = req.LeaderCommitIndex
 		return 0, errors.Join(v.header(req.RPCHeader, req.Term), v.entries(&req))
 	case rpcRequestVote:
 		var req raft.RequestVoteRequest
@@ -105,6 +109,7 @@ func (v *vetter) vet(message []byte) (follow int64, err error) {
 		if err := unpack(message[1:], &req); err != nil {
 			return 0, err
 		}
+		v.committed = req.LastLogIndex
 		return req.Size, errors.Join(v.header(req.RPCHeader, req.Term, req.LastLogTerm), v.snapshot(&req))
 	}
 	return 0, refuse(refusedKind, "%#x", message[0])
