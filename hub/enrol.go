@@ -9,7 +9,6 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
-	"net"
 	"net/http"
 
 	"github.com/entente-sync/entente/hub/admin"
@@ -66,10 +65,10 @@ func (h *Hub) enrol(ctx context.Context, e admin.Enrol) (admin.Enrolled, error) 
 	default:
 		return admin.Enrolled{}, &adminhttp.Error{Status: http.StatusServiceUnavailable, Code: "hub.busy", Message: "others enrol", Next: "try again"}
 	}
-	if h.cfg.Sign == nil {
+	if h.cfg.Sign == nil && !e.Signs {
 		return admin.Enrolled{}, &adminhttp.Error{
 			Status: http.StatusConflict, Code: "enrol.authority", Message: "this node does not hold the hub's authority",
-			Next: "join at the address of a node that does: its configuration has authority:",
+			Next: "join at the address of a node that does (its configuration has authority:), or bring a copy of it: --authority DIR",
 		}
 	}
 	request, err := readRequest(e.Request)
@@ -90,17 +89,15 @@ func (h *Hub) enrol(ctx context.Context, e admin.Enrol) (admin.Enrolled, error) 
 	if err := h.spendAtLeader(ctx, admin.Spend{ID: e.ID, Key: hex.EncodeToString(key[:])}); err != nil {
 		return admin.Enrolled{}, err
 	}
-	var hosts []string
-	for _, address := range []string{e.Nodes, e.Agents} {
-		host, _, err := net.SplitHostPort(address)
+	var cert []byte
+	if !e.Signs {
+		hosts, err := e.Hosts()
 		if err != nil {
 			return admin.Enrolled{}, fmt.Errorf("%w: %w", adminhttp.ErrInvalid, err)
 		}
-		hosts = append(hosts, host)
-	}
-	cert, err := h.cfg.Sign(request.PublicKey, id, hosts...)
-	if err != nil {
-		return admin.Enrolled{}, fmt.Errorf("sign the certificate: %w", err)
+		if cert, err = h.cfg.Sign(request.PublicKey, id, hosts...); err != nil {
+			return admin.Enrolled{}, fmt.Errorf("sign the certificate: %w", err)
+		}
 	}
 	h.cfg.Log.Info("node enrolled", "node", e.Node, "token", e.ID, "address", e.Nodes)
 	return admin.Enrolled{Certificate: string(cert), Nodes: append(h.others(), h.cfg.reached(h.self.Name).Nodes)}, nil

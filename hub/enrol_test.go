@@ -117,12 +117,46 @@ func TestLostAnswerOfEnrol(t *testing.T) {
 	}
 	at := c.Leader().NodeAddress()
 	for range 2 {
-		if _, err := enrol.EnrolKey(t.Context(), at, one, "localhost:7001", "localhost:7002", key); err != nil {
+		if _, err := enrol.EnrolKey(t.Context(), at, one, "localhost:7001", "localhost:7002", key, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
 	if _, err := enrol.Enrol(t.Context(), at, one, "localhost:7001", "localhost:7002"); codeOf(err) != "token.invalid" {
 		t.Fatalf("another key: %v", err)
+	}
+}
+
+// Where no node holds the authority any more, who brings a copy of it and a token
+// gets in; with another authority nothing is spent.
+func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
+	c := hubtest.Start(t, 2, tickets(), nil)
+	one := token(t, c, "n4", time.Now().Add(time.Hour))
+	try := func(own *authority.Authority) (enrol.Granted, error) {
+		key, err := enrol.NewKey()
+		if err != nil {
+			t.Fatal(err)
+		}
+		return enrol.EnrolKey(t.Context(), c.Leader().NodeAddress(), one, "localhost:7001", "localhost:7002", key, own)
+	}
+	foreign, err := authority.New("foreign", time.Now)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := try(nil); codeOf(err) != "enrol.authority" {
+		t.Errorf("without an authority: %v", err)
+	}
+	if _, err := try(foreign); err == nil {
+		t.Error("another authority will do")
+	}
+	granted, err := try(c.Authority())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := authority.Peer(granted.Pair, granted.CA); err != nil {
+		t.Error(err)
+	}
+	if _, err := try(c.Authority()); codeOf(err) != "token.invalid" {
+		t.Errorf("with a spent token: %v", err)
 	}
 }
 

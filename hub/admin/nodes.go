@@ -40,6 +40,18 @@ type Enrol struct {
 	Nodes   string `json:"nodes"`
 	Agents  string `json:"agents"`
 	Request string `json:"request"` // PEM of a certificate request, which proves the key
+	// Signs says that the caller holds the authority and wants no certificate.
+	Signs bool `json:"signs,omitempty"`
+}
+
+// Hosts returns where the node's certificate must be valid.
+func (e Enrol) Hosts() ([]string, error) {
+	nodes, _, err := net.SplitHostPort(e.Nodes)
+	if err != nil {
+		return nil, err
+	}
+	agents, _, err := net.SplitHostPort(e.Agents)
+	return []string{nodes, agents}, err
 }
 
 // Enrolled is what a node joins with.

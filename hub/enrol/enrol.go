@@ -1,6 +1,7 @@
 package enrol
 
 import (
+	"cmp"
 	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
@@ -10,10 +11,12 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
@@ -61,13 +64,14 @@ func Enrol(ctx context.Context, address string, t Token, nodes, agents string) (
 	if err != nil {
 		return Granted{}, err
 	}
-	return EnrolKey(ctx, address, t, nodes, agents, key)
+	return EnrolKey(ctx, address, t, nodes, agents, key, nil)
 }
 
 // EnrolKey gets a certificate for a key of NewKey's from the node at address, which
 // must be of the token's hub. nodes and agents are where the new node will be
 // reached. If the answer is lost, the same key may ask again with the same token.
-func EnrolKey(ctx context.Context, address string, t Token, nodes, agents string, keyPEM []byte) (Granted, error) {
+// If own is not nil it is the hub's authority and signs here: the node only takes the token.
+func EnrolKey(ctx context.Context, address string, t Token, nodes, agents string, keyPEM []byte, own *authority.Authority) (Granted, error) {
 	ctx, cancel := context.WithTimeout(ctx, enrolMax)
 	defer cancel()
 	roots := x509.NewCertPool()
@@ -85,18 +89,37 @@ func EnrolKey(ctx context.Context, address string, t Token, nodes, agents string
 	client := admin.NewNodeClient(address, func(ctx context.Context) (net.Conn, error) {
 		return replica.DialEnrol(ctx, address, t.Hub, roots)
 	})
-	got, err := client.Enrol(ctx, admin.Enrol{
-		ID: t.ID, Secret: t.Secret, Node: t.Node, Nodes: nodes, Agents: agents,
+	ask := admin.Enrol{
+		ID: t.ID, Secret: t.Secret, Node: t.Node, Nodes: nodes, Agents: agents, Signs: own != nil,
 		Request: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: request})),
-	})
+	}
+	var signed []byte
+	if own != nil { // before the token is spent
+		if signed, err = sign(own, t, ask, key); err != nil {
+			return Granted{}, fmt.Errorf("enrol: %w; the token was not used", err)
+		}
+	}
+	got, err := client.Enrol(ctx, ask)
 	if err != nil {
 		return Granted{}, fmt.Errorf("enrol at %s: %w", address, err)
 	}
 	return Granted{
 		Pair: authority.Pair{
-			CertPEM: []byte(got.Certificate),
+			CertPEM: []byte(cmp.Or(string(signed), got.Certificate)),
 			KeyPEM:  keyPEM,
 		},
 		CA: []byte(t.CA), Nodes: got.Nodes,
 	}, nil
+}
+
+// sign makes the certificate that a node with the authority would answer with.
+func sign(own *authority.Authority, t Token, ask admin.Enrol, key *ecdsa.PrivateKey) ([]byte, error) {
+	if !strings.Contains(t.CA, strings.TrimSpace(string(own.CertPEM()))) {
+		return nil, fmt.Errorf("this authority is not that of hub %s", t.Hub)
+	}
+	hosts, err := ask.Hosts()
+	if err != nil {
+		return nil, err
+	}
+	return own.Sign(key.Public(), identity.Node{Hub: t.Hub, Name: t.Node}, hosts...)
 }

@@ -106,20 +106,24 @@ func newCertAgent() *cobra.Command {
 	return c
 }
 
+func loadAuthority(dir string) (*authority.Authority, error) {
+	cert, err := os.ReadFile(filepath.Join(dir, caCertFile))
+	if err != nil {
+		return nil, err
+	}
+	key, err := os.ReadFile(filepath.Join(dir, caKeyFile))
+	if err != nil {
+		return nil, err
+	}
+	return authority.Load(authority.Pair{CertPEM: cert, KeyPEM: key}, time.Now)
+}
+
 // issue writes NAME.crt and NAME.key beside the authority.
 func issue(c *cobra.Command, dir, name string, id identity.Identity, invalid error, hosts ...string) error {
 	if invalid != nil {
 		return &usageError{invalid}
 	}
-	cert, err := os.ReadFile(filepath.Join(dir, caCertFile))
-	if err != nil {
-		return err
-	}
-	key, err := os.ReadFile(filepath.Join(dir, caKeyFile))
-	if err != nil {
-		return err
-	}
-	ca, err := authority.Load(authority.Pair{CertPEM: cert, KeyPEM: key}, time.Now)
+	ca, err := loadAuthority(dir)
 	if err != nil {
 		return err
 	}

@@ -237,7 +237,7 @@ func newHubTokenCreate() *cobra.Command {
 
 func newHubJoin() *cobra.Command {
 	var f placeFlags
-	var tokenFile string
+	var tokenFile, authorityDir string
 	c := &cobra.Command{
 		Use:   "join ADDRESS --token-file FILE",
 		Short: "Get a certificate with a token, and write the files of a node that joins",
@@ -255,11 +255,17 @@ func newHubJoin() *cobra.Command {
 			if err != nil {
 				return &usageError{fmt.Errorf("--token-file: %w", err)}
 			}
+			var own *authority.Authority
+			if authorityDir != "" {
+				if own, err = loadAuthority(authorityDir); err != nil {
+					return &usageError{fmt.Errorf("--authority: %w", err)}
+				}
+			}
 			key, err := f.prepare()
 			if err != nil {
 				return err
 			}
-			granted, err := enrol.EnrolKey(c.Context(), args[0], token, f.nodes, f.agents, key)
+			granted, err := enrol.EnrolKey(c.Context(), args[0], token, f.nodes, f.agents, key, own)
 			if err != nil {
 				return err
 			}
@@ -278,6 +284,7 @@ func newHubJoin() *cobra.Command {
 	}
 	f.add(c)
 	c.Flags().StringVar(&tokenFile, "token-file", "", "file with the token; - reads it from the standard input")
+	c.Flags().StringVar(&authorityDir, "authority", "", "directory with a copy of the hub's authority, if the node that held it is lost")
 	mustMark(c, "token-file")
 	return c
 }
