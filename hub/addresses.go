@@ -1,10 +1,8 @@
 package hub
 
 import (
-	"crypto/x509"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/entente-sync/entente/hub/state"
 )
@@ -63,16 +61,4 @@ func (h *Hub) roster() *state.Roster {
 	default:
 		return &state.Roster{}
 	}
-}
-
-// expires returns when the node's certificate ends.
-func (c *Config) expires() (time.Time, error) {
-	leaf := c.TLS.Certificates[0].Leaf
-	if leaf == nil {
-		var err error
-		if leaf, err = x509.ParseCertificate(c.TLS.Certificates[0].Certificate[0]); err != nil {
-			return time.Time{}, fmt.Errorf("hub config: certificate: %w", err)
-		}
-	}
-	return leaf.NotAfter, nil
 }

@@ -52,7 +52,7 @@ func (m certMetric) Collect(out chan<- prometheus.Metric) {
 }
 
 func (h *Hub) certificateEnd() (float64, bool) {
-	pair := h.cfg.TLS.Certificates[0]
+	pair := h.cfg.certificate()
 	if pair.Leaf == nil {
 		return 0, false
 	}
@@ -62,7 +62,7 @@ func (h *Hub) certificateEnd() (float64, bool) {
 // authorityEnd is the end of the authority's certificate that this node's chains
 // to, also where the node's own has ended.
 func (h *Hub) authorityEnd() (float64, bool) {
-	leaf := h.cfg.TLS.Certificates[0].Leaf
+	leaf := h.cfg.certificate().Leaf
 	if leaf == nil || h.cfg.TLS.RootCAs == nil {
 		return 0, false
 	}

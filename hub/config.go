@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"crypto/rand"
 	"crypto/tls"
-	"crypto/x509"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -30,6 +29,7 @@ type Config struct {
 	Dir string
 	// TLS of this node: its certificate first in Certificates, RootCAs and
 	// ClientCAs that the hub's agents and nodes chain to. Both ports use it.
+	// GetCertificate, if set, is asked with nil for a renewed one, which has its Leaf.
 	TLS *tls.Config
 	// Agents accepts agents, Nodes the hub's other nodes; the hub closes both.
 	// Nodes may be nil in a hub of one.
@@ -281,21 +281,24 @@ func (c *Config) validatePeers(self identity.Node) error {
 	return nil
 }
 
+// certificate returns what the node shows now.
+func (c *Config) certificate() *tls.Certificate {
+	if c.TLS.GetCertificate != nil {
+		if renewed, err := c.TLS.GetCertificate(nil); err == nil && renewed != nil {
+			return renewed
+		}
+	}
+	return &c.TLS.Certificates[0]
+}
+
 // identity reads the node's certificate.
 func (c *Config) identity() (identity.Node, error) {
 	if c.TLS == nil || len(c.TLS.Certificates) == 0 || c.TLS.RootCAs == nil || c.TLS.ClientCAs == nil {
 		return identity.Node{}, errors.New("hub config: TLS needs a certificate, RootCAs and ClientCAs")
 	}
-	pair := c.TLS.Certificates[0]
-	leaf := pair.Leaf
+	leaf := c.TLS.Certificates[0].Leaf
 	if leaf == nil {
-		if len(pair.Certificate) == 0 {
-			return identity.Node{}, errors.New("hub config: the certificate is empty")
-		}
-		var err error
-		if leaf, err = x509.ParseCertificate(pair.Certificate[0]); err != nil {
-			return identity.Node{}, fmt.Errorf("hub config: certificate: %w", err)
-		}
+		return identity.Node{}, errors.New("hub config: the certificate has no Leaf")
 	}
 	self, err := identity.NodeFromCertificate(leaf)
 	if err != nil {

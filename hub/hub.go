@@ -56,7 +56,6 @@ type Hub struct {
 	ordering sync.Mutex
 
 	opened        chan struct{} // closed once replica is set: connections may come before
-	expires       time.Time     // end of this node's certificate
 	spoken        spoken
 	dials         dials
 	fromNodes     *conns
@@ -90,9 +89,6 @@ func Open(ctx context.Context, cfg Config) (*Hub, error) {
 	h := &Hub{
 		cfg: cfg, self: self, fromNodes: newConns(), fromStrangers: newConns(), enrolling: make(chan struct{}, enrolsMax),
 		opened: make(chan struct{}), strangers: newStrangers(cfg.Now),
-	}
-	if h.expires, err = cfg.expires(); err != nil {
-		return nil, err
 	}
 	h.metrics = newMetrics(h)
 	if err := h.open(); err != nil {
@@ -177,7 +173,7 @@ func (h *Hub) replicaConfig() replica.Config {
 		AddressOf: h.nodeAddress, Aside: h.aside, Newest: command.KindFirst,
 		Removed: func(node string) bool { return h.removed(node) },
 		Security: &replica.Security{
-			Certificate: func() (*tls.Certificate, error) { return &cfg.TLS.Certificates[0], nil },
+			Certificate: func() (*tls.Certificate, error) { return cfg.certificate(), nil },
 			Roots:       cfg.TLS.RootCAs,
 		},
 		Now: cfg.Now, DriftMax: cfg.DriftMax, Log: cfg.Log, Exit: cfg.Exit, Committed: h.metrics.committed, Synced: h.metrics.synced,
@@ -211,6 +207,8 @@ func (h *Hub) serve() {
 		Now: h.cfg.Now, DriftMax: h.cfg.DriftMax,
 	})
 	secure := h.cfg.TLS.Clone()
+	secure.Certificates = nil // or who dials an IP address would be shown the first one for ever
+	secure.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return h.cfg.certificate(), nil }
 	secure.MinVersion = tls.VersionTLS13
 	secure.ClientAuth = tls.RequireAndVerifyClientCert
 	secure.SessionTicketsDisabled = true // a resumed session would outlive a revoked certificate

@@ -72,7 +72,7 @@ func (h *Hub) wanted() (admin.Tell, bool) {
 	at := h.cfg.reached(h.self.Name)
 	return admin.Tell{
 		Node: h.self.Name, Nodes: at.Nodes, Agents: at.Agents, Software: h.cfg.Software,
-		Speaks: uint8(h.cfg.speaks), ExpiresMillis: h.expires.UnixMilli(),
+		Speaks: uint8(h.cfg.speaks), ExpiresMillis: h.cfg.certificate().Leaf.NotAfter.UnixMilli(),
 	}, at.Nodes != "" && h.cfg.Nodes != nil
 }
 

@@ -141,6 +141,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		r.doc.Fail("config.tls", "/hub/tls/ca", "", "%v", err)
 		return nil, r.err()
 	}
+	in.Hub.TLS.renew(r, peer, rt.Log)
 	urls := map[string]string{}
 	for name := range in.Systems {
 		urls[name] = in.Systems[name].URL

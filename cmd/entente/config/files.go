@@ -4,9 +4,11 @@
 package config
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
+	"log/slog"
 	"net"
 	"os"
 	"path/filepath"
@@ -131,6 +133,16 @@ func (f tlsFiles) load(r *reader, at string) (authority.Pair, []byte) {
 	key, _ := r.read(at+"/key", f.Key)
 	ca, _ := r.read(at+"/ca", f.CA)
 	return authority.Pair{CertPEM: cert, KeyPEM: key}, ca
+}
+
+// renew lets settings follow the files of certificate and key; log may be nil.
+func (f tlsFiles) renew(r *reader, settings *tls.Config, log *slog.Logger) {
+	certFile, keyFile := r.path(f.Cert), r.path(f.Key)
+	authority.Renew(settings, func() (authority.Pair, error) {
+		cert, certErr := os.ReadFile(certFile)
+		key, keyErr := os.ReadFile(keyFile)
+		return authority.Pair{CertPEM: cert, KeyPEM: key}, errors.Join(certErr, keyErr)
+	}, cmp.Or(log, slog.New(slog.DiscardHandler)).With("file", certFile))
 }
 
 // named reads whom a certificate that has its key names.

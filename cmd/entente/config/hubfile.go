@@ -125,8 +125,10 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	}
 	if out.Config.TLS, err = authority.Peer(pair, ca); err != nil {
 		r.doc.Fail("config.tls", "/tls/ca", "", "%v", err)
+		return nil, r.err()
 	}
-	return out, r.err()
+	in.TLS.renew(r, out.Config.TLS, log)
+	return out, nil
 }
 
 // HubTrust reads the certificate of the authority that a hub's file names.

@@ -1,0 +1,64 @@
+package authority_test
+
+import (
+	"bytes"
+	"encoding/pem"
+	"log/slog"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/identity/authority"
+)
+
+func TestRenewTakesOnlyASuccessor(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		check := func(err error) {
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		issue := func(by *authority.Authority, to identity.Agent) authority.Pair {
+			p, err := by.Issue(to)
+			check(err)
+			return p
+		}
+		ca, err := authority.New("ours", time.Now)
+		check(err)
+		foreign, err := authority.New("theirs", time.Now)
+		check(err)
+		self := identity.Agent{Site: "acme", Name: "main"}
+		first, next := issue(ca, self), issue(ca, self)
+		settings, err := authority.Peer(first, ca.CertPEM())
+		check(err)
+		var log strings.Builder
+		files := make(chan authority.Pair, 1)
+		defer close(files)
+		authority.Renew(settings, func() (authority.Pair, error) { return <-files, nil }, slog.New(slog.NewTextHandler(&log, nil)))
+		shows := func(p authority.Pair) bool {
+			got, err := settings.GetClientCertificate(nil)
+			want, _ := pem.Decode(p.CertPEM)
+			return err == nil && bytes.Equal(got.Leaf.Raw, want.Bytes)
+		}
+		for name, wrong := range map[string]authority.Pair{
+			"half replaced":     {CertPEM: next.CertPEM, KeyPEM: first.KeyPEM},
+			"another holder":    issue(ca, identity.Agent{Site: "globex", Name: "main"}),
+			"another authority": issue(foreign, self),
+		} {
+			log.Reset()
+			for range 2 {
+				if files <- wrong; !shows(first) || strings.Count(log.String(), "WARN") != 1 {
+					t.Errorf("%s: taken, or not said once: %s", name, &log)
+				}
+			}
+		}
+		if files <- next; !shows(next) {
+			t.Errorf("the successor is not taken: %s", &log)
+		}
+		if !shows(next) {
+			t.Error("nothing is shown while the disk hangs")
+		}
+	})
+}
