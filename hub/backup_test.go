@@ -102,7 +102,7 @@ func TestFailingDestination(t *testing.T) {
 
 // What any node writes is a backup of what it has applied.
 func TestBackupOfAnyNode(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) { cfg.Software = "entente/test" })
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Software = "entente/test" })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 30); err != nil {
 		t.Fatal(err)
@@ -125,8 +125,8 @@ func TestBackupOfAnyNode(t *testing.T) {
 }
 
 func TestBackupOfNothing(t *testing.T) {
-	c := hubtest.Start(t, 2, tickets(), nil)
-	c.Leader()
+	c := hubtest.Steady(t, 2, tickets(), nil)
+	equalDigests(t, c)
 	n := c.Nodes()[0]
 	n.Kill()
 	var b bytes.Buffer

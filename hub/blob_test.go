@@ -183,7 +183,7 @@ func (f *full) Write(p []byte) (int, error) {
 
 // Agents at any nodes meet at the leader.
 func TestContentMeetsAtTheLeader(t *testing.T) {
-	c := hubtest.Start(t, 3, withFiles(), nil)
+	c := hubtest.Steady(t, 3, withFiles(), nil)
 	leader := c.Leader()
 	for _, n := range c.Nodes() {
 		if n == leader {

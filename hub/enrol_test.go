@@ -23,11 +23,16 @@ import (
 // enrolling is a hub of size nodes, all of which sign.
 func enrolling(tb testing.TB, size int) *hubtest.Cluster {
 	tb.Helper()
+	return enrollingAt(tb, size, time.Now)
+}
+
+func enrollingAt(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster {
+	tb.Helper()
 	signer, err := authority.New("signer", time.Now)
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return hubtest.Start(tb, size, tickets(), func(cfg *hub.Config) { cfg.Sign = signer.Sign })
+	return hubtest.Steady(tb, size, tickets(), func(cfg *hub.Config) { cfg.Sign, cfg.Now = signer.Sign, now })
 }
 
 // token issues one at the leader.
@@ -44,16 +49,17 @@ func token(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enro
 // Whatever is wrong with a token reads alike and spends nothing: afterwards the
 // right one still works, once.
 func TestTokensThatOpenNothing(t *testing.T) {
-	c := enrolling(t, 3)
+	wall := &clock{now: time.Now()}
+	c := enrollingAt(t, 3, wall.Now)
 	good := token(t, c, "n4", time.Now().Add(time.Hour))
-	end := time.Now().Add(time.Second)
-	late := token(t, c, "n5", end)
+	late := token(t, c, "n5", wall.Now().Add(time.Second))
 	at := c.Leader()
 	try := func(with enrol.Token) string {
 		_, err := enrol.Enrol(t.Context(), at.NodeAddress(), with, "localhost:7001", "localhost:7002")
 		return codeOf(err)
 	}
-	time.Sleep(time.Until(end) + time.Millisecond) // its end is the leader's clock's
+	everybodyTold(t, at)
+	wall.add(2 * time.Second)
 	before := at.Hub().State().Roster()
 	for name, change := range map[string]func(*enrol.Token){
 		"expired":        func(t *enrol.Token) { *t = late },
@@ -129,7 +135,7 @@ func TestLostAnswerOfEnrol(t *testing.T) {
 // Where no node holds the authority any more, who brings a copy of it and a token
 // gets in; with another authority nothing is spent.
 func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
-	c := hubtest.Start(t, 2, tickets(), nil)
+	c := hubtest.Steady(t, 2, tickets(), nil)
 	one := token(t, c, "n4", time.Now().Add(time.Hour))
 	try := func(own *authority.Authority) (enrol.Granted, error) {
 		key, err := enrol.NewKey()

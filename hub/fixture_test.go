@@ -70,7 +70,7 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 
 // publishOnce sends one batch over a stream of its own.
 func publishOnce(ctx context.Context, client *wire.Client, b wire.Batch) (wire.BatchResult, error) {
-	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	ctx, cancel := context.WithTimeout(ctx, hubtest.WaitMax)
 	defer cancel()
 	stream, err := client.Publish(ctx)
 	if err != nil {
@@ -149,6 +149,12 @@ func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Of
 	last := from.Offset
 	for {
 		slice, err := feed.Recv()
+		if reason := wire.ReasonOf(err); len(seen) == 0 && (reason == wire.ReasonLeaderNone || reason == wire.ReasonHubBusy) {
+			time.Sleep(5 * time.Millisecond) // an election is under way
+			if feed, err = client.Subscribe(ctx, "tickets", from); err == nil {
+				continue
+			}
+		}
 		if err != nil {
 			t.Fatalf("feed at %d of %d: %v", last, head, err)
 		}

@@ -27,7 +27,6 @@ import (
 	"google.golang.org/grpc/status"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
@@ -345,7 +344,7 @@ func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Ide
 // Who shows a wrong certificate gets nothing from either port, and moves nothing:
 // no state, no term, no leader.
 func TestWrongCertificates(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Heartbeat = 3 * time.Second }) // terms change for no other reason
+	c := hubtest.Steady(t, 3, tickets(), nil) // terms change for no other reason
 	leader := c.Leader()
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 5); err != nil {
 		t.Fatal(err)

@@ -238,6 +238,10 @@ func (h *Hub) Checkpoint() error { return h.replica.Checkpoint() }
 // TransferLeadership hands over to another node, if this one leads.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }
 
+// Stand makes a node that has never heard of a leader stand for election now. For
+// tests, which so can have long timeouts and a quick start.
+func (h *Hub) Stand() error { return h.replica.Stand() }
+
 // Close stops the node: it hands over leadership, answers what was admitted,
 // tells agents to go elsewhere, and waits at most Timing.Drain for them.
 func (h *Hub) Close() error {

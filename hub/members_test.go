@@ -6,6 +6,7 @@ import (
 	"errors"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
@@ -58,7 +59,7 @@ func codeOf(err error) string {
 }
 
 func TestMembersOfFounders(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), nil)
+	c := hubtest.Steady(t, 3, tickets(), nil)
 	c.Leader()
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "members at "+n.Name, func() bool {
@@ -106,15 +107,15 @@ func TestJoinAndReplace(t *testing.T) {
 	hubtest.Eventually(t, "the end of the removed node", func() bool { return errors.Is(victim.Exited(), hub.ErrRemoved) })
 	victim.Kill()
 	equalDigests(t, c)
-	if err := c.Leader().Hub().Admit(ctx, victim.Name, ""); codeOf(err) != "node.removed" {
-		t.Errorf("a removed name is used again: %v", err)
-	}
+	hubtest.Eventually(t, "refusal of the removed name", func() bool {
+		return codeOf(c.Leader().Hub().Admit(ctx, victim.Name, "")) == "node.removed"
+	})
 }
 
 // Of three nodes none can be removed without another one joining first; who
 // insists must say why; and what ends the hub cannot be forced.
 func TestUnsafeOrders(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), nil)
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Heartbeat = 3 * time.Second })
 	ctx := t.Context()
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
 	leader := c.Leader()
@@ -158,7 +159,7 @@ func TestUnsafeOrders(t *testing.T) {
 }
 
 func TestTransfer(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), nil)
+	c := hubtest.Steady(t, 3, tickets(), nil)
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 })
 	for range 2 {
 		var done admin.Transferred

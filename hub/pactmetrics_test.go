@@ -30,10 +30,14 @@ func TestPactMetrics(t *testing.T) {
 	if _, err := feed.Recv(); err != nil {
 		t.Fatal(err)
 	}
-	text := served(h)
+	var text string
+	hubtest.Eventually(t, "subscriber that waits at the head", func() bool {
+		text = served(h)
+		return strings.Contains(text, `entente_lag_seconds{pact="pact-007"} 0`+"\n")
+	})
 	for _, want := range []string{
 		`entente_hub_pact_head_offset{pact="pact-007"} 0`, `entente_hub_pact_registers{pact="other"} 7`,
-		`entente_lag_offsets{pact="pact-007"} 0`, `entente_lag_seconds{pact="pact-007"} 0`,
+		`entente_lag_offsets{pact="pact-007"} 0`,
 	} {
 		if !strings.Contains(text, want+"\n") {
 			t.Errorf("no %s", want)

@@ -74,7 +74,7 @@ func TestReadyCutOff(t *testing.T) {
 // A follower that was away while the log was cut learns what it missed from a
 // snapshot, and is ready then.
 func TestReadyAfterSnapshot(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) {
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
 		cfg.Sizes.Trailing, cfg.Sizes.Segment = 1, 8<<10 // the log serves what its files still hold
 	})
 	p := newPublisher(c, acme)

@@ -45,7 +45,7 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 // A node that has no vote yet serves the feed: all that was acked, in order. A
 // learner votes soon, so it may take more than one to find one in time.
 func TestLearnerServesTheFeed(t *testing.T) {
-	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) {
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
 		cfg.Timing.Heartbeat = 3 * time.Second // a learner stays one for half of that at least
 	})
 	p := newPublisher(c, acme)

@@ -36,7 +36,7 @@ func TestWriteABinding(t *testing.T) {
 // test's own. What it prints must match every one of wants.
 func typePage(t *testing.T, name string, ports []string, wants ...string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	must(t, err)

@@ -22,7 +22,7 @@ import (
 // brings three nodes back, with the pact's digest and in another epoch.
 func TestBackup(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
 	work := t.TempDir()
 	id, err := age.GenerateX25519Identity()

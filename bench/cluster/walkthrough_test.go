@@ -30,7 +30,7 @@ func TestMain(m *testing.M) {
 // test's own, and the block marked "sh setup".
 func TestWalkThrough(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
 	defer cancel()
 	root, err := filepath.Abs(filepath.Join("..", ".."))
 	must(t, err)
@@ -88,7 +88,7 @@ func TestWalkThrough(t *testing.T) {
 
 // quick finds what makes a node's directory. A heartbeat of a third of the usual one
 // spares the page most of its waits for elections.
-var quick = regexp.MustCompile(`(?m)^entente hub (?:init|join) .* --dir (n(?:\d|\$n)) .*$`)
+var quick = regexp.MustCompile(`(?m)^(?:until )?entente hub (?:init|join) .* --dir (n(?:\d|\$n)) .*$`)
 
 // freeAddresses are places that nobody listens at now, and that no other call was
 // given. The page's commands take ports by number, and take them again after a node

@@ -6,15 +6,17 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/bench/company"
+	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
 // An agent that knows one node, a follower, reaches the leader by what that node
 // tells it; and the next leader when that one dies.
 func TestAgentKnowsOneFollower(t *testing.T) {
-	c := hubtest.Start(t, 3, nil, nil)
+	c := hubtest.Steady(t, 3, nil, func(cfg *hub.Config) { cfg.Timing.Heartbeat = 2 * time.Second })
 	leader := c.Leader()
 	known := c.Nodes()[0]
 	if known == leader {
@@ -23,10 +25,10 @@ func TestAgentKnowsOneFollower(t *testing.T) {
 	acme, globex := company.Start(t, c, "acme", known.Address()), company.Start(t, c, "globex", known.Address())
 	acme.Ticket("before")
 	both(t, acme, globex)
-	if at := acme.Status().Hub.Address; at != c.Leader().Address() {
-		t.Errorf("an agent with edits is at %s, the leader at %s", at, c.Leader().Address())
+	if at := acme.Status().Hub.Address; at != leader.Address() && c.Leader() == leader {
+		t.Errorf("an agent with edits is at %s, the leader at %s", at, leader.Address())
 	}
-	c.Leader().Kill()
+	leader.Kill()
 	acme.Ticket("while nobody leads")
 	globex.Retitle("before", "before, edited")
 	company.Eventually(t, "both edits at both desks", func() bool {

@@ -55,10 +55,8 @@ func history(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, ro
 	globex.Retitle(name("acme", 2), name("changed by globex", 2))
 	globex.Retitle(name("acme", 3), name("lost to acme or won", 3))
 	globex.Run()
+	company.Eventually(t, "this round's conflict", func() bool { return acme.Status().Pacts[0].Conflicts >= round })
 	both(t, acme, globex)
-	if n := acme.Status().Pacts[0].Conflicts; n < round {
-		t.Fatalf("%d conflicts after round %d", n, round)
-	}
 	before := ""
 	company.Eventually(t, "one state on all nodes", func() bool { before = held(c); return before != "" })
 	return before
@@ -93,13 +91,16 @@ func wipe(t *testing.T, c *hubtest.Cluster) {
 func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company.Company) {
 	t.Helper()
 	company.Eventually(t, "the state of before, from the agents alone", func() bool { return held(c) == before })
+	company.Eventually(t, "an offer of each agent", func() bool {
+		return acme.Status().Pacts[0].Offered > 0 && globex.Status().Pacts[0].Offered > 0
+	})
 	both(t, acme, globex)
 	if after := held(c); after != before {
 		t.Errorf("at rest the hub holds %s, want %s", after, before)
 	}
 	for _, one := range []*company.Company{acme, globex} {
 		p := one.Status().Pacts[0]
-		if p.Offering || p.Offered == 0 || p.OfferRefused != 0 {
+		if p.Offering || p.OfferRefused != 0 {
 			t.Errorf("an agent says of its offer: %+v", p)
 		}
 	}

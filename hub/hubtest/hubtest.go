@@ -27,7 +27,7 @@ import (
 )
 
 // WaitMax bounds every wait of this package.
-const WaitMax = 30 * time.Second
+const WaitMax = time.Minute
 
 // Cluster is a hub of a few nodes, named n1, n2, ... Each can be stopped, killed
 // and started again on its own directory and addresses.
@@ -78,6 +78,20 @@ func Start(tb testing.TB, size int, pacts []*pact.Pact, tune func(*hub.Config)) 
 			n.Kill()
 		}
 	})
+	return c
+}
+
+// Steady is Start for tests that count on who leads: n1 is elected at once and stays
+// in office on a busy machine too. A node that dies is missed after ten seconds only.
+func Steady(tb testing.TB, size int, pacts []*pact.Pact, tune func(*hub.Config)) *Cluster {
+	tb.Helper()
+	c := Start(tb, size, pacts, func(cfg *hub.Config) {
+		cfg.Timing.Heartbeat = 10 * time.Second
+		if tune != nil {
+			tune(cfg)
+		}
+	})
+	check(tb, c.nodes[0].Hub().Stand())
 	return c
 }
 
@@ -161,7 +175,7 @@ func (c *Cluster) Restart(n *Node) {
 		Exit: n.exited,
 		Timing: hub.Timing{
 			Govern: 5 * time.Millisecond, Drain: 2 * time.Second,
-			BehindMax: 2 * time.Second,
+			BehindMax: 2 * time.Second, DiskStall: WaitMax,
 		},
 		Sizes: hub.Sizes{Segment: 1 << 20, MemTable: 2 << 20, Reserve: -1, Ballast: -1}, // whatever disk the test runs on
 	}
@@ -181,6 +195,7 @@ func (c *Cluster) Restart(n *Node) {
 		}
 		cfg.Timing.Heartbeat = 500 * time.Millisecond
 	} else {
+		cfg.Timing.Heartbeat = 20 * time.Millisecond // alone, it cannot lose its office
 		check(c.tb, nodes.Close())
 	}
 	if c.tune != nil {
@@ -268,7 +283,8 @@ func (c *Cluster) Leader() *Node {
 		for _, n := range c.nodes {
 			if h := n.Hub(); h != nil && h.Status().Leading && len(h.State().Pacts()) >= len(c.pacts) {
 				leader = n
-				return true
+				id, _ := h.State().Hub()
+				return !id.IsZero()
 			}
 		}
 		return false

@@ -55,7 +55,7 @@ func (c *cluster) onlyExited(name string) {
 }
 
 func TestDivergedFollowerStops(t *testing.T) {
-	c := newCluster(t, 3, audited)
+	c := steadyCluster(t, 3, audited)
 	c.found()
 	c.publish(1, 10)
 	leader := c.leader()

@@ -153,7 +153,7 @@ func copyFile(t *testing.T, from, to string) {
 // A received snapshot that is damaged when the node starts again is dropped: its own
 // checkpoint and log are there, and it goes on from them.
 func TestDamagedSnapshotIsDropped(t *testing.T) {
-	c := newCluster(t, 3, nil)
+	c := steadyCluster(t, 3, nil)
 	c.found()
 	c.publish(1, 10)
 	c.equal(10)

@@ -20,7 +20,7 @@ import (
 
 const (
 	testEpoch crdt.Epoch = 0xe1
-	waitMax              = 20 * time.Second
+	waitMax              = time.Minute
 )
 
 var author = crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
@@ -67,6 +67,22 @@ func newCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 	t.Helper()
 	c := prepareCluster(t, size, tune)
 	c.startAll()
+	return c
+}
+
+// steadyCluster is newCluster for tests that count on who leads: n1 is elected at once
+// and stays in office on a busy machine too.
+func steadyCluster(t testing.TB, size int, tune func(*Config)) *cluster {
+	t.Helper()
+	c := newCluster(t, size, func(cfg *Config) {
+		cfg.HeartbeatTimeout = 10 * time.Second
+		if tune != nil {
+			tune(cfg)
+		}
+	})
+	if err := c.nodes["n1"].Stand(); err != nil {
+		t.Fatal(err)
+	}
 	return c
 }
 
@@ -136,7 +152,7 @@ func (c *cluster) start(name string) error {
 	cfg := Config{
 		Hub: "00112233445566778899aabbccddeeff", Node: name, Dir: c.dirs[name], Listener: listener,
 		AddressOf: c.address, Voters: c.names, SegmentBytes: 1 << 20, MemTableBytes: 1 << 20,
-		HeartbeatTimeout: 300 * time.Millisecond, RPCTimeout: 2 * time.Second,
+		HeartbeatTimeout: 300 * time.Millisecond, RPCTimeout: 2 * time.Second, DiskStall: waitMax,
 		ReserveBytes: -1, BallastBytes: -1, // the machine's disk is none of a test's business
 		Exit: func(err error) { c.mu.Lock(); defer c.mu.Unlock(); c.exits[name] = err },
 	}

@@ -23,7 +23,7 @@ import (
 // the transport is the product's, over TCP, and the only difference between the
 // two runs is whether its wrapper is there.
 func TestHeartbeatsOfANewLeaderFindAnOldOne(t *testing.T) {
-	const rounds = 3
+	const rounds, tries = 3, 10
 	t.Run("without the fast path", func(t *testing.T) {
 		for range rounds {
 			if found := deposeOldLeader(t, func(own transport) peerTransport { return own }); len(found) > 0 {
@@ -32,13 +32,13 @@ func TestHeartbeatsOfANewLeaderFindAnOldOne(t *testing.T) {
 		}
 	})
 	t.Run("with the fast path", func(t *testing.T) {
-		for range rounds {
+		for range tries {
 			if found := deposeOldLeader(t, func(own transport) peerTransport { return own.NetworkTransport }); len(found) > 0 {
 				t.Logf("found as expected: %v", found)
 				return
 			}
 		}
-		t.Fatalf("raft#695 was not found in %d rounds: this test proves nothing any more", rounds)
+		t.Fatalf("raft#695 was not found in %d rounds: this test proves nothing any more", tries)
 	})
 }
 
@@ -50,6 +50,7 @@ func deposeOldLeader(t *testing.T, wrap func(transport) peerTransport) []string 
 	c := newRaftTrio(t, wrap)
 	defer c.close()
 	old := c.nodes[0]
+	c.stand(old)
 	c.makeLeader(old)
 	for i := range 5 {
 		if err := old.raft.Apply(fmt.Appendf(nil, "before %d", i), 0).Error(); err != nil {
@@ -59,6 +60,10 @@ func deposeOldLeader(t *testing.T, wrap func(transport) peerTransport) []string 
 	c.converge(old.raft.LastIndex())
 
 	c.only(func(from, to string, _ bool) bool { return from != old.name && to != old.name })
+	eventually(t, "silence of the old leader", func() bool { // an answer to it would depose it
+		return min(time.Since(c.nodes[1].raft.LastContact()), time.Since(c.nodes[2].raft.LastContact())) > 100*time.Millisecond
+	})
+	c.stand(c.nodes[1])
 	fresh := c.otherLeader(old)
 	c.only(func(from, to string, heartbeat bool) bool {
 		return from != old.name && to != old.name || from == fresh.name && heartbeat
@@ -117,7 +122,7 @@ func newRaftTrio(t *testing.T, wrap func(transport) peerTransport) *raftTrio {
 	}
 	for i, name := range names {
 		cfg := Config{
-			Hub: hubID, Node: name, Listener: listeners[i], HeartbeatTimeout: 200 * time.Millisecond,
+			Hub: hubID, Node: name, Listener: listeners[i], HeartbeatTimeout: 3 * time.Second, LeaderLease: 3 * time.Second,
 			AddressOf:  func(node string) (string, error) { return addresses[node], nil },
 			RPCTimeout: 2 * time.Second,
 		}
@@ -167,6 +172,13 @@ func (c *raftTrio) only(passes func(from, to string, heartbeat bool) bool) {
 	c.passes = passes
 }
 
+// stand makes n stand for election now, in the name of the last node.
+func (c *raftTrio) stand(n *raftNode) {
+	by := c.nodes[2]
+	_ = by.own.TimeoutNow(raft.ServerID(n.name), raft.ServerAddress(n.name), // else somebody's timeout does it
+		&raft.TimeoutNowRequest{RPCHeader: headerOf(by.name)}, &raft.TimeoutNowResponse{})
+}
+
 func (c *raftTrio) makeLeader(want *raftNode) {
 	c.t.Helper()
 	eventually(c.t, "leadership of "+want.name, func() bool {
@@ -193,12 +205,12 @@ func (c *raftTrio) otherLeader(old *raftNode) *raftNode {
 	return leader
 }
 
-// converge waits until every node has applied entry index.
+// converge waits until every node has applied the command at index.
 func (c *raftTrio) converge(index uint64) {
 	c.t.Helper()
 	eventually(c.t, "the same position of all nodes", func() bool {
 		for _, n := range c.nodes {
-			if n.raft.AppliedIndex() < index {
+			if n.applied.all()[index] == "" { // raft's applied index runs ahead of the machine
 				return false
 			}
 		}

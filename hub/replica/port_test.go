@@ -108,7 +108,7 @@ func hostileFrames() []hostileFrame {
 func secured(t *testing.T, size int, tune func(*Config)) (*cluster, *authority.Authority) {
 	t.Helper()
 	ca := newAuthority(t)
-	return newCluster(t, size, func(cfg *Config) {
+	return steadyCluster(t, size, func(cfg *Config) {
 		cfg.Hub, cfg.RPCTimeout = hubID, time.Second
 		cfg.Security = securityOf(t, ca, ca, identity.Node{Hub: hubID, Name: cfg.Node})
 		if tune != nil {
@@ -184,6 +184,7 @@ func TestRemovedNodesAreCutOff(t *testing.T) {
 	var mu sync.Mutex
 	left := map[string]bool{}
 	c, ca := secured(t, 3, func(cfg *Config) {
+		cfg.RPCTimeout = waitMax
 		cfg.Removed = func(node string) bool {
 			mu.Lock()
 			defer mu.Unlock()
@@ -231,7 +232,7 @@ func TestRemovedNodesAreCutOff(t *testing.T) {
 
 // A node without end of connections closes its own, the oldest first; others keep theirs.
 func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
-	c, ca := secured(t, 3, nil)
+	c, ca := secured(t, 3, func(cfg *Config) { cfg.RPCTimeout = waitMax })
 	c.found()
 	victim := c.leader()
 	term := victim.Status().Term
@@ -282,7 +283,7 @@ func TestAnnouncedBytesAreNotAllocated(t *testing.T) {
 
 // A snapshot that is noise changes nothing, not even at the next start.
 func TestNoiseForASnapshot(t *testing.T) {
-	c, ca := secured(t, 3, nil)
+	c, ca := secured(t, 3, func(cfg *Config) { cfg.RPCTimeout = waitMax })
 	c.found()
 	c.publish(1, 10)
 	c.equal(10)

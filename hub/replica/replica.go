@@ -284,6 +284,16 @@ func (r *Replica) TransferLeadership() error {
 	return r.await(r.raft.LeadershipTransfer())
 }
 
+// Stand makes a node that has never heard of a leader stand for election now, not
+// after a heartbeat timeout.
+func (r *Replica) Stand() error {
+	r.checkpoints.Lock() // which changes settings too
+	defer r.checkpoints.Unlock()
+	settings := r.raft.ReloadableConfig()
+	settings.HeartbeatTimeout-- // raft looks at once whether a shortened timeout has passed
+	return r.raft.ReloadConfig(settings)
+}
+
 // lead follows elections: as leader it applies what is committed before it
 // admits anything. It ends a replica that stopped itself.
 func (r *Replica) lead() {

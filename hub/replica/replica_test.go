@@ -80,7 +80,7 @@ func TestLeaderLostMidStream(t *testing.T) {
 
 // A follower that was away while the log was cut gets a snapshot.
 func TestFollowerCatchesUpBySnapshot(t *testing.T) {
-	c := newCluster(t, 3, func(cfg *Config) {
+	c := steadyCluster(t, 3, func(cfg *Config) {
 		cfg.TrailingBytes, cfg.SegmentBytes = 1, 8<<10 // the log serves what its files still hold
 	})
 	c.found()
@@ -147,7 +147,7 @@ func TestAudit(t *testing.T) {
 // The library's heartbeat fast path races with its main loop (raft#695): it must
 // never be armed, whoever arms it.
 func TestNoHeartbeatFastPath(t *testing.T) {
-	c := newCluster(t, 3, nil)
+	c := steadyCluster(t, 3, nil)
 	c.found()
 	for _, r := range c.running() {
 		fast := reflect.ValueOf(r.transport.NetworkTransport).Elem().FieldByName("heartbeatFn")

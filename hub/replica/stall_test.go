@@ -48,7 +48,7 @@ func (s *stalling) resume() {
 func stallingCluster(t *testing.T, tune func(*Config)) (*cluster, map[string]*stalling) {
 	t.Helper()
 	disks := map[string]*stalling{}
-	c := newCluster(t, 3, func(cfg *Config) {
+	c := steadyCluster(t, 3, func(cfg *Config) {
 		cfg.underLog = func(w walStore) walStore {
 			disks[cfg.Node] = &stalling{walStore: w}
 			return disks[cfg.Node]
@@ -68,7 +68,7 @@ func stallingCluster(t *testing.T, tune func(*Config)) (*cluster, map[string]*st
 // while it is stuck, loses nothing, and follows when its disk is back. One whose
 // disk stays away stops itself.
 func TestLeaderWithStalledDisk(t *testing.T) {
-	c, disks := stallingCluster(t, func(cfg *Config) { cfg.DiskStall = time.Second })
+	c, disks := stallingCluster(t, func(cfg *Config) { cfg.DiskStall, cfg.HeartbeatTimeout = time.Second, 2*time.Second })
 	c.publish(1, 10)
 	c.equal(10)
 	old := c.leader()

@@ -49,7 +49,7 @@ func layer(t *testing.T, node, address string, sec *Security) *streamLayer {
 		t.Fatal(err)
 	}
 	s := newStreamLayer(&Config{
-		Hub: hubID, Node: node, Listener: l, Security: sec, RPCTimeout: time.Second, Log: slog.New(slog.DiscardHandler),
+		Hub: hubID, Node: node, Listener: l, Security: sec, RPCTimeout: 2 * waitMax, Log: slog.New(slog.DiscardHandler),
 		AddressOf: func(string) (string, error) { return address, nil },
 	})
 	t.Cleanup(func() { s.Close() })
@@ -93,15 +93,15 @@ func TestNodePortKnowsRoles(t *testing.T) {
 // talk dials n1 and reads the byte; TLS 1.3 tells a client of its refusal only
 // when it reads.
 func talk(from *streamLayer) error {
-	conn, err := from.Dial(raft.ServerAddress("n1"), time.Second)
+	conn, err := from.Dial(raft.ServerAddress("n1"), waitMax)
 	if err != nil {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(2 * time.Second)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(waitMax)); err != nil {
 		return err
 	}
-	if _, err := conn.Write([]byte{0}); err != nil { // as raft does: the port waits for the first byte
+	if _, err := conn.Write(make([]byte, 5)); err != nil { // the port waits for the first byte, TLS for five
 		return err
 	}
 	if n, err := conn.Read(make([]byte, 1)); n != 1 {

@@ -44,7 +44,7 @@ func TestMembershipChangeInABatch(t *testing.T) {
 // After a peer's snapshot the log begins behind it, without a gap, also over a
 // restart (raft#159).
 func TestNoHoleBehindASnapshot(t *testing.T) {
-	c := newCluster(t, 3, func(cfg *Config) { cfg.TrailingBytes, cfg.SegmentBytes = 1, 8<<10 })
+	c := steadyCluster(t, 3, func(cfg *Config) { cfg.TrailingBytes, cfg.SegmentBytes = 1, 8<<10 })
 	c.found()
 	c.publish(1, 10)
 	c.equal(10)

@@ -142,14 +142,14 @@ func TestScribbledBallast(t *testing.T) {
 }
 
 // spacious is three nodes on volumes of which the test says what is free.
-func spacious(t *testing.T) (*cluster, map[string]*fakeSpace) {
+func spacious(t *testing.T, start func(testing.TB, int, func(*Config)) *cluster) (*cluster, map[string]*fakeSpace) {
 	t.Helper()
 	spaces := map[string]*fakeSpace{}
 	for _, name := range []string{"n1", "n2", "n3"} {
 		spaces[name] = &fakeSpace{}
 		spaces[name].free.Store(500 << 20)
 	}
-	c := newCluster(t, 3, func(cfg *Config) {
+	c := start(t, 3, func(cfg *Config) {
 		cfg.space, cfg.ReserveBytes, cfg.lookEvery = spaces[cfg.Node].space, 100<<20, 5*time.Millisecond
 	})
 	c.found()
@@ -158,7 +158,7 @@ func spacious(t *testing.T) (*cluster, map[string]*fakeSpace) {
 
 // A leader whose disk is low hands over to a node with room.
 func TestLowLeaderHandsOver(t *testing.T) {
-	c, spaces := spacious(t)
+	c, spaces := spacious(t, newCluster)
 	c.publish(1, 10)
 	c.equal(10)
 	for range 2 { // two of three, one after the other
@@ -178,7 +178,7 @@ func TestLowLeaderHandsOver(t *testing.T) {
 // With all disks low nothing is admitted, and nothing is lost; with room again
 // all goes on.
 func TestLowHubAdmitsNothing(t *testing.T) {
-	c, spaces := spacious(t)
+	c, spaces := spacious(t, newCluster)
 	c.publish(1, 10)
 	c.equal(10)
 	for _, s := range spaces {
@@ -219,7 +219,7 @@ func TestLowHubAdmitsNothing(t *testing.T) {
 
 // A follower that is read-only stores nothing, holds up nobody, and catches up.
 func TestReadOnlyFollower(t *testing.T) {
-	c, spaces := spacious(t)
+	c, spaces := spacious(t, steadyCluster)
 	c.publish(1, 10)
 	c.equal(10)
 	leader, full := c.leader(), c.running()[0]
@@ -298,7 +298,7 @@ func TestCutEndIsReplaced(t *testing.T) {
 // Below the reserve nothing is admitted but orders about members: a node with a
 // larger disk must be able to join. Where nothing can be stored there is no order either.
 func TestOrdersOnLowDisks(t *testing.T) {
-	c, spaces := spacious(t)
+	c, spaces := spacious(t, newCluster)
 	order := func(id byte) error {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()

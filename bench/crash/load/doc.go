@@ -55,7 +55,7 @@ func watched(cancel context.CancelCauseFunc) (heard func(), stop func()) {
 
 // patience is how often a question at rest is put again to a node that cannot
 // answer just now: an election may come at any time.
-const patience = 100
+const patience = 400
 
 // temporary reports errors after which the same question may be answered.
 func temporary(err error) bool {

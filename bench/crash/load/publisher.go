@@ -251,7 +251,8 @@ func (p *Publisher) Newest() crdt.Offset {
 func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
 	welcome, err := greet(ctx, p.tls, peer.Address, p.pact)
 	for range patience {
-		if !temporary(err) || ctx.Err() != nil {
+		// A follower whose feed is at the head may lack ops that were refused, for a moment.
+		if behind := err == nil && p.knownTo(peer, welcome) != nil; !behind && !temporary(err) || ctx.Err() != nil {
 			break
 		}
 		rest(ctx, 50*time.Millisecond)
@@ -260,6 +261,10 @@ func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
 	if err != nil {
 		return fmt.Errorf("greeting node %s at rest: %w", peer.Name, err)
 	}
+	return p.knownTo(peer, welcome)
+}
+
+func (p *Publisher) knownTo(peer Peer, welcome wire.Welcome) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	want := author(p.who, p.incarnation)

@@ -87,6 +87,9 @@ func greet(ctx context.Context, c *wire.Client, hello wire.Hello) (wire.Welcome,
 	const triesMax, every = 1000, 10 * time.Millisecond
 	for try := 1; ; try++ {
 		w, err := c.Greet(ctx, hello)
+		if notYet(err) {
+			err = fmt.Errorf("%w: %w", ErrDisturbed, err)
+		}
 		if err != nil {
 			return w, fmt.Errorf("greet: %w", err)
 		}

@@ -33,9 +33,20 @@ func Subscribe(ctx context.Context, c *wire.Client, cursor crdt.Position, clock 
 	s.cursor.Store(uint64(cursor.Offset))
 	go func() {
 		defer close(s.ended)
-		s.err = s.follow(feed)
+		// A node that is behind its leader opens no feed.
+		for s.err = s.follow(feed); notYet(s.err) && s.Entries() == 0; {
+			time.Sleep(10 * time.Millisecond)
+			if feed, s.err = c.Subscribe(ctx, workload.Pact, cursor); s.err == nil {
+				s.err = s.follow(feed)
+			}
+		}
 	}()
 	return s, nil
+}
+
+func notYet(err error) bool {
+	reason := wire.ReasonOf(err)
+	return reason == wire.ReasonHubBusy || reason == wire.ReasonLeaderNone
 }
 
 // Cursor returns how far the subscriber has come.
