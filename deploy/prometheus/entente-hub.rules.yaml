@@ -114,6 +114,14 @@ groups:
           summary: "A subscriber of a pact has not been sent for five minutes what others wrote."
           description: "next: ask the members of that pact to look at `entente status` of their agents; a newcomer that reads everything for the first time ends by itself"
           runbook_url: docs/runbooks-hub.md#pactlaghigh
+      - alert: PactStalled
+        expr: 'entente_lag_seconds{pact!="other"} > 900 and changes((entente_hub_pact_head_offset - entente_lag_offsets)[15m:1m]) == 0'
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A subscriber of a pact has taken nothing of what waits for it for a quarter of an hour."
+          description: "next: ask the members of that pact to run `entente doctor` beside their agents"
+          runbook_url: docs/runbooks-hub.md#pactstalled
       - alert: CertExpiring
         expr: "entente_cert_expiry_timestamp_seconds - time() < 30 * 86400"
         for: 1h

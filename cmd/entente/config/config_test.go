@@ -1,6 +1,7 @@
 package config_test
 
 import (
+	"crypto/tls"
 	"errors"
 	"flag"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -45,7 +47,7 @@ func runtime() config.Runtime {
 
 // unpack makes the files of an example the current directory, with a hub's
 // certificates in certs.
-func unpack(t *testing.T, a *txtar.Archive) {
+func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	t.Helper()
 	dir := t.TempDir()
 	put := func(name string, content []byte) {
@@ -74,6 +76,7 @@ func unpack(t *testing.T, a *txtar.Archive) {
 		put("certs/"+name+".key", pair.KeyPEM)
 	}
 	t.Chdir(dir)
+	return ca
 }
 
 // TestFindings loads each example and compares what is found with what stands
@@ -133,13 +136,13 @@ func load(t *testing.T) string {
 	return err.Error() + "\n"
 }
 
-func example(t *testing.T, name string) {
+func example(t *testing.T, name string) *authority.Authority {
 	t.Helper()
 	a, err := txtar.ParseFile(filepath.Join("testdata", name+".txtar"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	unpack(t, a)
+	return unpack(t, a)
 }
 
 func TestLoadAgent(t *testing.T) {
@@ -214,6 +217,40 @@ func TestLoadHub(t *testing.T) {
 	if err := errors.Join(h.Config.Agents.Close(), h.Config.Nodes.Close()); err != nil {
 		t.Error(err)
 	}
+}
+
+// Nodes and agents show what stands in their certificate's files now.
+func TestCertificatesFollowTheirFiles(t *testing.T) {
+	follows := func(t *testing.T, settings *tls.Config, ca *authority.Authority, file string) {
+		old := settings.Certificates[0].Leaf
+		who, err := identity.FromCertificate(old)
+		if err != nil {
+			t.Fatal(err)
+		}
+		pair, err := ca.Issue(who, "localhost")
+		if err := errors.Join(err, os.WriteFile(file+".crt", pair.CertPEM, 0o600), os.WriteFile(file+".key", pair.KeyPEM, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		if shown, err := settings.GetClientCertificate(nil); err != nil || shown.Leaf.Equal(old) {
+			t.Errorf("%s is not read again: %v", file, err)
+		}
+	}
+	synctest.Test(t, func(t *testing.T) { // where reading takes no time
+		ca := example(t, "hub-good")
+		h, err := config.LoadHub("hub.yaml", nil, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		follows(t, h.Config.TLS, ca, "certs/node")
+	})
+	synctest.Test(t, func(t *testing.T) {
+		ca := example(t, "agent-good")
+		a, err := config.LoadAgent("agent.yaml", runtime())
+		if err != nil {
+			t.Fatal(err)
+		}
+		follows(t, a.TLS, ca, "certs/agent")
+	})
 }
 
 func TestMissingFile(t *testing.T) {
