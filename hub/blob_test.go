@@ -7,7 +7,6 @@ import (
 	"io"
 	"strings"
 	"testing"
-	"testing/iotest"
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
@@ -123,8 +122,10 @@ func TestContentBreaksOff(t *testing.T) {
 		t.Errorf("nobody is connected: %v", err)
 	}
 	source, thief := blobs(c, n, globex), blobs(c, n, acme)
+	// The source breaks off once something has arrived: sooner, the hub might never hear of it.
+	rest, cut := io.Pipe()
 	half := func() io.Reader {
-		return io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), iotest.ErrReader(io.ErrUnexpectedEOF))
+		return io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), rest)
 	}
 	answers := []struct {
 		name   string
@@ -146,7 +147,7 @@ func TestContentBreaksOff(t *testing.T) {
 	serve(t, source, func(ctx context.Context, w wire.Want) error { return (<-turn)(ctx, w) })
 	for _, a := range answers {
 		turn <- a.answer
-		if err := client.Get(t.Context(), live, 0, io.Discard); wire.ReasonOf(err) != a.want {
+		if err := client.Get(t.Context(), live, 0, breaker{cut}); wire.ReasonOf(err) != a.want {
 			t.Errorf("%s: %v, want %s", a.name, err, a.want)
 		}
 	}
@@ -168,6 +169,13 @@ func TestContentBreaksOff(t *testing.T) {
 	case <-time.After(hubtest.WaitMax):
 		t.Error("the sender goes on without a receiver")
 	}
+}
+
+// breaker breaks a pipe when it is written to.
+type breaker struct{ pipe *io.PipeWriter }
+
+func (b breaker) Write(p []byte) (int, error) {
+	return len(p), b.pipe.CloseWithError(io.ErrUnexpectedEOF)
 }
 
 var errFull = errors.New("full")
