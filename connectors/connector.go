@@ -67,6 +67,15 @@ type Checker interface {
 	Check(ctx context.Context) error
 }
 
+// DryRunner is a system that can be asked whether it would take a write. A connector
+// has it only where the system itself judges: a guess is worth less than no answer.
+type DryRunner interface {
+	// DryRun returns the refusal that Write would meet for a create or an update, nil
+	// for none, and changes nothing. IfRevision is not looked at; other kinds of writes
+	// are ClassInvalid.
+	DryRun(ctx context.Context, w Write) error
+}
+
 // Watcher pushes hints: keys that may have changed. A hint only makes the
 // agent read sooner; losing or doubling one costs nothing. Watch returns when
 // ctx ends.

@@ -26,6 +26,14 @@ type mutant struct {
 	before  func(*connectors.Write) error
 	after   func(*connectors.Receipt, error) error
 	find    func([]connectors.Key) []connectors.Key
+	dry     func(context.Context, connectors.Write) error
+}
+
+func (m *mutant) DryRun(ctx context.Context, w connectors.Write) error {
+	if m.dry != nil {
+		return m.dry(ctx, w)
+	}
+	return m.Connector.DryRun(ctx, w)
 }
 
 func (m *mutant) Changes(ctx context.Context, c connectors.Cursor, limit int) (connectors.Page, error) {
@@ -217,6 +225,12 @@ func recordFlaws() map[string]flaw {
 func answerFlaws() map[string]flaw {
 	last := value.Null()
 	return map[string]flaw{
+		"dry run takes everything": {mutate: func(m *mutant) {
+			m.dry = func(context.Context, connectors.Write) error { return nil }
+		}, want: "dry-run"},
+		"dry run writes": {mutate: func(m *mutant) {
+			m.dry = func(ctx context.Context, w connectors.Write) error { _, err := m.Write(ctx, w); return err }
+		}, want: "dry-run"},
 		"no field in errors": {mutate: func(m *mutant) {
 			m.after = func(_ *connectors.Receipt, err error) error {
 				var e *connectors.Error

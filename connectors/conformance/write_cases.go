@@ -20,6 +20,10 @@ func writeCases() []Case {
 			Why: "a write of one field must not undo an edit of another",
 		},
 		{
+			Name: "dry-run", Run: dryRun, Needs: is[connectors.DryRunner],
+			Why: "a plan promises that nothing is written, and that it knows what the system would refuse",
+		},
+		{
 			Name: "same-write-twice", Run: sameWriteTwice,
 			Why: "after a crash an update may be written again",
 		},
@@ -279,5 +283,35 @@ func unknownField(t T, e *Env) {
 	})
 	if got := refusal(t, e, err, connectors.ClassInvalid, "update of an unknown field").Field; got != name {
 		t.Errorf("Error.Field is %q, want %q", got, name)
+	}
+}
+
+func dryRun(t T, e *Env) {
+	dry, f := e.C.(connectors.DryRunner), e.Driver.Fields
+	key := e.create(t, "dry", "", nil)
+	before, cursor := e.read(t, key), now(t, e)
+	create := connectors.Write{Kind: connectors.WriteCreate, Fields: e.draft("never")}
+	never := create.Fields[f.Text]
+	update := connectors.Write{Kind: connectors.WriteUpdate, Key: key, Fields: map[string]value.Value{f.Text: never}}
+	for _, w := range []connectors.Write{create, update} {
+		if err := dry.DryRun(e.context(t), w); err != nil {
+			t.Errorf("the dry run of a good %s is refused: %v", w.Kind, err)
+		}
+	}
+	if f.Enum != "" {
+		update.Fields[f.Enum] = canaryText()
+		if got := refusal(t, e, dry.DryRun(e.context(t), update), connectors.ClassInvalid, "dry run with an unknown option"); got.Field != f.Enum {
+			t.Errorf("the refusal names the field %q, want %q", got.Field, f.Enum)
+		}
+	}
+	if !e.read(t, key).Fields[f.Text].Equal(before.Fields[f.Text]) {
+		t.Error("a dry run changed the record")
+	}
+	await(t, e, cursor, e.create(t, "after", "", nil))
+	listed, _ := drain(t, e, e.C, cursor, 0)
+	for k := range listed {
+		if rec, err := e.C.Read(e.context(t), k); err == nil && rec.Fields[f.Text].Equal(never) {
+			t.Errorf("a dry run wrote the record %s", k)
+		}
 	}
 }

@@ -257,6 +257,7 @@ func (c *Client) exchange(ctx context.Context, r Request, out outgoing) (*http.R
 	}
 	before := c.cfg.Settings.Now()
 	resp, err := c.http.Do(req)
+	c.note(r, req, resp)
 	if err != nil {
 		e := c.transportError(r, err, sent.Load())
 		if out.content != nil && out.content.failed.Load() {

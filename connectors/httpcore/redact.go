@@ -3,10 +3,14 @@ package httpcore
 import (
 	"encoding/base64"
 	"encoding/json"
+	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/entente-sync/entente/connectors"
 )
 
 const (
@@ -127,4 +131,18 @@ func walk(v any, keep func(string)) {
 	case json.Number:
 		keep(v.String())
 	}
+}
+
+// note tells whoever listens of a request that may change the system; resp is nil if
+// no answer came. Query, headers and bodies are left out: values and secrets are there.
+func (c *Client) note(r Request, req *http.Request, resp *http.Response) {
+	calls := connectors.CallsOf(req.Context())
+	if calls == nil || r.isRead() {
+		return
+	}
+	answer := "no answer"
+	if resp != nil {
+		answer = strconv.Itoa(resp.StatusCode) + " " + http.StatusText(resp.StatusCode)
+	}
+	calls.Note(req.Method+" "+c.redact(Request{}, req.URL.Path), answer)
 }

@@ -99,21 +99,49 @@ func solid(revision string) string {
 	return text
 }
 
-func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*record, bool, error) {
-	s := c.s
-	if err := c.moved(call, r, &w); err != nil {
-		return nil, false, err
+// DryRun implements connectors.DryRunner. To faults and counts it is a read.
+func (c *Connector) DryRun(ctx context.Context, w connectors.Write) error {
+	err := c.begin(ctx, CallRead, w.Key)
+	defer c.s.mu.Unlock()
+	if err != nil {
+		return err
+	}
+	call := Call(w.Kind.String())
+	var r *record
+	switch w.Kind {
+	case connectors.WriteCreate:
+	case connectors.WriteUpdate:
+		if r, err = c.find(call, w.Key); err != nil {
+			return err
+		}
+	default:
+		return c.fail(connectors.ClassInvalid, call, "", "only creates and updates have a dry run")
+	}
+	_, err = c.judge(call, r, &w)
+	return err
+}
+
+// judge validates the fields of a write, and returns their names in order.
+func (c *Connector) judge(call Call, r *record, w *connectors.Write) ([]string, error) {
+	if err := c.moved(call, r, w); err != nil {
+		return nil, err
 	}
 	names := slices.Sorted(maps.Keys(w.Fields))
 	for _, name := range names {
 		if err := c.validate(call, name, w.Fields[name]); err != nil {
-			return nil, false, err
+			return nil, err
 		}
-		if !s.moves(r, name, w.Fields[name]) {
-			return nil, false, c.fail(connectors.ClassInvalid, call, name, "the workflow has no such transition")
+		if !c.s.moves(r, name, w.Fields[name]) {
+			return nil, c.fail(connectors.ClassInvalid, call, name, "the workflow has no such transition")
 		}
 	}
-	if err := c.validateRequired(call, w); err != nil {
+	return names, c.validateRequired(call, *w)
+}
+
+func (c *Connector) writeFields(call Call, r *record, w connectors.Write) (*record, bool, error) {
+	s := c.s
+	names, err := c.judge(call, r, &w)
+	if err != nil {
 		return nil, false, err
 	}
 	half := s.hit(HalfWrite, call, w.Key, "") != nil

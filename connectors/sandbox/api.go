@@ -22,6 +22,8 @@ func (s *Server) routeAPI(mux *http.ServeMux) {
 	mux.HandleFunc("GET /api/v1/tickets/{key}", s.getTicket)
 	mux.HandleFunc("PATCH /api/v1/tickets/{key}", s.patchTicket)
 	mux.HandleFunc("DELETE /api/v1/tickets/{key}", s.deleteTicket)
+	mux.HandleFunc("POST /"+dryTickets, s.postTicket)
+	mux.HandleFunc("PATCH /"+dryTickets+"/{key}", s.patchTicket)
 	for _, log := range connectors.Logs() {
 		at := "/api/v1/tickets/{key}/" + log.String()
 		if log != connectors.LogAttachments {
@@ -139,6 +141,14 @@ func (s *Server) write(w http.ResponseWriter, r *http.Request, status int, write
 	}
 	if write.Kind == connectors.WriteCreate {
 		write.Fields = s.withDefaults(write.Fields)
+	}
+	if strings.Contains(r.Pattern, dryTickets) {
+		if err := s.as(userOf(r.Context())).DryRun(r.Context(), write); err != nil {
+			refuse(w, err)
+			return
+		}
+		w.WriteHeader(http.StatusNoContent)
+		return
 	}
 	receipt, err := s.as(userOf(r.Context())).Write(r.Context(), write)
 	if err != nil {

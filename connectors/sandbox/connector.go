@@ -41,6 +41,9 @@ type connector struct{ client *httpcore.Client }
 
 const tickets = "api/v1/tickets"
 
+// dryTickets is a path of its own, so that a server without dry runs writes nothing.
+const dryTickets = "api/v1/dry-run/tickets"
+
 // classify takes field and words from the API's own error.
 func classify(r *httpcore.Response, e *connectors.Error) {
 	var body struct {
@@ -131,6 +134,22 @@ func (c *connector) Write(ctx context.Context, w connectors.Write) (connectors.R
 		return connectors.Receipt{}, c.client.Fail(r, connectors.ClassUnknown, "key", "the answer does not say which ticket was written")
 	}
 	return connectors.Receipt{Key: connectors.Key(receipt.Key), Revision: receipt.Revision, Entry: receipt.Entry}, nil
+}
+
+func (c *connector) DryRun(ctx context.Context, w connectors.Write) error {
+	r := httpcore.Request{
+		Op: "dry run of ticket " + string(w.Key), Method: http.MethodPost, Path: dryTickets, Safe: true,
+		Body: writeJSON{Fields: encodeFields(w.Fields), Deltas: encodeDeltas(w.Deltas)},
+	}
+	switch w.Kind {
+	case connectors.WriteCreate:
+	case connectors.WriteUpdate:
+		r.Method, r.Path = http.MethodPatch, dryTickets+"/"+httpcore.Path(string(w.Key))
+	default:
+		return c.client.Fail(r, connectors.ClassInvalid, "", "only creates and updates have a dry run")
+	}
+	_, err := c.client.Do(ctx, r)
+	return err
 }
 
 func (c *connector) Find(ctx context.Context, correlation string) ([]connectors.Key, error) {
