@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
@@ -18,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/agent/engine"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/uplink"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -35,6 +37,7 @@ type Agent struct {
 	bindings inForce
 	changed  []string // systems whose file was changed since they were last served
 	plans    plans
+	undoing  sync.Mutex // one undo at a time, so that no movement is taken back twice
 
 	// group and runs are set by Run before the first step.
 	group *errgroup.Group
@@ -49,6 +52,9 @@ type system struct {
 	failures *capture.Failures
 	// sent counts edits and new records that left; written what was written there.
 	sent, written atomic.Uint64
+	// draft is nil while none runs. It and its rows are changed under drafting.
+	draft    atomic.Pointer[draft]
+	drafting sync.Mutex
 }
 
 // count counts what a notice tells of.
@@ -96,10 +102,13 @@ func Open(c Config) (*Agent, error) {
 			failures: failures,
 			capture: capture.New(capture.Config{
 				System: s.Name, Connector: s.Connector, Poll: s.Poll,
-				Engine: a.engine, Cursors: a.memory, Now: c.Now, Log: c.Log, Failures: failures,
+				Engine: a.engine, Cursors: a.memory, Now: c.Now, Log: c.Log, Failures: failures, Seen: a.compareRead,
 			}),
 			apply: apply.New(apply.Config{System: s.Name, Connector: s.Connector, Engine: a.engine, Spool: files, Failures: failures}),
 		}
+	}
+	if err := a.loadDrafts(); err != nil {
+		return nil, errors.Join(err, db.Close())
 	}
 	if a.metrics, err = newMetrics(a, c.Metrics); err != nil {
 		return nil, errors.Join(err, db.Close())
@@ -118,7 +127,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	if opened.Recovery, err = a.readRecovery(); err != nil {
 		return err
 	}
-	opened.TakeOver = a.config.TakeOver
+	opened.TakeOver, opened.Pauses = a.config.TakeOver, a.firstPauses()
 	a.group, a.runs = errgroup.WithContext(ctx)
 	a.group.Go(func() error { return a.work(opened) })
 	return a.told(a.group.Wait())
@@ -184,7 +193,12 @@ func (a *Agent) dispatch(effect core.Effect) {
 		}
 	case core.Write:
 		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.apply.Write(a.runs, e) })
+			a.group.Go(func() error {
+				if e.Write.Kind == connectors.WriteCreate {
+					a.compareCreate(e.System, e.Intent)
+				}
+				return s.apply.Write(a.runs, e)
+			})
 		}
 	case core.Take:
 		if a.courier != nil && !stopping {

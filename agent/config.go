@@ -53,6 +53,9 @@ type Config struct {
 	Recovery string
 	// TakeOver lets a copy of an agent work that another copy has superseded.
 	TakeOver bool
+	// PausedBy names who wants every system paused from the start, until he resumes it;
+	// "" pauses none.
+	PausedBy string
 
 	// JournalKeep is how long the agent remembers the road of each edit; 0 means 30
 	// days.

@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"time"
@@ -9,12 +10,19 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/adminhttp"
+	"github.com/entente-sync/entente/proto/pact"
 )
+
+// noticeBytesMax bounds what other sites are told of a pause.
+const noticeBytesMax = 500
 
 // Pause implements admin.Agent.
 func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 	if v.Verb != "pause" && v.Verb != "resume" {
 		return nil, fmt.Errorf("%w: no verb %q (known: pause, resume)", admin.ErrInvalid, v.Verb)
+	}
+	if len(v.Notice) > noticeBytesMax {
+		return nil, fmt.Errorf("%w: the notice has %d bytes, limit %d", admin.ErrInvalid, len(v.Notice), noticeBytesMax)
 	}
 	var untilMillis int64
 	if v.Until != nil {
@@ -32,7 +40,7 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 			if v.Verb == "resume" {
 				return core.Resumed{NowMillis: now, System: s.Name}
 			}
-			return core.Paused{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason}
+			return core.Paused{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason, Notice: v.Notice}
 		})
 		if err != nil {
 			return nil, err
@@ -40,6 +48,17 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 		a.config.Log.Info("audit: a word on a pause", "verb", v.Verb, "system", s.Name, "by", v.By, "reason", v.Reason)
 	}
 	return a.paused()
+}
+
+// firstPauses are those that the agent is to begin with.
+func (a *Agent) firstPauses() (out []core.Paused) {
+	if a.config.PausedBy == "" {
+		return nil
+	}
+	for _, s := range a.config.Systems {
+		out = append(out, core.Paused{System: s.Name, By: a.config.PausedBy, Reason: "the agent was started paused"})
+	}
+	return out
 }
 
 // called returns the systems that a name stands for: its own, its binding's or its
@@ -80,8 +99,24 @@ func (a *Agent) pauseOf(tx store.Tx, s *System) (*admin.Pause, error) {
 	}
 	return &admin.Pause{
 		Here: string(a.config.Site), System: s.Name, Pact: string(s.Binding.Pact()),
-		Since: time.UnixMilli(p.SinceMillis).UTC(), Until: unixTime(p.UntilMillis), By: p.By, Reason: p.Reason,
+		Since: time.UnixMilli(p.SinceMillis).UTC(), Until: unixTime(p.UntilMillis), By: p.By, Reason: p.Reason, Notice: p.Notice,
 	}, nil
+}
+
+// pausedElsewhere lists the pauses that other agents of a pact have told of.
+func (a *Agent) pausedElsewhere(tx store.Tx, of *pact.Pact) (out []admin.Pause, err error) {
+	all, err := core.Announcements(tx, of, a.config.Now().UnixMilli())
+	for _, p := range all {
+		one := admin.Pause{
+			Here: string(p.Author.Site), System: p.System, Pact: string(of.Name),
+			Since: time.UnixMilli(p.SinceMillis).UTC(), Until: unixTime(p.UntilMillis), Notice: p.Notice,
+		}
+		_, odd := json.Marshal(one) // no time that a partner makes up may break the status
+		if odd == nil && (p.Author.Site != a.config.Site || p.Author.Agent != a.config.Name) {
+			out = append(out, one)
+		}
+	}
+	return out, err
 }
 
 // pauses says for people what is paused. That is no failure: somebody wanted it, and

@@ -12,12 +12,15 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/revision"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/adminhttp"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
 // plans are the plans that were asked for. One runs at a time; the newest stay.
@@ -79,11 +82,8 @@ func (a *Agent) StartPlan(asked admin.PlanStart) (admin.Plan, error) {
 	return run.now(), nil
 }
 
-func (a *Agent) newPlan(asked admin.PlanStart) (*planRun, error) {
-	source, from, err := a.draftOf(&asked)
-	if err != nil {
-		return nil, err
-	}
+// loadDraft reads a binding that could take the place of one in force.
+func (a *Agent) loadDraft(from string, source []byte) (*binding.Binding, error) {
 	draft, findings := binding.Load(from, source, a.config.Pacts...)
 	if draft == nil {
 		e := planRefusal("plan.invalid", http.StatusBadRequest, "the draft is no valid binding", "mend the file: entente lint "+from)
@@ -94,7 +94,7 @@ func (a *Agent) newPlan(asked admin.PlanStart) (*planRun, error) {
 	}
 	base := a.binding(draft.System())
 	if base == nil {
-		return nil, planRefusal("plan.system", http.StatusNotFound, fmt.Sprintf("this agent has no system %q", draft.System()), "entente status names the systems")
+		return nil, noSystem(draft.System())
 	}
 	if err := sameGround(base, draft); err != nil {
 		return nil, err
@@ -102,6 +102,23 @@ func (a *Agent) newPlan(asked admin.PlanStart) (*planRun, error) {
 	if unguarded := draft.CheckWrites(a.capabilities(draft.System())); len(unguarded) > 0 {
 		return nil, planRefusal("plan.invalid", http.StatusBadRequest, unguarded[0].Error(), "mend the file")
 	}
+	return draft, nil
+}
+
+func noSystem(name string) error {
+	return planRefusal("plan.system", http.StatusNotFound, fmt.Sprintf("this agent has no system %q", name), "entente status names the systems")
+}
+
+func (a *Agent) newPlan(asked admin.PlanStart) (*planRun, error) {
+	source, from, err := a.draftOf(&asked)
+	if err != nil {
+		return nil, err
+	}
+	draft, err := a.loadDraft(from, source)
+	if err != nil {
+		return nil, err
+	}
+	base := a.binding(draft.System())
 	if asked.Apply != "" && asked.Sample > 0 {
 		return nil, planRefusal("plan.sampled", http.StatusBadRequest, "a plan of a sample cannot be applied", "plan all records, then apply that plan")
 	}
@@ -122,10 +139,17 @@ func (a *Agent) newPlan(asked admin.PlanStart) (*planRun, error) {
 	return run, nil
 }
 
-// draftOf returns the text of the draft: what was sent, or an older version.
+// draftOf returns the text of the draft: what was sent, what is in force, or an older
+// version.
 func (a *Agent) draftOf(asked *admin.PlanStart) (source []byte, file string, err error) {
-	if asked.Version == 0 {
+	switch b := a.binding(asked.System); {
+	case asked.System == "":
 		return []byte(asked.Source), asked.File, nil
+	case b == nil:
+		return nil, "", noSystem(asked.System)
+	case asked.Version == 0:
+		file, source = b.Source()
+		return source, file, nil
 	}
 	var v revision.Version
 	err = a.store.View(func(tx store.Tx) (err error) {
@@ -157,9 +181,9 @@ func sameGround(base, draft *binding.Binding) error {
 
 func revisionText(b *binding.Binding) string { return fmt.Sprintf("%08x", b.Revision()) }
 
-// plan makes a plan; its failures are the plan's own. Only the store's end the agent.
-func (a *Agent) plan(ctx context.Context, run *planRun) error {
-	r := plan.Request{
+// request says what to plan, and what that cannot know.
+func (a *Agent) request(run *planRun) (r plan.Request, limits []string, err error) {
+	r = plan.Request{
 		System: run.system.Name, Draft: a.coreWith(run.system.Name, run.draft), Now: a.coreWith("", nil),
 		Connector: run.system.Connector, Store: a.store, Clock: a.config.Now, Sample: run.asked.Sample,
 		Progress: func(done, total int) { run.see(func(p *admin.Plan) { p.Done, p.Total = done, total }) },
@@ -167,12 +191,49 @@ func (a *Agent) plan(ctx context.Context, run *planRun) error {
 	if run.asked.Rate > 0 {
 		r.Pause = time.Second / time.Duration(run.asked.Rate)
 	}
+	for _, problem := range a.notReady() {
+		limits = append(limits, "the agent is not ready, and may not know all that others said: "+problem)
+	}
+	if since := run.asked.Since; since != nil {
+		r.Since = *since
+		days := a.pact(run.draft.Pact()).Limits.HistoryDays
+		if days > 0 {
+			r.Log = a.opsOf
+		}
+		if since.Before(a.config.Now().AddDate(0, 0, -int(days)).Add(-askMax)) || days == 0 {
+			limits = append(limits, fmt.Sprintf("the pact keeps %d days of history (limits.history_days): versions that were replaced before are not replayed", days))
+		}
+	}
+	err = a.store.View(func(tx store.Tx) (err error) {
+		_, r.Paused, err = core.PauseOf(tx, r.System)
+		return err
+	})
+	return r, limits, err
+}
+
+// opsOf asks the hub for the versions of a register.
+func (a *Agent) opsOf(ctx context.Context, key crdt.Key) (ops []crdt.Op, err error) {
+	ctx, cancel := context.WithTimeout(ctx, askMax)
+	defer cancel()
+	versions, err := a.versionsOf(ctx, wire.Span{Key: key})
+	for i := range versions {
+		ops = append(ops, versions[i].Register.Op)
+	}
+	return ops, err
+}
+
+// plan makes a plan; its failures are the plan's own. Only the store's end the agent.
+func (a *Agent) plan(ctx context.Context, run *planRun) error {
+	r, limits, err := a.request(run)
+	if err != nil {
+		return err
+	}
 	out, err := plan.Run(ctx, r)
-	switch class := (*connectors.Error)(nil); {
+	switch class, hub := (*connectors.Error)(nil), (*adminhttp.Error)(nil); {
 	case ctx.Err() != nil:
 		run.see(func(p *admin.Plan) { p.State, p.Problem = "cancelled", "" })
 		return nil
-	case errors.As(err, &class):
+	case errors.As(err, &class), errors.As(err, &hub):
 		run.see(func(p *admin.Plan) { p.State, p.Problem = "failed", err.Error() })
 		return nil
 	case err != nil:
@@ -197,6 +258,10 @@ func (a *Agent) plan(ctx context.Context, run *planRun) error {
 			p.State = "done"
 		}
 		p.Count, p.Busy, p.Effects = admin.Counts(out.Count), out.Busy, told
+		p.Inward, p.Outward, p.Asked, p.Paused, p.Limits = admin.Side(out.Here), admin.Side(out.There), out.Asked, r.Paused, limits
+		if out.Past != nil {
+			p.Past = new(comparison(out.Past, r.Since))
+		}
 	})
 	if run.asked.Apply == "" {
 		return nil
@@ -233,6 +298,9 @@ func (a *Agent) applyPlan(run *planRun, hash string) error {
 	a.engine.Configure(a.coreWith("", nil))
 	a.config.Log.Info("audit: a binding is put in force", "system", name, "version", number, "from", revisionText(run.base), "to", revisionText(run.draft),
 		"plan", hash, "by", run.asked.By, "reason", run.asked.Reason)
+	if err := a.endDraft(name); err != nil {
+		return err
+	}
 	answer, err := a.compareAgain(name, run.asked.By)
 	run.see(func(p *admin.Plan) {
 		p.State, p.Version = "applied", number
@@ -295,6 +363,9 @@ func (a *Agent) Bindings() ([]admin.BindingVersion, error) {
 func effects(all []plan.Effect) []admin.Effect {
 	out := make([]admin.Effect, 0, len(all))
 	for _, e := range all {
+		if e.Inner {
+			continue
+		}
 		one := admin.Effect{What: string(e.What), Field: string(e.Field), Code: e.Code, Count: e.Count}
 		for _, x := range e.Examples {
 			one.Examples = append(one.Examples, admin.EffectExample{Key: string(x.Key), From: textOf(x.From), To: textOf(x.To)})

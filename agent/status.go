@@ -48,9 +48,13 @@ func (a *Agent) Status() (admin.Status, error) {
 			if err != nil {
 				return err
 			}
+			paused, err := a.pausedElsewhere(tx, p)
+			if err != nil {
+				return err
+			}
 			at := up.Pacts[p.Name]
 			status.Pacts = append(status.Pacts, admin.PactStatus{
-				Pact: string(p.Name), Version: p.Version,
+				Pact: string(p.Name), Version: p.Version, Paused: paused,
 				Refused: at.Refused, Cursor: uint64(at.Cursor), Head: uint64(at.Head), Outbox: state.Len, LagSeconds: lag.Seconds(), Conflicts: conflicts,
 				Offering: offer.Open, Offered: offer.Taken, OfferRefused: offer.Refused, OfferLeft: offer.Left,
 			})

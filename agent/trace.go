@@ -11,7 +11,6 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
@@ -42,32 +41,24 @@ func (a *Agent) Trace(asked admin.TraceAsked) (admin.Trace, error) {
 	if asked.Since != nil {
 		since = asked.Since.UnixMilli()
 	}
-	err = a.store.View(func(tx store.Tx) error {
-		known, err := a.versions(tx, key)
-		if err != nil {
-			return err
+	var s *story
+	err = a.store.View(func(tx store.Tx) (err error) {
+		if out.Keys, err = a.keys(tx, key); err == nil {
+			s, err = a.storyOf(tx, key, since)
 		}
-		if out.Keys, err = a.keys(tx, key); err != nil {
-			return err
-		}
-		return journal.Of(tx, key.Pact, key.Record, since, func(l journal.Line) error {
-			if field != "" && l.Field != field && l.Field != "" {
-				return nil
-			}
-			if out.Lines = append(out.Lines, a.line(&l, known)); len(out.Lines) > traceLinesMax {
-				out.Lines = out.Lines[1:]
-			}
-			return nil
-		})
+		return err
 	})
 	if err != nil {
 		return out, err
 	}
 	out.Limits = append(out.Limits, fmt.Sprintf("this agent remembers %s; what other sites did is known from the versions they made", daysOf(a.config.JournalKeep)))
 	if asked.AsOf != nil {
-		out.Past, err = a.past(key, *asked.AsOf)
-	} else {
-		err = a.addHistory(&out, key, since)
+		out.Past, err = a.past(s, key, *asked.AsOf)
+	} else if limit := a.addHistory(s, key, since); limit != "" {
+		out.Limits = append(out.Limits, limit)
+	}
+	for i := range s.events {
+		out.Lines = append(out.Lines, s.line(&s.events[i]))
 	}
 	return out, errors.Join(err, a.nameLinks(at.pact, func(one func(string, *string)) {
 		for i := range out.Lines {
@@ -159,128 +150,90 @@ func (a *Agent) versions(tx store.Tx, key crdt.Key) (map[crdt.OpID]crdt.Op, erro
 	return out, nil
 }
 
-// line makes a line of the journal one for people.
-func (a *Agent) line(l *journal.Line, known map[crdt.OpID]crdt.Op) admin.TraceLine {
-	out := admin.TraceLine{
-		At: time.UnixMilli(l.AtMillis).UTC(), What: string(l.What), System: l.System, Field: string(l.Field),
-		Write: l.Intent, Code: l.Code, Note: l.Note, By: l.By,
-	}
-	if !l.Op.IsZero() {
-		op, ok := known[l.Op]
-		stamp := l.Stamp
-		if ok && stamp == 0 {
-			stamp = op.Stamp
-		}
-		v := versionOf(l.Op, stamp, op.Value)
-		out.Version = &v
-	}
-	if !l.Base.IsZero() {
-		out.Base = l.Base.String()
-	}
-	if l.Evidence.Class != 0 {
-		out.Evidence, out.UncertainMillis = l.Evidence.Class.String(), l.Evidence.UncertaintyMillis
-	}
-	if l.Binding != 0 {
-		out.Binding, out.Rule = fmt.Sprintf("%08x", l.Binding), a.rule(l.System, l.Binding, l.Field)
-	}
-	return out
-}
-
-// rule returns where the rule of a field stands, if the revision of the binding is
-// in force in one of this agent's systems.
-func (a *Agent) rule(system string, revision uint32, field crdt.Field) string {
-	for _, s := range a.config.Systems {
-		if b := a.binding(s.Name); b.Revision() == revision && (system == "" || system == s.Name) {
-			return b.Rule(field)
-		}
-	}
-	return ""
-}
-
-// past asks the hub for a record as it was.
-func (a *Agent) past(key crdt.Key, at time.Time) ([]admin.PastField, error) {
+// past asks the hub for a record as it was, with the entries of its logs.
+func (a *Agent) past(s *story, key crdt.Key, at time.Time) (out []admin.PastField, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), askMax)
 	defer cancel()
-	var out []admin.PastField
-	after := crdt.Field("")
-	for {
-		page, err := a.uplink.AsOf(ctx, wire.Moment{Key: key, Millis: at.UnixMilli(), After: after})
+	records := []crdt.Key{key}
+	for i := range s.standing {
+		if k := s.standing[i].Op.Key; k.Type != key.Type && k.Field == pact.FieldEntry {
+			records = append(records, k)
+		}
+	}
+	for i := 0; i < len(records) && len(out) < pastFieldsMax; i++ {
+		some, err := a.pastOf(ctx, s, records[i].Sibling(""), at)
 		if err != nil {
 			return nil, a.historyError(err, key)
 		}
+		out = append(out, some...)
+	}
+	slices.SortStableFunc(out, func(a, b admin.PastField) int { return cmp.Or(cmp.Compare(a.Field, b.Field), a.Since.Compare(b.Since)) })
+	return slices.DeleteFunc(out, func(f admin.PastField) bool { return key.Field != "" && f.Field != string(key.Field) }), nil
+}
+
+// pastOf asks for the registers of one record or entry.
+func (a *Agent) pastOf(ctx context.Context, s *story, record crdt.Key, at time.Time) (out []admin.PastField, err error) {
+	for after := crdt.Field(""); ; {
+		page, err := a.uplink.AsOf(ctx, wire.Moment{Key: record, Millis: at.UnixMilli(), After: after})
+		if err != nil {
+			return nil, err
+		}
 		for _, f := range page.Unknown {
-			out = append(out, admin.PastField{Field: string(f), Unknown: true})
+			out = append(out, admin.PastField{Field: string(s.pact.FieldOf(record.Sibling(f))), Part: s.part(record.Sibling(f)), Unknown: true})
 		}
 		for i := range page.Versions {
-			v := &page.Versions[i]
-			if v.Register.Op.Key.Field.Reserved() {
+			op := &page.Versions[i].Register.Op
+			if op.Key.Field.Reserved() && !deleted(op) {
 				continue
 			}
-			op := &v.Register.Op
+			s.learn(op)
 			out = append(out, admin.PastField{
-				Field: string(op.Key.Field), Since: time.UnixMilli(v.Millis).UTC(), Version: versionOf(op.ID(), op.Stamp, op.Value),
+				Field: string(s.pact.FieldOf(op.Key)), Part: s.part(op.Key), Since: time.UnixMilli(page.Versions[i].Millis).UTC(), Version: shownVersion(s.pact, op),
 			})
 		}
 		if after = page.Next; after == "" || len(out) >= pastFieldsMax {
-			slices.SortFunc(out, func(a, b admin.PastField) int { return cmp.Compare(a.Field, b.Field) })
 			return out, nil
 		}
 	}
 }
 
-// addHistory adds versions that the hub remembers and the journal does not.
-func (a *Agent) addHistory(out *admin.Trace, key crdt.Key, since int64) error {
+// addHistory adds versions and values that the hub remembers and the journal does not,
+// or says why it does not.
+func (a *Agent) addHistory(s *story, key crdt.Key, sinceMillis int64) (limit string) {
 	switch {
-	case a.pact(key.Pact).Limits.HistoryDays <= 0:
-		out.Limits = append(out.Limits, "the pact keeps no history (limits.history_days): values that were replaced are not shown")
-		return nil
+	case s.pact.Limits.HistoryDays <= 0:
+		return "the pact keeps no history (limits.history_days): values that were replaced are not shown"
 	case key.Field == "":
-		out.Limits = append(out.Limits, "name a field to see every version that the hub remembers of it")
-		return nil
+		return "name a field to see every version that the hub remembers of it"
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), askMax)
 	defer cancel()
-	told := map[string]bool{}
-	for i := range out.Lines {
-		if v := out.Lines[i].Version; v != nil {
-			told[v.Op] = true
-		}
+	told := map[crdt.OpID]bool{}
+	for i := range s.events {
+		told[s.events[i].Op] = true
 	}
-	span := wire.Span{Key: key, FromMillis: since}
-	for len(out.Lines) < traceLinesMax {
-		page, err := a.uplink.History(ctx, span)
+	var keys []crdt.Key
+	for i := range s.standing {
+		keys = append(keys, s.standing[i].Op.Key)
+	}
+	if key.Field.Reserved() {
+		keys = append(keys, key)
+	}
+	for _, key := range keys {
+		versions, err := a.versionsOf(ctx, wire.Span{Key: key, FromMillis: sinceMillis})
 		if err != nil {
-			out.Limits = append(out.Limits, "the hub's history is not shown: "+a.historyError(err, key).Error())
+			limit = "the hub's history is not shown: " + err.Error()
 			break
 		}
-		for i := range page.Versions {
-			v := &page.Versions[i]
-			op := &v.Register.Op
-			said := versionOf(op.ID(), op.Stamp, op.Value)
-			if told[said.Op] {
-				fill(out.Lines, &said)
-				continue
+		for i := range versions {
+			op := &versions[i].Register.Op
+			if s.learn(op); !told[op.ID()] && len(s.events) < traceLinesMax {
+				s.events = append(s.events, eventOf("version", versions[i].Millis, op))
 			}
-			out.Lines = append(out.Lines, admin.TraceLine{
-				At: time.UnixMilli(v.Millis).UTC(), What: "version", Field: string(op.Key.Field), Version: &said,
-				Evidence: op.Evidence.Class.String(), UncertainMillis: op.Evidence.UncertaintyMillis, Base: op.Base.Pred.String(),
-			})
-		}
-		if span.After = page.Next; span.After == 0 {
-			break
 		}
 	}
-	slices.SortStableFunc(out.Lines, func(a, b admin.TraceLine) int { return a.At.Compare(b.At) })
-	return nil
-}
-
-// fill gives the lines about a version its value.
-func fill(lines []admin.TraceLine, v *admin.Version) {
-	for i := range lines {
-		if at := lines[i].Version; at != nil && at.Op == v.Op {
-			at.Value = v.Value
-		}
-	}
+	slices.SortStableFunc(s.events, func(a, b event) int { return cmp.Compare(a.AtMillis, b.AtMillis) })
+	return limit
 }
 
 // historyError says what to do where the hub's history cannot be asked.

@@ -60,11 +60,14 @@ type back struct {
 	stands crdt.Op              // the version that is taken back
 	by     map[crdt.OpID]string // who made which version, if that is asked for
 	value  []byte               // envelope of what was before
+	moved  int64                // instead, of a share of a counter: by how much stands moved it
 	code   string               // why it cannot be put back, "" if it can
 }
 
 // Undo implements admin.Agent.
 func (a *Agent) Undo(asked admin.UndoAsked) (admin.Undo, error) {
+	a.undoing.Lock()
+	defer a.undoing.Unlock()
 	sel, err := a.selection(&asked)
 	if err != nil {
 		return admin.Undo{}, err
@@ -102,8 +105,9 @@ func (a *Agent) selection(asked *admin.UndoAsked) (*selection, error) {
 			return nil, err
 		}
 		sel.ops, name = map[crdt.OpID]bool{}, string(u.Pact)
+		sel.records = map[crdt.RecordID]bool{}
 		for _, item := range u.Items {
-			sel.ops[item.Op] = true
+			sel.ops[item.Op], sel.records[item.Record] = true, true
 		}
 	} else if asked.Since == nil {
 		return nil, undoRefusal("undo.window", http.StatusBadRequest, "an undo needs a time to begin at", "add --since")
@@ -152,13 +156,27 @@ func (a *Agent) backs(sel *selection) ([]back, error) {
 	defer cancel()
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(undoCallsMax)
+	each := make([][]back, len(all))
 	for i := range all {
-		g.Go(func() error { return a.lookBack(ctx, sel, &all[i]) })
+		g.Go(func() (err error) {
+			if _, _, share := all[i].key.Field.ShareOf(); share {
+				each[i], err = a.movements(ctx, sel, all[i])
+				return err
+			}
+			each[i] = all[i : i+1]
+			return a.lookBack(ctx, sel, &all[i])
+		})
 	}
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	slices.SortFunc(all, func(x, y back) int {
+	if all, err = a.untaken(sel, slices.Concat(each...)); err != nil {
+		return nil, err
+	}
+	if len(all) > undone.ItemsMax {
+		return nil, tooWide()
+	}
+	slices.SortStableFunc(all, func(x, y back) int {
 		return cmp.Or(slices.Compare(x.key.Record[:], y.key.Record[:]), cmp.Compare(x.key.Field, y.key.Field))
 	})
 	return all, nil
@@ -169,8 +187,8 @@ func (a *Agent) standing(sel *selection) (all []back, err error) {
 	err = a.store.View(func(tx store.Tx) error {
 		return inbox.Walk(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error {
 			key := r.Op.Key
-			if key.Type != sel.pact.Record || key.Field.Reserved() || key.Field.IsLost() || sel.records != nil && !sel.records[key.Record] ||
-				sel.asked.Field != "" && sel.asked.Field != string(key.Field) {
+			if key.Field.Reserved() || key.Field.IsLost() || sel.records != nil && !sel.records[parentOf(sel.pact, &r.Op)] ||
+				sel.asked.Field != "" && sel.asked.Field != string(key.Field) && sel.asked.Field != string(sel.pact.FieldOf(key)) {
 				return nil
 			}
 			var by map[crdt.OpID]string
@@ -178,17 +196,33 @@ func (a *Agent) standing(sel *selection) (all []back, err error) {
 				if by, err = a.persons(tx, key); err != nil {
 					return err
 				}
+				by[r.Op.ID()] = cmp.Or(by[r.Op.ID()], authorOf(sel.pact, &r.Op))
 			}
-			if !sel.takes(&r.Op, by) {
+			if !sel.takes(&r.Op, by) && !sel.mayHaveMoved(&r.Op) {
 				return nil
 			}
 			if all = append(all, back{key: key, stands: r.Op, by: by}); len(all) > undone.ItemsMax {
-				return undoRefusal("undo.wide", http.StatusConflict, fmt.Sprintf("more than %d fields are selected", undone.ItemsMax), "select less: a shorter time, one record, one field")
+				return tooWide()
 			}
 			return nil
 		})
 	})
 	return all, err
+}
+
+func tooWide() error {
+	return undoRefusal("undo.wide", http.StatusConflict, fmt.Sprintf("more than %d fields are selected", undone.ItemsMax), "select less: a shorter time, one record, one field")
+}
+
+// parentOf returns the record that a version is of, or whose log it is in.
+func parentOf(p *pact.Pact, op *crdt.Op) crdt.RecordID {
+	id := op.Key.Record
+	if op.Key.Type != p.Record {
+		v, _ := crdt.OpenPlain(op.Value) // one that cannot be read has no parent
+		parent, _ := v.Get("parent")
+		copy(id[:], parent.AsBytes())
+	}
+	return id
 }
 
 // persons returns who made the versions of a field, as far as the journal tells.
@@ -204,7 +238,15 @@ func (a *Agent) persons(tx store.Tx, key crdt.Key) (map[crdt.OpID]string, error)
 
 // lookBack asks the hub what stood in a field before the selected versions.
 func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
-	versions, err := a.versionsOf(ctx, b.key)
+	if b.key.Type != sel.pact.Record {
+		b.code = "undo.entry"
+		return nil
+	}
+	if _, start := b.key.Field.StartOf(); start {
+		b.code = "undo.stocktake"
+		return nil
+	}
+	versions, err := a.versionsOf(ctx, wire.Span{Key: b.key})
 	if err != nil {
 		return err
 	}
@@ -229,12 +271,11 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 	return nil
 }
 
-func (a *Agent) versionsOf(ctx context.Context, key crdt.Key) (all []wire.Version, err error) {
-	span := wire.Span{Key: key}
+func (a *Agent) versionsOf(ctx context.Context, span wire.Span) (all []wire.Version, err error) {
 	for {
 		page, err := a.uplink.History(ctx, span)
 		if err != nil {
-			return nil, a.historyError(err, key)
+			return nil, a.historyError(err, span.Key)
 		}
 		all = append(all, page.Versions...)
 		if span.After = page.Next; span.After == 0 {
@@ -245,12 +286,12 @@ func (a *Agent) versionsOf(ctx context.Context, key crdt.Key) (all []wire.Versio
 
 // mayPut says why this site could not put a value back, "" if it could.
 func (a *Agent) mayPut(p *pact.Pact, b *back) string {
-	field, ok := p.Field(b.key.Field)
+	field, ok := p.Behind(b.key.Field)
 	if !ok || !field.MayWrite(a.config.Site) {
 		return pact.ReasonWriter
 	}
 	v, err := crdt.OpenPlain(b.value)
-	if err != nil || pact.CheckValue(field, v) != nil {
+	if err != nil || pact.CheckRegister(field, b.key, v) != nil {
 		return pact.ReasonValue
 	}
 	return ""
@@ -263,11 +304,14 @@ func (a *Agent) undoPlan(sel *selection, all []back) admin.Undo {
 		b := &all[i]
 		fmt.Fprintf(sum, "%x|%s|%s|%s|%x|", b.key.Record, b.key.Field, b.stands.ID(), b.code, b.value)
 		one := admin.UndoField{
-			Record: b.key.Record.String(), Field: string(b.key.Field), Code: b.code,
-			Stands: versionOf(b.stands.ID(), b.stands.Stamp, b.stands.Value),
+			Record: parentOf(sel.pact, &b.stands).String(), Field: string(sel.pact.FieldOf(b.key)), Code: b.code, Stands: shownVersion(sel.pact, &b.stands),
 		}
-		if v, err := crdt.OpenPlain(b.value); err == nil && b.code == "" {
-			one.Back = textOf(&v)
+		one.Back = shownVersion(sel.pact, &crdt.Op{Key: b.key, Value: b.value}).Value
+		if b.moved != 0 {
+			one.Stands.Value, one.Back = new(fmt.Sprintf("%+d", b.moved)), new(fmt.Sprintf("%+d", -b.moved))
+		}
+		if b.code != "" {
+			one.Back = nil
 		}
 		out.Fields = append(out.Fields, one)
 	}
@@ -275,7 +319,7 @@ func (a *Agent) undoPlan(sel *selection, all []back) admin.Undo {
 	_ = a.store.View(func(tx store.Tx) error {
 		for i := range out.Fields {
 			f := &out.Fields[i]
-			f.Keys, _ = a.keys(tx, all[i].key)
+			f.Keys, _ = a.keys(tx, crdt.Key{Pact: sel.pact.Name, Record: parentOf(sel.pact, &all[i].stands)})
 			_ = errors.Join(a.nameLink(tx, sel.pact.Name, all[i].key.Field, f.Stands.Value), a.nameLink(tx, sel.pact.Name, all[i].key.Field, f.Back))
 		}
 		return nil
@@ -296,7 +340,7 @@ func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 		}
 		answer, err := a.ask(func(now int64) core.Event {
 			return core.Undone{
-				NowMillis: now, Pact: sel.pact.Name, Record: b.key.Record, Field: b.key.Field, Op: b.stands.ID(), Value: b.value,
+				NowMillis: now, Pact: sel.pact.Name, Record: b.key.Record, Field: b.key.Field, Op: b.stands.ID(), Value: b.value, Moved: b.moved,
 				Note: strings.TrimSpace(sel.asked.By + " " + sel.asked.Reason),
 			}
 		})

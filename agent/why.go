@@ -1,7 +1,10 @@
 package agent
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Why implements admin.Agent.
@@ -31,71 +35,132 @@ func (a *Agent) Why(asked admin.WhyAsked) (admin.Why, error) {
 		}
 		return a.why(tx, key, &out)
 	})
-	if out.Current != nil && err == nil {
-		err = a.nameLinks(at.pact, func(one func(string, *string)) { one(asked.Field, out.Current.Version.Value) })
-	}
 	out.Text = sentences(&out)
 	return out, err
 }
 
 func (a *Agent) why(tx store.Tx, key crdt.Key, out *admin.Why) error {
-	r, pending, err := core.Desired(tx, key)
+	s, err := a.storyOf(tx, key, 0)
 	if err != nil {
 		return err
 	}
-	out.Pending = pending
-	if !r.IsZero() {
-		known := map[crdt.OpID]crdt.Op{r.Op.ID(): r.Op}
-		line := a.line(&journal.Line{
-			AtMillis: r.Op.Stamp.Millis(), What: journal.Edited, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred,
-			Stamp: r.Op.Stamp, Evidence: r.Op.Evidence, Binding: r.Op.Binding,
-		}, known)
-		out.Current = &line
-	}
-	all, err := core.ConflictsOf(tx, key)
-	if err != nil {
+	if r, _, err := core.Desired(tx, key); err != nil {
 		return err
+	} else if key.Field.Reserved() && !r.IsZero() {
+		s.standing = append(s.standing, r)
 	}
-	for i := range all {
-		one, err := a.conflict(tx, &all[i])
-		if err != nil {
+	s.standing = living(s.pact, s.standing)
+	for i := range s.standing {
+		if err := a.whyRegister(tx, s, &s.standing[i].Op, out); err != nil {
 			return err
 		}
-		out.Lost = append(out.Lost, one)
 	}
-	for _, s := range a.config.Systems {
-		if s.Binding.Pact() != key.Pact {
+	if out.Whole, err = whole(tx, s.pact, key, out.Parts); err != nil {
+		return err
+	}
+	for _, system := range a.config.Systems {
+		if system.Binding.Pact() != key.Pact {
 			continue
 		}
-		stands, err := a.whySystem(tx, s.Name, key, &r)
+		stands, err := a.whySystem(tx, s, system.Name, key)
 		if err != nil {
 			return err
 		}
-		stands.Rule = a.binding(s.Name).Rule(key.Field)
 		out.Systems = append(out.Systems, stands)
 	}
 	return nil
 }
 
+// living leaves of the entries of logs the content of those that are not deleted, and
+// sorts by stamp.
+func living(p *pact.Pact, all []crdt.Register) []crdt.Register {
+	gone := map[crdt.RecordID]bool{}
+	for i := range all {
+		if deleted(&all[i].Op) {
+			gone[all[i].Op.Key.Record] = true
+		}
+	}
+	slices.SortStableFunc(all, func(a, b crdt.Register) int { return cmp.Compare(a.Op.Stamp, b.Op.Stamp) })
+	return slices.DeleteFunc(all, func(r crdt.Register) bool {
+		return r.Op.Key.Type != p.Record && (r.Op.Key.Field.Reserved() || gone[r.Op.Key.Record])
+	})
+}
+
+// whyRegister adds a version that stands, and what lost in its register.
+func (a *Agent) whyRegister(tx store.Tx, s *story, op *crdt.Op, out *admin.Why) error {
+	e := eventOf(journal.Edited, op.Stamp.Millis(), op)
+	if i := slices.IndexFunc(s.events, func(e event) bool { return e.Op == op.ID() && e.By != "" }); i >= 0 {
+		e.By = s.events[i].By
+	}
+	line := s.line(&e)
+	if line.Part == "" {
+		out.Current = &line
+	} else {
+		out.Parts = append(out.Parts, line)
+	}
+	_, pending, err := core.Desired(tx, op.Key)
+	if err = errors.Join(err, a.nameLink(tx, op.Key.Pact, op.Key.Field, line.Version.Value)); err != nil {
+		return err
+	}
+	out.Pending = out.Pending || pending
+	all, err := core.ConflictsOf(tx, op.Key)
+	for i := 0; err == nil && i < len(all); i++ {
+		var one admin.Conflict
+		one, err = a.conflict(tx, &all[i])
+		out.Lost = append(out.Lost, one)
+	}
+	return err
+}
+
+// whole says what the parts of a field come to.
+func whole(tx store.Tx, p *pact.Pact, key crdt.Key, parts []admin.TraceLine) (string, error) {
+	switch field, ok := p.Field(key.Field); {
+	case !ok || len(parts) == 0:
+		return "", nil
+	case field.Type.IsLog():
+		return fmt.Sprintf("%d entries", len(parts)), nil
+	case field.Type == pact.TypeCounter:
+		n, known, err := core.Total(tx, p, key.Record, key.Field)
+		if !known {
+			return "not known", err
+		}
+		return fmt.Sprint(n), err
+	}
+	var in []string
+	for i := range parts {
+		if v := parts[i].Version.Value; v != nil && *v != takenOff {
+			in = append(in, *v)
+		}
+	}
+	slices.Sort(in)
+	return fmt.Sprintf("%q", in), nil
+}
+
 // whySystem says how a field stands in one system.
-func (a *Agent) whySystem(tx store.Tx, system string, key crdt.Key, r *crdt.Register) (admin.WhySystem, error) {
-	out := admin.WhySystem{System: system, Shows: "nothing"}
+func (a *Agent) whySystem(tx store.Tx, s *story, system string, key crdt.Key) (admin.WhySystem, error) {
+	out := admin.WhySystem{System: system, Shows: "nothing", Rule: a.binding(system).Rule(key.Field)}
 	sh, ok, err := shadow.Get(tx, system, key.Record)
+	if ok {
+		out.Key = string(sh.Key)
+		out.Shows, err = a.shows(tx, s, system, sh, key.Field)
+	}
 	if err != nil {
 		return out, err
 	}
-	if ok {
-		out.Key = string(sh.Key)
-		switch f := sh.Fields[key.Field]; {
-		case f.Version.ID.IsZero():
-		case f.Version.ID == r.Op.ID():
-			out.Shows = "this version"
-		default:
-			out.Shows = "another version"
+	places := []crdt.Key{key} // of holds
+	for i := range s.events {
+		switch e := &s.events[i]; {
+		case e.System != system:
+		case e.What == journal.Called:
+			out.Call = new(s.line(e))
+		case s.pact.FieldOf(e.key) == key.Field:
+			if out.Last = new(s.line(e)); e.What == journal.Held {
+				places = append(places, e.key)
+			}
 		}
 	}
-	for _, f := range []crdt.Field{key.Field, ""} {
-		h, held, err := core.HoldOf(tx, system, key.Record, f)
+	for _, at := range append(places, key.Sibling("")) {
+		h, held, err := core.HoldOf(tx, system, at.Record, at.Field)
 		if err != nil {
 			return out, err
 		}
@@ -105,33 +170,73 @@ func (a *Agent) whySystem(tx store.Tx, system string, key crdt.Key, r *crdt.Regi
 			return out, err
 		}
 	}
-	known, err := a.versions(tx, key)
-	if err != nil {
-		return out, err
-	}
-	return out, journal.Of(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
-		if l.System == system && l.Field == key.Field {
-			line := a.line(&l, known)
-			out.Last = &line
+	return out, nil
+}
+
+// shows compares what a system showed last with what stands: see admin.WhySystem.Shows.
+func (a *Agent) shows(tx store.Tx, s *story, system string, sh *shadow.Record, f crdt.Field) (word string, err error) {
+	some, all := false, true
+	for i := 0; err == nil && i < len(s.standing); i++ {
+		op := &s.standing[i].Op
+		shown := sh.Fields[op.Key.Field].Version.ID
+		has, same := !shown.IsZero(), shown == op.ID()
+		switch field, ok := s.pact.Field(f); {
+		case !ok:
+		case field.Type.IsLog():
+			_, has, err = shadow.Child(tx, system, sh.ID, op.Key.Record)
+			same = has
+		case field.Type == pact.TypeCounter:
+			var total int64
+			total, same, err = core.Total(tx, s.pact, sh.ID, f)
+			n, _ := a.binding(system).Get(f, sh.Fields[f].Shown)
+			has, same = !n.IsNull(), same && n.AsInt() == total
 		}
-		return nil
-	})
+		some, all = some || has, all && same
+	}
+	switch {
+	case !some:
+		return "nothing", err
+	case all:
+		return "this version", err
+	}
+	return "another version", err
+}
+
+// partsToldMax bounds the parts that a paragraph names: the newest.
+const partsToldMax = 10
+
+func partSentences(parts []admin.TraceLine) (text string) {
+	if n := len(parts) - partsToldMax; n > 0 {
+		text, parts = fmt.Sprintf(" After %d older parts:", n), parts[n:]
+	}
+	for i := range parts {
+		l, v := &parts[i], parts[i].Version
+		what := quoted(v.Value)
+		if v.Value == nil || *v.Value != l.Part {
+			what = l.Part + " is " + what
+		}
+		text += fmt.Sprintf(" %s: %s/%s said so with an edit of %s (op %s).%s", what, v.Site, v.Agent, v.At.Format(time.DateTime+" MST"), v.Op, byText(l.By))
+	}
+	return text
+}
+
+func byText(by string) string {
+	if by == "" {
+		return ""
+	}
+	return " It was made by " + by + "."
 }
 
 // sentences answers in words.
 func sentences(w *admin.Why) string {
 	var b strings.Builder
 	record := "record " + w.Record
-	for _, system := range slices.Sorted(func(yield func(string) bool) {
-		for s := range w.Keys {
-			if !yield(s) {
-				return
-			}
-		}
-	}) {
+	for _, system := range slices.Sorted(maps.Keys(w.Keys)) {
 		record += fmt.Sprintf(" (%s:%s)", system, w.Keys[system])
 	}
-	if w.Current == nil {
+	if len(w.Parts) > 0 {
+		fmt.Fprintf(&b, "%s of %s is %s.%s", w.Field, record, w.Whole, partSentences(w.Parts))
+	} else if w.Current == nil {
 		fmt.Fprintf(&b, "Nobody has said %s of %s yet.", w.Field, record)
 	} else {
 		v := w.Current.Version
@@ -142,9 +247,10 @@ func sentences(w *admin.Why) string {
 		} else {
 			fmt.Fprintf(&b, " Its author had seen the version %s.", w.Current.Base)
 		}
-		if w.Pending {
-			b.WriteString(" It is on its way to the hub.")
-		}
+		b.WriteString(byText(w.Current.By))
+	}
+	if w.Pending {
+		b.WriteString(" It is on its way to the hub.")
 	}
 	for i := range w.Lost {
 		c := &w.Lost[i]
@@ -174,6 +280,9 @@ func systemSentence(s *admin.WhySystem) string {
 		text += fmt.Sprintf(" At %s it showed an equivalent value already, so nothing was written.", s.Last.At.Format(time.DateTime+" MST"))
 	default:
 		text += fmt.Sprintf(" Last there: %s at %s%s.", s.Last.What, s.Last.At.Format(time.DateTime+" MST"), codeText(s.Last))
+	}
+	if s.Call != nil {
+		text += fmt.Sprintf(" The last write there, at %s: %s.", s.Call.At.Format(time.DateTime+" MST"), s.Call.Note)
 	}
 	return text
 }

@@ -17,6 +17,8 @@
 //	POST /v1/plans/start    PlanStart -> Plan
 //	POST /v1/plans/cancel   PlanCancel -> 204
 //	GET  /v1/plans          []Plan
+//	POST /v1/drafts         DraftVerb -> Draft
+//	GET  /v1/drafts         []Draft
 //	POST /v1/undo           UndoAsked -> Undo
 //	GET  /v1/undo           []UndoDone
 //	POST /v1/tie            TieAsked -> Tie
@@ -56,6 +58,8 @@ type Agent interface {
 	StartPlan(PlanStart) (Plan, error)
 	CancelPlan(id string) error
 	Plans() ([]Plan, error)
+	TellDraft(DraftVerb) (Draft, error)
+	Drafts() ([]Draft, error)
 	Undo(UndoAsked) (Undo, error)
 	Undos() ([]UndoDone, error)
 	Tie(context.Context, TieAsked) (Tie, error)
@@ -104,6 +108,8 @@ func Handler(agent Agent) http.Handler {
 		adminhttp.Call("POST /v1/plans/start", func(_ context.Context, p PlanStart) (Plan, error) { return agent.StartPlan(p) }),
 		adminhttp.Tell("POST /v1/plans/cancel", func(_ context.Context, p PlanCancel) error { return agent.CancelPlan(p.ID) }),
 		adminhttp.Ask("GET /v1/plans", func(context.Context) ([]Plan, error) { return agent.Plans() }),
+		adminhttp.Call("POST /v1/drafts", func(_ context.Context, v DraftVerb) (Draft, error) { return agent.TellDraft(v) }),
+		adminhttp.Ask("GET /v1/drafts", func(context.Context) ([]Draft, error) { return agent.Drafts() }),
 		adminhttp.Call("POST /v1/undo", func(_ context.Context, u UndoAsked) (Undo, error) { return agent.Undo(u) }),
 		adminhttp.Ask("GET /v1/undo", func(context.Context) ([]UndoDone, error) { return agent.Undos() }),
 		adminhttp.Call("POST /v1/tie", func(ctx context.Context, t TieAsked) (Tie, error) { return agent.Tie(ctx, t) }),

@@ -99,6 +99,12 @@ func (a *agent) StartJob(admin.JobStart) ([]admin.Job, error) { return nil, a.er
 
 func (a *agent) TellJob(admin.JobTell) ([]admin.Job, error) { return nil, a.err }
 
+func (a *agent) TellDraft(v admin.DraftVerb) (admin.Draft, error) {
+	return admin.Draft{System: v.System}, nil
+}
+
+func (a *agent) Drafts() ([]admin.Draft, error) { return nil, nil }
+
 func (a *agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 	return []admin.Pause{{System: v.Name, Until: v.Until}}, a.err
 }

@@ -67,6 +67,16 @@ func (c *Client) Conflicts(ctx context.Context, asked ConflictsAsked) (out []Con
 	return out, c.call(ctx, http.MethodPost, "/v1/conflicts", asked, &out)
 }
 
+// TellDraft starts or stops a draft beside the binding in force.
+func (c *Client) TellDraft(ctx context.Context, v DraftVerb) (out Draft, err error) {
+	return out, c.call(ctx, http.MethodPost, "/v1/drafts", v, &out)
+}
+
+// Drafts lists the drafts that run.
+func (c *Client) Drafts(ctx context.Context) (out []Draft, err error) {
+	return out, c.call(ctx, http.MethodGet, "/v1/drafts", nil, &out)
+}
+
 // Restore puts a lost value back.
 func (c *Client) Restore(ctx context.Context, r Restore) (out Restoration, err error) {
 	return out, c.call(ctx, http.MethodPost, "/v1/restore", r, &out)

@@ -11,6 +11,7 @@ type Pause struct {
 	Until  *time.Time `json:"until,omitempty"` // it ends by itself then
 	By     string     `json:"by,omitempty"`
 	Reason string     `json:"reason,omitempty"`
+	Notice string     `json:"notice,omitempty"` // what the other sites are told
 }
 
 // PauseVerb pauses systems, or lets them go on. The answer is what is paused then.
@@ -21,4 +22,5 @@ type PauseVerb struct {
 	Until  *time.Time `json:"until,omitempty"`
 	By     string     `json:"by,omitempty"`
 	Reason string     `json:"reason,omitempty"`
+	Notice string     `json:"notice,omitempty"` // what the other sites are told
 }

@@ -46,6 +46,8 @@ type PactStatus struct {
 	Offered      uint64 `json:"offered,omitempty"`
 	OfferRefused uint64 `json:"offerRefused,omitempty"`
 	OfferLeft    uint64 `json:"offerLeft,omitempty"`
+	// Paused are the pauses that other agents have told of; Here is their site.
+	Paused []Pause `json:"paused,omitempty"`
 }
 
 // SystemStatus is one system.

@@ -32,6 +32,8 @@ type TraceLine struct {
 	What   string    `json:"what"` // see package journal; "version" is the hub's history
 	System string    `json:"system,omitempty"`
 	Field  string    `json:"field,omitempty"`
+	// Part is the element of a set, the share of a counter, or the entry of a log.
+	Part string `json:"part,omitempty"`
 	// Version that it is about, with its value if that is still known here.
 	Version *Version `json:"version,omitempty"`
 	// By is who made the edit, where this agent's own system told.
@@ -43,7 +45,7 @@ type TraceLine struct {
 	// Base is the op that the version was made on; of one that lost, what it lost to.
 	Base string `json:"base,omitempty"`
 	// Binding is the revision that decided, Rule its place in the file: only of a
-	// revision that is in force here.
+	// binding of this agent, FILE@VERSION for an earlier one.
 	Binding string `json:"binding,omitempty"`
 	Rule    string `json:"rule,omitempty"`
 	Write   uint64 `json:"write,omitempty"` // number of the write to the system
@@ -54,7 +56,8 @@ type TraceLine struct {
 // PastField is a field of a record as it was.
 type PastField struct {
 	Field   string    `json:"field"`
-	Since   time.Time `json:"since"` // when it became current, by the hub's clock
+	Part    string    `json:"part,omitempty"` // as of a TraceLine
+	Since   time.Time `json:"since"`          // when it became current, by the hub's clock
 	Version Version   `json:"version"`
 	Unknown bool      `json:"unknown,omitempty"` // replaced before the history began
 }
@@ -77,6 +80,10 @@ type Why struct {
 	Text string `json:"text"`
 	// Current is the version that stands; nil if the field was never said.
 	Current *TraceLine `json:"current,omitempty"`
+	// Parts are instead the versions that make up a set, a counter or a log, oldest
+	// first, and Whole is what they come to.
+	Parts []TraceLine `json:"parts,omitempty"`
+	Whole string      `json:"whole,omitempty"`
 	// Pending: an own edit is on its way to the hub.
 	Pending bool        `json:"pending,omitempty"`
 	Lost    []Conflict  `json:"lost,omitempty"`
@@ -93,4 +100,6 @@ type WhySystem struct {
 	Hold  *Hold  `json:"hold,omitempty"`
 	// Last is what happened last to the field there.
 	Last *TraceLine `json:"last,omitempty"`
+	// Call has the requests of the last write of the field there, and their answers.
+	Call *TraceLine `json:"call,omitempty"`
 }

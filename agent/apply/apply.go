@@ -5,6 +5,9 @@ package apply
 
 import (
 	"context"
+	"maps"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/entente-sync/entente/agent/capture"
@@ -55,7 +58,9 @@ func (l *Loop) Write(ctx context.Context, w core.Write) error {
 	}
 	call, cancel := graceful(ctx, l.config.Grace)
 	defer cancel()
-	receipt, fault := l.write(call, w.Write)
+	var calls connectors.Calls
+	receipt, fault := l.write(connectors.WithCalls(call, &calls), w.Write)
+	told := redacted(&calls, &w.Write)
 	l.config.Failures.Note(fault)
 	var back *connectors.Record
 	if key := target(w.Write, receipt); key != "" && worthReading(fault) {
@@ -67,9 +72,20 @@ func (l *Loop) Write(ctx context.Context, w core.Write) error {
 	return l.config.Engine.Step(func(now int64) core.Event {
 		return core.Written{
 			NowMillis: now, System: w.System, Intent: w.Intent,
-			Receipt: receipt, Fault: fault, Record: back, ClockAhead: ahead,
+			Receipt: receipt, Fault: fault, Record: back, ClockAhead: ahead, Calls: told,
 		}
 	})
+}
+
+// redacted says which requests made a write, and which fields they carried.
+func redacted(calls *connectors.Calls, w *connectors.Write) string {
+	text := calls.String()
+	if text == "" || len(w.Fields)+len(w.Deltas) == 0 {
+		return text
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(w.Fields)), maps.Keys(w.Deltas))
+	slices.Sort(names)
+	return text + ", sent " + strings.Join(names, "=*** ") + "=***"
 }
 
 // write performs one write, with the content of a file that is appended.

@@ -41,6 +41,8 @@ type Config struct {
 	Log     *slog.Logger
 	// Failures remembers the last failure.
 	Failures *Failures
+	// Seen, unless nil, is shown each record that was read, before the core is.
+	Seen func(system string, record connectors.Record, ahead time.Duration)
 }
 
 // Loop looks at one system. Run and Read may be called at the same time.
@@ -126,6 +128,9 @@ func (l *Loop) Read(ctx context.Context, r core.Read) error {
 		})
 	}
 	ahead := Ahead(l.config.Connector)
+	if l.config.Seen != nil {
+		l.config.Seen(r.System, record, ahead)
+	}
 	return l.config.Engine.Step(func(now int64) core.Event {
 		return core.Observed{NowMillis: now, System: r.System, Record: record, ClockAhead: ahead}
 	})

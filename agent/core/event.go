@@ -29,6 +29,9 @@ type Opened struct {
 	// TakeOver: this copy of the agent works again, though another one has superseded
 	// it; that one stops.
 	TakeOver bool
+	// Pauses are in force before any work is started. A system that is paused without an
+	// end keeps the pause that it has.
+	Pauses []Paused
 }
 
 // AuthorState is what a hub knows of one author in one pact.
@@ -184,6 +187,8 @@ type Written struct {
 	Fault      *Fault             // nil: it happened
 	Record     *connectors.Record // read back after the write, nil if that failed
 	ClockAhead time.Duration
+	// Calls are the requests and their answers, for the journal; "" if they are not known.
+	Calls string
 }
 
 // Found is the answer to a Find.

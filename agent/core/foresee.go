@@ -1,7 +1,6 @@
 package core
 
 import (
-	"cmp"
 	"time"
 
 	"github.com/entente-sync/entente/agent/store"
@@ -20,9 +19,9 @@ type Foreseen struct {
 // read. rec is the local record that it is about, nil for none; ahead is how far its
 // system's clock is ahead.
 func Foresee(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out Foreseen, err error) {
-	s := &step{tx: &scratch{base: tx, changed: map[string][]byte{}}, cfg: cfg, now: ev.now(), shadows: map[shadowKey]*cached{}, listen: true}
-	if known, err := s.loadIdentity(); err != nil || !known {
-		return out, cmp.Or(err, ErrUnopened)
+	s, err := rehearsal(tx, cfg, ev.now())
+	if err != nil {
+		return out, err
 	}
 	if err := s.dispatch(ev); err != nil {
 		return out, err

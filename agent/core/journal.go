@@ -67,6 +67,18 @@ func (s *step) writeLine(system string, in *intent, what journal.What, fault *Fa
 	}
 }
 
+// calledLine notes the requests of a write, where the driver knows them.
+func (s *step) calledLine(e *Written, in *intent) {
+	if e.Calls == "" {
+		return
+	}
+	record := in.Record
+	if in.ofLog() {
+		record = in.Child
+	}
+	s.line(s.pactOf(e.System).Name, record, journal.Line{What: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
+}
+
 // fieldAt returns the pact's field of a write that writes a local field; "" if
 // none does.
 func (s *step) fieldAt(in *intent, local string) crdt.Field {

@@ -38,22 +38,37 @@ func (s *step) lease(name crdt.Pact, f *inbox.Feed) error {
 		return nil
 	}
 	r, err := s.desired(s.leaseKey(name))
-	by := r.Op.Author
-	if ours := by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Claimed; err != nil || ours || by == s.author() {
+	if err != nil || s.ownLease(&r) {
 		return err
 	}
-	base, err := s.versionOf(&r)
+	notices, err := s.notices(name)
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.say(draft{
-		key: s.leaseKey(name), value: value.Null(), system: systems[0],
-		base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
-	}); err != nil || s.self.Claimed == s.self.Incarnation {
+	if err := s.sayLease(name, &r, notices); err != nil || s.self.Claimed == s.self.Incarnation {
 		return err
 	}
 	s.self.Claimed = s.self.Incarnation
 	return s.saveIdentity()
+}
+
+// ownLease reports whether this copy has said r.
+func (s *step) ownLease(r *crdt.Register) bool {
+	by := r.Op.Author
+	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Claimed || by == s.author()
+}
+
+// sayLease says the lease on the version r.
+func (s *step) sayLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
+	base, err := s.versionOf(r)
+	if err != nil {
+		return err
+	}
+	_, _, err = s.say(draft{
+		key: s.leaseKey(name), value: notices, system: s.systemsOf(name)[0],
+		base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
+	})
+	return err
 }
 
 // leased reads who works, as the feed shows it.

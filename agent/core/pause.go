@@ -1,6 +1,8 @@
 package core
 
 import (
+	"errors"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
@@ -8,7 +10,8 @@ import (
 
 const tablePause = 'H' // system -> Pause
 
-const pauseVersion = 1
+// pauseVersion 2 has a notice.
+const pauseVersion = 2
 
 // Pause is a person's word that nothing travels between a system and its pact. No
 // record of the system is read or written meanwhile; what changes there, and what
@@ -17,6 +20,7 @@ type Pause struct {
 	SinceMillis int64
 	UntilMillis int64 // it ends by itself then; 0: a person ends it
 	By, Reason  string
+	Notice      string // for the other sites; "": they are not told
 }
 
 // Paused is a person's word to pause a system. One that is paused keeps its
@@ -26,6 +30,7 @@ type Paused struct {
 	System      string
 	UntilMillis int64
 	By, Reason  string
+	Notice      string
 }
 
 // Resumed is a person's word that a system goes on. The answer is an Answer.
@@ -53,12 +58,16 @@ func encodePause(p Pause) []byte {
 	w.Int(p.UntilMillis)
 	w.String(p.By)
 	w.String(p.Reason)
+	w.String(p.Notice)
 	return w.Bytes()
 }
 
 func decodePause(b []byte) (Pause, error) {
 	r := pack.NewReader(b, pauseVersion)
 	p := Pause{SinceMillis: r.Int(), UntilMillis: r.Int(), By: r.String(), Reason: r.String()}
+	if len(b) > 0 && b[0] > 1 {
+		p.Notice = r.String()
+	}
 	return p, r.Close("pause")
 }
 
@@ -70,9 +79,23 @@ func (s *step) pause(e Paused) error {
 	if !was {
 		p.SinceMillis = s.now
 	}
-	p.UntilMillis, p.By, p.Reason = e.UntilMillis, e.By, e.Reason
+	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
 	s.emit(Answer{Already: was})
-	return s.tx.Set(pack.Key(tablePause, e.System), encodePause(p))
+	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announce(e.System))
+}
+
+// beginPaused takes in Opened.Pauses.
+func (s *step) beginPaused(all []Paused) error {
+	for _, e := range all {
+		p, was, err := PauseOf(s.tx, e.System)
+		if err == nil && (!was || p.UntilMillis != 0) {
+			err = s.pause(e)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (s *step) resume(e Resumed) error {
@@ -81,7 +104,7 @@ func (s *step) resume(e Resumed) error {
 		return err
 	}
 	s.emit(Answer{Already: !was})
-	return s.tx.Delete(pack.Key(tablePause, e.System))
+	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.announce(e.System))
 }
 
 // paused reports whether a system is paused now, and ends a pause whose time is up.

@@ -121,3 +121,34 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 		t.Errorf("paused %v, notices %v", ok, acme.notices[before:])
 	}
 }
+
+func TestPauseIsToldOnlyWithANotice(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	heard := func(atMillis int64, want string) {
+		t.Helper()
+		w.rest()
+		got := ""
+		globex.view(func(tx store.Tx) error {
+			all, err := core.Announcements(tx, globex.cfg.Pacts["ops"], atMillis)
+			for _, a := range all {
+				got += a.By + a.Reason + a.Notice
+			}
+			return err
+		})
+		if got != want {
+			t.Errorf("globex has heard %q, want %q", got, want)
+		}
+	}
+	acme.pause(0)
+	heard(0, "")
+	acme.ask(core.Paused{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
+	heard(0, "soon")
+	acme.open()
+	heard(0, "soon")
+	acme.resume()
+	heard(0, "")
+	until := acme.clock() + 1000
+	acme.ask(core.Paused{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
+	heard(until-1, "a second")
+	heard(until, "")
+}

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -28,10 +28,10 @@ type Previewed struct {
 	JobCount // one record
 	// Busy: a write of the record is under way, so that nobody can know yet.
 	Busy bool
-	// Lines are what the journal would say, Ops what would be said to the hub, and
-	// Writes what would be written to the system.
-	Lines  []journal.Line
-	Ops    []crdt.Op
+	// Record is the pact's record that it would be; zero for none.
+	Record crdt.RecordID
+	// Deeds are what would happen, Writes what the system would be called with first.
+	Deeds  []Deed
 	Writes []connectors.Write
 }
 
@@ -39,24 +39,113 @@ type Previewed struct {
 // binding than the one in force, and does nothing: tx is only read. ahead is how far
 // the system's clock is ahead of nowMillis.
 func Preview(tx store.Tx, cfg *Config, nowMillis int64, system string, rec *connectors.Record, ahead time.Duration) (Previewed, error) {
+	s, err := rehearsal(tx, cfg, nowMillis)
+	if err != nil {
+		return Previewed{}, err
+	}
+	return s.previewRecord(system, rec, ahead)
+}
+
+// PreviewNews is Preview of only what changed since the record was taken in last: as if
+// the binding of cfg had been in force then.
+func PreviewNews(tx store.Tx, cfg *Config, e *Observed) (Previewed, error) {
+	s, err := rehearsal(tx, cfg, e.NowMillis)
+	if err != nil {
+		return Previewed{}, err
+	}
+	id, _, err := s.linked(e.System, e.Record.Key)
+	if err != nil {
+		return Previewed{}, err
+	}
+	if sh, err := s.shadow(e.System, id); err != nil {
+		return Previewed{}, err
+	} else if sh != nil {
+		sh.Binding = cfg.Systems[e.System].Binding.Revision()
+	}
+	return s.previewRecord(e.System, &e.Record, e.ClockAhead)
+}
+
+// PreviewCreate says how a record of the pact would be created in a system, given that
+// no local record turns out to be it.
+func PreviewCreate(tx store.Tx, cfg *Config, nowMillis int64, system string, id crdt.RecordID) (out Previewed, err error) {
+	s, err := rehearsal(tx, cfg, nowMillis)
+	if err != nil {
+		return out, err
+	}
+	v := &view{system: system, sys: cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
+	if lacks, err := s.lacks(v, id); err != nil || !lacks {
+		return out, err
+	}
+	in, err := s.plan(v, id)
+	if err == nil && in != nil {
+		err = s.create(v, in)
+	}
+	out.Record = id
+	err = errors.Join(err, s.broken, s.deeds(system, &out))
+	return out, err
+}
+
+// lacks reports whether a record is alive in the pact, and was never in a system.
+func (s *step) lacks(v *view, id crdt.RecordID) (bool, error) {
+	if sh, err := s.shadow(v.system, id); err != nil || sh != nil {
+		return false, err
+	}
+	if leader, _, err := s.leads(v.pact, id); err != nil || !leader.IsZero() {
+		return false, err
+	}
+	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
+	if l, unreadable := crdt.DecodeLife(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
+		return false, err
+	}
+	tied, err := s.tiedBefore(v, id, &life)
+	return !tied, err
+}
+
+// Coming returns the records of the pact that wait to be brought into a system.
+func Coming(tx store.Tx, system string) (out []crdt.RecordID, err error) {
+	err = tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
+		parts, err := pack.Parts(key, 2)
+		if err != nil {
+			return err
+		}
+		it, err := itemOf(parts[1])
+		if err == nil && it.kind == itemRecord {
+			out = append(out, crdt.RecordID([]byte(it.name)))
+		}
+		return err
+	})
+	return out, err
+}
+
+// RecordOf returns the record of an open write; zero if it is not open.
+func RecordOf(tx store.Tx, id IntentID) (crdt.RecordID, error) {
+	_, in, err := (&step{tx: tx}).intentByID(id)
+	if in == nil {
+		return crdt.RecordID{}, err
+	}
+	return in.Record, err
+}
+
+// rehearsal returns a step whose writes stay in memory, and that keeps what it says.
+func rehearsal(tx store.Tx, cfg *Config, nowMillis int64) (*step, error) {
 	s := &step{tx: &scratch{base: tx, changed: map[string][]byte{}}, cfg: cfg, now: nowMillis, shadows: map[shadowKey]*cached{}, listen: true}
 	if known, err := s.loadIdentity(); err != nil || !known {
-		return Previewed{}, cmp.Or(err, ErrUnopened)
+		return nil, cmp.Or(err, ErrUnopened)
 	}
-	if busy, err := s.writing(system, rec.Key); err != nil || busy {
-		return Previewed{Busy: busy}, err
+	return s, nil
+}
+
+func (s *step) previewRecord(system string, rec *connectors.Record, ahead time.Duration) (out Previewed, err error) {
+	if out.Busy, err = s.writing(system, rec.Key); err != nil || out.Busy {
+		return out, err
 	}
 	f, err := s.watched(system, rec, ahead)
-	out := Previewed{Ops: s.said}
+	if err != nil {
+		return out, err
+	}
 	out.add(f)
-	for i := range s.lines {
-		out.Lines = append(out.Lines, s.lines[i].lines...)
-	}
-	for _, e := range s.out {
-		if w, ok := e.(Write); ok {
-			out.Writes = append(out.Writes, w.Write)
-		}
-	}
+	out.Record, _, err = s.linked(system, rec.Key)
+	err = errors.Join(err, s.deeds(system, &out))
 	return out, err
 }
 

@@ -25,6 +25,7 @@ func (s *step) written(e Written) error {
 	if s.pactOf(system) == nil { // the binding left while the write was under way
 		return s.doubt(system, in)
 	}
+	s.calledLine(&e, in)
 	if e.Fault != nil {
 		return s.failed(e, in)
 	}

@@ -77,7 +77,7 @@ func (s *step) run(ev Event) error {
 		return err
 	}
 	if opened, ok := ev.(Opened); ok {
-		err = s.opened(opened)
+		err = errors.Join(s.opened(opened), s.beginPaused(opened.Pauses))
 	} else if !known {
 		return ErrUnopened
 	} else if s.self.Superseded != 0 {

@@ -3,6 +3,7 @@ package core
 import (
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // Undone is a person's word that a field shall have the value again that it had
@@ -15,7 +16,10 @@ type Undone struct {
 	Field     crdt.Field
 	Op        crdt.OpID // that stands, and is taken back
 	Value     []byte    // an envelope: what the field had before
-	Note      string    // for the journal
+	// Moved is, where Field is a share of a counter, by how much Op moved it. That is taken
+	// off this agent's own share, whatever has moved since; Value means nothing.
+	Moved int64
+	Note  string // for the journal
 }
 
 func (e Undone) now() int64 { return e.NowMillis }
@@ -41,10 +45,27 @@ func (s *step) undo(e Undone) (Answer, error) {
 		return refuse(refusedUnknown, "this agent does not serve the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	counter, _, share := e.Field.ShareOf()
+	if share {
+		key.Field = crdt.ShareField(counter, s.author())
+	}
 	r, own, err := Desired(s.tx, key)
+	base := crdt.Base{Pred: e.Op, Birth: r.Birth}
 	switch {
 	case err != nil:
 		return Answer{}, err
+	case share:
+		had, _ := readable(p, &r)
+		c := crdt.Counter{Moved: map[crdt.Author]int64{s.author(): had.AsInt()}}
+		sum, overflow := c.Move(s.author(), -e.Moved)
+		if overflow != nil {
+			return refuse("counter.overflow", overflow.Error())
+		}
+		on, err := s.versionOf(&r)
+		if err != nil {
+			return Answer{}, err
+		}
+		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
 	case r.Op.ID() != e.Op:
 		return refuse(refusedChanged, "somebody has written the field since")
 	case own || r.Birth.IsZero():
@@ -56,7 +77,7 @@ func (s *step) undo(e Undone) (Answer, error) {
 	}
 	version, ok, err := s.say(draft{
 		key: key, value: val, system: systems[0], when: moment{class: crdt.EvidenceCommit},
-		base: crdt.Base{Pred: e.Op, Birth: r.Birth}, above: r.Op.Stamp,
+		base: base, above: r.Op.Stamp,
 	})
 	if err != nil {
 		return Answer{}, err

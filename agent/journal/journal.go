@@ -43,6 +43,7 @@ const (
 	Accepted What = "accepted" // the hub took a version of ours
 	Refused  What = "refused"  // the hub refused a version of ours for good
 	Writing  What = "writing"  // a write to the system began
+	Called   What = "called"   // the requests of a write, and what the system answered
 	Shown    What = "shown"    // the system shows what was written
 	Same     What = "same"     // the system showed an equivalent value already; nothing was written
 	Echo     What = "echo"     // what the system shows follows from our own write, and stays at home

@@ -1,6 +1,8 @@
 // Package plan says what a draft of a binding would do to live data before it is in
 // force: it reads the records of a system, takes each in on a copy in memory, and
-// adds up. Nothing is written anywhere.
+// adds up. It also compares a draft with the binding in force edit by edit: those of the past
+// (replay.go), and those that come (beside.go). Nothing is written to a system or said
+// to a hub.
 package plan
 
 import (
@@ -16,6 +18,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // ExamplesMax bounds the examples of one kind of effect on one field.
@@ -28,13 +31,20 @@ type Outcome struct {
 	Busy uint64
 	// Effects by kind, field and code, sorted.
 	Effects []Effect
+	// Here is what would happen in the system, There at the other sites.
+	Here, There Side
+	// Asked counts the writes that the system judged in a dry run of its own.
+	Asked uint64
+	// Past is the replay of the log; nil if none was asked for.
+	Past *Comparison
 
 	records map[connectors.Key][sha256.Size]byte
 }
 
 // Effect is one kind of thing that would happen to one field.
 type Effect struct {
-	What  journal.What // Edited: said to the pact; Writing: written to the system; Held; Same; Echo
+	What  journal.What // see core.Deed; Refused: by the system, in its dry run
+	Inner bool         // see core.Deed
 	Field crdt.Field
 	Code  string // of a hold
 	Count uint64
@@ -49,91 +59,112 @@ type Example struct {
 	To   *value.Value // what would stand there; nil for a hold
 }
 
-// told is what a plan tells of; the rest is how they come about.
-var told = []journal.What{journal.Edited, journal.Writing, journal.Held, journal.Born, journal.Left, journal.Returned}
+// Side adds up what would happen on one side.
+type Side struct {
+	Creates uint64            // records
+	Fields  uint64            // of records that are there; each element of a set counts
+	Moves   map[string]uint64 // of these, by field, those of enums such as a status
+	Entries uint64            // of logs
+	Holds   map[string]uint64 // by code
+}
+
+// add counts a deed; born says that its record is new to the pact.
+func (s *Side) add(p *pact.Pact, d *core.Deed, born bool) {
+	field, known := p.Field(d.Field)
+	switch {
+	case d.Inner:
+	case d.What == journal.Born, d.What == journal.Created:
+		s.Creates++
+	case d.What == journal.Held, d.What == journal.Refused:
+		s.Holds[d.Code]++
+	case known && field.Type.IsLog():
+		s.Entries++
+	case known && (!born || !d.Outgoing):
+		s.Fields++
+		if field.Type == pact.TypeEnum {
+			s.Moves[string(d.Field)]++
+		}
+	}
+}
 
 // Tally adds up what becomes of records.
 type Tally struct {
-	count   core.JobCount
-	busy    uint64
+	pact    *pact.Pact
+	out     Outcome
 	effects map[effectKey]*Effect
-	seen    map[connectors.Key]bool
-	records map[connectors.Key][sha256.Size]byte // that something would happen to
+	met     map[crdt.RecordID]bool // records of the pact that local ones would turn out to be
 }
 
 type effectKey struct {
 	what  journal.What
 	field crdt.Field
 	code  string
+	inner bool
 }
 
-// NewTally returns an empty tally.
-func NewTally() *Tally {
-	return &Tally{effects: map[effectKey]*Effect{}, seen: map[connectors.Key]bool{}, records: map[connectors.Key][sha256.Size]byte{}}
-}
-
-// Add takes in what would become of a record under the draft, and what will under
-// the binding in force: only the difference is the draft's. before returns the value
-// that stands in a field of the pact; ok is false if none does.
-func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before func(crdt.Field) (v value.Value, ok bool)) {
-	if t.seen[key] {
-		return
+// NewTally returns an empty tally of the records of a pact.
+func NewTally(p *pact.Pact) *Tally {
+	side := func() Side { return Side{Moves: map[string]uint64{}, Holds: map[string]uint64{}} }
+	return &Tally{
+		pact: p, effects: map[effectKey]*Effect{}, met: map[crdt.RecordID]bool{},
+		out: Outcome{Here: side(), There: side(), records: map[connectors.Key][sha256.Size]byte{}},
 	}
-	t.seen[key] = true
+}
+
+// Add takes in, once for each key, what would become of a record under the draft, and
+// what will without it: only the difference is the draft's. before has the values that
+// stand in registers of the pact.
+func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[crdt.Field]*value.Value) {
 	if draft.Busy || now.Busy {
-		t.busy++
+		t.out.Busy++
 		return
 	}
-	effects, same := effectsOf(draft), effectsOf(now)
-	if slices.EqualFunc(effects, same, func(a, b effect) bool { return a.digest == b.digest }) {
-		if draft.Unchanged+draft.Left > 0 {
-			t.count.Add(draft.JobCount)
+	if draft.Connected > 0 {
+		t.met[draft.Record] = true
+	}
+	sum := digest(draft.Deeds)
+	if sum == digest(now.Deeds) {
+		if len(draft.Deeds) == 0 || draft.Unchanged+draft.Left > 0 {
+			t.out.Count.Add(draft.JobCount)
 		} else {
-			t.count.Unchanged++ // it happens anyway
+			t.out.Count.Unchanged++ // it happens anyway
 		}
 		return
 	}
-	t.count.Add(draft.JobCount)
-	sum := sha256.New()
-	for _, e := range effects {
-		example := Example{Key: key, To: e.value}
-		if v, ok := before(e.line.Field); ok && e.line.What == journal.Edited {
-			example.From = &v
+	t.out.Count.Add(draft.JobCount)
+	t.out.records[key] = sum
+	for i := range draft.Deeds {
+		d := &draft.Deeds[i]
+		side, example := &t.out.Here, Example{Key: key, To: d.Value}
+		if d.Outgoing {
+			side = &t.out.There
 		}
-		sum.Write(e.digest[:])
-		t.effect(e.line, example)
+		if d.What == journal.Edited {
+			example.From = before[d.Register]
+		}
+		side.add(t.pact, d, draft.Entered > 0)
+		t.effect(d, example)
 	}
-	t.records[key] = [sha256.Size]byte(sum.Sum(nil))
 }
 
-// effect is one thing that would happen to a record.
-type effect struct {
-	line   *journal.Line
-	value  *value.Value
-	digest [sha256.Size]byte
-}
-
-func effectsOf(p *core.Previewed) (out []effect) {
-	for i := range p.Lines {
-		e := effect{line: &p.Lines[i]}
-		if !slices.Contains(told, e.line.What) {
-			continue
+// digest names what would happen to a record.
+func digest(deeds []core.Deed) [sha256.Size]byte {
+	var text []byte
+	for i := range deeds {
+		d := &deeds[i]
+		text = fmt.Appendf(text, "\n%s|%s|%s|%s|", d.What, d.Field, d.Register, d.Code)
+		if d.Value != nil {
+			text = hex.AppendEncode(text, d.Value.Canonical())
 		}
-		var canonical []byte
-		if v, ok := valueOf(p, e.line); ok {
-			e.value, canonical = &v, v.Canonical()
-		}
-		e.digest = sha256.Sum256(fmt.Appendf(nil, "%s|%s|%s|%x", e.line.What, e.line.Field, e.line.Code, canonical))
-		out = append(out, e)
 	}
-	return out
+	return sha256.Sum256(text)
 }
 
-func (t *Tally) effect(l *journal.Line, e Example) {
-	at := effectKey{l.What, l.Field, l.Code}
+func (t *Tally) effect(d *core.Deed, e Example) {
+	at := effectKey{d.What, d.Field, d.Code, d.Inner}
 	have := t.effects[at]
 	if have == nil {
-		have = &Effect{What: l.What, Field: l.Field, Code: l.Code}
+		have = &Effect{What: d.What, Field: d.Field, Code: d.Code, Inner: d.Inner}
 		t.effects[at] = have
 	}
 	have.Count++
@@ -142,36 +173,9 @@ func (t *Tally) effect(l *journal.Line, e Example) {
 	have.Examples = have.Examples[:min(len(have.Examples), ExamplesMax)]
 }
 
-// valueOf returns what a line would put: the value of an op, or the local values of
-// a write.
-func valueOf(p *core.Previewed, l *journal.Line) (value.Value, bool) {
-	switch l.What {
-	case journal.Edited:
-		for i := range p.Ops {
-			if p.Ops[i].ID() == l.Op {
-				v, err := crdt.OpenPlain(p.Ops[i].Value)
-				return v, err == nil
-			}
-		}
-	case journal.Writing:
-		for i := range p.Writes {
-			return value.Map(p.Writes[i].Fields), true
-		}
-	}
-	return value.Value{}, false
-}
-
-// Missed takes in that the system did not show a record.
-func (t *Tally) Missed(key connectors.Key) {
-	if !t.seen[key] {
-		t.seen[key] = true
-		t.count.Failed++
-	}
-}
-
 // Outcome returns what was added up.
 func (t *Tally) Outcome() Outcome {
-	out := Outcome{Count: t.count, Busy: t.busy, records: t.records}
+	out := t.out
 	for _, e := range t.effects {
 		out.Effects = append(out.Effects, *e)
 	}

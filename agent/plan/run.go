@@ -2,6 +2,7 @@ package plan
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -9,12 +10,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/retry"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Request says what to plan.
@@ -24,6 +27,13 @@ type Request struct {
 	Connector  connectors.Connector
 	Store      store.Store
 	Clock      func() time.Time
+	// Paused: nothing happens to the system by itself, so that all is told that would
+	// happen once it goes on, and not only what differs from the binding in force.
+	Paused bool
+	// Since, unless zero, has the edits from then on replayed. Log returns the versions that a
+	// register has had since; nil where only those that stand are known.
+	Since time.Time
+	Log   func(context.Context, crdt.Key) ([]crdt.Op, error)
 	// Sample bounds the records that are read; 0 reads all.
 	Sample int
 	// Pause is the least time between two reads; 0 is none.
@@ -39,13 +49,16 @@ const attemptsMax = 8
 // Run reads the records of a system, what it lists and what is linked, one after
 // another, and says what the draft would do to them. The agent goes on meanwhile: an
 // edit during the run is planned as it is found. Errors are the system's
-// (*connectors.Error), the store's, or the context's.
+// (*connectors.Error), Log's, the store's, or the context's.
 func Run(ctx context.Context, r Request) (Outcome, error) {
 	keys, err := r.keys(ctx)
 	if err != nil {
 		return Outcome{}, err
 	}
-	t := NewTally()
+	t := NewTally(r.pact())
+	if !r.Since.IsZero() {
+		t.out.Past = &Comparison{}
+	}
 	for i, key := range keys {
 		if err := r.one(ctx, t, key); err != nil {
 			return Outcome{}, err
@@ -56,8 +69,13 @@ func Run(ctx context.Context, r Request) (Outcome, error) {
 		}
 		retry.Sleep(ctx, r.Pause)
 	}
-	return t.Outcome(), nil
+	if r.Paused && r.Sample == 0 { // a sample cannot know which of them are here already
+		err = r.coming(ctx, t)
+	}
+	return t.Outcome(), err
 }
+
+func (r *Request) pact() *pact.Pact { return r.Draft.Pacts[r.Draft.Systems[r.System].Binding.Pact()] }
 
 // keys returns what the system lists and what is linked, sorted, and of a sample
 // each so many-th.
@@ -103,43 +121,109 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 		return err
 	})
 	if class := connectors.ClassOf(err); err != nil && (class == connectors.ClassNotFound || class == connectors.ClassDenied) {
-		t.Missed(key)
+		t.out.Count.Failed++
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return r.Store.View(func(tx store.Tx) error {
+	var draft, now core.Previewed
+	var before map[crdt.Field]*value.Value
+	err = r.Store.View(func(tx store.Tx) (err error) {
 		at, ahead := r.Clock().UnixMilli(), capture.Ahead(r.Connector)
-		draft, err := core.Preview(tx, r.Draft, at, r.System, &rec, ahead)
-		if err != nil {
+		if draft, err = core.Preview(tx, r.Draft, at, r.System, &rec, ahead); err != nil {
 			return err
 		}
-		now, err := core.Preview(tx, r.Now, at, r.System, &rec, ahead)
-		if err != nil {
+		if before, err = r.before(tx, &draft); err != nil || r.Paused {
 			return err
 		}
-		t.Add(key, &draft, &now, r.before(tx, key))
-		return nil
+		now, err = core.Preview(tx, r.Now, at, r.System, &rec, ahead)
+		return err
 	})
+	if err == nil && digest(draft.Deeds) != digest(now.Deeds) {
+		err = r.dryRun(ctx, t, &draft)
+	}
+	if err == nil && t.out.Past != nil {
+		err = r.replay(ctx, t.out.Past, &rec)
+	}
+	t.Add(key, &draft, &now, before)
+	return err
 }
 
-// before returns the values of the pact that stand in a record.
-func (r *Request) before(tx store.Tx, key connectors.Key) func(crdt.Field) (value.Value, bool) {
-	id, linked, err := shadow.ByKey(tx, r.System, key)
-	name := r.Draft.Systems[r.System].Binding.Pact()
-	p := r.Draft.Pacts[name]
-	return func(f crdt.Field) (value.Value, bool) {
-		if err != nil || !linked {
-			return value.Value{}, false
-		}
-		now, _, err := core.Desired(tx, crdt.Key{Pact: name, Type: p.Record, Record: id, Field: f})
-		if err != nil || now.IsZero() {
-			return value.Value{}, false
-		}
-		v, err := crdt.OpenPlain(now.Op.Value)
-		return v, err == nil
+// coming plans the records of the pact that wait to be created in the system.
+func (r *Request) coming(ctx context.Context, t *Tally) error {
+	var ids []crdt.RecordID
+	if err := r.Store.View(func(tx store.Tx) (err error) {
+		ids, err = core.Coming(tx, r.System)
+		return err
+	}); err != nil {
+		return err
 	}
+	for _, id := range ids {
+		if t.met[id] {
+			continue
+		}
+		var draft core.Previewed
+		err := r.Store.View(func(tx store.Tx) (err error) {
+			draft, err = core.PreviewCreate(tx, r.Draft, r.Clock().UnixMilli(), r.System, id)
+			return err
+		})
+		if err = cmp.Or(err, ctx.Err()); err == nil {
+			err = r.dryRun(ctx, t, &draft)
+		}
+		if err != nil {
+			return err
+		}
+		t.Add(connectors.Key(id.String()), &draft, &core.Previewed{}, nil)
+	}
+	return nil
+}
+
+// dryRun asks a system that can tell whether it would take the writes of p, and adds
+// its refusals to the deeds.
+func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error {
+	system, can := r.Connector.(connectors.DryRunner)
+	for _, w := range p.Writes {
+		if !can || w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate {
+			continue
+		}
+		retry.Sleep(ctx, r.Pause)
+		err := r.again(ctx, func() error { return system.DryRun(ctx, w) })
+		t.out.Asked++
+		switch connectors.ClassOf(err) {
+		case "":
+		case connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound:
+			fault, b := core.FaultOf(err), r.Draft.Systems[r.System].Binding
+			d := core.Deed{What: journal.Refused, Code: "system." + string(fault.Class), Value: new(value.Text(fault.Message))}
+			for _, f := range b.Fields() {
+				if slices.Contains(b.Locals(f), fault.Field) {
+					d.Field = f
+				}
+			}
+			p.Deeds = append(p.Deeds, d)
+		default:
+			return err
+		}
+	}
+	return nil
+}
+
+// before returns the values that stand in the registers which p would edit.
+func (r *Request) before(tx store.Tx, p *core.Previewed) (map[crdt.Field]*value.Value, error) {
+	out, of := map[crdt.Field]*value.Value{}, r.pact()
+	for _, d := range p.Deeds {
+		if d.What != journal.Edited {
+			continue
+		}
+		now, _, err := core.Desired(tx, crdt.Key{Pact: of.Name, Type: of.Record, Record: p.Record, Field: d.Register})
+		if err != nil {
+			return nil, err
+		}
+		if v, err := crdt.OpenPlain(now.Op.Value); err == nil {
+			out[d.Register] = &v
+		}
+	}
+	return out, nil
 }
 
 // again calls a system until it answers for good.

@@ -71,10 +71,24 @@ type Company struct {
 // hub at addresses; where the hub names another node, it dials that one too.
 func Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
 	tb.Helper()
-	desk := sandbox.New(sandbox.Config{Name: "desk"})
+	return Terms{Pact: pactText, Binding: bindingText}.Start(tb, c, site, addresses...)
+}
+
+// Terms are what a company may have of its own.
+type Terms struct {
+	Pact, Binding string // their texts
+	Desk          sandbox.Config
+	Paused        bool // its agent begins so, the first time
+}
+
+// Start is the package's Start, on these terms.
+func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
+	tb.Helper()
+	t.Desk.Name = "desk"
+	desk := sandbox.New(t.Desk)
 	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
-	agreed := agreement(tb)
-	bound, findings := binding.Load("binding.yaml", []byte(bindingText), agreed)
+	agreed := agreement(tb, t.Pact)
+	bound, findings := binding.Load("binding.yaml", []byte(t.Binding), agreed)
 	if len(findings) > 0 {
 		tb.Fatal(findings)
 	}
@@ -89,14 +103,18 @@ func Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...strin
 			Name: "desk", Connector: desk.Connector(), Capabilities: desk.Capabilities(), Binding: bound, Poll: 10 * time.Millisecond,
 		}},
 	}}
+	if t.Paused {
+		m.config.PausedBy = "ana"
+	}
 	m.Run()
+	m.config.PausedBy = ""
 	tb.Cleanup(m.Stop)
 	return m
 }
 
-func agreement(tb testing.TB) *pact.Pact {
+func agreement(tb testing.TB, text string) *pact.Pact {
 	tb.Helper()
-	p, findings := pactfile.Load("pact.yaml", []byte(pactText))
+	p, findings := pactfile.Load("pact.yaml", []byte(text))
 	if len(findings) > 0 {
 		tb.Fatal(findings)
 	}
@@ -199,6 +217,9 @@ func (m *Company) Settled() {
 		return s.Hub.Connected && p.Outbox == 0 && !p.Offering && p.Cursor == p.Head && d.Reads == 0 && d.Intents == 0
 	})
 }
+
+// Admin is what the command line can ask of the agent, while it runs.
+func (m *Company) Admin() admin.Agent { return m.agent }
 
 // Ticket opens one at the desk.
 func (m *Company) Ticket(title string) { m.Desk.Create("ana", titled(title), time.Time{}) }

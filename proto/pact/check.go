@@ -35,6 +35,18 @@ func (p *Pact) Behind(register crdt.Field) (*Field, bool) {
 	return f, true
 }
 
+// FieldOf returns the name by which people know a register: that of the set, counter or
+// log that it is a part of, else its own.
+func (p *Pact) FieldOf(key crdt.Key) crdt.Field {
+	if f := p.child(key.Type); f != nil {
+		return f.Name
+	}
+	if f, ok := p.Behind(key.Field); ok {
+		return f.Name
+	}
+	return key.Field
+}
+
 // IsMember reports whether site takes part in the pact.
 func (p *Pact) IsMember(site crdt.Site) bool { return slices.Contains(p.Members, site) }
 

@@ -1,0 +1,80 @@
+package core
+
+import (
+	"bytes"
+
+	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// The value of an agent's lease has the pauses that others are to know of: null, or by
+// system {since, until, notice}. Nothing that syncs reads it.
+
+// Announced is a pause that an agent has told of. By and Reason stay at home.
+type Announced struct {
+	Author crdt.Author
+	System string
+	Pause
+}
+
+// Announcements returns the pauses that the feed of a pact tells of, and whose time is
+// not up.
+func Announcements(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announced, err error) {
+	leases, err := inbox.OfRecord(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord()})
+	for i := range leases {
+		op := &leases[i].Op
+		all, unreadable := crdt.OpenPlain(op.Value)
+		if _, _, lease := op.Key.Field.LinkOf(); !lease || unreadable != nil {
+			continue
+		}
+		for _, system := range all.Keys() {
+			one, _ := all.Get(system)
+			since, _ := one.Get("since")
+			until, _ := one.Get("until")
+			notice, _ := one.Get("notice")
+			if until.AsInt() == 0 || until.AsInt() > nowMillis {
+				out = append(out, Announced{op.Author, system, Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
+			}
+		}
+	}
+	return out, err
+}
+
+// notices is what the lease of a pact shall hold.
+func (s *step) notices(name crdt.Pact) (value.Value, error) {
+	all := tuple{}
+	for _, system := range s.systemsOf(name) {
+		p, _, err := PauseOf(s.tx, system)
+		if err != nil {
+			return value.Null(), err
+		}
+		if p.Notice != "" {
+			all[system] = value.Map(tuple{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)})
+		}
+	}
+	if len(all) == 0 {
+		return value.Null(), nil
+	}
+	return value.Map(all), nil
+}
+
+// announce says the lease again if the notices of a system's pact have changed. A copy
+// that has not said yet that it works tells of them when it does.
+func (s *step) announce(system string) error {
+	p := s.pactOf(system)
+	if p == nil {
+		return nil
+	}
+	r, err := s.desired(s.leaseKey(p.Name))
+	if err != nil || !s.ownLease(&r) {
+		return err
+	}
+	notices, err := s.notices(p.Name)
+	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(notices)) {
+		return err
+	}
+	return s.sayLease(p.Name, &r, notices)
+}

@@ -1,0 +1,112 @@
+package core
+
+import (
+	"cmp"
+
+	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Deed is one thing that a preview saw happen to a record.
+type Deed struct {
+	// What is Born, Edited, Left or Returned towards the pact, Created or Writing in the
+	// system, or Held.
+	What journal.What
+	// Field is as people know it, "" for the whole record. Register is the part of it.
+	Field, Register crdt.Field
+	Code            string // of a hold
+	Outgoing        bool   // it concerns the other sites, not the system
+	// Value is what would be said, in the pact's terms, or written, by local fields; of an
+	// entry of a log its text. nil for none.
+	Value *value.Value
+	// Inner deeds keep the books (links, that a record lives), and mean nothing to people.
+	Inner bool
+}
+
+// deeds reads what a rehearsal did.
+func (s *step) deeds(system string, out *Previewed) error {
+	p := s.pactOf(system)
+	for i := range s.said {
+		out.Deeds = append(out.Deeds, saidDeed(p, &s.said[i]))
+	}
+	for _, at := range s.lines {
+		for i := range at.lines {
+			l := &at.lines[i]
+			d := Deed{What: l.What, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+			switch l.What {
+			case journal.Born, journal.Left, journal.Returned:
+			case journal.Held:
+				h, stands, err := s.holdOf(system, at.record, l.Field)
+				if err != nil {
+					return err
+				}
+				d.Outgoing, d.Inner = h.Outgoing, !stands
+			default:
+				continue
+			}
+			out.Deeds = append(out.Deeds, d)
+		}
+	}
+	for _, e := range s.out {
+		if w, ok := e.(Write); ok {
+			_, in, err := s.intentByID(w.Intent)
+			if err != nil {
+				return err
+			}
+			out.Writes, out.Deeds = append(out.Writes, w.Write), append(out.Deeds, s.writeDeeds(&w, in)...)
+		}
+	}
+	return nil
+}
+
+func saidDeed(p *pact.Pact, op *crdt.Op) Deed {
+	d := Deed{What: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Inner: op.Key.Field.Reserved()}
+	v, err := crdt.OpenPlain(op.Value)
+	switch {
+	case err != nil:
+		return d
+	case op.Key.Field == crdt.FieldLife:
+		if l, err := crdt.DecodeLife(op.Value); err == nil && l.Deleted {
+			v, d.Inner = value.Text("(deleted)"), false
+		}
+	case op.Key.Type != p.Record:
+		v = value.Text(EntryText(v))
+	}
+	d.Value = &v
+	return d
+}
+
+// EntryText is what people know an entry of a log by: its text, or the name of its file.
+func EntryText(entry value.Value) string {
+	body, _ := entry.Get("body")
+	name, _ := entry.Get("name")
+	return cmp.Or(body.AsText(), name.AsText())
+}
+
+func (s *step) writeDeeds(w *Write, in *intent) (out []Deed) {
+	if in.Kind == connectors.WriteCreate {
+		return []Deed{{What: journal.Created, Value: new(value.Map(w.Write.Fields))}}
+	}
+	if in.ofLog() {
+		d := Deed{What: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
+		for _, rule := range s.cfg.Systems[w.System].Binding.Logs() {
+			if rule.Log() == in.Log {
+				d.Field = rule.Field()
+			}
+		}
+		return []Deed{d}
+	}
+	for _, f := range sortedFields(in.Fields) {
+		v := value.Map(in.Fields[f].Writes)
+		if f.IsPart() {
+			v = in.Fields[f].Writes[string(f)]
+		} else if in.ends() {
+			v = value.Map(w.Write.Fields)
+		}
+		out = append(out, Deed{What: journal.Writing, Field: s.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
+	}
+	return out
+}

@@ -1,0 +1,51 @@
+package core
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// RegistersOf returns the registers that make up the fields of a record, as they shall
+// be: single ones, the parts of sets and counters, and content and life of each entry of
+// its logs.
+func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
+	s, record := &step{tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
+	out, err := s.partsOf(record)
+	if err != nil {
+		return nil, err
+	}
+	children, err := inbox.Children(tx, p.Name, id)
+	if err != nil {
+		return nil, err
+	}
+	var keys []crdt.Key
+	for i := range p.Fields {
+		f := &p.Fields[i]
+		if !f.Type.IsLog() {
+			keys = append(keys, record.Sibling(f.Name))
+			continue
+		}
+		for _, child := range children {
+			at := crdt.Key{Pact: p.Name, Type: p.EntriesType(f.Name), Record: child, Field: pact.FieldEntry}
+			keys = append(keys, at, at.Sibling(crdt.FieldLife))
+		}
+	}
+	for _, key := range keys {
+		r, err := s.desired(key)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, r)
+	}
+	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
+}
+
+// Total returns the number of a counter; ok is false where it is not known.
+func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
+	c, problem, err := (&step{tx: tx}).count(p, id, f)
+	return c.total, problem == nil && !c.newest.IsZero(), err
+}

@@ -1,0 +1,67 @@
+package agent
+
+import (
+	"context"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/undone"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// Every movement of a counter stands, whatever came after it, until a stocktake. It is
+// taken back by its opposite, and only this agent's list of undos knows that it was.
+
+// mayHaveMoved reports whether op is the share of a counter with an earlier version that
+// could be selected.
+func (s *selection) mayHaveMoved(op *crdt.Op) bool {
+	_, _, share := op.Key.Field.ShareOf()
+	return share && op.Stamp.Millis() >= s.from && (s.asked.Site == "" || s.asked.Site == string(op.Author.Site))
+}
+
+// movements asks the hub for the selected movements of one share.
+func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out []back, err error) {
+	starts, err := a.versionsOf(ctx, wire.Span{Key: share.key.Sibling(crdt.StartField(sel.pact.FieldOf(share.key)))})
+	if err != nil {
+		return nil, err
+	}
+	versions, err := a.versionsOf(ctx, wire.Span{Key: share.key})
+	var before int64
+	for i := range versions {
+		v, b := &versions[i], share
+		sum, _ := crdt.OpenPlain(v.Register.Op.Value) // mayPut refuses one that cannot be read
+		b.stands, b.value, b.moved = v.Register.Op, v.Register.Op.Value, sum.AsInt()-before
+		before = sum.AsInt()
+		switch {
+		case !sel.takes(&b.stands, b.by):
+			continue
+		case i == 0 && (v.Replaced != 0 || v.Millis == 0):
+			b.code, b.moved = "undo.forgotten", 0
+		case len(starts) > 0 && starts[len(starts)-1].Offset > v.Offset:
+			b.code = "undo.stocktake"
+		default:
+			b.code = a.mayPut(sel.pact, &b)
+		}
+		out = append(out, b)
+	}
+	return out, err
+}
+
+// untaken leaves out the movements that were taken back, and those that did it unless
+// their undo is named.
+func (a *Agent) untaken(sel *selection, all []back) ([]back, error) {
+	over := map[crdt.OpID]bool{}
+	err := a.store.View(func(tx store.Tx) error {
+		undos, err := undone.List(tx)
+		for _, u := range undos {
+			for _, item := range u.Items {
+				if _, _, share := item.Field.ShareOf(); share && u.Pact == sel.pact.Name {
+					over[item.Taken], over[item.Op] = true, over[item.Op] || sel.ops == nil
+				}
+			}
+		}
+		return err
+	})
+	return slices.DeleteFunc(all, func(b back) bool { return over[b.stands.ID()] }), err
+}
