@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -27,7 +28,7 @@ func newAgent() *cobra.Command {
 
 func newAgentRun() *cobra.Command {
 	var file string
-	var takeOver bool
+	var takeOver, paused bool
 	var logs logFlags
 	c := &cobra.Command{
 		Use:   "run -f FILE",
@@ -50,6 +51,9 @@ func newAgentRun() *cobra.Command {
 				return err
 			}
 			loaded.Config.TakeOver = takeOver
+			if paused {
+				loaded.Config.PausedBy = cmp.Or(whoami(), "somebody")
+			}
 			beside, err := listenBeside(loaded.Metrics)
 			if err != nil {
 				return err
@@ -65,6 +69,7 @@ func newAgentRun() *cobra.Command {
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
 	c.Flags().BoolVar(&takeOver, "take-over", false, "work again although another copy of this agent has taken over; that one stops")
+	c.Flags().BoolVar(&paused, "paused", false, "pause every system first: entente plan --system shows what would happen, entente resume lets it")
 	mustMark(c, "file")
 	logs.add(c, "info")
 	return c

@@ -1,9 +1,12 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"strings"
 	"text/tabwriter"
@@ -29,12 +32,14 @@ type jobFlags struct {
 	verbFlags
 	rate int
 	dry  bool
+	wait bool
 }
 
 func (f *jobFlags) add(c *cobra.Command) {
 	f.verbFlags.add(c)
 	c.Flags().IntVar(&f.rate, "rate", 0, "records a second to look at, up to 1000 (0: as fast as live work lets it)")
 	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "read and count; write nothing anywhere")
+	c.Flags().BoolVar(&f.wait, "wait", false, "show how far it is until it ends; Ctrl-C leaves it running")
 }
 
 // rateMax is what the core takes.
@@ -54,11 +59,60 @@ func (f *jobFlags) start(c *cobra.Command, j admin.JobStart) error {
 	if err != nil {
 		return err
 	}
+	if f.wait {
+		return f.await(c, client, jobs)
+	}
 	summary := fmt.Sprintf("the %s of %s begins", j.Kind, j.Name)
 	if j.DryRun {
 		summary = fmt.Sprintf("a dry run of the %s of %s begins; nothing is written", j.Kind, j.Name)
 	}
 	return say(c, f.json, summary, "entente backfill status", jobs)
+}
+
+// await follows jobs to their end, and shows what came of them.
+func (f *jobFlags) await(c *cobra.Command, client *admin.Client, jobs []admin.Job) (err error) {
+	summary, ok := "done", true
+	for i := range jobs {
+		if jobs[i], err = awaitJob(c.Context(), client, jobs[i], newProgress(c.ErrOrStderr())); err != nil {
+			return err
+		}
+		if jobs[i].State != "done" {
+			summary, ok = jobs[i].State, false
+		}
+	}
+	if f.json {
+		err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: ok, Summary: summary, Result: jobs})
+	} else {
+		err = writeJobs(c.OutOrStdout(), jobs)
+	}
+	if err == nil && !ok {
+		return errSilent
+	}
+	return err
+}
+
+func awaitJob(ctx context.Context, client *admin.Client, j admin.Job, bar *progress) (admin.Job, error) {
+	defer bar.end()
+	for j.State == "running" || j.State == "paused" {
+		more := ""
+		switch {
+		case j.State == "paused":
+			more = ", paused"
+		case j.Waits != "":
+			more = ", waits for " + waitsFor(&j)
+		case j.ETASeconds != nil:
+			more = fmt.Sprintf(", %s left", time.Duration(*j.ETASeconds)*time.Second)
+		}
+		bar.show(time.Now(), int(j.Done), int(j.Total), more)
+		time.Sleep(progressPoll)
+		all, err := client.Jobs(ctx)
+		i := slices.IndexFunc(all, func(now admin.Job) bool { return now.System == j.System && now.Started.Equal(j.Started) })
+		if i < 0 {
+			return j, cmp.Or(ctx.Err(), err, errors.New("another job has begun since; see entente backfill status"))
+		}
+		j = all[i]
+	}
+	return j, nil
 }
 
 func newBackfillStart() *cobra.Command {

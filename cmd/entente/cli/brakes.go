@@ -1,9 +1,11 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
+	"slices"
 	"text/tabwriter"
 	"time"
 
@@ -47,11 +49,14 @@ func newBrakesList(use, short string) *cobra.Command {
 				all = append(all, some...)
 			}
 			if asJSON {
-				return writeJSON(c.OutOrStdout(), all)
+				err = writeJSON(c.OutOrStdout(), all)
+			} else {
+				err = writeBrakes(c.OutOrStdout(), all)
 			}
-			return writeBrakes(c.OutOrStdout(), all)
+			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(b admin.Brake) bool { return b.Waiting > 0 })))
 		},
 	}
+	addExitCode(c, "something waits for a word")
 	sockets.add(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return c

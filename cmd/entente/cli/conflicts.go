@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -36,11 +37,14 @@ func newConflictsList() *cobra.Command {
 				return err
 			}
 			if asJSON {
-				return writeJSON(c.OutOrStdout(), all)
+				err = writeJSON(c.OutOrStdout(), all)
+			} else {
+				err = writeConflicts(c.OutOrStdout(), all)
 			}
-			return writeConflicts(c.OutOrStdout(), all)
+			return cmp.Or(err, found(c, len(all) > 0))
 		},
 	}
+	addExitCode(c, "a conflict is listed")
 	sockets.add(c)
 	c.Flags().StringVar(&asked.Pact, "pact", "", "of one pact only")
 	c.Flags().BoolVar(&asked.All, "all", false, "also those that were answered")

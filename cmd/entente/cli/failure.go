@@ -54,7 +54,7 @@ func failed(c *cobra.Command, err error) error {
 	if err == nil || errors.Is(err, errSilent) {
 		return err
 	}
-	if asJSON, none := c.Flags().GetBool("json"); none != nil || !asJSON {
+	if asJSON, none := c.Flags().GetBool("json"); none != nil || !asJSON || formOf(c) == "name" {
 		return err
 	}
 	e := explain(c, err)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -207,5 +209,24 @@ func TestMeantVerb(t *testing.T) {
 	}
 	if got := fmt.Sprint(words("a 'b c' d")); got != "[a b c d]" || len(words("a 'b c' d")) != 3 {
 		t.Error(got)
+	}
+}
+
+func TestEveryCommandIsInAScript(t *testing.T) {
+	files, err := filepath.Glob("testdata/script/*.txt")
+	var scripts []byte
+	for i := 0; err == nil && i < len(files); i++ {
+		var text []byte
+		text, err = os.ReadFile(files[i])
+		scripts = append(scripts, text...)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	typed := string(bytes.Join(regexp.MustCompile(`(?m)^(exec|exits|await) .*`).FindAll(scripts, -1), []byte(" "))) + " "
+	for _, c := range commands(t) {
+		if !strings.Contains(typed, c.CommandPath()+" ") {
+			t.Errorf("no script types %s", c.CommandPath())
+		}
 	}
 }

@@ -1,10 +1,12 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"text/tabwriter"
 	"time"
@@ -50,11 +52,14 @@ func newHoldsList(use, short string) *cobra.Command {
 				all = append(all, some...)
 			}
 			if asJSON {
-				return writeJSON(c.OutOrStdout(), all)
+				err = writeJSON(c.OutOrStdout(), all)
+			} else {
+				err = writeCauses(c.OutOrStdout(), all)
 			}
-			return writeCauses(c.OutOrStdout(), all)
+			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(k admin.Cause) bool { return k.Waiting > 0 })))
 		},
 	}
+	addExitCode(c, "something waits for a person")
 	sockets.add(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return c
@@ -122,11 +127,14 @@ func newHoldsShow() *cobra.Command {
 				holds = append(holds, h...)
 			}
 			if asJSON {
-				return writeJSON(c.OutOrStdout(), holds)
+				err = writeJSON(c.OutOrStdout(), holds)
+			} else {
+				err = writeHolds(c.OutOrStdout(), holds)
 			}
-			return writeHolds(c.OutOrStdout(), holds)
+			return cmp.Or(err, found(c, len(holds) > 0))
 		},
 	}
+	addExitCode(c, "a hold is shown")
 	sockets.add(c)
 	pick.add(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")

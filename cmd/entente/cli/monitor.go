@@ -20,14 +20,19 @@ func newMonitor() *cobra.Command {
 	var sockets socketsFlag
 	var every time.Duration
 	var count int
+	var p probe
 	var once, asJSON bool
 	c := &cobra.Command{
 		Use:   "monitor",
 		Short: "Watch agents work: a line for each system, until you stop it",
 		Long: "Watch agents work: for each system what leaves it and enters it a second, what waits and for how long the oldest edit has, what\n" +
-			"is held, and the last error. On a terminal the lines are renewed; elsewhere new ones follow. --once and --count end it.",
+			"is held, and the last error. On a terminal the lines are renewed; elsewhere new ones follow. --once and --count end it.\n" +
+			"With --format it is a check for a monitoring system: it looks once, and ends with 0 OK, 1 WARNING, 2 CRITICAL or 3 UNKNOWN.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
+			if p.format != "" {
+				return p.run(c, &sockets)
+			}
 			if count < 0 || every < everyMin {
 				return &usageError{fmt.Errorf("--count is 0 or more, --every %s or more", everyMin)}
 			}
@@ -46,6 +51,7 @@ func newMonitor() *cobra.Command {
 	c.Flags().IntVar(&count, "count", 0, "end after so many looks (0: until it is stopped)")
 	c.Flags().BoolVar(&once, "once", false, "look once; rates need two looks")
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON, a list for each look")
+	p.add(c)
 	c.MarkFlagsMutuallyExclusive("once", "count")
 	return c
 }
@@ -54,6 +60,7 @@ func newMonitor() *cobra.Command {
 type watched struct {
 	At     time.Time `json:"at"`
 	Here   string    `json:"here"`
+	Agent  string    `json:"agent"`
 	System string    `json:"system"`
 	Pact   string    `json:"pact"`
 	State  string    `json:"state"` // runs, paused, waits (for the hub, or something else that status names)
@@ -66,6 +73,7 @@ type watched struct {
 	Failure      *admin.Failure `json:"failure,omitempty"`
 
 	sent, written uint64
+	problems      []string // why its agent is not ready
 }
 
 // watch looks and shows until count looks are made, or ctx ends. An agent that does
@@ -112,9 +120,9 @@ func look(ctx context.Context, clients map[string]*admin.Client) ([]watched, err
 		for _, one := range s.Systems {
 			p := pactOf(s.Pacts, one.Pact)
 			w := watched{
-				At: time.Now().UTC(), Here: s.Site, System: one.System, Pact: one.Pact, State: "runs",
+				At: time.Now().UTC(), Here: s.Site, Agent: s.Agent, System: one.System, Pact: one.Pact, State: "runs",
 				Waiting: uint64(one.Reads+one.Intents+one.Files) + p.Outbox, LagSeconds: p.LagSeconds, Failure: one.Failure,
-				sent: one.Sent, written: one.Written,
+				sent: one.Sent, written: one.Written, problems: s.Problems,
 			}
 			switch {
 			case one.Paused != nil:

@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"bytes"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
 	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -13,7 +17,19 @@ import (
 
 // forms are how commands print, by the word of --output. Those for programs print the
 // same in JSON and YAML.
-var forms = []string{"table", "wide", "json", "yaml"}
+var forms = []string{"table", "wide", "json", "jsonl", "yaml"}
+
+// nameKeys are the commands that have the form "name", and the keys of their JSON by
+// which other commands know each thing that they list.
+var nameKeys = map[string][]string{
+	"status": {"site", "agent"}, "holds": {"code"}, "holds ls": {"code"}, "holds show": {"record"}, "conflicts ls": {"record"},
+	"brakes": {"system", "kind"}, "brakes ls": {"system", "kind"}, "binding ls": {"system", "number"}, "plan ls": {"id"}, "undo ls": {"number"},
+	"backfill status": {"system"}, "shadow status": {"system"}, "context ls": {"name"}, "explain": {"code"},
+}
+
+func nameKeysOf(c *cobra.Command) []string {
+	return nameKeys[strings.TrimPrefix(c.CommandPath(), "entente ")]
+}
 
 // addOutput gives every command that prints JSON the same flag for how it prints:
 // --json is one of its words.
@@ -24,8 +40,12 @@ func addOutput(c *cobra.Command) {
 	if c.Flags().Lookup("json") == nil {
 		return
 	}
-	c.Flags().StringP("output", "o", forms[0], "table, wide (more columns, where there are any), json or yaml")
-	mustComplete(c, "output", func() []string { return forms })
+	words, help := forms, "table, wide (more columns, where there are any), json, jsonl (a line for each thing) or yaml"
+	if keys := nameKeysOf(c); keys != nil {
+		words, help = append(slices.Clone(forms), "name"), help+"; name: only "+strings.Join(keys, " and ")
+	}
+	c.Flags().StringP("output", "o", forms[0], help)
+	mustComplete(c, "output", func() []string { return words })
 }
 
 // chooseOutput makes a command print as --output says, whatever it prints then.
@@ -38,7 +58,14 @@ func chooseOutput(c *cobra.Command) error {
 	case "table", "wide":
 		return nil
 	case "yaml":
-		c.SetOut(yamlOutput{c.OutOrStdout()})
+		c.SetOut(recast{c.OutOrStdout(), yamlfile.FromJSON})
+	case "jsonl":
+		c.SetOut(recast{c.OutOrStdout(), jsonLines})
+	case "name":
+		if nameKeysOf(c) == nil {
+			return errors.New("--output: this command lists no names")
+		}
+		c.SetOut(recast{c.OutOrStdout(), func(text []byte) ([]byte, error) { return nameLines(text, nameKeysOf(c)) }})
 	case "json":
 	default:
 		return fmt.Errorf("--output: there is no form %q; %s", word, yamlfile.DidYouMean(word, forms))
@@ -46,14 +73,62 @@ func chooseOutput(c *cobra.Command) error {
 	return c.Flags().Set("json", "true")
 }
 
-// wide reports whether a table shall have all its columns.
-func wide(c *cobra.Command) bool {
-	f := c.Flags().Lookup("output")
-	return f != nil && f.Value.String() == "wide"
+// formOf returns the word of --output, "" for a command without it.
+func formOf(c *cobra.Command) string {
+	if f := c.Flags().Lookup("output"); f != nil {
+		return f.Value.String()
+	}
+	return ""
 }
 
-// yamlOutput makes writeJSON write YAML.
-type yamlOutput struct{ io.Writer }
+// wide reports whether a table shall have all its columns.
+func wide(c *cobra.Command) bool { return formOf(c) == "wide" }
+
+// recast makes writeJSON write another form.
+type recast struct {
+	io.Writer
+	from func(json []byte) ([]byte, error)
+}
+
+// itemsOf returns the things of a list in JSON; anything else is one thing.
+func itemsOf(text []byte) (items []json.RawMessage) {
+	if json.Unmarshal(text, &items) != nil {
+		return []json.RawMessage{text}
+	}
+	return items
+}
+
+func jsonLines(text []byte) ([]byte, error) {
+	var out bytes.Buffer
+	for _, item := range itemsOf(text) {
+		if err := json.Compact(&out, item); err != nil {
+			return nil, err
+		}
+		out.WriteByte('\n')
+	}
+	return out.Bytes(), nil
+}
+
+// nameLines has the values of keys of each thing in a line, and no line twice.
+func nameLines(text []byte, keys []string) (out []byte, err error) {
+	seen := map[string]bool{}
+	for _, item := range itemsOf(text) {
+		var thing map[string]any
+		d := json.NewDecoder(bytes.NewReader(item))
+		d.UseNumber()
+		if err := d.Decode(&thing); err != nil {
+			return nil, err
+		}
+		var values []any
+		for _, key := range keys {
+			values = append(values, thing[key])
+		}
+		if line := fmt.Sprintln(values...); !seen[line] {
+			seen[line], out = true, append(out, line...)
+		}
+	}
+	return out, nil
+}
 
 // writeJSON writes v for programs.
 func writeJSON(w io.Writer, v any) error {
@@ -62,9 +137,9 @@ func writeJSON(w io.Writer, v any) error {
 		return err
 	}
 	text = append(text, '\n')
-	if out, ok := w.(yamlOutput); ok {
+	if out, ok := w.(recast); ok {
 		w = out.Writer
-		if text, err = yamlfile.FromJSON(text); err != nil {
+		if text, err = out.from(text); err != nil {
 			return err
 		}
 	}

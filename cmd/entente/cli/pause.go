@@ -13,19 +13,20 @@ import (
 )
 
 func newPause() *cobra.Command {
-	var until string
+	var until, notice string
 	c := newPauseVerb("pause", "Let nothing enter or leave a system, until it is resumed",
 		"Let nothing enter or leave a system until it is resumed, over restarts too. What changes there, and what other sites say, is\n"+
 			"noted meanwhile and taken up afterwards, so that nothing is lost and the system keeps no backlog for us. NAME is a system, a\n"+
 			"binding, or a pact: then all systems here that are bound to it.",
 		func(v *admin.PauseVerb) error {
-			if until == "" {
+			if v.Notice = notice; until == "" {
 				return nil
 			}
 			at, err := comingTime("until", until, time.Now())
 			v.Until = &at
 			return err
 		})
+	c.Flags().StringVar(&notice, "tell", "", "words for the other sites, whose entente status shows the pause then (default: they are not told)")
 	c.Flags().StringVar(&until, "until", "", "resume by itself: in a while (2h, 1d), at a time (RFC 3339) or a date (2026-01-31)")
 	return c
 }
@@ -95,6 +96,15 @@ func writePause(w io.Writer, p *admin.Pause) {
 		fmt.Fprintf(w, ": %s", oneLine(p.Reason))
 	}
 	fmt.Fprintf(w, "; next: entente resume %s\n", p.System)
+}
+
+// writeNotice says what the site here was told of a pause elsewhere.
+func writeNotice(w io.Writer, here string, p *admin.Pause) {
+	fmt.Fprintf(w, "%s: %s has paused %s since %s", here, p.Here, oneLine(p.System), p.Since.Format(time.DateTime))
+	if p.Until != nil {
+		fmt.Fprintf(w, ", until %s", p.Until.Format(time.DateTime))
+	}
+	fmt.Fprintf(w, ": %s\n", oneLine(p.Notice))
 }
 
 // comingTime reads what a flag says of the future: a date, a time or a while.

@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -93,6 +94,30 @@ func poke(ts *testscript.TestScript, neg bool, args []string) {
 	}
 	for _, path := range args {
 		ts.Check(admin.NewClient(path).Poll(context.Background()))
+	}
+}
+
+// rest waits until all that the agents of a dev know of has crossed: rest. They are asked
+// one after another, so that only two equal rounds prove it. An edit that was not listed
+// yet is unknown to them: await something of it first.
+func rest(ts *testscript.TestScript, neg bool, args []string) {
+	if neg || len(args) > 0 {
+		ts.Fatalf("usage: rest")
+	}
+	var head uint64
+	deadline := time.Now().Add(awaitMax)
+	for calm := 0; calm < 4; {
+		site := []string{"acme", "globex"}[calm%2]
+		s, err := admin.NewClient(filepath.Join(ts.Getenv("SOCKETS"), site+".sock")).Status(context.Background())
+		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].Reads+s.Systems[0].Intents == 0 &&
+			s.Pacts[0].Cursor == s.Pacts[0].Head && (calm == 0 || head == s.Pacts[0].Head) {
+			calm, head = calm+1, s.Pacts[0].Head
+			continue
+		}
+		if calm = 0; time.Now().After(deadline) {
+			ts.Fatalf("no rest within %s: %+v (%v)", awaitMax, s, err)
+		}
+		time.Sleep(20 * time.Millisecond)
 	}
 }
 

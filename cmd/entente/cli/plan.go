@@ -20,20 +20,37 @@ import (
 
 func newPlan() *cobra.Command {
 	var f planFlags
-	var sample int
+	var asked admin.PlanStart
+	var since string
 	c := &cobra.Command{
-		Use:   "plan -f FILE",
+		Use:   "plan -f FILE | --system SYSTEM",
 		Short: "Show what a draft of a binding would do to live data; writes nothing",
 		Long: "Show what a draft of a binding would do to live data: every record that the system lists, or that is shared, is read\n" +
 			"and taken in on a copy in memory, under the draft and under the binding in force. Only what differs is shown, and nothing\n" +
-			"is written anywhere. The plan's hash is what `entente apply` asks for.",
+			"is written anywhere. The plan's hash is what `entente apply` asks for. Of a paused system all is shown that would happen once\n" +
+			"it is resumed. A system that has a dry run of its own is asked about each write.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			return f.run(c, admin.PlanStart{Sample: sample})
+			if since != "" {
+				at, err := timeOf("since", since, time.Now())
+				if err != nil {
+					return &usageError{err}
+				}
+				asked.Since = &at
+			}
+			if asked.System != "" {
+				return f.follow(c, asked)
+			}
+			return f.run(c, asked)
 		},
 	}
 	f.add(c)
-	c.Flags().IntVar(&sample, "sample", 0, "look at so many records, spread over all (0: all; only such a plan can be applied)")
+	c.Flags().StringVar(&asked.System, "system", "", "plan the binding in force of this system, instead of a draft")
+	c.MarkFlagsOneRequired("file", "system")
+	c.MarkFlagsMutuallyExclusive("file", "system")
+	c.Flags().StringVar(&since, "since", "", "also replay the edits from a date (2026-01-31), a time (RFC 3339) or an age (7d, 12h) on")
+	addExitCode(c, "something would happen, or would have gone otherwise")
+	c.Flags().IntVar(&asked.Sample, "sample", 0, "look at so many records, spread over all (0: all; only such a plan can be applied)")
 	c.AddCommand(newPlanList(), newPlanCancel())
 	return c
 }
@@ -55,6 +72,7 @@ func newApply() *cobra.Command {
 	f.addReason(c)
 	c.Flags().StringVar(&hash, "plan", "", "the hash of the plan, as `entente plan` shows it")
 	mustMark(c, "plan")
+	mustMark(c, "file")
 	return c
 }
 
@@ -69,7 +87,6 @@ func (f *planFlags) add(c *cobra.Command) {
 	f.verbFlags.add(c)
 	f.addRate(c)
 	c.Flags().StringVarP(&f.file, "file", "f", "", "the draft (- reads the standard input)")
-	mustMark(c, "file")
 }
 
 func (f *planFlags) addRate(c *cobra.Command) {
@@ -97,7 +114,7 @@ func (f *planFlags) follow(c *cobra.Command, p admin.PlanStart) error {
 	}
 	made, err := client.StartPlan(c.Context(), p)
 	if err == nil {
-		made, err = awaitPlan(c.Context(), client, made, c.ErrOrStderr())
+		made, err = awaitPlan(c.Context(), client, made, newProgress(c.ErrOrStderr()))
 	}
 	if err != nil {
 		return err
@@ -109,8 +126,10 @@ func (f *planFlags) follow(c *cobra.Command, p admin.PlanStart) error {
 		err = writePlan(c.OutOrStdout(), &made, f.file)
 	}
 	switch {
-	case err != nil || good:
+	case err != nil:
 		return err
+	case good:
+		return found(c, len(made.Effects) > 0 || made.Past != nil && made.Past.Differ > 0)
 	case made.State == "stale":
 		return &usageError{errSilent}
 	}
@@ -137,20 +156,14 @@ func readDraft(in io.Reader, file string) ([]byte, error) {
 // draftBytesMax bounds what is read from the standard input.
 const draftBytesMax = 1 << 20
 
-// Pauses between two looks at a plan that is being made, and two words about it.
-const (
-	planPoll     = 100 * time.Millisecond
-	planProgress = 2 * time.Second
-)
-
 // awaitPlan waits until a plan is made. Ctrl-C cancels it.
-func awaitPlan(ctx context.Context, client *admin.Client, p admin.Plan, progress io.Writer) (admin.Plan, error) {
-	shown := time.Now()
+func awaitPlan(ctx context.Context, client *admin.Client, p admin.Plan, bar *progress) (admin.Plan, error) {
+	defer bar.end()
 	for p.State == "running" {
 		select {
 		case <-ctx.Done():
 			return p, errors.Join(ctx.Err(), client.CancelPlan(context.WithoutCancel(ctx), p.ID))
-		case <-time.After(planPoll):
+		case <-time.After(progressPoll):
 		}
 		all, err := client.Plans(ctx)
 		if err != nil {
@@ -165,10 +178,7 @@ func awaitPlan(ctx context.Context, client *admin.Client, p admin.Plan, progress
 		if !found {
 			return p, errors.New("the agent was started again; plan again")
 		}
-		if time.Since(shown) > planProgress {
-			shown = time.Now()
-			fmt.Fprintf(progress, "read %d of %d records\n", p.Done, p.Total)
-		}
+		bar.show(time.Now(), p.Done, p.Total, "")
 	}
 	return p, nil
 }
@@ -197,7 +207,7 @@ func writePlan(w io.Writer, p *admin.Plan, file string) error {
 		return nil
 	}
 	fmt.Fprintln(w, planSummary(p))
-	if err := writeEffects(w, p.Effects); err != nil {
+	if err := writeOutcome(w, p); err != nil {
 		return err
 	}
 	again := "entente apply -f " + file
@@ -219,43 +229,83 @@ func writePlan(w io.Writer, p *admin.Plan, file string) error {
 			fmt.Fprintf(w, "of a sample: plan all records before you apply it\n")
 			return nil
 		}
-		fmt.Fprintf(w, "next: %s --plan %s\n", again, p.Hash)
+		switch {
+		case p.From == p.To && p.Paused:
+			fmt.Fprintf(w, "next: entente resume %s\n", p.System)
+		case p.From != p.To || file != "":
+			fmt.Fprintf(w, "next: %s --plan %s\n", again, p.Hash)
+		}
 	}
 	return nil
+}
+
+// writeOutcome says what would happen, by side and by field, and what would have.
+func writeOutcome(w io.Writer, p *admin.Plan) error {
+	if p.Paused {
+		fmt.Fprintf(w, "%s is paused: this is all that would happen once it is resumed\n", p.System)
+	}
+	if len(p.Effects) > 0 {
+		fmt.Fprintf(w, "in %s: %s\nat the other sites: %s\n", p.System, sideText(&p.Inward), sideText(&p.Outward))
+	}
+	err := writeEffects(w, p.Effects)
+	if p.Asked > 0 {
+		fmt.Fprintf(w, "%s was asked about %d writes, in a dry run of its own\n", p.System, p.Asked)
+	}
+	if p.Past != nil {
+		err = errors.Join(err, writeComparison(w, p.Past))
+	}
+	for _, limit := range p.Limits {
+		fmt.Fprintln(w, "note: "+limit)
+	}
+	return err
+}
+
+func sideText(s *admin.Side) string {
+	text := fmt.Sprintf("would create %d, change %d fields", s.Creates, s.Fields)
+	for _, field := range sortedKeys(s.Moves) {
+		text += fmt.Sprintf(", move %s of %d", field, s.Moves[field])
+	}
+	if s.Entries > 0 {
+		text += fmt.Sprintf(", write %d entries of logs", s.Entries)
+	}
+	for _, code := range sortedKeys(s.Holds) {
+		text += fmt.Sprintf(", hold %d: %s", s.Holds[code], code)
+	}
+	return text
+}
+
+func effectText(what, code string) string {
+	return strings.TrimSuffix(effectWords[what]+": "+code, ": ")
 }
 
 // effectWords say what an effect is to a person.
 var effectWords = map[string]string{
 	"born": "enters the pact", "edited": "to the other sites", "writing": "to this system", "held": "held",
-	"left": "leaves the match", "returned": "shared again",
+	"left": "leaves the match", "returned": "shared again", "created": "created in this system", "refused": "refused by this system", "": "nothing",
 }
 
 func writeEffects(w io.Writer, all []admin.Effect) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	for i := range all {
 		e := &all[i]
-		what := effectWords[e.What]
-		if e.Code != "" {
-			what += ": " + e.Code
-		}
-		fmt.Fprintf(t, "  %d\t%s\t%s\t%s\n", e.Count, orDash(e.Field), what, examples(e))
+		fmt.Fprintf(t, "  %d\t%s\t%s\t%s\n", e.Count, orDash(e.Field), effectText(e.What, e.Code), examples(e.Examples, e.Count))
 	}
 	return t.Flush()
 }
 
-func examples(e *admin.Effect) string {
+func examples(some []admin.EffectExample, of uint64) string {
 	var out []string
-	for _, x := range e.Examples {
+	for _, x := range some {
 		text := x.Key
 		switch {
-		case x.From != nil && x.To != nil:
+		case x.From != nil:
 			text += ": " + clip(x.From) + " -> " + clip(x.To)
 		case x.To != nil:
 			text += ": " + clip(x.To)
 		}
 		out = append(out, text)
 	}
-	if e.Count > uint64(len(e.Examples)) {
+	if of > uint64(len(some)) {
 		out = append(out, "...")
 	}
 	return strings.Join(out, "; ")

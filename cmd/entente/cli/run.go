@@ -24,6 +24,7 @@ const (
 	ExitFailed      = 1 // a failure at run time, or a check that did not hold
 	ExitInvalid     = 2 // bad usage or configuration
 	ExitEnvironment = 3 // unreachable, timeout, denied
+	ExitFound       = 4 // only with --exit-code: it worked, and found something
 )
 
 // Streams are the standard streams of one run.
@@ -68,7 +69,10 @@ func exitCode(err error) int {
 	var remote *wire.Error
 	var refused *adminhttp.Error
 	var kept *backup.Fault
+	var own *exitError
 	switch {
+	case errors.As(err, &own):
+		return own.code
 	case errors.As(err, &usage), errors.Is(err, config.ErrInvalid):
 		return ExitInvalid
 	case errors.As(err, &environment), errors.As(err, &remote), errors.Is(err, adminhttp.ErrNobody):
@@ -110,7 +114,7 @@ func newRoot(streams Streams) *cobra.Command {
 	root.AddCommand(
 		newVersion(), newHub(), newAgent(), newDev(), newCert(),
 		newStatus(), newHolds(), newBrakes(), newConflicts(), newRestoreValue(), newTrace(), newWhy(), newUndo(),
-		newCheck(), newExplain(), newLint(), newTest(), newSchema(), newFmt(), newPlan(), newApply(), newBinding(),
+		newCheck(), newExplain(), newLint(), newTest(), newSchema(), newFmt(), newPlan(), newApply(), newShadow(), newBinding(),
 		newLink(), newUnlink(), newMerge(),
 		newBackfill(), newResync(), newPause(), newResume(),
 		newContext(), newCompletion(), newDoctor(), newMonitor(), newConfig(),

@@ -45,6 +45,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "await": await, "grab": grab, "poke": poke, "person": person, "newcomers": newcomers, "ticket": ticket, "shown": shown,
+			"rest": rest,
 		},
 	})
 }

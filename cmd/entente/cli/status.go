@@ -1,12 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"text/tabwriter"
 
@@ -94,11 +96,14 @@ func newStatus() *cobra.Command {
 				return err
 			}
 			if asJSON {
-				return writeJSON(c.OutOrStdout(), all)
+				err = writeJSON(c.OutOrStdout(), all)
+			} else {
+				err = writeStatus(c.OutOrStdout(), all, wide(c))
 			}
-			return writeStatus(c.OutOrStdout(), all, wide(c))
+			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(s admin.Status) bool { return !s.Ready || s.Holds > 0 })))
 		},
 	}
+	addExitCode(c, "an agent is not ready, or something waits for a person")
 	sockets.add(c)
 	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
 	return c
@@ -140,6 +145,9 @@ func writeStatus(w io.Writer, all []admin.Status, wide bool) error {
 			fmt.Fprintf(t, "%s/%s: %s\n", s.Site, s.Agent, problem)
 		}
 		for _, p := range s.Pacts {
+			for i := range p.Paused {
+				writeNotice(t, s.Site, &p.Paused[i])
+			}
 			if p.Offering || p.OfferRefused > 0 {
 				fmt.Fprintf(t, "%s/%s: pact %s: offered to the hub: %d registers taken, %d refused, at most %d left\n",
 					s.Site, s.Agent, p.Pact, p.Offered, p.OfferRefused, p.OfferLeft)

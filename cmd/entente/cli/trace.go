@@ -122,12 +122,20 @@ func writeTimeline(w io.Writer, lines []admin.TraceLine) error {
 			day = on
 			fmt.Fprintf(t, "  %s\n", day)
 		}
-		fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", l.At.Format("15:04:05.000"), orDash(l.System), orDash(l.Field), l.What, detail(l))
+		fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", l.At.Format("15:04:05.000"), orDash(l.System), fieldPart(l.Field, l.Part), l.What, detail(l))
 	}
 	if len(lines) == 0 {
 		fmt.Fprintln(t, "    nothing happened in that time")
 	}
 	return t.Flush()
+}
+
+// fieldPart names a field, and a part of it if there is one: labels[urgent].
+func fieldPart(field, part string) string {
+	if part == "" {
+		return orDash(field)
+	}
+	return field + "[" + clip(&part) + "]"
 }
 
 // detail says the rest of a line in one.
@@ -164,6 +172,8 @@ func detail(l *admin.TraceLine) string {
 	}
 	if text := strings.TrimSuffix(l.Code+": "+l.Note, ": "); l.Code != "" {
 		add("%s", oneLine(text))
+	} else if l.What == "called" {
+		add("%s", oneLine(l.Note))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -182,10 +192,10 @@ func writePast(w io.Writer, fields []admin.PastField, at time.Time) error {
 	for i := range fields {
 		f := &fields[i]
 		if f.Unknown {
-			fmt.Fprintf(t, "    %s\tnot known: replaced before the history began\t\t\t\n", f.Field)
+			fmt.Fprintf(t, "    %s\tnot known: replaced before the history began\t\t\t\n", fieldPart(f.Field, f.Part))
 			continue
 		}
-		fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", f.Field, clip(f.Version.Value), by(f.Version), f.Since.Format(time.DateTime), f.Version.Op)
+		fmt.Fprintf(t, "    %s\t%s\t%s\t%s\t%s\n", fieldPart(f.Field, f.Part), clip(f.Version.Value), by(f.Version), f.Since.Format(time.DateTime), f.Version.Op)
 	}
 	return t.Flush()
 }
