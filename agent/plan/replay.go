@@ -122,7 +122,7 @@ func (p past) entries(since time.Time) {
 					return Verdict{}
 				}
 				if sends, problem := rule.Sends(e); sends || problem != nil {
-					return verdict(journal.Edited, value.Text(cmp.Or(e.Body, e.Name)), problem)
+					return verdict(journal.Edited, value.Text(cmp.Or(rule.Text(e.Body), e.Name)), problem)
 				}
 				return Verdict{}
 			})
@@ -184,7 +184,9 @@ func (p past) sent(s *core.System, f crdt.Field, local map[string]value.Value) V
 	if !s.Binding.Sends(f) || !p.shared(s, local) {
 		return Verdict{}
 	}
-	v, problem := s.Binding.Get(f, local)
+	then := *p.rec
+	then.Fields = local
+	v, problem := s.Binding.Get(f, s.Binding.Referred(&then).Fields)
 	return verdict(journal.Edited, v, problem)
 }
 

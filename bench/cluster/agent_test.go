@@ -20,6 +20,7 @@ func TestOperateAgent(t *testing.T) {
 		`2 holds fit; nothing was done`, `2 holds are tried again`, `1 holds are skipped`, `a dry run of the backfill of tracker begins`,
 		`the job of tracker is paused`, `the job of tracker is cancelled`, `the resync of tracker begins`, `paused: tracker`, `acme: tracker is paused since .*: new fields in the tracker`,
 		`acme +tracker +tickets +runs +0\.0 +0\.0 `, `3 of 3 answer`, `context acme is used now`,
+		`ENTENTE (OK|WARNING|CRITICAL) - `, `\d+ would have gone otherwise`, `draft.yaml is stopped`, `tracker is paused: this is all`,
 		`acme +tracker +resync +done +1/1 `,
 	)
 }

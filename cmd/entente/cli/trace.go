@@ -172,7 +172,7 @@ func detail(l *admin.TraceLine) string {
 	}
 	if text := strings.TrimSuffix(l.Code+": "+l.Note, ": "); l.Code != "" {
 		add("%s", oneLine(text))
-	} else if l.What == "called" {
+	} else if l.Note != "" {
 		add("%s", oneLine(l.Note))
 	}
 	return strings.Join(parts, ", ")
