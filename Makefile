@@ -31,7 +31,7 @@ run-real: ## the same with a real Redmine and a real Request Tracker (Debian, ro
 smoke: ## the round trip by itself: JSON report, exit 0 or 1
 	go run ./cmd/entente dev --once
 
-test: ## every test with the race detector; installs what it needs where it can
+test: ## every test, concurrent code with the race detector; installs what it needs where it can
 	.ci/test
 
 lint: ## linters and schemas
