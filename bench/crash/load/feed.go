@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/bench/crash/ledger"
@@ -20,7 +21,8 @@ type Subscriber struct {
 	name   string
 	tls    *tls.Config
 	pact   crdt.Pact
-	peers  []Peer // one: it stays there
+	peers  []Peer      // one: it stays there
+	served atomic.Bool // something came since Run looked last
 
 	mu      sync.Mutex
 	fold    *ledger.Fold
@@ -34,12 +36,13 @@ func NewSubscriber(book *ledger.Ledger, name string, settings *tls.Config, pact 
 
 // Run follows until ctx ends.
 func (s *Subscriber) Run(ctx context.Context, draw *rand.Rand) {
+	var away outage
 	for ctx.Err() == nil {
 		peer := s.peers[draw.IntN(len(s.peers))]
 		if err := s.follow(ctx, peer); err != nil && ctx.Err() == nil {
 			s.judge(peer, err)
 		}
-		rest(ctx, 20*time.Millisecond)
+		rest(ctx, away.pause(s.served.Swap(false)))
 	}
 }
 
@@ -98,6 +101,7 @@ func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 			return err
 		}
 		heard()
+		s.served.Store(true)
 		s.take(peer, &slice, first)
 	}
 }

@@ -73,11 +73,12 @@ func (p *Publisher) Run(ctx context.Context) {
 		}
 	})
 	both.Go(func() {
+		var away outage
 		for turn := 0; ctx.Err() == nil; turn++ {
 			peer := p.next(turn)
 			s := &session{publisher: p, peer: peer}
 			s.run(ctx)
-			rest(ctx, 10*time.Millisecond)
+			rest(ctx, away.pause(s.epoch != 0))
 		}
 	})
 	both.Wait()

@@ -40,7 +40,6 @@ func (s *session) run(ctx context.Context) {
 	p := s.publisher
 	welcome, err := greet(ctx, p.tls, s.peer.Address, p.pact)
 	if err != nil || welcome.Pacts[0].Refused != "" {
-		rest(ctx, 20*time.Millisecond)
 		return
 	}
 	s.epoch = welcome.Epoch
