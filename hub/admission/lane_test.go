@@ -84,7 +84,7 @@ func send(t *testing.T, a *Admission, b wire.Batch) time.Duration {
 // pact waits for one sip at most.
 func TestFloodsLeaveTheLogToAQuietPact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		const lasts = 4 * time.Second
+		const lasts = 3 * time.Second
 		a, log := sharedHub(time.Millisecond)
 		one := smallOps("quiet", 1)
 		alone, began := send(t, a, one), time.Now()
