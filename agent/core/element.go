@@ -38,7 +38,7 @@ type element struct {
 	text    string   // in the pact's words
 	present bool     // it shall be shown
 	written bool     // by a write that happened, and was not judged yet
-	form    string   // how it is written here, if it is present
+	form    string   // how it is written here, if it is present or being written
 	was     []string // its images when it was compared last
 	images  []string // now
 	problem *Problem // it cannot cross
@@ -198,12 +198,15 @@ func (u *unfolded) match(owner map[string]crdt.Field, normalises []string) {
 	each(true, func(f crdt.Field, e *element, shown string) bool {
 		return owner[shown] == f || was(f, e, shown) || shown == e.form
 	}, taken)
-	each(true, func(_ crdt.Field, e *element, shown string) bool {
+	respelled := func(_ crdt.Field, e *element, shown string) bool {
 		known := e.written || slices.Contains(normalises, e.set.local) && free(e, shown)
 		return known && alike(shown, e.form)
-	}, loose)
+	}
+	each(true, respelled, loose)
 	maps.Copy(taken, loose)
-	each(false, func(f crdt.Field, e *element, shown string) bool { return was(f, e, shown) && free(e, shown) }, loose)
+	each(false, func(f crdt.Field, e *element, shown string) bool {
+		return (was(f, e, shown) || respelled(f, e, shown)) && free(e, shown)
+	}, loose)
 	maps.Copy(taken, loose)
 	each(false, func(f crdt.Field, e *element, shown string) bool { return owner[shown] == f && free(e, shown) }, loose)
 }
@@ -265,7 +268,9 @@ func (u *unfolded) show(c connectors.Capabilities) (*connectors.Record, System) 
 func (e *element) in(list value.Value) value.Value {
 	var images []string
 	for _, shown := range textsOf(list) {
-		if shown == e.text || slices.Contains(e.was, shown) || slices.Contains(e.images, shown) || e.written && alike(shown, e.form) {
+		bare := strings.TrimSpace(shown) // a lost store remembers no images
+		named := shown == e.text || bare != "" && (bare == e.text || bare == e.form)
+		if named || slices.Contains(e.was, shown) || slices.Contains(e.images, shown) || e.written && alike(shown, e.form) {
 			images = append(images, shown)
 		}
 	}

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -87,6 +88,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 	}
 	note := ""
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampedMin {
+		d.why = cmp.Or(d.why, "stamp.clamped")
 		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
 	}
 	s.line(d.key.Pact, d.key.Record, journal.Line{

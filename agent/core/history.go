@@ -169,6 +169,7 @@ func traceOf(c *connectors.Capabilities, history []connectors.Change, mark strin
 	}
 	shown := overlay(before, nil) // as it was when our write came
 	var last moment
+	automated := false
 	for _, h := range history[start:] {
 		if !slices.Contains(locals, h.Field) {
 			continue
@@ -180,7 +181,7 @@ func traceOf(c *connectors.Capabilities, history []connectors.Change, mark strin
 			}
 			t.wrote, t.at, t.after = true, h.At, false
 		case h.Actor.Automation:
-			// a consequence of our write, or of nobody's
+			automated = automated || !t.wrote // a consequence of our write, or of nobody's
 		case t.wrote:
 			t.after = true
 		default:
@@ -188,7 +189,8 @@ func traceOf(c *connectors.Capabilities, history []connectors.Change, mark strin
 			t.foreign, last = true, moment{at: h.At, class: crdt.EvidenceHistory}
 		}
 	}
-	if t.wrote && before != nil && !equalTuple(shown, before) {
+	respelled := automated && !t.foreign && sameShown(shown, before, locals)
+	if t.wrote && before != nil && !respelled && !equalTuple(shown, before) {
 		t.ran, t.ranWhen = shown, last
 		if last.at.IsZero() {
 			t.ranWhen = moment{at: t.at, class: crdt.EvidenceHistory}

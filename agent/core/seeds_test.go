@@ -1,12 +1,15 @@
 package core_test
 
 import (
+	"context"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -165,4 +168,78 @@ func TestWordOnARestoredRecordOutlastsAFailedRead(t *testing.T) {
 	acme.sys.SetFaults()
 	w.rest()
 	acme.shows(a, "title", "newer")
+}
+
+func TestLabelTakenOffWhileTheDiskIsLost(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.bound(trimming{})
+	acme.tag(a, " hot")
+	w.rest()
+	globex.tagged(b, "hot")
+	acme.store = newStore()
+	acme.tag(a)
+	acme.open()
+	w.rest()
+	globex.tagged(b)
+}
+
+// trimming reads labels without the space around them, as real bindings do.
+type trimming struct{ testBinding }
+
+func (b trimming) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
+	v, problem := b.testBinding.Get(f, local)
+	if f == "labels" {
+		v = listOf(strings.Fields(strings.Join(texts(v), " "))...)
+	}
+	return v, problem
+}
+
+func TestRespelledLabelTakenOffWhileItIsWritten(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
+	acme.tag(a, "Hot")
+	acme.tell(a)
+	globex.untilWrite(b)
+	acme.tag(a)
+	acme.tell(a)
+	for globex.feed() {
+	}
+	w.rest()
+	acme.tagged(a)
+	globex.tagged(b)
+}
+
+// firstStatus is a system that gives every new record its first status.
+type firstStatus struct{ connectors.Connector }
+
+func (c firstStatus) Write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	if w.Kind == connectors.WriteCreate {
+		w.Fields["status"] = value.Text("new")
+	}
+	return c.Connector.Write(ctx, w)
+}
+
+func TestWhatACreateDroppedIsWrittenWithoutHistory(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, func(c *connectors.Capabilities) { c.History = false })
+	globex.conn = firstStatus{globex.conn}
+	a := acme.sys.Create("jane", fields("title", "old", "status", "done"), time.Time{})
+	w.rest()
+	globex.shows(globex.twin(acme, a), "status", "done")
+}
+
+func TestRespellingThatIsRunOverIsNoEdit(t *testing.T) {
+	w, acme, globex, a, b := calm(t, counters["journal"], memory.Fault{
+		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
+	})
+	acme.edit(a, "description", "**out**")
+	w.rest()
+	acme.edit(a, "description", "cold")
+	acme.tell(a)
+	globex.untilWrite(b)
+	w.now += 60_000
+	w.rest()
+	acme.shows(a, "description", "cold")
+	if len(w.hub.lost) > 0 {
+		t.Errorf("conflicts %v", w.hub.lost)
+	}
 }

@@ -87,6 +87,9 @@ func (s *step) awaited(u *unfolded, v *view, id crdt.RecordID) error {
 	for _, f := range sortedFields(in.Fields) {
 		if e := u.element(f); e != nil {
 			e.written = in.State == stateDone || in.Kind == connectors.WriteCreate
+			if text, forms := imagesOf(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
+				e.text, e.form = text, forms[0]
+			}
 		}
 	}
 	return nil

@@ -118,6 +118,9 @@ func (s *step) settleField(v *view, in *intent, f crdt.Field) error {
 	switch {
 	case !done && equalTuple(shown, w.Before) && !equalTuple(shown, want):
 		return nil // not written: reconcile writes it again
+	case proof && in.Kind == connectors.WriteCreate && s.dropped(v, f, shown, want):
+		s.image(v, f, shown, shadow.Version{}) // and reconcile writes it
+		return nil
 	case proof || sameShown(shown, want, c.Normalises):
 		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
 	case !done:

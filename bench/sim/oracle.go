@@ -130,7 +130,11 @@ func (f *final) linked(d *desk) {
 			if err != nil || !ok && gone {
 				return err
 			}
-			if _, born := f.deleted[id]; !ok || !born {
+			_, born := f.deleted[id]
+			if gone && !born && f.plan.worse.noDisk {
+				return nil // half said when the disk was lost, and deleted: nobody else ever had it
+			}
+			if !ok || !born {
 				f.fail("4 no change dropped", []string{d.at(key)}, "%s is in no pact", d.at(key))
 			}
 			if other, twice := f.links[d][id]; twice {
@@ -409,6 +413,9 @@ func (f *final) bounded() {
 func (f *final) durable() {
 	for i := range f.hub.applied {
 		op := &f.hub.applied[i]
+		if _, _, share := op.Key.Field.ShareOf(); share && f.plan.restore {
+			continue // a movement is never said twice, and may be held for that: see counted
+		}
 		if r := f.registers[op.Key]; op.Key.Pact == pactName && (r == nil || r.Op.Stamp < op.Stamp) {
 			f.fail("3 durable after ack", f.names(op.Key.Record), "%s on %s was applied, and is gone", op.ID(), op.Key)
 		}

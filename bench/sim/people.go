@@ -106,7 +106,7 @@ func (w *world) echoed(op *crdt.Op) {
 		return
 	}
 	i := slices.IndexFunc(w.truth.edits, func(e edit) bool { return e.id == marker(v) })
-	if i < 0 {
+	if i < 0 || w.restates(op) {
 		return
 	}
 	from := w.truth.edits[i].place
@@ -117,6 +117,14 @@ func (w *world) echoed(op *crdt.Op) {
 		w.fail("8 no echo", []string{short(op.Key.Record), from.desk.at(from.key)}, "%s says %s on %s, which people at %s wrote",
 			op.Author.Site, v, op.Key, from.desk)
 	}
+}
+
+// restates reports whether an op closes the conflict record of one of its site's own (SEMANTICS
+// rule 11): it repeats a version byte for byte, with the very next stamp.
+func (w *world) restates(op *crdt.Op) bool {
+	return op.Base.Pred.Author.Site == op.Author.Site && slices.ContainsFunc(w.hub.applied, func(was crdt.Op) bool {
+		return was.Key == op.Key && was.Stamp+1 == op.Stamp && bytes.Equal(was.Value, op.Value)
+	})
 }
 
 // wild reports whether a system of the agent rewrites what is written, and neither
