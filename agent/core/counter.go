@@ -214,7 +214,7 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 	counted := !c.newest.IsZero()
 	// In an older copy of this store an equal number may still hide two movements, one
 	// that nobody said and one that did not arrive.
-	agrees := counted && c.total == n && (!doubt || v.sh.Fields[f].Shown == nil)
+	agrees := counted && c.total == n && (!doubt || v.sh.Fields[f].Shown == nil && !s.lags(v, f, &c, shown))
 	switch {
 	case problem != nil:
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
@@ -226,6 +226,33 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 		return s.sayCount(v, f, crdt.StartField(f), c.Stocktake(n).Value(), shown, &c.start)
 	}
 	return s.doubtCount(v, f, c.newest.Op.ID())
+}
+
+// lags reports whether others moved a counter, and the history tells that our own account
+// wrote another amount here than they said.
+func (s *step) lags(v *view, f crdt.Field, c *count, shown tuple) bool {
+	locals := v.sys.Binding.Locals(f)
+	owed, moved := int64(0), false
+	for whose, by := range c.Moved { // a sum, in any order
+		if !s.own(whose) {
+			owed, moved = owed+by, true
+		}
+	}
+	if !moved || !recorded(&v.sys.Capabilities, locals) {
+		return false
+	}
+	if !s.own(c.start.Op.Author) {
+		owed += c.Start.Found
+	}
+	if v.rec.CreatedBy.Self {
+		owed -= original(v.rec.History, locals, shown)[locals[0]].AsInt()
+	}
+	for _, h := range v.rec.History {
+		if h.Actor.Self && h.Field == locals[0] {
+			owed -= h.New.AsInt() - h.Old.AsInt()
+		}
+	}
+	return owed != 0
 }
 
 // doubtCount holds a number until a person says what it is.

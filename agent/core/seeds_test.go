@@ -243,3 +243,24 @@ func TestRespellingThatIsRunOverIsNoEdit(t *testing.T) {
 		t.Errorf("conflicts %v", w.hub.lost)
 	}
 }
+
+func TestLostDiskTellsTwoEqualMovementsFromOne(t *testing.T) {
+	for _, arrived := range []bool{false, true} {
+		w, acme, globex, a, b := calm(t, nil)
+		globex.stock(b, 10)
+		w.rest()
+		globex.stock(b, 14)
+		globex.tell(b)
+		if arrived {
+			w.rest()
+		} else {
+			acme.stock(a, 14)
+		}
+		acme.store = newStore()
+		acme.open()
+		w.rest()
+		if _, held := acme.holds()["stock"]; held == arrived {
+			t.Errorf("arrived %v, holds %+v", arrived, acme.holds())
+		}
+	}
+}

@@ -3,6 +3,7 @@ package sim
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
@@ -24,7 +25,7 @@ type desk struct {
 	conn    *memory.Connector
 
 	// read is what the core last took in of each record's fields, by marker.
-	known  map[fieldAt]string
+	known  map[fieldAt][]string
 	writes int // calls that were made
 	doubts int // of these, with an unknown outcome
 }
@@ -37,7 +38,7 @@ type fieldAt struct {
 func newDesk(w *world, p *deskPlan, name string, seed uint64) *desk {
 	d := &desk{
 		w: w, plan: p, words: vocabularies()[p.vocabulary], name: name,
-		binding: w.agreed.bindings[p.vocabulary], known: map[fieldAt]string{},
+		binding: w.agreed.bindings[p.vocabulary], known: map[fieldAt][]string{},
 	}
 	d.sys = memory.New(memory.Config{
 		Name: name, Capabilities: &p.caps, Schema: d.words.schema, Seed: seed, CommentKeys: p.commentKeys,
@@ -81,7 +82,7 @@ func (d *desk) read(key connectors.Key) task {
 func (d *desk) learns(rec *connectors.Record) func() {
 	return func() {
 		for _, f := range d.texts() {
-			d.known[fieldAt{rec.Key, f}] = marker(rec.Fields[f])
+			d.known[fieldAt{rec.Key, f}] = markers(rec.Fields[f])
 		}
 	}
 }
@@ -139,9 +140,10 @@ func (d *desk) ranOver(w *connectors.Write, before *connectors.Record) {
 		return
 	}
 	for _, f := range d.texts() {
-		m := marker(before.Fields[f])
-		if _, named := w.Fields[f]; (named && !d.remembers(f) || deletes) && m != "" && d.known[fieldAt{w.Key, f}] != m {
-			d.w.truth.excuse(m)
+		for _, m := range markers(before.Fields[f]) {
+			if _, named := w.Fields[f]; (named && !d.remembers(f) || deletes) && !slices.Contains(d.known[fieldAt{w.Key, f}], m) {
+				d.w.truth.excuse(m)
+			}
 		}
 	}
 }
