@@ -163,12 +163,12 @@ func (h *hub) greet(a *agent) (state.PactInfo, []state.AuthorState) {
 
 // publish answers a batch.
 func (h *hub) publish(site crdt.Site, b wire.Batch) wire.BatchResult {
-	return h.admission.Admit(identity.Agent{Site: site, Name: agentName}, b).Wait(context.Background())
+	return h.admission.Admit(context.Background(), identity.Agent{Site: site, Name: agentName}, b).Wait(context.Background())
 }
 
 // offer answers a part of an offer.
 func (h *hub) offer(site crdt.Site, o wire.Offer) wire.BatchResult {
-	return h.admission.AdmitOffer(identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
+	return h.admission.AdmitOffer(context.Background(), identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
 }
 
 // feed reads a slice and holds it against the laws of feeds.
