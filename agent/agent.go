@@ -37,7 +37,7 @@ type Agent struct {
 	bindings inForce
 	changed  []string // systems whose file was changed since they were last served
 	plans    plans
-	undoing  sync.Mutex // one undo at a time, so that no movement is taken back twice
+	undoing  sync.Mutex // one undo at a time
 
 	// group and runs are set by Run before the first step.
 	group *errgroup.Group

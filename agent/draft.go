@@ -22,6 +22,7 @@ type draft struct {
 	kept    *plan.Beside
 	binding *binding.Binding
 	core    *core.Config
+	recent  plan.Recent // under the system's drafting
 }
 
 // loadDrafts takes up the drafts that ran before. One whose ground has changed ends.
@@ -38,7 +39,7 @@ func (a *Agent) loadDrafts() error {
 			continue
 		}
 		if b, err := a.loadDraft(kept.File, kept.Source); err == nil && !slices.Contains(a.changed, name) {
-			s.draft.Store(&draft{kept, b, a.coreWith(name, b)})
+			s.draft.Store(&draft{kept: kept, binding: b, core: a.coreWith(name, b)})
 			continue
 		}
 		a.config.Log.Warn("a draft is compared no more: the pact or the binding in force is another one", "system", name)
@@ -70,7 +71,7 @@ func (a *Agent) startDraft(v *admin.DraftVerb) (admin.Draft, error) {
 	if err != nil {
 		return admin.Draft{}, err
 	}
-	s, d := a.systems[b.System()], &draft{kept, b, a.coreWith(b.System(), b)}
+	s, d := a.systems[b.System()], &draft{kept: kept, binding: b, core: a.coreWith(b.System(), b)}
 	s.drafting.Lock()
 	defer s.drafting.Unlock()
 	if err := a.store.Update(func(tx store.Tx) error { return plan.Begin(tx, b.System(), kept) }); err != nil {
@@ -153,9 +154,13 @@ func (a *Agent) compare(system string, key connectors.Key, preview func(store.Tx
 		}
 		return err
 	})
-	edits := plan.Pair(cmp.Or(key, connectors.Key(now.Record.String())), at, &drafted, &now)
+	key = cmp.Or(key, connectors.Key(now.Record.String()))
+	edits := plan.Pair(key, at, &drafted, &now)
 	s.drafting.Lock()
 	defer s.drafting.Unlock()
+	if err == nil && !now.Busy {
+		edits = d.recent.News(key, edits)
+	}
 	if err == nil && len(edits) > 0 && s.draft.Load() == d {
 		err = a.store.Update(func(tx store.Tx) error { return plan.Note(tx, system, edits) })
 	}

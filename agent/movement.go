@@ -1,17 +1,17 @@
 package agent
 
 import (
+	"cmp"
 	"context"
-	"slices"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/undone"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Every movement of a counter stands, whatever came after it, until a stocktake. It is
-// taken back by its opposite, and only this agent's list of undos knows that it was.
+// taken back by its opposite, at most once: see core.Ledger.
 
 // mayHaveMoved reports whether op is the share of a counter with an earlier version that
 // could be selected.
@@ -20,8 +20,16 @@ func (s *selection) mayHaveMoved(op *crdt.Op) bool {
 	return share && op.Stamp.Millis() >= s.from && (s.asked.Site == "" || s.asked.Site == string(op.Author.Site))
 }
 
-// movements asks the hub for the selected movements of one share.
+// movements asks the hub for the selected movements of one share. It leaves out those that
+// were taken back, and those that did it unless their undo is named.
 func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out []back, err error) {
+	var ledger *core.Ledger
+	if err := a.store.View(func(tx store.Tx) (err error) {
+		ledger, err = core.LedgerOf(tx, a.engine.Core(), share.key)
+		return err
+	}); err != nil {
+		return nil, err
+	}
 	starts, err := a.versionsOf(ctx, wire.Span{Key: share.key.Sibling(crdt.StartField(sel.pact.FieldOf(share.key)))})
 	if err != nil {
 		return nil, err
@@ -33,35 +41,17 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 		sum, _ := crdt.OpenPlain(v.Register.Op.Value) // mayPut refuses one that cannot be read
 		b.stands, b.value, b.moved = v.Register.Op, v.Register.Op.Value, sum.AsInt()-before
 		before = sum.AsInt()
-		switch {
-		case !sel.takes(&b.stands, b.by):
+		switch refused := ledger.Refusal(b.stands.ID()).Code; {
+		case !sel.takes(&b.stands, b.by), refused == core.RefusedTaken, sel.ops == nil && ledger.Opposite(b.stands.ID()):
 			continue
 		case i == 0 && (v.Replaced != 0 || v.Millis == 0):
 			b.code, b.moved = "undo.forgotten", 0
 		case len(starts) > 0 && starts[len(starts)-1].Offset > v.Offset:
 			b.code = "undo.stocktake"
 		default:
-			b.code = a.mayPut(sel.pact, &b)
+			b.code = cmp.Or(refused, a.mayPut(sel.pact, &b))
 		}
 		out = append(out, b)
 	}
 	return out, err
-}
-
-// untaken leaves out the movements that were taken back, and those that did it unless
-// their undo is named.
-func (a *Agent) untaken(sel *selection, all []back) ([]back, error) {
-	over := map[crdt.OpID]bool{}
-	err := a.store.View(func(tx store.Tx) error {
-		undos, err := undone.List(tx)
-		for _, u := range undos {
-			for _, item := range u.Items {
-				if _, _, share := item.Field.ShareOf(); share && u.Pact == sel.pact.Name {
-					over[item.Taken], over[item.Op] = true, over[item.Op] || sel.ops == nil
-				}
-			}
-		}
-		return err
-	})
-	return slices.DeleteFunc(all, func(b back) bool { return over[b.stands.ID()] }), err
 }

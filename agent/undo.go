@@ -170,9 +170,7 @@ func (a *Agent) backs(sel *selection) ([]back, error) {
 	if err := g.Wait(); err != nil {
 		return nil, err
 	}
-	if all, err = a.untaken(sel, slices.Concat(each...)); err != nil {
-		return nil, err
-	}
+	all = slices.Concat(each...)
 	if len(all) > undone.ItemsMax {
 		return nil, tooWide()
 	}

@@ -17,7 +17,7 @@ type Undone struct {
 	Op        crdt.OpID // that stands, and is taken back
 	Value     []byte    // an envelope: what the field had before
 	// Moved is, where Field is a share of a counter, by how much Op moved it. That is taken
-	// off this agent's own share, whatever has moved since; Value means nothing.
+	// off this agent's own share, whatever has moved since, if its Ledger allows; Value means nothing.
 	Moved int64
 	Note  string // for the journal
 }
@@ -47,6 +47,9 @@ func (s *step) undo(e Undone) (Answer, error) {
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
 	if share {
+		if refusal, err := s.mayTakeBack(key, e.Op); err != nil || refusal.Code != "" {
+			return Answer{Refusal: refusal}, err
+		}
 		key.Field = crdt.ShareField(counter, s.author())
 	}
 	r, own, err := Desired(s.tx, key)

@@ -1,6 +1,6 @@
 // Package journal is what an agent remembers of the road of each edit: what it
 // saw, said, received, wrote, held back, and why. It answers questions about one
-// record and decides nothing: nothing that syncs reads it. It is passive: typed
+// record; nothing that syncs reads it, only an undo does. It is passive: typed
 // tables over one transaction. It names no field values; those are in the versions
 // that it names.
 package journal

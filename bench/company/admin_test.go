@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -187,10 +188,12 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	}
 	acme.Desk.Create("ana", with("old", 10), time.Time{})
 	showing(t, with("old", 10), acme, globex)
+	first := moment(t)
 	_, err := globex.Desk.AddComment("kim", "1", "sold three", false, time.Time{})
 	check(t, errors.Join(err, globex.Desk.Edit("kim", "1", with("sale", 7), time.Time{})))
 	company.Eventually(t, "the comment", func() bool { rec, _ := acme.Desk.Get("1"); return len(rec.Comments) == 1 })
 	showing(t, with("sale", 7), acme, globex)
+	sold := moment(t)
 	check(t, globex.Desk.Edit("gil", "1", with("sale", 6), time.Time{}))
 	showing(t, with("sale", 6), acme, globex)
 
@@ -221,6 +224,54 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	check(t, acme.Desk.Edit("ana", "1", with("sale", 12), time.Time{}))
 	showing(t, with("sale", 12), acme, globex)
 	site.Site = "acme"
-	equal(t, "another site's", undo(t, globex, site), "[stock:+5>-5 stock:10>undo.stocktake]")
+	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.foreign stock:10>undo.stocktake]")
+	acme.Stop()
+	acme.Run()
+	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
+	acme.Settled()
+	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.stocktake]")
 	showing(t, with("sale", 7), acme, globex)
+
+	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
+	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(taken off) labels:sale stock:-3 in all stock:10 title:printer]")
+}
+
+// moment returns a time that parts what has happened from what will.
+func moment(t *testing.T) time.Time {
+	t.Helper()
+	now := time.Now()
+	company.Eventually(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
+	return now
+}
+
+// asOf returns the first ticket as it was, but for its status.
+func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
+	t.Helper()
+	trace, err := m.Admin().Trace(admin.TraceAsked{Record: "1", AsOf: &at})
+	check(t, err)
+	for _, f := range trace.Past {
+		if f.Field != "status" {
+			out = append(out, f.Field+":"+*f.Version.Value)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+func TestFieldOfTheDraftAloneCountsWhenItChanges(t *testing.T) {
+	terms := rich
+	terms.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
+	acme, globex := richPair(t, terms)
+	_, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "start", Source: rich.Binding})
+	check(t, err)
+	globex.Desk.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	company.Eventually(t, "the ticket is said", func() bool { return acme.Titles()["printer"] == 1 })
+	for i, status := range []string{"new", "done", "done", "new"} {
+		title := value.Text(strconv.Itoa(i))
+		check(t, globex.Desk.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
+		showing(t, fields{"title": title}, acme, globex)
+	}
+	d, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "stop", System: "desk"})
+	check(t, err)
+	equal(t, "found", differences(&d.Comparison), "[3 status:>edited]")
 }

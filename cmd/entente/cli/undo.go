@@ -102,7 +102,9 @@ func writeUndo(w io.Writer, u *admin.Undo) error {
 	case "stale":
 		fmt.Fprintf(w, "nothing was done: this is not what the plan showed\nnext: the same with --plan %s\n", u.Hash)
 	case "done":
-		fmt.Fprintf(w, "to take it back: entente undo --number %d\n", u.Number)
+		if u.Number != 0 {
+			fmt.Fprintf(w, "to take it back: entente undo --number %d\n", u.Number)
+		}
 	}
 	return nil
 }
