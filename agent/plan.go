@@ -200,7 +200,7 @@ func (a *Agent) request(run *planRun) (r plan.Request, limits []string, err erro
 		if days > 0 {
 			r.Log = a.opsOf
 		}
-		if since.Before(a.config.Now().AddDate(0, 0, -int(days)).Add(-askMax)) || days == 0 {
+		if since.Before(a.config.Now().AddDate(0, 0, -days).Add(-askMax)) || days == 0 {
 			limits = append(limits, fmt.Sprintf("the pact keeps %d days of history (limits.history_days): versions that were replaced before are not replayed", days))
 		}
 	}
