@@ -149,11 +149,7 @@ func (a *Admission) road(ctx context.Context, key quotaKey, bytes int) (road, er
 	if a.cfg.FloodPercent < 100 && a.loads.floods(time.Now(), key, bytes) {
 		return a.lane.enter(ctx, key.pact)
 	}
-	return a.straight(), nil
-}
-
-func (a *Admission) straight() road {
-	return road{bytesMax: replica.CommandBytesMax, start: a.cfg.Log.Start, leave: func() {}}
+	return straight(a.cfg.Log), nil
 }
 
 // countWaste holds a batch against its sender if nothing of it went into the log.

@@ -47,19 +47,28 @@ type road struct {
 	leave    func() // after the last one
 }
 
-// enter waits for a pact's turn; replica.ErrBusy if it does not come within
-// laneMax, or before ctx ends.
+// straight is the road of what is not paced.
+func straight(log Log) road {
+	return road{bytesMax: replica.CommandBytesMax, start: log.Start, leave: func() {}}
+}
+
+// enter waits for a pact's turn; replica.ErrBusy if ctx ends first. A batch that has
+// waited for laneMax goes straight: were it turned away, those sent behind it would
+// fill the lane only to be answered as gaps, and keep others out in their turn.
 func (l *lane) enter(ctx context.Context, pact crdt.Pact) (road, error) {
-	ctx, cancel := context.WithTimeout(ctx, laneMax)
-	defer cancel()
-	door := l.door(pact)
+	door, overdue := l.door(pact), time.After(laneMax)
 	select {
 	case door <- struct{}{}:
+	case <-overdue:
+		return straight(l.log), nil
 	case <-ctx.Done():
 		return road{}, replica.ErrBusy
 	}
 	select {
 	case l.taken <- struct{}{}:
+	case <-overdue:
+		<-door
+		return straight(l.log), nil
 	case <-ctx.Done():
 		<-door
 		return road{}, replica.ErrBusy

@@ -142,8 +142,8 @@ func TestWhoFloods(t *testing.T) {
 	}
 }
 
-// On slow disks a flood is answered before its agent gives up, and who finds the
-// lane taken for that long is told to come again.
+// On slow disks a flood is answered before its agent gives up, and so is one that
+// finds the lane taken for that long. Who hangs up meanwhile gets nothing in.
 func TestLaneIsLeftInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := sharedHub(70 * time.Millisecond)
@@ -155,8 +155,13 @@ func TestLaneIsLeftInTime(t *testing.T) {
 		took := make(chan time.Duration)
 		go func() { took <- send(t, a, b) }()
 		synctest.Wait()
-		if got := a.Admit(t.Context(), who, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
-			t.Errorf("behind it: %+v", got)
+		gone, hangUp := context.WithTimeout(t.Context(), time.Millisecond)
+		defer hangUp()
+		if got := a.Admit(gone, who, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
+			t.Errorf("who hung up behind it: %+v", got)
+		}
+		if took := send(t, a, smallOps("loud", wire.BatchOpsMax)); took > 3*laneMax {
+			t.Errorf("behind it, answered after %s", took)
 		}
 		if took := <-took; took > 2*laneMax {
 			t.Errorf("answered after %s", took)

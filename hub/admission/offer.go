@@ -54,7 +54,7 @@ func (a *Admission) AdmitOffer(ctx context.Context, who identity.Agent, o wire.O
 	from := 0
 	for _, c := range whole.Split(road.bytesMax) {
 		if c.End != nil && from > 0 {
-			p.end = func() bool { return p.start(a.straight(), c, from) }
+			p.end = func() bool { return p.start(straight(a.cfg.Log), c, from) }
 			p.turnAway(from, wire.ReasonHubBusy, 0) // as long as it is not started
 			return p
 		}
