@@ -45,6 +45,16 @@ func describe(rows map[string]string, c prometheus.Collector) {
 	}
 }
 
+const metricsLeftOut = `
+## What a hub cannot measure
+
+Lag and progress end where a node hands ops to an agent's connection. Agents do not tell the hub what they have written to their systems, nor what they have yet to send.
+Their own metrics say that: outbox, holds, how far the cursor is behind, when a system was last listed and the hub last heard.
+
+There is no entente_roundtrip_seconds. A probe that proves something passes through two members' systems, and the hub is no member and writes to no pact.
+Agents send no such probe yet either. While nobody edits, a silent stop shows in a member's last progress here, and in the last listing at its agent.
+`
+
 // The page lists what a node serves, each with its sentence.
 func TestMetricsPage(t *testing.T) {
 	rows := described(t)
@@ -53,6 +63,7 @@ func TestMetricsPage(t *testing.T) {
 	for _, name := range slices.Sorted(maps.Keys(rows)) {
 		b.WriteString(rows[name] + "\n")
 	}
+	b.WriteString(metricsLeftOut)
 	page := filepath.Join("..", "docs", "metrics.md")
 	if *updateMetrics {
 		if err := os.WriteFile(page, []byte(b.String()), 0o600); err != nil {

@@ -33,17 +33,22 @@ func TestPactMetrics(t *testing.T) {
 	var text string
 	hubtest.Eventually(t, "subscriber that waits at the head", func() bool {
 		text = served(h)
-		return strings.Contains(text, `entente_lag_seconds{pact="pact-007"} 0`+"\n")
+		return strings.Contains(text, `entente_lag_seconds{pact="pact-007",site="acme"} 0`+"\n") &&
+			!strings.Contains(text, `entente_last_progress_timestamp_seconds{pact="pact-007",site="acme"} 0`)
 	})
 	for _, want := range []string{
 		`entente_hub_pact_head_offset{pact="pact-007"} 0`, `entente_hub_pact_registers{pact="other"} 7`,
-		`entente_lag_offsets{pact="pact-007"} 0`,
+		`entente_lag_offsets{pact="pact-007",site="acme"} 0`,
+		`entente_last_progress_timestamp_seconds{pact="pact-007",site="globex"} 0`,
 	} {
 		if !strings.Contains(text, want+"\n") {
 			t.Errorf("no %s", want)
 		}
 	}
-	for name, want := range map[string]int{"hub_pact_head_offset": 101, "hub_pact_registers": 101, "lag_offsets": 1, "lag_seconds": 1} {
+	for name, want := range map[string]int{
+		"hub_pact_head_offset": 101, "hub_pact_registers": 101, "lag_offsets": 1, "lag_seconds": 1,
+		"last_progress_timestamp_seconds": 100*len(pacts[0].Members) + 1,
+	} {
 		if n := strings.Count(text, "\nentente_"+name+"{"); n != want {
 			t.Errorf("%d series of %s for 151 pacts, want %d", n, name, want)
 		}

@@ -107,7 +107,7 @@ groups:
           description: "next: ask that member to look at `entente status` of its agent"
           runbook_url: docs/runbooks-hub.md#agentdown
       - alert: PactLagHigh
-        expr: "max by (pact) (entente_lag_seconds) > 300"
+        expr: "max by (pact, site) (entente_lag_seconds) > 300"
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -115,7 +115,7 @@ groups:
           description: "next: ask the members of that pact to look at `entente status` of their agents; a newcomer that reads everything for the first time ends by itself"
           runbook_url: docs/runbooks-hub.md#pactlaghigh
       - alert: PactStalled
-        expr: 'entente_lag_seconds{pact!="other"} > 900 and changes((entente_hub_pact_head_offset - entente_lag_offsets)[15m:1m]) == 0'
+        expr: 'entente_lag_seconds{pact!="other"} > 900 and changes((entente_hub_pact_head_offset - ignoring (site) group_right () entente_lag_offsets)[15m:1m]) == 0'
         for: 5m
         labels: {severity: warning}
         annotations:

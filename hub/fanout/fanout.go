@@ -47,13 +47,13 @@ type Fanout struct {
 	subscribers atomic.Int64
 
 	mu      sync.Mutex
-	wake    map[crdt.Pact]chan struct{}        // closed and dropped when the pact's feed grows
-	serving map[crdt.Pact]map[*reader]struct{} // never empty sets
+	wake    map[crdt.Pact]chan struct{} // closed and dropped when the pact's feed grows
+	serving map[Member]*readers         // of all who were ever allowed
 }
 
 // New returns a Fanout without subscribers.
 func New(cfg Config) *Fanout {
-	return &Fanout{cfg: cfg, wake: map[crdt.Pact]chan struct{}{}, serving: map[crdt.Pact]map[*reader]struct{}{}}
+	return &Fanout{cfg: cfg, wake: map[crdt.Pact]chan struct{}{}, serving: map[Member]*readers{}}
 }
 
 // Advanced wakes the subscribers of these pacts. It does not wait for them.
@@ -84,10 +84,10 @@ func (f *Fanout) grown(pact crdt.Pact) <-chan struct{} {
 	return ch
 }
 
-// Serve sends the feed of pact after cursor until ctx ends, send fails or
+// Serve sends the feed of pact after cursor to an agent of site until ctx ends, send fails or
 // allowed does, which is asked before each slice. An error is that of ctx, send or
 // allowed, or a *wire.Error.
-func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, cursor crdt.Position,
+func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position,
 	allowed func() error, send func(wire.Slice) error,
 ) error {
 	if err := allowed(); err != nil { // first: a refused name leaves no trace
@@ -95,7 +95,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, cursor crdt.Position
 	}
 	f.subscribers.Add(1)
 	defer f.subscribers.Add(-1)
-	reader, leave := f.enter(pact, cursor)
+	reader, leave := f.enter(Member{pact, site}, cursor)
 	defer leave()
 	beat := time.NewTimer(f.cfg.Heartbeat)
 	defer beat.Stop()
@@ -119,6 +119,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, cursor crdt.Position
 			if err := pass(&slice, news, send); err != nil {
 				return err
 			}
+			reader.progressMillis.Store(time.Now().UnixMilli())
 			beat.Reset(f.cfg.Heartbeat)
 			due, cursor = false, slice.Cursor
 		}

@@ -64,7 +64,7 @@ func TestCoalescing(t *testing.T) {
 		last := crdt.Offset(0)
 		ended := make(chan error, 1)
 		serve := func() error {
-			return f.Serve(ctx, "p", crdt.Position{}, always, func(s wire.Slice) error {
+			return f.Serve(ctx, "p", "acme", crdt.Position{}, always, func(s wire.Slice) error {
 				if first, end := s.Packed.Span(); s.Packed.Len() > 0 {
 					if first != last+1 || end-last != crdt.Offset(s.Packed.Len()) {
 						t.Errorf("%d offsets %d to %d after %d", s.Packed.Len(), first, end, last)
@@ -102,7 +102,7 @@ func TestHeartbeat(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
 		defer cancel()
 		beats := 0
-		err := f.Serve(ctx, "p", crdt.Position{Epoch: 1, Offset: 3}, always, func(s wire.Slice) error {
+		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, always, func(s wire.Slice) error {
 			if s.Packed.Len() != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
@@ -122,7 +122,7 @@ func TestCursorAhead(t *testing.T) {
 		cursor := crdt.Position{Epoch: 1, Offset: 5}
 		nothing := func(wire.Slice) error { return nil }
 		serve := func(newest bool) error {
-			return newFanout(&growing{head: 3}, newest).Serve(t.Context(), "p", cursor, always, nothing)
+			return newFanout(&growing{head: 3}, newest).Serve(t.Context(), "p", "acme", cursor, always, nothing)
 		}
 		if err := serve(true); wire.ReasonOf(err) != wire.ReasonCursorBeyond {
 			t.Errorf("the leader: %v", err)
@@ -137,7 +137,7 @@ func TestCursorAhead(t *testing.T) {
 		stop := errors.New("enough")
 		ended := make(chan error, 1)
 		go func() {
-			ended <- f.Serve(t.Context(), "p", cursor, always, func(s wire.Slice) error {
+			ended <- f.Serve(t.Context(), "p", "acme", cursor, always, func(s wire.Slice) error {
 				first, _ := s.Packed.Span()
 				got <- first
 				return stop
@@ -164,7 +164,7 @@ func TestAllowedEachTime(t *testing.T) {
 		var verdict error
 		ended := make(chan error, 1)
 		go func() {
-			ended <- f.Serve(t.Context(), "p", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return verdict },
+			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return verdict },
 				func(s wire.Slice) error {
 					if s.Packed.Len() > 0 {
 						t.Error("an entry was sent")
@@ -188,7 +188,7 @@ func TestRefusedNamesAreForgotten(t *testing.T) {
 	f := newFanout(&growing{}, true)
 	refused := wire.Errorf(wire.ReasonPactUnknown, "no")
 	for i := range 100_000 {
-		err := f.Serve(t.Context(), crdt.Pact(strconv.Itoa(i)), crdt.Position{}, func() error { return refused },
+		err := f.Serve(t.Context(), crdt.Pact(strconv.Itoa(i)), "acme", crdt.Position{}, func() error { return refused },
 			func(wire.Slice) error { return nil })
 		if err != refused {
 			t.Fatalf("ended with %v", err)

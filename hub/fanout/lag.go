@@ -2,42 +2,65 @@ package fanout
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// Lag is how far the slowest subscriber of a pact is behind.
+// Member is a site in one pact.
+type Member struct {
+	Pact crdt.Pact
+	Site crdt.Site
+}
+
+// readers are the subscribers of one member.
+type readers struct {
+	open           map[*reader]struct{} // under Fanout.mu
+	progressMillis atomic.Int64
+}
+
+// ProgressMillis returns when each member was last sent a slice, be it an empty one, in
+// Unix time; 0 for never. A member that has hung up stays in it.
+func (f *Fanout) ProgressMillis() map[Member]int64 {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	out := make(map[Member]int64, len(f.serving))
+	for member, readers := range f.serving {
+		out[member] = readers.progressMillis.Load()
+	}
+	return out
+}
+
+// Lag is how far the slowest subscriber of a member is behind.
 type Lag struct {
 	Sent   crdt.Offset   // up to which it was sent the feed; a head below means that nothing is missing
 	Behind time.Duration // for how long it has not had all that was there; 0 if it waits at the head
 }
 
-// Lags returns the lag of every pact whose feed is being served.
-func (f *Fanout) Lags() map[crdt.Pact]Lag {
+// Lags returns the lag of every member that is being served.
+func (f *Fanout) Lags() map[Member]Lag {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now()
-	out := make(map[crdt.Pact]Lag, len(f.serving))
-	for pact, readers := range f.serving {
-		first := true
-		var slowest Lag
-		for r := range readers {
+	out := make(map[Member]Lag, len(f.serving))
+	for member, readers := range f.serving {
+		for r := range readers.open {
 			l := r.lag(now)
-			if first {
-				slowest, first = l, false
-				continue
+			if other, ok := out[member]; ok {
+				l = Lag{min(other.Sent, l.Sent), max(other.Behind, l.Behind)}
 			}
-			slowest = Lag{min(slowest.Sent, l.Sent), max(slowest.Behind, l.Behind)}
+			out[member] = l
 		}
-		out[pact] = slowest
 	}
 	return out
 }
 
 // reader is where one subscriber stands. Safe for concurrent use.
 type reader struct {
+	progressMillis *atomic.Int64 // its member's
+
 	mu    sync.Mutex
 	sent  crdt.Offset
 	since time.Time // it has all that was there then; zero while it waits at the head
@@ -47,21 +70,21 @@ type reader struct {
 	markAt   time.Time // zero: no mark
 }
 
-// enter counts a subscriber of pact, at cursor, until leave is called.
-func (f *Fanout) enter(pact crdt.Pact, cursor crdt.Position) (r *reader, leave func()) {
-	r = &reader{sent: cursor.Offset, since: time.Now()}
+// enter counts a subscriber, at cursor, until leave is called.
+func (f *Fanout) enter(member Member, cursor crdt.Position) (r *reader, leave func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	if f.serving[pact] == nil {
-		f.serving[pact] = map[*reader]struct{}{}
+	all := f.serving[member]
+	if all == nil {
+		all = &readers{open: map[*reader]struct{}{}}
+		f.serving[member] = all
 	}
-	f.serving[pact][r] = struct{}{}
+	r = &reader{progressMillis: &all.progressMillis, sent: cursor.Offset, since: time.Now()}
+	all.open[r] = struct{}{}
 	return r, func() {
 		f.mu.Lock()
 		defer f.mu.Unlock()
-		if delete(f.serving[pact], r); len(f.serving[pact]) == 0 {
-			delete(f.serving, pact)
-		}
+		delete(all.open, r)
 	}
 }
 

@@ -11,22 +11,21 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The lag of a pact is that of its slowest subscriber: none while all wait at the
+// The lag of a member is that of its slowest subscriber: none while all wait at the
 // head, growing while one does not take what is sent, and gone with it.
 func TestLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := &growing{head: 3}
-		f := newFanout(g, true)
+		f, member := newFanout(g, true), Member{"p", "acme"}
 		ctx, cancel := context.WithCancel(t.Context())
-		ended := make(chan error, 2)
-		gate := make(chan struct{}, 1000)
+		ended, gate := make(chan error, 2), make(chan struct{}, 1000)
 		serve := func(ctx context.Context, send func(wire.Slice) error) {
-			ended <- f.Serve(ctx, "p", crdt.Position{}, always, send)
+			ended <- f.Serve(ctx, "p", "acme", crdt.Position{}, always, send)
 		}
 		want := func(when string, want Lag) {
 			t.Helper()
 			synctest.Wait()
-			if lags := f.Lags(); len(lags) != 1 || lags["p"] != want {
+			if lags := f.Lags(); len(lags) != 1 || lags[member] != want {
 				t.Errorf("%s: %+v, want %+v", when, lags, want)
 			}
 		}
@@ -71,8 +70,15 @@ func TestLag(t *testing.T) {
 		}
 		end(leave)
 		want("it is gone", Lag{Sent: 606})
+		g.grow(f, 1)
+		want("the other goes on", Lag{Sent: 607})
+		last := time.Now().UnixMilli()
 		end(cancel)
-		if lags := f.Lags(); len(lags) != 0 || len(f.serving) != 0 {
+		time.Sleep(time.Hour)
+		if got := f.ProgressMillis()[member]; got != last {
+			t.Errorf("last progress at %d, want %d", got, last)
+		}
+		if lags := f.Lags(); len(lags) != 0 || len(f.serving[member].open) != 0 {
 			t.Errorf("nobody is served, and there is %+v", lags)
 		}
 	})

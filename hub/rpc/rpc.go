@@ -32,7 +32,7 @@ type Admission interface {
 
 // Feeds serves subscribers.
 type Feeds interface {
-	Serve(ctx context.Context, pact crdt.Pact, cursor crdt.Position, allowed func() error, send func(wire.Slice) error) error
+	Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position, allowed func() error, send func(wire.Slice) error) error
 }
 
 // Blobs hands attachments through.
@@ -269,7 +269,7 @@ func (s *Server) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Posi
 		}
 		return nil
 	}
-	return s.cfg.Feeds.Serve(ctx, pact, cursor, allowed, stream.Send)
+	return s.cfg.Feeds.Serve(ctx, pact, who.Site, cursor, allowed, stream.Send)
 }
 
 // untilDraining returns a context that ends with a reason when this node stops.
