@@ -2,6 +2,7 @@ package redmine
 
 import (
 	"errors"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -26,6 +27,7 @@ func beyond(t *testing.T, machine *realtest.RedmineServer) {
 	t.Run("sweep", func(t *testing.T) { sweep(t, &s, c) })
 	t.Run("every field", func(t *testing.T) { everyField(t, &s, c) })
 	t.Run("forbidden", func(t *testing.T) { forbidden(t, &s, c) })
+	t.Run("workflow", func(t *testing.T) { nextStatuses(t, &s) })
 	t.Run("moved away", func(t *testing.T) { movedAway(t, &s, c) })
 }
 
@@ -118,6 +120,31 @@ func everyField(t *testing.T, s *realtest.RedmineServer, c connectors.Connector)
 	}
 	if rec.CreatedBy.Email != s.Service.Email {
 		t.Errorf("created by %+v", rec.CreatedBy)
+	}
+}
+
+// nextStatuses are told of the very issue: one with an open child cannot be closed.
+func nextStatuses(t *testing.T, s *realtest.RedmineServer) {
+	asking := settings(s, s.Service)
+	asking.Options["workflow"] = "ask"
+	c, err := open(asking)
+	if err != nil {
+		t.Fatal(err)
+	}
+	parent, err := s.Create(t.Context(), s.Human, map[string]any{"subject": "parent"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	child, err := s.Create(t.Context(), s.Human, map[string]any{"subject": "child", "parent_issue_id": parent})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for id, closes := range map[string]bool{parent: false, child: true} {
+		rec, err := c.Read(t.Context(), connectors.Key(id))
+		next := rec.Workflows[fieldStatus]["New"]
+		if err != nil || !slices.Contains(next, "In Progress") || slices.Contains(next, "Closed") != closes {
+			t.Errorf("issue %s, which closes: %t, may become %v: %v", id, closes, next, err)
+		}
 	}
 }
 
