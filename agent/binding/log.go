@@ -104,8 +104,12 @@ func (r LogRule) kindOf(c connectors.Entry) string {
 
 // Body renders the text of somebody elsewhere: the byline, an empty line, the text;
 // of a worklog all on one line, since many systems keep no more. The same entry
-// always has the same body. With a format, byline and text are CommonMark and are translated.
+// always has the same body. With a format, byline and text are CommonMark and are translated;
+// the author's name is only words there.
 func (r LogRule) Body(author string, site crdt.Site, body string) string {
+	if r.text != nil {
+		author = markup.Literal(author)
+	}
 	byline := author + " (" + string(site) + "):"
 	if r.byline != nil {
 		v, p := r.byline.eval(value.Map(map[string]value.Value{

@@ -111,6 +111,17 @@ func TestCommentsAreTranslated(t *testing.T) {
 	}
 }
 
+// A name is no markup: it neither hides the byline nor brings a link into it.
+func TestNameInAByline(t *testing.T) {
+	_, acme, _ := spoken(t, 1, memory.All(), "comments: {type: log<comment>}",
+		"title: title, comments: {field: comments, format: plain}", "title: title")
+	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
+		if got := acme.cfg.Systems["desk"].Binding.Logs()[0].Body(name, "globex", "pay"); got != name+" (globex):\n\npay" {
+			t.Errorf("%s wrote %q", name, got)
+		}
+	}
+}
+
 // A comment whose answer is lost is known again, however the system spells its markup.
 func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: {field: comments, format: markdown}"

@@ -78,9 +78,12 @@ func (v *view) thrownBack(f crdt.Field, shown tuple, t trace) bool {
 	return walk != nil && !t.foreign && !t.after && slices.ContainsFunc(walk.Passed, v.status(f, shown).Equal)
 }
 
-// stuck holds a walk that was thrown back.
+// stuck holds a walk that was thrown back, and forgets where it was: a retry may take the same way.
 func (s *step) stuck(v *view, f crdt.Field, w intentField, shown tuple) error {
 	s.stopped(v, f, shown, s.systemNow(v.ahead))
+	sh := v.sh.Fields[f]
+	sh.Walk = &shadow.Walk{Toward: sh.Walk.Toward, Stop: sh.Walk.Stop}
+	v.sh.Fields[f] = sh
 	return s.hold(Hold{
 		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: codeStuck, Version: w.Version.ID,
 		Message: "the system took a transition, and shows an earlier status of the way again",

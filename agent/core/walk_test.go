@@ -91,6 +91,25 @@ func TestWalkIsHeld(t *testing.T) {
 	}
 }
 
+// A walk that was thrown back to its begin takes the same way when it is tried again.
+func TestStuckWalkBeginsAnew(t *testing.T) {
+	w, acme, globex := walking(t, 1, memory.All())
+	a, b := w.share("status", "new")
+	acme.edit(a, "status", "done")
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Automation, Field: "status", Value: value.Text("new"), Skip: 1})
+	w.rest()
+	globex.shows(b, "status", "new")
+	h := globex.holds()["status"]
+	if h.Code != "value.stuck" {
+		t.Fatalf("held as %q", h.Code)
+	}
+	globex.sys.SetFaults()
+	globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+	w.rest()
+	globex.shows(b, "status", "done")
+	w.stayedHome(a)
+}
+
 // Who edits a status on the way has not seen where it was going: that is a conflict.
 func TestEditOnTheWay(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {

@@ -96,6 +96,12 @@ func Write(f Format, markdown, shown string) (string, error) {
 // Canonical returns the one spelling of a CommonMark text. Errors: ErrSize.
 func Canonical(markdown string) (string, error) { return Read(Markdown, markdown) }
 
+// Literal returns CommonMark of one line that shows text as it stands, wherever among
+// words it is put.
+func Literal(text string) string {
+	return (&speller{care: all}).inlines(oneLine([]node{textOf(text)}))
+}
+
 // lineEnds makes one of the three line endings that CommonMark knows.
 var lineEnds = strings.NewReplacer("\r\n", "\n", "\r", "\n")
 
