@@ -152,12 +152,28 @@ func (r *adfReader) other(n *adfNode, raw json.RawMessage) []node {
 	return []node{paragraph(part)}
 }
 
+// adfImage is the title of a link that stands for an image, which has no place among words.
+// Where the image itself is a link, its address follows.
+const adfImage = "Image (shown as a link)"
+
 func adfText(n *adfNode) node {
 	out := textOf(n.Text)
 	if slices.ContainsFunc(n.Marks, func(m adfMark) bool { return m.Type == "code" }) {
 		out.kind = kindCode
 	}
-	for _, m := range n.Marks {
+	marks := n.Marks
+	for i, m := range n.Marks {
+		if source, image := strings.CutPrefix(attr(m.Attrs, "title"), adfImage); image && m.Type == "link" {
+			if source == "" {
+				source, marks = attr(m.Attrs, "href"), slices.Concat(marks[:i], marks[i+1:])
+			}
+			if out.kind, out.to = kindImage, strings.TrimSpace(source); out.text == out.to {
+				out.text = ""
+			}
+			break
+		}
+	}
+	for _, m := range marks {
 		switch m.Type {
 		case "strong":
 			out = node{kind: kindStrong, kids: []node{out}}

@@ -1,6 +1,7 @@
 package markup
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strconv"
@@ -20,6 +21,8 @@ func writeADF(blocks []node, had *kept) string {
 type adfWriter struct {
 	had   *kept
 	tasks int
+	// boxless: the next words begin an item that is no task, and must not read as a box.
+	boxless bool
 }
 
 func encode(n adfNode) json.RawMessage {
@@ -122,6 +125,7 @@ func (w *adfWriter) list(b *node) json.RawMessage {
 			kids = slices.Clone(kids)
 			kids[0] = paragraph(append([]node{textOf(box)}, kids[0].kids...)...)
 		}
+		w.boxless = b.kids[i].level == 0
 		content := w.blocks(kids, "listItem")
 		if first := kids[0].kind; first == kindBullets || first == kindNumbers {
 			content = append([]json.RawMessage{encode(adfNode{Type: "paragraph"})}, content...)
@@ -173,12 +177,7 @@ func (w *adfWriter) inlines(kids []node, around []adfMark) []json.RawMessage {
 			marks := slices.DeleteFunc(slices.Clone(around), func(m adfMark) bool { return m.Type != "link" })
 			out = append(out, encode(adfNode{Type: "text", Text: k.text, Marks: append(marks, adfMark{Type: "code"})}))
 		case kindImage:
-			text := k.text
-			if text == "" {
-				text = k.to
-			}
-			link := adfMark{Type: "link", Attrs: map[string]any{"href": k.to}}
-			out = append(out, encode(adfNode{Type: "text", Text: text, Marks: []adfMark{link}}))
+			out = append(out, encode(imageLink(k, around)))
 		case kindStrong:
 			out = append(out, with(adfMark{Type: "strong"})...)
 		case kindEmph:
@@ -196,8 +195,26 @@ func (w *adfWriter) inlines(kids []node, around []adfMark) []json.RawMessage {
 	return out
 }
 
+// imageLink is what stands for an image: see adfImage.
+func imageLink(image *node, around []adfMark) adfNode {
+	link := map[string]any{"href": image.to, "title": adfImage}
+	marks := []adfMark{{Type: "link", Attrs: link}}
+	for _, m := range around {
+		if m.Type == "link" {
+			link["href"], link["title"] = m.Attrs["href"], adfImage+" "+image.to
+		} else {
+			marks = append(marks, m)
+		}
+	}
+	return adfNode{Type: "text", Text: cmp.Or(image.text, image.to), Marks: marks}
+}
+
 // words writes a text; names that stood for somebody in it do so again.
 func (w *adfWriter) words(text string, marks []adfMark) []json.RawMessage {
+	if w.boxless && lineBox.MatchString(text) {
+		text = string(joiner) + text
+	}
+	w.boxless = false
 	var out []json.RawMessage
 	for _, piece := range w.had.pieces(text) {
 		if piece.source != "" {

@@ -148,7 +148,7 @@ func TestErrors(t *testing.T) {
 }
 
 // FuzzRead takes any text of any format: what it means has one spelling, and stays
-// as it is after two ways through the same system.
+// as it is after one trip through the same system.
 func FuzzRead(f *testing.F) {
 	for i, format := range Formats() {
 		f.Add(i, example(f, format))
@@ -165,20 +165,7 @@ func FuzzRead(f *testing.F) {
 		if again, err := Canonical(says); err != nil || again != says {
 			t.Fatalf("%s: %v: %q is spelled\n%q and\n%q", format, err, text, says, again)
 		}
-		trip := func(says string) string {
-			there, err := Write(format, says, "")
-			if err != nil {
-				t.Fatal(err)
-			}
-			back, err := Read(format, there)
-			if err != nil {
-				t.Fatal(err)
-			}
-			return back
-		}
-		if once := trip(trip(says)); trip(once) != once {
-			t.Fatalf("%s: %q comes back as\n%q, then as\n%q", format, says, once, trip(once))
-		}
+		comesToRest(t, says, format)
 	})
 }
 

@@ -70,6 +70,10 @@ func (r *htmlReader) node(n *xhtml.Node, depth int) []node {
 	switch n.DataAtom {
 	case atom.Br:
 		return []node{{kind: kindBreak}}
+	case atom.Span:
+		if c := n.FirstChild; c != nil && c == n.LastChild && c.Type == xhtml.TextNode && c.Data == "\u00a0" {
+			return []node{textOf(" ")} // see spaces
+		}
 	case atom.A:
 		return r.around(kindLink, attribute(n, "href"), n, depth)
 	case atom.Img:
@@ -104,7 +108,7 @@ func (r *htmlReader) block(n *xhtml.Node, depth int) []node {
 	case atom.Hr:
 		return []node{{kind: kindRule}}
 	case atom.Pre:
-		return []node{{kind: kindFence, text: strings.TrimPrefix(content(n), "\n"), to: codeLanguage(n)}}
+		return []node{{kind: kindFence, text: content(n), to: codeLanguage(n)}}
 	case atom.Ul:
 		return []node{{kind: kindBullets, kids: r.items(n, depth)}}
 	case atom.Ol:
@@ -366,10 +370,6 @@ func (w *htmlWriter) inlines(kids []node) {
 	}
 }
 
-// spaces keeps several spaces from becoming one.
-func spaces(s string) string {
-	for strings.Contains(s, "  ") {
-		s = strings.ReplaceAll(s, "  ", " \u00a0")
-	}
-	return s
-}
+// spaces keeps several spaces from becoming one. The span, which editors write too, tells
+// such a space from one that was typed not to break.
+func spaces(s string) string { return strings.ReplaceAll(s, "  ", " <span>\u00a0</span>") }

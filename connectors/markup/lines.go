@@ -200,12 +200,16 @@ func (p *lineParser) table(lines []string) ([]node, int) {
 
 // cells cuts a row at its bars, but not within links, code and images.
 func (p *lineParser) cells(row string) []string {
-	row = strings.ReplaceAll(row, p.head, "|")
 	var out []string
-	from := 1
-	for i := 1; i < len(row); {
+	from := 0
+	for i := 0; i < len(row); {
 		if row[i] == '|' {
-			out = append(out, row[from:i])
+			if i > 0 {
+				out = append(out, row[from:i])
+			}
+			if strings.HasPrefix(row[i:], p.head) {
+				i += len(p.head) - 1
+			}
 			i++
 			from = i
 			continue

@@ -153,7 +153,11 @@ func (w *lineWriter) items(b *node, signs string) []string {
 		}
 		if len(words) > 0 {
 			box := [...]string{"", "[ ] ", "[x] "}[item.level]
-			out = append(out, signs+" "+box+w.surely(flatten(words)))
+			text := w.surely(flatten(words))
+			if lineBox.MatchString(text) { // it only looks like a box
+				text = w.escape('[') + text[1:]
+			}
+			out = append(out, signs+" "+box+text)
 		}
 		out = append(out, below...)
 	}

@@ -163,45 +163,11 @@ func TestSayable(t *testing.T) {
 	})
 }
 
-// Round trips through any system come to rest, nearly always after the first.
+// A second round trip through any system changes nothing.
 func TestRoundTrip(t *testing.T) {
 	for _, f := range Formats() {
 		t.Run(string(f), func(t *testing.T) {
-			same, all := 0, 0
-			rapid.Check(t, func(t *rapid.T) {
-				text := spell(normal(drawBlocks(t, 0)))
-				trip := func(text string) string {
-					there, err := Write(f, text, "")
-					if err != nil {
-						t.Fatal(err)
-					}
-					back, err := Read(f, there)
-					if err != nil {
-						t.Fatalf("%v in\n%s", err, there)
-					}
-					return back
-				}
-				once := trip(text)
-				if all++; trip(once) == once {
-					same++
-				}
-				// Where blocks had no room (a table in an item), the second trip may still find a
-				// plainer spelling of the same words.
-				once = trip(once)
-				if twice := trip(once); twice != once {
-					there, _ := Write(f, once, "")
-					a, b := strings.Split(once, "\n"), strings.Split(twice, "\n")
-					i := 0
-					for i < min(len(a), len(b))-1 && a[i] == b[i] {
-						i++
-					}
-					t.Fatalf("line %d of %d, %d: first\n%s\nthen\n%s\nby way of\n%s", i, len(a), len(b), a[i], b[i], there)
-				}
-			})
-			t.Logf("%d of %d texts are at rest after one trip", same, all)
-			if 100*same < 95*all {
-				t.Errorf("only %d of %d texts are", same, all)
-			}
+			rapid.Check(t, func(t *rapid.T) { comesToRest(t, spell(normal(drawBlocks(t, 0))), f) })
 		})
 	}
 }

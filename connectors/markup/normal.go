@@ -187,6 +187,7 @@ var trailingSpace = regexp.MustCompile(`[ \t]+(\n|$)`)
 
 // code cleans the content of a fence. Inside other blocks tabs are spaces, since
 // there a tab's width depends on where it stands, and lines have none at their ends.
+// It neither begins nor ends with an empty line: systems count those differently.
 func code(s string, inside bool) string {
 	if inside {
 		s = trailingSpace.ReplaceAllString(strings.ReplaceAll(s, "\t", "    "), "$1")
@@ -195,7 +196,7 @@ func code(s string, inside bool) string {
 	for i := range parts {
 		parts[i] = clean(parts[i])
 	}
-	return strings.TrimSuffix(strings.Join(parts, "\t"), "\n")
+	return strings.Trim(strings.Join(parts, "\t"), "\n")
 }
 
 // language is the first word of what a fence says of its code.

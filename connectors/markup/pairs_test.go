@@ -20,11 +20,11 @@ func through(t rapid.TB, text string, formats ...Format) string {
 	return text
 }
 
-// comesToRest fails if a text still changes after two trips between two systems.
-func comesToRest(t rapid.TB, text string, a, b Format) {
-	rest := through(t, text, a, b, a, b)
-	if again := through(t, rest, a, b); again != rest {
-		t.Fatalf("%s and %s: %q comes back as\n%q, then as\n%q", a, b, text, rest, again)
+// comesToRest fails if a second trip through some systems changes a text.
+func comesToRest(t rapid.TB, text string, formats ...Format) {
+	rest := through(t, text, formats...)
+	if again := through(t, rest, formats...); again != rest {
+		t.Fatalf("%s: %q comes back as\n%q, then as\n%q", formats, text, rest, again)
 	}
 }
 
@@ -33,6 +33,32 @@ func TestPairs(t *testing.T) {
 		formats := rapid.Permutation(Formats()).Draw(t, "formats")
 		comesToRest(t, spell(normal(drawBlocks(t, 0))), formats[0], formats[1])
 	})
+}
+
+// What one system makes of a part that it has no word for must not be news to the other.
+func TestStandIns(t *testing.T) {
+	for _, text := range []string{
+		"> | a |  | b |\n> |-|-|-|",
+		"![a](https://example.com/)b",
+		"[a![b](https://example.com/b)c](https://example.com/)",
+		"> [!TIP]\n>\n> # a\n>\n> > b",
+		"- ```\n  [x] a\n  ```",
+		"- \\[x] a",
+		"- > \\[x] a",
+		"3. # \\[ ] <https://example.com/>",
+		"| `\\|\\|\\|` |\n|-|",
+		"1. [x] a\n2. b",
+		"```\n\n\n\na\n```",
+		"```\na\n\n\n\n```",
+		"```\n&amp;amp;lt;\n```",
+		"> a\n> > b\n> > > c\n> > > > d",
+	} {
+		for _, a := range Formats() {
+			for _, b := range Formats() {
+				comesToRest(t, text, a, b)
+			}
+		}
+	}
 }
 
 func FuzzPair(f *testing.F) {

@@ -2,7 +2,6 @@ package markup
 
 import (
 	"fmt"
-	"html"
 	"regexp"
 	"strings"
 )
@@ -37,10 +36,11 @@ var textile = &dialect{
 		return "<pre><code" + language + ">\n" + strings.ReplaceAll(text, "</", "&lt;/") + "\n</code></pre>"
 	},
 	quote: func(inner string) string { return indent(inner, "> ", "> ") },
-	panel: func(kind, inner string) string {
-		return indent("*"+kind[:1]+strings.ToLower(kind[1:])+":*\n"+inner, "> ", "> ")
-	},
+	panel: func(kind, inner string) string { return indent(textilePanel(kind)+"\n"+inner, "> ", "> ") },
 }
+
+// textilePanel is the first line of a quote that stands for a panel.
+func textilePanel(kind string) string { return "*" + kind[:1] + strings.ToLower(kind[1:]) + ":*" }
 
 var (
 	textilePre   = regexp.MustCompile(`^\s*<pre[^>]*>(?:<code(?:\s+class="([^"]*)")?>)?(.*)$`)
@@ -61,7 +61,7 @@ func textileBlock(p *lineParser, lines []string) ([]node, int) {
 				if rest[:at[0]] != "" {
 					inner = append(inner, rest[:at[0]])
 				}
-				text := html.UnescapeString(strings.Join(inner, "\n"))
+				text := strings.ReplaceAll(strings.Join(inner, "\n"), "&lt;/", "</") // all that fence escapes
 				return []node{{kind: kindFence, to: strings.TrimPrefix(m[1], "language-"), text: text}}, n + 1
 			}
 			if n > 0 || rest != "" {
@@ -85,6 +85,11 @@ func textileBlock(p *lineParser, lines []string) ([]node, int) {
 	for n < len(lines) && strings.HasPrefix(lines[n], ">") {
 		inner = append(inner, strings.TrimPrefix(lines[n][1:], " "))
 		n++
+	}
+	for _, kind := range panels {
+		if n > 1 && inner[0] == textilePanel(kind) && strings.TrimSpace(inner[1]) != "" {
+			return []node{{kind: kindPanel, text: kind, kids: p.blocks(inner[1:], 1)}}, n
+		}
 	}
 	if n > 0 {
 		return []node{{kind: kindQuote, kids: p.blocks(inner, 1)}}, n
