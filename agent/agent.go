@@ -151,7 +151,12 @@ func (a *Agent) work(opened core.Opened) error {
 		if err != nil {
 			return err
 		}
-		a.config.Log.Info("the binding was changed in its file: all records are compared under it", "system", system, "job", answer.Refusal.Code == "")
+		if code := answer.Refusal.Code; code != "" {
+			a.config.Log.Warn("the binding was changed in its file, and records are compared under it only as they are read",
+				"system", system, "code", code, "next", "when the system's job has ended: entente resync "+system)
+			continue
+		}
+		a.config.Log.Info("the binding was changed in its file: all records are compared under it", "system", system)
 	}
 	a.group.Go(func() error { return a.engine.Wait(a.runs) })
 	a.group.Go(func() error { return a.waker.run(a.runs) })
