@@ -304,6 +304,9 @@ func TestNoiseForASnapshot(t *testing.T) {
 	if _, err := conn.Read(make([]byte, 1)); err != nil {
 		t.Fatalf("the node does not answer: %v", err)
 	}
+	if kept, err := victim.snapshots.List(); err != nil || len(kept) > 0 && kept[0].Index == 1000 {
+		t.Fatalf("the noise is the newest snapshot, which peers would be sent (%v)", err)
+	}
 	c.publish(11, 10)
 	c.equal(20)
 	c.stop(name)
