@@ -137,8 +137,9 @@ func (n *Node) Kill() error {
 	return n.process.Kill()
 }
 
-// Stop ends the process as an operator does.
-func (n *Node) Stop() error { return n.process.Stop(20 * time.Second) }
+// Stop ends the process as an operator does. A paused one would never hear of it, so
+// its pause ends.
+func (n *Node) Stop() error { return errors.Join(n.Resume(), n.process.Stop(20*time.Second)) }
 
 // Pause stops the process from running until Resume.
 func (n *Node) Pause() error {
