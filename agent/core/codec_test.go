@@ -60,6 +60,16 @@ func sweepAgain(b []byte) ([]byte, error) {
 	return encodeSweep(v), err
 }
 
+func repointingAgain(b []byte) ([]byte, error) {
+	v, err := decodeRepointing(b)
+	return encodeRepointing(v), err
+}
+
+func queuedAgain(b []byte) ([]byte, error) {
+	v, err := decodeQueued(b)
+	return encodeQueued(v), err
+}
+
 func pauseAgain(b []byte) ([]byte, error) {
 	v, err := decodePause(b)
 	return encodePause(v), err
@@ -101,11 +111,9 @@ func codecs() []codec {
 			func(b []byte) ([]byte, error) { v, err := decodeJob(b); return encodeJob(&v), err },
 		},
 		{"sweep", encodeSweep(sweep{DueMillis: 1, After: "k"}), sweepAgain},
+		{"repointing", encodeRepointing(repointing{Pact: "p", Record: crdt.RecordID{1}, From: "k"}), repointingAgain},
 		{"pause", encodePause(Pause{SinceMillis: 1, UntilMillis: 2, By: "ana", Reason: "r"}), pauseAgain},
-		{
-			"queued", encodeQueued(queued{issued: true, own: true, dry: true}),
-			func(b []byte) ([]byte, error) { v, err := decodeQueued(b); return encodeQueued(v), err },
-		},
+		{"queued", encodeQueued(queued{issued: true, own: true, dry: true}), queuedAgain},
 		{
 			"brake", encodeBrake(brakeState{Engaged: true, SinceMillis: 1, HourMillis: -2, Count: 3, Limit: 4}),
 			func(b []byte) ([]byte, error) { v, err := decodeBrake(b); return encodeBrake(v), err },

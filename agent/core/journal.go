@@ -155,5 +155,8 @@ func (s *step) woken() error {
 			return err
 		}
 	}
+	if err := s.repointOn(); err != nil {
+		return err
+	}
 	return journal.Prune(s.tx, s.now-s.cfg.journalKeep().Milliseconds(), journalPruneMax)
 }

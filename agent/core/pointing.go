@@ -4,8 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
@@ -176,27 +174,6 @@ func (s *step) standsFor(p *pact.Pact, system string, key connectors.Key) (id cr
 		return crdt.RecordID{}, err
 	}
 	return id, nil
-}
-
-// repoint has the single links to a record written again: its local record may be
-// another one now. Where the pact has such fields it reads all its registers.
-func (s *step) repoint(p *pact.Pact, id crdt.RecordID) error {
-	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type == pact.TypeLink }) {
-		return nil
-	}
-	var links []crdt.Op
-	err := inbox.Walk(s.tx, p.Name, nil, func(_ []byte, r crdt.Register) error {
-		if f, ok := p.Field(r.Op.Key.Field); ok && f.Type == pact.TypeLink {
-			if v, ok := readable(p, &r); ok && v.Equal(value.Bytes(id[:])) {
-				links = append(links, r.Op)
-			}
-		}
-		return nil
-	})
-	for i := 0; err == nil && i < len(links); i++ { // what is shown becomes an image of nothing
-		err = errors.Join(s.rename(links[i].Key, links[i].ID(), shadow.Version{}), s.lookAgain(links[i].Key))
-	}
-	return err
 }
 
 // here returns the local key of a record that the system still shows, else "".

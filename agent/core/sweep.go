@@ -60,7 +60,8 @@ func (s *step) sweepOn(system string) error {
 	if at.DueMillis > s.now {
 		return nil
 	}
-	if waits, err := s.unanswered(system, at.After); err != nil || waits {
+	patient := s.now-at.DueMillis < s.cfg.sweepRest().Milliseconds() // one record may fail for ever
+	if waits, err := s.unanswered(system, at.After); err != nil || waits && patient {
 		return err
 	}
 	next := rest

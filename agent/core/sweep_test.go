@@ -50,3 +50,16 @@ func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
 		return err
 	})
 }
+
+func TestSweepPassesARecordThatAlwaysFails(t *testing.T) {
+	w, acme, _, keys, _ := three(t)
+	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: keys[0]})
+	acme.edit(keys[2], "title", "behind it")
+	for range 2 {
+		w.now += dayMillis
+		acme.idle(10)
+	}
+	if n := len(acme.pending()); n != 1 {
+		t.Errorf("%d ops after two days", n)
+	}
+}
