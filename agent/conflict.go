@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -85,9 +86,39 @@ func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) 
 			return out, err
 		}
 	}
-	keys, err := a.keys(tx, key)
-	out.Keys = keys
+	var err error
+	if out.OrderUncertain, err = orderUncertain(tx, c); err != nil {
+		return out, err
+	}
+	out.Keys, err = a.keys(tx, key)
 	return out, err
+}
+
+// orderUncertain reports whether each of the two edits may have been the first. Of a winner
+// that was replaced only the journal has the evidence; without it, its stamp counts as exact.
+func orderUncertain(tx store.Tx, c *core.Conflict) (uncertain bool, err error) {
+	var won crdt.Evidence
+	if c.Current.Op.ID() == c.Winner.ID {
+		won = c.Current.Op.Evidence
+	} else {
+		err = journal.Of(tx, c.Loser.Key.Pact, c.Loser.Key.Record, 0, func(l journal.Line) error {
+			if l.Op != c.Winner.ID || l.Evidence.Class == 0 {
+				return nil
+			}
+			won = l.Evidence
+			return store.ErrStop
+		})
+	}
+	return earliestMillis(c.Winner.Stamp, won) <= c.Loser.Stamp.Millis() &&
+		earliestMillis(c.Loser.Stamp, c.Loser.Evidence) <= c.Winner.Stamp.Millis(), err
+}
+
+// earliestMillis is the first time at which an edit may have been made.
+func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
+	if e.Class == crdt.EvidencePoll && e.UncertaintyMillis == 0 {
+		return 0 // nothing is known but when it was found
+	}
+	return stamp.Millis() - int64(e.UncertaintyMillis)
 }
 
 func versionOf(id crdt.OpID, stamp crdt.Stamp, envelope []byte) admin.Version {

@@ -256,6 +256,9 @@ func sentences(w *admin.Why) string {
 		c := &w.Lost[i]
 		fmt.Fprintf(&b, " %s by %s/%s of %s (op %s) lost against %s by %s, made without having seen it; the conflict is %s.",
 			quoted(c.Lost.Value), c.Lost.Site, c.Lost.Agent, c.Lost.At.Format(time.DateTime+" MST"), c.Lost.Op, c.Won.Op, c.Won.Site, c.State)
+		if c.OrderUncertain {
+			b.WriteString(" Their order is uncertain: the edit that lost may have been the later one.")
+		}
 	}
 	for i := range w.Systems {
 		b.WriteString(systemSentence(&w.Systems[i]))

@@ -20,6 +20,9 @@ type Conflict struct {
 	Lost    Version `json:"lost"`
 	Won     Version `json:"won"`     // what it lost to; without a value once that was replaced
 	Current Version `json:"current"` // what stands now
+	// OrderUncertain says that the spans of time overlap in which the two edits may have
+	// been made, so that the one that lost may be the later one.
+	OrderUncertain bool `json:"orderUncertain,omitempty"`
 	// Answered is the op that closed the record.
 	Answered *Version `json:"answered,omitempty"`
 }

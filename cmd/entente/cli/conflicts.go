@@ -159,6 +159,9 @@ func showConflicts(w io.Writer, all []admin.Conflict) error {
 		fmt.Fprintf(w, "%s: record %s (%s) of pact %s, field %s: %s\n", k.Here, k.Record, keysOf(k.Keys), k.Pact, k.Field, stateOf(k))
 		writeVersion(w, "lost", k.Lost)
 		writeVersion(w, "won", k.Won)
+		if k.OrderUncertain {
+			fmt.Fprintln(w, "  order uncertain: the edit that lost may have been the later one")
+		}
 		if k.Current.Op != k.Won.Op {
 			writeVersion(w, "now", k.Current)
 		}

@@ -1,0 +1,48 @@
+package agent
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+)
+
+func TestOrderIsUncertainWhereSpansOverlap(t *testing.T) {
+	const milli = crdt.Stamp(1 << 16)
+	exact := crdt.Evidence{Class: crdt.EvidenceHistory}
+	within := func(millis uint32) crdt.Evidence {
+		return crdt.Evidence{Class: crdt.EvidenceCommit, UncertaintyMillis: millis}
+	}
+	for name, tc := range map[string]struct {
+		lost, won crdt.Evidence // the winner is stamped 100 ms later
+		want      bool
+	}{
+		"both exact":       {exact, exact, false},
+		"just apart":       {exact, within(99), false},
+		"touching":         {exact, within(100), true},
+		"a vague loser":    {within(500), exact, false},
+		"found by looking": {exact, crdt.Evidence{Class: crdt.EvidencePoll}, true},
+	} {
+		key, by := crdt.Key{Pact: "p", Field: "title"}, crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
+		winner := crdt.Register{Op: crdt.Op{Key: key, Author: by, Seq: 2, Stamp: 1100 * milli, Evidence: tc.won}}
+		lost := crdt.NewLost(&crdt.Register{Op: crdt.Op{Key: key, Stamp: 1000 * milli, Evidence: tc.lost}}, &winner)
+		err := store.NewMemory().Update(func(tx store.Tx) error {
+			if got, err := orderUncertain(tx, &core.Conflict{Lost: lost, Current: winner}); err != nil || got != tc.want {
+				t.Errorf("%s: %v, %v", name, got, err)
+			}
+			if err := journal.Add(tx, key.Pact, key.Record, 1, []journal.Line{{What: journal.Edited, Op: winner.Op.ID(), Evidence: tc.won}}); err != nil {
+				return err
+			}
+			got, err := orderUncertain(tx, &core.Conflict{Lost: lost})
+			if got != tc.want {
+				t.Errorf("%s, after the winner was replaced: %v", name, got)
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
