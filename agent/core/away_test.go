@@ -227,6 +227,10 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 			w.now += 1000
 			w.must(s.sys.Edit("jane", key, fields("assignee", "ana@globex.example"), time.Time{}))
 		},
+		"a comment that no clock shows to be later": func(w *world, s *site, key connectors.Key) {
+			_, err := s.sys.AddComment("jane", key, "still burning", false, time.Time{})
+			w.must(err)
+		},
 		"a comment": func(w *world, s *site, key connectors.Key) {
 			w.now += 1000
 			_, err := s.sys.AddComment("jane", key, "still burning", false, time.Time{})
