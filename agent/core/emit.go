@@ -174,7 +174,7 @@ func (s *step) acked(e Acked) error {
 			if !entry.Acked {
 				s.line(e.Pact, entry.Op.Key.Record, journal.Line{What: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
-			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.judged(&entry.Op))
+			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.judged(&entry))
 		case OutcomeRefused:
 			err = s.refused(entry, result.Reason, e.HubMillis)
 		default:

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/threeway"
 	"github.com/entente-sync/entente/crdt"
@@ -73,43 +72,8 @@ func (s *step) decidable(system string, sh *shadow.Record, key crdt.Key) error {
 	return s.look(system, keyItem(sh.Key))
 }
 
-// judged looks again at a field whose own op the hub has judged, if another version
-// stands there: what waited for the verdict goes on.
-func (s *step) judged(op *crdt.Op) error {
-	p := s.cfg.Pacts[op.Key.Pact]
-	if p == nil {
-		return nil
-	}
-	if field, ok := p.Field(op.Key.Field); !ok || byTime(field) {
-		return nil
-	}
-	if want, err := s.desired(op.Key); err != nil || want.Op.ID() == op.ID() {
-		return err
-	}
-	return s.lookAgain(op.Key)
-}
-
 // byTime reports whether the newest edit of a field stands, as the merge has it.
 func byTime(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
-
-// awaits reports whether the version r must not be written yet: the pact has a word
-// on conflicts of this field, and the hub has not judged the edit that people made
-// here.
-func (s *step) awaits(v *view, f crdt.Field, r *crdt.Register) (bool, error) {
-	if field, ok := v.pact.Field(f); !ok || byTime(field) {
-		return false, nil
-	}
-	c, err := s.claim(v.system, v.sh.ID, f)
-	if err != nil || c.Op.IsZero() || c.Op == r.Op.ID() {
-		return false, err
-	}
-	e, waits, err := outbox.Find(s.tx, v.pact.Name, c.Op)
-	if err != nil || !waits {
-		return false, err
-	}
-	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
-	return !e.Acked || e.Offset > feed.Offset, err
-}
 
 // arbitrate answers the conflicts that edits made here have lost, as the pact says.
 // The merge knows none of this: an answer is an op like any other.

@@ -1,6 +1,8 @@
 package core
 
 import (
+	"errors"
+
 	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/crdt"
@@ -57,5 +59,5 @@ func (s *step) append(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) 
 // drop takes an op out of the outbox that the hub will never show.
 func (s *step) drop(e outbox.Entry) error {
 	delete(s.waiting, e.Op.Key.Sibling(""))
-	return outbox.Drop(s.tx, e)
+	return errors.Join(outbox.Drop(s.tx, e), s.judged(&e))
 }

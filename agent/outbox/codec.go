@@ -15,6 +15,9 @@ func putEntry(tx store.Tx, e *Entry) error {
 
 func encodeEntry(e *Entry) []byte {
 	w := pack.NewWriter(version)
+	if e.Awaited {
+		w = pack.NewWriter(awaitedVersion)
+	}
 	w.OpID(e.After)
 	w.Bool(e.Acked)
 	w.Uint(uint64(e.Offset))
@@ -27,13 +30,13 @@ func encodeEntry(e *Entry) []byte {
 }
 
 func decodeEntry(b []byte, at uint64) (Entry, error) {
-	r := pack.NewReader(b, version)
+	r := pack.NewReader(b, awaitedVersion)
 	e := Entry{Position: at, After: r.OpID(), Acked: r.Bool(), Offset: crdt.Offset(r.Uint())}
 	if r.Bool() {
 		base := r.Base()
 		e.Rebase = &base
 	}
-	e.Op = r.Op()
+	e.Op, e.Awaited = r.Op(), len(b) > 0 && b[0] == awaitedVersion
 	return e, r.Close("outbox entry")
 }
 

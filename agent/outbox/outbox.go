@@ -27,6 +27,9 @@ const (
 
 const version = 1
 
+// awaitedVersion is that of an entry which is Awaited; its bytes are otherwise the same.
+const awaitedVersion = 2
+
 // stateVersion 2 has one row in tableAuthor for all ops of an author, and one in
 // tableRecord for those that were said of a record together; 1 had one of each for
 // every op.
@@ -60,6 +63,8 @@ type Entry struct {
 	// Rebase replaces Op.Base should the op ever be made again: the op that it was
 	// made on was refused.
 	Rebase *crdt.Base
+	// Awaited: a write waits for the hub's answer to it.
+	Awaited bool
 }
 
 // Base is what the op would be made on today.
@@ -272,6 +277,12 @@ func Batch(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
 // Ack notes that the hub applied an op, covered by the feed at offset.
 func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
 	e.Acked, e.Offset = true, offset
+	return putEntry(tx, &e)
+}
+
+// Await notes that something waits for the answer to an op.
+func Await(tx store.Tx, e Entry) error {
+	e.Awaited = true
 	return putEntry(tx, &e)
 }
 

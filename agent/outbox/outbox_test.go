@@ -212,7 +212,7 @@ func TestOldBytesStayReadable(t *testing.T) {
 	if err != nil || !bytes.Equal(encodeEntry(&got), encodeEntry(&want)) || *got.Rebase != *want.Rebase || got.Position != 3 {
 		t.Errorf("read %+v (%v)", got, err)
 	}
-	b[0]++
+	b[0] = awaitedVersion + 1
 	if _, err := decodeEntry(b, 3); !errors.Is(err, pack.ErrNewer) {
 		t.Errorf("a newer row: %v", err)
 	}

@@ -6,11 +6,9 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -74,24 +72,8 @@ func (a *agent) loseDisk() {
 	a.replaceDisk(store.NewMemory())
 }
 
-// replaceDisk starts an agent on another store. With the old one go the edits that had lost
-// to a newer version, may be written over for that, and never reached the hub.
+// replaceDisk starts an agent on another store.
 func (a *agent) replaceDisk(with *store.Memory) {
-	a.view(func(tx store.Tx) error {
-		all, err := outbox.List(tx, pactName)
-		for i := range all {
-			op := &all[i].Op
-			stands, _, err := core.Desired(tx, op.Key)
-			if err != nil {
-				return err
-			}
-			_, applied := a.w.hub.stamps[op.ID()]
-			if v, err := crdt.OpenPlain(op.Value); err == nil && !applied && stands.Op.Author.Site != a.site() {
-				a.w.truth.excuse(marker(v))
-			}
-		}
-		return err
-	})
 	a.crashes++
 	a.store = with
 	a.open()
