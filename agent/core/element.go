@@ -29,6 +29,9 @@ type set struct {
 	whole   bool // the system showed it
 	takes   bool // elements can be written without running over others
 	present bool // the pact has an element
+	links   bool // its elements name records
+	// owner is the register that a shown element names by itself. Private ones name none.
+	owner map[string]crdt.Field
 }
 
 // element is one register of a set.
@@ -136,17 +139,15 @@ func (u *unfolded) remembered(v *view) {
 	for _, f := range slices.Sorted(maps.Keys(v.sh.Fields)) {
 		if e := u.element(f); e != nil {
 			text, images := imagesOf(v.sh.Fields[f].Shown[string(f)])
-			if e.was = images; e.text == "" {
+			if e.was = append(e.was, images...); e.text == "" {
 				e.text = text
 			}
 		}
 	}
 }
 
-// read adds the elements that the system shows now, and tells which register each
-// of them names by itself. Private ones name none.
-func (u *unfolded) read(v *view) map[string]crdt.Field {
-	owner := map[string]crdt.Field{}
+// read adds the elements that the system shows now, and notes their owners.
+func (u *unfolded) read(v *view) {
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
 		of := u.sets[name]
 		if len(of.shown) > elementsMax {
@@ -166,10 +167,9 @@ func (u *unfolded) read(v *view) map[string]crdt.Field {
 			f := crdt.ElementField(v.pact.Name, name, text)
 			e := u.element(f)
 			e.text, e.problem = text, problem
-			owner[shown] = f
+			of.owner[shown] = f
 		}
 	}
-	return owner
 }
 
 // match says which shown elements are images of which registers. One that is to be
@@ -177,7 +177,7 @@ func (u *unfolded) read(v *view) map[string]crdt.Field {
 // for it; without any, those that only spell it differently, if we wrote it or the
 // system is known to respell. What nothing else explains belongs to the
 // rest: to those that it was an image of, or else to the one that it names.
-func (u *unfolded) match(owner map[string]crdt.Field, normalises []string) {
+func (u *unfolded) match(normalises []string) {
 	taken, loose := map[string]bool{}, map[string]bool{}
 	each := func(present bool, is func(f crdt.Field, e *element, shown string) bool, mark map[string]bool) {
 		for _, f := range u.fields {
@@ -196,7 +196,7 @@ func (u *unfolded) match(owner map[string]crdt.Field, normalises []string) {
 	free := func(e *element, shown string) bool { return !taken[e.set.local+"\x00"+shown] }
 	was := func(_ crdt.Field, e *element, shown string) bool { return slices.Contains(e.was, shown) }
 	each(true, func(f crdt.Field, e *element, shown string) bool {
-		return owner[shown] == f || was(f, e, shown) || shown == e.form
+		return e.own(f, shown) || was(f, e, shown) && !u.parted(e, shown)
 	}, taken)
 	respelled := func(_ crdt.Field, e *element, shown string) bool {
 		known := e.written || slices.Contains(normalises, e.set.local) && free(e, shown)
@@ -208,7 +208,42 @@ func (u *unfolded) match(owner map[string]crdt.Field, normalises []string) {
 		return (was(f, e, shown) || respelled(f, e, shown)) && free(e, shown)
 	}, loose)
 	maps.Copy(taken, loose)
-	each(false, func(f crdt.Field, e *element, shown string) bool { return owner[shown] == f && free(e, shown) }, loose)
+	each(false, func(f crdt.Field, e *element, shown string) bool { return e.set.owner[shown] == f && free(e, shown) }, loose)
+}
+
+// own reports whether a shown element names the register f of e, or is what is written for it.
+func (e *element) own(f crdt.Field, shown string) bool {
+	return e.set.owner[shown] == f || shown == e.form
+}
+
+// parted reports whether an image that a link had is another's alone, since it has its own.
+func (u *unfolded) parted(e *element, shown string) bool {
+	return e.set.links && slices.Contains(e.set.shown, e.form) && u.needed(e.set, shown)
+}
+
+// needed reports whether a shown element is the own one of any that is to be shown.
+func (u *unfolded) needed(of *set, shown string) bool {
+	if e := u.elements[of.owner[shown]]; e != nil && e.present {
+		return true
+	}
+	return slices.ContainsFunc(u.fields, func(f crdt.Field) bool {
+		e := u.elements[f]
+		return e != nil && e.set == of && e.present && e.form == shown
+	})
+}
+
+// astray returns the images of an element of a set<link> that name another record: one
+// that was the same when they were written.
+func astray(b Binding, f crdt.Field) []string {
+	u, ok := b.(*unfolded)
+	if !ok {
+		return nil
+	}
+	e := u.elements[f]
+	if e == nil || !e.set.links || !e.present {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(e.images), func(shown string) bool { return e.own(f, shown) })
 }
 
 // alike reports whether two elements differ only in what systems commonly change:

@@ -117,7 +117,7 @@ func (s *step) wanted(v *view, f crdt.Field) (w intentField, ok bool, err error)
 	if code != "" {
 		return w, false, park(code, message, false)
 	}
-	if now, problem := b.Get(f, shown); problem == nil && now.Equal(val) {
+	if now, problem := b.Get(f, shown); problem == nil && now.Equal(val) && len(astray(b, f)) == 0 {
 		return w, false, errors.Join(s.adopt(v, f, shown, &r), s.arrived(v, f)) // keep if equivalent
 	}
 	writes, problem := b.Put(f, val, v.rec.Fields)

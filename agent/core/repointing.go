@@ -24,7 +24,7 @@ const (
 	repointLinksMax = 8
 )
 
-// repointing is the search of all registers of a pact for the single links to a record.
+// repointing is the search of all registers of a pact for the links to a record.
 type repointing struct {
 	Pact   crdt.Pact
 	Record crdt.RecordID
@@ -49,10 +49,10 @@ func decodeRepointing(b []byte) (repointing, error) {
 	return at, r.Close("repointing")
 }
 
-// repoint has the single links to a record written again: its local record may be another
+// repoint has the links to a record written again: its local record may be another
 // one now. They may be more than a transaction takes, so that later steps do it.
 func (s *step) repoint(p *pact.Pact, id crdt.RecordID) error {
-	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type == pact.TypeLink }) {
+	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsLink() }) {
 		return nil
 	}
 	s.emit(Wake{AtMillis: s.now})
@@ -93,14 +93,14 @@ func (s *step) linksTo(p *pact.Pact, at repointing) (links []crdt.Op, next strin
 	if at.From != "" {
 		from = []byte(at.From)
 	}
-	reads := 0
+	reads, single, element := 0, value.Bytes(at.Record[:]), crdt.Present(at.Record.String())
 	err = inbox.Walk(s.tx, p.Name, from, func(key []byte, r crdt.Register) error {
 		if reads++; reads > repointReadsMax || len(links) == repointLinksMax {
 			next = string(key)
 			return store.ErrStop
 		}
-		if f, ok := p.Field(r.Op.Key.Field); ok && f.Type == pact.TypeLink {
-			if v, ok := readable(p, &r); ok && v.Equal(value.Bytes(at.Record[:])) {
+		if f, ok := p.Behind(r.Op.Key.Field); ok && f.Type.IsLink() {
+			if v, ok := readable(p, &r); ok && (v.Equal(single) || v.Equal(element)) {
 				links = append(links, r.Op)
 			}
 		}

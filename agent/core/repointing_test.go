@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -14,11 +15,7 @@ import (
 func TestLinksAreRepointedInParts(t *testing.T) {
 	const children = 30
 	w, acme, globex, keys, twins := three(t)
-	for _, s := range w.sites {
-		p := *s.cfg.Pacts["ops"]
-		p.Merges = []crdt.Site{"acme", "globex"}
-		s.cfg.Pacts["ops"] = &p
-	}
+	w.joinable()
 	one, two, follower := acme.recordOf(keys[0]), acme.recordOf(keys[1]), 1
 	if slices.Compare(one[:], two[:]) > 0 {
 		follower = 0
@@ -49,4 +46,69 @@ func TestLinksAreRepointedInParts(t *testing.T) {
 	if tied != children {
 		t.Errorf("%d of %d links name the record that was told apart", tied, children)
 	}
+}
+
+// joinable lets both sites merge records.
+func (w *world) joinable() {
+	for _, s := range w.sites {
+		s.cfg.Pacts["ops"].Merges = []crdt.Site{"acme", "globex"}
+	}
+}
+
+func (s *site) blocksOnly(key connectors.Key, want ...connectors.Key) {
+	s.w.t.Helper()
+	got := s.blocks(key)
+	if len(got) != len(want) || slices.ContainsFunc(want, func(k connectors.Key) bool { return !slices.Contains(got, string(k)) }) {
+		s.w.fatalf("%s: %s blocks %v, want %v", s.name, key, got, want)
+	}
+}
+
+func TestElementsAreRepointed(t *testing.T) {
+	for name, tc := range map[string]struct{ both, flying bool }{
+		"alone": {}, "beside the leader": {both: true}, "while it is written": {flying: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, keys, twins := three(t)
+			w.joinable()
+			one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
+			if slices.Compare(one[:], two[:]) < 0 { // the follower first
+				slices.Reverse(keys[:2])
+				slices.Reverse(twins[:2])
+			}
+			acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two})
+			w.rest()
+			n := 1
+			if tc.both {
+				n = 2
+			}
+			acme.block(keys[2], keys[:n]...)
+			acme.observe(keys[2])
+			for acme.publish() {
+				continue
+			}
+			if globex.untilWrite(twins[2]); !tc.flying {
+				w.rest()
+				globex.blocksOnly(twins[2], twins[1])
+			}
+			globex.step(core.Merged{NowMillis: globex.clock(), Pact: "ops", One: one, Two: two, Apart: true})
+			w.rest()
+			acme.blocksOnly(keys[2], keys[:n]...)
+			globex.blocksOnly(twins[2], twins[:n]...)
+			globex.block(twins[2], twins[1:n]...) // each stands for itself again
+			w.rest()
+			acme.blocksOnly(keys[2], keys[1:n]...)
+			if len(w.hub.lost)+len(acme.holds())+len(globex.holds()) > 0 {
+				t.Errorf("conflicts %v, holds %v and %v", w.hub.lost, acme.holds(), globex.holds())
+			}
+		})
+	}
+}
+
+func TestTwoSetsShowTheSameElement(t *testing.T) {
+	w, acme, globex, keys, twins := three(t)
+	acme.block(keys[0], keys[1])
+	acme.tag(keys[0], string(keys[1]))
+	w.rest()
+	globex.blocksOnly(twins[0], twins[1])
+	globex.tagged(twins[0], string(keys[1]))
 }

@@ -36,14 +36,15 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 	s.point(v, id)
 	u := &unfolded{Binding: v.sys.Binding, sys: v.sys, rec: v.rec, elements: map[crdt.Field]*element{}, sets: map[crdt.Field]*set{}}
 	for _, f := range v.sys.Binding.Fields() {
-		if field, ok := v.pact.Field(f); !ok || !field.Type.IsSet() {
+		field, ok := v.pact.Field(f)
+		if !ok || !field.Type.IsSet() {
 			u.fields = append(u.fields, f)
 			continue
 		}
 		local := u.Binding.Locals(f)[0]
 		shown, whole := v.rec.Fields[local]
 		u.sets[f] = &set{
-			name: f, local: local, shown: textsOf(shown), whole: whole,
+			name: f, local: local, shown: textsOf(shown), whole: whole, links: field.Type.IsLink(), owner: map[string]crdt.Field{},
 			takes: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
 		}
 	}
@@ -54,9 +55,9 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 		return err
 	}
 	u.remembered(v)
-	owner := u.read(v)
+	u.read(v)
 	u.fields = append(u.fields, slices.Sorted(maps.Keys(u.elements))...)
-	u.match(owner, v.sys.Capabilities.Normalises)
+	u.match(v.sys.Capabilities.Normalises)
 	slices.Sort(u.fields)
 	v.rec, v.sys = u.show(v.sys.Capabilities)
 	return nil
@@ -89,6 +90,8 @@ func (s *step) awaited(u *unfolded, v *view, id crdt.RecordID) error {
 			e.written = in.State == stateDone || in.Kind == connectors.WriteCreate
 			if text, forms := imagesOf(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
 				e.text, e.form = text, forms[0]
+			} else if e.set.links { // its record may have another key by now
+				e.was = forms
 			}
 		}
 	}
@@ -116,6 +119,11 @@ func fold(v *view, w *connectors.Write) (replaces bool) {
 		}
 		if _, forms := imagesOf(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
+			for _, shown := range astray(u, crdt.Field(name)) {
+				if !u.needed(e.set, shown) {
+					d.Remove = append(d.Remove, shown)
+				}
+			}
 		} else {
 			d.Remove = append(d.Remove, e.images...)
 		}
