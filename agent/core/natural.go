@@ -148,7 +148,7 @@ func (s *step) meant(v *view, own crdt.RecordID) (id crdt.RecordID, known bool, 
 // vanished reports whether the local record of a link is known to be gone.
 func (s *step) vanished(system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := s.holdOf(system, sh.ID, "")
-	return sh.Detached || ok && h.Code == codeGone, err
+	return sh.Detached || ok && (h.Code == codeGone || h.Code == codeMoving), err
 }
 
 // meetKey ties a local record to the record of the pact that has its natural key.

@@ -198,6 +198,9 @@ func (s *step) present(v *view) error {
 	}
 	at := millis(v.rec.Updated)
 	v.restored = v.sh.Detached && (at == 0 || at >= v.sh.Updated) // else an answer from before
+	if h.Code == codeMoving {                                     // restored, or an answer from before, after which no listing tells the delete again
+		return errors.Join(s.free(v.system, v.sh.ID, ""), s.later(v.system, keyItem(v.sh.Key), 0, v.sys.Capabilities.StaleMax))
+	}
 	if slices.Contains([]string{codeGone, codeDenied, codeDeletedHere, codeWrite, BrakeDeleteOut.Code()}, h.Code) {
 		return s.free(v.system, v.sh.ID, "")
 	}
@@ -217,7 +220,7 @@ const (
 )
 
 // deletedHere acts on positive evidence of a local deletion: it travels where the
-// pact grants it, naming what this system showed of each field.
+// pact grants it.
 func (s *step) deletedHere(v *view) error {
 	if err := s.moot(v); err != nil {
 		return err
@@ -236,14 +239,17 @@ func (s *step) deletedHere(v *view) error {
 		return err
 	} else if ok { // the thing lives on under another local key
 		v.sh.Detached = true
-		return s.look(v.system, keyItem(key))
+		return errors.Join(s.unheld(v.system, v.sh.ID, codeMoving), s.look(v.system, keyItem(key)))
 	}
 	if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
 		v.sh.Detached = true
-		return errors.Join(s.unheld(v.system, v.sh.ID, BrakeDeleteOut.Code()), s.passedBy(v.system, v.sh.ID, ""))
+		return errors.Join(s.unheld(v.system, v.sh.ID, BrakeDeleteOut.Code()), s.unheld(v.system, v.sh.ID, codeMoving), s.passedBy(v.system, v.sh.ID, ""))
 	}
 	granted := v.pact.MayDelete(s.cfg.Site)
 	if granted {
+		if waits, err := s.moving(v); err != nil || waits {
+			return err
+		}
 		if stopped, err := s.braked(BrakeDeleteOut, Hold{
 			System: v.system, Record: v.sh.ID, Key: v.sh.Key, Outgoing: true, Version: life.Op.ID(),
 			Message: "more records were deleted here within an hour than the brake lets travel",
@@ -258,6 +264,11 @@ func (s *step) deletedHere(v *view) error {
 			Message: "the record was deleted here; the pact does not let that travel",
 		})
 	}
+	return s.sayDeleted(v, &life)
+}
+
+// sayDeleted says that a record is deleted, naming what this system showed of each field.
+func (s *step) sayDeleted(v *view, life *crdt.Register) error {
 	seen := map[crdt.Field]crdt.Base{}
 	for name, f := range v.sh.Fields {
 		if f.Version.ID.IsZero() {
@@ -275,7 +286,7 @@ func (s *step) deletedHere(v *view) error {
 		}
 		seen[name] = version.Base()
 	}
-	version, err := s.versionOf(&life)
+	version, err := s.versionOf(life)
 	if err != nil {
 		return err
 	}

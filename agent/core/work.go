@@ -22,8 +22,9 @@ const (
 
 const workVersion = 1
 
-// systemVersion 2 knows whether the system was surveyed, 3 whether links were read.
-const systemVersion = 3
+// systemVersion 2 knows whether the system was surveyed, 3 whether links were read, 4 which
+// listing was worked off.
+const systemVersion = 4
 
 // startedMax bounds what one step starts by itself, so that a long feed slice
 // does not make one long transaction.
@@ -85,6 +86,9 @@ type systemState struct {
 	Surveyed bool
 	// Sealed: the pact ties records to local keys that this store cannot read.
 	Sealed bool
+	// WorkedMillis is a ListedMillis whose unknown records were all looked at; SearchedMillis
+	// is when that was last asked. See workedOff.
+	WorkedMillis, SearchedMillis int64
 }
 
 func encodeSystem(st systemState) []byte {
@@ -96,6 +100,8 @@ func encodeSystem(st systemState) []byte {
 	w.Int(st.ListedMillis)
 	w.Bool(st.Surveyed)
 	w.Bool(st.Sealed)
+	w.Int(st.WorkedMillis)
+	w.Int(st.SearchedMillis)
 	return w.Bytes()
 }
 
@@ -111,6 +117,9 @@ func decodeSystem(b []byte) (systemState, error) {
 	}
 	if len(b) > 0 && b[0] > 2 {
 		st.Sealed = r.Bool()
+	}
+	if len(b) > 0 && b[0] > 3 {
+		st.WorkedMillis, st.SearchedMillis = r.Int(), r.Int()
 	}
 	return st, r.Close("system state")
 }
