@@ -48,11 +48,11 @@ func (v *view) edited(f crdt.Field, shown tuple) moment {
 	return editMoment(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), shown, before)
 }
 
-// ripe returns when the fields of an unlinked record will have stood for their settle
+// ripe returns when some fields of an unlinked record will have stood for their settle
 // times, by what its system tells. A time that lies further ahead than that tells nothing.
-func (s *step) ripe(v *view) (dueMillis int64) {
+func (s *step) ripe(v *view, fields []crdt.Field) (dueMillis int64) {
 	b := v.sys.Binding
-	for _, f := range b.Fields() {
+	for _, f := range fields {
 		settle := b.Settle(f).Milliseconds()
 		if settle == 0 {
 			continue

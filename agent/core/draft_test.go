@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // pass lets both agents work for some seconds of the world's clock.
@@ -79,4 +80,45 @@ func TestDraftMeetsAnEdit(t *testing.T) {
 			t.Errorf("lost: %v", got)
 		}
 	})
+}
+
+// settling is keyedBinding with one field that settles for 30 s.
+type settling struct {
+	keyedBinding
+	field crdt.Field
+}
+
+func (b settling) Settle(f crdt.Field) time.Duration {
+	if f == b.field {
+		return 30 * time.Second
+	}
+	return 0
+}
+
+func TestRecoveryWaitsForNoSettleTime(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	acme.bound(settling{field: "title"})
+	a := acme.thing("k1", "one")
+	w.rest()
+	acme.edit(a, "title", "two")
+	globex.edit("1", "description", "burns")
+	acme.forget()
+	w.pass(5)
+	acme.shows(a, "description", "burns")
+	globex.shows("1", "title", "two")
+}
+
+func TestHalfTypedKeyMeetsNothing(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	acme.bound(settling{field: "sku"})
+	b, a := globex.thing("k1", "theirs"), acme.thing("k1", "mine")
+	globex.observe(b)
+	for globex.publish() || acme.feed() {
+		continue
+	}
+	w.pass(5)
+	acme.edit(a, "assignee", "k12")
+	w.pass(60)
+	globex.shows(b, "title", "theirs")
+	globex.shows(b, "assignee", "k1")
 }

@@ -57,10 +57,17 @@ func (s *step) admit(v *view) error {
 		return err
 	}
 	in, problem := v.sys.Binding.Enters(v.rec.Fields)
-	if due := s.ripe(v); in && due > s.now && !v.rec.CreatedBy.Self {
-		return errors.Join(s.stranger(v, false), s.lookAt(v.system, keyItem(v.rec.Key), due))
+	unripe := func(fields []crdt.Field) (bool, error) {
+		due := s.ripe(v, fields)
+		if !in || due <= s.now || v.rec.CreatedBy.Self {
+			return false, nil
+		}
+		return true, errors.Join(s.stranger(v, false), s.lookAt(v.system, keyItem(v.rec.Key), due))
 	}
 	if known && in && problem == nil {
+		if waits, err := unripe(v.pact.Key); waits { // half a key may name another thing
+			return err
+		}
 		return s.meetKey(v, id)
 	}
 	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
@@ -73,6 +80,9 @@ func (s *step) admit(v *view) error {
 	}
 	if !known && !life.IsZero() && (in || !untied(&tied)) {
 		return s.rejoin(v, id)
+	}
+	if waits, err := unripe(v.sys.Binding.Fields()); waits {
+		return err
 	}
 	if err := s.stranger(v, !in || problem != nil); err != nil {
 		return err
