@@ -28,7 +28,7 @@ var brakeSays = map[core.BrakeKind]brakeWords{
 	},
 	core.BrakeChangeOut: {
 		"edits made here", "travel as edits; an edit made elsewhere since is a conflict and kept",
-		"given up: what the pact has is written over them here",
+		"given up: what the pact has is written over them here; comments stay at home",
 	},
 	core.BrakeDeleteIn: {
 		"deletions made elsewhere", "carried out here, as the binding says", "the records live on here alone: nothing travels to them or from them",

@@ -111,13 +111,15 @@ func (s *step) handled(e Handled) error {
 
 // skip follows a person's word on a hold: with Skip it is given up, else it is known.
 func (s *step) skip(h *Hold, e Handled) error {
-	switch kind, _ := kindOf(h); {
-	case e.Skip && kind == BrakeDeleteOut:
+	kind, _ := kindOf(h)
+	entry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // of a log: only its hold keeps that delete at home
+	switch {
+	case e.Skip && kind == BrakeDeleteOut && !entry:
 		return s.detach(h)
 	case e.Skip && (kind == BrakeDeleteIn || h.Code == codeDeletedThere):
 		return s.keepHere(h)
 	}
-	if !e.Skip || !h.Outgoing || h.Version.IsZero() {
+	if !e.Skip || !h.Outgoing || h.Version.IsZero() || entry {
 		w := Word{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
 		if err := s.tx.Set(wordKey(h.System, h.Record, h.Field), encodeWord(w)); err != nil {
 			return err

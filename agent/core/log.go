@@ -124,7 +124,6 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return nil
 	}
-	s.saidBytes += len(c.Body) + opBytes
 	child := s.entryID(v.system, v.sh.Key, rule.Log(), c.Key)
 	at := v.childKey(rule.Field(), child, pact.FieldEntry)
 	had, err := s.desired(at)
@@ -132,6 +131,14 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 		return err
 	}
 	content := saidOf(rule, c)
+	val := wholeEntry(v, field, c, content)
+	unfit := pact.CheckValue(field, val)
+	if had.IsZero() && problem == nil && unfit == nil {
+		if stopped, err := s.newEntryBraked(v, rule, c, child); err != nil || stopped {
+			return err
+		}
+	}
+	s.saidBytes += len(c.Body) + opBytes
 	when := moment{at: c.At, class: crdt.EvidenceHistory}
 	live := draft{key: at.Sibling(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, when: when, ahead: v.ahead}
 	if !had.IsZero() { // said before by a newer copy of this store, perhaps half
@@ -147,9 +154,8 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if problem != nil {
 		return s.holdEntry(v, rule, child, problem.Code, problem.Message, problem.Keep)
 	}
-	val := wholeEntry(v, field, c, content)
-	if err := pact.CheckValue(field, val); err != nil {
-		return s.holdEntry(v, rule, child, pact.ReasonValue, err.Error(), false)
+	if unfit != nil {
+		return s.holdEntry(v, rule, child, pact.ReasonValue, unfit.Error(), false)
 	}
 	if _, ok, err := s.say(draft{key: at, value: val, system: v.system, when: when, ahead: v.ahead}); err != nil || !ok {
 		return err

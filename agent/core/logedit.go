@@ -104,6 +104,9 @@ func (s *step) amend(v *view, rule LogRule, c *connectors.Entry, e *entry, conte
 		if err := pact.CheckValue(field, val); err != nil {
 			return false, s.holdEntry(v, rule, e.child, pact.ReasonValue, err.Error(), false)
 		}
+		if stopped, err := s.entryBrakedOut(v, rule, e.child); err != nil || stopped {
+			return false, err
+		}
 		s.saidBytes += len(c.Body) + opBytes
 		if ok, err := s.sayEntry(v, &was, val, when); err != nil || !ok {
 			return false, err

@@ -21,7 +21,7 @@ func (s *step) reconcileLogs(v *view) error {
 			return err
 		}
 		for i := range known {
-			if opened, err := s.reconcileEntry(v, rule, &known[i]); err != nil || opened {
+			if last, err := s.reconcileEntry(v, rule, &known[i]); err != nil || last {
 				return err
 			}
 		}
@@ -29,8 +29,9 @@ func (s *step) reconcileLogs(v *view) error {
 	return nil
 }
 
-// reconcileEntry opens the write that one entry needs, if any.
-func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (opened bool, err error) {
+// reconcileEntry opens the write that one entry needs, if any; last says that no other
+// entry has its turn in this step.
+func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (last bool, err error) {
 	tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
 	if err != nil {
 		return false, err
@@ -64,6 +65,12 @@ func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (opened bool, err
 		if here, err := s.fetched(v, rule, e); err != nil || !here {
 			return false, err
 		}
+	}
+	if stopped, err := s.entryBrakedIn(v, e, w.Kind); err != nil || stopped {
+		if s.saidBytes > saidBytesMax { // the rest in a transaction of its own
+			return true, errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
+		}
+		return false, err
 	}
 	in := &intent{
 		Kind: w.Kind, Record: v.sh.ID, Child: e.child, Key: v.rec.Key, Revision: v.rec.Revision,
@@ -148,7 +155,7 @@ func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
 // settledEntry ends a write to a log that happened.
 func (s *step) settledEntry(v *view, in *intent) error {
 	s.emit(Notice{Kind: NoticeEntry, System: v.system, Pact: v.pact.Name, Record: in.Child})
-	return errors.Join(s.free(v.system, in.Child, ""), s.spent(v.system, in), s.settled(v.system, in))
+	return errors.Join(s.free(v.system, in.Child, ""), s.passedBy(v.system, in.Child, ""), s.spent(v.system, in), s.settled(v.system, in))
 }
 
 // settleAppend looks for the entry that a write was to append.
