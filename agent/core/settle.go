@@ -249,6 +249,19 @@ func (s *step) unproven(v *view, f crdt.Field, w intentField, shown, want tuple)
 	return nil
 }
 
+// echoed returns next, the shadow of an edit, with the pair that unproven noted if the edit
+// is that read-back. Only of free text: among few values a person may well choose one twice.
+func echoed(v *view, f crdt.Field, next shadow.Field) shadow.Field {
+	was := v.sh.Fields[f]
+	if was.EchoShown == "" || was.EchoShown != digest(next.Shown) {
+		return next
+	}
+	if field, ok := v.pact.Field(f); ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText) {
+		next.EchoWritten, next.EchoShown = was.EchoWritten, was.EchoShown
+	}
+	return next
+}
+
 func digest(t tuple) string {
 	w := pack.NewWriter(1)
 	w.Values(t)

@@ -4,7 +4,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -41,7 +40,7 @@ func TestBeatenEditGivesWayWhenAnswered(t *testing.T) {
 	for acme.feed() || acme.work() {
 		continue
 	}
-	acme.step(core.Acked{NowMillis: acme.clock(), HubMillis: w.now, Pact: "ops", Epoch: w.hub.epoch, Results: []core.OpResult{result}})
+	acme.answered(result)
 	for acme.work() {
 		continue
 	}

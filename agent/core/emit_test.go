@@ -1,0 +1,89 @@
+package core_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// answered gives the agent the hub's answer to one op.
+func (s *site) answered(r core.OpResult) {
+	s.step(core.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch, Results: []core.OpResult{r}})
+}
+
+func TestOpOnARefusedOneMovesToItsBase(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	stood := acme.register(a, "title").Op.ID()
+	w.ahead, w.hub.drift = 60_000, 5000
+	for _, title := range []string{"one", "two"} {
+		acme.edit(a, "title", title)
+		acme.observe(a)
+	}
+	w.rest()
+	globex.shows(b, "title", "two")
+	if pred := acme.register(a, "title").Op.Base.Pred; pred != stood {
+		t.Errorf("it was made on %s, want %s", pred, stood)
+	}
+}
+
+func TestEditInDoubtNamesNoPred(t *testing.T) {
+	_, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
+	acme.edit(a, "title", "theirs")
+	acme.tell(a)
+	globex.untilWrite(b)
+	globex.edit(b, "title", "before or after the write")
+	globex.open()
+	globex.w.rest()
+	if op := globex.register(b, "title").Op; op.Author.Site != "globex" || !op.Base.Pred.IsZero() {
+		t.Errorf("%s stands, made on %s", op.ID(), op.Base.Pred)
+	}
+}
+
+func TestGapIsSentAgain(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.edit(a, "title", "scanner", "description", "burns")
+	acme.observe(a)
+	second := acme.pending()[1] // the first is lost on its way
+	acme.sent = second.Position + 1
+	acme.answered(w.hub.publish(second, w.now))
+	w.rest()
+	globex.shows(b, "description", "burns")
+	globex.shows(b, "title", "scanner")
+}
+
+func TestReleasedEditIsSaidAgain(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.edit(a, "title", "refused once")
+	acme.observe(a)
+	op := acme.pending()[0].Op
+	w.hub.authors[op.Author], w.hub.refused[op.ID()] = op.Seq, "pact.writer"
+	w.rest()
+	globex.shows(b, "title", "printer")
+	acme.retry("title")
+	w.rest()
+	globex.shows(b, "title", "refused once")
+}
+
+// What waits in the outbox counts as said: going back to what the hub has is an edit.
+func TestOwnPendingOpCounts(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	acme := w.sites[0]
+	a := acme.thing("", "printer")
+	acme.observe(a)
+	for acme.publish() || acme.feed() {
+		continue
+	}
+	for _, title := range []string{"scanner", "printer"} {
+		acme.edit(a, "title", title)
+		acme.observe(a)
+	}
+	for acme.publish() {
+		continue
+	}
+	if v, err := crdt.OpenPlain(acme.register(a, "title").Op.Value); err != nil || v.AsText() != "printer" {
+		t.Errorf("the hub has %s, %v", v, err)
+	}
+}

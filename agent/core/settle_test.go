@@ -1,0 +1,56 @@
+package core_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// meddling is a connector that has a word on each write before it is made.
+type meddling struct {
+	connectors.Connector
+	before func(*connectors.Write) error
+}
+
+func (m meddling) Write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	if err := m.before(&w); err != nil {
+		return connectors.Receipt{}, err
+	}
+	return m.Connector.Write(ctx, w)
+}
+
+func TestNamelessRefusalIsTriedFieldByField(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	refusals := 0
+	globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+		if _, named := write.Fields["description"]; !named {
+			return nil
+		}
+		if refusals++; refusals > 2 {
+			t.Fatal("what was refused is tried again and again")
+		}
+		return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write"}
+	}}
+	acme.edit(a, "title", "scanner", "description", "burns")
+	w.rest()
+	globex.shows(b, "title", "scanner")
+	if h := globex.holds(); len(h) != 1 || h["description"].Code != "system.invalid" {
+		t.Errorf("holds %+v", h)
+	}
+}
+
+func TestRepeatedPairIsAnEcho(t *testing.T) {
+	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History, c.WriteRevision = false, false })
+	globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+		write.Fields = map[string]value.Value{"title": value.Text("scan")}
+		return nil
+	}}
+	for _, want := range []string{"scan", "scanner"} { // the first time it may be a person's
+		acme.edit(a, "title", "scanner")
+		w.rest()
+		acme.shows(a, "title", want)
+		globex.shows(b, "title", "scan")
+	}
+}
