@@ -163,7 +163,7 @@ func memoryOf(t *testing.T, n, acked int) memory {
 				Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
 				Stamp: crdt.StampOf(1000, uint16(i)), Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, PactVersion: 1,
 				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
-			}, nil)
+			}, 0, nil)
 			if err != nil {
 				return err
 			}

@@ -72,13 +72,14 @@ func (a *Agent) Status() (admin.Status, error) {
 	return status, err
 }
 
-// lag is how long ago the oldest edit was made that the hub has not taken.
+// lag is how long the oldest op that the hub has not taken has waited here. The age
+// of the edit says nothing: a backfill brings edits of years ago.
 func (a *Agent) lag(tx store.Tx, name crdt.Pact) (time.Duration, error) {
 	first, err := outbox.Batch(tx, name, 0, 1)
 	if err != nil || len(first) == 0 {
 		return 0, err
 	}
-	return max(a.config.Now().Sub(first[0].Op.Stamp.Time()), 0), nil
+	return max(a.config.Now().Sub(time.UnixMilli(first[0].SinceMillis)), 0), nil
 }
 
 func (a *Agent) systemStatus(tx store.Tx, s *System) (admin.SystemStatus, error) {

@@ -33,7 +33,7 @@ type PactStatus struct {
 	Cursor  uint64 `json:"cursor"`
 	Head    uint64 `json:"head"`
 	Outbox  uint64 `json:"outbox"` // ops that the feed does not cover yet
-	// LagSeconds is how long ago the oldest edit was made that the hub has not taken.
+	// LagSeconds is how long the first edit that the hub has not taken has waited in the agent.
 	LagSeconds float64 `json:"lagSeconds"`
 	// Conflicts are the edits that lost and that nobody who saw them has answered, as
 	// far as the feed was read.

@@ -143,8 +143,8 @@ func (s *step) counted(system string, kind BrakeKind, st *brakeState) (stops boo
 	return false, s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
-// limit is how much of a kind may pass in an hour. The records are counted once an
-// hour, and only if it depends on them.
+// limit is how much of a kind may pass in an hour. Where that depends on the number of
+// records, it is fixed for the hour.
 func (s *step) limit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
 	switch set := s.cfg.Systems[system].Brakes[kind]; {
 	case set < 0:

@@ -69,7 +69,7 @@ func (s *step) opened(e Opened) error {
 		if err := s.jobReopened(system); err != nil {
 			return err
 		}
-		if err := errors.Join(s.reissue(system), s.reissue(filesOf(system))); err != nil {
+		if err := errors.Join(s.reissue(system), s.reissue(filesOf(system)), shadow.KeepCount(s.tx, system)); err != nil {
 			return err
 		}
 		open, err := s.intents(system)

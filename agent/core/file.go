@@ -184,11 +184,11 @@ func (s *step) scheduleFiles(system string) error {
 		if err != nil || st.InFlight >= filesInFlightMax {
 			return err
 		}
-		it, due, ok, err := s.next(list)
+		it, due, ok, err := s.next(tableDue, list)
 		if err != nil || !ok {
 			return err
 		}
-		if due > s.now && due <= s.now+dueMax.Milliseconds() {
+		if s.putOff(due) {
 			s.emit(Wake{AtMillis: due})
 			return nil
 		}

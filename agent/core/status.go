@@ -25,25 +25,20 @@ func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
 	return st.Cursor, err
 }
 
-// StatusOf counts what a system waits for. It reads every row that it counts.
+// StatusOf counts what a system waits for. It reads the open writes, and three rows.
 func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	err = tx.Scan(pack.Key(tableWork, filesOf(system)), nil, func(_, _ []byte) error {
-		st.Files++
-		return nil
-	})
+	files, err := systemOf(tx, filesOf(system))
 	if err != nil {
 		return st, err
 	}
-	err = tx.Scan(pack.Key(tableWork, system), nil, func(_, _ []byte) error {
-		st.Reads++
-		return nil
-	})
+	records, err := systemOf(tx, system)
 	if err != nil {
 		return st, err
 	}
+	st.Files, st.Reads = files.Items, records.Items
 	err = tx.Scan(pack.Key(tableIntent, system), nil, func(_, b []byte) error {
 		in, err := decodeIntent(b)
 		if err != nil {

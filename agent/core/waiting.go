@@ -49,7 +49,7 @@ func (s *step) waitingOf(record crdt.Key) ([]crdt.Op, error) {
 
 // append puts an op at the end of the outbox: see outbox.Append.
 func (s *step) append(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
-	op, err := outbox.Append(s.tx, op, finish)
+	op, err := outbox.Append(s.tx, op, s.now, finish)
 	if ops, known := s.waiting[op.Key.Sibling("")]; known && err == nil {
 		s.waiting[op.Key.Sibling("")] = append(ops, op)
 	}

@@ -15,15 +15,17 @@ import (
 )
 
 const (
-	tableSystem = 's' // system -> systemState
-	tableWork   = 'w' // system, item -> work
-	tableDue    = 'q' // system, due time, item -> nothing
+	tableSystem  = 's' // system -> systemState
+	tableWork    = 'w' // system, item -> work
+	tableDue     = 'q' // system, due time, item -> nothing
+	tableBacklog = 'Q' // the same for work that is Behind
 )
 
-const workVersion = 1
+// workVersion 2 knows the backlog.
+const workVersion = 2
 
 // systemVersion 2 knows whether the system was surveyed, 3 whether links were read, 4 which
-// listing was worked off.
+// listing was worked off and how much work there is.
 const systemVersion = 4
 
 // startedMax bounds what one step starts by itself, so that a long feed slice
@@ -70,6 +72,7 @@ type work struct {
 	// since; its answer is not looked at.
 	Void     bool
 	Attempts uint64
+	Behind   bool // it waits in the backlog
 }
 
 // systemState is what the agent remembers of one system as a whole.
@@ -89,6 +92,9 @@ type systemState struct {
 	// WorkedMillis is a ListedMillis whose unknown records were all looked at; SearchedMillis
 	// is when that was last asked. See workedOff.
 	WorkedMillis, SearchedMillis int64
+	// Items counts the rows of work; Overtaken how many went before the backlog since it
+	// had its turn.
+	Items, Overtaken int
 }
 
 func encodeSystem(st systemState) []byte {
@@ -102,6 +108,8 @@ func encodeSystem(st systemState) []byte {
 	w.Bool(st.Sealed)
 	w.Int(st.WorkedMillis)
 	w.Int(st.SearchedMillis)
+	w.Int(int64(st.Items))
+	w.Int(int64(st.Overtaken))
 	return w.Bytes()
 }
 
@@ -120,6 +128,7 @@ func decodeSystem(b []byte) (systemState, error) {
 	}
 	if len(b) > 0 && b[0] > 3 {
 		st.WorkedMillis, st.SearchedMillis = r.Int(), r.Int()
+		st.Items, st.Overtaken = int(r.Int()), int(r.Int())
 	}
 	return st, r.Close("system state")
 }
@@ -153,12 +162,16 @@ func encodeWork(k work) []byte {
 	w.Bool(k.Again)
 	w.Bool(k.Void)
 	w.Uint(k.Attempts)
+	w.Bool(k.Behind)
 	return w.Bytes()
 }
 
 func decodeWork(b []byte) (work, error) {
 	r := pack.NewReader(b, workVersion)
 	k := work{DueMillis: r.Int(), Issued: r.Bool(), Again: r.Bool(), Void: r.Bool(), Attempts: r.Uint()}
+	if len(b) > 0 && b[0] > 1 {
+		k.Behind = r.Bool()
+	}
 	return k, r.Close("work")
 }
 
@@ -171,21 +184,31 @@ func (s *step) work(system string, it item) (work, bool, error) {
 	return k, err == nil, err
 }
 
-func dueKey(system string, dueMillis int64, it item) []byte {
-	return pack.Key(tableDue, system, pack.Ordered(uint64(max(dueMillis, 0))), it.String())
+func dueKey(system string, k *work, it item) []byte {
+	table := byte(tableDue)
+	if k.Behind {
+		table = tableBacklog
+	}
+	return pack.Key(table, system, pack.Ordered(uint64(max(k.DueMillis, 0))), it.String())
 }
 
 // putWork replaces the work of an item; had is what was stored before, if any.
 func (s *step) putWork(system string, it item, had *work, k *work) error {
 	var errs []error
 	if had != nil && !had.Issued {
-		errs = append(errs, s.tx.Delete(dueKey(system, had.DueMillis, it)))
+		errs = append(errs, s.tx.Delete(dueKey(system, had, it)))
+	}
+	if had == nil {
+		errs = append(errs, s.changeSystem(system, func(st *systemState) { st.Items++ }))
 	}
 	if k == nil {
+		errs = append(errs, s.changeSystem(system, func(st *systemState) { st.Items-- }))
 		return errors.Join(append(errs, s.tx.Delete(pack.Key(tableWork, system, it.String())))...)
 	}
 	if !k.Issued {
-		errs = append(errs, s.tx.Set(dueKey(system, k.DueMillis, it), []byte{workVersion}))
+		var err error
+		k.Behind, err = s.behind(system, it)
+		errs = append(errs, err, s.tx.Set(dueKey(system, k, it), []byte{workVersion}))
 	}
 	return errors.Join(append(errs, s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
 }
@@ -206,7 +229,10 @@ func (s *step) lookAt(system string, it item, dueMillis int64) error {
 		k.Again = true
 		return s.putWork(system, it, &had, &k)
 	case k.Attempts > 0 || k.DueMillis <= dueMillis:
-		return nil
+		if !k.Behind || it.kind != itemKey {
+			return nil
+		}
+		dueMillis = k.DueMillis // it may have been linked since
 	}
 	had := k
 	k.DueMillis = dueMillis
@@ -268,11 +294,11 @@ func (s *step) schedule(system string) error {
 		if err != nil || st.InFlight >= s.cfg.inFlightMax() {
 			return err // an answer will come, and with it the next turn
 		}
-		it, due, ok, err := s.next(system)
+		it, due, ok, err := s.nextInTurn(system, &st)
 		if err != nil {
 			return err
 		}
-		later := due > s.now && due <= s.now+dueMax.Milliseconds()
+		later := s.putOff(due)
 		if ok && later {
 			s.emit(Wake{AtMillis: due})
 		}
@@ -287,8 +313,14 @@ func (s *step) schedule(system string) error {
 	return nil
 }
 
-func (s *step) next(system string) (it item, due int64, ok bool, err error) {
-	err = s.tx.Scan(pack.Key(tableDue, system), nil, func(key, _ []byte) error {
+// putOff reports whether the time of an item is yet to come.
+func (s *step) putOff(dueMillis int64) bool {
+	return dueMillis > s.now && dueMillis <= s.now+dueMax.Milliseconds()
+}
+
+// next returns the first item of tableDue or tableBacklog.
+func (s *step) next(table byte, system string) (it item, due int64, ok bool, err error) {
+	err = s.tx.Scan(pack.Key(table, system), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
@@ -338,9 +370,10 @@ func (s *step) writing(system string, key connectors.Key) (bool, error) {
 	return in != nil && in.busy(), err
 }
 
-// reissue puts everything that was under way back on the list.
+// reissue puts everything that was under way back on the list, and counts the list.
 func (s *step) reissue(system string) error {
-	issued, err := s.items(system, func(_ item, k work) bool { return k.Issued })
+	all := 0
+	issued, err := s.items(system, func(_ item, k work) bool { all++; return k.Issued })
 	if err != nil {
 		return err
 	}
@@ -349,7 +382,7 @@ func (s *step) reissue(system string) error {
 			return err
 		}
 	}
-	return s.changeSystem(system, func(st *systemState) { st.InFlight = 0 })
+	return s.changeSystem(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
 }
 
 // items lists the work of a system that is wanted.

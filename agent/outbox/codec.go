@@ -14,10 +14,7 @@ func putEntry(tx store.Tx, e *Entry) error {
 }
 
 func encodeEntry(e *Entry) []byte {
-	w := pack.NewWriter(version)
-	if e.Awaited {
-		w = pack.NewWriter(awaitedVersion)
-	}
+	w := pack.NewWriter(entryVersion)
 	w.OpID(e.After)
 	w.Bool(e.Acked)
 	w.Uint(uint64(e.Offset))
@@ -26,17 +23,23 @@ func encodeEntry(e *Entry) []byte {
 		w.Base(*e.Rebase)
 	}
 	w.Op(&e.Op)
+	w.Int(e.SinceMillis)
+	w.Bool(e.Awaited)
 	return w.Bytes()
 }
 
 func decodeEntry(b []byte, at uint64) (Entry, error) {
-	r := pack.NewReader(b, awaitedVersion)
+	r := pack.NewReader(b, entryVersion)
 	e := Entry{Position: at, After: r.OpID(), Acked: r.Bool(), Offset: crdt.Offset(r.Uint())}
 	if r.Bool() {
 		base := r.Base()
 		e.Rebase = &base
 	}
-	e.Op, e.Awaited = r.Op(), len(b) > 0 && b[0] == awaitedVersion
+	e.Op = r.Op()
+	e.SinceMillis = e.Op.Stamp.Millis() // all that version 1 knows
+	if len(b) > 0 && b[0] > 1 {
+		e.SinceMillis, e.Awaited = r.Int(), r.Bool()
+	}
 	return e, r.Close("outbox entry")
 }
 

@@ -27,8 +27,8 @@ const (
 
 const version = 1
 
-// awaitedVersion is that of an entry which is Awaited; its bytes are otherwise the same.
-const awaitedVersion = 2
+// entryVersion 2 knows when the op was made, and whether it is awaited.
+const entryVersion = 2
 
 // stateVersion 2 has one row in tableAuthor for all ops of an author, and one in
 // tableRecord for those that were said of a record together; 1 had one of each for
@@ -54,6 +54,8 @@ type State struct {
 type Entry struct {
 	Position uint64
 	Op       crdt.Op
+	// SinceMillis is when it entered the outbox, on the agent's clock.
+	SinceMillis int64
 	// After is the op before it in this outbox, whoever its author; a hub that
 	// does not know After answers gap. Zero: nothing came before.
 	After crdt.OpID
@@ -104,7 +106,7 @@ func putState(tx store.Tx, pact crdt.Pact, s State) error {
 
 // Append numbers op for its author and puts it at the end. finish, if not nil,
 // is called once seq is known, to seal the value.
-func Append(tx store.Tx, op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
+func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (crdt.Op, error) {
 	s, err := GetState(tx, op.Key.Pact)
 	if err != nil {
 		return op, err
@@ -131,7 +133,7 @@ func Append(tx store.Tx, op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, erro
 	if err := op.Validate(); err != nil {
 		return op, fmt.Errorf("outbox: %w", err)
 	}
-	e := Entry{Position: s.Next, Op: op, After: s.Last}
+	e := Entry{Position: s.Next, Op: op, SinceMillis: nowMillis, After: s.Last}
 	s.Next, s.Last = s.Next+1, op.ID()
 	s.Len++
 	return op, errors.Join(

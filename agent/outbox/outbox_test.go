@@ -51,7 +51,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					seq = 0
 				case 1, 2:
 					field := rapid.SampledFrom([]crdt.Field{"title", "status"}).Draw(t, "field")
-					got, err := Append(tx, op(field, incarnation), nil)
+					got, err := Append(tx, op(field, incarnation), 0, nil)
 					if seq++; err != nil || got.Seq != seq {
 						t.Fatalf("seq %d, want %d (%v)", got.Seq, seq, err)
 					}
@@ -133,10 +133,10 @@ func compare(t *rapid.T, tx store.Tx, model []Entry) {
 
 func TestOlderAuthorIsRefused(t *testing.T) {
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		if _, err := Append(tx, op("title", 2), nil); err != nil {
+		if _, err := Append(tx, op("title", 2), 0, nil); err != nil {
 			return err
 		}
-		_, err := Append(tx, op("title", 1), nil)
+		_, err := Append(tx, op("title", 1), 0, nil)
 		return err
 	})
 	if !errors.Is(err, ErrAuthor) {
@@ -162,7 +162,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		next, err := Append(tx, op("title", 2), nil)
+		next, err := Append(tx, op("title", 2), 0, nil)
 		if err != nil {
 			return err
 		}
@@ -195,6 +195,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 func TestOldBytesStayReadable(t *testing.T) {
 	path := filepath.Join("testdata", "entry-1.hex")
 	want := sample()
+	want.SinceMillis = want.Op.Stamp.Millis()
 	if *update {
 		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(hex.EncodeToString(encodeEntry(&want))+"\n"), 0o644)); err != nil {
 			t.Fatal(err)
@@ -212,7 +213,12 @@ func TestOldBytesStayReadable(t *testing.T) {
 	if err != nil || !bytes.Equal(encodeEntry(&got), encodeEntry(&want)) || *got.Rebase != *want.Rebase || got.Position != 3 {
 		t.Errorf("read %+v (%v)", got, err)
 	}
-	b[0] = awaitedVersion + 1
+	b = append(b, 14, 1)
+	b[0] = 2
+	if got, err := decodeEntry(b, 3); err != nil || got.SinceMillis != 7 || !got.Awaited {
+		t.Errorf("version 2: %+v (%v)", got, err)
+	}
+	b[0]++
 	if _, err := decodeEntry(b, 3); !errors.Is(err, pack.ErrNewer) {
 		t.Errorf("a newer row: %v", err)
 	}

@@ -18,6 +18,7 @@ const (
 	tableKey    = 'l' // system, local key -> record
 	tableEntry  = 'c' // system, parent, place -> Entry
 	tableChild  = 'd' // system, child -> place
+	tableTally  = '#' // system -> tally
 )
 
 const version = 1
@@ -146,6 +147,9 @@ func decodeLink(b []byte) (id crdt.RecordID, idle, known bool, err error) {
 
 // Put stores a record's shadow and both directions of its link.
 func Put(tx store.Tx, system string, r *Record) error {
+	if err := retally(tx, system, r.Key, one(r.idle())); err != nil {
+		return err
+	}
 	w := pack.NewWriter(linkVersion)
 	w.Record(r.ID)
 	w.Bool(r.idle())
@@ -169,28 +173,4 @@ func Keys(tx store.Tx, system string, after *connectors.Key, fn func(connectors.
 		}
 		return fn(connectors.Key(parts[1]))
 	})
-}
-
-// Count returns how many records of a system are linked, and between how many of
-// these and their local ones nothing travels; it scans.
-func Count(tx store.Tx, system string) (linked, detached int, err error) {
-	err = tx.Scan(pack.Key(tableKey, system), nil, func(_, b []byte) error {
-		id, idle, known, err := decodeLink(b)
-		if err != nil {
-			return err
-		}
-		if !known {
-			r, ok, err := Get(tx, system, id)
-			if err != nil {
-				return err
-			}
-			idle = ok && r.idle()
-		}
-		linked++
-		if idle {
-			detached++
-		}
-		return nil
-	})
-	return linked, detached, err
 }

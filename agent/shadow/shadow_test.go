@@ -111,7 +111,7 @@ func TestOldLinksAreCounted(t *testing.T) {
 		for i, away := range []Away{Here, Left, Ended} {
 			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Away: away}
 			old := append([]byte{1}, r.ID[:]...)
-			if err := errors.Join(Put(tx, "desk", r), tx.Set(pack.Key(tableKey, "desk", string(r.Key)), old)); err != nil {
+			if err := errors.Join(Put(tx, "desk", r), tx.Set(pack.Key(tableKey, "desk", string(r.Key)), old), tx.Delete(pack.Key(tableTally, "desk"))); err != nil {
 				return err
 			}
 			if id, ok, err := ByKey(tx, "desk", r.Key); id != r.ID || !ok || err != nil {
@@ -126,6 +126,35 @@ func TestOldLinksAreCounted(t *testing.T) {
 			t.Errorf("a newer version: %v", err)
 		}
 		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// unscanned is a transaction in which scans fail.
+type unscanned struct{ store.Tx }
+
+func (unscanned) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return errors.New("a scan") }
+
+func TestTallyFollowsTheLinks(t *testing.T) {
+	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Away: Left}
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		after := func(what string, did error, want tally) {
+			linked, detached, err := Count(unscanned{tx}, "desk")
+			if err := errors.Join(did, err); err != nil || want != (tally{linked, detached}) {
+				t.Errorf("%s: %d linked, %d detached (%v)", what, linked, detached, err)
+			}
+		}
+		after("a link", Put(tx, "desk", a), tally{1, 0})
+		after("the same", Put(tx, "desk", a), tally{1, 0})
+		after("an idle one", Put(tx, "desk", b), tally{2, 1})
+		after("an older store", errors.Join(tx.Delete(pack.Key(tableTally, "desk")), KeepCount(tx, "desk")), tally{2, 1})
+		a.Detached = true
+		after("detached", Put(tx, "desk", a), tally{2, 2})
+		after("unlinked twice", errors.Join(Unlink(tx, "desk", b), Unlink(tx, "desk", b)), tally{1, 1})
+		after("golden bytes", tx.Set([]byte("#\x04desk"), []byte{1, 7, 3}), tally{7, 3})
+		return nil
 	})
 	if err != nil {
 		t.Fatal(err)

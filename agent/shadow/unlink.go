@@ -13,6 +13,9 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 	}); err != nil {
 		return err
 	}
+	if err := retally(tx, system, r.Key, tally{}); err != nil {
+		return err
+	}
 	if err := tx.Delete(pack.Key(tableKey, system, string(r.Key))); err != nil {
 		return err
 	}

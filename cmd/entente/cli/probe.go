@@ -116,7 +116,7 @@ var figures = []struct {
 	name, help string
 	of         func(*watched) float64
 }{
-	{"lag_seconds", "Age of the oldest edit that the hub has not taken.", func(w *watched) float64 { return w.LagSeconds }},
+	{"lag_seconds", "How long the first edit that the hub has not taken has waited in the agent.", func(w *watched) float64 { return w.LagSeconds }},
 	{"waiting", "Reads, writes and ops that wait.", func(w *watched) float64 { return float64(w.Waiting) }},
 	{"holds", "Holds that wait for a person.", func(w *watched) float64 { return float64(w.Holds) }},
 }

@@ -1,0 +1,45 @@
+package core
+
+import "github.com/entente-sync/entente/connectors"
+
+// The backlog is where a load of new records waits: those that a first listing shows,
+// and those that a partner's backfill brings. Work on linked records overtakes it.
+const (
+	// backlogMin is how much work a system has before there is a backlog.
+	backlogMin = 32
+	// overtakenMax is how many items go first before the backlog has a turn: linked
+	// records may be waiting for what stands in it.
+	overtakenMax = 3
+)
+
+// behind reports whether an item that is put on the list now belongs in the backlog.
+func (s *step) behind(system string, it item) (bool, error) {
+	st, err := systemOf(s.tx, system)
+	if err != nil || st.Items <= backlogMin {
+		return false, err
+	}
+	if it.kind != itemKey {
+		return it.kind == itemRecord, nil
+	}
+	_, linked, err := s.linked(system, connectors.Key(it.name))
+	return !linked, err
+}
+
+// nextInTurn returns the item that is to be started now, or else the one that is due
+// first.
+func (s *step) nextInTurn(system string, st *systemState) (item, int64, bool, error) {
+	live, liveDue, isLive, err := s.next(tableDue, system)
+	if err != nil {
+		return item{}, 0, false, err
+	}
+	load, loadDue, isLoad, err := s.next(tableBacklog, system)
+	switch {
+	case err != nil || !isLoad || isLive && s.putOff(loadDue) && (liveDue < loadDue || !s.putOff(liveDue)):
+		return live, liveDue, isLive, err
+	case !isLive || s.putOff(liveDue):
+		return load, loadDue, true, nil
+	case st.Overtaken < overtakenMax:
+		return live, liveDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken++ })
+	}
+	return load, loadDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken = 0 })
+}

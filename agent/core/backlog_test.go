@@ -1,0 +1,98 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/store"
+)
+
+// load makes n records, and lists them.
+func (s *site) load(n int) {
+	for i := range n {
+		s.w.now++
+		s.sys.Create("jane", fields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
+		s.list()
+	}
+}
+
+func (s *site) status() (st core.SystemStatus) {
+	s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
+	return st
+}
+
+// An edit waits neither for a load to be read nor for the partner to create it.
+func TestLiveEditsOvertakeALoad(t *testing.T) {
+	const n = 150
+	w, acme, globex, a, b := calm(t, nil)
+	acme.load(n)
+	acme.edit(a, "title", "live")
+	acme.list()
+	for acme.notes(core.NoticeEdit) == 0 && acme.work() {
+	}
+	if st := acme.status(); st.Linked > n/2 {
+		t.Errorf("the edit was read behind the load: %+v", st)
+	}
+	for acme.work() || acme.publish() || globex.feed() {
+	}
+	acme.edit(a, "title", "still live")
+	acme.tell(a)
+	for globex.feed() {
+	}
+	for rec, _ := globex.sys.Get(b); rec.Fields["title"].AsText() != "still live" && globex.work(); rec, _ = globex.sys.Get(b) {
+		w.now++
+	}
+	if made := len(globex.sys.Keys()); made > n/2 {
+		t.Errorf("the edit was written behind %d creates", made)
+	}
+	w.rest()
+	if made := len(globex.sys.Keys()); made != n+1 {
+		t.Errorf("globex shows %d", made)
+	}
+}
+
+func TestEditsWithoutEndDoNotStarveALoad(t *testing.T) {
+	w, acme, _, _, _ := calm(t, nil)
+	acme.load(40)
+	w.rest()
+	busy := core.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
+	acme.step(busy)
+	acme.load(5)
+	for range 200 {
+		w.now++
+		busy.NowMillis = w.now
+		acme.step(busy)
+		acme.work()
+	}
+	if st := acme.status(); st.Linked != len(busy.Keys)+5 {
+		t.Errorf("%+v", st)
+	}
+}
+
+// scanned counts the rows that scans show.
+type scanned struct {
+	store.Tx
+	rows int
+}
+
+func (s *scanned) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
+	return s.Tx.Scan(prefix, from, func(key, value []byte) error { s.rows++; return fn(key, value) })
+}
+
+func TestStatusScansNoRecords(t *testing.T) {
+	_, acme, _, _, _ := calm(t, nil)
+	acme.load(40)
+	for range 2 {
+		acme.view(func(tx store.Tx) error {
+			counted := &scanned{Tx: tx}
+			st, err := core.StatusOf(counted, "desk")
+			if st != (core.SystemStatus{Linked: 1, Reads: 40}) || counted.rows != 0 {
+				t.Errorf("%+v from %d rows", st, counted.rows)
+			}
+			return err
+		})
+		acme.open()
+	}
+}
