@@ -147,14 +147,8 @@ func (a *Agent) work(opened core.Opened) error {
 		return err
 	}
 	for _, system := range a.changed {
-		answer, err := a.compareAgain(system, "")
-		if err != nil {
+		if err := a.compareAgain(system, ""); err != nil {
 			return err
-		}
-		if code := answer.Refusal.Code; code != "" {
-			a.config.Log.Warn("the binding was changed in its file, and records are compared under it only as they are read",
-				"system", system, "code", code, "next", "when the system's job has ended: entente resync "+system)
-			continue
 		}
 		a.config.Log.Info("the binding was changed in its file: all records are compared under it", "system", system)
 	}

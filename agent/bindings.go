@@ -88,9 +88,10 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 	return out
 }
 
-// compareAgain has the records of a system compared under the binding in force.
-func (a *Agent) compareAgain(system, by string) (core.Answer, error) {
-	return a.ask(func(now int64) core.Event {
+// compareAgain has the records of a system compared under the binding in force: now, or
+// when its job has ended.
+func (a *Agent) compareAgain(system, by string) error {
+	return a.engine.Step(func(now int64) core.Event {
 		return core.JobStarted{NowMillis: now, System: system, Kind: core.JobRebind, By: by}
 	})
 }

@@ -28,6 +28,7 @@ const (
 	JournalKeepDefault = 30 * 24 * time.Hour
 	SpoolBytesDefault  = 1 << 30
 	PollDefault        = capture.PollDefault
+	SweepDefault       = core.SweepRestDefault
 )
 
 // Config is all that an agent needs. Dir, Site, Name, Hub, Dial, Pacts and
@@ -78,6 +79,10 @@ type System struct {
 	Binding      *binding.Binding
 	// Poll is the pause between two listings; 0 means 5 s.
 	Poll time.Duration
+	// Sweep is the rest between two rounds over all records; 0 means a day.
+	Sweep time.Duration
+	// BackfillBefore leaves records that were last changed earlier to a backfill.
+	BackfillBefore time.Time
 }
 
 // Validate reports everything that is wrong with c.
@@ -153,8 +158,10 @@ func (c *Config) core() *core.Config {
 	}
 	for _, s := range c.Systems {
 		out.Systems[s.Name] = core.System{
-			Capabilities: s.Capabilities,
-			Filter:       filter(),
+			Capabilities:   s.Capabilities,
+			Filter:         filter(),
+			SweepRest:      s.Sweep,
+			BackfillBefore: s.BackfillBefore,
 		}
 	}
 	return out

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -57,7 +58,7 @@ func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
 			core.JobRunning: "running", core.JobPaused: "paused", core.JobDone: "done", core.JobCancelled: "cancelled",
 		}[j.State],
 		Since: unixTime(j.SinceMillis), Rate: j.Rate, By: j.By, Started: time.UnixMilli(j.StartedMillis).UTC(), Ended: unixTime(j.EndedMillis),
-		Done: c.Done(), Total: j.Total, Listing: !j.Whole, Count: admin.Counts(c),
+		Done: c.Done(), Total: j.Total, Listing: !j.Whole, Count: admin.Counts(c), PerSecond: j.PerSecond(), Followed: j.Followed,
 	}
 	switch j.Kind {
 	case core.JobResync:
@@ -65,16 +66,8 @@ func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
 	case core.JobRebind:
 		out.Kind = "rebind"
 	}
-	active := j.ActiveMillis
-	if j.State == core.JobRunning {
-		active += max(a.config.Now().UnixMilli()-j.RunMillis, 0)
-	}
-	if active > 0 {
-		out.PerSecond = float64(out.Done) * 1000 / float64(active)
-	}
-	if j.State == core.JobRunning && j.Whole && out.PerSecond > 0 {
-		left := int64(float64(j.Total-min(out.Done, j.Total)) / out.PerSecond)
-		out.ETASeconds = &left
+	if left, ok := j.ETAMillis(a.config.Now().UnixMilli()); ok && met && !paused {
+		out.ETASeconds = new((left + 500) / 1000)
 	}
 	switch {
 	case j.State != core.JobRunning:
@@ -107,6 +100,9 @@ func (a *Agent) StartJob(j admin.JobStart) ([]admin.Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := a.jobless(systems); err != nil {
+		return nil, err
+	}
 	if j.Kind == "resync" && j.Record == "" && !j.DryRun {
 		if err := a.reread(systems); err != nil {
 			return nil, err
@@ -126,7 +122,29 @@ func (a *Agent) StartJob(j admin.JobStart) ([]admin.Job, error) {
 		}
 		a.config.Log.Info("audit: a job begins", "kind", j.Kind, "system", s.name, "dry_run", j.DryRun, "rate", j.Rate, "by", j.By)
 	}
-	return a.Jobs()
+	return a.jobsOf(systems...)
+}
+
+// jobless refuses before anything is done if one of the systems has an open job.
+func (a *Agent) jobless(systems []target) error {
+	return a.store.View(func(tx store.Tx) error {
+		for _, s := range systems {
+			if j, _, err := core.JobOf(tx, s.name); err != nil {
+				return err
+			} else if j.Open() {
+				return jobRefusal(core.JobInTheWay(), s.name)
+			}
+		}
+		return nil
+	})
+}
+
+// jobsOf is Jobs of some systems.
+func (a *Agent) jobsOf(systems ...target) ([]admin.Job, error) {
+	all, err := a.Jobs()
+	return slices.DeleteFunc(all, func(j admin.Job) bool {
+		return !slices.ContainsFunc(systems, func(s target) bool { return s.name == j.System })
+	}), err
 }
 
 // jobEvent checks what is asked of a job.
@@ -243,7 +261,7 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 		return nil, jobRefusal(answer.Refusal, t.System)
 	}
 	a.config.Log.Info("audit: a word to a job", "verb", t.Verb, "system", t.System, "by", t.By, "reason", t.Reason)
-	return a.Jobs()
+	return a.jobsOf(target{name: t.System})
 }
 
 func jobRefusal(r core.Refusal, system string) error {

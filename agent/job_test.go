@@ -61,6 +61,27 @@ func TestRereadWithoutHub(t *testing.T) {
 	}
 }
 
+// Whoever waits for his job does not wait for that of another system, and a resync of
+// a pact begins everywhere or nowhere.
+func TestJobsOfTwoSystems(t *testing.T) {
+	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
+	c.Dial = func(string) (*grpc.ClientConn, error) { return nil, errors.New("no route") } // so that no job ends
+	c.Systems = append(c.Systems, c.Systems[0])
+	c.Systems[1].Name = "board"
+	_, stop := start(t, c)
+	defer stop()
+	client := admin.NewClient(c.Admin)
+	if _, err := client.StartJob(t.Context(), admin.JobStart{Kind: "backfill", Name: "board"}); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := client.StartJob(t.Context(), admin.JobStart{Kind: "resync", Name: "tickets"}); err == nil {
+		t.Error("a resync began beside a backfill")
+	}
+	if jobs, err := client.StartJob(t.Context(), admin.JobStart{Kind: "backfill", Name: "desk"}); err != nil || len(jobs) != 1 || jobs[0].System != "desk" {
+		t.Errorf("%+v, %v", jobs, err)
+	}
+}
+
 // What cannot be done says so, and an agent that failed says why.
 func TestJobErrors(t *testing.T) {
 	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))

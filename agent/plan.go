@@ -301,13 +301,8 @@ func (a *Agent) applyPlan(run *planRun, hash string) error {
 	if err := a.endDraft(name); err != nil {
 		return err
 	}
-	answer, err := a.compareAgain(name, run.asked.By)
-	run.see(func(p *admin.Plan) {
-		p.State, p.Version = "applied", number
-		if answer.Refusal.Code != "" {
-			p.Problem = "a job is running: when it ended, say entente resync " + name + ", so that all records are compared under the new binding"
-		}
-	})
+	err = a.compareAgain(name, run.asked.By)
+	run.see(func(p *admin.Plan) { p.State, p.Version = "applied", number })
 	return err
 }
 

@@ -30,6 +30,8 @@ type Job struct {
 	// Waits is why nothing goes on now, and until when, if that is known.
 	Waits string     `json:"waits,omitempty"`
 	Until *time.Time `json:"until,omitempty"`
+	// Followed: the binding changed meanwhile, and a rebind begins when this has ended.
+	Followed bool `json:"followed,omitempty"`
 }
 
 // Counts say what became of the records of a job, or in a dry run would.

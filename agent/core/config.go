@@ -33,8 +33,6 @@ type Config struct {
 	EchoMax time.Duration
 	// JournalKeep is how long the journal remembers; 30 days.
 	JournalKeep time.Duration
-	// SweepRest is the time between two sweeps over a system's linked records; 24 h.
-	SweepRest time.Duration
 }
 
 // System is one business system beside the agent.
@@ -48,6 +46,10 @@ type System struct {
 	OnDelete Ending
 	// KeepLeavers: records that leave the binding's match stay shared.
 	KeepLeavers bool
+	// BackfillBefore: a record that was last changed earlier is born by a backfill only.
+	BackfillBefore time.Time
+	// SweepRest is the time between two sweeps; 0 means SweepRestDefault.
+	SweepRest time.Duration
 	// Filter evaluates the filters of jobs; nil lets everything pass.
 	Filter Filter
 	// Brakes are limits in an hour, by kind: 0 or none is the default (deletes: 50,
@@ -142,7 +144,6 @@ func (c *Config) backoffMin() time.Duration { return orDuration(c.BackoffMin, ti
 func (c *Config) backoffMax() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
 func (c *Config) doubtMin() time.Duration   { return orDuration(c.DoubtMin, 5*time.Second) }
 func (c *Config) echoMax() time.Duration    { return orDuration(c.EchoMax, 10*time.Minute) }
-func (c *Config) sweepRest() time.Duration  { return orDuration(c.SweepRest, 24*time.Hour) }
 func (c *Config) journalKeep() time.Duration {
 	return orDuration(c.JournalKeep, 30*24*time.Hour)
 }

@@ -103,8 +103,11 @@ func (s *step) admit(v *view) error {
 	return s.birth(v, id)
 }
 
-// keptOut holds a record that may not enter now.
+// keptOut reports whether a record may not enter now; unless it is of the past, it is held.
 func (s *step) keptOut(v *view, waiting crdt.RecordID) (bool, error) {
+	if waits, err := s.unchosen(v); err != nil || waits {
+		return true, err
+	}
 	if held, err := s.sealed(v, waiting); err != nil || held {
 		return true, err
 	}

@@ -14,8 +14,8 @@ const (
 	tableQueue = 'B' // system, local key -> queued
 )
 
-// jobVersion 2 knows rebinds.
-const jobVersion = 2
+// jobVersion 2 knows rebinds, 3 one that follows and reads that failed.
+const jobVersion = 3
 
 // JobKind says where the records of a job come from.
 type JobKind uint8
@@ -53,19 +53,47 @@ type Job struct {
 	Rate        uint64 // records a second; 0 is no limit of its own
 	By          string
 	// StartedMillis names the job; ActiveMillis is how long it ran before RunMillis,
-	// when it was last started or resumed; EndedMillis is when it ended.
+	// when it last counted a record or went on after a stop; EndedMillis is when it ended.
 	StartedMillis, ActiveMillis, RunMillis, EndedMillis int64
 
 	Whole bool // every record is on the list: Total is final
 	Total uint64
 	Count JobCount
-	// Waits is why nothing goes on until WaitsMillis, a class of faults or "rate".
+	// Waits is why nothing goes on until WaitsMillis, a class of faults or "job.rate".
 	Waits       string
 	WaitsMillis int64
+	// Followed: the binding changed meanwhile, and a rebind begins when this has ended.
+	Followed bool
 
 	cursor []byte // of the listing, or the last key
 	asked  bool   // a page of the listing is under way
 	listed bool   // a rebind has listed everything
+}
+
+// Open reports whether the job runs, or is paused.
+func (j *Job) Open() bool { return j.State == JobRunning || j.State == JobPaused }
+
+// PerSecond is the measured rate. Waits for a rate or a quota are part of it, since
+// they come again; pauses, outages and an agent that did not run are not.
+func (j *Job) PerSecond() float64 {
+	return float64(j.Count.Done()) * 1000 / float64(max(j.ActiveMillis, 1))
+}
+
+// ETAMillis is how long the job will still take; ok is false while nobody can know.
+func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
+	done := j.Count.Done()
+	if j.State != JobRunning || !j.Whole || done == 0 {
+		return 0, false
+	}
+	return max(j.WaitsMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
+}
+
+// ran counts the time until now as work.
+func (j *Job) ran(nowMillis int64) {
+	if j.State == JobRunning {
+		j.ActiveMillis += max(nowMillis-j.RunMillis, 0)
+	}
+	j.RunMillis = nowMillis
 }
 
 // JobCount counts the records that a job looked at. Each counts once.
@@ -76,7 +104,7 @@ type JobCount struct {
 	Held      uint64 // something waits for a person
 	Unchanged uint64
 	Left      uint64 // no part of the pact, or left out by since or filter
-	Failed    uint64 // not shown by the system
+	Failed    uint64 // not shown by the system, or never without an error
 }
 
 // Done is how many records were looked at.
@@ -152,6 +180,7 @@ func encodeJob(j *Job) []byte {
 	w.String(string(j.cursor))
 	w.Bool(j.asked)
 	w.Bool(j.listed)
+	w.Bool(j.Followed)
 	return w.Bytes()
 }
 
@@ -171,6 +200,9 @@ func decodeJob(b []byte) (Job, error) {
 	if len(b) > 0 && b[0] > 1 { // version 1 had no rebind
 		j.listed = r.Bool()
 	}
+	if len(b) > 0 && b[0] > 2 {
+		j.Followed = r.Bool()
+	}
 	return j, r.Close("job")
 }
 
@@ -180,6 +212,9 @@ type queued struct {
 	// own: the Read is the job's own, and nobody else asked for one.
 	own bool
 	dry bool // of the job that asked: what an own Read shows is not taken in
+	// failures counts its reads that failed; the first was at failedMillis.
+	failures     uint64
+	failedMillis int64
 }
 
 func encodeQueued(q queued) []byte {
@@ -187,12 +222,17 @@ func encodeQueued(q queued) []byte {
 	w.Bool(q.issued)
 	w.Bool(q.own)
 	w.Bool(q.dry)
+	w.Uint(q.failures)
+	w.Int(q.failedMillis)
 	return w.Bytes()
 }
 
 func decodeQueued(b []byte) (queued, error) {
 	r := pack.NewReader(b, jobVersion)
 	q := queued{issued: r.Bool(), own: r.Bool(), dry: r.Bool()}
+	if len(b) > 0 && b[0] > 2 {
+		q.failures, q.failedMillis = r.Uint(), r.Int()
+	}
 	return q, r.Close("queued record")
 }
 
@@ -209,7 +249,8 @@ func (s *step) queuedAt(system string, key connectors.Key) (q queued, ok bool, e
 	return q, err == nil, err
 }
 
-// JobStarted is a person's word to begin a job. The answer is an Answer.
+// JobStarted is a person's word to begin a job. A rebind that cannot begin now follows
+// the job in its way. The answer is an Answer.
 type JobStarted struct {
 	NowMillis   int64
 	System      string
@@ -249,8 +290,8 @@ type JobListed struct {
 	Fault     *Fault // nil: it succeeded
 }
 
-// List asks for Connector.Changes from a cursor of a job's own; answered by
-// JobListed.
+// List asks for Connector.Changes from a cursor of a job's own, or with Job 0 of the
+// sweep's; answered by JobListed.
 type List struct {
 	System string
 	Job    int64
@@ -271,33 +312,39 @@ const (
 	refusedEnded  = "job.ended"
 )
 
+// JobInTheWay refuses a job in a system that has an open one.
+func JobInTheWay() Refusal {
+	return Refusal{Code: refusedJob, Message: "the system has a job that did not end"}
+}
+
 func (s *step) jobStarted(e JobStarted) error {
-	refuse := func(code, message string) error {
-		s.emit(Answer{Refusal: Refusal{Code: code, Message: message}})
+	if s.pactOf(e.System) == nil {
+		s.emit(Answer{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
-	if s.pactOf(e.System) == nil {
-		return refuse(refusedSystem, "this agent has no such system, or its pact is not in force")
-	}
-	old, ok, err := JobOf(s.tx, e.System)
+	old, _, err := JobOf(s.tx, e.System)
 	if err != nil {
 		return err
-	}
-	if ok && (old.State == JobRunning || old.State == JobPaused) {
-		return refuse(refusedJob, "the system has a job that did not end")
 	}
 	left, waiting, err := s.queueLeft(e.System)
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if waiting {
+	case e.Kind == JobRebind && (old.Open() || waiting):
+		s.emit(Answer{})
+		old.Followed = true
+		return s.keepJob(e.System, &old)
+	case old.Open():
+		s.emit(Answer{Refusal: JobInTheWay()})
+		return nil
+	case waiting:
 		s.emit(Answer{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Later: true}})
 		return nil
 	}
 	s.emit(Answer{})
 	j := &Job{
 		Kind: e.Kind, State: JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: s.now, RunMillis: s.now, Total: left,
+		StartedMillis: s.now, RunMillis: s.now, Total: left, Followed: old.Followed && e.Kind != JobRebind,
 	}
 	if e.Key != "" {
 		j.Whole = true
@@ -337,7 +384,6 @@ func (s *step) jobTold(e JobTold) error {
 	if err != nil {
 		return err
 	}
-	ended := j.State == JobDone || j.State == JobCancelled
 	switch {
 	case !ok:
 		s.emit(Answer{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
@@ -345,14 +391,11 @@ func (s *step) jobTold(e JobTold) error {
 	case j.State == e.State:
 		s.emit(Answer{Already: true})
 		return nil
-	case ended:
+	case !j.Open():
 		s.emit(Answer{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
 		return nil
 	}
 	s.emit(Answer{})
-	if j.State == JobRunning {
-		j.ActiveMillis += max(s.now-j.RunMillis, 0)
-	}
 	j.State, j.RunMillis, j.Waits, j.WaitsMillis = e.State, s.now, "", 0
 	if e.State == JobCancelled {
 		j.EndedMillis = s.now

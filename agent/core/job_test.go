@@ -164,7 +164,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 	}
 	globex.shows(globex.sys.Keys()[0], "title", "live")
 	j := acme.job()
-	if j.State != core.JobRunning || j.Waits != "rate" || j.Count.Done() > 5 || !j.Whole && j.Total == 0 {
+	if j.State != core.JobRunning || j.Waits != "job.rate" || j.Count.Done() > 5 || !j.Whole && j.Total == 0 {
 		t.Errorf("job %+v", j)
 	}
 }
@@ -248,6 +248,109 @@ func TestResyncSaysOnlyWhatDiffers(t *testing.T) {
 	acme.counts(core.JobCount{Changed: 1})
 	globex.shows(b, "title", "unseen")
 	w.rest()
+}
+
+func (s *site) configure(change func(*core.System)) {
+	sys := s.cfg.Systems["desk"]
+	change(&sys)
+	s.cfg.Systems["desk"] = sys
+}
+
+// From a tenth of the records on the time left is right within a quarter, whatever
+// stopped the job for an hour.
+func TestETAOutlivesAStop(t *testing.T) {
+	hour := func(s *site) { s.w.now += time.Hour.Milliseconds() }
+	for name, stop := range map[string]func(*site){
+		"nothing": func(*site) {},
+		"a kill":  func(s *site) { hour(s); s.open() },
+		"a pause": func(s *site) { s.pause(0); hour(s); s.resume() },
+		"an outage": func(s *site) {
+			s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable})
+			hour(s)
+			s.idle(3)
+			s.sys.SetFaults()
+		},
+	} {
+		w, acme, _ := outsiders(t, 79)
+		acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+		acme.idle(4)
+		stop(acme)
+		acme.idle(4)
+		j, asked := acme.job(), w.now
+		told, ok := j.ETAMillis(asked)
+		acme.idle(80)
+		if took := acme.job().EndedMillis - asked; !ok || told < took*3/4 || told > took*5/4 {
+			t.Errorf("%s: told %d ms (%v) at %d records, took %d", name, told, ok, j.Count.Done(), took)
+		}
+	}
+}
+
+func TestJobPassesARecordThatAlwaysFails(t *testing.T) {
+	_, acme, _ := outsiders(t, 5)
+	acme.sys.SetFaults(memory.Fault{
+		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
+	})
+	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.idle(400)
+	if j := acme.job(); !j.Open() || j.Count != (core.JobCount{Entered: 4, Unchanged: 1}) {
+		t.Fatalf("while the whole system may be down: %+v", j)
+	}
+	acme.list()
+	acme.idle(2)
+	acme.counts(core.JobCount{Entered: 4, Unchanged: 1, Failed: 1})
+}
+
+func TestRebindFollowsTheJobInItsWay(t *testing.T) {
+	for _, cancel := range []bool{false, true} {
+		w, acme, globex := outsiders(t, 3)
+		acme.start(core.JobResync, nil)
+		acme.start(core.JobRebind, nil)
+		acme.open()
+		if j := acme.job(); j.Kind != core.JobResync || !j.Followed {
+			t.Fatalf("%+v", j)
+		}
+		if cancel {
+			acme.ask(core.JobTold{NowMillis: acme.clock(), System: "desk", State: core.JobCancelled})
+		}
+		w.rest()
+		if j := acme.job(); j.Kind != core.JobRebind || j.State != core.JobDone || j.Followed || len(globex.sys.Keys()) != 4 {
+			t.Errorf("cancelled %v: %+v", cancel, j)
+		}
+	}
+}
+
+// Neither a listing, a sweep, a rebind nor a dry run shares the past. An edit does, and
+// a backfill, also where a brake holds a record beyond its end.
+func TestThePastWaitsForABackfill(t *testing.T) {
+	w := newWorld(t, 3, memory.All())
+	acme, globex := w.sites[0], w.sites[1]
+	shared := func(after string, want int) {
+		t.Helper()
+		w.rest()
+		if n := len(globex.sys.Keys()); n != want {
+			t.Fatalf("after %s globex shows %d, want %d", after, n, want)
+		}
+	}
+	acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1000) })
+	acme.load(2)
+	since := w.now + 1
+	acme.load(3)
+	shared("a listing", 0)
+	w.now += dayMillis
+	acme.idle(20)
+	acme.start(core.JobRebind, nil)
+	shared("a sweep and a rebind", 0)
+	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.DryRun = true })
+	shared("a dry run", 0)
+	acme.counts(core.JobCount{Entered: 5})
+	acme.limit(core.BrakeCreateOut, 2)
+	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.SinceMillis = since })
+	shared("a backfill", 2)
+	acme.counts(core.JobCount{Entered: 2, Held: 1, Left: 2})
+	acme.told(core.BrakeCreateOut, false)
+	shared("a release", 3)
+	acme.edit(acme.sys.Keys()[0], "title", "of today")
+	shared("an edit", 4)
 }
 
 // jobSome lets somebody somewhere begin a job, or speak to the one that runs.

@@ -2,7 +2,6 @@ package core
 
 import (
 	"errors"
-	"time"
 
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
@@ -12,6 +11,13 @@ import (
 
 // jobPage bounds what one step puts on a job's list, or takes off it.
 const jobPage = 256
+
+// failingMax bounds the records that fail, and are passed over in search of one that
+// does not.
+const failingMax = 64
+
+// followMillis is how long a job that ended can be seen before a rebind follows it.
+const followMillis = 5000
 
 // turn lets the job of a system go on. It comes after all live work that is due:
 // an edit never waits behind a job for longer than the reads under way take.
@@ -23,7 +29,9 @@ func (s *step) turn(system string) error {
 	switch j.State {
 	case JobRunning:
 	case JobCancelled:
-		return s.clear(system)
+		return errors.Join(s.clear(system), s.rebindAfter(system, &j))
+	case JobDone:
+		return s.rebindAfter(system, &j)
 	default:
 		return nil
 	}
@@ -34,6 +42,32 @@ func (s *step) turn(system string) error {
 	if string(encodeJob(&j)) == string(had) {
 		return nil
 	}
+	return errors.Join(s.keepJob(system, &j), s.rebindAfter(system, &j))
+}
+
+// rebindAfter begins the rebind that waits for the end of a job.
+func (s *step) rebindAfter(system string, j *Job) error {
+	if !j.Followed || j.Open() {
+		return nil
+	}
+	if due := j.EndedMillis + followMillis; s.putOff(due) {
+		s.emit(Wake{AtMillis: due})
+		return nil
+	}
+	if left, waiting, err := s.queueLeft(system); err != nil || waiting || left > 0 {
+		return err
+	}
+	s.emit(Wake{AtMillis: s.now})
+	return s.keepJob(system, &Job{Kind: JobRebind, State: JobRunning, StartedMillis: s.now, RunMillis: s.now})
+}
+
+// jobGoesOn ends a time in which a job could not run, and which says nothing of its rate.
+func (s *step) jobGoesOn(system string) error {
+	j, _, err := JobOf(s.tx, system)
+	if err != nil || !j.Open() {
+		return err
+	}
+	j.RunMillis = s.now
 	return s.keepJob(system, &j)
 }
 
@@ -59,7 +93,7 @@ func (s *step) clear(system string) error {
 
 // gather puts more records on a job's list.
 func (s *step) gather(system string, j *Job) error {
-	if j.Whole || j.asked || j.WaitsMillis > s.now {
+	if j.Whole || j.asked || j.WaitsMillis > s.now && j.Waits != waitsRate {
 		return nil
 	}
 	if j.Kind == JobBackfill || j.Kind == JobRebind && !j.listed {
@@ -111,12 +145,15 @@ func (s *step) enqueue(system string, j *Job, key connectors.Key) error {
 
 // jobListed takes a page of a job's own listing in.
 func (s *step) jobListed(e JobListed) error {
+	if e.Job == 0 {
+		return s.sweepListed(e)
+	}
 	j, ok, err := JobOf(s.tx, e.System)
 	if err != nil || !ok || j.StartedMillis != e.Job || !j.asked {
 		return err
 	}
 	j.asked = false
-	if j.State == JobRunning || j.State == JobPaused {
+	if j.Open() {
 		if e.Fault != nil {
 			s.rest(&j, e.Fault)
 		} else {
@@ -134,10 +171,16 @@ func (s *step) jobListed(e JobListed) error {
 	return s.keepJob(e.System, &j)
 }
 
+// waitsRate is what a job waits for between two records.
+const waitsRate = "job.rate"
+
 // rest makes a job wait for its system.
 func (s *step) rest(j *Job, f *Fault) {
 	j.Waits = "system." + string(f.Class)
 	j.WaitsMillis = s.now + max(s.cfg.backoffMin(), f.RetryAfter).Milliseconds()
+	if f.Class != connectors.ClassThrottled {
+		j.RunMillis = j.WaitsMillis
+	}
 }
 
 // readOn asks for records of the list, as far as limits allow, and ends the job
@@ -156,7 +199,6 @@ func (s *step) readOn(system string, j *Job) error {
 		if !waiting {
 			if under == 0 && j.Whole {
 				j.State, j.EndedMillis = JobDone, s.now
-				j.ActiveMillis += max(s.now-j.RunMillis, 0)
 			}
 			return nil
 		}
@@ -171,14 +213,16 @@ func (s *step) readOn(system string, j *Job) error {
 			return err
 		}
 		if j.Rate > 0 {
-			j.Waits, j.WaitsMillis = "rate", s.now+max(int64(time.Second/time.Millisecond)/int64(min(j.Rate, 1000)), 1)
+			j.Waits, j.WaitsMillis = waitsRate, s.now+int64(999/j.Rate)+1 // rounded up: it is a limit
 		}
 	}
 }
 
-// nextQueued returns the first record that was not asked for, and how many are
-// under way.
+// nextQueued returns the first record that was not asked for, of those that failed
+// least often, and how many are under way.
 func (s *step) nextQueued(system string) (key connectors.Key, waiting bool, under int, err error) {
+	var fewest uint64
+	seen := 0
 	err = s.tx.Scan(pack.Key(tableQueue, system), nil, func(b, row []byte) error {
 		q, err := decodeQueued(row)
 		if err != nil {
@@ -192,8 +236,13 @@ func (s *step) nextQueued(system string) (key connectors.Key, waiting bool, unde
 		if err != nil {
 			return err
 		}
-		key, waiting = connectors.Key(parts[1]), true
-		return store.ErrStop
+		if !waiting || q.failures < fewest {
+			key, waiting, fewest = connectors.Key(parts[1]), true, q.failures
+		}
+		if seen++; q.failures == 0 || seen == failingMax {
+			return store.ErrStop
+		}
+		return nil
 	})
 	return key, waiting, under, err
 }
@@ -209,7 +258,11 @@ func (s *step) readQueued(system string, j *Job, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	q := queued{issued: true, dry: j.DryRun}
+	q, _, err := s.queuedAt(system, key)
+	if err != nil {
+		return err
+	}
+	q.issued, q.dry = true, j.DryRun
 	if wanted || busy {
 		err = s.look(system, it)
 	} else {
@@ -242,19 +295,30 @@ func (s *step) jobObserved(e *Observed) (taken bool, err error) {
 	case out && q.own:
 		taken = true
 	case q.dry:
-		f, err = s.preview(e.System, &e.Record, e.ClockAhead)
+		f, err = s.aside().lookedAt(e, j.Kind == JobBackfill && !out)
 		taken = q.own
 	default:
-		f, err = s.watched(e.System, &e.Record, e.ClockAhead)
+		f, err = s.lookedAt(e, j.Kind == JobBackfill && j.Open() && !out)
 		taken = true
 	}
 	if err != nil {
 		return taken, err
 	}
-	if j.State == JobRunning || j.State == JobPaused {
+	if j.Open() {
 		j.Count.add(f)
+		j.ran(s.now)
 	}
 	return taken, s.keepJob(e.System, &j)
+}
+
+// lookedAt takes a record in for a job; chosen says that it may be of the past.
+func (s *step) lookedAt(e *Observed, chosen bool) (found, error) {
+	if chosen {
+		if err := s.choose(e.System, &e.Record); err != nil {
+			return found{}, err
+		}
+	}
+	return s.watched(e.System, &e.Record, e.ClockAhead)
 }
 
 // leftOut reports whether since or filter keep a record out that is not linked.
@@ -285,16 +349,26 @@ func (s *step) jobMissing(e *Missing) (own bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	ended := j.State == JobDone || j.State == JobCancelled
-	if e.Fault.Class == connectors.ClassNotFound || e.Fault.Class == connectors.ClassDenied || ended {
-		if !ended {
+	st, err := systemOf(s.tx, e.System)
+	if err != nil {
+		return false, err
+	}
+	class := e.Fault.Class
+	if q.failures == 0 || class == connectors.ClassThrottled {
+		q.failedMillis = s.now
+	}
+	// A record that fails for long, in a system that can be listed, fails by itself.
+	hopeless := q.failures >= unlinkedMax && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
+	if class == connectors.ClassNotFound || class == connectors.ClassDenied || hopeless || !j.Open() {
+		if j.Open() {
 			j.Count.Failed++
+			j.ran(s.now)
 		}
 		err = s.tx.Delete(queueKey(e.System, e.Key))
-		own = q.own && (q.dry || ended)
+		own = q.own && (q.dry || !j.Open())
 	} else {
 		s.rest(&j, &e.Fault)
-		err = s.tx.Set(queueKey(e.System, e.Key), encodeQueued(queued{}))
+		err = s.tx.Set(queueKey(e.System, e.Key), encodeQueued(queued{failures: q.failures + 1, failedMillis: q.failedMillis}))
 		own = q.own
 	}
 	return own, errors.Join(err, s.keepJob(e.System, &j))
@@ -353,9 +427,6 @@ func (s *step) jobReopened(system string) error {
 			return err
 		}
 	}
-	if j.asked {
-		j.asked = false
-		return s.keepJob(system, &j)
-	}
-	return nil
+	j.asked, j.RunMillis = false, s.now
+	return s.keepJob(system, &j)
 }

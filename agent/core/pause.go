@@ -104,7 +104,7 @@ func (s *step) resume(e Resumed) error {
 		return err
 	}
 	s.emit(Answer{Already: !was})
-	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.announce(e.System))
+	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.jobGoesOn(e.System), s.announce(e.System))
 }
 
 // paused reports whether a system is paused now, and ends a pause whose time is up.
@@ -118,7 +118,7 @@ func (s *step) paused(system string) (bool, error) {
 		return true, nil
 	}
 	s.emit(Notice{Kind: NoticeResumed, System: system})
-	return false, s.tx.Delete(pack.Key(tablePause, system))
+	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.jobGoesOn(system))
 }
 
 // setAside is what an answer tells that comes back to a paused system: calls that

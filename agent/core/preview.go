@@ -13,14 +13,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// preview takes a record in as takeIn does, on a copy of the store that is thrown
-// away, and returns what that would have done.
-func (s *step) preview(system string, rec *connectors.Record, ahead time.Duration) (out found, err error) {
-	sub := &step{
+// aside returns this step on a copy of the store that is thrown away.
+func (s *step) aside() *step {
+	return &step{
 		tx: &scratch{base: s.tx, changed: map[string][]byte{}}, cfg: s.cfg, now: s.now, self: s.self,
 		shadows: map[shadowKey]*cached{}, attempts: s.attempts, began: s.began,
 	}
-	return sub.watched(system, rec, ahead)
 }
 
 // Previewed is what taking in a record would do.

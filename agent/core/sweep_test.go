@@ -8,6 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
@@ -61,5 +62,35 @@ func TestSweepPassesARecordThatAlwaysFails(t *testing.T) {
 	}
 	if n := len(acme.pending()); n != 1 {
 		t.Errorf("%d ops after two days", n)
+	}
+}
+
+// A record that the listing of changes skipped is found, also through a crash and an
+// outage, once; what the binding keeps out stays out.
+func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	acme.admit(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
+	acme.configure(func(sys *core.System) { sys.SweepRest = time.Hour })
+	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
+		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
+	}
+	acme.idle(1)
+	w.now += time.Hour.Milliseconds()
+	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallList}})
+	acme.idle(10)
+	if st := acme.status(); st.Linked != 1 || acme.lists != 1 {
+		t.Fatalf("%+v after %d pages that failed", st, acme.lists)
+	}
+	acme.sys.SetFaults()
+	acme.open()
+	acme.idle(330)
+	lists := acme.lists
+	acme.idle(330)
+	if st := acme.status(); st.Linked != 6 || acme.lists != lists {
+		t.Errorf("%+v, %d pages in the rest", st, acme.lists-lists)
+	}
+	w.rest()
+	if n := len(globex.sys.Keys()); n != 6 {
+		t.Errorf("globex shows %d", n)
 	}
 }

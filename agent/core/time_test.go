@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
 )
 
 func TestEditFromTheFutureIsClampedAndTold(t *testing.T) {
@@ -41,5 +42,28 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 	globex.shows(b, "title", "take 9")
 	if n := globex.writes - before; n != 2 {
 		t.Errorf("%d calls, want one that is refused and one that is not", n)
+	}
+}
+
+// The edit of an agent that was away arrives last, and its system dates it last, since
+// that clock is an hour ahead. It was made first: it loses, and is kept.
+func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
+	for history, class := range map[bool]crdt.EvidenceClass{true: crdt.EvidenceHistory, false: crdt.EvidenceCommit} {
+		w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = history })
+		acme.skew = time.Hour
+		acme.edit(a, "title", "first")
+		made := w.now
+		globex.edit(b, "title", "second")
+		globex.tell(b)
+		w.now += 2 * time.Hour.Milliseconds()
+		acme.observe(a)
+		if op := acme.pending()[0].Op; op.Stamp.Millis() != made || op.Evidence.Class != class || history != (op.Evidence.UncertaintyMillis == 0) {
+			t.Errorf("history %v: %d ms off, %+v", history, op.Stamp.Millis()-made, op.Evidence)
+		}
+		w.rest()
+		acme.shows(a, "title", "second")
+		if !w.hub.lost["first"] || len(acme.conflicts(false)) != 1 || len(globex.conflicts(false)) != 1 {
+			t.Errorf("history %v: lost %v", history, w.hub.lost)
+		}
 	}
 }

@@ -140,6 +140,8 @@ func (a *agent) do(e core.Effect) {
 		a.tasks = append(a.tasks, a.desk(e.System).read(e.Key))
 	case core.Write:
 		a.tasks = append(a.tasks, a.desk(e.System).write(e))
+	case core.List:
+		a.tasks = append(a.tasks, a.desk(e.System).page(e))
 	case core.Find:
 		a.tasks = append(a.tasks, a.desk(e.System).find(e))
 	}

@@ -171,6 +171,16 @@ func (d *desk) remembers(field string) bool {
 	return d.plan.caps.HistoryFields == nil
 }
 
+// page answers the listing of a sweep.
+func (d *desk) page(e core.List) task {
+	return func() (task, *answer) {
+		page, err := d.conn.Changes(context.Background(), e.Cursor, 0)
+		return nil, &answer{event: func(now int64) core.Event {
+			return core.JobListed{NowMillis: now, System: d.name, Job: e.Job, Refs: page.Refs, Next: page.Next, More: page.More, Fault: core.FaultOf(err)}
+		}}
+	}
+}
+
 func (d *desk) find(e core.Find) task {
 	return func() (task, *answer) {
 		keys, err := d.conn.Find(context.Background(), e.Correlation)

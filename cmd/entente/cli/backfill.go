@@ -98,7 +98,7 @@ func awaitJob(ctx context.Context, client *admin.Client, j admin.Job, bar *progr
 		switch {
 		case j.State == "paused":
 			more = ", paused"
-		case j.Waits != "":
+		case j.Waits != "" && j.Waits != "job.rate": // which is no stall, and would hide the time left
 			more = ", waits for " + waitsFor(&j)
 		case j.ETASeconds != nil:
 			more = fmt.Sprintf(", %s left", time.Duration(*j.ETASeconds)*time.Second)
@@ -228,8 +228,14 @@ func writeJobs(w io.Writer, all []admin.Job) error {
 	for i := range all {
 		j := &all[i]
 		state := j.State
+		if j.State == "running" {
+			state += ": " + phaseOf(j)
+		}
 		if j.DryRun {
 			state += " (dry run)"
+		}
+		if j.Followed {
+			state += ", then a rebind"
 		}
 		total := fmt.Sprint(j.Total)
 		if j.Listing {
@@ -246,6 +252,14 @@ func writeJobs(w io.Writer, all []admin.Job) error {
 	return t.Flush()
 }
 
+// phaseOf says what a job that runs is at: records are read while they are listed, too.
+func phaseOf(j *admin.Job) string {
+	if j.Listing {
+		return "listing"
+	}
+	return "reading"
+}
+
 func waitsFor(j *admin.Job) string {
 	if j.Waits == "" {
 		return "-"
@@ -253,7 +267,7 @@ func waitsFor(j *admin.Job) string {
 	if j.Until == nil {
 		return j.Waits
 	}
-	return j.Waits + " until " + j.Until.Format(time.TimeOnly)
+	return j.Waits + " until " + j.Until.Format(time.TimeOnly+" MST")
 }
 
 // newJobVerb is a verb that speaks to a job.

@@ -16,18 +16,17 @@ import (
 )
 
 func newConflicts() *cobra.Command {
-	c := newGroup("conflicts", "List edits that lost against another, and look at them",
-		"List edits that lost against another, and look at them. The later edit stands; what lost is kept until somebody who saw it writes again.")
-	c.AddCommand(newConflictsList(), newConflictsShow())
+	c := newConflictsList("conflicts")
+	c.AddCommand(newConflictsList("ls"), newConflictsShow())
 	return c
 }
 
-func newConflictsList() *cobra.Command {
+func newConflictsList(use string) *cobra.Command {
 	var sockets socketsFlag
 	var asked admin.ConflictsAsked
 	var asJSON bool
 	c := &cobra.Command{
-		Use:   "ls",
+		Use:   use,
 		Short: "List the edits that lost and that nobody has answered",
 		Long:  "List the edits that lost and that nobody has answered, with both values, who made them, and whom the pact asks. Nothing is gone:\nrestore-value puts a lost value back.",
 		Args:  cobra.NoArgs,
@@ -217,7 +216,7 @@ func newRestoreValue() *cobra.Command {
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().StringVar(&r.Op, "op", "", "the edit that lost, as `entente conflicts ls` names it")
+	c.Flags().StringVar(&r.Op, "op", "", "the edit that lost, as entente conflicts ls names it")
 	c.Flags().StringVar(&r.Pact, "pact", "", "the record's pact, where its name is not enough")
 	mustMark(c, "op")
 	return c

@@ -22,7 +22,7 @@ var forms = []string{"table", "wide", "json", "jsonl", "yaml"}
 // nameKeys are the commands that have the form "name", and the keys of their JSON by
 // which other commands know each thing that they list.
 var nameKeys = map[string][]string{
-	"status": {"site", "agent"}, "holds": {"code"}, "holds ls": {"code"}, "holds show": {"record"}, "conflicts ls": {"record"},
+	"status": {"site", "agent"}, "holds": {"code"}, "holds ls": {"code"}, "holds show": {"record"}, "conflicts": {"record"}, "conflicts ls": {"record"},
 	"brakes": {"system", "kind"}, "brakes ls": {"system", "kind"}, "binding ls": {"system", "number"}, "plan ls": {"id"}, "undo ls": {"number"},
 	"backfill status": {"system"}, "shadow status": {"system"}, "context ls": {"name"}, "explain": {"code"},
 }

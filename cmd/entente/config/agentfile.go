@@ -63,6 +63,8 @@ type systemFile struct {
 	Rate       float64           `yaml:"rate" doc:"calls a second, at most"`
 	Timeout    time.Duration     `yaml:"timeout" doc:"longest time that one call may take"`
 	Poll       time.Duration     `yaml:"poll" doc:"how often the agent looks by itself"`
+	Sweep      time.Duration     `yaml:"sweep" doc:"rest between two rounds in which every record is read again, one a second; 24h without it"`
+	Before     string            `yaml:"backfill_before" doc:"date (2026-01-31, UTC): records last changed before it are shared only by entente backfill; without it all are, from the start"`
 }
 
 // AgentSchema describes an agent's file; connectors are those that it may name.
@@ -75,12 +77,24 @@ func (s *systemFile) check(r *reader, at string) {
 	if s.Poll < 0 {
 		r.doc.Fail("config.negative", at+"/poll", "", "is %s, want more than 0", s.Poll)
 	}
+	if s.Sweep != 0 && s.Sweep < time.Minute {
+		r.doc.Fail("config.range", at+"/sweep", "", "is %s, want 1m or more", s.Sweep)
+	}
 	if s.Timeout < 0 {
 		r.doc.Fail("config.negative", at+"/timeout", "", "is %s, want more than 0", s.Timeout)
 	}
 	if s.Rate < 0 {
 		r.doc.Fail("config.negative", at+"/rate", "", "is %v calls a second, want more than 0", s.Rate)
 	}
+}
+
+// before reads backfill_before; zero without it.
+func (s *systemFile) before(r *reader, at string) time.Time {
+	day, err := time.Parse(time.DateOnly, s.Before)
+	if err != nil && s.Before != "" {
+		r.doc.Fail("config.range", at+"/backfill_before", "", "is %q, want a date such as 2026-01-31", s.Before)
+	}
+	return day
 }
 
 // Agent is a loaded agent's file.
@@ -246,7 +260,7 @@ func (r *reader) systems(in map[string]systemFile, bindings map[string]boundTo, 
 		}
 		out = append(out, agent.System{
 			Name: name, Connector: connector, Capabilities: spec.Capabilities,
-			Binding: b.binding, Poll: s.Poll,
+			Binding: b.binding, Poll: s.Poll, Sweep: s.Sweep, BackfillBefore: s.before(r, at),
 		})
 	}
 	for _, name := range sortedKeys(bindings) {

@@ -166,7 +166,8 @@ func TestLoadAgent(t *testing.T) {
 		t.Errorf("loaded %+v", c)
 	}
 	s := c.Systems[0]
-	if s.Name != "desk" || s.Poll != 3*time.Second || s.Binding.Name() != "desk" || !s.Capabilities.History {
+	if s.Name != "desk" || s.Poll != 3*time.Second || s.Binding.Name() != "desk" || !s.Capabilities.History ||
+		s.Sweep != 2*time.Hour || s.BackfillBefore.Format(time.DateOnly) != "2026-01-31" {
 		t.Errorf("system %+v", s)
 	}
 	if given.Name != "desk" || given.URL != "http://127.0.0.1:1" || given.Credential.Reveal() != canary || given.Options["b"] != "c" {

@@ -58,6 +58,7 @@ func (in *agentFile) fill() {
 	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.SpoolBytesDefault)
 	for name, s := range in.Systems {
 		s.Poll, s.Timeout = cmp.Or(s.Poll, agent.PollDefault), cmp.Or(s.Timeout, httpcore.TimeoutDefault)
+		s.Sweep = cmp.Or(s.Sweep, agent.SweepDefault)
 		in.Systems[name] = s
 	}
 }

@@ -1,0 +1,55 @@
+package core_test
+
+import (
+	"context"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const ana, kim = "ana@acme.example", "kim@globex.example"
+
+// withoutAna is a system that has no account for her: it refuses her, or without a word
+// ignores her or assigns nobody.
+type withoutAna struct {
+	connectors.Connector
+	way string
+}
+
+func (c withoutAna) Write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	switch {
+	case !w.Fields["assignee"].Equal(value.Text(ana)):
+	case c.way == "refuses":
+		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: "assignee"}
+	case c.way == "ignores":
+		delete(w.Fields, "assignee")
+	default:
+		w.Fields["assignee"] = value.Null()
+	}
+	return c.Connector.Write(ctx, w)
+}
+
+func TestPersonSurvivesASideWithoutTheAccount(t *testing.T) {
+	const rules = "title: title, assignee: {field: assignee, match_by: email, unmapped: keep}"
+	for _, way := range []string{"refuses", "ignores", "empties"} {
+		t.Run(way, func(t *testing.T) {
+			eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
+				w, acme, globex := spoken(t, 1, caps, "assignee: {type: person, share: [email]}", rules, rules)
+				globex.conn = withoutAna{globex.conn, way}
+				a, b := w.share("assignee", ana)
+				for _, title := range []string{"after a create", "after an update"} {
+					globex.edit(b, "title", title)
+					w.rest()
+					acme.shows(a, "title", title)
+					acme.shows(a, "assignee", ana)
+					acme.edit(a, "assignee", kim)
+					w.rest()
+					globex.shows(b, "assignee", kim)
+					acme.edit(a, "assignee", ana)
+					w.rest()
+				}
+			})
+		})
+	}
+}
