@@ -43,6 +43,9 @@ func TestPersonSurvivesASideWithoutTheAccount(t *testing.T) {
 					w.rest()
 					acme.shows(a, "title", title)
 					acme.shows(a, "assignee", ana)
+					if h := globex.holds(); len(h) != 1 || h["assignee"].Code != "system.invalid" {
+						t.Errorf("%s: holds %+v", title, h)
+					}
 					acme.edit(a, "assignee", kim)
 					w.rest()
 					globex.shows(b, "assignee", kim)

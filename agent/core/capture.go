@@ -225,7 +225,9 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 // its own time, the merge decides, and what loses is kept.
 func (s *step) forgotten(v *view, f crdt.Field, val value.Value, when moment) bool {
 	field, ok := v.pact.Field(f)
-	return ok && field.MayWrite(s.cfg.Site) && !val.IsNull() && !when.at.IsZero() && !wroteIt(v, f)
+	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
+	made := !val.IsNull() || changed && !last.Actor.Automation // only a history tells emptied from never filled
+	return ok && field.MayWrite(s.cfg.Site) && made && !when.at.IsZero() && !wroteIt(v, f)
 }
 
 // wroteIt reports whether our own account made what a field shows, as far as the

@@ -104,6 +104,9 @@ func (s *step) settleField(v *view, in *intent, f crdt.Field) error {
 	if done && v.thrownBack(f, shown, t) {
 		return s.stuck(v, f, w, shown)
 	}
+	if done && !t.foreign && !t.after && v.unassigned(f, w, shown, want) {
+		return s.noAccount(v, in, f, shown)
+	}
 	if t.known {
 		if in.Kind == connectors.WriteCreate && (t.foreign || t.after) {
 			return s.shows(v, f, w, want, s.systemNow(v.ahead)) // capture finds the edit

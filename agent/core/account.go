@@ -1,0 +1,32 @@
+package core
+
+import (
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// unassigned reports whether a person was written, and the system shows nobody or whom
+// it showed before: so do some that have no such account.
+func (v *view) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
+	field, ok := v.pact.Behind(f)
+	if !ok || field.Type != pact.TypePerson || equalTuple(shown, want) {
+		return false
+	}
+	written, _ := v.sys.Binding.Get(f, want)
+	val, problem := v.sys.Binding.Get(f, shown)
+	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || equalTuple(shown, w.Before))
+}
+
+// noAccount holds such a write as if it had been refused. As an edit it would take the
+// person off the record everywhere. What a create dropped is tried as an update first.
+func (s *step) noAccount(v *view, in *intent, f crdt.Field, shown tuple) error {
+	s.image(v, f, shown, v.sh.Fields[f].Version)
+	if in.Kind == connectors.WriteCreate {
+		return nil
+	}
+	return s.hold(Hold{
+		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
+		Message: "the system took the write and does not show this person: it may have no such account",
+	})
+}
