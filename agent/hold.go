@@ -13,15 +13,6 @@ import (
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
-// waiting counts the holds that ask for a person.
-func waiting(tx store.Tx) (n int, err error) {
-	causes, err := core.Causes(tx)
-	for i := range causes {
-		n += causes[i].Holds - causes[i].Quiet - causes[i].Handled
-	}
-	return n, err
-}
-
 // Causes implements admin.Agent.
 func (a *Agent) Causes() ([]admin.Cause, error) {
 	out := []admin.Cause{}

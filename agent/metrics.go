@@ -140,7 +140,7 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 		gauge(m.intents, float64(st.Intents), s.Name)
 		gauge(m.doubt, float64(st.InDoubt), s.Name)
 	}
-	holds, err := waiting(tx)
+	holds, err := core.Asking(tx)
 	if err != nil {
 		return err
 	}
@@ -158,16 +158,15 @@ func one(holds bool) float64 {
 
 // collectBrakes shows every kind of brake for every pact, engaged or not.
 func (m *metrics) collectBrakes(tx store.Tx, gauge func(*prometheus.Desc, float64, ...string)) error {
-	all, err := core.Brakes(tx, m.agent.systemNames())
-	if err != nil {
-		return err
-	}
 	for _, p := range m.agent.config.Pacts {
 		for _, kind := range core.BrakeKinds() {
 			engaged := 0.0
-			for i := range all {
-				b := &all[i]
-				if b.Kind == kind && m.agent.pactOf(b.System) == p.Name && (b.Engaged || b.Waiting > 0) {
+			for _, s := range m.agent.config.Systems {
+				stops, err := core.Stops(tx, s.Name, kind)
+				if err != nil {
+					return err
+				}
+				if stops && s.Binding.Pact() == p.Name {
 					engaged = 1
 				}
 			}

@@ -66,7 +66,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			}
 			status.Systems = append(status.Systems, one)
 		}
-		status.Holds, err = waiting(tx)
+		status.Holds, err = core.Asking(tx)
 		return err
 	})
 	return status, err

@@ -96,3 +96,31 @@ func TestStatusScansNoRecords(t *testing.T) {
 		acme.open()
 	}
 }
+
+// checkCounts holds the count of holds that is kept against the holds themselves.
+func (w *world) checkCounts() {
+	for _, s := range w.sites {
+		want := 0
+		for _, c := range s.causes() {
+			want += c.Holds - c.Quiet - c.Handled
+		}
+		s.view(func(tx store.Tx) error {
+			n, err := core.Asking(tx)
+			if n != want {
+				return fmt.Errorf("%d holds ask, %d are counted", want, n)
+			}
+			return err
+		})
+	}
+}
+
+func TestHoldsOfAnOlderStoreAreCounted(t *testing.T) {
+	w, acme, _, a, _ := calm(t, nil)
+	acme.edit(a, "status", "unheard of")
+	w.rest()
+	w.must(acme.store.Update(func(tx store.Tx) error {
+		return tx.Scan([]byte("?"), nil, func(key, _ []byte) error { return tx.Delete(key) })
+	}))
+	acme.open()
+	w.checkCounts()
+}

@@ -60,6 +60,16 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 	return out, nil
 }
 
+// Stops reports whether a brake is engaged, or holds what asks for a word. It reads no hold.
+func Stops(tx store.Tx, system string, kind BrakeKind) (bool, error) {
+	st, err := brakeOf(tx, system, kind)
+	if err != nil || st.Engaged {
+		return st.Engaged, err
+	}
+	n, err := Asking(tx, system, kind.Code())
+	return n > 0, err
+}
+
 // Braked is what one brake holds, and nobody said a word on.
 type Braked struct {
 	Digest string // names exactly these, with their versions

@@ -49,7 +49,7 @@ func (s *step) opened(e Opened) error {
 	over := s.self.Superseded
 	s.self.Claimed, s.self.Superseded = 0, 0
 	chance := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := s.renew(over, chance); err != nil {
+	if err := errors.Join(s.renew(over, chance), s.recountAsking()); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {

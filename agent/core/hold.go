@@ -2,6 +2,7 @@ package core
 
 import (
 	"bytes"
+	"errors"
 
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/store"
@@ -93,6 +94,9 @@ func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) 
 // while the code is the same.
 func (s *step) hold(h Hold) error {
 	old, ok, err := s.holdOf(h.System, h.Record, h.Field)
+	if ok {
+		err = s.countAsking(&old, -1)
+	}
 	if err != nil {
 		return err
 	}
@@ -113,13 +117,16 @@ func (s *step) hold(h Hold) error {
 	if (!same || reopened || old.Quiet) && !h.Quiet {
 		s.emit(Notice{Kind: NoticeHeld, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
-	return s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h))
+	return errors.Join(s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), s.countAsking(&h, 1))
 }
 
 // free closes a hold, if there is one.
 func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error {
 	h, ok, err := s.holdOf(system, record, field)
 	if err != nil || !ok {
+		return err
+	}
+	if err := s.countAsking(&h, -1); err != nil {
 		return err
 	}
 	s.holdLine(journal.Freed, &h)

@@ -121,7 +121,7 @@ func (s *step) skip(h *Hold, e Handled) error {
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || entry {
 		w := Word{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
-		if err := s.tx.Set(wordKey(h.System, h.Record, h.Field), encodeWord(w)); err != nil {
+		if err := errors.Join(s.countAsking(h, -1), s.tx.Set(wordKey(h.System, h.Record, h.Field), encodeWord(w))); err != nil {
 			return err
 		}
 	} else if err := s.free(h.System, h.Record, h.Field); err != nil { // what the hub refused is an image already

@@ -487,6 +487,7 @@ func (w *world) rest() {
 			quiet = 0
 		}
 	}
+	w.checkCounts()
 }
 
 func (s *site) waiting() bool {
