@@ -29,6 +29,7 @@ type Mutant struct {
 	Scope string // hub or agent
 	Slug  string // name of its file
 	Name  string
+	Rule  string // number of the rule of the semantics that it stands for, or ""
 	File  string // from the project's root
 	Old   string
 	New   string
@@ -83,6 +84,8 @@ func parse(text []byte) (Mutant, error) {
 	for _, f := range a.Files {
 		body := strings.TrimSuffix(string(f.Data), "\n")
 		switch f.Name {
+		case "rule":
+			m.Rule = body
 		case "file":
 			m.File = body
 		case "run":

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -31,6 +32,16 @@ func TestFit(t *testing.T) {
 	}
 	if _, err := mutants.Load("nowhere"); err == nil {
 		t.Error("an unknown scope has mutants")
+	}
+}
+
+func TestEveryRuleHasAMutant(t *testing.T) {
+	const rules = 14
+	all := load(t, mutants.ScopeAgent)
+	for rule := 1; rule <= rules; rule++ {
+		if !slices.ContainsFunc(all, func(m mutants.Mutant) bool { return m.Rule == strconv.Itoa(rule) }) {
+			t.Errorf("rule %d of the semantics has no mutant", rule)
+		}
 	}
 }
 
