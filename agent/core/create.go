@@ -89,7 +89,7 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent bo
 // that this store does not know. A link to a key that is free names a record that was
 // deleted here.
 func (s *step) tiedBefore(v *view, id crdt.RecordID, life *crdt.Register) (bool, error) {
-	r, err := inbox.Register(s.tx, life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
+	r, err := s.desired(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil || r.IsZero() || untied(&r) {
 		return !r.IsZero(), err
 	}

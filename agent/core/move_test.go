@@ -64,3 +64,17 @@ func TestUnreadableRecordKeepsNoDeleteForEver(t *testing.T) {
 	w.pass(2)
 	globex.wrote(connectors.WriteDelete, 1)
 }
+
+func TestDeleteThatWaitedMeetsTheBrake(t *testing.T) {
+	w, acme, globex, a := deleting(t)
+	other := acme.thing("k2", "two")
+	w.rest()
+	acme.limit(core.BrakeDeleteOut, 1)
+	w.must(acme.sys.Delete(a))
+	w.must(acme.sys.Delete(other))
+	w.rest()
+	globex.wrote(connectors.WriteDelete, 1)
+	acme.told(core.BrakeDeleteOut, false)
+	w.rest()
+	globex.wrote(connectors.WriteDelete, 2)
+}

@@ -339,6 +339,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 	}
 	w.must(acme.sys.Delete(one))
 	for range 3 {
+		w.now += 10_000 // until it is no move
 		acme.list()
 		for acme.feed() || acme.work() || acme.publish() {
 		}

@@ -8,7 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
 // No step takes all links to a record, since a transaction is bounded; none is forgotten.
@@ -111,4 +113,31 @@ func TestTwoSetsShowTheSameElement(t *testing.T) {
 	w.rest()
 	globex.blocksOnly(twins[0], twins[1])
 	globex.tagged(twins[0], string(keys[1]))
+}
+
+// The leader had the follower's local record, and gets one of its own.
+func TestElementFollowsALeaderThatIsMadeAnew(t *testing.T) {
+	w, acme, globex, keys, twins := three(t)
+	w.joinable()
+	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Calls: []memory.Call{memory.CallCreate}, Field: "title", Value: value.Text("late")})
+	follower, leader, late := acme.recordOf(keys[1]), crdt.RecordID{}, connectors.Key("")
+	for late == "" || slices.Compare(leader[:], follower[:]) > 0 {
+		late = acme.sys.Create("jane", fields("title", "late"), time.Time{})
+		w.rest()
+		leader = acme.recordOf(late)
+	}
+	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: leader, Two: follower})
+	acme.block(keys[2], late)
+	w.rest()
+	globex.blocksOnly(twins[2], twins[1])
+	globex.sys.SetFaults()
+	acme.edit(late, "title", "at last")
+	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: leader, Two: follower, Apart: true})
+	w.rest()
+	acme.blocksOnly(keys[2], late)
+	own := globex.twins(acme, []connectors.Key{late})
+	if len(own) != 1 || own[0] == twins[1] {
+		t.Fatalf("the leader is %v", own)
+	}
+	globex.blocksOnly(twins[2], own[0])
 }

@@ -46,3 +46,19 @@ func TestBeatenEditGivesWayWhenAnswered(t *testing.T) {
 	}
 	acme.shows(a, "title", "theirs")
 }
+
+func TestVersionMadeOnAnEditAwaitsNoAnswer(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.edit(a, "title", "mine")
+	acme.observe(a)
+	w.hub.publish(acme.pending()[0], w.now) // the answer is lost
+	for globex.feed() || globex.work() {
+		continue
+	}
+	globex.edit(b, "title", "seen and changed")
+	globex.observe(b)
+	for globex.publish() || acme.feed() || acme.work() {
+		continue
+	}
+	acme.shows(a, "title", "seen and changed")
+}
