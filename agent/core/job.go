@@ -76,7 +76,11 @@ func (j *Job) Open() bool { return j.State == JobRunning || j.State == JobPaused
 // PerSecond is the measured rate. Waits for a rate or a quota are part of it, since
 // they come again; pauses, outages and an agent that did not run are not.
 func (j *Job) PerSecond() float64 {
-	return float64(j.Count.Done()) * 1000 / float64(max(j.ActiveMillis, 1))
+	measured := float64(j.Count.Done()) * 1000 / float64(max(j.ActiveMillis, 1))
+	if j.Rate > 0 { // the first record did not wait for it
+		return min(measured, float64(j.Rate))
+	}
+	return measured
 }
 
 // ETAMillis is how long the job will still take; ok is false while nobody can know.

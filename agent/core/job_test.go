@@ -285,6 +285,19 @@ func TestETAOutlivesAStop(t *testing.T) {
 	}
 }
 
+func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
+	w, acme, _ := outsiders(t, 9)
+	acme.step(core.Reread{NowMillis: w.now, Pact: "ops"})
+	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+	w.now += time.Hour.Milliseconds()
+	for acme.feed() || acme.work() {
+	}
+	acme.idle(1)
+	if j := acme.job(); j.PerSecond() != 1 {
+		t.Errorf("%v a second: %+v", j.PerSecond(), j)
+	}
+}
+
 func TestJobPassesARecordThatAlwaysFails(t *testing.T) {
 	_, acme, _ := outsiders(t, 5)
 	acme.sys.SetFaults(memory.Fault{

@@ -209,6 +209,9 @@ func (s *step) readOn(system string, j *Job) error {
 		if under >= max(s.cfg.inFlightMax()/2, 1) || st.InFlight >= s.cfg.inFlightMax() {
 			return nil // an answer will come, and with it the next turn
 		}
+		if under == 0 && j.Count.Done() == 0 { // it may have waited for the feed
+			j.RunMillis = s.now
+		}
 		if err := s.readQueued(system, j, key); err != nil {
 			return err
 		}

@@ -196,6 +196,9 @@ func newBackfillStatus() *cobra.Command {
 		Args:  cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			clients, err := sockets.clients()
+			if err == nil && len(args) > 0 {
+				err = served(c.Context(), clients, "system", args[0])
+			}
 			if err != nil {
 				return err
 			}

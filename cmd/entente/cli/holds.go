@@ -21,12 +21,12 @@ func newHolds() *cobra.Command {
 	c.AddCommand(newHoldsList("ls", "List what waits for a person, by cause"), newHoldsShow(), newRelease())
 	c.AddCommand(
 		newHoldVerb("retry", "Try again what a hold stopped: its cause is mended",
-			"Try again what holds stopped, once their cause is mended. What is stopped again is held again; nothing is lost.", "are tried again"),
+			"Try again what holds stopped, once their cause is mended. What is stopped again is held again; nothing is lost.", "tried again"),
 		newHoldVerb("skip", "Give up what a hold stopped",
 			"Give up what holds stopped. A version from elsewhere is left out until a newer one comes; a local edit stays at home\n"+
-				"until the field is written from elsewhere, or edited again. Whole records cannot be skipped.", "are skipped"),
+				"until the field is written from elsewhere, or edited again. Whole records cannot be skipped.", "skipped"),
 		newHoldVerb("ack", "Say that a hold is known: it asks nobody any more",
-			"Say that holds are known: they go on, but no longer count as waiting. Another value that is held is a new hold.", "are known"))
+			"Say that holds are known: they go on, but no longer count as waiting. Another value that is held is a new hold.", "known"))
 	return c
 }
 
@@ -116,6 +116,9 @@ func newHoldsShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if err := served(c.Context(), clients, "system", pick.pick.System); err != nil {
+				return err
+			}
 			each, err := collect(c.Context(), clients, func(client *admin.Client, ctx context.Context) ([]admin.Hold, error) {
 				return client.HoldsOf(ctx, pick.pick)
 			})
@@ -184,7 +187,10 @@ func newHoldVerb(verb, short, long, did string) *cobra.Command {
 			if dry {
 				return say(c, f.json, fmt.Sprintf("%d holds fit; nothing was done", done.Picked), "", done)
 			}
-			summary := fmt.Sprintf("%d holds %s", done.Done, did)
+			summary := fmt.Sprintf("%d holds are %s", done.Done, did)
+			if done.Done == 1 {
+				summary = "1 hold is " + did
+			}
 			if done.Refused > 0 {
 				summary += fmt.Sprintf("; %d are not, since they stop whole records", done.Refused)
 			}
