@@ -76,7 +76,7 @@ func Open(c Config) (*Agent, error) {
 	c.setDefaults()
 	db, err := store.Open(filepath.Join(c.Dir, "store"))
 	if err != nil {
-		return nil, err
+		return nil, c.told(err)
 	}
 	a := &Agent{config: c, store: db, memory: memory{db}, systems: map[string]*system{}}
 	if a.changed, err = a.loadBindings(); err != nil {
@@ -130,7 +130,7 @@ func (a *Agent) Run(ctx context.Context) error {
 	opened.TakeOver, opened.Pauses = a.config.TakeOver, a.firstPauses()
 	a.group, a.runs = errgroup.WithContext(ctx)
 	a.group.Go(func() error { return a.work(opened) })
-	return a.told(a.group.Wait())
+	return a.config.told(a.group.Wait())
 }
 
 // work begins everything. It runs within the group, so that the effects of its

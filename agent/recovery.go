@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core"
@@ -22,6 +23,9 @@ var ErrRecovery = errors.New("agent.recovery_key")
 
 // ErrSuperseded means that another copy of this agent has taken over.
 var ErrSuperseded = errors.New("agent.superseded")
+
+// ErrDamaged means that the agent's store does not hold what was written to it.
+var ErrDamaged = errors.New("agent.store_damaged")
 
 // readRecovery reads the recovery key that a new store is to be seeded with; zero if there
 // is none yet. A store that has another one is not this agent's.
@@ -76,11 +80,15 @@ func (a *Agent) seed() (key [32]byte, known bool, err error) {
 }
 
 // told says what to do about an error that ended an agent.
-func (a *Agent) told(err error) error {
+func (c *Config) told(err error) error {
+	if errors.Is(err, store.ErrDamaged) {
+		return fmt.Errorf("%w: %w. The systems and the hub still have their data: check the disk, move %s away, "+
+			"and start the agent with its recovery_key, or put a backup in its place", ErrDamaged, err, filepath.Join(c.Dir, "store"))
+	}
 	if !errors.Is(err, core.ErrSuperseded) {
 		return err
 	}
 	return fmt.Errorf("%w: another copy of agent %s/%s runs and has taken over; this one does nothing any more. "+
 		"Remove this copy, or, if it is the right one, start it with --take-over: the other one stops then (%w)",
-		ErrSuperseded, a.config.Site, a.config.Name, err)
+		ErrSuperseded, c.Site, c.Name, err)
 }

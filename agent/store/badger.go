@@ -13,6 +13,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/durable/badgerdir"
 )
 
 // Format is the layout of the directory and of its rows. A store that says a
@@ -43,13 +44,19 @@ type Badger struct {
 }
 
 // Open opens or makes the store in dir, which belongs to one process at a
-// time. The caller must Close it.
+// time. It reads all of it, and returns ErrDamaged if that is not what was written.
+// The caller must Close it.
 func Open(dir string) (*Badger, error) {
 	if err := durable.MakeDirs(dir); err != nil {
 		return nil, fmt.Errorf("agent store: %w", err)
 	}
 	if err := checkFormat(dir); err != nil {
 		return nil, err
+	}
+	if err := badgerdir.MendVerified(filepath.Join(dir, "db")); errors.Is(err, badgerdir.ErrDamaged) {
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	} else if err != nil {
+		return nil, fmt.Errorf("agent store: %w", err)
 	}
 	opts := badger.DefaultOptions(filepath.Join(dir, "db")).
 		WithLogger(nil).
@@ -67,9 +74,9 @@ func Open(dir string) (*Badger, error) {
 	if err != nil {
 		return nil, fmt.Errorf("agent store: %w", err)
 	}
-	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db")}, update: make(chan struct{}, 1), fronts: newFronts()}
-	if err := errors.Join(s.files.sync(), durable.SyncDir(dir)); err != nil {
-		return nil, errors.Join(fmt.Errorf("agent store: %w", err), db.Close())
+	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), fronts: newFronts()}
+	if err := errors.Join(s.files.sync(s.db), durable.SyncDir(dir)); err != nil {
+		return nil, errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
 	return s, nil
 }
@@ -98,7 +105,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	for key, value := range tx.writes {
 		s.recent.put(key, value)
 	}
-	if err := s.files.sync(); err != nil {
+	if err := s.files.sync(s.db); err != nil {
 		s.failed = fmt.Errorf("agent store: the database's files: %w", err)
 	}
 	return s.failed
@@ -123,7 +130,7 @@ func (s *Badger) Close() error {
 	if s.db.IsClosed() {
 		return nil
 	}
-	if err := durable.CloseWithin(closeMax, s.db.Close); err != nil {
+	if err := durable.CloseWithin(closeMax, func() error { return s.files.close(s.db) }); err != nil {
 		return fmt.Errorf("agent store: close: %w", err)
 	}
 	return nil

@@ -12,8 +12,9 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// ErrDamaged means that a row does not match its checksum: the disk or the
-// database lost bytes. Nothing may be concluded from such a store.
+// ErrDamaged means that a row or a file does not match its checksum, or that a file is
+// missing: the disk or the database lost bytes. Nothing may be concluded from such
+// a store.
 var ErrDamaged = errors.New("agent store is damaged")
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)

@@ -57,7 +57,7 @@ func Homes() []Home {
 		{Module + "/bench", []string{"bench"}},
 		{"github.com/hashicorp/raft", []string{"hub/replica"}},
 		{"github.com/hashicorp/raft-wal", []string{"hub/replica"}},
-		{"github.com/dgraph-io/badger/v4", []string{"hub/store", "agent/store"}},
+		{"github.com/dgraph-io/badger/v4", []string{"hub/store", "agent/store", "proto/durable/badgerdir"}},
 		{"filippo.io/age", []string{"hub/backup"}},
 		{"github.com/aws/aws-sdk-go-v2", []string{"hub/backup"}},
 		{"cel.dev/cel-go", []string{"agent/binding"}},

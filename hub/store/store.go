@@ -15,6 +15,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/durable/badgerdir"
 )
 
 // Format is the newest version of the directory's layout and of its rows. Version 1
@@ -152,7 +153,8 @@ const (
 // openDB turns a panic of the database over damaged files into an error.
 func openDB(dir string, opts Options) (db *badger.DB, err error) {
 	defer rescue(&err)
-	if err := mendManifest(dir); err != nil {
+	// Whether a checkpoint is whole is found out later: Open compares its index, LoadInto all of it.
+	if err := badgerdir.Mend(dir); err != nil {
 		return nil, err
 	}
 	tables, err := tableBytes(dir, opts.MemTableBytes)

@@ -30,11 +30,13 @@ type FS struct {
 	delayed  chan struct{} // closed when delay changes
 	failing  int           // syncs to fail
 	failed   int           // syncs that failed
+
+	beforeSync func() // called with mu held
 }
 
 // New returns an empty disk.
 func New() *FS {
-	f := &FS{inodes: map[uint64]*inode{}, last: rootID, delayed: make(chan struct{})}
+	f := &FS{inodes: map[uint64]*inode{}, last: rootID, delayed: make(chan struct{}), beforeSync: func() {}}
 	f.inodes[rootID] = newInode(rootID, true, 0o755)
 	f.raw = raw{RawFileSystem: fuse.NewDefaultRawFileSystem(), disk: f}
 	return f

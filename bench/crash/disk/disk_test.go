@@ -113,7 +113,11 @@ const mapEnv = "ENTENTE_MAP_FILE"
 
 func TestMain(m *testing.M) {
 	if dir := os.Getenv(agentEnv); dir != "" {
-		if err := inAgentStore(dir, os.Args[1]); err != nil {
+		n, err := strconv.Atoi(os.Args[1])
+		if err == nil {
+			err = inAgentStore(dir, n, os.Args[2] == "close")
+		}
+		if err != nil {
 			panic(err)
 		}
 		return

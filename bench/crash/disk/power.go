@@ -91,15 +91,13 @@ func (f *FS) PowerOff(tear Tear, draw *rand.Rand) {
 // tear lets some sectors of what was not synced reach the disk.
 func (n *inode) tear(draw *rand.Rand) {
 	for _, i := range slices.Sorted(maps.Keys(n.dirty)) {
-		if draw.IntN(2) == 0 {
+		written := n.pages[i] // nil if it was cut off, which writes no sector
+		if draw.IntN(2) == 0 || written == nil {
 			continue
 		}
-		var torn, written page
+		var torn page
 		if old := n.synced[i]; old != nil {
 			torn = *old
-		}
-		if p := n.pages[i]; p != nil {
-			written = *p
 		}
 		for at := 0; at < pageBytes; at += sectorBytes {
 			if draw.IntN(4) > 0 {

@@ -233,6 +233,7 @@ func (r *raw) Fsync(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 		n.drop()
 		return fuse.EIO
 	}
+	r.disk.beforeSync()
 	n.sync()
 	return fuse.OK
 }
@@ -242,6 +243,7 @@ func (r *raw) FsyncDir(cancel <-chan struct{}, in *fuse.FsyncIn) fuse.Status {
 	r.disk.wait(cancel)
 	r.disk.mu.Lock()
 	defer r.disk.mu.Unlock()
+	r.disk.beforeSync()
 	r.disk.syncDir(in.NodeId)
 	return fuse.OK
 }

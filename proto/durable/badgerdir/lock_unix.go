@@ -1,0 +1,22 @@
+//go:build unix
+
+package badgerdir
+
+import (
+	"errors"
+	"os"
+	"syscall"
+)
+
+// lock takes the lock that Badger takes.
+func lock(dir string) (release func() error, err error) {
+	d, err := os.Open(dir)
+	if err != nil {
+		return nil, err
+	}
+	if err := syscall.Flock(int(d.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	// Closing is not enough: a child that is being started shares the descriptor.
+	return func() error { return errors.Join(syscall.Flock(int(d.Fd()), syscall.LOCK_UN), d.Close()) }, nil
+}

@@ -1,0 +1,103 @@
+package badgerdir
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/dgraph-io/badger/v4/table"
+	"github.com/dgraph-io/badger/v4/y"
+	"github.com/dgraph-io/ristretto/v2/z"
+)
+
+// verify reads the tables, since to Badger a damaged one just ends early, and wants a log
+// for each that is lost, the first of which begins with the commit after the tables' last.
+func verify(dir string, tables, lost []uint64) error {
+	var last uint64
+	for _, id := range tables {
+		version, err := lastCommit(table.NewFilename(id, dir))
+		if err != nil {
+			return err
+		}
+		last = max(last, version)
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return err
+	}
+	var firsts []uint64
+	for _, file := range files {
+		if filepath.Ext(file.Name()) == logExt {
+			first, err := firstCommit(filepath.Join(dir, file.Name()))
+			if err != nil {
+				return err
+			}
+			firsts = append(firsts, first)
+		}
+	}
+	at := slices.Index(firsts, last+1)
+	overtaken := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // its name would be lost, too
+	if overtaken || at < 0 || len(firsts[at:]) < len(lost) || slices.Contains(firsts[at:][:len(lost)], 0) {
+		return fmt.Errorf("%w: %s is missing, and no log has what it held", ErrDamaged, table.IDToFilename(lost[0]))
+	}
+	return nil
+}
+
+// lastCommit returns the newest version in a table that matches its checksums.
+func lastCommit(path string) (version uint64, err error) {
+	file, err := z.OpenMmapFile(path, os.O_RDONLY, 0)
+	if err != nil {
+		return 0, err
+	}
+	defer func() {
+		if recover() != nil || err != nil { // Badger panics over most damage
+			err = fmt.Errorf("%w: %s does not match its checksums", ErrDamaged, filepath.Base(path))
+		}
+		err = errors.Join(err, z.Munmap(file.Data), file.Fd.Close())
+	}()
+	t, err := table.OpenTable(file, table.Options{ReadOnly: true})
+	if err != nil {
+		return 0, err
+	}
+	return t.MaxVersion(), t.VerifyChecksum()
+}
+
+// A log (Badger's memtable.go) has a head of 20 bytes. An entry begins with two bytes of
+// flags, the lengths of key and value and a time as varints, and the key with its version.
+const (
+	logExt       = ".mem"
+	logHeadBytes = 20
+	keyBytesMax  = 1 << 16
+)
+
+// firstCommit returns the version of a log's first entry, 0 if it has none.
+func firstCommit(path string) (uint64, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	b := make([]byte, 3*binary.MaxVarintLen64+keyBytesMax)
+	if _, err := f.ReadAt(b, logHeadBytes+2); err != nil && !errors.Is(err, io.EOF) {
+		return 0, err
+	}
+	var head [3]uint64
+	for i := range head {
+		var n int
+		if head[i], n = binary.Uvarint(b); n <= 0 {
+			return 0, nil
+		}
+		b = b[n:]
+	}
+	if head[0] > keyBytesMax {
+		return 0, nil
+	}
+	return y.ParseTs(b[:head[0]]), nil
+}
