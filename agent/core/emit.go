@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/inbox"
@@ -194,7 +196,25 @@ func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
 	if f.Offset < f.Head {
 		return nil
 	}
-	return outbox.Passed(s.tx, name, f.Offset)
+	more, err := outbox.Passed(s.tx, name, f.Offset)
+	if more {
+		s.emit(Wake{AtMillis: s.now})
+	}
+	return err
+}
+
+// passOn goes on with what was too much for one call of passed.
+func (s *step) passOn() error {
+	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
+		f, err := inbox.GetFeed(s.tx, name)
+		if err == nil && f.Met {
+			err = s.passed(&f, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // refused drops an op that the hub refused for good. What it said is said

@@ -155,6 +155,9 @@ func (s *step) woken() error {
 			return err
 		}
 	}
+	if err := s.passOn(); err != nil {
+		return err
+	}
 	if err := s.repointOn(); err != nil {
 		return err
 	}

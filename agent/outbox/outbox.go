@@ -318,11 +318,11 @@ func Drop(tx store.Tx, e Entry) error {
 const passedMax = 1024
 
 // Passed removes the acked entries at the front that a feed cursor has passed:
-// from then on the feed itself holds their outcome. It removes a bounded number;
-// the rest goes with the next slice or heartbeat.
-func Passed(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) error {
+// from then on the feed itself holds their outcome. It removes a bounded number,
+// and reports whether there may be more.
+func Passed(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err error) {
 	var gone []Entry
-	err := tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
+	err = tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
 		at, err := positionOf(k)
 		if err != nil {
 			return err
@@ -338,14 +338,14 @@ func Passed(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) error {
 		return nil
 	})
 	if err != nil {
-		return err
+		return false, err
 	}
 	for _, e := range gone {
 		if err := Drop(tx, e); err != nil {
-			return err
+			return false, err
 		}
 	}
-	return nil
+	return len(gone) == passedMax, nil
 }
 
 // After is the op before the first one that is to be published: everything up to

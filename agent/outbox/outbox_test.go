@@ -75,7 +75,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					for len(model) > 0 && model[0].Acked && model[0].Offset <= cursor {
 						model = model[1:]
 					}
-					if err := Passed(tx, "ops", cursor); err != nil {
+					if _, err := Passed(tx, "ops", cursor); err != nil {
 						return err
 					}
 				case 5:
@@ -175,7 +175,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 				return err
 			}
 		}
-		if err := Passed(tx, "ops", 1); err != nil {
+		if _, err := Passed(tx, "ops", 1); err != nil {
 			return err
 		}
 		for table, rows := range map[byte]int{tableEntry: 0, tableRecord: 0, tableAuthor: 1} {

@@ -1,0 +1,39 @@
+package core_test
+
+import (
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/outbox"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// An outbox that grew while the feed was behind empties without waiting for heartbeats.
+func TestALongOutboxEmptiesByItself(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	w.rest()
+	acme := w.sites[0]
+	for w.hub.head < 1500 {
+		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
+		w.now += time.Minute.Milliseconds()
+		acme.list()
+		for acme.work() || acme.publish() {
+			continue
+		}
+	}
+	effects := acme.effects(w.hub.feed("ops", crdt.Position{Epoch: w.hub.epoch}, int(w.hub.head), acme.clock()))
+	for slices.Contains(effects, core.Effect(core.Wake{AtMillis: acme.clock()})) {
+		effects = acme.effects(core.Woken{NowMillis: acme.clock()})
+	}
+	acme.view(func(tx store.Tx) error {
+		left, err := outbox.List(tx, "ops")
+		if slices.ContainsFunc(left, func(e outbox.Entry) bool { return e.Acked }) {
+			t.Errorf("%d ops are left", len(left))
+		}
+		return err
+	})
+}
