@@ -385,6 +385,21 @@ func TestOpenTwice(t *testing.T) {
 	}
 }
 
+// A store that lacks a file is not taken for one that knows of less.
+func TestDamagedStore(t *testing.T) {
+	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
+	a, err := Open(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(a.Close(), os.Remove(filepath.Join(c.Dir, "store", "db", "000001.sst"))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(c); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "recovery_key") {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestNoRandomness(t *testing.T) {
 	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
 	c.Random = strings.NewReader("short")

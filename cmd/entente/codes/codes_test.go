@@ -13,7 +13,7 @@ import (
 )
 
 // families are what codes begin with.
-var families = regexp.MustCompile(`"((?:key|lint|people|link|merge|yaml|set|counter|blob|config|binding|pact|cli|value|meet|comment|entry|record|system|conflict|brake|pause|hold|job|plan|undo|admin|hub|member|` +
+var families = regexp.MustCompile(`"((?:agent|key|lint|people|link|merge|yaml|set|counter|blob|config|binding|pact|cli|value|meet|comment|entry|record|system|conflict|brake|pause|hold|job|plan|undo|admin|hub|member|` +
 	`node|token|quota|leader|epoch|cursor|credit|history|version|author|op|batch|message|stamp|seq|backup|recover|attachment)\.[a-z_]+)"`)
 
 // Words of that shape that are no code: names of files, and notes of the journal.
