@@ -6,8 +6,8 @@ import (
 )
 
 // Effect is something that the driver shall do after the transaction of its
-// event committed. Effects of one Step are independent of each other and may run
-// at the same time.
+// event committed; a Read may begin before. Effects of one Step are independent of each
+// other and may run at the same time.
 type Effect interface {
 	effect()
 }

@@ -3,6 +3,8 @@ package engine
 import (
 	"errors"
 	"fmt"
+	"runtime"
+	"slices"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
@@ -12,42 +14,51 @@ import (
 // transaction: one step alone may write about as much as a transaction holds.
 const bytesMax = 512 << 10
 
+// A transaction goes on taking steps that come while it is made, up to these bounds. Its
+// first step waits for them all; and acks and feed, which get one step each, must keep up
+// with what a quick system's reads say.
+const (
+	openStepsMax = 64
+	openBytesMax = 128 << 10
+)
+
 // commit makes the steps that wait, in their order. Caller holds the turn.
 func (e *Engine) commit() {
-	e.mu.Lock()
-	calls := e.queue
-	e.queue = nil
-	e.mu.Unlock()
-	for len(calls) > 0 {
-		n, refused, err := e.together(calls)
+	e.take()
+	for limit := max(len(e.taken), openStepsMax); len(e.taken) > 0; limit = len(e.taken) {
+		n, refused, err := e.together(limit)
 		for refused && n > 1 { // together it may have been too much
-			n, refused, err = e.together(calls[:n/2])
+			n, refused, err = e.together(n / 2)
 		}
-		e.finish(calls[:n], err)
-		calls = calls[n:]
+		e.finish(e.taken[:n], err)
+		e.taken = slices.Delete(e.taken, 0, n)
 	}
 }
 
-// together makes the first n steps in one transaction. refused says that one
-// of them could not be made, or that it was too much for one transaction, and not
+// take adds the steps that wait to those of this turn, and reports whether there were any.
+func (e *Engine) take() bool {
+	runtime.Gosched() // whoever is about to step shares the commit
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	calls := e.queue
+	e.taken, e.queue = append(e.taken, calls...), nil
+	return len(calls) > 0
+}
+
+// together makes the first n steps, at most limit, in one transaction. refused says that
+// one of them could not be made, or that it was too much for one transaction, and not
 // that the disk failed, after which nothing may be tried again.
-func (e *Engine) together(calls []*call) (n int, refused bool, err error) {
+func (e *Engine) together(limit int) (n int, refused bool, err error) {
 	if err := e.stopped(); err != nil {
-		return len(calls), false, err
+		return len(e.taken), false, err
 	}
-	now := e.config.Now().UnixMilli()
-	e.begunMillis.Store(now)
+	e.begunMillis.Store(e.config.Now().UnixMilli())
 	defer e.begunMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
 		writes := &counted{Tx: tx}
-		for n < len(calls) && writes.bytes < bytesMax {
-			c := calls[n]
+		for n < limit && writes.bytes < bytesMax && (n < len(e.taken) || writes.bytes < openBytesMax && e.take()) {
 			n++
-			if c.event == nil {
-				c.event = c.build(now)
-			}
-			var err error
-			if c.effects, err = core.Step(writes, e.config.Core, c.event); err != nil {
+			if err := e.run(writes, e.taken[n-1]); err != nil {
 				refused = true
 				return err
 			}
@@ -56,10 +67,31 @@ func (e *Engine) together(calls []*call) (n int, refused bool, err error) {
 	})
 	refused = refused || errors.Is(err, store.ErrTooBig)
 	if err != nil {
-		err = fmt.Errorf("%w: step %T: %w", ErrStopped, calls[max(n, 1)-1].event, err)
+		err = fmt.Errorf("%w: step %T: %w", ErrStopped, e.taken[max(n, 1)-1].event, err)
 	}
 	return max(n, 1), refused, err
 }
+
+// run makes one step and begins its reads, which change nothing and so need not wait for
+// the disk: their answers are steps behind this one, and lost with it. A step that is made
+// again has the same effects, and its reads are under way.
+func (e *Engine) run(tx store.Tx, c *call) (err error) {
+	if c.event == nil {
+		c.event = c.build(e.config.Now().UnixMilli())
+	}
+	first := c.effects == nil
+	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
+		return err
+	}
+	for _, effect := range c.effects {
+		if first && isRead(effect) {
+			e.config.Sink(effect)
+		}
+	}
+	return nil
+}
+
+func isRead(effect core.Effect) bool { _, is := effect.(core.Read); return is }
 
 // finish tells whoever waits for steps how they ended, after their effects are
 // handed on; an error stops the engine.
@@ -76,7 +108,9 @@ func (e *Engine) finish(calls []*call, err error) {
 		} else {
 			e.steps.Add(1)
 			for _, effect := range c.effects {
-				e.config.Sink(effect)
+				if !isRead(effect) {
+					e.config.Sink(effect)
+				}
 			}
 		}
 		close(c.done)

@@ -1,11 +1,10 @@
-// Package engine runs the pure core: one event at a time, and its effects only
-// after its transaction is on stable storage. Events that wait share a transaction.
+// Package engine runs the pure core: one event at a time, and its effects, but for reads,
+// only after its transaction is on stable storage. Events that wait share a transaction.
 package engine
 
 import (
 	"context"
 	"errors"
-	"runtime"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,8 +17,8 @@ import (
 // store failed knows no longer what it knows, and must be opened again.
 var ErrStopped = errors.New("agent engine stopped")
 
-// Sink takes the effects of one committed step, in order. It must not block
-// and must not step.
+// Sink takes the effects of one step: its reads as soon as it is made, when no View shows it
+// yet, and the others in order once it is committed. It must not block and must not step.
 type Sink func(core.Effect)
 
 // Config of an engine.
@@ -35,6 +34,7 @@ type Engine struct {
 	config Config // guarded by turn; Core is written under mu, too, so that either is enough to read it
 
 	turn   chan struct{} // held by whoever commits
+	taken  []*call       // out of the queue and not finished; guarded by turn
 	mu     sync.Mutex    // guards queue and err, and config.Core
 	queue  []*call       // in the order of their steps
 	err    error         // why the engine stopped
@@ -77,7 +77,6 @@ func (e *Engine) Ask(build func(nowMillis int64) core.Event) ([]core.Effect, err
 		case <-c.done:
 			return c.effects, c.err
 		case e.turn <- struct{}{}:
-			runtime.Gosched() // whoever is about to step shares the commit
 			e.commit()
 			<-e.turn
 		}
@@ -109,6 +108,12 @@ func (e *Engine) Core() *core.Config {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.config.Core
+}
+
+// Settle waits until View shows every step whose reads were begun.
+func (e *Engine) Settle() {
+	e.turn <- struct{}{}
+	<-e.turn
 }
 
 // View reads the store on one consistent state.

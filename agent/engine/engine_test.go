@@ -26,12 +26,14 @@ type disk struct {
 	mu        sync.Mutex
 	committed int
 	fail      error
+	failOnce  error
 	hang      time.Duration
 }
 
 func (d *disk) Update(fn func(store.Tx) error) error {
 	time.Sleep(d.hang)
-	err := d.Store.Update(func(tx store.Tx) error { return errors.Join(fn(tx), d.fail) })
+	err := d.Store.Update(func(tx store.Tx) error { return errors.Join(fn(tx), d.fail, d.failOnce) })
+	d.failOnce = nil
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if err == nil {
@@ -221,7 +223,7 @@ func TestStepsThatWaitShareACommit(t *testing.T) {
 				})
 			}
 			group.Wait()
-			if want := 3; !bad && d.commits() != want {
+			if want := 2; !bad && d.commits() != want {
 				t.Errorf("%d commits, want %d", d.commits(), want)
 			}
 			for i, err := range errs {

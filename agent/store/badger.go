@@ -74,7 +74,7 @@ func Open(dir string) (*Badger, error) {
 	if err != nil {
 		return nil, fmt.Errorf("agent store: %w", err)
 	}
-	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), fronts: newFronts()}
+	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), fronts: &fronts{}}
 	if err := errors.Join(s.files.sync(s.db), durable.SyncDir(dir)); err != nil {
 		return nil, errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
@@ -89,7 +89,7 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: map[string][]byte{}, fronts: s.fronts, recent: &s.recent}
+	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: map[string][]byte{}, passed: map[string]string{}, fronts: s.fronts, recent: &s.recent}
 	defer tx.end()
 	if err := fn(tx); err != nil {
 		return err

@@ -30,6 +30,9 @@ type badgerTx struct {
 
 	writes map[string][]byte // nil values are deletions
 	order  []string          // keys of writes, sorted
+	// passed has, for the prefix of a queue, the key before which every row of the
+	// database is among the writes.
+	passed map[string]string
 }
 
 func (t *badgerTx) Get(key []byte) ([]byte, bool, error) {
@@ -135,7 +138,7 @@ func (t *badgerTx) rest() {
 // A scan collects rows in portions, so that fn may write and scan itself. Most
 // scans want the first row only.
 const (
-	portionMin = 4
+	portionMin = 2
 	portionMax = 256
 )
 
@@ -184,7 +187,6 @@ func (t *badgerTx) collect(prefix, from string, size int) (rows []row, more bool
 	if more {
 		last = rows[size-1].key
 	}
-	rows = slices.DeleteFunc(rows, func(r row) bool { _, newer := t.writes[r.key]; return newer })
 	i, _ := slices.BinarySearch(t.order, from)
 	for ; i < len(t.order) && strings.HasPrefix(t.order[i], prefix) && (!more || t.order[i] <= last); i++ {
 		if value := t.writes[t.order[i]]; value != nil {
@@ -192,9 +194,6 @@ func (t *badgerTx) collect(prefix, from string, size int) (rows []row, more bool
 		}
 	}
 	slices.SortFunc(rows, func(a, b row) int { return strings.Compare(a.key, b.key) })
-	if more && len(rows) == 0 { // all of them were deleted here
-		return t.collect(prefix, last+"\x00", min(4*size, portionMax))
-	}
 	return rows, more, nil
 }
 
@@ -206,15 +205,16 @@ func (t *badgerTx) none(prefix string) (bool, error) {
 		return false, nil
 	}
 	table := prefix[:1]
-	if !t.fronts.knows(table) {
+	if t.fronts.find(table) == nil {
 		if _, err := t.stored(table, table, true, 1); err != nil {
 			return false, err
 		}
 	}
-	return t.fronts.of(table) >= after(prefix), nil
+	front := t.fronts.of(table)
+	return front > prefix && !strings.HasPrefix(front, prefix), nil
 }
 
-// stored returns at most size rows of the database itself.
+// stored returns at most size rows of the database that this transaction has not written.
 func (t *badgerTx) stored(prefix, from string, whole bool, size int) (rows []row, err error) {
 	if t.walk == nil {
 		opts := badger.DefaultIteratorOptions
@@ -223,8 +223,11 @@ func (t *badgerTx) stored(prefix, from string, whole bool, size int) (rows []row
 		t.walk = t.txn.NewIterator(opts)
 	}
 	whole = whole && t.fronts != nil
+	passed, again := t.passed[prefix]
 	if whole {
-		from = t.fronts.of(prefix)
+		if from = max(t.fronts.of(prefix), passed); !strings.HasPrefix(from, prefix) {
+			return nil, nil
+		}
 	}
 	front, known, deleted := after(prefix), "", 0
 	for t.walk.Seek([]byte(from)); t.walk.ValidForPrefix([]byte(prefix)) && len(rows) < size; t.walk.Next() {
@@ -236,16 +239,20 @@ func (t *badgerTx) stored(prefix, from string, whole bool, size int) (rows []row
 			deleted++
 			continue
 		}
+		front = min(front, known)
+		if _, newer := t.writes[known]; newer {
+			if whole && len(rows) == 0 {
+				t.passed[prefix] = known + "\x00"
+			}
+			continue
+		}
 		value, err := open(item)
 		if err != nil {
 			return nil, err
 		}
 		rows = append(rows, row{known, value})
 	}
-	if whole {
-		if len(rows) > 0 {
-			front = rows[0].key
-		}
+	if whole && !again { // what was passed is back if the update fails
 		t.fronts.found(prefix, min(front, t.first(prefix, front)), deleted)
 	}
 	return rows, nil

@@ -27,7 +27,7 @@ func (r *recent) get(key []byte) (value []byte, known bool) {
 // put keeps value, which must not change any more.
 func (r *recent) put(key string, value []byte) {
 	if r.bytes += len(key) + len(value) + recentRowBytes; r.young == nil || r.bytes > recentBytesMax {
-		r.young, r.old, r.bytes = map[string][]byte{}, r.young, 0
+		r.young, r.old, r.bytes = make(map[string][]byte, len(r.young)), r.young, 0
 	}
 	r.young[key] = value
 }

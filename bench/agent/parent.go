@@ -78,7 +78,9 @@ func (p *process) ask(do string, n int) (a answer, err error) {
 	if a.Error != "" {
 		return a, fmt.Errorf("%s: %s", do, a.Error)
 	}
-	fmt.Fprintf(os.Stderr, "  %s %d: %s\n", do, n, time.Since(began).Round(time.Millisecond))
+	if n != 1 { // single edits come in hundreds
+		fmt.Fprintf(os.Stderr, "  %s %d: %s\n", do, n, time.Since(began).Round(time.Millisecond))
+	}
 	return a, nil
 }
 

@@ -36,6 +36,10 @@ func checkModel(t *testing.T, s store.Store) {
 		fails := rapid.Bool().Draw(t, "fails")
 		err := s.Update(func(tx store.Tx) error {
 			for i := range rapid.IntRange(0, 8).Draw(t, "writes") {
+				prefix := rapid.StringMatching(`[a-c]{0,2}`).Draw(t, "scanned")
+				if got, want := dump(t, tx, prefix, ""), listed(next, prefix, ""); !slices.Equal(got, want) {
+					t.Fatalf("inside, below %q: %v, want %v", prefix, got, want)
+				}
 				k := rapid.StringMatching(`[a-c]{1,3}`).Draw(t, "key")
 				if rapid.Bool().Draw(t, "delete") {
 					delete(next, k)
