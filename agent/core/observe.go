@@ -61,8 +61,8 @@ func (s *step) unchanged(system string, ref connectors.Ref) (bool, error) {
 	if err != nil || !ok {
 		return false, err
 	}
-	sh, err := s.shadow(system, id)
-	return err == nil && sh != nil && sh.Revision == ref.Revision, err
+	read, err := shadow.Revision(s.tx, system, id)
+	return read == ref.Revision, err
 }
 
 func (s *step) hinted(e Hinted) error {

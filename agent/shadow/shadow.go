@@ -121,6 +121,15 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	return r, err == nil, err
 }
 
+// Revision returns that of a record's shadow and reads no more of it: a listing asks this of
+// every record. It is "" where there is none, or where Get has an error to tell.
+func Revision(tx store.Tx, system string, id crdt.RecordID) (string, error) {
+	b, _, err := tx.Get(pack.Key(tableRecord, system, string(id[:])))
+	r := pack.NewReader(b, recordVersion)
+	_, _ = r.Record(), r.String()
+	return r.String(), err
+}
+
 // ByKey returns the record that a local key is linked to.
 func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableKey, system, string(key)))
