@@ -94,16 +94,16 @@ func TestConfigureWhileOthersAsk(t *testing.T) {
 // Before a step returns, its effects are handed on; before they are, it is on disk.
 func TestEffectsFollowTheCommit(t *testing.T) {
 	d := &disk{Store: store.NewMemory()}
-	effects := 0
+	effects, before := 0, 0
 	e := open(d, func(core.Effect) {
-		if effects++; d.commits() == 0 {
-			t.Error("an effect before any commit")
+		if effects++; d.commits() == before {
+			t.Error("an effect before its commit")
 		}
 	})
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
 	}
-	before := d.commits()
+	before = d.commits()
 	if err := e.Step(greeted); err != nil {
 		t.Fatal(err)
 	}

@@ -22,7 +22,7 @@ const agentName crdt.AgentName = "main"
 type agent struct {
 	w       *world
 	cfg     *core.Config
-	store   *store.Memory
+	store   store.Store
 	desks   []*desk
 	skew    time.Duration
 	session *session
@@ -92,7 +92,7 @@ func (a *agent) step(ev core.Event) bool {
 	t := a.w.trace
 	var effects []core.Effect
 	a.w.steps++
-	dies := a.w.stormy(a.w.plan.crashes, 250)
+	dies := a.w.stormy(a.w.plan.crashes, 250) || a.w.stormy(a.w.plan.crashes && a.w.plan.torn, 40)
 	err := a.store.Update(func(tx store.Tx) (err error) {
 		if effects, err = core.Step(hashed{tx, t}, a.cfg, ev); err == nil && dies {
 			return errCrash

@@ -101,7 +101,7 @@ func (w *world) strike(i int) {
 		w.hear()
 	case worse.oldDisk && at(3):
 		w.lull() // what is under way in a copy is a doubt of its own kind, see agent/DESIGN.md
-		first.copied = first.store.Clone()
+		first.copied = first.store.(*store.Memory).Clone()
 	case worse.oldDisk && at(5) && first.copied != nil:
 		w.trace.logf(w.nowMillis, "%s goes back to an older disk", first.site())
 		first.replaceDisk(first.copied)

@@ -16,6 +16,7 @@ type plan struct {
 	// shared: the last system stands beside the first agent, not at a site of its own.
 	shared  bool
 	crashes bool
+	torn    bool // agents have real stores, whose commits a crash tears
 	network bool // messages are lost, doubled, late and out of order
 	hubDown bool // the hub restarts from an image or its log
 	restore bool // once, the hub goes back to a backup and starts a new epoch
@@ -149,6 +150,7 @@ func (p plan) String() string {
 	}{
 		{p.shared, "two at one agent"},
 		{p.crashes, "crashes"},
+		{p.torn, "torn writes"},
 		{p.network, "bad network"},
 		{p.hubDown, "hub restarts"},
 		{p.restore, "hub restored"},

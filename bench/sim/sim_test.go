@@ -78,7 +78,7 @@ func TestSeeds(t *testing.T) {
 		first, n = one, 1
 	}
 	first = number("FROM", first)
-	var next, ran, edits, ops, writes, steps atomic.Uint64
+	var next, ran, edits, ops, writes, steps, torn atomic.Uint64
 	var group sync.WaitGroup
 	var mu sync.Mutex
 	var failed []sim.Result
@@ -97,6 +97,7 @@ func TestSeeds(t *testing.T) {
 				ops.Add(uint64(r.Ops))
 				writes.Add(uint64(r.Writes))
 				steps.Add(uint64(r.Steps))
+				torn.Add(uint64(r.Torn))
 				if r.Violation != nil {
 					mu.Lock()
 					t.Logf("seed %d: %s", r.Seed, r.Violation)
@@ -113,8 +114,8 @@ func TestSeeds(t *testing.T) {
 		report(t, l, r)
 	}
 	took := time.Since(began).Seconds()
-	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops, %d writes; %d steps, %.0f steps/s on each of %d cores",
-		ran.Load(), took, float64(ran.Load())/took, edits.Load(), ops.Load(), writes.Load(), steps.Load(),
+	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops, %d writes, %d torn commits; %d steps, %.0f steps/s on each of %d cores",
+		ran.Load(), took, float64(ran.Load())/took, edits.Load(), ops.Load(), writes.Load(), torn.Load(), steps.Load(),
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 
@@ -129,6 +130,20 @@ func TestReplay(t *testing.T) {
 	}
 	if a, b := l.Run(1, sim.Options{}), l.Run(2, sim.Options{}); a.Hash == b.Hash {
 		t.Error("two seeds are one run")
+	}
+}
+
+// The store in memory is the real one's twin: torn commits and all, a world is the same on both.
+func TestRealStoresChangeNoRun(t *testing.T) {
+	l, torn := lab(t), 0
+	for seed := uint64(128); seed <= 6*128; seed += 128 {
+		onDisk, twin := l.Run(seed, sim.Options{}), l.Run(seed, sim.Options{InMemory: true})
+		if torn += onDisk.Torn; onDisk.Hash != twin.Hash {
+			t.Errorf("seed %d is another run on real stores; it breaks %v", seed, onDisk.Violation)
+		}
+	}
+	if torn == 0 {
+		t.Error("no commit was torn")
 	}
 }
 

@@ -33,6 +33,8 @@ type Options struct {
 	Keep bool
 	// Script leaves things out.
 	Script Script
+	// InMemory keeps stores in memory where the seed draws real ones; the run is the same.
+	InMemory bool
 }
 
 // Result is what became of a run.
@@ -47,6 +49,7 @@ type Result struct {
 	Ops       int        // entries in the hub's log
 	Writes    int        // calls that changed systems, or were to
 	Steps     int        // events that agents' cores took
+	Torn      int        // commits of real stores that were written in part
 
 	actions, mishaps int // that a script can leave out
 }
@@ -75,6 +78,7 @@ type world struct {
 	hub       *hub
 	agents    []*agent
 	desks     []*desk
+	disks     []*disk
 	late      []sent  // batches of sessions that are over
 	hints     []place // webhooks on their way
 	truth     *truth
@@ -99,6 +103,7 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	w.agreed = w.agreed.under(w.plan.terms.policy)
 	w.plan.disasters(chance(seed, 1<<34))
 	w.plan.losses(chance(seed, 1<<36))
+	w.plan.drawDisk(seed)
 	if w.plan.sequel = drawSequel(seed, &w.plan); w.plan.sequel == sequelMoved {
 		w.agreed = l.keyed
 	}
@@ -115,7 +120,7 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 			res.Story = w.trace.about(v.Names, storyMax)
 		}
 		w.trace.sum.Sum(res.Hash[:0])
-		res.Edits, res.Steps = w.truth.acts, w.steps
+		res.Edits, res.Steps, res.Torn = w.truth.acts, w.steps, w.unmount()
 		if w.hub != nil {
 			res.Ops = len(w.hub.ops)
 		}
@@ -123,7 +128,7 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 			res.Writes += d.writes
 		}
 	}()
-	w.build(seed)
+	w.build(seed, w.plan.torn && !o.InMemory)
 	w.play()
 	w.heal()
 	w.rest()
@@ -146,7 +151,7 @@ func (w *world) logf(p place, format string, args ...any) {
 	}
 }
 
-func (w *world) build(seed uint64) {
+func (w *world) build(seed uint64, onDisk bool) {
 	w.hub = newHub(w)
 	sites := []crdt.Site{"acme", "globex", "initech"}
 	var first []*desk
@@ -166,6 +171,9 @@ func (w *world) build(seed uint64) {
 	}
 	w.agents[len(w.agents)-1].skew += w.plan.leap
 	for _, a := range w.agents {
+		if onDisk {
+			w.mount(a)
+		}
 		a.open()
 	}
 }
