@@ -71,6 +71,7 @@ func (d *desk) takes(local string) bool {
 // off who saw it. A system without history cannot tell that from a write of the label
 // that never came.
 func (f *final) tagged() {
+	shown := map[*tag]int{} // whatever became of a label, all systems agree
 	for _, t := range f.truth.tags {
 		id, known := f.ids[t.place]
 		if !known || f.deleted[id] || f.truth.deleted[t.place] {
@@ -89,6 +90,10 @@ func (f *final) tagged() {
 			if n > 1 || n == 1 && sure || n == 0 && !taken {
 				f.fail("2 no lost update", f.names(id, t.id), "label %s of %s, taken off %v, is %d times in %s", t.id, t.place.desk.at(t.place.key), taken, n, d.at(key))
 			}
+			if other, ok := shown[t]; ok && other != n {
+				f.fail("1 convergence", f.names(id, t.id), "label %s is %d times in %s, and %d times elsewhere", t.id, n, d.at(key), other)
+			}
+			shown[t] = n
 			if !d.words.vip && strings.Contains(fmt.Sprint(rec.Fields[d.words.labels]), vip) {
 				f.fail("14 privacy", f.names(id), "%s shows a label that stays at home", d.at(key))
 			}
