@@ -75,7 +75,36 @@ func pauseAgain(b []byte) ([]byte, error) {
 	return encodePause(v), err
 }
 
+func systemAgain(b []byte) ([]byte, error) {
+	v, err := decodeSystem(b)
+	return encodeSystem(v), err
+}
+
+func workAgain(b []byte) ([]byte, error) {
+	v, err := decodeWork(b)
+	return encodeWork(v), err
+}
+
+func jobAgain(b []byte) ([]byte, error) {
+	v, err := decodeJob(b)
+	return encodeJob(&v), err
+}
+
+// codecs are the first versions of rows, and later ones with what they added.
 func codecs() []codec {
+	return append(firstCodecs(), []codec{
+		{"system-3", encodeSystem(systemState{Surveyed: true, Sealed: true}), systemAgain},
+		{"system-4", encodeSystem(systemState{WorkedMillis: 1, SearchedMillis: 2, Items: 3, Overtaken: 4}), systemAgain},
+		{"work-2", encodeWork(work{Behind: true}), workAgain},
+		{"job-2", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, listed: true}), jobAgain},
+		{"job-3", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, Followed: true}), jobAgain},
+		{"queued-2", encodeQueued(queued{issued: true}), queuedAgain},
+		{"queued-3", encodeQueued(queued{failures: 1, failedMillis: 2}), queuedAgain},
+		{"sweep-2", encodeSweep(sweep{Listing: true, Cursor: []byte("c"), Unlinked: []connectors.Key{"a", "b"}}), sweepAgain},
+	}...)
+}
+
+func firstCodecs() []codec {
 	id := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}, Seq: 9}
 	record := crdt.RecordID{1, 2, 3}
 	return []codec{
@@ -85,11 +114,11 @@ func codecs() []codec {
 		},
 		{
 			"system", encodeSystem(systemState{Cursor: []byte("c"), InFlight: 2, HourMillis: 3, Creates: 4, ListedMillis: 5}),
-			func(b []byte) ([]byte, error) { v, err := decodeSystem(b); return encodeSystem(v), err },
+			systemAgain,
 		},
 		{
 			"work", encodeWork(work{DueMillis: 1, Issued: true, Again: true, Void: true, Attempts: 2}),
-			func(b []byte) ([]byte, error) { v, err := decodeWork(b); return encodeWork(v), err },
+			workAgain,
 		},
 		{
 			"hold", encodeHold(Hold{
@@ -108,7 +137,7 @@ func codecs() []codec {
 				ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, Whole: true, Total: 7, Waits: "rate", WaitsMillis: 8, cursor: []byte("c"), asked: true,
 				Count: JobCount{Entered: 1, Connected: 2, Changed: 3, Held: 4, Unchanged: 5, Left: 6, Failed: 7},
 			}),
-			func(b []byte) ([]byte, error) { v, err := decodeJob(b); return encodeJob(&v), err },
+			jobAgain,
 		},
 		{"sweep", encodeSweep(sweep{DueMillis: 1, After: "k"}), sweepAgain},
 		{"repointing", encodeRepointing(repointing{Pact: "p", Record: crdt.RecordID{1}, From: "k"}), repointingAgain},
@@ -144,7 +173,7 @@ func codecs() []codec {
 	}
 }
 
-// TestOldBytesStayReadable decodes what the first version of each row wrote.
+// TestOldBytesStayReadable decodes rows as their versions wrote them.
 func TestOldBytesStayReadable(t *testing.T) {
 	path := filepath.Join("testdata", "rows-1.txt")
 	if *update {

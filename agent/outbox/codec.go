@@ -36,7 +36,7 @@ func decodeEntry(b []byte, at uint64) (Entry, error) {
 		e.Rebase = &base
 	}
 	e.Op = r.Op()
-	e.SinceMillis = e.Op.Stamp.Millis() // all that version 1 knows
+	e.SinceMillis, e.Awaited = e.Op.Stamp.Millis(), true // version 1 knows neither, and a write may be waiting
 	if len(b) > 0 && b[0] > 1 {
 		e.SinceMillis, e.Awaited = r.Int(), r.Bool()
 	}

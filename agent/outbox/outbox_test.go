@@ -195,7 +195,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 func TestOldBytesStayReadable(t *testing.T) {
 	path := filepath.Join("testdata", "entry-1.hex")
 	want := sample()
-	want.SinceMillis = want.Op.Stamp.Millis()
+	want.SinceMillis, want.Awaited = want.Op.Stamp.Millis(), true // or a write that waits for it is never woken
 	if *update {
 		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(hex.EncodeToString(encodeEntry(&want))+"\n"), 0o644)); err != nil {
 			t.Fatal(err)
@@ -213,9 +213,9 @@ func TestOldBytesStayReadable(t *testing.T) {
 	if err != nil || !bytes.Equal(encodeEntry(&got), encodeEntry(&want)) || *got.Rebase != *want.Rebase || got.Position != 3 {
 		t.Errorf("read %+v (%v)", got, err)
 	}
-	b = append(b, 14, 1)
+	b = append(b, 14, 0)
 	b[0] = 2
-	if got, err := decodeEntry(b, 3); err != nil || got.SinceMillis != 7 || !got.Awaited {
+	if got, err := decodeEntry(b, 3); err != nil || got.SinceMillis != 7 || got.Awaited {
 		t.Errorf("version 2: %+v (%v)", got, err)
 	}
 	b[0]++
