@@ -72,6 +72,7 @@ const (
 	NoticeBorn     NoticeKind = "born"     // a local record entered the pact
 	NoticeEdit     NoticeKind = "edit"     // a local edit became an op
 	NoticeUnsent   NoticeKind = "unsent"   // a local edit of a field that is only received stays at home
+	NoticeClamped  NoticeKind = "clamped"  // a system dated an edit in the future; it counts as made now
 	NoticeCreated  NoticeKind = "created"  // a record of the feed was created here
 	NoticeSettled  NoticeKind = "settled"  // an update of ours is shown
 	NoticeEntry    NoticeKind = "entry"    // what we wrote to a log is shown

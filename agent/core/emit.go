@@ -40,8 +40,8 @@ type draft struct {
 	why    string // code for the journal, "" for an edit by somebody
 }
 
-// clampedMin is how far in the future an edit must be dated for the journal to tell that it
-// was clamped; less is the error of any clock.
+// clampedMin is how far in the future an edit must be dated to be reported as
+// clamped; less is the error of any clock.
 const clampedMin = 5 * time.Second
 
 // say numbers a draft and puts it into the outbox. ok is false if it cannot be
@@ -92,6 +92,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampedMin {
 		d.why = cmp.Or(d.why, "stamp.clamped")
 		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
+		s.emit(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
 	}
 	s.line(d.key.Pact, d.key.Record, journal.Line{
 		What: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,

@@ -14,8 +14,9 @@ const tableFlip = 'b' // system, record, field -> flips
 const flipVersion = 1
 
 // flipsMax is how many answers to our writes, which nothing proves to be a
-// person's, travel as edits within flipWindow before the field is frozen.
-const flipsMax = 3
+// person's, travel as edits within flipWindow before the field is frozen: by the answer
+// of the third round.
+const flipsMax = 2
 
 const flipWindow = 10 * time.Minute
 

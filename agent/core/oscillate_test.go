@@ -35,7 +35,7 @@ func TestOscillationFreezesOneField(t *testing.T) {
 	acme.edit(a, "description", "it smokes ")
 	w.rest()
 	n := acme.sys.Counts().Kinds[connectors.WriteUpdate] + globex.sys.Counts().Kinds[connectors.WriteUpdate]
-	if n > 7 {
+	if n > 3*2 { // a round is a write on each side
 		t.Errorf("%d writes for one edit", n)
 	}
 	frozen := globex

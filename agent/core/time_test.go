@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -22,6 +23,9 @@ func TestEditFromTheFutureIsClampedAndTold(t *testing.T) {
 	}
 	if !slices.ContainsFunc(acme.roadOf(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s ahead") }) {
 		t.Errorf("the journal has %+v", acme.roadOf(a))
+	}
+	if n := acme.notes(core.NoticeClamped); n != 1 {
+		t.Errorf("%d notices", n)
 	}
 }
 
