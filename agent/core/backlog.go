@@ -1,6 +1,11 @@
 package core
 
-import "github.com/entente-sync/entente/connectors"
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+)
 
 // The backlog is where a load of new records waits: those that a first listing shows,
 // and those that a partner's backfill brings. Work on linked records overtakes it.
@@ -10,6 +15,11 @@ const (
 	// overtakenMax is how many items go first before the backlog has a turn: linked
 	// records may be waiting for what stands in it.
 	overtakenMax = 3
+	// headStart is how long a fresh item counts as having waited in the backlog: longer
+	// than any load takes.
+	headStart = 365 * 24 * time.Hour
+	// freshMax is the age up to which a record of the feed is fresh.
+	freshMax = time.Hour
 )
 
 // behind reports whether an item that is put on the list now belongs in the backlog.
@@ -33,6 +43,9 @@ func (s *step) nextInTurn(system string, st *systemState) (item, int64, bool, er
 		return item{}, 0, false, err
 	}
 	load, loadDue, isLoad, err := s.next(tableBacklog, system)
+	if err == nil && isLoad && load.kind == itemRecord {
+		isLoad, err = s.roomToCreate(system)
+	}
 	switch {
 	case err != nil || !isLoad || isLive && s.putOff(loadDue) && (liveDue < loadDue || !s.putOff(liveDue)):
 		return live, liveDue, isLive, err
@@ -42,4 +55,14 @@ func (s *step) nextInTurn(system string, st *systemState) (item, int64, bool, er
 		return live, liveDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken++ })
 	}
 	return load, loadDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken = 0 })
+}
+
+// roomToCreate reports false while a system that takes one create at a time is asked for
+// one. The backlog keeps its order meanwhile, and the answer brings its next turn.
+func (s *step) roomToCreate(system string) (bool, error) {
+	if s.cfg.Systems[system].Capabilities.Correlation {
+		return true, nil
+	}
+	open, err := s.intents(system)
+	return !slices.ContainsFunc(open, func(in *intent) bool { return in.Kind == connectors.WriteCreate && in.busy() }), err
 }

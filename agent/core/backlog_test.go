@@ -2,11 +2,14 @@ package core_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
 )
 
 // load makes n records, and lists them.
@@ -50,6 +53,51 @@ func TestLiveEditsOvertakeALoad(t *testing.T) {
 	w.rest()
 	if made := len(globex.sys.Keys()); made != n+1 {
 		t.Errorf("globex shows %d", made)
+	}
+}
+
+// Nor does a record that somebody makes meanwhile, also where creates go one by one.
+func TestNewRecordOvertakesALoad(t *testing.T) {
+	const n = 150
+	for _, correlation := range []bool{true, false} {
+		caps := memory.All()
+		caps.Correlation = correlation
+		w := newWorld(t, 1, caps)
+		acme, globex := w.sites[0], w.sites[1]
+		create := func() connectors.Key {
+			w.now++
+			return acme.sys.Create("jane", fields("title", "t", "description", "d", "status", "new"), time.Time{})
+		}
+		for range n {
+			create()
+		}
+		w.now += dayMillis
+		for range n {
+			acme.list()
+		}
+		first := create()
+		for acme.list(); acme.recordOf(first).IsZero() && (acme.feed() || acme.work()); {
+		}
+		if st := acme.status(); st.Linked > n/2 {
+			t.Errorf("it was read behind the load: %+v", st)
+		}
+		for acme.work() || acme.publish() || globex.feed() {
+		}
+		second := create()
+		for acme.tell(second); globex.feed(); {
+		}
+		id := acme.recordOf(second)
+		made := func() bool {
+			return slices.ContainsFunc(globex.notices, func(n core.Notice) bool { return n.Kind == core.NoticeCreated && n.Record == id })
+		}
+		for !made() && globex.work() {
+			w.now++
+		}
+		if before := len(globex.sys.Keys()); !made() || before > n/2 {
+			t.Errorf("correlation %v: made %v, behind %d creates", correlation, made(), before)
+		}
+		w.rest()
+		w.made(t, n+2)
 	}
 }
 

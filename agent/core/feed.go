@@ -417,7 +417,8 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 				return err
 			}
 		}
-		return s.look(system, recordItem(key.Record))
+		ageMillis := s.now - s.self.AheadMillis - life.Op.Stamp.Millis()
+		return s.enlist(system, recordItem(key.Record), s.now, ageMillis < freshMax.Milliseconds())
 	}
 	f, shown := sh.Fields[key.Field]
 	if shown && f.Version.ID == r.Op.ID() {

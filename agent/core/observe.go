@@ -34,22 +34,26 @@ func (s *step) listed(e Listed) error {
 	if _, ok := s.cfg.Systems[e.System]; !ok {
 		return nil
 	}
+	fresh := false // the first listing is a load
+	if err := s.changeSystem(e.System, func(st *systemState) {
+		st.Cursor, fresh = e.Next, st.ListedMillis != 0
+		if !e.More {
+			st.ListedMillis = s.now - e.Took.Milliseconds()
+		}
+	}); err != nil {
+		return err
+	}
 	for _, ref := range e.Refs {
 		if known, err := s.unchanged(e.System, ref); err != nil {
 			return err
 		} else if known {
 			continue
 		}
-		if err := s.look(e.System, keyItem(ref.Key)); err != nil {
+		if err := s.enlist(e.System, keyItem(ref.Key), s.now, fresh); err != nil {
 			return err
 		}
 	}
-	return s.changeSystem(e.System, func(st *systemState) {
-		st.Cursor = e.Next
-		if !e.More {
-			st.ListedMillis = s.now - e.Took.Milliseconds()
-		}
-	})
+	return nil
 }
 
 // unchanged reports whether a reference shows only what was read already.
@@ -70,7 +74,7 @@ func (s *step) hinted(e Hinted) error {
 		return nil
 	}
 	for _, key := range e.Keys {
-		if err := s.look(e.System, keyItem(key)); err != nil {
+		if err := s.enlist(e.System, keyItem(key), s.now, true); err != nil {
 			return err
 		}
 	}

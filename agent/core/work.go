@@ -73,6 +73,9 @@ type work struct {
 	Void     bool
 	Attempts uint64
 	Behind   bool // it waits in the backlog
+	// fresh: somebody has just made or changed the record, so it goes to the front of the
+	// backlog. Only DueMillis keeps that.
+	fresh bool
 }
 
 // systemState is what the agent remembers of one system as a whole.
@@ -208,6 +211,9 @@ func (s *step) putWork(system string, it item, had *work, k *work) error {
 	if !k.Issued {
 		var err error
 		k.Behind, err = s.behind(system, it)
+		if k.Behind && k.fresh {
+			k.DueMillis = min(k.DueMillis, s.now-headStart.Milliseconds())
+		}
 		errs = append(errs, err, s.tx.Set(dueKey(system, k, it), []byte{workVersion}))
 	}
 	return errors.Join(append(errs, s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
@@ -218,24 +224,29 @@ func (s *step) look(system string, it item) error { return s.lookAt(system, it, 
 
 // lookAt puts an item on the list; an earlier time that it already has stays.
 func (s *step) lookAt(system string, it item, dueMillis int64) error {
+	return s.enlist(system, it, dueMillis, false)
+}
+
+// enlist is lookAt for an item that may be fresh: see work.
+func (s *step) enlist(system string, it item, dueMillis int64, fresh bool) error {
 	k, ok, err := s.work(system, it)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		return s.putWork(system, it, nil, &work{DueMillis: dueMillis})
+		return s.putWork(system, it, nil, &work{DueMillis: dueMillis, fresh: fresh})
 	case k.Issued:
 		had := k
 		k.Again = true
 		return s.putWork(system, it, &had, &k)
 	case k.Attempts > 0 || k.DueMillis <= dueMillis:
-		if !k.Behind || it.kind != itemKey {
+		if !k.Behind || it.kind != itemKey && !fresh {
 			return nil
 		}
 		dueMillis = k.DueMillis // it may have been linked since
 	}
 	had := k
-	k.DueMillis = dueMillis
+	k.DueMillis, k.fresh = dueMillis, fresh && k.Attempts == 0
 	return s.putWork(system, it, &had, &k)
 }
 
