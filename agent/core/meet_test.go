@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -66,6 +67,88 @@ func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 			t.Errorf("%s: holds %+v", way, h)
 		}
 	}
+}
+
+// bornTwice lets both sides share the same thing before either hears of the other; acme's
+// title is the older one. The seed decides in which order everything arrives.
+func bornTwice(t *testing.T, seed uint64, policy core.MeetPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
+	w, acme, globex = keyed(t, seed, nil)
+	acme.configure(func(sys *core.System) { sys.OnMeet = policy })
+	w.rest()
+	a, b = acme.thing("k", "acme"), globex.thing("k", "globex")
+	w.now += 1000
+	acme.observe(a)
+	globex.observe(b)
+	for range 60 {
+		s := w.sites[w.rng.IntN(2)]
+		[]func() bool{s.publish, s.feed, s.work}[w.rng.IntN(3)]()
+	}
+	w.rest()
+	return w, acme, globex, a, b
+}
+
+// openFields names the fields of the pact that have an open conflict.
+func (s *site) openFields() (out []crdt.Field) {
+	for _, c := range s.conflicts(false) {
+		if f := c.Loser.Key.Field; f != crdt.FieldLife {
+			out = append(out, f)
+		}
+	}
+	return out
+}
+
+func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
+	for seed := range uint64(20) {
+		for policy, want := range map[core.MeetPolicy]string{core.MeetLocal: "acme", core.MeetPact: "globex"} {
+			_, acme, globex, a, b := bornTwice(t, seed, policy)
+			acme.shows(a, "title", want)
+			globex.shows(b, "title", want)
+			if open := acme.openFields(); len(open) > 0 {
+				t.Errorf("seed %d, %s: conflicts %q", seed, policy, open)
+			}
+		}
+	}
+}
+
+func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
+	for seed := range uint64(40) {
+		w, acme, globex, a, b := bornTwice(t, seed, core.MeetHold)
+		acme.shows(a, "title", "acme")
+		globex.shows(b, "title", "globex")
+		if h := acme.holds(); len(h) != 1 || h["title"].Code != "conflict.ask" {
+			t.Fatalf("seed %d: holds %+v", seed, h)
+		}
+		switch seed % 4 {
+		case 0:
+			acme.skip("title")
+		case 1:
+			acme.edit(a, "title", "globex")
+		case 2:
+			globex.edit(b, "title", "acme")
+		default:
+			globex.restore(&globex.conflicts(false)[0])
+		}
+		w.rest()
+		want := []string{"globex", "acme"}[seed%4/2]
+		acme.shows(a, "title", want)
+		globex.shows(b, "title", want)
+		if h, open := acme.holds(), acme.openFields(); len(h)+len(open) > 0 {
+			t.Errorf("seed %d: holds %+v, conflicts %q", seed, h, open)
+		}
+	}
+}
+
+// An edit that a lost store says on nothing looks like a birth, and is none.
+func TestOnMeetTakesNoLaterEditBack(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	acme.configure(func(sys *core.System) { sys.OnMeet = core.MeetLocal })
+	a := acme.thing("k", "acme")
+	w.rest()
+	globex.edit(globex.twin(acme, a), "title", "later")
+	globex.store = newStore()
+	globex.open()
+	w.rest()
+	acme.shows(a, "title", "later")
 }
 
 // What waits for a backfill is still known by its natural key.

@@ -42,7 +42,10 @@ func (s *step) lostRecord(r *crdt.Register) error {
 	if err != nil || p == nil || r.Op.Key.Type != p.Record || !s.own(l.Loser.Author) {
 		return nil
 	}
-	return s.lookAgain(r.Op.Key)
+	if field, ok := p.Field(l.Loser.Key.Field); ok && byTime(field) && l.State != crdt.LostOpen { // arbitrate ends the others
+		err = s.decided(&l.Loser)
+	}
+	return errors.Join(err, s.lookAgain(r.Op.Key))
 }
 
 // own reports whether this agent is an author, in whatever life.
@@ -134,14 +137,22 @@ func (s *step) answer(v *view, c *Conflict) error {
 		return s.restate(v, c, claimed) // rule 11
 	}
 	h, held, err := s.holdOf(v.system, v.sh.ID, c.Loser.Key.Field)
-	if err != nil || !stands || restates || held && h.Outgoing && !disputed(&h) {
+	if err != nil || held && h.Outgoing && !disputed(&h) {
 		return err
+	}
+	if rivals, err := s.rivals(v, &c.Loser, &cur.Op); err != nil {
+		return err
+	} else if rivals {
+		return s.meetRival(v, c, mine)
+	}
+	if !stands || restates {
+		return nil
 	}
 	field, _ := v.pact.Field(c.Loser.Key.Field)
 	preferred, prefers := field.Conflict.Preferred()
 	switch {
 	case prefers && preferred == s.cfg.Site && cur.Op.Author.Site != preferred:
-		return s.insist(v, c, mine)
+		return s.insist(v, c, mine, c.Loser.Base.Birth)
 	case field.Conflict == pact.PolicyAsk:
 		return s.dispute(v, c, codeAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
 	case merges(field):
@@ -161,12 +172,12 @@ func (s *step) dispute(v *view, c *Conflict, code, message string) error {
 	})
 }
 
-// insist says an edit of the preferred site again, as newer than what beat it. It
-// has not seen that: so the other side's edit is kept as a conflict, and not gone.
-func (s *step) insist(v *view, c *Conflict, mine value.Value) error {
+// insist says an edit of the preferred site again, as newer than what beat it. Unless
+// seen covers that, the other side's edit is kept as a conflict, and not gone.
+func (s *step) insist(v *view, c *Conflict, mine value.Value, seen crdt.Position) error {
 	op, ok, err := s.say(draft{
 		key: c.Loser.Key, value: mine, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: whyPreferred,
-		base: crdt.Base{Pred: c.Loser.ID(), Birth: c.Loser.Base.Birth}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+		base: crdt.Base{Pred: c.Loser.ID(), Birth: seen}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err

@@ -25,8 +25,12 @@ func (s *step) awaits(v *view, f crdt.Field, r *crdt.Register) (bool, error) {
 	case !e.Acked:
 		return true, outbox.Await(s.tx, e)
 	}
+	rivals, err := s.rivals(v, &e.Op, &r.Op)
+	if err != nil {
+		return false, err
+	}
 	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
-	return claimed && e.Offset > feed.Offset, err
+	return (claimed || rivals) && e.Offset > feed.Offset, err
 }
 
 // atStake returns the own op that writing r would go over, zero for none: the field's

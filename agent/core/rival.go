@@ -1,0 +1,47 @@
+package core
+
+import (
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Two sides that share the same natural key before either hears of the other meet in the
+// merge, where the newer value stands. The side that lost then follows its OnMeet.
+
+// rivals reports whether OnMeet, and not time, decides between an own op and a version from
+// elsewhere. Both were made on nothing, and were there when the record was tied here: neither
+// can be an edit by somebody who had seen the other.
+func (s *step) rivals(v *view, mine, theirs *crdt.Op) (bool, error) {
+	if len(v.pact.Key) == 0 || v.sys.OnMeet == "" || v.sys.OnMeet == MeetNewest || mine.Key.Field.IsPart() || counts(v.pact, mine.Key.Field) ||
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.sh.Fields[mine.Key.Field].Version.ID != mine.ID() {
+		return false, nil
+	}
+	link, err := s.desired(v.key(crdt.LinkField(s.cfg.Site, v.system)))
+	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis(), err
+}
+
+// meetRival answers the conflict of two rivals; what is decided closes its record.
+func (s *step) meetRival(v *view, c *Conflict, mine value.Value) error {
+	switch v.sys.OnMeet {
+	case MeetLocal:
+		return s.insist(v, c, mine, c.Current.Birth)
+	case MeetHold:
+		return s.dispute(v, c, codeAsk, "both sides had a value when they first met; a person decides which one stands")
+	default:
+		return s.restate(v, c, &claim{})
+	}
+}
+
+// decided ends the holds of a rival whose conflict record was closed.
+func (s *step) decided(loser *crdt.Op) error {
+	for _, system := range s.systemsOf(loser.Key.Pact) {
+		h, _, err := s.holdOf(system, loser.Key.Record, loser.Key.Field)
+		if err == nil && disputed(&h) && h.Version == loser.ID() {
+			err = s.free(system, h.Record, h.Field)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
