@@ -90,9 +90,7 @@ func bornTwice(t *testing.T, seed uint64, policy core.MeetPolicy) (w *world, acm
 // openFields names the fields of the pact that have an open conflict.
 func (s *site) openFields() (out []crdt.Field) {
 	for _, c := range s.conflicts(false) {
-		if f := c.Loser.Key.Field; f != crdt.FieldLife {
-			out = append(out, f)
-		}
+		out = append(out, c.Loser.Key.Field)
 	}
 	return out
 }

@@ -45,3 +45,30 @@ func OpenOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 	})
 	return out, err
 }
+
+// closeBirths takes it off the open conflicts that a record which lives was said to live
+// twice (SEMANTICS rule 11). No op closes them, since that op could beat a delete.
+func closeBirths(tx store.Tx, life crdt.Key) error {
+	open, err := OpenOf(tx, life)
+	if err != nil || len(open) == 0 {
+		return err
+	}
+	stands, err := Register(tx, life)
+	if err != nil || !lives(&stands.Op) {
+		return err
+	}
+	for i := range open {
+		if l, err := crdt.DecodeLost(&open[i].Op); err != nil || !lives(&l.Loser) || stands.Op.Stamp < l.Winner.Stamp {
+			continue
+		}
+		if err := tx.Delete(keyOf(tableConflict, open[i].Op.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func lives(op *crdt.Op) bool {
+	l, err := crdt.DecodeLife(op.Value)
+	return op.Key.Field == crdt.FieldLife && err == nil && !l.Deleted
+}

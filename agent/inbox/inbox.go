@@ -177,7 +177,11 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 			return false, err
 		}
 	}
-	return changed, tx.Set(registerKey(r.Op.Key), encodeRegister(joined))
+	err = tx.Set(registerKey(r.Op.Key), encodeRegister(joined))
+	if of, _ := r.Op.Key.Field.LostOf(); err == nil && changed && (of == crdt.FieldLife || r.Op.Key.Field == crdt.FieldLife) {
+		err = closeBirths(tx, r.Op.Key.Sibling(crdt.FieldLife))
+	}
+	return changed, err
 }
 
 // markConflict keeps the table of open conflict records. One that cannot be read
