@@ -84,6 +84,9 @@ func Open(dir string) (*Badger, error) {
 // Update implements Store. What fn writes must fit into one transaction of two
 // megabytes (15 % of a memory table); more gives ErrTooBig.
 func (s *Badger) Update(fn func(Tx) error) error {
+	if s.db.IsClosed() { // a Close that hangs never lets go
+		return ErrClosed
+	}
 	s.update <- struct{}{}
 	defer func() { <-s.update }()
 	if s.db.IsClosed() {
@@ -124,13 +127,15 @@ func (s *Badger) View(fn func(Tx) error) error {
 // closeMax bounds how long Close waits; tests make it shorter.
 var closeMax = 30 * time.Second
 
-// Close flushes and releases the directory. No call may be under way. An error wraps
-// durable.ErrNotClosed if its disk takes nothing any more.
+// Close flushes and releases the directory. It waits for an Update or a Close that is under
+// way; no View may be. An error wraps durable.ErrNotClosed if its disk takes nothing any more.
 func (s *Badger) Close() error {
-	if s.db.IsClosed() {
-		return nil
-	}
-	if err := durable.CloseWithin(closeMax, func() error { return s.files.close(s.db) }); err != nil {
+	err := durable.CloseWithin(closeMax, func() error {
+		s.update <- struct{}{}
+		defer func() { <-s.update }()
+		return s.files.close(s.db)
+	})
+	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)
 	}
 	return nil

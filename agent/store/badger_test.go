@@ -197,3 +197,18 @@ func TestBadgerClosesWithoutItsDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 }
+
+// An update that a slow disk holds up ends well, though a stop gave up on it.
+func TestBadgerClosesAfterTheUpdateUnderWay(t *testing.T) {
+	s := openBadger(t, t.TempDir())
+	err := s.Update(func(store.Tx) error {
+		defer store.CloseWithin(50 * time.Millisecond)()
+		if err := s.Close(); !errors.Is(err, durable.ErrNotClosed) {
+			t.Errorf("closed with %v", err)
+		}
+		return nil
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}

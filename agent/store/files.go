@@ -47,6 +47,7 @@ func (f *files) sync(db *badger.DB) error {
 func (f *files) isNew(name string) bool { return !f.durable[name] }
 
 // close closes the database, which writes its last table and syncs the directory.
+// A second call does nothing.
 func (f *files) close(db *badger.DB) error {
 	defer f.release()
 	return db.Close()
