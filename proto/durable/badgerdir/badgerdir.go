@@ -34,9 +34,14 @@ func Mend(dir string) error {
 }
 
 // MendVerified is Mend for a caller who cannot tell. It reads every table, and returns
-// ErrDamaged, now and at each later call, if one does not match its checksums or is lost
-// without its log. The database must number its commits itself (not managed mode).
+// ErrDamaged, now and at each later call, if one does not match its checksums, or is lost
+// or unknown to the manifest without its log. The database must number its commits itself
+// (not managed mode), and no merge of its newest tables may leave nothing at all.
 func MendVerified(dir string) error {
+	tables, _ := tablesIn(dir) // before the manifest is looked for, which is older than each
+	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(tables) > 0 {
+		return fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would remove them all
+	}
 	return mend(dir, func(tables, lost []uint64) error { return verify(dir, tables, lost) })
 }
 

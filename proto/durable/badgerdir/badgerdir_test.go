@@ -68,6 +68,9 @@ func TestMendVerified(t *testing.T) {
 		return b
 	}
 	noise := bytes.Repeat([]byte{1}, 512-len(closed[manifest]))
+	// The manifest's last change, which names the second table, is 12 bytes long.
+	unnamed := slices.Concat(closed[manifest][:len(closed[manifest])-12], make([]byte, 12))
+	half := slices.Concat(closed[second][:60], make([]byte, len(closed[second])-60))
 	for name, c := range map[string]struct {
 		left    files // nil: gone
 		damaged bool
@@ -78,6 +81,11 @@ func TestMendVerified(t *testing.T) {
 		"a change without its beginning":    {left: files{manifest: slices.Concat(closed[manifest], make([]byte, len(noise)), noise)}},
 		"a table's log in its place":        {left: files{second: nil, "00001.mem": logs[1], "00002.mem": logs[2]}},
 		"two logs for two tables":           {left: files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": logs[1]}},
+		"a table that is not named yet":     {left: files{manifest: unnamed, "00001.mem": logs[1]}},
+		"tables of a merge under way":       {left: files{"000003.sst": closed[second], "000004.sst": half, "000005.sst": {}}},
+		"a table that is named no more":     {files{manifest: unnamed, "00002.mem": logs[2]}, true},
+		"no manifest":                       {files{manifest: nil, "00002.mem": logs[2]}, true},
+		"a table of no length":              {files{first: {}}, true},
 		"a table without a log":             {files{second: nil}, true},
 		"a later log for a table":           {files{second: nil, "00002.mem": logs[2]}, true},
 		"a later log for an older table":    {files{first: nil, "00002.mem": logs[2]}, true},

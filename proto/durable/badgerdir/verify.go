@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/options"
 	"github.com/dgraph-io/badger/v4/table"
 	"github.com/dgraph-io/badger/v4/y"
 	"github.com/dgraph-io/ristretto/v2/z"
@@ -25,22 +27,12 @@ func verify(dir string, tables, lost []uint64) error {
 		}
 		last = max(last, version)
 	}
-	if len(lost) == 0 {
-		return nil
-	}
-	files, err := os.ReadDir(dir)
+	firsts, err := firstCommits(dir)
 	if err != nil {
 		return err
 	}
-	var firsts []uint64
-	for _, file := range files {
-		if filepath.Ext(file.Name()) == logExt {
-			first, err := firstCommit(filepath.Join(dir, file.Name()))
-			if err != nil {
-				return err
-			}
-			firsts = append(firsts, first)
-		}
+	if err := verifyUnnamed(dir, slices.Max(append([]uint64{0}, tables...)), last, firsts); err != nil || len(lost) == 0 {
+		return err
 	}
 	at := slices.Index(firsts, last+1)
 	overtaken := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // its name would be lost, too
@@ -50,8 +42,43 @@ func verify(dir string, tables, lost []uint64) error {
 	return nil
 }
 
+// verifyUnnamed looks at the tables behind the newest that the manifest names, which Badger
+// will remove. One that is whole and has commits after last must still have its log:
+// otherwise the manifest has lost an end that was synced.
+func verifyUnnamed(dir string, newest, last uint64, firsts []uint64) error {
+	all, err := tablesIn(dir)
+	for _, id := range all {
+		if id <= newest {
+			continue
+		}
+		version, err := lastCommit(table.NewFilename(id, dir))
+		switch {
+		case errors.Is(err, ErrDamaged): // it was being written
+		case err != nil:
+			return err
+		case version > last && !slices.ContainsFunc(firsts, func(first uint64) bool { return 0 < first && first <= version }):
+			return fmt.Errorf("%w: %s lacks %s", ErrDamaged, badger.ManifestFilename, table.IDToFilename(id))
+		}
+	}
+	return err
+}
+
+// tablesIn returns the tables that have a file in dir.
+func tablesIn(dir string) (tables []uint64, err error) {
+	files, err := os.ReadDir(dir)
+	for _, file := range files {
+		if id, ok := table.ParseFileID(file.Name()); ok {
+			tables = append(tables, id)
+		}
+	}
+	return tables, err
+}
+
 // lastCommit returns the newest version in a table that matches its checksums.
 func lastCommit(path string) (version uint64, err error) {
+	if info, err := os.Stat(path); err == nil && info.Size() == 0 {
+		return 0, fmt.Errorf("%w: %s is empty", ErrDamaged, filepath.Base(path))
+	}
 	file, err := z.OpenMmapFile(path, os.O_RDONLY, 0)
 	if err != nil {
 		return 0, err
@@ -62,7 +89,7 @@ func lastCommit(path string) (version uint64, err error) {
 		}
 		err = errors.Join(err, z.Munmap(file.Data), file.Fd.Close())
 	}()
-	t, err := table.OpenTable(file, table.Options{ReadOnly: true})
+	t, err := table.OpenTable(file, table.Options{ReadOnly: true, ChkMode: options.OnBlockRead})
 	if err != nil {
 		return 0, err
 	}
@@ -76,6 +103,21 @@ const (
 	logHeadBytes = 20
 	keyBytesMax  = 1 << 16
 )
+
+// firstCommits returns firstCommit of each log in dir, the oldest first.
+func firstCommits(dir string) (firsts []uint64, err error) {
+	files, err := os.ReadDir(dir)
+	for _, file := range files {
+		if filepath.Ext(file.Name()) == logExt {
+			first, err := firstCommit(filepath.Join(dir, file.Name()))
+			if err != nil {
+				return nil, err
+			}
+			firsts = append(firsts, first)
+		}
+	}
+	return firsts, err
+}
 
 // firstCommit returns the version of a log's first entry, 0 if it has none.
 func firstCommit(path string) (uint64, error) {
