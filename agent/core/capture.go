@@ -129,7 +129,7 @@ func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) 
 	if !recorded(&v.sys.Capabilities, locals) || sh.Shown == nil && sh.Version.ID.IsZero() {
 		return false
 	}
-	if sh.Draft != nil {
+	if sh.Draft != nil || v.released {
 		return false // it began as somebody's edit
 	}
 	last, ok := lastChange(v.rec.History, locals)

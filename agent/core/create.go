@@ -23,7 +23,7 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent bo
 		return err
 	}
 	if sh != nil {
-		return s.look(system, keyItem(sh.Key))
+		return s.revisit(system, sh)
 	}
 	in, err := s.intent(system, id)
 	if err != nil {

@@ -261,15 +261,17 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 		if err != nil {
 			return err
 		}
+		when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)
+		said, _ := readable(v.pact, &had)
+		unsaid := s.own(had.Op.Author) && !said.Equal(val) && s.forgotten(v, f, val, when)
 		switch {
-		case !had.IsZero():
+		case !had.IsZero() && !unsaid:
 			continue // half born once by a newer copy of this store: capture compares
 		case problem != nil:
 			err = s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
 		case val.IsNull():
 			s.image(v, f, shown, shadow.Version{})
 		default:
-			when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)
 			err = s.bear(v, f, shown, editOn{}, when)
 		}
 		if err != nil {

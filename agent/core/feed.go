@@ -40,7 +40,7 @@ func (s *step) opened(e Opened) error {
 	if s.self.Incarnation == 0 {
 		s.self.Seed, s.self.Generation = e.Entropy, 1
 		if e.Recovery != [32]byte{} {
-			s.self.Seed = e.Recovery
+			s.self.Seed, s.self.Generation = e.Recovery, 2
 		}
 	}
 	if s.self.Superseded != 0 && !e.TakeOver {
@@ -125,7 +125,9 @@ func (s *step) greeted(e Greeted) error {
 			s.emit(Notice{Kind: NoticeNewEpoch, Pact: e.Pact})
 		}
 		renewed = f.Epoch != 0
-		f = afresh(&f, &e)
+		if f = afresh(&f, &e); !renewed && s.self.Generation > 1 {
+			f.Doubt = e.Head // a lost store may have created records before the hub heard of it
+		}
 	case forgot:
 		// Read the feed from its beginning: nothing may be captured on a memory that
 		// is older than what this agent has already said.
@@ -298,7 +300,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	if leader, _, err := s.leads(p, key.Record); err != nil {
 		return err
 	} else if !leader.IsZero() { // said by somebody who had not heard of it
-		return s.carry(p, key.Record, leader)
+		return s.carry(p, key.Record, leader, false)
 	}
 	for _, system := range s.systemsOf(key.Pact) {
 		if revived && changed {

@@ -1,6 +1,7 @@
 package core
 
 import (
+	"bytes"
 	"errors"
 	"strings"
 
@@ -108,6 +109,18 @@ func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry)
 		}
 	}
 	return nil
+}
+
+// moveSums keeps what is known of the attachments that came along to a record's new key.
+func (s *step) moveSums(v *view) error {
+	return s.eachTie(v, func(_ *logView, tie *shadow.Entry, c *connectors.Entry) error {
+		row := pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key)
+		b, ok, err := s.tx.Get(row)
+		if err != nil || !ok || c == nil || tie.Log != connectors.LogAttachments {
+			return err
+		}
+		return errors.Join(s.tx.Set(pack.Key(tableSum, v.system, string(v.rec.Key), tie.Key), bytes.Clone(b)), s.tx.Delete(row))
+	})
 }
 
 // untaken reports whether a local attachment must be read before it can be said, and

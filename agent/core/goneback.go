@@ -1,9 +1,11 @@
 package core
 
 import (
+	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // codeReplaced is the code of a hold of a record whose key names another record now.
@@ -25,12 +27,15 @@ func (s *step) goneBack(v *view) (bool, error) {
 			Message: "another record stands under this key now; nothing travels from it or to it",
 		})
 	}
-	changed := v.rec.Deleted || s.differs(v)
-	switch {
-	case held && !changed:
-		return false, s.free(v.system, v.sh.ID, "")
-	case !changed || !held && !stepsBack(v):
-		return false, nil
+	if !held && !stepsBack(v) {
+		if released, err := s.wasReleased(v); err != nil || !released {
+			return false, err
+		}
+	}
+	if differ, err := s.logsDiffer(v); err != nil {
+		return false, err
+	} else if !differ && !v.rec.Deleted && !s.differs(v) {
+		return false, s.unchangedAfterAll(v, held)
 	}
 	if word, ok, err := WordOn(s.tx, &h); err != nil {
 		return false, err
@@ -41,14 +46,38 @@ func (s *step) goneBack(v *view) (bool, error) {
 		System: v.system, Record: v.sh.ID, Key: v.sh.Key, Outgoing: true,
 		Message: "the system shows an older state of this record than before, as after a restored backup",
 	})
-	if err != nil || !stopped {
+	if err != nil {
 		return false, err
+	}
+	if !stopped {
+		v.released, v.sh.Mark = true, lastMark(v.rec.History)
+		return false, s.retie(v, false)
 	}
 	if held {
 		return true, nil
 	}
 	stale := max(v.sys.Capabilities.StaleMax, s.cfg.backoffMin())
 	return true, s.lookAt(v.system, keyItem(v.rec.Key), s.now+stale.Milliseconds())
+}
+
+// wasReleased reports whether a person released a record that went back. An edit since then
+// hides that it did.
+func (s *step) wasReleased(v *view) (bool, error) {
+	b, ok, err := s.tx.Get(passKey(v.system, v.sh.ID, ""))
+	if err != nil || !ok {
+		return false, err
+	}
+	p, err := decodePass(b)
+	return p.kind == BrakeRestored, err
+}
+
+// unchangedAfterAll lets go of a record that went back, and shows what it did.
+func (s *step) unchangedAfterAll(v *view, held bool) error {
+	if held {
+		return s.free(v.system, v.sh.ID, "")
+	}
+	_, err := s.passes(BrakeRestored, &Hold{System: v.system, Record: v.sh.ID, Outgoing: true})
+	return err
 }
 
 // another reports whether a record was created at another time than the one that
@@ -98,10 +127,32 @@ func (s *step) overrule(v *view) error {
 	}
 	for _, f := range v.sys.Binding.Fields() {
 		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
-			if err := s.giveBack(v, f, shown); err != nil {
+			if err := s.overruleField(v, f, shown); err != nil {
 				return err
 			}
 		}
 	}
-	return s.free(v.system, v.sh.ID, "")
+	v.sh.Mark = lastMark(v.rec.History)
+	return errors.Join(s.retie(v, true), s.free(v.system, v.sh.ID, ""))
+}
+
+// overruleField gives up what one field shows. Where the pact never had a value, nothing can be
+// written over it and nothing be lost: it is an edit. But an element is taken out, since it may
+// be the system's spelling of one that was.
+func (s *step) overruleField(v *view, f crdt.Field, shown tuple) error {
+	want, err := s.desired(v.key(f))
+	if err != nil {
+		return err
+	}
+	if want.IsZero() && !counts(v.pact, f) {
+		_, element := f.ElementOf()
+		val, problem := v.sys.Binding.Get(f, shown)
+		if !element || problem != nil || val.IsNull() || !v.sys.Binding.Sends(f) {
+			return nil
+		}
+		if _, _, err := s.sayEdit(v, f, crdt.Absent(), editOn{}, moment{class: crdt.EvidencePoll}); err != nil {
+			return err
+		}
+	}
+	return s.giveBack(v, f, shown)
 }

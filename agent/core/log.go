@@ -4,6 +4,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"strconv"
 
 	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/shadow"
@@ -58,7 +59,7 @@ func (s *step) captureLogs(v *view, in *intent) error {
 }
 
 func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry) error {
-	if tie, tied := l.ties[c.Key]; tied {
+	if tie, tied := l.ties[c.Key]; tied && !outlived(&tie, c) {
 		return s.compareEntry(v, l, in, c, &tie)
 	}
 	if c.Author.Self {
@@ -71,7 +72,7 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 	}
 	sends, problem := l.rule.Sends(*c)
 	if !sends && problem == nil {
-		return s.free(v.system, s.entryID(v.system, v.sh.Key, l.rule.Log(), c.Key), l.rule.Field())
+		return s.staysHome(v, l, c)
 	}
 	if c.Author.Self {
 		if abreast, err := s.abreast(v.pact.Name); err != nil {
@@ -88,8 +89,27 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 	return s.newEntry(v, l, c, problem)
 }
 
-// matchOwn ties an entry by our own account to a known one of equal content that
-// has no key here: our write, whose memory was lost.
+// staysHome looks at an untied entry that is not for others. A store that is lost may have
+// said it while it was.
+func (s *step) staysHome(v *view, l *logView, c *connectors.Entry) error {
+	tie := &shadow.Entry{Log: l.rule.Log(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), Here: true}
+	if _, said, err := s.entry(v, l.rule, tie.Child); err != nil || !said {
+		return errors.Join(err, s.free(v.system, tie.Child, l.rule.Field()))
+	}
+	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.compareEntry(v, l, nil, c, tie))
+}
+
+// childOf names the child record that an untied entry is to be.
+func (s *step) childOf(v *view, l *logView, c *connectors.Entry) crdt.RecordID {
+	name := c.Key
+	if _, reused := l.ties[c.Key]; reused {
+		name += "\x00" + strconv.FormatInt(millis(c.At), 10)
+	}
+	return s.entryID(v.system, v.sh.Key, l.rule.Log(), name)
+}
+
+// matchOwn ties an entry by our own account to a known one of equal content, or that its
+// correlation key names, and that has no other key here: our write, whose memory was lost.
 func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool, err error) {
 	if l.known == nil {
 		if l.known, err = s.entries(v, l.rule); err != nil {
@@ -102,18 +122,22 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 		if err != nil {
 			return false, err
 		}
-		if draft := draftOf(l.rule, e); e.deleted || tied && tie.Key != "" || !v.shows(l.rule.Log(), c, &draft) {
-			continue
+		switch draft := draftOf(l.rule, e); {
+		case tied && tie.Key != "" && tie.Key != c.Key:
+		case !e.deleted && v.shows(l.rule.Log(), c, &draft):
+			return true, s.tie(v, l, c, e.child, digest(e.content))
+		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone: // changed or taken back since
+			return true, s.tie(v, l, c, e.child, "")
 		}
-		return true, s.tie(v, l.rule, c, e.child, digest(e.content))
 	}
 	return false, nil
 }
 
 // tie notes that a local entry is a child record, and an image of what means.
-func (s *step) tie(v *view, rule LogRule, c *connectors.Entry, child crdt.RecordID, means string) error {
+func (s *step) tie(v *view, l *logView, c *connectors.Entry, child crdt.RecordID, means string) error {
 	return shadow.PutEntry(s.tx, v.system, v.sh.ID, &shadow.Entry{
-		Log: rule.Log(), Key: c.Key, Child: child, Shown: digest(contentOf(rule.Log(), c)), Means: means,
+		Log: l.rule.Log(), Key: c.Key, Child: child, Shown: digest(contentOf(l.rule.Log(), c)), Means: means,
+		AtMillis: millis(c.At), Here: child == s.childOf(v, l, c),
 	})
 }
 
@@ -124,7 +148,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return nil
 	}
-	child := s.entryID(v.system, v.sh.Key, rule.Log(), c.Key)
+	child := s.childOf(v, l, c)
 	at := v.childKey(rule.Field(), child, pact.FieldEntry)
 	had, err := s.desired(at)
 	if err != nil {
@@ -149,7 +173,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 				return err
 			}
 		}
-		return s.compareEntry(v, l, nil, c, &shadow.Entry{Log: rule.Log(), Key: c.Key, Child: child})
+		return s.compareEntry(v, l, nil, c, &shadow.Entry{Log: rule.Log(), Key: c.Key, Child: child, Here: true})
 	}
 	if problem != nil {
 		return s.holdEntry(v, rule, child, problem.Code, problem.Message, problem.Keep)
@@ -170,7 +194,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 		return err
 	}
 	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
-	return errors.Join(s.tie(v, rule, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.sh.ID))
+	return errors.Join(s.tie(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.sh.ID))
 }
 
 // wholeEntry is the pact's value of a local entry.

@@ -197,9 +197,13 @@ func TestALogThatVanishesIsNoDeletion(t *testing.T) {
 	if b := acme.braked(core.BrakeRestored); b.Waiting != 2 {
 		t.Fatalf("brake %+v", b)
 	}
+	acme.comment(a, "new", false) // is nobody's word
+	acme.observe(a)
+	w.rest()
+	globex.says(b, comments, "smokes", "burns", "new")
 	acme.told(core.BrakeRestored, false)
 	w.rest()
-	globex.says(b, comments)
+	globex.says(b, comments, "new")
 }
 
 func TestWorkIsBookedOnce(t *testing.T) {

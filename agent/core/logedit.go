@@ -27,7 +27,10 @@ const (
 
 // writtenHere reports whether a child record was born of the entry that it is tied to.
 func (s *step) writtenHere(v *view, tie *shadow.Entry) bool {
-	return s.entryID(v.system, v.sh.Key, tie.Log, tie.Key) == tie.Child
+	if tie.AtMillis != 0 {
+		return tie.Here // the id would take a copy for the lost original whose key it has
+	}
+	return tie.Here || s.entryID(v.system, v.sh.Key, tie.Log, tie.Key) == tie.Child
 }
 
 // compareEntry looks at an entry that is tied already.
@@ -44,8 +47,8 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 	if err != nil || !ok {
 		return err
 	}
-	tie.MissingMillis, tie.Gone = 0, false
-	if here {
+	tie.MissingMillis, tie.Gone, tie.AtMillis = 0, false, millis(c.At)
+	if tie.Here = here; here {
 		return s.amended(v, l.rule, c, &e, tie)
 	}
 	draft := draftOf(l.rule, &e)
@@ -163,6 +166,11 @@ func (s *step) withdraw(v *view, rule LogRule, e *entry, brake BrakeKind, hidden
 			message = "it is not for others any more; the pact does not let it be taken back from them"
 		}
 		return false, s.holdEntry(v, rule, e.child, codeEntryKept, message, !hidden)
+	}
+	if h, _, err := s.holdOf(v.system, e.child, rule.Field()); err != nil {
+		return false, err
+	} else if h.Code == BrakeRestored.Code() && !hidden {
+		brake = BrakeRestored // only a person lets go of it
 	}
 	if stopped, err := s.braked(brake, Hold{
 		System: v.system, Record: e.child, Field: rule.Field(), Key: v.sh.Key, Outgoing: true, Version: e.standing,

@@ -171,9 +171,9 @@ func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
 		if key != "" {
 			break
 		}
-		_, tied := ties[c.Key]
+		tie, tied := ties[c.Key]
 		switch {
-		case tied:
+		case tied && !outlived(&tie, c):
 		case v.appended(in, c):
 			key = c.Key
 		case c.Author.Self && newer(shown, in.Mark, c.Key):
@@ -200,7 +200,7 @@ func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
 	// A write that happened, though the system never showed it, is not repeated.
 	tie := shadow.Entry{Log: in.Log, Key: key, Child: in.Child, Means: in.Means}
 	if at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
-		tie.Shown = digest(contentOf(in.Log, &shown[at]))
+		tie.Shown, tie.AtMillis = digest(contentOf(in.Log, &shown[at])), millis(shown[at].At)
 	}
 	return nil, errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie), s.settledEntry(v, in))
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
@@ -102,7 +103,10 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 		what = journal.Line{What: journal.Parted, Note: "told apart from " + leader.String()}
 	}
 	s.line(p.Name, follower, what)
-	return r, false, s.joined(p, follower)
+	if !e.Apart {
+		err = s.carry(p, follower, leader, true)
+	}
+	return r, false, errors.Join(err, s.joined(p, follower))
 }
 
 // joinable says why two records cannot be joined or told apart now; zero if they can.
@@ -152,7 +156,7 @@ func (s *step) joined(p *pact.Pact, follower crdt.RecordID) error {
 	if leader.IsZero() {
 		return s.disjoin(p, follower)
 	}
-	if err := s.carry(p, follower, leader); err != nil {
+	if err := s.carry(p, follower, leader, false); err != nil {
 		return err
 	}
 	for _, system := range s.systemsOf(p.Name) {
@@ -170,8 +174,9 @@ func (s *step) joined(p *pact.Pact, follower crdt.RecordID) error {
 }
 
 // carry says on the leader what is newer in its follower. The site that joined the two
-// does so, also with what members say that had not heard of it.
-func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID) error {
+// does so, also with what members say that had not heard of it. Only the person who
+// joins them has seen what that replaces; what is replaced later gets a conflict record.
+func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID, seen bool) error {
 	same, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldSame})
 	if err != nil || same.Op.Author.Site != s.cfg.Site || same.Op.Author.Agent != s.cfg.Agent {
 		return err
@@ -200,6 +205,9 @@ func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID) error {
 		if err != nil {
 			return err
 		}
+		if !seen {
+			base = shadow.Version{}
+		}
 		if _, _, err := s.say(draft{
 			key: at, value: val, system: s.systemsOf(p.Name)[0], base: base.Base(), above: max(ours.Op.Stamp, theirs.Op.Stamp),
 			when: moment{at: time.UnixMilli(theirs.Op.Stamp.Millis() + s.self.AheadMillis), class: theirs.Op.Evidence.Class},
@@ -222,33 +230,43 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 	} else if sh == nil { // whatever kept it from being created is over
 		return s.free(system, follower, "")
 	}
-	if in, err := s.intent(system, follower); err != nil {
+	in, err := s.intent(system, follower)
+	if err != nil {
 		return err
-	} else if in != nil && in.busy() {
-		return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
-	} else if in != nil {
-		if err := s.settled(system, in); err != nil {
-			return err
-		}
 	}
-	key := sh.Key
-	if err := errors.Join(s.unlink(system, sh), s.sayApart(system, follower, key)); err != nil {
-		return err
+	if in != nil && in.busy() {
+		return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
 	}
 	of, err := s.shadow(system, leader)
 	if err != nil {
 		return err
 	}
+	key := sh.Key
 	if of != nil {
-		return s.hold(Hold{
+		return errors.Join(s.shelve(system, sh), s.sayApart(system, follower, key), s.hold(Hold{
 			System: system, Record: follower, Key: key, Code: codeMerged, Outgoing: true,
 			Message: "this record and " + string(of.Key) + " are one thing; nothing travels from this one: close or delete it by hand",
-		})
+		}))
+	}
+	if in != nil {
+		err = s.settled(system, in)
+	}
+	if err := errors.Join(err, s.unlink(system, sh), s.sayApart(system, follower, key)); err != nil {
+		return err
 	}
 	if _, err := s.link(system, leader, key, s.self.Generation); err != nil {
 		return err
 	}
 	return errors.Join(s.sayLink(system, leader, key), s.look(system, keyItem(key)))
+}
+
+// revisit looks at a linked record again: it is read, unless its merge waited for a write.
+func (s *step) revisit(system string, sh *shadow.Record) error {
+	leader, _, err := s.leads(s.pactOf(system), sh.ID)
+	if err != nil || leader.IsZero() {
+		return errors.Join(err, s.look(system, keyItem(sh.Key)))
+	}
+	return s.follow(system, sh.ID, leader)
 }
 
 // disjoin makes a record that follows nobody any more one of its own in every system.
@@ -280,7 +298,7 @@ func (s *step) unfollow(p *pact.Pact, system string, id crdt.RecordID) error {
 			return err
 		}
 	}
-	if _, err := s.link(system, id, key, s.self.Generation); err != nil {
+	if _, err := s.unshelve(system, id, key); err != nil {
 		return err
 	}
 	return errors.Join(s.tx.Delete(apartKey(system, key)), s.sayLink(system, id, key), s.look(system, keyItem(key)))

@@ -173,24 +173,40 @@ func (s *step) meetKey(v *view, id crdt.RecordID) error {
 				Message: "another record here, " + string(sh.Key) + ", has the same key; nothing travels from this one",
 			}))
 		}
-		if in != nil {
-			if err := s.settled(v.system, in); err != nil {
-				return err
-			}
-		}
-		if err := s.unlink(v.system, sh); err != nil {
-			return err
-		}
 	}
+	return s.takePlace(v, id, sh)
+}
+
+// takePlace links a local record to a record that has none here; old is the link of the
+// one that is gone, or nil.
+func (s *step) takePlace(v *view, id crdt.RecordID, old *shadow.Record) error {
 	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
 	if err != nil {
 		return err
 	}
-	moved := sh != nil && s.own(life.Op.Author) // its old place was read first, and taken for a delete
-	if l, err := crdt.DecodeLife(life.Op.Value); err == nil && l.Deleted && (moved || s.since(v, &life)) {
-		return s.revive(v, id, &life)
+	l, lifeErr := crdt.DecodeLife(life.Op.Value)
+	mistaken := old != nil && s.own(life.Op.Author) // its old place was read first, and taken for a delete
+	revived := lifeErr == nil && l.Deleted && (mistaken || s.since(v, &life))
+	moved := false
+	switch {
+	case old != nil:
+		if moved, err = s.succeed(v, old); err == nil && !moved {
+			err = s.remade(v, revived)
+		}
+	case revived:
+		v.sh, err = s.link(v.system, id, v.rec.Key, s.self.Generation)
+	default:
+		return s.rejoin(v, id)
 	}
-	return s.rejoin(v, id)
+	switch {
+	case err != nil:
+		return err
+	case revived && !moved:
+		return s.revive(v, &life)
+	case revived:
+		err = s.relive(v, &life)
+	}
+	return errors.Join(err, s.sayLink(v.system, id, v.rec.Key), s.take(v))
 }
 
 // since reports whether a local record was created after a version was made.
@@ -204,7 +220,7 @@ func (s *step) unlink(system string, sh *shadow.Record) error {
 	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
-	err := shadow.Unlink(s.tx, system, sh)
+	err := errors.Join(shadow.Unlink(s.tx, system, sh), s.tx.Delete(shelvedKey(system, sh.ID)))
 	for f := range sh.Fields { // in any order: each hold has a row of its own
 		err = errors.Join(err, s.free(system, sh.ID, f))
 	}
@@ -214,10 +230,8 @@ func (s *step) unlink(system string, sh *shadow.Record) error {
 // revive brings a deleted record back whose natural key names a new local one: it
 // lives, and every field says what that one shows, empty ones too, on top of what
 // they were (SEMANTICS rule 10).
-func (s *step) revive(v *view, id crdt.RecordID, life *crdt.Register) (err error) {
-	if v.sh, err = s.link(v.system, id, v.rec.Key, s.self.Generation); err != nil {
-		return err
-	}
+func (s *step) revive(v *view, life *crdt.Register) error {
+	id := v.sh.ID
 	died, err := s.versionOf(life)
 	if err != nil {
 		return err
@@ -230,6 +244,13 @@ func (s *step) revive(v *view, id crdt.RecordID, life *crdt.Register) (err error
 	}
 	if err := s.unfold(v, id); err != nil {
 		return err
+	}
+	if in, err := s.intent(v.system, id); err != nil {
+		return err
+	} else if in != nil {
+		if _, err := s.settle(v, in); err != nil {
+			return err
+		}
 	}
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
@@ -251,7 +272,10 @@ func (s *step) revive(v *view, id crdt.RecordID, life *crdt.Register) (err error
 		if err != nil {
 			return err
 		}
-		if err := s.bear(v, f, shown, editOn{version: version}, editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)); err != nil {
+		if before := v.sh.Fields[f]; before.Shown != nil { // what came since, nobody here has seen
+			version = before.Version
+		}
+		if err := s.bear(v, f, shown, editOn{version: version, above: was.Op.Stamp}, editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)); err != nil {
 			return err
 		}
 	}

@@ -22,6 +22,7 @@ type view struct {
 	// restored: the record was deleted here, and is back. returned: it had left the
 	// match, and entered again. links: the binding has fields that name records.
 	restored, returned, links bool
+	released                  bool         // it went back, and a person made what it shows an edit
 	drafts                    []crdt.Field // whose edits wait for their settle time
 }
 
@@ -200,6 +201,9 @@ func (s *step) present(v *view) error {
 	if err != nil || !ok && !v.sh.Detached {
 		return err
 	}
+	if err := s.unshelveWrite(v.system, v.sh); err != nil {
+		return err
+	}
 	at := millis(v.rec.Updated)
 	v.restored = v.sh.Detached && (at == 0 || at >= v.sh.Updated) // else an answer from before
 	if h.Code == codeMoving {                                     // restored, or an answer from before, after which no listing tells the delete again
@@ -307,7 +311,11 @@ func (s *step) sayDeleted(v *view, life *crdt.Register) error {
 func (s *step) moot(v *view) error {
 	in, err := s.intent(v.system, v.sh.ID)
 	if err == nil && in != nil && !in.busy() {
-		err = s.settled(v.system, in)
+		if len(v.pact.Key) > 0 { // it may have moved
+			err = s.shelveWrite(v.system, in)
+		} else {
+			err = s.settled(v.system, in)
+		}
 	}
 	if err != nil {
 		return err

@@ -9,8 +9,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// entryVersion 2 knows what was shown.
-const entryVersion = 2
+// entryVersion 2 knows what was shown, 3 when and where it was written.
+const entryVersion = 3
 
 // Entry ties one entry of a local log to a child record, and remembers what it
 // showed.
@@ -26,6 +26,10 @@ type Entry struct {
 	// there at the last look. Gone: it does not exist here any more.
 	MissingMillis int64
 	Gone          bool
+	// AtMillis is the entry's time on the system's clock; 0 unknown.
+	AtMillis int64
+	// Here: the child record was born of this entry, whether or not its id tells so.
+	Here bool
 }
 
 // place names an entry within its record. Comments stand under their bare keys,
@@ -85,6 +89,9 @@ func Child(tx store.Tx, system string, parent, child crdt.RecordID) (e Entry, ok
 			if e, err = decodeEntry(b); err != nil {
 				return e, false, err
 			}
+			if e.Child != child { // its key was given out again
+				e = Entry{Gone: true}
+			}
 		}
 	}
 	e.Log, e.Key, e.Child = log, key, child
@@ -109,6 +116,9 @@ func Untie(tx store.Tx, system string, parent crdt.RecordID, e *Entry) error {
 	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), place(e.Log, e.Key)), encodeEntry(e)); err != nil {
 		return err
 	}
+	if now, tied, err := Child(tx, system, parent, e.Child); err != nil || tied && now.Key != e.Key {
+		return err
+	}
 	return tx.Delete(pack.Key(tableChild, system, string(e.Child[:])))
 }
 
@@ -119,6 +129,8 @@ func encodeEntry(e *Entry) []byte {
 	w.String(e.Means)
 	w.Int(e.MissingMillis)
 	w.Bool(e.Gone)
+	w.Int(e.AtMillis)
+	w.Bool(e.Here)
 	return w.Bytes()
 }
 
@@ -128,6 +140,9 @@ func decodeEntry(b []byte) (Entry, error) {
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
 		e.Shown, e.Means = r.String(), r.String()
 		e.MissingMillis, e.Gone = r.Int(), r.Bool()
+	}
+	if len(b) > 0 && b[0] > 2 {
+		e.AtMillis, e.Here = r.Int(), r.Bool()
 	}
 	return e, r.Close("entry")
 }

@@ -98,6 +98,24 @@ func (s *System) Delete(key connectors.Key) error {
 	return nil
 }
 
+// Move gives a record the next key, with its fields, logs and history. Under the old
+// key it is deleted.
+func (s *System) Move(key connectors.Key) (connectors.Key, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	old, err := s.live(key)
+	if err != nil {
+		return "", err
+	}
+	s.keys++
+	r := old.clone()
+	r.key, old.deleted = connectors.Key(fmt.Sprint(s.keys)), true
+	s.records[r.key] = r
+	s.touch(old, s.clock())
+	s.touch(r, s.clock())
+	return r.key, nil
+}
+
 // Undelete brings a deleted record back, as out of a recycle bin.
 func (s *System) Undelete(key connectors.Key) error {
 	s.mu.Lock()
@@ -193,10 +211,14 @@ func (s *System) Restore(old Snapshot) {
 func copyAll(records map[connectors.Key]*record) map[connectors.Key]*record {
 	copied := make(map[connectors.Key]*record, len(records))
 	for key, r := range records {
-		c := *r
-		c.fields, c.logs, c.history = maps.Clone(r.fields), r.logs.clone(), slices.Clone(r.history)
-		c.files = slices.Clone(r.files)
-		copied[key] = &c
+		copied[key] = r.clone()
 	}
 	return copied
+}
+
+func (r *record) clone() *record {
+	c := *r
+	c.fields, c.logs, c.history = maps.Clone(r.fields), r.logs.clone(), slices.Clone(r.history)
+	c.files = slices.Clone(r.files)
+	return &c
 }

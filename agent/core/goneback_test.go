@@ -1,0 +1,71 @@
+package core_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+)
+
+// Nobody took back the comments that a restore lost, and a new one may get the key of one.
+func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
+	for _, discard := range []bool{false, true} {
+		w, acme, globex, a, b := calm(t, nil)
+		backup := acme.sys.Snapshot()
+		lost := acme.comment(a, "mine", false)
+		globex.comment(b, "theirs", false)
+		acme.sys.Restore(backup)
+		acme.observe(a)
+		if again := acme.comment(a, "since", false); again != lost {
+			t.Fatalf("key %s, want %s again", again, lost)
+		}
+		acme.told(core.BrakeRestored, discard)
+		w.rest()
+		acme.says(a, comments, "since", "mine", "theirs")
+		globex.says(b, comments, "mine", "theirs", "since")
+	}
+}
+
+func TestReleasedValueTravelsThoughWeWroteIt(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	globex.edit(b, "title", "old")
+	w.rest()
+	backup := acme.sys.Snapshot()
+	globex.edit(b, "title", "new")
+	w.rest()
+	acme.sys.Restore(backup)
+	acme.observe(a)
+	acme.told(core.BrakeRestored, false)
+	w.rest()
+	globex.shows(b, "title", "old")
+}
+
+func TestDiscardedCommentDoesNotTravel(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	entry := acme.comment(a, "too much said", false)
+	backup := acme.sys.Snapshot()
+	acme.amend(a, comments, connectors.EntryDraft{Key: entry, Body: "enough"})
+	acme.sys.Restore(backup)
+	acme.observe(a)
+	acme.told(core.BrakeRestored, true)
+	w.rest()
+	globex.says(b, comments, "enough")
+}
+
+// A label that the pact never had may be the system's spelling of one that was taken off.
+func TestDiscardTakesOffWhatThePactLacks(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil, memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
+	globex.sys.SetFaults()
+	globex.tag(b, "Urgent")
+	w.rest()
+	backup := acme.sys.Snapshot()
+	globex.tag(b)
+	w.rest()
+	acme.sys.Restore(backup)
+	acme.observe(a)
+	acme.told(core.BrakeRestored, true)
+	w.rest()
+	acme.tagged(a)
+	globex.tagged(b)
+}

@@ -1,0 +1,66 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/outbox"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+)
+
+// recovered starts the agent with nothing but its recovery key.
+func (s *site) recovered() {
+	var key [32]byte
+	s.view(func(tx store.Tx) (err error) { key, _, err = core.RecoveryKey(tx); return err })
+	s.w.now += 1000
+	s.store, s.tasks, s.answers = newStore(), nil, nil
+	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{9}, Recovery: key})
+	s.greet()
+}
+
+func TestLostStoreThatTheHubNeverHeardOf(t *testing.T) {
+	w := newWorld(t, 1, memory.All())
+	acme, globex := w.sites[0], w.sites[1]
+	globex.observe(globex.thing("", "printer"))
+	for range 2 {
+		for globex.work() || globex.publish() || acme.feed() || acme.work() {
+			continue
+		}
+		acme.wrote(connectors.WriteCreate, 1)
+		acme.recovered()
+	}
+}
+
+func TestLostStoreKeepsAnEditOfAHalfBornRecord(t *testing.T) {
+	w, acme, _, _, _ := calm(t, nil)
+	a := acme.thing("", "half")
+	acme.observe(a)
+	acme.view(func(tx store.Tx) error {
+		all, err := outbox.List(tx, "ops")
+		for _, e := range all {
+			if !e.Op.Key.Field.Reserved() {
+				w.hub.publish(e, w.now)
+			}
+		}
+		return err
+	})
+	w.must(acme.sys.Edit("jane", a, fields("title", "in the same millisecond"), time.Time{}))
+	acme.recovered()
+	w.rest()
+	if !w.hub.lost["in the same millisecond"] {
+		acme.shows(a, "title", "in the same millisecond")
+	}
+}
+
+func TestLostStoreTakesBackWhatBecameInternal(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	entry := acme.comment(a, "for all", false)
+	w.must(acme.sys.AmendEntry(a, comments, connectors.EntryDraft{Key: entry, Body: "for us", Internal: true}))
+	acme.recovered()
+	w.rest()
+	acme.says(a, comments, "for us")
+	globex.says(b, comments)
+}

@@ -1,0 +1,115 @@
+package core
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// tiedEntry finds the entry that a tie was made for; nil if it is not shown. A restored
+// system gives keys out again, so that the time counts, too.
+func tiedEntry(shown []connectors.Entry, tie *shadow.Entry) *connectors.Entry {
+	for i := range shown {
+		if c := &shown[i]; c.Key == tie.Key && (tie.AtMillis == 0 || tie.AtMillis == millis(c.At)) {
+			return c
+		}
+	}
+	return nil
+}
+
+// outlived reports whether a tie is of an entry that is gone, and whose key c has now.
+func outlived(tie *shadow.Entry, c *connectors.Entry) bool {
+	return (tie.Gone || tie.MissingMillis != 0) && tie.AtMillis != 0 && tie.AtMillis != millis(c.At)
+}
+
+// eachTie calls fn with every tie of the logs that a record shows, in order, and with the
+// entry that it was made for, or nil.
+func (s *step) eachTie(v *view, fn func(*logView, *shadow.Entry, *connectors.Entry) error) error {
+	for _, rule := range v.sys.Binding.Logs() {
+		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Log())
+		shown := slices.Clone(v.rec.Log(rule.Log())) // a sum may be of the file that had the key before
+		if err == nil && rule.Log() == connectors.LogAttachments {
+			err = s.sums(v.system, v.sh.Key, shown)
+		}
+		if err != nil {
+			return err
+		}
+		l := &logView{rule: rule, shown: shown, ties: ties}
+		for _, key := range slices.Sorted(maps.Keys(ties)) {
+			tie := ties[key]
+			c := tiedEntry(l.shown, &tie)
+			if c == nil && (tie.Gone || tie.MissingMillis != 0 || slices.Contains(v.rec.Partial, tie.Log)) {
+				continue // nothing new
+			}
+			if err := fn(l, &tie, c); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// logsDiffer reports whether an entry that was known is missing, changed or back.
+func (s *step) logsDiffer(v *view) (differ bool, err error) {
+	err = s.eachTie(v, func(_ *logView, tie *shadow.Entry, c *connectors.Entry) error {
+		differ = differ || c == nil || tie.Gone || tie.Shown != "" && tie.Shown != digest(contentOf(tie.Log, c))
+		return nil
+	})
+	return differ, err
+}
+
+// retie fits the ties of a record's logs to a local record that was restored, moved or made
+// again. What that lacks nobody took back: it is written again. Copies follow the pact.
+// With discard, what entries that were written here show now does not travel.
+func (s *step) retie(v *view, discard bool) error {
+	return s.eachTie(v, func(l *logView, tie *shadow.Entry, c *connectors.Entry) error {
+		tie.Here = s.writtenHere(v, tie)
+		if c == nil {
+			return s.rekey(v, l, *tie)
+		}
+		shown := digest(contentOf(tie.Log, c))
+		switch sends, _ := l.rule.Sends(*c); {
+		case tie.Shown == shown && !tie.Gone:
+		case !tie.Here:
+			if now, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, tie.Child); err != nil {
+				return err
+			} else if tied && now.Key != tie.Key && tiedEntry(l.shown, &now) != nil {
+				return nil // it has a newer copy
+			}
+			tie.Shown, tie.Means, tie.Gone, tie.MissingMillis = shown, "", false, 0
+		case discard && sends:
+			tie.Shown, tie.Gone, tie.MissingMillis = shown, false, 0
+			if err := s.free(v.system, tie.Child, l.rule.Field()); err != nil {
+				return err
+			}
+		}
+		return shadow.PutEntry(s.tx, v.system, v.sh.ID, tie)
+	})
+}
+
+// rekey moves a tie whose entry is not shown to an untied one of the same content, or ends it.
+func (s *step) rekey(v *view, l *logView, tie shadow.Entry) error {
+	lost := tie
+	if lost.AtMillis == 0 {
+		lost.AtMillis = -1 // whatever has its key from now on is another entry
+	}
+	err := errors.Join(
+		shadow.Untie(s.tx, v.system, v.sh.ID, &lost), s.free(v.system, tie.Child, ""), s.free(v.system, tie.Child, l.rule.Field()))
+	if tie.Log == connectors.LogAttachments { // the next file under its key is another
+		err = errors.Join(err, s.tx.Delete(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key)))
+	}
+	delete(l.ties, tie.Key)
+	for i := range l.shown {
+		c := &l.shown[i]
+		if _, tied := l.ties[c.Key]; !tied && digest(contentOf(tie.Log, c)) == tie.Shown {
+			tie.Key, tie.AtMillis = c.Key, millis(c.At)
+			l.ties[c.Key] = tie
+			return errors.Join(err, shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie))
+		}
+	}
+	return err
+}
