@@ -24,6 +24,7 @@ type final struct {
 	deleted   map[crdt.RecordID]bool
 	links     map[*desk]map[crdt.RecordID]connectors.Key // shown and deleted ones
 	ids       map[place]crdt.RecordID
+	focus     []crdt.RecordID // where people work in a sequel
 	holds     map[*desk]map[heldAt]core.Hold
 }
 
@@ -32,13 +33,12 @@ type heldAt struct {
 	field  crdt.Field
 }
 
-// check asks whether the invariants hold at rest.
-func (w *world) check() *final {
+// atRest reads the registers of the hub.
+func (w *world) atRest() *final {
 	f := &final{
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
 		links: map[*desk]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*desk]map[heldAt]core.Hold{},
 	}
-	w.hub.recompute()
 	stored := w.hub.machine.Image().Registers
 	if w.second != nil {
 		w.second.check(stored)
@@ -58,6 +58,13 @@ func (w *world) check() *final {
 			f.deleted[r.Op.Key.Record] = l.Deleted
 		}
 	}
+	return f
+}
+
+// judge asks whether the invariants hold at rest.
+func (w *world) judge() *final {
+	w.hub.recompute()
+	f := w.atRest()
 	for _, a := range w.agents {
 		f.memory(a)
 	}
@@ -82,6 +89,7 @@ func (w *world) check() *final {
 	f.belongs()
 	f.bounded()
 	f.durable()
+	w.sweep()
 	return f
 }
 
@@ -127,6 +135,9 @@ func (f *final) linked(d *desk) {
 	d.agent.view(func(tx store.Tx) error {
 		link := func(key connectors.Key, gone bool) error {
 			id, ok, err := shadow.ByKey(tx, d.name, key)
+			if !ok && key == f.parked[d] {
+				id, ok = f.follower, true
+			}
 			if err != nil || !ok && gone {
 				return err
 			}
@@ -195,18 +206,24 @@ func (f *final) held(d *desk) {
 				gone++
 				ok = f.truth.deleted[place{d, key}]
 			case "system.invalid":
-				ok = !h.Outgoing && (d.plan.parks || f.loose(d, &h))
+				ok = !h.Outgoing && (d.plan.parks || f.unassignable(d, &h) || f.loose(d, &h))
 			case "link.away":
 				ok = f.loose(d, &h)
 			case "link.replaced": // told to a person, and nothing waits
 				ok = h.Field == "parent" && !h.Outgoing
-			case "record.deleted_here", "brake.delete_out":
+			case "record.deleted_here":
 				ok = f.truth.deleted[place{d, key}]
+			case "brake.delete_out":
+				ok = f.truth.deleted[place{d, key}] || f.takenBack(d, h.Record)
+			case "brake.restored": // all comments of a record were deleted
+				ok = f.takenBack(d, h.Record)
+			case "record.merged":
+				ok = h.Record == f.follower
 			case "record.deleted_elsewhere":
 				ok = f.deleted[h.Record]
 			}
 			if !ok {
-				f.fail("18 progress", f.names(h.Record), "%s holds %s %s at rest: %s", d.at(key), short(h.Record), h.Field, h.Code)
+				f.fail("18 progress", f.names(h.Record, d.at(h.Key)), "%s holds %s %s at rest: %s", d.at(key), short(h.Record), h.Field, h.Code)
 			}
 		}
 		st, err := core.StatusOf(tx, d.name)
@@ -231,7 +248,7 @@ func (f *final) unmoved(d *desk) {
 // binding, as its habits leave them.
 func (f *final) shows(d *desk, id crdt.RecordID) {
 	key, linked := f.links[d][id]
-	if f.deleted[id] || f.truth.deleted[place{d, key}] {
+	if f.deleted[id] || f.truth.deleted[place{d, key}] || id == f.follower {
 		return // nothing is created, and what stays is held
 	}
 	if !linked {
@@ -294,35 +311,6 @@ func flat(v value.Value) string {
 		lines[i] = strings.TrimRight(lines[i], " \t")
 	}
 	return strings.Join(lines, "\n")
-}
-
-// spoken counts every comment: a public one once in every system, an internal
-// one at home only.
-func (f *final) spoken() {
-	for _, c := range f.truth.comments {
-		id, known := f.ids[c.place]
-		for _, d := range f.desks {
-			shown := 0
-			for _, p := range f.everywhere(d) {
-				rec, _ := d.sys.Get(p.key)
-				for _, at := range rec.Comments {
-					if strings.Contains(at.Body, c.id) {
-						shown++
-					}
-				}
-			}
-			want := 1
-			if c.internal && d != c.place.desk {
-				want = 0
-			}
-			key := f.links[d][id]
-			lost := f.deleted[id] || f.truth.deleted[c.place] || f.truth.deleted[place{d, key}] || !known
-			if shown > want || shown < want && !lost {
-				f.fail("6 comments exactly once", f.names(id, c.id, c.place.desk.at(c.place.key)),
-					"comment %s of %s (internal %v) is %d times in %s, want %d", c.id, c.place.desk.at(c.place.key), c.internal, shown, d, want)
-			}
-		}
-	}
 }
 
 // everywhere lists all records of d, deleted ones too.

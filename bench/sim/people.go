@@ -16,10 +16,12 @@ import (
 // truth is what people did and saw, which no part of the system can know.
 type truth struct {
 	edits    []edit
-	comments []comment
+	comments []*comment
 	seen     map[string]bool // markers that a delete, or somebody clearing a field, had seen
 	excused  map[string]bool // see desk.ranOver
 	deleted  map[place]bool
+	left     map[place]bool  // keys that records had before they moved
+	again    map[saying]bool // no echoes: a person had it said again
 	private  map[place]string
 	tags     []*tag
 	moved    map[place]int64 // on stock
@@ -43,15 +45,17 @@ type edit struct {
 	field   string
 }
 
-// comment is one comment by a person.
-type comment struct {
-	id       string
-	place    place
-	internal bool
+// saying is an agent that says the text of an edit.
+type saying struct {
+	agent *agent
+	id    string
 }
 
 func newTruth() *truth {
-	return &truth{seen: map[string]bool{}, excused: map[string]bool{}, deleted: map[place]bool{}, private: map[place]string{}, moved: map[place]int64{}}
+	return &truth{
+		seen: map[string]bool{}, excused: map[string]bool{}, deleted: map[place]bool{}, private: map[place]string{}, moved: map[place]int64{},
+		left: map[place]bool{}, again: map[saying]bool{},
+	}
 }
 
 func (t *truth) excuse(id string) { t.excused[id] = true }
@@ -98,7 +102,7 @@ func (w *world) private(entry []byte) {
 // echoed checks that an agent says only what people in its own systems wrote,
 // whatever its systems make of that and tell of it.
 func (w *world) echoed(op *crdt.Op) {
-	if op.Key.Type != w.agreed.pact.Record || op.Key.Field.Reserved() || w.plan.terms.policy != "" || w.retied {
+	if op.Key.Type != w.agreed.pact.Record || op.Key.Field.Reserved() || w.plan.terms.policy != "" {
 		return // a policy says again what stands, and merges what others wrote
 	}
 	v, err := crdt.OpenPlain(op.Value)
@@ -106,12 +110,12 @@ func (w *world) echoed(op *crdt.Op) {
 		return
 	}
 	i := slices.IndexFunc(w.truth.edits, func(e edit) bool { return e.id == marker(v) })
-	if i < 0 || w.restates(op) {
+	if i < 0 || w.restates(op) || w.carries(op) {
 		return
 	}
 	from := w.truth.edits[i].place
 	for _, a := range w.agents {
-		if a.site() != op.Author.Site || a == from.desk.agent || a.crashes > 0 || w.plan.restore || a.wild() {
+		if a.site() != op.Author.Site || a == from.desk.agent || a.crashes > 0 || w.plan.restore || a.wild() || w.truth.again[saying{a, marker(v)}] {
 			continue // a crash inside a write may cost one
 		}
 		w.fail("8 no echo", []string{short(op.Key.Record), from.desk.at(from.key)}, "%s says %s on %s, which people at %s wrote",
@@ -140,7 +144,12 @@ func (w *world) act(d *desk) {
 		w.create(d)
 		return
 	}
-	p := place{d, keys[min(w.rng.IntN(len(keys)), w.rng.IntN(len(keys)))]} // the older, the busier
+	w.work(place{d, keys[min(w.rng.IntN(len(keys)), w.rng.IntN(len(keys)))]}) // the older, the busier
+}
+
+// work lets somebody do something in a record.
+func (w *world) work(p place) {
+	d := p.desk
 	rec, _ := d.sys.Get(p.key)
 	w.ring(p)
 	if w.plan.terms.leaves && w.rng.IntN(10) == 0 {
@@ -149,6 +158,14 @@ func (w *world) act(d *desk) {
 	}
 	if w.plan.terms.links && w.rng.IntN(6) == 0 {
 		w.belong(p, &rec)
+		return
+	}
+	if w.plan.persons && w.rng.IntN(4) == 0 {
+		w.assign(p)
+		return
+	}
+	if w.plan.revises && w.rng.IntN(4) == 0 {
+		w.revise(p, &rec)
 		return
 	}
 	switch w.rng.IntN(16) {
@@ -262,7 +279,9 @@ func (w *world) other(p place, rec *connectors.Record) {
 		w.truth.private[p] = s
 		w.save(p, map[string]value.Value{p.desk.words.private: value.Text(s)})
 	default:
-		w.remove(p, rec)
+		if !w.inSequel {
+			w.remove(p, rec)
+		}
 	}
 }
 
@@ -277,21 +296,6 @@ func (w *world) remove(p place, rec *connectors.Record) {
 		w.fail("world", nil, "delete: %v", err)
 	}
 	w.logf(p, "somebody deletes it")
-}
-
-func (w *world) comment(p place) {
-	c := comment{place: p, internal: w.rng.IntN(4) == 0}
-	if c.internal {
-		c.id = w.truth.secret()
-	} else {
-		c.id = w.truth.mark()
-		w.truth.acts++
-	}
-	w.truth.comments = append(w.truth.comments, c)
-	if _, err := p.desk.sys.AddComment(jane, p.key, w.text(c.id), c.internal, time.Time{}); err != nil {
-		w.fail("world", nil, "comment: %v", err)
-	}
-	w.logf(p, "somebody comments %s, internal %v", c.id, c.internal)
 }
 
 // jane is everybody.

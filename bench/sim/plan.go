@@ -28,6 +28,8 @@ type plan struct {
 	terms   terms
 	worse   disasters
 	sequel  sequel
+	persons bool // people assign records, also to persons whom other systems lack
+	revises bool // people change and delete their comments
 }
 
 // deskPlan is one system: what it can do, and what goes wrong with it.
@@ -162,6 +164,8 @@ func (p plan) String() string {
 		{p.worse.second, "a second pact"},
 		{p.worse.noDisk, "lost disk of the first agent"},
 		{p.worse.hints, "webhooks"},
+		{p.persons, "persons"},
+		{p.revises, "comments are revised"},
 		{p.sequel != "", string(p.sequel)},
 	} {
 		if w.on {

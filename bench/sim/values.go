@@ -15,6 +15,8 @@ type tag struct {
 	id    string
 	place place
 	taken []place // where somebody who saw it took it off
+	// raced: it was put on or taken off while a person stated all labels anew. The pact decides.
+	raced bool
 }
 
 // vip is the label that one of the bindings keeps at home.
@@ -74,12 +76,16 @@ func (f *final) tagged() {
 	shown := map[*tag]int{} // whatever became of a label, all systems agree
 	for _, t := range f.truth.tags {
 		id, known := f.ids[t.place]
-		if !known || f.deleted[id] || f.truth.deleted[t.place] {
+		if !known || f.deleted[id] || f.truth.deleted[t.place] || id == f.follower {
 			continue
 		}
 		taken := len(t.taken) > 0
 		// What was done in a record that is deleted now, no agent may have come to see.
 		sure := !f.forgetful() && slices.ContainsFunc(t.taken, func(p place) bool { return !f.truth.deleted[p] })
+		if t.raced {
+			taken = !f.labelled(id, t)
+			sure = taken
+		}
 		for _, d := range f.desks {
 			key := f.links[d][id]
 			if f.truth.deleted[place{d, key}] || !d.takes(d.words.labels) {
@@ -101,6 +107,18 @@ func (f *final) tagged() {
 	}
 }
 
+// labelled reports whether the pact has a label on a record.
+func (f *final) labelled(id crdt.RecordID, t *tag) bool {
+	for key, r := range f.registers { // any of them
+		if _, element := key.Field.ElementOf(); element && key.Record == id {
+			if v, err := crdt.OpenPlain(r.Op.Value); err == nil && marker(v) == t.id {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // forgetful reports whether a system that was written in doubt has no history of
 // its labels.
 func (f *final) forgetful() bool {
@@ -117,7 +135,7 @@ func (f *final) counted() {
 		moved[f.ids[p]] += by
 	}
 	for _, id := range f.records {
-		if f.deleted[id] || slices.ContainsFunc(f.desks, func(d *desk) bool {
+		if f.deleted[id] || id == f.follower || slices.ContainsFunc(f.desks, func(d *desk) bool {
 			_, held := f.holds[d][heldAt{id, "stock"}]
 			return held || f.truth.deleted[place{d, f.links[d][id]}]
 		}) {

@@ -17,14 +17,15 @@ import (
 const startMillis int64 = 1_767_225_600_000
 
 // Lab holds what all runs share. It is immutable; runs may go on beside each other.
-type Lab struct{ plain, linked, keyed *agreed }
+type Lab struct{ plain, linked, keyed, staffed *agreed }
 
 // NewLab compiles the pact and the bindings.
 func NewLab() (*Lab, error) {
 	plain, err := load("", func(*vocabulary) string { return "" })
 	linked, linkedErr := load("  parent: {type: link}\n", func(v *vocabulary) string { return "  parent: " + v.parent + "\n" })
 	keyed, keyedErr := load("  reference: {type: text, required: true}\nkey: [reference]\n", func(*vocabulary) string { return "  reference: reference\n" })
-	return &Lab{plain, linked, keyed}, errors.Join(err, linkedErr, keyedErr)
+	staffed, staffedErr := load("  assignee: {type: person, share: [email]}\n", func(*vocabulary) string { return "  assignee: {field: assignee, match_by: email}\n" })
+	return &Lab{plain, linked, keyed, staffed}, errors.Join(err, linkedErr, keyedErr, staffedErr)
 }
 
 // Options of a run.
@@ -74,16 +75,17 @@ type world struct {
 	rng       *rand.Rand
 	nowMillis int64
 	chaos     bool
-	retied    bool // records were moved or merged: values are said again by whoever has them
-	hub       *hub
-	agents    []*agent
-	desks     []*desk
-	disks     []*disk
-	late      []sent  // batches of sessions that are over
-	hints     []place // webhooks on their way
-	truth     *truth
-	trace     *trace
-	second    *second // nil: no other pact
+	inSequel  bool
+	joint
+	hub    *hub
+	agents []*agent
+	desks  []*desk
+	disks  []*disk
+	late   []sent  // batches of sessions that are over
+	hints  []place // webhooks on their way
+	truth  *truth
+	trace  *trace
+	second *second // nil: no other pact
 }
 
 // storyMax bounds the lines of a story.
@@ -107,6 +109,10 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	if w.plan.sequel = drawSequel(seed, &w.plan); w.plan.sequel == sequelMoved {
 		w.agreed = l.keyed
 	}
+	if w.plan.drawPersons(seed); w.plan.persons {
+		w.agreed = l.staffed
+	}
+	w.plan.revises = drawRevises(seed, &w.plan)
 	res.Seed, res.World = seed, w.plan.String()
 	res.actions, res.mishaps = w.plan.actions, len(w.plan.mishaps())
 	w.plan.without(o.Script.Without)
@@ -132,9 +138,8 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	w.play()
 	w.heal()
 	w.rest()
-	f := w.check()
-	w.sweep()
-	f.goOn()
+	w.forgotten()
+	w.judge().goOn()
 	return res
 }
 
