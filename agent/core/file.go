@@ -160,6 +160,9 @@ func (s *step) fetched(v *view, rule LogRule, e *entry) (bool, error) {
 			Message: "the file is larger than the binding lets in",
 		})
 	}
+	if waits, err := s.maybeHere(v, e); err != nil || waits {
+		return false, err
+	}
 	_, here, err := s.tx.Get(pack.Key(tableArrived, v.system, string(e.child[:])))
 	if err != nil || here {
 		return here, err

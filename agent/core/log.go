@@ -15,7 +15,8 @@ import (
 )
 
 // saidBytesMax bounds the entries that one step says: a record may come with
-// thousands, and a store's transaction is small.
+// thousands, and a store's transaction is small. Only what the next step need not do
+// again counts, or that step would end at the same entry.
 const saidBytesMax = 256 << 10
 
 // opBytes is what the rows of one said entry take besides its text.
@@ -43,6 +44,9 @@ func (s *step) captureLogs(v *view, in *intent) error {
 			}
 		}
 		l := &logView{rule: rule, shown: v.rec.Log(rule.Log()), ties: ties}
+		if err := s.adoptOrphans(v, l, in); err != nil {
+			return err
+		}
 		for i := range l.shown {
 			if s.saidBytes > saidBytesMax {
 				return s.look(v.system, keyItem(v.rec.Key)) // the rest in a transaction of its own
@@ -162,7 +166,6 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 			return err
 		}
 	}
-	s.saidBytes += len(c.Body) + opBytes
 	when := moment{at: c.At, class: crdt.EvidenceHistory}
 	live := draft{key: at.Sibling(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, when: when, ahead: v.ahead}
 	if !had.IsZero() { // said before by a newer copy of this store, perhaps half
@@ -193,6 +196,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if err := s.free(v.system, child, rule.Field()); err != nil {
 		return err
 	}
+	s.saidBytes += len(c.Body) + opBytes
 	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
 	return errors.Join(s.tie(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.sh.ID))
 }
@@ -210,6 +214,11 @@ func wholeEntry(v *view, field *pact.Field, c *connectors.Entry, content tuple) 
 
 // holdEntry parks one local entry; the others flow.
 func (s *step) holdEntry(v *view, rule LogRule, child crdt.RecordID, code, message string, quiet bool) error {
+	if _, held, err := s.holdOf(v.system, child, rule.Field()); err != nil {
+		return err
+	} else if !held {
+		s.saidBytes += opBytes
+	}
 	return s.hold(Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.sh.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,

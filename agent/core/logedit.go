@@ -80,6 +80,7 @@ func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie
 			return err
 		}
 	}
+	s.saidBytes += len(c.Body) + opBytes
 	tie.Shown, tie.Means = digest(contentOf(tie.Log, c)), digest(content)
 	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.free(v.system, e.child, rule.Field()))
 }
@@ -110,7 +111,6 @@ func (s *step) amend(v *view, rule LogRule, c *connectors.Entry, e *entry, conte
 		if stopped, err := s.entryBrakedOut(v, rule, e.child); err != nil || stopped {
 			return false, err
 		}
-		s.saidBytes += len(c.Body) + opBytes
 		if ok, err := s.sayEntry(v, &was, val, when); err != nil || !ok {
 			return false, err
 		}

@@ -12,6 +12,9 @@ import (
 // reconcileLogs makes the logs of a record show what others wrote: the oldest entry
 // first, one write under way per record.
 func (s *step) reconcileLogs(v *view) error {
+	if s.saidBytes > saidBytesMax { // what capture has not reached would seem to be missing
+		return s.look(v.system, keyItem(v.rec.Key))
+	}
 	for _, rule := range v.sys.Binding.Logs() {
 		if !rule.Receives() || !v.sys.Capabilities.Has(rule.Log()) {
 			continue

@@ -51,6 +51,20 @@ func TestEntriesAreTiedBothWays(t *testing.T) {
 	}
 }
 
+// Version 2 knew neither when nor where an entry was written.
+func TestEntryOfVersionTwo(t *testing.T) {
+	w := pack.NewWriter(2)
+	w.Record(crdt.RecordID{9})
+	w.String("s")
+	w.String("m")
+	w.Int(5)
+	w.Bool(true)
+	want := Entry{Child: crdt.RecordID{9}, Shown: "s", Means: "m", MissingMillis: 5, Gone: true}
+	if e, err := decodeEntry(w.Bytes()); err != nil || e != want {
+		t.Errorf("%+v (%v)", e, err)
+	}
+}
+
 // Version 1 tied comments, and remembered nothing of what they showed.
 func TestEntryOfVersionOne(t *testing.T) {
 	w := pack.NewWriter(1)

@@ -152,6 +152,10 @@ func (f *final) moved(d *desk, id crdt.RecordID) {
 	f.unread(now)
 	if remade {
 		f.restated(now, id, &rec)
+	} else if f.plan.worse.noDisk && d == f.desks[0] { // now no key tells which comments were said
+		d.agent.loseDisk()
+		f.heal()
+		f.rest()
 	}
 	f.storm(nil)
 	f.judge()

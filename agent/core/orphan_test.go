@@ -1,0 +1,87 @@
+package core_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	b := globex.thing("k1", "old")
+	w.rest()
+	a := acme.sys.Keys()[0]
+	globex.comment(b, "ok", true)
+	globex.comment(b, "ok", false)
+	again := globex.comment(b, "ok", false)
+	hidden := globex.comment(b, "oops", false)
+	acme.comment(a, "theirs", false)
+	globex.attach(b, "plan.txt", "the plan", false)
+	b, err := globex.sys.Move(b)
+	w.must(err)
+	w.rest()
+	globex.comment(b, "ok", false)
+	w.must(globex.sys.AmendEntry(b, comments, connectors.EntryDraft{Key: hidden, Body: "oops", Internal: true}))
+	globex.recovered()
+	w.rest()
+	globex.amend(b, comments, connectors.EntryDraft{Key: again, Body: "still mine"})
+	globex.says(b, comments, "ok", "ok", "still mine", "oops", "theirs", "ok")
+	acme.says(a, comments, "ok", "still mine", "theirs", "ok")
+	acme.holdsFiles(a, "plan.txt=the plan")
+	globex.holdsFiles(b, "plan.txt=the plan")
+}
+
+// Only its content tells that a file is the same: name and size do not.
+func TestFilesGetNewKeysInAMove(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	b := globex.thing("k1", "old")
+	w.rest()
+	a := acme.sys.Keys()[0]
+	names := []string{"a", "b", "c", "d"}
+	for _, name := range names {
+		globex.attach(b, name, "one", false)
+	}
+	w.must(globex.sys.Delete(b))
+	w.now += time.Hour.Milliseconds()
+	b = globex.thing("k1", "old")
+	for i, content := range []string{"one", "one", "one", "two"} {
+		_, err := globex.sys.AddAttachment("joe", b, names[i], []byte(content), false, time.Time{})
+		w.must(err)
+	}
+	w.rest()
+	acme.holdsFiles(a, "a=one", "b=one", "c=one", "d=one", "d=two")
+	globex.holdsFiles(b, "a=one", "b=one", "c=one", "d=two", "d=one")
+}
+
+// What one step has not reached of a long log is not missing there.
+func TestLostStoreWritesNoEntryBackToItsAuthor(t *testing.T) {
+	w, acme, _, a, _ := calm(t, nil)
+	for i := range 20 {
+		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10), false)
+	}
+	acme.recovered()
+	w.rest()
+	if rec, _ := acme.sys.Get(a); len(rec.Comments) != 20 {
+		t.Errorf("%d comments, want 20", len(rec.Comments))
+	}
+}
+
+// A held entry takes no room in a step: else every step would end at it, and ask for another.
+func TestCommentsPassOneThatIsTooLarge(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	for _, body := range []string{strings.Repeat("x", 2<<20), "next"} {
+		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
+		w.must(err)
+	}
+	acme.list()
+	for calls := 0; acme.work(); calls++ {
+		if calls > 20 {
+			t.Fatal("the record is read without end")
+		}
+	}
+	w.rest()
+	globex.says(b, comments, "next")
+}
