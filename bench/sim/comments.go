@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -20,6 +22,8 @@ type comment struct {
 	home, abroad string
 	// unread: it vanished, maybe unread. What the pact has of it stands everywhere.
 	unread bool
+	// adrift: it was there when its record moved or its agent's disk went, and no rest came since.
+	adrift bool
 }
 
 // drawRevises draws, from chances of its own, whether people change and delete their
@@ -65,6 +69,7 @@ func (w *world) revise(p place, rec *connectors.Record) {
 	var err error
 	if w.rng.IntN(3) == 0 {
 		c.home, c.abroad = "", ""
+		c.unread = c.unread || c.adrift && !p.tied(e.Key)
 		err = p.desk.sys.DeleteEntry(p.key, connectors.LogComments, e.Key)
 	} else {
 		text, internal := w.word(c)
@@ -184,21 +189,44 @@ func (f *final) takenBack(d *desk, id crdt.RecordID) bool {
 	})
 }
 
-// unread notes the comments of a record that its system shows no more, at a moment after which
-// no agent can tell whether they were deleted or lost.
+// unread is the moment at which a record moves or its agent's disk goes. Of a comment that is gone
+// by then, or before the agent has found it again, nobody can tell whether it was deleted or lost.
 func (w *world) unread(p place) {
 	rec, _ := p.desk.sys.Get(p.key)
 	rec.Comments = originals(&rec)
 	for _, c := range w.truth.comments {
-		c.unread = c.unread || c.place == p && c.shown(&rec) == ""
+		if c.place == p {
+			c.adrift, c.unread = true, c.unread || c.shown(&rec) == ""
+		}
 	}
 }
 
-// forgotten is unread of all records beside a disk that was lost or replaced.
-func (w *world) forgotten() {
-	if d := w.desks[0]; w.plan.worse.noDisk || w.plan.worse.oldDisk {
+// forgotten is unread of all records of an agent.
+func (a *agent) forgotten() {
+	for _, d := range a.desks {
 		for _, key := range d.sys.Keys() {
-			w.unread(place{d, key})
+			a.w.unread(place{d, key})
 		}
 	}
+}
+
+// found ends the time that agents have to find comments again.
+func (t *truth) found() {
+	for _, c := range t.comments {
+		c.adrift = false
+	}
+}
+
+// tied reports whether the agent knows a comment of the record by its local key.
+func (p place) tied(key string) (tied bool) {
+	p.desk.agent.view(func(tx store.Tx) error {
+		id, linked, err := shadow.ByKey(tx, p.desk.name, p.key)
+		if err != nil || !linked {
+			return err
+		}
+		ties, err := shadow.Entries(tx, p.desk.name, id, connectors.LogComments)
+		_, tied = ties[key]
+		return err
+	})
+	return tied
 }

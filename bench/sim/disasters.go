@@ -75,6 +75,7 @@ func (a *agent) loseDisk() {
 // replaceDisk starts an agent on another store.
 func (a *agent) replaceDisk(with *store.Memory) {
 	a.crashes++
+	a.forgotten()
 	a.store = with
 	a.open()
 }

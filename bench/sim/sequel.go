@@ -148,8 +148,8 @@ func (f *final) moved(d *desk, id crdt.RecordID) {
 			f.truth.again[saying{d.agent, m}] = true
 		}
 	}
-	f.storm(nil)
 	f.unread(now)
+	f.storm(nil)
 	if remade {
 		f.restated(now, id, &rec)
 	} else if f.plan.worse.noDisk && d == f.desks[0] { // now no key tells which comments were said

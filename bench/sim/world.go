@@ -138,7 +138,6 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 	w.play()
 	w.heal()
 	w.rest()
-	w.forgotten()
 	w.judge().goOn()
 	return res
 }
@@ -343,6 +342,7 @@ const (
 
 // rest runs until nothing more happens, within a bound of virtual time.
 func (w *world) rest() {
+	defer w.truth.found()
 	long := 0
 	if w.plan.leap > 0 { // what was put off by a clock that stepped back comes later
 		long = int((10*time.Minute + behind).Milliseconds()) / roundMillis
