@@ -40,7 +40,12 @@ func (s *step) goneBack(v *view) (bool, error) {
 	if word, ok, err := WordOn(s.tx, &h); err != nil {
 		return false, err
 	} else if held && ok && word.Skip {
-		return false, s.overrule(v)
+		return s.overrule(v)
+	}
+	row := passKey(v.system, v.sh.ID, "")
+	release, released, err := s.tx.Get(row)
+	if err != nil {
+		return false, err
 	}
 	stopped, err := s.braked(BrakeRestored, Hold{
 		System: v.system, Record: v.sh.ID, Key: v.sh.Key, Outgoing: true,
@@ -50,8 +55,13 @@ func (s *step) goneBack(v *view) (bool, error) {
 		return false, err
 	}
 	if !stopped {
-		v.released, v.sh.Mark = true, lastMark(v.rec.History)
-		return false, s.retie(v, false)
+		more, err := s.retie(v, false)
+		if !more {
+			v.released, v.sh.Mark = true, lastMark(v.rec.History)
+		} else if released { // the word counts for the next portion, too
+			err = errors.Join(err, s.tx.Set(row, release))
+		}
+		return more, err
 	}
 	if held {
 		return true, nil
@@ -111,29 +121,32 @@ func (s *step) differs(v *view) bool {
 }
 
 // overrule makes what a record shows an image of nothing, so that what the pact has
-// is written over it.
-func (s *step) overrule(v *view) error {
+// is written over it. more is that of retie.
+func (s *step) overrule(v *view) (more bool, err error) {
 	in, err := s.intent(v.system, v.sh.ID)
 	if err != nil {
-		return err
+		return false, err
 	}
 	if in != nil {
 		if in.busy() {
-			return nil // its answer comes
+			return false, nil // its answer comes
 		}
 		if err := s.settled(v.system, in); err != nil {
-			return err
+			return false, err
 		}
+	}
+	if more, err := s.retie(v, true); err != nil || more {
+		return more, err
 	}
 	for _, f := range v.sys.Binding.Fields() {
 		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
 			if err := s.overruleField(v, f, shown); err != nil {
-				return err
+				return false, err
 			}
 		}
 	}
 	v.sh.Mark = lastMark(v.rec.History)
-	return errors.Join(s.retie(v, true), s.free(v.system, v.sh.ID, ""))
+	return false, s.free(v.system, v.sh.ID, "")
 }
 
 // overruleField gives up what one field shows. Where the pact never had a value, nothing can be

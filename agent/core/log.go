@@ -27,7 +27,9 @@ type logView struct {
 	rule  LogRule
 	shown []connectors.Entry
 	ties  map[string]shadow.Entry // by local key
-	known []entry                 // of the pact; read when first needed
+	// Made when first needed:
+	loose []entry                        // of the pact, which an untied entry may be
+	alike map[string][]*connectors.Entry // shown, by the digest of their content
 }
 
 // captureLogs turns what people added to the logs of a record, changed or deleted
@@ -115,26 +117,51 @@ func (s *step) childOf(v *view, l *logView, c *connectors.Entry) crdt.RecordID {
 // matchOwn ties an entry by our own account to a known one of equal content, or that its
 // correlation key names, and that has no other key here: our write, whose memory was lost.
 func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool, err error) {
-	if l.known == nil {
-		if l.known, err = s.entries(v, l.rule); err != nil {
+	if l.loose == nil {
+		if l.loose, err = s.looseEntries(v, l); err != nil {
 			return false, err
 		}
 	}
-	for i := range l.known {
-		e := &l.known[i]
+	for i := range l.loose {
+		e, means := &l.loose[i], ""
 		tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
 		if err != nil {
 			return false, err
 		}
 		switch draft := draftOf(l.rule, e); {
 		case tied && tie.Key != "" && tie.Key != c.Key:
+			continue
 		case !e.deleted && v.shows(l.rule.Log(), c, &draft):
-			return true, s.tie(v, l, c, e.child, digest(e.content))
+			means = digest(e.content)
 		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone: // changed or taken back since
-			return true, s.tie(v, l, c, e.child, "")
+		default:
+			continue
 		}
+		s.saidBytes += opBytes
+		return true, s.tie(v, l, c, e.child, means)
 	}
 	return false, nil
+}
+
+// looseEntries returns the pact's entries without those that stand firmly under a local key.
+func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
+	known, err := s.entries(v, l.rule)
+	if err != nil {
+		return nil, err
+	}
+	untied := map[string]bool{}
+	for i := range l.shown {
+		untied[l.shown[i].Key] = l.untied(&l.shown[i])
+	}
+	loose := known[:0]
+	for i := range known {
+		if tie, _, err := shadow.Child(s.tx, v.system, v.sh.ID, known[i].child); err != nil {
+			return nil, err
+		} else if tie.Key == "" || untied[tie.Key] {
+			loose = append(loose, known[i])
+		}
+	}
+	return loose, nil
 }
 
 // tie notes that a local entry is a child record, and an image of what means.

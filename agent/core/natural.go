@@ -190,6 +190,10 @@ func (s *step) takePlace(v *view, id crdt.RecordID, old *shadow.Record) error {
 	moved := false
 	switch {
 	case old != nil:
+		v.sh = old
+		if more, err := s.retie(v, false); err != nil || more {
+			return errors.Join(err, s.stranger(v, false))
+		}
 		if moved, err = s.succeed(v, old); err == nil && !moved {
 			err = s.remade(v, revived)
 		}

@@ -10,6 +10,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// retiedMax bounds the ties that one step changes: a store's transaction is small.
+const retiedMax = 512
+
 // tiedEntry finds the entry that a tie was made for; nil if it is not shown. A restored
 // system gives keys out again, so that the time counts, too.
 func tiedEntry(shown []connectors.Entry, tie *shadow.Entry) *connectors.Entry {
@@ -39,9 +42,13 @@ func (s *step) eachTie(v *view, fn func(*logView, *shadow.Entry, *connectors.Ent
 			return err
 		}
 		l := &logView{rule: rule, shown: shown, ties: ties}
+		byKey := make(map[string][]connectors.Entry, len(shown))
+		for i := range shown {
+			byKey[shown[i].Key] = shown[i : i+1]
+		}
 		for _, key := range slices.Sorted(maps.Keys(ties)) {
 			tie := ties[key]
-			c := tiedEntry(l.shown, &tie)
+			c := tiedEntry(byKey[key], &tie)
 			if c == nil && (tie.Gone || tie.MissingMillis != 0 || slices.Contains(v.rec.Partial, tie.Log)) {
 				continue // nothing new
 			}
@@ -65,10 +72,17 @@ func (s *step) logsDiffer(v *view) (differ bool, err error) {
 // retie fits the ties of a record's logs to a local record that was restored, moved or made
 // again. What that lacks nobody took back: it is written again. Copies follow the pact.
 // With discard, what entries that were written here show now does not travel.
-func (s *step) retie(v *view, discard bool) error {
-	return s.eachTie(v, func(l *logView, tie *shadow.Entry, c *connectors.Entry) error {
+// With more, it did a portion and has the record read again: nothing else may happen to it yet.
+func (s *step) retie(v *view, discard bool) (more bool, err error) {
+	changed := 0
+	err = s.eachTie(v, func(l *logView, tie *shadow.Entry, c *connectors.Entry) error {
+		if more = changed == retiedMax; more {
+			return nil
+		}
+		was := *tie
 		tie.Here = s.writtenHere(v, tie)
 		if c == nil {
+			changed++
 			return s.rekey(v, l, *tie)
 		}
 		shown := digest(contentOf(tie.Log, c))
@@ -87,8 +101,17 @@ func (s *step) retie(v *view, discard bool) error {
 				return err
 			}
 		}
+		if *tie != was {
+			changed++
+		} else if now, _, err := shadow.Child(s.tx, v.system, v.sh.ID, tie.Child); err != nil || now == was {
+			return err
+		}
 		return shadow.PutEntry(s.tx, v.system, v.sh.ID, tie)
 	})
+	if err != nil || !more {
+		return false, err
+	}
+	return true, s.look(v.system, keyItem(v.rec.Key))
 }
 
 // rekey moves a tie whose entry is not shown to an untied one of the same content, or ends it.
@@ -103,9 +126,15 @@ func (s *step) rekey(v *view, l *logView, tie shadow.Entry) error {
 		err = errors.Join(err, s.tx.Delete(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key)))
 	}
 	delete(l.ties, tie.Key)
-	for i := range l.shown {
-		c := &l.shown[i]
-		if _, tied := l.ties[c.Key]; !tied && digest(contentOf(tie.Log, c)) == tie.Shown {
+	if l.alike == nil {
+		l.alike = map[string][]*connectors.Entry{}
+		for i := range l.shown {
+			content := digest(contentOf(tie.Log, &l.shown[i]))
+			l.alike[content] = append(l.alike[content], &l.shown[i])
+		}
+	}
+	for _, c := range l.alike[tie.Shown] {
+		if _, tied := l.ties[c.Key]; !tied {
 			tie.Key, tie.AtMillis = c.Key, millis(c.At)
 			l.ties[c.Key] = tie
 			return errors.Join(err, shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie))

@@ -90,9 +90,8 @@ const markLost = "\x00"
 // succeed gives a local record the link of the one that is gone, and whose natural key it
 // has. moved: it is that one under another key, with its past; else it was made again.
 func (s *step) succeed(v *view, old *shadow.Record) (moved bool, err error) {
-	v.sh = old
 	moved = old.Created != 0 && !another(v) && !stepsBack(v)
-	if err := errors.Join(s.retie(v, false), s.moveSums(v), s.shelve(v.system, old)); err != nil {
+	if err := errors.Join(s.moveSums(v), s.shelve(v.system, old)); err != nil {
 		return false, err
 	}
 	if v.sh, err = s.unshelve(v.system, old.ID, v.rec.Key); err != nil {
