@@ -293,6 +293,25 @@ func TestRule10ReCreationOverADeletedRecord(t *testing.T) {
 	}
 }
 
+// Empty is stated also where the deleted one was empty here, and the pact has a value since.
+func TestRule10AnEmptyFieldCoversWhatWasBuried(t *testing.T) {
+	w, acme, globex := keyed(t, 1, nil)
+	for _, s := range w.sites {
+		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
+	}
+	one := acme.sys.Create("jane", fields("assignee", "k1", "title", "one", "status", "new"), time.Time{})
+	w.rest()
+	b := globex.sys.Keys()[0]
+	globex.edit(b, "description", "of the old one")
+	w.must(acme.sys.Delete(one))
+	w.rest()
+	w.now += 5000
+	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
+	w.rest()
+	acme.shows(two, "description", "")
+	globex.shows(b, "description", "")
+}
+
 // What is made again has the labels that it has now, and no others.
 func TestRevivedRecordStatesItsLabels(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
