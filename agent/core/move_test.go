@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -77,4 +79,18 @@ func TestDeleteThatWaitedMeetsTheBrake(t *testing.T) {
 	acme.told(core.BrakeDeleteOut, false)
 	w.rest()
 	globex.wrote(connectors.WriteDelete, 2)
+}
+
+func TestMovedRecordCountsOnce(t *testing.T) {
+	w, acme, _, a := deleting(t)
+	_, err := acme.sys.Move(a)
+	w.must(err)
+	w.rest()
+	acme.view(func(tx store.Tx) error {
+		linked, detached, err := shadow.Count(tx, "desk")
+		if linked != 1 || detached != 0 {
+			t.Errorf("%d linked, %d detached", linked, detached)
+		}
+		return err
+	})
 }

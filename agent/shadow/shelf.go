@@ -14,6 +14,7 @@ const tableShelf = 'D' // system, record -> Record
 // Unshelve.
 func Shelve(tx store.Tx, system string, r *Record) error {
 	return errors.Join(
+		retally(tx, system, r.Key, tally{}),
 		tx.Set(pack.Key(tableShelf, system, string(r.ID[:])), encode(r)),
 		tx.Delete(pack.Key(tableKey, system, string(r.Key))),
 		tx.Delete(pack.Key(tableRecord, system, string(r.ID[:]))))
