@@ -174,6 +174,7 @@ type Missing struct {
 	System    string
 	Key       connectors.Key
 	Fault     Fault
+	oversize  bool // it was read, and is too much for the store: see Lighter
 }
 
 // Written is the answer to a Write. After a write that happened or may have,

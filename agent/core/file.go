@@ -111,15 +111,23 @@ func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry)
 	return nil
 }
 
-// moveSums keeps what is known of the attachments that came along to a record's new key.
+// moveSums keeps what is known of the attachments that came along to a record's new key,
+// until the step is full. The old rows stay: until the link moves, ties are compared by them.
 func (s *step) moveSums(v *view) error {
 	return s.eachTie(v, func(_ *logView, tie *shadow.Entry, c *connectors.Entry) error {
-		row := pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key)
-		b, ok, err := s.tx.Get(row)
-		if err != nil || !ok || c == nil || tie.Log != connectors.LogAttachments {
+		if c == nil || tie.Log != connectors.LogAttachments || s.full() {
+			return nil
+		}
+		b, ok, err := s.tx.Get(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key))
+		if err != nil || !ok {
 			return err
 		}
-		return errors.Join(s.tx.Set(pack.Key(tableSum, v.system, string(v.rec.Key), tie.Key), bytes.Clone(b)), s.tx.Delete(row))
+		row := pack.Key(tableSum, v.system, string(v.rec.Key), tie.Key)
+		if had, _, err := s.tx.Get(row); err != nil || bytes.Equal(had, b) {
+			return err
+		}
+		s.saidBytes += opBytes
+		return s.tx.Set(row, bytes.Clone(b))
 	})
 }
 
@@ -145,6 +153,7 @@ func (s *step) fetch(system string, it item) error {
 	if err != nil || listed {
 		return err
 	}
+	s.saidBytes += opBytes
 	return s.look(filesOf(system), it)
 }
 

@@ -94,6 +94,10 @@ func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) 
 // while the code is the same.
 func (s *step) hold(h Hold) error {
 	old, ok, err := s.holdOf(h.System, h.Record, h.Field)
+	if h.SinceMillis = old.SinceMillis; ok && h == old {
+		return nil // each read finds it again, and a record may have thousands
+	}
+	s.saidBytes += opBytes
 	if ok {
 		err = s.countAsking(&old, -1)
 	}
@@ -129,6 +133,7 @@ func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error
 	if err := s.countAsking(&h, -1); err != nil {
 		return err
 	}
+	s.saidBytes += opBytes
 	s.holdLine(journal.Freed, &h)
 	if !h.Quiet {
 		s.emit(Notice{Kind: NoticeFreed, System: system, Record: record, Field: field, Code: h.Code})

@@ -361,7 +361,7 @@ func (s *step) jobMissing(e *Missing) (own bool, err error) {
 		q.failedMillis = s.now
 	}
 	// A record that fails for long, in a system that can be listed, fails by itself.
-	hopeless := q.failures >= unlinkedMax && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
+	hopeless := e.oversize || q.failures >= unlinkedMax && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
 	if class == connectors.ClassNotFound || class == connectors.ClassDenied || hopeless || !j.Open() {
 		if j.Open() {
 			j.Count.Failed++

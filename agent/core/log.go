@@ -22,6 +22,15 @@ const saidBytesMax = 256 << 10
 // opBytes is what the rows of one said entry take besides its text.
 const opBytes = 1 << 10
 
+// full reports whether the rest of a log is left to another step.
+func (s *step) full() bool { return s.saidBytes > saidBytesMax }
+
+// putTie stores a tie that is new or changed, and counts the room that it takes.
+func (s *step) putTie(v *view, tie *shadow.Entry) error {
+	s.saidBytes += opBytes
+	return shadow.PutEntry(s.tx, v.system, v.sh.ID, tie)
+}
+
 // logView is one log of a record before the agent's eyes.
 type logView struct {
 	rule  LogRule
@@ -50,7 +59,7 @@ func (s *step) captureLogs(v *view, in *intent) error {
 			return err
 		}
 		for i := range l.shown {
-			if s.saidBytes > saidBytesMax {
+			if s.full() {
 				return s.look(v.system, keyItem(v.rec.Key)) // the rest in a transaction of its own
 			}
 			if err := s.captureEntry(v, l, in, &l.shown[i]); err != nil {
@@ -102,7 +111,7 @@ func (s *step) staysHome(v *view, l *logView, c *connectors.Entry) error {
 	if _, said, err := s.entry(v, l.rule, tie.Child); err != nil || !said {
 		return errors.Join(err, s.free(v.system, tie.Child, l.rule.Field()))
 	}
-	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.compareEntry(v, l, nil, c, tie))
+	return errors.Join(s.putTie(v, tie), s.compareEntry(v, l, nil, c, tie))
 }
 
 // childOf names the child record that an untied entry is to be.
@@ -137,7 +146,6 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 		default:
 			continue
 		}
-		s.saidBytes += opBytes
 		return true, s.tie(v, l, c, e.child, means)
 	}
 	return false, nil
@@ -166,7 +174,7 @@ func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
 
 // tie notes that a local entry is a child record, and an image of what means.
 func (s *step) tie(v *view, l *logView, c *connectors.Entry, child crdt.RecordID, means string) error {
-	return shadow.PutEntry(s.tx, v.system, v.sh.ID, &shadow.Entry{
+	return s.putTie(v, &shadow.Entry{
 		Log: l.rule.Log(), Key: c.Key, Child: child, Shown: digest(contentOf(l.rule.Log(), c)), Means: means,
 		AtMillis: millis(c.At), Here: child == s.childOf(v, l, c),
 	})
@@ -223,7 +231,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if err := s.free(v.system, child, rule.Field()); err != nil {
 		return err
 	}
-	s.saidBytes += len(c.Body) + opBytes
+	s.saidBytes += len(c.Body)
 	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
 	return errors.Join(s.tie(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.sh.ID))
 }
@@ -241,11 +249,6 @@ func wholeEntry(v *view, field *pact.Field, c *connectors.Entry, content tuple) 
 
 // holdEntry parks one local entry; the others flow.
 func (s *step) holdEntry(v *view, rule LogRule, child crdt.RecordID, code, message string, quiet bool) error {
-	if _, held, err := s.holdOf(v.system, child, rule.Field()); err != nil {
-		return err
-	} else if !held {
-		s.saidBytes += opBytes
-	}
 	return s.hold(Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.sh.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,

@@ -1,6 +1,10 @@
 package core
 
 import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -34,7 +38,7 @@ func (s *step) entryBrakedOut(v *view, rule LogRule, child crdt.RecordID) (bool,
 	if h, _, err := s.holdOf(v.system, child, rule.Field()); err != nil || h.Code == BrakeChangeOut.Code() {
 		return true, err // it takes no room in this step, so that those behind it have their turn
 	}
-	return s.entryBraked(BrakeChangeOut, Hold{
+	return s.braked(BrakeChangeOut, Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.sh.Key, Outgoing: true,
 		Message: "more was written or changed here within an hour than the brake lets travel",
 	})
@@ -50,17 +54,66 @@ func (s *step) entryBrakedIn(v *view, e *entry, kind connectors.WriteKind) (bool
 			return false, err
 		}
 	}
-	return s.entryBraked(BrakeChangeIn, Hold{
+	return s.braked(BrakeChangeIn, Hold{
 		System: v.system, Record: e.child, Key: v.sh.Key, Version: e.standing,
 		Message: "more was to be written or changed here within an hour than the brake allows",
 	})
 }
 
-// entryBraked is braked, and counts the room that a hold takes in this step.
-func (s *step) entryBraked(kind BrakeKind, h Hold) (bool, error) {
-	stopped, err := s.braked(kind, h)
-	if stopped {
-		s.saidBytes += opBytes
+// moveHolds takes the holds of entries along to a record's new key, until the step is full.
+func (s *step) moveHolds(v *view) error {
+	children, err := inbox.Children(s.tx, v.pact.Name, v.sh.ID)
+	if err != nil {
+		return err
 	}
-	return stopped, err
+	fields := []crdt.Field{""}
+	for _, rule := range v.sys.Binding.Logs() {
+		fields = append(fields, rule.Field())
+		if err := s.moveUnsaidHolds(v, rule); err != nil {
+			return err
+		}
+	}
+	for _, child := range children {
+		for _, f := range fields {
+			if err := s.moveHold(v, f, child, child); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// moveUnsaidHolds is moveHolds for entries that the pact lacks: their ids change with the key.
+func (s *step) moveUnsaidHolds(v *view, rule LogRule) error {
+	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Log())
+	if err != nil || another(v) { // its keys name other entries
+		return err
+	}
+	l := &logView{rule: rule, shown: v.rec.Log(rule.Log()), ties: ties}
+	moved := &view{system: v.system, sh: &shadow.Record{Key: v.rec.Key}}
+	for i := range l.shown {
+		if c := &l.shown[i]; l.untied(c) {
+			if err := s.moveHold(v, rule.Field(), s.childOf(v, l, c), s.childOf(moved, l, c)); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// moveHold moves one hold, if it is there, with what a person said of it.
+func (s *step) moveHold(v *view, f crdt.Field, from, to crdt.RecordID) error {
+	h, held, err := s.holdOf(v.system, from, f)
+	if err != nil || !held || h.Key == v.rec.Key || s.full() {
+		return err
+	}
+	word, said, err := WordOn(s.tx, &h)
+	if from != to {
+		err = errors.Join(err, s.free(v.system, from, f))
+		if said {
+			err = errors.Join(err, s.tx.Set(wordKey(v.system, to, f), encodeWord(word)))
+		}
+	}
+	h.Record, h.Key = to, v.rec.Key
+	return errors.Join(err, s.hold(h))
 }

@@ -80,3 +80,29 @@ func TestDiscardedDeleteOfACommentStaysHome(t *testing.T) {
 	acme.comment(a, "three", false)
 	globex.says(b, comments, "two", "three")
 }
+
+func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
+	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+		t.Run(string(kind), func(t *testing.T) {
+			w, acme, globex := keyed(t, 1, nil)
+			keys := []connectors.Key{acme.thing("k1", "old"), "1"}
+			w.rest()
+			at := w.sites[i]
+			at.limit(kind, 1)
+			acme.flood(keys[0], 2)
+			at.told(kind, true)
+			acme.flood(keys[0], 3)
+			var err error
+			keys[i], err = at.sys.Move(keys[i])
+			w.must(err)
+			w.rest()
+			globex.says(keys[1], comments, "0", "0")
+			if b := at.braked(kind); b.Waiting != 2 || b.Left != 1 {
+				t.Errorf("%d wait and %d are discarded, want 2 and 1", b.Waiting, b.Left)
+			}
+			at.told(kind, false)
+			w.rest()
+			globex.says(keys[1], comments, "0", "0", "1", "2")
+		})
+	}
+}

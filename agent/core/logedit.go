@@ -59,7 +59,7 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		tie.Means = digest(e.content)
 	}
 	tie.Shown = shown
-	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.free(v.system, tie.Child, l.rule.Field()))
+	return errors.Join(s.putTie(v, tie), s.free(v.system, tie.Child, l.rule.Field()))
 }
 
 // amended says what became of an entry that was written here; e is what the pact
@@ -80,9 +80,9 @@ func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie
 			return err
 		}
 	}
-	s.saidBytes += len(c.Body) + opBytes
+	s.saidBytes += len(c.Body)
 	tie.Shown, tie.Means = digest(contentOf(tie.Log, c)), digest(content)
-	return errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, tie), s.free(v.system, e.child, rule.Field()))
+	return errors.Join(s.putTie(v, tie), s.free(v.system, e.child, rule.Field()))
 }
 
 // amend says the new content of an entry, and that it lives if it was taken back.
@@ -223,6 +223,9 @@ func (s *step) captureMissing(v *view, l *logView, in *intent) error {
 		brake = BrakeRestored // nobody deletes a whole log: the account may have lost the right to see it
 	}
 	for i := range missing {
+		if s.full() && i < len(missing)-1 { // one that is left alone would not look like a whole log
+			return s.look(v.system, keyItem(v.rec.Key))
+		}
 		if err := s.goneEntry(v, l, &missing[i], brake); err != nil {
 			return err
 		}
@@ -235,7 +238,7 @@ func (s *step) captureMissing(v *view, l *logView, in *intent) error {
 func (s *step) goneEntry(v *view, l *logView, tie *shadow.Entry, brake BrakeKind) error {
 	if tie.MissingMillis == 0 || tie.MissingMillis > s.now {
 		tie.MissingMillis = s.now
-		if err := shadow.PutEntry(s.tx, v.system, v.sh.ID, tie); err != nil {
+		if err := s.putTie(v, tie); err != nil {
 			return err
 		}
 	}
@@ -262,9 +265,10 @@ func (s *step) goneEntry(v *view, l *logView, tie *shadow.Entry, brake BrakeKind
 		}
 		err = s.free(v.system, tie.Child, l.rule.Field())
 	case e.deleted: // a person did what the system does not let us do
+		s.saidBytes += opBytes
 		return errors.Join(shadow.Untie(s.tx, v.system, v.sh.ID, tie), s.free(v.system, tie.Child, ""))
 	default:
 		err = s.holdEntry(v, l.rule, tie.Child, codeEntryCopy, "somebody deleted the copy of an entry from elsewhere; that stays here", true)
 	}
-	return errors.Join(err, shadow.PutEntry(s.tx, v.system, v.sh.ID, tie))
+	return errors.Join(err, s.putTie(v, tie))
 }

@@ -12,7 +12,7 @@ import (
 // reconcileLogs makes the logs of a record show what others wrote: the oldest entry
 // first, one write under way per record.
 func (s *step) reconcileLogs(v *view) error {
-	if s.saidBytes > saidBytesMax { // what capture has not reached would seem to be missing
+	if s.full() { // what capture has not reached would seem to be missing
 		return s.look(v.system, keyItem(v.rec.Key))
 	}
 	for _, rule := range v.sys.Binding.Logs() {
@@ -26,6 +26,9 @@ func (s *step) reconcileLogs(v *view) error {
 		for i := range known {
 			if last, err := s.reconcileEntry(v, rule, &known[i]); err != nil || last {
 				return err
+			}
+			if s.full() { // the rest in a transaction of its own
+				return s.look(v.system, keyItem(v.rec.Key))
 			}
 		}
 	}
@@ -70,9 +73,6 @@ func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (last bool, err e
 		}
 	}
 	if stopped, err := s.entryBrakedIn(v, e, w.Kind); err != nil || stopped {
-		if s.saidBytes > saidBytesMax { // the rest in a transaction of its own
-			return true, errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
-		}
 		return false, err
 	}
 	in := &intent{

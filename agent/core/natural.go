@@ -191,7 +191,7 @@ func (s *step) takePlace(v *view, id crdt.RecordID, old *shadow.Record) error {
 	switch {
 	case old != nil:
 		v.sh = old
-		if more, err := s.retie(v, false); err != nil || more {
+		if more, err := s.moveLogs(v); err != nil || more {
 			return errors.Join(err, s.stranger(v, false))
 		}
 		if moved, err = s.succeed(v, old); err == nil && !moved {

@@ -131,6 +131,9 @@ func (s *step) takeIn(system string, rec *connectors.Record, ahead time.Duration
 
 // take is the road of one linked record.
 func (s *step) take(v *view) error {
+	if left, err := shadow.DropLeftover(s.tx, v.system, v.sh.ID); err != nil || left {
+		return errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
+	}
 	if err := s.unfold(v, v.sh.ID); err != nil {
 		return err
 	}
@@ -209,7 +212,7 @@ func (s *step) present(v *view) error {
 	if h.Code == codeMoving {                                     // restored, or an answer from before, after which no listing tells the delete again
 		return errors.Join(s.free(v.system, v.sh.ID, ""), s.later(v.system, keyItem(v.sh.Key), 0, v.sys.Capabilities.StaleMax))
 	}
-	if slices.Contains([]string{codeGone, codeDenied, codeDeletedHere, codeWrite, BrakeDeleteOut.Code()}, h.Code) {
+	if slices.Contains([]string{codeGone, codeDenied, codeDeletedHere, codeWrite, codeTooMuch, BrakeDeleteOut.Code()}, h.Code) {
 		return s.free(v.system, v.sh.ID, "")
 	}
 	return nil
@@ -321,7 +324,7 @@ func (s *step) moot(v *view) error {
 		return err
 	}
 	h, ok, err := s.holdOf(v.system, v.sh.ID, "")
-	if err != nil || !ok || h.Code != codeGone && h.Code != codeDenied {
+	if err != nil || !ok || h.Code != codeGone && h.Code != codeDenied && h.Code != codeTooMuch {
 		return err
 	}
 	return s.free(v.system, v.sh.ID, "")
@@ -350,6 +353,9 @@ func (s *step) missing(e Missing) error {
 	id, linked, err := s.linked(e.System, e.Key)
 	if err != nil {
 		return err
+	}
+	if e.oversize {
+		return s.holdOversize(&e, id, linked)
 	}
 	again := func(wait time.Duration) error { return s.later(e.System, it, before.Attempts, wait) }
 	switch e.Fault.Class {

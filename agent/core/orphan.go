@@ -34,7 +34,7 @@ func (s *step) adoptOrphans(v *view, l *logView, in *intent) error {
 	for _, tie := range l.ties {
 		wasHere[tie.Child] = wasHere[tie.Child] || tie.Here
 	}
-	for i := 0; i < len(known) && s.saidBytes <= saidBytesMax; i++ {
+	for i := 0; i < len(known) && !s.full(); i++ {
 		e := &known[i]
 		if e.deleted || e.site != s.cfg.Site || named[e.child] || in != nil && in.Child == e.child {
 			continue
@@ -61,8 +61,7 @@ func (s *step) adoptOrphan(v *view, l *logView, e *entry, alike []*connectors.En
 	}
 	tie := shadow.Entry{Log: l.rule.Log(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), Here: true}
 	l.ties[tie.Key] = tie
-	s.saidBytes += opBytes
-	return shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie)
+	return s.putTie(v, &tie)
 }
 
 func (l *logView) untied(c *connectors.Entry) bool {

@@ -114,6 +114,17 @@ func (s *step) retie(v *view, discard bool) (more bool, err error) {
 	return true, s.look(v.system, keyItem(v.rec.Key))
 }
 
+// moveLogs is retie for a record under a new key, which sums and holds follow.
+func (s *step) moveLogs(v *view) (more bool, err error) {
+	if more, err := s.retie(v, false); err != nil || more {
+		return more, err
+	}
+	if err := errors.Join(s.moveSums(v), s.moveHolds(v)); err != nil || !s.full() {
+		return false, err
+	}
+	return true, s.look(v.system, keyItem(v.rec.Key))
+}
+
 // rekey moves a tie whose entry is not shown to an untied one of the same content, or ends it.
 func (s *step) rekey(v *view, l *logView, tie shadow.Entry) error {
 	lost := tie

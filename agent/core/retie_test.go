@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"errors"
 	"strconv"
 	"strings"
 	"testing"
@@ -14,7 +15,7 @@ import (
 // narrow is a store whose transactions take few rows.
 type narrow struct{ store.Store }
 
-const narrowRows = 1700
+const narrowRows = 2000
 
 type narrowTx struct {
 	store.Tx
@@ -25,11 +26,14 @@ func (n narrow) Update(fn func(store.Tx) error) error {
 	return n.Store.Update(func(tx store.Tx) error { return fn(narrowTx{tx, map[string]bool{}}) })
 }
 
-func (t narrowTx) Set(key, value []byte) error {
+func (t narrowTx) Set(key, value []byte) error { return errors.Join(t.room(key), t.Tx.Set(key, value)) }
+func (t narrowTx) Delete(key []byte) error     { return errors.Join(t.room(key), t.Tx.Delete(key)) }
+
+func (t narrowTx) room(key []byte) error {
 	if t.rows[string(key)] = true; len(t.rows) > narrowRows {
 		return store.ErrTooBig
 	}
-	return t.Tx.Set(key, value)
+	return nil
 }
 
 // longLog is how many entries have more rows of ties than a narrow store takes.

@@ -91,7 +91,7 @@ const markLost = "\x00"
 // has. moved: it is that one under another key, with its past; else it was made again.
 func (s *step) succeed(v *view, old *shadow.Record) (moved bool, err error) {
 	moved = old.Created != 0 && !another(v) && !stepsBack(v)
-	if err := errors.Join(s.moveSums(v), s.shelve(v.system, old)); err != nil {
+	if err := s.shelve(v.system, old); err != nil {
 		return false, err
 	}
 	if v.sh, err = s.unshelve(v.system, old.ID, v.rec.Key); err != nil {

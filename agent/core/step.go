@@ -57,7 +57,7 @@ type step struct {
 	began int64
 	// attempts is how often the item at hand failed before.
 	attempts uint64
-	// saidBytes counts the comments that this step said.
+	// saidBytes counts the entries, ties and holds that this step changed: see saidBytesMax.
 	saidBytes int
 }
 

@@ -30,6 +30,12 @@ func (e *Engine) commit() {
 		for refused && n > 1 { // together it may have been too much
 			n, refused, err = e.together(n / 2)
 		}
+		if c := e.taken[0]; errors.Is(err, store.ErrTooBig) && !c.reading {
+			if lighter := core.Lighter(c.event); lighter != nil {
+				c.event = lighter
+				continue
+			}
+		}
 		e.finish(e.taken[:n], err)
 		e.taken = slices.Delete(e.taken, 0, n)
 	}
@@ -74,17 +80,21 @@ func (e *Engine) together(limit int) (n int, refused bool, err error) {
 
 // run makes one step and begins its reads, which change nothing and so need not wait for
 // the disk: their answers are steps behind this one, and lost with it. A step that is made
-// again has the same effects, and its reads are under way.
-func (e *Engine) run(tx store.Tx, c *call) (err error) {
+// again has the same effects, and its reads are under way. Those of a large transaction
+// do wait: a lighter step may take this one's place.
+func (e *Engine) run(tx *counted, c *call) (err error) {
 	if c.event == nil {
 		c.event = c.build(e.config.Now().UnixMilli())
 	}
-	first := c.effects == nil
 	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
 		return err
 	}
+	if c.reading || tx.bytes >= bytesMax {
+		return nil
+	}
+	c.reading = true
 	for _, effect := range c.effects {
-		if first && isRead(effect) {
+		if isRead(effect) {
 			e.config.Sink(effect)
 		}
 	}
@@ -108,7 +118,7 @@ func (e *Engine) finish(calls []*call, err error) {
 		} else {
 			e.steps.Add(1)
 			for _, effect := range c.effects {
-				if !isRead(effect) {
+				if !c.reading || !isRead(effect) {
 					e.config.Sink(effect)
 				}
 			}

@@ -49,6 +49,7 @@ type call struct {
 	build   func(nowMillis int64) core.Event
 	event   core.Event // once it is built
 	effects []core.Effect
+	reading bool // its reads were begun before the commit
 	err     error
 	done    chan struct{} // closed when effects and err are final
 }

@@ -3,14 +3,19 @@ package shadow
 import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/crdt"
 )
 
+const tableLeftover = 'U' // system, record -> nothing: its ties are of a link that ended
+
+// droppedMax bounds the ties that are forgotten at once: a store's transaction is small.
+const droppedMax = 1024
+
 // Unlink forgets which local record r is, with the keys of the entries of its logs there.
-// What was said of them, and shown, stays known: nothing is made again.
+// What was said of them, and shown, stays known: nothing is made again. Of a long log, ties
+// are left for DropLeftover.
 func Unlink(tx store.Tx, system string, r *Record) error {
-	if err := tx.Scan(pack.Key(tableEntry, system, string(r.ID[:])), nil, func(key, _ []byte) error {
-		return tx.Delete(key)
-	}); err != nil {
+	if err := dropTies(tx, system, r.ID); err != nil {
 		return err
 	}
 	if err := retally(tx, system, r.Key, tally{}); err != nil {
@@ -20,4 +25,31 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 		return err
 	}
 	return tx.Delete(pack.Key(tableRecord, system, string(r.ID[:])))
+}
+
+// DropLeftover forgets a portion of the ties that Unlink left, and reports whether there were
+// any. Until there are none, the logs of a new link must not be compared.
+func DropLeftover(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
+	row := pack.Key(tableLeftover, system, string(id[:]))
+	if _, left, err := tx.Get(row); err != nil || !left {
+		return false, err
+	}
+	if err := tx.Delete(row); err != nil {
+		return false, err
+	}
+	return true, dropTies(tx, system, id)
+}
+
+func dropTies(tx store.Tx, system string, id crdt.RecordID) error {
+	n := 0
+	err := tx.Scan(pack.Key(tableEntry, system, string(id[:])), nil, func(key, _ []byte) error {
+		if n++; n > droppedMax {
+			return store.ErrStop
+		}
+		return tx.Delete(key)
+	})
+	if err != nil || n <= droppedMax {
+		return err
+	}
+	return tx.Set(pack.Key(tableLeftover, system, string(id[:])), []byte{version})
 }

@@ -1,0 +1,35 @@
+package core
+
+import "github.com/entente-sync/entente/crdt"
+
+// codeTooMuch is the code of the hold of a record whose changes no transaction takes.
+const codeTooMuch = "record.oversize"
+
+// Lighter returns the event that takes the place of one whose step alone was too much for a
+// transaction, so that one record waits and not all; nil if there is none.
+func Lighter(ev Event) Event {
+	switch e := ev.(type) {
+	case Observed:
+		return Missing{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, oversize: true}
+	case Written:
+		if e.Record != nil {
+			e.Record = nil // it is read by itself
+			return e
+		}
+	}
+	return nil
+}
+
+// holdOversize holds a record until it is read for another reason, and fits.
+func (s *step) holdOversize(e *Missing, id crdt.RecordID, linked bool) error {
+	if !linked {
+		id = s.recordID(e.System, e.Key)
+	}
+	if h, _, err := s.holdOf(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
+		return err // that hold stays, with a person's word on it
+	}
+	return s.hold(Hold{
+		System: e.System, Record: id, Key: e.Key, Code: codeTooMuch, Outgoing: true,
+		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
+	})
+}

@@ -1,0 +1,83 @@
+package core_test
+
+import (
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/engine"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Fields have no portions: a record whose changes no transaction takes waits alone.
+func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
+	var labels []value.Value
+	for i := range 100 {
+		labels = append(labels, value.Text(strconv.Itoa(i)+strings.Repeat("x", 4000)))
+	}
+	for _, how := range []string{"new", "linked", "read back"} {
+		t.Run(how, func(t *testing.T) {
+			w, acme, globex, a, b := calm(t, nil)
+			switch how {
+			case "new":
+				a, b = acme.thing("", "second"), "2"
+			case "read back":
+				globex.edit(b, "description", "theirs")
+				globex.tell(b)
+				acme.untilWrite(a)
+				acme.doTask()
+			}
+			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(labels...)}, time.Time{}))
+			acme.throughEngine(a)
+			if code := acme.holdOn(a); code != "record.oversize" {
+				t.Fatalf("held as %q", code)
+			}
+			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(), "title": value.Text("less")}, time.Time{}))
+			w.rest()
+			globex.shows(b, "title", "less")
+			if len(acme.holds()) > 0 {
+				t.Errorf("holds %v", acme.holds())
+			}
+		})
+	}
+}
+
+// throughEngine has a record read, and gives all answers to an engine with a light store.
+func (s *site) throughEngine(key connectors.Key) {
+	e := engine.New(engine.Config{
+		Store: light{s.store}, Core: s.cfg, Sink: s.do, Now: func() time.Time { return time.UnixMilli(s.clock()) },
+	})
+	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
+	for len(s.tasks) > 0 {
+		_, ev := s.tasks[0]()
+		s.tasks = s.tasks[1:]
+		s.w.must(e.Step(func(int64) core.Event { return s.stamped(ev) }))
+	}
+}
+
+// light is a store that refuses, as the real one does, at the commit: half a megabyte.
+type light struct{ store.Store }
+
+type lightTx struct {
+	store.Tx
+	bytes int
+}
+
+func (t *lightTx) Set(key, value []byte) error {
+	t.bytes += len(key) + len(value)
+	return t.Tx.Set(key, value)
+}
+
+func (l light) Update(fn func(store.Tx) error) error {
+	return l.Store.Update(func(tx store.Tx) error {
+		t := &lightTx{Tx: tx}
+		if err := fn(t); err != nil || t.bytes <= 512<<10 {
+			return err
+		}
+		return store.ErrTooBig
+	})
+}
