@@ -227,7 +227,7 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		return s.superseded(s.self.Incarnation + 1)
 	}
 	if e.Op.Key.Record == crdt.LeaseRecord() {
-		return s.unleased(e)
+		return s.unleased(e, reason)
 	}
 	s.emit(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
 	s.line(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{What: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})

@@ -49,7 +49,7 @@ func (s *step) opened(e Opened) error {
 	over := s.self.Superseded
 	s.self.Claimed, s.self.Superseded = 0, 0
 	chance := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := errors.Join(s.renew(over, chance), s.recountAsking()); err != nil {
+	if err := errors.Join(s.incarnate(over, chance), s.recountAsking()); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
@@ -115,7 +115,7 @@ func (s *step) greeted(e Greeted) error {
 	if err != nil {
 		return err
 	}
-	if forgot && s.self.Claimed != 0 { // this copy works: what it never said was another one
+	if forgot && s.yields(known, &f) {
 		return s.superseded(known)
 	}
 	renewed, newEpoch := forgot, f.Epoch != e.Epoch
@@ -136,13 +136,14 @@ func (s *step) greeted(e Greeted) error {
 	if forgot {
 		s.emit(Notice{Kind: NoticeOldDisk, Pact: e.Pact})
 		s.self.Generation++
+		s.self.Claimed = 0 // said on an old memory: it claims again
 		if err := s.unsure(e.Pact); err != nil {
 			return err
 		}
 		f.Known, f.Doubt = known, e.Head
 	}
 	if renewed || forgot {
-		if err := s.renew(known, 0); err != nil {
+		if err := s.renew(known); err != nil {
 			return err
 		}
 	}
@@ -206,31 +207,15 @@ func (s *step) reopen(e Greeted) error {
 	return outbox.Reopen(s.tx, e.Pact)
 }
 
-// forgot reports whether the hub knows ops of this agent that its outbox never
-// numbered, by incarnations that were not dealt with yet.
-func (s *step) forgot(e Greeted, dealtWith uint64) (bool, error) {
-	st, err := outbox.GetState(s.tx, e.Pact)
-	if err != nil {
-		return false, err
-	}
-	for _, a := range e.Authors {
-		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
-		known := max(a.Seen, a.Heard)
-		if !own || known == 0 || a.Author.Incarnation <= dealtWith {
-			continue
-		}
-		newer := a.Author.Incarnation > st.Author.Incarnation
-		if newer || a.Author.Incarnation == st.Author.Incarnation && known > st.Seq {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
 func (s *step) fed(e Fed) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Offer.Open {
 		return err // a slice of another life, one that is known, or one too early
+	}
+	if cloned, err := s.cloned(&e); err != nil {
+		return err
+	} else if cloned {
+		return s.superseded(s.self.Incarnation)
 	}
 	for i := range e.Entries {
 		r := &e.Entries[i]

@@ -28,7 +28,7 @@ type identity struct {
 	NextIntent  IntentID
 
 	// Claimed is the incarnation under which this copy has said that it is the one that
-	// works; 0: not since it was opened.
+	// works; 0: not since it was opened, or found to be old.
 	Claimed uint64
 	// Superseded is the incarnation of the copy that has taken over; 0 for none.
 	Superseded uint64
@@ -91,16 +91,20 @@ func (s *step) author() crdt.Author {
 	return crdt.Author{Site: s.cfg.Site, Agent: s.cfg.Agent, Incarnation: s.self.Incarnation}
 }
 
-// chanceBits of an incarnation are chance: see renew.
+// chanceBits of an incarnation, its lowest, are drawn when the store is opened.
 const chanceBits = 16
 
-// renew takes a new incarnation: at least one more than any known one, and at
-// least the time in seconds followed by chance, so that two copies of one store do not
-// take the same, opened one after the other or at once.
-func (s *step) renew(known uint64, chance uint16) error {
-	s.self.Incarnation = max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<chanceBits|uint64(chance))
+// incarnate takes the least incarnation that ends in chance and is above this one, above
+// known, and at least the time in seconds. So copies of one store that drew differently
+// never take the same, whatever their clocks say and whatever they hear of.
+func (s *step) incarnate(known uint64, chance uint16) error {
+	least := max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<chanceBits)
+	s.self.Incarnation = least + uint64(chance-uint16(least))
 	return s.saveIdentity()
 }
+
+// renew takes a new incarnation above known, with the chance of this life.
+func (s *step) renew(known uint64) error { return s.incarnate(known, uint16(s.self.Incarnation)) }
 
 // RecoveryKey returns the secret from which a lost store is rebuilt: given to a new
 // agent as Opened.Recovery, it reads the links that this one has told the hub. ok is

@@ -13,6 +13,7 @@ import (
 // once it has read what the hub has it says so in a register of each pact: the lease.
 // A copy that had said so before, and meets a newer incarnation there, at a greeting,
 // or in a refusal, is superseded: it does nothing any more until a person says so.
+// No copy yields to an older incarnation.
 
 // Superseded returns the incarnation of the copy that has taken over, 0 if this one
 // works.
@@ -80,7 +81,52 @@ func (s *step) leased(r *crdt.Register) error {
 	if s.self.Claimed != 0 {
 		return s.superseded(by.Incarnation)
 	}
-	return s.renew(by.Incarnation, 0) // an older copy of the store, or an older life's clock
+	return s.renew(by.Incarnation) // an older copy of the store, or an older life's clock
+}
+
+// forgot reports whether the hub knows ops of this agent that its outbox never
+// numbered, by incarnations that were not dealt with yet.
+func (s *step) forgot(e Greeted, dealtWith uint64) (bool, error) {
+	st, err := outbox.GetState(s.tx, e.Pact)
+	if err != nil {
+		return false, err
+	}
+	for _, a := range e.Authors {
+		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
+		known := max(a.Seen, a.Heard)
+		if !own || known == 0 || a.Author.Incarnation <= dealtWith {
+			continue
+		}
+		newer := a.Author.Incarnation > st.Author.Incarnation
+		if newer || a.Author.Incarnation == st.Author.Incarnation && known > st.Seq {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// yields reports whether ops that this copy never said, the newest by the incarnation
+// known, show that another one has taken over. At the first greeting of a life in a pact
+// they show an old store instead, though this copy may hold the lease of another pact.
+func (s *step) yields(known uint64, f *inbox.Feed) bool {
+	return s.self.Claimed != 0 && f.Head != headUnknown && known >= s.self.Incarnation
+}
+
+// cloned reports whether a slice has an op of this very incarnation that its outbox never
+// numbered: the machine was copied while it ran, or two copies drew the same chance.
+// Neither is the newer one then, and both may stop.
+func (s *step) cloned(e *Fed) (bool, error) {
+	self, newest := s.author(), crdt.Seq(0)
+	for i := range e.Entries {
+		if op := &e.Entries[i].Op; op.Author == self && op.Key.Pact == e.Pact {
+			newest = max(newest, op.Seq)
+		}
+	}
+	if newest == 0 {
+		return false, nil
+	}
+	st, err := outbox.GetState(s.tx, e.Pact)
+	return st.Author != self || newest > st.Seq, err
 }
 
 // superseded ends the work of this copy.
@@ -90,8 +136,11 @@ func (s *step) superseded(by uint64) error {
 }
 
 // unleased gives up a claim that the hub refused: whoever cannot say that it works
-// does so anyway.
-func (s *step) unleased(e outbox.Entry) error {
+// does so anyway, unless a clone has made the claim under the same name.
+func (s *step) unleased(e outbox.Entry, reason string) error {
+	if reason == "seq.reused" && e.Op.Author == s.author() {
+		return s.superseded(s.self.Incarnation)
+	}
 	s.self.Unleased = e.Op.Author.Incarnation
 	if err := s.saveIdentity(); err != nil {
 		return err
