@@ -163,11 +163,12 @@ func (s *step) joined(p *pact.Pact, follower crdt.RecordID) error {
 		if err := s.follow(system, follower, leader); err != nil {
 			return err
 		}
-		for more := true; more; { // the links that waited for it: nothing else would ask for the rest
-			var err error
-			if more, err = s.came(system, "r"+string(follower[:])); err != nil {
-				return err
-			}
+		more, err := s.came(system, "r"+string(follower[:]))
+		if err == nil && more { // of the links that waited for it: nothing else would ask for the rest
+			err = s.repoint(p, follower)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	return nil

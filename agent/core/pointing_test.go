@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -337,7 +338,7 @@ func TestLinkToADeletedRecord(t *testing.T) {
 
 // However many links wait for a record, none is forgotten when that is joined to another.
 func TestAllLinksFollowAMerge(t *testing.T) {
-	const children = 1001 // more than one look at those who wait takes in
+	const children = 1010 // more than one look at those who wait takes in
 	w, acme, globex, a, b := related(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
@@ -357,6 +358,16 @@ func TestAllLinksFollowAMerge(t *testing.T) {
 	}
 	w.rest()
 	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: acme.recordOf(late)})
+	for acme.publish() || globex.feed() {
+		continue
+	}
+	globex.view(func(tx store.Tx) error {
+		st, err := core.StatusOf(tx, "desk")
+		if st.Reads >= children {
+			t.Errorf("one step woke %d records: there may be more than a transaction takes", st.Reads)
+		}
+		return err
+	})
 	w.rest()
 	tied := 0
 	for _, key := range globex.sys.Keys() {
