@@ -43,7 +43,7 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 			if err != nil {
 				return err
 			}
-			out = append(out, a.job(&s, &j, feed.Met, paused))
+			out = append(out, a.job(&s, &j, feed.Ready(), paused))
 		}
 		return nil
 	})

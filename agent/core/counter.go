@@ -112,8 +112,8 @@ func (s *step) captureCount(v *view, f crdt.Field) error {
 	if err != nil || held && h.Code == codeCounted {
 		return err
 	}
-	sh := v.sh.Fields[f]
-	unmoved := v.rec.Revision != "" && v.rec.Revision == v.sh.Revision
+	sh, accounted := v.sh.Fields[f]
+	unmoved := accounted && v.rec.Revision != "" && v.rec.Revision == v.sh.Revision
 	doubt := v.sh.Generation < s.self.Generation && !unmoved
 	if sh.Shown == nil || doubt {
 		return s.meetCount(v, f, shown, val.AsInt(), doubt)

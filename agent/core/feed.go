@@ -24,9 +24,6 @@ func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 	return f.Cursor(), err
 }
 
-// headUnknown stands for the head of a feed while no hub was greeted.
-const headUnknown = crdt.Offset(1) << 62
-
 // abreast reports whether everything is known that the hub knew when it last
 // spoke. What our own account made is strange only then: a store may be an older
 // copy of itself without any sign of it.
@@ -57,7 +54,7 @@ func (s *step) opened(e Opened) error {
 		if err != nil {
 			return err
 		}
-		f.Head = headUnknown
+		f.Head = inbox.HeadUnknown
 		if err := s.rekeyed(s.cfg.Pacts[name], &f); err != nil {
 			return err
 		}
@@ -134,13 +131,11 @@ func (s *step) greeted(e Greeted) error {
 		f.Offset, f.Met = 0, false
 	}
 	if forgot {
-		s.emit(Notice{Kind: NoticeOldDisk, Pact: e.Pact})
-		s.self.Generation++
 		s.self.Claimed = 0 // said on an old memory: it claims again
-		if err := s.unsure(e.Pact); err != nil {
+		f.Known = known
+		if err := s.aged(e.Pact, &f, e.Head); err != nil {
 			return err
 		}
-		f.Known, f.Doubt = known, e.Head
 	}
 	if renewed || forgot {
 		if err := s.renew(known); err != nil {
@@ -216,6 +211,9 @@ func (s *step) fed(e Fed) error {
 		return err
 	} else if cloned {
 		return s.superseded(s.self.Incarnation)
+	}
+	if err := s.stragglers(&e, &f); err != nil {
+		return err
 	}
 	for i := range e.Entries {
 		r := &e.Entries[i]

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
@@ -203,6 +204,9 @@ func (s *step) scheduleFiles(system string) error {
 	rule, list := s.fileRule(system), filesOf(system)
 	if rule == nil || s.pactOf(system) == nil {
 		return nil
+	}
+	if feed, err := inbox.GetFeed(s.tx, s.pactOf(system).Name); err != nil || !feed.Greeted() {
+		return err
 	}
 	for range startedMax {
 		st, err := systemOf(s.tx, list)

@@ -84,32 +84,11 @@ func (s *step) leased(r *crdt.Register) error {
 	return s.renew(by.Incarnation) // an older copy of the store, or an older life's clock
 }
 
-// forgot reports whether the hub knows ops of this agent that its outbox never
-// numbered, by incarnations that were not dealt with yet.
-func (s *step) forgot(e Greeted, dealtWith uint64) (bool, error) {
-	st, err := outbox.GetState(s.tx, e.Pact)
-	if err != nil {
-		return false, err
-	}
-	for _, a := range e.Authors {
-		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
-		known := max(a.Seen, a.Heard)
-		if !own || known == 0 || a.Author.Incarnation <= dealtWith {
-			continue
-		}
-		newer := a.Author.Incarnation > st.Author.Incarnation
-		if newer || a.Author.Incarnation == st.Author.Incarnation && known > st.Seq {
-			return true, nil
-		}
-	}
-	return false, nil
-}
-
 // yields reports whether ops that this copy never said, the newest by the incarnation
 // known, show that another one has taken over. At the first greeting of a life in a pact
 // they show an old store instead, though this copy may hold the lease of another pact.
 func (s *step) yields(known uint64, f *inbox.Feed) bool {
-	return s.self.Claimed != 0 && f.Head != headUnknown && known >= s.self.Incarnation
+	return s.self.Claimed != 0 && f.Greeted() && known >= s.self.Incarnation
 }
 
 // cloned reports whether a slice has an op of this very incarnation that its outbox never

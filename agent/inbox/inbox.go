@@ -60,6 +60,15 @@ type Offer struct {
 	Taken, Refused uint64
 }
 
+// HeadUnknown is the Head from an agent's start until it has greeted a hub.
+const HeadUnknown = crdt.Offset(1) << 62
+
+// Greeted reports whether a hub has spoken of the pact since the agent started.
+func (f Feed) Greeted() bool { return f.Head != HeadUnknown }
+
+// Ready reports whether the pact's records may be read and written: see Met.
+func (f Feed) Ready() bool { return f.Met && f.Greeted() }
+
 // Cursor is where to subscribe from.
 func (f Feed) Cursor() crdt.Position { return crdt.Position{Epoch: f.Epoch, Offset: f.Offset} }
 
