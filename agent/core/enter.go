@@ -15,6 +15,9 @@ import (
 // enter looks at a local record that is linked to nothing: it may be one that we
 // created or knew, or else it is born when the binding lets it in.
 func (s *step) enter(v *view) error {
+	if err := s.unheld(v.system, s.recordID(v.system, v.rec.Key), codeTooMuch); err != nil {
+		return err
+	}
 	if v.rec.Deleted {
 		return s.stranger(v, true)
 	}

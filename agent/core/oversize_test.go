@@ -15,10 +15,6 @@ import (
 
 // Fields have no portions: a record whose changes no transaction takes waits alone.
 func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
-	var labels []value.Value
-	for i := range 100 {
-		labels = append(labels, value.Text(strconv.Itoa(i)+strings.Repeat("x", 4000)))
-	}
 	for _, how := range []string{"new", "linked", "read back"} {
 		t.Run(how, func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, nil)
@@ -31,11 +27,7 @@ func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
 				acme.untilWrite(a)
 				acme.doTask()
 			}
-			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(labels...)}, time.Time{}))
-			acme.throughEngine(a)
-			if code := acme.holdOn(a); code != "record.oversize" {
-				t.Fatalf("held as %q", code)
-			}
+			acme.overload(a)
 			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(), "title": value.Text("less")}, time.Time{}))
 			w.rest()
 			globex.shows(b, "title", "less")
@@ -43,6 +35,29 @@ func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
 				t.Errorf("holds %v", acme.holds())
 			}
 		})
+	}
+}
+
+func TestOversizeHoldEndsWithARecordThatNeverEntered(t *testing.T) {
+	w, acme, _, _, _ := calm(t, nil)
+	key := acme.thing("", "second")
+	acme.overload(key)
+	w.must(acme.sys.Delete(key))
+	if w.rest(); len(acme.holds()) > 0 {
+		t.Errorf("holds %v", acme.holds())
+	}
+}
+
+// overload changes more of a record than a light store takes, and checks that it is held.
+func (s *site) overload(key connectors.Key) {
+	var labels []value.Value
+	for i := range 100 {
+		labels = append(labels, value.Text(strconv.Itoa(i)+strings.Repeat("x", 4000)))
+	}
+	s.w.must(s.sys.Edit("jane", key, map[string]value.Value{"labels": value.List(labels...)}, time.Time{}))
+	s.throughEngine(key)
+	if code := s.holdOn(key); code != "record.oversize" {
+		s.w.fatalf("held as %q", code)
 	}
 }
 
