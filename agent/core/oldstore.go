@@ -6,11 +6,43 @@ import (
 	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // A store may be an older copy of itself, and only the hub can tell: by ops of this agent
 // that the store does not know (SEMANTICS rule 8). So no life reads or writes a record
 // before its first greeting. Ops that were still on their way then show in the feed.
+
+const refusedUngreeted = "agent.ungreeted"
+
+// tooEarly refuses a person's word that would make an op before the first greeting: behind
+// an op of this life, forgot sees nothing of earlier ones.
+func (s *step) tooEarly(ev Event) (refused bool, err error) {
+	var p *pact.Pact
+	switch e := ev.(type) {
+	case Tied:
+		p = s.pactOf(e.System)
+	case Merged:
+		p = s.cfg.Pacts[e.Pact]
+	case Restored:
+		p = s.cfg.Pacts[e.Pact]
+	case Undone:
+		p = s.cfg.Pacts[e.Pact]
+	case Handled:
+		if h, _, err := s.holdOf(e.System, e.Record, e.Field); err != nil || !e.Skip || !disputed(&h) {
+			return false, err
+		}
+		p = s.pactOf(e.System)
+	}
+	if p == nil {
+		return false, nil
+	}
+	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.Greeted() {
+		return false, err
+	}
+	s.emit(Answer{Refusal: Refusal{Code: refusedUngreeted, Message: "no hub has answered for this pact since the agent started", Later: true}})
+	return true, nil
+}
 
 // forgot reports whether the hub knows ops of this agent that its outbox never
 // numbered, by incarnations that were not dealt with yet.

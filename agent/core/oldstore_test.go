@@ -6,6 +6,8 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // An agent says a movement, and is then restored from before. In whatever order its
@@ -70,5 +72,43 @@ func TestNothingIsReadBeforeTheGreeting(t *testing.T) {
 	}
 	if acme.greet(); len(acme.tasks) != 1 {
 		t.Fatalf("%d calls after it", len(acme.tasks))
+	}
+}
+
+// An op of the new life would hide from the greeting that the store is old.
+func TestNoWordIsSaidBeforeTheGreeting(t *testing.T) {
+	for _, verb := range []string{"unlink", "merge", "undo", "restore-value", "skip"} {
+		t.Run(verb, func(t *testing.T) {
+			w, acme, globex, a, b := agreed(t, pact.PolicyAsk)
+			acme.cfg.Pacts["ops"].Merges = []crdt.Site{acme.name}
+			second, third := acme.thing("", "second"), acme.thing("", "third")
+			acme.stock(a, 10)
+			acme.edit(a, "title", "mine")
+			globex.edit(b, "title", "theirs")
+			w.rest()
+			lost, stands := acme.conflicts(false)[0].Loser, acme.register(a, "title").Op
+			backup := acme.store.(*store.Memory).Clone()
+			acme.stock(a, 9)
+			w.rest()
+			word := map[string]core.Event{
+				"unlink":        core.Tied{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Apart: true},
+				"merge":         core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(second), Two: acme.recordOf(third)},
+				"undo":          core.Undone{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: stands.ID(), Value: lost.Value},
+				"restore-value": core.Restored{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
+				"skip":          core.Handled{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
+			}[verb]
+			acme.store = backup
+			acme.step(core.Opened{NowMillis: w.now})
+			if got := acme.ask(word).Refusal; got.Code != "agent.ungreeted" || !got.Later {
+				t.Errorf("before the greeting: %+v", got)
+			}
+			acme.greet()
+			acme.observe(a)
+			w.rest()
+			globex.stocks(b, 9)
+			if got := acme.ask(word).Refusal; got.Code != "" {
+				t.Errorf("after it: %+v", got)
+			}
+		})
 	}
 }

@@ -113,6 +113,9 @@ func (s *step) dispatch(ev Event) error {
 	if err != nil {
 		return err
 	}
+	if refused, err := s.tooEarly(ev); err != nil || refused {
+		return err
+	}
 	switch e := ev.(type) {
 	case Greeted:
 		return s.greeted(e)
