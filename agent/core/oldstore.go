@@ -11,7 +11,8 @@ import (
 
 // A store may be an older copy of itself, and only the hub can tell: by ops of this agent
 // that the store does not know (SEMANTICS rule 8). So no life reads or writes a record
-// before its first greeting. Ops that were still on their way then show in the feed.
+// before its first greeting. Ops that were still on their way then, or that a partner brings
+// to a restored hub, show in the feed.
 
 const refusedUngreeted = "agent.ungreeted"
 
@@ -78,8 +79,11 @@ func (s *step) aged(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
 // the greeting did not tell of. This life may have said their movements a second time.
 func (s *step) stragglers(e *Fed, f *inbox.Feed) error {
 	found := false
-	for i := 0; f.Met && i < len(e.Entries); i++ {
+	for i := range e.Entries {
 		r := &e.Entries[i]
+		if !f.Met && r.Op.Author.Incarnation <= f.Known {
+			continue // the greeting told of that life, and nothing was captured since
+		}
 		is, err := s.straggles(e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); is && share && err == nil {
 			err = s.recount(r.Op.Key, counter)

@@ -54,6 +54,22 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 	}
 }
 
+// The hub has forgotten the movement too, and a partner brings it after the greeting.
+func TestOldStoreAtAnOldHubCountsNothingTwice(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.stock(a, 10)
+	w.rest()
+	backup, hub := acme.store.(*store.Memory).Clone(), w.hub.clone()
+	acme.stock(a, 9)
+	w.rest()
+	acme.store = backup
+	acme.step(core.Opened{NowMillis: w.now})
+	w.restoreHub(hub)
+	w.rest()
+	acme.stocks(a, 9)
+	globex.stocks(b, 9)
+}
+
 // arrive brings the hub ops whose answers nobody waits for.
 func (w *world) arrive(entries []outbox.Entry) {
 	for _, e := range entries {
