@@ -30,6 +30,7 @@ type agent struct {
 	tasks   []task // calls of connectors that wait to be made
 	answers []answer
 	crashes int
+	ordered int // writes, made or not
 
 	copied     *store.Memory // an older copy of the store
 	recovery   [32]byte      // the key of a store that was lost
@@ -139,6 +140,7 @@ func (a *agent) do(e core.Effect) {
 	case core.Read:
 		a.tasks = append(a.tasks, a.desk(e.System).read(e.Key))
 	case core.Write:
+		a.ordered++
 		a.tasks = append(a.tasks, a.desk(e.System).write(e))
 	case core.List:
 		a.tasks = append(a.tasks, a.desk(e.System).page(e))

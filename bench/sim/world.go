@@ -377,9 +377,12 @@ func (w *world) rest() {
 	}
 }
 
-// activity grows with every write, and with every op.
+// activity grows with every write that is ordered or made, and with every op.
 func (w *world) activity() int {
 	n := len(w.hub.log)
+	for _, a := range w.agents {
+		n += a.ordered
+	}
 	for _, d := range w.desks {
 		n += d.writes
 	}
