@@ -38,20 +38,18 @@ const AuditMissesMax = 3
 // majority nobody acks any more.
 type auditor struct {
 	mu         sync.Mutex
-	disputed   bool // guarded by mu, as is everything below
-	misses     int  // audits in a row that did not compare this replica
+	dispute    dispute // guarded by mu, as is everything below
+	misses     int     // audits in a row that did not compare this replica
 	mismatches uint64
 	expelled   bool
 }
-
-var keyDisputed = []byte("disputed")
 
 // err returns ErrDisputed while there is a dispute.
 func (a *auditor) err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
-	case a.disputed:
+	case a.dispute.open():
 		return ErrDisputed
 	case a.expelled:
 		return ErrNotLeader
@@ -65,7 +63,7 @@ func (a *auditor) err() error {
 func (a *auditor) withholds(order bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.expelled || a.disputed && !order
+	return a.expelled || a.dispute.open() && !order
 }
 
 // audits runs until the replica is closed.
@@ -224,13 +222,8 @@ func answerQuestion(ctx context.Context, conn net.Conn, m *state.Machine) {
 func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandResult) {
 	a := &r.auditor
 	a.mu.Lock()
-	was := a.disputed
-	switch result.Verdict {
-	case command.VerdictAgreed:
-		a.disputed = false
-	case command.VerdictDisputed:
-		a.disputed = true
-	}
+	was := a.dispute
+	a.dispute = was.after(index, result.Verdict)
 	a.misses++
 	if result.Compared && result.Verdict == command.VerdictAgreed {
 		a.misses = 0
@@ -238,7 +231,7 @@ func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandRe
 	if c.Mismatch() {
 		a.mismatches++
 	}
-	now, expel := a.disputed, result.Minority && !a.expelled
+	now, expel := a.dispute, result.Minority && !a.expelled
 	a.expelled = a.expelled || expel
 	a.mu.Unlock()
 	if was != now {
@@ -251,13 +244,11 @@ func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandRe
 }
 
 // noteDispute keeps the word on disk: a restart settles nothing.
-func (r *Replica) noteDispute(disputed bool) {
-	value := uint64(0)
-	if disputed {
-		value = 1
+func (r *Replica) noteDispute(d dispute) {
+	if d.open() {
 		r.cfg.Log.Error("this hub takes no writes", "error", ErrDisputed)
 	}
-	if err := r.log.hints.SetUint64(keyDisputed, value); err != nil {
+	if err := d.write(r.log.hints); err != nil {
 		r.cfg.Log.Error("the dispute is not noted", "error", err) // the latch has tripped
 	}
 }

@@ -135,6 +135,31 @@ func TestDisputeStopsAcks(t *testing.T) {
 	c.equal(20)
 }
 
+// A node that starts applies the tallies behind its checkpoint once more. They
+// neither end a later dispute nor bring one back that was settled.
+func TestReplayedTalliesDecideNothing(t *testing.T) {
+	c := prepareCluster(t, 3, nil) // n1 is alone: raft applies nothing
+	const agreed, disputed = command.VerdictAgreed, command.VerdictDisputed
+	log := []command.Verdict{agreed, disputed, disputed, agreed, agreed, disputed, agreed}
+	want := false
+	for newest := range log {
+		if err := c.start("n1"); err != nil {
+			t.Fatal(err)
+		}
+		r := c.running()[0]
+		for i, verdict := range log[:newest+1] {
+			if i == newest {
+				want = verdict == disputed
+			}
+			r.counted(uint64(10+i), &command.Tally{}, state.CommandResult{Verdict: verdict})
+			if got := r.Status().Disputed; got != want {
+				t.Errorf("tally %d of %v: disputed is %t", i+1, log[:newest+1], got)
+			}
+		}
+		c.stop("n1")
+	}
+}
+
 // A replica that audits pass by says so, and stops saying so when it is compared.
 func TestUnauditedReplica(t *testing.T) {
 	r := &Replica{}

@@ -188,11 +188,9 @@ func (r *Replica) openState(advanced func([]crdt.Pact)) error {
 		return err
 	}
 	r.snapshots.fits = r.volume.fits
-	disputed, err := r.log.hints.GetUint64(keyDisputed)
-	if err != nil {
+	if r.auditor.dispute, err = readDispute(r.log.hints); err != nil {
 		return err
 	}
-	r.auditor.disputed = disputed != 0
 	r.machine = &machine{
 		state: r.state, store: r.store, snapshots: r.snapshots, latch: r.latch, advanced: advanced, counted: r.counted,
 	}
@@ -260,7 +258,7 @@ func (r *Replica) Status() Status {
 	}
 	s.PortRefusals = r.stream.port.refusals()
 	r.auditor.mu.Lock()
-	s.Disputed, s.Unaudited, s.Mismatches = r.auditor.disputed, r.auditor.misses, r.auditor.mismatches
+	s.Disputed, s.Unaudited, s.Mismatches = r.auditor.dispute.open(), r.auditor.misses, r.auditor.mismatches
 	r.auditor.mu.Unlock()
 	r.scrubber.mu.Lock()
 	s.ScrubLast, s.ScrubRows, s.ScrubDamage = r.scrubber.last, r.scrubber.rows, r.scrubber.bad
