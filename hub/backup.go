@@ -88,8 +88,7 @@ func (h *Hub) keepBackups(ctx context.Context) {
 	keeper := &backup.Keeper{Plan: *h.cfg.Backup, Source: h.snapshot}
 	pause := h.cfg.Timing.Backups
 	for {
-		if h.replica.Leading() {
-			keeper.Hub, _ = h.State().Hub()
+		if keeper.Hub, _ = h.State().Hub(); !keeper.Hub.IsZero() && h.replica.Leading() {
 			newest, err := h.lookAtBackups(ctx, keeper)
 			if ctx.Err() != nil {
 				return

@@ -38,7 +38,7 @@ func (c *clock) add(d time.Duration) {
 func TestScheduledBackups(t *testing.T) {
 	to := backuptest.NewMemory()
 	wall := &clock{now: time.Now().Truncate(24 * time.Hour)}
-	c := hubtest.Start(t, 3, tickets(), func(cfg *hub.Config) {
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
 		cfg.Backup = &backup.Plan{Every: 24 * time.Hour, Keep: backup.Keep{Count: 2}, To: to}
 		cfg.Timing.Backups = 5 * time.Millisecond
 		cfg.Now = wall.Now

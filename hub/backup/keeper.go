@@ -62,6 +62,9 @@ type Taken struct {
 // verified one, new or not; nil if there is none. It removes what the plan does not
 // keep, but only after it has made and verified a newer one.
 func (k *Keeper) Look(ctx context.Context, now time.Time) (newest *Taken, err error) {
+	if k.Hub.IsZero() { // it may be founded meanwhile, and no keeper would know that backup's name
+		return nil, fault(CodeUnfounded, errors.New("the hub has no id yet"))
+	}
 	names, err := k.To.List(ctx)
 	if err != nil {
 		return nil, err

@@ -305,3 +305,12 @@ func TestLookIsCancelled(t *testing.T) {
 		}
 	}
 }
+
+// A hub that is founded during a look leaves no backup under the name of no hub.
+func TestLookBeforeTheFounding(t *testing.T) {
+	k := newKeeper(t, backup.Plan{To: backuptest.NewMemory()})
+	clear(k.Hub[:])
+	if _, err := k.Look(t.Context(), midnight); !is(err, backup.CodeUnfounded) || len(names(t, k.To)) > 0 {
+		t.Errorf("%v, and it left %q", err, names(t, k.To))
+	}
+}
