@@ -3,6 +3,7 @@ package replica
 import (
 	"net"
 	"testing"
+	"time"
 )
 
 func TestCeilingCommits(t *testing.T) {
@@ -21,7 +22,8 @@ func TestCeilingCommits(t *testing.T) {
 		c, err := OpenCeiling(Config{
 			Hub: "00112233445566778899aabbccddeeff", Node: name, Dir: t.TempDir(), Listener: listeners[name],
 			AddressOf: func(node string) (string, error) { return addresses[node], nil }, Voters: names,
-			SegmentBytes: 1 << 20, Exit: func(err error) { t.Errorf("%s stopped itself: %v", name, err) },
+			SegmentBytes: 1 << 20, HeartbeatTimeout: 10 * time.Second,
+			Exit: func(err error) { t.Errorf("%s stopped itself: %v", name, err) },
 		})
 		if err != nil {
 			t.Fatal(err)
@@ -32,6 +34,9 @@ func TestCeilingCommits(t *testing.T) {
 			}
 		}()
 		nodes = append(nodes, c)
+	}
+	if err := nodes[0].replica.Stand(); err != nil {
+		t.Fatal(err)
 	}
 	var leader *Ceiling
 	eventually(t, "a leader", func() bool {

@@ -87,6 +87,7 @@ type Config struct {
 
 	space     func(dir string) (free, total int64, err error)
 	lookEvery time.Duration                  // between looks at the volume
+	frameMax  time.Duration                  // for a message that has begun to arrive; 0: RPCTimeout
 	underLog  func(walStore) walStore        // puts something between log and disk
 	vet       func() func(data []byte) error // makes what commands are asked on the raft port; nil: nothing
 }

@@ -75,7 +75,7 @@ func newCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 func steadyCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 	t.Helper()
 	c := newCluster(t, size, func(cfg *Config) {
-		cfg.HeartbeatTimeout = 10 * time.Second
+		cfg.HeartbeatTimeout, cfg.RPCTimeout = 10*time.Second, 10*time.Second
 		if tune != nil {
 			tune(cfg)
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"math"
 	"net"
 	"sync"
 	"sync/atomic"
@@ -225,7 +226,7 @@ func (c *raftTrio) differences() []string {
 	for _, n := range c.nodes {
 		logs = append(logs, n.disk.log)
 	}
-	found := differences(c.t, logs)
+	found := differences(c.t, logs, math.MaxUint64)
 	first := c.nodes[0].applied.all()
 	for _, n := range c.nodes[1:] {
 		own := n.applied.all()
@@ -239,10 +240,10 @@ func (c *raftTrio) differences() []string {
 }
 
 // differences compares the checksum, over index, term, type and content, of
-// every entry that is in all the logs.
-func differences(t *testing.T, logs []*logStore) []string {
+// every entry up to last that is in all the logs.
+func differences(t *testing.T, logs []*logStore, last uint64) []string {
 	t.Helper()
-	var first, last uint64 = 1, 1 << 62
+	first := uint64(1)
 	for _, l := range logs {
 		from, err := l.FirstIndex()
 		if err != nil {

@@ -174,10 +174,11 @@ func TestLeadersCutOffAndHealed(t *testing.T) {
 		flood.Wait()
 		c.equal(seq)
 		var logs []*logStore
+		committed := old.raft.CommitIndex() // behind it another election may be at work
 		for _, r := range c.running() {
-			logs = append(logs, r.log)
+			logs, committed = append(logs, r.log), min(committed, r.raft.CommitIndex())
 		}
-		if found := differences(t, logs); len(found) > 0 {
+		if found := differences(t, logs, committed); len(found) > 0 {
 			t.Fatalf("round %d: %v", round, found)
 		}
 	}

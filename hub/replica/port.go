@@ -3,6 +3,7 @@ package replica
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -56,7 +57,10 @@ type callers struct {
 }
 
 func newRaftPort(cfg *Config) *raftPort {
-	p := &raftPort{timeout: cfg.RPCTimeout, log: cfg.Log, entry: cfg.vet, peers: map[string]*callers{}, counters: map[string]uint64{}}
+	p := &raftPort{
+		timeout: cmp.Or(cfg.frameMax, cfg.RPCTimeout), log: cfg.Log, entry: cfg.vet,
+		peers: map[string]*callers{}, counters: map[string]uint64{},
+	}
 	for _, code := range refusalCodes {
 		p.counters[code] = 0
 	}
@@ -110,7 +114,7 @@ func (p *raftPort) enter(peer string, conn net.Conn, begun []byte) (net.Conn, bo
 	c.large = of.large
 	var oldest *raftConn
 	if peer != "" && len(of.conns) >= peerConnsMax {
-		oldest = of.conns[0]
+		oldest, of.conns = of.conns[0], of.conns[1:] // who comes before it is closed takes the next
 	}
 	of.conns = append(of.conns, c)
 	p.mu.Unlock()
@@ -126,6 +130,9 @@ func (p *raftPort) leave(c *raftConn) {
 	defer p.mu.Unlock()
 	of := p.peers[c.peer]
 	p.open--
+	if of == nil { // it made room, and all others have left since
+		return
+	}
 	for i, other := range of.conns {
 		if other == c {
 			of.conns = append(of.conns[:i:i], of.conns[i+1:]...)

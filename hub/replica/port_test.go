@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"io"
+	"log/slog"
 	"net"
 	"slices"
 	"sync"
@@ -109,13 +110,16 @@ func secured(t *testing.T, size int, tune func(*Config)) (*cluster, *authority.A
 	t.Helper()
 	ca := newAuthority(t)
 	return steadyCluster(t, size, func(cfg *Config) {
-		cfg.Hub, cfg.RPCTimeout = hubID, time.Second
+		cfg.Hub, cfg.RPCTimeout = hubID, waitMax
 		cfg.Security = securityOf(t, ca, ca, identity.Node{Hub: hubID, Name: cfg.Node})
 		if tune != nil {
 			tune(cfg)
 		}
 	}), ca
 }
+
+// impatient ports soon give up on a message that has begun.
+func impatient(cfg *Config) { cfg.frameMax = time.Second }
 
 // intrude connects to a node's raft port with the certificate of name.
 func (c *cluster) intrude(ca *authority.Authority, name, to string) net.Conn {
@@ -139,21 +143,27 @@ func (c *cluster) intrude(ca *authority.Authority, name, to string) net.Conn {
 // off at once, counted under its code, and nothing else happens: same term, same
 // leader, same state, no node stops, and work goes on.
 func TestHostileFramesAreRefused(t *testing.T) {
-	c, ca := secured(t, 3, nil)
+	refusesAll(t, nil, slices.DeleteFunc(hostileFrames(), func(f hostileFrame) bool { return f.code == refusedSlow }))
+	refusesAll(t, impatient, slices.DeleteFunc(hostileFrames(), func(f hostileFrame) bool { return f.code != refusedSlow }))
+}
+
+func refusesAll(t *testing.T, tune func(*Config), frames []hostileFrame) {
+	t.Helper()
+	c, ca := secured(t, 3, tune)
 	c.found()
 	c.publish(1, 10)
 	c.equal(10)
 	leader := c.leader()
 	term := leader.Status().Term
 	seq := crdt.Seq(10)
-	for _, frame := range hostileFrames() {
+	for _, frame := range frames {
 		t.Run(frame.name, func(t *testing.T) {
 			for _, victim := range c.running() {
 				before := victim.Status().PortRefusals
 				conn := c.intrude(ca, hostile, victim.cfg.Node)
 				defer conn.Close()
 				if _, err := conn.Write(frame.bytes); err != nil {
-					t.Fatal(err)
+					t.Logf("cut off before its end: %v", err) // the count tells why
 				}
 				if n, err := conn.Read(make([]byte, 1)); n != 0 || err == nil {
 					t.Errorf("%s answered", victim.cfg.Node)
@@ -184,7 +194,6 @@ func TestRemovedNodesAreCutOff(t *testing.T) {
 	var mu sync.Mutex
 	left := map[string]bool{}
 	c, ca := secured(t, 3, func(cfg *Config) {
-		cfg.RPCTimeout = waitMax
 		cfg.Removed = func(node string) bool {
 			mu.Lock()
 			defer mu.Unlock()
@@ -232,7 +241,7 @@ func TestRemovedNodesAreCutOff(t *testing.T) {
 
 // A node without end of connections closes its own, the oldest first; others keep theirs.
 func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
-	c, ca := secured(t, 3, func(cfg *Config) { cfg.RPCTimeout = waitMax })
+	c, ca := secured(t, 3, nil)
 	c.found()
 	victim := c.leader()
 	term := victim.Status().Term
@@ -283,7 +292,7 @@ func TestAnnouncedBytesAreNotAllocated(t *testing.T) {
 
 // A snapshot that is noise changes nothing, not even at the next start.
 func TestNoiseForASnapshot(t *testing.T) {
-	c, ca := secured(t, 3, func(cfg *Config) { cfg.RPCTimeout = waitMax })
+	c, ca := secured(t, 3, nil)
 	c.found()
 	c.publish(1, 10)
 	c.equal(10)
@@ -320,7 +329,7 @@ func TestNoiseForASnapshot(t *testing.T) {
 // A snapshot whose sender falls silent holds raft's main loop no longer than a
 // message may take.
 func TestSilenceInASnapshot(t *testing.T) {
-	c, ca := secured(t, 3, nil)
+	c, ca := secured(t, 3, impatient)
 	c.found()
 	c.publish(1, 10)
 	leader := c.leader()
@@ -339,4 +348,33 @@ func TestSilenceInASnapshot(t *testing.T) {
 	eventually(t, "the refusal", func() bool { return victim.Status().PortRefusals[refusedSlow] == 1 })
 	c.publish(11, 10)
 	c.equal(20)
+}
+
+// lingering is a connection during whose refusal something else happens, once.
+type lingering struct {
+	given
+	meanwhile func()
+}
+
+func (l *lingering) RemoteAddr() net.Addr {
+	if do := l.meanwhile; do != nil {
+		l.meanwhile = nil
+		do()
+	}
+	return l.given.RemoteAddr()
+}
+
+// Two connections that come at once take the places of two old ones.
+func TestEachConnectionMakesItsOwnRoom(t *testing.T) {
+	port := newRaftPort(&Config{Log: slog.New(slog.DiscardHandler)})
+	come := func() { port.enter(hostile, &given{}, nil) }
+	first, second := &lingering{meanwhile: come}, &given{}
+	port.enter(hostile, first, nil)
+	port.enter(hostile, second, nil)
+	for range peerConnsMax - 1 {
+		come()
+	}
+	if !first.closed || !second.closed || port.open != peerConnsMax {
+		t.Errorf("%d connections are open; closed: the first %v, the second %v", port.open, first.closed, second.closed)
+	}
 }

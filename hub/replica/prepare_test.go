@@ -67,6 +67,7 @@ func TestLeaderCannotReadWhatAnOpMeets(t *testing.T) {
 			t.Fatalf("op %d: %+v", applied, res.Ops[0])
 		}
 	}
+	eventually(t, "end of the node", func() bool { return c.exited(old.cfg.Node) != nil }) // later, if it was deposed
 	err = c.exited(old.cfg.Node)
 	if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "entente hub replace "+old.cfg.Node) {
 		t.Fatalf("after %d ops the leader ended with %v", applied, err)

@@ -58,6 +58,8 @@ type Replica struct {
 	newest   atomic.Uint32 // kind of command that may be proposed: see Allow
 	silent   atomic.Bool   // the disk stalls: this node claims no leadership
 
+	officeTerm uint64 // of the last takeOffice; lead's alone
+
 	checkpoints sync.Mutex // held by Checkpoint: one at a time
 
 	closing   chan struct{} // Close has begun
@@ -218,7 +220,7 @@ func (r *Replica) Leader() string {
 
 // Leading reports whether this node leads and has applied everything that was
 // committed before it was elected.
-func (r *Replica) Leading() bool { return r.leading.Load() }
+func (r *Replica) Leading() bool { return r.leading.Load() && r.Leader() == r.cfg.Node }
 
 // Status is where the replica stands.
 type Status struct {
@@ -320,6 +322,11 @@ func (r *Replica) lead() {
 // takeOffice makes leading what raft says, once the state has caught up: until
 // then not even a leader of the term before leads.
 func (r *Replica) takeOffice() {
+	term := r.raft.CurrentTerm()
+	if r.Leading() && term == r.officeTerm {
+		return // a look came before the word of this election
+	}
+	r.officeTerm = term
 	r.leading.Store(false)
 	r.leading.Store(r.raft.State() == raft.Leader && r.await(r.raft.Barrier(0)) == nil && !r.silent.Load())
 }

@@ -197,3 +197,13 @@ func TestCloseAtAnyMoment(t *testing.T) {
 		}
 	}
 }
+
+// A node that raft has deposed does not lead, however late its own loop hears of it.
+func TestOfficeEndsAtOnce(t *testing.T) {
+	c := newCluster(t, 1, func(cfg *Config) { cfg.HeartbeatTimeout = time.Hour })
+	r := c.nodes["n1"]
+	r.leading.Store(true)
+	if s := r.Status(); s.Leading {
+		t.Errorf("it leads, and knows %q as the leader", s.Leader)
+	}
+}

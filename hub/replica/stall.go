@@ -105,22 +105,26 @@ func (r *Replica) watchDisk() {
 		case <-r.closing:
 			return
 		}
-		what, ticks := r.watch.tick()
-		stalled := ticks >= stallTicks
-		if stalled && !r.silent.Swap(true) {
-			r.cfg.Log.Error("the disk does not answer: leadership is given up", "write", what, "for", r.cfg.DiskStall)
-			r.leading.Store(false)
-			r.watch.declare(true)
-			go r.abdicate() // waits for peers; ends with its messages
-		}
-		if !stalled && r.silent.Swap(false) {
-			r.watch.declare(false)
-			r.cfg.Log.Warn("the disk answers again")
-		}
-		if ticks >= stallTicks*stallExits {
-			r.latch.trip(fmt.Errorf("%w: to %s takes longer than %s", ErrDiskStalled, what, stallExits*r.cfg.DiskStall))
-			return
-		}
+		r.lookAtDisk()
+	}
+}
+
+// lookAtDisk is one tick of the watchdog.
+func (r *Replica) lookAtDisk() {
+	what, ticks := r.watch.tick()
+	stalled := ticks >= stallTicks
+	if stalled && !r.silent.Swap(true) {
+		r.cfg.Log.Error("the disk does not answer: leadership is given up", "write", what, "for", r.cfg.DiskStall)
+		r.leading.Store(false)
+		r.watch.declare(true)
+		go r.abdicate() // waits for peers; ends with its messages
+	}
+	if !stalled && r.silent.Swap(false) {
+		r.watch.declare(false)
+		r.cfg.Log.Warn("the disk answers again")
+	}
+	if ticks >= stallTicks*stallExits {
+		r.latch.trip(fmt.Errorf("%w: to %s takes longer than %s", ErrDiskStalled, what, stallExits*r.cfg.DiskStall))
 	}
 }
 

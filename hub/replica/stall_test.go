@@ -3,6 +3,7 @@ package replica
 import (
 	"errors"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ type stalling struct {
 
 	mu   sync.Mutex
 	gate chan struct{} // nil: it answers
+	held atomic.Bool   // a write waits at the gate
 }
 
 func (s *stalling) StoreLogs(entries []*raft.Log) error {
@@ -24,7 +26,9 @@ func (s *stalling) StoreLogs(entries []*raft.Log) error {
 	gate := s.gate
 	s.mu.Unlock()
 	if gate != nil {
+		s.held.Store(true)
 		<-gate
+		s.held.Store(false)
 	}
 	return s.walStore.StoreLogs(entries)
 }
@@ -44,8 +48,9 @@ func (s *stalling) resume() {
 	}
 }
 
-// stallingCluster is three nodes whose disks can stall.
-func stallingCluster(t *testing.T, tune func(*Config)) (*cluster, map[string]*stalling) {
+// stallingCluster is three nodes whose disks can stall. Their watchdogs tick when the
+// test says so: the machine's own disk may be slow too.
+func stallingCluster(t *testing.T) (*cluster, map[string]*stalling) {
 	t.Helper()
 	disks := map[string]*stalling{}
 	c := steadyCluster(t, 3, func(cfg *Config) {
@@ -53,7 +58,7 @@ func stallingCluster(t *testing.T, tune func(*Config)) (*cluster, map[string]*st
 			disks[cfg.Node] = &stalling{walStore: w}
 			return disks[cfg.Node]
 		}
-		tune(cfg)
+		cfg.DiskStall = 24 * time.Hour
 	})
 	t.Cleanup(func() { // before the nodes are closed, which waits for their disks
 		for _, d := range disks {
@@ -68,7 +73,13 @@ func stallingCluster(t *testing.T, tune func(*Config)) (*cluster, map[string]*st
 // while it is stuck, loses nothing, and follows when its disk is back. One whose
 // disk stays away stops itself.
 func TestLeaderWithStalledDisk(t *testing.T) {
-	c, disks := stallingCluster(t, func(cfg *Config) { cfg.DiskStall, cfg.HeartbeatTimeout = time.Second, 2*time.Second })
+	c, disks := stallingCluster(t)
+	hangs := func(r *Replica, ticks int) {
+		eventually(t, "write that hangs", disks[r.cfg.Node].held.Load)
+		for range ticks {
+			r.lookAtDisk()
+		}
+	}
 	c.publish(1, 10)
 	c.equal(10)
 	old := c.leader()
@@ -77,6 +88,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	hangs(old, stallTicks)
 	fresh := c.leaderBeside(old)
 	if old.Leading() || !old.Status().DiskStalled {
 		t.Errorf("the stalled node says: leading %v, stalled %v", old.Leading(), old.Status().DiskStalled)
@@ -87,15 +99,16 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	c.publish(11, 10)
 	disks[old.cfg.Node].resume()
 	c.equal(20)
-	eventually(t, "a disk that answers", func() bool { return !old.Status().DiskStalled })
+	eventually(t, "a disk that answers", func() bool { old.lookAtDisk(); return !old.Status().DiskStalled })
 
 	disks[fresh.cfg.Node].stall()
-	if _, err := fresh.Start(publish(21, 10)); err != nil && !errors.Is(err, ErrNotLeader) {
+	if _, err := fresh.Start(publish(21, 10)); err != nil {
 		t.Fatal(err)
 	}
+	hangs(fresh, stallTicks)
 	c.leaderBeside(fresh)
 	c.publish(21, 10)
-	eventually(t, "the end of the stalled node", func() bool { return c.exited(fresh.cfg.Node) != nil })
+	hangs(fresh, (stallExits-1)*stallTicks)
 	if err := c.exited(fresh.cfg.Node); !errors.Is(err, ErrDiskStalled) || !errors.Is(err, ErrStopped) {
 		t.Errorf("it ended with %v", err)
 	}
@@ -107,9 +120,16 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	c.equal(30)
 }
 
+// The watchdog ticks by itself.
+func TestWriteThatNeverEnds(t *testing.T) {
+	c := newCluster(t, 1, func(cfg *Config) { cfg.DiskStall, cfg.HeartbeatTimeout = 20*time.Millisecond, time.Hour })
+	c.nodes["n1"].watch.begin("write for ever")
+	eventually(t, "end of the node", func() bool { return errors.Is(c.exited("n1"), ErrDiskStalled) })
+}
+
 // A follower whose disk does not answer holds up nobody.
 func TestFollowerWithStalledDisk(t *testing.T) {
-	c, disks := stallingCluster(t, func(*Config) {})
+	c, disks := stallingCluster(t)
 	leader := c.leader()
 	slow := "n1"
 	if leader.cfg.Node == slow {

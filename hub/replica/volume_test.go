@@ -158,7 +158,7 @@ func spacious(t *testing.T, start func(testing.TB, int, func(*Config)) *cluster)
 
 // A leader whose disk is low hands over to a node with room.
 func TestLowLeaderHandsOver(t *testing.T) {
-	c, spaces := spacious(t, newCluster)
+	c, spaces := spacious(t, steadyCluster)
 	c.publish(1, 10)
 	c.equal(10)
 	for range 2 { // two of three, one after the other
