@@ -140,6 +140,10 @@ func TestDiskFillsUp(t *testing.T) {
 	}
 	b.holdsAll()
 
+	// Waits for one that found room before: this test leaves it none, not even the ballast's.
+	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, replica.ErrDiskLow) {
+		t.Fatal(err)
+	}
 	hubtest.Eventually(t, "full disk", func() bool {
 		stuff(t, dir, math.MaxInt64)
 		info, err := os.Stat(ballast)

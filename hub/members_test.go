@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -36,6 +37,7 @@ func roles(m admin.Members) string {
 		}
 		out = append(out, one.Node+"="+role)
 	}
+	slices.Sort(out) // who was started first need not join first
 	return strings.Join(out, " ")
 }
 
@@ -87,7 +89,7 @@ func TestJoinAndReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	n4 := c.Join("n4", "")
-	members(t, c, "four voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter n4=voter" })
+	members(t, c, "four voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter n4=voter" && told(m) })
 	equalDigests(t, c)
 	hubtest.Eventually(t, "readiness of n4", func() bool { return n4.Hub().Readyz() == nil })
 	victim := c.Nodes()[0]
@@ -115,7 +117,7 @@ func TestJoinAndReplace(t *testing.T) {
 // Of three nodes none can be removed without another one joining first; who
 // insists must say why; and what ends the hub cannot be forced.
 func TestUnsafeOrders(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Heartbeat = 3 * time.Second })
+	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Heartbeat = 5 * time.Second })
 	ctx := t.Context()
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
 	leader := c.Leader()

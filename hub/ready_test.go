@@ -91,6 +91,7 @@ func TestReadyAfterSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	equalDigests(t, c)
 	for _, n := range c.Nodes() {
 		if n != away {
 			if err := n.Hub().Backup(t.Context(), io.Discard); err != nil { // makes a checkpoint

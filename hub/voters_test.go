@@ -5,10 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/hubtest"
 )
@@ -45,9 +43,7 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 // A node that has no vote yet serves the feed: all that was acked, in order. A
 // learner votes soon, so it may take more than one to find one in time.
 func TestLearnerServesTheFeed(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
-		cfg.Timing.Heartbeat = 3 * time.Second // a learner stays one for half of that at least
-	})
+	c := hubtest.Steady(t, 3, tickets(), nil) // a learner stays one for a third of the heartbeat timeout at least
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)

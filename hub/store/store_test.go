@@ -125,7 +125,13 @@ func TestCrashBetweenBatches(t *testing.T) {
 func crashed(t testing.TB, dir string) string {
 	t.Helper()
 	files := func() string {
-		return strings.Join(must(filepath.Glob(filepath.Join(dir, "*", "*"))), "\n")
+		var all strings.Builder
+		for _, path := range must(filepath.Glob(filepath.Join(dir, "*", "*"))) {
+			if info, err := os.Stat(path); err == nil { // a manifest that grew may name a table that was copied half written
+				fmt.Fprintln(&all, path, info.Size())
+			}
+		}
+		return all.String()
 	}
 	var to string
 	for {
