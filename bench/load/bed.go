@@ -136,11 +136,14 @@ func (b *bed) send(ctx context.Context, pace func(i int) client.Pace, more func(
 
 func flatOut(int) client.Pace { return client.Pace{Batch: batchOps} }
 
-// sendUntil is send until stop is called, which waits and reports.
-func (b *bed) sendUntil(ctx context.Context, pace func(i int) client.Pace) (stop func() error) {
+// sendUntil is send until stop is called, which waits and reports. sending ends
+// when the publishers do, so that nobody waits for the ops of those that failed.
+func (b *bed) sendUntil(ctx context.Context, pace func(i int) client.Pace) (sending context.Context, stop func() error) {
 	var stopped atomic.Bool
 	wait := b.send(ctx, pace, func(*client.Publisher) bool { return !stopped.Load() })
-	return func() error { stopped.Store(true); return wait() }
+	sending, end := context.WithCancelCause(ctx)
+	go func() { end(wait()) }()
+	return sending, func() error { stopped.Store(true); return wait() }
 }
 
 func (b *bed) acked() (n int64) {
@@ -185,8 +188,8 @@ type throughput struct {
 func (b *bed) throughput(ctx context.Context, window time.Duration) (throughput, error) {
 	ctx, cancel := context.WithTimeout(ctx, window+setupMax)
 	defer cancel()
-	stop := b.sendUntil(ctx, flatOut)
-	got, err := b.window(ctx, window)
+	sending, stop := b.sendUntil(ctx, flatOut)
+	got, err := b.window(sending, window)
 	return got, errors.Join(err, stop())
 }
 
@@ -281,7 +284,7 @@ func (b *bed) latency(ctx context.Context, rate float64, batch int, window time.
 	ctx, cancel := context.WithTimeout(ctx, window+setupMax)
 	defer cancel()
 	every := time.Duration(float64(batch*len(b.publishers)) / rate * float64(time.Second))
-	stop := b.sendUntil(ctx, func(i int) client.Pace {
+	sending, stop := b.sendUntil(ctx, func(i int) client.Pace {
 		return client.Pace{Batch: batch, Every: every, First: every * time.Duration(i) / time.Duration(len(b.publishers))}
 	})
 	atFollower, err := b.subscribe(b.follower, b.position())
@@ -292,7 +295,9 @@ func (b *bed) latency(ctx context.Context, rate float64, batch int, window time.
 	err = errors.Join(pause(ctx, b.s.warmUp), atFollower.Reach(ctx, b.head()))
 	b.atLeader.Record(&there)
 	atFollower.Record(&here)
-	err = errors.Join(err, gather(ctx, window, &there, &here))
+	if err == nil {
+		err = gather(sending, window, &there, &here)
+	}
 	b.atLeader.Record(nil)
 	atFollower.Record(nil)
 	if err := errors.Join(err, stop()); err != nil {

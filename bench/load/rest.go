@@ -72,13 +72,15 @@ func (b *bed) fanOut(ctx context.Context, r *report.Run, n int) error {
 	}
 	const rate = 1_000
 	every := time.Duration(len(b.publishers)) * time.Second / rate
-	stop := b.sendUntil(ctx, func(i int) client.Pace {
+	sending, stop := b.sendUntil(ctx, func(i int) client.Pace {
 		return client.Pace{Batch: 1, Every: every, First: every * time.Duration(i) / time.Duration(len(b.publishers))}
 	})
 	var got client.Latencies
 	err = errors.Join(pause(ctx, b.s.warmUp), reach())
 	record(subscribers, &got)
-	err = errors.Join(err, gather(ctx, b.s.Window, &got))
+	if err == nil {
+		err = gather(sending, b.s.Window, &got)
+	}
 	record(subscribers, nil)
 	if err := errors.Join(err, stop(), reach()); err != nil {
 		return err

@@ -71,7 +71,8 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 		writers[i] = &writer{w: shape.Writer(i)}
 	}
 	var acked atomic.Int64
-	apply := func(more func(w *writer) bool) func() error {
+	// The context of apply ends with the first client that fails.
+	apply := func(more func(w *writer) bool) (context.Context, func() error) {
 		group, ctx := errgroup.WithContext(ctx)
 		for i := range l.clients {
 			w := writers[i%len(writers)]
@@ -90,14 +91,15 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 				return nil
 			})
 		}
-		return group.Wait
+		return ctx, group.Wait
 	}
-	if err := apply(func(w *writer) bool { return !w.filled() })(); err != nil {
+	_, filled := apply(func(w *writer) bool { return !w.filled() })
+	if err := filled(); err != nil {
 		return 0, fmt.Errorf("fill: %w", err)
 	}
 	var stopped atomic.Bool
-	wait := apply(func(*writer) bool { return !stopped.Load() })
-	rate, err := window(ctx, s.Window, &acked)
+	applying, wait := apply(func(*writer) bool { return !stopped.Load() })
+	rate, err := window(applying, s.Window, &acked)
 	stopped.Store(true)
 	if err := wait(); err != nil {
 		return 0, err
@@ -108,6 +110,7 @@ func drive(ctx context.Context, s *settings, to store, l load) (float64, error) 
 	return rate, check(ctx, shape, writers, to)
 }
 
+// window lasts for d, and until something was acked.
 func window(ctx context.Context, d time.Duration, acked *atomic.Int64) (float64, error) {
 	if err := pause(ctx, warmUp); err != nil {
 		return 0, err
@@ -115,6 +118,11 @@ func window(ctx context.Context, d time.Duration, acked *atomic.Int64) (float64,
 	began, before := time.Now(), acked.Load()
 	if err := pause(ctx, d); err != nil {
 		return 0, err
+	}
+	for acked.Load() == before {
+		if err := pause(ctx, 10*time.Millisecond); err != nil {
+			return 0, err
+		}
 	}
 	return float64(acked.Load()-before) / time.Since(began).Seconds(), nil
 }

@@ -59,7 +59,6 @@ func TestUnreachableDidNotHappen(t *testing.T) {
 	const refused = "http://127.0.0.1:1"                       // a port that no other test is given
 	tlsServer := httptest.NewTLSServer(http.NotFoundHandler()) // its certificate is not trusted
 	t.Cleanup(tlsServer.Close)
-	tlsServer.Config.ErrorLog = nil
 	for name, url := range map[string]string{"refused": refused, "no such host": "http://host.invalid", "untrusted": tlsServer.URL} {
 		_, err := newClient(t, url, newWorld()).Do(t.Context(), Request{Op: "create", Method: "POST", Path: "x", Body: 1})
 		if connectors.ClassOf(err) != connectors.ClassUnavailable {

@@ -60,7 +60,7 @@ const patience = 400
 // temporary reports errors after which the same question may be answered.
 func temporary(err error) bool {
 	var e *wire.Error
-	return errors.As(err, &e) && e.Retryable() || errors.Is(err, context.DeadlineExceeded)
+	return errors.As(err, &e) && e.Retryable() || errors.Is(err, context.DeadlineExceeded) || errors.Is(err, errSilent)
 }
 
 // greet asks one node where a pact stands for an agent.

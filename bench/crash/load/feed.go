@@ -3,6 +3,7 @@ package load
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -76,7 +77,7 @@ func (s *Subscriber) Current(key crdt.Key) ledger.Version {
 	return s.fold.Registers[key]
 }
 
-// follow reads one stream until it breaks.
+// follow reads one stream until it breaks, or falls silent: errSilent.
 func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 	conn, err := dial(s.tls, peer.Address)
 	if err != nil {
@@ -93,12 +94,12 @@ func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 	s.mu.Unlock()
 	feed, err := wire.NewClient(conn).Subscribe(ctx, s.pact, from)
 	if err != nil {
-		return err
+		return errors.Join(err, context.Cause(ctx))
 	}
 	for first := true; ; first = false {
 		slice, err := feed.Recv()
 		if err != nil {
-			return err
+			return errors.Join(err, context.Cause(ctx))
 		}
 		heard()
 		s.served.Store(true)

@@ -21,6 +21,14 @@ import (
 // or a queue was full. Begin again.
 var ErrDisturbed = errors.New("the measurement was disturbed")
 
+// disturbed adds ErrDisturbed to the error of a call that met an election.
+func disturbed(err error) error {
+	if notYet(err) || wire.ReasonOf(err) == wire.ReasonLeaderMoved {
+		return fmt.Errorf("%w: %w", ErrDisturbed, err)
+	}
+	return err
+}
+
 // Pace is how a publisher sends.
 type Pace struct {
 	Batch int           // ops of a batch
@@ -87,11 +95,8 @@ func greet(ctx context.Context, c *wire.Client, hello wire.Hello) (wire.Welcome,
 	const triesMax, every = 1000, 10 * time.Millisecond
 	for try := 1; ; try++ {
 		w, err := c.Greet(ctx, hello)
-		if notYet(err) {
-			err = fmt.Errorf("%w: %w", ErrDisturbed, err)
-		}
 		if err != nil {
-			return w, fmt.Errorf("greet: %w", err)
+			return w, fmt.Errorf("greet: %w", disturbed(err))
 		}
 		refused := w.Pacts[0].Refused
 		if refused == "" {
@@ -231,7 +236,7 @@ func (p *Publisher) receive() {
 	for {
 		result, err := p.stream.Recv()
 		if err != nil {
-			p.err = fmt.Errorf("publisher %d: %w", p.number, err)
+			p.err = fmt.Errorf("publisher %d: %w", p.number, disturbed(err))
 			return
 		}
 		f := <-p.flying

@@ -66,7 +66,7 @@ func (s *Subscriber) Reach(ctx context.Context, offset crdt.Offset) error {
 		select {
 		case <-tick.C:
 		case <-s.ended:
-			return fmt.Errorf("the feed ended at %d of %d: %w", s.Cursor(), offset, s.err)
+			return fmt.Errorf("the feed ended at %d of %d: %w", s.Cursor(), offset, disturbed(s.err))
 		case <-ctx.Done():
 			return fmt.Errorf("the feed is at %d of %d: %w", s.Cursor(), offset, context.Cause(ctx))
 		}
@@ -118,7 +118,7 @@ func CatchUp(ctx context.Context, c *wire.Client, shape workload.Shape, writers 
 	for {
 		slice, err := feed.Recv()
 		if err != nil {
-			return 0, 0, fmt.Errorf("catch up: %w", err)
+			return 0, 0, fmt.Errorf("catch up: %w", disturbed(err))
 		}
 		for i := range slice.Entries {
 			op := &slice.Entries[i].Register.Op

@@ -15,6 +15,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/bench/load/client"
 	"github.com/entente-sync/entente/bench/workload"
 	"github.com/entente-sync/entente/cmd/entente/cli"
 	"github.com/entente-sync/entente/cmd/entente/config"
@@ -75,6 +76,7 @@ const ceilingInFlight = 64
 type ceilingResult struct {
 	Ops     int
 	Elapsed time.Duration
+	Lost    string // why it leads no more; then there is no figure
 }
 
 func ceilingNode(ctx context.Context, file string) error {
@@ -106,12 +108,9 @@ func ceilingNode(ctx context.Context, file string) error {
 		}
 	}
 	entry := ceilingEntry()
-	if _, err := commit(node, entry, time.Second); err != nil { // warm up
-		return err
-	}
-	result, err := commit(node, entry, took)
-	if err != nil {
-		return err
+	result := commit(node, entry, time.Second) // warm up
+	if result.Lost == "" {
+		result = commit(node, entry, took)
 	}
 	if err := json.NewEncoder(os.Stdout).Encode(result); err != nil {
 		return err
@@ -137,14 +136,14 @@ func ceilingEntry() []byte {
 	return e.Encode()
 }
 
-func commit(node *replica.Ceiling, entry []byte, d time.Duration) (ceilingResult, error) {
+func commit(node *replica.Ceiling, entry []byte, d time.Duration) ceilingResult {
 	var flying []func() error
 	began := time.Now()
 	done := 0
-	for time.Since(began) < d {
+	for time.Since(began) < d || done == 0 { // one sync may take longer than a short window
 		if len(flying) == ceilingInFlight {
 			if err := flying[0](); err != nil {
-				return ceilingResult{}, fmt.Errorf("the ceiling lost its leader: %w", err)
+				return ceilingResult{Lost: err.Error()}
 			}
 			flying = flying[1:]
 			done++
@@ -154,10 +153,10 @@ func commit(node *replica.Ceiling, entry []byte, d time.Duration) (ceilingResult
 	result := ceilingResult{Ops: done * workload.Batch, Elapsed: time.Since(began)}
 	for _, wait := range flying {
 		if err := wait(); err != nil {
-			return ceilingResult{}, fmt.Errorf("the ceiling lost its leader: %w", err)
+			return ceilingResult{Lost: err.Error()}
 		}
 	}
-	return result, nil
+	return result
 }
 
 // Ceiling runs the cluster, which NewCeiling made, to its end: ops per second in
@@ -189,6 +188,9 @@ func (c *Cluster) Ceiling(ctx context.Context) (float64, error) {
 		var result ceilingResult
 		if err := json.Unmarshal(got.text, &result); err != nil {
 			return 0, err
+		}
+		if result.Lost != "" {
+			return 0, fmt.Errorf("%w: the ceiling lost its leader: %s", client.ErrDisturbed, result.Lost)
 		}
 		return float64(result.Ops) / result.Elapsed.Seconds(), nil
 	case <-ctx.Done():
