@@ -15,15 +15,18 @@ import (
 )
 
 // bring looks at a record of the feed that has no local key here: it is created
-// once it is live and whole. attempts is how often that failed before; absent says
-// that a look-up has just proven that it does not exist.
-func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent bool) error {
+// once it is live and whole. attempts is how often that failed before; absent is the
+// create of it that has just been proven not to have happened, or nil.
+func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
 	sh, err := s.shadow(system, id)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
 		return s.revisit(system, sh)
+	}
+	if waits, err := s.justStarted(system, id); err != nil || waits {
+		return err
 	}
 	in, err := s.intent(system, id)
 	if err != nil {
@@ -58,11 +61,13 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent bo
 	if err != nil || in == nil {
 		return err
 	}
-	if stopped, err := s.braked(BrakeCreateIn, Hold{
-		System: system, Record: id, Version: life.Op.ID(),
-		Message: "more records were to be created here within an hour than the brake allows",
-	}); err != nil || stopped {
-		return err
+	if absent == nil || !absent.Forgotten { // else the brake let it by before the look-up
+		if stopped, err := s.braked(BrakeCreateIn, Hold{
+			System: system, Record: id, Version: life.Op.ID(),
+			Message: "more records were to be created here within an hour than the brake allows",
+		}); err != nil || stopped {
+			return err
+		}
 	}
 	if h, ok, err := s.holdOf(system, id, ""); err != nil {
 		return err
@@ -75,11 +80,25 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent bo
 		return nil // the system refused to create it: a person acts, then Released
 	}
 	s.attempts = attempts
-	if lost, err := s.mayExist(&life); err != nil {
+	if absent != nil {
+		return s.create(v, in)
+	}
+	return s.createOnce(v, in, &life)
+}
+
+// createOnce creates a record, or first looks for it if this store may have forgotten that
+// it did.
+func (s *step) createOnce(v *view, in *intent, life *crdt.Register) error {
+	if lost, err := s.mayExist(life); err != nil {
 		return err
-	} else if lost && !absent {
+	} else if lost {
 		in.Forgotten = true
-		return errors.Join(s.intend(system, in), s.doubt(system, in), s.look(system, recordItem(id)))
+		return errors.Join(s.intend(v.system, in), s.doubt(v.system, in), s.look(v.system, recordItem(in.Record)))
+	}
+	if older, err := s.predatesStart(v, life); err != nil {
+		return err
+	} else if older {
+		return s.lookFirst(v.system, in)
 	}
 	return s.create(v, in)
 }
@@ -243,10 +262,8 @@ func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error 
 		return err
 	}
 	if s.cfg.Systems[system].Capabilities.Correlation {
-		in.State, in.CalledMillis = stateFinding, s.now
-		s.emit(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
 		in.Attempts = attempts
-		return errors.Join(s.flight(system, 1), s.keep(system, in))
+		return s.find(system, in)
 	}
 	if absent, err := s.unlisted(system, in); err != nil || !absent {
 		wait := max(s.doubtUntil(system, in)-s.now, s.cfg.backoffMin().Milliseconds())
@@ -255,12 +272,19 @@ func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error 
 	return s.createAgain(system, in)
 }
 
+// find looks a create up by its correlation key.
+func (s *step) find(system string, in *intent) error {
+	in.State, in.CalledMillis = stateFinding, s.now
+	s.emit(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
+	return errors.Join(s.flight(system, 1), s.keep(system, in))
+}
+
 // createAgain forgets a create whose absence is proven, and begins anew.
 func (s *step) createAgain(system string, in *intent) error {
 	if err := s.settled(system, in); err != nil {
 		return err
 	}
-	return s.bring(system, in.Record, in.Attempts, true)
+	return s.bring(system, in.Record, in.Attempts, in)
 }
 
 // unlisted reports whether a create without a key to find it by is proven absent:
@@ -325,6 +349,9 @@ func (s *step) found(e Found) error {
 		return err
 	}
 	it := recordItem(in.Record)
+	if e.Fault != nil && in.precaution() && s.pactOf(system) != nil {
+		return s.lookUpFailed(e, in)
+	}
 	if e.Fault != nil {
 		return s.later(system, it, in.Attempts, e.Fault.RetryAfter)
 	}

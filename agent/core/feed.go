@@ -34,7 +34,9 @@ func (s *step) abreast(name crdt.Pact) (bool, error) {
 
 // opened begins a life of the agent: what was under way is in doubt.
 func (s *step) opened(e Opened) error {
+	restartMillis := s.now
 	if s.self.Incarnation == 0 {
+		restartMillis = 0
 		s.self.Seed, s.self.Generation = e.Entropy, 1
 		if e.Recovery != [32]byte{} {
 			s.self.Seed, s.self.Generation = e.Recovery, 2
@@ -55,6 +57,7 @@ func (s *step) opened(e Opened) error {
 			return err
 		}
 		f.Head = inbox.HeadUnknown
+		f.RestartMillis = restartMillis
 		if err := s.rekeyed(s.cfg.Pacts[name], &f); err != nil {
 			return err
 		}
@@ -115,6 +118,7 @@ func (s *step) greeted(e Greeted) error {
 	if forgot && s.yields(known, &f) {
 		return s.superseded(known)
 	}
+	first := !f.Greeted()
 	renewed, newEpoch := forgot, f.Epoch != e.Epoch
 	switch {
 	case newEpoch:
@@ -146,6 +150,9 @@ func (s *step) greeted(e Greeted) error {
 		if err := s.reopen(e); err != nil {
 			return err
 		}
+	}
+	if first {
+		f.FirstHead = e.Head
 	}
 	f.Head, f.Lineage = e.Head, e.Lineage
 	f.Met = f.Met || f.Offset >= f.Head && !f.Offer.Open

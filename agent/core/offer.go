@@ -98,7 +98,7 @@ func afresh(f *inbox.Feed, e *Greeted) inbox.Feed {
 		held = append(held, crdt.Position{Epoch: f.Epoch, Offset: f.Whole})
 	}
 	return inbox.Feed{
-		Epoch: e.Epoch, Known: f.Known, Held: held[max(0, len(held)-inbox.HeldMax):],
+		Epoch: e.Epoch, Known: f.Known, RestartMillis: f.RestartMillis, Held: held[max(0, len(held)-inbox.HeldMax):],
 		Offer: inbox.Offer{Open: f.Epoch != 0, Head: e.Head, Older: f.Lineage},
 	}
 }

@@ -19,8 +19,8 @@ const (
 
 const version = 1
 
-// feedVersion 2 knows how far older epochs were read.
-const feedVersion = 2
+// feedVersion 2 knows how far older epochs were read, 3 where this life began.
+const feedVersion = 3
 
 // Feed is the place in one pact's feed. The zero Feed never met a hub.
 type Feed struct {
@@ -43,6 +43,11 @@ type Feed struct {
 	// Held lists how far older epochs were read, as Whole says.
 	Held  []crdt.Position
 	Offer Offer
+	// RestartMillis is when the agent last started; 0 in the first life of its store.
+	RestartMillis int64
+	// FirstHead is the head at the first greeting since the agent started, 0 if that was
+	// in another epoch: no earlier life has read beyond it.
+	FirstHead crdt.Offset
 }
 
 // HeldMax bounds the older epochs that are remembered.
@@ -106,6 +111,8 @@ func encodeFeed(f Feed) []byte {
 	writeLineage(w, f.Offer.Older)
 	w.Uint(f.Offer.Taken)
 	w.Uint(f.Offer.Refused)
+	w.Int(f.RestartMillis)
+	w.Uint(uint64(f.FirstHead))
 	return w.Bytes()
 }
 
@@ -138,6 +145,9 @@ func decodeFeed(b []byte) (Feed, error) {
 		f.Held = append(f.Held, r.Position())
 	}
 	f.Offer = Offer{Open: r.Bool(), Next: []byte(r.String()), Head: crdt.Offset(r.Uint()), Older: readLineage(r), Taken: r.Uint(), Refused: r.Uint()}
+	if len(b) > 0 && b[0] > 2 {
+		f.RestartMillis, f.FirstHead = r.Int(), crdt.Offset(r.Uint())
+	}
 	return f, r.Close("feed place")
 }
 

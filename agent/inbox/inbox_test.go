@@ -36,7 +36,7 @@ func register(stamp crdt.Stamp, birth crdt.Offset) crdt.Register {
 func feed() Feed {
 	return Feed{
 		Epoch: 1, Offset: 2, Head: 3, Lineage: crdt.Lineage{{Child: 1, Parent: 9, At: 4}}, Met: true, Known: 5, Doubt: 6,
-		Whole: 2, Held: []crdt.Position{{Epoch: 9, Offset: 3}},
+		RestartMillis: 7, FirstHead: 1, Whole: 2, Held: []crdt.Position{{Epoch: 9, Offset: 3}},
 		Offer: Offer{Open: true, Next: []byte("k"), Head: 1, Older: crdt.Lineage{{Child: 9, Parent: 8, At: 1, From: 1}}, Taken: 2, Refused: 1},
 	}
 }
@@ -120,8 +120,9 @@ func TestChildren(t *testing.T) {
 	}
 }
 
-func TestOldBytesStayReadable(t *testing.T) {
-	first, err := os.ReadFile(filepath.Join("testdata", "rows-1.txt"))
+func oldFeed(t *testing.T, file string) (Feed, error) {
+	t.Helper()
+	first, err := os.ReadFile(filepath.Join("testdata", file))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,12 +131,21 @@ func TestOldBytesStayReadable(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	was, err := decodeFeed(b)
+	return decodeFeed(b)
+}
+
+func TestOldBytesStayReadable(t *testing.T) {
+	was, err := oldFeed(t, "rows-1.txt")
 	if now := feed(); err != nil || was.Epoch != now.Epoch || was.Head != now.Head || was.Doubt != now.Doubt ||
 		!slices.Equal(was.Lineage, now.Lineage) || !was.Offer.Open {
 		t.Errorf("version 1 of a feed's place reads as %+v (%v)", was, err)
 	}
-	path := filepath.Join("testdata", "rows-2.txt")
+	second := feed()
+	second.RestartMillis, second.FirstHead = 0, 0
+	if was, err = oldFeed(t, "rows-2.txt"); err != nil || !bytes.Equal(encodeFeed(was), encodeFeed(second)) {
+		t.Errorf("version 2 of a feed's place reads as %+v (%v)", was, err)
+	}
+	path := filepath.Join("testdata", "rows-3.txt")
 	r := register(5, 7)
 	want := fmt.Sprintf("feed %x\nregister %x\n", encodeFeed(feed()), encodeRegister(&r))
 	if *update {

@@ -1,0 +1,61 @@
+package core
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Not even the hub can tell an old store if it heard nothing of the time that is forgotten,
+// and a create comes before its link. So after every start but a store's first, a record that
+// an earlier life may have known is looked up before it is created, where creates carry keys.
+
+// predatesStart reports whether a record is to be looked up so; life is its lifecycle register.
+func (s *step) predatesStart(v *view, life *crdt.Register) (bool, error) {
+	f, err := inbox.GetFeed(s.tx, v.pact.Name)
+	switch {
+	case err != nil || f.RestartMillis == 0 || !v.sys.Capabilities.Correlation:
+		return false, err
+	case s.own(life.Op.Author): // of another system here: its birth may be forgotten, too
+		return life.Op.Author != s.author() || life.Op.Stamp.Millis()+s.self.AheadMillis <= f.RestartMillis, nil
+	}
+	return life.Birth.Epoch != f.Epoch || life.Birth.Offset <= f.FirstHead, nil // other epochs are older
+}
+
+// justStarted puts a record off until a look-up shows all that earlier lives created.
+func (s *step) justStarted(system string, id crdt.RecordID) (bool, error) {
+	c, name := s.cfg.Systems[system].Capabilities, s.pactOf(system).Name
+	if !c.Correlation || c.StaleMax == 0 {
+		return false, nil
+	}
+	f, err := inbox.GetFeed(s.tx, name)
+	if err != nil || f.RestartMillis == 0 || s.now >= f.RestartMillis+c.StaleMax.Milliseconds() {
+		return false, err
+	}
+	if f.RestartMillis > s.now { // the clock stepped back
+		f.RestartMillis = s.now
+		err = inbox.PutFeed(s.tx, name, f)
+	}
+	return true, errors.Join(err, s.lookAt(system, recordItem(id), f.RestartMillis+c.StaleMax.Milliseconds()))
+}
+
+// lookFirst looks a planned create up as a precaution.
+func (s *step) lookFirst(system string, in *intent) error {
+	in.Forgotten = true
+	return errors.Join(s.intend(system, in), s.find(system, in))
+}
+
+// precaution reports whether no doubt ever began: the first answer of a look-up is proof.
+func (in *intent) precaution() bool { return in.Forgotten && in.SinceMillis == 0 }
+
+// lookUpFailed ends a precaution whose look-up failed as if its create had: the record is
+// held or tried again, and a system that is down gathers no intents.
+func (s *step) lookUpFailed(e Found, in *intent) error {
+	it, err := recordItem(in.Record), s.settled(e.System, in)
+	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
+		return errors.Join(err, s.rejected(Written{System: e.System, Fault: e.Fault}, in, it))
+	}
+	return errors.Join(err, s.later(e.System, it, in.Attempts, e.Fault.RetryAfter))
+}
