@@ -21,7 +21,7 @@ import (
 
 const (
 	tableSum     = 'S' // system, local key, attachment -> SHA-256 and size
-	tableArrived = 'A' // system, child -> nothing: its content is here, to be written
+	tableArrived = 'G' // system, child -> nothing: its content is here, to be written
 )
 
 const sumVersion = 1

@@ -87,6 +87,33 @@ func (s *site) holdsFiles(key connectors.Key, want ...string) {
 	}
 }
 
+// A partner chooses the ids of its files, and may choose the bytes of a local key.
+func TestAFileThatArrivedTellsNoRecordApart(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	_, err := globex.sys.AddAttachment("jane", b, "plan.txt", []byte("the plan"), false, time.Time{})
+	w.must(err)
+	globex.observe(b)
+	for globex.work() || globex.publish() {
+		continue
+	}
+	for before := acme.writes; acme.writes == before; {
+		if !acme.feed() && !acme.work() {
+			t.Fatal("the file is not written")
+		}
+	}
+	rec, _ := acme.sys.Get(a)
+	for key := range w.hub.regs {
+		if key.Field == "entry" {
+			rec.Key, rec.Attachments = connectors.Key(key.Record[:]), nil
+		}
+	}
+	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{rec.Key}})
+	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
+	if rec.Key == a || acme.recordOf(rec.Key).IsZero() {
+		t.Error("the record did not enter")
+	}
+}
+
 func TestAFileCrossesOnce(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	acme.attach(a, "plan.txt", "the plan", false)

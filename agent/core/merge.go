@@ -22,6 +22,8 @@ type Merged struct {
 	Pact      crdt.Pact
 	One, Two  crdt.RecordID
 	Apart     bool
+
+	oversize bool // no transaction takes it: see Lighter
 }
 
 func (e Merged) now() int64 { return e.NowMillis }
@@ -59,6 +61,8 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 		return refuse(refusedRecord, "this agent does not serve the pact")
 	case !slices.Contains(p.Merges, s.cfg.Site):
 		return refuse(refusedMerge, "the pact does not let this site join records: merge: {grant: [...]}")
+	case e.oversize:
+		return refuse(codeTooMuch, "the two differ by more than the agent can store in one step: make their longest texts equal first")
 	case leader == follower:
 		return refuse(refusedSame, "that is one record already")
 	}

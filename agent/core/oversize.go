@@ -11,6 +11,11 @@ func Lighter(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:
 		return Missing{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, oversize: true}
+	case Merged:
+		if !e.oversize {
+			e.oversize = true
+			return e
+		}
 	case Written:
 		if e.Record != nil {
 			e.Record = nil // it is read by itself

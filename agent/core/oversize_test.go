@@ -10,7 +10,9 @@ import (
 	"github.com/entente-sync/entente/agent/engine"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Fields have no portions: a record whose changes no transaction takes waits alone.
@@ -48,6 +50,48 @@ func TestOversizeHoldEndsWithARecordThatNeverEntered(t *testing.T) {
 	}
 }
 
+// wide is a binding with more fields.
+type wide struct {
+	testBinding
+	more []crdt.Field
+}
+
+func (b wide) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.more...) }
+
+func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
+	w, acme, _, one, _ := calm(t, nil)
+	two := acme.thing("", "second")
+	w.rest()
+	if acme.recordOf(two).String() < acme.recordOf(one).String() {
+		one, two = two, one // two follows
+	}
+	p, desk, b := acme.cfg.Pacts["ops"], acme.cfg.Systems["desk"], wide{}
+	rec, _ := acme.sys.Get(two)
+	for i := range 10 {
+		name := crdt.Field("x" + strconv.Itoa(i))
+		p.Fields, b.more = append(p.Fields, pact.Field{Name: name, Type: pact.TypeRichText}), append(b.more, name)
+		rec.Fields[string(name)] = value.Text(strings.Repeat("x", 60_000))
+	}
+	p.Merges, desk.Binding = []crdt.Site{"acme"}, b
+	acme.cfg.Systems["desk"] = desk
+	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{two}})
+	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
+
+	said := len(acme.pending())
+	word := core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(one), Two: acme.recordOf(two)}
+	effects, err := acme.lightEngine().Ask(func(int64) core.Event { return word })
+	w.must(err)
+	if a, _ := effects[0].(core.Answer); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
+		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)
+	}
+}
+
+func (s *site) lightEngine() *engine.Engine {
+	return engine.New(engine.Config{
+		Store: light{s.store}, Core: s.cfg, Sink: s.do, Now: func() time.Time { return time.UnixMilli(s.clock()) },
+	})
+}
+
 // overload changes more of a record than a light store takes, and checks that it is held.
 func (s *site) overload(key connectors.Key) {
 	var labels []value.Value
@@ -63,9 +107,7 @@ func (s *site) overload(key connectors.Key) {
 
 // throughEngine has a record read, and gives all answers to an engine with a light store.
 func (s *site) throughEngine(key connectors.Key) {
-	e := engine.New(engine.Config{
-		Store: light{s.store}, Core: s.cfg, Sink: s.do, Now: func() time.Time { return time.UnixMilli(s.clock()) },
-	})
+	e := s.lightEngine()
 	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	for len(s.tasks) > 0 {
 		_, ev := s.tasks[0]()
