@@ -152,7 +152,7 @@ func (h *Hub) replicaConfig() replica.Config {
 	cfg := &h.cfg
 	h.fanout = fanout.New(fanout.Config{
 		State: feedState{h}, Heartbeat: cfg.Timing.FeedBeat, BehindMax: cfg.Timing.BehindMax,
-		Newest: func() bool { return h.replica.Leading() },
+		Newest: func() bool { return h.replica.Newest() },
 	})
 	voters := []string{h.self.Name}
 	if len(cfg.Join) > 0 {

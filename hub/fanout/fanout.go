@@ -37,7 +37,8 @@ type Config struct {
 	// BehindMax is how long a subscriber whose cursor is ahead of this node waits
 	// for the node to catch up.
 	BehindMax time.Duration
-	// Newest reports whether this node surely holds everything that was acked.
+	// Newest reports whether this node surely holds everything that any node has
+	// served. It may wait.
 	Newest func() bool
 }
 
@@ -148,6 +149,7 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 // read reads once, or waits while this node is behind the cursor.
 func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (state.Slice, error) {
 	var patience <-chan time.Time
+	newest := false // known before the read
 	for {
 		grown := f.grown(pact)
 		slice, err := f.cfg.State.Feed(pact, cursor, sliceEntriesMax, sliceBytesMax)
@@ -160,8 +162,11 @@ func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position)
 			return slice, wire.Errorf(wire.ReasonEpochChanged, "cursor %s is of another epoch", cursor)
 		case !errors.Is(err, state.ErrCursor):
 			return slice, wire.Errorf(wire.ReasonHubBusy, "this node cannot read its feed: %w", err)
-		case f.cfg.Newest():
+		case newest:
 			return slice, wire.Errorf(wire.ReasonCursorBeyond, "cursor %s is beyond the head", cursor)
+		case f.cfg.Newest():
+			newest = true
+			continue
 		}
 		if patience == nil {
 			timer := time.NewTimer(f.cfg.BehindMax)

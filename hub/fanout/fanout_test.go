@@ -198,3 +198,13 @@ func TestRefusedNamesAreForgotten(t *testing.T) {
 		t.Errorf("%d names are kept", n)
 	}
 }
+
+// A cursor is judged by what a node holds once it is known to be the newest.
+func TestCursorAheadOfALeaderThatApplies(t *testing.T) {
+	g := &growing{head: 3}
+	f := newFanout(g, true)
+	f.cfg.Newest = func() bool { g.grow(f, 2); return true }
+	if s, err := f.read(t.Context(), "p", crdt.Position{Epoch: 1, Offset: 5}); err != nil || s.Head != 5 {
+		t.Errorf("head %d, %v", s.Head, err)
+	}
+}

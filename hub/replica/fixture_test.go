@@ -52,6 +52,8 @@ func publish(from crdt.Seq, n int) *command.Publish {
 
 // cluster is a few replicas in this process, over TCP.
 type cluster struct {
+	advanced func([]crdt.Pact) // of every node that is started
+
 	t     testing.TB
 	names []string
 	tune  func(*Config)
@@ -91,7 +93,7 @@ func prepareCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 	t.Helper()
 	c := &cluster{
 		t: t, tune: tune, dirs: map[string]string{}, addrs: map[string]string{},
-		nodes: map[string]*Replica{}, exits: map[string]error{},
+		nodes: map[string]*Replica{}, exits: map[string]error{}, advanced: func([]crdt.Pact) {},
 	}
 	root := t.TempDir()
 	for i := range size {
@@ -159,7 +161,7 @@ func (c *cluster) start(name string) error {
 	if c.tune != nil {
 		c.tune(&cfg)
 	}
-	r, err := Open(cfg, func([]crdt.Pact) {})
+	r, err := Open(cfg, c.advanced)
 	if err != nil {
 		return err
 	}

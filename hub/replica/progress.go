@@ -38,3 +38,10 @@ func (p *progress) stalled(now time.Time) time.Duration {
 	}
 	return now.Sub(p.since)
 }
+
+// idle reports whether every entry that was proposed is answered.
+func (p *progress) idle() bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.pending == 0
+}

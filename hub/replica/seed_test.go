@@ -50,6 +50,8 @@ func TestSeedCutShort(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := &cluster{
+		advanced: func([]crdt.Pact) {},
+
 		t: t, names: []string{"n1"}, dirs: map[string]string{"n1": dir}, addrs: map[string]string{},
 		nodes: map[string]*Replica{}, exits: map[string]error{},
 	}
