@@ -91,7 +91,7 @@ func everyField(t *testing.T, s *realtest.RedmineServer, c connectors.Connector)
 	fields := map[string]value.Value{
 		"parent": value.Text(parent), "description": value.Text("text"), "status": value.Text("Resolved"), "priority": value.Text("Urgent"),
 		"tracker": value.Text("Support"), "assigned_to": value.Text(s.Service.Email), "done_ratio": value.Int(40),
-		"due_date": value.Date(time.Date(2030, 2, 28, 0, 0, 0, 0, time.UTC)), "Region": value.Text("south"),
+		"due_date": value.Date(time.Date(time.Now().Year()+2, 2, 28, 0, 0, 0, 0, time.UTC)), "Region": value.Text("south"),
 		"Labels": connectors.SetOf([]string{"two words", "one"}),
 	}
 	if _, err := c.Write(t.Context(), connectors.Write{Kind: connectors.WriteUpdate, Key: made.Key, Fields: fields}); err != nil {
