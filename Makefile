@@ -1,6 +1,6 @@
 # Each noun is one thing to have. Tools are fetched at pinned versions (.ci/tool).
 .DEFAULT_GOAL := help
-.PHONY: help build run run-real smoke test lint generate sim crash crash-agent mutants bench peers verify
+.PHONY: help build run run-real smoke test lint generate sim crash crash-agent mutants delays bench peers verify
 
 # Seeds of make sim, rounds of make crash and make crash-agent, and the seed that
 # plans them.
@@ -14,6 +14,8 @@ AGENT_JSON = docs/performance-agent.json
 PEERS_JSON = docs/performance-peers.json
 # Mutants of make mutants: hub, agent or all.
 SCOPE ?= all
+# What make delays tests: arguments of go test.
+TESTS ?= ./hub ./hub/replica ./agent ./bench/company
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-11s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -53,6 +55,9 @@ crash-agent: ## ROUNDS rounds of faults while people work in a Redmine and a Req
 
 mutants: ## builds with one bug at a time, and the test that finds it; SCOPE=hub|agent|all
 	SCOPE=$(SCOPE) go test -count=1 -v -timeout 240m -run '^TestPlay$$' ./bench/mutants
+
+delays: ## ROUNDS runs of TESTS with goroutines held up at random: finds rare races
+	go run ./bench/delays -rounds $(ROUNDS) -- -p 4 $(TESTS)
 
 bench: ## merge and mapping ns/op; a hub against its ceiling; one agent
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding

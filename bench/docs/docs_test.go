@@ -34,6 +34,7 @@ var elsewhere = map[string]string{
 	"make crash":       "bench/crash: TestHub",
 	"make crash-agent": "bench/crash/agents: TestAgents",
 	"make sim":         "bench/sim",
+	"make delays":      "bench/delays: TestAHastyTestFailsAtItsOwnLine",
 	"make mutants":     "bench/mutants: TestPlay plays two of them",
 
 	"entente schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestScripts/schema",
