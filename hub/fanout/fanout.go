@@ -92,6 +92,9 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 	allowed func() error, send func(wire.Slice) error,
 ) error {
 	if err := allowed(); err != nil { // first: a refused name leaves no trace
+		if wire.ReasonOf(err) == wire.ReasonPactUnknown && cursor.Offset > 0 && !f.cfg.Newest() {
+			return behind(cursor) // somebody has served that pact
+		}
 		return err
 	}
 	f.subscribers.Add(1)
@@ -146,6 +149,11 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 	}
 }
 
+// behind sends a subscriber to another node.
+func behind(cursor crdt.Position) error {
+	return wire.Errorf(wire.ReasonHubBusy, "this node has not yet got as far as cursor %s", cursor)
+}
+
 // read reads once, or waits while this node is behind the cursor.
 func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (state.Slice, error) {
 	var patience <-chan time.Time
@@ -176,7 +184,7 @@ func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position)
 		select {
 		case <-grown:
 		case <-patience:
-			return slice, wire.Errorf(wire.ReasonHubBusy, "this node has not yet got as far as cursor %s", cursor)
+			return slice, behind(cursor)
 		case <-ctx.Done():
 			return slice, context.Cause(ctx)
 		}

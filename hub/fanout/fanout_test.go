@@ -208,3 +208,22 @@ func TestCursorAheadOfALeaderThatApplies(t *testing.T) {
 		t.Errorf("head %d, %v", s.Head, err)
 	}
 }
+
+// A node that replays its log does not deny a pact of which a subscriber has read.
+func TestPactThatANodeHasNotReached(t *testing.T) {
+	unknown := func() error { return wire.Errorf(wire.ReasonPactUnknown, "pact p") }
+	for _, c := range []struct {
+		offset crdt.Offset
+		newest bool
+		want   wire.Reason
+	}{
+		{3, false, wire.ReasonHubBusy},
+		{3, true, wire.ReasonPactUnknown},
+		{0, false, wire.ReasonPactUnknown},
+	} {
+		err := newFanout(&growing{}, c.newest).Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: c.offset}, unknown, nil)
+		if wire.ReasonOf(err) != c.want {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
