@@ -19,7 +19,9 @@ func (s *step) enter(v *view) error {
 		return err
 	}
 	if v.rec.Deleted {
-		return s.stranger(v, true)
+		if ours, err := s.sought(v); err != nil || !ours {
+			return errors.Join(err, s.stranger(v, true))
+		}
 	}
 	if apart, err := s.apart(v.system, v.rec.Key); err != nil || apart {
 		return err
@@ -51,6 +53,21 @@ func (s *step) enter(v *view) error {
 		return s.takeIn(v.system, v.rec, v.ahead)
 	}
 	return s.admit(v)
+}
+
+// sought reports whether a deleted record is what a forgotten create made, which no look-up
+// finds. Of a record that was ever tied here it may be an earlier copy instead.
+func (s *step) sought(v *view) (bool, error) {
+	id, _ := crdt.ParseRecordID(v.rec.Correlation) // anything else names no record
+	if !v.sys.Capabilities.Correlation || !v.rec.CreatedBy.Self || id.String() != v.rec.Correlation {
+		return false, nil
+	}
+	in, err := s.intent(v.system, id)
+	if err != nil || in == nil || !in.Forgotten || in.Key != "" {
+		return false, err
+	}
+	tie, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	return tie.IsZero(), err
 }
 
 // admit links an unlinked record that no open create of ours made, or lets it be born.

@@ -64,3 +64,18 @@ func TestLostStoreTakesBackWhatBecameInternal(t *testing.T) {
 	acme.says(a, comments, "for us")
 	globex.says(b, comments)
 }
+
+func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	globex.share("second")
+	acme.mutely()
+	w.must(acme.sys.Delete("2"))
+	acme.recovered()
+	acme.mutely()
+	acme.observe("2")
+	w.rest()
+	acme.wrote(connectors.WriteCreate, 1)
+	if code := acme.holdOn("2"); code != "record.deleted_here" {
+		t.Errorf("held as %q", code)
+	}
+}

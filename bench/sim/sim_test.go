@@ -119,10 +119,10 @@ func TestSeeds(t *testing.T) {
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 
-// In both, an agent goes back to an older disk between a create and the hub's hearing of it.
+// In each, an agent loses its disk, or gets an older one, between a create and the hub's hearing of it.
 func TestSeedsThatOnceFailed(t *testing.T) {
 	l := lab(t)
-	for _, seed := range []uint64{32807, 33373} {
+	for _, seed := range []uint64{4554, 32807, 33373} {
 		if r := l.Run(seed, sim.Options{}); r.Violation != nil {
 			t.Errorf("SEED=%d breaks %s", seed, r.Violation)
 		}
