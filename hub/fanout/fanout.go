@@ -91,10 +91,7 @@ func (f *Fanout) grown(pact crdt.Pact) <-chan struct{} {
 func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position,
 	allowed func() error, send func(wire.Slice) error,
 ) error {
-	if err := allowed(); err != nil { // first: a refused name leaves no trace
-		if wire.ReasonOf(err) == wire.ReasonPactUnknown && cursor.Offset > 0 && !f.cfg.Newest() {
-			return behind(cursor) // somebody has served that pact
-		}
+	if err := f.admit(cursor, allowed); err != nil { // first: a refused name leaves no trace
 		return err
 	}
 	f.subscribers.Add(1)
@@ -147,6 +144,17 @@ func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, curs
 		}
 		reader.wakes()
 	}
+}
+
+// admit asks allowed. A pact that somebody has served is denied by the newest state only.
+func (f *Fanout) admit(cursor crdt.Position, allowed func() error) error {
+	if err := allowed(); wire.ReasonOf(err) != wire.ReasonPactUnknown || cursor.Offset == 0 {
+		return err
+	}
+	if !f.cfg.Newest() {
+		return behind(cursor)
+	}
+	return allowed()
 }
 
 // behind sends a subscriber to another node.

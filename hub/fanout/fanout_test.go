@@ -227,3 +227,15 @@ func TestPactThatANodeHasNotReached(t *testing.T) {
 		}
 	}
 }
+
+// A pact is denied only by what a node holds once it is known to be the newest.
+func TestPactThatALeaderReachesMeanwhile(t *testing.T) {
+	f := newFanout(&growing{head: 3}, true)
+	refusal, served := error(wire.Errorf(wire.ReasonPactUnknown, "pact p")), errors.New("served")
+	f.cfg.Newest = func() bool { refusal = nil; return true }
+	err := f.Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: 2},
+		func() error { return refusal }, func(wire.Slice) error { return served })
+	if !errors.Is(err, served) {
+		t.Error(err)
+	}
+}
