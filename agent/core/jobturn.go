@@ -2,6 +2,7 @@ package core
 
 import (
 	"errors"
+	"time"
 
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
@@ -93,7 +94,7 @@ func (s *step) clear(system string) error {
 
 // gather puts more records on a job's list.
 func (s *step) gather(system string, j *Job) error {
-	if j.Whole || j.asked || j.WaitsMillis > s.now && j.Waits != waitsRate {
+	if j.Whole || j.asked || s.resting(j) && j.Waits != waitsRate {
 		return nil
 	}
 	if j.Kind == JobBackfill || j.Kind == JobRebind && !j.listed {
@@ -174,10 +175,23 @@ func (s *step) jobListed(e JobListed) error {
 // waitsRate is what a job waits for between two records.
 const waitsRate = "job.rate"
 
+// restMax bounds how long a job waits for its system at a time: quotas are daily at most.
+const restMax = 24 * time.Hour
+
+// resting reports whether a job has to wait. A wait that is longer than any of its kind
+// began by a clock that has stepped back since, and is over.
+func (s *step) resting(j *Job) bool {
+	longest := restMax
+	if j.Waits == waitsRate {
+		longest = time.Second
+	}
+	return j.WaitsMillis > s.now && j.WaitsMillis <= s.now+longest.Milliseconds()
+}
+
 // rest makes a job wait for its system.
 func (s *step) rest(j *Job, f *Fault) {
 	j.Waits = "system." + string(f.Class)
-	j.WaitsMillis = s.now + max(s.cfg.backoffMin(), f.RetryAfter).Milliseconds()
+	j.WaitsMillis = s.now + min(max(s.cfg.backoffMin(), f.RetryAfter), restMax).Milliseconds()
 	if f.Class != connectors.ClassThrottled {
 		j.RunMillis = j.WaitsMillis
 	}
@@ -187,7 +201,7 @@ func (s *step) rest(j *Job, f *Fault) {
 // when nothing is left.
 func (s *step) readOn(system string, j *Job) error {
 	for {
-		if j.WaitsMillis > s.now {
+		if s.resting(j) {
 			s.emit(Wake{AtMillis: j.WaitsMillis})
 			return nil
 		}

@@ -32,8 +32,8 @@ const systemVersion = 4
 // does not make one long transaction.
 const startedMax = 64
 
-// dueMax bounds how far ahead anything is put off. What lies beyond was put there
-// by a clock that has stepped back since, and is due.
+// dueMax bounds how far ahead anything is put off: a longer wait is made of several.
+// What lies beyond was put there by a clock that has stepped back since, and is due.
 const dueMax = 2 * time.Hour
 
 // item is one thing to look at: a local record to read, or a record of the
@@ -229,6 +229,7 @@ func (s *step) lookAt(system string, it item, dueMillis int64) error {
 
 // enlist is lookAt for an item that may be fresh: see work.
 func (s *step) enlist(system string, it item, dueMillis int64, fresh bool) error {
+	dueMillis = min(dueMillis, s.horizon())
 	k, ok, err := s.work(system, it)
 	switch {
 	case err != nil:
@@ -262,7 +263,7 @@ func (s *step) later(system string, it item, attempts uint64, wait time.Duration
 		had = &k
 	}
 	backoff := min(s.cfg.backoffMin()<<min(attempts, 20), s.cfg.backoffMax())
-	due := s.now + max(max(backoff, wait).Milliseconds(), 1)
+	due := min(s.now+max(max(backoff, wait).Milliseconds(), 1), s.horizon())
 	return s.putWork(system, it, had, &work{DueMillis: due, Attempts: attempts + 1})
 }
 
@@ -324,14 +325,28 @@ func (s *step) schedule(system string) error {
 	return nil
 }
 
+// horizon is the latest time to which anything is put off: see dueMax.
+func (s *step) horizon() int64 { return s.now + dueMax.Milliseconds() }
+
 // putOff reports whether the time of an item is yet to come.
-func (s *step) putOff(dueMillis int64) bool {
-	return dueMillis > s.now && dueMillis <= s.now+dueMax.Milliseconds()
+func (s *step) putOff(dueMillis int64) bool { return dueMillis > s.now && dueMillis <= s.horizon() }
+
+// next returns an item of tableDue or tableBacklog that is due, or else the one that
+// will be first. What lies beyond the horizon stands last, and those before it may be
+// waiting for it.
+func (s *step) next(table byte, system string) (it item, due int64, ok bool, err error) {
+	if it, due, ok, err = s.firstFrom(table, system, nil); err != nil || !ok || !s.putOff(due) {
+		return it, due, ok, err
+	}
+	beyond := pack.Key(table, system, pack.Ordered(uint64(s.horizon()+1)))
+	if stray, strayDue, found, err := s.firstFrom(table, system, beyond); err != nil || found {
+		return stray, strayDue, found, err
+	}
+	return it, due, true, nil
 }
 
-// next returns the first item of tableDue or tableBacklog.
-func (s *step) next(table byte, system string) (it item, due int64, ok bool, err error) {
-	err = s.tx.Scan(pack.Key(table, system), nil, func(key, _ []byte) error {
+func (s *step) firstFrom(table byte, system string, from []byte) (it item, due int64, ok bool, err error) {
+	err = s.tx.Scan(pack.Key(table, system), from, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err

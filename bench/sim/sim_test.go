@@ -119,10 +119,13 @@ func TestSeeds(t *testing.T) {
 		float64(steps.Load())/took/float64(runtime.GOMAXPROCS(0)), runtime.GOMAXPROCS(0))
 }
 
-// In each, an agent loses its disk, or gets an older one, between a create and the hub's hearing of it.
+// A seed belongs to the code that ran it; each of these has a test of its own in agent/core, too.
 func TestSeedsThatOnceFailed(t *testing.T) {
 	l := lab(t)
-	for _, seed := range []uint64{4554, 32807, 33373} {
+	for _, seed := range []uint64{
+		4554, 32807, 33373, // an agent loses its disk, or gets an older one, between a create and the hub's hearing of it
+		102110, // a create waits for a read that a wrong clock put off
+	} {
 		if r := l.Run(seed, sim.Options{}); r.Violation != nil {
 			t.Errorf("SEED=%d breaks %s", seed, r.Violation)
 		}

@@ -1,0 +1,71 @@
+package core_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+)
+
+// unanswered begins reads whose answers the test gives.
+func (s *site) unanswered(keys ...connectors.Key) {
+	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: keys})
+	s.tasks = nil
+}
+
+func (s *site) throttled(key connectors.Key, wait time.Duration) {
+	s.step(core.Missing{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
+}
+
+// What a clock put off that was years ahead is last in line, and due all the same.
+func TestWorkOfAWrongClockWaitsForNothing(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	other := acme.sys.Create("jane", fields("title", "other", "status", "new"), time.Time{})
+	w.rest()
+	acme.edit(a, "title", "early")
+	w.ahead = 10 * 365 * 24 * time.Hour.Milliseconds()
+	acme.unanswered(a, other)
+	acme.throttled(a, time.Second)
+	w.ahead = 0
+	acme.throttled(other, time.Hour)
+	for acme.work() || acme.publish() || globex.feed() || globex.work() {
+		continue
+	}
+	globex.shows(b, "title", "early")
+}
+
+// A wait of a day is not taken for the work of a wrong clock, which is due at once.
+func TestALongWaitIsAWait(t *testing.T) {
+	w, acme, _, a, _ := calm(t, nil)
+	acme.unanswered(a)
+	acme.throttled(a, 24*time.Hour)
+	w.now += time.Hour.Milliseconds()
+	if acme.step(core.Woken{NowMillis: acme.clock()}); len(acme.tasks) > 0 {
+		t.Error("the system is asked again within an hour")
+	}
+}
+
+func TestAJobOutlivesAWrongClock(t *testing.T) {
+	for name, ahead := range map[string]time.Duration{"job.rate": time.Hour, "system.throttled": 10 * 365 * 24 * time.Hour} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, _ := outsiders(t, 3)
+			if name != "job.rate" {
+				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
+			}
+			w.ahead = ahead.Milliseconds()
+			acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+			for acme.work() {
+				continue
+			}
+			if j := acme.job(); j.Waits != name {
+				t.Fatalf("job %+v", j)
+			}
+			w.ahead = 0
+			acme.sys.SetFaults()
+			w.rest()
+			acme.counts(core.JobCount{Entered: 3, Unchanged: 1})
+		})
+	}
+}
