@@ -192,6 +192,9 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 	wanted, ok := readable(v.pact, want)
 	local := false
 	policy := v.sys.OnMeet
+	if v.sh.Generation == 0 && wroteIt(v, f) {
+		policy = MeetPact // what a lost store wrote is no value of this side
+	}
 	if v.sys.Binding.Refers(f) {
 		policy = MeetLocal // nobody else knows it better
 	}

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -241,13 +240,15 @@ func TestOneElementIsHeldAlone(t *testing.T) {
 	}
 }
 
-// The store is lost; both systems went on meanwhile.
+// Two records are tied by hand; both systems went on while they were apart.
 func TestSetsMeet(t *testing.T) {
 	for policy, want := range map[core.MeetPolicy][]string{
 		"": {"both", "here", "there"}, core.MeetLocal: {"both", "here"}, core.MeetPact: {"both", "there"},
 	} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, nil)
+			id := acme.recordOf(a)
+			acme.tie(id, a, true)
 			globex.tag(b, "both", "there")
 			for globex.list(); globex.work() || globex.publish(); {
 			}
@@ -255,8 +256,8 @@ func TestSetsMeet(t *testing.T) {
 			sys := acme.cfg.Systems["desk"]
 			sys.OnMeet = policy
 			acme.cfg.Systems["desk"] = sys
-			acme.store = store.NewMemory()
-			acme.open()
+			w.rest()
+			acme.tie(id, a, false)
 			w.rest()
 			acme.tagged(a, want...)
 			globex.tagged(b, want...)

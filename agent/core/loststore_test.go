@@ -79,3 +79,25 @@ func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
 		t.Errorf("held as %q", code)
 	}
 }
+
+// A rebuilt link is no first meeting: the side that on_meet prefers takes no edit back.
+func TestLostStorePrefersNoSide(t *testing.T) {
+	for _, policy := range []core.MeetPolicy{core.MeetNewest, core.MeetLocal, core.MeetPact} {
+		t.Run(string(policy), func(t *testing.T) {
+			w, acme, globex, a, b := calm(t, nil)
+			acme.tag(a, "one", "two")
+			w.rest()
+			globex.configure(func(sys *core.System) { sys.OnMeet = policy })
+			acme.edit(a, "title", "newer")
+			acme.tag(a, "added there", "two")
+			acme.tell(a)
+			globex.tag(b, "added here", "one")
+			globex.recovered()
+			w.rest()
+			for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
+				s.shows(key, "title", "newer")
+				s.tagged(key, "added here", "added there")
+			}
+		})
+	}
+}

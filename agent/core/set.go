@@ -177,14 +177,18 @@ func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, 
 	of := u.elements[f].set
 	both := of.present && len(of.shown) > 0
 	local := !val.IsNull() && want.IsZero()
+	policy := v.sys.OnMeet
+	if v.sh.Generation == 0 && policy != MeetHold {
+		policy = MeetNewest // a lost store had met the set: what differs is an edit of either side
+	}
 	switch {
-	case both && v.sys.OnMeet == MeetHold:
+	case both && policy == MeetHold:
 		return s.holdOut(v, f, "meet.differs", "both sides had a set when they first met, and one lacks this element", false)
-	case both && v.sys.OnMeet == MeetLocal:
+	case both && policy == MeetLocal:
 		local = true
-	case both && v.sys.OnMeet == MeetPact && want.IsZero():
+	case both && policy == MeetPact && want.IsZero():
 		val = crdt.Absent() // said, so that it is taken out here
-	case !want.IsZero() && v.sys.OnMeet != MeetPact:
+	case !want.IsZero() && policy != MeetPact:
 		// Only the history proves that somebody put it in, or took it out, since.
 		last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 		at := last.At.Add(-v.ahead).UnixMilli() - s.self.AheadMillis
