@@ -122,3 +122,13 @@ func untied(r *crdt.Register) bool {
 	v, err := crdt.OpenPlain(r.Op.Value)
 	return !r.IsZero() && err == nil && v.IsNull()
 }
+
+// knownLeaver reports whether the link register r is of a record that left, and that a store
+// without its link knows when it returns: by its correlation key, or as one that was born here.
+func (s *step) knownLeaver(system string, r *crdt.Register) (bool, error) {
+	if !untied(r) {
+		return false, nil
+	}
+	life, err := s.desired(r.Op.Key.Sibling(crdt.FieldLife))
+	return s.cfg.Systems[system].Capabilities.Correlation || s.own(life.Op.Author), err
+}

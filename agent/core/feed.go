@@ -449,6 +449,9 @@ func (s *step) relink(system string, r *crdt.Register) error {
 	if err != nil || sh != nil || r.Op.Author == s.author() {
 		return err
 	}
+	if known, err := s.knownLeaver(system, r); err != nil || known {
+		return err
+	}
 	v, err := seal.Open(s.linkKey(), &r.Op)
 	if err != nil { // by a store that was lost, and its key with it: see bring and enter
 		return s.changeSystem(system, func(st *systemState) { st.Sealed = true })

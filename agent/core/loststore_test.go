@@ -101,3 +101,35 @@ func TestLostStorePrefersNoSide(t *testing.T) {
 		})
 	}
 }
+
+func TestLostStoreTakesNoLeaverForASealedLink(t *testing.T) {
+	for _, keys := range []bool{true, false} {
+		w, acme, globex, a, b := matched(t)
+		acme.configure(func(sys *core.System) { sys.Capabilities.Correlation = keys })
+		acme.label(a, false)
+		w.rest()
+		acme.recovered()
+		acme.label(acme.thing("", "second"), true)
+		w.rest()
+		acme.edit(a, "title", "back")
+		acme.label(a, true)
+		w.rest()
+		globex.wrote(connectors.WriteCreate, 1)
+		globex.shows(b, "title", "back")
+	}
+}
+
+// Nothing but its link told which record a copy without a key is.
+func TestLostStoreDoublesNoCopyThatHadLeft(t *testing.T) {
+	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.Correlation = false })
+	globex.bind(testBinding{enters: urgent})
+	acme.edit(a, "title", "second")
+	for _, priority := range []string{"high", "low"} {
+		globex.edit(b, "priority", priority)
+		w.rest()
+	}
+	globex.recovered()
+	globex.edit(b, "priority", "high")
+	w.rest()
+	w.still()
+}
