@@ -395,7 +395,7 @@ func (s *step) created(system string, in *intent, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	if err := s.passedBy(system, in.Record, ""); err != nil {
+	if err := errors.Join(s.passedBy(system, in.Record, ""), s.followLate(system, in.Record)); err != nil {
 		return err
 	}
 	return s.sayLink(system, sh.ID, key)

@@ -239,12 +239,16 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	if in != nil && in.busy() {
-		return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
-	}
 	of, err := s.shadow(system, leader)
 	if err != nil {
 		return err
+	}
+	create, err := s.intent(system, leader) // one, if the leader has no local record
+	if err != nil {
+		return err
+	}
+	if in != nil && in.busy() || of == nil && create != nil {
+		return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
 	}
 	key := sh.Key
 	if of != nil {
@@ -263,6 +267,16 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 		return err
 	}
 	return errors.Join(s.sayLink(system, leader, key), s.look(system, keyItem(key)))
+}
+
+// followLate has a record that was just linked follow its leader, if it has one: its create
+// may have been open when the merge came.
+func (s *step) followLate(system string, id crdt.RecordID) error {
+	leader, _, err := s.leads(s.pactOf(system), id)
+	if err != nil || leader.IsZero() {
+		return err
+	}
+	return s.look(system, recordItem(id))
 }
 
 // revisit looks at a linked record again: it is read, unless its merge waited for a write.

@@ -157,3 +157,35 @@ func TestEditOfAMergedRecordIsCarriedOver(t *testing.T) {
 	w.rest()
 	acme.shows(lead, "title", "late")
 }
+
+func TestMergeMeetsACreate(t *testing.T) {
+	for name, leads := range map[string]bool{"of the leader": true, "of the follower": false} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, _, b := calm(t, nil)
+			w.joinable()
+			one, two := crdt.RecordID{}, globex.recordOf(b)
+			for one.IsZero() || leads != (two.String() < one.String()) {
+				w.rest()
+				key := globex.thing("", "another")
+				globex.tell(key)
+				one, two = two, globex.recordOf(key)
+			}
+			for !acme.flying() && acme.feed() {
+				continue
+			}
+			globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two})
+			for globex.publish() || acme.feed() {
+				continue
+			}
+			w.rest()
+			keys := acme.sys.Keys()
+			follows := keys[len(keys)-1]
+			if leads {
+				follows = keys[len(keys)-2]
+			}
+			if code, id := acme.holdOn(follows), acme.recordOf(follows); code != "record.merged" || !id.IsZero() {
+				t.Errorf("the follower's record is tied to %s, and held as %q", id, code)
+			}
+		})
+	}
+}
