@@ -285,7 +285,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		return s.relink(system, r)
 	}
 	if key.Field == crdt.FieldSame {
-		return s.joined(p, key.Record)
+		return s.joined(p, key.Record, changed)
 	}
 	if leader, _, err := s.leads(p, key.Record); err != nil {
 		return err

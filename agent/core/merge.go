@@ -110,7 +110,7 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 	if !e.Apart {
 		err = s.carry(p, follower, leader, true)
 	}
-	return r, false, errors.Join(err, s.joined(p, follower))
+	return r, false, errors.Join(err, s.joined(p, follower, true))
 }
 
 // joinable says why two records cannot be joined or told apart now; zero if they can.
@@ -151,10 +151,11 @@ func (s *step) leads(p *pact.Pact, id crdt.RecordID) (leader crdt.RecordID, ever
 	return leader, true, nil
 }
 
-// joined acts on what a record says of whom it follows.
-func (s *step) joined(p *pact.Pact, follower crdt.RecordID) error {
+// joined acts on what a record says of whom it follows. An undo is carried out only while it
+// is news: a person may have told the record apart since.
+func (s *step) joined(p *pact.Pact, follower crdt.RecordID, news bool) error {
 	leader, ever, err := s.leads(p, follower)
-	if err != nil || !ever {
+	if err != nil || !ever || leader.IsZero() && !news {
 		return err
 	}
 	if leader.IsZero() {

@@ -189,3 +189,17 @@ func TestMergeMeetsACreate(t *testing.T) {
 		})
 	}
 }
+
+func TestUndoneMergeThatIsReadAgainTiesNothing(t *testing.T) {
+	w, acme, _, keys, join := doubled(t)
+	for _, apart := range []bool{false, true} {
+		join(apart)
+		w.rest()
+	}
+	acme.tie(acme.recordOf(keys[1]), keys[1], true)
+	w.rest()
+	acme.step(core.Reread{NowMillis: w.now, Pact: "ops"})
+	if w.rest(); !acme.recordOf(keys[1]).IsZero() {
+		t.Error("tied again")
+	}
+}
