@@ -99,6 +99,11 @@ func (s *step) admit(v *view) error {
 		return err
 	}
 	if !known && !life.IsZero() && (in || !untied(&tied)) {
+		if other, err := s.tiedToAnother(v.system, id); err != nil {
+			return err
+		} else if other { // the link register keeps only the newest word of a person
+			return s.setApart(v.system, id, v.rec.Key)
+		}
 		return s.rejoin(v, id)
 	}
 	if waits, err := unripe(v.sys.Binding.Fields()); waits {

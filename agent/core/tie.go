@@ -130,6 +130,16 @@ func (s *step) apart(system string, key connectors.Key) (bool, error) {
 	return ok, err
 }
 
+// tiedToAnother reports whether a record has a local one that is not known to be gone.
+func (s *step) tiedToAnother(system string, id crdt.RecordID) (bool, error) {
+	sh, err := s.shadow(system, id)
+	if err != nil || sh == nil {
+		return false, err
+	}
+	gone, err := s.vanished(system, sh)
+	return !gone, err
+}
+
 // tieOf is what the link register of a record says.
 type tieOf uint8
 

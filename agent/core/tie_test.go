@@ -203,3 +203,16 @@ func TestUndoneMergeThatIsReadAgainTiesNothing(t *testing.T) {
 		t.Error("tied again")
 	}
 }
+
+func TestLostStoreKeepsATieToAnotherRecord(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	id, other := acme.recordOf(a), acme.thing("", "the right one")
+	acme.tie(id, a, true)
+	acme.tie(id, other, false)
+	w.rest()
+	acme.recovered()
+	acme.edit(a, "title", "the wrong one")
+	w.rest()
+	globex.shows(b, "title", "the right one")
+	w.still()
+}
