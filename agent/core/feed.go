@@ -446,8 +446,11 @@ func (s *step) lifeMatters(system string, r *crdt.Register) (bool, error) {
 // relink rebuilds a link that this store does not have from its own register.
 func (s *step) relink(system string, r *crdt.Register) error {
 	sh, err := s.shadow(system, r.Op.Key.Record)
-	if err != nil || sh != nil || r.Op.Author == s.author() {
+	if err != nil || r.Op.Author == s.author() {
 		return err
+	}
+	if sh != nil {
+		return s.partedBefore(system, sh)
 	}
 	if known, err := s.knownLeaver(system, r); err != nil || known {
 		return err

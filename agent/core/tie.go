@@ -108,6 +108,25 @@ func (s *step) part(e Tied, sh *shadow.Record) (r Refusal, already bool, err err
 	return r, false, errors.Join(s.unlink(e.System, sh), s.sayApart(e.System, e.Record, key))
 }
 
+// partedBefore ends a link that a person ended in a time which this store forgot.
+func (s *step) partedBefore(system string, sh *shadow.Record) error {
+	p := s.pactOf(system)
+	if p == nil {
+		return nil
+	}
+	if key, ok, err := s.apartFrom(p, system, sh.ID); err != nil || !ok || key != sh.Key {
+		return err
+	}
+	in, err := s.intent(system, sh.ID)
+	if err != nil || in != nil && in.busy() { // an old store writes nothing before it has read the feed
+		return err
+	}
+	if in != nil {
+		err = s.settled(system, in)
+	}
+	return errors.Join(err, s.unlink(system, sh), s.setApart(system, sh.ID, sh.Key))
+}
+
 // sayApart tells the pact, sealed, that a record is not that local one, and keeps
 // both from meeting again by themselves.
 func (s *step) sayApart(system string, id crdt.RecordID, key connectors.Key) error {

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -214,5 +215,18 @@ func TestLostStoreKeepsATieToAnotherRecord(t *testing.T) {
 	acme.edit(a, "title", "the wrong one")
 	w.rest()
 	globex.shows(b, "title", "the right one")
+	w.still()
+}
+
+func TestOldStoreLearnsOfAnUnlink(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	backup := acme.store.(*store.Memory).Clone()
+	acme.tie(acme.recordOf(a), a, true)
+	w.rest()
+	acme.edit(a, "title", "ours alone")
+	acme.store = backup
+	acme.open()
+	w.rest()
+	globex.shows(b, "title", "printer")
 	w.still()
 }
