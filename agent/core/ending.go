@@ -163,6 +163,7 @@ func (s *step) carryOut(v *view, life *crdt.Register) error {
 	if err != nil {
 		return err
 	}
+	said = said || s.showsNote(v, life)
 	if !said {
 		if stopped, err := s.braked(BrakeDeleteIn, Hold{
 			System: v.system, Record: v.sh.ID, Key: v.sh.Key, Version: life.Op.ID(),
@@ -194,6 +195,21 @@ func (s *step) carryOut(v *view, life *crdt.Register) error {
 		w.IfRevision = v.rec.Revision
 	}
 	return s.open(v.system, in, w)
+}
+
+// isNote reports whether an entry is our comment on a delete, which is for nobody else.
+func (v *view) isNote(log connectors.Log, c *connectors.Entry) bool {
+	note := connectors.EntryDraft{Body: v.sys.OnDelete.Comment}
+	return note.Body != "" && log == connectors.LogComments && c.Author.Self && v.shows(log, c, &note)
+}
+
+// showsNote reports whether a record has our comment on this delete, of which a store that
+// was lost or set back has no tie.
+func (s *step) showsNote(v *view, life *crdt.Register) bool {
+	return s.self.Generation > 1 && slices.ContainsFunc(v.rec.Comments, func(c connectors.Entry) bool {
+		at := c.At.Add(orphanApartMax-v.ahead).UnixMilli() - s.self.AheadMillis
+		return v.isNote(connectors.LogComments, &c) && at >= life.Op.Stamp.Millis()
+	})
 }
 
 // ends reports whether a write carries out that a record was deleted elsewhere.

@@ -81,7 +81,7 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		if in != nil && in.Kind == connectors.WriteAppend && in.Log == l.rule.Log() && v.appended(in, c) {
 			return nil // it may be that write's, which its answer tells
 		}
-		if matched, err := s.matchOwn(v, l, c); err != nil || matched {
+		if matched, err := s.matchOwn(v, l, c); err != nil || matched || v.isNote(l.rule.Log(), c) {
 			return err
 		}
 	}

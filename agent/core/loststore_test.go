@@ -133,3 +133,18 @@ func TestLostStoreDoublesNoCopyThatHadLeft(t *testing.T) {
 	w.rest()
 	w.still()
 }
+
+func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
+	for _, internal := range []bool{true, false} {
+		w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.InternalComments = internal })
+		grant(w, core.Ending{Comment: "gone", Set: fields("status", "done")}, "acme")
+		w.must(acme.sys.Delete(a))
+		w.rest()
+		globex.recovered()
+		w.rest()
+		globex.says(b, comments, "gone")
+		if len(globex.holds()) > 0 {
+			t.Errorf("internal comments %v: holds %+v", internal, globex.holds())
+		}
+	}
+}
