@@ -127,7 +127,7 @@ func (s *step) greeted(e Greeted) error {
 		}
 		renewed = f.Epoch != 0
 		if f = afresh(&f, &e); !renewed && s.self.Generation > 1 {
-			f.Doubt = e.Head // a lost store may have created records before the hub heard of it
+			f.Doubt = max(e.Head, 1) // a lost store may have created records before the hub heard of it
 		}
 	case forgot:
 		// Read the feed from its beginning: nothing may be captured on a memory that

@@ -148,3 +148,29 @@ func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
 		}
 	}
 }
+
+func TestLostStoreStaysInDoubtAtARestoredHub(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	globex.share("second")
+	acme.mutely()
+	acme.recovered()
+	w.restoreHub(w.hub.clone())
+	acme.mutely()
+	w.rest()
+	acme.wrote(connectors.WriteCreate, 1)
+}
+
+func TestLostStoreIsInDoubtAtAnEmptyHub(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	globex.share("second")
+	globex.mutely()
+	acme.mutely()
+	epoch := w.hub.epoch
+	w.hub = newHub()
+	w.hub.epoch = epoch + 1
+	acme.recovered()
+	globex.greet()
+	acme.mutely()
+	w.rest()
+	acme.wrote(connectors.WriteCreate, 1)
+}

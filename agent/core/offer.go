@@ -99,6 +99,7 @@ func afresh(f *inbox.Feed, e *Greeted) inbox.Feed {
 	}
 	return inbox.Feed{
 		Epoch: e.Epoch, Known: f.Known, RestartMillis: f.RestartMillis, Held: held[max(0, len(held)-inbox.HeldMax):],
+		Doubt: min(f.Doubt, 1), // it goes on, of what older epochs had
 		Offer: inbox.Offer{Open: f.Epoch != 0, Head: e.Head, Older: f.Lineage},
 	}
 }

@@ -35,7 +35,8 @@ type Feed struct {
 	// store did not, and that was dealt with.
 	Known uint64
 	// Doubt is the head of the feed when this store turned out to be an older copy
-	// of itself: what the feed had by then may exist in a system already.
+	// of itself: what the feed had by then may exist in a system already. So may what
+	// older epochs had, unless it is 0, which is no doubt.
 	Doubt crdt.Offset
 	// Whole is the newest head of this epoch that the feed was read to: everything
 	// up to there is held. Before that, what replaced a version may lie ahead.
