@@ -131,6 +131,7 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 			return false, err
 		}
 	}
+	var untied []*entry
 	for i := range l.loose {
 		e, means := &l.loose[i], ""
 		tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
@@ -144,9 +145,13 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 			means = digest(e.content)
 		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone: // changed or taken back since
 		default:
+			untied = append(untied, e)
 			continue
 		}
 		return true, s.tie(v, l, c, e.child, means)
+	}
+	if e := s.enclosed(l, c, untied); e != nil {
+		return true, s.tie(v, l, c, e.child, digest(e.content))
 	}
 	return false, nil
 }

@@ -114,12 +114,13 @@ func lastEntry(shown []connectors.Entry) string {
 }
 
 // appended reports whether c may be what a write of ours left in the log: by our
-// account, newer than what was shown before it, and of equal content.
+// account, newer than what was shown before it, and of equal content or with that inside.
 func (v *view) appended(in *intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
 		return true
 	}
-	return c.Author.Self && newer(v.rec.Log(in.Log), in.Mark, c.Key) && v.shows(in.Log, c, &in.Entry)
+	return c.Author.Self && newer(v.rec.Log(in.Log), in.Mark, c.Key) &&
+		(v.shows(in.Log, c, &in.Entry) || encloses(in.Log, c, &in.Entry))
 }
 
 // newer reports whether an entry stands behind mark; if mark is gone, every entry

@@ -1,0 +1,40 @@
+package core
+
+import (
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Some systems put a header or a footer on every comment. Where comments carry no key
+// either, a copy is known only by the words inside it.
+
+// keyless reports whether c is a comment of our account that does not say whose copy it is.
+func keyless(log connectors.Log, c *connectors.Entry) bool {
+	return log == connectors.LogComments && c.Author.Self && c.Correlation == ""
+}
+
+// wordsOf is what a comment says, whatever a system makes of its case, space and markup.
+func wordsOf(body string) string { return spelling(value.Text(body)).AsText() }
+
+// encloses reports whether c may be a copy of d with more around it.
+func encloses(log connectors.Log, c *connectors.Entry, d *connectors.EntryDraft) bool {
+	words := wordsOf(d.Body)
+	return keyless(log, c) && words != "" && strings.Contains(wordsOf(c.Body), words)
+}
+
+// enclosed returns the entry of another site whose words are the most of c, among those that
+// a lost store may have copied; nil if c has none of them inside.
+func (s *step) enclosed(l *logView, c *connectors.Entry, untied []*entry) (most *entry) {
+	if s.self.Generation == 1 || !keyless(l.rule.Log(), c) {
+		return nil
+	}
+	around, longest := wordsOf(c.Body), 0
+	for _, e := range untied {
+		if words := wordsOf(draftOf(l.rule, e).Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(around, words) {
+			most, longest = e, len(words)
+		}
+	}
+	return most
+}

@@ -1,0 +1,49 @@
+package core_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+)
+
+const footer = "\n-- sent by mail"
+
+// signing is a connector of a system that signs every comment and keeps no key with it.
+type signing struct{ connectors.Connector }
+
+func (c signing) Write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	if w.Kind == connectors.WriteAppend || w.Kind == connectors.WriteAmend {
+		w.Entry.Body, w.Correlation = w.Entry.Body+footer, ""
+	}
+	return c.Connector.Write(ctx, w)
+}
+
+func TestASignedCommentInDoubtIsThereOnce(t *testing.T) {
+	for _, fault := range []memory.Fault{{Kind: memory.FailAfter}, {Kind: memory.FailBefore, Class: connectors.ClassUnknown}} {
+		t.Run(fmt.Sprint(fault.Kind), func(t *testing.T) {
+			_, acme, globex, a, b := calm(t, nil)
+			globex.conn = signing{globex.conn}
+			acme.comment(a, "yes", false)
+			fault.Calls, fault.Times = []memory.Call{memory.CallAppend}, 1
+			globex.sys.SetFaults(fault)
+			acme.comment(a, "yes", false)
+			acme.says(a, comments, "yes", "yes")
+			globex.says(b, comments, "yes"+footer, "yes"+footer)
+		})
+	}
+}
+
+func TestSignedCommentsOutliveTheStore(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	globex.conn = signing{globex.conn}
+	for _, body := range []string{"no", "no way", "no"} {
+		acme.comment(a, body, false)
+	}
+	globex.recovered()
+	w.rest()
+	acme.says(a, comments, "no", "no way", "no")
+	globex.says(b, comments, "no"+footer, "no way"+footer, "no"+footer)
+}
