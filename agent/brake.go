@@ -45,7 +45,7 @@ var brakeSays = map[core.BrakeKind]brakeWords{
 		"given up: what the pact has is written over them here",
 	},
 	core.BrakeOscillation: {
-		"fields whose system answers each write with another value", "written again", "left as they are until a newer version comes",
+		"fields whose system answers each write with another value", "they travel again", "left as they are until a newer version comes",
 	},
 }
 

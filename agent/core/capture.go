@@ -99,6 +99,9 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 	if val, problem = richer(v, f, sh, shown, val, &want); problem != nil {
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
 	}
+	if held, err := s.rallies(v, f, shown, val, when); err != nil || held {
+		return err
+	}
 	if stopped, err := s.braked(BrakeChangeOut, Hold{
 		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Outgoing: true,
 		Message: "more fields were changed here within an hour than the brake lets travel",

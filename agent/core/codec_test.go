@@ -101,6 +101,14 @@ func codecs() []codec {
 		{"queued-2", encodeQueued(queued{issued: true}), queuedAgain},
 		{"queued-3", encodeQueued(queued{failures: 1, failedMillis: 2}), queuedAgain},
 		{"sweep-2", encodeSweep(sweep{Listing: true, Cursor: []byte("c"), Unlinked: []connectors.Key{"a", "b"}}), sweepAgain},
+		{
+			"flips", encodeFlips(flips{SinceMillis: 1, Count: 2}),
+			func(b []byte) ([]byte, error) { v, err := decodeFlips(b); return encodeFlips(v), err },
+		},
+		{
+			"rally", encodeRally(rally{Count: 1, Answered: 2, Letters: 3, Round: 4, Frozen: "f"}),
+			func(b []byte) ([]byte, error) { v, err := decodeRally(b); return encodeRally(v), err },
+		},
 	}...)
 }
 

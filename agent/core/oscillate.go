@@ -72,7 +72,7 @@ func (s *step) oscillates(v *view, f crdt.Field, w intentField) (bool, error) {
 	})
 }
 
-// thaw forgets the answers that froze a field, so that it is written again.
+// thaw forgets the answers that froze a field, so that it travels again.
 func (s *step) thaw(system string, record crdt.RecordID, f crdt.Field, key connectors.Key) error {
-	return errors.Join(s.tx.Delete(flipKey(system, record, f)), s.lookAt(system, keyItem(key), s.now))
+	return errors.Join(s.tx.Delete(flipKey(system, record, f)), s.tx.Delete(rallyKey(system, record, f)), s.lookAt(system, keyItem(key), s.now))
 }

@@ -1,0 +1,106 @@
+package core_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// rally lets each system answer every write of a field, a while after it was read back,
+// and returns how many rounds that went on.
+func rally(w *world, field string, while time.Duration, rounds int, answer func(side int, shown string) string) int {
+	seen := map[*site]int{}
+	for round := range rounds {
+		answered := false
+		for _, side := range []int{1, 0} {
+			w.rest()
+			s := w.sites[side]
+			if n := s.sys.Counts().Kinds[connectors.WriteUpdate]; n > seen[s] {
+				key := s.sys.Keys()[0]
+				rec, _ := s.sys.Get(key)
+				w.now += while.Milliseconds()
+				s.edit(key, field, answer(side, rec.Fields[field].AsText()))
+				seen[s], answered = n, true
+			}
+		}
+		if !answered {
+			return round
+		}
+	}
+	return rounds
+}
+
+func TestRallies(t *testing.T) {
+	const endless = 15
+	count := 0
+	anything := func(int, string) string { count++; return fmt.Sprint("thought ", count*count) }
+	status := func(side int, _ string) string { return []string{"open", "done"}[side] }
+	for name, c := range map[string]struct {
+		field  string
+		while  time.Duration
+		answer func(side int, shown string) string
+		rounds int
+	}{
+		"each adds its footer": {"description", 0, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
+		"each adds its prefix": {"description", 0, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
+		"each has its case": {"description", 0, func(side int, s string) string {
+			return []string{strings.ToLower(s), strings.ToUpper(s)}[side]
+		}, 3},
+		"each has its status":    {"status", 0, status, 10},
+		"each says something":    {"description", 0, anything, 10},
+		"people take their time": {"status", 2 * time.Minute, status, endless},
+	} {
+		for _, history := range []bool{false, true} {
+			t.Run(fmt.Sprint(name, ", history ", history), func(t *testing.T) {
+				w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = history })
+				acme.edit(a, c.field, "open")
+				if got := rally(w, c.field, c.while, endless, c.answer); got != c.rounds {
+					t.Fatalf("%d rounds, want %d", got, c.rounds)
+				}
+				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
+					t.Errorf("held: %+v", h)
+				}
+				acme.edit(a, "title", "fire")
+				w.rest()
+				globex.shows(b, "title", "fire")
+			})
+		}
+	}
+}
+
+// No time thaws a frozen answer, and it is not lost: a person decides.
+func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
+	for _, word := range []string{"release", "skip", "edit"} {
+		t.Run(word, func(t *testing.T) {
+			w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
+			acme.edit(a, "description", "x")
+			rally(w, "description", 0, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
+			w.now += 24 * time.Hour.Milliseconds()
+			globex.edit(b, "title", "a day later")
+			globex.open()
+			w.rest()
+			acme.shows(a, "description", "xgaga")
+			h, want := globex.holds()["description"], ""
+			switch word {
+			case "release":
+				want = "xgagag"
+				globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+			case "skip":
+				want = "xgaga"
+				globex.told(core.BrakeOscillation, true)
+			case "edit":
+				want = "by hand"
+				globex.edit(b, "description", want)
+			}
+			w.rest()
+			acme.shows(a, "description", want)
+			if held := globex.holds(); len(held) > 0 {
+				t.Errorf("held: %v", held)
+			}
+		})
+	}
+}
