@@ -301,3 +301,39 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 		}
 	}
 }
+
+// ackAll says of every hold that it is known.
+func (s *site) ackAll() {
+	var all []core.Hold
+	s.view(func(tx store.Tx) (err error) { all, err = core.Holds(tx, ""); return err })
+	for _, h := range all {
+		s.ask(core.Handled{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+	}
+}
+
+// To know of a hold decides nothing: it still waits for a word on its brake, and what
+// was discarded stays so.
+func TestAckIsNoWordOnABrake(t *testing.T) {
+	for _, discard := range []bool{false, true} {
+		w, acme, globex, _ := many(t, 1, nil)
+		acme.limit(core.BrakeCreateOut, 1)
+		for i := range 5 {
+			acme.sys.Create("jane", fields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
+		}
+		w.rest()
+		acme.ackAll()
+		if b := acme.braked(core.BrakeCreateOut); b.Waiting != 5 || b.Left != 0 {
+			t.Errorf("known: %+v", b)
+		}
+		if done := acme.told(core.BrakeCreateOut, discard); done != 5 {
+			t.Fatalf("discard %v: of %d", discard, done)
+		}
+		w.rest()
+		acme.ackAll()
+		acme.told(core.BrakeCreateOut, false)
+		w.rest()
+		if got, want := len(globex.sys.Keys()), map[bool]int{false: 7, true: 2}[discard]; got != want {
+			t.Errorf("discard %v: globex has %d tickets, want %d", discard, got, want)
+		}
+	}
+}

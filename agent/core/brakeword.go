@@ -17,8 +17,8 @@ type Brake struct {
 	System  string
 	Kind    BrakeKind
 	Engaged bool // what comes now is held, too
-	// SinceMillis is when it engaged; Waiting counts what it holds and nobody said a
-	// word on, Left what a person discarded that stays held.
+	// SinceMillis is when it engaged; Waiting counts what it holds, known or
+	// not, Left what a person discarded that stays held.
 	SinceMillis   int64
 	Waiting, Left int
 	Example       Hold // the oldest; zero if nothing waits
@@ -47,7 +47,7 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 				if b.Waiting+b.Left == 0 || c.OldestMillis < b.Example.SinceMillis {
 					b.Example = c.Example
 				}
-				b.Waiting, b.Left = b.Waiting+c.Holds-c.Handled-c.Quiet, b.Left+c.Handled+c.Quiet
+				b.Waiting, b.Left = b.Waiting+c.Holds-c.Skipped-c.Quiet, b.Left+c.Skipped+c.Quiet
 			}
 			if !st.Engaged {
 				b.SinceMillis = b.Example.SinceMillis
@@ -70,7 +70,7 @@ func Stops(tx store.Tx, system string, kind BrakeKind) (bool, error) {
 	return n > 0, err
 }
 
-// Braked is what one brake holds, and nobody said a word on.
+// Braked is what one brake holds, and nobody discarded.
 type Braked struct {
 	Digest string // names exactly these, with their versions
 	Count  int
@@ -84,7 +84,7 @@ func BrakedBy(tx store.Tx, system string, kind BrakeKind, sample int) (out Brake
 		if h.Code != kind.Code() {
 			return nil
 		}
-		if _, said, err := WordOn(tx, &h); err != nil || said {
+		if gone, err := skipped(tx, &h); err != nil || gone {
 			return err
 		}
 		if out.Count++; out.Count <= sample {
@@ -139,9 +139,9 @@ func (s *step) brakeTold(e BrakeTold) error {
 	answer := BrakeAnswer{}
 	for i := range holds {
 		h := &holds[i]
-		if _, said, err := WordOn(s.tx, h); err != nil {
+		if gone, err := skipped(s.tx, h); err != nil {
 			return err
-		} else if said {
+		} else if gone {
 			continue
 		}
 		answer.Done++

@@ -40,6 +40,12 @@ func WordOn(tx store.Tx, h *Hold) (w Word, ok bool, err error) {
 	return w, err == nil && w.about(h), err
 }
 
+// skipped reports whether a person gave up what a hold stops.
+func skipped(tx store.Tx, h *Hold) (bool, error) {
+	w, ok, err := WordOn(tx, h)
+	return ok && w.Skip, err
+}
+
 func wordKey(system string, record crdt.RecordID, field crdt.Field) []byte {
 	return pack.Key(tableWord, system, string(record[:]), string(field))
 }
@@ -90,6 +96,12 @@ func (s *step) handled(e Handled) error {
 		return err
 	case !ok:
 		s.emit(Answer{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
+		return nil
+	}
+	if gone, err := skipped(s.tx, &h); err != nil {
+		return err
+	} else if gone && !e.Skip { // to know of it takes no decision back
+		s.emit(Answer{Already: true})
 		return nil
 	}
 	if _, braked := kindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedThere {
@@ -226,6 +238,7 @@ type Cause struct {
 	Outgoing bool
 	Holds    int // fields, records or comments that wait
 	Handled  int // of these, known or skipped by a person
+	Skipped  int // of the handled, skipped
 	Quiet    int // of these, by the binding's own rule: nobody is asked
 	// OldestMillis is since when the first of them waits; Example is that one.
 	OldestMillis int64
@@ -244,7 +257,7 @@ func Causes(tx store.Tx) ([]Cause, error) {
 	at := map[group]int{}
 	var out []Cause
 	err := EachHold(tx, "", nil, func(h Hold) error {
-		_, handled, err := WordOn(tx, &h)
+		word, handled, err := WordOn(tx, &h)
 		if err != nil {
 			return err
 		}
@@ -264,6 +277,9 @@ func Causes(tx store.Tx) ([]Cause, error) {
 			c.Quiet++
 		} else if handled {
 			c.Handled++
+			if word.Skip {
+				c.Skipped++
+			}
 		}
 		return nil
 	})
