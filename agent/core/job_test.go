@@ -381,3 +381,19 @@ func (w *world) jobSome() {
 		})
 	}
 }
+
+// A job that is cancelled while its system is paused is not in the way of the next.
+func TestCancelledJobOfAPausedSystemMakesRoom(t *testing.T) {
+	w, acme, _ := outsiders(t, 5)
+	acme.start(core.JobBackfill, nil)
+	w.rest()
+	acme.start(core.JobResync, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.pause(0)
+	acme.ask(core.JobTold{NowMillis: acme.clock(), System: "desk", State: core.JobCancelled})
+	acme.start(core.JobBackfill, nil)
+	acme.resume()
+	w.rest()
+	if j := acme.job(); j.Kind != core.JobBackfill || j.State != core.JobDone {
+		t.Errorf("%+v", j)
+	}
+}

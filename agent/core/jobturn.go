@@ -72,6 +72,16 @@ func (s *step) jobGoesOn(system string) error {
 	return s.keepJob(system, &j)
 }
 
+// clearCancelled is all that a job does in a paused system: the next one need not wait
+// for the end of the pause to be started.
+func (s *step) clearCancelled(system string) error {
+	j, _, err := JobOf(s.tx, system)
+	if err != nil || j.State != JobCancelled {
+		return err
+	}
+	return s.clear(system)
+}
+
 // clear takes off the list what a cancelled job did not ask for.
 func (s *step) clear(system string) error {
 	var keys [][]byte

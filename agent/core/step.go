@@ -93,12 +93,15 @@ func (s *step) run(ev Event) error {
 		return errors.Join(s.flush(), s.keepJournal())
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		if paused, err := s.paused(name); err != nil {
-			return err
-		} else if paused {
-			continue
+		paused, err := s.paused(name)
+		switch {
+		case err != nil:
+		case paused:
+			err = s.clearCancelled(name)
+		default:
+			err = errors.Join(s.schedule(name), s.scheduleFiles(name))
 		}
-		if err := errors.Join(s.schedule(name), s.scheduleFiles(name)); err != nil {
+		if err != nil {
 			return err
 		}
 	}
