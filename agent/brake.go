@@ -84,17 +84,23 @@ func (a *Agent) brake(b *core.Brake) admin.Brake {
 
 // PlanBrake implements admin.Agent.
 func (a *Agent) PlanBrake(n admin.BrakeNamed) (admin.BrakePlan, error) {
+	plan, _, err := a.planBrake(n)
+	return plan, err
+}
+
+// planBrake also returns since when the newest thing of the plan waits.
+func (a *Agent) planBrake(n admin.BrakeNamed) (out admin.BrakePlan, newestMillis int64, err error) {
 	b, err := a.brakeNamed(n)
 	if err != nil {
-		return admin.BrakePlan{}, err
+		return out, 0, err
 	}
-	out := admin.BrakePlan{Brake: a.brake(&b), First: []admin.Hold{}}
+	out = admin.BrakePlan{Brake: a.brake(&b), First: []admin.Hold{}}
 	err = a.store.View(func(tx store.Tx) error {
 		braked, err := core.BrakedBy(tx, n.System, b.Kind, brakeSample)
 		if err != nil {
 			return err
 		}
-		out.Plan, out.Waiting = braked.Digest, braked.Count
+		out.Plan, out.Waiting, newestMillis = braked.Digest, braked.Count, braked.NewestMillis
 		for i := range braked.First {
 			one, err := a.hold(tx, &braked.First[i])
 			if err != nil {
@@ -106,7 +112,7 @@ func (a *Agent) PlanBrake(n admin.BrakeNamed) (admin.BrakePlan, error) {
 	})
 	says := brakeSays[b.Kind]
 	out.Release, out.Discard = says.release, says.discard
-	return out, err
+	return out, newestMillis, err
 }
 
 func (a *Agent) brakeNamed(n admin.BrakeNamed) (core.Brake, error) {
@@ -129,7 +135,7 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 	if v.Verb != "release" && v.Verb != "discard" {
 		return done, fmt.Errorf("%w: no verb %q (known: release, discard)", admin.ErrInvalid, v.Verb)
 	}
-	plan, err := a.PlanBrake(v.BrakeNamed)
+	plan, newestMillis, err := a.planBrake(v.BrakeNamed)
 	if err != nil {
 		return done, err
 	}
@@ -142,6 +148,9 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 	}
 	e := core.BrakeTold{
 		System: v.System, Kind: core.BrakeKind(v.Kind), Discard: v.Verb == "discard", By: v.By, Reason: v.Reason,
+	}
+	if v.Plan != "" {
+		e.BeforeMillis = newestMillis + 1
 	}
 	for {
 		answer, err := a.tellBrake(e)

@@ -337,3 +337,28 @@ func TestAckIsNoWordOnABrake(t *testing.T) {
 		}
 	}
 }
+
+// What a brake stops while a word on its plan is carried out was in no plan, and stays held.
+func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
+	w, acme, globex, _ := many(t, 1, nil)
+	acme.limit(core.BrakeCreateOut, 1)
+	script := func(n int) {
+		for range n {
+			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
+		}
+		w.rest()
+	}
+	script(3)
+	var plan core.Braked
+	acme.view(func(tx store.Tx) (err error) {
+		plan, err = core.BrakedBy(tx, "desk", core.BrakeCreateOut, 0)
+		return err
+	})
+	w.now += 1000
+	script(4)
+	acme.step(core.BrakeTold{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
+	w.rest()
+	if b, got := acme.braked(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
+		t.Errorf("%d planned, %d wait, globex has %d", plan.Count, b.Waiting, got)
+	}
+}

@@ -75,6 +75,8 @@ type Braked struct {
 	Digest string // names exactly these, with their versions
 	Count  int
 	First  []Hold // the first of them
+	// NewestMillis is since when the last of them waits.
+	NewestMillis int64
 }
 
 // BrakedBy reads what a brake holds, with at most sample of it.
@@ -90,6 +92,7 @@ func BrakedBy(tx store.Tx, system string, kind BrakeKind, sample int) (out Brake
 		if out.Count++; out.Count <= sample {
 			out.First = append(out.First, h)
 		}
+		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
 		w := pack.NewWriter(brakeVersion)
 		w.OpID(h.Version)
 		sum.Write(h.Place())
@@ -110,6 +113,9 @@ type BrakeTold struct {
 	Discard    bool
 	After      []byte // BrakeAnswer.Next of the portion before
 	By, Reason string
+	// BeforeMillis leaves held what waits since then or later: the brake goes on holding
+	// between two portions, and no plan has shown that. 0 is no bound.
+	BeforeMillis int64
 }
 
 func (e BrakeTold) now() int64 { return e.NowMillis }
@@ -125,7 +131,7 @@ func (BrakeAnswer) effect() {}
 func (s *step) brakeTold(e BrakeTold) error {
 	var holds []Hold
 	err := EachHold(s.tx, e.System, e.After, func(h Hold) error {
-		if h.Code != e.Kind.Code() {
+		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
 			return nil
 		}
 		if holds = append(holds, h); len(holds) == brakeToldMax {
