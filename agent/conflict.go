@@ -3,6 +3,7 @@ package agent
 import (
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -21,40 +22,72 @@ import (
 func (a *Agent) Conflicts(asked admin.ConflictsAsked) ([]admin.Conflict, error) {
 	out := []admin.Conflict{}
 	err := a.store.View(func(tx store.Tx) error {
-		var records map[crdt.RecordID]bool
-		if asked.Record != "" {
-			found, err := a.find(tx, asked.Record)
-			if err != nil {
-				return err
-			}
-			records = map[crdt.RecordID]bool{}
-			for _, at := range found {
-				records[at.record] = true
-			}
+		all, err := a.conflictsAsked(tx, &asked)
+		if err != nil {
+			return err
 		}
-		for _, p := range a.config.Pacts {
-			if asked.Pact != "" && asked.Pact != string(p.Name) {
+		for i := range all {
+			if asked.Field != "" && asked.Field != string(all[i].Loser.Key.Field) {
 				continue
 			}
-			all, err := core.Conflicts(tx, p.Name, asked.All)
+			one, err := a.conflict(tx, &all[i])
 			if err != nil {
 				return err
 			}
-			for i := range all {
-				key := all[i].Loser.Key
-				if records != nil && !records[key.Record] || asked.Field != "" && asked.Field != string(key.Field) {
-					continue
-				}
-				one, err := a.conflict(tx, &all[i])
-				if err != nil {
-					return err
-				}
-				out = append(out, one)
-			}
+			out = append(out, one)
 		}
 		return nil
 	})
 	return out, err
+}
+
+// conflictsAsked returns the conflicts of the pacts, or of one record. Those of a record
+// are read from that record: a pact's list is bounded, and may end before it.
+func (a *Agent) conflictsAsked(tx store.Tx, asked *admin.ConflictsAsked) (out []core.Conflict, err error) {
+	if asked.Record == "" {
+		for _, p := range a.config.Pacts {
+			if asked.Pact != "" && asked.Pact != string(p.Name) {
+				continue
+			}
+			some, err := core.Conflicts(tx, p.Name, asked.All)
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, some...)
+		}
+		return out, nil
+	}
+	found, err := a.find(tx, asked.Record)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, unknownRecord(asked.Record)
+	}
+	for _, at := range found {
+		if asked.Pact != "" && asked.Pact != string(at.pact) {
+			continue
+		}
+		for _, typ := range typesOf(a.pact(at.pact)) {
+			some, err := core.ConflictsOf(tx, crdt.Key{Pact: at.pact, Type: typ, Record: at.record})
+			if err != nil {
+				return nil, err
+			}
+			out = append(out, some...)
+		}
+	}
+	return slices.DeleteFunc(out, func(c core.Conflict) bool { return !asked.All && c.State != crdt.LostOpen }), nil
+}
+
+// typesOf lists what an id may name in a pact: a record, or an entry of one of its logs.
+func typesOf(p *pact.Pact) []crdt.Type {
+	types := []crdt.Type{p.Record}
+	for i := range p.Fields {
+		if f := &p.Fields[i]; f.Type.IsLog() {
+			types = append(types, p.EntriesType(f.Name))
+		}
+	}
+	return types
 }
 
 func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) {
@@ -181,15 +214,19 @@ func (a *Agent) one(name, pact string) (place, error) {
 	case 1:
 		return fits[0], nil
 	case 0:
-		return place{}, &adminhttp.Error{
-			Status: http.StatusNotFound, Code: "record.unknown", Message: fmt.Sprintf("no record here is called %q", name),
-			Next:   "entente conflicts ls shows record ids and local keys",
-			Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
-		}
+		return place{}, unknownRecord(name)
 	}
 	return place{}, &adminhttp.Error{
 		Status: http.StatusConflict, Code: "record.ambiguous", Message: fmt.Sprintf("%d records here are called %q", len(fits), name),
 		Next:   "name the record by its id, or add --pact",
+		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
+	}
+}
+
+func unknownRecord(name string) error {
+	return &adminhttp.Error{
+		Status: http.StatusNotFound, Code: "record.unknown", Message: fmt.Sprintf("no record here is called %q", name),
+		Next:   "entente conflicts ls shows record ids and local keys",
 		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
 	}
 }

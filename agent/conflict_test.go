@@ -3,10 +3,14 @@ package agent
 import (
 	"testing"
 
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/store"
+	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
 func TestOrderIsUncertainWhereSpansOverlap(t *testing.T) {
@@ -44,5 +48,35 @@ func TestOrderIsUncertainWhereSpansOverlap(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// The conflicts of a record are found however many the pact has before them.
+func TestConflictsOfARecordBehindTheList(t *testing.T) {
+	a, stop := start(t, configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"})))
+	defer stop()
+	var last crdt.RecordID
+	err := a.store.Update(func(tx store.Tx) error {
+		for i := range core.ConflictsMax + 1 {
+			last = crdt.RecordID{1, byte(i >> 8), byte(i)}
+			loser := crdt.Register{Op: crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "printer")}
+			loser.Op.Key = crdt.Key{Pact: "tickets", Type: "ticket", Record: last, Field: "title"}
+			winner := loser
+			winner.Op.Seq, winner.Op.Stamp = 2, crdt.StampOf(2000, 0)
+			lost := crdt.NewLost(&loser, &winner)
+			if _, err := inbox.Put(tx, new(crdt.NewRegister(lost.Op(), crdt.Position{}))); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if all, err := a.Conflicts(admin.ConflictsAsked{}); err != nil || len(all) != core.ConflictsMax {
+		t.Errorf("%d of the pact, %v", len(all), err)
+	}
+	if all, err := a.Conflicts(admin.ConflictsAsked{Record: last.String()}); err != nil || len(all) != 1 {
+		t.Errorf("%d of the last record, %v", len(all), err)
 	}
 }

@@ -53,11 +53,12 @@ func Conflicts(tx store.Tx, name crdt.Pact, all bool) (out []Conflict, err error
 }
 
 // ConflictsOf returns the conflict records of one field, answered ones too.
+// Without a field in key they are those of its whole record.
 func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 	all, err := inbox.OfRecord(tx, key)
 	var out []Conflict
 	for i := 0; err == nil && i < len(all); i++ {
-		if of, lost := all[i].Op.Key.Field.LostOf(); !lost || of != key.Field {
+		if of, lost := all[i].Op.Key.Field.LostOf(); !lost || key.Field != "" && of != key.Field {
 			continue
 		}
 		var c Conflict

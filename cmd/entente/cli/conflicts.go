@@ -88,7 +88,7 @@ func conflictsOf(ctx context.Context, sockets *socketsFlag, asked admin.Conflict
 	if err := served(ctx, clients, "pact", asked.Pact); err != nil {
 		return nil, err
 	}
-	each, err := collect(ctx, clients, func(client *admin.Client, ctx context.Context) ([]admin.Conflict, error) {
+	each, err := askKnown(ctx, sockets, func(client *admin.Client, ctx context.Context) ([]admin.Conflict, error) {
 		return client.Conflicts(ctx, asked)
 	})
 	all := []admin.Conflict{}
