@@ -73,7 +73,7 @@ func TestConflictsOfARecordBehindTheList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all, err := a.Conflicts(admin.ConflictsAsked{}); err != nil || len(all) != core.ConflictsMax {
+	if all, err := a.Conflicts(admin.ConflictsAsked{}); err != nil || len(all) != admin.ListMax || core.HoldsMax != admin.ListMax {
 		t.Errorf("%d of the pact, %v", len(all), err)
 	}
 	if all, err := a.Conflicts(admin.ConflictsAsked{Record: last.String()}); err != nil || len(all) != 1 {

@@ -39,6 +39,9 @@ import (
 
 const who = "agent"
 
+// ListMax is where an agent's list of holds ends, and that of a pact's conflicts.
+const ListMax = 1000
+
 // Agent is what this package asks of an agent. All methods are safe for
 // concurrent use.
 type Agent interface {

@@ -40,6 +40,7 @@ func newConflictsList(use string) *cobra.Command {
 			} else {
 				err = writeConflicts(c.OutOrStdout(), all)
 			}
+			sayCut(c.ErrOrStderr(), len(all), "entente status counts the open ones, entente conflicts show RECORD finds each")
 			return cmp.Or(err, found(c, len(all) > 0))
 		},
 	}

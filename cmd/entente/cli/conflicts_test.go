@@ -16,3 +16,12 @@ func TestUncertainOrderIsShown(t *testing.T) {
 		}
 	}
 }
+
+func TestListThatMayBeCutSaysSo(t *testing.T) {
+	for listed, want := range map[int]string{admin.ListMax - 1: "", admin.ListMax: "there may be more, since an agent lists 1000 at most: ask\n"} {
+		var b strings.Builder
+		if sayCut(&b, listed, "ask"); b.String() != want {
+			t.Errorf("%d: %q", listed, &b)
+		}
+	}
+}

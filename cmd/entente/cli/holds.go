@@ -83,6 +83,13 @@ func writeCauses(w io.Writer, all []admin.Cause) error {
 	return t.Flush()
 }
 
+// sayCut warns of a list that is as long as an agent's answer may be.
+func sayCut(w io.Writer, listed int, next string) {
+	if listed >= admin.ListMax {
+		fmt.Fprintf(w, "there may be more, since an agent lists %d at most: %s\n", admin.ListMax, next)
+	}
+}
+
 func orDash(s string) string {
 	if s == "" {
 		return "-"
@@ -134,6 +141,7 @@ func newHoldsShow() *cobra.Command {
 			} else {
 				err = writeHolds(c.OutOrStdout(), holds)
 			}
+			sayCut(c.ErrOrStderr(), len(holds), "entente holds ls counts all; --code, --field and --record choose fewer")
 			return cmp.Or(err, found(c, len(holds) > 0))
 		},
 	}
