@@ -98,7 +98,7 @@ func changesOf(system string, will *core.Foreseen) []admin.TieChange {
 
 // tieOf finds what is named.
 func (a *Agent) tieOf(ctx context.Context, asked *admin.TieAsked) (*tie, error) {
-	at, err := a.one(asked.Record, asked.Pact)
+	at, err := a.named(asked, asked.Record, asked.Pact)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +120,7 @@ func (a *Agent) tieOf(ctx context.Context, asked *admin.TieAsked) (*tie, error) 
 	case "link", "unlink":
 		return t, a.linkOf(ctx, t, asked.Verb == "unlink")
 	case "merge", "split":
-		two, err := a.one(asked.Other, string(at.pact))
+		two, err := a.named(asked, asked.Other, string(at.pact))
 		if err != nil {
 			return nil, err
 		}
@@ -131,6 +131,34 @@ func (a *Agent) tieOf(ctx context.Context, asked *admin.TieAsked) (*tie, error) 
 		return t, nil
 	}
 	return nil, fmt.Errorf("%w: verb %q", admin.ErrInvalid, asked.Verb)
+}
+
+// named returns the record that a name means. For the verbs that undo, a local key still
+// names the record that it was told apart from: an undo takes the words of what it undoes.
+func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
+	var former []place
+	err := a.store.View(func(tx store.Tx) error {
+		if found, err := a.find(tx, name); err != nil || len(found) > 0 || asked.Verb != "link" && asked.Verb != "split" {
+			return err
+		}
+		for _, s := range a.config.Systems {
+			id, ok, err := core.ToldApart(tx, s.Name, connectors.Key(name))
+			if err != nil {
+				return err
+			}
+			if ok && (pact == "" || pact == string(s.Binding.Pact())) && (asked.System == "" || asked.System == s.Name) {
+				former = append(former, place{s.Binding.Pact(), id})
+			}
+		}
+		return nil
+	})
+	switch {
+	case err != nil:
+		return place{}, err
+	case len(former) == 1:
+		return former[0], nil
+	}
+	return a.one(name, pact)
 }
 
 // linkOf reads the local record that is to be tied, which must be there.

@@ -5,6 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -157,6 +158,19 @@ func (s *step) tiedToAnother(system string, id crdt.RecordID) (bool, error) {
 	}
 	gone, err := s.vanished(system, sh)
 	return !gone, err
+}
+
+// ToldApart returns the record of the pact that a local one was told apart from, by an
+// unlink or by a merge.
+func ToldApart(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
+	b, ok, err := tx.Get(apartKey(system, key))
+	if err != nil || !ok {
+		return id, false, err
+	}
+	r := pack.NewReader(b, apartVersion)
+	id = r.Record()
+	err = r.Close("record told apart")
+	return id, err == nil, err
 }
 
 // tieOf is what the link register of a record says.

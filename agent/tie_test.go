@@ -1,0 +1,55 @@
+package agent
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	sandbox "github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// twoTied runs an agent that may merge, until its desk's two records are in the pact.
+func twoTied(t *testing.T, desk *sandbox.System) (a *Agent, one, two string) {
+	t.Helper()
+	h := &hub{}
+	c := configure(t, h, desk)
+	c.Pacts[0].Merges = []crdt.Site{"acme"}
+	h.document = c.Pacts[0].Encode()
+	one, two = string(desk.Create("ana", text("printer"), time.Time{})), string(desk.Create("ana", text("printer"), time.Time{}))
+	a, stop := start(t, c)
+	t.Cleanup(stop)
+	eventually(t, "both are linked", func() bool {
+		s, err := a.Status()
+		return err == nil && s.Ready && s.Systems[0].Linked == 2 && s.Pacts[0].Outbox == 0
+	})
+	return a, one, two
+}
+
+// An undo takes the local keys with which the thing was done, though one of them is tied
+// to nothing then.
+func TestTieIsUndoneInTheSameWords(t *testing.T) {
+	a, one, two := twoTied(t, sandbox.New(sandbox.Config{Name: "desk"}))
+	for _, step := range []struct {
+		asked  admin.TieAsked
+		linked int
+	}{
+		{admin.TieAsked{Verb: "merge", Record: one, Other: two}, 1},
+		{admin.TieAsked{Verb: "split", Record: one, Other: two}, 2},
+		{admin.TieAsked{Verb: "unlink", Record: one}, 1},
+		{admin.TieAsked{Verb: "link", Record: one, Other: one}, 2},
+	} {
+		plan, err := a.Tie(t.Context(), step.asked)
+		if err != nil {
+			t.Fatalf("%s: %v", step.asked.Verb, err)
+		}
+		step.asked.Apply = plan.Hash
+		if done, err := a.Tie(t.Context(), step.asked); err != nil || done.State != "done" {
+			t.Fatalf("%s: %+v, %v", step.asked.Verb, done, err)
+		}
+		eventually(t, "at rest after "+step.asked.Verb, func() bool {
+			s, err := a.Status()
+			return err == nil && s.Systems[0].Linked == step.linked && s.Pacts[0].Outbox == 0
+		})
+	}
+}
