@@ -1,12 +1,16 @@
 package agent
 
 import (
+	"errors"
+	"net/http"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
 // twoTied runs an agent that may merge, until its desk's two records are in the pact.
@@ -51,5 +55,16 @@ func TestTieIsUndoneInTheSameWords(t *testing.T) {
 			s, err := a.Status()
 			return err == nil && s.Systems[0].Linked == step.linked && s.Pacts[0].Outbox == 0
 		})
+	}
+}
+
+// A system that does not answer has not said that a record is missing.
+func TestLinkWhileTheSystemIsAway(t *testing.T) {
+	desk := sandbox.New(sandbox.Config{Name: "desk"})
+	a, one, _ := twoTied(t, desk)
+	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
+	_, err := a.Tie(t.Context(), admin.TieAsked{Verb: "link", Record: one, Other: one})
+	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "link.unread" || e.Status != http.StatusServiceUnavailable {
+		t.Error(err)
 	}
 }
