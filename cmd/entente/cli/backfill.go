@@ -66,7 +66,7 @@ func (f *jobFlags) start(c *cobra.Command, j admin.JobStart) error {
 	if j.DryRun {
 		summary = fmt.Sprintf("a dry run of the %s of %s begins; nothing is written", j.Kind, j.Name)
 	}
-	return say(c, f.json, summary, "entente backfill status", jobs)
+	return say(c, f.json, summary, f.sockets.at("entente backfill status"), jobs)
 }
 
 // await follows jobs to their end, and shows what came of them.
@@ -293,7 +293,7 @@ func newJobVerb(verb, short, did, next string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return say(c, f.json, fmt.Sprintf("the job of %s %s", args[0], did), next+args[0], jobs)
+			return say(c, f.json, fmt.Sprintf("the job of %s %s", args[0], did), f.sockets.at(next+args[0]), jobs)
 		},
 	}
 	f.add(c)

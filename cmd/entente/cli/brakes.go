@@ -94,14 +94,14 @@ func newBrakeShow() *cobra.Command {
 			if f.json {
 				return writeJSON(c.OutOrStdout(), plan)
 			}
-			return writeBrakePlan(c.OutOrStdout(), &plan)
+			return writeBrakePlan(c.OutOrStdout(), &plan, &f.sockets)
 		},
 	}
 	f.add(c)
 	return c
 }
 
-func writeBrakePlan(w io.Writer, p *admin.BrakePlan) error {
+func writeBrakePlan(w io.Writer, p *admin.BrakePlan, sockets *socketsFlag) error {
 	fmt.Fprintf(w, "%d %s wait in %s of pact %s, since %s\n", p.Waiting, p.Stops, p.System, p.Pact, p.Since.Format(time.DateTime))
 	fmt.Fprintf(w, "release: all %d %s\n", p.Waiting, p.Release)
 	fmt.Fprintf(w, "discard: all %d %s\n", p.Waiting, p.Discard)
@@ -114,7 +114,7 @@ func writeBrakePlan(w io.Writer, p *admin.BrakePlan) error {
 	if more := p.Waiting - len(p.First); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	_, err := fmt.Fprintf(w, "next: entente brakes release|discard %s %s --plan %s\n", p.System, p.Kind, p.Plan)
+	_, err := fmt.Fprintln(w, "next:", sockets.at(fmt.Sprintf("entente brakes release|discard %s %s --plan %s", p.System, p.Kind, p.Plan)))
 	return err
 }
 
@@ -141,7 +141,7 @@ func newBrakeVerb(verb, short, long, did string) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return say(c, f.json, fmt.Sprintf("%d %s", done.Done, did), "entente brakes ls", done)
+			return say(c, f.json, fmt.Sprintf("%d %s", done.Done, did), f.sockets.at("entente brakes ls"), done)
 		},
 	}
 	f.add(c)

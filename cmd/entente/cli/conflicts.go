@@ -73,7 +73,7 @@ func newConflictsShow() *cobra.Command {
 			if asJSON {
 				return writeJSON(c.OutOrStdout(), all)
 			}
-			return showConflicts(c.OutOrStdout(), all)
+			return showConflicts(c.OutOrStdout(), all, &sockets)
 		},
 	}
 	sockets.add(c)
@@ -156,7 +156,7 @@ func printable(text string) string {
 	}, strings.ReplaceAll(text, "\r\n", "\n"))
 }
 
-func showConflicts(w io.Writer, all []admin.Conflict) error {
+func showConflicts(w io.Writer, all []admin.Conflict, sockets *socketsFlag) error {
 	for i := range all {
 		k := &all[i]
 		fmt.Fprintf(w, "%s: record %s (%s) of pact %s, field %s: %s\n", k.Here, k.Record, keysOf(k.Keys), k.Pact, k.Field, stateOf(k))
@@ -172,10 +172,10 @@ func showConflicts(w io.Writer, all []admin.Conflict) error {
 			writeVersion(w, "answered", *k.Answered)
 		}
 		if k.State == "open" {
-			fmt.Fprintf(w, "  next: entente restore-value %s %s --op %s\n", k.Record, k.Field, k.Lost.Op)
+			fmt.Fprintln(w, "  next:", sockets.at(fmt.Sprintf("entente restore-value %s %s --op %s", k.Record, k.Field, k.Lost.Op)))
 		}
 		if k.Asks == k.Here && k.Asks != "" {
-			fmt.Fprintf(w, "  or, to accept what stands: entente holds skip --record %s --field %s\n", k.Record, k.Field)
+			fmt.Fprintln(w, "  or, to accept what stands:", sockets.at(fmt.Sprintf("entente holds skip --record %s --field %s", k.Record, k.Field)))
 		}
 	}
 	if len(all) == 0 {
@@ -215,7 +215,7 @@ func newRestoreValue() *cobra.Command {
 			if done.Already {
 				summary = fmt.Sprintf("%s of record %s has had the lost value again since op %s; nothing more was done", done.Field, done.Record, done.Op)
 			}
-			return say(c, f.json, summary, "entente conflicts show "+done.Record, done)
+			return say(c, f.json, summary, f.sockets.at("entente conflicts show "+done.Record), done)
 		},
 	}
 	f.add(c)

@@ -10,7 +10,7 @@ import (
 func TestUncertainOrderIsShown(t *testing.T) {
 	for _, uncertain := range []bool{false, true} {
 		var b strings.Builder
-		err := showConflicts(&b, []admin.Conflict{{OrderUncertain: uncertain}})
+		err := showConflicts(&b, []admin.Conflict{{OrderUncertain: uncertain}}, &socketsFlag{})
 		if err != nil || strings.Contains(b.String(), "order uncertain") != uncertain {
 			t.Errorf("uncertain %v: %v\n%s", uncertain, err, &b)
 		}

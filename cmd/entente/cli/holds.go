@@ -202,7 +202,7 @@ func newHoldVerb(verb, short, long, did string) *cobra.Command {
 			if done.Refused > 0 {
 				summary += fmt.Sprintf("; %d are not, since they stop whole records", done.Refused)
 			}
-			return say(c, f.json, summary, "entente holds ls", done)
+			return say(c, f.json, summary, f.sockets.at("entente holds ls"), done)
 		},
 	}
 	f.add(c)
