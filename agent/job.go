@@ -186,7 +186,7 @@ func (a *Agent) jobSystems(j *admin.JobStart) (out []target, err error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, jobRefusal(core.Refusal{Code: "job.system", Message: fmt.Sprintf("this agent has no system or pact %q", j.Name)}, "")
+		return nil, noSuch(map[string]string{"backfill": "system", "resync": "system or pact"}[j.Kind], j.Name)
 	}
 	if j.Record == "" {
 		return out, nil
@@ -253,6 +253,9 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 	if !ok {
 		return nil, fmt.Errorf("%w: no verb %q (known: pause, resume, cancel)", admin.ErrInvalid, t.Verb)
 	}
+	if a.systems[t.System] == nil {
+		return nil, noSuch("system", t.System)
+	}
 	answer, err := a.ask(func(now int64) core.Event { return core.JobTold{NowMillis: now, System: t.System, State: state} })
 	if err != nil {
 		return nil, err
@@ -262,6 +265,10 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 	}
 	a.config.Log.Info("audit: a word to a job", "verb", t.Verb, "system", t.System, "by", t.By, "reason", t.Reason)
 	return a.jobsOf(target{name: t.System})
+}
+
+func noSuch(what, name string) error {
+	return jobRefusal(core.Refusal{Code: "job.system", Message: fmt.Sprintf("this agent has no %s %q", what, name)}, "")
 }
 
 func jobRefusal(r core.Refusal, system string) error {

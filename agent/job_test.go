@@ -93,7 +93,7 @@ func TestJobErrors(t *testing.T) {
 			_, err := client.StartJob(ctx, admin.JobStart{Kind: "reset", Name: "desk"})
 			return err
 		},
-		`job.system: this agent has no system or pact "tickets"`: func(ctx context.Context) error {
+		`job.system: this agent has no system "tickets"`: func(ctx context.Context) error {
 			_, err := client.StartJob(ctx, admin.JobStart{Kind: "backfill", Name: "tickets"})
 			return err
 		},

@@ -110,7 +110,10 @@ func newRoot(streams Streams) *cobra.Command {
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
 	root.CompletionOptions.DisableDefaultCmd = true // there is one with an example
-	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return &usageError{err} })
+	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
+		// A mistyped verb has none of the flags behind it.
+		return &usageError{fmt.Errorf("%w%s", err, meantVerb(c, c.Flags().Args()))}
+	})
 	root.AddCommand(
 		newVersion(), newHub(), newAgent(), newDev(), newCert(),
 		newStatus(), newHolds(), newBrakes(), newConflicts(), newRestoreValue(), newTrace(), newWhy(), newUndo(),
