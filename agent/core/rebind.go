@@ -1,6 +1,7 @@
 package core
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/shadow"
@@ -64,7 +65,7 @@ func (s *step) remap(v *view, f crdt.Field) error {
 		return nil // a number is bound as it is
 	}
 	want, err := s.desired(v.key(f))
-	if err != nil || want.IsZero() && !b.Sends(f) {
+	if err != nil || want.IsZero() && (!b.Sends(f) || v.byDefault(f)) {
 		return err
 	}
 	wanted, ok := readable(v.pact, &want)
@@ -92,6 +93,16 @@ func (s *step) remap(v *view, f crdt.Field) error {
 		return nil
 	}
 	return s.edit(v, f, shown, val, editOn{version: sh.Version, doubt: v.sh.Generation < s.self.Generation}, moment{class: crdt.EvidencePoll})
+}
+
+// byDefault reports whether the history proves that no person ever set a field of a record
+// that we created.
+func (v *view) byDefault(f crdt.Field) bool {
+	locals := v.sys.Binding.Locals(f)
+	return v.rec.CreatedBy.Self && !v.sys.Binding.Refers(f) && recorded(&v.sys.Capabilities, locals) &&
+		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool {
+			return slices.Contains(locals, c.Field) && !c.Actor.Self && !c.Actor.Automation
+		})
 }
 
 // compared reports whether a rebind has nothing to do with a linked record any

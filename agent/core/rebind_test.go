@@ -1,10 +1,12 @@
 package core_test
 
 import (
+	"context"
 	"encoding/binary"
 	"fmt"
 	"maps"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/inbox"
@@ -157,4 +159,29 @@ func TestRebindOfManyRecords(t *testing.T) {
 	if made := acme.pending(); len(made) != before {
 		t.Errorf("%d ops, %d before", len(made), before)
 	}
+}
+
+// What a system filled in by itself when we created a record is no edit under another binding either.
+func TestRebindSaysNoDefault(t *testing.T) {
+	w, acme, globex, _, _ := calm(t, nil)
+	globex.conn = defaulting{globex.conn}
+	a := acme.sys.Create("jane", fields("title", "no more than a title"), time.Time{})
+	w.rest()
+	globex.shows(globex.sys.Keys()[1], "description", "template")
+	before := w.hub.head
+	globex.bind(testBinding{revision: 2})
+	if n := w.hub.head - before; n != 0 {
+		t.Errorf("an equal binding made %d ops", n)
+	}
+	acme.shows(a, "description", "")
+}
+
+// defaulting is a connector of a system that gives every new record a description.
+type defaulting struct{ connectors.Connector }
+
+func (c defaulting) Write(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+	if w.Kind == connectors.WriteCreate {
+		w.Fields["description"] = value.Text("template")
+	}
+	return c.Connector.Write(ctx, w)
 }
