@@ -204,14 +204,14 @@ func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID, seen bool) er
 		}
 		val, ok := readable(p, &theirs)
 		now, known := readable(p, &ours)
-		if !ok || theirs.Op.Stamp <= ours.Op.Stamp || known && now.Equal(val) {
+		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is said too: an older edit may be on its way
 			continue
 		}
 		base, err := s.versionOf(&ours)
 		if err != nil {
 			return err
 		}
-		if !seen {
+		if !seen && (!known || !now.Equal(val)) {
 			base = shadow.Version{}
 		}
 		if _, _, err := s.say(draft{

@@ -125,6 +125,7 @@ func TestSeedsThatOnceFailed(t *testing.T) {
 	for _, seed := range []uint64{
 		4554, 32807, 33373, // an agent loses its disk, or gets an older one, between a create and the hub's hearing of it
 		102110, // a create waits for a read that a wrong clock put off
+		116904, // an older edit of a leader comes after the merge
 	} {
 		if r := l.Run(seed, sim.Options{}); r.Violation != nil {
 			t.Errorf("SEED=%d breaks %s", seed, r.Violation)
