@@ -23,6 +23,9 @@ import (
 // rereadMax bounds the wait for the session with the hub to end.
 const rereadMax = 20 * time.Second
 
+// askSystemMax bounds what a verb asks of a system; it ends before the caller gives up.
+const askSystemMax = 20 * time.Second
+
 // Jobs implements admin.Agent.
 func (a *Agent) Jobs() ([]admin.Job, error) {
 	out := []admin.Job{}
@@ -100,6 +103,9 @@ func (a *Agent) StartJob(j admin.JobStart) ([]admin.Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := a.checkFilter(j.Filter, systems); err != nil {
+		return nil, err
+	}
 	if err := a.jobless(systems); err != nil {
 		return nil, err
 	}
@@ -160,16 +166,57 @@ func (a *Agent) jobEvent(j *admin.JobStart) (core.JobStarted, error) {
 	if j.Since != nil {
 		e.SinceMillis = j.Since.UnixMilli()
 	}
-	if j.Filter != "" {
-		if _, err := binding.NewFilter(j.Filter); err != nil {
-			return e, &adminhttp.Error{
-				Status: http.StatusBadRequest, Code: "job.filter", Message: err.Error(),
-				Next:   `a filter is CEL over a local record: it.status == "New"`,
-				Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
+	return e, nil
+}
+
+// checkFilter compiles a filter, and compares it with the fields of each system that
+// tells them.
+func (a *Agent) checkFilter(source string, systems []target) error {
+	if source == "" {
+		return nil
+	}
+	f, err := binding.NewFilter(source)
+	if err != nil {
+		return badFilter(err)
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askSystemMax)
+	defer cancel()
+	for _, t := range systems {
+		d, ok := a.connector(t.name).(connectors.Discoverer)
+		if !ok {
+			continue
+		}
+		schema, err := d.Discover(ctx)
+		if err != nil {
+			return &adminhttp.Error{
+				Status: http.StatusServiceUnavailable, Code: "job.unchecked",
+				Message: fmt.Sprintf("system %s does not tell its fields, which the filter names: %s", t.name, connectors.ClassOf(err)),
+				Next:    "entente doctor; then try again", Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 			}
 		}
+		if err := f.CheckSchema(a.binding(t.name), schema); err != nil {
+			return badFilter(err)
+		}
 	}
-	return e, nil
+	return nil
+}
+
+func badFilter(err error) error {
+	return &adminhttp.Error{
+		Status: http.StatusBadRequest, Code: "job.filter", Message: err.Error(),
+		Next:   `a filter is CEL over a local record: it.status == "New"`,
+		Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
+	}
+}
+
+// connector returns that of a system, nil if this agent has no such system.
+func (a *Agent) connector(system string) connectors.Connector {
+	for i := range a.config.Systems {
+		if s := &a.config.Systems[i]; s.Name == system {
+			return s.Connector
+		}
+	}
+	return nil
 }
 
 // target is one system that a job is for, and the one record there, if it is for one.

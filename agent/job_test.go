@@ -3,6 +3,7 @@ package agent
 import (
 	"context"
 	"errors"
+	"net/http"
 	"strings"
 	"testing"
 	"time"
@@ -10,7 +11,9 @@ import (
 	"google.golang.org/grpc"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
 // A backfill runs to its end on the real loops; the feed is read again between
@@ -113,5 +116,17 @@ func TestJobErrors(t *testing.T) {
 		if err := do(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %s", err, want)
 		}
+	}
+}
+
+// A filter that cannot be compared with the system's fields begins nothing.
+func TestFilterWhileTheSystemIsAway(t *testing.T) {
+	desk := sandbox.New(sandbox.Config{Name: "desk"})
+	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
+	a, stop := start(t, configure(t, &hub{}, desk))
+	defer stop()
+	_, err := a.StartJob(admin.JobStart{Kind: "backfill", Name: "desk", Filter: `it.stauts == "New"`})
+	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "job.unchecked" || e.Status != http.StatusServiceUnavailable {
+		t.Error(err)
 	}
 }

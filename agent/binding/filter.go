@@ -3,11 +3,14 @@ package binding
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // ErrFilter is wrapped by errors of a filter's text.
@@ -41,6 +44,30 @@ func NewFilter(source string) (*Filter, error) {
 		return nil, fmt.Errorf("%w: %w", ErrFilter, err)
 	}
 	return &Filter{p}, nil
+}
+
+// CheckSchema refuses a filter that names a field which the system does not have: it
+// would leave out every record. b is the binding that the records are read under.
+func (f *Filter) CheckSchema(b *Binding, schema connectors.Schema) error {
+	fields := schema.Fields
+	if b.refers {
+		fields = slices.Concat(fields, references)
+	}
+	var names []string
+	for _, field := range fields {
+		names = append(names, field.Name)
+	}
+	for _, part := range f.program.parts() {
+		if slices.Contains(names, part.name) {
+			continue
+		}
+		err := fmt.Errorf("%w: column %d: the system has no field %q", ErrFilter, part.column+1, part.name)
+		if hint := yamlfile.DidYouMean(part.name, names); hint != "" {
+			err = fmt.Errorf("%w; %s", err, hint)
+		}
+		return err
+	}
+	return nil
 }
 
 // Passes reports whether a local record passes.
