@@ -73,7 +73,12 @@ func (f *jobFlags) start(c *cobra.Command, j admin.JobStart) error {
 func (f *jobFlags) await(c *cobra.Command, client *admin.Client, jobs []admin.Job) (err error) {
 	summary, ok := "done", true
 	for i := range jobs {
-		if jobs[i], err = awaitJob(c.Context(), client, jobs[i], newProgress(c.ErrOrStderr())); err != nil {
+		jobs[i], err = awaitJob(c.Context(), client, jobs[i], newProgress(c.ErrOrStderr()))
+		if errors.Is(err, context.Canceled) { // a graceful stop
+			summary = fmt.Sprintf("the %s of %s goes on; only the wait has ended", jobs[i].Kind, jobs[i].System)
+			return say(c, f.json, summary, f.sockets.at("entente backfill status"), jobs)
+		}
+		if err != nil {
 			return err
 		}
 		if jobs[i].State != "done" {

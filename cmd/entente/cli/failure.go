@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"context"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -42,7 +43,7 @@ func explain(c *cobra.Command, err error) *adminhttp.Error {
 		out.Code, out.Next = codeConfig, "mend the file"
 	case errors.As(err, &usage):
 		out.Code, out.Next = codeUsage, "see "+c.CommandPath()+" --help"
-	case errors.As(err, &environment):
+	case errors.As(err, &environment), errors.Is(err, context.DeadlineExceeded):
 		out.Code = codeEnvironment
 	}
 	return out

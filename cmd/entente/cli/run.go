@@ -81,6 +81,8 @@ func exitCode(err error) int {
 		return exitOfStatus(refused.Status)
 	case errors.As(err, &kept) && kept.Refused():
 		return ExitInvalid
+	case errors.Is(err, context.DeadlineExceeded):
+		return ExitEnvironment
 	}
 	return ExitFailed
 }
