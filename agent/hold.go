@@ -1,6 +1,7 @@
 package agent
 
 import (
+	"context"
 	"encoding/hex"
 	"fmt"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
@@ -145,6 +147,9 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	}
 	a.config.Log.Info("audit: a word on holds", "verb", v.Verb, "picked", done.Picked, "done", done.Done,
 		"system", v.Pick.System, "code", v.Pick.Code, "field", v.Pick.Field, "by", v.By, "reason", v.Reason)
+	if done.Done == 0 && done.Refused > 0 && v.Verb == "retry" {
+		return done, mergedRefusal(why)
+	}
 	if done.Done == 0 && why.Later {
 		return done, refusal(why, "field", "")
 	}
@@ -160,6 +165,9 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 
 func (a *Agent) handle(h *core.Hold, v *admin.HoldVerb) (refused core.Refusal, err error) {
 	if v.Verb == "retry" {
+		if h.Merged() && !a.gone(h) {
+			return core.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not say that it is gone", h.Key, h.System)}, nil
+		}
 		return refused, a.engine.Step(func(now int64) core.Event {
 			return core.Released{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
 		})
@@ -172,6 +180,29 @@ func (a *Agent) handle(h *core.Hold, v *admin.HoldVerb) (refused core.Refusal, e
 	return answer.Refusal, err
 }
 
+// gone reports whether the system says that the local record of a hold is no more.
+func (a *Agent) gone(h *core.Hold) bool {
+	c := a.connector(h.System)
+	if c == nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), askSystemMax)
+	defer cancel()
+	rec, err := c.Read(ctx, h.Key)
+	if err != nil {
+		return connectors.ClassOf(err) == connectors.ClassNotFound
+	}
+	return rec.Deleted
+}
+
+func mergedRefusal(r core.Refusal) error {
+	return &adminhttp.Error{
+		Status: http.StatusConflict, Code: r.Code, Message: r.Message,
+		Next:   "delete it and try again; or close it, and type entente holds ack --code " + r.Code,
+		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
+	}
+}
+
 // Release implements admin.Agent.
 func (a *Agent) Release(r admin.Release) error {
 	record, err := crdt.ParseRecordID(r.Record)
@@ -181,7 +212,18 @@ func (a *Agent) Release(r admin.Release) error {
 	if a.systems[r.System] == nil {
 		return fmt.Errorf("%w: no system %q", admin.ErrInvalid, r.System)
 	}
-	return a.engine.Step(func(now int64) core.Event {
-		return core.Released{NowMillis: now, System: r.System, Record: record, Field: crdt.Field(r.Field)}
+	var h core.Hold
+	var held bool
+	err = a.store.View(func(tx store.Tx) (err error) {
+		h, held, err = core.HoldOf(tx, r.System, record, crdt.Field(r.Field))
+		return err
 	})
+	if err != nil || !held {
+		return err
+	}
+	refused, err := a.handle(&h, &admin.HoldVerb{Verb: "retry"})
+	if refused.Code != "" {
+		return mergedRefusal(refused)
+	}
+	return err
 }

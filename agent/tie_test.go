@@ -68,3 +68,39 @@ func TestLinkWhileTheSystemIsAway(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// No read holds a merged record again, so a retry must not free it while it is there.
+func TestRetryLeavesAMergedRecordHeld(t *testing.T) {
+	desk := sandbox.New(sandbox.Config{Name: "desk"})
+	a, one, two := twoTied(t, desk)
+	merge := admin.TieAsked{Verb: "merge", Record: one, Other: two}
+	plan, err := a.Tie(t.Context(), merge)
+	if err != nil {
+		t.Fatal(err)
+	}
+	merge.Apply = plan.Hash
+	if _, err := a.Tie(t.Context(), merge); err != nil {
+		t.Fatal(err)
+	}
+	var holds []admin.Hold
+	held := func() bool {
+		if holds, err = a.Holds(); err != nil {
+			t.Fatal(err)
+		}
+		return len(holds) > 0
+	}
+	eventually(t, "the follower is held", held)
+	_, err = a.HandleHolds(admin.HoldVerb{Verb: "retry"})
+	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "record.merged" || !held() {
+		t.Fatalf("%v, holds %+v", err, holds)
+	}
+	if err := a.Release(admin.Release{System: "desk", Record: holds[0].Record}); err == nil || !held() {
+		t.Fatalf("released: %v, holds %+v", err, holds)
+	}
+	if err := desk.Delete(connectors.Key(holds[0].Key)); err != nil {
+		t.Fatal(err)
+	}
+	if done, err := a.HandleHolds(admin.HoldVerb{Verb: "retry"}); err != nil || done.Done != 1 || held() {
+		t.Errorf("after the delete: %+v, %v, holds %+v", done, err, holds)
+	}
+}

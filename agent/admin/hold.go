@@ -66,7 +66,7 @@ type HoldVerb struct {
 type HoldsHandled struct {
 	Picked  int `json:"picked"`
 	Done    int `json:"done"`
-	Refused int `json:"refused"` // holds of whole records cannot be skipped
+	Refused int `json:"refused"` // holds of whole records cannot be skipped, nor those of merged ones retried
 	// Next: there may be more; ask again with it as After.
 	Next string `json:"next,omitempty"`
 }

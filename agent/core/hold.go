@@ -69,6 +69,10 @@ func EachHold(tx store.Tx, system string, after []byte, fn func(Hold) error) err
 	})
 }
 
+// Merged reports whether h is of a local record that a merge left tied to nothing. No read
+// opens such a hold again.
+func (h *Hold) Merged() bool { return h.Code == codeMerged }
+
 // Place is where EachHold goes on behind h.
 func (h *Hold) Place() []byte { return holdKey(h.System, h.Record, h.Field) }
 

@@ -199,7 +199,9 @@ func newHoldVerb(verb, short, long, did string) *cobra.Command {
 			if done.Done == 1 {
 				summary = "1 hold is " + did
 			}
-			if done.Refused > 0 {
+			if done.Refused > 0 && verb == "retry" {
+				summary += fmt.Sprintf("; %d are not, since their records were merged and are still there", done.Refused)
+			} else if done.Refused > 0 {
 				summary += fmt.Sprintf("; %d are not, since they stop whole records", done.Refused)
 			}
 			return say(c, f.json, summary, f.sockets.at("entente holds ls"), done)
