@@ -36,9 +36,26 @@ func (a *Agent) Conflicts(asked admin.ConflictsAsked) ([]admin.Conflict, error) 
 			}
 			out = append(out, one)
 		}
+		if len(out) == 0 && asked.Record != "" && asked.Field != "" {
+			return a.hasField(tx, asked.Record, asked.Field)
+		}
 		return nil
 	})
 	return out, err
+}
+
+// hasField refuses a field that no record of a name has: an empty list would say that all is well.
+func (a *Agent) hasField(tx store.Tx, record, field string) error {
+	found, err := a.find(tx, record)
+	if err != nil {
+		return err
+	}
+	for _, at := range found {
+		if _, err = fieldOf(a.pact(at.pact), record, field); err == nil {
+			break
+		}
+	}
+	return err
 }
 
 // conflictsAsked returns the conflicts of the pacts, or of one record. Those of a record

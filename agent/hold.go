@@ -74,6 +74,9 @@ func (a *Agent) HoldsOf(pick admin.HoldsPicked) ([]admin.Hold, error) {
 		if err != nil {
 			return err
 		}
+		if len(holds) == 0 && pick.Record != "" {
+			return a.hasRecord(tx, pick.Record)
+		}
 		for i := range holds {
 			one, err := a.hold(tx, &holds[i])
 			if err != nil {
@@ -84,6 +87,24 @@ func (a *Agent) HoldsOf(pick admin.HoldsPicked) ([]admin.Hold, error) {
 		return nil
 	})
 	return out, err
+}
+
+// hasRecord refuses the name of a record that is neither held nor tied here: an empty list
+// would say that all is well.
+func (a *Agent) hasRecord(tx store.Tx, name string) error {
+	if holds, err := a.picked(tx, admin.HoldsPicked{Record: name}, nil); err != nil || len(holds) > 0 {
+		return err
+	}
+	found, err := a.find(tx, name)
+	if err != nil {
+		return err
+	}
+	for _, at := range found {
+		if keys, err := a.keys(tx, crdt.Key{Pact: at.pact, Type: a.pact(at.pact).Record, Record: at.record}); err != nil || len(keys) > 0 {
+			return err
+		}
+	}
+	return unknownRecord(name)
 }
 
 // picked returns the holds that fit behind a place, at most core.HoldsMax.

@@ -78,23 +78,28 @@ func (a *Agent) traced(record, pactName, field string) (place, crdt.Field, error
 	if err != nil || field == "" {
 		return at, "", err
 	}
+	f, err := fieldOf(a.pact(at.pact), record, field)
+	return at, f, err
+}
+
+// fieldOf refuses a field that the pact of a record does not have.
+func fieldOf(p *pact.Pact, record, field string) (crdt.Field, error) {
 	f, err := crdt.ParseField(field)
 	if err != nil {
-		return at, "", fmt.Errorf("%w: %w", admin.ErrInvalid, err)
+		return "", fmt.Errorf("%w: %w", admin.ErrInvalid, err)
 	}
-	p := a.pact(at.pact)
 	if _, known := p.Field(f); !known && !f.Reserved() {
 		var names []string
 		for i := range p.Fields {
 			names = append(names, string(p.Fields[i].Name))
 		}
-		return at, "", &adminhttp.Error{
+		return "", &adminhttp.Error{
 			Status: http.StatusNotFound, Code: "field.unknown", Message: fmt.Sprintf("the pact has no field %q (it has %q)", field, names),
 			Next:   "entente trace " + record,
 			Impact: adminhttp.Impact{Scope: "field", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}
-	return at, f, nil
+	return f, nil
 }
 
 func (a *Agent) pact(name crdt.Pact) *pact.Pact {

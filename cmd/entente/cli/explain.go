@@ -62,6 +62,15 @@ func entryOf(all []codes.Entry, code string) ([]codes.Entry, error) {
 	return all[at : at+1], nil
 }
 
+// knownCode refuses a mistyped code.
+func knownCode(code string) error {
+	all, err := codes.All()
+	if err == nil {
+		_, err = entryOf(all, code)
+	}
+	return err
+}
+
 func writeEntries(w io.Writer, all []codes.Entry, whole bool) error {
 	var b strings.Builder
 	for _, e := range all {

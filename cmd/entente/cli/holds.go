@@ -126,7 +126,7 @@ func newHoldsShow() *cobra.Command {
 			if err := served(c.Context(), clients, "system", pick.pick.System); err != nil {
 				return err
 			}
-			each, err := collect(c.Context(), clients, func(client *admin.Client, ctx context.Context) ([]admin.Hold, error) {
+			each, err := askKnown(c.Context(), &sockets, func(client *admin.Client, ctx context.Context) ([]admin.Hold, error) {
 				return client.HoldsOf(ctx, pick.pick)
 			})
 			if err != nil {
@@ -135,6 +135,11 @@ func newHoldsShow() *cobra.Command {
 			holds := []admin.Hold{}
 			for _, h := range each {
 				holds = append(holds, h...)
+			}
+			if len(holds) == 0 && pick.pick.Code != "" { // a newer agent may hold under a code that is not known here
+				if err := knownCode(pick.pick.Code); err != nil {
+					return err
+				}
 			}
 			if asJSON {
 				err = writeJSON(c.OutOrStdout(), holds)
