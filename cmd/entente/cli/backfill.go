@@ -73,7 +73,7 @@ func (f *jobFlags) start(c *cobra.Command, j admin.JobStart) error {
 func (f *jobFlags) await(c *cobra.Command, client *admin.Client, jobs []admin.Job) (err error) {
 	summary, ok := "done", true
 	for i := range jobs {
-		jobs[i], err = awaitJob(c.Context(), client, jobs[i], newProgress(c.ErrOrStderr()))
+		jobs[i], err = f.awaitJob(c.Context(), client, jobs[i], newProgress(c.ErrOrStderr()))
 		if errors.Is(err, context.Canceled) { // a graceful stop
 			summary = fmt.Sprintf("the %s of %s goes on; only the wait has ended", jobs[i].Kind, jobs[i].System)
 			return say(c, f.json, summary, f.sockets.at("entente backfill status"), jobs)
@@ -96,7 +96,7 @@ func (f *jobFlags) await(c *cobra.Command, client *admin.Client, jobs []admin.Jo
 	return err
 }
 
-func awaitJob(ctx context.Context, client *admin.Client, j admin.Job, bar *progress) (admin.Job, error) {
+func (f *jobFlags) awaitJob(ctx context.Context, client *admin.Client, j admin.Job, bar *progress) (admin.Job, error) {
 	defer bar.end()
 	for j.State == "running" || j.State == "paused" {
 		more := ""
@@ -113,7 +113,7 @@ func awaitJob(ctx context.Context, client *admin.Client, j admin.Job, bar *progr
 		all, err := client.Jobs(ctx)
 		i := slices.IndexFunc(all, func(now admin.Job) bool { return now.System == j.System && now.Started.Equal(j.Started) })
 		if i < 0 {
-			return j, cmp.Or(ctx.Err(), err, errors.New("another job has begun since; see entente backfill status"))
+			return j, cmp.Or(ctx.Err(), err, errors.New("another job has begun since; see "+f.sockets.at("entente backfill status")))
 		}
 		j = all[i]
 	}

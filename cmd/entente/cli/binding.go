@@ -90,7 +90,7 @@ func newBindingShow() *cobra.Command {
 					return err
 				}
 			}
-			return &usageError{fmt.Errorf("no such version of the binding of %q; see entente binding ls", args[0])}
+			return &usageError{fmt.Errorf("no such version of the binding of %q; see %s", args[0], sockets.at("entente binding ls"))}
 		},
 	}
 	sockets.add(c)
@@ -121,7 +121,7 @@ func newBindingRollback() *cobra.Command {
 					}
 				}
 				if to == 0 {
-					return &usageError{errors.New("the system's binding has no version before the one in force; see entente binding ls")}
+					return &usageError{errors.New("the system's binding has no version before the one in force; see " + f.sockets.at("entente binding ls"))}
 				}
 			}
 			p := admin.PlanStart{System: args[0], Version: to, Apply: hash}

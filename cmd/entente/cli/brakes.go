@@ -51,7 +51,7 @@ func newBrakesList(use, short string) *cobra.Command {
 			if asJSON {
 				err = writeJSON(c.OutOrStdout(), all)
 			} else {
-				err = writeBrakes(c.OutOrStdout(), all)
+				err = writeBrakes(c.OutOrStdout(), all, &sockets)
 			}
 			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(b admin.Brake) bool { return b.Waiting > 0 })))
 		},
@@ -62,7 +62,7 @@ func newBrakesList(use, short string) *cobra.Command {
 	return c
 }
 
-func writeBrakes(w io.Writer, all []admin.Brake) error {
+func writeBrakes(w io.Writer, all []admin.Brake, sockets *socketsFlag) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "AT\tSYSTEM\tPACT\tKIND\tWAITING\tLEFT OUT\tSINCE\tSTOPS")
 	for i := range all {
@@ -70,7 +70,7 @@ func writeBrakes(w io.Writer, all []admin.Brake) error {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%d\t%d\t%s\t%s\n", b.Here, b.System, b.Pact, b.Kind, b.Waiting, b.Left, b.Since.Format(time.DateTime), b.Stops)
 	}
 	if len(all) > 0 {
-		fmt.Fprintln(t, "next: entente brakes show SYSTEM KIND")
+		fmt.Fprintln(t, "next:", sockets.at("entente brakes show SYSTEM KIND"))
 	}
 	return t.Flush()
 }

@@ -38,9 +38,9 @@ func newConflictsList(use string) *cobra.Command {
 			if asJSON {
 				err = writeJSON(c.OutOrStdout(), all)
 			} else {
-				err = writeConflicts(c.OutOrStdout(), all)
+				err = writeConflicts(c.OutOrStdout(), all, &sockets)
 			}
-			sayCut(c.ErrOrStderr(), len(all), "entente status counts the open ones, entente conflicts show RECORD finds each")
+			sayCut(c.ErrOrStderr(), len(all), sockets.within(c.Root(), "entente status counts the open ones, entente conflicts show RECORD finds each"))
 			return cmp.Or(err, found(c, len(all) > 0))
 		},
 	}
@@ -99,7 +99,7 @@ func conflictsOf(ctx context.Context, sockets *socketsFlag, asked admin.Conflict
 	return all, err
 }
 
-func writeConflicts(w io.Writer, all []admin.Conflict) error {
+func writeConflicts(w io.Writer, all []admin.Conflict, sockets *socketsFlag) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "AT\tPACT\tRECORD\tKEY\tFIELD\tSTATE\tLOST BY\tLOST AT\tLOST VALUE\tNOW BY\tNOW VALUE\tOP")
 	for i := range all {
@@ -108,7 +108,8 @@ func writeConflicts(w io.Writer, all []admin.Conflict) error {
 			by(k.Lost), k.Lost.At.Format(time.DateTime), clip(k.Lost.Value), by(k.Current), clip(k.Current.Value), k.Lost.Op)
 	}
 	if len(all) > 0 {
-		fmt.Fprintln(t, "next: entente conflicts show RECORD; to put a lost value back: entente restore-value RECORD FIELD --op OP")
+		fmt.Fprintf(t, "next: %s; to put a lost value back: %s\n",
+			sockets.at("entente conflicts show RECORD"), sockets.at("entente restore-value RECORD FIELD --op OP"))
 	}
 	return t.Flush()
 }

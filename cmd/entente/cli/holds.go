@@ -54,7 +54,7 @@ func newHoldsList(use, short string) *cobra.Command {
 			if asJSON {
 				err = writeJSON(c.OutOrStdout(), all)
 			} else {
-				err = writeCauses(c.OutOrStdout(), all)
+				err = writeCauses(c.OutOrStdout(), all, &sockets)
 			}
 			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(k admin.Cause) bool { return k.Waiting > 0 })))
 		},
@@ -65,7 +65,7 @@ func newHoldsList(use, short string) *cobra.Command {
 	return c
 }
 
-func writeCauses(w io.Writer, all []admin.Cause) error {
+func writeCauses(w io.Writer, all []admin.Cause, sockets *socketsFlag) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "AT\tSYSTEM\tCODE\tFIELD\tSTOPS\tHOLDS\tWAITING\tOLDEST\tEXAMPLE\tMESSAGE")
 	for i := range all {
@@ -78,7 +78,8 @@ func writeCauses(w io.Writer, all []admin.Cause) error {
 			k.Oldest.Format(time.DateTime), example, oneLine(k.Example.Message))
 	}
 	if len(all) > 0 {
-		fmt.Fprintln(t, "next: entente holds show --code CODE; once the cause is mended: entente holds retry --code CODE")
+		fmt.Fprintf(t, "next: %s; once the cause is mended: %s\n",
+			sockets.at("entente holds show --code CODE"), sockets.at("entente holds retry --code CODE"))
 	}
 	return t.Flush()
 }
@@ -146,7 +147,7 @@ func newHoldsShow() *cobra.Command {
 			} else {
 				err = writeHolds(c.OutOrStdout(), holds)
 			}
-			sayCut(c.ErrOrStderr(), len(holds), "entente holds ls counts all; --code, --field and --record choose fewer")
+			sayCut(c.ErrOrStderr(), len(holds), sockets.at("entente holds ls")+" counts all; --code, --field and --record choose fewer")
 			return cmp.Or(err, found(c, len(holds) > 0))
 		},
 	}

@@ -87,7 +87,7 @@ func pausedSystems(all []admin.Pause) string {
 }
 
 // writePause says that a system is paused, since when and by whom.
-func writePause(w io.Writer, p *admin.Pause) {
+func writePause(w io.Writer, p *admin.Pause, sockets *socketsFlag) {
 	fmt.Fprintf(w, "%s: %s is paused since %s by %s", p.Here, p.System, p.Since.Format(time.DateTime), orDash(oneLine(p.By)))
 	if p.Until != nil {
 		fmt.Fprintf(w, ", until %s", p.Until.Format(time.DateTime))
@@ -95,7 +95,7 @@ func writePause(w io.Writer, p *admin.Pause) {
 	if p.Reason != "" {
 		fmt.Fprintf(w, ": %s", oneLine(p.Reason))
 	}
-	fmt.Fprintf(w, "; next: entente resume %s\n", p.System)
+	fmt.Fprintf(w, "; next: %s\n", sockets.at("entente resume "+p.System))
 }
 
 // writeNotice says what the site here was told of a pause elsewhere.

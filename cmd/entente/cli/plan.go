@@ -123,7 +123,7 @@ func (f *planFlags) follow(c *cobra.Command, p admin.PlanStart) error {
 	if f.json {
 		err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: good, Summary: planSummary(&made), Result: made})
 	} else {
-		err = writePlan(c.OutOrStdout(), &made, f.file)
+		err = writePlan(c.OutOrStdout(), &made, f.file, &f.sockets)
 	}
 	switch {
 	case err != nil:
@@ -196,7 +196,7 @@ func planSummary(p *admin.Plan) string {
 	return text
 }
 
-func writePlan(w io.Writer, p *admin.Plan, file string) error {
+func writePlan(w io.Writer, p *admin.Plan, file string, sockets *socketsFlag) error {
 	fmt.Fprintf(w, "%s: system %s, binding %s -> %s", p.Here, p.System, p.From, p.To)
 	if len(p.Changed) > 0 {
 		fmt.Fprintf(w, ", other: %s", strings.Join(p.Changed, ", "))
@@ -216,13 +216,14 @@ func writePlan(w io.Writer, p *admin.Plan, file string) error {
 	}
 	switch p.State {
 	case "stale":
-		fmt.Fprintf(w, "nothing was done: %s\nnext: %s --plan %s\n", p.Problem, again, p.Hash)
+		fmt.Fprintf(w, "nothing was done: %s\nnext: %s\n", p.Problem, sockets.at(again+" --plan "+p.Hash))
 	case "applied":
 		fmt.Fprintf(w, "in force as version %d; all records are compared under it now\n", p.Version)
 		if p.Problem != "" {
 			fmt.Fprintln(w, p.Problem)
 		}
-		fmt.Fprintf(w, "next: entente backfill status %s; to take it back: entente binding rollback %s\n", p.System, p.System)
+		fmt.Fprintf(w, "next: %s; to take it back: %s\n",
+			sockets.at("entente backfill status "+p.System), sockets.at("entente binding rollback "+p.System))
 	case "done":
 		fmt.Fprintln(w, "nothing was written")
 		if p.Sample > 0 {
@@ -231,9 +232,9 @@ func writePlan(w io.Writer, p *admin.Plan, file string) error {
 		}
 		switch {
 		case p.From == p.To && p.Paused:
-			fmt.Fprintf(w, "next: entente resume %s\n", p.System)
+			fmt.Fprintln(w, "next:", sockets.at("entente resume "+p.System))
 		case p.From != p.To || file != "":
-			fmt.Fprintf(w, "next: %s --plan %s\n", again, p.Hash)
+			fmt.Fprintln(w, "next:", sockets.at(again+" --plan "+p.Hash))
 		}
 	}
 	return nil
@@ -365,7 +366,7 @@ func newPlanCancel() *cobra.Command {
 			if err := client.CancelPlan(c.Context(), args[0]); err != nil {
 				return err
 			}
-			return say(c, f.json, "the plan "+args[0]+" ends; nothing was written", "entente plan ls", nil)
+			return say(c, f.json, "the plan "+args[0]+" ends; nothing was written", f.sockets.at("entente plan ls"), nil)
 		},
 	}
 	f.add(c)

@@ -39,7 +39,7 @@ func Run(ctx context.Context, args []string, streams Streams) int {
 	root := newRoot(streams)
 	root.SetArgs(args)
 	c, err := root.ExecuteContextC(ctx)
-	if err = failed(c, err); err == nil {
+	if err = failed(c, aimed(c, err)); err == nil {
 		return ExitDone
 	}
 	if !errors.Is(err, errSilent) {

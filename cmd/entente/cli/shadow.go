@@ -95,7 +95,7 @@ func newShadowStatus() *cobra.Command {
 			if f.json {
 				err = writeJSON(c.OutOrStdout(), all)
 			} else {
-				err = writeDrafts(c.OutOrStdout(), all)
+				err = writeDrafts(c.OutOrStdout(), all, &f.sockets)
 			}
 			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(d admin.Draft) bool { return d.Differ > 0 })))
 		},
@@ -105,9 +105,9 @@ func newShadowStatus() *cobra.Command {
 	return c
 }
 
-func writeDrafts(w io.Writer, all []admin.Draft) (err error) {
+func writeDrafts(w io.Writer, all []admin.Draft, sockets *socketsFlag) (err error) {
 	if len(all) == 0 {
-		fmt.Fprintln(w, "no draft runs\nnext: entente shadow start -f FILE")
+		fmt.Fprintln(w, "no draft runs\nnext:", sockets.at("entente shadow start -f FILE"))
 	}
 	for i := range all {
 		d := &all[i]

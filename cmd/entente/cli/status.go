@@ -98,7 +98,7 @@ func newStatus() *cobra.Command {
 			if asJSON {
 				err = writeJSON(c.OutOrStdout(), all)
 			} else {
-				err = writeStatus(c.OutOrStdout(), all, wide(c))
+				err = writeStatus(c.OutOrStdout(), all, wide(c), &sockets)
 			}
 			return cmp.Or(err, found(c, slices.ContainsFunc(all, func(s admin.Status) bool { return !s.Ready || s.Holds > 0 })))
 		},
@@ -125,7 +125,7 @@ func collect[T any](ctx context.Context, clients map[string]*admin.Client, ask f
 	return out, nil
 }
 
-func writeStatus(w io.Writer, all []admin.Status, wide bool) error {
+func writeStatus(w io.Writer, all []admin.Status, wide bool, sockets *socketsFlag) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "SITE\tAGENT\tREADY\tHUB\tPACT\tFEED\tOUTBOX\tCONFLICTS\tSYSTEM\tLINKED\tWAITING\tDOUBT\tHOLDS"+column(wide, "DETACHED"))
 	for _, s := range all {
@@ -155,14 +155,15 @@ func writeStatus(w io.Writer, all []admin.Status, wide bool) error {
 		}
 		for _, system := range s.Systems {
 			if system.Paused != nil {
-				writePause(t, system.Paused)
+				writePause(t, system.Paused, sockets)
 			}
 			if system.Files > 0 {
-				fmt.Fprintf(t, "%s/%s: %s: %d attachments are on their way, or wait for who has them; see: entente holds\n", s.Site, s.Agent, system.System, system.Files)
+				fmt.Fprintf(t, "%s/%s: %s: %d attachments are on their way, or wait for who has them; see: %s\n",
+					s.Site, s.Agent, system.System, system.Files, sockets.at("entente holds"))
 			}
 		}
 		if s.Holds > 0 {
-			fmt.Fprintf(t, "%s/%s: %d held; see: entente holds\n", s.Site, s.Agent, s.Holds)
+			fmt.Fprintf(t, "%s/%s: %d held; see: %s\n", s.Site, s.Agent, s.Holds, sockets.at("entente holds"))
 		}
 	}
 	return t.Flush()

@@ -223,7 +223,7 @@ func newWhy() *cobra.Command {
 			for i := range all {
 				fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", all[i].Here, oneLine(all[i].Text))
 			}
-			fmt.Fprintf(c.OutOrStdout(), "next: entente trace %s --field %s\n", args[0], args[1])
+			fmt.Fprintln(c.OutOrStdout(), "next:", sockets.at("entente trace "+args[0]+" --field "+args[1]))
 			return nil
 		},
 	}

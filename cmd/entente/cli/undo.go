@@ -49,7 +49,7 @@ func newUndo() *cobra.Command {
 			if f.json {
 				err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: out.State != "stale", Summary: undoSummary(&out), Result: out})
 			} else {
-				err = writeUndo(c.OutOrStdout(), &out)
+				err = writeUndo(c.OutOrStdout(), &out, &f.sockets)
 			}
 			if err == nil && out.State == "stale" {
 				return &usageError{errSilent}
@@ -84,7 +84,7 @@ func undoSummary(u *admin.Undo) string {
 	return fmt.Sprintf("%d fields %s, %d stay as they are", put, word, len(u.Fields)-put)
 }
 
-func writeUndo(w io.Writer, u *admin.Undo) error {
+func writeUndo(w io.Writer, u *admin.Undo, sockets *socketsFlag) error {
 	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
 	fmt.Fprintln(t, "RECORD\tKEY\tFIELD\tBY\tEDITED\tSTANDS\tBACK TO\tSTAYS BECAUSE")
 	for i := range u.Fields {
@@ -103,7 +103,7 @@ func writeUndo(w io.Writer, u *admin.Undo) error {
 		fmt.Fprintf(w, "nothing was done: this is not what the plan showed\nnext: the same with --plan %s\n", u.Hash)
 	case "done":
 		if u.Number != 0 {
-			fmt.Fprintf(w, "to take it back: entente undo --number %d\n", u.Number)
+			fmt.Fprintln(w, "to take it back:", sockets.at(fmt.Sprint("entente undo --number ", u.Number)))
 		}
 	}
 	return nil
