@@ -28,7 +28,7 @@ const askSystemMax = 20 * time.Second
 
 // Jobs implements admin.Agent.
 func (a *Agent) Jobs() ([]admin.Job, error) {
-	out := []admin.Job{}
+	out, cfg := []admin.Job{}, a.coreWith("", nil)
 	err := a.store.View(func(tx store.Tx) error {
 		for _, s := range a.config.Systems {
 			j, ok, err := core.JobOf(tx, s.Name)
@@ -46,7 +46,15 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 			if err != nil {
 				return err
 			}
-			out = append(out, a.job(&s, &j, feed.Ready(), paused))
+			one := a.job(&s, &j, feed.Ready(), paused)
+			if j.DryRun { // which takes each record by itself, and so engages no brake
+				left, err := core.CreatesLeft(tx, cfg, s.Name, a.config.Now().UnixMilli())
+				if err != nil {
+					return err
+				}
+				one.BeyondBrake = j.Count.Entered - min(j.Count.Entered, left)
+			}
+			out = append(out, one)
 		}
 		return nil
 	})

@@ -23,6 +23,9 @@ type Job struct {
 	Total   uint64 `json:"total"`
 	Listing bool   `json:"listing,omitempty"`
 	Count   Counts `json:"count"`
+	// BeyondBrake: so many of those that a dry run counts as entered are more than the
+	// brake on creates lets pass in this hour.
+	BeyondBrake uint64 `json:"beyondBrake,omitempty"`
 	// PerSecond is the measured rate while it ran; ETASeconds what is left at that
 	// rate, nil while nobody can know.
 	PerSecond  float64 `json:"perSecond"`

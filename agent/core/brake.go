@@ -165,6 +165,20 @@ func (s *step) limit(system string, kind BrakeKind, st *brakeState) (uint64, err
 	return st.Limit, nil
 }
 
+// CreatesLeft is how many more new records of a system its brake lets enter in the hour
+// that runs at nowMillis.
+func CreatesLeft(tx store.Tx, cfg *Config, system string, nowMillis int64) (uint64, error) {
+	st, err := brakeOf(tx, system, BrakeCreateOut)
+	if err != nil || st.Engaged {
+		return 0, err
+	}
+	if nowMillis-st.HourMillis >= hourMillis || nowMillis < st.HourMillis {
+		st.Count = 0
+	}
+	limit, err := (&step{tx: tx, cfg: cfg}).limit(system, BrakeCreateOut, &st)
+	return limit - min(limit, st.Count), err
+}
+
 // engage stops everything of a kind.
 func (s *step) engage(system string, kind BrakeKind, st *brakeState) error {
 	if st.Engaged {

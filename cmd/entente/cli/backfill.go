@@ -257,6 +257,12 @@ func writeJobs(w io.Writer, all []admin.Job) error {
 		fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%d/%s\t%.1f\t%s\t%d\t%d\t%d\t%d\t%d\t%d\t%d\t%s\n", j.Here, j.System, j.Kind, state, j.Done, total, j.PerSecond, eta,
 			k.Entered, k.Connected, k.Changed, k.Held, k.Unchanged, k.Left, k.Failed, waitsFor(j))
 	}
+	for i := range all {
+		if j := &all[i]; j.BeyondBrake > 0 {
+			fmt.Fprintf(t, "%s/%s: the brake create_out lets %d more in this hour: of the %d that would enter, it may hold %d\n",
+				j.Here, j.System, j.Count.Entered-j.BeyondBrake, j.Count.Entered, j.BeyondBrake)
+		}
+	}
 	return t.Flush()
 }
 
