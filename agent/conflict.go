@@ -34,6 +34,11 @@ func (a *Agent) Conflicts(asked admin.ConflictsAsked) ([]admin.Conflict, error) 
 			if err != nil {
 				return err
 			}
+			if asked.Record != "" { // a list would read the journal of each record
+				if err := namePersons(tx, all[i].Loser.Key, &one); err != nil {
+					return err
+				}
+			}
 			out = append(out, one)
 		}
 		if len(out) == 0 && asked.Record != "" && asked.Field != "" {
@@ -142,6 +147,18 @@ func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) 
 	}
 	out.Keys, err = a.keys(tx, key)
 	return out, err
+}
+
+// namePersons says who made the versions of a conflict, where the journal knows.
+func namePersons(tx store.Tx, key crdt.Key, c *admin.Conflict) error {
+	return journal.Of(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+		for _, v := range []*admin.Version{&c.Lost, &c.Won, &c.Current, c.Answered} {
+			if v != nil && v.Person == "" && l.By != "" && v.Op == l.Op.String() {
+				v.Person = l.By
+			}
+		}
+		return nil
+	})
 }
 
 // orderUncertain reports whether each of the two edits may have been the first. Of a winner

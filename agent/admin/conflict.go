@@ -33,6 +33,9 @@ type Version struct {
 	Site  string    `json:"site"`
 	Agent string    `json:"agent"`
 	At    time.Time `json:"at"`
+	// Person made the edit, as his system names him: in the conflicts of one record, where
+	// this agent's journal knows him.
+	Person string `json:"person,omitempty"`
 	// Value in the pact's terms; nil if it is not known here, or not readable.
 	Value *string `json:"value,omitempty"`
 }

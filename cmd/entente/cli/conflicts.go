@@ -190,7 +190,11 @@ func writeVersion(w io.Writer, what string, v admin.Version) {
 	if v.Value != nil {
 		value = strings.ReplaceAll(printable(*v.Value), "\n", "\n           ")
 	}
-	fmt.Fprintf(w, "  %-8s %s  by %s  op %s\n           %s\n", what, v.At.Format(time.DateTime), by(v), v.Op, value)
+	who := by(v)
+	if v.Person != "" {
+		who += " (" + oneLine(v.Person) + ")"
+	}
+	fmt.Fprintf(w, "  %-8s %s  by %s  op %s\n           %s\n", what, v.At.Format(time.DateTime), who, v.Op, value)
 }
 
 func newRestoreValue() *cobra.Command {
