@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
@@ -37,4 +38,13 @@ func (s *step) enclosed(l *logView, c *connectors.Entry, untied []*entry) (most 
 		}
 	}
 	return most
+}
+
+// afterWithdrawal reports whether c was made after e was taken back: as its copy it would be deleted.
+func (s *step) afterWithdrawal(v *view, l *logView, c *connectors.Entry, e *entry) (bool, error) {
+	if !e.deleted {
+		return false, nil
+	}
+	life, err := s.desired(v.childKey(l.rule.Field(), e.child, crdt.FieldLife))
+	return c.At.Add(-v.ahead).UnixMilli()-s.self.AheadMillis > life.Op.Stamp.Millis(), err
 }

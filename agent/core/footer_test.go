@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -46,4 +47,21 @@ func TestSignedCommentsOutliveTheStore(t *testing.T) {
 	w.rest()
 	acme.says(a, comments, "no", "no way", "no")
 	globex.says(b, comments, "no"+footer, "no way"+footer, "no"+footer)
+}
+
+func TestALaterCommentIsNoCopyOfOneThatWasTakenBack(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.deleteEntry(a, comments, acme.comment(a, "ok", false))
+	w.now += time.Hour.Milliseconds()
+	acme.edit(a, "title", "x")
+	w.rest()
+	globex.says(b, comments)
+	globex.recovered()
+	w.rest()
+	w.now += 7 * 24 * time.Hour.Milliseconds()
+	_, err := globex.sys.AddComment("sync", b, "> jane (acme): ok\nthe cable is broken", false, time.Time{})
+	w.must(err)
+	w.rest()
+	globex.says(b, comments, "> jane (acme): ok\nthe cable is broken")
+	acme.says(a, comments, "> jane (acme): ok\nthe cable is broken")
 }

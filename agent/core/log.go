@@ -145,7 +145,11 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 			means = digest(e.content)
 		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone: // changed or taken back since
 		default:
-			untied = append(untied, e)
+			if after, err := s.afterWithdrawal(v, l, c, e); err != nil {
+				return false, err
+			} else if !after {
+				untied = append(untied, e)
+			}
 			continue
 		}
 		return true, s.tie(v, l, c, e.child, means)
