@@ -69,10 +69,14 @@ func (s *step) rallies(v *view, f crdt.Field, shown tuple, val value.Value, when
 	if known {
 		r, err = decodeRally(b)
 	}
+	waits := false
+	if known && err == nil {
+		_, waits, err = s.holdOf(v.system, v.sh.ID, f)
+	}
 	switch {
 	case err != nil:
 		return false, err
-	case known && r.Answered == sh.Version.Stamp: // it was counted
+	case known && r.Answered == sh.Version.Stamp && (waits || s.answers(v, &sh, when)): // it was counted
 	case s.answers(v, &sh, when):
 		field, ok := v.pact.Field(f)
 		text := ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)

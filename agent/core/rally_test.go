@@ -104,3 +104,18 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 		})
 	}
 }
+
+func TestAnAnswerThatWasTakenBackMayBeGivenLater(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	acme.edit(a, "status", "open")
+	rally(w, "status", 0, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
+	globex.edit(b, "status", "open")
+	w.rest()
+	if h := globex.holds(); len(h) > 0 {
+		t.Fatalf("first: %v", h)
+	}
+	w.now += 7 * 24 * time.Hour.Milliseconds()
+	globex.edit(b, "status", "done")
+	w.rest()
+	acme.shows(a, "status", "done")
+}
