@@ -253,6 +253,12 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	if err != nil {
 		return err
 	}
+	var was crdt.Register // an own word was carried out when it was said
+	if key.Field == crdt.FieldSame {
+		if was, err = s.desired(key); err != nil {
+			return err
+		}
+	}
 	changed, err := inbox.Put(s.tx, r)
 	if err != nil {
 		return err
@@ -285,7 +291,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		return s.relink(system, r)
 	}
 	if key.Field == crdt.FieldSame {
-		return s.joined(p, key.Record, changed)
+		return s.joined(p, key.Record, changed && was.Op.ID() != r.Op.ID())
 	}
 	if leader, _, err := s.leads(p, key.Record); err != nil {
 		return err

@@ -131,3 +131,20 @@ func TestCopiesAreKnownWhenTiedAgain(t *testing.T) {
 	}
 	globex.says(b, comments, "once")
 }
+
+func TestOwnUndoOfAMergeComesBackAfterAnUnlink(t *testing.T) {
+	w, first, acme, keys, join := doubled(t)
+	keys = acme.twins(first, keys)
+	join(false)
+	w.rest()
+	join(true)
+	if got := acme.tie(acme.recordOf(keys[1]), keys[1], true); got != (core.Answer{}) {
+		t.Fatalf("%+v", got)
+	}
+	for acme.publish() {
+		continue
+	}
+	if w.rest(); !acme.recordOf(keys[1]).IsZero() {
+		t.Error("tied again")
+	}
+}
