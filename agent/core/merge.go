@@ -62,7 +62,7 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 	case !slices.Contains(p.Merges, s.cfg.Site):
 		return refuse(refusedMerge, "the pact does not let this site join records: merge: {grant: [...]}")
 	case e.oversize:
-		return refuse(codeTooMuch, "the two differ by more than the agent can store in one step: make their longest texts equal first")
+		return refuse(codeTooMuch, "the two hold more than the agent can store in one step: shorten their longest texts first")
 	case leader == follower:
 		return refuse(refusedSame, "that is one record already")
 	}

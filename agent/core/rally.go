@@ -80,6 +80,7 @@ func (s *step) rallies(v *view, f crdt.Field, shown tuple, val value.Value, when
 	case s.answers(v, &sh, when):
 		field, ok := v.pact.Field(f)
 		text := ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
+		text = text && when.class != crdt.EvidenceHistory // somebody who has a name may well tick box after box
 		var endless bool
 		if r, endless = r.after(sh.Version.Stamp, val, text); endless {
 			r.Frozen = digest(shown)
@@ -105,9 +106,10 @@ func (s *step) answers(v *view, sh *shadow.Field, when moment) bool {
 }
 
 // after returns the rally with one more answer, and whether it will not end by itself. Two
-// rounds that did the same to a text show that, and so the third answer can.
+// quick rounds that did the same to a text show that, and so the third answer can.
 func (r rally) after(answered crdt.Stamp, val value.Value, text bool) (next rally, endless bool) {
-	if age := answered.Millis() - r.Answered.Millis(); age < 0 || age >= flipWindow.Milliseconds() {
+	age := answered.Millis() - r.Answered.Millis()
+	if age < 0 || age >= flipWindow.Milliseconds() {
 		r = rally{}
 	}
 	next = rally{Count: r.Count + 1, Answered: answered}
@@ -115,7 +117,8 @@ func (r rally) after(answered crdt.Stamp, val value.Value, text bool) (next rall
 		next.Letters = lettersOf(val)
 		next.Round = next.Letters - r.Letters
 	}
-	return next, next.Count >= rallyMax || text && next.Count > flipsMax && next.Round == r.Round
+	alike := text && next.Round == r.Round && age <= 2*answerMax.Milliseconds()
+	return next, next.Count >= rallyMax || alike && next.Count > flipsMax
 }
 
 // lettersOf sums a text's letters and digits, each as a number of its own. Case and markup

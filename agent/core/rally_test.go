@@ -10,9 +10,11 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+var noWhile [2]time.Duration
+
 // rally lets each system answer every write of a field, a while after it was read back,
 // and returns how many rounds that went on.
-func rally(w *world, field string, while time.Duration, rounds int, answer func(side int, shown string) string) int {
+func rally(w *world, field string, while [2]time.Duration, rounds int, answer func(side int, shown string) string) int {
 	seen := map[*site]int{}
 	for round := range rounds {
 		answered := false
@@ -22,7 +24,7 @@ func rally(w *world, field string, while time.Duration, rounds int, answer func(
 			if n := s.sys.Counts().Kinds[connectors.WriteUpdate]; n > seen[s] {
 				key := s.sys.Keys()[0]
 				rec, _ := s.sys.Get(key)
-				w.now += while.Milliseconds()
+				w.now += while[side].Milliseconds()
 				s.edit(key, field, answer(side, rec.Fields[field].AsText()))
 				seen[s], answered = n, true
 			}
@@ -41,25 +43,30 @@ func TestRallies(t *testing.T) {
 	status := func(side int, _ string) string { return []string{"open", "done"}[side] }
 	for name, c := range map[string]struct {
 		field  string
-		while  time.Duration
+		while  [2]time.Duration
 		answer func(side int, shown string) string
 		rounds int
 	}{
-		"each adds its footer": {"description", 0, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
-		"each adds its prefix": {"description", 0, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
-		"each has its case": {"description", 0, func(side int, s string) string {
+		"each adds its footer": {"description", noWhile, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
+		"each adds its prefix": {"description", noWhile, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
+		"each has its case": {"description", noWhile, func(side int, s string) string {
 			return []string{strings.ToLower(s), strings.ToUpper(s)}[side]
 		}, 3},
-		"each has its status":    {"status", 0, status, 10},
-		"each says something":    {"description", 0, anything, 10},
-		"people take their time": {"status", 2 * time.Minute, status, endless},
+		"one takes its time":     {"description", [2]time.Duration{5 * time.Minute}, func(_ int, s string) string { return s + "[x]" }, 10},
+		"each has its status":    {"status", noWhile, status, 10},
+		"each says something":    {"description", noWhile, anything, 10},
+		"people take their time": {"status", [2]time.Duration{2 * time.Minute, 2 * time.Minute}, status, endless},
 	} {
 		for _, history := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", history ", history), func(t *testing.T) {
 				w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = history })
 				acme.edit(a, c.field, "open")
-				if got := rally(w, c.field, c.while, endless, c.answer); got != c.rounds {
-					t.Fatalf("%d rounds, want %d", got, c.rounds)
+				want := c.rounds
+				if history { // which names somebody for each answer
+					want = max(want, 10)
+				}
+				if got := rally(w, c.field, c.while, endless, c.answer); got != want {
+					t.Fatalf("%d rounds, want %d", got, want)
 				}
 				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
 					t.Errorf("held: %+v", h)
@@ -78,7 +85,7 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 		t.Run(word, func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
 			acme.edit(a, "description", "x")
-			rally(w, "description", 0, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
+			rally(w, "description", noWhile, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
 			w.now += 24 * time.Hour.Milliseconds()
 			globex.edit(b, "title", "a day later")
 			globex.open()
@@ -108,7 +115,7 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 func TestAnAnswerThatWasTakenBackMayBeGivenLater(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	acme.edit(a, "status", "open")
-	rally(w, "status", 0, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
+	rally(w, "status", noWhile, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
 	globex.edit(b, "status", "open")
 	w.rest()
 	if h := globex.holds(); len(h) > 0 {
