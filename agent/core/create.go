@@ -416,6 +416,8 @@ func (s *step) sayTie(system string, id crdt.RecordID, tie value.Value) error {
 	}
 	if old, err := seal.Open(s.linkKey(), &r.Op); err == nil && old.Equal(tie) {
 		return nil
+	} else if err := s.keepApart(system, old); err != nil {
+		return err
 	}
 	base, err := s.versionOf(&r)
 	if err != nil {

@@ -11,10 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/seal"
-	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -288,7 +285,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		if _, bound := s.cfg.Systems[system]; !bound || site != s.cfg.Site {
 			return nil
 		}
-		return s.relink(system, r)
+		return s.relink(system, key)
 	}
 	if key.Field == crdt.FieldSame {
 		return s.joined(p, key.Record, changed && was.Op.ID() != r.Op.ID())
@@ -447,38 +444,6 @@ func (s *step) lifeMatters(system string, r *crdt.Register) (bool, error) {
 	}
 	_, held, err := s.holdOf(system, r.Op.Key.Record, "")
 	return held, err
-}
-
-// relink rebuilds a link that this store does not have from its own register.
-func (s *step) relink(system string, r *crdt.Register) error {
-	sh, err := s.shadow(system, r.Op.Key.Record)
-	if err != nil || r.Op.Author == s.author() {
-		return err
-	}
-	if sh != nil {
-		return s.partedBefore(system, sh)
-	}
-	if known, err := s.knownLeaver(system, r); err != nil || known {
-		return err
-	}
-	v, err := seal.Open(s.linkKey(), &r.Op)
-	if err != nil { // by a store that was lost, and its key with it: see bring and enter
-		return s.changeSystem(system, func(st *systemState) { st.Sealed = true })
-	}
-	if v.Kind() == value.KindList && v.Len() == 1 {
-		return s.setApart(system, r.Op.Key.Record, connectors.Key(v.At(0).AsText()))
-	}
-	if v.AsText() == "" {
-		return nil
-	}
-	key := connectors.Key(v.AsText())
-	if _, taken, err := s.linked(system, key); err != nil || taken {
-		return err
-	}
-	if _, err := s.link(system, r.Op.Key.Record, key, 0); err != nil {
-		return err
-	}
-	return s.look(system, keyItem(key))
 }
 
 // Desired returns what a register shall be: the join of the feed's version and

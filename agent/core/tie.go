@@ -96,7 +96,7 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 	}
 	s.line(p.Name, e.Record, journal.Line{What: journal.Tied, System: e.System, Note: "tied to " + string(e.Key)})
 	return r, false, errors.Join(
-		s.tx.Delete(apartKey(e.System, e.Key)), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
+		s.endApart(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
 }
 
 // part tells a record and its local one apart.
@@ -109,29 +109,51 @@ func (s *step) part(e Tied, sh *shadow.Record) (r Refusal, already bool, err err
 	return r, false, errors.Join(s.unlink(e.System, sh), s.sayApart(e.System, e.Record, key))
 }
 
-// partedBefore ends a link that a person ended in a time which this store forgot.
-func (s *step) partedBefore(system string, sh *shadow.Record) error {
-	p := s.pactOf(system)
-	if p == nil {
-		return nil
-	}
-	if key, ok, err := s.apartFrom(p, system, sh.ID); err != nil || !ok || key != sh.Key {
-		return err
-	}
-	in, err := s.intent(system, sh.ID)
-	if err != nil || in != nil && in.busy() { // an old store writes nothing before it has read the feed
-		return err
-	}
-	if in != nil {
-		err = s.settled(system, in)
-	}
-	return errors.Join(err, s.unlink(system, sh), s.setApart(system, sh.ID, sh.Key))
-}
-
 // sayApart tells the pact, sealed, that a record is not that local one, and keeps
 // both from meeting again by themselves.
 func (s *step) sayApart(system string, id crdt.RecordID, key connectors.Key) error {
 	return errors.Join(s.setApart(system, id, key), s.sayTie(system, id, value.List(value.Text(string(key)))))
+}
+
+// apartID names a record that is none. Its link register keeps a local key apart once that
+// of the key's record says something else.
+func (s *step) apartID(system string, key connectors.Key) crdt.RecordID {
+	return crdt.RecordID(s.derive("apart", system, string(key))[:16])
+}
+
+// keepApart says under apartID what the word old, which is being replaced, tells apart.
+func (s *step) keepApart(system string, old value.Value) error {
+	key, apart := keyOfTie(old)
+	if !apart {
+		return nil
+	}
+	if still, err := s.apart(system, key); err != nil || !still {
+		return err
+	}
+	if _, taken, err := s.linked(system, key); err != nil || taken {
+		return err
+	}
+	return s.sayTie(system, s.apartID(system, key), old)
+}
+
+// endApart takes back all that keeps a local record apart.
+func (s *step) endApart(system string, key connectors.Key) error {
+	id := s.apartID(system, key)
+	if err := s.tx.Delete(apartKey(system, key)); err != nil {
+		return err
+	}
+	if _, kept, err := s.apartFrom(s.pactOf(system), system, id); err != nil || !kept {
+		return err
+	}
+	return s.sayTie(system, id, value.Text(""))
+}
+
+// keyOfTie reads an opened link register: the local key, "" for none, and whether it is told apart.
+func keyOfTie(v value.Value) (key connectors.Key, apart bool) {
+	if v.Kind() == value.KindList && v.Len() == 1 {
+		return connectors.Key(v.At(0).AsText()), true
+	}
+	return connectors.Key(v.AsText()), false
 }
 
 func (s *step) setApart(system string, id crdt.RecordID, key connectors.Key) error {
@@ -204,8 +226,6 @@ func (s *step) apartFrom(p *pact.Pact, system string, id crdt.RecordID) (key con
 		return "", false, err
 	}
 	v, err := seal.Open(s.linkKey(), &r.Op)
-	if err != nil || v.Len() != 1 {
-		return "", false, err
-	}
-	return connectors.Key(v.At(0).AsText()), true, nil
+	key, ok = keyOfTie(v)
+	return key, ok, err
 }

@@ -1,0 +1,84 @@
+package core
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/seal"
+)
+
+// relink makes this store's links what a link register of its own says: it may be lost or old.
+func (s *step) relink(system string, at crdt.Key) error {
+	r, err := s.desired(at)
+	if err != nil || r.Op.Author == s.author() {
+		return err
+	}
+	sh, err := s.shadow(system, at.Record)
+	if err != nil {
+		return err
+	}
+	v, err := seal.Open(s.linkKey(), &r.Op)
+	if err != nil { // of a leaver, or by a store that was lost, and its key with it: see bring and enter
+		if known, err := s.knownLeaver(system, &r); err != nil || known || sh != nil {
+			return err
+		}
+		return s.changeSystem(system, func(st *systemState) { st.Sealed = true })
+	}
+	key, apart := keyOfTie(v)
+	switch {
+	case key == "":
+		return nil
+	case sh == nil:
+	case !apart && (sh.Key == key || len(s.pactOf(system).Key) > 0): // one that moved inherits the shadow: see succeed
+		return nil
+	default:
+		if ended, err := s.endLink(system, sh); err != nil || !ended {
+			return err
+		}
+	}
+	if free, err := s.vacate(system, key, &r); err != nil || !free {
+		return err
+	}
+	if apart {
+		return s.setApart(system, at.Record, key)
+	}
+	if _, err := s.link(system, at.Record, key, 0); err != nil {
+		return err
+	}
+	return errors.Join(s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
+}
+
+// vacate takes a local key from the record that has it by an older word than r, and reports
+// whether it is free. What became of that record follows in the feed.
+func (s *step) vacate(system string, key connectors.Key, r *crdt.Register) (bool, error) {
+	at := r.Op.Key
+	id, taken, err := s.linked(system, key)
+	if err != nil || !taken {
+		return true, err
+	}
+	at.Record = id
+	has, err := s.desired(at)
+	if err != nil || cmp.Or(cmp.Compare(has.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(has.Op.Seq, r.Op.Seq)) > 0 {
+		return false, err
+	}
+	sh, err := s.shadow(system, id)
+	if err != nil {
+		return false, err
+	}
+	return s.endLink(system, sh)
+}
+
+// endLink ends a link that ended in a time which this store forgot, unless its write is under way.
+func (s *step) endLink(system string, sh *shadow.Record) (bool, error) {
+	in, err := s.intent(system, sh.ID)
+	if err != nil || in != nil && in.busy() { // an old store writes nothing before it has read the feed
+		return false, err
+	}
+	if in != nil {
+		err = s.settled(system, in)
+	}
+	return true, errors.Join(err, s.unlink(system, sh))
+}
