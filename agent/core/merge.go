@@ -264,11 +264,17 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 	if err := errors.Join(err, s.unlink(system, sh), s.sayApart(system, follower, key)); err != nil {
 		return err
 	}
-	if _, err := s.link(system, leader, key, s.self.Generation); err != nil {
+	now, err := s.link(system, leader, key, s.self.Generation)
+	if err != nil {
 		return err
 	}
+	now.In = matchedOnce(sh)
 	return errors.Join(s.sayLink(system, leader, key), s.look(system, keyItem(key)))
 }
+
+// matchedOnce reports whether a local record is shared only while it matches. That goes with
+// it from one record to another, whose first read then finds that it left.
+func matchedOnce(sh *shadow.Record) bool { return sh.In || sh.Away == shadow.Left }
 
 // followLate has a record that was just linked follow its leader, if it has one: its create
 // may have been open when the merge came.
@@ -305,6 +311,7 @@ func (s *step) unfollow(p *pact.Pact, system string, id crdt.RecordID) error {
 	if err != nil || !ok {
 		return errors.Join(err, s.look(system, recordItem(id)))
 	}
+	in := false
 	if other, taken, err := s.linked(system, key); err != nil {
 		return err
 	} else if taken { // the leader had none of its own, and is made anew
@@ -312,14 +319,17 @@ func (s *step) unfollow(p *pact.Pact, system string, id crdt.RecordID) error {
 		if err != nil {
 			return err
 		}
+		in = matchedOnce(sh)
 		if err := errors.Join(
 			s.unlink(system, sh), s.sayTie(system, other, value.Text("")), s.look(system, recordItem(other)), s.repoint(p, other),
 		); err != nil {
 			return err
 		}
 	}
-	if _, err := s.unshelve(system, id, key); err != nil {
+	now, err := s.unshelve(system, id, key)
+	if err != nil {
 		return err
 	}
+	now.In = now.In || in
 	return errors.Join(s.tx.Delete(apartKey(system, key)), s.sayLink(system, id, key), s.look(system, keyItem(key)))
 }

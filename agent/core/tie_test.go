@@ -1,6 +1,7 @@
 package core_test
 
 import (
+	"slices"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core"
@@ -229,4 +230,40 @@ func TestOldStoreLearnsOfAnUnlink(t *testing.T) {
 	w.rest()
 	globex.shows(b, "title", "printer")
 	w.still()
+}
+
+// A merge and its undo hand a local record from one record to the other.
+func TestMergeSharesNothingThatLeftTheMatch(t *testing.T) {
+	for _, leaves := range []string{"before", "unread", "before the undo"} {
+		t.Run(leaves, func(t *testing.T) {
+			w, acme, globex, a, _ := matched(t)
+			w.joinable()
+			keys := []connectors.Key{a, acme.thing("", "second")}
+			acme.label(keys[1], true)
+			w.rest()
+			if acme.recordOf(keys[1]).String() < acme.recordOf(keys[0]).String() {
+				slices.Reverse(keys)
+			}
+			join := core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(keys[0]), Two: acme.recordOf(keys[1])}
+			acme.tie(join.One, "", true)
+			if leaves == "before the undo" {
+				acme.ask(join)
+				w.rest()
+				join.Apart = true
+			}
+			if acme.label(keys[1], false); leaves != "unread" {
+				w.rest()
+			}
+			join.NowMillis = acme.clock()
+			acme.ask(join)
+			w.rest()
+			acme.edit(keys[1], "title", "secret")
+			w.rest()
+			for _, key := range globex.sys.Keys() {
+				if rec, _ := globex.sys.Get(key); rec.Fields["title"].AsText() == "secret" {
+					t.Errorf("%s shows it", key)
+				}
+			}
+		})
+	}
 }
