@@ -19,7 +19,7 @@ import (
 // create of it that has just been proven not to have happened, or nil.
 func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
 	sh, err := s.shadow(system, id)
-	if err != nil {
+	if err = errors.Join(err, s.carryRest(s.pactOf(system), id)); err != nil {
 		return err
 	}
 	if sh != nil {

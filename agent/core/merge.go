@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/crdt"
@@ -183,10 +184,41 @@ func (s *step) joined(p *pact.Pact, follower crdt.RecordID, news bool) error {
 // does so, also with what members say that had not heard of it. Only the person who
 // joins them has seen what that replaces; what is replaced later gets a conflict record.
 func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID, seen bool) error {
-	same, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldSame})
-	if err != nil || same.Op.Author.Site != s.cfg.Site || same.Op.Author.Agent != s.cfg.Agent {
+	if ours, err := s.joinedHere(p, follower); err != nil || !ours {
 		return err
 	}
+	return errors.Join(s.carryFields(p, follower, leader, seen), s.spread("", p.Name, leader))
+}
+
+// carryRest goes on with what carryFields left of a record, if it is a follower.
+func (s *step) carryRest(p *pact.Pact, id crdt.RecordID) error {
+	leader, _, err := s.leads(p, id)
+	if err != nil || leader.IsZero() {
+		return err
+	}
+	if ours, err := s.joinedHere(p, id); err != nil || !ours {
+		return err
+	}
+	before := s.saidBytes
+	if err := s.carryFields(p, id, leader, false); err != nil || s.saidBytes == before {
+		return err
+	}
+	return s.spread("", p.Name, leader)
+}
+
+func (s *step) joinedHere(p *pact.Pact, follower crdt.RecordID) (bool, error) {
+	same, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldSame})
+	return s.own(same.Op.Author) && len(s.systemsOf(p.Name)) > 0, err
+}
+
+// carryFields says all at once what a person has seen. The rest goes in portions, and only once
+// the feed was read to its head: what was carried over before lies behind the merge there.
+func (s *step) carryFields(p *pact.Pact, follower, leader crdt.RecordID, seen bool) error {
+	feed, err := inbox.GetFeed(s.tx, p.Name)
+	if err != nil {
+		return err
+	}
+	system := s.systemsOf(p.Name)[0]
 	for i := range p.Fields {
 		f := &p.Fields[i]
 		if f.Type.IsLog() || !f.MayWrite(s.cfg.Site) {
@@ -207,6 +239,10 @@ func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID, seen bool) er
 		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is said too: an older edit may be on its way
 			continue
 		}
+		if !seen && (!feed.Met || s.full()) {
+			return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
+		}
+		s.saidBytes += opBytes + len(theirs.Op.Value)
 		base, err := s.versionOf(&ours)
 		if err != nil {
 			return err
@@ -215,13 +251,13 @@ func (s *step) carry(p *pact.Pact, follower, leader crdt.RecordID, seen bool) er
 			base = shadow.Version{}
 		}
 		if _, _, err := s.say(draft{
-			key: at, value: val, system: s.systemsOf(p.Name)[0], base: base.Base(), above: max(ours.Op.Stamp, theirs.Op.Stamp),
+			key: at, value: val, system: system, base: base.Base(), above: max(ours.Op.Stamp, theirs.Op.Stamp),
 			when: moment{at: time.UnixMilli(theirs.Op.Stamp.Millis() + s.self.AheadMillis), class: theirs.Op.Evidence.Class},
 		}); err != nil {
 			return err
 		}
 	}
-	return s.spread("", p.Name, leader)
+	return nil
 }
 
 // follow ties the local record of a follower to its leader. Where that has one, too, it

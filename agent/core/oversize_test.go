@@ -59,6 +59,54 @@ type wide struct {
 func (b wide) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.more...) }
 
 func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
+	w, acme, word := heavy(t)
+	said := len(acme.pending())
+	effects, err := acme.lightEngine().Ask(func(int64) core.Event { return word })
+	w.must(err)
+	if a, _ := effects[0].(core.Answer); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
+		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)
+	}
+}
+
+// A store that is lost meets a merge in the feed before what was carried over, if that was said at all.
+func TestLargeMergeIsReadAgain(t *testing.T) {
+	for name, lost := range map[string]int{"all was said": 0, "only the merge was": 10} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, word := heavy(t)
+			acme.ask(word)
+			all := acme.pending()
+			for _, e := range all {
+				if lost == 0 || e.Op.Key.Record != word.One {
+					w.hub.publish(e, w.now)
+				}
+			}
+			acme.recovered()
+			e := acme.lightEngine()
+			for cursor := (crdt.Position{Epoch: w.hub.epoch}); cursor.Offset < w.hub.head; {
+				ev := w.hub.feed("ops", cursor, 1, acme.clock())
+				w.must(e.Step(func(int64) core.Event { return ev }))
+				cursor = ev.Cursor
+			}
+			for range 10 {
+				w.now += 1000
+				w.must(e.Step(func(now int64) core.Event { return core.Woken{NowMillis: now} }))
+			}
+			carried := 0
+			for _, e := range acme.pending() {
+				if e.Op.Key.Record == word.One && e.Op.Key.Field[0] == 'x' {
+					carried++
+				}
+			}
+			if carried != lost {
+				t.Errorf("%d fields are carried over", carried)
+			}
+		})
+	}
+}
+
+// heavy returns a merge whose follower has more than a light store takes in one step.
+func heavy(t *testing.T) (*world, *site, core.Merged) {
+	t.Helper()
 	w, acme, _, one, _ := calm(t, nil)
 	two := acme.thing("", "second")
 	w.rest()
@@ -76,14 +124,7 @@ func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
 	acme.cfg.Systems["desk"] = desk
 	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{two}})
 	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
-
-	said := len(acme.pending())
-	word := core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(one), Two: acme.recordOf(two)}
-	effects, err := acme.lightEngine().Ask(func(int64) core.Event { return word })
-	w.must(err)
-	if a, _ := effects[0].(core.Answer); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
-		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)
-	}
+	return w, acme, core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(one), Two: acme.recordOf(two)}
 }
 
 func (s *site) lightEngine() *engine.Engine {
