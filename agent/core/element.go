@@ -30,6 +30,7 @@ type set struct {
 	takes   bool // elements can be written without running over others
 	present bool // the pact has an element
 	links   bool // its elements name records
+	met     bool // it was compared before: a new element is an edit, and no first meeting
 	// owner is the register that a shown element names by itself. Private ones name none.
 	owner map[string]crdt.Field
 }
@@ -138,6 +139,7 @@ func (u *unfolded) remembered(v *view) {
 	}
 	for _, f := range slices.Sorted(maps.Keys(v.sh.Fields)) {
 		if e := u.element(f); e != nil {
+			e.set.met = e.set.met || !v.remade
 			text, images := imagesOf(v.sh.Fields[f].Shown[string(f)])
 			if e.was = append(e.was, images...); e.text == "" {
 				e.text = text

@@ -184,3 +184,27 @@ func TestFieldEmptiedWhileTheDiskIsLost(t *testing.T) {
 	acme.shows(a, "description", "")
 	globex.shows(b, "description", "")
 }
+
+func TestOnMeetIsNotAskedOfLaterElements(t *testing.T) {
+	for _, policy := range []core.MeetPolicy{core.MeetLocal, core.MeetPact, core.MeetHold} {
+		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
+			t.Run(string(policy)+", "+name, func(t *testing.T) {
+				w, acme, globex, a, b := calm(t, nil)
+				globex.configure(func(s *core.System) { s.OnMeet = policy })
+				acme.tag(a, had...)
+				w.rest()
+				acme.tag(a, append(had, "theirs")...)
+				for acme.observe(a); acme.publish(); {
+					continue
+				}
+				globex.tag(b, append(had, "ours")...)
+				for globex.feed() {
+					continue
+				}
+				w.rest()
+				acme.tagged(a, append(had, "ours", "theirs")...)
+				globex.tagged(b, append(had, "ours", "theirs")...)
+			})
+		}
+	}
+}

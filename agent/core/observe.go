@@ -23,6 +23,7 @@ type view struct {
 	// match, and entered again. links: the binding has fields that name records.
 	restored, returned, links bool
 	released                  bool         // it went back, and a person made what it shows an edit
+	remade                    bool         // it was made again, and has the shadow of the one that is gone
 	drafts                    []crdt.Field // whose edits wait for their settle time
 }
 

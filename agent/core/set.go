@@ -46,6 +46,7 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 		u.sets[f] = &set{
 			name: f, local: local, shown: textsOf(shown), whole: whole, links: field.Type.IsLink(), owner: map[string]crdt.Field{},
 			takes: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
+			met:   v.takenBefore(),
 		}
 	}
 	if len(u.sets) == 0 {
@@ -61,6 +62,12 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 	slices.Sort(u.fields)
 	v.rec, v.sys = u.show(v.sys.Capabilities)
 	return nil
+}
+
+// takenBefore reports whether the record was taken in under this binding, as far as its system
+// tells times or revisions.
+func (v *view) takenBefore() bool {
+	return v.sh != nil && v.sh.Binding == v.sys.Binding.Revision() && (v.sh.Updated != 0 || v.sh.Revision != "")
 }
 
 // registered adds the elements that the pact has, or had.
@@ -87,6 +94,7 @@ func (s *step) awaited(u *unfolded, v *view, id crdt.RecordID) error {
 	}
 	for _, f := range sortedFields(in.Fields) {
 		if e := u.element(f); e != nil {
+			e.set.met = e.set.met || in.Kind == connectors.WriteCreate
 			e.written = in.State == stateDone || in.Kind == connectors.WriteCreate
 			if text, forms := imagesOf(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
 				e.text, e.form = text, forms[0]
@@ -178,8 +186,8 @@ func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, 
 	both := of.present && len(of.shown) > 0
 	local := !val.IsNull() && want.IsZero()
 	policy := v.sys.OnMeet
-	if v.sh.Generation == 0 && policy != MeetHold {
-		policy = MeetNewest // a lost store had met the set: what differs is an edit of either side
+	if _, asked := v.sh.Fields[f]; of.met && !asked || v.sh.Generation == 0 && policy != MeetHold {
+		policy = MeetNewest // this store or a lost one had met the set: what differs is an edit of either side
 	}
 	switch {
 	case both && policy == MeetHold:

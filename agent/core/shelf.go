@@ -120,6 +120,7 @@ func (s *step) succeed(v *view, old *shadow.Record) (moved bool, err error) {
 // that was left empty clears nothing elsewhere, another number is no movement, and an
 // on_meet that names a side or a person has its way.
 func (s *step) remade(v *view, revived bool) error {
+	v.remade = true
 	in, err := s.intent(v.system, v.sh.ID)
 	if err = errors.Join(err, s.unfold(v, v.sh.ID)); err != nil {
 		return err
