@@ -221,10 +221,15 @@ func (s *step) since(v *view, r *crdt.Register) bool {
 
 // unlink forgets which local record a record is, and what waits there.
 func (s *step) unlink(system string, sh *shadow.Record) error {
+	return errors.Join(shadow.Unlink(s.tx, system, sh), s.unlinked(system, sh))
+}
+
+// unlinked ends what waits for a link that the store has no more.
+func (s *step) unlinked(system string, sh *shadow.Record) error {
 	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
-	err := errors.Join(shadow.Unlink(s.tx, system, sh), s.tx.Delete(shelvedKey(system, sh.ID)))
+	err := s.tx.Delete(shelvedKey(system, sh.ID))
 	for f := range sh.Fields { // in any order: each hold has a row of its own
 		err = errors.Join(err, s.free(system, sh.ID, f))
 	}

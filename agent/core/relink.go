@@ -45,10 +45,10 @@ func (s *step) relink(system string, at crdt.Key) error {
 	if apart {
 		return s.setApart(system, at.Record, key)
 	}
-	if _, err := s.link(system, at.Record, key, 0); err != nil {
+	if sh, err = s.link(system, at.Record, key, 0); err != nil {
 		return err
 	}
-	return errors.Join(s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
+	return errors.Join(shadow.Rejoin(s.tx, system, sh), s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
 }
 
 // vacate takes a local key from the record that has it by an older word than r, and reports
@@ -80,5 +80,5 @@ func (s *step) endLink(system string, sh *shadow.Record) (bool, error) {
 	if in != nil {
 		err = s.settled(system, in)
 	}
-	return true, errors.Join(err, s.unlink(system, sh))
+	return true, errors.Join(err, s.unlinkForNow(system, sh))
 }

@@ -91,12 +91,12 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 	case taken:
 		return Refusal{Code: refusedTied, Message: "the local record is " + other.String() + " already: unlink it first, or merge the two"}, false, nil
 	}
-	if _, err := s.link(e.System, e.Record, e.Key, s.self.Generation); err != nil {
+	if sh, err = s.link(e.System, e.Record, e.Key, s.self.Generation); err != nil {
 		return r, false, err
 	}
 	s.line(p.Name, e.Record, journal.Line{What: journal.Tied, System: e.System, Note: "tied to " + string(e.Key)})
 	return r, false, errors.Join(
-		s.endApart(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
+		shadow.Rejoin(s.tx, e.System, sh), s.endApart(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
 }
 
 // part tells a record and its local one apart.
@@ -106,7 +106,13 @@ func (s *step) part(e Tied, sh *shadow.Record) (r Refusal, already bool, err err
 	}
 	key := sh.Key
 	s.line(s.pactOf(e.System).Name, e.Record, journal.Line{What: journal.Parted, System: e.System, Note: "told apart from " + string(key)})
-	return r, false, errors.Join(s.unlink(e.System, sh), s.sayApart(e.System, e.Record, key))
+	return r, false, errors.Join(s.unlinkForNow(e.System, sh), s.sayApart(e.System, e.Record, key))
+}
+
+// unlinkForNow is unlink of two that may be tied again: only the ties of their logs tell then
+// what was deleted meanwhile.
+func (s *step) unlinkForNow(system string, sh *shadow.Record) error {
+	return errors.Join(shadow.Part(s.tx, system, sh), s.unlinked(system, sh))
 }
 
 // sayApart tells the pact, sealed, that a record is not that local one, and keeps

@@ -267,3 +267,26 @@ func TestMergeSharesNothingThatLeftTheMatch(t *testing.T) {
 		})
 	}
 }
+
+func TestCommentThatIsDeletedWhileApartIsTakenBack(t *testing.T) {
+	for name, same := range map[string]bool{"linked again": true, "unless it is another record": false} {
+		t.Run(name, func(t *testing.T) {
+			w, acme, globex, a, b := calm(t, nil)
+			entry := acme.comment(a, "ours", false)
+			globex.comment(b, "theirs", false)
+			id := acme.recordOf(a)
+			acme.tie(id, a, true)
+			acme.deleteEntry(a, comments, entry)
+			want := []string{"theirs"}
+			if !same {
+				a, want = acme.thing("", "the right one"), []string{"ours", "theirs"}
+			}
+			acme.tie(id, a, false)
+			w.rest()
+			globex.says(b, comments, want...)
+			if len(acme.holds()) > 0 {
+				t.Errorf("holds %v", acme.holds())
+			}
+		})
+	}
+}

@@ -1,12 +1,15 @@
 package shadow
 
 import (
+	"bytes"
+	"errors"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
-const tableLeftover = 'U' // system, record -> nothing: its ties are of a link that ended
+const tableLeftover = 'U' // system, record -> local key, after Part: its ties are of a link that ended
 
 // droppedMax bounds the ties that are forgotten at once: a store's transaction is small.
 const droppedMax = 1024
@@ -18,6 +21,35 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 	if err := dropTies(tx, system, r.ID); err != nil {
 		return err
 	}
+	return dropLink(tx, system, r)
+}
+
+// Part is Unlink for a link that may go on: its ties are left over, unless Rejoin claims them.
+func Part(tx store.Tx, system string, r *Record) error {
+	row := pack.Key(tableLeftover, system, string(r.ID[:]))
+	_, older, err := tx.Get(row)
+	if err != nil {
+		return err
+	}
+	whose := leftBy(r.Key)
+	if older { // they are of the link before
+		whose = []byte{version}
+	}
+	return errors.Join(tx.Set(row, whose), dropLink(tx, system, r))
+}
+
+// Rejoin gives a new link the ties that Part left, if they are of the same local record.
+func Rejoin(tx store.Tx, system string, r *Record) error {
+	row := pack.Key(tableLeftover, system, string(r.ID[:]))
+	if whose, _, err := tx.Get(row); err != nil || !bytes.Equal(whose, leftBy(r.Key)) {
+		return err
+	}
+	return tx.Delete(row)
+}
+
+func leftBy(key connectors.Key) []byte { return append([]byte{version}, key...) }
+
+func dropLink(tx store.Tx, system string, r *Record) error {
 	if err := retally(tx, system, r.Key, tally{}); err != nil {
 		return err
 	}
