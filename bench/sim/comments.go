@@ -151,6 +151,8 @@ func (f *final) spoken() {
 			key, want, shown, here := f.links[d][id], abroad, "", ""
 			if d == c.place.desk {
 				want = home
+			} else if f.apart == (place{d, key}) {
+				continue // its copies stay as they were: nobody writes there
 			}
 			for i := range all[d] {
 				if shown += c.shown(&all[d][i]); all[d][i].Key == key {

@@ -94,6 +94,9 @@ func (d *desk) texts() []string { return []string{d.words.title, d.words.descrip
 func (d *desk) write(e core.Write) task {
 	return func() (task, *answer) {
 		d.writes++
+		if d.w.apart == (place{d, e.Write.Key}) {
+			d.w.fail("13 authorisation", []string{d.at(e.Write.Key)}, "%s is written, and was unlinked", d.at(e.Write.Key))
+		}
 		before, _ := d.sys.Get(e.Write.Key)
 		e.Write.Fields = d.spelled(e.Write.Fields)
 		receipt, err := d.call().Write(context.Background(), e.Write)

@@ -72,6 +72,12 @@ func (a *agent) loseDisk() {
 	a.replaceDisk(store.NewMemory())
 }
 
+// goBack starts an agent on an older copy of its store.
+func (a *agent) goBack(to *store.Memory) {
+	a.w.trace.logf(a.w.nowMillis, "%s goes back to an older disk", a.site())
+	a.replaceDisk(to)
+}
+
 // replaceDisk starts an agent on another store.
 func (a *agent) replaceDisk(with *store.Memory) {
 	a.crashes++
@@ -104,8 +110,7 @@ func (w *world) strike(i int) {
 		w.lull() // what is under way in a copy is a doubt of its own kind, see agent/DESIGN.md
 		first.copied = first.store.(*store.Memory).Clone()
 	case worse.oldDisk && at(5) && first.copied != nil:
-		w.trace.logf(w.nowMillis, "%s goes back to an older disk", first.site())
-		first.replaceDisk(first.copied)
+		first.goBack(first.copied)
 	case worse.noDisk && at(5):
 		first.loseDisk()
 	case worse.cleared && at(6):

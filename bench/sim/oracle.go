@@ -135,7 +135,12 @@ func (f *final) linked(d *desk) {
 	d.agent.view(func(tx store.Tx) error {
 		link := func(key connectors.Key, gone bool) error {
 			id, ok, err := shadow.ByKey(tx, d.name, key)
-			if !ok && key == f.parked[d] {
+			switch {
+			case f.apart == place{d, key} && ok:
+				f.fail("13 authorisation", f.names(id, d.at(key)), "%s is tied to %s, and was unlinked", d.at(key), short(id))
+			case f.apart == place{d, key}:
+				id, ok = f.unlinked, true
+			case !ok && key == f.parked[d]:
 				id, ok = f.follower, true
 			}
 			if err != nil || !ok && gone {
@@ -217,6 +222,8 @@ func (f *final) held(d *desk) {
 				ok = f.truth.deleted[place{d, key}] || f.takenBack(d, h.Record)
 			case "brake.restored": // all comments of a record were deleted
 				ok = f.takenBack(d, h.Record)
+			case "meet.differs":
+				ok = f.asked == place{d, key}
 			case "record.merged":
 				ok = h.Record == f.follower
 			case "record.deleted_elsewhere":
@@ -248,7 +255,7 @@ func (f *final) unmoved(d *desk) {
 // binding, as its habits leave them.
 func (f *final) shows(d *desk, id crdt.RecordID) {
 	key, linked := f.links[d][id]
-	if f.deleted[id] || f.truth.deleted[place{d, key}] || id == f.follower {
+	if f.deleted[id] || f.truth.deleted[place{d, key}] || id == f.follower || f.apart == (place{d, key}) {
 		return // nothing is created, and what stays is held
 	}
 	if !linked {

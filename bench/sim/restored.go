@@ -120,7 +120,7 @@ func (t *truth) clone() *truth {
 		out.tags = append(out.tags, &tag{taken: slices.Clone(g.taken)})
 	}
 	for _, c := range t.comments {
-		out.comments = append(out.comments, &comment{abroad: c.abroad})
+		out.comments = append(out.comments, &comment{abroad: c.abroad, unread: c.unread})
 	}
 	return out
 }

@@ -21,6 +21,7 @@ const (
 	sequelRestored sequel = "then a system is restored"
 	sequelMoved    sequel = "then a record is moved or made again"
 	sequelMerged   sequel = "then two records are merged"
+	sequelParted   sequel = "then a record is unlinked and linked again"
 )
 
 // reference is the local field that is the natural key where records move.
@@ -30,11 +31,15 @@ const reference = "reference"
 func drawSequel(seed uint64, p *plan) sequel {
 	all := []sequel{sequelRestored, sequelMoved, sequelMerged}
 	i := chance(seed, 1<<37).IntN(15)
-	if i >= len(all) || p.leap > 0 || p.terms.links || len(p.terms.endings) > 0 || p.worse.cleared ||
-		slices.ContainsFunc(p.desks, func(d deskPlan) bool { return d.parks }) {
+	if i >= len(all) || !p.goesOn() {
 		return ""
 	}
 	return all[i]
+}
+
+func (p *plan) goesOn() bool {
+	return p.leap == 0 && !p.terms.links && len(p.terms.endings) == 0 && !p.worse.cleared &&
+		!slices.ContainsFunc(p.desks, func(d deskPlan) bool { return d.parks })
 }
 
 // goOn plays the sequel, with records that every system shows.
@@ -54,13 +59,15 @@ func (f *final) goOn() {
 		f.moved(d, whole[0])
 	case sequelMerged:
 		f.merged(d, whole[0], whole[1])
+	case sequelParted:
+		f.parted(d, whole[0])
 	}
 }
 
 func (w *world) anyDesk() *desk { return w.desks[w.rng.IntN(len(w.desks))] }
 
 // gust brings all faults back for a while, in which people work everywhere but in idle,
-// which may be nil. It leaves things under way.
+// which may be nil, and nowhere without a focus. It leaves things under way.
 func (f *final) gust(idle *desk) {
 	f.chaos = true
 	for _, d := range f.desks {
@@ -73,7 +80,7 @@ func (f *final) gust(idle *desk) {
 		}
 		if k := f.rng.IntN(100); k >= actsPercent {
 			f.happen(a, k)
-		} else if d := f.anyDesk(); d != idle {
+		} else if d := f.anyDesk(); d != idle && len(f.focus) > 0 {
 			f.work(place{d, f.links[d][f.focus[f.rng.IntN(len(f.focus))]]})
 		}
 		if f.hint(); f.rng.IntN(40) == 0 {

@@ -154,7 +154,7 @@ func (f *final) spared() {
 }
 
 // alone notes the edits in records that live on in a system alone: they were deleted
-// elsewhere or follow another, and what people write in them is for nobody else.
+// elsewhere, follow another or were unlinked, and what people write in them is for nobody else.
 func (f *final) alone(d *desk, fine map[string]bool) {
 	d.agent.view(func(tx store.Tx) error {
 		for _, key := range d.sys.Keys() {
@@ -163,7 +163,7 @@ func (f *final) alone(d *desk, fine map[string]bool) {
 			if err != nil {
 				return err
 			}
-			if ended := ok && sh.Away == shadow.Ended && f.deleted[id]; !ended && id != f.follower {
+			if ended := ok && sh.Away == shadow.Ended && f.deleted[id]; !ended && id != f.follower && f.apart != (place{d, key}) {
 				continue
 			}
 			rec, _ := d.sys.Get(key)

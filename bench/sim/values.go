@@ -82,13 +82,14 @@ func (f *final) tagged() {
 		taken := len(t.taken) > 0
 		// What was done in a record that is deleted now, no agent may have come to see.
 		sure := !f.forgetful() && slices.ContainsFunc(t.taken, func(p place) bool { return !f.truth.deleted[p] })
-		if t.raced {
+		disputed := f.disputed(id, t)
+		if t.raced || disputed {
 			taken = !f.labelled(id, t)
 			sure = taken
 		}
 		for _, d := range f.desks {
 			key := f.links[d][id]
-			if f.truth.deleted[place{d, key}] || !d.takes(d.words.labels) {
+			if f.truth.deleted[place{d, key}] || !d.takes(d.words.labels) || f.apart == (place{d, key}) || disputed && f.asked.desk == d {
 				continue
 			}
 			rec, _ := d.sys.Get(key)
@@ -144,7 +145,7 @@ func (f *final) counted() {
 		for _, d := range f.desks {
 			rec, _ := d.sys.Get(f.links[d][id])
 			want := stockFirst + moved[id]
-			if got := rec.Fields[d.words.stock]; d.takes(d.words.stock) && !got.Equal(value.Int(want)) {
+			if got := rec.Fields[d.words.stock]; d.takes(d.words.stock) && f.apart != (place{d, rec.Key}) && !got.Equal(value.Int(want)) {
 				f.fail("2 no lost update", f.names(id), "%s has %s on stock, the movements make %d", d.at(rec.Key), got, want)
 			}
 		}

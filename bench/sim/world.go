@@ -77,6 +77,7 @@ type world struct {
 	chaos     bool
 	inSequel  bool
 	joint
+	parting
 	hub    *hub
 	agents []*agent
 	desks  []*desk
@@ -113,6 +114,7 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 		w.agreed = l.staffed
 	}
 	w.plan.revises = drawRevises(seed, &w.plan)
+	w.plan.drawParting(seed)
 	res.Seed, res.World = seed, w.plan.String()
 	res.actions, res.mishaps = w.plan.actions, len(w.plan.mishaps())
 	w.plan.without(o.Script.Without)
