@@ -31,6 +31,9 @@ func (s *step) away(v *view, in *intent) (bool, error) {
 		v.returned = true
 		return false, errors.Join(s.comeBack(v), s.sayLink(v.system, v.sh.ID, v.rec.Key))
 	}
+	if err := s.enteredBefore(v); err != nil {
+		return true, err
+	}
 	switch {
 	case problem != nil || matches == v.sh.In:
 		return false, nil
@@ -43,6 +46,17 @@ func (s *step) away(v *view, in *intent) (bool, error) {
 	}
 	v.sh.In = false
 	return true, errors.Join(s.leave(v, shadow.Left, nil), s.untie(v))
+}
+
+// enteredBefore tells a link that a lost store left that its record matched once: one that
+// people made here was born by that.
+func (s *step) enteredBefore(v *view) error {
+	if v.sh.Generation != 0 || v.rec.CreatedBy.Self {
+		return nil
+	}
+	life, err := s.desired(v.key(crdt.FieldLife))
+	v.sh.In = v.sh.In || s.own(life.Op.Author)
+	return err
 }
 
 // looked notes that a record was looked at from which nothing is taken.

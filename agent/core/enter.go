@@ -102,6 +102,7 @@ func (s *step) admit(v *view) error {
 		if other, err := s.tiedToAnother(v.system, id); err != nil {
 			return err
 		} else if other { // the link register keeps only the newest word of a person
+			s.line(v.pact.Name, id, journal.Line{What: journal.Parted, System: v.system, Note: "told apart from " + string(v.rec.Key)})
 			return s.setApart(v.system, id, v.rec.Key)
 		}
 		return s.rejoin(v, id)

@@ -174,3 +174,16 @@ func TestLostStoreIsInDoubtAtAnEmptyHub(t *testing.T) {
 	w.rest()
 	acme.wrote(connectors.WriteCreate, 1)
 }
+
+func TestWhatLeftTheMatchWithTheStoreHasLeft(t *testing.T) {
+	w, acme, globex, a, b := matched(t)
+	acme.label(a, false)
+	acme.edit(a, "title", "not for them")
+	acme.recovered()
+	w.rest()
+	globex.shows(b, "title", "printer")
+	acme.label(a, true)
+	acme.edit(a, "title", "for them")
+	w.rest()
+	globex.shows(b, "title", "for them")
+}

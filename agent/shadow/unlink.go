@@ -3,6 +3,7 @@ package shadow
 import (
 	"bytes"
 	"errors"
+
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
