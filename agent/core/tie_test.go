@@ -290,3 +290,23 @@ func TestCommentThatIsDeletedWhileApartIsTakenBack(t *testing.T) {
 		})
 	}
 }
+
+// Our own write is no edit of this side when the two meet again, however late it came.
+func TestOurLateWriteLosesAMeeting(t *testing.T) {
+	w, acme, globex, a, b := calm(t, nil)
+	id := globex.recordOf(b)
+	acme.edit(a, "title", "older")
+	acme.tell(a)
+	acme.edit(a, "title", "newer")
+	w.now += 5000
+	for globex.feed() || globex.work() {
+		continue
+	}
+	globex.shows(b, "title", "older")
+	globex.tie(id, b, true)
+	w.rest()
+	globex.tie(id, b, false)
+	w.rest()
+	acme.shows(a, "title", "newer")
+	globex.shows(b, "title", "newer")
+}
