@@ -114,6 +114,7 @@ func (a *agent) step(ev core.Event) bool {
 		t.logf(a.w.nowMillis, "%s <- %s", a.site(), a.w.tell(a, ev))
 	}
 	for _, e := range effects {
+		t.addEffect(e)
 		if t.keep {
 			t.logf(a.w.nowMillis, "%s    -> %s", a.site(), a.w.tell(a, e))
 		}

@@ -118,6 +118,7 @@ func (h *hub) named(p *command.Publish) {
 	for i := range p.Ops {
 		op := &p.Ops[i]
 		digest := op.Digest()
+		h.w.trace.effects.Write(digest[:])
 		if known, ok := h.ops[op.ID()]; ok && known != digest {
 			h.w.fail("12 one name, one op", []string{short(op.Key.Record)}, "%s stands on two ops, now on %s", op.ID(), op.Key)
 		}

@@ -1,6 +1,7 @@
 package sim_test
 
 import (
+	"crypto/sha256"
 	"os"
 	"runtime"
 	"runtime/debug"
@@ -88,6 +89,7 @@ func TestSeeds(t *testing.T) {
 	var mu sync.Mutex
 	var failed []sim.Result
 	played := script(t)
+	effects, stores := make([]byte, n*sha256.Size), make([]byte, n*sha256.Size)
 	began := time.Now()
 	for range runtime.GOMAXPROCS(0) {
 		group.Go(func() {
@@ -97,6 +99,8 @@ func TestSeeds(t *testing.T) {
 					return
 				}
 				r := l.Run(first+i, sim.Options{Script: played})
+				copy(effects[i*sha256.Size:], r.EffectHash[:])
+				copy(stores[i*sha256.Size:], r.Hash[:])
 				ran.Add(1)
 				edits.Add(uint64(r.Edits))
 				ops.Add(uint64(r.Ops))
@@ -118,6 +122,8 @@ func TestSeeds(t *testing.T) {
 	for _, r := range failed {
 		report(t, l, r)
 	}
+	// A refactoring must keep both hashes, and a change of storage formats the first.
+	t.Logf("effect hash %.8x, store hash %.8x", sha256.Sum256(effects), sha256.Sum256(stores))
 	took := time.Since(began).Seconds()
 	t.Logf("%d seeds in %.1f s (%.1f seeds/s): %d edits, %d ops, %d writes, %d torn commits; %d steps, %.0f steps/s on each of %d cores",
 		ran.Load(), took, float64(ran.Load())/took, edits.Load(), ops.Load(), writes.Load(), torn.Load(), steps.Load(),

@@ -13,12 +13,13 @@ import (
 // trace is the story of one run: always as a hash over everything that was
 // stored, logged and written, and as text where somebody asked for it.
 type trace struct {
-	sum   hash.Hash
-	lines []string
-	keep  bool
+	sum     hash.Hash
+	effects hash.Hash
+	lines   []string
+	keep    bool
 }
 
-func newTrace(keep bool) *trace { return &trace{sum: sha256.New(), keep: keep} }
+func newTrace(keep bool) *trace { return &trace{sum: sha256.New(), effects: sha256.New(), keep: keep} }
 
 // mix adds a number and bytes to the hash.
 func (t *trace) mix(n uint64, b ...[]byte) {

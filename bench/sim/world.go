@@ -43,14 +43,17 @@ type Result struct {
 	Seed  uint64
 	World string // what the seed drew, for people
 	// Hash is over everything that was stored, logged and written, in order.
-	Hash      [32]byte
-	Violation *Violation // nil if every invariant held
-	Story     []string   // of the record concerned, if the trace was kept
-	Edits     int        // what people did
-	Ops       int        // entries in the hub's log
-	Writes    int        // calls that changed systems, or were to
-	Steps     int        // events that agents' cores took
-	Torn      int        // commits of real stores that were written in part
+	Hash [32]byte
+	// EffectHash covers the effects of the core and the ops that reached the hub, in order. Unlike
+	// Hash, it does not depend on storage formats.
+	EffectHash [32]byte
+	Violation  *Violation // nil if every invariant held
+	Story      []string   // of the record concerned, if the trace was kept
+	Edits      int        // what people did
+	Ops        int        // entries in the hub's log
+	Writes     int        // calls that changed systems, or were to
+	Steps      int        // events that agents' cores took
+	Torn       int        // commits of real stores that were written in part
 
 	actions, mishaps int // that a script can leave out
 }
@@ -131,6 +134,7 @@ func (l *Lab) Run(seed uint64, o Options) (res Result) {
 			res.Story = w.trace.about(v.Names, storyMax)
 		}
 		w.trace.sum.Sum(res.Hash[:0])
+		w.trace.effects.Sum(res.EffectHash[:0])
 		res.Edits, res.Steps, res.Torn = w.truth.acts, w.steps, w.unmount()
 		if w.hub != nil {
 			res.Ops = len(w.hub.ops)
