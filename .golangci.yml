@@ -1,6 +1,6 @@
 # Linters by explicit list: an upgrade of golangci-lint adds none by itself.
 # What is about this project's own rules (imports, purity) is a test:
-# bench/tidy.
+# bench/checks/tidy.
 version: "2"
 run:
   timeout: 10m

@@ -1,6 +1,6 @@
 # Each noun is one thing to have. Tools are fetched at pinned versions (.ci/tool).
 .DEFAULT_GOAL := help
-.PHONY: certify help build run run-real smoke test test-integration test-system test-long lint generate sim crash crash-agent mutants delays bench bench-api bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build run run-real smoke test test-integration test-system test-long lint generate sim crash crash-agent mutants bench bench-api bench-markup bench-sql fuzz-markup peers verify
 
 # Seeds of make sim, rounds of make crash and make crash-agent, and the seed that
 # plans them.
@@ -16,8 +16,6 @@ PEERS_JSON = docs/performance-peers.json
 FUZZTIME ?= 5m
 # Mutants of make mutants: hub, agent or all.
 SCOPE ?= all
-# What make delays tests: arguments of go test.
-TESTS ?= ./hub ./hub/replica ./agent ./bench/company
 
 help: ## this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -30,7 +28,7 @@ run: ## sync a Jira simulator with a ServiceNow simulator, in one process
 
 run-real: ## sync a real Redmine with a real Request Tracker (Debian, root)
 	.ci/setup-real
-	go run ./bench/realpair
+	go run ./bench/e2e/realpair
 
 smoke: ## check the round trip of make run: JSON report, exit 0 or 1
 	go run ./cmd/entente dev --systems jira,servicenow --once
@@ -50,7 +48,7 @@ test-long: ## full seed counts, crash rounds, scale and timing-dependent tests (
 certify: ## the conformance suite for every connector, on simulators and real servers
 	.ci/setup-real
 	.ci/setup-postgres
-	go test -json -count=1 -p 2 -timeout 30m -tags system -run '^TestConformance$$' ./connectors/... | go run ./bench/certify
+	go test -json -count=1 -p 2 -timeout 30m -tags system -run '^TestConformance$$' ./connectors/... | go run ./bench/checks/certify
 
 lint: ## linters and schemas
 	.ci/tool golangci-lint run ./...
@@ -72,35 +70,32 @@ sim: ## simulation from SEEDS seeds
 	SEEDS=$(SEEDS) go test -count=1 -v -timeout 120m ./bench/sim
 
 crash: ## ROUNDS rounds of faults against a hub of three processes (root, FUSE)
-	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestHub$$' ./bench/crash
+	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestHub$$' ./bench/chaos
 
 crash-agent: ## ROUNDS rounds of faults while people work in a Redmine and a Request Tracker (Debian, root)
 	.ci/setup-real
-	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestAgents$$' ./bench/crash/agents
+	ROUNDS=$(ROUNDS) SEED=$(SEED) go test -tags long -count=1 -v -timeout 120m -run '^TestAgents$$' ./bench/chaos/agents
 
 mutants: ## builds with one bug at a time, and the test that finds it; SCOPE=hub|agent|all
-	SCOPE=$(SCOPE) go test -tags long -count=1 -v -timeout 240m -run '^TestPlay$$' ./bench/mutants
-
-delays: ## ROUNDS runs of TESTS with goroutines held up at random: finds rare races
-	go run ./bench/delays -rounds $(ROUNDS) -- -tags integration -p 4 $(TESTS)
+	SCOPE=$(SCOPE) go test -tags long -count=1 -v -timeout 240m -run '^TestPlay$$' ./bench/checks/mutants
 
 bench: ## merge and mapping ns/op; a hub against its ceiling; one agent
 	go test -run '^$$' -bench . -benchmem ./crdt/... ./agent/binding
-	go run ./bench/load -json $(LOAD_JSON) -markdown docs/performance.md $(ARGS)
-	go run ./bench/agent -json $(AGENT_JSON) -markdown docs/performance.md $(AGENT_ARGS)
-	go run ./bench/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
+	go run ./bench/perf/hub -json $(LOAD_JSON) -markdown docs/performance.md $(ARGS)
+	go run ./bench/perf/agent -json $(AGENT_JSON) -markdown docs/performance.md $(AGENT_ARGS)
+	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
 
 bench-sql: ## rows/s and latency from PostgreSQL to PostgreSQL; ARGS="-rows N"
 	CI=true .ci/setup-postgres
-	go test -tags system -count=1 -v -timeout 30m -run '^TestBench$$' ./bench/sql $(ARGS)
+	go test -tags system -count=1 -v -timeout 30m -run '^TestBench$$' ./bench/perf/sql $(ARGS)
 
 bench-api: ## API calls per edit, per loaded record and per idle hour, on simulators; ARGS=--json
-	@go run ./bench/api $(ARGS)
+	@go run ./bench/perf/api $(ARGS)
 
 peers: ## the same work for etcd, NATS, Redis and PostgreSQL; installs what it can (Debian, root)
 	.ci/setup-peers
-	cd bench/peers && go run . -json ../../$(PEERS_JSON) -markdown ../../docs/performance.md $(ARGS)
-	go run ./bench/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
+	cd bench/perf/peers && go run . -json ../../../$(PEERS_JSON) -markdown ../../../docs/performance.md $(ARGS)
+	go run ./bench/perf/goals $(LOAD_JSON) $(AGENT_JSON) $(PEERS_JSON) docs/performance.md
 
 verify: ## all that a change must pass
 	.ci/run

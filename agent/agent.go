@@ -11,16 +11,16 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/apply"
-	"github.com/entente-sync/entente/agent/authgate"
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/courier"
-	"github.com/entente-sync/entente/agent/engine"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/transfer"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/driver/writer"
 	"github.com/entente-sync/entente/agent/notes"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/uplink"
-	"github.com/entente-sync/entente/agent/webhook"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -34,7 +34,7 @@ type Agent struct {
 	uplink   *uplink.Loop
 	waker    *waker
 	metrics  *metrics
-	courier  *courier.Courier // nil while no binding has attachments
+	courier  *transfer.Courier // nil while no binding has attachments
 	systems  map[string]*system
 	gates    map[string]*authgate.Gate // by connection
 	webhooks *webhook.Service
@@ -55,9 +55,9 @@ type Agent struct {
 // began.
 type system struct {
 	source   connectors.Source
-	capture  *capture.Loop
-	apply    *apply.Loop
-	failures *capture.Failures
+	capture  *poller.Loop
+	apply    *writer.Loop
+	failures *poller.Failures
 	notes    *notes.Writer // nil for a system that is read-only or write-only
 	// sent counts edits and new records that left; written what was written there.
 	sent, written atomic.Uint64

@@ -23,11 +23,11 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

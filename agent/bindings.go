@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/revision"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/revision"
 )
 
 // inForce is the binding of each system: what the file said, or what was applied

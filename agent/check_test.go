@@ -7,10 +7,10 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/webhook"
+	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 func TestCheckWarnsOfAMissingRelay(t *testing.T) {

@@ -16,24 +16,24 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/mirror"
-	"github.com/entente-sync/entente/agent/uplink"
-	"github.com/entente-sync/entente/agent/webhook"
+	"github.com/entente-sync/entente/agent/driver/mirror"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/durable/badgerdir"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // Defaults of Config.
 const (
 	JournalKeepDefault = 30 * 24 * time.Hour
 	SpoolBytesDefault  = 1 << 30
-	PollDefault        = capture.PollDefault
+	PollDefault        = poller.PollDefault
 	DefaultConcurrency = 8
 	// DefaultAmbiguousWait is twice the usual timeout of a gateway or load balancer.
 	DefaultAmbiguousWait = 2 * time.Minute
@@ -216,7 +216,7 @@ func (c *Config) setDefaults() {
 		c.Random = rand.Reader
 	}
 	if c.space == nil {
-		c.space = durable.Space
+		c.space = atomicfile.Space
 	}
 	c.spaceCheck = cmp.Or(c.spaceCheck, spaceCheckInterval)
 	if c.SpoolBytes == 0 {

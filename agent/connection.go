@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/apply"
-	"github.com/entente-sync/entente/agent/authgate"
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/mirror"
-	"github.com/entente-sync/entente/agent/spool"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/mirror"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/transfer/spool"
+	"github.com/entente-sync/entente/agent/driver/writer"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -29,7 +29,7 @@ func (a *Agent) openSystems(files *spool.Spool) {
 			a.gates[s.Connection] = authgate.New(connectors.Secret{})
 		}
 		caps, source := s.capabilities(), a.sourceOf(&s)
-		failures, listed := &capture.Failures{Now: c.Now}, &capture.ListedRecords{}
+		failures, listed := &poller.Failures{Now: c.Now}, &poller.ListedRecords{}
 		slots := make(chan struct{}, s.Concurrency)
 		selection := func() connectors.Selection { return a.readSelection(s.Name) }
 		readGate := a.gates[s.Connection]
@@ -38,12 +38,12 @@ func (a *Agent) openSystems(files *spool.Spool) {
 		}
 		a.systems[s.Name] = &system{
 			source: source, failures: failures,
-			capture: capture.New(capture.Config{
+			capture: poller.New(poller.Config{
 				System: s.Name, Connector: source, ReadBatch: caps.ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
 				Engine: a.engine, Cursors: a.memory, Now: c.Now, Log: c.Log, Seen: a.compareRead,
 				Failures: failures, Gate: readGate, Listed: listed, Slots: slots,
 			}),
-			apply: apply.New(apply.Config{
+			apply: writer.New(writer.Config{
 				System: s.Name, Connector: source, WriteBatch: caps.WriteBatch, Select: selection, Engine: a.engine, Spool: files,
 				Failures: failures, Gate: a.gates[s.Connection], Listed: listed, Slots: slots,
 			}),

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/retry"
+	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/durable/badgerdir"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 const (
@@ -41,7 +41,9 @@ func (c *Config) checkSpoolSpace(bytes int64) error {
 	return badgerdir.CheckSpace(c.space, c.spoolDir(), store.NeededBytes(c.storeDir())+2*resumeMargin+bytes)
 }
 
-func isDiskFull(err error) bool { return errors.Is(err, store.ErrDiskFull) || durable.IsNoSpace(err) }
+func isDiskFull(err error) bool {
+	return errors.Is(err, store.ErrDiskFull) || atomicfile.IsNoSpace(err)
+}
 
 // watchSpace returns store.ErrDiskFull when the disk fills up, also while nothing is written.
 func (a *Agent) watchSpace(ctx context.Context) error {

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	sandbox "github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // It needs the right to mount: run it as root, or under "unshare -rm".
@@ -30,7 +30,7 @@ func TestFullTmpfsPausesTheAgentUntilThereIsSpace(t *testing.T) {
 			if err := os.Remove(filler); err != nil {
 				t.Fatal(err)
 			}
-		} else if err := os.WriteFile(filler, make([]byte, 25<<20), 0o600); !durable.IsNoSpace(err) {
+		} else if err := os.WriteFile(filler, make([]byte, 25<<20), 0o600); !atomicfile.IsNoSpace(err) {
 			t.Fatalf("fill the volume: %v", err)
 		}
 	})

@@ -2,8 +2,8 @@ package agent
 
 import (
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/courier"
-	"github.com/entente-sync/entente/agent/spool"
+	"github.com/entente-sync/entente/agent/driver/transfer"
+	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -31,7 +31,7 @@ func (a *Agent) openFiles() (*spool.Spool, error) {
 	for _, s := range c.Systems {
 		systems[s.Name] = s.Object
 	}
-	a.courier = courier.New(courier.Config{
+	a.courier = transfer.New(transfer.Config{
 		Addresses: c.Hub, Dial: c.Dial, Spool: files, Engine: a.engine, Memory: attachments{a}, Systems: systems, Log: c.Log,
 	})
 	return files, nil

@@ -11,7 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // recoveryPrefix begins the one line of a recovery key's file; 64 hexadecimal digits
@@ -75,7 +75,7 @@ func (a *Agent) keepRecovery() error {
 	if err != nil {
 		return err
 	}
-	if err := durable.WriteFile(a.config.Recovery, []byte(recoveryPrefix+hex.EncodeToString(key[:])+"\n")); err != nil {
+	if err := atomicfile.WriteFile(a.config.Recovery, []byte(recoveryPrefix+hex.EncodeToString(key[:])+"\n")); err != nil {
 		return fmt.Errorf("%w: %w", ErrRecovery, err)
 	}
 	a.config.Log.Info("the recovery key is written down: keep a copy elsewhere than on this disk", "file", a.config.Recovery)

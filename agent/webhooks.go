@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/webhook"
+	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/proto/wire"
 )

@@ -16,7 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
-	"github.com/entente-sync/entente/hub/enrol"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/proto/identity/authority"
@@ -38,9 +38,9 @@ func enrollingAt(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster
 }
 
 // token issues one at the leader.
-func token(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enrol.Token {
+func token(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enroll.Token {
 	tb.Helper()
-	t, request, err := enrol.New(c.ID(), node, "", string(c.Authority().CertPEM()), until)
+	t, request, err := enroll.New(c.ID(), node, "", string(c.Authority().CertPEM()), until)
 	if err != nil {
 		tb.Fatal(err)
 	}
@@ -56,19 +56,19 @@ func TestTokensThatOpenNothing(t *testing.T) {
 	good := token(t, c, "n4", time.Now().Add(time.Hour))
 	late := token(t, c, "n5", wall.Now().Add(time.Second))
 	at := c.Leader()
-	try := func(with enrol.Token) string {
-		_, err := enrol.Enrol(t.Context(), at.NodeAddress(), with, "localhost:7001", "localhost:7002")
+	try := func(with enroll.Token) string {
+		_, err := enroll.Enrol(t.Context(), at.NodeAddress(), with, "localhost:7001", "localhost:7002")
 		return codeOf(err)
 	}
 	everybodyTold(t, at)
 	wall.add(2 * time.Second)
 	before := at.Hub().State().Roster()
-	for name, change := range map[string]func(*enrol.Token){
-		"expired":        func(t *enrol.Token) { *t = late },
-		"another name":   func(t *enrol.Token) { t.Node = "n6" },
-		"another secret": func(t *enrol.Token) { t.Secret = late.Secret },
-		"an unknown id":  func(t *enrol.Token) { t.ID = "0011223344556677" },
-		"no hex":         func(t *enrol.Token) { t.Secret = "sesame" },
+	for name, change := range map[string]func(*enroll.Token){
+		"expired":        func(t *enroll.Token) { *t = late },
+		"another name":   func(t *enroll.Token) { t.Node = "n6" },
+		"another secret": func(t *enroll.Token) { t.Secret = late.Secret },
+		"an unknown id":  func(t *enroll.Token) { t.ID = "0011223344556677" },
+		"no hex":         func(t *enroll.Token) { t.Secret = "sesame" },
 	} {
 		wrong := good
 		change(&wrong)
@@ -103,7 +103,7 @@ func TestTokenRace(t *testing.T) {
 	var all sync.WaitGroup
 	for i := range 6 {
 		all.Go(func() {
-			_, err := enrol.Enrol(t.Context(), c.Nodes()[i%3].NodeAddress(), one, "localhost:7001", "localhost:7002")
+			_, err := enroll.Enrol(t.Context(), c.Nodes()[i%3].NodeAddress(), one, "localhost:7001", "localhost:7002")
 			mu.Lock()
 			defer mu.Unlock()
 			codes[codeOf(err)]++
@@ -119,17 +119,17 @@ func TestTokenRace(t *testing.T) {
 func TestLostAnswerOfEnrol(t *testing.T) {
 	c := enrolling(t, 3)
 	one := token(t, c, "n4", time.Now().Add(time.Hour))
-	key, err := enrol.NewKey()
+	key, err := enroll.NewKey()
 	if err != nil {
 		t.Fatal(err)
 	}
 	at := c.Leader().NodeAddress()
 	for range 2 {
-		if _, err := enrol.EnrolKey(t.Context(), at, one, "localhost:7001", "localhost:7002", key, nil); err != nil {
+		if _, err := enroll.EnrolKey(t.Context(), at, one, "localhost:7001", "localhost:7002", key, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if _, err := enrol.Enrol(t.Context(), at, one, "localhost:7001", "localhost:7002"); codeOf(err) != "token.invalid" {
+	if _, err := enroll.Enrol(t.Context(), at, one, "localhost:7001", "localhost:7002"); codeOf(err) != "token.invalid" {
 		t.Fatalf("another key: %v", err)
 	}
 }
@@ -139,12 +139,12 @@ func TestLostAnswerOfEnrol(t *testing.T) {
 func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
 	c := hubtest.Steady(t, 2, tickets(), nil)
 	one := token(t, c, "n4", time.Now().Add(time.Hour))
-	try := func(own *authority.Authority) (enrol.Granted, error) {
-		key, err := enrol.NewKey()
+	try := func(own *authority.Authority) (enroll.Granted, error) {
+		key, err := enroll.NewKey()
 		if err != nil {
 			t.Fatal(err)
 		}
-		return enrol.EnrolKey(t.Context(), c.Leader().NodeAddress(), one, "localhost:7001", "localhost:7002", key, own)
+		return enroll.EnrolKey(t.Context(), c.Leader().NodeAddress(), one, "localhost:7001", "localhost:7002", key, own)
 	}
 	foreign, err := authority.New("foreign", time.Now)
 	if err != nil {
@@ -173,7 +173,7 @@ func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
 func TestWhoHasNotJoinedIsRemoved(t *testing.T) {
 	c := enrolling(t, 3)
 	stolen := token(t, c, "n4", time.Now().Add(time.Hour))
-	if _, err := enrol.Enrol(t.Context(), c.Leader().NodeAddress(), stolen, "localhost:7001", "localhost:7002"); err != nil {
+	if _, err := enroll.Enrol(t.Context(), c.Leader().NodeAddress(), stolen, "localhost:7001", "localhost:7002"); err != nil {
 		t.Fatal(err)
 	}
 	hubtest.Eventually(t, "the removal of n4", func() bool {

@@ -5,7 +5,7 @@ import (
 	"os"
 
 	"github.com/entente-sync/entente/hub/replica"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // The first node of a hub has no other node in its configuration. On an empty directory it
@@ -41,7 +41,7 @@ func (h *Hub) writeClusterFile() (done bool) {
 		return true
 	}
 	text := fmt.Sprintf("Node %s belongs to a hub of several nodes. While this file exists, it does not start on an empty data directory.\n", h.self.Name)
-	if err := durable.WriteFile(h.cfg.ClusterFile, []byte(text)); err != nil {
+	if err := atomicfile.WriteFile(h.cfg.ClusterFile, []byte(text)); err != nil {
 		h.cfg.Log.Warn("cannot write the cluster file; an empty data directory is detected only while another node runs", "error", err)
 	}
 	return true

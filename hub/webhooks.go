@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/webhookrelay"
 	"github.com/entente-sync/entente/proto/identity"
-	"github.com/entente-sync/entente/proto/publichttp"
+	"github.com/entente-sync/entente/proto/platform/publichttp"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

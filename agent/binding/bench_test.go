@@ -8,9 +8,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 // A record of thirty fields is ten kinds of them, three times. %[1]d is the copy.

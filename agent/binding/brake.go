@@ -3,7 +3,7 @@ package binding
 import (
 	"strings"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // brakeKinds are the brakes that have a limit.

@@ -3,10 +3,10 @@ package binding
 import (
 	"slices"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // testCase is one entry of tests: what the system shows, what arrives, and what

@@ -10,8 +10,8 @@ import (
 	"cel.dev/cel-go/common/types"
 	"cel.dev/cel-go/ext"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // Limits of one evaluation. CEL's cost is about time, its memory limit counts

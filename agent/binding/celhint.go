@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // mistake is an error of CEL's compiler in terms of what people write.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // Difference lists the parts of two bindings' files that do not say the same, however

@@ -11,10 +11,10 @@ import (
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 const (

@@ -8,9 +8,9 @@ import (
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // ErrFilter is wrapped by errors of a filter's text.

@@ -1,8 +1,8 @@
 package binding
 
 import (
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // What a binding says of records that leave its match.

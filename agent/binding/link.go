@@ -1,8 +1,8 @@
 package binding
 
 import (
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // A link names another record of the pact. A binding says of it only which record of

@@ -3,9 +3,9 @@ package binding
 import (
 	"strings"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // lint enforces the laws that need the whole binding.

@@ -11,12 +11,12 @@ import (
 	"cel.dev/cel-go/cel"
 
 	"github.com/entente-sync/entente/agent/notemark"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // LogRule says which entries of a log travel and how foreign ones are shown.

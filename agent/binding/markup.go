@@ -4,11 +4,11 @@ import (
 	"errors"
 	"slices"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // format reads the key that overrides the format that the connector reports.

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 func TestLinkFieldIsChecked(t *testing.T) {

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // KindPeople is what a table of people states as its kind.

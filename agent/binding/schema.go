@@ -8,10 +8,10 @@ import (
 
 	"cel.dev/cel-go/cel"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // CheckSchema compares the binding with what a system's Discover found: unknown

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // set reads what only a set has: except, the elements that stay at home in both

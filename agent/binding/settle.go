@@ -3,9 +3,9 @@ package binding
 import (
 	"time"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // Bounds of a settle time: systems tell whole seconds, and nobody types for hours.

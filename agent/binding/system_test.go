@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/crdt/value"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 // bindTo binds fields to a system with one field, named x, and with comments.

@@ -4,10 +4,10 @@ import (
 	"time"
 	_ "time/tzdata" // a binding must load on a machine without zone files
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // timeZone reads the time_zone key of a field. The default is UTC.

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"maps"
 
-	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"

@@ -3,9 +3,9 @@ package core
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )

@@ -3,7 +3,7 @@ package core
 import (
 	"cmp"
 
-	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"errors"
 
-	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
 

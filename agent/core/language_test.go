@@ -8,10 +8,10 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 // eachSystem runs a test with systems that tell who did what, and with ones that prove nothing.

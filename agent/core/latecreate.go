@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

@@ -1,9 +1,9 @@
 package core
 
 import (
-	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt"
 )
 

@@ -3,8 +3,8 @@ package core
 import (
 	"errors"
 
-	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )

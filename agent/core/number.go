@@ -3,8 +3,8 @@ package core
 import (
 	"cmp"
 
-	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
 )
 
 // saveNumber stores the number of a linked record in its shadow. A read without a number,

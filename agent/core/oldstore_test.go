@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/outbox"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
 )

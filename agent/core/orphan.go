@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )

@@ -5,8 +5,8 @@ import (
 	"errors"
 	"time"
 
-	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"

@@ -3,7 +3,7 @@ package core
 import (
 	"errors"
 
-	"github.com/entente-sync/entente/agent/inbox"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )

@@ -1,7 +1,7 @@
 package core
 
 import (
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 )
 

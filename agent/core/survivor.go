@@ -4,9 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/entente-sync/entente/agent/inbox"
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"

@@ -3,11 +3,11 @@ package core
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/notemark"
-	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )

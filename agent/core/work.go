@@ -7,8 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/inbox"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/capture"
+	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -73,7 +73,7 @@ func search(ctx context.Context, source connectors.Source, number string, sel co
 		for i, item := range page.Items {
 			keys[i] = item.Key
 		}
-		for _, read := range capture.ReadAll(ctx, source, keys, nothing) {
+		for _, read := range poller.ReadAll(ctx, source, keys, nothing) {
 			if read.Err != nil && !isAbsent(read.Err) {
 				return nil, read.Err
 			}

@@ -11,10 +11,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/notemark"
-	"github.com/entente-sync/entente/agent/retry"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -125,7 +125,7 @@ func (w *Writer) read(ctx context.Context, tasks []*task, sel connectors.Selecti
 		return nil
 	}
 	w.config.Gate.Wait(ctx)
-	results := capture.ReadAll(ctx, w.config.Object, keys, sel)
+	results := poller.ReadAll(ctx, w.config.Object, keys, sel)
 	w.config.Gate.Report(results[0].Err)
 	byKey := make(map[connectors.Key]connectors.ReadResult, len(keys))
 	for i, key := range keys {

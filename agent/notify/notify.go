@@ -20,8 +20,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/retry"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // DefaultInterval is the default of Config.Interval.
@@ -170,7 +170,7 @@ func (w *watcher) deliver(ctx context.Context, e entry) error {
 func (w *watcher) save() {
 	content, err := json.Marshal(w.entries)
 	if err == nil && !slices.Equal(content, w.saved) {
-		err = durable.WriteFile(w.file, content)
+		err = atomicfile.WriteFile(w.file, content)
 	}
 	if err != nil {
 		w.log.Warn("cannot store the list of sent notifications", "file", w.file, "error", err)

@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/journal"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/crdt/value"
 )
 

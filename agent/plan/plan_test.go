@@ -13,16 +13,16 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/journal"
+	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/plan"
-	"github.com/entente-sync/entente/agent/shadow"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
 )
 
 const pactText = `apiVersion: entente/v1

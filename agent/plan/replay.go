@@ -7,11 +7,11 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/journal"
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -44,7 +44,7 @@ func (r *Request) replay(ctx context.Context, into *Comparison, rec *connectors.
 	}); err != nil {
 		return err
 	}
-	since := r.Since.Add(capture.Ahead(r.Connector))
+	since := r.Since.Add(poller.Ahead(r.Connector))
 	p.history(since)
 	p.entries(since)
 	for i := range standing {

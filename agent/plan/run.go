@@ -7,12 +7,12 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/capture"
 	"github.com/entente-sync/entente/agent/core"
-	"github.com/entente-sync/entente/agent/journal"
-	"github.com/entente-sync/entente/agent/retry"
-	"github.com/entente-sync/entente/agent/shadow"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -133,7 +133,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 	var draft, now core.Previewed
 	var before map[crdt.Field]*value.Value
 	err = r.Store.View(func(tx store.Tx) (err error) {
-		at, ahead := r.Clock().UnixMilli(), capture.Ahead(r.Connector)
+		at, ahead := r.Clock().UnixMilli(), poller.Ahead(r.Connector)
 		if draft, err = core.Preview(tx, r.Draft, at, r.System, &rec, ahead); err != nil {
 			return err
 		}

@@ -12,8 +12,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 	"github.com/dgraph-io/badger/v4/options"
 
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/durable/badgerdir"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // Format is the layout of the directory and of its rows. A store that says a
@@ -53,7 +53,7 @@ type Badger struct {
 // Open opens or makes the store in dir, which belongs to one process at a
 // time. It reads all of it, and returns ErrDamaged if that is not what was written.
 // The caller must Close it.
-func Open(dir string) (*Badger, error) { return OpenWithSpace(dir, durable.Space) }
+func Open(dir string) (*Badger, error) { return OpenWithSpace(dir, atomicfile.Space) }
 
 // OpenWithSpace is Open with the function that measures the volume. Open, Update and Close
 // return ErrDiskFull instead of writing to a volume that is almost full.
@@ -61,7 +61,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	if err := badgerdir.CheckSpace(space, dir, NeededBytes(dir)); err != nil {
 		return nil, err
 	}
-	if err := durable.MakeDirs(dir); err != nil {
+	if err := atomicfile.MakeDirs(dir); err != nil {
 		return nil, fmt.Errorf("agent store: %w", err)
 	}
 	if err := checkFormat(dir); err != nil {
@@ -90,7 +90,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	}
 	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), fronts: &fronts{}}
 	s.guard = badgerdir.Guard{Dir: s.files.dir, Space: space}
-	if err := errors.Join(s.files.sync(s.db), durable.SyncDir(dir)); err != nil {
+	if err := errors.Join(s.files.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
 		return nil, errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
 	return s, nil
@@ -164,7 +164,7 @@ var closeMax = 30 * time.Second
 // way; no View may be. An error wraps durable.ErrNotClosed if its disk takes nothing any more.
 // After ErrDiskFull the store is still open; if the process ends then, the next Open recovers it.
 func (s *Badger) Close() error {
-	err := durable.CloseWithin(closeMax, func() error {
+	err := atomicfile.CloseWithin(closeMax, func() error {
 		s.update <- struct{}{}
 		defer func() { <-s.update }()
 		if !s.db.IsClosed() { // closing writes a table
@@ -228,7 +228,7 @@ func writeFormat(dir, path string) error {
 	if _, err := os.Stat(filepath.Join(dir, "db")); err == nil {
 		return fmt.Errorf("%w: %s is missing beside a database", ErrDamaged, formatFile)
 	}
-	if err := durable.WriteFile(path, []byte(strconv.Itoa(Format)+"\n")); err != nil {
+	if err := atomicfile.WriteFile(path, []byte(strconv.Itoa(Format)+"\n")); err != nil {
 		return fmt.Errorf("agent store: %w", err)
 	}
 	return nil

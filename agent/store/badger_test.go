@@ -10,7 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/storetest"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 func openBadger(t *testing.T, dir string) *store.Badger {
@@ -190,7 +190,7 @@ func TestBadgerClosesWithoutItsDisk(t *testing.T) {
 	if err := os.RemoveAll(dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.Close(); !errors.Is(err, durable.ErrNotClosed) {
+	if err := s.Close(); !errors.Is(err, atomicfile.ErrNotClosed) {
 		t.Errorf("got %v", err)
 	}
 	if err := os.MkdirAll(filepath.Join(dir, "db"), 0o700); err != nil { // so that it ends
@@ -203,7 +203,7 @@ func TestBadgerClosesAfterTheUpdateUnderWay(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	err := s.Update(func(store.Tx) error {
 		defer store.CloseWithin(50 * time.Millisecond)()
-		if err := s.Close(); !errors.Is(err, durable.ErrNotClosed) {
+		if err := s.Close(); !errors.Is(err, atomicfile.ErrNotClosed) {
 			t.Errorf("closed with %v", err)
 		}
 		return nil

@@ -10,7 +10,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // openDatabase is badger.Open. Its error wraps ErrDamaged unless the cause is outside the files.
@@ -52,5 +52,5 @@ func MoveAside(dir string, now time.Time) (string, error) {
 	if err := os.Rename(dir, to); err != nil {
 		return "", err
 	}
-	return to, durable.SyncDir(filepath.Dir(dir))
+	return to, atomicfile.SyncDir(filepath.Dir(dir))
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // files makes the names of a database's files durable, which Badger does not. Without the
@@ -41,7 +41,7 @@ func (f *files) sync(db *badger.DB) error {
 	for _, name := range names {
 		f.durable[name] = true
 	}
-	return durable.SyncDir(f.dir)
+	return atomicfile.SyncDir(f.dir)
 }
 
 func (f *files) isNew(name string) bool { return !f.durable[name] }

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Destination is where scheduled backups are kept: a flat set of named files. All
@@ -62,7 +62,7 @@ func (d Directory) Put(ctx context.Context, name string, r io.Reader) error {
 	if err != nil {
 		return err
 	}
-	return durable.Replace(partial, d.file(name))
+	return atomicfile.Replace(partial, d.file(name))
 }
 
 // removeStale clears away what crashes left.
@@ -113,7 +113,7 @@ func (d Directory) Delete(_ context.Context, name string) error {
 	if err := os.Remove(d.file(name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	err := durable.SyncDir(d.path)
+	err := atomicfile.SyncDir(d.path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // nothing was ever put there
 	}

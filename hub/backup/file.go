@@ -10,7 +10,7 @@ import (
 
 	"filippo.io/age"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Create writes a backup into a new file, durably, and reads all of it back
@@ -72,7 +72,7 @@ func writeAside(path string, write func(io.Writer) error) (partial string, err e
 	if err != nil {
 		return "", err
 	}
-	return f.Name(), durable.Fill(f, write)
+	return f.Name(), atomicfile.Fill(f, write)
 }
 
 // publish gives a file its name unless another has it, durably.
@@ -82,12 +82,12 @@ func publish(partial, path string) error {
 	case errors.Is(err, fs.ErrExist):
 		return errors.Join(fault(CodeExists, fmt.Errorf("%s is there already", path)), os.Remove(partial))
 	case err != nil: // a file system without links
-		return durable.Replace(partial, path)
+		return atomicfile.Replace(partial, path)
 	}
 	if err := os.Remove(partial); err != nil {
 		return err
 	}
-	return durable.SyncDir(filepath.Dir(path))
+	return atomicfile.SyncDir(filepath.Dir(path))
 }
 
 // same reports a header that is not the one that was to be written.

@@ -22,7 +22,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/porttest"
+	"github.com/entente-sync/entente/proto/platform/porttest"
 	"github.com/entente-sync/entente/proto/wire"
 )
 

@@ -6,8 +6,8 @@ import (
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/durable/badgerdir"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // replaceable are causes after which a node's directory is not to be used again.
@@ -21,7 +21,7 @@ func advise(node string, err error) error {
 	if errors.Is(err, ErrDirectoryLost) {
 		return LostDirectory(node, err)
 	}
-	if errors.Is(err, ErrDiskLow) || errors.Is(err, badgerdir.ErrDiskFull) || durable.IsNoSpace(err) {
+	if errors.Is(err, ErrDiskLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
 		return fmt.Errorf("%w\n  lost: nothing\n  next: free some space on the volume or enlarge it, and start %s again", err, node)
 	}
 	for _, cause := range replaceable {

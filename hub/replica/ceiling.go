@@ -9,7 +9,7 @@ import (
 
 // Ceiling is raft exactly as a Replica sets it up (log with checksums, votes,
 // transport, timeouts) under a state machine that does nothing. No hub on this
-// package can commit faster: bench/load measures every figure against it.
+// package can commit faster: bench/perf/hub measures every figure against it.
 type Ceiling struct{ replica *Replica }
 
 // OpenCeiling founds the cluster of cfg.Voters, or joins in again. cfg.Dir holds

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Config of one replica. Zero durations and sizes mean the defaults below.
@@ -119,7 +119,7 @@ func (c Config) withDefaults() Config {
 	set(&c.BallastBytes, 256<<20)
 	set(&c.lookEvery, lookEvery)
 	if c.space == nil {
-		c.space = durable.Space
+		c.space = atomicfile.Space
 	}
 	if c.underLog == nil {
 		c.underLog = func(w walStore) walStore { return w }

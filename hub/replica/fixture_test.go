@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/porttest"
+	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
 const (

@@ -11,7 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Errors of Seed.
@@ -86,12 +86,12 @@ func (p *Planted) claim() error {
 	for _, e := range entries {
 		switch e.Name() {
 		case "lost+found": // a directory that is a volume of its own
-		case filepath.Base(durable.Aside(p.marker())): // a Seed before died while it wrote the marker
+		case filepath.Base(atomicfile.Aside(p.marker())): // a Seed before died while it wrote the marker
 		default:
 			return fmt.Errorf("%w: %s holds %s", ErrNotEmpty, p.Dir, e.Name())
 		}
 	}
-	return durable.WriteFile(p.marker(), []byte("A restore began here. Run it again, or empty this directory.\n"))
+	return atomicfile.WriteFile(p.marker(), []byte("A restore began here. Run it again, or empty this directory.\n"))
 }
 
 // clear removes what an earlier Seed left.
@@ -100,7 +100,7 @@ func (p *Planted) clear() error {
 	for _, part := range []string{dirState, dirLog, dirSnapshots} {
 		errs = append(errs, os.RemoveAll(filepath.Join(p.Dir, part)))
 	}
-	return errors.Join(append(errs, durable.SyncDir(p.Dir))...)
+	return errors.Join(append(errs, atomicfile.SyncDir(p.Dir))...)
 }
 
 func (p *Planted) plantState() error {
@@ -127,7 +127,7 @@ func (p *Planted) plantTerm() error {
 	}
 	stable := newStableStore(meta, newLatch(func(error) {}), newStallWatch())
 	err := stable.SetUint64([]byte(nameCurrentTerm), p.Term)
-	return errors.Join(err, meta.Close(), durable.SyncDir(dir))
+	return errors.Join(err, meta.Close(), atomicfile.SyncDir(dir))
 }
 
 // plantCheckpoint tells raft that the state is its snapshot.
@@ -147,13 +147,13 @@ func (p *Planted) plantCheckpoint() error {
 
 // release makes the directory usable: everything in it is durable.
 func (p *Planted) release() error {
-	if err := durable.SyncDir(p.Dir); err != nil {
+	if err := atomicfile.SyncDir(p.Dir); err != nil {
 		return err
 	}
 	if err := os.Remove(p.marker()); err != nil {
 		return err
 	}
-	return durable.SyncDir(p.Dir)
+	return atomicfile.SyncDir(p.Dir)
 }
 
 // unfinished reports a directory that must not be used.

@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // exported is the state of a cluster that holds ops 1..seq.
@@ -49,7 +49,7 @@ func TestSeedCutShort(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(durable.Aside(p.marker()), []byte("A rest"), 0o600); err != nil {
+	if err := os.WriteFile(atomicfile.Aside(p.marker()), []byte("A rest"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := &cluster{

@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/store"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // ErrSnapshotCorrupt reports a snapshot file or its description whose checksum
@@ -299,7 +299,7 @@ func (k *sink) Close() error {
 		return err
 	}
 	k.store.received = nil
-	if err := durable.Replace(k.partial(), filepath.Join(k.store.dir, fileData)); err != nil {
+	if err := atomicfile.Replace(k.partial(), filepath.Join(k.store.dir, fileData)); err != nil {
 		return err
 	}
 	if err := writeMeta(filepath.Join(k.store.dir, fileReceived), &k.meta); err != nil {
@@ -337,7 +337,7 @@ func writeMeta(path string, meta *description) error {
 	}
 	var out bytes.Buffer
 	fmt.Fprintf(&out, "%s\n%08x\n%s", metaVersion, metaSum(body), body)
-	return durable.WriteFile(path, out.Bytes())
+	return atomicfile.WriteFile(path, out.Bytes())
 }
 
 // readMeta returns nil if there is no such file.

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // ErrSwitching reports a directory whose content is being replaced: recover it
@@ -39,7 +39,7 @@ func (s *Survivor) Replace(p Planted, keep string) error {
 	if err := Seed(p); err != nil {
 		return err
 	}
-	if err := durable.WriteFile(filepath.Join(s.dir, fileSwitching), []byte(keep)); err != nil {
+	if err := atomicfile.WriteFile(filepath.Join(s.dir, fileSwitching), []byte(keep)); err != nil {
 		return err
 	}
 	if err := s.Close(); err != nil {
@@ -71,11 +71,11 @@ func FinishSwitch(dir string) (did bool, err error) {
 		}
 	}
 	if exists(fresh) { // else it was emptied, synced and removed before the crash
-		if err := durable.SyncDir(fresh); err != nil {
+		if err := atomicfile.SyncDir(fresh); err != nil {
 			return false, err
 		}
 	}
-	if err := errors.Join(durable.SyncDir(keep), durable.SyncDir(dir)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(keep), atomicfile.SyncDir(dir)); err != nil {
 		return false, err
 	}
 	if err := os.RemoveAll(fresh); err != nil {
@@ -84,7 +84,7 @@ func FinishSwitch(dir string) (did bool, err error) {
 	if err := os.Remove(marker); err != nil {
 		return false, err
 	}
-	return true, durable.SyncDir(dir)
+	return true, atomicfile.SyncDir(dir)
 }
 
 // switchPart moves the old aside and the new into its place. While the new is not

@@ -7,7 +7,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Checkpoint makes changes durable. Their rows carry a timestamp above every
@@ -122,13 +122,13 @@ func (w *writer) write(dir string, c *state.Changes, old bool) error {
 		err = w.batch.Flush()
 	}
 	if err == nil {
-		err = durable.SyncDir(dir)
+		err = atomicfile.SyncDir(dir)
 	}
 	if err == nil {
 		err = w.meta(&c.Meta)
 	}
 	if err == nil {
-		err = durable.SyncDir(dir)
+		err = atomicfile.SyncDir(dir)
 	}
 	return err
 }

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/entente-sync/entente/proto/durable"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // The file CURRENT says which database is in force, and the index of its newest
@@ -75,7 +75,7 @@ func refuseOrphans(dir string) error {
 func writeCurrent(dir string, c current) error {
 	path := filepath.Join(dir, currentFile)
 	text := fmt.Sprintf("%d %s %d\n", Format, stateName(c.number), c.index)
-	return durable.WriteFile(path, []byte(text))
+	return atomicfile.WriteFile(path, []byte(text))
 }
 
 // removeOthers deletes every database that is not in force: what a crash left of

@@ -14,8 +14,8 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/durable/badgerdir"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
 // Format is the newest version of the directory's layout and of its rows. Version 1
@@ -153,7 +153,7 @@ const (
 // openDB turns a panic of the database over damaged files into an error.
 func openDB(dir string, opts Options) (db *badger.DB, err error) {
 	defer rescue(&err)
-	if err := badgerdir.CheckSpace(durable.Space, dir, badgerdir.NeededBytes(dir)); err != nil {
+	if err := badgerdir.CheckSpace(atomicfile.Space, dir, badgerdir.NeededBytes(dir)); err != nil {
 		return nil, err
 	}
 	// Whether a checkpoint is whole is found out later: Open compares its index, LoadInto all of it.
@@ -182,7 +182,7 @@ func openDB(dir string, opts Options) (db *badger.DB, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := durable.SyncDir(dir); err != nil {
+	if err := atomicfile.SyncDir(dir); err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
 	return db, nil
@@ -292,7 +292,7 @@ func (s *Store) Close() error {
 	defer s.reading.Unlock()
 	db := s.db
 	s.db = nil
-	if err := errors.Join(s.files.close(), durable.CloseWithin(closeMax, db.Close)); err != nil {
+	if err := errors.Join(s.files.close(), atomicfile.CloseWithin(closeMax, db.Close)); err != nil {
 		return fmt.Errorf("hub store: close: %w", err)
 	}
 	return nil

@@ -9,11 +9,11 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // Ticket is the name of the built-in pact for issue trackers and service desks.

@@ -17,15 +17,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/binding/draft"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/builtin"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // systemMax bounds what a command asks a system by itself.
@@ -87,7 +87,7 @@ type drafted struct {
 	Pact string `json:"pact"` // its file
 	// Ready means that the binding is the connector's ready binding for a built-in pact.
 	Ready bool `json:"ready,omitempty"`
-	draft.Draft
+	scaffold.Draft
 }
 
 func (f *initFlags) run(c *cobra.Command) error {
@@ -104,7 +104,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 	if _, readable := s.Object.(connectors.Source); schemaErr != nil && (readable || f.newPact != "") {
 		return schemaErr
 	}
-	subject := draft.Subject{
+	subject := scaffold.Subject{
 		Site: s.Site, System: cmp.Or(f.system, s.Name), Connection: s.Name, Connector: s.Spec.Name,
 		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
 	}
@@ -123,7 +123,7 @@ func (f *initFlags) run(c *cobra.Command) error {
 		if schemaErr != nil {
 			return schemaErr
 		}
-		out.Draft = draft.New(&subject, agreed)
+		out.Draft = scaffold.New(&subject, agreed)
 	}
 	files := map[string][]byte{}
 	if proposed != nil {
@@ -150,15 +150,15 @@ func (f *initFlags) run(c *cobra.Command) error {
 
 // readyBinding returns the connector's ready binding for p, if there is one. Its
 // Faults are the differences between the binding and the system's fields.
-func readyBinding(file string, s *config.System, subject *draft.Subject, p *pact.Pact) (draft.Draft, bool) {
+func readyBinding(file string, s *config.System, subject *scaffold.Subject, p *pact.Pact) (scaffold.Draft, bool) {
 	text, err := builtin.Binding(p, builtin.Target{
 		Name: subject.Name(), Connection: s.Name, System: subject.System, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
 	})
 	if err != nil {
-		return draft.Draft{}, false
+		return scaffold.Draft{}, false
 	}
 	b, findings := binding.Load(file, text, p)
-	out := draft.Draft{Text: text, Faults: findings}
+	out := scaffold.Draft{Text: text, Faults: findings}
 	if b == nil {
 		return out, true
 	}
@@ -166,7 +166,7 @@ func readyBinding(file string, s *config.System, subject *draft.Subject, p *pact
 		out.Faults = append(out.Faults, b.CheckSchema(subject.Schema)...)
 	}
 	for _, field := range p.Fields {
-		out.Matches = append(out.Matches, draft.Match{Field: field.Name, Sure: !slices.Contains(b.Unbound(), field.Name)})
+		out.Matches = append(out.Matches, scaffold.Match{Field: field.Name, Sure: !slices.Contains(b.Unbound(), field.Name)})
 	}
 	return out, true
 }
@@ -212,7 +212,7 @@ func fieldsOf(ctx context.Context, s *config.System) (connectors.Schema, error) 
 
 // agreed returns the pact that is bound, with its text if that is a new one, and
 // notes its file.
-func (f *initFlags) agreed(s *config.System, subject *draft.Subject) (p *pact.Pact, proposed []byte, err error) {
+func (f *initFlags) agreed(s *config.System, subject *scaffold.Subject) (p *pact.Pact, proposed []byte, err error) {
 	if f.newPact == "" {
 		p, f.pact, err = s.Pact(f.pact)
 		return p, nil, err
@@ -222,7 +222,7 @@ func (f *initFlags) agreed(s *config.System, subject *draft.Subject) (p *pact.Pa
 	if err != nil {
 		return nil, nil, &usageError{fmt.Errorf("--new-pact: the file's name is the pact's: %w", err)}
 	}
-	proposed = draft.NewPact(name, subject, crdt.Site(f.partner))
+	proposed = scaffold.NewPact(name, subject, crdt.Site(f.partner))
 	p, findings := pactfile.Load(f.pact, proposed)
 	if p == nil {
 		return nil, nil, &usageError{yamlfile.Err(findings)}
@@ -265,7 +265,7 @@ func (f *initFlags) say(c *cobra.Command, out *drafted) error {
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, count(len(out.Matches), "field"), open.String())
 	next := "entente lint " + out.File + " " + out.Pact
 	if open.Len() > 0 {
-		next = "read the lines with " + draft.Unsure + ", then " + next
+		next = "read the lines with " + scaffold.Unsure + ", then " + next
 	}
 	return say(c, f.json, summary, next, out)
 }

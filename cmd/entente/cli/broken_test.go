@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/workspace"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // good are the files of testdata/broken without mistakes: a pact and its binding.

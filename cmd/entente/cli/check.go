@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 func newCheck() *cobra.Command {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // agentFile is the configuration of an agent that is taken when none is named.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/codes"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 func newExplain() *cobra.Command {

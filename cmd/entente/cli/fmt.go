@@ -8,9 +8,9 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/workspace"
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // reformatted is the result of fmt in JSON.
@@ -46,7 +46,7 @@ func newFmt() *cobra.Command {
 				if check {
 					continue
 				}
-				if err := durable.Rewrite(f.File, f.Text); err != nil {
+				if err := atomicfile.Rewrite(f.File, f.Text); err != nil {
 					return &environmentError{err}
 				}
 			}

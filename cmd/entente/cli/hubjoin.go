@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/enrol"
+	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -83,7 +83,7 @@ func (f *placeFlags) prepare() (keyPEM []byte, err error) {
 	if !errors.Is(err, os.ErrNotExist) {
 		return keyPEM, err
 	}
-	if keyPEM, err = enrol.NewKey(); err != nil {
+	if keyPEM, err = enroll.NewKey(); err != nil {
 		return nil, err
 	}
 	return keyPEM, writeNew(file, keyPEM, 0o600)
@@ -212,7 +212,7 @@ func newHubTokenCreate() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			token, request, err := enrol.New(members.Hub, args[0], replaces, string(ca), time.Now().Add(life))
+			token, request, err := enroll.New(members.Hub, args[0], replaces, string(ca), time.Now().Add(life))
 			if err != nil {
 				return err
 			}
@@ -251,7 +251,7 @@ func newHubJoin() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			token, err := enrol.Parse(line)
+			token, err := enroll.Parse(line)
 			if err != nil {
 				return &usageError{fmt.Errorf("--token-file: %w", err)}
 			}
@@ -265,7 +265,7 @@ func newHubJoin() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			granted, err := enrol.EnrolKey(c.Context(), args[0], token, f.nodes, f.agents, key, own)
+			granted, err := enroll.EnrolKey(c.Context(), args[0], token, f.nodes, f.agents, key, own)
 			if err != nil {
 				return err
 			}

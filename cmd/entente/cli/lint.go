@@ -6,8 +6,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/workspace"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // linted is the result of lint in JSON.

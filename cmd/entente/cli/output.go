@@ -12,7 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // forms are how commands print, by the word of --output. Those for programs print the

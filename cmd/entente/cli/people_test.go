@@ -15,7 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/proto/porttest"
+	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
 // person fills in a form of a sandbox's pages: person URL WHO KEY FIELD=VALUE...

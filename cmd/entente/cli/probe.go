@@ -9,7 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // Levels of a check, which are its exit codes, as Nagios has them.

@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // schemaOf describes each kind of file that people write, by the word for it.

@@ -28,7 +28,7 @@ var (
 var suffixes = map[string]struct{ dir, pattern string }{
 	"system.":  {"connectors", `Class[A-Z]\w* +Class = "(\w+)"`},
 	"brake.":   {"agent/core", `Brake[A-Z]\w* +BrakeKind = "(\w+)"`},
-	"webhook.": {"agent/webhook", `rejection\{(?:cause: )?"(\w+)"`},
+	"webhook.": {"agent/driver/webhook", `rejection\{(?:cause: )?"(\w+)"`},
 }
 
 func TestExplainKnowsEveryCode(t *testing.T) {

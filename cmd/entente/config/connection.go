@@ -14,10 +14,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 	"github.com/entente-sync/entente/connectors/kit/options"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 type connectionFile struct {

@@ -8,8 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // KindContexts is what the file of contexts states as its kind.
@@ -85,11 +85,11 @@ func (c *Contexts) Save(path string) error {
 		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 			return err
 		}
-		return durable.WriteFile(path, text)
+		return atomicfile.WriteFile(path, text)
 	case bytes.Equal(was, text):
 		return nil
 	}
-	return durable.Rewrite(path, text)
+	return atomicfile.Rewrite(path, text)
 }
 
 // Select makes a context the one that is used, and remembers the one before.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // envPrefix begins the names of variables that come before what a file says:

@@ -1,8 +1,8 @@
 package config
 
 import (
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // LoadConnection returns the settings of one connection in an agent's file. It reads

@@ -2,8 +2,8 @@ package config
 
 import (
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // ScopeFindings places errors in the object or scope of b in the binding's file.

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // Setting is one effective setting, and where it comes from.

@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/webhook"
+	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 type webhooksFile struct {

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/proto/pact"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // files are the pact and the two bindings, for people to read and learn from.

@@ -6,12 +6,12 @@ import (
 	"io"
 	"strings"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 	settings "github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // lookupSimulator returns a simulator and the connector that talks to it.

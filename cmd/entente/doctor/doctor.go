@@ -14,9 +14,9 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/proto/yamlfile"
 )
 
 // Checks are what can be asked for, in the order in which they are made. The

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
-	"github.com/entente-sync/entente/proto/durable"
 	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // spaceMin is the free space below which a store is in danger.
@@ -128,7 +128,7 @@ func (d *doctor) space(dir string) {
 		}
 		dir = filepath.Dir(dir)
 	}
-	free, total, err := durable.Space(dir)
+	free, total, err := atomicfile.Space(dir)
 	switch {
 	case err != nil:
 		d.add("store", dir, Failed, you, "look at the path and its rights", "%v", err)

@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/proto/pact/pactfile"
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
 // Formatted is a file as it should be laid out.

@@ -5,8 +5,8 @@ import (
 	"os"
 	"slices"
 
-	"github.com/entente-sync/entente/proto/durable"
-	"github.com/entente-sync/entente/proto/yamlfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
 // Mend makes the safe edits that findings propose, at most one in a line since the next
@@ -40,7 +40,7 @@ func Mend(findings []yamlfile.Finding) (int, error) {
 		if made == before {
 			continue
 		}
-		if err := durable.Rewrite(file, src); err != nil {
+		if err := atomicfile.Rewrite(file, src); err != nil {
 			return made, err
 		}
 	}

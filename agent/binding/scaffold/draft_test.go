@@ -1,0 +1,291 @@
+package scaffold_test
+
+import (
+	"bytes"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+var update = flag.Bool("update", false, "rewrite the drafts in testdata")
+
+func field(name, label string, kind connectors.FieldKind, values ...string) connectors.FieldSchema {
+	return connectors.FieldSchema{Name: name, Label: label, Kind: kind, Values: values}
+}
+
+func required(f connectors.FieldSchema) connectors.FieldSchema { f.Required = true; return f }
+func custom(f connectors.FieldSchema) connectors.FieldSchema   { f.Custom = true; return f }
+
+// systems as Discover describes them.
+func systems() map[string]scaffold.Subject {
+	return map[string]scaffold.Subject{
+		"redmine": {
+			Site: "acme", System: "tracker", Connector: "redmine", Scope: map[string]string{"project": "shop"},
+			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), History: true},
+			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
+				custom(field("Billed", "Billed", connectors.FieldText)),
+				custom(field("Impact", "Impact", connectors.FieldText)),
+				field("assigned_to", "Assignee", connectors.FieldPerson),
+				field("description", "Description", connectors.FieldRichText),
+				field("done_ratio", "% Done", connectors.FieldNumber),
+				field("due_date", "Due date", connectors.FieldDate),
+				field("priority", "Priority", connectors.FieldEnum, "Low", "Normal", "High", "Urgent", "Immediate"),
+				field("status", "Status", connectors.FieldEnum, "New", "In Progress", "Resolved", "Feedback", "Closed", "Rejected"),
+				required(field("subject", "Subject", connectors.FieldText)),
+				required(field("tracker", "Tracker", connectors.FieldEnum, "Bug", "Feature")),
+			}},
+		},
+		"rt": {
+			Site: "globex", System: "desk", Connector: "rt", Scope: map[string]string{"queue": "Service desk"},
+			Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments), Conditional: true, Revisions: true},
+			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
+				{Name: "Content", Label: "First message", Kind: connectors.FieldRichText, ReadOnly: true},
+				custom(field("Fixed in", "Fixed in", connectors.FieldText)),
+				field("Owner", "Owner", connectors.FieldPerson),
+				field("Priority", "Priority", connectors.FieldNumber),
+				field("Status", "Status", connectors.FieldEnum, "new", "open", "stalled", "resolved", "rejected", "deleted"),
+				field("Subject", "Subject", connectors.FieldText),
+			}},
+		},
+		"jira": {
+			Site: "acme", System: "ops", Connector: "jira", Capabilities: connectors.Capabilities{Collections: collections(connectors.Comments, connectors.Attachments), Conditional: true, Revisions: true},
+			Schema: connectors.Schema{Fields: []connectors.FieldSchema{
+				field("assignee", "Assignee", connectors.FieldPerson),
+				custom(field("customfield_10231", "Impact note", connectors.FieldText)),
+				custom(field("customfield_10300", "Summary", connectors.FieldText)),
+				custom(field("customfield_10400", "Billed", connectors.FieldEnum, "Yes", "No")),
+				field("labels", "Labels", connectors.FieldSet),
+				field("priority", "Priority", connectors.FieldEnum, "Highest", "High", "Medium", "Low", "Lowest"),
+				field("status", "Status", connectors.FieldEnum, "Backlog", "To Do", "In Progress", "Blocked", "Done"),
+				required(field("summary", "Summary", connectors.FieldText)),
+			}},
+		},
+	}
+}
+
+func agreed(t testing.TB) *pact.Pact {
+	t.Helper()
+	src, err := os.ReadFile("testdata/pact.yaml")
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, findings := pactfile.Load("pact.yaml", src)
+	if p == nil {
+		t.Fatal(findings)
+	}
+	return p
+}
+
+// TestDrafts compares whole drafts with testdata: what a person gets to read.
+func TestDrafts(t *testing.T) {
+	for name, s := range systems() {
+		golden(t, filepath.Join("bindings", name+".yaml"), scaffold.New(&s, agreed(t)).Text)
+		golden(t, filepath.Join("pacts", name+".yaml"), scaffold.NewPact("tickets", &s, "initech"))
+	}
+}
+
+func golden(t *testing.T, name string, got []byte) {
+	t.Helper()
+	path := filepath.Join("testdata", name)
+	if *update {
+		if err := os.WriteFile(path, got, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	want, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !bytes.Equal(got, want) {
+		t.Errorf("%s: run with -update and read the difference; got\n%s", name, got)
+	}
+}
+
+// TestMatch: one field of a pact, what a system has, and what comes of it.
+func TestMatch(t *testing.T) {
+	text, enum, person, rich := connectors.FieldText, connectors.FieldEnum, connectors.FieldPerson, connectors.FieldRichText
+	for _, c := range []struct {
+		field  string
+		local  []connectors.FieldSchema
+		want   string // the local field, with ? if unsure, "" if there is none
+		reason string
+	}{
+		{"title: {type: text}", []connectors.FieldSchema{field("title", "", text)}, "title", "same name"},
+		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text)}, "subject", "another word"},
+		{"title: {type: text}", []connectors.FieldSchema{field("short_description", "", text)}, "short_description", "another word"},
+		{"title: {type: text}", []connectors.FieldSchema{field("f17", "Title", text)}, "f17", "its label"},
+		{"title: {type: text}", []connectors.FieldSchema{field("customfield_1", "Summary", text)}, "customfield_1", "another word"},
+		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("summary", "", text)}, "subject?", "summary is as likely"},
+		{"title: {type: text}", []connectors.FieldSchema{field("subject", "", text), field("title", "", text)}, "title", "same name"},
+		{"title: {type: text}", []connectors.FieldSchema{field("colour", "", text)}, "", "nothing"},
+		{"orderNumber: {type: text}", nil, "", ""}, // no name of a pact
+		{"order_number: {type: text}", []connectors.FieldSchema{field("OrderNumber", "", text)}, "OrderNumber", "same name"},
+		{"order_number: {type: text}", []connectors.FieldSchema{field("u_order_no", "", text)}, "u_order_no?", `both speak of order`},
+		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("state", "", enum, "Open", "Closed")}, "state", "another word"},
+		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("phase", "", enum, "Open", "Closed")}, "phase?", "its options"},
+		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("status", "", text)}, "status?", "no list of options"},
+		{"status: {type: enum, values: [open, closed]}", []connectors.FieldSchema{field("status", "", enum, "Red", "Blue")}, "status?", "none of its options"},
+		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", enum, "1", "2", "3", "4")}, "priority?", "bare numbers"},
+		{"priority: {type: enum, values: ['1', '2']}", []connectors.FieldSchema{field("priority", "", enum, "1", "2")}, "priority", "same name"},
+		{"priority: {type: enum, values: [high, low]}", []connectors.FieldSchema{field("priority", "", connectors.FieldNumber)}, "priority?", "kind number and no list"},
+		{"expert: {type: person, share: [email]}", []connectors.FieldSchema{field("who", "", person)}, "who?", "the only person"},
+		{"expert: {type: person, share: [email]}", []connectors.FieldSchema{field("who", "", person), field("whom", "", person)}, "", "nothing"},
+		{"report: {type: richtext}", []connectors.FieldSchema{field("words", "", rich), field("subject", "", text)}, "words?", "the only richtext"},
+		{"paid: {type: bool}", []connectors.FieldSchema{field("paid", "", enum, "Yes", "No")}, "paid", "same name"},
+		{"due: {type: date}", []connectors.FieldSchema{field("deadline", "", text)}, "deadline?", "needs read and write"},
+		{"serial: {type: text}", []connectors.FieldSchema{{Name: "serial", Kind: text, ReadOnly: true}}, "serial?", "does not let"},
+		{"stock: {type: counter}", []connectors.FieldSchema{field("quantity", "", connectors.FieldNumber)}, "quantity?", "running over"},
+	} {
+		p, findings := pactfile.Load("pact.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: p, version: 1}\nmembers: [acme, globex]\nrecord: r\nfields:\n  "+c.field+"\n"))
+		if p == nil {
+			if c.local != nil {
+				t.Errorf("%s: %v", c.field, findings)
+			}
+			continue
+		}
+		d := scaffold.New(&scaffold.Subject{Site: "acme", System: "s", Connector: "c", Schema: connectors.Schema{Fields: c.local}}, p)
+		m := d.Matches[0]
+		got := m.Local
+		if !m.Sure && got != "" {
+			got += "?"
+		}
+		if got != c.want || !strings.Contains(m.Reason, c.reason) {
+			t.Errorf("%s: got %q because %q; want %q because %q", c.field, got, m.Reason, c.want, c.reason)
+		}
+	}
+}
+
+// TestAnyDraftLints: whatever a system calls its fields, the text can be used, or
+// Faults names why not; and the same answers give the same text.
+func TestAnyDraftLints(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		s := drawSubject(t)
+		p := drawPact(t, &s)
+		d := scaffold.New(&s, p)
+		if again := scaffold.New(&s, p); !bytes.Equal(again.Text, d.Text) {
+			t.Fatalf("two drafts:\n%s\n%s", d.Text, again.Text)
+		}
+		b, findings := binding.Load("draft.yaml", d.Text, p)
+		sure := slices.ContainsFunc(d.Matches, func(m scaffold.Match) bool { return m.Sure })
+		switch {
+		case b == nil && sure && len(p.Key) == 0:
+			t.Fatalf("%v\n%s", findings, d.Text)
+		case b == nil && len(d.Faults) == 0:
+			t.Fatalf("no fault is named: %v\n%s", findings, d.Text)
+		case b != nil:
+			left := b.CheckSchema(s.Schema)
+			if len(left) != len(d.Needed) || slices.ContainsFunc(left, func(f binding.Finding) bool { return f.Code != "binding.required" }) {
+				t.Fatalf("needed %q, but %v\n%s", d.Needed, left, d.Text)
+			}
+		}
+	})
+}
+
+// words are names that meet, do not, or are hard to write down.
+var words = rapid.OneOf(
+	rapid.SampledFrom([]string{
+		"title", "Subject", "summary", "status", "State", "priority", "Severity", "owner", "assigned_to", "labels", "Tags", "due", "u_due_date",
+		"note", "customfield_17", "yes", "null", "12", "a: b", "x #y", "- z", "{", "it's", "two\nlines", " ", "Größe",
+	}),
+	rapid.StringN(1, 12, 40),
+)
+
+var labels = rapid.OneOf(
+	rapid.SampledFrom([]string{
+		"New", "Open", "In Progress", "Pending", "On Hold", "Done", "Closed", "High", "Urgent", "Normal", "Low", "1", "2", "3", "Yes", "No", "true", "~", "'", "a, b",
+	}),
+	rapid.StringN(1, 8, 20),
+)
+
+func drawSubject(t *rapid.T) scaffold.Subject {
+	kinds := []connectors.FieldKind{
+		connectors.FieldText, connectors.FieldRichText, connectors.FieldEnum, connectors.FieldNumber, connectors.FieldBool,
+		connectors.FieldDate, connectors.FieldTime, connectors.FieldPerson, connectors.FieldSet,
+	}
+	s := scaffold.Subject{Site: "acme", System: words.Draw(t, "system"), Connector: "c"}
+	for _, name := range rapid.SliceOfNDistinct(words, 1, 8, rapid.ID).Draw(t, "fields") {
+		f := connectors.FieldSchema{
+			Name: name, Label: words.Draw(t, "label"), Kind: rapid.SampledFrom(kinds).Draw(t, "kind"),
+			Required: rapid.Bool().Draw(t, "required"), ReadOnly: rapid.Bool().Draw(t, "read only"), Custom: rapid.Bool().Draw(t, "custom"),
+		}
+		if f.Kind == connectors.FieldEnum {
+			f.Values = rapid.SliceOfNDistinct(labels, 0, 6, rapid.ID).Draw(t, "options")
+		}
+		s.Schema.Fields = append(s.Schema.Fields, f)
+	}
+	s.Capabilities.Conditional = rapid.Bool().Draw(t, "conditional")
+	if rapid.Bool().Draw(t, "comments") {
+		s.Capabilities.Collections = collections(connectors.Comments)
+	}
+	return s
+}
+
+// drawPact proposes one from the subject, or makes one up.
+func drawPact(t *rapid.T, s *scaffold.Subject) *pact.Pact {
+	if rapid.Bool().Draw(t, "proposed") {
+		text := scaffold.NewPact("tickets", s, "globex")
+		p, findings := pactfile.Load("pact.yaml", text)
+		if p == nil {
+			t.Fatalf("%v\n%s", findings, text)
+		}
+		return p
+	}
+	types := []pact.FieldType{
+		pact.TypeText, pact.TypeRichText, pact.TypeEnum, pact.TypeNumber, pact.TypeDecimal, pact.TypeBool, pact.TypeDate,
+		pact.TypeDateTime, pact.TypePerson, pact.TypeJSON, pact.TypeCounter, pact.TypeTextSet, pact.TypeComments,
+	}
+	names := []string{"assignee", "due", "kind", "labels", "name", "note", "priority", "status", "title"}
+	p := &pact.Pact{Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket"}
+	for _, name := range names[:rapid.IntRange(1, len(names)).Draw(t, "count")] {
+		f := pact.Field{Name: crdt.Field(name), Type: rapid.SampledFrom(types).Draw(t, "type")}
+		if f.Type == pact.TypeEnum {
+			f.Values = rapid.SliceOfNDistinct(labels, 1, 5, rapid.ID).Draw(t, "values")
+		}
+		if writer := rapid.SampledFrom([]crdt.Site{"", "acme", "globex"}).Draw(t, "writer"); writer != "" {
+			f.Writers = []crdt.Site{writer}
+		}
+		if f.Type == pact.TypeText && f.Writers == nil && len(p.Key) == 0 && rapid.Bool().Draw(t, "key") {
+			f.Required, p.Key = true, []crdt.Field{f.Name}
+		}
+		p.Fields = append(p.Fields, f)
+	}
+	if err := p.Validate(); err != nil {
+		t.Fatal(fmt.Errorf("the test's own pact: %w", err))
+	}
+	return p
+}
+
+// TestLongLists: a field with thousands of options makes no wall of text.
+func TestLongLists(t *testing.T) {
+	f := field("status", "Status", connectors.FieldEnum, "New")
+	for i := range 5000 {
+		f.Values = append(f.Values, fmt.Sprint("Component ", i))
+	}
+	s := scaffold.Subject{Site: "acme", System: "s", Connector: "c", Schema: connectors.Schema{Fields: []connectors.FieldSchema{f}}}
+	for _, text := range [][]byte{scaffold.New(&s, agreed(t)).Text, scaffold.NewPact("tickets", &s, "globex")} {
+		if len(text) > 4<<10 {
+			t.Errorf("%d bytes:\n%.2000s", len(text), text)
+		}
+	}
+}
+
+func collections(names ...connectors.Collection) map[connectors.Collection]connectors.CollectionCapabilities {
+	all := map[connectors.Collection]connectors.CollectionCapabilities{}
+	for _, name := range names {
+		all[name] = connectors.CollectionCapabilities{Add: true}
+	}
+	return all
+}

@@ -1,0 +1,137 @@
+package scaffold
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const pactHead = `# A proposal of what %s and %s may share: only what most partners need. Lines with a # before
+# the field travel when you take it away. Both sides and the hub must hold the same text.
+apiVersion: entente/v1
+kind: Pact
+metadata: {name: %s, version: 1}
+members: [%s, %s]
+record: ticket
+delete: {grant: []}   # nobody's delete travels
+fields:
+`
+
+// common are the senses of fields that a first pact proposes, in its order.
+var common = []string{"title", "description", "status", "priority", "assignee", "due", "labels"}
+
+// listMax is how many options a person still reads.
+const listMax = 30
+
+// NewPact proposes an agreement with a partner from what one system has. The name
+// must be one of a pact.
+func NewPact(name crdt.Pact, s *Subject, partner crdt.Site) []byte {
+	var b strings.Builder
+	fmt.Fprintf(&b, pactHead, s.Site, partner, name, s.Site, partner)
+	proposed := proposedFields(s)
+	for _, f := range proposed {
+		mark := "  "
+		if !f.common {
+			mark = "  # "
+		}
+		fmt.Fprintf(&b, "%s%s: {%s}\n", mark, f.name, f.parts)
+	}
+	for _, log := range []struct {
+		name string
+		log  connectors.Collection
+		t    pact.FieldType
+	}{
+		{"comments", connectors.Comments, pact.TypeComments},
+		{"files", connectors.Attachments, pact.TypeAttachments},
+		{"work", connectors.Worklogs, pact.TypeWorklogs},
+	} {
+		taken := slices.ContainsFunc(proposed, func(f proposal) bool { return f.name == log.name })
+		if mark := "  "; s.Capabilities.Has(log.log) && !taken {
+			if log.log != connectors.Comments {
+				mark = "  # "
+			}
+			fmt.Fprintf(&b, "%s%s: {type: %s}\n", mark, log.name, log.t)
+		}
+	}
+	return []byte(b.String())
+}
+
+// proposal is one field of a proposed pact.
+type proposal struct {
+	name, parts string
+	common      bool
+	rank        int
+}
+
+func proposedFields(s *Subject) []proposal {
+	var out []proposal
+	for i := range s.Schema.Fields {
+		f := &s.Schema.Fields[i]
+		one := proposal{parts: typeOf(f), rank: len(common)}
+		for _, name := range []string{bare(f.Name), bare(f.Label)} {
+			if senses := fields[name]; len(senses) > 0 && !f.Custom && one.rank == len(common) {
+				if at := slices.Index(common, senses[0]); at >= 0 {
+					one.name, one.rank = senses[0], at
+				}
+			}
+		}
+		if one.name == "" {
+			one.name = cmp.Or(identifier(bare(f.Name)), identifier(bare(f.Label)), fmt.Sprint("field_", i+1))
+		}
+		one.common = one.rank < len(common) && !f.ReadOnly
+		if !slices.ContainsFunc(out, func(o proposal) bool { return o.name == one.name }) {
+			out = append(out, one)
+		}
+	}
+	if len(out) > 0 && !slices.ContainsFunc(out, func(f proposal) bool { return f.common }) {
+		out[0].common = true // a pact has a field
+	}
+	slices.SortStableFunc(out, func(a, b proposal) int { return cmp.Compare(a.rank, b.rank) })
+	return out
+}
+
+// typeOf says a local field as the pact would.
+func typeOf(f *connectors.FieldSchema) string {
+	switch f.Kind {
+	case connectors.FieldEnum:
+		var values []string
+		for _, v := range f.Values {
+			if v = strings.ReplaceAll(plain(v), " ", "_"); v != "" && !slices.Contains(values, v) {
+				values = append(values, v)
+			}
+		}
+		if len(values) > 0 && len(values) <= listMax {
+			return "type: enum, values: [" + strings.Join(quoteAll(values), ", ") + "]"
+		}
+	case connectors.FieldPerson:
+		return "type: person, share: [email]"
+	case connectors.FieldSet:
+		return "type: set<text>"
+	case connectors.FieldLink:
+		return "type: link"
+	case connectors.FieldLinks:
+		return "type: set<link>"
+	case connectors.FieldText:
+		if f.Required {
+			return "type: text, required: true"
+		}
+	case connectors.FieldRichText, connectors.FieldNumber, connectors.FieldBool, connectors.FieldDate, connectors.FieldTime:
+		return "type: " + string(f.Kind)
+	}
+	return "type: text"
+}
+
+var unfitForNames = regexp.MustCompile(`[^a-z0-9]+`)
+
+// identifier is a plain name as pacts write names; "" if nothing of it can be
+// written so.
+func identifier(name string) string {
+	id := strings.Trim(unfitForNames.ReplaceAllString(name, "_"), "_")
+	return strings.Trim(id[:min(len(id), crdt.NameBytesMax)], "_")
+}

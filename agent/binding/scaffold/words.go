@@ -1,0 +1,105 @@
+package scaffold
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// plain is a name as it is compared: lower-case words with one blank between them.
+// "assigned_to", "AssignedTo" and "Assigned to" are the same.
+func plain(name string) string {
+	var b strings.Builder
+	before := ' '
+	for _, r := range name {
+		switch {
+		case !unicode.IsLetter(r) && !unicode.IsDigit(r):
+			r = ' '
+		case unicode.IsUpper(r) && unicode.IsLower(before):
+			b.WriteByte(' ')
+		}
+		b.WriteRune(unicode.ToLower(r))
+		before = r
+	}
+	return strings.Join(strings.Fields(b.String()), " ")
+}
+
+// technical are words that systems put before the names of custom fields.
+var technical = []string{"u", "x", "cf", "custom", "customfield", "field"}
+
+// bare is the plain name of a field without technical words; "" if nothing is left
+// that says anything, as of customfield_10231.
+func bare(name string) string {
+	words := strings.Fields(plain(name))
+	for len(words) > 1 && slices.Contains(technical, words[0]) {
+		words = words[1:]
+	}
+	if !strings.ContainsFunc(strings.Join(words, ""), unicode.IsLetter) {
+		return ""
+	}
+	return strings.Join(words, " ")
+}
+
+// lexicon says which senses a word has, the likeliest first.
+type lexicon map[string][]string
+
+// newLexicon reads lines "sense: words; words that may also mean it".
+func newLexicon(lines ...string) lexicon {
+	main, also := lexicon{}, lexicon{}
+	for _, line := range lines {
+		sense, words, _ := strings.Cut(line, ":")
+		first, second, _ := strings.Cut(words, ";")
+		for part, into := range map[string]lexicon{first: main, second: also} {
+			for word := range strings.SplitSeq(part, ",") {
+				if word = plain(word); word != "" {
+					into[word] = append(into[word], sense)
+				}
+			}
+		}
+	}
+	for word, senses := range also {
+		main[word] = append(main[word], senses...)
+	}
+	return main
+}
+
+// fields are words for the same thing in the fields of records.
+var fields = newLexicon(
+	"title: title, summary, subject, short description, headline, name",
+	"description: description, details, body, content, long description",
+	"status: status, state, stage, lifecycle",
+	"priority: priority, severity, urgency, importance",
+	"assignee: assignee, assigned to, assigned, owner, responsible, agent, technician, handler",
+	"reporter: reporter, requester, requestor, caller, opened by, created by, submitter, author",
+	"due: due, due date, due on, deadline, target date",
+	"start: start, start date, begins",
+	"labels: labels, tags, keywords",
+	"kind: type, kind, tracker, issue type, ticket type",
+	"category: category, component, module, area",
+	"email: email, e mail, mail, email address, e mail address",
+	"phone: phone, telephone, phone number",
+	"company: company, account, organisation, organization, customer",
+	"stock: stock, quantity, qty, on hand, stock level, inventory",
+	"sku: sku, article number, article, item number, part number, product code",
+	"effort: effort, estimate, estimated hours, estimated time",
+	"progress: progress, done ratio, done, percent done, percent complete",
+	"version: version, fixed in, fixed version, fix version, target version, release",
+	"price: price, unit price, amount",
+)
+
+// options are what the words of statuses and priorities say.
+var options = newLexicon(
+	"new: new, open, to do, todo, backlog, submitted, reported, created, registered, not started, received",
+	"working: working, in progress, active, doing, started, assigned, processing, accepted, investigating, work in progress; open, pending",
+	"waiting: waiting, on hold, hold, pending, stalled, blocked, paused, suspended, deferred, postponed, feedback, customer",
+	"solved: solved, resolved, done, fixed, completed, complete, finished; closed",
+	"closed: closed, archived, shut; done, resolved, solved, rejected, cancelled, canceled",
+	"refused: rejected, cancelled, canceled, declined, refused, won't fix, won't do, invalid",
+	"first: urgent, critical, immediate, highest, very high, blocker, emergency, p1, 1; high, p2, 2",
+	"second: high, major, important, p2, 2; urgent, highest, critical, p1, 1, immediate, normal, p3, 3",
+	"third: normal, medium, moderate, average, standard, p3, 3; high, low",
+	"fourth: low, minor, p4, 4; lowest, trivial, very low, p5, 5, normal",
+	"fifth: lowest, trivial, very low, p5, 5; low, p4, 4",
+	"yes: true, yes, y, on",
+	"no: false, no, n, off",
+)

@@ -1,0 +1,85 @@
+package engine_test
+
+import (
+	"errors"
+	"slices"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/driver/engine"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// unread is the binding of a system whose reads are never answered.
+type unread struct{ core.Binding }
+
+func (unread) Pact() crdt.Pact      { return "helpdesk" }
+func (unread) Logs() []core.LogRule { return nil }
+
+// reading returns an engine that answers a hint with a read.
+func reading(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
+	t.Helper()
+	e := open(d, func(effect core.Effect) {
+		if r, ok := effect.(core.Read); ok {
+			read(r.Key)
+		}
+	})
+	met := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, Met: true}) }
+	if err := errors.Join(e.Step(opened), d.Store.Update(met)); err != nil {
+		t.Fatal(err)
+	}
+	e.Configure(&core.Config{
+		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"helpdesk": {Name: "helpdesk"}},
+		Systems: map[string]core.System{"desk": {Binding: unread{}}},
+	})
+	return e
+}
+
+func hint(t *testing.T, e *engine.Engine, key connectors.Key) {
+	err := e.Step(func(now int64) core.Event {
+		return core.Hinted{NowMillis: now, System: "desk", Keys: []connectors.Key{key}}
+	})
+	if err != nil {
+		t.Error(err)
+	}
+}
+
+// A read begins before its step is on disk, and what comes of it meanwhile shares the commit.
+// Where the two were too much together, they are made again and nothing is read again.
+func TestReadsDoNotWaitForTheDisk(t *testing.T) {
+	for refusal, commits := range map[error]int{nil: 2, store.ErrTooBig: 3} {
+		synctest.Test(t, func(t *testing.T) {
+			d := &disk{Store: store.NewMemory()}
+			var e *engine.Engine
+			var read []connectors.Key
+			var group sync.WaitGroup
+			e = reading(t, d, func(key connectors.Key) {
+				if read = append(read, key); d.commits() != 1 {
+					t.Errorf("%s is read after %d commits", key, d.commits())
+				}
+				if len(read) == 1 {
+					group.Go(func() { hint(t, e, "b") })
+					group.Go(func() {
+						if e.Settle(); d.commits() != commits {
+							t.Errorf("settled after %d commits, want %d", d.commits(), commits)
+						}
+					})
+					time.Sleep(time.Second)
+				}
+			})
+			d.failOnce = refusal
+			hint(t, e, "a")
+			group.Wait()
+			if !slices.Equal(read, []connectors.Key{"a", "b"}) {
+				t.Errorf("read %v", read)
+			}
+		})
+	}
+}

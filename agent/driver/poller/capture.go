@@ -1,0 +1,326 @@
+// Package poller reads one system for the core: it polls for changes, and
+// performs the reads and scans that the core requests. It makes no sync decisions.
+package poller
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/batcher"
+	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Engine is the part of the agent's engine that the loop uses. Step blocks until
+// its event is on stable storage.
+type Engine interface {
+	Step(build func(nowMillis int64) core.Event) error
+}
+
+// Cursors returns the committed cursor of a system's change stream.
+type Cursors interface {
+	Cursor(system string) (connectors.Cursor, error)
+}
+
+// PollDefault is the default of Config.Poll.
+const PollDefault = 5 * time.Second
+
+const (
+	// idleFraction sets how fast polling slows: the pause is this fraction of the
+	// time since the last change, within Poll and IdlePoll.
+	idleFraction = 10
+	// maxItemsPerStep keeps a large page within the limits of one transaction.
+	maxItemsPerStep = 1000
+)
+
+// Config configures the loop of one system.
+type Config struct {
+	System    string
+	Connector connectors.Source
+	// ReadBatch is Capabilities.ReadBatch.
+	ReadBatch int
+	// Select returns the parts of a record that the core needs now. Nil selects all.
+	Select func() connectors.Selection
+	// Poll is the pause after a listing that reached the end; 0 means 5 s. While
+	// nothing changes, the pause grows up to IdlePoll.
+	Poll, IdlePoll time.Duration
+
+	Engine  Engine
+	Cursors Cursors
+	Now     func() time.Time
+	Log     *slog.Logger
+
+	// The following are shared with the system's write loop, and may be nil.
+	Failures *Failures
+	Gate     *authgate.Gate
+	Listed   *ListedRecords
+	// Slots limits the calls in progress by its capacity.
+	Slots chan struct{}
+
+	// Seen, if not nil, gets each record that was read before the core does.
+	Seen func(system string, record connectors.Record, ahead time.Duration)
+}
+
+// Loop reads one system. Its methods are safe for concurrent use.
+type Loop struct {
+	config     Config
+	listedUnix atomic.Int64 // when the listing last reached the end
+	// listFailure is why the last listing failed; nil if it succeeded.
+	listFailure atomic.Pointer[connectors.Error]
+	missing     atomic.Pointer[[]string] // see MissingFields
+	hint        chan struct{}
+	reads       [connectors.PrioritySweep + 1]batcher.Batcher[core.Read] // by priority
+}
+
+// New returns a loop that is not running yet.
+func New(c Config) *Loop {
+	if c.Poll <= 0 {
+		c.Poll = PollDefault
+	}
+	c.IdlePoll = max(c.IdlePoll, c.Poll)
+	if c.Select == nil {
+		c.Select = func() connectors.Selection { return connectors.Selection{} }
+	}
+	if c.Listed == nil {
+		c.Listed = &ListedRecords{}
+	}
+	l := &Loop{config: c, hint: make(chan struct{}, 1)}
+	for priority := range l.reads {
+		b := &l.reads[priority]
+		b.Size, b.Slots, b.MaxWait = c.ReadBatch, c.Slots, MaxBatchWait(connectors.Priority(priority))
+	}
+	return l
+}
+
+// MaxBatchWait returns how long a call of the given priority may wait for a batch
+// to fill while another batch is running.
+func MaxBatchWait(p connectors.Priority) time.Duration {
+	if p == connectors.PriorityLive {
+		return 50 * time.Millisecond
+	}
+	return 2 * time.Second
+}
+
+// progress is the state of Run between two pages.
+type progress struct {
+	rescan    bool      // the committed cursor expired
+	loading   bool      // a listing from an empty cursor has not reached the end yet
+	more      bool      // another page is available now
+	changedAt time.Time // when a listing last reported a change
+}
+
+// Run polls until ctx ends, and then returns nil. It returns an error only if a
+// step fails. A failing system is retried.
+func (l *Loop) Run(ctx context.Context) error {
+	backoff := retry.Backoff{Min: l.config.Poll, Max: max(l.config.Poll, time.Minute)}
+	p := progress{changedAt: l.config.Now()}
+	for ctx.Err() == nil {
+		err := l.list(ctx, &p)
+		var failure *connectors.Error
+		switch {
+		case ctx.Err() != nil:
+		case err == nil:
+			backoff.Reset()
+			l.listFailure.Store(nil)
+			if !p.more {
+				l.listedUnix.Store(l.config.Now().Unix())
+				idle := l.config.Now().Sub(p.changedAt)
+				l.pause(ctx, min(max(idle/idleFraction, l.config.Poll), l.config.IdlePoll))
+			}
+		case !errors.As(err, &failure):
+			return err
+		case failure.Class == connectors.ClassCursorExpired && !p.loading:
+			l.config.Failures.Note(core.FaultOf(err))
+			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
+			p.rescan = true
+		default:
+			p.rescan = p.rescan || failure.Class == connectors.ClassCursorExpired
+			l.backOff(ctx, failure, backoff.Next())
+		}
+	}
+	return nil
+}
+
+// backOff records a failed listing and waits before the next attempt.
+func (l *Loop) backOff(ctx context.Context, failure *connectors.Error, wait time.Duration) {
+	l.listFailure.Store(failure)
+	l.config.Failures.Note(core.FaultOf(failure))
+	if failure.Class == connectors.ClassUnauthenticated && l.config.Gate != nil {
+		l.config.Log.Warn("authentication failed; the connection is paused until the credentials work",
+			"system", l.config.System, "error", failure)
+		return // the gate spaces the attempts
+	}
+	l.config.Log.Warn("listing failed; trying again, nothing is lost", "system", l.config.System,
+		"class", failure.Class, "error", failure, "wait", max(wait, failure.RetryAfter))
+	retry.Sleep(ctx, failure.RetryAfter) // a hint must not shorten the wait that the system asked for
+	l.pause(ctx, wait-failure.RetryAfter)
+}
+
+// list processes one page of changes. Only the connector's errors are *connectors.Error.
+func (l *Loop) list(ctx context.Context, p *progress) error {
+	cursor, err := l.config.Cursors.Cursor(l.config.System)
+	if err != nil {
+		return err
+	}
+	if p.rescan {
+		cursor = nil
+	}
+	p.loading = p.loading || len(cursor) == 0
+	l.waitForRoom(ctx)
+	l.config.Gate.Wait(ctx)
+	if p.loading {
+		ctx = connectors.WithPriority(ctx, connectors.PriorityBackfill)
+	}
+	began := l.config.Now()
+	page, err := l.changes(ctx, cursor)
+	if err != nil {
+		return asConnectorError(l.config.System, err)
+	}
+	if err := l.commit(cursor, &page, l.config.Now().Sub(began), p.rescan); err != nil {
+		return err
+	}
+	if len(page.Items) > 0 && !bytes.Equal(page.Next, cursor) {
+		p.changedAt = l.config.Now()
+	}
+	p.rescan, p.loading, p.more = false, p.loading && page.More, page.More
+	if acker, ok := l.config.Connector.(connectors.Acker); ok {
+		if err := acker.Ack(ctx, page.Next); err != nil {
+			return asConnectorError(l.config.System, err)
+		}
+	}
+	return nil
+}
+
+// changes calls Changes and caches the records that the page carries.
+func (l *Loop) changes(ctx context.Context, cursor connectors.Cursor) (connectors.Page, error) {
+	l.config.Listed.beginListing()
+	page, err := l.config.Connector.Changes(ctx, connectors.Query{Cursor: cursor, Select: l.config.Select()})
+	l.config.Gate.Report(err)
+	if err == nil {
+		err = checkPage(cursor, &page)
+	}
+	if err != nil {
+		page = connectors.Page{}
+	}
+	l.config.Listed.endListing(page.Items, l.config.Now())
+	return page, err
+}
+
+// commit passes a page to the core. The cursor advances with the last part of it.
+func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, took time.Duration, rescan bool) error {
+	for rest := page.Items; ; {
+		e := core.Listed{System: l.config.System, Refs: rest, Next: page.Next, More: page.More, Took: took, Rescan: rescan}
+		last := len(rest) <= maxItemsPerStep
+		if !last {
+			e.Refs, e.Next, e.More, rest = slices.Clip(rest[:maxItemsPerStep]), cursor, true, rest[maxItemsPerStep:]
+		}
+		err := l.config.Engine.Step(func(now int64) core.Event {
+			e.NowMillis = now
+			return e
+		})
+		if err != nil {
+			return err
+		}
+		if last {
+			return nil
+		}
+	}
+}
+
+// waitForRoom delays the next page while the core works through a full cache. If
+// the core stops taking records, the cache is emptied: a record that is needed
+// later is then read again.
+func (l *Loop) waitForRoom(ctx context.Context) {
+	const step, patience = 20 * time.Millisecond, time.Second
+	stalled := time.Duration(0)
+	for size := l.config.Listed.len(); size >= maxListedRecords && retry.Sleep(ctx, step); {
+		before := size
+		if size = l.config.Listed.len(); size < before {
+			stalled = 0
+		} else if stalled += step; stalled >= patience {
+			l.config.Listed.clear()
+			return
+		}
+	}
+}
+
+// Watch polls whenever the connector signals a change, until ctx ends. It returns
+// at once if the connector is not a Watcher.
+func (l *Loop) Watch(ctx context.Context) {
+	watcher, ok := l.config.Connector.(connectors.Watcher)
+	if !ok {
+		return
+	}
+	var backoff retry.Backoff
+	for ctx.Err() == nil {
+		began := l.config.Now()
+		err := watcher.Watch(ctx, l.Poke)
+		if l.config.Now().Sub(began) > time.Minute {
+			backoff.Reset()
+		}
+		l.config.Log.Debug("watching for changes stopped; polling continues", "system", l.config.System, "error", err)
+		retry.Sleep(ctx, backoff.Next())
+	}
+}
+
+// Poke makes the loop list now.
+func (l *Loop) Poke() {
+	select {
+	case l.hint <- struct{}{}:
+	default:
+	}
+}
+
+// ListedUnix returns when the listing last reached the end, in Unix seconds, or 0.
+func (l *Loop) ListedUnix() int64 { return l.listedUnix.Load() }
+
+// ListFailure returns why the last listing failed, or nil if it succeeded.
+func (l *Loop) ListFailure() *connectors.Error { return l.listFailure.Load() }
+
+func (l *Loop) pause(ctx context.Context, d time.Duration) {
+	timer := time.NewTimer(d)
+	defer timer.Stop()
+	select {
+	case <-ctx.Done():
+	case <-timer.C:
+	case <-l.hint:
+	}
+}
+
+// Ahead returns how far the clock of an object's system is ahead of the local one,
+// or 0 if that is unknown.
+func Ahead(object any) time.Duration {
+	if clocked, ok := object.(connectors.Clocked); ok {
+		if offset, known := clocked.ClockOffset(); known {
+			return offset
+		}
+	}
+	return 0
+}
+
+// asConnectorError wraps other errors, so that a failing connector never stops the agent.
+func asConnectorError(system string, err error) error {
+	var e *connectors.Error
+	if errors.As(err, &e) {
+		return err
+	}
+	return &connectors.Error{Class: connectors.ClassUnavailable, System: system, Op: "list", Err: err}
+}
+
+// checkPage rejects a page that would make the caller loop forever.
+func checkPage(cursor connectors.Cursor, page *connectors.Page) error {
+	switch {
+	case len(page.Next) == 0:
+		return errors.New("the connector returned an empty cursor")
+	case page.More && bytes.Equal(page.Next, cursor):
+		return errors.New("the connector announced another page but did not advance the cursor")
+	}
+	return nil
+}

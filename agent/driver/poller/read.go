@@ -1,0 +1,130 @@
+package poller
+
+import (
+	"context"
+	"net/http/httptrace"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Read performs a read that the core requested and passes it the result. The read
+// may join a batch that another call of Read completes. A read that is cut off by
+// the end of ctx gets no answer; the core requests it again at the next start.
+func (l *Loop) Read(ctx context.Context, r core.Read) error {
+	if record := l.config.Listed.take(r.Key); record != nil && r.Listed {
+		l.config.Listed.Invalidate(r.Key)
+		return l.answer(r, connectors.ReadResult{Record: *record})
+	}
+	return l.reads[r.Priority].Add(r, func(batch []core.Read) error {
+		keys := make([]connectors.Key, len(batch))
+		for i, r := range batch {
+			keys[i] = r.Key
+		}
+		l.config.Gate.Wait(ctx)
+		results := ReadAll(connectors.WithPriority(ctx, r.Priority), l.config.Connector, keys, l.config.Select())
+		if ctx.Err() != nil {
+			return nil
+		}
+		l.config.Gate.Report(results[0].Err)
+		// Concurrent steps share one transaction.
+		var steps errgroup.Group
+		for i, r := range batch {
+			l.config.Listed.Invalidate(r.Key)
+			steps.Go(func() error { return l.answer(r, results[i]) })
+		}
+		return steps.Wait()
+	})
+}
+
+// ReadAll calls source.Read and returns exactly one result per key. A missing
+// result, or a record with another key, becomes a ClassMalformed error. It sets
+// Record.ReadAt if the source uses HTTP.
+func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+	malformed := connectors.ReadResult{Err: &connectors.Error{
+		Class: connectors.ClassMalformed, Op: "read", Message: "the connector's results do not match the requested keys",
+	}}
+	var firstResponse atomic.Pointer[time.Time]
+	results := source.Read(httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotFirstResponseByte: func() {
+		now := time.Now()
+		firstResponse.CompareAndSwap(nil, &now)
+	}}), keys, sel)
+	if len(results) != len(keys) {
+		return slices.Repeat([]connectors.ReadResult{malformed}, len(keys))
+	}
+	for i := range results {
+		if results[i].Err == nil && results[i].Record.Key != keys[i] {
+			results[i] = malformed
+		} else if at := firstResponse.Load(); at != nil {
+			results[i].Record.ReadAt = *at
+		}
+	}
+	return results
+}
+
+func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
+	ahead := Ahead(l.config.Connector)
+	if fault := core.FaultOf(result.Err); fault != nil {
+		if fault.Class != connectors.ClassNotFound { // normal after a delete; otherwise the core opens a hold
+			l.config.Failures.Note(fault)
+		}
+		return l.config.Engine.Step(func(now int64) core.Event {
+			return core.Missing{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
+		})
+	}
+	if !result.Record.Deleted {
+		var missing []string
+		for _, name := range l.config.Select().Fields {
+			if _, ok := result.Record.Fields[name]; !ok {
+				missing = append(missing, name)
+			}
+		}
+		l.missing.Store(&missing)
+	}
+	if l.config.Seen != nil {
+		l.config.Seen(r.System, result.Record, ahead)
+	}
+	return l.config.Engine.Step(func(now int64) core.Event {
+		return core.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
+	})
+}
+
+// MissingFields returns the selected fields that the record read last did not have.
+// The caller must not change the result.
+func (l *Loop) MissingFields() []string {
+	if missing := l.missing.Load(); missing != nil {
+		return *missing
+	}
+	return nil
+}
+
+// List scans one page for a job or a sweep and passes it to the core.
+func (l *Loop) List(ctx context.Context, e core.List) error {
+	priority := connectors.PriorityBackfill
+	if e.Job == 0 {
+		priority = connectors.PrioritySweep
+	}
+	l.config.Gate.Wait(ctx)
+	page, err := l.config.Connector.Scan(connectors.WithPriority(ctx, priority), connectors.Query{Cursor: e.Cursor, Select: l.config.Select(), KeysOnly: true})
+	if ctx.Err() != nil {
+		return nil // requested again at the next start
+	}
+	l.config.Gate.Report(err)
+	if err == nil {
+		err = checkPage(e.Cursor, &page)
+	}
+	var fault *core.Fault
+	if err != nil {
+		fault = core.FaultOf(asConnectorError(e.System, err))
+	}
+	return l.config.Engine.Step(func(now int64) core.Event {
+		return core.JobListed{
+			NowMillis: now, System: e.System, Job: e.Job, Refs: page.Items, Next: page.Next, More: page.More, Fault: fault,
+		}
+	})
+}

@@ -1,0 +1,156 @@
+package webhook
+
+import (
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"time"
+
+	"golang.org/x/time/rate"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+const (
+	minReconnectDelay = 200 * time.Millisecond
+	maxReconnectDelay = 30 * time.Second
+	// relayLogInterval separates the log lines about one node.
+	relayLogInterval = 10 * time.Minute
+)
+
+// Relay configures the streams to the hub's webhook relay.
+type Relay struct {
+	// Addresses are the hub's nodes. The agent keeps a stream to each, because a
+	// vendor's request may reach any of them.
+	Addresses []string
+	// Listen calls wire.ListenWebhooks on one node.
+	Listen func(ctx context.Context, address string, secrets []wire.RelaySecret, r wire.RelayReceiver) error
+	// Key determines the relay URLs of all connections.
+	Key RelayKey
+}
+
+// RelayKey is the secret that makes an agent's relay URLs unguessable.
+type RelayKey [32]byte
+
+// LoadRelayKey reads the key in a file. If the file does not exist, it creates it.
+func LoadRelayKey(path string) (key RelayKey, err error) {
+	stored, err := os.ReadFile(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		_, _ = rand.Read(key[:]) // never fails
+		return key, atomicfile.WriteFile(path, key[:])
+	case err != nil:
+		return key, err
+	case len(stored) != len(key):
+		return key, fmt.Errorf("%s is damaged; delete it to get new webhook relay URLs", path)
+	}
+	return RelayKey(stored), nil
+}
+
+func (k RelayKey) secretFor(connection string) wire.RelaySecret {
+	mac := hmac.New(sha256.New, k[:])
+	mac.Write([]byte(connection))
+	return wire.RelaySecret(mac.Sum(nil))
+}
+
+// relayClient turns the hub's notifications into polls.
+type relayClient struct {
+	Relay
+	log       *slog.Logger
+	endpoints []*endpoint // in the order of the secrets
+
+	mu    sync.Mutex
+	nodes []nodeState // in the order of Addresses
+}
+
+type nodeState struct {
+	connected bool
+	problem   string
+	urls      []string // as last reported; nil if never
+}
+
+// run keeps a stream to one node until ctx ends.
+func (c *relayClient) run(ctx context.Context, node int) {
+	var secrets []wire.RelaySecret
+	for _, e := range c.endpoints {
+		secrets = append(secrets, c.Key.secretFor(e.Name))
+	}
+	backoff := retry.Backoff{Min: minReconnectDelay, Max: maxReconnectDelay}
+	logLimit := rate.Sometimes{Interval: relayLogInterval}
+	for {
+		started := time.Now()
+		err := c.Listen(ctx, c.Addresses[node], secrets, nodeReceiver{c, node})
+		if ctx.Err() != nil {
+			return
+		}
+		c.disconnected(node, err)
+		logLimit.Do(func() {
+			c.log.Warn("no stream to the hub's webhook relay; retrying, and polling continues", "address", c.Addresses[node], "error", err)
+		})
+		if time.Since(started) > maxReconnectDelay {
+			backoff.Reset()
+		}
+		if !retry.Sleep(ctx, backoff.Next()) {
+			return
+		}
+	}
+}
+
+func (c *relayClient) disconnected(node int, err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.nodes[node].connected, c.nodes[node].problem = false, fmt.Sprintf("%s: %v", c.Addresses[node], err)
+}
+
+func (c *relayClient) status() *admin.RelayStatus {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	status := &admin.RelayStatus{Nodes: len(c.nodes)}
+	for _, n := range c.nodes {
+		if n.connected {
+			status.Connected++
+		} else if status.Problem == "" {
+			status.Problem = n.problem
+		}
+	}
+	return status
+}
+
+// nodeReceiver implements wire.RelayReceiver for one node.
+type nodeReceiver struct {
+	*relayClient
+	node int
+}
+
+func (r nodeReceiver) URLs(urls []string) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.nodes[r.node] = nodeState{connected: true, urls: urls}
+	// If the nodes have different public URLs, the first node's apply, also while it
+	// is down. Otherwise every outage would register another webhook.
+	first := slices.IndexFunc(r.nodes, func(n nodeState) bool { return n.urls != nil })
+	for i, e := range r.endpoints {
+		e.setURL(r.nodes[first].urls[i])
+		signal(e.polls) // the node dropped deliveries while there was no stream
+	}
+	return nil
+}
+
+func (r nodeReceiver) Posted(indexes []int) error {
+	for _, i := range indexes {
+		r.endpoints[i].countAccepted()
+		signal(r.endpoints[i].polls)
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+// Package webhook receives the webhooks of an agent's connections, directly or
+// through the hub's relay, and registers them with the vendors.
+//
+// A webhook only makes the agent read sooner. Polling finds every change, so a
+// delivery that is lost or rejected delays an edit but never loses it.
+package webhook
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"log/slog"
+	"net"
+	"net/http"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/platform/publichttp"
+)
+
+// pathPrefix and a connection's name form the path of its deliveries.
+const pathPrefix = "/webhooks/"
+
+// Server configures the agent's HTTP listener. The zero Server does not listen.
+type Server struct {
+	// Listen is the HOST:PORT to listen on. It is ignored if Listener is set.
+	Listen string
+	// Listener is closed when the agent stops.
+	Listener net.Listener
+	// PublicURL is the base URL at which vendors reach the listener. The URL of a
+	// connection is PublicURL/webhooks/NAME. Registration needs it.
+	PublicURL string
+	// TLS is nil for plain HTTP.
+	TLS *tls.Config
+}
+
+// Enabled reports whether the agent listens.
+func (s Server) Enabled() bool { return s.Listen != "" || s.Listener != nil }
+
+// Settings enables webhooks for one connection.
+type Settings struct {
+	// Secret is the key with which the vendor signs deliveries. It may change.
+	Secret connectors.Secret
+	// Register makes the agent create and renew the vendor's subscriptions.
+	Register bool
+	// Relay makes the hub receive the deliveries instead of the agent's listener.
+	Relay bool
+}
+
+// Connection is a connection that has webhooks enabled.
+type Connection struct {
+	Name string
+	Settings
+	Parser connectors.WebhookParser
+	// Registrars are the connection's objects that can subscribe, by system name.
+	Registrars map[string]connectors.WebhookRegistrar
+	// Paused reports whether the system rejects the credentials. Registration waits
+	// meanwhile.
+	Paused func() bool
+	// Hint stores hints. An error stops the Service.
+	Hint func([]connectors.Hint) error
+}
+
+// Config configures a Service.
+type Config struct {
+	Server Server
+	// Relay is used only if a connection has Settings.Relay.
+	Relay       Relay
+	Connections []Connection
+	Log         *slog.Logger
+}
+
+// Service handles the webhooks of one agent. It is safe for concurrent use.
+type Service struct {
+	config    Config
+	endpoints map[string]*endpoint // by connection
+	relay     *relayClient
+}
+
+// New returns a Service. It does no I/O.
+func New(c Config) *Service {
+	s := &Service{config: c, endpoints: map[string]*endpoint{}}
+	s.relay = &relayClient{Relay: c.Relay, log: c.Log, nodes: make([]nodeState, len(c.Relay.Addresses))}
+	for _, conn := range c.Connections {
+		e := newEndpoint(conn, c.Log.With("connection", conn.Name))
+		if conn.Relay {
+			s.relay.endpoints = append(s.relay.endpoints, e)
+		} else if c.Server.PublicURL != "" {
+			e.url = strings.TrimRight(c.Server.PublicURL, "/") + pathPrefix + conn.Name
+		}
+		s.endpoints[conn.Name] = e
+	}
+	return s
+}
+
+// Run receives and registers webhooks until ctx ends, and then returns nil. It
+// fails if it cannot listen or if Connection.Hint fails.
+func (s *Service) Run(ctx context.Context) error {
+	server := s.config.Server
+	if server.Listener == nil && server.Listen != "" {
+		var err error
+		if server.Listener, err = new(net.ListenConfig).Listen(ctx, "tcp", server.Listen); err != nil {
+			return fmt.Errorf("webhooks.listen: %w", err)
+		}
+	}
+	group, ctx := errgroup.WithContext(ctx)
+	if server.Listener != nil {
+		group.Go(func() error { return publichttp.Serve(ctx, server.Listener, server.TLS, s) })
+	}
+	if len(s.relay.endpoints) > 0 {
+		for node := range s.relay.Addresses {
+			group.Go(func() error {
+				s.relay.run(ctx, node)
+				return nil
+			})
+		}
+	}
+	for _, e := range s.endpoints {
+		group.Go(func() error { return e.forwardHints(ctx) })
+		group.Go(func() error { return e.forwardPolls(ctx) })
+		for _, r := range e.registrations {
+			group.Go(func() error {
+				r.run(ctx, e)
+				return nil
+			})
+		}
+	}
+	return group.Wait()
+}
+
+// ServeHTTP handles POST /webhooks/CONNECTION.
+func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	name, ok := strings.CutPrefix(r.URL.Path, pathPrefix)
+	e := s.endpoints[name]
+	switch {
+	case !ok || e == nil || e.Relay:
+		http.NotFound(w, r)
+	case r.Method != http.MethodPost:
+		w.Header().Set("Allow", http.MethodPost)
+		w.WriteHeader(http.StatusMethodNotAllowed)
+	default:
+		e.receive(w, r)
+	}
+}
+
+// Status returns the state of a connection's webhooks, or nil if it has none.
+func (s *Service) Status(connection string) *admin.WebhookStatus {
+	e := s.endpoints[connection]
+	if e == nil {
+		return nil
+	}
+	status := e.status()
+	if e.Relay {
+		status.Relay = s.relay.status()
+	}
+	return status
+}

@@ -1,0 +1,246 @@
+// Package writer writes to one system for the core: it performs the requested
+// writes and lookups, reads the records back, and reports the outcomes. It never
+// repeats a write; only the core decides that.
+package writer
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/batcher"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/agent/driver/transfer/spool"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Engine is the part of the agent's engine that the loop uses. Step blocks until
+// its event is on stable storage.
+type Engine interface {
+	Step(build func(nowMillis int64) core.Event) error
+}
+
+// Config configures the loop of one system.
+type Config struct {
+	System string
+	// Connector reads records back. If it is not also a Sink, all writes are rejected.
+	Connector connectors.Source
+	// WriteBatch is Capabilities.WriteBatch.
+	WriteBatch int
+	Engine     Engine
+	// Spool holds the content of attachments. It is nil if no pact has any.
+	Spool *spool.Spool
+	// Grace is how long a write in progress may continue after the agent was asked
+	// to stop; 0 means 10 s. A write that is cut off then is ambiguous.
+	Grace time.Duration
+
+	// The following are as in capture.Config, and may be nil.
+	Select   func() connectors.Selection
+	Failures *poller.Failures
+	Gate     *authgate.Gate
+	Listed   *poller.ListedRecords
+	Slots    chan struct{}
+}
+
+// Loop writes to one system. Its methods are safe for concurrent use.
+type Loop struct {
+	config Config
+	writes [connectors.PrioritySweep + 1]batcher.Batcher[core.Write] // by priority
+}
+
+// New returns a loop.
+func New(c Config) *Loop {
+	if c.Grace <= 0 {
+		c.Grace = 10 * time.Second
+	}
+	if c.Select == nil {
+		c.Select = func() connectors.Selection { return connectors.Selection{} }
+	}
+	l := &Loop{config: c}
+	for priority := range l.writes {
+		b := &l.writes[priority]
+		b.Size, b.Slots, b.MaxWait = c.WriteBatch, c.Slots, poller.MaxBatchWait(connectors.Priority(priority))
+	}
+	return l
+}
+
+// Write performs a write and passes the core its outcome and the record as it is
+// afterward. The write may join a batch that another call of Write completes. If
+// ctx has ended, a create is left for the next start and any other write is
+// reported as not sent.
+func (l *Loop) Write(ctx context.Context, w core.Write) error {
+	if ctx.Err() != nil && w.Write.Kind == connectors.WriteCreate {
+		return nil
+	}
+	return l.writes[w.Priority].Add(w, func(batch []core.Write) error {
+		return l.writeBatch(connectors.WithPriority(ctx, w.Priority), batch)
+	})
+}
+
+func (l *Loop) writeBatch(ctx context.Context, batch []core.Write) error {
+	waited := l.config.Gate.Wait(ctx)
+	call, cancel := graceful(ctx, l.config.Grace)
+	defer cancel()
+	sel := l.config.Select()
+	results := make([]connectors.WriteResult, len(batch))
+	var writes []connectors.Write
+	var sent []int // the index in batch of each element of writes
+	for i, w := range batch {
+		w.Write.Select = sel
+		switch {
+		case ctx.Err() != nil:
+			results[i].Err = notSent("the agent is stopping")
+			continue
+		case waited && w.Write.Kind != connectors.WriteCreate:
+			// The write was planned from a read that is now too old to rely on.
+			results[i].Err = notSent("the connection was paused")
+			continue
+		case addsAttachment(&w.Write):
+			content, err := l.config.Spool.Open(w.Write.Entry.Sum)
+			if err != nil { // the core fetches it again
+				results[i].Err = notSent("the file is no longer in the spool")
+				continue
+			}
+			defer content.Close()
+			w.Write.Entry.Content = content
+		}
+		writes, sent = append(writes, w.Write), append(sent, i)
+	}
+	var calls connectors.CallLog
+	for i, result := range l.send(l.withRecheck(connectors.WithCallLog(call, &calls), batch), writes) {
+		result.Err = ownError(&batch[sent[i]], result.Err)
+		results[sent[i]] = result
+	}
+	l.readBack(call, batch, results, sel)
+	return l.answer(batch, results, calls.String())
+}
+
+func notSent(reason string) error {
+	return &connectors.Error{Class: connectors.ClassUnavailable, Op: "write", Message: reason}
+}
+
+func addsAttachment(w *connectors.Write) bool {
+	return w.Kind == connectors.WriteAddEntry && w.Collection == connectors.Attachments
+}
+
+// send returns exactly one result per write.
+func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors.WriteResult {
+	failAll := func(class connectors.Class, message string) []connectors.WriteResult {
+		err := &connectors.Error{Class: class, System: l.config.System, Op: "write", Message: message}
+		return slices.Repeat([]connectors.WriteResult{{Err: err}}, len(writes))
+	}
+	sink, ok := l.config.Connector.(connectors.Sink)
+	if !ok || len(writes) == 0 {
+		return failAll(connectors.ClassInvalid, "the system is read-only")
+	}
+	results := sink.Write(ctx, writes)
+	if len(results) != len(writes) {
+		return failAll(connectors.ClassAmbiguous, "the connector returned the wrong number of results")
+	}
+	l.config.Gate.Report(results[0].Err)
+	for i, result := range results {
+		class := connectors.ClassOf(result.Err)
+		if addsAttachment(&writes[i]) && (class == "" || class == connectors.ClassInvalid || class == connectors.ClassDenied) {
+			l.config.Spool.Done(writes[i].Entry.Sum)
+		}
+	}
+	return results
+}
+
+// readBack sets Record in the results of the writes that took effect, may have, or
+// met a changed record. If the read fails, the core requests one of its own.
+func (l *Loop) readBack(ctx context.Context, batch []core.Write, results []connectors.WriteResult, sel connectors.Selection) {
+	var keys []connectors.Key
+	var indexes []int
+	for i := range results {
+		class := connectors.ClassOf(results[i].Err)
+		if class != "" {
+			results[i].Record = nil
+		}
+		key := cmp.Or(batch[i].Write.Key, results[i].Key)
+		needed := class == "" || class == connectors.ClassAmbiguous || class == connectors.ClassConflict
+		if needed && key != "" && results[i].Record == nil {
+			keys, indexes = append(keys, key), append(indexes, i)
+		}
+	}
+	if len(keys) == 0 {
+		return
+	}
+	for i, read := range poller.ReadAll(ctx, l.config.Connector, keys, sel) {
+		if read.Err == nil {
+			results[indexes[i]].Record = &read.Record
+		}
+	}
+}
+
+// answer passes the results to the core. Concurrent steps share one transaction.
+func (l *Loop) answer(batch []core.Write, results []connectors.WriteResult, calls string) error {
+	ahead := poller.Ahead(l.config.Connector)
+	var steps errgroup.Group
+	for i, w := range batch {
+		result, fault := results[i], core.FaultOf(results[i].Err)
+		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // else it is deleted already
+			l.config.Failures.Note(fault)
+		}
+		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
+		steps.Go(func() error {
+			return l.config.Engine.Step(func(now int64) core.Event {
+				return core.Written{
+					NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
+					Record: result.Record, ClockAhead: ahead, Calls: describeCalls(calls, &w.Write),
+				}
+			})
+		})
+	}
+	return steps.Wait()
+}
+
+// describeCalls returns the requests of a write and the names of the fields that
+// they carried.
+func describeCalls(calls string, w *connectors.Write) string {
+	if calls == "" || len(w.Fields)+len(w.Deltas) == 0 {
+		return calls
+	}
+	names := slices.AppendSeq(slices.Collect(maps.Keys(w.Fields)), maps.Keys(w.Deltas))
+	slices.Sort(names)
+	return calls + ", sent " + strings.Join(names, "=*** ") + "=***"
+}
+
+// Find looks up a correlation key and passes the result to the core.
+func (l *Loop) Find(ctx context.Context, f core.Find) error {
+	var keys []connectors.Key
+	err := error(&connectors.Error{
+		Class: connectors.ClassInvalid, System: f.System, Op: "find",
+		Message: "the connector cannot look up correlation keys",
+	})
+	if finder, ok := l.config.Connector.(connectors.Finder); ok {
+		l.config.Gate.Wait(ctx)
+		keys, err = finder.Find(ctx, f.Correlation)
+		l.config.Gate.Report(err)
+	}
+	if ctx.Err() != nil {
+		return nil
+	}
+	fault := core.FaultOf(err)
+	return l.config.Engine.Step(func(now int64) core.Event {
+		return core.Found{NowMillis: now, System: f.System, Intent: f.Intent, Keys: keys, Fault: fault}
+	})
+}
+
+// graceful returns a context that ends grace after ctx does.
+func graceful(ctx context.Context, grace time.Duration) (context.Context, context.CancelFunc) {
+	call, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	stop := context.AfterFunc(ctx, func() {
+		retry.Sleep(call, grace)
+		cancel()
+	})
+	return call, func() { stop(); cancel() }
+}

@@ -1,0 +1,162 @@
+package pactfile
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// quoted is the word that a problem is about.
+var quoted = regexp.MustCompile(`"([^"]*)"`)
+
+// synonyms are what other languages call our types.
+var synonyms = map[string]pact.FieldType{
+	"string": pact.TypeText, "str": pact.TypeText, "varchar": pact.TypeText,
+	"markdown": pact.TypeRichText, "html": pact.TypeRichText, "rich_text": pact.TypeRichText,
+	"select": pact.TypeEnum, "choice": pact.TypeEnum, "option": pact.TypeEnum, "status": pact.TypeEnum,
+	"int": pact.TypeNumber, "integer": pact.TypeNumber, "float": pact.TypeDecimal, "double": pact.TypeDecimal, "money": pact.TypeDecimal,
+	"boolean": pact.TypeBool, "timestamp": pact.TypeDateTime, "time": pact.TypeDateTime, "user": pact.TypePerson, "email": pact.TypePerson,
+	"set": pact.TypeTextSet, "list": pact.TypeTextSet, "tags": pact.TypeTextSet, "labels": pact.TypeTextSet, "array": pact.TypeTextSet,
+	"log": pact.TypeComments, "comment": pact.TypeComments, "comments": pact.TypeComments, "worklog": pact.TypeWorklogs,
+	"worklogs": pact.TypeWorklogs, "attachment": pact.TypeAttachments, "attachments": pact.TypeAttachments, "file": pact.TypeAttachments,
+}
+
+// report adds a finding for a problem of the pact, at the word that it is about,
+// with what to write instead.
+func report(doc *yamlfile.Document, p *pact.Pact, problem pact.Problem) {
+	word := ""
+	if m := quoted.FindStringSubmatch(problem.Message); m != nil {
+		word = m[1]
+	}
+	n, ok := doc.Get(problem.Path)
+	if single, found := doc.Get(strings.TrimSuffix(problem.Path, "s")); !ok && found { // writer is a short form of writers
+		n, ok = single, true
+	}
+	for _, item := range n.Items() {
+		if text, isText := item.Text(); isText && word != "" && strings.HasPrefix(text, strings.TrimSuffix(word, "...")) {
+			n = item
+		}
+	}
+	_, field, inField := strings.Cut(problem.Path, "/fields/")
+	name, part, _ := strings.Cut(field, "/")
+	f, _ := p.Field(crdt.Field(name))
+	switch {
+	case !ok:
+		doc.Fail("pact.invalid", problem.Path, absent(part), "%s", problem.Message)
+	case strings.Contains(problem.Message, "lower-case"):
+		simple := yamlfile.DidYouMean(word, []string{strings.ReplaceAll(strings.ToLower(word), " ", "_")})
+		if key, found := n.Get(word); found {
+			key.FailKey("pact.invalid", simple, "%s", problem.Message)
+			return
+		}
+		n.Fail("pact.invalid", simple, "%s", problem.Message)
+	case word == "" && !inField && problem.Path != "/key":
+		n.Fail("pact.invalid", plain[problem.Path], "%s", problem.Message)
+	case problem.Path == "/key":
+		reportKey(doc, p, n, problem.Message, word)
+	case !inField || part == "writers":
+		n.Fail("pact.invalid", yamlfile.DidYouMean(word, names(p.Members)), "%s", problem.Message)
+	case f != nil:
+		reportField(n, p, f, part, problem.Message)
+	}
+}
+
+// plain says what to do about problems that are about no word.
+var plain = map[string]string{
+	"/metadata/version": "write 1, and one more with each change",
+	"/members":          "name every site that takes part, yours too",
+	"/fields":           "name what is shared",
+	"/limits":           "write a number, or remove the key",
+}
+
+// absent says what to write where something is not there.
+func absent(part string) string {
+	if part == "values" {
+		return "list them: values: [new, closed]"
+	}
+	return "add it"
+}
+
+func reportKey(doc *yamlfile.Document, p *pact.Pact, n yamlfile.Node, message, word string) {
+	if field, _, ok := strings.Cut(message, " may be empty"); ok {
+		for _, item := range n.Items() {
+			if text, _ := item.Text(); text == field {
+				n = item
+			}
+		}
+		n.Fail("pact.invalid", "state required: true for "+field, "%s may be empty", field)
+		rule, _ := doc.Get(yamlfile.Join("/fields", field))
+		rule.FixedBy("required", "true")
+		return
+	}
+	var fields []string
+	for _, f := range p.Fields {
+		fields = append(fields, string(f.Name))
+	}
+	n.Fail("pact.invalid", yamlfile.DidYouMean(word, fields), "%s", message)
+}
+
+// reportField adds a finding about one key of a field.
+func reportField(n yamlfile.Node, p *pact.Pact, f *pact.Field, part, message string) {
+	switch part {
+	case "type":
+		if known, ok := synonyms[strings.ToLower(string(f.Type))]; ok {
+			n.Fail("pact.invalid", "here that is "+string(known), "%s", message)
+			n.FixedTo(string(known))
+			return
+		}
+		var types []string
+		for _, t := range pact.Types() {
+			types = append(types, string(t))
+		}
+		suggestion := yamlfile.DidYouMean(string(f.Type), types)
+		if suggestion == "" {
+			suggestion = "known: " + strings.Join(types, ", ")
+		}
+		n.Fail("pact.invalid", suggestion, "%s", message)
+	case "default":
+		if f.Type == pact.TypeEnum {
+			n.Fail("pact.invalid", yamlfile.DidYouMean(f.Default, f.Values), "%s", message)
+			return
+		}
+		n.Fail("pact.invalid", "write one that fits, or remove the key", "%s", message)
+	case "conflict":
+		if site, prefers := f.Conflict.Preferred(); prefers {
+			n.FailAt(n.Inner(1, len("prefer ")), "pact.invalid", yamlfile.DidYouMean(string(site), names(p.Members)), "%s", message)
+			return
+		}
+		n.Fail("pact.invalid", "newest, ask, merge, or prefer SITE", "%q settles no conflict", f.Conflict)
+	case "values":
+		if f.Type == pact.TypeEnum {
+			n.Fail("pact.invalid", "list different ones: values: [new, closed]", "%s", message)
+			return
+		}
+		fallthrough
+	case "max", "withdraw", "share":
+		n.Fail("pact.invalid", "remove the key", "%s", message)
+		n.FixedWithout()
+	case "visibility":
+		instead := "remove the key"
+		if f.Type.HasVisibility() {
+			instead = "public or internal"
+		}
+		n.Fail("pact.invalid", instead+"; what only some members may read needs a pact of those members", "%s", message)
+	case "pattern":
+		n.Fail("pact.invalid", "write a regular expression (RE2), such as '^[A-Z]+-[0-9]+$'", "%s", message)
+	default:
+		n.Fail("pact.invalid", "", "%s", message)
+	}
+}
+
+func names(sites []crdt.Site) []string {
+	out := make([]string, len(sites))
+	for i, s := range sites {
+		out[i] = string(s)
+	}
+	slices.Sort(out)
+	return out
+}

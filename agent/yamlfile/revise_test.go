@@ -1,0 +1,40 @@
+package yamlfile_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/yamlfile"
+)
+
+// What a program changes in a file of a person keeps the person's comments and order.
+func TestRevise(t *testing.T) {
+	const src = `# Mine.
+kind: Contexts # as ever
+selected: acme
+contexts:
+  # The office.
+  office:
+    agents: [a, "b"] # two
+  # Gone soon.
+  acme: {hub: x}
+`
+	for _, c := range []struct{ name, text, want string }{
+		{"the same", `{"contexts": {"acme": {"hub": "x"}, "office": {"agents": ["a", "b"]}}, "kind": "Contexts", "selected": "acme"}`, src},
+		{"another", `{"kind": "Contexts", "selected": "9", "previous": "acme", "contexts": {"office": {"agents": ["b", "c"]}}}`, `# Mine.
+kind: Contexts # as ever
+selected: "9"
+contexts:
+  # The office.
+  office:
+    agents: ["b", c] # two
+previous: acme
+`},
+	} {
+		if got, err := yamlfile.Revise([]byte(src), []byte(c.text)); err != nil || string(got) != c.want {
+			t.Errorf("%s: %v\n%s", c.name, err, got)
+		}
+	}
+	if got, err := yamlfile.Revise(nil, []byte(`{"a": "b"}`)); err != nil || string(got) != "a: b\n" {
+		t.Errorf("of nothing: %v\n%s", err, got)
+	}
+}

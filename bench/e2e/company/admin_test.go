@@ -1,0 +1,279 @@
+//go:build integration
+
+package company_test
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/hubtest"
+)
+
+var rich = company.Terms{Desk: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
+kind: Pact
+metadata: {name: tickets, version: 1}
+members: [acme, globex]
+record: ticket
+limits: {history_days: 30}
+fields:
+  title: {type: text, required: true}
+  status: {type: enum, values: [todo, done]}
+  labels: {type: set<text>}
+  stock: {type: counter}
+  comments: {type: log<comment>}
+`, Binding: `apiVersion: entente/v1
+kind: Binding
+metadata: {name: desk}
+pact: tickets@1
+system: {name: desk, connector: memory}
+fields:
+  title: title
+  status: {field: status, map: {todo: new, done: done}, unmapped: hold}
+  labels: labels
+  stock: effort
+  comments: {field: comments}
+`}
+
+// opener is a draft that has another word for what is to do.
+var opener = strings.Replace(rich.Binding, "todo: new", "todo: open", 1)
+
+type fields = map[string]value.Value
+
+// richPair starts acme on the rich terms, and globex on its own.
+func richPair(t *testing.T, terms company.Terms) (acme, globex *company.Company) {
+	t.Helper()
+	c := hubtest.Start(t, 1, nil, nil)
+	acme, globex = rich.Start(t, c, "acme", c.Addresses()...), terms.Start(t, c, "globex", c.Addresses()...)
+	company.Eventually(t, "both are ready", func() bool { return acme.Status().Ready && globex.Status().Ready })
+	return acme, globex
+}
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func equal(t *testing.T, what string, got any, want string) {
+	t.Helper()
+	if fmt.Sprint(got) != want {
+		t.Errorf("%s: %v, want %s", what, got, want)
+	}
+}
+
+// showing waits until the first ticket of each desk shows want, and its agent rests.
+func showing(t *testing.T, want fields, all ...*company.Company) {
+	t.Helper()
+	for _, m := range all {
+		for name, v := range want {
+			company.Eventually(t, fmt.Sprint(name, " ", v), func() bool {
+				rec, _ := m.Desk.Get("1")
+				return rec.Fields[name].Equal(v)
+			})
+		}
+	}
+	for _, m := range all {
+		m.Settled()
+	}
+}
+
+func planOf(t *testing.T, m *company.Company, asked admin.PlanStart) admin.Plan {
+	t.Helper()
+	p, err := m.Admin().StartPlan(asked)
+	check(t, err)
+	company.Eventually(t, "the plan", func() bool {
+		all, err := m.Admin().Plans()
+		check(t, err)
+		p = all[len(all)-1]
+		return p.State != "running"
+	})
+	equal(t, "the plan "+p.Problem, p.State, "done")
+	return p
+}
+
+func differences(c *admin.Comparison) (out []string) {
+	for _, d := range c.Differences {
+		out = append(out, fmt.Sprintf("%d %s:%s>%s", d.Count, d.Field, d.Now.What, d.Draft.What))
+	}
+	return out
+}
+
+func TestFirstConnectionIsPlanned(t *testing.T) {
+	paused := rich
+	paused.Paused = true
+	acme, globex := richPair(t, paused)
+	acme.Desk.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	globex.Desk.Create("kim", fields{"title": value.Text("scanner"), "status": value.Text("waiting")}, time.Time{})
+	globex.Ticket("mouse")
+	company.Eventually(t, "the ticket is said", func() bool { return acme.Status().Systems[0].Linked == 1 })
+	acme.Settled()
+	company.Eventually(t, "globex has heard", func() bool {
+		there, err := acme.Admin().Why(admin.WhyAsked{Record: "1", Field: "status"})
+		check(t, err)
+		here, err := globex.Admin().Why(admin.WhyAsked{Record: there.Record, Field: "status"})
+		return err == nil && here.Current != nil && globex.Status().Pacts[0].Cursor >= acme.Status().Pacts[0].Cursor
+	})
+	p := planOf(t, globex, admin.PlanStart{System: "desk"})
+	equal(t, "inward", p.Inward, "{1 0 map[] 0 map[]}")
+	equal(t, "outward", p.Outward, "{2 0 map[] 0 map[value.unmapped:1]}")
+	p = planOf(t, globex, admin.PlanStart{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
+	equal(t, "refused in the dry run", p.Inward.Holds, "map[system.invalid:1]")
+	equal(t, "tickets before", []any{acme.Titles(), globex.Titles()}, "[map[printer:1] map[mouse:1 scanner:1]]")
+
+	_, err := globex.Admin().Pause(admin.PauseVerb{Verb: "resume"})
+	check(t, err)
+	both(t, acme, globex)
+	equal(t, "tickets and holds after", []int{len(acme.Titles()), globex.Status().Holds}, "[3 1]")
+}
+
+// A draft that runs sees what a replay finds afterwards, in a system with a history and
+// in one without.
+func TestDraftIsCompared(t *testing.T) {
+	forgetful, caps := rich, memory.All()
+	caps.History = false
+	forgetful.Desk.Capabilities = &caps
+	acme, globex := richPair(t, forgetful)
+	_, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "start", Source: opener})
+	check(t, err)
+	acme.Desk.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	showing(t, fields{"status": value.Text("new")}, acme, globex)
+	globex.Stop()
+	globex.Run()
+	for _, status := range []string{"done", "new", "done"} {
+		check(t, globex.Desk.Edit("kim", "1", fields{"status": value.Text(status)}, time.Time{}))
+		showing(t, fields{"status": value.Text(status)}, acme, globex)
+	}
+	d, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "stop", System: "desk"})
+	check(t, err)
+	found := differences(&d.Comparison) // the status comes with the create, or right behind it
+	if len(found) != 2 || !slices.Contains(found, "1 status:edited>held") {
+		t.Errorf("the draft found %q", found)
+	}
+	for _, m := range []*company.Company{acme, globex} {
+		p := planOf(t, m, admin.PlanStart{Source: opener, Since: new(time.Now().Add(-time.Hour))})
+		equal(t, "the past at "+p.Here, differences(p.Past), "[1 status:edited>held 1 status:writing>writing]")
+		equal(t, "the present", p.Effects, "[]")
+		equal(t, "edits of the future", planOf(t, m, admin.PlanStart{Source: opener, Since: new(time.Now().Add(time.Hour))}).Past.Edits, "0")
+	}
+}
+
+// undo plans, does what was planned, and returns it.
+func undo(t *testing.T, m *company.Company, asked admin.UndoAsked) (out []string) {
+	t.Helper()
+	u, err := m.Admin().Undo(asked)
+	check(t, err)
+	asked.Apply = u.Hash
+	u, err = m.Admin().Undo(asked)
+	check(t, err)
+	for _, f := range u.Fields {
+		out = append(out, f.Field+":"+*f.Stands.Value+">"+*cmp.Or(f.Back, &f.Code))
+	}
+	slices.Sort(out)
+	return out
+}
+
+func TestLabelsCountersAndComments(t *testing.T) {
+	acme, globex := richPair(t, rich)
+	with := func(label string, stock int64) fields {
+		return fields{"title": value.Text("printer"), "labels": value.List(value.Text(label)), "effort": value.Int(stock)}
+	}
+	acme.Desk.Create("ana", with("old", 10), time.Time{})
+	showing(t, with("old", 10), acme, globex)
+	first := moment(t)
+	_, err := globex.Desk.AddComment("kim", "1", "sold three", false, time.Time{})
+	check(t, errors.Join(err, globex.Desk.Edit("kim", "1", with("sale", 7), time.Time{})))
+	company.Eventually(t, "the comment", func() bool { rec, _ := acme.Desk.Get("1"); return len(rec.Comments()) == 1 })
+	showing(t, with("sale", 7), acme, globex)
+	sold := moment(t)
+	check(t, globex.Desk.Edit("gil", "1", with("sale", 6), time.Time{}))
+	showing(t, with("sale", 6), acme, globex)
+
+	for field, want := range map[string][2]string{"labels": {`["sale"]`, "old (taken off)"}, "stock": {"6", " -3 in all"}, "comments": {"1 entries", " sold three"}} {
+		why, err := acme.Admin().Why(admin.WhyAsked{Record: "1", Field: field})
+		check(t, err)
+		equal(t, why.Text, why.Whole+", "+why.Systems[0].Shows, want[0]+", this version")
+		trace, err := globex.Admin().Trace(admin.TraceAsked{Record: "1", Field: field})
+		check(t, err)
+		if !slices.ContainsFunc(trace.Lines, func(l admin.TraceLine) bool {
+			return l.What == "edited" && l.Field == field && strings.HasPrefix(l.By, "kim") && strings.HasSuffix(l.Part+" "+*l.Version.Value, want[1])
+		}) {
+			t.Errorf("the trace of %s lacks %q: %+v", field, want[1], trace.Lines)
+		}
+	}
+
+	hour := admin.UndoAsked{Since: new(time.Now().Add(-time.Hour)), Until: new(time.Now().Add(time.Hour))}
+	kim, site := hour, hour
+	kim.Person, site.Site, site.Field = "kim", "globex", "stock"
+	equal(t, "kim's", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(taken off)>old labels:sale>(taken off) stock:-3>+3]")
+	showing(t, with("old", 9), acme, globex)
+	equal(t, "the site's rest", undo(t, globex, site), "[stock:-1>+1]")
+	showing(t, with("old", 10), acme, globex)
+	equal(t, "the first undo", undo(t, globex, admin.UndoAsked{Undo: 1}), "[labels:(taken off)>sale labels:old>(taken off) stock:+3>-3]")
+	showing(t, with("sale", 7), acme, globex)
+	equal(t, "the same again", undo(t, globex, admin.UndoAsked{Undo: 1}), "[]")
+
+	check(t, acme.Desk.Edit("ana", "1", with("sale", 12), time.Time{}))
+	showing(t, with("sale", 12), acme, globex)
+	site.Site = "acme"
+	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.foreign stock:10>undo.stocktake]")
+	acme.Stop()
+	acme.Run()
+	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
+	acme.Settled()
+	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.stocktake]")
+	showing(t, with("sale", 7), acme, globex)
+
+	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
+	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(taken off) labels:sale stock:-3 in all stock:10 title:printer]")
+}
+
+// moment returns a time that parts what has happened from what will.
+func moment(t *testing.T) time.Time {
+	t.Helper()
+	now := time.Now()
+	company.Eventually(t, "the next millisecond", func() bool { return time.Now().UnixMilli() > now.UnixMilli() })
+	return now
+}
+
+// asOf returns the first ticket as it was, but for its status.
+func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
+	t.Helper()
+	trace, err := m.Admin().Trace(admin.TraceAsked{Record: "1", AsOf: &at})
+	check(t, err)
+	for _, f := range trace.Past {
+		if f.Field != "status" {
+			out = append(out, f.Field+":"+*f.Version.Value)
+		}
+	}
+	slices.Sort(out)
+	return out
+}
+
+func TestFieldOfTheDraftAloneCountsWhenItChanges(t *testing.T) {
+	terms := rich
+	terms.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
+	acme, globex := richPair(t, terms)
+	_, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "start", Source: rich.Binding})
+	check(t, err)
+	globex.Desk.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
+	company.Eventually(t, "the ticket is said", func() bool { return acme.Titles()["printer"] == 1 })
+	for i, status := range []string{"new", "done", "done", "new"} {
+		title := value.Text(strconv.Itoa(i))
+		check(t, globex.Desk.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
+		showing(t, fields{"title": title}, acme, globex)
+	}
+	d, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "stop", System: "desk"})
+	check(t, err)
+	equal(t, "found", differences(&d.Comparison), "[3 status:>edited]")
+}

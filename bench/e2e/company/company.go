@@ -1,0 +1,285 @@
+// Package company runs whole agents in this process, each beside a sandbox desk
+// and against a hub of package hubtest: over real connections, with certificates,
+// with stores on disk. It is for tests of what only hub and agents together show.
+package company
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/connectors"
+	sandbox "github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// Pact is the name of the pact that all companies share.
+const Pact = crdt.Pact("tickets")
+
+const pactText = `apiVersion: entente/v1
+kind: Pact
+metadata: {name: tickets, version: 1}
+members: [acme, globex]
+record: ticket
+delete: {grant: []}
+fields:
+  files: {type: log<attachment>}
+  title: {type: text, max: 255, required: true}
+`
+
+const bindingText = `apiVersion: entente/v1
+kind: Binding
+metadata: {name: desk}
+pact: tickets@1
+system: {name: desk, connector: memory}
+fields:
+  files: {field: attachments, max: 64 MiB}
+  title: title
+`
+
+// Company is one agent and its desk. The desk outlives the agent's process.
+type Company struct {
+	Desk *sandbox.System
+
+	tb     testing.TB
+	config agent.Config
+	agent  *agent.Agent // nil while it is stopped
+	stop   context.CancelFunc
+	ended  chan error
+}
+
+// Start runs the agent of a member of the pact until the test ends. It knows the
+// hub at addresses; where the hub names another node, it dials that one too.
+func Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
+	tb.Helper()
+	return Terms{Pact: pactText, Binding: bindingText}.Start(tb, c, site, addresses...)
+}
+
+// Terms are what a company may have of its own.
+type Terms struct {
+	Pact, Binding string // their texts
+	Desk          sandbox.Config
+	Paused        bool // its agent begins so, the first time
+	// Configure, if not nil, changes the agent's configuration before it starts.
+	Configure func(*agent.Config)
+}
+
+// Start is the package's Start, on these terms.
+func (t Terms) Start(tb testing.TB, c *hubtest.Cluster, site crdt.Site, addresses ...string) *Company {
+	tb.Helper()
+	t.Desk.Name = "desk"
+	desk := sandbox.New(t.Desk)
+	tls := c.TLS(identity.Agent{Site: site, Name: "main"})
+	agreed := agreement(tb, t.Pact)
+	bound, findings := binding.Load("binding.yaml", []byte(t.Binding), agreed)
+	if len(findings) > 0 {
+		tb.Fatal(findings)
+	}
+	m := &Company{Desk: desk, tb: tb, config: agent.Config{
+		Site: site, Name: "main", Dir: filepath.Join(tb.TempDir(), string(site)), Hub: addresses,
+		Dial: func(address string) (*grpc.ClientConn, error) {
+			return grpc.NewClient(address, append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(tls)))...)
+		},
+		Recovery: filepath.Join(tb.TempDir(), "recovery.key"),
+		Pacts:    []*pact.Pact{agreed}, Software: "test", Log: slog.New(slog.DiscardHandler),
+		Systems: []agent.System{{
+			Name: "desk", Object: desk.Object(), Binding: bound, Poll: 10 * time.Millisecond, AmbiguousWait: time.Second,
+		}},
+	}}
+	if t.Configure != nil {
+		t.Configure(&m.config)
+	}
+	if t.Paused {
+		m.config.PausedBy = "ana"
+	}
+	m.Run()
+	m.config.PausedBy = ""
+	tb.Cleanup(m.Stop)
+	return m
+}
+
+func agreement(tb testing.TB, text string) *pact.Pact {
+	tb.Helper()
+	p, findings := pactfile.Load("pact.yaml", []byte(text))
+	if len(findings) > 0 {
+		tb.Fatal(findings)
+	}
+	return p
+}
+
+// Run starts an agent that is stopped, on its own store.
+func (m *Company) Run() {
+	m.tb.Helper()
+	m.config.Metrics = prometheus.NewRegistry()
+	a, err := agent.Open(m.config)
+	if err != nil {
+		m.tb.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	m.agent, m.stop, m.ended = a, cancel, make(chan error, 1)
+	go func() { m.ended <- a.Run(ctx) }()
+}
+
+// Stop ends the agent as an operator does.
+func (m *Company) Stop() {
+	m.tb.Helper()
+	if m.agent == nil {
+		return
+	}
+	m.stop()
+	if err := errors.Join(<-m.ended, m.agent.Close()); err != nil {
+		m.tb.Error(err)
+	}
+	m.agent = nil
+}
+
+// Copy returns a copy of an agent that is stopped, with its store as it is now, beside
+// the same desk. It runs when it is told to.
+func (m *Company) Copy() *Company {
+	m.tb.Helper()
+	c := &Company{Desk: m.Desk, tb: m.tb, config: m.config}
+	c.config.Dir = filepath.Join(m.tb.TempDir(), string(m.config.Site))
+	if err := os.CopyFS(c.config.Dir, os.DirFS(m.config.Dir)); err != nil {
+		m.tb.Fatal(err)
+	}
+	m.tb.Cleanup(c.Stop)
+	return c
+}
+
+// LoseDisk takes the store of an agent that is stopped away. Its recovery key is kept
+// elsewhere.
+func (m *Company) LoseDisk() {
+	m.tb.Helper()
+	if err := os.RemoveAll(m.config.Dir); err != nil {
+		m.tb.Fatal(err)
+	}
+}
+
+// Ended reports whether the agent ended by itself, and why.
+func (m *Company) Ended() (ended bool, err error) {
+	select {
+	case err = <-m.ended:
+	default:
+		return false, nil
+	}
+	err = errors.Join(err, m.agent.Close())
+	m.agent = nil
+	return true, err
+}
+
+// TakeOver lets the next Run work though another copy has taken over.
+func (m *Company) TakeOver() { m.config.TakeOver = true }
+
+// WaitMax bounds every wait: an agent that found no hub for a while looks again
+// after a quarter of a minute.
+const WaitMax = 2 * time.Minute
+
+// Eventually polls until ok, and fails the test after WaitMax.
+func Eventually(tb testing.TB, what string, ok func() bool) {
+	tb.Helper()
+	for deadline := time.Now().Add(WaitMax); !ok(); time.Sleep(5 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			tb.Fatalf("not within %s: %s", WaitMax, what)
+		}
+	}
+}
+
+// Status is what the agent says of itself.
+func (m *Company) Status() admin.Status {
+	m.tb.Helper()
+	s, err := m.agent.Status()
+	if err != nil {
+		m.tb.Fatal(err)
+	}
+	return s
+}
+
+// Settled waits until the agent has sent and read everything.
+func (m *Company) Settled() {
+	m.tb.Helper()
+	Eventually(m.tb, fmt.Sprintf("rest at %s", m.config.Site), func() bool {
+		s := m.Status()
+		p, d := s.Pacts[0], s.Systems[0]
+		return s.Hub.Connected && p.Outbox == 0 && !p.Offering && p.Cursor == p.Head && d.Reads == 0 && d.Intents == 0 && d.Notes == 0
+	})
+}
+
+// Admin is what the command line can ask of the agent, while it runs.
+func (m *Company) Admin() admin.Agent { return m.agent }
+
+// Ticket opens one at the desk.
+func (m *Company) Ticket(title string) { m.Desk.Create("ana", titled(title), time.Time{}) }
+
+// Retitle edits the ticket of one title.
+func (m *Company) Retitle(from, to string) {
+	m.tb.Helper()
+	if err := m.Desk.Edit("ana", m.ticket(from), titled(to), time.Time{}); err != nil {
+		m.tb.Fatal(err)
+	}
+}
+
+func titled(s string) map[string]value.Value { return map[string]value.Value{"title": value.Text(s)} }
+
+// Titles counts the desk's tickets by title.
+func (m *Company) Titles() map[string]int {
+	out := map[string]int{}
+	for _, key := range m.Desk.Keys() {
+		if r, ok := m.Desk.Get(key); ok {
+			out[r.Fields["title"].AsText()]++
+		}
+	}
+	return out
+}
+
+// Attach adds a file to the ticket of one title.
+func (m *Company) Attach(title, name string, content []byte) {
+	m.tb.Helper()
+	if _, err := m.Desk.AddAttachment("ana", m.ticket(title), name, content, false, time.Time{}); err != nil {
+		m.tb.Fatal(err)
+	}
+}
+
+// Files returns what is attached to the ticket of one title: name and SHA-256.
+func (m *Company) Files(title string) []string {
+	m.tb.Helper()
+	key := m.ticket(title)
+	r, _ := m.Desk.Get(key)
+	var out []string
+	for _, a := range r.Attachments() {
+		out = append(out, fmt.Sprintf("%s %x", a.Name, sha256.Sum256(m.Desk.Content(key, a.Key))))
+	}
+	return out
+}
+
+// Spool is where the agent keeps files that are on their way.
+func (m *Company) Spool() string { return filepath.Join(m.config.Dir, "spool") }
+
+func (m *Company) ticket(title string) connectors.Key {
+	m.tb.Helper()
+	for _, key := range m.Desk.Keys() {
+		if r, ok := m.Desk.Get(key); ok && r.Fields["title"].AsText() == title {
+			return key
+		}
+	}
+	m.tb.Fatalf("no ticket %q at %s", title, m.config.Site)
+	return ""
+}

@@ -1,0 +1,95 @@
+//go:build integration
+
+package company_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/hub/hubtest"
+)
+
+// sameFiles waits until both sides have the same files at a ticket, n of them.
+func sameFiles(t *testing.T, n int, title string, one, two *company.Company) {
+	t.Helper()
+	company.Eventually(t, "the same files at both desks", func() bool {
+		a, b := one.Files(title), two.Files(title)
+		slices.Sort(a)
+		slices.Sort(b)
+		return len(a) == n && slices.Equal(a, b)
+	})
+}
+
+// Files cross whole and once, between agents that know different nodes, while the
+// leader that hands them through dies.
+func TestFilesCross(t *testing.T) {
+	c := hubtest.Start(t, 3, nil, nil)
+	known := c.Nodes()[0] // that does not die: an agent reaches no node that nobody named
+	if known == c.Leader() {
+		known = c.Nodes()[1]
+	}
+	acme, globex := company.Start(t, c, "acme", known.Address()), company.Start(t, c, "globex", c.Addresses()...)
+	acme.Ticket("printer")
+	both(t, acme, globex)
+	large := bytes.Repeat([]byte("0123456789abcdef"), 1<<20) // 16 MiB
+	if testing.Short() {
+		large = large[:3<<20]
+	}
+	acme.Attach("printer", "log.bin", large)
+	acme.Attach("printer", "empty", nil)
+	globex.Attach("printer", "Übersicht (1).txt", []byte("from globex"))
+	sameFiles(t, 3, "printer", acme, globex)
+	acme.Attach("printer", "second.bin", large[1:])
+	acme.Settled()
+	company.Eventually(t, "another leader than the node that acme knows", func() bool {
+		return c.Leader() != known || known.Hub().TransferLeadership() == nil && c.Leader() != known
+	})
+	c.Leader().Kill()
+	sameFiles(t, 4, "printer", acme, globex)
+	acme.Settled()
+	globex.Settled()
+	if n := len(globex.Files("printer")); n != 4 {
+		t.Errorf("%d files at rest, want 4", n)
+	}
+}
+
+// Whoever has a file is away, and then what he kept of it is damaged: the file waits
+// alone, and comes whole from the system itself.
+func TestFileOfSomebodyAway(t *testing.T) {
+	c := hubtest.Start(t, 1, nil, nil)
+	acme, globex := company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	acme.Ticket("printer")
+	both(t, acme, globex)
+	globex.Stop()
+	acme.Attach("printer", "plan.txt", []byte("the plan"))
+	// In this order: no file is pending before the agent has seen the attachment, either.
+	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].Files == 0 })
+	acme.Settled()
+	acme.Stop()
+	globex.Run()
+	company.Eventually(t, "a file that waits", func() bool { return globex.Status().Systems[0].Files == 1 })
+	globex.Ticket("meanwhile")
+	globex.Settled()
+	for _, file := range spooled(t, acme) {
+		if err := os.WriteFile(file, []byte("The plan"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	acme.Run()
+	sameFiles(t, 1, "printer", acme, globex)
+	both(t, acme, globex)
+	company.Eventually(t, "nothing that waits", func() bool { return globex.Status().Systems[0].Files == 0 })
+}
+
+func spooled(t *testing.T, m *company.Company) []string {
+	t.Helper()
+	files, err := filepath.Glob(filepath.Join(m.Spool(), "*"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return files
+}

@@ -1,0 +1,127 @@
+//go:build integration
+
+package company_test
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/hub/hubtest"
+)
+
+// pair is two companies that share some tickets of both.
+func pair(t *testing.T) (c *hubtest.Cluster, acme, globex *company.Company) {
+	t.Helper()
+	c = hubtest.Start(t, 1, nil, nil)
+	acme, globex = company.Start(t, c, "acme", c.Addresses()...), company.Start(t, c, "globex", c.Addresses()...)
+	for i := range 10 {
+		acme.Ticket(fmt.Sprint("acme ", i))
+		globex.Ticket(fmt.Sprint("globex ", i))
+	}
+	both(t, acme, globex)
+	return c, acme, globex
+}
+
+// once checks that every ticket is there once, and that agents have made n.
+func once(t *testing.T, n int, all ...*company.Company) {
+	t.Helper()
+	made := 0
+	for _, m := range all {
+		for title, n := range m.Titles() {
+			if n != 1 {
+				t.Errorf("%q is there %d times", title, n)
+			}
+		}
+		made += m.Desk.Counts().Kinds[connectors.WriteCreate]
+	}
+	if made != n {
+		t.Errorf("agents made %d tickets, want %d", made, n)
+	}
+}
+
+// An agent loses its disk. From its recovery key and the hub it knows every ticket
+// again, and creates none; what people did meanwhile on both sides crosses.
+func TestAgentLosesItsDisk(t *testing.T) {
+	_, acme, globex := pair(t)
+	acme.Stop()
+	acme.LoseDisk()
+	acme.Retitle("globex 3", "changed at acme")
+	globex.Retitle("acme 4", "changed at globex")
+	globex.Ticket("new at globex")
+	acme.Run()
+	both(t, acme, globex)
+	titles := acme.Titles()
+	if len(titles) != 21 || titles["changed at acme"] != 1 || titles["changed at globex"] != 1 || acme.Status().Holds != 0 {
+		t.Errorf("%d holds, titles %v", acme.Status().Holds, titles)
+	}
+	once(t, 21, acme, globex)
+}
+
+// An agent is restored from an older copy of its directory: it says nothing under a
+// name that it has used, and nobody's edit is lost or doubled.
+func TestAgentRestoredFromAnOldCopy(t *testing.T) {
+	c, acme, globex := pair(t)
+	acme.Stop()
+	old := acme.Copy()
+	acme.Run()
+	for i := range 5 {
+		acme.Retitle(fmt.Sprint("acme ", i), fmt.Sprint("again ", i))
+	}
+	acme.Ticket("after the copy")
+	both(t, acme, globex)
+	acme.Stop()
+	old.Run()
+	old.Retitle("acme 7", "after the restore")
+	both(t, old, globex)
+	// What waited in the copy may have been said under another name since: it is refused
+	// as superseded, and then it is settled what is left of it.
+	n := slices.DeleteFunc(refusals(c.Nodes()[0]), func(series string) bool { return strings.Contains(series, `"author.superseded"`) })
+	if len(n) != 0 || globex.Titles()["after the restore"] != 1 || globex.Titles()["again 4"] != 1 {
+		t.Errorf("refusals %v, titles %v", n, globex.Titles())
+	}
+	once(t, 21, old, globex)
+}
+
+// Two copies of one agent are started: exactly one works, the other stops, stays
+// stopped when it is started again, and works when a person says so.
+func TestTwoCopiesOfOneAgent(t *testing.T) {
+	_, acme, globex := pair(t)
+	acme.Stop()
+	twin := acme.Copy()
+	acme.Run()
+	twin.Run()
+	works, stops := acme, twin
+	stopped := func(m *company.Company) bool {
+		ended, err := m.Ended()
+		if ended && !errors.Is(err, agent.ErrSuperseded) {
+			t.Fatalf("ended with %v", err)
+		}
+		return ended
+	}
+	company.Eventually(t, "the end of one copy", func() bool {
+		if stopped(acme) {
+			works, stops = twin, acme
+			return true
+		}
+		return stopped(twin)
+	})
+	works.Retitle("acme 1", "by the one that works")
+	both(t, works, globex)
+	stops.Run()
+	company.Eventually(t, "the same end again", func() bool { return stopped(stops) })
+	if ended, err := works.Ended(); ended {
+		t.Fatalf("both copies ended: %v", err)
+	}
+	stops.TakeOver()
+	stops.Run()
+	company.Eventually(t, "the end of the other copy", func() bool { return stopped(works) })
+	globex.Ticket("for the one that took over")
+	both(t, stops, globex)
+	once(t, 21, stops, globex)
+}

@@ -1,0 +1,422 @@
+//go:build integration
+
+package company_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const notesPact = `apiVersion: entente/v1
+kind: Pact
+metadata: {name: tickets, version: 1}
+members: [%s]
+record: ticket
+fields:
+  title: {type: text, max: 40, required: true}
+  priority: {type: enum, values: [p1, p2]}
+  status: {type: text, conflict: ask}
+  comments: {type: log<comment>}
+  files: {type: log<attachment>}
+`
+
+// notesBinding shares internal comments too. It has no row for the priority "high".
+const notesBinding = `apiVersion: entente/v1
+kind: Binding
+metadata: {name: desk}
+pact: tickets@1
+system: {name: desk, connector: memory}
+share_number: true
+fields:
+  title: title
+  status: status
+  priority: {field: priority, map: {p1: normal, p2: low}}
+  comments: {field: comments, send: "it.internal || !it.internal"}
+  files: {field: attachments, max: 10}
+`
+
+// site is a member of the pact, with the lines that are added to notesBinding.
+type site struct {
+	binding    string
+	desk       memory.Config
+	noComments bool   // the binding leaves them out
+	status     string // replaces the rule for the field status
+}
+
+func startSites(t *testing.T, sites ...site) []*company.Company {
+	t.Helper()
+	t.Parallel()
+	names := []string{"acme", "globex", "initech"}[:len(sites)]
+	text := fmt.Sprintf(notesPact, strings.Join(names, ", "))
+	agreed, findings := pactfile.Load("pact.yaml", []byte(text))
+	if len(findings) > 0 {
+		t.Fatal(findings)
+	}
+	hub := hubtest.Start(t, 1, []*pact.Pact{agreed}, nil)
+	var all []*company.Company
+	for i, s := range sites {
+		s.desk.Now = time.Now
+		terms := company.Terms{Pact: text, Binding: notesBinding + s.binding + "\n", Desk: s.desk, Configure: func(c *agent.Config) {
+			c.Systems[0].Poll = 25 * time.Millisecond
+		}}
+		if s.noComments {
+			terms.Binding = strings.Replace(terms.Binding, "  comments:", "  # comments:", 1)
+		}
+		if s.status != "" {
+			terms.Binding = strings.Replace(terms.Binding, "status: status", "status: "+s.status, 1)
+		}
+		all = append(all, terms.Start(t, hub, crdt.Site(names[i]), hub.Addresses()...))
+	}
+	return all
+}
+
+// share creates a ticket at the first company, and waits until the others have it.
+func share(t *testing.T, title string, all ...*company.Company) {
+	t.Helper()
+	all[0].Ticket(title)
+	for _, c := range all {
+		waitForTitle(t, c, title, 1)
+	}
+	settle(all...)
+}
+
+func settle(all ...*company.Company) {
+	for _, c := range slices.Concat(all, all) {
+		c.Settled()
+	}
+}
+
+// editGap orders two edits, although each agent only estimates the hub's clock.
+const editGap = time.Second
+
+func edit(t *testing.T, c *company.Company, key connectors.Key, field, text string) {
+	t.Helper()
+	if err := c.Desk.Edit("ana", key, map[string]value.Value{field: value.Text(text)}, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func commentsWith(c *company.Company, text string) (found []connectors.Entry) {
+	for _, key := range c.Desk.Keys() {
+		rec, _ := c.Desk.Get(key)
+		for _, e := range rec.Comments() {
+			if strings.Contains(e.Body, text) {
+				found = append(found, e)
+			}
+		}
+	}
+	return found
+}
+
+// awaitNote returns the first comment that contains all the texts.
+func awaitNote(t *testing.T, c *company.Company, texts ...string) connectors.Entry {
+	t.Helper()
+	company.Eventually(t, "a note with "+texts[0], func() bool { return len(commentsWith(c, texts[0])) > 0 })
+	note := commentsWith(c, texts[0])[0]
+	for _, text := range texts {
+		if !strings.Contains(note.Body, text) {
+			t.Errorf("the note lacks %q:\n%s", text, note.Body)
+		}
+	}
+	return note
+}
+
+// requireComments checks the number of comments at each company, after a comment has gone
+// from each to all others. That comment proves that the earlier ones were considered.
+func requireComments(t *testing.T, all []*company.Company, want ...int) {
+	t.Helper()
+	settle(all...)
+	before := len(commentsWith(all[0], "probe"))
+	for _, c := range all {
+		if _, err := c.Desk.AddComment("ana", "1", "probe", c.Desk.Capabilities().Collections[connectors.Comments].Internal, time.Time{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range all {
+		company.Eventually(t, "the probes arrive", func() bool { return len(commentsWith(c, "probe")) == before+len(all) })
+	}
+	settle(all...)
+	for i, c := range all {
+		if got := commentsWith(c, ""); len(got)-before-len(all) != want[i] {
+			t.Errorf("company %d has these comments, want %d besides the probes: %+v", i, want[i], got)
+		}
+	}
+}
+
+func withoutInternalComments() memory.Config {
+	caps := memory.All()
+	caps.EditCollections(func(_ connectors.Collection, c *connectors.CollectionCapabilities) bool {
+		c.Internal = false
+		return true
+	})
+	return memory.Config{Capabilities: &caps}
+}
+
+func TestPartnerLinksInEachForm(t *testing.T) {
+	all := startSites(t,
+		site{binding: "notes: {links: true}"},
+		site{binding: "notes: {links: true}", desk: memory.Config{LinkSlots: 1}},
+		site{binding: "notes: {link_field: description}"})
+	acme, globex, initech := all[0], all[1], all[2]
+	share(t, "Printer", all...)
+
+	if note := awaitNote(t, acme, "kept in sync", "globex (desk): T-1", "initech (desk): T-1"); !note.Internal {
+		t.Error("the note is public")
+	}
+	note := awaitNote(t, globex, "kept in sync")
+	if links := globex.Desk.Links("1"); len(links) != 1 || links[0].Number != "T-1" || strings.Contains(note.Body, links[0].Label) {
+		t.Errorf("want one native link and the other one in the note, got %+v and:\n%s", links, note.Body)
+	}
+	company.Eventually(t, "the field shows both", func() bool {
+		rec, _ := initech.Desk.Get("1")
+		return rec.Fields["description"].AsText() == "acme (desk) T-1; globex (desk) T-1"
+	})
+	requireComments(t, all, 1, 1, 0)
+
+	for _, c := range all {
+		c.Stop()
+		c.Desk.ResetCounts()
+		c.Run()
+	}
+	settle(all...)
+	for i, c := range all {
+		if counts := c.Desk.Counts(); counts.Writes()+counts.Calls[memory.CallSetLink] > 0 {
+			t.Errorf("company %d wrote after a restart: %v", i, counts.Calls)
+		}
+	}
+}
+
+func TestLostEditGetsOneNoteThatNeverSyncs(t *testing.T) {
+	all := startSites(t, site{binding: "notes: {links: true, edits: true}"}, site{binding: "notes: {edits: true}"})
+	acme, globex := all[0], all[1]
+	share(t, "Printer", all...)
+	awaitNote(t, acme, "kept in sync")
+
+	acme.Stop()
+	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	edit(t, acme, "1", "title", "Ana's title")
+	time.Sleep(editGap)
+	edit(t, globex, "1", "title", "Bo's title")
+	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	acme.Run()
+	note := awaitNote(t, acme, "was replaced", "title by ana", "Ana's title", "Kept from globex", "Bo's title", "enter it again")
+	requireComments(t, all, 2, 0)
+
+	acme.Stop()
+	acme.LoseDisk()
+	acme.Run()
+	requireComments(t, all, 2, 0)
+
+	// The copy of a comment that quotes a note is an ordinary comment.
+	if _, err := globex.Desk.AddComment("bo", "1", "What is this? "+note.Body, false, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
+	awaitNote(t, acme, "What is this?")
+	requireComments(t, all, 3, 1)
+	requireNoHolds(t, all...)
+}
+
+func TestDisputedEditGetsOneNote(t *testing.T) {
+	all := startSites(t, site{binding: "notes: {edits: true}"}, site{binding: "notes: {edits: true}"})
+	acme, globex := all[0], all[1]
+	share(t, "Printer", all...)
+	acme.Stop()
+	edit(t, acme, "1", "status", "waiting")
+	time.Sleep(editGap)
+	edit(t, globex, "1", "status", "done")
+	company.Eventually(t, "globex sends its edit", func() bool { return globex.Status().Systems[0].Sent > 0 })
+	acme.Run()
+	awaitNote(t, acme, "needs a decision", "waiting", "done")
+	edit(t, acme, "1", "status", "done") // as the note advises
+	company.Eventually(t, "the conflict ends", func() bool { return acme.Status().Holds == 0 })
+	settle(all...)
+	edit(t, acme, "1", "status", "open")
+	company.Eventually(t, "globex gets the decision", func() bool {
+		rec, _ := globex.Desk.Get("1")
+		return rec.Fields["status"].AsText() == "open"
+	})
+	requireComments(t, all, 1, 0)
+	requireNoHolds(t, all...)
+}
+
+func TestHeldEditGetsOneNote(t *testing.T) {
+	all := startSites(t, site{binding: "notes: {edits: true}"}, site{})
+	acme := all[0]
+	share(t, "Printer", all...)
+	acme.Desk.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallAppend}, Times: 1})
+	edit(t, acme, "1", "priority", "high")
+	awaitNote(t, acme, "change to priority was not sent", "high", "choose another value")
+	if _, err := acme.Desk.AddAttachment("ana", "1", "dump.zip", []byte("more than ten bytes"), false, time.Time{}); err != nil {
+		t.Fatal(err)
+	}
+	awaitNote(t, acme, "file below by ana was not sent", "dump.zip", "too large")
+
+	retryHolds(t, acme)
+	requireComments(t, all, 2, 0)
+	acme.Stop()
+	acme.LoseDisk()
+	acme.Run()
+	requireComments(t, all, 2, 0)
+}
+
+func retryHolds(t *testing.T, c *company.Company) {
+	t.Helper()
+	holds, err := c.Admin().Holds()
+	if err != nil || len(holds) == 0 {
+		t.Fatalf("holds: %v, %v", holds, err)
+	}
+	for _, h := range holds {
+		if err := c.Admin().Release(admin.Release{System: h.System, Record: h.Record, Field: h.Field}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestManyHoldsOfOneCauseGetFewNotes(t *testing.T) {
+	const tickets, limit = 60, 20
+	all := startSites(t, site{binding: "notes: {edits: true}", noComments: true}, site{})
+	acme := all[0]
+	for range tickets {
+		acme.Desk.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "priority": value.Text("high")}, time.Time{})
+	}
+	awaitHolds := func() {
+		company.Eventually(t, "all are held", func() bool { return acme.Status().Holds == tickets })
+		settle(acme)
+	}
+	awaitHolds()
+	acme.Stop()
+	acme.Run()
+	settle(acme)
+	retryHolds(t, acme)
+	awaitHolds()
+	if n := len(commentsWith(acme, "was not sent")); n != limit {
+		t.Errorf("%d notes, want %d", n, limit)
+	}
+}
+
+func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
+	denied := memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallAppend}}
+	all := startSites(t, site{binding: "notes: {links: true}", desk: memory.Config{Faults: []memory.Fault{denied}}}, site{})
+	acme := all[0]
+	share(t, "Printer", all...)
+	company.Eventually(t, "the note is refused", func() bool { return acme.Desk.Counts().Calls[memory.CallAppend] > 0 })
+	acme.Retitle("Printer", "Scanner")
+	waitForTitle(t, all[1], "Scanner", 1)
+	requireNoHolds(t, all...)
+	if n := acme.Desk.Counts().Calls[memory.CallAppend]; n != 1 {
+		t.Errorf("%d attempts, want 1", n)
+	}
+	acme.Desk.SetFaults()
+	requireSync(t, acme, "T-1", admin.SyncRefreshed)
+	awaitNote(t, acme, "kept in sync")
+}
+
+func TestPublicNotesNeedAnOptInAndNeverSync(t *testing.T) {
+	all := startSites(t,
+		site{binding: "notes: {links: true, edits: true}", desk: withoutInternalComments()},
+		site{binding: "notes: {links: true, edits: true, public: true}", desk: withoutInternalComments()})
+	share(t, "Printer", all...)
+	for _, c := range all {
+		edit(t, c, "1", "priority", "high")
+		company.Eventually(t, "the edit is held", func() bool { return c.Status().Holds == 1 })
+	}
+	awaitNote(t, all[1], "kept in sync")
+	awaitNote(t, all[1], "was not sent")
+	requireComments(t, all, 0, 2)
+	all[1].Stop()
+	all[1].LoseDisk()
+	all[1].Run()
+	requireComments(t, all, 0, 2)
+}
+
+func TestNoteDoesNotReopenATicket(t *testing.T) {
+	reopen := memory.Fault{Kind: memory.Trigger, Calls: []memory.Call{memory.CallAppend}, Target: "status", Value: value.Text("open")}
+	all := startSites(t, site{binding: "notes: {edits: true}", desk: memory.Config{Faults: []memory.Fault{reopen}}}, site{})
+	share(t, "Printer", all...)
+	status := func(c *company.Company) (text string, changes int) {
+		rec, _ := c.Desk.Get("1")
+		return rec.Fields["status"].AsText(), len(slices.DeleteFunc(rec.History, func(h connectors.Change) bool { return h.Field != "status" }))
+	}
+	edit(t, all[0], "1", "status", "done")
+	company.Eventually(t, "globex closes it", func() bool { text, _ := status(all[1]); return text == "done" })
+	edit(t, all[0], "1", "priority", "high")
+	company.Eventually(t, "the agent closes it again", func() bool { text, changes := status(all[0]); return text == "done" && changes == 3 })
+	settle(all...)
+	if text, changes := status(all[1]); text != "done" || changes != 1 {
+		t.Errorf("globex shows %q after %d changes", text, changes)
+	}
+}
+
+func requireSync(t *testing.T, c *company.Company, name string, want admin.SyncState) admin.SyncResult {
+	t.Helper()
+	got, err := c.Admin().Sync(t.Context(), admin.SyncRequest{Record: name, WaitMillis: company.WaitMax.Milliseconds()})
+	if err != nil || got.State != want {
+		t.Fatalf("sync %s: %+v, %v; want %s", name, got, err, want)
+	}
+	return got
+}
+
+func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
+	all := startSites(t, site{binding: "manual: true\nmatch: it.title != 'Secret'"}, site{})
+	acme, globex := all[0], all[1]
+	for _, title := range []string{"Printer", "Private", "Secret", "Restricted"} {
+		acme.Ticket(title)
+	}
+	if err := acme.Desk.SetRestricted("4", true); err != nil {
+		t.Fatal(err)
+	}
+	share(t, "From globex", globex, acme)
+
+	requireSync(t, acme, "t-1", admin.SyncShared)
+	waitForTitle(t, globex, "Printer", 1)
+	for name, reason := range map[string]string{"3": "match", "T-4": "restricted"} {
+		if got := requireSync(t, acme, name, admin.SyncNotShared); !strings.Contains(got.Reason, reason) {
+			t.Errorf("sync %s: the reason is %q", name, got.Reason)
+		}
+	}
+	if _, err := acme.Admin().Sync(t.Context(), admin.SyncRequest{Record: "T-99"}); err == nil {
+		t.Error("an unknown number gave no error")
+	}
+	acme.Retitle("Secret", "No longer secret") // the refused request has no later effect
+	if _, err := acme.Admin().StartJob(admin.JobStart{Kind: "backfill", Name: "desk"}); err != nil {
+		t.Fatal(err)
+	}
+	company.Eventually(t, "the backfill ends", func() bool {
+		jobs, err := acme.Admin().Jobs()
+		return err == nil && len(jobs) == 1 && jobs[0].State == "done"
+	})
+	settle(all...)
+
+	title := "Printer"
+	for _, loseDisk := range []bool{false, true} {
+		if acme.Stop(); loseDisk {
+			acme.LoseDisk()
+		}
+		acme.Run()
+		settle(acme)
+		acme.Retitle(title, title+"!")
+		title += "!"
+		waitForTitle(t, globex, title, 1)
+	}
+	if got := requireSync(t, acme, "T-1", admin.SyncRefreshed); len(got.Partners) != 1 || got.Partners[0].Title != "globex (desk) T-2" {
+		t.Errorf("partners: %+v", got.Partners)
+	}
+	requireNoHolds(t, all...)
+	if got := globex.Titles(); len(globex.Desk.Keys()) != 2 {
+		t.Errorf("globex has %v", got)
+	}
+}

@@ -1,0 +1,49 @@
+//go:build integration
+
+package company_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/e2e/company"
+)
+
+// A stale, a deleted and a damaged store all keep the edits of both sites and open no conflict.
+func TestRecoveryKeepsEditsWithoutConflicts(t *testing.T) {
+	_, acme, globex := pair(t)
+	for _, loss := range []struct {
+		name, ticket string
+		apply        func(backup *company.Company)
+	}{
+		{"stale", "1", func(backup *company.Company) { acme = backup }},
+		{"deleted", "2", func(*company.Company) { acme.LoseDisk() }},
+		{"damaged", "3", func(*company.Company) {
+			check(t, os.Truncate(filepath.Join(filepath.Dir(acme.Spool()), "store", "db", "MANIFEST"), 5))
+		}},
+	} {
+		reverted, overtaken := "globex "+loss.ticket, "acme "+loss.ticket
+		acme.Stop()
+		backup := acme.Copy()
+		acme.Run()
+		globex.Retitle(reverted, "closed")
+		acme.Retitle(overtaken, "v1")
+		waitForTitle(t, acme, "closed", 1)
+		waitForTitle(t, globex, "v1", 1)
+		both(t, acme, globex)
+
+		acme.Stop()
+		acme.Retitle("closed", reverted)
+		globex.Retitle("v1", "v2 "+loss.name)
+		loss.apply(backup)
+		acme.Run()
+		both(t, acme, globex)
+		titles, conflicts := globex.Titles(), globex.Status().Pacts[0].Conflicts
+		if titles[reverted] != 1 || titles["v2 "+loss.name] != 1 || conflicts != 0 {
+			t.Fatalf("%s store: %d conflicts, titles %v", loss.name, conflicts, titles)
+		}
+		requireNoHolds(t, acme, globex)
+	}
+	once(t, 20, acme, globex)
+}

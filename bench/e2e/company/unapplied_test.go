@@ -1,0 +1,93 @@
+//go:build integration
+
+package company_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/company"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/memory"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const editNotes = "notes: {edits: true}"
+
+func rejectUpdates() memory.Config {
+	return memory.Config{Faults: []memory.Fault{{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}}}}
+}
+
+func awaitHoldCount(t *testing.T, c *company.Company, want int) {
+	t.Helper()
+	company.Eventually(t, "the number of holds is as expected", func() bool { return c.Status().Holds == want })
+}
+
+func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
+	all := startSites(t, site{binding: editNotes}, site{binding: editNotes, desk: rejectUpdates()})
+	acme, globex := all[0], all[1]
+	share(t, "Printer", all...)
+	edit(t, acme, "1", "title", "Scanner")
+	note := awaitNote(t, globex, "A change to title from acme could not be applied here", "Scanner", "What to do")
+	holds, err := globex.Admin().Holds()
+	if err != nil || len(holds) != 1 || !note.Internal || !strings.Contains(note.Body, holds[0].Message) {
+		t.Fatalf("want an internal note with the message of %+v (%v), got %+v", holds, err, note)
+	}
+
+	retryHolds(t, globex)
+	awaitHoldCount(t, globex, 1)
+	requireComments(t, all, 0, 1) // globex does not share its holds
+	globex.Stop()
+	globex.LoseDisk()
+	globex.Run()
+	awaitHoldCount(t, globex, 1)
+	requireComments(t, all, 0, 1)
+
+	edit(t, acme, "1", "title", "Plotter")
+	awaitNote(t, globex, "Plotter", "could not be applied here")
+	edit(t, globex, "1", "title", "Plotter") // as the note advises
+	awaitHoldCount(t, globex, 0)
+	requireComments(t, all, 0, 2)
+	requireNoHolds(t, all...)
+}
+
+func TestValueLeftOutOfACreateGetsANote(t *testing.T) {
+	all := startSites(t, site{}, site{binding: editNotes, status: "{field: status, map: {open: open}, unmapped: hold}"})
+	all[0].Desk.Create("ana", map[string]value.Value{"title": value.Text("Printer"), "status": value.Text("parked")}, time.Time{})
+	awaitNote(t, all[1], "A change to status from acme could not be applied here", "parked", "no matching value")
+	requireComments(t, all, 0, 1)
+}
+
+func TestRejectedChangeGetsNoPublicNote(t *testing.T) {
+	desk := withoutInternalComments()
+	desk.Faults = rejectUpdates().Faults
+	all := startSites(t, site{desk: withoutInternalComments()}, site{binding: editNotes, desk: desk})
+	share(t, "Printer", all...)
+	edit(t, all[0], "1", "title", "Scanner")
+	awaitHoldCount(t, all[1], 1)
+	requireComments(t, all, 0, 0)
+}
+
+func TestEditorGetsOneNoteWhenAPartnerSharesItsHold(t *testing.T) {
+	all := startSites(t, site{binding: editNotes}, site{binding: "share_holds: true", desk: rejectUpdates()}, site{binding: editNotes})
+	acme, globex := all[0], all[1]
+	share(t, "Printer", all...)
+	edit(t, acme, "1", "title", "Scanner")
+	note := awaitNote(t, acme, "The change to title by ana did not reach globex", "Scanner", "What to do")
+	if !note.Internal {
+		t.Error("the note is public")
+	}
+	retryHolds(t, globex)
+	awaitHoldCount(t, globex, 1)
+	requireComments(t, all, 1, 0, 0)
+
+	edit(t, acme, "1", "title", "Plotter")
+	awaitNote(t, acme, "Plotter", "did not reach globex")
+	for _, c := range all[:2] {
+		c.Stop()
+		c.LoseDisk()
+		c.Run()
+	}
+	requireComments(t, all, 2, 0, 0)
+}

@@ -1,0 +1,121 @@
+// Package docs types what the documentation says. Every command of README.md and
+// of the pages beside it is run by a test: here, or by the test that the table
+// names.
+package docs_test
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/cmd/entente/cli"
+)
+
+var root = filepath.Join("..", "..", "..")
+
+// elsewhere names the test that runs a command which this one can't: it would
+// call itself, or needs real systems.
+var elsewhere = map[string]string{
+	"make test":             "CI runs it: .ci/run",
+	"make test-integration": "CI runs it: .ci/run",
+	"make test-system":      "CI runs its short pass: .ci/run",
+	"make test-long":        "too slow for CI; run by hand",
+	"make verify":           "is .ci/run",
+	"make run-real":         "bench/e2e/realpair: TestRunReal",
+	"make lint":             "CI runs it: .ci/run",
+	"make generate":         "CI runs it: .ci/run",
+	"make crash":            "bench/chaos: TestHub",
+	"make crash-agent":      "bench/chaos/agents: TestAgents",
+	"make sim":              "bench/sim",
+	"make mutants":          "bench/checks/mutants: TestPlay plays two of them",
+
+	"entente schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestServerScripts/schema",
+
+	"entente connector certify jira:ENTCERT --dry-run":         "cmd/entente/cli: the certify tests, with a simulator's scope",
+	"entente connector certify jira:ENTCERT --user jira-alice": "cmd/entente/cli: the certify tests, with a simulator's scope",
+	"(umask 077; openssl rand -hex 32 > hook.secret)":          "not one of our commands; no test runs it",
+
+	"entente lint docs/examples/...": "TestExamples",
+	"entente test docs/examples/...": "TestExamples",
+}
+
+// pages that have a test of their own which runs them whole.
+var wholePages = map[string]string{
+	"docs/two-real-systems.md": "bench/e2e/pair: TestWalkThrough",
+	"docs/quickstart.md":       "bench/e2e/cluster: TestQuickstart",
+	"docs/operate-hub.md":      "bench/e2e/cluster: TestWalkThrough",
+	"docs/backup.md":           "bench/e2e/cluster: TestBackup",
+	"docs/operate-agent.md":    "bench/e2e/cluster: TestOperateAgent",
+	"docs/write-a-binding.md":  "bench/e2e/cluster: TestWriteABinding",
+}
+
+// TestEveryCommandHasATest: a command in a page that nothing runs is a claim
+// that nobody checks.
+func TestEveryCommandHasATest(t *testing.T) {
+	pages, err := filepath.Glob(filepath.Join(root, "docs", "*.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	examples, err := filepath.Glob(filepath.Join(root, "docs", "examples", "*.md"))
+	if err != nil || len(examples) == 0 {
+		t.Fatal(err, len(examples))
+	}
+	for _, path := range append(pages, examples...) {
+		page, err := filepath.Rel(root, path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if wholePages[page] != "" {
+			continue
+		}
+		for _, command := range commands(t, page) {
+			if elsewhere[base(command)] == "" {
+				t.Errorf("%s: no test runs %q", page, command)
+			}
+		}
+	}
+}
+
+// TestExamples judges and tries every pact and binding in the documentation.
+func TestExamples(t *testing.T) {
+	for _, verb := range []string{"lint", "test"} {
+		var out bytes.Buffer
+		code := cli.Run(t.Context(), []string{verb, filepath.Join(root, "docs") + "/..."}, cli.Streams{Out: &out, Err: &out})
+		if code != cli.ExitDone {
+			t.Errorf("entente %s docs/... ends with %d:\n%s", verb, code, out.String())
+		}
+		if verb == "test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
+			t.Errorf("too little was tried:\n%s", out.String())
+		}
+	}
+}
+
+// base is a command without its arguments' values: make sim SEEDS=9 is make sim.
+func base(command string) string {
+	return strings.TrimSpace(regexp.MustCompile(`\s[A-Z]+=\S+`).ReplaceAllString(command, ""))
+}
+
+// commands returns the lines of a page's blocks fenced as sh.
+func commands(t *testing.T, page string) []string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var out []string
+	for i, part := range strings.Split(string(text), "```") {
+		info, body, _ := strings.Cut(part, "\n")
+		if i%2 == 0 || info != "sh" {
+			continue
+		}
+		for _, line := range strings.Split(body, "\n") {
+			if line, _, _ = strings.Cut(line, " #"); strings.TrimSpace(line) != "" {
+				out = append(out, strings.TrimSpace(line))
+			}
+		}
+	}
+	return out
+}

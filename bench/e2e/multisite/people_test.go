@@ -1,0 +1,173 @@
+//go:build long
+
+package multisite
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// site is one company with its simulator and its agent.
+type site struct {
+	*simkit.Server
+	agent *rig.Agent
+}
+
+func (s *site) String() string { return s.Definition.Name }
+
+func (s *site) tickets() (all []simkit.Ticket) {
+	s.Use(func(t simkit.Tracker) { all = ticketsOf(t) })
+	return all
+}
+
+// ticketsOf returns all tickets. ServiceNow has two priorities that mean low, and Terms
+// names only one.
+func ticketsOf(t simkit.Tracker) []simkit.Ticket {
+	all := t.Tickets()
+	for _, ticket := range all {
+		if ticket.Fields["priority"] == "5 - Planning" {
+			ticket.Fields["priority"] = "4 - Low"
+		}
+	}
+	return all
+}
+
+// choices returns the pact's values of an enum that the system can tell apart.
+func (s *site) choices(field string) (values []string) {
+	var seen []string
+	for _, v := range enums[field] {
+		if local := s.Definition.Terms.Local(field, v); !slices.Contains(seen, local) {
+			seen, values = append(seen, local), append(values, v)
+		}
+	}
+	return values
+}
+
+var (
+	scalars = []string{"title", "description", "status", "priority"}
+	enums   = map[string][]string{"status": {"open", "done", "in_progress"}, "priority": {"normal", "high", "low", "urgent"}}
+)
+
+// entered is what people entered into one ticket, in the terms of the pact.
+type entered struct {
+	initial map[string]string
+	// editor is the only site that edits a field, so its last edit must be the final
+	// value. The title of every third ticket has none: all sites edit it.
+	editor map[string]*site
+	// edits holds the last edit of each field by each site.
+	edits map[string]map[*site]string
+	// defaultPriority is what the editor showed at first, and never enters. Tickets start
+	// with each system's own default, and a return to it between two polls is no change.
+	defaultPriority string
+	labels          []string
+	comments        []string
+	notes           map[string]*site // internal comments, with the site that has them
+}
+
+// people plays the users of all sites. It is not safe for concurrent use.
+type people struct {
+	sites   []*site
+	random  *rand.Rand
+	tickets []*entered // by the number in the title
+	serial  int
+	actions map[string]int // by kind
+}
+
+// numberOf returns the number in a ticket's title, or -1.
+func numberOf(t simkit.Ticket) (n int) {
+	if _, err := fmt.Sscanf(t.Fields["title"], "Ticket %d", &n); err != nil {
+		return -1
+	}
+	return n
+}
+
+func (p *people) text(number int, kind string) string {
+	p.serial++
+	return fmt.Sprintf("Ticket %d %s version %04d", number, kind, p.serial)
+}
+
+func (p *people) create(s *site) (err error) {
+	n := len(p.tickets)
+	e := &entered{
+		initial: map[string]string{"title": p.text(n, "title"), "description": p.text(n, "description"), "status": "open"},
+		editor:  map[string]*site{}, edits: map[string]map[*site]string{}, notes: map[string]*site{},
+	}
+	for _, field := range scalars {
+		e.edits[field] = map[*site]string{}
+		if field != "title" || n%3 != 0 {
+			able := slices.DeleteFunc(slices.Clone(p.sites), func(s *site) bool { return !s.updates(field) })
+			e.editor[field] = able[p.random.IntN(len(able))]
+		}
+	}
+	p.tickets = append(p.tickets, e)
+	p.actions["create"]++
+	s.Use(func(t simkit.Tracker) {
+		_, err = t.Create(map[string]string{"title": e.initial["title"], "description": e.initial["description"]})
+	})
+	return err
+}
+
+// updates reports whether changes of a field are synced with this site.
+func (s *site) updates(field string) bool {
+	return s.agent.Binds(field) && !slices.Contains(s.Definition.Immutable, field)
+}
+
+// act does one thing to a ticket that the site shows.
+func (p *people) act(s *site) (err error) {
+	s.Use(func(t simkit.Tracker) {
+		shown := ticketsOf(t)
+		ticket := shown[p.random.IntN(len(shown))]
+		n := numberOf(ticket)
+		if n < 0 || n >= len(p.tickets) {
+			err = fmt.Errorf("nobody entered the title %q", ticket.Fields["title"])
+			return
+		}
+		e := p.tickets[n]
+		editable := slices.DeleteFunc(slices.Clone(scalars), func(field string) bool { return e.editor[field] != s && e.editor[field] != nil })
+		noteTaker, takesNotes := t.(simkit.NoteTaker)
+		switch dice := p.random.IntN(4); {
+		case len(editable) > 0 && dice > 0:
+			err = p.edit(s, t, ticket, editable[p.random.IntN(len(editable))])
+		case dice == 1 && takesNotes:
+			text := p.text(n, "confidential")
+			e.notes[text] = s
+			p.actions["internal comment"]++
+			err = noteTaker.Note(ticket.Key, text)
+		case dice == 2 && s.agent.Binds("labels"):
+			p.serial++
+			label := fmt.Sprint("label", p.serial)
+			e.labels = append(e.labels, label)
+			p.actions["label"]++
+			err = t.Edit(ticket.Key, map[string]string{"labels": strings.TrimPrefix(ticket.Fields["labels"]+","+label, ",")})
+		default:
+			text := p.text(n, "comment")
+			e.comments = append(e.comments, text)
+			p.actions["comment"]++
+			err = t.Comment(ticket.Key, text)
+		}
+	})
+	return err
+}
+
+func (p *people) edit(s *site, t simkit.Tracker, ticket simkit.Ticket, field string) error {
+	n, terms := numberOf(ticket), s.Definition.Terms
+	text := p.text(n, field)
+	if enums[field] != nil {
+		e := p.tickets[n]
+		if field == "priority" && len(e.edits[field]) == 0 {
+			e.defaultPriority = ticket.Fields[field]
+		}
+		others := slices.DeleteFunc(s.choices(field), func(v string) bool {
+			return terms.Local(field, v) == ticket.Fields[field] || field == "priority" && terms.Local(field, v) == e.defaultPriority
+		})
+		text = others[p.random.IntN(len(others))]
+	}
+	p.tickets[n].edits[field][s] = text
+	p.actions[field]++
+	return t.Edit(ticket.Key, map[string]string{field: terms.Local(field, text)})
+}

@@ -1,0 +1,189 @@
+//go:build system && !short
+
+package pair_test
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"maps"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/pair"
+)
+
+// TestFilesCross: what people attach stands at both sides, once and byte for byte,
+// also when the agent that writes it is killed in the middle of the file, or after
+// the system took it and before it could say so.
+func TestFilesCross(t *testing.T) {
+	ctx, p := pair.ForTest(t, filepath.Join("..", "..", ".."), 1, 8*time.Minute)
+	gates := map[string]*gate{pair.Acme: newGate(t, p.Redmine.URL), pair.Globex: newGate(t, p.RT.URL)}
+	must(t, p.Reroute("acme.yaml", p.Redmine.URL, gates[pair.Acme].URL))
+	must(t, p.Reroute("globex.yaml", p.RT.URL, gates[pair.Globex].URL))
+	must(t, p.Run(pair.Hub, pair.Acme, pair.Globex))
+	settle(ctx, t, p)
+	acme, globex := both(ctx, t, p)
+	work := desks{p: p, issue: find(t, acme, 1).Key, ticket: find(t, globex, 1).Key, attached: map[string][]byte{}}
+
+	must(t, p.RT.Attach(ctx, p.RT.Human, work.ticket, "internal.txt", []byte(pair.Private), true))
+	work.attach(ctx, t, pair.Acme, "Übersicht (報告).pdf")
+	work.attach(ctx, t, pair.Globex, "Grüße & mehr.txt")
+	work.arrive(ctx, t)
+
+	for _, site := range []string{pair.Globex, pair.Acme} { // who writes the file
+		for _, taken := range []bool{false, true} {
+			halt := gates[site].arm(taken)
+			from := map[string]string{pair.Globex: pair.Acme, pair.Acme: pair.Globex}[site]
+			work.attach(ctx, t, from, fmt.Sprintf("to %s, taken %t.bin", site, taken))
+			select {
+			case <-halt.reached:
+			case <-ctx.Done():
+				t.Fatalf("the agent of %s wrote no file", site)
+			}
+			must(t, p.Kill(site))
+			close(halt.killed)
+			must(t, p.Run(site))
+			work.arrive(ctx, t)
+		}
+	}
+	settle(ctx, t, p)
+	work.arrive(ctx, t) // and nothing came twice meanwhile
+}
+
+// desks are the people of both sides, at one ticket.
+type desks struct {
+	p             *pair.Pair
+	issue, ticket string
+	attached      map[string][]byte
+}
+
+// attach attaches a file of random bytes that is larger than what a connection
+// holds on its way.
+func (d *desks) attach(ctx context.Context, t *testing.T, site, name string) {
+	t.Helper()
+	var seed [32]byte
+	copy(seed[:], name)
+	content := make([]byte, 3<<20)
+	_, _ = rand.NewChaCha8(seed).Read(content) // never fails
+	d.attached[name] = content
+	if site == pair.Acme {
+		must(t, d.p.Redmine.Attach(ctx, d.p.Redmine.Human, d.issue, name, content))
+	} else {
+		must(t, d.p.RT.Attach(ctx, d.p.RT.Human, d.ticket, name, content, false))
+	}
+}
+
+// arrive waits until both sides have every file, and wants them to have each once and
+// no other.
+func (d *desks) arrive(ctx context.Context, t *testing.T) {
+	t.Helper()
+	want := summary(d.attached)
+	for deadline := time.Now().Add(90 * time.Second); ; time.Sleep(500 * time.Millisecond) {
+		redmine, err := d.p.Redmine.Files(ctx, d.p.Redmine.Human, d.issue)
+		must(t, err)
+		rt, err := d.p.RT.Files(ctx, d.p.RT.Human, d.ticket)
+		must(t, err)
+		if internal := rt["internal.txt"]; len(internal) != 1 {
+			t.Fatalf("request tracker has its internal file %d times", len(internal))
+		}
+		delete(rt, "internal.txt")
+		atAcme, atGlobex := counted(redmine), counted(rt)
+		switch {
+		case atAcme == want && atGlobex == want:
+			return
+		case time.Now().After(deadline), len(atAcme) > len(want), len(atGlobex) > len(want):
+			t.Fatalf("files that people attached:\n%s\nRedmine has:\n%s\nRequest Tracker has:\n%s", want, atAcme, atGlobex)
+		}
+	}
+}
+
+func summary(files map[string][]byte) string {
+	all := map[string][][]byte{}
+	for name, content := range files {
+		all[name] = [][]byte{content}
+	}
+	return counted(all)
+}
+
+// counted has a line for each file.
+func counted(files map[string][][]byte) string {
+	var out strings.Builder
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		for _, content := range files[name] {
+			fmt.Fprintf(&out, "%s: %d bytes, %x\n", name, len(content), sha256.Sum256(content))
+		}
+	}
+	return out.String()
+}
+
+// gate stands between an agent and its system and lets everything pass, but for the
+// next file after arm.
+type gate struct {
+	*httptest.Server
+	next atomic.Pointer[halt]
+}
+
+// halt stops a file in the middle, or once the system took it.
+type halt struct {
+	taken           bool
+	reached, killed chan struct{}
+}
+
+func (g *gate) arm(taken bool) *halt {
+	h := &halt{taken, make(chan struct{}), make(chan struct{})}
+	g.next.Store(h)
+	return h
+}
+
+func newGate(t *testing.T, system string) *gate {
+	t.Helper()
+	target, err := url.Parse(system)
+	must(t, err)
+	proxy := &httputil.ReverseProxy{
+		Rewrite:      func(r *httputil.ProxyRequest) { r.SetURL(target) },
+		ErrorHandler: func(http.ResponseWriter, *http.Request, error) { panic(http.ErrAbortHandler) }, // of a killed agent
+	}
+	g := &gate{}
+	g.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		h := g.next.Load()
+		if h == nil || !carries(r, h.taken) {
+			proxy.ServeHTTP(w, r)
+			return
+		}
+		g.next.Store(nil)
+		if h.taken {
+			proxy.ServeHTTP(httptest.NewRecorder(), r)
+		} else if _, err := io.CopyN(io.Discard, r.Body, r.ContentLength/2); err != nil {
+			t.Error(err)
+		}
+		close(h.reached)
+		<-h.killed
+		panic(http.ErrAbortHandler)
+	}))
+	t.Cleanup(g.Close)
+	return g
+}
+
+// carries reports whether a request has a file, or, if taken, gives it to its ticket.
+// Redmine takes the two one after the other.
+func carries(r *http.Request, taken bool) bool {
+	if taken && r.Method == http.MethodPut {
+		b, err := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(b))
+		return err == nil && bytes.Contains(b, []byte(`"uploads"`))
+	}
+	kind := r.Header.Get("Content-Type")
+	return r.Method == http.MethodPost && (strings.HasPrefix(kind, "multipart/") || !taken && kind == "application/octet-stream")
+}

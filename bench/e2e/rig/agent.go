@@ -1,0 +1,224 @@
+package rig
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/driver/webhook"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/connectors/kit/options"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/identity/authority"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const (
+	// ratePerSecond is high enough that the connection's own limit never applies.
+	ratePerSecond = 10_000
+	webhookSecret = "rig-webhook-secret"
+)
+
+// System describes how an agent reaches its ticket system.
+type System struct {
+	// Connector is a Spec.Name.
+	Connector string
+	URL       string
+	Auth      connectors.Auth
+	// Options and Scope are keyed as in a configuration file.
+	Options, Scope map[string]string
+	// EditBinding, if set, changes the text of the ready binding.
+	EditBinding *strings.Replacer
+	// Poll is as in agent.System.
+	Poll time.Duration
+	// Rate is Env.RatePerSecond. Zero means that it never applies.
+	Rate float64
+	// PausedBy is as in agent.Config.
+	PausedBy string
+}
+
+// Agent is the agent of one site. It is not safe for concurrent use.
+type Agent struct {
+	// A change of System takes effect at the next Restart.
+	System
+
+	rig   *Rig
+	site  crdt.Site
+	state connectors.MemoryState // outlives restarts
+
+	running    *agent.Agent // nil while it is stopped
+	object     connectors.Object
+	binding    *binding.Binding
+	webhookURL string
+	cancel     context.CancelFunc
+	done       chan error
+}
+
+// connect opens the connection and the object, and loads the ready binding.
+func (a *Agent) connect() (connectors.Connection, *binding.Binding, error) {
+	specs, err := all.Specs()
+	if err != nil {
+		return nil, nil, err
+	}
+	spec := specs[a.Connector]
+	settings, problems := options.Parse(spec.Options, a.Options)
+	if len(problems) > 0 {
+		return nil, nil, problems[0]
+	}
+	text, err := builtin.Binding(a.rig.pact, builtin.Target{Name: string(a.site), Connection: a.Connector, Spec: spec, Options: settings, Scope: a.Scope})
+	if err != nil {
+		return nil, nil, err
+	}
+	if a.EditBinding != nil {
+		text = []byte(a.EditBinding.Replace(string(text)))
+	}
+	b, findings := binding.Load(a.Connector+".yaml", text, a.rig.pact)
+	if len(findings) > 0 {
+		return nil, nil, fmt.Errorf("ready binding: %v", findings)
+	}
+	scope, invalid := config.ParseScope(spec, b.System(), b.Object(), b.Scope())
+	if len(invalid) > 0 {
+		return nil, nil, invalid[0]
+	}
+	conn, err := spec.Open(connectors.Env{
+		Name: a.Connector, URL: a.URL, Options: settings, Auth: a.Auth, State: &a.state, RatePerSecond: cmp.Or(a.Rate, ratePerSecond), Log: a.rig.log,
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	if a.object, err = conn.Object(scope); err != nil {
+		return nil, nil, errors.Join(err, conn.Close())
+	}
+	a.binding = b
+	return conn, b, nil
+}
+
+func (a *Agent) start() error {
+	r, who := a.rig, identity.Agent{Site: a.site, Name: "main"}
+	cert, err := r.ca.Issue(who)
+	if err != nil {
+		return err
+	}
+	peer, err := authority.Peer(cert, r.ca.CertPEM())
+	if err != nil {
+		return err
+	}
+	conn, b, err := a.connect()
+	if err != nil {
+		return err
+	}
+	c := agent.Config{
+		Site: who.Site, Name: who.Name, Dir: filepath.Join(r.dir, string(a.site)), Hub: []string{r.address}, Dial: config.Dialer(peer),
+		Pacts: []*pact.Pact{r.pact}, Software: "rig", PausedBy: a.PausedBy, Log: r.log.With("site", a.site),
+		Connections: []agent.Connection{{Name: a.Connector, Connection: conn, Secret: a.Auth.Secret}},
+		Systems: []agent.System{{
+			Name: b.System(), Connection: a.Connector, Object: a.object, Binding: b, Poll: a.Poll,
+			AmbiguousWait: time.Second, // tests inject ambiguous results, and must not wait for minutes
+		}},
+	}
+	if _, ok := conn.(connectors.WebhookParser); ok {
+		if c.Webhooks.Listener, err = listen(); err != nil {
+			return errors.Join(err, conn.Close())
+		}
+		c.Connections[0].Webhook = &webhook.Settings{Secret: connectors.NewSecret(webhookSecret)}
+		a.webhookURL = fmt.Sprintf("http://%s/webhooks/%s", c.Webhooks.Listener.Addr(), a.Connector)
+	}
+	running, err := agent.Open(c)
+	if err != nil {
+		return errors.Join(err, conn.Close())
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	done := make(chan error, 1)
+	a.running, a.cancel, a.done = running, cancel, done
+	go func() { done <- running.Run(ctx) }()
+	return nil
+}
+
+func (a *Agent) stop() error {
+	if a.running == nil {
+		return nil
+	}
+	a.cancel()
+	runErr := <-a.done
+	closeErr := a.running.Close()
+	a.running = nil
+	return errors.Join(runErr, closeErr)
+}
+
+// Restart stops the agent gracefully and starts it on the same store, with a new
+// connection. A registered webhook no longer reaches it.
+func (a *Agent) Restart() error {
+	if err := a.stop(); err != nil {
+		return err
+	}
+	return a.start()
+}
+
+// Capabilities returns those of the agent's object.
+func (a *Agent) Capabilities() connectors.Capabilities { return a.object.Capabilities() }
+
+// RegisterWebhook subscribes the agent's listener. Until then the agent only polls.
+// It returns errors.ErrUnsupported if the connector cannot register webhooks.
+func (a *Agent) RegisterWebhook(ctx context.Context) error {
+	registrar, ok := a.object.(connectors.WebhookRegistrar)
+	if !ok {
+		return errors.ErrUnsupported
+	}
+	_, err := registrar.RegisterWebhook(ctx, a.webhookURL, connectors.NewSecret(webhookSecret))
+	return err
+}
+
+// Webhook returns the address and the secret of the agent's listener, for a system in
+// which an administrator sets webhooks up. url is "" if the connector accepts none.
+func (a *Agent) Webhook() (url, secret string) { return a.webhookURL, webhookSecret }
+
+// PollNow ends the agent's pause between two polls.
+func (a *Agent) PollNow() error { return a.running.Hint(a.Connector, []connectors.Hint{{}}) }
+
+// Binds reports whether the agent's binding has a field of the pact.
+func (a *Agent) Binds(field string) bool {
+	return !slices.Contains(a.binding.Unbound(), crdt.Field(field))
+}
+
+// Admin returns the admin API of the running agent.
+func (a *Agent) Admin() admin.Agent { return a.running }
+
+// Status returns the agent's status.
+func (a *Agent) Status() (admin.Status, error) { return a.running.Status() }
+
+func (a *Agent) checkIdle() error {
+	status, err := a.Status()
+	if err != nil {
+		return err
+	}
+	p, s := status.Pacts[0], status.Systems[0]
+	switch {
+	case status.Holds > 0:
+		holds, err := a.running.Holds()
+		if err != nil {
+			return err
+		}
+		return fmt.Errorf("open holds: %+v", holds[:min(len(holds), 3)])
+	case !status.Ready:
+		return fmt.Errorf("not ready: %v", status.Problems)
+	case p.Outbox > 0 || p.Cursor != p.Head:
+		return fmt.Errorf("%d ops in the outbox, feed at %d of %d", p.Outbox, p.Cursor, p.Head)
+	case s.Notes > 0:
+		return fmt.Errorf("%d links or notes are pending", s.Notes)
+	case s.Reads+s.Intents > 0:
+		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.Reads, s.Intents, s.Failure)
+	}
+	return nil
+}

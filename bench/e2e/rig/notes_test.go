@@ -1,0 +1,131 @@
+//go:build integration
+
+package rig_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors/all/simulators"
+	"github.com/entente-sync/entente/connectors/github/githubsim"
+	"github.com/entente-sync/entente/connectors/jira/jirasim"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// The ready bindings, with Jira in manual mode. GitHub has no internal comments.
+func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
+	const jira, github = 0, 1
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	defer cancel()
+	s := &switchover{t: t, ctx: ctx}
+	withRole := jirasim.Cloud()
+	withRole.Scope = maps.Clone(withRole.Scope)
+	withRole.Scope["internal_role"] = "Administrators"
+	r := s.startManual(withRole, githubsim.Definition(), "Stays here", "Printer")
+
+	result, err := r.Agents[jira].Admin().Sync(ctx, admin.SyncRequest{Record: "OPS-2", WaitMillis: time.Minute.Milliseconds()})
+	if err != nil || result.State != admin.SyncShared {
+		t.Fatalf("sync: %+v, %v", result, err)
+	}
+	ticket := func(side int) simkit.Ticket { all := s.tickets(side); return all[len(all)-1] }
+	s.must(rig.Await(ctx, func() error {
+		if got := fmt.Sprint(ticket(jira).Links); !strings.Contains(got, "globex (github) #1") {
+			return fmt.Errorf("Jira shows the links %s", got)
+		}
+		return r.CheckIdle()
+	}))
+
+	// Each side in turn loses a conflict, by editing while its agent is paused.
+	for _, loser := range []int{jira, github} {
+		_, err = r.Agents[loser].Admin().Pause(admin.PauseVerb{Verb: "pause"})
+		s.must(err)
+		retitle := func(side int, title string) {
+			key := ticket(side).Key
+			s.sims[side].Use(func(tracker simkit.Tracker) { s.must(tracker.Edit(key, map[string]string{"title": title})) })
+		}
+		winning := fmt.Sprint("Later title ", loser)
+		retitle(loser, fmt.Sprint("Earlier @bob title ", loser))
+		time.Sleep(1100 * time.Millisecond) // GitHub's times are in seconds
+		retitle(1-loser, winning)
+		_, err = r.Agents[loser].Admin().Pause(admin.PauseVerb{Verb: "resume"})
+		s.must(err)
+		s.must(rig.Await(ctx, func() error {
+			status, err := r.Agents[loser].Status()
+			if err != nil {
+				return err
+			}
+			if got := ticket(loser); got.Fields["title"] != winning || status.Pacts[0].Conflicts <= loser || len(ticket(jira).Comments) < 2 {
+				return fmt.Errorf("side %d shows %+v", loser, got)
+			}
+			return r.CheckIdle()
+		}))
+	}
+	comments := ticket(jira).Comments
+	if len(comments) != 2 || !comments[1].Internal || !strings.Contains(comments[1].Text, "Earlier @bob title 0") {
+		t.Errorf("want the user's comment and one internal note in Jira, got %+v", comments)
+	}
+	if all := s.tickets(github); len(all) != 1 || len(all[0].Comments) != 1 {
+		t.Errorf("want one issue with the user's comment in GitHub, got %+v", all)
+	}
+}
+
+// Each system finds a ticket by the number that its users see, and shows the partner's
+// number unless it has neither native links nor internal comments.
+func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
+	for _, d := range simulators.All() {
+		t.Run(d.Name, func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			s := &switchover{t: t, ctx: ctx}
+			r := s.startManual(d, githubsim.Definition(), "First", "Second")
+			number := s.tickets(0)[1].Number
+			result, err := r.Agents[0].Admin().Sync(ctx, admin.SyncRequest{Record: number, WaitMillis: time.Minute.Milliseconds()})
+			if err != nil || result.State != admin.SyncShared {
+				t.Fatalf("sync %s: %+v, %v", number, result, err)
+			}
+			s.must(rig.Await(ctx, func() error {
+				copies, original := s.tickets(1), s.tickets(0)[1]
+				if len(copies) != 1 || copies[0].Fields["title"] != "Second" {
+					return fmt.Errorf("the partner has %+v", copies)
+				}
+				notes := slices.DeleteFunc(original.Comments, func(c simkit.Comment) bool { return !c.Internal })
+				shown := fmt.Sprint(original.Links, notes)
+				if strings.Contains(shown, "globex") == (d.Connector == "github") {
+					return fmt.Errorf("the ticket shows %s", shown)
+				}
+				return r.CheckIdle()
+			}))
+		})
+	}
+}
+
+// startManual syncs two simulators. The first one is manual, and has tickets with the titles.
+func (s *switchover) startManual(first, second simkit.Definition, titles ...string) *rig.Rig {
+	var systems [2]rig.System
+	for i, d := range []simkit.Definition{first, second} {
+		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})
+		s.t.Cleanup(s.sims[i].Close)
+		server := httptest.NewServer(s.sims[i])
+		s.t.Cleanup(server.Close)
+		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 100 * time.Millisecond}
+	}
+	systems[0].EditBinding = strings.NewReplacer("share_number:", "manual: true\nshare_number:")
+	for _, title := range titles {
+		s.create(0, title)
+	}
+	r, err := rig.Start(s.ctx, s.t.TempDir(), slog.New(slog.DiscardHandler), systems)
+	s.must(err)
+	s.t.Cleanup(func() { s.must(r.Close()) })
+	s.must(rig.Await(s.ctx, r.CheckIdle))
+	return r
+}

@@ -1,0 +1,154 @@
+//go:build integration
+
+package rig_test
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"net/http/httptest"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors/github/githubsim"
+	"github.com/entente-sync/entente/connectors/jira/jirasim"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// switchover has a GitHub and a Jira simulator with three pairs of tickets that another
+// tool synced. The Jira title is the GitHub number. Jira's agent is paused.
+type switchover struct {
+	t    *testing.T
+	ctx  context.Context //nolint:containedctx // the deadline of the test
+	sims [2]*simkit.Server
+	rig  *rig.Rig
+}
+
+func newSwitchover(t *testing.T) *switchover {
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+	t.Cleanup(cancel)
+	s := &switchover{t: t, ctx: ctx}
+	var systems [2]rig.System
+	for i, d := range []simkit.Definition{githubsim.Definition(), jirasim.Cloud()} {
+		s.sims[i] = simkit.New(d, simkit.Config{Quota: -1})
+		t.Cleanup(s.sims[i].Close)
+		server := httptest.NewServer(s.sims[i])
+		t.Cleanup(server.Close)
+		systems[i] = rig.System{Connector: d.Connector, URL: server.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: 20 * time.Millisecond}
+		for n := 1; n <= 3; n++ {
+			s.create(i, fmt.Sprint("#", n))
+		}
+	}
+	systems[1].PausedBy = "test"
+	var err error
+	s.rig, err = rig.Start(ctx, t.TempDir(), slog.New(slog.DiscardHandler), systems)
+	s.must(err)
+	t.Cleanup(func() { s.must(s.rig.Close()) })
+	return s
+}
+
+func (s *switchover) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+func (s *switchover) create(side int, title string) {
+	s.sims[side].Use(func(tracker simkit.Tracker) {
+		key, err := tracker.Create(map[string]string{"title": title})
+		s.must(err)
+		s.must(tracker.Comment(key, fmt.Sprint("Old comment as side ", side, " shows it")))
+	})
+}
+
+func (s *switchover) tickets(side int) (all []simkit.Ticket) {
+	s.sims[side].Use(func(tracker simkit.Tracker) { all = tracker.Tickets() })
+	return all
+}
+
+// dryRun waits until the request's problems are the given codes, one per pair.
+func (s *switchover) dryRun(r admin.PairsRequest, codes ...string) (result admin.PairsResult) {
+	s.t.Helper()
+	s.must(rig.Await(s.ctx, func() (err error) {
+		// The first agent has published everything once it is idle.
+		status, err := s.rig.Agents[0].Status()
+		if err != nil || status.Systems[0].Linked < 3 || status.Pacts[0].Outbox > 0 {
+			return fmt.Errorf("the partner is still publishing (%w)", err)
+		}
+		if result, err = s.rig.Agents[1].Admin().LinkPairs(s.ctx, r); err != nil {
+			return err
+		}
+		if !slices.EqualFunc(result.Pairs, codes, func(p admin.PairResult, code string) bool { return p.Code == code }) {
+			return fmt.Errorf("got %+v, want the codes %q", result.Pairs, codes)
+		}
+		return nil
+	}))
+	return result
+}
+
+// applyAndSync links the pairs, and checks that only a new comment is copied afterwards.
+func (s *switchover) applyAndSync(r admin.PairsRequest) {
+	s.t.Helper()
+	before := [2][]simkit.Ticket{s.tickets(0), s.tickets(1)}
+	result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, r)
+	if err != nil || result.State != admin.PairsDone {
+		s.t.Fatalf("%+v, %v", result, err)
+	}
+	_, err = s.rig.Agents[1].Admin().Pause(admin.PauseVerb{Verb: "resume"})
+	s.must(err)
+	s.sims[1].Use(func(tracker simkit.Tracker) { s.must(tracker.Comment(before[1][1].Key, "New comment")) })
+	s.must(rig.Await(s.ctx, func() error {
+		if comments := s.tickets(0)[1].Comments; len(comments) < 2 {
+			return fmt.Errorf("the partner has the comments %v", comments)
+		}
+		return s.rig.CheckIdle()
+	}))
+	for side := range before {
+		after := s.tickets(side)
+		if len(after) != len(before[side]) {
+			s.t.Fatalf("side %d has %d tickets, want %d", side, len(after), len(before[side]))
+		}
+		for i, want := range []int{1, 2, 1} {
+			if len(after[i].Comments) != want {
+				s.t.Errorf("side %d, ticket %s has the comments %v, want %d", side, after[i].Number, after[i].Comments, want)
+			}
+		}
+	}
+}
+
+func TestLinkPairsCreatesNothing(t *testing.T) {
+	s := newSwitchover(t)
+	var r admin.PairsRequest
+	for i, ticket := range s.tickets(1) {
+		r.Pairs = append(r.Pairs, admin.Pair{Local: ticket.Number, Partner: s.tickets(0)[i].Number})
+	}
+	planned := s.dryRun(r, "", "", "")
+
+	wrong := admin.PairsRequest{Pairs: slices.Clone(r.Pairs)}
+	wrong.Pairs[1].Partner = wrong.Pairs[0].Partner
+	wrong.Pairs[2].Partner = "99"
+	wrong.Pairs = append(wrong.Pairs, admin.Pair{Local: "NONE-1", Partner: "3"})
+	wrong.Apply = s.dryRun(wrong, "link.ambiguous", "link.ambiguous", "link.partner", "link.local").Hash
+	if result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, wrong); err != nil || result.State != admin.PairsRefused {
+		t.Fatalf("pairs with problems: %+v, %v", result, err)
+	}
+
+	r.Apply = planned.Hash
+	s.applyAndSync(r)
+	again := s.dryRun(r, "", "", "")
+	if !again.Pairs[0].Already || again.UnpairedLocal+again.UnpairedPartner != 0 {
+		t.Errorf("repeated request: %+v", again)
+	}
+}
+
+func TestLinkByFieldKeepsUnmatchedRecordsOut(t *testing.T) {
+	s := newSwitchover(t)
+	s.create(1, "#99")
+	r := admin.PairsRequest{Field: "summary", Partial: true}
+	r.Apply = s.dryRun(r, "", "", "", "link.partner").Hash
+	s.applyAndSync(r)
+}

@@ -1,0 +1,69 @@
+//go:build long
+
+package main
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
+)
+
+// The processes that a measurement starts are this very program.
+func TestMain(m *testing.M) {
+	child()
+	nodes.Child()
+	os.Exit(m.Run())
+}
+
+// TestSmall runs every part over real processes, small: the figures mean nothing,
+// and every record arrives.
+func TestSmall(t *testing.T) {
+	dir := t.TempDir()
+	page, figures := filepath.Join(dir, "page.md"), filepath.Join(dir, "figures.json")
+	if err := os.WriteFile(page, []byte("<!-- agent -->\nold\n<!-- end agent -->\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	out, err := os.Create(filepath.Join(dir, "out"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer out.Close()
+	err = run(t.Context(), []string{
+		"-dir", dir, "-rounds", "1", "-records", "200", "-large", "300", "-singles", "3", "-window", "50ms", "-json", figures, "-markdown", page,
+	}, out)
+	if err != nil {
+		t.Fatal(err)
+	}
+	text, err := os.ReadFile(figures)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var r report.Run
+	if err := json.Unmarshal(text, &r); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{
+		"captured with changes", "scanned without changes", "applied: created", "applied: changed", "memory at 200 linked records",
+		"memory at 200 linked records, as soon as they are, without mapped files",
+		"memory at 300 linked records, as soon as they are", "from an edit to the hub's ack, p50", "from the feed to the system's write, p50",
+		"from the feed to the system's write, p99", "memory at 300 linked records", "captured with changes at 300 linked records",
+	} {
+		if f := r.Figure(name); f == nil || f.Median <= 0 {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+	if part, whole := r.Figure("from the feed to the system's write, p50"), r.Figure("from an edit to the other system's write, p50"); part.Median > whole.Median {
+		t.Errorf("from the feed %v ms, from the edit before it %v ms", part.Median, whole.Median)
+	}
+	if text, err = os.ReadFile(page); err != nil || !strings.Contains(string(text), "| captured with changes ") {
+		t.Errorf("%v, the page became\n%s", err, text)
+	}
+	if _, err := parse([]string{"-rounds", "0"}); err == nil {
+		t.Error("no round is accepted")
+	}
+}

@@ -1,0 +1,302 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+const (
+	// maxRunTime bounds the measurement of one connector.
+	maxRunTime = 20 * time.Minute
+	// quietTime without a call ends a round of polls.
+	quietTime = 50 * time.Millisecond
+	// With the default settings, polling is slowest after idleRamp. Calls are then
+	// counted for idleWindow. Both are divided by settings.IdleScale.
+	idleRamp, idleWindow = 12 * time.Minute, 20 * time.Minute
+)
+
+// bench syncs one simulator, the source, to another of the same vendor.
+type bench struct {
+	settings
+	rig            *rig.Rig
+	source, target *system
+	unedited       []connectors.Key // at the source
+}
+
+func measure(ctx context.Context, d simkit.Definition, s settings) (r result, err error) {
+	ctx, cancel := context.WithTimeout(ctx, maxRunTime)
+	defer cancel()
+	dir, err := os.MkdirTemp("", "bench-api-")
+	if err != nil {
+		return r, err
+	}
+	defer os.RemoveAll(dir)
+	b := &bench{settings: s, source: newSystem(d), target: newSystem(d)}
+	defer b.source.close()
+	defer b.target.close()
+	if b.unedited, err = b.source.seed(s.Tickets); err != nil {
+		return r, fmt.Errorf("create tickets: %w", err)
+	}
+	log := slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelError}))
+	if b.rig, err = rig.Start(ctx, dir, log, [2]rig.System{b.source.config(), b.target.config()}); err != nil {
+		return r, err
+	}
+	defer func() { err = errors.Join(err, b.rig.Close()) }()
+	return b.measure(ctx)
+}
+
+func (b *bench) measure(ctx context.Context) (r result, err error) {
+	r.Connector = b.source.Definition.Name
+	if r.FirstLoad, err = b.measureFirstLoad(ctx); err != nil {
+		return r, fmt.Errorf("first load: %w", err)
+	}
+	// The first edits after a first load also pay for reading some of its records again.
+	for range b.Edits {
+		if _, err := b.edit(ctx, editKinds()[0], false); err != nil {
+			return r, fmt.Errorf("warm-up edits: %w", err)
+		}
+	}
+	if r.Polling, _, err = b.measureEdits(ctx, false); err != nil {
+		return r, fmt.Errorf("edits with polling: %w", err)
+	}
+	switch err := b.registerWebhooks(ctx); {
+	case errors.Is(err, errors.ErrUnsupported):
+	case err != nil:
+		return r, err
+	default:
+		if r.Webhooks, r.Latency, err = b.measureEdits(ctx, true); err != nil {
+			return r, fmt.Errorf("edits with webhooks: %w", err)
+		}
+	}
+	if r.Links, err = b.measureLinks(ctx); err != nil {
+		return r, fmt.Errorf("partner links: %w", err)
+	}
+	if b.IdleScale > 0 {
+		if r.Idle, err = b.measureIdle(ctx); err != nil {
+			return r, fmt.Errorf("idle calls: %w", err)
+		}
+	}
+	return r, b.compare()
+}
+
+func (b *bench) registerWebhooks(ctx context.Context) error {
+	for i, s := range []*system{b.source, b.target} {
+		a := b.rig.Agents[i]
+		err := a.RegisterWebhook(ctx)
+		s.Use(func(t simkit.Tracker) {
+			if admin, ok := t.(simkit.WebhookAdmin); ok && errors.Is(err, errors.ErrUnsupported) {
+				admin.SetUpWebhook(a.Webhook())
+				err = nil
+			}
+		})
+		if err != nil {
+			return fmt.Errorf("register a webhook: %w", err)
+		}
+	}
+	return nil
+}
+
+// compare verifies that the counted calls did the whole job.
+func (b *bench) compare() error {
+	source, target := b.source.content(), b.target.content()
+	if len(source) != b.Tickets || len(target) != b.Tickets {
+		return fmt.Errorf("the source has %d tickets and the target %d, want %d", len(source), len(target), b.Tickets)
+	}
+	for i := range source {
+		if source[i] != target[i] {
+			return fmt.Errorf("the source has %s where the target has %s", source[i], target[i])
+		}
+	}
+	return nil
+}
+
+// measureFirstLoad counts all calls, listings too, until the target has every ticket
+// and its agent has polled them.
+func (b *bench) measureFirstLoad(ctx context.Context) (usage, error) {
+	err := rig.Await(ctx, func() error {
+		status, err := b.rig.Agents[1].Status()
+		if err != nil {
+			return err
+		}
+		if n := status.Systems[0].Linked; n < b.Tickets {
+			return errors.Join(fmt.Errorf("%d tickets arrived", n), b.rig.CheckIdle())
+		}
+		return b.rig.CheckIdle()
+	})
+	if err != nil {
+		return usage{}, err
+	}
+	if err := b.settle(ctx); err != nil {
+		return usage{}, err
+	}
+	source, _ := b.source.calls()
+	target, _ := b.target.calls()
+	return b.usage("first load", source, target, b.Tickets), b.compare()
+}
+
+// measureLinks turns on the source's partner links, which the ready bindings write after
+// a first load, and counts their calls. That includes one comparison of all records
+// under the changed binding.
+func (b *bench) measureLinks(ctx context.Context) (usage, error) {
+	b.source.ResetCounts()
+	b.target.ResetCounts()
+	a := b.rig.Agents[0]
+	a.EditBinding = nil
+	if err := a.Restart(); err != nil {
+		return usage{}, err
+	}
+	if err := b.awaitQuiet(ctx); err != nil {
+		return usage{}, err
+	}
+	if err := b.settle(ctx); err != nil {
+		return usage{}, err
+	}
+	source, _ := b.source.calls()
+	return b.usage("partner links", source, 0, b.Tickets), nil
+}
+
+func (b *bench) usage(name string, source, target, n int) usage {
+	return usage{
+		Name: name, Source: float64(source) / float64(n), Target: float64(target) / float64(n),
+		SourceCalls: b.source.Counts().ByPattern, TargetCalls: b.target.Counts().ByPattern,
+	}
+}
+
+// measureEdits makes one edit at a time, so that no two edits share a batch.
+func (b *bench) measureEdits(ctx context.Context, webhooks bool) ([]usage, *latency, error) {
+	var usages []usage
+	var times []time.Duration
+	for _, kind := range editKinds() {
+		if !b.rig.Agents[0].Binds(kind.field) || slices.Contains(b.source.Definition.Immutable, kind.field) {
+			continue
+		}
+		b.source.ResetCounts()
+		b.target.ResetCounts()
+		for range b.Edits {
+			took, err := b.edit(ctx, kind, webhooks)
+			if err != nil {
+				return nil, nil, fmt.Errorf("%s: %w", kind.name, err)
+			}
+			times = append(times, took)
+		}
+		source, sourceListings := b.source.calls()
+		target, targetListings := b.target.calls()
+		usages = append(usages, b.usage(kind.name, source-sourceListings, target-targetListings, b.Edits))
+	}
+	slices.Sort(times)
+	percentile := func(p int) float64 { return times[(len(times)*p+99)/100-1].Seconds() * 1000 }
+	return usages, &latency{Edits: len(times), P50Millis: percentile(50), P95Millis: percentile(95)}, nil
+}
+
+// edit returns the time from an edit to the first write at the target. It returns
+// after all calls that the edit causes.
+func (b *bench) edit(ctx context.Context, kind editKind, webhooks bool) (took time.Duration, err error) {
+	key := b.unedited[0]
+	b.unedited = b.unedited[1:]
+	writes := b.target.Counts().ByKind[simkit.KindWrite]
+	began := time.Now()
+	if b.source.Use(func(t simkit.Tracker) { err = kind.apply(t, key) }); err != nil {
+		return 0, err
+	}
+	if !webhooks {
+		if err := b.rig.Agents[0].PollNow(); err != nil {
+			return 0, err
+		}
+	}
+	if err := rig.Await(ctx, func() error {
+		if b.target.Counts().ByKind[simkit.KindWrite] == writes {
+			return errors.New("the edit was not written")
+		}
+		return nil
+	}); err != nil {
+		return 0, err
+	}
+	took = time.Since(began)
+	// The work for a webhook ends before the next poll, which is seconds away.
+	if err := b.awaitQuiet(ctx); err != nil {
+		return 0, err
+	}
+	return took, b.settle(ctx)
+}
+
+// settle lets both agents poll until a poll causes nothing but listings.
+func (b *bench) settle(ctx context.Context) error {
+	for again := true; again; {
+		all, listings := b.calls()
+		for i, s := range []*system{b.source, b.target} {
+			_, before := s.calls()
+			if err := b.rig.Agents[i].PollNow(); err != nil {
+				return err
+			}
+			if err := rig.Await(ctx, func() error {
+				if _, n := s.calls(); n == before {
+					return errors.New("an agent did not poll")
+				}
+				return nil
+			}); err != nil {
+				return err
+			}
+		}
+		if err := b.awaitQuiet(ctx); err != nil {
+			return err
+		}
+		allAfter, listingsAfter := b.calls()
+		again = allAfter-listingsAfter > all-listings
+	}
+	return nil
+}
+
+// calls is system.calls for both systems together.
+func (b *bench) calls() (all, listings int) {
+	source, sourceListings := b.source.calls()
+	target, targetListings := b.target.calls()
+	return source + target, sourceListings + targetListings
+}
+
+// awaitQuiet waits until the agents have no work and make no calls.
+func (b *bench) awaitQuiet(ctx context.Context) error {
+	return rig.Await(ctx, func() error {
+		before, _ := b.calls()
+		time.Sleep(quietTime)
+		if err := b.rig.CheckIdle(); err != nil {
+			return err
+		}
+		if after, _ := b.calls(); after != before {
+			return errors.New("the agents keep making calls")
+		}
+		return nil
+	})
+}
+
+// measureIdle counts the source's calls while its agent polls IdleScale times as
+// often as by default.
+func (b *bench) measureIdle(ctx context.Context) (*idle, error) {
+	scale := time.Duration(b.IdleScale)
+	b.source.offset.Store(int64(idleRamp)) // the last edit ages as it would in real time
+	a := b.rig.Agents[0]
+	a.Poll = agent.PollDefault / scale
+	if err := a.Restart(); err != nil {
+		return nil, err
+	}
+	for _, d := range []time.Duration{idleRamp, idleWindow} {
+		b.source.ResetCounts()
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(d / scale):
+		}
+	}
+	all, _ := b.source.calls()
+	const perHour = int(time.Hour / idleWindow)
+	return &idle{Calls: all * perHour, QuotaCalls: max(0, all-b.source.Counts().NotModified) * perHour}, b.rig.CheckIdle()
+}

@@ -1,0 +1,122 @@
+package main
+
+import (
+	"fmt"
+	"net/http/httptest"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/bench/e2e/rig"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/simkit"
+)
+
+// system is one simulator behind an HTTP server.
+type system struct {
+	*simkit.Server
+	http *httptest.Server
+	// offset is how far the simulator's clock is ahead, in nanoseconds.
+	offset atomic.Int64
+}
+
+func newSystem(d simkit.Definition) *system {
+	s := &system{}
+	s.Server = simkit.New(d, simkit.Config{Quota: -1, Now: func() time.Time { return time.Now().Add(time.Duration(s.offset.Load())) }})
+	s.http = httptest.NewServer(s.Server)
+	return s
+}
+
+func (s *system) close() {
+	s.Close()
+	s.http.Close()
+}
+
+// config returns the settings of an agent that polls only when it is asked to.
+func (s *system) config() rig.System {
+	d := s.Definition
+	return rig.System{
+		Connector: d.Connector, URL: s.http.URL, Auth: d.SyncAuth, Options: d.Options, Scope: d.Scope, Poll: time.Hour,
+		EditBinding: strings.NewReplacer("links: true", "links: false"), // see measureLinks
+	}
+}
+
+// calls returns the number of calls since the last reset, and the listings among them.
+func (s *system) calls() (all, listings int) {
+	counts := s.Counts()
+	for _, n := range counts.ByKind {
+		all += n
+	}
+	return all, counts.ByKind[simkit.KindList]
+}
+
+// seed creates tickets ten minutes apart, the last one a day ago. Each has three
+// comments and two changes in its history.
+func (s *system) seed(n int) (keys []connectors.Key, err error) {
+	defer s.offset.Store(0)
+	s.Use(func(t simkit.Tracker) {
+		for i := 0; i < n && err == nil; i++ {
+			s.offset.Store(int64(-24*time.Hour - time.Duration(n-i)*10*time.Minute))
+			var key connectors.Key
+			key, err = seedTicket(t, i)
+			keys = append(keys, key)
+		}
+	})
+	return keys, err
+}
+
+func seedTicket(t simkit.Tracker, i int) (connectors.Key, error) {
+	key, err := t.Create(map[string]string{"title": "Draft", "description": fmt.Sprintf("The export of account %d times out.", i)})
+	if err != nil {
+		return "", err
+	}
+	for _, fields := range []map[string]string{{"title": fmt.Sprint("Ticket ", i)}, {"labels": "bug,triage"}} {
+		if err := t.Edit(key, fields); err != nil {
+			return "", err
+		}
+	}
+	for n := range 3 {
+		if err := t.Comment(key, fmt.Sprintf("Comment %d on ticket %d.", n, i)); err != nil {
+			return "", err
+		}
+	}
+	return key, nil
+}
+
+// content returns one line for each ticket, sorted.
+func (s *system) content() (lines []string) {
+	s.Use(func(t simkit.Tracker) {
+		for _, ticket := range t.Tickets() {
+			f := ticket.Fields
+			labels := slices.Sorted(strings.SplitSeq(f["labels"], ","))
+			public := slices.DeleteFunc(ticket.Comments, func(c simkit.Comment) bool { return c.Internal })
+			lines = append(lines, fmt.Sprintf("%q %q %s %v, %d comments", f["title"], f["description"], f["status"], labels, len(public)))
+		}
+	})
+	slices.Sort(lines)
+	return lines
+}
+
+// editKind is one thing that a person does to a seeded ticket.
+type editKind struct {
+	name string
+	// field is that of the ticket pact.
+	field string
+	apply func(simkit.Tracker, connectors.Key) error
+}
+
+func editKinds() []editKind {
+	set := func(field, text string) func(simkit.Tracker, connectors.Key) error {
+		return func(t simkit.Tracker, key connectors.Key) error { return t.Edit(key, map[string]string{field: text}) }
+	}
+	return []editKind{
+		{"title", "title", set("title", "A new title")},
+		{"description", "description", set("description", "A new description.")},
+		{"status", "status", func(t simkit.Tracker, key connectors.Key) error {
+			return set("status", t.Choices()["status"][1])(t, key)
+		}},
+		{"label", "labels", set("labels", "bug,triage,urgent")},
+		{"comment", "comments", func(t simkit.Tracker, key connectors.Key) error { return t.Comment(key, "A new comment.") }},
+	}
+}

@@ -1,0 +1,82 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/bench/perf/hub/client"
+	"github.com/entente-sync/entente/bench/perf/hub/nodes"
+	"github.com/entente-sync/entente/bench/perf/report"
+	"github.com/entente-sync/entente/bench/perf/workload"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/identity"
+)
+
+const (
+	quietPause = 20 * time.Millisecond // before each op of the quiet pact
+	quietTurn  = 50                    // ops alone, then as many beside the flood, and so on
+)
+
+// neighbour measures what a flood in one pact does to a quiet one, on a hub with
+// the product's own limits.
+func neighbour(ctx context.Context, s *settings, r *report.Run, dir string) (err error) {
+	ctx, cancel := context.WithTimeout(ctx, 4*s.Window+setupMax)
+	defer cancel()
+	b := &bed{end: cancel}
+	if b.cluster, err = nodes.NewShared(dir, s.Nodes); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.close()) }()
+	if err := b.cluster.Start(ctx); err != nil {
+		return err
+	}
+	if b.leader, err = b.cluster.Leader(ctx); err != nil {
+		return err
+	}
+	var senders [2]*client.Sender
+	for i, pact := range []crdt.Pact{nodes.OtherPact, workload.Pact} {
+		author := workload.Author(i)
+		c, err := b.client(b.leader, identity.Agent{Site: author.Site, Name: author.Agent})
+		if err != nil {
+			return err
+		}
+		if senders[i], err = client.NewSender(ctx, c, pact, i); err != nil {
+			return err
+		}
+	}
+	if err := pause(ctx, s.warmUp); err != nil {
+		return err
+	}
+	return inTurns(ctx, r, senders[0], senders[1], max(1, int(s.Window/quietPause)))
+}
+
+// inTurns times so many ops of quiet alone, and as many beside a flood, its onset
+// included.
+func inTurns(ctx context.Context, r *report.Run, quiet, spammer *client.Sender, ops int) error {
+	var alone, beside client.Latencies
+	var flooded time.Duration
+	for ; ops > 0; ops -= quietTurn {
+		if err := quiet.Trickle(ctx, min(ops, quietTurn), quietPause, &alone); err != nil {
+			return err
+		}
+		var stop atomic.Bool
+		began, trickled := time.Now(), make(chan error, 1)
+		go func() {
+			defer stop.Store(true)
+			trickled <- quiet.Trickle(ctx, min(ops, quietTurn), quietPause, &beside)
+		}()
+		if err := errors.Join(spammer.Flood(ctx, func() bool { return !stop.Load() }), <-trickled); err != nil {
+			return err
+		}
+		flooded += time.Since(began)
+	}
+	a, b := quantilesOf(&alone), quantilesOf(&beside)
+	r.Add("p50 of a quiet pact alone", "ms", a.p50)
+	r.Add("p99 of a quiet pact alone", "ms", a.p99)
+	r.Add("p50 beside a flood, over alone", "times", b.p50/a.p50)
+	r.Add("p99 beside a flood, over alone", "times", b.p99/a.p99)
+	r.Add("a flood beside a quiet pact", "ops/s", float64(spammer.Applied())/flooded.Seconds())
+	return nil
+}

@@ -1,0 +1,133 @@
+package badgerdir_test
+
+import (
+	"bytes"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"github.com/dgraph-io/badger/v4"
+	"github.com/dgraph-io/badger/v4/options"
+
+	"github.com/entente-sync/entente/proto/platform/badgerdir"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func open(t *testing.T, dir string) *badger.DB {
+	t.Helper()
+	db, err := badger.Open(badger.DefaultOptions(dir).WithLogger(nil).WithCompression(options.None).WithBlockCacheSize(0).
+		WithMemTableSize(1 << 20).WithValueThreshold(1 << 16).WithValueLogFileSize(1 << 20))
+	check(t, err)
+	return db
+}
+
+// files is a directory's content.
+type files map[string][]byte
+
+func read(t *testing.T, dir string) files {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	check(t, err)
+	all := files{}
+	for _, e := range entries {
+		all[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name()))
+		check(t, err)
+	}
+	return all
+}
+
+// lives returns a database of two tables with a row each, the logs that these were made of,
+// and that of a third row.
+func lives(t *testing.T) (closed files, logs [3][]byte) {
+	t.Helper()
+	dir := t.TempDir()
+	for i := range logs {
+		closed = read(t, dir)
+		db := open(t, dir)
+		check(t, db.Update(func(txn *badger.Txn) error { return txn.Set([]byte{byte(i)}, bytes.Repeat([]byte("v"), 100)) }))
+		logs[i] = read(t, dir)["00001.mem"]
+		check(t, db.Close())
+	}
+	return closed, logs
+}
+
+func TestMendVerified(t *testing.T) {
+	const first, second, manifest = "000001.sst", "000002.sst", "MANIFEST"
+	closed, logs := lives(t)
+	flipped := func(name string, at int) []byte {
+		b := bytes.Clone(closed[name])
+		b[(at+len(b))%len(b)] ^= 4
+		return b
+	}
+	noise := bytes.Repeat([]byte{1}, 512-len(closed[manifest]))
+	// The manifest's last change, which names the second table, is 12 bytes long.
+	unnamed := slices.Concat(closed[manifest][:len(closed[manifest])-12], make([]byte, 12))
+	half := slices.Concat(closed[second][:60], make([]byte, len(closed[second])-60))
+	for name, c := range map[string]struct {
+		left    files // nil: gone
+		damaged bool
+	}{
+		"nothing":                           {},
+		"logs of no length":                 {left: files{"00001.mem": {}, "000009.vlog": {}}},
+		"a change without its end":          {left: files{manifest: slices.Concat(closed[manifest], noise, make([]byte, 9))}},
+		"a change without its beginning":    {left: files{manifest: slices.Concat(closed[manifest], make([]byte, len(noise)), noise)}},
+		"a table's log in its place":        {left: files{second: nil, "00001.mem": logs[1], "00002.mem": logs[2]}},
+		"two logs for two tables":           {left: files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": logs[1]}},
+		"a table that is not named yet":     {left: files{manifest: unnamed, "00001.mem": logs[1]}},
+		"tables of a merge under way":       {left: files{"000003.sst": closed[second], "000004.sst": half, "000005.sst": {}}},
+		"a table that is named no more":     {files{manifest: unnamed, "00002.mem": logs[2]}, true},
+		"no manifest":                       {files{manifest: nil, "00002.mem": logs[2]}, true},
+		"a table of no length":              {files{first: {}}, true},
+		"a table without a log":             {files{second: nil}, true},
+		"a later log for a table":           {files{second: nil, "00002.mem": logs[2]}, true},
+		"a later log for an older table":    {files{first: nil, "00002.mem": logs[2]}, true},
+		"one of two logs is emptied":        {files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": {}, "00003.mem": logs[2]}, true},
+		"a bit of a table's rows":           {files{first: flipped(first, 40)}, true},
+		"a bit of a table's index":          {files{first: flipped(first, -30)}, true},
+		"a bit of a table's end":            {files{first: flipped(first, -3)}, true},
+		"a bit of the manifest's last word": {files{manifest: flipped(manifest, -1)}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := t.TempDir()
+			for _, all := range []files{closed, c.left} {
+				for name, content := range all {
+					check(t, os.WriteFile(filepath.Join(dir, name), content, 0o600))
+					if content == nil {
+						check(t, os.Remove(filepath.Join(dir, name)))
+					}
+				}
+			}
+			for range 2 {
+				if err := badgerdir.MendVerified(dir); c.damaged != (err != nil) || c.damaged != errors.Is(err, badgerdir.ErrDamaged) {
+					t.Fatalf("got %v", err)
+				}
+			}
+			if c.damaged {
+				return
+			}
+			db := open(t, dir)
+			defer db.Close()
+			for i := range byte(2) {
+				check(t, db.View(func(txn *badger.Txn) error { _, err := txn.Get([]byte{i}); return err }))
+			}
+		})
+	}
+}
+
+// A second start must not take away the log that the first process is just making.
+func TestAnOpenDatabaseIsLeftAlone(t *testing.T) {
+	dir := t.TempDir()
+	defer open(t, dir).Close()
+	log := filepath.Join(dir, "00007.mem")
+	check(t, os.WriteFile(log, nil, 0o600))
+	check(t, badgerdir.Mend(dir))
+	check(t, os.Remove(log))
+}

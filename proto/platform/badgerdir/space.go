@@ -1,0 +1,110 @@
+package badgerdir
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+)
+
+// Badger writes its logs and tables through memory maps of sparse files. On a full volume the
+// kernel answers such a write with SIGBUS, which ends the process. So free space is checked
+// before the database is opened, written or closed.
+
+// ErrDiskFull means that a database's volume has too little free space. Nothing was written.
+var ErrDiskFull = errors.New("the disk is full")
+
+const (
+	// slackBytes covers one transaction and the small files of a database.
+	slackBytes = 8 << 20
+	// mergeBytesMax bounds what one compaction writes before it deletes its inputs.
+	mergeBytesMax = 384 << 20
+)
+
+// SpaceFunc has the signature of durable.Space, which tests replace.
+type SpaceFunc func(dir string) (free, total int64, err error)
+
+// NeededBytes returns the free space that the database in dir needs: for a transaction, for
+// writing its logs out as tables, and for merging its tables. dir need not exist.
+func NeededBytes(dir string) int64 {
+	var logs, tables int64
+	files, _ := os.ReadDir(dir) // a new database has none
+	for _, file := range files {
+		info, err := file.Info()
+		if err != nil {
+			continue // a compaction removed it
+		}
+		switch filepath.Ext(file.Name()) {
+		case logExt:
+			logs += allocatedBytes(info)
+		case ".sst":
+			tables += info.Size()
+		}
+	}
+	return slackBytes + logs + min(tables, mergeBytesMax)
+}
+
+// CheckSpace returns an error that wraps ErrDiskFull unless need bytes are free on the volume
+// of dir, or of its nearest parent that exists. A volume of unknown size passes.
+func CheckSpace(space SpaceFunc, dir string, need int64) error {
+	at := dir
+	free, total, err := space(at)
+	for errors.Is(err, os.ErrNotExist) && at != filepath.Dir(at) {
+		at = filepath.Dir(at)
+		free, total, err = space(at)
+	}
+	if err != nil || total == 0 || free >= need {
+		return nil //nolint:nilerr // the write itself reports a volume that is gone
+	}
+	const mib = 1 << 20
+	return fmt.Errorf("%w: %s has %d MiB free and needs %d MiB", ErrDiskFull, dir, free/mib, (need+mib-1)/mib)
+}
+
+// Guard checks the free space of an open database before each commit. Where the file system
+// can, it also allocates the log's blocks ahead, so that the commit succeeds even if another
+// process fills the volume right after the check. It is not safe for concurrent use.
+type Guard struct {
+	Dir   string
+	Space SpaceFunc
+
+	log       string // the newest log's name
+	written   int64  // an upper bound of the bytes in that log
+	allocated int64
+	last      int64 // the size of the previous commit
+	need      int64
+}
+
+// allocationStep is how far ahead of a commit the log is allocated.
+const allocationStep = 1 << 20
+
+// Reserve makes room for a commit that adds at most the given bytes to the log, or returns an
+// error that wraps ErrDiskFull. files lists the names in Dir after the previous commit.
+func (g *Guard) Reserve(files map[string]bool, bytes int64) error {
+	newest := ""
+	for name := range files {
+		if filepath.Ext(name) == logExt && (len(name) > len(newest) || len(name) == len(newest) && name > newest) {
+			newest = name
+		}
+	}
+	if newest != g.log { // the previous commit began it
+		g.log, g.written, g.allocated = newest, g.last, 0
+	}
+	end := g.written + bytes
+	grows := end >= g.allocated
+	if grows {
+		g.need = NeededBytes(g.Dir)
+	}
+	if err := CheckSpace(g.Space, g.Dir, g.need); err != nil {
+		return err
+	}
+	if grows {
+		if err := allocate(filepath.Join(g.Dir, g.log), end+allocationStep); atomicfile.IsNoSpace(err) {
+			return fmt.Errorf("%w: %s: %w", ErrDiskFull, g.Dir, err)
+		} // after any other error, the check above has to do
+		g.allocated = end + allocationStep
+	}
+	g.written, g.last = end, bytes
+	return nil
+}
