@@ -69,9 +69,9 @@ type system struct {
 // count counts what a notice tells of.
 func (s *system) count(kind core.NoticeKind) {
 	switch kind {
-	case core.NoticeEdit, core.NoticeBorn:
+	case core.NoticeEdit, core.NoticeShared:
 		s.sent.Add(1)
-	case core.NoticeSettled, core.NoticeCreated, core.NoticeEntry:
+	case core.NoticeUpdated, core.NoticeCreated, core.NoticeEntryWritten:
 		s.written.Add(1)
 	}
 }
@@ -232,11 +232,11 @@ func (a *Agent) dispatch(effect core.Effect) {
 				return s.apply.Write(a.runs, e)
 			})
 		}
-	case core.Take:
+	case core.ReadAttachment:
 		if a.courier != nil && !stopping {
 			a.group.Go(func() error { return a.courier.Take(a.runs, e) })
 		}
-	case core.Collect:
+	case core.FetchAttachment:
 		if a.courier != nil && !stopping {
 			a.group.Go(func() error { return a.courier.Collect(a.runs, e) })
 		}
@@ -262,8 +262,8 @@ func (a *Agent) logNotice(n core.Notice) {
 		attrs = append(attrs, "code", n.Code)
 	}
 	switch n.Kind {
-	case core.NoticeHeld, core.NoticeRefused, core.NoticeDoubt, core.NoticeOldDisk, core.NoticeNewEpoch, core.NoticeBraked, core.NoticeSuperseded,
-		core.NoticeUnsent, core.NoticeClamped, core.NoticeLate:
+	case core.NoticeHoldOpened, core.NoticeRefused, core.NoticeInDoubt, core.NoticeStaleStore, core.NoticeNewEpoch, core.NoticeBraked, core.NoticeSuperseded,
+		core.NoticeUnsent, core.NoticeClamped, core.NoticeLateWrite:
 		a.config.Log.Warn("sync", attrs...)
 	case core.NoticeRestored, core.NoticeResumed:
 		a.config.Log.Info("sync", attrs...)

@@ -81,8 +81,8 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 			use = b
 		}
 		use, s.SchemaPending = a.forSystem(name, use)
-		s.Binding, s.OnMeet, s.Brakes = bound.To(use), core.MeetPolicy(use.OnMeet(a.config.Site)), brakes(use)
-		s.OnDelete, s.KeepLeavers = core.Ending(use.OnDelete()), use.KeepsLeavers()
+		s.Binding, s.OnInitialSync, s.Brakes = bound.To(use), core.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakes(use)
+		s.OnDelete, s.KeepOutOfScope = core.DeletePolicy(use.OnDelete()), use.KeepsLeavers()
 		s.ShareNumber, s.ShareHolds, s.Manual = use.SharesNumber(), use.SharesHolds(), use.Manual()
 		systems[name] = s
 	}
@@ -94,6 +94,6 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 // when its job has ended.
 func (a *Agent) compareAgain(system, by string) error {
 	return a.engine.Step(func(now int64) core.Event {
-		return core.JobStarted{NowMillis: now, System: system, Kind: core.JobRebind, By: by}
+		return core.StartJobCommand{NowMillis: now, System: system, Kind: core.JobRebind, By: by}
 	})
 }

@@ -44,7 +44,7 @@ var brakeSays = map[core.BrakeKind]brakeWords{
 		"what they show now travels as edits; an edit made elsewhere since is a conflict and kept",
 		"given up: what the pact has is written over them here",
 	},
-	core.BrakeOscillation: {
+	core.BrakeSyncLoop: {
 		"fields whose system answers each write with another value", "they travel again", "left as they are until a newer version comes",
 	},
 }
@@ -78,7 +78,7 @@ func (a *Agent) systemNames() []string {
 func (a *Agent) brake(b *core.Brake) admin.Brake {
 	return admin.Brake{
 		Here: string(a.config.Site), System: b.System, Pact: string(a.pactOf(b.System)), Kind: string(b.Kind),
-		Since: time.UnixMilli(b.SinceMillis).UTC(), Waiting: b.Waiting, Left: b.Left, Stops: brakeSays[b.Kind].stops,
+		Since: time.UnixMilli(b.SinceMillis).UTC(), Waiting: b.Waiting, Left: b.Discarded, Stops: brakeSays[b.Kind].stops,
 	}
 }
 
@@ -96,13 +96,13 @@ func (a *Agent) planBrake(n admin.BrakeNamed) (out admin.BrakePlan, newestMillis
 	}
 	out = admin.BrakePlan{Brake: a.brake(&b), First: []admin.Hold{}}
 	err = a.store.View(func(tx store.Tx) error {
-		braked, err := core.BrakedBy(tx, n.System, b.Kind, brakeSample)
+		braked, err := core.BrakeContentsOf(tx, n.System, b.Kind, brakeSample)
 		if err != nil {
 			return err
 		}
 		out.Plan, out.Waiting, newestMillis = braked.Digest, braked.Count, braked.NewestMillis
-		for i := range braked.First {
-			one, err := a.hold(tx, &braked.First[i])
+		for i := range braked.Sample {
+			one, err := a.hold(tx, &braked.Sample[i])
 			if err != nil {
 				return err
 			}
@@ -146,7 +146,7 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 			Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no, queued"},
 		}
 	}
-	e := core.BrakeTold{
+	e := core.ResolveBrakeCommand{
 		System: v.System, Kind: core.BrakeKind(v.Kind), Discard: v.Verb == "discard", By: v.By, Reason: v.Reason,
 	}
 	if v.Plan != "" {
@@ -169,15 +169,15 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 }
 
 // tellBrake handles one portion.
-func (a *Agent) tellBrake(e core.BrakeTold) (core.BrakeAnswer, error) {
+func (a *Agent) tellBrake(e core.ResolveBrakeCommand) (core.ResolveBrakeResult, error) {
 	effects, err := a.engine.Ask(func(now int64) core.Event {
 		e.NowMillis = now
 		return e
 	})
 	for _, effect := range effects {
-		if answer, ok := effect.(core.BrakeAnswer); ok {
+		if answer, ok := effect.(core.ResolveBrakeResult); ok {
 			return answer, err
 		}
 	}
-	return core.BrakeAnswer{}, err
+	return core.ResolveBrakeResult{}, err
 }

@@ -230,7 +230,7 @@ func (c *Config) setDefaults() {
 // core returns what the pure part needs to know.
 func (c *Config) core() *core.Config {
 	out := &core.Config{
-		Site: c.Site, Agent: c.Name, JournalKeep: c.JournalKeep,
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalKeep,
 		Systems: make(map[string]core.System, len(c.Systems)),
 		Pacts:   make(map[crdt.Pact]*pact.Pact, len(c.Pacts)),
 	}
@@ -243,7 +243,7 @@ func (c *Config) core() *core.Config {
 			Concurrency:    s.Concurrency,
 			AmbiguousWait:  s.AmbiguousWait,
 			Filter:         filter(),
-			SweepRest:      s.Sweep,
+			SweepInterval:  s.Sweep,
 			BackfillBefore: s.BackfillBefore,
 		}
 	}

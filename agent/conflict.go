@@ -283,7 +283,7 @@ func (a *Agent) Restore(r admin.Restore) (admin.Restoration, error) {
 		return admin.Restoration{}, err
 	}
 	answer, err := a.ask(func(now int64) core.Event {
-		return core.Restored{NowMillis: now, Pact: at.pact, Record: at.record, Field: field, Op: op}
+		return core.RestoreCommand{NowMillis: now, Pact: at.pact, Record: at.record, Field: field, Op: op}
 	})
 	if err != nil {
 		return admin.Restoration{}, err
@@ -292,21 +292,21 @@ func (a *Agent) Restore(r admin.Restore) (admin.Restoration, error) {
 		return admin.Restoration{}, refusal(answer.Refusal, "field", "entente conflicts show "+r.Record)
 	}
 	a.config.Log.Info("audit: a lost value is put back", "pact", string(at.pact), "record", at.record.String(),
-		"field", r.Field, "lost", r.Op, "op", answer.Op.String(), "already", answer.Already, "by", r.By, "reason", r.Reason)
+		"field", r.Field, "lost", r.Op, "op", answer.Op.String(), "already", answer.AlreadyDone, "by", r.By, "reason", r.Reason)
 	return admin.Restoration{
-		Pact: string(at.pact), Record: at.record.String(), Field: r.Field, Op: answer.Op.String(), Already: answer.Already,
+		Pact: string(at.pact), Record: at.record.String(), Field: r.Field, Op: answer.Op.String(), Already: answer.AlreadyDone,
 	}, nil
 }
 
 // ask steps a person's word and returns what became of it.
-func (a *Agent) ask(build func(now int64) core.Event) (core.Answer, error) {
+func (a *Agent) ask(build func(now int64) core.Event) (core.CommandResult, error) {
 	effects, err := a.engine.Ask(build)
 	for _, e := range effects {
-		if answer, ok := e.(core.Answer); ok {
+		if answer, ok := e.(core.CommandResult); ok {
 			return answer, err
 		}
 	}
-	return core.Answer{}, err
+	return core.CommandResult{}, err
 }
 
 // refusal makes an error of a refusal; next is what to type.
@@ -318,7 +318,7 @@ func refusal(r core.Refusal, scope, next string) error {
 	if r.Code == pact.ReasonWriter {
 		e.Who, e.Next = "partner", "ask a site that may write the field to restore it there"
 	}
-	if r.Later {
+	if r.Temporary {
 		e.Status, e.Next, e.Who = http.StatusServiceUnavailable, "try again in a moment; entente status shows what waits", "nobody needs to"
 	}
 	return e

@@ -41,9 +41,9 @@ func (a *Agent) openFiles() (*spool.Spool, error) {
 type attachments struct{ agent *Agent }
 
 // AttachedAs implements courier.Memory.
-func (m attachments) AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (at core.Attached, ok bool, err error) {
+func (m attachments) AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (at core.AttachmentLocation, ok bool, err error) {
 	err = m.agent.store.View(func(tx store.Tx) error {
-		at, ok, err = core.AttachedAs(tx, m.agent.engine.Core(), entry, sum, site)
+		at, ok, err = core.LocateAttachment(tx, m.agent.engine.Core(), entry, sum, site)
 		return err
 	})
 	return at, ok, err

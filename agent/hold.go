@@ -21,7 +21,7 @@ import (
 func (a *Agent) Causes() ([]admin.Cause, error) {
 	out := []admin.Cause{}
 	err := a.store.View(func(tx store.Tx) error {
-		causes, err := core.Causes(tx)
+		causes, err := core.HoldGroups(tx)
 		if err != nil {
 			return err
 		}
@@ -33,7 +33,7 @@ func (a *Agent) Causes() ([]admin.Cause, error) {
 			}
 			out = append(out, admin.Cause{
 				Here: string(a.config.Site), System: c.System, Pact: string(a.pactOf(c.System)), Code: c.Code, Field: string(c.Field),
-				Stops: stops(c.Outgoing), Holds: c.Holds, Waiting: c.Holds - c.Quiet - c.Handled,
+				Stops: stops(c.Outgoing), Holds: c.Holds, Waiting: c.Holds - c.Quiet - c.Resolved,
 				Oldest: time.UnixMilli(c.OldestMillis).UTC(), Example: example,
 			})
 		}
@@ -70,7 +70,7 @@ func (a *Agent) hold(tx store.Tx, h *core.Hold) (admin.Hold, error) {
 			out.Element = v.AsText()
 		}
 	}
-	word, ok, err := core.WordOn(tx, h)
+	word, ok, err := core.ResolutionOf(tx, h)
 	if err == nil && ok {
 		out.Word = &admin.HoldWord{Verb: "ack", At: time.UnixMilli(word.AtMillis).UTC(), By: word.By, Reason: word.Reason}
 		if word.Skip {
@@ -166,7 +166,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 		return done, err
 	}
 	if len(holds) == core.HoldsMax {
-		done.Next = hex.EncodeToString(holds[len(holds)-1].Place())
+		done.Next = hex.EncodeToString(holds[len(holds)-1].Cursor())
 	}
 	if len(holds) == 0 && v.After == "" {
 		return done, &adminhttp.Error{
@@ -205,7 +205,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	if done.Done == 0 && done.Refused > 0 && v.Verb == "retry" {
 		return done, mergedRefusal(why)
 	}
-	if done.Done == 0 && why.Later {
+	if done.Done == 0 && why.Temporary {
 		return done, refusal(why, "field", "")
 	}
 	if done.Done == 0 && done.Refused > 0 {
@@ -220,15 +220,15 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 
 func (a *Agent) handle(h *core.Hold, v *admin.HoldVerb) (refused core.Refusal, err error) {
 	if v.Verb == "retry" {
-		if h.Merged() && !a.gone(h) {
+		if h.IsMerged() && !a.gone(h) {
 			return core.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not say that it is gone", h.Key, h.System)}, nil
 		}
 		return refused, a.engine.Step(func(now int64) core.Event {
-			return core.Released{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
+			return core.ReleaseHoldCommand{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
 		})
 	}
 	answer, err := a.ask(func(now int64) core.Event {
-		return core.Handled{
+		return core.ResolveHoldCommand{
 			NowMillis: now, System: h.System, Record: h.Record, Field: h.Field, Skip: v.Verb == "skip", By: v.By, Reason: v.Reason,
 		}
 	})

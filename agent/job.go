@@ -49,7 +49,7 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 			}
 			one := a.job(&s, &j, feed.Ready(), paused)
 			if j.DryRun { // which takes each record by itself, and so engages no brake
-				left, err := core.CreatesLeft(tx, cfg, s.Name, a.config.Now().UnixMilli())
+				left, err := core.RemainingCreates(tx, cfg, s.Name, a.config.Now().UnixMilli())
 				if err != nil {
 					return err
 				}
@@ -70,10 +70,10 @@ func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
 	out := admin.Job{
 		Here: string(a.config.Site), System: s.Name, Pact: string(s.Binding.Pact()), Kind: "backfill", DryRun: j.DryRun, Filter: j.Filter,
 		State: map[core.JobState]string{
-			core.JobRunning: "running", core.JobPaused: "paused", core.JobDone: "done", core.JobCancelled: "cancelled",
+			core.JobRunning: "running", core.JobPaused: "paused", core.JobDone: "done", core.JobCanceled: "cancelled",
 		}[j.State],
 		Since: unixTime(j.SinceMillis), Rate: j.Rate, By: j.By, Started: time.UnixMilli(j.StartedMillis).UTC(), Ended: unixTime(j.EndedMillis),
-		Done: c.Done(), Total: j.Total, Listing: !j.Whole, Count: admin.Counts(c), PerSecond: j.PerSecond(), Followed: j.Followed,
+		Done: c.Done(), Total: j.Total, Listing: !j.TotalFinal, Count: admin.Counts(c), PerSecond: j.PerSecond(), Followed: j.RebindPending,
 	}
 	switch j.Kind {
 	case core.JobResync:
@@ -91,7 +91,7 @@ func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
 	case !met:
 		out.Waits = "hub.feed" // nothing is captured before the feed was read to its head
 	default:
-		out.Waits, out.Until = j.Waits, unixTime(j.WaitsMillis)
+		out.Waits, out.Until = j.WaitReason, unixTime(j.WaitUntilMillis)
 	}
 	return out
 }
@@ -150,7 +150,7 @@ func (a *Agent) jobless(systems []target) error {
 			if j, _, err := core.JobOf(tx, s.name); err != nil {
 				return err
 			} else if j.Open() {
-				return jobRefusal(core.JobInTheWay(), s.name)
+				return jobRefusal(core.JobRunningRefusal(), s.name)
 			}
 		}
 		return nil
@@ -166,8 +166,8 @@ func (a *Agent) jobsOf(systems ...target) ([]admin.Job, error) {
 }
 
 // jobEvent checks what is asked of a job.
-func (a *Agent) jobEvent(j *admin.JobStart) (core.JobStarted, error) {
-	e := core.JobStarted{Kind: core.JobBackfill, Filter: j.Filter, Rate: j.Rate, DryRun: j.DryRun, By: j.By}
+func (a *Agent) jobEvent(j *admin.JobStart) (core.StartJobCommand, error) {
+	e := core.StartJobCommand{Kind: core.JobBackfill, Filter: j.Filter, Rate: j.Rate, DryRun: j.DryRun, By: j.By}
 	switch j.Kind {
 	case "backfill":
 	case "resync":
@@ -289,7 +289,7 @@ func (a *Agent) reread(systems []target) error {
 				continue
 			}
 			done[s.pact] = true
-			if err := a.engine.Step(func(now int64) core.Event { return core.Reread{NowMillis: now, Pact: s.pact} }); err != nil {
+			if err := a.engine.Step(func(now int64) core.Event { return core.RereadFeed{NowMillis: now, Pact: s.pact} }); err != nil {
 				return err
 			}
 		}
@@ -307,7 +307,7 @@ func (a *Agent) reread(systems []target) error {
 // TellJob implements admin.Agent.
 func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 	state, ok := map[string]core.JobState{
-		"pause": core.JobPaused, "resume": core.JobRunning, "cancel": core.JobCancelled,
+		"pause": core.JobPaused, "resume": core.JobRunning, "cancel": core.JobCanceled,
 	}[t.Verb]
 	if !ok {
 		return nil, fmt.Errorf("%w: no verb %q (known: pause, resume, cancel)", admin.ErrInvalid, t.Verb)
@@ -315,7 +315,9 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 	if a.systems[t.System] == nil {
 		return nil, noSuch("system", t.System)
 	}
-	answer, err := a.ask(func(now int64) core.Event { return core.JobTold{NowMillis: now, System: t.System, State: state} })
+	answer, err := a.ask(func(now int64) core.Event {
+		return core.SetJobStateCommand{NowMillis: now, System: t.System, State: state}
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -336,7 +338,7 @@ func jobRefusal(r core.Refusal, system string) error {
 		Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 	}
 	switch {
-	case r.Later:
+	case r.Temporary:
 		e.Status, e.Who = http.StatusServiceUnavailable, "nobody needs to"
 		e.Next = "try again in a moment"
 	case r.Code == "job.running":

@@ -11,7 +11,7 @@ import (
 )
 
 // The hub tells of as many incarnations as the core counts on.
-var _ = [1]struct{}{}[core.AuthorsTold-wire.AuthorsTold]
+var _ = [1]struct{}{}[core.MaxHandshakeAuthors-wire.AuthorsTold]
 
 // memory reads from the store what the loops need.
 type memory struct{ store store.Store }

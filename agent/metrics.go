@@ -166,7 +166,7 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 		gauge(m.intents, float64(st.Intents), s.Name)
 		gauge(m.doubt, float64(st.InDoubt), s.Name)
 	}
-	holds, err := core.Asking(tx)
+	holds, err := core.CountAlertingHolds(tx)
 	if err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (m *metrics) collectBrakes(tx store.Tx, gauge func(*prometheus.Desc, float6
 		for _, kind := range core.BrakeKinds() {
 			engaged := 0.0
 			for _, s := range m.agent.config.Systems {
-				stops, err := core.Stops(tx, s.Name, kind)
+				stops, err := core.IsBraking(tx, s.Name, kind)
 				if err != nil {
 					return err
 				}

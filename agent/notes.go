@@ -32,7 +32,7 @@ func (a *Agent) openNotes() {
 
 // committed passes the feeds to the writers of notes.
 func (a *Agent) committed(event core.Event) {
-	if fed, ok := event.(core.Fed); ok {
+	if fed, ok := event.(core.FeedBatch); ok {
 		for _, s := range a.systems {
 			s.notes.Fed(&fed)
 		}

@@ -197,7 +197,7 @@ func seqs(ops []crdt.Op) string {
 func TestLogNotice(t *testing.T) {
 	var log strings.Builder
 	a := &Agent{config: Config{Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))}}
-	a.logNotice(core.Notice{Kind: core.NoticeHeld, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
+	a.logNotice(core.Notice{Kind: core.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
 	a.logNotice(core.Notice{Kind: core.NoticeEdit, System: "desk"})
 	for _, want := range []string{"level=WARN msg=sync kind=held system=desk pact=tickets record=", "field=title code=value.unmapped", "level=DEBUG msg=sync kind=edit system=desk\n"} {
 		if !strings.Contains(log.String(), want) {

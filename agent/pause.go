@@ -105,7 +105,7 @@ func (a *Agent) pauseOf(tx store.Tx, s *System) (*admin.Pause, error) {
 
 // pausedElsewhere lists the pauses that other agents of a pact have told of.
 func (a *Agent) pausedElsewhere(tx store.Tx, of *pact.Pact) (out []admin.Pause, err error) {
-	all, err := core.Announcements(tx, of, a.config.Now().UnixMilli())
+	all, err := core.AnnouncedPauses(tx, of, a.config.Now().UnixMilli())
 	for _, p := range all {
 		one := admin.Pause{
 			Here: string(p.Author.Site), System: p.System, Pact: string(of.Name),

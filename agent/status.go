@@ -67,7 +67,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			}
 			status.Systems = append(status.Systems, one)
 		}
-		status.Holds, err = core.Asking(tx)
+		status.Holds, err = core.CountAlertingHolds(tx)
 		return err
 	})
 	return status, err

@@ -115,11 +115,11 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 		return "", err
 	}
 	b, _ := a.forSystem(system, a.binding(system))
-	matches, problem := b.Enters(b.Referred(rec).Fields)
+	matches, problem := b.Enters(b.WithNumberAndURL(rec).Fields)
 	switch {
 	case paused:
 		return "the system is paused; run entente resume, then try again", nil
-	case b.Withholds(rec):
+	case b.IsRestricted(rec):
 		return "it is restricted in its system; lift the restriction, or set share_restricted in " + b.File(), nil
 	case sh != nil && sh.Away != shadow.Left:
 		return "", nil
@@ -136,7 +136,7 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 }
 
 func sendsContent(b *binding.Binding) bool {
-	return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Sends(f) && !b.Refers(f) })
+	return slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Sends(f) && !b.UsesNumberOrURL(f) })
 }
 
 // syncProgress sets the state and the reason of out.

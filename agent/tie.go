@@ -38,18 +38,18 @@ func (a *Agent) Tie(ctx context.Context, asked admin.TieAsked) (admin.Tie, error
 		Here: string(a.config.Site), Verb: asked.Verb, Pact: string(t.at.pact), System: t.system.Name,
 		Record: t.at.record.String(), Other: t.other, State: "planned", Changes: []admin.TieChange{},
 	}
-	var will core.Foreseen
+	var will core.DryRunResult
 	err = a.store.View(func(tx store.Tx) (err error) {
-		will, err = core.Foresee(tx, a.coreWith("", nil), t.event(a.config.Now().UnixMilli()), t.system.Name, t.record, t.ahead)
+		will, err = core.DryRunCommand(tx, a.coreWith("", nil), t.event(a.config.Now().UnixMilli()), t.system.Name, t.record, t.ahead)
 		return err
 	})
 	if err != nil {
 		return out, err
 	}
-	if will.Answer.Refusal.Code != "" {
-		return out, tieRefusal(will.Answer.Refusal)
+	if will.Result.Refusal.Code != "" {
+		return out, tieRefusal(will.Result.Refusal)
 	}
-	out.Already, out.Changes = will.Answer.Already, changesOf(t.system.Name, &will)
+	out.Already, out.Changes = will.Result.AlreadyDone, changesOf(t.system.Name, &will)
 	if err := a.nameLinks(t.at.pact, func(one func(string, *string)) {
 		for i := range out.Changes {
 			one(out.Changes[i].Field, &out.Changes[i].Value)
@@ -80,7 +80,7 @@ func (a *Agent) Tie(ctx context.Context, asked admin.TieAsked) (admin.Tie, error
 }
 
 // changesOf lists the fields that would be said or written.
-func changesOf(system string, will *core.Foreseen) []admin.TieChange {
+func changesOf(system string, will *core.DryRunResult) []admin.TieChange {
 	out := []admin.TieChange{}
 	for i := range will.Ops {
 		op := &will.Ops[i]
@@ -191,7 +191,7 @@ func tieRefusal(r core.Refusal) error {
 		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: "entente trace RECORD shows what the record is tied to",
 		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
 	}
-	if r.Later {
+	if r.Temporary {
 		e.Status, e.Next, e.Who = http.StatusServiceUnavailable, "try again in a moment", "nobody needs to"
 	}
 	return e

@@ -137,7 +137,7 @@ func (j *judge) steps() {
 	for _, name := range slices.Sorted(maps.Keys(j.c.steps)) {
 		f, want, path := crdt.Field(name), j.c.steps[name], yamlfile.Join("/expect/steps", name)
 		v, arrives := j.c.receive[f]
-		if !arrives || !j.b.Walks(f) {
+		if !arrives || !j.b.UsesTransitions(f) {
 			j.fail(path, name, "", "", "%s is not received via transition", name)
 			continue
 		}

@@ -97,7 +97,7 @@ func TestChecksAgainstASystem(t *testing.T) {
 func TestReferences(t *testing.T) {
 	b := load(t, `fields: {impact_note: {fields: [$number, $url], direction: send, read: 'it["$number"] + " " + it["$url"]'}}`)
 	rec := &connectors.Record{Key: "7", URL: "https://desk.example/7", Fields: locals{}}
-	if got, p := b.Get("impact_note", b.Referred(rec).Fields); p != nil || got.AsText() != "7 https://desk.example/7" || len(rec.Fields) > 0 {
+	if got, p := b.Get("impact_note", b.WithNumberAndURL(rec).Fields); p != nil || got.AsText() != "7 https://desk.example/7" || len(rec.Fields) > 0 {
 		t.Errorf("got %s, %v; the record has %v", got, p, rec.Fields)
 	}
 }

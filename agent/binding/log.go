@@ -41,7 +41,7 @@ type LogRule struct {
 func (r LogRule) Field() crdt.Field { return r.field }
 
 // Log returns the system's log.
-func (r LogRule) Log() connectors.Collection { return r.log }
+func (r LogRule) Collection() connectors.Collection { return r.log }
 
 // BytesMax bounds an attachment, in either direction.
 func (r LogRule) BytesMax() int64 { return r.bytesMax }

@@ -40,14 +40,14 @@ func (l *loader) reference(n yamlfile.Node, r *rule) {
 }
 
 // Refers reports whether f is made of the record's number or URL.
-func (b *Binding) Refers(f crdt.Field) bool {
+func (b *Binding) UsesNumberOrURL(f crdt.Field) bool {
 	r := b.fields[f]
 	return r != nil && r.refers()
 }
 
 // Referred returns rec with its number, URL and restriction among its fields, if the
 // binding reads them. rec is not changed.
-func (b *Binding) Referred(rec *connectors.Record) *connectors.Record {
+func (b *Binding) WithNumberAndURL(rec *connectors.Record) *connectors.Record {
 	if !b.refers && !b.matchesRestricted {
 		return rec
 	}

@@ -34,7 +34,7 @@ func (l *loader) settle(r *rule, in *fieldFile) {
 
 // Settle returns how long a local value of f must stand unchanged before it travels; 0
 // if it travels at once.
-func (b *Binding) Settle(f crdt.Field) time.Duration {
+func (b *Binding) Debounce(f crdt.Field) time.Duration {
 	if r := b.fields[f]; r != nil {
 		return r.settle
 	}

@@ -53,7 +53,7 @@ func (l *loader) statuses(n yamlfile.Node) map[string][]string {
 }
 
 // Walks reports whether f is a status that is reached by transitions.
-func (b *Binding) Walks(f crdt.Field) bool {
+func (b *Binding) UsesTransitions(f crdt.Field) bool {
 	r := b.fields[f]
 	return r != nil && r.walks
 }
@@ -63,7 +63,7 @@ func (b *Binding) Walks(f crdt.Field) bool {
 // status. The way has none of the statuses passed, and none with which the record would
 // leave the match. A status on the way gets the extras of the row that reads it.
 func (b *Binding) Step(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem) {
-	if !b.Walks(f) {
+	if !b.UsesTransitions(f) {
 		return goal, nil
 	}
 	r := b.fields[f]

@@ -27,7 +27,7 @@ var (
 
 type bound struct {
 	*binding.Binding
-	logs []core.LogRule
+	logs []core.CollectionRule
 }
 
 func (b bound) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
@@ -40,7 +40,7 @@ func (b bound) Put(f crdt.Field, v value.Value, local map[string]value.Value) (m
 	return writes, problem(p)
 }
 
-func (b bound) Step(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *core.Problem) {
+func (b bound) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *core.Problem) {
 	writes, p := b.Binding.Step(f, goal, rec, passed)
 	return writes, problem(p)
 }
@@ -56,12 +56,12 @@ func (b bound) ForAttachments(attachments []connectors.Entry) core.Binding {
 	return To(b.Binding.ForAttachments(attachments))
 }
 
-func (b bound) Enters(local map[string]value.Value) (bool, *core.Problem) {
+func (b bound) InScope(local map[string]value.Value) (bool, *core.Problem) {
 	in, p := b.Binding.Enters(local)
 	return in, problem(p)
 }
 
-func (b bound) Logs() []core.LogRule { return b.logs }
+func (b bound) Collections() []core.CollectionRule { return b.logs }
 
 type boundLog struct{ binding.LogRule }
 

@@ -14,16 +14,16 @@ import (
 // The value of an agent's lease has the pauses that others are to know of: null, or by
 // system {since, until, notice}. Nothing that syncs reads it. See also notifier.go.
 
-// Announced is a pause that an agent has told of. By and Reason stay at home.
-type Announced struct {
+// AnnouncedPause is a pause that an agent has told of. By and Reason stay at home.
+type AnnouncedPause struct {
 	Author crdt.Author
 	System string
 	Pause
 }
 
-// Announcements returns the pauses that the feed of a pact tells of, and whose time is
+// AnnouncedPauses returns the pauses that the feed of a pact tells of, and whose time is
 // not up.
-func Announcements(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announced, err error) {
+func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []AnnouncedPause, err error) {
 	leases, err := inbox.OfRecord(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord()})
 	for i := range leases {
 		op := &leases[i].Op
@@ -37,7 +37,7 @@ func Announcements(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announced,
 			until, _ := one.Get("until")
 			notice, _ := one.Get("notice")
 			if notice.AsText() != "" && (until.AsInt() == 0 || until.AsInt() > nowMillis) {
-				out = append(out, Announced{op.Author, system, Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
+				out = append(out, AnnouncedPause{op.Author, system, Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
 			}
 		}
 	}

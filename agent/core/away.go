@@ -13,7 +13,7 @@ import (
 // there: it left the binding's match, or was deleted elsewhere and dealt with. It
 // notes when that begins and when it is over.
 func (s *step) away(v *view, in *intent) (bool, error) {
-	matches, problem := v.sys.Binding.Enters(v.rec.Fields)
+	matches, problem := v.sys.Binding.InScope(v.rec.Fields)
 	switch v.sh.Away {
 	case shadow.Ended:
 		life, err := s.desired(v.key(crdt.FieldLife))
@@ -37,7 +37,7 @@ func (s *step) away(v *view, in *intent) (bool, error) {
 	switch {
 	case problem != nil || matches == v.sh.In:
 		return false, nil
-	case matches || v.sys.KeepLeavers:
+	case matches || v.sys.KeepOutOfScope:
 		v.sh.In = matches
 		s.touch(v.system, v.sh)
 		return false, nil

@@ -111,7 +111,7 @@ func TestAReturnIsNoOverwrite(t *testing.T) {
 func TestADeletedLeaverSaysNothing(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		w, acme, globex, a, _ := matched(t)
-		grant(w, core.Ending{Delete: true}, "acme", "globex")
+		grant(w, core.DeletePolicy{Delete: true}, "acme", "globex")
 		acme.label(a, false)
 		w.rest()
 		if lost {
@@ -136,7 +136,7 @@ func (s *site) linked(key connectors.Key) (id crdt.RecordID, ok bool) {
 }
 
 // grant lets deletes of some sites travel, and says what every system does then.
-func grant(w *world, ending core.Ending, sites ...crdt.Site) {
+func grant(w *world, ending core.DeletePolicy, sites ...crdt.Site) {
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
 		p.Deletes = sites
@@ -148,19 +148,19 @@ func grant(w *world, ending core.Ending, sites ...crdt.Site) {
 }
 
 func TestOnDelete(t *testing.T) {
-	closes := core.Ending{Comment: "deleted by the partner", Set: fields("status", "done")}
+	closes := core.DeletePolicy{Comment: "deleted by the partner", Set: fields("status", "done")}
 	for name, tc := range map[string]struct {
-		ending   core.Ending
+		ending   core.DeletePolicy
 		faults   []memory.Fault
 		keys     int
 		status   string
 		comments int
 	}{
-		"ignored":             {ending: core.Ending{Ignore: true}, keys: 1, status: "new"},
+		"ignored":             {ending: core.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
 		"closed":              {ending: closes, keys: 1, status: "done", comments: 1},
 		"closed, with doubts": {ending: closes, faults: doubtful, keys: 1, status: "done", comments: 1},
-		"deleted":             {ending: core.Ending{Delete: true}},
-		"deleted, with doubts": {ending: core.Ending{Delete: true}, faults: []memory.Fault{
+		"deleted":             {ending: core.DeletePolicy{Delete: true}},
+		"deleted, with doubts": {ending: core.DeletePolicy{Delete: true}, faults: []memory.Fault{
 			{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallDelete}, Times: 1},
 		}},
 	} {
@@ -239,7 +239,7 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, nil)
-			grant(w, core.Ending{Delete: true}, "acme")
+			grant(w, core.DeletePolicy{Delete: true}, "acme")
 			w.must(acme.sys.Delete(a))
 			edit(w, globex, b)
 			w.rest()
@@ -257,7 +257,7 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 
 // People who restore what they deleted bring it back everywhere, once.
 func TestRevival(t *testing.T) {
-	for name, ending := range map[string]core.Ending{
+	for name, ending := range map[string]core.DeletePolicy{
 		"asked": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -282,7 +282,7 @@ func TestRevival(t *testing.T) {
 
 func TestBrakeOnDeletesIn(t *testing.T) {
 	w, acme, globex, _, _ := calm(t, nil)
-	grant(w, core.Ending{Delete: true}, "acme")
+	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	for range 20 {
 		acme.sys.Create("jane", fields("title", "one of many", "status", "new"), time.Time{})
 	}
@@ -295,7 +295,7 @@ func TestBrakeOnDeletesIn(t *testing.T) {
 	if n := len(globex.sys.Keys()); n != 11 { // of 21, ten in an hour
 		t.Fatalf("globex has %d tickets", n)
 	}
-	globex.step(core.BrakeTold{NowMillis: w.now, System: "desk", Kind: core.BrakeDeleteIn})
+	globex.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeDeleteIn})
 	w.rest()
 	if n := len(globex.sys.Keys()); n != 0 || len(globex.holds()) > 0 {
 		t.Errorf("released: globex has %d tickets, holds %+v", n, globex.holds())

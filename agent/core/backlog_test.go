@@ -150,10 +150,10 @@ func (w *world) checkCounts() {
 	for _, s := range w.sites {
 		want := 0
 		for _, c := range s.causes() {
-			want += c.Holds - c.Quiet - c.Handled
+			want += c.Holds - c.Quiet - c.Resolved
 		}
 		s.view(func(tx store.Tx) error {
-			n, err := core.Asking(tx)
+			n, err := core.CountAlertingHolds(tx)
 			if n != want {
 				return fmt.Errorf("%d holds ask, %d are counted", want, n)
 			}

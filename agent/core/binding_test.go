@@ -96,28 +96,28 @@ func (b testBinding) Put(f crdt.Field, v value.Value, _ map[string]value.Value) 
 	return map[string]value.Value{b.Locals(f)[0]: v}, nil
 }
 
-func (b testBinding) Enters(local map[string]value.Value) (bool, *core.Problem) {
+func (b testBinding) InScope(local map[string]value.Value) (bool, *core.Problem) {
 	return b.enters == nil || b.enters(local), nil
 }
 
-func (testBinding) Logs() []core.LogRule {
-	return []core.LogRule{testLog(connectors.Comments), testLog(connectors.Worklogs), testLog(connectors.Attachments)}
+func (testBinding) Collections() []core.CollectionRule {
+	return []core.CollectionRule{testLog(connectors.Comments), testLog(connectors.Worklogs), testLog(connectors.Attachments)}
 }
 
 // testLog is the rule for a log, which but for attachments has the same name everywhere.
 type testLog connectors.Collection
 
-func (l testLog) Log() connectors.Collection { return connectors.Collection(l) }
-func (testLog) Receives() bool               { return true }
-func (testLog) BytesMax() int64              { return fileBytesMax }
+func (l testLog) Collection() connectors.Collection { return connectors.Collection(l) }
+func (testLog) Receives() bool                      { return true }
+func (testLog) BytesMax() int64                     { return fileBytesMax }
 
 const fileBytesMax = 12 << 20
 
 func (l testLog) Field() crdt.Field {
-	if l.Log() == connectors.Attachments {
+	if l.Collection() == connectors.Attachments {
 		return "uploads"
 	}
-	return crdt.Field(string(l.Log()))
+	return crdt.Field(string(l.Collection()))
 }
 
 // Sends cannot decide about a comment that asks "?".
@@ -134,13 +134,13 @@ func (testLog) Body(author string, site crdt.Site, _ time.Time, body string) str
 
 func (testLog) Text(body string, _ connectors.TextFormat) string { return body }
 
-func (testBinding) Withholds(rec *connectors.Record) bool { return rec.Restricted }
+func (testBinding) IsRestricted(rec *connectors.Record) bool { return rec.Restricted }
 
-func (testBinding) Walks(crdt.Field) bool                              { return false }
-func (testBinding) Settle(crdt.Field) time.Duration                    { return 0 }
-func (testBinding) Refers(crdt.Field) bool                             { return false }
-func (testBinding) Referred(rec *connectors.Record) *connectors.Record { return rec }
+func (testBinding) UsesTransitions(crdt.Field) bool                            { return false }
+func (testBinding) Debounce(crdt.Field) time.Duration                          { return 0 }
+func (testBinding) UsesNumberOrURL(crdt.Field) bool                            { return false }
+func (testBinding) WithNumberAndURL(rec *connectors.Record) *connectors.Record { return rec }
 
-func (testBinding) Step(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *core.Problem) {
+func (testBinding) NextTransition(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *core.Problem) {
 	return goal, nil
 }

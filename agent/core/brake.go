@@ -23,22 +23,22 @@ const brakeVersion = 1
 type BrakeKind string
 
 // Kinds of brakes. BrakeRestored has no limit: a record that went back to an
-// older state never travels by itself. BrakeOscillation is of single fields.
+// older state never travels by itself. BrakeSyncLoop is of single fields.
 const (
-	BrakeDeleteOut   BrakeKind = "delete_out"
-	BrakeCreateOut   BrakeKind = "create_out"
-	BrakeChangeOut   BrakeKind = "change_out"
-	BrakeDeleteIn    BrakeKind = "delete_in"
-	BrakeCreateIn    BrakeKind = "create_in"
-	BrakeChangeIn    BrakeKind = "change_in"
-	BrakeRestored    BrakeKind = "restored"
-	BrakeOscillation BrakeKind = "oscillation"
+	BrakeDeleteOut BrakeKind = "delete_out"
+	BrakeCreateOut BrakeKind = "create_out"
+	BrakeChangeOut BrakeKind = "change_out"
+	BrakeDeleteIn  BrakeKind = "delete_in"
+	BrakeCreateIn  BrakeKind = "create_in"
+	BrakeChangeIn  BrakeKind = "change_in"
+	BrakeRestored  BrakeKind = "restored"
+	BrakeSyncLoop  BrakeKind = "oscillation"
 )
 
 // BrakeKinds lists all kinds.
 func BrakeKinds() []BrakeKind {
 	return []BrakeKind{
-		BrakeDeleteOut, BrakeCreateOut, BrakeChangeOut, BrakeDeleteIn, BrakeCreateIn, BrakeChangeIn, BrakeRestored, BrakeOscillation,
+		BrakeDeleteOut, BrakeCreateOut, BrakeChangeOut, BrakeDeleteIn, BrakeCreateIn, BrakeChangeIn, BrakeRestored, BrakeSyncLoop,
 	}
 }
 
@@ -165,9 +165,9 @@ func (s *step) limit(system string, kind BrakeKind, st *brakeState) (uint64, err
 	return st.Limit, nil
 }
 
-// CreatesLeft is how many more new records of a system its brake lets enter in the hour
+// RemainingCreates is how many more new records of a system its brake lets enter in the hour
 // that runs at nowMillis.
-func CreatesLeft(tx store.Tx, cfg *Config, system string, nowMillis int64) (uint64, error) {
+func RemainingCreates(tx store.Tx, cfg *Config, system string, nowMillis int64) (uint64, error) {
 	st, err := brakeOf(tx, system, BrakeCreateOut)
 	if err != nil || st.Engaged {
 		return 0, err

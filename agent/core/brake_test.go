@@ -61,10 +61,10 @@ func (s *site) braked(kind core.BrakeKind) (found core.Brake) {
 // told says a word on all that a brake holds.
 func (s *site) told(kind core.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
-	e := core.BrakeTold{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
+	e := core.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
 	for range 100 {
 		for _, effect := range s.effects(e) {
-			if answer, ok := effect.(core.BrakeAnswer); ok {
+			if answer, ok := effect.(core.ResolveBrakeResult); ok {
 				done += answer.Done
 				e.After = answer.Next
 			}
@@ -308,7 +308,7 @@ func (s *site) ackAll() {
 	var all []core.Hold
 	s.view(func(tx store.Tx) (err error) { all, err = core.Holds(tx, ""); return err })
 	for _, h := range all {
-		s.ask(core.Handled{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+		s.ask(core.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
 }
 
@@ -323,7 +323,7 @@ func TestAckIsNoWordOnABrake(t *testing.T) {
 		}
 		w.rest()
 		acme.ackAll()
-		if b := acme.braked(core.BrakeCreateOut); b.Waiting != 5 || b.Left != 0 {
+		if b := acme.braked(core.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
 			t.Errorf("known: %+v", b)
 		}
 		if done := acme.told(core.BrakeCreateOut, discard); done != 5 {
@@ -350,14 +350,14 @@ func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
 		w.rest()
 	}
 	script(3)
-	var plan core.Braked
+	var plan core.BrakeContents
 	acme.view(func(tx store.Tx) (err error) {
-		plan, err = core.BrakedBy(tx, "desk", core.BrakeCreateOut, 0)
+		plan, err = core.BrakeContentsOf(tx, "desk", core.BrakeCreateOut, 0)
 		return err
 	})
 	w.now += 1000
 	script(4)
-	acme.step(core.BrakeTold{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
+	acme.step(core.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
 	w.rest()
 	if b, got := acme.braked(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
 		t.Errorf("%d planned, %d wait, globex has %d", plan.Count, b.Waiting, got)

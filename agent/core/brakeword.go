@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/pack"
 )
 
-// brakeToldMax bounds the holds that one BrakeTold handles: a store's transaction
+// brakeToldMax bounds the holds that one ResolveBrakeCommand handles: a store's transaction
 // is small.
 const brakeToldMax = 64
 
@@ -19,15 +19,15 @@ type Brake struct {
 	Engaged bool // what comes now is held, too
 	// SinceMillis is when it engaged; Waiting counts what it holds, known or
 	// not, Left what a person discarded that stays held.
-	SinceMillis   int64
-	Waiting, Left int
-	Example       Hold // the oldest; zero if nothing waits
+	SinceMillis        int64
+	Waiting, Discarded int
+	Example            Hold // the oldest; zero if nothing waits
 }
 
 // Brakes returns the brakes that are engaged, or that hold something, of some
 // systems. It reads every hold.
 func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
-	causes, err := Causes(tx)
+	causes, err := HoldGroups(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -44,15 +44,15 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 				if c.System != system || c.Code != kind.Code() {
 					continue
 				}
-				if b.Waiting+b.Left == 0 || c.OldestMillis < b.Example.SinceMillis {
+				if b.Waiting+b.Discarded == 0 || c.OldestMillis < b.Example.SinceMillis {
 					b.Example = c.Example
 				}
-				b.Waiting, b.Left = b.Waiting+c.Holds-c.Skipped-c.Quiet, b.Left+c.Skipped+c.Quiet
+				b.Waiting, b.Discarded = b.Waiting+c.Holds-c.Skipped-c.Quiet, b.Discarded+c.Skipped+c.Quiet
 			}
 			if !st.Engaged {
 				b.SinceMillis = b.Example.SinceMillis
 			}
-			if st.Engaged || b.Waiting+b.Left > 0 {
+			if st.Engaged || b.Waiting+b.Discarded > 0 {
 				out = append(out, b)
 			}
 		}
@@ -60,27 +60,27 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 	return out, nil
 }
 
-// Stops reports whether a brake is engaged, or holds what asks for a word. It reads no hold.
-func Stops(tx store.Tx, system string, kind BrakeKind) (bool, error) {
+// IsBraking reports whether a brake is engaged, or holds what asks for a word. It reads no hold.
+func IsBraking(tx store.Tx, system string, kind BrakeKind) (bool, error) {
 	st, err := brakeOf(tx, system, kind)
 	if err != nil || st.Engaged {
 		return st.Engaged, err
 	}
-	n, err := Asking(tx, system, kind.Code())
+	n, err := CountAlertingHolds(tx, system, kind.Code())
 	return n > 0, err
 }
 
-// Braked is what one brake holds, and nobody discarded.
-type Braked struct {
+// BrakeContents is what one brake holds, and nobody discarded.
+type BrakeContents struct {
 	Digest string // names exactly these, with their versions
 	Count  int
-	First  []Hold // the first of them
+	Sample []Hold // the first of them
 	// NewestMillis is since when the last of them waits.
 	NewestMillis int64
 }
 
-// BrakedBy reads what a brake holds, with at most sample of it.
-func BrakedBy(tx store.Tx, system string, kind BrakeKind, sample int) (out Braked, err error) {
+// BrakeContentsOf reads what a brake holds, with at most sample of it.
+func BrakeContentsOf(tx store.Tx, system string, kind BrakeKind, sample int) (out BrakeContents, err error) {
 	sum := sha256.New()
 	err = EachHold(tx, system, nil, func(h Hold) error {
 		if h.Code != kind.Code() {
@@ -90,12 +90,12 @@ func BrakedBy(tx store.Tx, system string, kind BrakeKind, sample int) (out Brake
 			return err
 		}
 		if out.Count++; out.Count <= sample {
-			out.First = append(out.First, h)
+			out.Sample = append(out.Sample, h)
 		}
 		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
 		w := pack.NewWriter(brakeVersion)
 		w.OpID(h.Version)
-		sum.Write(h.Place())
+		sum.Write(h.Cursor())
 		sum.Write(w.Bytes())
 		return nil
 	})
@@ -103,32 +103,32 @@ func BrakedBy(tx store.Tx, system string, kind BrakeKind, sample int) (out Brake
 	return out, err
 }
 
-// BrakeTold is a person's word on what a brake holds: it flows, or it is discarded.
+// ResolveBrakeCommand is a person's word on what a brake holds: it flows, or it is discarded.
 // One event handles a portion; the answer names the place to go on behind, and
 // the last portion disengages the brake.
-type BrakeTold struct {
+type ResolveBrakeCommand struct {
 	NowMillis  int64
 	System     string
 	Kind       BrakeKind
 	Discard    bool
-	After      []byte // BrakeAnswer.Next of the portion before
+	After      []byte // ResolveBrakeResult.Next of the portion before
 	By, Reason string
 	// BeforeMillis leaves held what waits since then or later: the brake goes on holding
 	// between two portions, and no plan has shown that. 0 is no bound.
 	BeforeMillis int64
 }
 
-func (e BrakeTold) now() int64 { return e.NowMillis }
+func (e ResolveBrakeCommand) now() int64 { return e.NowMillis }
 
-// BrakeAnswer is what became of a BrakeTold.
-type BrakeAnswer struct {
+// ResolveBrakeResult is what became of a ResolveBrakeCommand.
+type ResolveBrakeResult struct {
 	Done int
 	Next []byte // nil: that was all
 }
 
-func (BrakeAnswer) effect() {}
+func (ResolveBrakeResult) effect() {}
 
-func (s *step) brakeTold(e BrakeTold) error {
+func (s *step) brakeTold(e ResolveBrakeCommand) error {
 	var holds []Hold
 	err := EachHold(s.tx, e.System, e.After, func(h Hold) error {
 		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
@@ -142,7 +142,7 @@ func (s *step) brakeTold(e BrakeTold) error {
 	if err != nil {
 		return err
 	}
-	answer := BrakeAnswer{}
+	answer := ResolveBrakeResult{}
 	for i := range holds {
 		h := &holds[i]
 		if gone, err := skipped(s.tx, h); err != nil {
@@ -152,16 +152,16 @@ func (s *step) brakeTold(e BrakeTold) error {
 		}
 		answer.Done++
 		if e.Discard {
-			err = s.skip(h, Handled{Skip: true, By: e.By, Reason: e.Reason})
+			err = s.skip(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
 		} else {
-			err = s.released(Released{System: h.System, Record: h.Record, Field: h.Field})
+			err = s.released(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
 		}
 		if err != nil {
 			return err
 		}
 	}
 	if len(holds) == brakeToldMax {
-		answer.Next = holds[len(holds)-1].Place()
+		answer.Next = holds[len(holds)-1].Cursor()
 	} else if err := s.tx.Delete(brakeKey(e.System, e.Kind)); err != nil {
 		return err
 	}

@@ -217,18 +217,18 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 	}
 	wanted, ok := readable(v.pact, want)
 	local := false
-	policy := v.sys.OnMeet
+	policy := v.sys.OnInitialSync
 	if v.sh.Generation == 0 && wroteIt(v, f) {
-		policy = MeetPact // what a lost store wrote is no value of this side
+		policy = InitialSyncPact // what a lost store wrote is no value of this side
 	}
-	if v.sys.Binding.Refers(f) {
-		policy = MeetLocal // nobody else knows it better
+	if v.sys.Binding.UsesNumberOrURL(f) {
+		policy = InitialSyncLocal // nobody else knows it better
 	}
 	switch policy {
-	case MeetLocal:
+	case InitialSyncLocal:
 		local = !val.IsNull()
-	case MeetPact:
-	case MeetHold:
+	case InitialSyncPact:
+	case InitialSyncHold:
 		if ok && !wanted.IsNull() && !val.IsNull() {
 			return s.holdOut(v, f, "meet.differs", "both sides had a value when they first met", false)
 		}

@@ -97,7 +97,7 @@ func codecs() []codec {
 		{"system-4", encodeSystem(systemState{WorkedMillis: 1, SearchedMillis: 2, Items: 3, Overtaken: 4}), systemAgain},
 		{"work-2", encodeWork(work{Behind: true}), workAgain},
 		{"job-2", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, listed: true}), jobAgain},
-		{"job-3", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, Followed: true}), jobAgain},
+		{"job-3", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, RebindPending: true}), jobAgain},
 		{"queued-2", encodeQueued(queued{issued: true}), queuedAgain},
 		{"queued-3", encodeQueued(queued{failures: 1, failedMillis: 2}), queuedAgain},
 		{"sweep-2", encodeSweep(sweep{Scanning: true, Cursor: []byte("c"), Pending: []connectors.Key{"a", "b"}}), sweepAgain},
@@ -136,13 +136,13 @@ func firstCodecs() []codec {
 			func(b []byte) ([]byte, error) { v, err := decodeHold(b); return encodeHold(v), err },
 		},
 		{
-			"word", encodeWord(Word{Skip: true, AtMillis: 1, By: "ana", Reason: "r", code: "c", version: id}),
+			"word", encodeWord(Resolution{Skip: true, AtMillis: 1, By: "ana", Reason: "r", code: "c", version: id}),
 			func(b []byte) ([]byte, error) { v, err := decodeWord(b); return encodeWord(v), err },
 		},
 		{
 			"job", encodeJob(&Job{
 				Kind: JobBackfill, State: JobPaused, DryRun: true, SinceMillis: -1, Filter: "f", Rate: 2, By: "ana", StartedMillis: 3,
-				ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, Whole: true, Total: 7, Waits: "rate", WaitsMillis: 8, cursor: []byte("c"), asked: true,
+				ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, TotalFinal: true, Total: 7, WaitReason: "rate", WaitUntilMillis: 8, cursor: []byte("c"), asked: true,
 				Count: JobCount{Entered: 1, Connected: 2, Changed: 3, Held: 4, Unchanged: 5, Left: 6, Failed: 7},
 			}),
 			jobAgain,

@@ -25,14 +25,14 @@ type Config struct {
 	// BackoffMin and BackoffMax bound the wait after a failed call, doubling from
 	// one to the other; 1 s and 5 min.
 	BackoffMin, BackoffMax time.Duration
-	// DoubtMin is the least time after a doubtful write before its absence is
+	// MinAmbiguousWait is the least time after a doubtful write before its absence is
 	// believed, for systems whose MaxStaleness is shorter; 5 s.
-	DoubtMin time.Duration
-	// EchoMax bounds how long after our own write an automation's change counts as
+	MinAmbiguousWait time.Duration
+	// EchoWindow bounds how long after our own write an automation's change counts as
 	// its consequence and stays at home (SEMANTICS rule 7); 10 min.
-	EchoMax time.Duration
-	// JournalKeep is how long the journal remembers; 30 days.
-	JournalKeep time.Duration
+	EchoWindow time.Duration
+	// JournalRetention is how long the journal remembers; 30 days.
+	JournalRetention time.Duration
 }
 
 // System is one business system beside the agent.
@@ -45,15 +45,15 @@ type System struct {
 	// Concurrency overrides Config.InFlightMax for this system if it is above 0.
 	Concurrency int
 	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to
-	// take effect before it is retried. The wait is at least Config.DoubtMin.
+	// take effect before it is retried. The wait is at least Config.MinAmbiguousWait.
 	AmbiguousWait time.Duration
-	// OnMeet settles fields of a record that is found on both sides without a
+	// OnInitialSync settles fields of a record that is found on both sides without a
 	// shadow; "" means newest.
-	OnMeet MeetPolicy
+	OnInitialSync InitialSyncPolicy
 	// OnDelete is what becomes of records that were deleted elsewhere.
-	OnDelete Ending
-	// KeepLeavers: records that leave the binding's match stay shared.
-	KeepLeavers bool
+	OnDelete DeletePolicy
+	// KeepOutOfScope: records that leave the binding's match stay shared.
+	KeepOutOfScope bool
 	// ShareNumber publishes the number and URL of every linked record.
 	ShareNumber bool
 	// ShareHolds publishes which received values the system cannot apply.
@@ -62,8 +62,8 @@ type System struct {
 	Manual bool
 	// BackfillBefore: a record that was last changed earlier is born by a backfill only.
 	BackfillBefore time.Time
-	// SweepRest is the time between two sweeps; 0 means SweepRestDefault.
-	SweepRest time.Duration
+	// SweepInterval is the time between two sweeps; 0 means SweepRestDefault.
+	SweepInterval time.Duration
 	// Filter evaluates the filters of jobs; nil lets everything pass.
 	Filter Filter
 	// Brakes are limits in an hour, by kind: 0 or none is the default (deletes: 50,
@@ -72,15 +72,15 @@ type System struct {
 	Brakes map[BrakeKind]int
 }
 
-// MeetPolicy decides between two filled fields that nobody ever compared.
-type MeetPolicy string
+// InitialSyncPolicy decides between two filled fields that nobody ever compared.
+type InitialSyncPolicy string
 
 // Policies.
 const (
-	MeetNewest MeetPolicy = "newest" // the later edit time wins
-	MeetPact   MeetPolicy = "pact"   // what the pact has wins
-	MeetLocal  MeetPolicy = "local"  // what the system shows wins
-	MeetHold   MeetPolicy = "hold"   // a person decides
+	InitialSyncNewest InitialSyncPolicy = "newest" // the later edit time wins
+	InitialSyncPact   InitialSyncPolicy = "pact"   // what the pact has wins
+	InitialSyncLocal  InitialSyncPolicy = "local"  // what the system shows wins
+	InitialSyncHold   InitialSyncPolicy = "hold"   // a person decides
 )
 
 // Problem says why a value cannot cross a binding: that field is held.
@@ -110,27 +110,27 @@ type Binding interface {
 	// Put returns what to write so that the system shows v; local is what it shows
 	// now, nil before a create.
 	Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem)
-	// Enters reports whether an unlinked local record becomes part of the pact.
-	Enters(local map[string]value.Value) (bool, *Problem)
-	// Withholds reports whether rec is restricted and must therefore stay at this site.
-	Withholds(rec *connectors.Record) bool
+	// InScope reports whether an unlinked local record becomes part of the pact.
+	InScope(local map[string]value.Value) (bool, *Problem)
+	// IsRestricted reports whether rec is restricted and must therefore stay at this site.
+	IsRestricted(rec *connectors.Record) bool
 	// OnCreate are local fields that every create sets besides the mapped ones.
 	OnCreate() map[string]value.Value
-	// Logs are the rules for the pact's logs that the binding maps, one for each
+	// Collections are the rules for the pact's logs that the binding maps, one for each
 	// local log.
-	Logs() []LogRule
+	Collections() []CollectionRule
 
-	// Walks reports whether f is a status, in one local field, that is reached by
+	// UsesTransitions reports whether f is a status, in one local field, that is reached by
 	// transitions. Step returns the next write on the way to goal, which Put gave,
 	// through none of the statuses passed.
-	Walks(f crdt.Field) bool
-	Step(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
-	// Settle is how long a local value of f must stand before it travels, at most an hour.
-	Settle(f crdt.Field) time.Duration
-	// Refers reports whether f is made of the record's number or URL, which Referred
+	UsesTransitions(f crdt.Field) bool
+	NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
+	// Debounce is how long a local value of f must stand before it travels, at most an hour.
+	Debounce(f crdt.Field) time.Duration
+	// UsesNumberOrURL reports whether f is made of the record's number or URL, which Referred
 	// puts among the fields of a copy of rec.
-	Refers(f crdt.Field) bool
-	Referred(rec *connectors.Record) *connectors.Record
+	UsesNumberOrURL(f crdt.Field) bool
+	WithNumberAndURL(rec *connectors.Record) *connectors.Record
 }
 
 // Merger is a Binding with fields that show less than the pact has.
@@ -140,11 +140,11 @@ type Merger interface {
 	Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem)
 }
 
-// LogRule says which entries of a log travel and how they are shown.
-type LogRule interface {
+// CollectionRule says which entries of a log travel and how they are shown.
+type CollectionRule interface {
 	// Field is the pact's log field ("comments"), Log the system's.
 	Field() crdt.Field
-	Log() connectors.Collection
+	Collection() connectors.Collection
 	// Sends reports whether a local entry leaves; internal ones never by default.
 	// With a problem that entry is held.
 	Sends(connectors.Entry) (bool, *Problem)
@@ -162,10 +162,10 @@ type LogRule interface {
 func (c *Config) inFlightMax() int          { return orInt(c.InFlightMax, 8) }
 func (c *Config) backoffMin() time.Duration { return orDuration(c.BackoffMin, time.Second) }
 func (c *Config) backoffMax() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
-func (c *Config) doubtMin() time.Duration   { return orDuration(c.DoubtMin, 5*time.Second) }
-func (c *Config) echoMax() time.Duration    { return orDuration(c.EchoMax, 10*time.Minute) }
+func (c *Config) doubtMin() time.Duration   { return orDuration(c.MinAmbiguousWait, 5*time.Second) }
+func (c *Config) echoMax() time.Duration    { return orDuration(c.EchoWindow, 10*time.Minute) }
 func (c *Config) journalKeep() time.Duration {
-	return orDuration(c.JournalKeep, 30*24*time.Hour)
+	return orDuration(c.JournalRetention, 30*24*time.Hour)
 }
 
 func orInt(n, otherwise int) int {

@@ -91,10 +91,10 @@ func conflictOf(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) 
 	return c, err == nil, err
 }
 
-// Restored is a person's word that the value of an edit that lost shall stand
+// RestoreCommand is a person's word that the value of an edit that lost shall stand
 // again. It becomes an op of this site that has seen both: the version that stands
 // now, and the one that lost, whose record it closes. The answer is an Answer.
-type Restored struct {
+type RestoreCommand struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	Record    crdt.RecordID
@@ -102,23 +102,23 @@ type Restored struct {
 	Op        crdt.OpID // the edit that lost
 }
 
-func (e Restored) now() int64 { return e.NowMillis }
+func (e RestoreCommand) now() int64 { return e.NowMillis }
 
-// Answer is what became of a person's word, for whoever gave it. Exactly one
+// CommandResult is what became of a person's word, for whoever gave it. Exactly one
 // comes from the step of each event that says so.
-type Answer struct {
-	Refusal Refusal   // zero: it is done
-	Already bool      // it was done before; nothing happened
-	Op      crdt.OpID // what does it, or did
+type CommandResult struct {
+	Refusal     Refusal   // zero: it is done
+	AlreadyDone bool      // it was done before; nothing happened
+	Op          crdt.OpID // what does it, or did
 }
 
-func (Answer) effect() {}
+func (CommandResult) effect() {}
 
 // Refusal says why a person's word was not followed. Nothing happened then.
 type Refusal struct {
-	Code    string // stable, from a bounded set
-	Message string // for people; names no field value
-	Later   bool   // the same may work later
+	Code      string // stable, from a bounded set
+	Message   string // for people; names no field value
+	Temporary bool   // the same may work later
 }
 
 // Codes of refusals, besides the pact's own reasons.
@@ -131,7 +131,7 @@ const (
 	refusedValue    = "conflict.unreadable"
 )
 
-func (s *step) restored(e Restored) error {
+func (s *step) restored(e RestoreCommand) error {
 	answer, err := s.restore(e)
 	if err == nil {
 		s.emit(answer)
@@ -139,9 +139,9 @@ func (s *step) restored(e Restored) error {
 	return err
 }
 
-func (s *step) restore(e Restored) (Answer, error) {
-	refuse := func(code, message string) (Answer, error) {
-		return Answer{Refusal: Refusal{Code: code, Message: message, Later: code == refusedBusy}}, nil
+func (s *step) restore(e RestoreCommand) (CommandResult, error) {
+	refuse := func(code, message string) (CommandResult, error) {
+		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
 	p := s.cfg.Pacts[e.Pact]
 	systems := s.systemsOf(e.Pact)
@@ -152,24 +152,24 @@ func (s *step) restore(e Restored) (Answer, error) {
 	c, found, err := s.lostTo(key, e.Op)
 	switch {
 	case err != nil:
-		return Answer{}, err
+		return CommandResult{}, err
 	case !found:
 		return refuse(refusedUnknown, "no conflict record of this field keeps that op")
 	case c.State == crdt.LostResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
-		return Answer{Already: true, Op: c.Resolver.ID}, nil
+		return CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.LostResolved:
 		return refuse(refusedAnswered, "somebody who had seen the lost value has written since: "+c.Resolver.ID.String())
 	}
 	val, refusal, err := s.mayPut(p, c.Loser.Key, c.Loser.Value)
 	if err != nil || refusal.Code != "" {
-		return Answer{Refusal: refusal}, err
+		return CommandResult{Refusal: refusal}, err
 	}
 	if c.Restoring {
 		return s.underWay(key, e.Op)
 	}
 	feed, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil {
-		return Answer{}, err
+		return CommandResult{}, err
 	}
 	// Only a version that the feed has shown has a birth, and only a birth can be
 	// seen besides the loser that the op names.
@@ -181,13 +181,13 @@ func (s *step) restore(e Restored) (Answer, error) {
 		base: crdt.Base{Pred: e.Op, Birth: c.Current.Birth}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {
-		return Answer{}, err
+		return CommandResult{}, err
 	}
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
 	s.emit(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
-	return Answer{Op: op.ID}, s.spread("", e.Pact, e.Record)
+	return CommandResult{Op: op.ID}, s.spread("", e.Pact, e.Record)
 }
 
 // lostTo finds the conflict record that keeps op.
@@ -202,9 +202,9 @@ func (s *step) lostTo(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 }
 
 // underWay names the own op that restores already.
-func (s *step) underWay(key crdt.Key, lost crdt.OpID) (Answer, error) {
+func (s *step) underWay(key crdt.Key, lost crdt.OpID) (CommandResult, error) {
 	pending, err := outbox.Pending(s.tx, key)
-	a := Answer{Already: true}
+	a := CommandResult{AlreadyDone: true}
 	for i := range pending {
 		if pending[i].Op.Base.Pred == lost {
 			a.Op = pending[i].Op.ID()

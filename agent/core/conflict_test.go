@@ -19,17 +19,17 @@ func (s *site) conflicts(all bool) (out []core.Conflict) {
 }
 
 // restore puts a lost value back, as a person at this site asks.
-func (s *site) restore(c *core.Conflict) core.Answer {
+func (s *site) restore(c *core.Conflict) core.CommandResult {
 	s.w.t.Helper()
-	return s.restored(core.Restored{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
+	return s.restored(core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
 }
 
-func (s *site) restored(e core.Restored) (answer core.Answer) {
+func (s *site) restored(e core.RestoreCommand) (answer core.CommandResult) {
 	s.w.t.Helper()
 	e.NowMillis = s.clock()
 	answers := 0
 	for _, effect := range s.effects(e) {
-		if a, ok := effect.(core.Answer); ok {
+		if a, ok := effect.(core.CommandResult); ok {
 			answer = a
 			answers++
 		}
@@ -98,13 +98,13 @@ func TestRestoreOnEitherSide(t *testing.T) {
 		s := w.sites[i]
 		c := s.conflicts(false)[0]
 		first := s.restore(&c)
-		if first.Refusal.Code != "" || first.Already || first.Op.Author.Site != s.name {
+		if first.Refusal.Code != "" || first.AlreadyDone || first.Op.Author.Site != s.name {
 			t.Fatalf("%s: %+v", s.name, first)
 		}
 		if now := s.conflicts(false); len(now) != 1 || !now[0].Restoring {
 			t.Errorf("%s: on its way: %+v", s.name, now)
 		}
-		if again := s.restore(&c); again != (core.Answer{Already: true, Op: first.Op}) {
+		if again := s.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
 			t.Errorf("%s: on its way, again: %+v", s.name, again)
 		}
 		w.rest()
@@ -117,7 +117,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.LostResolved || all[0].Resolver.ID != first.Op {
 				t.Errorf("%s: %+v", other.name, all)
 			}
-			if again := other.restore(&c); again != (core.Answer{Already: true, Op: first.Op}) {
+			if again := other.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
 				t.Errorf("%s, done before: %+v", other.name, again)
 			}
 			if n := len(other.pending()); n != 0 {
@@ -155,19 +155,19 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 }
 
 func TestRestoreIsRefused(t *testing.T) {
-	for code, spoil := range map[string]func(*site, connectors.Key, *core.Restored){
-		"conflict.unknown": func(_ *site, _ connectors.Key, e *core.Restored) { e.Op.Seq += 1000 },
-		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *core.Restored) {
+	for code, spoil := range map[string]func(*site, connectors.Key, *core.RestoreCommand){
+		"conflict.unknown": func(_ *site, _ connectors.Key, e *core.RestoreCommand) { e.Op.Seq += 1000 },
+		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *core.RestoreCommand) {
 			p := tickets()
 			p.Fields[5].Writers = []crdt.Site{"globex"}
 			s.cfg.Pacts["ops"] = p
 		},
-		pact.ReasonValue: func(s *site, _ connectors.Key, _ *core.Restored) {
+		pact.ReasonValue: func(s *site, _ connectors.Key, _ *core.RestoreCommand) {
 			p := tickets()
 			p.Fields[5].MaxLength = 2
 			s.cfg.Pacts["ops"] = p
 		},
-		"conflict.busy": func(s *site, a connectors.Key, _ *core.Restored) {
+		"conflict.busy": func(s *site, a connectors.Key, _ *core.RestoreCommand) {
 			s.edit(a, "title", "newest")
 			s.observe(a)
 		},
@@ -175,11 +175,11 @@ func TestRestoreIsRefused(t *testing.T) {
 		t.Run(code, func(t *testing.T) {
 			w, acme, _, a, _ := clash(t)
 			c := acme.conflicts(false)[0]
-			e := core.Restored{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
+			e := core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
 			spoil(acme, a, &e)
 			before := len(acme.pending())
 			answer := acme.restored(e)
-			if answer.Refusal.Code != code || answer.Refusal.Message == "" || answer.Refusal.Later != (code == "conflict.busy") {
+			if answer.Refusal.Code != code || answer.Refusal.Message == "" || answer.Refusal.Temporary != (code == "conflict.busy") {
 				t.Errorf("%+v", answer)
 			}
 			if after := len(acme.pending()); after != before {
@@ -195,7 +195,7 @@ func TestRestoreIsRefused(t *testing.T) {
 func TestRestoreInNoPact(t *testing.T) {
 	_, acme, _, _, _ := clash(t)
 	c := acme.conflicts(false)[0]
-	if a := acme.restored(core.Restored{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
+	if a := acme.restored(core.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
 		t.Errorf("%+v", a)
 	}
 }

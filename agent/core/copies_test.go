@@ -107,7 +107,7 @@ func (c *agentCopy) talk() {
 		c.greeted++
 		name = bothPacts[len(bothPacts)-c.greeted]
 		h = c.hubs[name]
-		e := core.Greeted{NowMillis: w.now, Pact: name, Epoch: h.epoch, Head: h.head}
+		e := core.Handshake{NowMillis: w.now, Pact: name, Epoch: h.epoch, Head: h.head}
 		for _, a := range sortedAuthors(h.authors) {
 			e.Authors = append(e.Authors, core.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
 		}

@@ -221,11 +221,11 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 	switch {
 	case problem != nil:
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
-	case agrees, !v.sys.Binding.Sends(f), counted && !doubt && !released && v.sys.OnMeet == MeetPact:
+	case agrees, !v.sys.Binding.Sends(f), counted && !doubt && !released && v.sys.OnInitialSync == InitialSyncPact:
 		version, err := s.versionOf(&c.newest)
 		s.image(v, f, shown, version)
 		return errors.Join(err, s.crossed(v, f, false))
-	case !counted, released, !doubt && v.sys.OnMeet == MeetLocal:
+	case !counted, released, !doubt && v.sys.OnInitialSync == InitialSyncLocal:
 		return s.sayCount(v, f, crdt.StartField(f), c.Stocktake(n).Value(), shown, &c.start)
 	}
 	return s.doubtCount(v, f, c.newest.Op.ID())

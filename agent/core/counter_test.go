@@ -134,7 +134,7 @@ func TestRule12DoubtfulWriteIsNeverGuessed(t *testing.T) {
 				}
 				if held {
 					globex.stocks(b, 13)
-					globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
+					globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
 					w.rest()
 				}
 				acme.stocks(a, 13)
@@ -166,7 +166,7 @@ func TestRule12LostStoreCountsAgain(t *testing.T) {
 			t.Fatalf("holds %+v", acme.holds())
 		}
 		globex.stocks(b, 10)
-		acme.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
+		acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
 		w.rest()
 		globex.stocks(b, n)
 		acme.stocks(a, n)
@@ -189,12 +189,12 @@ func (countedBinding) Locals(f crdt.Field) []string {
 // Two filled systems have numbers of their own: on_meet says which is right, or a
 // person does.
 func TestCountersMeet(t *testing.T) {
-	for policy, want := range map[core.MeetPolicy]int64{core.MeetLocal: 8, core.MeetPact: 10, "": 0} {
+	for policy, want := range map[core.InitialSyncPolicy]int64{core.InitialSyncLocal: 8, core.InitialSyncPact: 10, "": 0} {
 		w, acme, globex := keyed(t, 1, nil)
-		other := map[core.MeetPolicy]core.MeetPolicy{core.MeetLocal: core.MeetPact, core.MeetPact: core.MeetLocal}[policy]
-		for s, p := range map[*site]core.MeetPolicy{acme: policy, globex: other} {
+		other := map[core.InitialSyncPolicy]core.InitialSyncPolicy{core.InitialSyncLocal: core.InitialSyncPact, core.InitialSyncPact: core.InitialSyncLocal}[policy]
+		for s, p := range map[*site]core.InitialSyncPolicy{acme: policy, globex: other} {
 			sys := s.cfg.Systems["desk"]
-			sys.Binding, sys.OnMeet = countedBinding{}, p
+			sys.Binding, sys.OnInitialSync = countedBinding{}, p
 			s.cfg.Systems["desk"] = sys
 		}
 		keys := map[*site]connectors.Key{}

@@ -237,7 +237,7 @@ func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
 			}
 			continue
 		}
-		if val.IsNull() || len(writes) == 0 || b.Walks(f) { // a status walks from where the system begins
+		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // a status walks from where the system begins
 			continue
 		}
 		version, err := s.versionOf(&r)

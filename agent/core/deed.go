@@ -10,11 +10,11 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Deed is one thing that a preview saw happen to a record.
-type Deed struct {
-	// What is Born, Edited, Left or Returned towards the pact, Created or Writing in the
+// PlannedAction is one thing that a preview saw happen to a record.
+type PlannedAction struct {
+	// Kind is Born, Edited, Left or Returned towards the pact, Created or Writing in the
 	// system, or Held.
-	What journal.What
+	Kind journal.What
 	// Field is as people know it, "" for the whole record. Register is the part of it.
 	Field, Register crdt.Field
 	Code            string // of a hold
@@ -22,8 +22,8 @@ type Deed struct {
 	// Value is what would be said, in the pact's terms, or written, by local fields; of an
 	// entry of a log its text. nil for none.
 	Value *value.Value
-	// Inner deeds keep the books (links, that a record lives), and mean nothing to people.
-	Inner bool
+	// Internal deeds keep the books (links, that a record lives), and mean nothing to people.
+	Internal bool
 }
 
 // deeds reads what a rehearsal did.
@@ -35,7 +35,7 @@ func (s *step) deeds(system string, out *Previewed) error {
 	for _, at := range s.lines {
 		for i := range at.lines {
 			l := &at.lines[i]
-			d := Deed{What: l.What, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+			d := PlannedAction{Kind: l.What, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
 			switch l.What {
 			case journal.Born, journal.Left, journal.Returned:
 			case journal.Held:
@@ -43,7 +43,7 @@ func (s *step) deeds(system string, out *Previewed) error {
 				if err != nil {
 					return err
 				}
-				d.Outgoing, d.Inner = h.Outgoing, !stands
+				d.Outgoing, d.Internal = h.Outgoing, !stands
 			default:
 				continue
 			}
@@ -62,15 +62,15 @@ func (s *step) deeds(system string, out *Previewed) error {
 	return nil
 }
 
-func saidDeed(p *pact.Pact, op *crdt.Op) Deed {
-	d := Deed{What: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Inner: op.Key.Field.Reserved()}
+func saidDeed(p *pact.Pact, op *crdt.Op) PlannedAction {
+	d := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
 	v, err := crdt.OpenPlain(op.Value)
 	switch {
 	case err != nil:
 		return d
 	case op.Key.Field == crdt.FieldLife:
 		if l, err := crdt.DecodeLife(op.Value); err == nil && l.Deleted {
-			v, d.Inner = value.Text("(deleted)"), false
+			v, d.Internal = value.Text("(deleted)"), false
 		}
 	case op.Key.Type != p.Record:
 		v = value.Text(EntryText(v))
@@ -86,18 +86,18 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
-func (s *step) writeDeeds(w *Write, in *intent) (out []Deed) {
+func (s *step) writeDeeds(w *Write, in *intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
-		return []Deed{{What: journal.Created, Value: new(value.Map(w.Write.Fields))}}
+		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}
 	if in.ofLog() {
-		d := Deed{What: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
-		for _, rule := range s.cfg.Systems[w.System].Binding.Logs() {
-			if rule.Log() == in.Log {
+		d := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
+		for _, rule := range s.cfg.Systems[w.System].Binding.Collections() {
+			if rule.Collection() == in.Log {
 				d.Field = rule.Field()
 			}
 		}
-		return []Deed{d}
+		return []PlannedAction{d}
 	}
 	for _, f := range sortedFields(in.Fields) {
 		v := value.Map(in.Fields[f].Writes)
@@ -106,7 +106,7 @@ func (s *step) writeDeeds(w *Write, in *intent) (out []Deed) {
 		} else if in.ends() {
 			v = value.Map(w.Write.Fields)
 		}
-		out = append(out, Deed{What: journal.Writing, Field: s.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
+		out = append(out, PlannedAction{Kind: journal.Writing, Field: s.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
 	}
 	return out
 }

@@ -15,7 +15,7 @@ import (
 // the record is read again when that ends. A first meeting and a recovery do not wait:
 // what they know of a difference is gone by the next read.
 func (s *step) drafting(v *view, f crdt.Field, shown tuple) (bool, error) {
-	settle, sh := v.sys.Binding.Settle(f), v.sh.Fields[f]
+	settle, sh := v.sys.Binding.Debounce(f), v.sh.Fields[f]
 	if settle == 0 || sh.Shown == nil || s.consequence(v, f, sh, shown) {
 		return false, nil
 	}
@@ -53,7 +53,7 @@ func (v *view) edited(f crdt.Field, shown tuple) moment {
 func (s *step) ripe(v *view, fields []crdt.Field) (dueMillis int64) {
 	b := v.sys.Binding
 	for _, f := range fields {
-		settle := b.Settle(f).Milliseconds()
+		settle := b.Debounce(f).Milliseconds()
 		if settle == 0 {
 			continue
 		}

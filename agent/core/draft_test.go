@@ -88,7 +88,7 @@ type settling struct {
 	field crdt.Field
 }
 
-func (b settling) Settle(f crdt.Field) time.Duration {
+func (b settling) Debounce(f crdt.Field) time.Duration {
 	if f == b.field {
 		return 30 * time.Second
 	}

@@ -77,23 +77,23 @@ type NoticeKind string
 
 // Kinds of notices.
 const (
-	NoticeHeld     NoticeKind = "held"     // a hold was opened
-	NoticeFreed    NoticeKind = "freed"    // a hold was closed
-	NoticeBorn     NoticeKind = "born"     // a local record entered the pact
-	NoticeEdit     NoticeKind = "edit"     // a local edit became an op
-	NoticeUnsent   NoticeKind = "unsent"   // a local edit of a field that is only received stays at home
-	NoticeClamped  NoticeKind = "clamped"  // a system dated an edit in the future; it counts as made now
-	NoticeCreated  NoticeKind = "created"  // a record of the feed was created here
-	NoticeSettled  NoticeKind = "settled"  // an update of ours is shown
-	NoticeEntry    NoticeKind = "entry"    // what we wrote to a log is shown
-	NoticeDoubt    NoticeKind = "doubt"    // a write may have happened
-	NoticeLate     NoticeKind = "late"     // a write with an ambiguous result took effect after its wait
-	NoticeRefused  NoticeKind = "refused"  // the hub refused an op for good
-	NoticeOldDisk  NoticeKind = "old_disk" // the hub knows ops that this store forgot
-	NoticeNewEpoch NoticeKind = "new_epoch"
-	NoticeRestored NoticeKind = "restored" // a person put a lost value back
-	NoticeBraked   NoticeKind = "braked"   // a brake engaged
-	NoticeResumed  NoticeKind = "resumed"  // a pause ended at its time
+	NoticeHoldOpened   NoticeKind = "held"     // a hold was opened
+	NoticeHoldClosed   NoticeKind = "freed"    // a hold was closed
+	NoticeShared       NoticeKind = "born"     // a local record entered the pact
+	NoticeEdit         NoticeKind = "edit"     // a local edit became an op
+	NoticeUnsent       NoticeKind = "unsent"   // a local edit of a field that is only received stays at home
+	NoticeClamped      NoticeKind = "clamped"  // a system dated an edit in the future; it counts as made now
+	NoticeCreated      NoticeKind = "created"  // a record of the feed was created here
+	NoticeUpdated      NoticeKind = "settled"  // an update of ours is shown
+	NoticeEntryWritten NoticeKind = "entry"    // what we wrote to a log is shown
+	NoticeInDoubt      NoticeKind = "doubt"    // a write may have happened
+	NoticeLateWrite    NoticeKind = "late"     // a write with an ambiguous result took effect after its wait
+	NoticeRefused      NoticeKind = "refused"  // the hub refused an op for good
+	NoticeStaleStore   NoticeKind = "old_disk" // the hub knows ops that this store forgot
+	NoticeNewEpoch     NoticeKind = "new_epoch"
+	NoticeRestored     NoticeKind = "restored" // a person put a lost value back
+	NoticeBraked       NoticeKind = "braked"   // a brake engaged
+	NoticeResumed      NoticeKind = "resumed"  // a pause ended at its time
 	// NoticeOversize means that a local file is too large to be sent. Its hold is quiet.
 	NoticeOversize NoticeKind = "oversize"
 	// NoticeUnapplied means that a received version cannot be applied; see [UnappliedHolds].

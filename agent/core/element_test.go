@@ -242,8 +242,8 @@ func TestOneElementIsHeldAlone(t *testing.T) {
 
 // Two records are tied by hand; both systems went on while they were apart.
 func TestSetsMeet(t *testing.T) {
-	for policy, want := range map[core.MeetPolicy][]string{
-		"": {"both", "here", "there"}, core.MeetLocal: {"both", "here"}, core.MeetPact: {"both", "there"},
+	for policy, want := range map[core.InitialSyncPolicy][]string{
+		"": {"both", "here", "there"}, core.InitialSyncLocal: {"both", "here"}, core.InitialSyncPact: {"both", "there"},
 	} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, nil)
@@ -254,7 +254,7 @@ func TestSetsMeet(t *testing.T) {
 			}
 			acme.tag(a, "both", "here")
 			sys := acme.cfg.Systems["desk"]
-			sys.OnMeet = policy
+			sys.OnInitialSync = policy
 			acme.cfg.Systems["desk"] = sys
 			w.rest()
 			acme.tie(id, a, false)

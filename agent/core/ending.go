@@ -14,16 +14,16 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Ending says what a system does with a record that was deleted elsewhere, where the
+// DeletePolicy says what a system does with a record that was deleted elsewhere, where the
 // pact lets that travel. The zero Ending asks a person.
-type Ending struct {
+type DeletePolicy struct {
 	Ignore  bool                   // the record stays as it is
 	Comment string                 // appended to it, "" for none
 	Set     map[string]value.Value // local fields to set, as to close or archive it
 	Delete  bool                   // it is deleted here, too
 }
 
-func (e *Ending) asks() bool {
+func (e *DeletePolicy) asks() bool {
 	return !e.Ignore && e.Comment == "" && len(e.Set) == 0 && !e.Delete
 }
 

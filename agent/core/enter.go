@@ -88,7 +88,7 @@ func (s *step) admit(v *view) error {
 	if err != nil {
 		return err
 	}
-	in, problem := v.sys.Binding.Enters(v.rec.Fields)
+	in, problem := v.sys.Binding.InScope(v.rec.Fields)
 	unrequested, err := s.awaitsRequest(v, id, known)
 	if err != nil {
 		return err
@@ -210,7 +210,7 @@ func (s *step) which(v *view) (id crdt.RecordID, known bool, err error) {
 // silent reports whether nothing of this system leaves it but the names of its copies.
 func (s *step) silent(v *view) bool {
 	for _, f := range v.sys.Binding.Fields() {
-		if v.sys.Binding.Sends(f) && !v.sys.Binding.Refers(f) {
+		if v.sys.Binding.Sends(f) && !v.sys.Binding.UsesNumberOrURL(f) {
 			return false
 		}
 	}
@@ -355,7 +355,7 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 	}); err != nil {
 		return err
 	}
-	s.emit(Notice{Kind: NoticeBorn, System: v.system, Pact: v.pact.Name, Record: id})
+	s.emit(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
 	v.line(s, "", journal.Born, crdt.OpID{}, "")
 	if err := s.spread(v.system, v.pact.Name, id); err != nil {
 		return err

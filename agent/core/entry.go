@@ -46,18 +46,18 @@ func contentOf(log connectors.Collection, e *connectors.Entry) map[string]value.
 }
 
 // saidOf is contentOf as the pact gets it.
-func saidOf(rule LogRule, e *connectors.Entry) map[string]value.Value {
+func saidOf(rule CollectionRule, e *connectors.Entry) map[string]value.Value {
 	said := *e
 	said.Body = rule.Text(e.Body, e.Format)
-	return contentOf(rule.Log(), &said)
+	return contentOf(rule.Collection(), &said)
 }
 
 // framed names the parts of an entry that are told once.
 func framed(part string) bool { return part == "parent" || part == "author" || part == "at" }
 
 // draftOf is what an entry becomes in a local log.
-func draftOf(rule LogRule, e *entry) connectors.EntryInput {
-	if rule.Log() == connectors.Attachments {
+func draftOf(rule CollectionRule, e *entry) connectors.EntryInput {
+	if rule.Collection() == connectors.Attachments {
 		d := connectors.EntryInput{
 			At: time.UnixMilli(e.atMillis).UTC(), Internal: e.internal(), Name: e.text("name"), Media: e.text("media"), Bytes: e.content["bytes"].AsInt(),
 		}
@@ -78,8 +78,8 @@ const secondsGrain = 60
 // did to spaces, line ends and the spelling of a markup that the binding names.
 func (v *view) shows(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	apart := c.Seconds - d.Seconds
-	same := trimmed(c.Body) == trimmed(d.Body) || slices.ContainsFunc(v.sys.Binding.Logs(), func(rule LogRule) bool {
-		return rule.Log() == log && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
+	same := trimmed(c.Body) == trimmed(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
+		return rule.Collection() == log && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
 	})
 	return same && -secondsGrain < apart && apart < secondsGrain &&
 		c.Bytes == d.Bytes && spelling(value.Text(c.Name)).Equal(spelling(value.Text(d.Name)))
@@ -91,7 +91,7 @@ func (v *view) childKey(field crdt.Field, child crdt.RecordID, register crdt.Fie
 
 // entries returns the entries of one log of a record that the pact knows, deleted
 // ones too, in the order in which they were made.
-func (s *step) entries(v *view, rule LogRule) ([]entry, error) {
+func (s *step) entries(v *view, rule CollectionRule) ([]entry, error) {
 	children, err := inbox.Children(s.tx, v.pact.Name, v.sh.ID)
 	if err != nil {
 		return nil, err
@@ -121,7 +121,7 @@ func (s *step) entries(v *view, rule LogRule) ([]entry, error) {
 
 // entry reads one entry; ok is false for one that is not whole, that the pact does
 // not allow, or that is of another log.
-func (s *step) entry(v *view, rule LogRule, child crdt.RecordID) (e entry, ok bool, err error) {
+func (s *step) entry(v *view, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok {
 		return e, false, nil

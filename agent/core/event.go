@@ -42,28 +42,28 @@ type AuthorState struct {
 	Heard   crdt.Seq // the last seq among the ops that members offered
 }
 
-// Greeted says that a hub welcomed the agent to one pact. A new epoch resets the
+// Handshake says that a hub welcomed the agent to one pact. A new epoch resets the
 // feed cursor and opens an offer: bring it (see [NextOffer]) before anything is
 // published, and then subscribe from [Cursor].
-type Greeted struct {
+type Handshake struct {
 	NowMillis int64
 	HubMillis int64 // the hub's clock, zero if unknown
 	Pact      crdt.Pact
 	Epoch     crdt.Epoch
 	Head      crdt.Offset
 	Lineage   crdt.Lineage
-	// Authors are the newest AuthorsTold of this agent's own incarnations as the
+	// Authors are the newest MaxHandshakeAuthors of this agent's own incarnations as the
 	// hub knows them.
 	Authors []AuthorState
 }
 
-// AuthorsTold is how many incarnations a greeting tells of. Where it tells so
+// MaxHandshakeAuthors is how many incarnations a greeting tells of. Where it tells so
 // many, the hub is taken to know whatever older ones said: an outbox is sent in
 // order, so it had all of that before the first op of those it tells of.
-const AuthorsTold = 64
+const MaxHandshakeAuthors = 64
 
-// Fed is one slice of a pact's feed in offset order.
-type Fed struct {
+// FeedBatch is one slice of a pact's feed in offset order.
+type FeedBatch struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	Entries   []crdt.Register // with their births
@@ -75,15 +75,15 @@ type Fed struct {
 	Lineage crdt.Lineage
 }
 
-// Offered is the hub's answer to one part of an offer (see [OfferPart]). Answers
+// ReseedAcked is the hub's answer to one part of an offer (see [OfferPart]). Answers
 // may be repeated.
-type Offered struct {
-	NowMillis      int64
-	Pact           crdt.Pact
-	Epoch          crdt.Epoch
-	Next           []byte // of the part
-	Taken, Refused int    // registers
-	Done           bool   // the hub took the end
+type ReseedAcked struct {
+	NowMillis         int64
+	Pact              crdt.Pact
+	Epoch             crdt.Epoch
+	Next              []byte // of the part
+	Accepted, Refused int    // registers
+	Done              bool   // the hub took the end
 }
 
 // Outcome is what a hub made of one op.
@@ -118,14 +118,14 @@ type Acked struct {
 type Listed struct {
 	NowMillis int64
 	System    string
-	Refs      []connectors.Item
+	Items     []connectors.Item
 	Next      connectors.Cursor
 	// More: another page is waiting now, so that what is not listed yet may still
 	// be there.
 	More bool
-	// Took is how long the call was under way: what it does not list may have
+	// Elapsed is how long the call was under way: what it does not list may have
 	// appeared since.
-	Took time.Duration
+	Elapsed time.Duration
 	// Rescan marks the first page after the cursor expired. Deletions in the gap
 	// were missed, so a sweep starts.
 	Rescan bool
@@ -174,8 +174,8 @@ func FaultOf(err error) *Fault {
 	return f
 }
 
-// Missing is the answer to a Read that failed, for whatever reason.
-type Missing struct {
+// ReadFailed is the answer to a Read that failed, for whatever reason.
+type ReadFailed struct {
 	NowMillis int64
 	System    string
 	Key       connectors.Key
@@ -217,25 +217,25 @@ type Woken struct {
 	NowMillis int64
 }
 
-// Released is a person's word that what a hold named is mended: the field or
+// ReleaseHoldCommand is a person's word that what a hold named is mended: the field or
 // record is tried again. A hold that is gone already is no error.
-type Released struct {
+type ReleaseHoldCommand struct {
 	NowMillis int64
 	System    string
 	Record    crdt.RecordID
 	Field     crdt.Field // "" names the hold of the whole record
 }
 
-func (e Opened) now() int64   { return e.NowMillis }
-func (e Greeted) now() int64  { return e.NowMillis }
-func (e Fed) now() int64      { return e.NowMillis }
-func (e Offered) now() int64  { return e.NowMillis }
-func (e Acked) now() int64    { return e.NowMillis }
-func (e Listed) now() int64   { return e.NowMillis }
-func (e Hinted) now() int64   { return e.NowMillis }
-func (e Observed) now() int64 { return e.NowMillis }
-func (e Missing) now() int64  { return e.NowMillis }
-func (e Written) now() int64  { return e.NowMillis }
-func (e Found) now() int64    { return e.NowMillis }
-func (e Woken) now() int64    { return e.NowMillis }
-func (e Released) now() int64 { return e.NowMillis }
+func (e Opened) now() int64             { return e.NowMillis }
+func (e Handshake) now() int64          { return e.NowMillis }
+func (e FeedBatch) now() int64          { return e.NowMillis }
+func (e ReseedAcked) now() int64        { return e.NowMillis }
+func (e Acked) now() int64              { return e.NowMillis }
+func (e Listed) now() int64             { return e.NowMillis }
+func (e Hinted) now() int64             { return e.NowMillis }
+func (e Observed) now() int64           { return e.NowMillis }
+func (e ReadFailed) now() int64         { return e.NowMillis }
+func (e Written) now() int64            { return e.NowMillis }
+func (e Found) now() int64              { return e.NowMillis }
+func (e Woken) now() int64              { return e.NowMillis }
+func (e ReleaseHoldCommand) now() int64 { return e.NowMillis }

@@ -101,7 +101,7 @@ func (s *step) itemOf(in *intent) item {
 	return keyItem(in.Key)
 }
 
-func (s *step) greeted(e Greeted) error {
+func (s *step) greeted(e Handshake) error {
 	if err := s.calibrate(e.HubMillis); err != nil {
 		return err
 	}
@@ -166,7 +166,7 @@ func (s *step) greeted(e Greeted) error {
 // again byte for byte; its seqs go on behind what the end of the offer names. Only
 // behind an op that was refused, and is unknown to this hub, everything is said
 // again by the new incarnation: nobody could close that gap.
-func (s *step) reopen(e Greeted) error {
+func (s *step) reopen(e Handshake) error {
 	all, err := outbox.List(s.tx, e.Pact)
 	if err != nil {
 		return err
@@ -211,7 +211,7 @@ func (s *step) reopen(e Greeted) error {
 	return outbox.Reopen(s.tx, e.Pact)
 }
 
-func (s *step) fed(e Fed) error {
+func (s *step) fed(e FeedBatch) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Offer.Open {
 		return err // a slice of another life, one that is known, or one too early

@@ -35,16 +35,16 @@ const (
 	codeFileSize = "attachment.size" // larger than the binding or the spool lets through
 )
 
-// Take asks to read a local attachment whole; answered by Taken.
-type Take struct {
+// ReadAttachment asks to read a local attachment whole; answered by Taken.
+type ReadAttachment struct {
 	System     string
 	Key        connectors.Key
 	Attachment string
 	BytesMax   int64
 }
 
-// Collect asks for the content that an entry names; answered by Collected.
-type Collect struct {
+// FetchAttachment asks for the content that an entry names; answered by Collected.
+type FetchAttachment struct {
 	System string
 	Entry  crdt.Key // of the register that names it
 	Parent crdt.RecordID
@@ -52,11 +52,11 @@ type Collect struct {
 	Bytes  int64
 }
 
-func (Take) effect()    {}
-func (Collect) effect() {}
+func (ReadAttachment) effect()  {}
+func (FetchAttachment) effect() {}
 
-// Taken is the answer to a Take.
-type Taken struct {
+// AttachmentRead is the answer to a Take.
+type AttachmentRead struct {
 	NowMillis  int64
 	System     string
 	Key        connectors.Key
@@ -67,8 +67,8 @@ type Taken struct {
 	Fault *Fault
 }
 
-// Collected is the answer to a Collect: the content is here, or why not.
-type Collected struct {
+// AttachmentFetched is the answer to a Collect: the content is here, or why not.
+type AttachmentFetched struct {
 	NowMillis int64
 	System    string
 	Entry     crdt.Key
@@ -76,8 +76,8 @@ type Collected struct {
 	Fault     *Fault
 }
 
-func (e Taken) now() int64     { return e.NowMillis }
-func (e Collected) now() int64 { return e.NowMillis }
+func (e AttachmentRead) now() int64    { return e.NowMillis }
+func (e AttachmentFetched) now() int64 { return e.NowMillis }
 
 // filesOf names the list of the contents that a system waits for. It has the shape of
 // a system's work, and a limit of its own.
@@ -134,11 +134,11 @@ func (s *step) moveSums(v *view) error {
 
 // untaken reports whether a local attachment must be read before it can be said, and
 // has that done.
-func (s *step) untaken(v *view, rule LogRule, c *connectors.Entry) (bool, error) {
-	if rule.Log() != connectors.Attachments || c.Sum != [32]byte{} {
+func (s *step) untaken(v *view, rule CollectionRule, c *connectors.Entry) (bool, error) {
+	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false, nil
 	}
-	child := s.entryID(v.system, v.sh.Key, rule.Log(), c.Key)
+	child := s.entryID(v.system, v.sh.Key, rule.Collection(), c.Key)
 	if c.Bytes > rule.BytesMax() {
 		return true, s.holdEntry(v, rule, child, codeFileSize, "the file is larger than the binding lets leave", true)
 	}
@@ -160,8 +160,8 @@ func (s *step) fetch(system string, it item) error {
 
 // fetched reports whether what an entry names can be written, and otherwise has it
 // fetched.
-func (s *step) fetched(v *view, rule LogRule, e *entry) (bool, error) {
-	if rule.Log() != connectors.Attachments {
+func (s *step) fetched(v *view, rule CollectionRule, e *entry) (bool, error) {
+	if rule.Collection() != connectors.Attachments {
 		return true, nil
 	}
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
@@ -190,9 +190,9 @@ func (s *step) spent(system string, in *intent) error {
 }
 
 // fileRule returns the rule for attachments of a system; nil if there is none.
-func (s *step) fileRule(system string) LogRule {
-	for _, rule := range s.cfg.Systems[system].Binding.Logs() {
-		if rule.Log() == connectors.Attachments {
+func (s *step) fileRule(system string) CollectionRule {
+	for _, rule := range s.cfg.Systems[system].Binding.Collections() {
+		if rule.Collection() == connectors.Attachments {
 			return rule
 		}
 	}
@@ -229,7 +229,7 @@ func (s *step) scheduleFiles(system string) error {
 	return nil
 }
 
-func (s *step) startFile(system string, rule LogRule, it item) error {
+func (s *step) startFile(system string, rule CollectionRule, it item) error {
 	list := filesOf(system)
 	k, _, err := s.work(list, it)
 	if err != nil {
@@ -246,13 +246,13 @@ func (s *step) startFile(system string, rule LogRule, it item) error {
 }
 
 // fileEffect is what an item of the list asks for; nil if nobody needs it any more.
-func (s *step) fileEffect(system string, rule LogRule, it item) (Effect, error) {
+func (s *step) fileEffect(system string, rule CollectionRule, it item) (Effect, error) {
 	if it.kind == itemTake {
 		parts, err := pack.Parts([]byte(it.name), 2)
 		if err != nil {
 			return nil, err
 		}
-		return Take{System: system, Key: connectors.Key(parts[0]), Attachment: parts[1], BytesMax: rule.BytesMax()}, nil
+		return ReadAttachment{System: system, Key: connectors.Key(parts[0]), Attachment: parts[1], BytesMax: rule.BytesMax()}, nil
 	}
 	v := &view{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), sh: &shadow.Record{ID: crdt.RecordID([]byte(it.name[:16]))}}
 	child := crdt.RecordID([]byte(it.name[16:]))
@@ -260,7 +260,7 @@ func (s *step) fileEffect(system string, rule LogRule, it item) (Effect, error) 
 	if err != nil || !ok || e.deleted {
 		return nil, err
 	}
-	return Collect{
+	return FetchAttachment{
 		System: system, Entry: v.childKey(rule.Field(), child, pact.FieldEntry), Parent: v.sh.ID,
 		Sum: [32]byte(e.content["sha256"].AsBytes()), Bytes: e.content["bytes"].AsInt(),
 	}, nil
@@ -268,7 +268,7 @@ func (s *step) fileEffect(system string, rule LogRule, it item) (Effect, error) 
 
 // taken takes in what a local attachment holds, and has its record read again, so that
 // it is said.
-func (s *step) taken(e Taken) error {
+func (s *step) taken(e AttachmentRead) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
@@ -293,7 +293,7 @@ func (s *step) taken(e Taken) error {
 		return s.look(e.System, keyItem(e.Key))
 	case e.Fault.Class == connectors.ClassInvalid:
 		return s.hold(Hold{
-			System: e.System, Record: s.entryID(e.System, e.Key, rule.Log(), e.Attachment), Field: rule.Field(), Key: e.Key,
+			System: e.System, Record: s.entryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
 			Code: codeFileSize, Message: e.Fault.Message, Outgoing: true, Quiet: true,
 		})
 	}
@@ -301,7 +301,7 @@ func (s *step) taken(e Taken) error {
 }
 
 // collected takes in that a content is here, or says what its entry waits for.
-func (s *step) collected(e Collected) error {
+func (s *step) collected(e AttachmentFetched) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
@@ -354,18 +354,18 @@ func fileName(name string) string {
 	return name
 }
 
-// Attached is where a local attachment is.
-type Attached struct {
+// AttachmentLocation is where a local attachment is.
+type AttachmentLocation struct {
 	System     string
 	Key        connectors.Key
 	Attachment string
 	BytesMax   int64
 }
 
-// AttachedAs returns the local attachment that an entry of a pact names, with its
+// LocateAttachment returns the local attachment that an entry of a pact names, with its
 // content: what a site may be served that asks for it. ok is false if there is none,
 // or if it is not for that site.
-func AttachedAs(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, site crdt.Site) (at Attached, ok bool, err error) {
+func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
 	s := &step{tx: tx, cfg: cfg, shadows: map[shadowKey]*cached{}}
 	p := cfg.Pacts[entry.Pact]
 	if p == nil || !p.IsMember(site) || !p.HasAttachments(entry.Type) || entry.Field != pact.FieldEntry {
@@ -399,7 +399,7 @@ func AttachedAs(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, site crd
 			return at, false, err
 		} else if tied && linked && tie.Key != "" && sh.Away != shadow.Restricted {
 			key, err := s.currentKey(system, sh)
-			return Attached{system, key, tie.Key, rule.BytesMax()}, err == nil, err
+			return AttachmentLocation{system, key, tie.Key, rule.BytesMax()}, err == nil, err
 		}
 	}
 	return at, false, nil

@@ -27,21 +27,21 @@ type contents struct {
 	lost int               // contents that leave the spool before they are written
 }
 
-func (c *contents) take(s *site, e core.Take) core.Event {
+func (c *contents) take(s *site, e core.ReadAttachment) core.Event {
 	from, err := s.conn.(connectors.Downloader).Download(s.w.t.Context(), e.Key, e.Attachment)
 	if err != nil {
-		return core.Taken{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: core.FaultOf(err)}
+		return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: core.FaultOf(err)}
 	}
 	b, err := io.ReadAll(from)
 	sum := sha256.Sum256(b)
 	if err == nil {
 		c.by[sum] = b
 	}
-	return core.Taken{System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sum, Bytes: int64(len(b)), Fault: core.FaultOf(err)}
+	return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sum, Bytes: int64(len(b)), Fault: core.FaultOf(err)}
 }
 
-func (c *contents) collect(e core.Collect) core.Event {
-	out := core.Collected{System: e.System, Entry: e.Entry, Parent: e.Parent}
+func (c *contents) collect(e core.FetchAttachment) core.Event {
+	out := core.AttachmentFetched{System: e.System, Entry: e.Entry, Parent: e.Parent}
 	if c.away || c.by[e.Sum] == nil {
 		out.Fault = &core.Fault{Class: connectors.ClassUnavailable, Message: "nobody has it"}
 		return out
@@ -235,10 +235,10 @@ func TestAttachedAs(t *testing.T) {
 	}{
 		"a member": {sum, "globex", true}, "a stranger": {sum, "initech", false}, "another content": {[32]byte{1}, "globex", false},
 	} {
-		var at core.Attached
+		var at core.AttachmentLocation
 		var ok bool
 		w.must(acme.store.View(func(tx store.Tx) (err error) {
-			at, ok, err = core.AttachedAs(tx, acme.cfg, entry, c.sum, c.site)
+			at, ok, err = core.LocateAttachment(tx, acme.cfg, entry, c.sum, c.site)
 			return err
 		}))
 		if ok != c.ok || ok && (at.Key != a || at.Attachment != file) {

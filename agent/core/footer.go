@@ -28,13 +28,13 @@ func encloses(log connectors.Collection, c *connectors.Entry, d *connectors.Entr
 // enclosed returns the entry of another site whose words are the most of c, among those that
 // a lost store may have copied; nil if c has none of them inside.
 func (s *step) enclosed(l *logView, c *connectors.Entry, untied []*entry) (most *entry) {
-	if s.self.Generation == 1 || !keyless(l.rule.Log(), c) {
+	if s.self.Generation == 1 || !keyless(l.rule.Collection(), c) {
 		return nil
 	}
 	around, longest := wordsOf(c.Body), 0
 	for _, e := range untied {
 		draft := draftOf(l.rule, e)
-		if e.site != s.cfg.Site && most == nil && truncatedCopy(l.rule.Log(), c, &draft) {
+		if e.site != s.cfg.Site && most == nil && truncatedCopy(l.rule.Collection(), c, &draft) {
 			most = e
 		}
 		if words := wordsOf(draft.Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(around, words) {

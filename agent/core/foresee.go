@@ -8,17 +8,17 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Foreseen is what a person's word would do.
-type Foreseen struct {
-	Answer Answer
+// DryRunResult is what a person's word would do.
+type DryRunResult struct {
+	Result CommandResult
 	Ops    []crdt.Op          // that would be said to the hub
 	Writes []connectors.Write // that would be made to the system
 }
 
-// Foresee says what an event that has an Answer would do, and does nothing: tx is only
+// DryRunCommand says what an event that has an Answer would do, and does nothing: tx is only
 // read. rec is the local record that it is about, nil for none; ahead is how far its
 // system's clock is ahead.
-func Foresee(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out Foreseen, err error) {
+func DryRunCommand(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
 	s, err := rehearsal(tx, cfg, ev.now())
 	if err != nil {
 		return out, err
@@ -27,11 +27,11 @@ func Foresee(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.
 		return out, err
 	}
 	for _, e := range s.out {
-		if a, ok := e.(Answer); ok {
-			out.Answer = a
+		if a, ok := e.(CommandResult); ok {
+			out.Result = a
 		}
 	}
-	if rec != nil && out.Answer == (Answer{}) {
+	if rec != nil && out.Result == (CommandResult{}) {
 		if err := s.takeIn(system, rec, ahead); err != nil {
 			return out, err
 		}

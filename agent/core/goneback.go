@@ -37,7 +37,7 @@ func (s *step) goneBack(v *view) (bool, error) {
 	} else if !differ && !v.rec.Deleted && !s.differs(v) {
 		return false, s.unchangedAfterAll(v, held)
 	}
-	if word, ok, err := WordOn(s.tx, &h); err != nil {
+	if word, ok, err := ResolutionOf(s.tx, &h); err != nil {
 		return false, err
 	} else if held && ok && word.Skip {
 		return s.overrule(v)

@@ -15,7 +15,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 		s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	}
 	list := func(s *site) {
-		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Refs: []connectors.Item{{Key: key}}})
+		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Items: []connectors.Item{{Key: key}}})
 	}
 	request := func(s *site) { s.step(core.Requested{NowMillis: s.clock(), System: "desk", Key: key}) }
 	throttle := func(s *site) {

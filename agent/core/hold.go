@@ -71,12 +71,12 @@ func EachHold(tx store.Tx, system string, after []byte, fn func(Hold) error) err
 	})
 }
 
-// Merged reports whether h is of a local record that a merge left tied to nothing. No read
+// IsMerged reports whether h is of a local record that a merge left tied to nothing. No read
 // opens such a hold again.
-func (h *Hold) Merged() bool { return h.Code == codeMerged }
+func (h *Hold) IsMerged() bool { return h.Code == codeMerged }
 
-// Place is where EachHold goes on behind h.
-func (h *Hold) Place() []byte { return holdKey(h.System, h.Record, h.Field) }
+// Cursor is where EachHold goes on behind h.
+func (h *Hold) Cursor() []byte { return holdKey(h.System, h.Record, h.Field) }
 
 func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
 	return pack.Key(tableHold, system, string(record[:]), string(field))
@@ -125,7 +125,7 @@ func (s *step) hold(h Hold) error {
 		s.holdLine(journal.Held, &h)
 	}
 	if (!same || reopened || old.Quiet) && !h.Quiet {
-		s.emit(Notice{Kind: NoticeHeld, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		s.emit(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	if h.isUnapplied() && (!old.isUnapplied() || old.Version != h.Version) {
 		s.emit(Notice{Kind: NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
@@ -148,7 +148,7 @@ func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error
 	s.saidBytes += opBytes
 	s.holdLine(journal.Freed, &h)
 	if !h.Quiet {
-		s.emit(Notice{Kind: NoticeFreed, System: system, Record: record, Field: field, Code: h.Code})
+		s.emit(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
 	if _, err := s.forget(system, record, field); err != nil {
 		return err

@@ -16,9 +16,9 @@ const tableWord = 'y' // system, record, field -> Word
 
 const wordVersion = 1
 
-// Word is what a person said of a hold. It counts for what was held then: a hold
+// Resolution is what a person said of a hold. It counts for what was held then: a hold
 // with another code or version is a new one.
-type Word struct {
+type Resolution struct {
 	Skip       bool // what is held shall not cross; otherwise it is only known
 	AtMillis   int64
 	By, Reason string
@@ -27,14 +27,14 @@ type Word struct {
 	version crdt.OpID
 }
 
-func (w *Word) about(h *Hold) bool { return w.code == h.Code && w.version == h.Version }
+func (w *Resolution) about(h *Hold) bool { return w.code == h.Code && w.version == h.Version }
 
-// WordOn returns what a person said of a hold; ok is false for a hold that still
+// ResolutionOf returns what a person said of a hold; ok is false for a hold that still
 // asks for one.
-func WordOn(tx store.Tx, h *Hold) (w Word, ok bool, err error) {
+func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
 	b, ok, err := tx.Get(wordKey(h.System, h.Record, h.Field))
 	if err != nil || !ok {
-		return Word{}, false, err
+		return Resolution{}, false, err
 	}
 	w, err = decodeWord(b)
 	return w, err == nil && w.about(h), err
@@ -42,7 +42,7 @@ func WordOn(tx store.Tx, h *Hold) (w Word, ok bool, err error) {
 
 // skipped reports whether a person gave up what a hold stops.
 func skipped(tx store.Tx, h *Hold) (bool, error) {
-	w, ok, err := WordOn(tx, h)
+	w, ok, err := ResolutionOf(tx, h)
 	return ok && w.Skip, err
 }
 
@@ -50,7 +50,7 @@ func wordKey(system string, record crdt.RecordID, field crdt.Field) []byte {
 	return pack.Key(tableWord, system, string(record[:]), string(field))
 }
 
-func encodeWord(v Word) []byte {
+func encodeWord(v Resolution) []byte {
 	w := pack.NewWriter(wordVersion)
 	w.Bool(v.Skip)
 	w.Int(v.AtMillis)
@@ -61,18 +61,18 @@ func encodeWord(v Word) []byte {
 	return w.Bytes()
 }
 
-func decodeWord(b []byte) (Word, error) {
+func decodeWord(b []byte) (Resolution, error) {
 	r := pack.NewReader(b, wordVersion)
-	w := Word{Skip: r.Bool(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), code: r.String(), version: r.OpID()}
+	w := Resolution{Skip: r.Bool(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), code: r.String(), version: r.OpID()}
 	return w, r.Close("word on a hold")
 }
 
-// Handled is a person's word on a hold that is not mended. Without Skip it says
+// ResolveHoldCommand is a person's word on a hold that is not mended. Without Skip it says
 // that the hold is known: it goes on, and asks nobody. With Skip it says that what
 // is held shall not cross: a version from elsewhere is left out until a newer one
 // comes, and a local edit stays at home until the field is written from elsewhere,
 // or edited again. The answer is an Answer.
-type Handled struct {
+type ResolveHoldCommand struct {
 	NowMillis  int64
 	System     string
 	Record     crdt.RecordID
@@ -81,7 +81,7 @@ type Handled struct {
 	By, Reason string
 }
 
-func (e Handled) now() int64 { return e.NowMillis }
+func (e ResolveHoldCommand) now() int64 { return e.NowMillis }
 
 // Codes of refusals of a word on a hold.
 const (
@@ -89,40 +89,40 @@ const (
 	refusedWhole  = "hold.whole"
 )
 
-func (s *step) handled(e Handled) error {
+func (s *step) handled(e ResolveHoldCommand) error {
 	h, ok, err := s.holdOf(e.System, e.Record, e.Field)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		s.emit(Answer{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
 		return nil
 	}
 	if gone, err := skipped(s.tx, &h); err != nil {
 		return err
 	} else if gone && !e.Skip { // to know of it takes no decision back
-		s.emit(Answer{Already: true})
+		s.emit(CommandResult{AlreadyDone: true})
 		return nil
 	}
 	if _, braked := kindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedThere {
-		s.emit(Answer{Refusal: Refusal{Code: refusedWhole, Message: "a whole record is held, which cannot be skipped"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedWhole, Message: "a whole record is held, which cannot be skipped"}})
 		return nil
 	}
 	if e.Skip && disputed(&h) {
 		busy, err := s.yield(&h)
-		answer := Answer{}
+		answer := CommandResult{}
 		if busy {
-			answer.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Later: true}
+			answer.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
 		}
 		s.emit(answer)
 		return err
 	}
-	s.emit(Answer{})
+	s.emit(CommandResult{})
 	return s.skip(&h, e)
 }
 
 // skip follows a person's word on a hold: with Skip it is given up, else it is known.
-func (s *step) skip(h *Hold, e Handled) error {
+func (s *step) skip(h *Hold, e ResolveHoldCommand) error {
 	kind, _ := kindOf(h)
 	entry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // of a log: only its hold keeps that delete at home
 	switch {
@@ -132,7 +132,7 @@ func (s *step) skip(h *Hold, e Handled) error {
 		return s.keepHere(h)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || entry {
-		w := Word{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
+		w := Resolution{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
 		if err := errors.Join(s.countAsking(h, -1), s.tx.Set(wordKey(h.System, h.Record, h.Field), encodeWord(w))); err != nil {
 			return err
 		}
@@ -162,7 +162,7 @@ func (s *step) forget(system string, record crdt.RecordID, field crdt.Field) (bo
 // before, so that nothing is said of them and inbound writes go on. It comes after
 // capture, which has just held them again: an edit that can cross did.
 func (s *step) giveUp(v *view, in *intent) error {
-	var words []Word
+	var words []Resolution
 	var fields []crdt.Field
 	err := s.tx.Scan(pack.Key(tableWord, v.system, string(v.sh.ID[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
@@ -232,15 +232,15 @@ func (s *step) detach(h *Hold) error {
 	return s.free(h.System, h.Record, h.Field)
 }
 
-// Cause is all holds of one system that have the same code on the same field and
+// HoldGroup is all holds of one system that have the same code on the same field and
 // stop the same direction.
-type Cause struct {
+type HoldGroup struct {
 	System   string
 	Field    crdt.Field // "" for whole records
 	Code     string
 	Outgoing bool
 	Holds    int // fields, records or comments that wait
-	Handled  int // of these, known or skipped by a person
+	Resolved int // of these, known or skipped by a person
 	Skipped  int // of the handled, skipped
 	Quiet    int // of these, by the binding's own rule: nobody is asked
 	// OldestMillis is since when the first of them waits; Example is that one.
@@ -248,9 +248,9 @@ type Cause struct {
 	Example      Hold
 }
 
-// Causes groups every hold of the store; it reads all of them. Causes come in
+// HoldGroups groups every hold of the store; it reads all of them. Causes come in
 // order of system, field, code and direction.
-func Causes(tx store.Tx) ([]Cause, error) {
+func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 	type group struct {
 		system   string
 		field    crdt.Field
@@ -258,9 +258,9 @@ func Causes(tx store.Tx) ([]Cause, error) {
 		outgoing bool
 	}
 	at := map[group]int{}
-	var out []Cause
+	var out []HoldGroup
 	err := EachHold(tx, "", nil, func(h Hold) error {
-		word, handled, err := WordOn(tx, &h)
+		word, handled, err := ResolutionOf(tx, &h)
 		if err != nil {
 			return err
 		}
@@ -269,7 +269,7 @@ func Causes(tx store.Tx) ([]Cause, error) {
 		if !ok {
 			i = len(out)
 			at[g] = i
-			out = append(out, Cause{System: h.System, Field: h.Field, Code: h.Code, Outgoing: h.Outgoing})
+			out = append(out, HoldGroup{System: h.System, Field: h.Field, Code: h.Code, Outgoing: h.Outgoing})
 		}
 		c := &out[i]
 		if c.Holds == 0 || h.SinceMillis < c.OldestMillis {
@@ -279,7 +279,7 @@ func Causes(tx store.Tx) ([]Cause, error) {
 		if h.Quiet {
 			c.Quiet++
 		} else if handled {
-			c.Handled++
+			c.Resolved++
 			if word.Skip {
 				c.Skipped++
 			}
@@ -290,8 +290,8 @@ func Causes(tx store.Tx) ([]Cause, error) {
 	return out, err
 }
 
-func sortCauses(all []Cause) {
-	slices.SortFunc(all, func(a, b Cause) int {
+func sortCauses(all []HoldGroup) {
+	slices.SortFunc(all, func(a, b HoldGroup) int {
 		outgoing := 0
 		switch {
 		case a.Outgoing && !b.Outgoing:

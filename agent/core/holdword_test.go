@@ -12,22 +12,22 @@ import (
 )
 
 // handle says a word on the one hold of a field.
-func (s *site) handle(field string, skip bool) core.Answer {
+func (s *site) handle(field string, skip bool) core.CommandResult {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, effect := range s.effects(core.Handled{
+	for _, effect := range s.effects(core.ResolveHoldCommand{
 		NowMillis: s.clock(), System: "desk", Record: h.Record, Field: crdt.Field(field), Skip: skip, By: "ana", Reason: "why",
 	}) {
-		if a, ok := effect.(core.Answer); ok {
+		if a, ok := effect.(core.CommandResult); ok {
 			return a
 		}
 	}
 	s.w.fatalf("no answer")
-	return core.Answer{}
+	return core.CommandResult{}
 }
 
-func (s *site) causes() (out []core.Cause) {
-	s.view(func(tx store.Tx) (err error) { out, err = core.Causes(tx); return err })
+func (s *site) causes() (out []core.HoldGroup) {
+	s.view(func(tx store.Tx) (err error) { out, err = core.HoldGroups(tx); return err })
 	return out
 }
 
@@ -45,20 +45,20 @@ func TestAckedHoldStays(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.rest()
-	if got := acme.handle("status", false); got != (core.Answer{}) {
+	if got := acme.handle("status", false); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	acme.edit(a, "title", "second")
 	w.rest()
 	globex.shows(b, "status", "new")
 	causes := acme.causes()
-	if len(causes) != 1 || causes[0].Holds != 1 || causes[0].Handled != 1 || causes[0].Code != "value.unmapped" || !causes[0].Outgoing ||
+	if len(causes) != 1 || causes[0].Holds != 1 || causes[0].Resolved != 1 || causes[0].Code != "value.unmapped" || !causes[0].Outgoing ||
 		causes[0].Example.Key != a {
 		t.Errorf("%+v", causes)
 	}
 	h := acme.holds()["status"]
 	acme.view(func(tx store.Tx) error {
-		word, ok, err := core.WordOn(tx, &h)
+		word, ok, err := core.ResolutionOf(tx, &h)
 		if !ok || word.Skip || word.By != "ana" || word.Reason != "why" || word.AtMillis == 0 {
 			t.Errorf("%+v %v", word, ok)
 		}
@@ -69,7 +69,7 @@ func TestAckedHoldStays(t *testing.T) {
 	globex.shows(b, "status", "open")
 	acme.edit(a, "status", "escalated") // the same again is a new hold
 	w.rest()
-	if causes := acme.causes(); len(causes) != 1 || causes[0].Handled != 0 {
+	if causes := acme.causes(); len(causes) != 1 || causes[0].Resolved != 0 {
 		t.Errorf("%+v", causes)
 	}
 }
@@ -79,7 +79,7 @@ func TestSkippedEditStaysAtHome(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.rest()
-	if got := acme.handle("status", true); got != (core.Answer{}) {
+	if got := acme.handle("status", true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.rest()
@@ -116,24 +116,24 @@ func TestSkippedVersionIsLeftOut(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
 	w.rest()
-	if got := globex.handle("title", true); got != (core.Answer{}) {
+	if got := globex.handle("title", true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	globex.sys.SetFaults()
 	globex.observe(b)
 	w.rest()
 	globex.shows(b, "title", "printer")
-	if causes := globex.causes(); len(causes) != 1 || causes[0].Handled != 1 || causes[0].Outgoing {
+	if causes := globex.causes(); len(causes) != 1 || causes[0].Resolved != 1 || causes[0].Outgoing {
 		t.Errorf("%+v", causes)
 	}
-	before := globex.notes(core.NoticeHeld)
+	before := globex.notes(core.NoticeHoldOpened)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "third")
 	w.rest()
-	if causes := globex.causes(); len(causes) != 1 || causes[0].Handled != 0 { // of another version: a new hold
+	if causes := globex.causes(); len(causes) != 1 || causes[0].Resolved != 0 { // of another version: a new hold
 		t.Errorf("%+v", causes)
 	}
-	if globex.notes(core.NoticeHeld) == before {
+	if globex.notes(core.NoticeHoldOpened) == before {
 		t.Error("nobody was told of the new hold")
 	}
 	globex.sys.SetFaults()
@@ -155,7 +155,7 @@ func TestWordIsRefused(t *testing.T) {
 	if got := acme.handle("", true); got.Refusal.Code != "hold.whole" {
 		t.Errorf("%+v", got)
 	}
-	if got := acme.handle("", false); got != (core.Answer{}) {
+	if got := acme.handle("", false); got != (core.CommandResult{}) {
 		t.Errorf("%+v", got)
 	}
 	_, _ = globex, b

@@ -157,7 +157,7 @@ func (h *modelHub) offer(part *core.OfferPart) {
 }
 
 // feed cuts a slice behind cursor.
-func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64) core.Fed {
+func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64) core.FeedBatch {
 	var keys []crdt.Key
 	for k, at := range h.at {
 		if at > cursor.Offset {
@@ -165,7 +165,7 @@ func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64
 		}
 	}
 	slices.SortFunc(keys, func(a, b crdt.Key) int { return int(h.at[a]) - int(h.at[b]) })
-	f := core.Fed{NowMillis: now, Pact: pact, Head: h.head, Cursor: crdt.Position{Epoch: h.epoch, Offset: h.head}}
+	f := core.FeedBatch{NowMillis: now, Pact: pact, Head: h.head, Cursor: crdt.Position{Epoch: h.epoch, Offset: h.head}}
 	if len(keys) > max {
 		keys = keys[:max]
 		f.Cursor.Offset = h.at[keys[max-1]]

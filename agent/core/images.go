@@ -19,7 +19,7 @@ type ImageBinding interface {
 	LinkImages(f crdt.Field, v value.Value, local map[string]value.Value) map[string]value.Value
 }
 
-// ImageRule is a LogRule of an ImageBinding.
+// ImageRule is a CollectionRule of an ImageBinding.
 type ImageRule interface {
 	// ImageNames returns the names of the attachments whose URLs the text of an entry needs.
 	ImageNames(text string) []string
@@ -41,14 +41,14 @@ func (s *step) recordBinding(system string, rec *connectors.Record) Binding {
 	return b
 }
 
-func imageNames(rule LogRule, e *entry) []string {
+func imageNames(rule CollectionRule, e *entry) []string {
 	if images, ok := rule.(ImageRule); ok {
 		return images.ImageNames(e.text("body"))
 	}
 	return nil
 }
 
-func differsOnlyInURLs(rule LogRule, a, b string) bool {
+func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 	images, ok := rule.(ImageRule)
 	return ok && images.DiffersOnlyInURLs(a, b)
 }
@@ -83,7 +83,7 @@ func (s *step) wantedImages(v *view, f crdt.Field, shown tuple, r *crdt.Register
 // writeImagesFirst starts to sync the attachments that a new comment displays, and reports
 // whether the comment must wait for that. It does not wait for a file that is unknown or
 // held, or after a failed attempt.
-func (s *step) writeImagesFirst(v *view, comments LogRule, comment *entry) (wait bool, err error) {
+func (s *step) writeImagesFirst(v *view, comments CollectionRule, comment *entry) (wait bool, err error) {
 	names, rule := imageNames(comments, comment), s.fileRule(v.system)
 	if len(names) == 0 || rule == nil || !rule.Receives() || !v.sys.Capabilities.Collections[connectors.Attachments].Add {
 		return false, nil
@@ -118,8 +118,8 @@ func (s *step) markUnlinkedComments(v *view, in *intent) error {
 	if in.Log != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}
-	logs := v.sys.Binding.Logs()
-	at := slices.IndexFunc(logs, func(rule LogRule) bool { return rule.Log() == connectors.Comments })
+	logs := v.sys.Binding.Collections()
+	at := slices.IndexFunc(logs, func(rule CollectionRule) bool { return rule.Collection() == connectors.Comments })
 	if at < 0 {
 		return nil
 	}

@@ -142,7 +142,7 @@ func (s *step) settled(system string, in *intent) error {
 // doubt notes that a write may have happened.
 func (s *step) doubt(system string, in *intent) error {
 	in.State, in.SinceMillis = stateDoubt, s.now
-	s.emit(Notice{Kind: NoticeDoubt, System: system, Record: in.Record})
+	s.emit(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
 	s.writeLine(system, in, journal.Doubt, nil)
 	return s.keep(system, in)
 }

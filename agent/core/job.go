@@ -34,10 +34,10 @@ type JobState uint8
 
 // States of jobs.
 const (
-	JobRunning   JobState = 1
-	JobPaused    JobState = 2
-	JobDone      JobState = 3
-	JobCancelled JobState = 4
+	JobRunning  JobState = 1
+	JobPaused   JobState = 2
+	JobDone     JobState = 3
+	JobCanceled JobState = 4
 )
 
 // Job looks at many records of one system again, behind whatever people edit
@@ -56,16 +56,16 @@ type Job struct {
 	// when it last counted a record or went on after a stop; EndedMillis is when it ended.
 	StartedMillis, ActiveMillis, RunMillis, EndedMillis int64
 
-	Whole bool // every record is on the list: Total is final
-	Total uint64
-	Count JobCount
+	TotalFinal bool // every record is on the list: Total is final
+	Total      uint64
+	Count      JobCount
 	// Writes counts the writes that copy the entered records to each other system.
 	Writes WriteCount
-	// Waits is why nothing goes on until WaitsMillis, a class of faults or "job.rate".
-	Waits       string
-	WaitsMillis int64
-	// Followed: the binding changed meanwhile, and a rebind begins when this has ended.
-	Followed bool
+	// WaitReason is why nothing goes on until WaitUntilMillis, a class of faults or "job.rate".
+	WaitReason      string
+	WaitUntilMillis int64
+	// RebindPending: the binding changed meanwhile, and a rebind begins when this has ended.
+	RebindPending bool
 
 	cursor []byte // of the listing, or the last key
 	asked  bool   // a page of the listing is under way
@@ -88,10 +88,10 @@ func (j *Job) PerSecond() float64 {
 // ETAMillis is how long the job will still take; ok is false while nobody can know.
 func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
 	done := j.Count.Done()
-	if j.State != JobRunning || !j.Whole || done == 0 {
+	if j.State != JobRunning || !j.TotalFinal || done == 0 {
 		return 0, false
 	}
-	return max(j.WaitsMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
+	return max(j.WaitUntilMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
 }
 
 // ran counts the time until now as work.
@@ -176,17 +176,17 @@ func encodeJob(j *Job) []byte {
 	for _, n := range []int64{j.StartedMillis, j.ActiveMillis, j.RunMillis, j.EndedMillis} {
 		w.Int(n)
 	}
-	w.Bool(j.Whole)
+	w.Bool(j.TotalFinal)
 	c := &j.Count
 	for _, n := range []uint64{j.Total, c.Entered, c.Connected, c.Changed, c.Held, c.Unchanged, c.Left, c.Failed} {
 		w.Uint(n)
 	}
-	w.String(j.Waits)
-	w.Int(j.WaitsMillis)
+	w.String(j.WaitReason)
+	w.Int(j.WaitUntilMillis)
 	w.String(string(j.cursor))
 	w.Bool(j.asked)
 	w.Bool(j.listed)
-	w.Bool(j.Followed)
+	w.Bool(j.RebindPending)
 	for _, n := range []uint64{j.Writes.Records, j.Writes.Comments, j.Writes.Worklogs, j.Writes.Attachments} {
 		w.Uint(n)
 	}
@@ -198,19 +198,19 @@ func decodeJob(b []byte) (Job, error) {
 	j := Job{
 		Kind: JobKind(r.Uint() & 0xff), State: JobState(r.Uint() & 0xff), DryRun: r.Bool(), SinceMillis: r.Int(),
 		Filter: r.String(), Rate: r.Uint(), By: r.String(),
-		StartedMillis: r.Int(), ActiveMillis: r.Int(), RunMillis: r.Int(), EndedMillis: r.Int(), Whole: r.Bool(),
+		StartedMillis: r.Int(), ActiveMillis: r.Int(), RunMillis: r.Int(), EndedMillis: r.Int(), TotalFinal: r.Bool(),
 	}
 	c := &j.Count
 	for _, n := range []*uint64{&j.Total, &c.Entered, &c.Connected, &c.Changed, &c.Held, &c.Unchanged, &c.Left, &c.Failed} {
 		*n = r.Uint()
 	}
-	j.Waits, j.WaitsMillis = r.String(), r.Int()
+	j.WaitReason, j.WaitUntilMillis = r.String(), r.Int()
 	j.cursor, j.asked = []byte(r.String()), r.Bool()
 	if len(b) > 0 && b[0] > 1 { // version 1 had no rebind
 		j.listed = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
-		j.Followed = r.Bool()
+		j.RebindPending = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 3 {
 		j.Writes = WriteCount{Records: r.Uint(), Comments: r.Uint(), Worklogs: r.Uint(), Attachments: r.Uint()}
@@ -261,9 +261,9 @@ func (s *step) queuedAt(system string, key connectors.Key) (q queued, ok bool, e
 	return q, err == nil, err
 }
 
-// JobStarted is a person's word to begin a job. A rebind that cannot begin now follows
+// StartJobCommand is a person's word to begin a job. A rebind that cannot begin now follows
 // the job in its way. The answer is an Answer.
-type JobStarted struct {
+type StartJobCommand struct {
 	NowMillis   int64
 	System      string
 	Kind        JobKind
@@ -275,17 +275,17 @@ type JobStarted struct {
 	Key         connectors.Key // the one record to look at; "" means all
 }
 
-// Reread says that a pact's feed is to be read again from its beginning. Nothing
+// RereadFeed says that a pact's feed is to be read again from its beginning. Nothing
 // is captured until it was read to its head. It must come between two
 // subscriptions: a slice of the one before would move the place in the feed.
-type Reread struct {
+type RereadFeed struct {
 	NowMillis int64
 	Pact      crdt.Pact
 }
 
-// JobTold is a person's word to a job: JobPaused, JobRunning (go on), or
-// JobCancelled. A job that stands so already is no error. The answer is an Answer.
-type JobTold struct {
+// SetJobStateCommand is a person's word to a job: JobPaused, JobRunning (go on), or
+// JobCanceled. A job that stands so already is no error. The answer is an Answer.
+type SetJobStateCommand struct {
 	NowMillis int64
 	System    string
 	State     JobState
@@ -296,7 +296,7 @@ type JobListed struct {
 	NowMillis int64
 	System    string
 	Job       int64
-	Refs      []connectors.Item
+	Items     []connectors.Item
 	Next      connectors.Cursor
 	More      bool
 	Fault     *Fault // nil: it succeeded
@@ -310,11 +310,11 @@ type List struct {
 	Cursor connectors.Cursor
 }
 
-func (e JobStarted) now() int64 { return e.NowMillis }
-func (e JobTold) now() int64    { return e.NowMillis }
-func (e Reread) now() int64     { return e.NowMillis }
-func (e JobListed) now() int64  { return e.NowMillis }
-func (List) effect()            {}
+func (e StartJobCommand) now() int64    { return e.NowMillis }
+func (e SetJobStateCommand) now() int64 { return e.NowMillis }
+func (e RereadFeed) now() int64         { return e.NowMillis }
+func (e JobListed) now() int64          { return e.NowMillis }
+func (List) effect()                    {}
 
 // Codes of refusals of a word on jobs.
 const (
@@ -324,14 +324,14 @@ const (
 	refusedEnded  = "job.ended"
 )
 
-// JobInTheWay refuses a job in a system that has an open one.
-func JobInTheWay() Refusal {
+// JobRunningRefusal refuses a job in a system that has an open one.
+func JobRunningRefusal() Refusal {
 	return Refusal{Code: refusedJob, Message: "the system has a job that did not end"}
 }
 
-func (s *step) jobStarted(e JobStarted) error {
+func (s *step) jobStarted(e StartJobCommand) error {
 	if s.pactOf(e.System) == nil {
-		s.emit(Answer{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
 	old, _, err := JobOf(s.tx, e.System)
@@ -343,23 +343,23 @@ func (s *step) jobStarted(e JobStarted) error {
 	case err != nil:
 		return err
 	case e.Kind == JobRebind && (old.Open() || waiting):
-		s.emit(Answer{})
-		old.Followed = true
+		s.emit(CommandResult{})
+		old.RebindPending = true
 		return s.keepJob(e.System, &old)
 	case old.Open():
-		s.emit(Answer{Refusal: JobInTheWay()})
+		s.emit(CommandResult{Refusal: JobRunningRefusal()})
 		return nil
 	case waiting:
-		s.emit(Answer{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Later: true}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Temporary: true}})
 		return nil
 	}
-	s.emit(Answer{})
+	s.emit(CommandResult{})
 	j := &Job{
 		Kind: e.Kind, State: JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: s.now, RunMillis: s.now, Total: left, Followed: old.Followed && e.Kind != JobRebind,
+		StartedMillis: s.now, RunMillis: s.now, Total: left, RebindPending: old.RebindPending && e.Kind != JobRebind,
 	}
 	if e.Key != "" {
-		j.Whole = true
+		j.TotalFinal = true
 		if err := s.enqueue(e.System, j, e.Key); err != nil {
 			return err
 		}
@@ -367,7 +367,7 @@ func (s *step) jobStarted(e JobStarted) error {
 	return s.keepJob(e.System, j)
 }
 
-func (s *step) reread(e Reread) error {
+func (s *step) reread(e RereadFeed) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch == 0 || f.Offer.Open {
 		return err // it begins at the beginning anyway
@@ -391,25 +391,25 @@ func (s *step) queueLeft(system string) (left uint64, waiting bool, err error) {
 	return left, waiting, err
 }
 
-func (s *step) jobTold(e JobTold) error {
+func (s *step) jobTold(e SetJobStateCommand) error {
 	j, ok, err := JobOf(s.tx, e.System)
 	if err != nil {
 		return err
 	}
 	switch {
 	case !ok:
-		s.emit(Answer{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
 		return nil
 	case j.State == e.State:
-		s.emit(Answer{Already: true})
+		s.emit(CommandResult{AlreadyDone: true})
 		return nil
 	case !j.Open():
-		s.emit(Answer{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
 		return nil
 	}
-	s.emit(Answer{})
-	j.State, j.RunMillis, j.Waits, j.WaitsMillis = e.State, s.now, "", 0
-	if e.State == JobCancelled {
+	s.emit(CommandResult{})
+	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, s.now, "", 0
+	if e.State == JobCanceled {
 		j.EndedMillis = s.now
 	}
 	return s.keepJob(e.System, &j)

@@ -17,24 +17,24 @@ func (s *site) job() (j core.Job) {
 	return j
 }
 
-func (s *site) ask(ev core.Event) core.Answer {
+func (s *site) ask(ev core.Event) core.CommandResult {
 	s.w.t.Helper()
 	for _, effect := range s.effects(ev) {
-		if a, ok := effect.(core.Answer); ok {
+		if a, ok := effect.(core.CommandResult); ok {
 			return a
 		}
 	}
 	s.w.fatalf("no answer to %T", ev)
-	return core.Answer{}
+	return core.CommandResult{}
 }
 
-func (s *site) start(kind core.JobKind, change func(*core.JobStarted)) {
+func (s *site) start(kind core.JobKind, change func(*core.StartJobCommand)) {
 	s.w.t.Helper()
-	e := core.JobStarted{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
+	e := core.StartJobCommand{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
 	if change != nil {
 		change(&e)
 	}
-	if a := s.ask(e); a != (core.Answer{}) {
+	if a := s.ask(e); a != (core.CommandResult{}) {
 		s.w.fatalf("start: %+v", a)
 	}
 }
@@ -42,7 +42,7 @@ func (s *site) start(kind core.JobKind, change func(*core.JobStarted)) {
 func (s *site) counts(want core.JobCount) {
 	s.w.t.Helper()
 	j := s.job()
-	if j.Count != want || j.State != core.JobDone || j.Total != want.Done() || !j.Whole {
+	if j.Count != want || j.State != core.JobDone || j.Total != want.Done() || !j.TotalFinal {
 		s.w.fatalf("job %+v, want %+v", j, want)
 	}
 }
@@ -92,7 +92,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	w, acme, globex := outsiders(t, 7)
 	before, notices := acme.sys.Counts(), len(acme.notices)
 	head := w.hub.head
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.DryRun = true })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
 	w.rest()
 	acme.counts(core.JobCount{Entered: 7, Unchanged: 1})
 	if len(globex.sys.Keys()) != 1 || w.hub.head != head || len(acme.pending()) != 0 || len(acme.notices) != notices {
@@ -115,11 +115,11 @@ func TestSinceAndFilterLeaveOut(t *testing.T) {
 		return local["title"].AsText() == source, nil
 	}
 	acme.cfg.Systems["desk"] = sys
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.SinceMillis = w.now - 1000 })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.SinceMillis = w.now - 1000 })
 	w.rest()
 	acme.counts(core.JobCount{Unchanged: 1, Left: 4})
 	rec, _ := acme.sys.Get(late)
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Filter = rec.Fields["title"].AsText() })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
 	w.rest()
 	acme.counts(core.JobCount{Entered: 1, Unchanged: 1, Left: 3})
 	if len(globex.sys.Keys()) != 2 {
@@ -132,7 +132,7 @@ func TestBackfillSurvivesKills(t *testing.T) {
 	for kill := 1; kill < 40; kill += 3 {
 		for _, dry := range []bool{false, true} {
 			w, acme, globex := outsiders(t, 9)
-			acme.start(core.JobBackfill, func(e *core.JobStarted) { e.DryRun = dry })
+			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = dry })
 			for range kill {
 				if !acme.work() {
 					break
@@ -152,7 +152,7 @@ func TestBackfillSurvivesKills(t *testing.T) {
 // An edit made while a job waits for its rate crosses at once.
 func TestLiveEditsOvertakeAJob(t *testing.T) {
 	_, acme, globex := outsiders(t, 30)
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 	for acme.work() {
 	}
 	key := acme.sys.Keys()[0]
@@ -164,7 +164,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 	}
 	globex.shows(globex.sys.Keys()[0], "title", "live")
 	j := acme.job()
-	if j.State != core.JobRunning || j.Waits != "job.rate" || j.Count.Done() > 5 || !j.Whole && j.Total == 0 {
+	if j.State != core.JobRunning || j.WaitReason != "job.rate" || j.Count.Done() > 5 || !j.TotalFinal && j.Total == 0 {
 		t.Errorf("job %+v", j)
 	}
 }
@@ -177,7 +177,7 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 	acme.start(core.JobBackfill, nil)
 	for acme.work() {
 	}
-	if j := acme.job(); j.State != core.JobRunning || j.Waits != "system.throttled" || j.WaitsMillis <= acme.clock() || j.Count.Done() != 0 {
+	if j := acme.job(); j.State != core.JobRunning || j.WaitReason != "system.throttled" || j.WaitUntilMillis <= acme.clock() || j.Count.Done() != 0 {
 		t.Errorf("job %+v", j)
 	}
 	acme.sys.SetFaults()
@@ -187,36 +187,36 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 
 func TestJobIsPausedResumedAndCancelled(t *testing.T) {
 	w, acme, globex := outsiders(t, 6)
-	tell := func(state core.JobState) core.Answer {
-		return acme.ask(core.JobTold{NowMillis: acme.clock(), System: "desk", State: state})
+	tell := func(state core.JobState) core.CommandResult {
+		return acme.ask(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
 	}
 	if a := tell(core.JobPaused); a.Refusal.Code != "job.unknown" {
 		t.Errorf("%+v", a)
 	}
 	acme.start(core.JobBackfill, nil)
-	if a := acme.ask(core.JobStarted{NowMillis: acme.clock(), System: "desk", Kind: core.JobResync}); a.Refusal.Code != "job.running" {
+	if a := acme.ask(core.StartJobCommand{NowMillis: acme.clock(), System: "desk", Kind: core.JobResync}); a.Refusal.Code != "job.running" {
 		t.Errorf("%+v", a)
 	}
-	if a := acme.ask(core.JobStarted{NowMillis: acme.clock(), System: "none", Kind: core.JobResync}); a.Refusal.Code != "job.system" {
+	if a := acme.ask(core.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: core.JobResync}); a.Refusal.Code != "job.system" {
 		t.Errorf("%+v", a)
 	}
-	if tell(core.JobPaused) != (core.Answer{}) || tell(core.JobPaused) != (core.Answer{Already: true}) {
+	if tell(core.JobPaused) != (core.CommandResult{}) || tell(core.JobPaused) != (core.CommandResult{AlreadyDone: true}) {
 		t.Error("pause")
 	}
 	w.rest()
 	if j := acme.job(); j.State != core.JobPaused || j.Count.Done() != 0 || len(globex.sys.Keys()) != 1 {
 		t.Errorf("paused: %+v", j)
 	}
-	if tell(core.JobRunning) != (core.Answer{}) {
+	if tell(core.JobRunning) != (core.CommandResult{}) {
 		t.Error("resume")
 	}
 	acme.work()
 	acme.work()
-	if tell(core.JobCancelled) != (core.Answer{}) || tell(core.JobRunning).Refusal.Code != "job.ended" {
+	if tell(core.JobCanceled) != (core.CommandResult{}) || tell(core.JobRunning).Refusal.Code != "job.ended" {
 		t.Error("cancel")
 	}
 	w.rest()
-	if j := acme.job(); j.State != core.JobCancelled || j.EndedMillis == 0 {
+	if j := acme.job(); j.State != core.JobCanceled || j.EndedMillis == 0 {
 		t.Errorf("cancelled: %+v", j)
 	}
 	acme.start(core.JobBackfill, nil)
@@ -237,7 +237,7 @@ func TestResyncSaysOnlyWhatDiffers(t *testing.T) {
 		t.Errorf("%d ops", w.hub.head-ops)
 	}
 	acme.edit(a, "title", "unseen")
-	acme.start(core.JobResync, func(e *core.JobStarted) { e.DryRun = true })
+	acme.start(core.JobResync, func(e *core.StartJobCommand) { e.DryRun = true })
 	for acme.work() {
 	}
 	acme.counts(core.JobCount{Changed: 1})
@@ -272,7 +272,7 @@ func TestETAOutlivesAStop(t *testing.T) {
 		},
 	} {
 		w, acme, _ := outsiders(t, 79)
-		acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+		acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 		acme.idle(4)
 		stop(acme)
 		acme.idle(4)
@@ -287,8 +287,8 @@ func TestETAOutlivesAStop(t *testing.T) {
 
 func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 	w, acme, _ := outsiders(t, 9)
-	acme.step(core.Reread{NowMillis: w.now, Pact: "ops"})
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.step(core.RereadFeed{NowMillis: w.now, Pact: "ops"})
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 	w.now += time.Hour.Milliseconds()
 	for acme.feed() || acme.work() {
 	}
@@ -303,7 +303,7 @@ func TestJobPassesARecordThatAlwaysFails(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
 	})
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 	acme.idle(400)
 	if j := acme.job(); !j.Open() || j.Count != (core.JobCount{Entered: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
@@ -319,14 +319,14 @@ func TestRebindFollowsTheJobInItsWay(t *testing.T) {
 		acme.start(core.JobResync, nil)
 		acme.start(core.JobRebind, nil)
 		acme.open()
-		if j := acme.job(); j.Kind != core.JobResync || !j.Followed {
+		if j := acme.job(); j.Kind != core.JobResync || !j.RebindPending {
 			t.Fatalf("%+v", j)
 		}
 		if cancel {
-			acme.ask(core.JobTold{NowMillis: acme.clock(), System: "desk", State: core.JobCancelled})
+			acme.ask(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
 		}
 		w.rest()
-		if j := acme.job(); j.Kind != core.JobRebind || j.State != core.JobDone || j.Followed || len(globex.sys.Keys()) != 4 {
+		if j := acme.job(); j.Kind != core.JobRebind || j.State != core.JobDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
 			t.Errorf("cancelled %v: %+v", cancel, j)
 		}
 	}
@@ -353,11 +353,11 @@ func TestThePastWaitsForABackfill(t *testing.T) {
 	acme.idle(20)
 	acme.start(core.JobRebind, nil)
 	shared("a sweep and a rebind", 0)
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.DryRun = true })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
 	shared("a dry run", 0)
 	acme.counts(core.JobCount{Entered: 5})
 	acme.limit(core.BrakeCreateOut, 2)
-	acme.start(core.JobBackfill, func(e *core.JobStarted) { e.SinceMillis = since })
+	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.SinceMillis = since })
 	shared("a backfill", 2)
 	acme.counts(core.JobCount{Entered: 2, Held: 1, Left: 2})
 	acme.told(core.BrakeCreateOut, false)
@@ -372,11 +372,11 @@ func (w *world) jobSome() {
 	kind := core.JobBackfill + core.JobKind(w.rng.IntN(2))
 	switch w.rng.IntN(4) {
 	case 0:
-		s.ask(core.JobTold{NowMillis: s.clock(), System: "desk", State: core.JobRunning + core.JobState(w.rng.IntN(2))})
+		s.ask(core.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: core.JobRunning + core.JobState(w.rng.IntN(2))})
 	case 1:
-		s.ask(core.JobTold{NowMillis: s.clock(), System: "desk", State: core.JobCancelled})
+		s.ask(core.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: core.JobCanceled})
 	default:
-		s.ask(core.JobStarted{
+		s.ask(core.StartJobCommand{
 			NowMillis: s.clock(), System: "desk", Kind: kind, DryRun: w.rng.IntN(2) == 0, Rate: uint64(w.rng.IntN(4)),
 		})
 	}
@@ -387,9 +387,9 @@ func TestCancelledJobOfAPausedSystemMakesRoom(t *testing.T) {
 	w, acme, _ := outsiders(t, 5)
 	acme.start(core.JobBackfill, nil)
 	w.rest()
-	acme.start(core.JobResync, func(e *core.JobStarted) { e.Rate = 1 })
+	acme.start(core.JobResync, func(e *core.StartJobCommand) { e.Rate = 1 })
 	acme.pause(0)
-	acme.ask(core.JobTold{NowMillis: acme.clock(), System: "desk", State: core.JobCancelled})
+	acme.ask(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
 	acme.start(core.JobBackfill, nil)
 	acme.resume()
 	w.rest()

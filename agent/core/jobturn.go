@@ -29,7 +29,7 @@ func (s *step) turn(system string) error {
 	}
 	switch j.State {
 	case JobRunning:
-	case JobCancelled:
+	case JobCanceled:
 		return errors.Join(s.clear(system), s.rebindAfter(system, &j))
 	case JobDone:
 		return s.rebindAfter(system, &j)
@@ -48,7 +48,7 @@ func (s *step) turn(system string) error {
 
 // rebindAfter begins the rebind that waits for the end of a job.
 func (s *step) rebindAfter(system string, j *Job) error {
-	if !j.Followed || j.Open() {
+	if !j.RebindPending || j.Open() {
 		return nil
 	}
 	if due := j.EndedMillis + followMillis; s.putOff(due) {
@@ -76,7 +76,7 @@ func (s *step) jobGoesOn(system string) error {
 // for the end of the pause to be started.
 func (s *step) clearCancelled(system string) error {
 	j, _, err := JobOf(s.tx, system)
-	if err != nil || j.State != JobCancelled {
+	if err != nil || j.State != JobCanceled {
 		return err
 	}
 	return s.clear(system)
@@ -104,7 +104,7 @@ func (s *step) clear(system string) error {
 
 // gather puts more records on a job's list.
 func (s *step) gather(system string, j *Job) error {
-	if j.Whole || j.asked || s.resting(j) && j.Waits != waitsRate {
+	if j.TotalFinal || j.asked || s.resting(j) && j.WaitReason != waitsRate {
 		return nil
 	}
 	if j.Kind == JobBackfill || j.Kind == JobRebind && !j.listed {
@@ -138,7 +138,7 @@ func (s *step) gather(system string, j *Job) error {
 		}
 	}
 	if len(keys) < jobPage {
-		j.Whole = true
+		j.TotalFinal = true
 		return nil
 	}
 	j.cursor = []byte(keys[len(keys)-1])
@@ -174,14 +174,14 @@ func (s *step) jobListed(e JobListed) error {
 			if err := s.noteBackfillJob(e.System, &j); err != nil {
 				return err
 			}
-			for _, ref := range e.Refs {
+			for _, ref := range e.Items {
 				if err := s.enqueue(e.System, &j, ref.Key); err != nil {
 					return err
 				}
 			}
-			j.cursor, j.Whole = e.Next, !e.More
+			j.cursor, j.TotalFinal = e.Next, !e.More
 			if j.Kind == JobRebind && !e.More {
-				j.cursor, j.Whole, j.listed = nil, false, true
+				j.cursor, j.TotalFinal, j.listed = nil, false, true
 			}
 		}
 	}
@@ -198,18 +198,18 @@ const restMax = 24 * time.Hour
 // began by a clock that has stepped back since, and is over.
 func (s *step) resting(j *Job) bool {
 	longest := restMax
-	if j.Waits == waitsRate {
+	if j.WaitReason == waitsRate {
 		longest = time.Second
 	}
-	return j.WaitsMillis > s.now && j.WaitsMillis <= s.now+longest.Milliseconds()
+	return j.WaitUntilMillis > s.now && j.WaitUntilMillis <= s.now+longest.Milliseconds()
 }
 
 // rest makes a job wait for its system.
 func (s *step) rest(j *Job, f *Fault) {
-	j.Waits = "system." + string(f.Class)
-	j.WaitsMillis = s.now + min(max(s.cfg.backoffMin(), f.RetryAfter), restMax).Milliseconds()
+	j.WaitReason = "system." + string(f.Class)
+	j.WaitUntilMillis = s.now + min(max(s.cfg.backoffMin(), f.RetryAfter), restMax).Milliseconds()
 	if f.Class != connectors.ClassThrottled {
-		j.RunMillis = j.WaitsMillis
+		j.RunMillis = j.WaitUntilMillis
 	}
 }
 
@@ -218,16 +218,16 @@ func (s *step) rest(j *Job, f *Fault) {
 func (s *step) readOn(system string, j *Job) error {
 	for {
 		if s.resting(j) {
-			s.emit(Wake{AtMillis: j.WaitsMillis})
+			s.emit(Wake{AtMillis: j.WaitUntilMillis})
 			return nil
 		}
-		j.Waits, j.WaitsMillis = "", 0
+		j.WaitReason, j.WaitUntilMillis = "", 0
 		key, waiting, under, err := s.nextQueued(system)
 		if err != nil {
 			return err
 		}
 		if !waiting {
-			if under == 0 && j.Whole {
+			if under == 0 && j.TotalFinal {
 				j.State, j.EndedMillis = JobDone, s.now
 			}
 			return nil
@@ -246,7 +246,7 @@ func (s *step) readOn(system string, j *Job) error {
 			return err
 		}
 		if j.Rate > 0 {
-			j.Waits, j.WaitsMillis = waitsRate, s.now+int64(999/j.Rate)+1 // rounded up: it is a limit
+			j.WaitReason, j.WaitUntilMillis = waitsRate, s.now+int64(999/j.Rate)+1 // rounded up: it is a limit
 		}
 	}
 }
@@ -374,7 +374,7 @@ func (s *step) leftOut(e *Observed, j *Job) (bool, error) {
 
 // jobMissing takes in that a record could not be read, if a job waits for it. own
 // reports that nobody else asked.
-func (s *step) jobMissing(e *Missing) (own bool, err error) {
+func (s *step) jobMissing(e *ReadFailed) (own bool, err error) {
 	q, ok, err := s.queuedAt(e.System, e.Key)
 	if err != nil || !ok || !q.issued {
 		return false, err

@@ -122,7 +122,7 @@ func TestNameInAByline(t *testing.T) {
 	_, acme, _ := spoken(t, 1, memory.All(), "comments: {type: log<comment>}",
 		"title: title, comments: {field: comments, format: plain}", "title: title")
 	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
-		if got := acme.cfg.Systems["desk"].Binding.Logs()[0].Body(name, "globex", time.Time{}, "pay"); got != name+" (globex):\n\npay" {
+		if got := acme.cfg.Systems["desk"].Binding.Collections()[0].Body(name, "globex", time.Time{}, "pay"); got != name+" (globex):\n\npay" {
 			t.Errorf("%s wrote %q", name, got)
 		}
 	}

@@ -65,7 +65,7 @@ func (s *site) hasHoldCodes(want ...string) {
 
 func (s *site) retryHolds() {
 	for _, h := range s.holds() {
-		s.step(core.Released{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+		s.step(core.ReleaseHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
 }
 
@@ -344,7 +344,7 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 			acme.shows(a, "status", "done")
 			globex.hasHoldCodes("write.unrecognized")
 			if h := globex.holds()["status"]; want == "done" {
-				globex.step(core.Handled{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
+				globex.step(core.ResolveHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
 			} else {
 				globex.retryHolds()
 			}

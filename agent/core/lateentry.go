@@ -37,7 +37,7 @@ func (v *view) addedEarlier(in *intent, c *connectors.Entry) bool {
 // whether c is one. It becomes the copy of its child record, or a duplicate if there is a copy
 // already. in is the open write of the record, or nil.
 func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.Entry) (bool, error) {
-	late := v.lateAdd(l.rule.Log(), c)
+	late := v.lateAdd(l.rule.Collection(), c)
 	if late == nil {
 		return false, nil
 	}
@@ -60,8 +60,8 @@ func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.E
 // markDuplicate ties c to a child record that no pact has, so that it is never exported.
 func (s *step) markDuplicate(v *view, l *logView, c *connectors.Entry) error {
 	tie := shadow.Entry{
-		Log: l.rule.Log(), Key: c.Key, Child: s.childOf(v, l, c), Duplicate: true,
-		Shown: digest(contentOf(l.rule.Log(), c)), AtMillis: millis(c.At),
+		Log: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), Duplicate: true,
+		Shown: digest(contentOf(l.rule.Collection(), c)), AtMillis: millis(c.At),
 	}
 	v.duplicates = append(v.duplicates, tie)
 	s.reportLate(v, v.sh.ID, l.rule.Field(), "a late write added the duplicate entry "+c.Key)
@@ -75,7 +75,7 @@ func (s *step) holdPossibleCopy(v *view, l *logView, in *intent, c *connectors.E
 	if !c.Author.Self {
 		return false, nil
 	}
-	log, child := l.rule.Log(), s.childOf(v, l, c)
+	log, child := l.rule.Collection(), s.childOf(v, l, c)
 	known, err := s.entries(v, l.rule)
 	if err != nil {
 		return false, err

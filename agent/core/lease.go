@@ -94,7 +94,7 @@ func (s *step) yields(known uint64, f *inbox.Feed) bool {
 // cloned reports whether a slice has an op of this very incarnation that its outbox never
 // numbered: the machine was copied while it ran, or two copies drew the same chance.
 // Neither is the newer one then, and both may stop.
-func (s *step) cloned(e *Fed) (bool, error) {
+func (s *step) cloned(e *FeedBatch) (bool, error) {
 	self, newest := s.author(), crdt.Seq(0)
 	for i := range e.Entries {
 		if op := &e.Entries[i].Op; op.Author == self && op.Key.Pact == e.Pact {

@@ -33,13 +33,13 @@ func TestANewerCopySupersedes(t *testing.T) {
 			lease := *w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.LeaseRecord(), Field: crdt.LinkField("acme", "main")}]
 			lease.Op.Author, lease.Op.Stamp = newer, lease.Op.Stamp+1
 			w.hub.head++
-			return core.Fed{
+			return core.FeedBatch{
 				NowMillis: w.now, Pact: "ops", Head: w.hub.head, Cursor: crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head},
 				Entries: []crdt.Register{crdt.NewRegister(lease.Op, crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head})},
 			}
 		},
 		"greeting": func(w *world, _ *site, newer crdt.Author) core.Event {
-			return core.Greeted{
+			return core.Handshake{
 				NowMillis: w.now, Pact: "ops", Epoch: w.hub.epoch, Head: w.hub.head, Authors: []core.AuthorState{{Author: newer, Seen: 1, Applied: 1}},
 			}
 		},
@@ -86,7 +86,7 @@ func TestLostKeyDoublesNothing(t *testing.T) {
 	acme.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, "desk"); return err })
 	for _, h := range held {
 		if h.Key == a {
-			acme.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record})
+			acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record})
 		}
 	}
 	w.rest()

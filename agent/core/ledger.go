@@ -73,7 +73,7 @@ func (l *Ledger) Refusal(op crdt.OpID) Refusal {
 // mayTakeBack asks the ledger within the step that takes a movement back.
 func (s *step) mayTakeBack(share crdt.Key, op crdt.OpID) (Refusal, error) {
 	if feed, err := inbox.GetFeed(s.tx, share.Pact); err != nil || !feed.Met {
-		return Refusal{Code: refusedBusy, Message: "the feed was not read to its head yet", Later: true}, err
+		return Refusal{Code: refusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err
 	}
 	l, err := LedgerOf(s.tx, s.cfg, share)
 	if err != nil {

@@ -35,7 +35,7 @@ func (s *step) putTie(v *view, tie *shadow.Entry) error {
 
 // logView is one log of a record before the agent's eyes.
 type logView struct {
-	rule     LogRule
+	rule     CollectionRule
 	shown    []connectors.Entry
 	ties     map[string]shadow.Entry // by local key
 	position int                     // in shown, of the entry that is being captured
@@ -48,17 +48,17 @@ type logView struct {
 // captureLogs turns what people added to the logs of a record, changed or deleted
 // there into child records. in is the open write of the record, or nil.
 func (s *step) captureLogs(v *view, in *intent) error {
-	for _, rule := range v.sys.Binding.Logs() {
-		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Log())
+	for _, rule := range v.sys.Binding.Collections() {
+		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Collection())
 		if err != nil {
 			return err
 		}
-		if rule.Log() == connectors.Attachments {
+		if rule.Collection() == connectors.Attachments {
 			if err := s.sums(v.system, v.sh.Key, v.rec.Attachments()); err != nil {
 				return err
 			}
 		}
-		l := &logView{rule: rule, shown: v.rec.Children[rule.Log()], ties: ties}
+		l := &logView{rule: rule, shown: v.rec.Children[rule.Collection()], ties: ties}
 		if err := s.adoptOrphans(v, l, in); err != nil {
 			return err
 		}
@@ -92,13 +92,13 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		return err
 	}
 	if c.Author.Self {
-		if in != nil && in.Kind == connectors.WriteAddEntry && in.Log == l.rule.Log() && v.appended(in, c) {
+		if in != nil && in.Kind == connectors.WriteAddEntry && in.Log == l.rule.Collection() && v.appended(in, c) {
 			return nil // it may be that write's, which its answer tells
 		}
 		if late, err := s.captureLateEntry(v, l, in, c); err != nil || late {
 			return err
 		}
-		if matched, err := s.matchOwn(v, l, c); err != nil || matched || v.isNote(l.rule.Log(), c) {
+		if matched, err := s.matchOwn(v, l, c); err != nil || matched || v.isNote(l.rule.Collection(), c) {
 			return err
 		}
 	}
@@ -130,7 +130,7 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 // staysHome looks at an untied entry that is not for others. A store that is lost may have
 // said it while it was.
 func (s *step) staysHome(v *view, l *logView, c *connectors.Entry) error {
-	tie := &shadow.Entry{Log: l.rule.Log(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), Here: true}
+	tie := &shadow.Entry{Log: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), Here: true}
 	if _, said, err := s.entry(v, l.rule, tie.Child); err != nil || !said {
 		return errors.Join(err, s.free(v.system, tie.Child, l.rule.Field()))
 	}
@@ -143,7 +143,7 @@ func (s *step) childOf(v *view, l *logView, c *connectors.Entry) crdt.RecordID {
 	if _, reused := l.ties[c.Key]; reused {
 		name += "\x00" + strconv.FormatInt(millis(c.At), 10)
 	}
-	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.sh.Key), l.rule.Log(), name) // the same after a merge
+	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.sh.Key), l.rule.Collection(), name) // the same after a merge
 }
 
 // matchOwn ties an entry by our own account to a known one of equal content, or that its
@@ -168,7 +168,7 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 		switch draft := draftOf(l.rule, e); {
 		case tied && tie.Key != "" && tie.Key != c.Key:
 			continue
-		case !e.deleted && v.shows(l.rule.Log(), c, &draft):
+		case !e.deleted && v.shows(l.rule.Collection(), c, &draft):
 			means = digest(e.content)
 		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone, // changed or taken back since
 			slices.Contains(saved.copies, copyHash(c.Key, e.child)):
@@ -212,7 +212,7 @@ func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
 // tie notes that a local entry is a child record, and an image of what means.
 func (s *step) tie(v *view, l *logView, c *connectors.Entry, child crdt.RecordID, means string) error {
 	return s.putTie(v, &shadow.Entry{
-		Log: l.rule.Log(), Key: c.Key, Child: child, Shown: digest(contentOf(l.rule.Log(), c)), Means: means,
+		Log: l.rule.Collection(), Key: c.Key, Child: child, Shown: digest(contentOf(l.rule.Collection(), c)), Means: means,
 		AtMillis: millis(c.At), Here: child == s.childOf(v, l, c),
 	})
 }
@@ -252,7 +252,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 				return err
 			}
 		}
-		return s.compareEntry(v, l, nil, c, &shadow.Entry{Log: rule.Log(), Key: c.Key, Child: child, Here: true})
+		return s.compareEntry(v, l, nil, c, &shadow.Entry{Log: rule.Collection(), Key: c.Key, Child: child, Here: true})
 	}
 	if problem != nil {
 		return s.holdEntry(v, rule, child, problem.Code, problem.Message, problem.Keep)
@@ -289,7 +289,7 @@ func wholeEntry(v *view, field *pact.Field, c *connectors.Entry, content tuple, 
 }
 
 // holdEntry parks one local entry; the others flow.
-func (s *step) holdEntry(v *view, rule LogRule, child crdt.RecordID, code, message string, quiet bool) error {
+func (s *step) holdEntry(v *view, rule CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
 	return s.hold(Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.sh.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,

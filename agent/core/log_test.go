@@ -129,7 +129,7 @@ func TestACommentThatMayNotBeWithdrawnStaysElsewhere(t *testing.T) {
 	}
 	acme.amend(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
 	globex.says(b, comments, "smokes", "burns", "rings")
-	if loud := acme.notes(core.NoticeHeld); loud != 1 {
+	if loud := acme.notes(core.NoticeHoldOpened); loud != 1 {
 		t.Errorf("%d loud holds: what became internal and stays elsewhere is to be told, and nothing else", loud)
 	}
 }

@@ -21,7 +21,7 @@ func (s *step) sinceTied(v *view, atMillis int64) (bool, error) {
 
 // newEntryBraked reports whether the brake holds a local entry that the pact does not have.
 // What it holds stays held when the record is tied anew.
-func (s *step) newEntryBraked(v *view, rule LogRule, c *connectors.Entry, child crdt.RecordID) (bool, error) {
+func (s *step) newEntryBraked(v *view, rule CollectionRule, c *connectors.Entry, child crdt.RecordID) (bool, error) {
 	fresh, err := s.sinceTied(v, millis(c.At)-v.ahead.Milliseconds())
 	if err != nil {
 		return false, err
@@ -34,7 +34,7 @@ func (s *step) newEntryBraked(v *view, rule LogRule, c *connectors.Entry, child 
 }
 
 // entryBrakedOut reports whether the brake holds a local entry that is new or changed.
-func (s *step) entryBrakedOut(v *view, rule LogRule, child crdt.RecordID) (bool, error) {
+func (s *step) entryBrakedOut(v *view, rule CollectionRule, child crdt.RecordID) (bool, error) {
 	if h, _, err := s.holdOf(v.system, child, rule.Field()); err != nil || h.Code == BrakeChangeOut.Code() {
 		return true, err // it takes no room in this step, so that those behind it have their turn
 	}
@@ -67,7 +67,7 @@ func (s *step) moveHolds(v *view) error {
 		return err
 	}
 	fields := []crdt.Field{""}
-	for _, rule := range v.sys.Binding.Logs() {
+	for _, rule := range v.sys.Binding.Collections() {
 		fields = append(fields, rule.Field())
 		if err := s.moveUnsaidHolds(v, rule); err != nil {
 			return err
@@ -84,12 +84,12 @@ func (s *step) moveHolds(v *view) error {
 }
 
 // moveUnsaidHolds is moveHolds for entries that the pact lacks: their ids change with the key.
-func (s *step) moveUnsaidHolds(v *view, rule LogRule) error {
-	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Log())
+func (s *step) moveUnsaidHolds(v *view, rule CollectionRule) error {
+	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Collection())
 	if err != nil || another(v) { // its keys name other entries
 		return err
 	}
-	l := &logView{rule: rule, shown: v.rec.Children[rule.Log()], ties: ties}
+	l := &logView{rule: rule, shown: v.rec.Children[rule.Collection()], ties: ties}
 	moved := &view{system: v.system, sh: &shadow.Record{Key: v.rec.Key}}
 	for i := range l.shown {
 		if c := &l.shown[i]; l.untied(c) {
@@ -107,7 +107,7 @@ func (s *step) moveHold(v *view, f crdt.Field, from, to crdt.RecordID) error {
 	if err != nil || !held || h.Key == v.rec.Key || s.full() {
 		return err
 	}
-	word, said, err := WordOn(s.tx, &h)
+	word, said, err := ResolutionOf(s.tx, &h)
 	if from != to {
 		err = errors.Join(err, s.free(v.system, from, f))
 		if said {

@@ -97,8 +97,8 @@ func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
 			w.must(err)
 			w.rest()
 			globex.says(keys[1], comments, "0", "0")
-			if b := at.braked(kind); b.Waiting != 2 || b.Left != 1 {
-				t.Errorf("%d wait and %d are discarded, want 2 and 1", b.Waiting, b.Left)
+			if b := at.braked(kind); b.Waiting != 2 || b.Discarded != 1 {
+				t.Errorf("%d wait and %d are discarded, want 2 and 1", b.Waiting, b.Discarded)
 			}
 			at.told(kind, false)
 			w.rest()

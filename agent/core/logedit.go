@@ -71,7 +71,7 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 
 // amended says what became of an entry that was written here; e is what the pact
 // has of it.
-func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie *shadow.Entry) error {
+func (s *step) amended(v *view, rule CollectionRule, c *connectors.Entry, e *entry, tie *shadow.Entry) error {
 	sends, problem := rule.Sends(*c)
 	content := saidOf(rule, c)
 	changed := digest(content) != digest(e.content)
@@ -93,7 +93,7 @@ func (s *step) amended(v *view, rule LogRule, c *connectors.Entry, e *entry, tie
 }
 
 // amend says the new content of an entry, and that it lives if it was taken back.
-func (s *step) amend(v *view, rule LogRule, c *connectors.Entry, e *entry, content tuple, changed bool) (bool, error) {
+func (s *step) amend(v *view, rule CollectionRule, c *connectors.Entry, e *entry, content tuple, changed bool) (bool, error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return false, nil
@@ -165,7 +165,7 @@ func entryMoment(v *view, edited time.Time) moment {
 
 // withdraw tells the pact that an entry is no more, or is for nobody outside any
 // more; done is false while that is held.
-func (s *step) withdraw(v *view, rule LogRule, e *entry, brake BrakeKind, hidden bool) (done bool, err error) {
+func (s *step) withdraw(v *view, rule CollectionRule, e *entry, brake BrakeKind, hidden bool) (done bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok || !field.MayWrite(s.cfg.Site) || !field.Withdraw && !v.pact.MayDelete(s.cfg.Site) {
 		message := "it was deleted here; the pact does not let that travel"
@@ -207,7 +207,7 @@ func (s *step) withdraw(v *view, rule LogRule, e *entry, brake BrakeKind, hidden
 
 // captureMissing looks at what a log showed before and does not show any more.
 func (s *step) captureMissing(v *view, l *logView, in *intent) error {
-	if log := l.rule.Log(); len(l.ties) == 0 || !v.sys.Capabilities.Collections[log].Complete || slices.Contains(v.rec.Partial, log) {
+	if log := l.rule.Collection(); len(l.ties) == 0 || !v.sys.Capabilities.Collections[log].Complete || slices.Contains(v.rec.Partial, log) {
 		return nil
 	}
 	there := make(map[string]bool, len(l.shown))

@@ -15,8 +15,8 @@ func (s *step) reconcileLogs(v *view) error {
 	if s.full() { // what capture has not reached would seem to be missing
 		return s.look(v.system, keyItem(v.rec.Key))
 	}
-	for _, rule := range v.sys.Binding.Logs() {
-		if !rule.Receives() || !v.sys.Capabilities.Collections[rule.Log()].Add {
+	for _, rule := range v.sys.Binding.Collections() {
+		if !rule.Receives() || !v.sys.Capabilities.Collections[rule.Collection()].Add {
 			continue
 		}
 		known, err := s.entries(v, rule)
@@ -37,12 +37,12 @@ func (s *step) reconcileLogs(v *view) error {
 
 // reconcileEntry opens the write that one entry needs, if any; last says that no other
 // entry has its turn in this step.
-func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (last bool, err error) {
+func (s *step) reconcileEntry(v *view, rule CollectionRule, e *entry) (last bool, err error) {
 	tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
 	if err != nil {
 		return false, err
 	}
-	w := connectors.Write{Key: v.rec.Key, Collection: rule.Log(), Entry: draftOf(rule, e)}
+	w := connectors.Write{Key: v.rec.Key, Collection: rule.Collection(), Entry: draftOf(rule, e)}
 	if !tied {
 		if e.deleted {
 			return false, nil
@@ -52,7 +52,7 @@ func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (last bool, err e
 		}
 		w.Kind, w.Correlation = connectors.WriteAddEntry, e.child.String()
 	} else {
-		shown := v.rec.Children[rule.Log()]
+		shown := v.rec.Children[rule.Collection()]
 		at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == tie.Key })
 		if tie.Key == "" || tie.Gone || tie.Shown == "" || at < 0 || s.writtenHere(v, &tie) {
 			return false, nil // nothing to write to, or not ours
@@ -83,14 +83,14 @@ func (s *step) reconcileEntry(v *view, rule LogRule, e *entry) (last bool, err e
 	}
 	in := &intent{
 		Kind: w.Kind, Record: v.sh.ID, Child: e.child, Key: v.rec.Key, Revision: v.rec.Revision,
-		Mark: lastEntry(v.rec.Children[rule.Log()]), Log: rule.Log(), Entry: w.Entry, Means: digest(e.content), Standing: e.standing,
+		Mark: lastEntry(v.rec.Children[rule.Collection()]), Log: rule.Collection(), Entry: w.Entry, Means: digest(e.content), Standing: e.standing,
 	}
 	return true, s.open(v.system, in, w)
 }
 
 // heldEntry holds a write to a log that the system cannot do, and reports whether
 // it waits. What came of a newer version is asked again.
-func (s *step) heldEntry(v *view, rule LogRule, e *entry, w *connectors.Write) (bool, error) {
+func (s *step) heldEntry(v *view, rule CollectionRule, e *entry, w *connectors.Write) (bool, error) {
 	if h, held, err := s.holdOf(v.system, e.child, ""); err != nil || held && h.Version == e.standing {
 		return held, err
 	}
@@ -169,7 +169,7 @@ func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
 func (s *step) settledEntry(v *view, in *intent) error {
 	v.entryFailed = false
 	v.resetReverts()
-	s.emit(Notice{Kind: NoticeEntry, System: v.system, Pact: v.pact.Name, Record: in.Child})
+	s.emit(Notice{Kind: NoticeEntryWritten, System: v.system, Pact: v.pact.Name, Record: in.Child})
 	return errors.Join(s.free(v.system, in.Child, ""), s.passedBy(v.system, in.Child, ""), s.spent(v.system, in), s.settled(v.system, in))
 }
 

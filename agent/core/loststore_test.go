@@ -82,12 +82,12 @@ func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
 
 // A rebuilt link is no first meeting: the side that on_meet prefers takes no edit back.
 func TestLostStorePrefersNoSide(t *testing.T) {
-	for _, policy := range []core.MeetPolicy{core.MeetNewest, core.MeetLocal, core.MeetPact} {
+	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, nil)
 			acme.tag(a, "one", "two")
 			w.rest()
-			globex.configure(func(sys *core.System) { sys.OnMeet = policy })
+			globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 			acme.edit(a, "title", "newer")
 			acme.tag(a, "added there", "two")
 			acme.tell(a)
@@ -137,7 +137,7 @@ func TestLostStoreDoublesNoCopyThatHadLeft(t *testing.T) {
 func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
 	for _, internal := range []bool{true, false} {
 		w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
-		grant(w, core.Ending{Comment: "gone", Set: fields("status", "done")}, "acme")
+		grant(w, core.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
 		w.must(acme.sys.Delete(a))
 		w.rest()
 		globex.recovered()

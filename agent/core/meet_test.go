@@ -12,9 +12,9 @@ import (
 )
 
 // met lets globex, whose title is older or newer, find a thing that acme has shared.
-func met(t *testing.T, policy core.MeetPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
+func met(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
 	w, acme, globex = keyed(t, 1, nil)
-	globex.configure(func(sys *core.System) { sys.OnMeet = policy })
+	globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 	if older {
 		b, a = globex.thing("k", "globex"), acme.thing("k", "acme")
 	} else {
@@ -30,10 +30,10 @@ func met(t *testing.T, policy core.MeetPolicy, older bool) (w *world, acme, glob
 
 func TestOnMeetDecidesWithoutAConflict(t *testing.T) {
 	for _, tc := range []struct {
-		policy core.MeetPolicy
+		policy core.InitialSyncPolicy
 		older  bool
 		want   string
-	}{{core.MeetNewest, true, "acme"}, {core.MeetNewest, false, "globex"}, {core.MeetLocal, true, "globex"}, {core.MeetPact, false, "acme"}} {
+	}{{core.InitialSyncNewest, true, "acme"}, {core.InitialSyncNewest, false, "globex"}, {core.InitialSyncLocal, true, "globex"}, {core.InitialSyncPact, false, "acme"}} {
 		w, acme, globex, a, b := met(t, tc.policy, tc.older)
 		acme.shows(a, "title", tc.want)
 		globex.shows(b, "title", tc.want)
@@ -45,7 +45,7 @@ func TestOnMeetDecidesWithoutAConflict(t *testing.T) {
 
 func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 	for _, way := range []string{"edit here", "skip", "edit there"} {
-		w, acme, globex, a, b := met(t, core.MeetHold, false)
+		w, acme, globex, a, b := met(t, core.InitialSyncHold, false)
 		globex.shows(b, "title", "globex")
 		if h := globex.holds(); len(h) != 1 || h["title"].Code != "meet.differs" {
 			t.Fatalf("holds %+v", h)
@@ -71,9 +71,9 @@ func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 
 // bornTwice lets both sides share the same thing before either hears of the other; acme's
 // title is the older one. The seed decides in which order everything arrives.
-func bornTwice(t *testing.T, seed uint64, policy core.MeetPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
+func bornTwice(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
 	w, acme, globex = keyed(t, seed, nil)
-	acme.configure(func(sys *core.System) { sys.OnMeet = policy })
+	acme.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 	w.rest()
 	a, b = acme.thing("k", "acme"), globex.thing("k", "globex")
 	w.now += 1000
@@ -97,7 +97,7 @@ func (s *site) openFields() (out []crdt.Field) {
 
 func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
 	for seed := range uint64(20) {
-		for policy, want := range map[core.MeetPolicy]string{core.MeetLocal: "acme", core.MeetPact: "globex"} {
+		for policy, want := range map[core.InitialSyncPolicy]string{core.InitialSyncLocal: "acme", core.InitialSyncPact: "globex"} {
 			_, acme, globex, a, b := bornTwice(t, seed, policy)
 			acme.shows(a, "title", want)
 			globex.shows(b, "title", want)
@@ -110,7 +110,7 @@ func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
 
 func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
 	for seed := range uint64(40) {
-		w, acme, globex, a, b := bornTwice(t, seed, core.MeetHold)
+		w, acme, globex, a, b := bornTwice(t, seed, core.InitialSyncHold)
 		acme.shows(a, "title", "acme")
 		globex.shows(b, "title", "globex")
 		if h := acme.holds(); len(h) != 1 || h["title"].Code != "conflict.ask" {
@@ -139,7 +139,7 @@ func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
 // An edit that a lost store says on nothing looks like a birth, and is none.
 func TestOnMeetTakesNoLaterEditBack(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
-	acme.configure(func(sys *core.System) { sys.OnMeet = core.MeetLocal })
+	acme.configure(func(sys *core.System) { sys.OnInitialSync = core.InitialSyncLocal })
 	a := acme.thing("k", "acme")
 	w.rest()
 	globex.edit(globex.twin(acme, a), "title", "later")
@@ -186,11 +186,11 @@ func TestFieldEmptiedWhileTheDiskIsLost(t *testing.T) {
 }
 
 func TestOnMeetIsNotAskedOfLaterElements(t *testing.T) {
-	for _, policy := range []core.MeetPolicy{core.MeetLocal, core.MeetPact, core.MeetHold} {
+	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold} {
 		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {
 				w, acme, globex, a, b := calm(t, nil)
-				globex.configure(func(s *core.System) { s.OnMeet = policy })
+				globex.configure(func(s *core.System) { s.OnInitialSync = policy })
 				acme.tag(a, had...)
 				w.rest()
 				acme.tag(a, append(had, "theirs")...)

@@ -43,7 +43,7 @@ const codeMerged = "record.merged"
 func (s *step) merged(e Merged) error {
 	refusal, already, err := s.unite(e)
 	if err == nil {
-		s.emit(Answer{Refusal: refusal, Already: already})
+		s.emit(CommandResult{Refusal: refusal, AlreadyDone: already})
 	}
 	return err
 }
@@ -128,7 +128,7 @@ func (s *step) joinable(p *pact.Pact, systems []string, both ...crdt.RecordID) (
 			if in, err := s.intent(system, id); err != nil {
 				return r, err
 			} else if in != nil {
-				return Refusal{Code: refusedWriting, Message: "a write of the record is under way", Later: true}, nil
+				return Refusal{Code: refusedWriting, Message: "a write of the record is under way", Temporary: true}, nil
 			}
 		}
 	}

@@ -20,7 +20,7 @@ func deleting(t *testing.T) (w *world, acme, globex *site, a connectors.Key) {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	sys := globex.cfg.Systems["desk"]
-	sys.OnDelete = core.Ending{Delete: true}
+	sys.OnDelete = core.DeletePolicy{Delete: true}
 	globex.cfg.Systems["desk"] = sys
 	a = acme.thing("k1", "one")
 	w.rest()

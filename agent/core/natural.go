@@ -293,7 +293,7 @@ func (s *step) revive(v *view, life *crdt.Register) error {
 	if err := s.sayLink(v.system, id, v.rec.Key); err != nil {
 		return err
 	}
-	s.emit(Notice{Kind: NoticeBorn, System: v.system, Pact: v.pact.Name, Record: id})
+	s.emit(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
 	v.line(s, "", journal.Born, crdt.OpID{}, "")
 	return errors.Join(s.spread(v.system, v.pact.Name, id), s.take(v))
 }

@@ -42,10 +42,10 @@ func (c *WriteCount) addEntry(name connectors.Collection) {
 // outgoingWrites counts the writes that copy a local record to another system.
 func outgoingWrites(b Binding, rec *connectors.Record) WriteCount {
 	count := WriteCount{Records: 1}
-	for _, rule := range b.Logs() {
-		for _, e := range rec.Children[rule.Log()] {
+	for _, rule := range b.Collections() {
+		for _, e := range rec.Children[rule.Collection()] {
 			if sends, problem := rule.Sends(e); sends && problem == nil {
-				count.addEntry(rule.Log())
+				count.addEntry(rule.Collection())
 			}
 		}
 	}
@@ -55,14 +55,14 @@ func outgoingWrites(b Binding, rec *connectors.Record) WriteCount {
 // incomingWrites counts the writes that copy a record of the pact to a system.
 func (s *step) incomingWrites(v *view) (WriteCount, error) {
 	count := WriteCount{Records: 1}
-	for _, rule := range v.sys.Binding.Logs() {
+	for _, rule := range v.sys.Binding.Collections() {
 		entries, err := s.entries(v, rule)
 		if err != nil {
 			return count, err
 		}
 		for i := range entries {
 			if !entries[i].deleted {
-				count.addEntry(rule.Log())
+				count.addEntry(rule.Collection())
 			}
 		}
 	}
@@ -103,9 +103,9 @@ func localNotifier(cfg *Config, system string) Notifier {
 	if !sys.Capabilities.Quiet && slices.ContainsFunc(sys.Binding.Fields(), sys.Binding.Receives) {
 		n.writes = append(n.writes, notifiesRecords)
 	}
-	for _, rule := range sys.Binding.Logs() {
-		if c := sys.Capabilities.Collections[rule.Log()]; rule.Receives() && c.Add && !c.Quiet {
-			n.writes = append(n.writes, string(rule.Log()))
+	for _, rule := range sys.Binding.Collections() {
+		if c := sys.Capabilities.Collections[rule.Collection()]; rule.Receives() && c.Add && !c.Quiet {
+			n.writes = append(n.writes, string(rule.Collection()))
 		}
 	}
 	return n

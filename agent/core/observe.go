@@ -49,12 +49,12 @@ func (s *step) listed(e Listed) error {
 	if err := s.changeSystem(e.System, func(st *systemState) {
 		st.Cursor, fresh = e.Next, st.ListedMillis != 0
 		if !e.More {
-			st.ListedMillis = s.now - e.Took.Milliseconds()
+			st.ListedMillis = s.now - e.Elapsed.Milliseconds()
 		}
 	}); err != nil {
 		return err
 	}
-	for _, ref := range e.Refs {
+	for _, ref := range e.Items {
 		if err := s.enqueueListed(e.System, ref, fresh); err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (s *step) takeIn(system string, rec *connectors.Record, ahead time.Duration
 	rec = separateNotes(rec)
 	sys := s.cfg.Systems[system]
 	sys.Binding = s.recordBinding(system, rec)
-	v := &view{system: system, sys: sys, pact: s.pactOf(system), rec: sys.Binding.Referred(rec), ahead: ahead}
+	v := &view{system: system, sys: sys, pact: s.pactOf(system), rec: sys.Binding.WithNumberAndURL(rec), ahead: ahead}
 	id, ok, err := s.linked(system, rec.Key)
 	if err != nil {
 		return err
@@ -450,7 +450,7 @@ func (s *step) moot(v *view) error {
 const unlinkedMax = 10
 
 // missing takes a failed read in. Absence is no deletion.
-func (s *step) missing(e Missing) error {
+func (s *step) missing(e ReadFailed) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
@@ -531,7 +531,7 @@ func (s *step) missing(e Missing) error {
 }
 
 // released lets go of a hold: what it named is tried again.
-func (s *step) released(e Released) error {
+func (s *step) released(e ReleaseHoldCommand) error {
 	h, ok, err := s.holdOf(e.System, e.Record, e.Field)
 	if err != nil || !ok {
 		return err
@@ -549,7 +549,7 @@ func (s *step) released(e Released) error {
 	if (h.Code == codeLink || h.Code == codeUnrecognized) && h.Outgoing {
 		kind, braked = passLink, true
 	}
-	if kind == BrakeOscillation {
+	if kind == BrakeSyncLoop {
 		return s.thaw(e.System, e.Record, e.Field, h.Key)
 	}
 	if braked {

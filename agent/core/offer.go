@@ -92,7 +92,7 @@ func NextOffer(tx store.Tx, name crdt.Pact, most, bytesMax int, size func(*crdt.
 
 // afresh is the place in the feed of a new epoch. What was read of the old one is
 // to be offered.
-func afresh(f *inbox.Feed, e *Greeted) inbox.Feed {
+func afresh(f *inbox.Feed, e *Handshake) inbox.Feed {
 	held := f.Held
 	if f.Whole > 0 {
 		held = append(held, crdt.Position{Epoch: f.Epoch, Offset: f.Whole})
@@ -105,12 +105,12 @@ func afresh(f *inbox.Feed, e *Greeted) inbox.Feed {
 }
 
 // offered takes the hub's answer to a part in.
-func (s *step) offered(e Offered) error {
+func (s *step) offered(e ReseedAcked) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch || !f.Offer.Open || bytes.Compare(e.Next, f.Offer.Next) < 0 {
 		return err // of another life, or known
 	}
-	f.Offer.Taken += uint64(max(e.Taken, 0))
+	f.Offer.Taken += uint64(max(e.Accepted, 0))
 	f.Offer.Refused += uint64(max(e.Refused, 0))
 	f.Offer.Next = e.Next
 	if e.Done {

@@ -29,11 +29,11 @@ func (s *step) tooEarly(ev Event) (refused bool, err error) {
 		p = s.pactOf(e.System)
 	case Merged:
 		p = s.cfg.Pacts[e.Pact]
-	case Restored:
+	case RestoreCommand:
 		p = s.cfg.Pacts[e.Pact]
 	case Undone:
 		p = s.cfg.Pacts[e.Pact]
-	case Handled:
+	case ResolveHoldCommand:
 		if h, _, err := s.holdOf(e.System, e.Record, e.Field); err != nil || !e.Skip || !disputed(&h) {
 			return false, err
 		}
@@ -45,13 +45,13 @@ func (s *step) tooEarly(ev Event) (refused bool, err error) {
 	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.Greeted() {
 		return false, err
 	}
-	s.emit(Answer{Refusal: Refusal{Code: refusedUngreeted, Message: "no hub has answered for this pact since the agent started", Later: true}})
+	s.emit(CommandResult{Refusal: Refusal{Code: refusedUngreeted, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
 	return true, nil
 }
 
 // forgot reports whether the hub knows ops of this agent that its outbox never
 // numbered, by incarnations that were not dealt with yet.
-func (s *step) forgot(e Greeted, dealtWith uint64) (bool, error) {
+func (s *step) forgot(e Handshake, dealtWith uint64) (bool, error) {
 	st, err := outbox.GetState(s.tx, e.Pact)
 	if err != nil {
 		return false, err
@@ -73,7 +73,7 @@ func (s *step) forgot(e Greeted, dealtWith uint64) (bool, error) {
 // aged puts in doubt what this store remembers, and whether what a feed has up to head
 // was created here. The caller stores f.
 func (s *step) aged(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
-	s.emit(Notice{Kind: NoticeOldDisk, Pact: name})
+	s.emit(Notice{Kind: NoticeStaleStore, Pact: name})
 	s.self.Generation++
 	f.Doubt = head
 	return errors.Join(s.unsure(name), s.saveIdentity())
@@ -81,7 +81,7 @@ func (s *step) aged(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
 
 // stragglers looks in a slice that is yet to be taken in for ops of a forgotten life which
 // the greeting did not tell of. This life may have said their movements a second time.
-func (s *step) stragglers(e *Fed, f *inbox.Feed) error {
+func (s *step) stragglers(e *FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]

@@ -29,7 +29,7 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 			forgotten := acme.outbox()
 			acme.store = backup
 			desk := acme.cfg.Systems["desk"]
-			desk.OnMeet = core.MeetPact // which must not decide a doubt
+			desk.OnInitialSync = core.InitialSyncPact // which must not decide a doubt
 			acme.cfg.Systems["desk"] = desk
 			acme.step(core.Opened{NowMillis: w.now})
 			for _, what := range order {
@@ -45,7 +45,7 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 			var held []core.Hold
 			acme.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, "desk"); return err })
 			for _, h := range held { // a number in doubt asks a person
-				acme.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
 			w.rest()
 			acme.stocks(a, 9)
@@ -110,12 +110,12 @@ func TestNoWordIsSaidBeforeTheGreeting(t *testing.T) {
 				"unlink":        core.Tied{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Apart: true},
 				"merge":         core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(second), Two: acme.recordOf(third)},
 				"undo":          core.Undone{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: stands.ID(), Value: lost.Value},
-				"restore-value": core.Restored{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
-				"skip":          core.Handled{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
+				"restore-value": core.RestoreCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
+				"skip":          core.ResolveHoldCommand{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
 			}[verb]
 			acme.store = backup
 			acme.step(core.Opened{NowMillis: w.now})
-			if got := acme.ask(word).Refusal; got.Code != "agent.ungreeted" || !got.Later {
+			if got := acme.ask(word).Refusal; got.Code != "agent.ungreeted" || !got.Temporary {
 				t.Errorf("before the greeting: %+v", got)
 			}
 			acme.greet()

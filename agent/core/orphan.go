@@ -65,7 +65,7 @@ func (s *step) adoptOrphan(v *view, l *logView, e *entry, alike []*connectors.En
 	if _, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child); err != nil || tied {
 		return err
 	}
-	tie := shadow.Entry{Log: l.rule.Log(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), Here: true}
+	tie := shadow.Entry{Log: l.rule.Collection(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), Here: true}
 	l.ties[tie.Key] = tie
 	return s.putTie(v, &tie)
 }

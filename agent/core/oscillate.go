@@ -67,7 +67,7 @@ func (s *step) oscillates(v *view, f crdt.Field, w intentField) (bool, error) {
 		return false, err
 	}
 	return true, s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: BrakeOscillation.Code(), Outgoing: true, Version: w.Version.ID,
+		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: BrakeSyncLoop.Code(), Outgoing: true, Version: w.Version.ID,
 		Message: "the system answers each write of this field with another value; it is left as it is until a person edits or releases it",
 	})
 }

@@ -53,7 +53,7 @@ func TestOscillationFreezesOneField(t *testing.T) {
 	for _, s := range w.sites {
 		s.conn = s.sys.Connector()
 	}
-	frozen.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
+	frozen.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
 	w.rest()
 	if _, ok := frozen.holds()["description"]; ok {
 		t.Error("frozen after it was released")

@@ -10,7 +10,7 @@ const codeTooMuch = "record.oversize"
 func Lighter(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:
-		return Missing{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, oversize: true}
+		return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, oversize: true}
 	case Merged:
 		if !e.oversize {
 			e.oversize = true
@@ -26,7 +26,7 @@ func Lighter(ev Event) Event {
 }
 
 // holdOversize holds a record until it is read for another reason, and fits.
-func (s *step) holdOversize(e *Missing, id crdt.RecordID, linked bool) error {
+func (s *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error {
 	if !linked {
 		id = s.recordID(e.System, e.Key)
 	}

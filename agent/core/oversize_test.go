@@ -63,7 +63,7 @@ func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
 	said := len(acme.pending())
 	effects, err := acme.lightEngine().Ask(func(int64) core.Event { return word })
 	w.must(err)
-	if a, _ := effects[0].(core.Answer); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
+	if a, _ := effects[0].(core.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
 		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)
 	}
 }

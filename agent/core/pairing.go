@@ -49,7 +49,7 @@ func (s *step) paired(e Paired) error {
 	if err != nil {
 		return err
 	}
-	s.emit(Answer{Refusal: refusal, Already: already})
+	s.emit(CommandResult{Refusal: refusal, AlreadyDone: already})
 	if refusal.Code != "" || already {
 		return nil
 	}
@@ -79,9 +79,9 @@ func (s *step) cutoff(v *view, e Paired) (value.Value, error) {
 			list = append(list, value.Bytes(child[:]))
 		}
 	}
-	for _, rule := range v.sys.Binding.Logs() {
-		for _, c := range e.Entries[rule.Log()] {
-			add(s.entryID(v.system, e.Key, rule.Log(), c.Key), millis(c.At)-e.ClockAhead.Milliseconds())
+	for _, rule := range v.sys.Binding.Collections() {
+		for _, c := range e.Entries[rule.Collection()] {
+			add(s.entryID(v.system, e.Key, rule.Collection(), c.Key), millis(c.At)-e.ClockAhead.Milliseconds())
 		}
 		shared, err := s.entries(v, rule)
 		if err != nil {
@@ -114,14 +114,14 @@ func (s *step) beforeCutoff(v *view, child crdt.RecordID, atMillis int64) (bool,
 
 func (s *step) excluded(e Excluded) error {
 	if s.pactOf(e.System) == nil {
-		s.emit(Answer{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+		s.emit(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
 	_, linked, err := s.linked(e.System, e.Key)
 	if err != nil {
 		return err
 	}
-	s.emit(Answer{Already: linked})
+	s.emit(CommandResult{AlreadyDone: linked})
 	if linked {
 		return nil
 	}

@@ -42,7 +42,7 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	}
 	rec, _ := s.sys.Get(b)
 	e := core.Paired{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
-	if got := s.ask(e); got != (core.Answer{}) {
+	if got := s.ask(e); got != (core.CommandResult{}) {
 		s.w.t.Fatalf("%+v", got)
 	}
 }

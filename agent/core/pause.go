@@ -80,7 +80,7 @@ func (s *step) pause(e Paused) error {
 		p.SinceMillis = s.now
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
-	s.emit(Answer{Already: was})
+	s.emit(CommandResult{AlreadyDone: was})
 	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announce(e.System))
 }
 
@@ -103,7 +103,7 @@ func (s *step) resume(e Resumed) error {
 	if err != nil {
 		return err
 	}
-	s.emit(Answer{Already: !was})
+	s.emit(CommandResult{AlreadyDone: !was})
 	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.jobGoesOn(e.System), s.announce(e.System))
 }
 
@@ -128,7 +128,7 @@ func (s *step) setAside(ev Event) (Event, error) {
 	switch e := ev.(type) {
 	case Observed:
 		if paused, err := s.paused(e.System); err != nil || paused {
-			return Missing{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: later}, err
+			return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: later}, err
 		}
 	case Written:
 		if paused, err := s.paused(e.System); err != nil || paused {

@@ -11,11 +11,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) pause(until int64) core.Answer {
+func (s *site) pause(until int64) core.CommandResult {
 	return s.ask(core.Paused{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
 }
 
-func (s *site) resume() core.Answer {
+func (s *site) resume() core.CommandResult {
 	return s.ask(core.Resumed{NowMillis: s.clock(), System: "desk"})
 }
 
@@ -66,7 +66,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		acme, globex := w.sites[0], w.sites[1]
 		w.chaos(150, false)
 		w.rest()
-		if a := acme.pause(0); a.Already {
+		if a := acme.pause(0); a.AlreadyDone {
 			t.Fatal("it was paused before")
 		}
 		since := w.now
@@ -85,19 +85,19 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if globex.writes == 0 || len(w.said("globex")) == 0 {
 			t.Errorf("seed %d: the other side does nothing", seed)
 		}
-		if a := acme.pause(0); !a.Already {
+		if a := acme.pause(0); !a.AlreadyDone {
 			t.Error("a second word begins another pause")
 		}
 		want := core.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
 		if p, ok := acme.paused(); !ok || p != want {
 			t.Errorf("paused %v %+v, want %+v", ok, p, want)
 		}
-		if a := acme.resume(); a.Already {
+		if a := acme.resume(); a.AlreadyDone {
 			t.Error("it was not paused")
 		}
 		w.rest()
 		w.check(kind{})
-		if a := acme.resume(); !a.Already {
+		if a := acme.resume(); !a.AlreadyDone {
 			t.Error("a second word resumes again")
 		}
 	}
@@ -129,7 +129,7 @@ func TestPauseIsToldOnlyWithANotice(t *testing.T) {
 		w.rest()
 		got := ""
 		globex.view(func(tx store.Tx) error {
-			all, err := core.Announcements(tx, globex.cfg.Pacts["ops"], atMillis)
+			all, err := core.AnnouncedPauses(tx, globex.cfg.Pacts["ops"], atMillis)
 			for _, a := range all {
 				got += a.By + a.Reason + a.Notice
 			}

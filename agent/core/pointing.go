@@ -274,6 +274,6 @@ func (s *step) waits(h *Hold, op crdt.OpID) (bool, error) {
 	if h.Outgoing || h.Version != op || h.Code != codeAway {
 		return h.Outgoing || h.Version == op, nil
 	}
-	w, known, err := WordOn(s.tx, h)
+	w, known, err := ResolutionOf(s.tx, h)
 	return known && w.Skip, err
 }

@@ -215,7 +215,7 @@ func TestLinkThatHoldsUpAnotherIsLoud(t *testing.T) {
 	if !h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", h)
 	}
-	loud := acme.notes(core.NoticeHeld)
+	loud := acme.notes(core.NoticeHoldOpened)
 	globex.edit(b, "parent", string(b))
 	w.rest()
 	acme.observe(a)
@@ -223,7 +223,7 @@ func TestLinkThatHoldsUpAnotherIsLoud(t *testing.T) {
 	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", h)
 	}
-	if n := acme.notes(core.NoticeHeld) - loud; n != 1 {
+	if n := acme.notes(core.NoticeHoldOpened) - loud; n != 1 {
 		t.Errorf("%d notices", n)
 	}
 	acme.skip("parent")
@@ -311,7 +311,7 @@ func TestSkippedLinkStaysOut(t *testing.T) {
 	acme.edit(a, "parent", string(late))
 	w.rest()
 	h := globex.holds()["parent"]
-	globex.step(core.Handled{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: "parent", Skip: true, By: "bob"})
+	globex.step(core.ResolveHoldCommand{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: "parent", Skip: true, By: "bob"})
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
 	w.rest()

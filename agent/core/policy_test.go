@@ -125,8 +125,8 @@ func (s *site) openValues() (out []string) {
 func (s *site) skip(field string) {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, e := range s.effects(core.Handled{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
-		if answer, ok := e.(core.Answer); ok && answer.Refusal.Code != "" {
+	for _, e := range s.effects(core.ResolveHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
+		if answer, ok := e.(core.CommandResult); ok && answer.Refusal.Code != "" {
 			s.w.fatalf("%s: skip %s: %+v", s.name, field, answer.Refusal)
 		}
 	}
@@ -134,7 +134,7 @@ func (s *site) skip(field string) {
 
 func (s *site) retry(field string) {
 	h := s.holds()[field]
-	s.step(core.Released{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field})
+	s.step(core.ReleaseHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field})
 }
 
 const steps = "Printer on floor 3\nSmokes since noon\nCall Bob"

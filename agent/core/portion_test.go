@@ -121,7 +121,7 @@ func TestPortionsOfNewFiles(t *testing.T) {
 func TestPortionsOfMovedFiles(t *testing.T) {
 	l := newLone(t)
 	for _, file := range append(l.pile(), l.pile()...) {
-		l.step(core.Taken{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
+		l.step(core.AttachmentRead{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
 	}
 	l.read()
 	l.move()

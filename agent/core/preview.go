@@ -30,7 +30,7 @@ type Previewed struct {
 	// Record is the pact's record that it would be; zero for none.
 	Record crdt.RecordID
 	// Deeds are what would happen, Writes what the system would be called with first.
-	Deeds  []Deed
+	Deeds  []PlannedAction
 	Writes []connectors.Write
 	// In counts all writes that would create the record in the system, and Out those
 	// that would create it in each other system.
@@ -176,9 +176,9 @@ func (s *step) watched(system string, rec *connectors.Record, ahead time.Duratio
 		case Write:
 			out.changed = true
 		case Notice:
-			out.born = out.born || e.Kind == NoticeBorn
+			out.born = out.born || e.Kind == NoticeShared
 			out.changed = out.changed || e.Kind == NoticeEdit
-			out.held = out.held || e.Kind == NoticeHeld
+			out.held = out.held || e.Kind == NoticeHoldOpened
 		}
 	}
 	if out.born {

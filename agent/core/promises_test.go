@@ -143,7 +143,7 @@ func TestReleasedHoldIsTriedAgain(t *testing.T) {
 	w.rest()
 	h := globex.holds()["title"]
 	globex.sys.SetFaults()
-	globex.step(core.Released{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field})
+	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field})
 	w.rest()
 	globex.shows(b, "title", "second")
 }
@@ -178,13 +178,13 @@ func TestOneCommentAfterALostAnswer(t *testing.T) {
 // restored hub is not offered what it has.
 func TestHubTellsNewestIncarnations(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
-	for i := range core.AuthorsTold + 2 {
+	for i := range core.MaxHandshakeAuthors + 2 {
 		acme.open()
 		acme.edit(a, "title", strconv.Itoa(i))
 		w.rest()
 	}
 	described := acme.register(a, "description").Op.ID()
-	if n := len(w.hub.authors); n <= core.AuthorsTold {
+	if n := len(w.hub.authors); n <= core.MaxHandshakeAuthors {
 		t.Fatalf("the hub knows %d authors", n)
 	}
 	w.restoreHub(w.hub.clone())

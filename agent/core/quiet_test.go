@@ -113,7 +113,7 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 			acme.oldTicket(time.Hour)
 			w.rest()
-			acme.start(core.JobBackfill, func(e *core.JobStarted) { e.DryRun = true })
+			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
 			w.rest()
 			var got []string
 			writes := acme.job().Writes

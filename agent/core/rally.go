@@ -92,7 +92,7 @@ func (s *step) rallies(v *view, f crdt.Field, shown tuple, val value.Value, when
 	if r.Frozen != digest(shown) {
 		return false, err
 	}
-	return true, errors.Join(err, s.holdOut(v, f, BrakeOscillation.Code(),
+	return true, errors.Join(err, s.holdOut(v, f, BrakeSyncLoop.Code(),
 		"each write of this field is answered at once by an edit, round after round; this one waits until a person edits or releases it", false))
 }
 

@@ -95,10 +95,10 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 			switch word {
 			case "release":
 				want = "xgagag"
-				globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			case "skip":
 				want = "xgaga"
-				globex.told(core.BrakeOscillation, true)
+				globex.told(core.BrakeSyncLoop, true)
 			case "edit":
 				want = "by hand"
 				globex.edit(b, "description", want)

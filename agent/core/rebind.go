@@ -102,7 +102,7 @@ func (s *step) remap(v *view, f crdt.Field) error {
 // that we created.
 func (v *view) byDefault(f crdt.Field) bool {
 	locals := v.sys.Binding.Locals(f)
-	return v.rec.CreatedBy.Self && !v.sys.Binding.Refers(f) && recorded(&v.sys.Capabilities, locals) &&
+	return v.rec.CreatedBy.Self && !v.sys.Binding.UsesNumberOrURL(f) && recorded(&v.sys.Capabilities, locals) &&
 		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool {
 			return slices.Contains(locals, c.Field) && !c.Actor.Self && !c.Actor.Automation
 		})

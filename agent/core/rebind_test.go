@@ -98,8 +98,8 @@ func TestRebindLetsInAndFindsWhatIsNotListed(t *testing.T) {
 // statusOnly maps one field: enough for many records.
 type statusOnly struct{ testBinding }
 
-func (statusOnly) Fields() []crdt.Field { return []crdt.Field{"status"} }
-func (statusOnly) Logs() []core.LogRule { return nil }
+func (statusOnly) Fields() []crdt.Field               { return []crdt.Field{"status"} }
+func (statusOnly) Collections() []core.CollectionRule { return nil }
 
 // TestRebindOfManyRecords: a hundred thousand records under a binding that says the
 // same in other words make no op and no write.

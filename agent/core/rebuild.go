@@ -51,8 +51,8 @@ func (s *step) discardStaleShadow(v *view) error {
 // untieMissingCopies forgets copies of log entries that the system no longer shows. The agent
 // may have deleted them itself, so they are written again if their originals exist.
 func (s *step) untieMissingCopies(v *view) error {
-	for _, rule := range v.sys.Binding.Logs() {
-		log := rule.Log()
+	for _, rule := range v.sys.Binding.Collections() {
+		log := rule.Collection()
 		if !v.sys.Capabilities.Collections[log].Complete || slices.Contains(v.rec.Partial, log) {
 			continue
 		}

@@ -204,7 +204,7 @@ func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 
 func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 	w, acme, globex, a, _ := calm(t, nil)
-	grant(w, core.Ending{Delete: true}, "acme")
+	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.edit(a, "title", "v1")
 	w.rest()
 	w.must(acme.sys.Delete(a))

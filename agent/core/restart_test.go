@@ -106,7 +106,7 @@ func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 			t.Errorf("with keys %v: %d look-ups, want %d", keys, got, want)
 		}
 		for _, n := range acme.notices {
-			if n.Kind == core.NoticeDoubt {
+			if n.Kind == core.NoticeInDoubt {
 				t.Errorf("with keys %v: %+v", keys, n)
 			}
 		}

@@ -14,7 +14,7 @@ import (
 const codeRestricted = "record.restricted"
 
 // restricted reports whether the record must stay at this site.
-func (v *view) restricted() bool { return v.sys.Binding.Withholds(v.rec) }
+func (v *view) restricted() bool { return v.sys.Binding.IsRestricted(v.rec) }
 
 // holdRestrictedUnlinked notes why a record that matches the binding is not shared.
 func (s *step) holdRestrictedUnlinked(v *view) error {
@@ -27,7 +27,7 @@ func (s *step) holdRestrictedUnlinked(v *view) error {
 // freeRestrictedUnlinked closes that hold if it no longer applies.
 func (s *step) freeRestrictedUnlinked(v *view) error {
 	if v.restricted() && !v.rec.Deleted {
-		if matches, _ := v.sys.Binding.Enters(v.rec.Fields); matches {
+		if matches, _ := v.sys.Binding.InScope(v.rec.Fields); matches {
 			return nil
 		}
 	}

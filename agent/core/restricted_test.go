@@ -72,7 +72,7 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 		"default": func(*site) {},
 		"on_leave keep": func(acme *site) {
 			sys := acme.cfg.Systems["desk"]
-			sys.KeepLeavers = true
+			sys.KeepOutOfScope = true
 			acme.cfg.Systems["desk"] = sys
 		},
 		"restart":    func(acme *site) { acme.open() },
@@ -130,7 +130,7 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
-	grant(w, core.Ending{Delete: true}, "acme")
+	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.restrict(a, true)
 	w.rest()
 	w.must(acme.sys.Delete(a))
@@ -154,7 +154,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 		acme.restrict(a, restricted)
 		w.rest()
 		acme.view(func(tx store.Tx) error {
-			_, served, err := core.AttachedAs(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
+			_, served, err := core.LocateAttachment(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
 			if served == restricted {
 				t.Errorf("restricted: %t, served: %t", restricted, served)
 			}

@@ -32,10 +32,10 @@ func outlived(tie *shadow.Entry, c *connectors.Entry) bool {
 // eachTie calls fn with every tie of the logs that a record shows, in order, and with the
 // entry that it was made for, or nil.
 func (s *step) eachTie(v *view, fn func(*logView, *shadow.Entry, *connectors.Entry) error) error {
-	for _, rule := range v.sys.Binding.Logs() {
-		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Log())
-		shown := slices.Clone(v.rec.Children[rule.Log()]) // a sum may be of the file that had the key before
-		if err == nil && rule.Log() == connectors.Attachments {
+	for _, rule := range v.sys.Binding.Collections() {
+		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Collection())
+		shown := slices.Clone(v.rec.Children[rule.Collection()]) // a sum may be of the file that had the key before
+		if err == nil && rule.Collection() == connectors.Attachments {
 			err = s.sums(v.system, v.sh.Key, shown)
 		}
 		if err != nil {

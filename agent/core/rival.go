@@ -6,13 +6,13 @@ import (
 )
 
 // Two sides that share the same natural key before either hears of the other meet in the
-// merge, where the newer value stands. The side that lost then follows its OnMeet.
+// merge, where the newer value stands. The side that lost then follows its OnInitialSync.
 
-// rivals reports whether OnMeet, and not time, decides between an own op and a version from
+// rivals reports whether OnInitialSync, and not time, decides between an own op and a version from
 // elsewhere. Both were made on nothing, and were there when the record was tied here: neither
 // can be an edit by somebody who had seen the other.
 func (s *step) rivals(v *view, mine, theirs *crdt.Op) (bool, error) {
-	if len(v.pact.Key) == 0 || v.sys.OnMeet == "" || v.sys.OnMeet == MeetNewest || mine.Key.Field.IsPart() || counts(v.pact, mine.Key.Field) ||
+	if len(v.pact.Key) == 0 || v.sys.OnInitialSync == "" || v.sys.OnInitialSync == InitialSyncNewest || mine.Key.Field.IsPart() || counts(v.pact, mine.Key.Field) ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.sh.Fields[mine.Key.Field].Version.ID != mine.ID() {
 		return false, nil
 	}
@@ -22,10 +22,10 @@ func (s *step) rivals(v *view, mine, theirs *crdt.Op) (bool, error) {
 
 // meetRival answers the conflict of two rivals; what is decided closes its record.
 func (s *step) meetRival(v *view, c *Conflict, mine value.Value) error {
-	switch v.sys.OnMeet {
-	case MeetLocal:
+	switch v.sys.OnInitialSync {
+	case InitialSyncLocal:
 		return s.insist(v, c, mine, c.Current.Birth)
-	case MeetHold:
+	case InitialSyncHold:
 		return s.dispute(v, c, codeAsk, "both sides had a value when they first met; a person decides which one stands")
 	default:
 		return s.restate(v, c, &claim{})

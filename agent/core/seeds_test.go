@@ -82,7 +82,7 @@ func TestStampThatIsSaidAgainStaysAboveItsBase(t *testing.T) {
 func TestDeleteSparesAnEditThatLost(t *testing.T) {
 	for _, judged := range []bool{false, true} {
 		w, acme, globex, a, b := calm(t, nil)
-		grant(w, core.Ending{Delete: true}, "acme")
+		grant(w, core.DeletePolicy{Delete: true}, "acme")
 		globex.edit(b, "title", "older")
 		acme.edit(a, "title", "newer")
 		acme.tell(a)
@@ -100,7 +100,7 @@ func TestDeleteSparesAnEditThatLost(t *testing.T) {
 
 func TestWhatWeDeletedIsNotMissed(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
-	grant(w, core.Ending{Delete: true}, "acme")
+	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	w.must(acme.sys.Delete(a))
 	w.rest()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
@@ -127,7 +127,7 @@ func TestReturnOutlastsAFailedRead(t *testing.T) {
 
 func TestMoveWhoseOldPlaceIsReadFirst(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
-	grant(w, core.Ending{}, "acme")
+	grant(w, core.DeletePolicy{}, "acme")
 	old := acme.thing("b-1", "bolt")
 	w.rest()
 	acme.thing("b-1", "moved")
@@ -163,7 +163,7 @@ func TestWordOnARestoredRecordOutlastsAFailedRead(t *testing.T) {
 	acme.sys.Restore(backup)
 	acme.observe(a)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
-	acme.step(core.BrakeTold{NowMillis: w.now, System: "desk", Kind: core.BrakeRestored, Discard: true})
+	acme.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeRestored, Discard: true})
 	acme.idle(1)
 	acme.sys.SetFaults()
 	w.rest()

@@ -188,18 +188,18 @@ func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, 
 	of := u.elements[f].set
 	both := of.present && len(of.shown) > 0
 	local := !val.IsNull() && want.IsZero()
-	policy := v.sys.OnMeet
-	if _, asked := v.sh.Fields[f]; of.met && !asked || v.sh.Generation == 0 && policy != MeetHold {
-		policy = MeetNewest // this store or a lost one had met the set: what differs is an edit of either side
+	policy := v.sys.OnInitialSync
+	if _, asked := v.sh.Fields[f]; of.met && !asked || v.sh.Generation == 0 && policy != InitialSyncHold {
+		policy = InitialSyncNewest // this store or a lost one had met the set: what differs is an edit of either side
 	}
 	switch {
-	case both && policy == MeetHold:
+	case both && policy == InitialSyncHold:
 		return s.holdOut(v, f, "meet.differs", "both sides had a set when they first met, and one lacks this element", false)
-	case both && policy == MeetLocal:
+	case both && policy == InitialSyncLocal:
 		local = true
-	case both && policy == MeetPact && want.IsZero():
+	case both && policy == InitialSyncPact && want.IsZero():
 		val = crdt.Absent() // said, so that it is taken out here
-	case !want.IsZero() && policy != MeetPact:
+	case !want.IsZero() && policy != InitialSyncPact:
 		// Only the history proves that somebody put it in, or took it out, since.
 		last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 		at := last.At.Add(-v.ahead).UnixMilli() - s.self.AheadMillis

@@ -84,7 +84,7 @@ func (s *step) settle(v *view, in *intent) (*intent, error) {
 		s.emit(Notice{Kind: NoticeCreated, System: v.system, Pact: v.pact.Name, Record: v.sh.ID})
 		v.line(s, "", journal.Created, crdt.OpID{}, "")
 	} else {
-		s.emit(Notice{Kind: NoticeSettled, System: v.system, Pact: v.pact.Name, Record: v.sh.ID})
+		s.emit(Notice{Kind: NoticeUpdated, System: v.system, Pact: v.pact.Name, Record: v.sh.ID})
 	}
 	return nil, s.settled(v.system, in)
 }
@@ -313,7 +313,7 @@ func digest(t tuple) string {
 // filled in by itself is no edit, but for its number and URL, which capture says.
 func (s *step) settleRest(v *view, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
-		if _, set := in.Fields[f]; set || counts(v.pact, f) || v.sys.Binding.Refers(f) {
+		if _, set := in.Fields[f]; set || counts(v.pact, f) || v.sys.Binding.UsesNumberOrURL(f) {
 			continue
 		}
 		locals := v.sys.Binding.Locals(f)

@@ -134,7 +134,7 @@ func (s *step) remade(v *view, revived bool) error {
 		}
 		switch val, problem := b.Get(f, shown); {
 		case revived && !counts(v.pact, f): // revive says it
-		case problem == nil && val.IsNull(), v.sys.OnMeet != "" && v.sys.OnMeet != MeetNewest:
+		case problem == nil && val.IsNull(), v.sys.OnInitialSync != "" && v.sys.OnInitialSync != InitialSyncNewest:
 			delete(v.sh.Fields, f)
 			if written {
 				delete(in.Fields, f)

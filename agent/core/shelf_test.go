@@ -58,7 +58,7 @@ func doubled(t *testing.T) (w *world, acme, globex *site, keys []connectors.Key,
 		keys[0], keys[1] = keys[1], keys[0]
 	}
 	return w, acme, globex, keys, func(apart bool) {
-		if got := globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two, Apart: apart}); got != (core.Answer{}) {
+		if got := globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two, Apart: apart}); got != (core.CommandResult{}) {
 			t.Fatalf("%+v", got)
 		}
 	}
@@ -138,7 +138,7 @@ func TestOwnUndoOfAMergeComesBackAfterAnUnlink(t *testing.T) {
 	join(false)
 	w.rest()
 	join(true)
-	if got := acme.tie(acme.recordOf(keys[1]), keys[1], true); got != (core.Answer{}) {
+	if got := acme.tie(acme.recordOf(keys[1]), keys[1], true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	for acme.publish() {

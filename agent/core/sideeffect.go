@@ -293,7 +293,7 @@ func (v *view) versionBefore(f crdt.Field, w intentField) shadow.Version {
 // or a closed ticket may refuse it. After a failed write, fields go first again, so that
 // one bad entry does not block them.
 func (s *step) writeEntriesFirst(v *view) (opened bool, err error) {
-	if s.attempts > 0 || v.entryFailed || len(v.sys.Binding.Logs()) == 0 {
+	if s.attempts > 0 || v.entryFailed || len(v.sys.Binding.Collections()) == 0 {
 		return false, nil
 	}
 	pending := len(v.reverts) > 0

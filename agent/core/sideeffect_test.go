@@ -98,7 +98,7 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 					acme.comment(a, "hello", false)
 					if h, held := globex.holds()[field]; held && call == memory.CallCreate && rule.User != "" {
 						// The history makes it look as if the create had stored that value.
-						globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+						globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 						w.rest()
 					}
 					w.wantEverywhere(a, b, "status", "open")
@@ -212,7 +212,7 @@ func TestPersistentRuleOpensAHold(t *testing.T) {
 			if h := globex.holds()["status"]; byHand {
 				globex.edit(b, "status", "done")
 			} else {
-				globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
 			w.rest()
 			w.wantEverywhere(a, b, "status", "done")

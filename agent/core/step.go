@@ -120,11 +120,11 @@ func (s *step) dispatch(ev Event) error {
 		return err
 	}
 	switch e := ev.(type) {
-	case Greeted:
+	case Handshake:
 		return s.greeted(e)
-	case Fed:
+	case FeedBatch:
 		return s.fed(e)
-	case Offered:
+	case ReseedAcked:
 		return s.offered(e)
 	case Acked:
 		return s.acked(e)
@@ -136,31 +136,31 @@ func (s *step) dispatch(ev Event) error {
 		return s.requested(e)
 	case Observed:
 		return s.observed(e)
-	case Missing:
+	case ReadFailed:
 		return s.missing(e)
 	case Written:
 		return s.written(e)
 	case Found:
 		return s.found(e)
-	case Taken:
+	case AttachmentRead:
 		return s.taken(e)
-	case Collected:
+	case AttachmentFetched:
 		return s.collected(e)
-	case Released:
+	case ReleaseHoldCommand:
 		return s.released(e)
-	case JobStarted:
+	case StartJobCommand:
 		return s.jobStarted(e)
-	case JobTold:
+	case SetJobStateCommand:
 		return s.jobTold(e)
-	case Reread:
+	case RereadFeed:
 		return s.reread(e)
 	case JobListed:
 		return s.jobListed(e)
-	case Handled:
+	case ResolveHoldCommand:
 		return s.handled(e)
-	case BrakeTold:
+	case ResolveBrakeCommand:
 		return s.brakeTold(e)
-	case Restored:
+	case RestoreCommand:
 		return s.restored(e)
 	case Undone:
 		return s.undone(e)

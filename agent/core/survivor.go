@@ -182,7 +182,7 @@ func (s *step) ownsEntry(v *view, parent []byte) (bool, error) {
 }
 
 // mergedEntries returns the entries of the records that were merged into v's.
-func (s *step) mergedEntries(v *view, rule LogRule) ([]entry, error) {
+func (s *step) mergedEntries(v *view, rule CollectionRule) ([]entry, error) {
 	ids, err := s.mergedInto(v.system, v.sh.ID)
 	if err != nil {
 		return nil, err
@@ -230,7 +230,7 @@ func (s *step) skipCarriedEntry(v *view, l *logView, c *connectors.Entry) (bool,
 		if err := s.discoverMerge(v.system, sh); err != nil {
 			return false, err
 		}
-		if tied, err := shadow.HasEntry(s.tx, v.system, id, l.rule.Log(), c.Key); err != nil || tied {
+		if tied, err := shadow.HasEntry(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || tied {
 			return true, err
 		}
 		from := &view{system: v.system, sys: v.sys, pact: v.pact, sh: sh}
@@ -255,7 +255,7 @@ func (s *step) skipCarriedEntry(v *view, l *logView, c *connectors.Entry) (bool,
 	}
 	// The tie was lost with a store. Without it, the entry would be written back as a copy.
 	s.saidBytes += opBytes
-	return true, shadow.PutEntry(s.tx, v.system, parent, &shadow.Entry{Log: l.rule.Log(), Key: c.Key, Child: child, AtMillis: millis(c.At), Here: true})
+	return true, shadow.PutEntry(s.tx, v.system, parent, &shadow.Entry{Log: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), Here: true})
 }
 
 // discoverMerge queues a read of a record whose entries appear in another, unless the

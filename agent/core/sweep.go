@@ -85,7 +85,7 @@ func (s *step) keepSweep(system string, at sweep) error {
 
 // sweepOn takes a system's sweep a record or a page further, if its time has come.
 func (s *step) sweepOn(system string) error {
-	restMillis := orDuration(s.cfg.Systems[system].SweepRest, SweepRestDefault).Milliseconds()
+	restMillis := orDuration(s.cfg.Systems[system].SweepInterval, SweepRestDefault).Milliseconds()
 	at, ok, err := s.sweepOf(system)
 	switch {
 	case err != nil:
@@ -212,7 +212,7 @@ func (s *step) sweepListed(e JobListed) error {
 		at.DueMillis = max(at.DueMillis, s.now+f.RetryAfter.Milliseconds())
 		return s.keepSweep(e.System, at)
 	}
-	for _, ref := range e.Refs {
+	for _, ref := range e.Items {
 		known, err := s.markVerified(e.System, ref)
 		if err != nil {
 			return err

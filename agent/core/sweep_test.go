@@ -74,7 +74,7 @@ func TestSweepPassesARecordThatAlwaysFails(t *testing.T) {
 func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	w, acme, globex, _, _ := calm(t, nil)
 	acme.admit(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
-	acme.configure(func(sys *core.System) { sys.SweepRest = time.Hour })
+	acme.configure(func(sys *core.System) { sys.SweepInterval = time.Hour })
 	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
 		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
 	}

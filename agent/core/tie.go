@@ -46,7 +46,7 @@ const (
 func (s *step) tieTold(e Tied) error {
 	refusal, already, err := s.tieHere(e)
 	if err == nil {
-		s.emit(Answer{Refusal: refusal, Already: already})
+		s.emit(CommandResult{Refusal: refusal, AlreadyDone: already})
 	}
 	return err
 }
@@ -65,7 +65,7 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 		return r, false, err
 	}
 	if in != nil {
-		return Refusal{Code: refusedWriting, Message: "a write of the record is under way", Later: true}, false, nil
+		return Refusal{Code: refusedWriting, Message: "a write of the record is under way", Temporary: true}, false, nil
 	}
 	if e.Apart {
 		return s.part(e, sh)

@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) tie(record crdt.RecordID, key connectors.Key, apart bool) core.Answer {
+func (s *site) tie(record crdt.RecordID, key connectors.Key, apart bool) core.CommandResult {
 	s.w.t.Helper()
 	return s.ask(core.Tied{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Apart: apart})
 }
@@ -30,7 +30,7 @@ func (w *world) still() {
 func TestUnlinkAndLinkAgain(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	id := acme.recordOf(a)
-	if got := acme.tie(id, a, true); got != (core.Answer{}) {
+	if got := acme.tie(id, a, true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.rest()
@@ -50,7 +50,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 	if got := acme.tie(id, a, true); got.Refusal.Code != "link.none" {
 		t.Errorf("apart twice: %+v", got)
 	}
-	if got := acme.tie(id, a, false); got != (core.Answer{}) {
+	if got := acme.tie(id, a, false); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.rest()
@@ -68,7 +68,7 @@ func TestTieIsRefused(t *testing.T) {
 	w.rest()
 	id, second := acme.recordOf(a), acme.recordOf(other)
 	head := w.hub.head
-	for want, got := range map[string]core.Answer{
+	for want, got := range map[string]core.CommandResult{
 		"link.record": acme.tie(crdt.RecordID{7}, "99", false),
 		"link.tied":   acme.tie(id, other, false),
 		"link.none":   acme.tie(id, other, true),
@@ -78,7 +78,7 @@ func TestTieIsRefused(t *testing.T) {
 			t.Errorf("%+v, want %s", got, want)
 		}
 	}
-	if got := acme.tie(id, a, false); !got.Already {
+	if got := acme.tie(id, a, false); !got.AlreadyDone {
 		t.Errorf("tied twice: %+v", got)
 	}
 	w.rest()
@@ -107,10 +107,10 @@ func TestMergeAndItsUndo(t *testing.T) {
 		s.sys.ResetCounts()
 	}
 	join := core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two}
-	if got := globex.ask(join); got != (core.Answer{}) {
+	if got := globex.ask(join); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
-	if got := globex.ask(join); !got.Already {
+	if got := globex.ask(join); !got.AlreadyDone {
 		t.Errorf("joined twice: %+v", got)
 	}
 	w.rest()
@@ -126,7 +126,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	globex.shows(followsThere, "title", "the printer")
 	w.still()
 	join.Apart = true
-	if got := globex.ask(join); got != (core.Answer{}) {
+	if got := globex.ask(join); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.rest()
@@ -200,7 +200,7 @@ func TestUndoneMergeThatIsReadAgainTiesNothing(t *testing.T) {
 	}
 	acme.tie(acme.recordOf(keys[1]), keys[1], true)
 	w.rest()
-	acme.step(core.Reread{NowMillis: w.now, Pact: "ops"})
+	acme.step(core.RereadFeed{NowMillis: w.now, Pact: "ops"})
 	if w.rest(); !acme.recordOf(keys[1]).IsZero() {
 		t.Error("tied again")
 	}

@@ -35,9 +35,9 @@ func (s *step) undone(e Undone) error {
 	return err
 }
 
-func (s *step) undo(e Undone) (Answer, error) {
-	refuse := func(code, message string) (Answer, error) {
-		return Answer{Refusal: Refusal{Code: code, Message: message, Later: code == refusedBusy}}, nil
+func (s *step) undo(e Undone) (CommandResult, error) {
+	refuse := func(code, message string) (CommandResult, error) {
+		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
 	p := s.cfg.Pacts[e.Pact]
 	systems := s.systemsOf(e.Pact)
@@ -48,7 +48,7 @@ func (s *step) undo(e Undone) (Answer, error) {
 	counter, _, share := e.Field.ShareOf()
 	if share {
 		if refusal, err := s.mayTakeBack(key, e.Op); err != nil || refusal.Code != "" {
-			return Answer{Refusal: refusal}, err
+			return CommandResult{Refusal: refusal}, err
 		}
 		key.Field = crdt.ShareField(counter, s.author())
 	}
@@ -56,7 +56,7 @@ func (s *step) undo(e Undone) (Answer, error) {
 	base := crdt.Base{Pred: e.Op, Birth: r.Birth}
 	switch {
 	case err != nil:
-		return Answer{}, err
+		return CommandResult{}, err
 	case share:
 		had, _ := readable(p, &r)
 		c := crdt.Counter{Moved: map[crdt.Author]int64{s.author(): had.AsInt()}}
@@ -66,7 +66,7 @@ func (s *step) undo(e Undone) (Answer, error) {
 		}
 		on, err := s.versionOf(&r)
 		if err != nil {
-			return Answer{}, err
+			return CommandResult{}, err
 		}
 		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
 	case r.Op.ID() != e.Op:
@@ -76,18 +76,18 @@ func (s *step) undo(e Undone) (Answer, error) {
 	}
 	val, refusal, err := s.mayPut(p, key, e.Value)
 	if err != nil || refusal.Code != "" {
-		return Answer{Refusal: refusal}, err
+		return CommandResult{Refusal: refusal}, err
 	}
 	version, ok, err := s.say(draft{
 		key: key, value: val, system: systems[0], when: moment{class: crdt.EvidenceCommit},
 		base: base, above: r.Op.Stamp,
 	})
 	if err != nil {
-		return Answer{}, err
+		return CommandResult{}, err
 	}
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
 	s.line(key.Pact, key.Record, journal.Line{What: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
-	return Answer{Op: version.ID}, s.spread("", e.Pact, e.Record)
+	return CommandResult{Op: version.ID}, s.spread("", e.Pact, e.Record)
 }

@@ -21,7 +21,7 @@ const codeStuck = "value.stuck"
 // are goal, and notes the step. No walk visits a status twice, so that each one ends.
 func (s *step) stride(v *view, f crdt.Field, toward crdt.OpID, goal tuple) (tuple, *Problem) {
 	b := v.sys.Binding
-	if !b.Walks(f) {
+	if !b.UsesTransitions(f) {
 		return goal, nil
 	}
 	sh, local := v.sh.Fields[f], b.Locals(f)[0]
@@ -32,7 +32,7 @@ func (s *step) stride(v *view, f crdt.Field, toward crdt.OpID, goal tuple) (tupl
 	if here := v.rec.Fields[local]; !slices.ContainsFunc(walk.Passed, here.Equal) {
 		walk.Passed = append(slices.Clip(walk.Passed), here)
 	}
-	writes, problem := b.Step(f, goal, v.rec, walk.Passed)
+	writes, problem := b.NextTransition(f, goal, v.rec, walk.Passed)
 	switch {
 	case problem != nil:
 		walk.Passed = nil // a retry may go anywhere again
@@ -96,5 +96,5 @@ func (s *step) stuck(v *view, f crdt.Field, w intentField, shown tuple) error {
 // setsOut reports whether shown is the status from which a record that we created is to
 // walk: the one of on_create, or without that any.
 func (v *view) setsOut(f crdt.Field, shown tuple) bool {
-	return v.sys.Binding.Walks(f) && equalTuple(shown, overlay(shown, v.sys.Binding.OnCreate()))
+	return v.sys.Binding.UsesTransitions(f) && equalTuple(shown, overlay(shown, v.sys.Binding.OnCreate()))
 }

@@ -83,7 +83,7 @@ func TestWalkIsHeld(t *testing.T) {
 			}
 			globex.sys.SetFaults()
 			globex.sys.SetWorkflows(nil)
-			globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+			globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			w.rest()
 			globex.shows(b, "status", "done")
 			w.stayedHome(a)
@@ -104,7 +104,7 @@ func TestStuckWalkBeginsAnew(t *testing.T) {
 		t.Fatalf("held as %q", h.Code)
 	}
 	globex.sys.SetFaults()
-	globex.step(core.Released{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 	w.rest()
 	globex.shows(b, "status", "done")
 	w.stayedHome(a)

@@ -16,7 +16,7 @@ func (s *site) unanswered(keys ...connectors.Key) {
 }
 
 func (s *site) throttled(key connectors.Key, wait time.Duration) {
-	s.step(core.Missing{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
+	s.step(core.ReadFailed{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
 }
 
 // What a clock put off that was years ahead is last in line, and due all the same.
@@ -55,11 +55,11 @@ func TestAJobOutlivesAWrongClock(t *testing.T) {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
 			}
 			w.ahead = ahead.Milliseconds()
-			acme.start(core.JobBackfill, func(e *core.JobStarted) { e.Rate = 1 })
+			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 			for acme.work() {
 				continue
 			}
-			if j := acme.job(); j.Waits != name {
+			if j := acme.job(); j.WaitReason != name {
 				t.Fatalf("job %+v", j)
 			}
 			w.ahead = 0

@@ -128,13 +128,13 @@ func (s *site) open() {
 
 func (s *site) greet() {
 	h := s.w.hub
-	e := core.Greeted{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: h.epoch, Head: h.head, Lineage: h.lineage}
+	e := core.Handshake{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: h.epoch, Head: h.head, Lineage: h.lineage}
 	for _, a := range sortedAuthors(h.authors) {
 		if a.Site == s.name {
 			e.Authors = append(e.Authors, core.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
 		}
 	}
-	e.Authors = e.Authors[max(0, len(e.Authors)-core.AuthorsTold):]
+	e.Authors = e.Authors[max(0, len(e.Authors)-core.MaxHandshakeAuthors):]
 	s.sent = 0
 	s.step(e)
 	s.bring()
@@ -154,7 +154,7 @@ func (s *site) bring() {
 		}
 		s.w.hub.offer(&part)
 		if s.w.rng.IntN(8) > 0 { // else the answer got lost
-			s.step(core.Offered{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Taken: len(part.Registers), Done: part.End})
+			s.step(core.ReseedAcked{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Accepted: len(part.Registers), Done: part.End})
 		}
 	}
 }
@@ -192,7 +192,7 @@ func brief(ev core.Event) string {
 	switch e := ev.(type) {
 	case core.Observed:
 		return fmt.Sprintf("Observed %s %s %v", e.Record.Key, e.Record.Revision, e.Record.Fields)
-	case core.Fed:
+	case core.FeedBatch:
 		var b strings.Builder
 		for _, r := range e.Entries {
 			fmt.Fprintf(&b, " %s/%s=%s", r.Op.Key.Record.String()[:4], r.Op.Key.Field, r.Op.ID())
@@ -237,9 +237,9 @@ func (s *site) do(e core.Effect) {
 				return nil, w
 			}, nil
 		})
-	case core.Take:
+	case core.ReadAttachment:
 		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.contents.take(s, e) })
-	case core.Collect:
+	case core.FetchAttachment:
 		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.contents.collect(e) })
 	case core.Find:
 		s.tasks = append(s.tasks, func() (task, core.Event) {
@@ -251,7 +251,7 @@ func (s *site) do(e core.Effect) {
 			s.lists++
 			page, err := s.conn.List(context.Background(), e.Cursor, 1+s.w.rng.IntN(5))
 			return nil, core.JobListed{
-				System: e.System, Job: e.Job, Refs: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err),
+				System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err),
 			}
 		})
 	case core.Notice:
@@ -263,7 +263,7 @@ func (s *site) read(key connectors.Key) task {
 	return func() (task, core.Event) {
 		rec, err := s.conn.ReadOne(context.Background(), key)
 		if err != nil {
-			return nil, core.Missing{System: "desk", Key: key, Fault: *core.FaultOf(err)}
+			return nil, core.ReadFailed{System: "desk", Key: key, Fault: *core.FaultOf(err)}
 		}
 		return nil, core.Observed{System: "desk", Record: rec, ClockAhead: s.ahead()}
 	}
@@ -278,7 +278,7 @@ func (s *site) stamped(ev core.Event) core.Event {
 	case core.JobListed:
 		e.NowMillis = s.clock()
 		return e
-	case core.Missing:
+	case core.ReadFailed:
 		e.NowMillis = s.clock()
 		return e
 	case core.Written:
@@ -287,10 +287,10 @@ func (s *site) stamped(ev core.Event) core.Event {
 	case core.Found:
 		e.NowMillis = s.clock()
 		return e
-	case core.Taken:
+	case core.AttachmentRead:
 		e.NowMillis = s.clock()
 		return e
-	case core.Collected:
+	case core.AttachmentFetched:
 		e.NowMillis = s.clock()
 		return e
 	}
@@ -327,7 +327,7 @@ func (s *site) list() {
 	s.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, "desk"); return err })
 	page, err := s.conn.List(context.Background(), cursor, 1+s.w.rng.IntN(5))
 	if err == nil {
-		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Refs: page.Items, Next: page.Next, More: page.More})
+		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Items: page.Items, Next: page.Next, More: page.More})
 	}
 }
 

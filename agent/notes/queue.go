@@ -79,7 +79,7 @@ func (w *Writer) signal() {
 }
 
 // Fed must be called after a slice of a feed is committed. It does not block.
-func (w *Writer) Fed(e *core.Fed) {
+func (w *Writer) Fed(e *core.FeedBatch) {
 	if w == nil || e.Pact != w.config.Pact.Name {
 		return
 	}
@@ -109,16 +109,16 @@ func (w *Writer) Notice(n core.Notice) {
 		w.enqueue(item{kind: kindUnapplied, record: n.Record})
 	}
 	switch {
-	case n.Kind == core.NoticeBorn, n.Kind == core.NoticeCreated:
+	case n.Kind == core.NoticeShared, n.Kind == core.NoticeCreated:
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.lastNewRecord = time.Now()
-	case n.Kind == core.NoticeFreed && n.Field == "":
+	case n.Kind == core.NoticeHoldClosed && n.Field == "":
 		w.enqueue(item{kind: kindLinks, record: n.Record})
 		w.enqueue(item{kind: kindConflicts, record: n.Record})
 		w.enqueue(item{kind: kindUnapplied, record: n.Record})
 		w.enqueue(item{kind: kindRemoteHolds, record: n.Record})
-	case n.Kind == core.NoticeHeld && n.Field != "", n.Kind == core.NoticeOversize:
+	case n.Kind == core.NoticeHoldOpened && n.Field != "", n.Kind == core.NoticeOversize:
 		w.enqueue(item{kind: kindHold, record: n.Record, field: n.Field})
 	}
 }

@@ -131,16 +131,16 @@ func (p *planner) resolve(pair admin.Pair, rec *connectors.Record) (Row, error) 
 		return row, nil
 	}
 	row.Event.Record = ids[0]
-	var will core.Foreseen
+	var will core.DryRunResult
 	err := p.Store.View(func(tx store.Tx) (err error) {
-		will, err = core.Foresee(tx, p.Config, row.Event, p.System, rec, row.Event.ClockAhead)
+		will, err = core.DryRunCommand(tx, p.Config, row.Event, p.System, rec, row.Event.ClockAhead)
 		return err
 	})
 	if err != nil {
 		return row, err
 	}
-	row.Already, row.Differs = will.Answer.Already, changedFields(&will)
-	if refusal := will.Answer.Refusal; refusal.Code != "" {
+	row.Already, row.Differs = will.Result.AlreadyDone, changedFields(&will)
+	if refusal := will.Result.Refusal; refusal.Code != "" {
 		row.fail(refusal.Code, "%s", refusal.Message)
 	}
 	return row, nil
@@ -163,7 +163,7 @@ func (p *planner) event(rec *connectors.Record) core.Paired {
 	return e
 }
 
-func changedFields(will *core.Foreseen) []string {
+func changedFields(will *core.DryRunResult) []string {
 	var names []string
 	for i := range will.Ops {
 		if f := will.Ops[i].Key.Field; !f.Reserved() && will.Ops[i].Key.Record == will.Ops[0].Key.Record {

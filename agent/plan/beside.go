@@ -66,8 +66,8 @@ func BesideOf(tx store.Tx, system string) (*Beside, error) {
 // Pair lays two previews of one record side by side. What both do pairs up first, then
 // what they do to the same field.
 func Pair(key connectors.Key, atMillis int64, draft, now *core.Previewed) (out []Edit) {
-	told := func(p *core.Previewed) []core.Deed {
-		return slices.DeleteFunc(slices.Clone(p.Deeds), func(d core.Deed) bool { return d.Inner })
+	told := func(p *core.Previewed) []core.PlannedAction {
+		return slices.DeleteFunc(slices.Clone(p.Deeds), func(d core.PlannedAction) bool { return d.Internal })
 	}
 	left := told(draft)
 	for _, d := range told(now) {
@@ -89,8 +89,8 @@ func Pair(key connectors.Key, atMillis int64, draft, now *core.Previewed) (out [
 	return out
 }
 
-func verdictOf(d *core.Deed) Verdict {
-	v := Verdict{What: d.What, Code: d.Code}
+func verdictOf(d *core.PlannedAction) Verdict {
+	v := Verdict{What: d.Kind, Code: d.Code}
 	if d.Value != nil {
 		v.Value = *d.Value
 	}

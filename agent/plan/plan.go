@@ -48,8 +48,8 @@ type Outcome struct {
 
 // Effect is one kind of thing that would happen to one field.
 type Effect struct {
-	What  journal.What // see core.Deed; Refused: by the system, in its dry run
-	Inner bool         // see core.Deed
+	What  journal.What // see core.PlannedAction; Refused: by the system, in its dry run
+	Inner bool         // see core.PlannedAction
 	Field crdt.Field
 	Code  string // of a hold
 	Count uint64
@@ -74,13 +74,13 @@ type Side struct {
 }
 
 // add counts a deed; born says that its record is new to the pact.
-func (s *Side) add(p *pact.Pact, d *core.Deed, born bool) {
+func (s *Side) add(p *pact.Pact, d *core.PlannedAction, born bool) {
 	field, known := p.Field(d.Field)
 	switch {
-	case d.Inner:
-	case d.What == journal.Born, d.What == journal.Created:
+	case d.Internal:
+	case d.Kind == journal.Born, d.Kind == journal.Created:
 		s.Creates++
-	case d.What == journal.Held, d.What == journal.Refused:
+	case d.Kind == journal.Held, d.Kind == journal.Refused:
 		s.Holds[d.Code]++
 	case known && field.Type.IsLog():
 		s.Entries++
@@ -148,7 +148,7 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[c
 		if d.Outgoing {
 			side = &t.out.There
 		}
-		if d.What == journal.Edited {
+		if d.Kind == journal.Edited {
 			example.From = before[d.Register]
 		}
 		side.add(t.pact, d, draft.Entered > 0)
@@ -157,11 +157,11 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[c
 }
 
 // digest names what would happen to a record.
-func digest(deeds []core.Deed) [sha256.Size]byte {
+func digest(deeds []core.PlannedAction) [sha256.Size]byte {
 	var text []byte
 	for i := range deeds {
 		d := &deeds[i]
-		text = fmt.Appendf(text, "\n%s|%s|%s|%s|", d.What, d.Field, d.Register, d.Code)
+		text = fmt.Appendf(text, "\n%s|%s|%s|%s|", d.Kind, d.Field, d.Register, d.Code)
 		if d.Value != nil {
 			text = hex.AppendEncode(text, d.Value.Canonical())
 		}
@@ -169,11 +169,11 @@ func digest(deeds []core.Deed) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-func (t *Tally) effect(d *core.Deed, e Example) {
-	at := effectKey{d.What, d.Field, d.Code, d.Inner}
+func (t *Tally) effect(d *core.PlannedAction, e Example) {
+	at := effectKey{d.Kind, d.Field, d.Code, d.Internal}
 	have := t.effects[at]
 	if have == nil {
-		have = &Effect{What: d.What, Field: d.Field, Code: d.Code, Inner: d.Inner}
+		have = &Effect{What: d.Kind, Field: d.Field, Code: d.Code, Inner: d.Internal}
 		t.effects[at] = have
 	}
 	have.Count++

@@ -112,7 +112,7 @@ func (p past) entries(since time.Time) {
 		if some == nil {
 			continue
 		}
-		for _, e := range p.rec.Children[some.Log()] {
+		for _, e := range p.rec.Children[some.Collection()] {
 			if e.Author.Self || e.At.Before(since) {
 				continue
 			}
@@ -187,19 +187,19 @@ func (p past) sent(s *core.System, f crdt.Field, local map[string]value.Value) V
 	}
 	then := *p.rec
 	then.Fields = local
-	v, problem := s.Binding.Get(f, s.Binding.Referred(&then).Fields)
+	v, problem := s.Binding.Get(f, s.Binding.WithNumberAndURL(&then).Fields)
 	return verdict(journal.Edited, v, problem)
 }
 
 // shared reports whether a record that shows local takes part under a binding.
 func (p past) shared(s *core.System, local map[string]value.Value) bool {
-	if s.Binding.Withholds(p.rec) {
+	if s.Binding.IsRestricted(p.rec) {
 		return false
 	}
 	then := *p.rec
 	then.Fields = local
-	in, _ := s.Binding.Enters(s.Binding.Referred(&then).Fields)
-	return in || p.rec.CreatedBy.Self || p.linked && s.KeepLeavers
+	in, _ := s.Binding.InScope(s.Binding.WithNumberAndURL(&then).Fields)
+	return in || p.rec.CreatedBy.Self || p.linked && s.KeepOutOfScope
 }
 
 func verdict(what journal.What, v value.Value, problem *core.Problem) Verdict {
@@ -210,8 +210,8 @@ func verdict(what journal.What, v value.Value, problem *core.Problem) Verdict {
 }
 
 // logRule returns the rule of a log, nil if b has none.
-func logRule(b core.Binding, f crdt.Field) core.LogRule {
-	for _, rule := range b.Logs() {
+func logRule(b core.Binding, f crdt.Field) core.CollectionRule {
+	for _, rule := range b.Collections() {
 		if rule.Field() == f {
 			return rule
 		}

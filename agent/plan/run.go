@@ -197,7 +197,7 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error
 		case "":
 		case connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound:
 			fault, b := core.FaultOf(err), r.Draft.Systems[r.System].Binding
-			d := core.Deed{What: journal.Refused, Code: "system." + string(fault.Class), Value: new(value.Text(fault.Message))}
+			d := core.PlannedAction{Kind: journal.Refused, Code: "system." + string(fault.Class), Value: new(value.Text(fault.Message))}
 			for _, f := range b.Fields() {
 				if slices.Contains(b.Locals(f), fault.Field) {
 					d.Field = f
@@ -215,7 +215,7 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error
 func (r *Request) before(tx store.Tx, p *core.Previewed) (map[crdt.Field]*value.Value, error) {
 	out, of := map[crdt.Field]*value.Value{}, r.pact()
 	for _, d := range p.Deeds {
-		if d.What != journal.Edited {
+		if d.Kind != journal.Edited {
 			continue
 		}
 		now, _, err := core.Desired(tx, crdt.Key{Pact: of.Name, Type: of.Record, Record: p.Record, Field: d.Register})

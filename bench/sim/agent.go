@@ -185,7 +185,7 @@ func (a *agent) list(d *desk, limit int) {
 	a.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, d.name); return err })
 	page, err := d.conn.List(context.Background(), cursor, limit)
 	if err == nil {
-		a.step(core.Listed{NowMillis: a.clock(), System: d.name, Refs: page.Items, Next: page.Next, More: page.More})
+		a.step(core.Listed{NowMillis: a.clock(), System: d.name, Items: page.Items, Next: page.Next, More: page.More})
 	}
 }
 

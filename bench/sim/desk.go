@@ -69,7 +69,7 @@ func (d *desk) read(key connectors.Key) task {
 		if err != nil {
 			fault := *core.FaultOf(err)
 			return nil, &answer{event: func(now int64) core.Event {
-				return core.Missing{NowMillis: now, System: d.name, Key: key, Fault: fault}
+				return core.ReadFailed{NowMillis: now, System: d.name, Key: key, Fault: fault}
 			}}
 		}
 		ahead := d.ahead()
@@ -180,7 +180,7 @@ func (d *desk) page(e core.List) task {
 	return func() (task, *answer) {
 		page, err := d.conn.List(context.Background(), e.Cursor, 0)
 		return nil, &answer{event: func(now int64) core.Event {
-			return core.JobListed{NowMillis: now, System: d.name, Job: e.Job, Refs: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err)}
+			return core.JobListed{NowMillis: now, System: d.name, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err)}
 		}}
 	}
 }

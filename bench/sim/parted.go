@@ -135,28 +135,28 @@ func (f *final) judgeApart(before *truth, edits []edit) *final {
 func (f *final) meet(at *final, before *truth) {
 	p, id, d := f.apart, f.unlinked, f.apart.desk
 	sys := d.agent.cfg.Systems[d.name]
-	sys.OnMeet = []core.MeetPolicy{core.MeetNewest, core.MeetLocal, core.MeetPact, core.MeetHold}[f.rng.IntN(4)]
+	sys.OnInitialSync = []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold}[f.rng.IntN(4)]
 	d.agent.cfg.Systems[d.name] = sys
-	f.logf(p, "is to meet by %s", sys.OnMeet)
+	f.logf(p, "is to meet by %s", sys.OnInitialSync)
 	rec, _ := d.sys.Get(p.key)
-	if f.parting = (parting{}); sys.OnMeet == core.MeetHold {
+	if f.parting = (parting{}); sys.OnInitialSync == core.InitialSyncHold {
 		f.asked = p
 	}
-	at.numbersMeet(p, rec.Fields[d.words.stock], before.moved[p], sys.OnMeet)
-	at.labelsMeet(p, &rec, sys.OnMeet)
+	at.numbersMeet(p, rec.Fields[d.words.stock], before.moved[p], sys.OnInitialSync)
+	at.labelsMeet(p, &rec, sys.OnInitialSync)
 	for _, name := range d.texts() {
-		f.truth.again[saying{d.agent, marker(rec.Fields[name])}] = sys.OnMeet != core.MeetPact
+		f.truth.again[saying{d.agent, marker(rec.Fields[name])}] = sys.OnInitialSync != core.InitialSyncPact
 	}
 	f.tie(p, id, false)
 	focus := f.focus
 	f.focus = nil
 	f.storm(nil)
 	f.focus = focus
-	at.textsMet(f.atRest(), p, &rec, sys.OnMeet)
+	at.textsMet(f.atRest(), p, &rec, sys.OnInitialSync)
 }
 
 // textsMet checks which texts stand now that rec has met the pact f. Whoever linked the two has seen the others.
-func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy core.MeetPolicy) {
+func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy core.InitialSyncPolicy) {
 	id := f.ids[p]
 	for _, field := range []crdt.Field{"title", "description"} {
 		local := rec.Fields[p.desk.binding.Locals(field)[0]]
@@ -164,9 +164,9 @@ func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy cor
 		want := theirs
 		switch {
 		case local.IsNull():
-		case policy == core.MeetLocal, theirs == "" && policy == core.MeetHold, got == ours && (policy == core.MeetNewest || theirs == ""):
+		case policy == core.InitialSyncLocal, theirs == "" && policy == core.InitialSyncHold, got == ours && (policy == core.InitialSyncNewest || theirs == ""):
 			want = ours
-		case policy == core.MeetHold:
+		case policy == core.InitialSyncHold:
 			ours = "" // held, or the same
 		}
 		if got != want {
@@ -180,19 +180,19 @@ func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy cor
 
 // numbersMeet tells the truth what becomes of the movements at p, of which the pact has shared.
 // Where a person is asked, all of them still count.
-func (f *final) numbersMeet(p place, shown value.Value, shared int64, policy core.MeetPolicy) {
+func (f *final) numbersMeet(p place, shown value.Value, shared int64, policy core.InitialSyncPolicy) {
 	moved := f.truth.moved
 	more := shown.AsInt() - (f.movedIn(f.ids[p]) - moved[p] + shared)
 	switch {
-	case more == 0 || shown.IsNull() || policy == core.MeetPact:
+	case more == 0 || shown.IsNull() || policy == core.InitialSyncPact:
 		moved[p] = shared
-	case policy == core.MeetLocal: // a stocktake
+	case policy == core.InitialSyncLocal: // a stocktake
 		moved[p] = shared + more
 	}
 }
 
 // labelsMeet tells the truth what becomes of the labels in which rec and the pact f differ.
-func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.MeetPolicy) {
+func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.InitialSyncPolicy) {
 	id, d := f.ids[p], p.desk
 	tags := slices.DeleteFunc(slices.Clone(f.truth.tags), func(t *tag) bool { return f.ids[t.place] != id })
 	both := rec.Fields[d.words.labels].Len() > 0 && slices.ContainsFunc(tags, func(t *tag) bool { return f.labelled(id, t) })
@@ -202,11 +202,11 @@ func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.MeetPoli
 		switch {
 		case here == there:
 			continue
-		case both && policy == core.MeetLocal:
+		case both && policy == core.InitialSyncLocal:
 			stays = here
-		case both && policy == core.MeetHold:
+		case both && policy == core.InitialSyncHold:
 			stays, t.raced = there, true // held, until one of the sets is empty
-		case policy == core.MeetPact && (both || there), there && !d.remembers(d.words.labels):
+		case policy == core.InitialSyncPact && (both || there), there && !d.remembers(d.words.labels):
 			stays = there
 		}
 		if t.taken, f.truth.again[saying{d.agent, t.id}] = nil, here; !stays {

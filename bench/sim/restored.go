@@ -40,7 +40,7 @@ func (f *final) restored(d *desk) {
 		}
 		pact.judgeComments(p, &now, truth, held, discard)
 	}
-	d.agent.step(core.BrakeTold{NowMillis: d.agent.clock(), System: d.name, Kind: core.BrakeRestored, Discard: discard})
+	d.agent.step(core.ResolveBrakeCommand{NowMillis: d.agent.clock(), System: d.name, Kind: core.BrakeRestored, Discard: discard})
 	f.storm(d)
 	f.storm(nil)
 	f.overnight(d) // listings skip what has a number that was given out before

@@ -19,7 +19,7 @@ type session struct {
 	generation int    // grows with each rewind
 	up         []sent
 	down       []reply
-	feed       []core.Fed
+	feed       []core.FeedBatch
 	cursor     crdt.Position // of the hub's side of the subscription
 }
 
@@ -49,7 +49,7 @@ func (s *session) rewind() {
 // connect greets the hub and subscribes where the store says.
 func (a *agent) connect() {
 	info, authors := a.w.hub.greet(a)
-	e := core.Greeted{
+	e := core.Handshake{
 		NowMillis: a.clock(), HubMillis: a.w.nowMillis, Pact: pactName,
 		Epoch: info.Epoch, Head: info.Head, Lineage: info.Lineage,
 	}
@@ -136,7 +136,7 @@ func (a *agent) bring() bool {
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
 		result := a.w.hub.offer(a.site(), o)
-		ev := core.Offered{NowMillis: a.clock(), Pact: pactName, Epoch: a.session.epoch, Next: part.Next}
+		ev := core.ReseedAcked{NowMillis: a.clock(), Pact: pactName, Epoch: a.session.epoch, Next: part.Next}
 		for i, r := range result.Results {
 			switch {
 			case r.Outcome == wire.OutcomeRetry && r.Reason == wire.ReasonEpochChanged:
@@ -149,7 +149,7 @@ func (a *agent) bring() bool {
 			case i == len(part.Registers):
 				ev.Done = true
 			default:
-				ev.Taken++
+				ev.Accepted++
 			}
 		}
 		if a.w.stormy(a.w.plan.network, 10) {
@@ -244,7 +244,7 @@ func (a *agent) push() bool {
 		return false
 	}
 	s.cursor = slice.Cursor
-	ev := core.Fed{Pact: pactName, Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
+	ev := core.FeedBatch{Pact: pactName, Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
 	for _, e := range entries {
 		ev.Entries = append(ev.Entries, e.Register)
 	}
@@ -261,7 +261,7 @@ func (a *agent) fed() bool {
 	ev := s.feed[0]
 	s.feed = s.feed[1:]
 	if a.w.stormy(a.w.plan.network, 10) {
-		s.feed = append([]core.Fed{ev}, s.feed...)
+		s.feed = append([]core.FeedBatch{ev}, s.feed...)
 	}
 	ev.NowMillis = a.clock()
 	a.step(ev)

@@ -15,11 +15,11 @@ func (w *world) tell(a *agent, x any) string {
 	case core.Observed:
 		d := a.desk(e.System)
 		return fmt.Sprintf("Observed %s %s %v, %d comments", d.at(e.Record.Key), e.Record.Revision, e.Record.Fields, len(e.Record.Comments()))
-	case core.Missing:
+	case core.ReadFailed:
 		return fmt.Sprintf("Missing %s %+v", a.desk(e.System).at(e.Key), e.Fault)
 	case core.Listed:
 		var b strings.Builder
-		for _, r := range e.Refs {
+		for _, r := range e.Items {
 			fmt.Fprintf(&b, " %s%s", a.desk(e.System).at(r.Key), r.Revision)
 		}
 		return "Listed" + b.String()
@@ -34,7 +34,7 @@ func (w *world) tell(a *agent, x any) string {
 			text += fmt.Sprintf(", read back %s %s %v", d.at(e.Record.Key), e.Record.Revision, e.Record.Fields)
 		}
 		return text
-	case core.Fed:
+	case core.FeedBatch:
 		var b strings.Builder
 		for _, r := range e.Entries {
 			fmt.Fprintf(&b, " %s/%s=%s@%d.%d", short(r.Op.Key.Record), r.Op.Key.Field, r.Op.ID(), r.Birth.Epoch, r.Birth.Offset)

@@ -53,7 +53,7 @@ func woken(now int64) core.Event  { return core.Woken{NowMillis: now} }
 
 // greeted has one effect: to publish.
 func greeted(now int64) core.Event {
-	return core.Greeted{NowMillis: now, Pact: "helpdesk", Epoch: 1}
+	return core.Handshake{NowMillis: now, Pact: "helpdesk", Epoch: 1}
 }
 
 func open(d *disk, sink engine.Sink) *engine.Engine {

@@ -20,8 +20,8 @@ import (
 // unread is the binding of a system whose reads are never answered.
 type unread struct{ core.Binding }
 
-func (unread) Pact() crdt.Pact      { return "helpdesk" }
-func (unread) Logs() []core.LogRule { return nil }
+func (unread) Pact() crdt.Pact                    { return "helpdesk" }
+func (unread) Collections() []core.CollectionRule { return nil }
 
 // reading returns an engine that answers a hint with a read.
 func reading(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {

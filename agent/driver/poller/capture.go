@@ -216,10 +216,10 @@ func (l *Loop) changes(ctx context.Context, cursor connectors.Cursor) (connector
 // commit passes a page to the core. The cursor advances with the last part of it.
 func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, took time.Duration, rescan bool) error {
 	for rest := page.Items; ; {
-		e := core.Listed{System: l.config.System, Refs: rest, Next: page.Next, More: page.More, Took: took, Rescan: rescan}
+		e := core.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Elapsed: took, Rescan: rescan}
 		last := len(rest) <= maxItemsPerStep
 		if !last {
-			e.Refs, e.Next, e.More, rest = slices.Clip(rest[:maxItemsPerStep]), cursor, true, rest[maxItemsPerStep:]
+			e.Items, e.Next, e.More, rest = slices.Clip(rest[:maxItemsPerStep]), cursor, true, rest[maxItemsPerStep:]
 		}
 		err := l.config.Engine.Step(func(now int64) core.Event {
 			e.NowMillis = now

@@ -132,7 +132,7 @@ func TestPages(t *testing.T) {
 		if want := []string{"", "a"}; !slices.Equal(d.calls(), want) {
 			t.Fatalf("asked from %q, want %q", d.calls(), want)
 		}
-		if first := d.told()[0].(core.Listed); first.System != "desk" || len(first.Refs) != 2 || !first.More || first.NowMillis == 0 {
+		if first := d.told()[0].(core.Listed); first.System != "desk" || len(first.Items) != 2 || !first.More || first.NowMillis == 0 {
 			t.Errorf("told %+v", first)
 		}
 		if l.ListedUnix() != time.Now().Unix() {
@@ -259,7 +259,7 @@ func TestRead(t *testing.T) {
 			if err := d.loop(nil).Read(t.Context(), core.Read{System: "desk", Key: "7"}); err != nil {
 				t.Fatal(err)
 			}
-			got := d.told()[0].(core.Missing)
+			got := d.told()[0].(core.ReadFailed)
 			if got.Key != "7" || got.System != "desk" || got.Fault != c.want || got.NowMillis == 0 {
 				t.Errorf("told %+v", got)
 			}

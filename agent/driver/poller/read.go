@@ -74,7 +74,7 @@ func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
 			l.config.Failures.Note(fault)
 		}
 		return l.config.Engine.Step(func(now int64) core.Event {
-			return core.Missing{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
+			return core.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
 		})
 	}
 	if !result.Record.Deleted {
@@ -124,7 +124,7 @@ func (l *Loop) List(ctx context.Context, e core.List) error {
 	}
 	return l.config.Engine.Step(func(now int64) core.Event {
 		return core.JobListed{
-			NowMillis: now, System: e.System, Job: e.Job, Refs: page.Items, Next: page.Next, More: page.More, Fault: fault,
+			NowMillis: now, System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: fault,
 		}
 	})
 }

@@ -33,7 +33,7 @@ type Engine interface {
 
 // Memory tells which local attachment an entry names, if a site may have it.
 type Memory interface {
-	AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (core.Attached, bool, error)
+	AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (core.AttachmentLocation, bool, error)
 }
 
 // Config of a courier. All fields are needed.
@@ -165,13 +165,13 @@ func (c *Courier) content(ctx context.Context, w wire.Want) (io.ReadCloser, wire
 }
 
 // Take reads a local attachment into the spool, and answers what it is.
-func (c *Courier) Take(ctx context.Context, t core.Take) error {
+func (c *Courier) Take(ctx context.Context, t core.ReadAttachment) error {
 	sum, bytes, fault := c.take(ctx, t.System, t.Key, t.Attachment, t.BytesMax)
 	if ctx.Err() != nil {
 		return nil // asked for again when the agent is opened
 	}
 	return c.config.Engine.Step(func(now int64) core.Event {
-		return core.Taken{NowMillis: now, System: t.System, Key: t.Key, Attachment: t.Attachment, Sum: sum, Bytes: bytes, Fault: fault}
+		return core.AttachmentRead{NowMillis: now, System: t.System, Key: t.Key, Attachment: t.Attachment, Sum: sum, Bytes: bytes, Fault: fault}
 	})
 }
 
@@ -213,7 +213,7 @@ func faultOf(err error) *core.Fault {
 
 // Collect fetches what an entry names into the spool, and answers when it is there, or
 // why it is not.
-func (c *Courier) Collect(ctx context.Context, e core.Collect) error {
+func (c *Courier) Collect(ctx context.Context, e core.FetchAttachment) error {
 	err := c.config.Spool.Receive(e.Sum, e.Bytes, func(from int64, to io.Writer) error {
 		client := c.client.Load()
 		if client == nil {
@@ -230,6 +230,6 @@ func (c *Courier) Collect(ctx context.Context, e core.Collect) error {
 		fault.Message = string(reason) + ": " + wire.Describe(reason).Sentence
 	}
 	return c.config.Engine.Step(func(now int64) core.Event {
-		return core.Collected{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}
+		return core.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}
 	})
 }

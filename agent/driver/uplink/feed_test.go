@@ -10,10 +10,10 @@ import (
 )
 
 // fedEngine keeps what it was fed.
-type fedEngine struct{ fed []core.Fed }
+type fedEngine struct{ fed []core.FeedBatch }
 
 func (e *fedEngine) Step(build func(int64) core.Event) error {
-	if fed, ok := build(1).(core.Fed); ok {
+	if fed, ok := build(1).(core.FeedBatch); ok {
 		e.fed = append(e.fed, fed)
 	}
 	return nil

@@ -129,7 +129,7 @@ func greeted(w *wire.Welcome, p *wire.PactState) func(int64) core.Event {
 		authors[i] = core.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Heard: a.Heard}
 	}
 	return func(now int64) core.Event {
-		return core.Greeted{
+		return core.Handshake{
 			NowMillis: now, HubMillis: w.TimeMillis, Pact: p.Pact,
 			Epoch: w.Epoch, Head: p.Head, Lineage: p.Lineage, Authors: authors,
 		}

@@ -217,7 +217,7 @@ func (a *agent) fill(pact crdt.Pact, n int) {
 
 func (a *agent) Step(build func(int64) core.Event) error {
 	event := build(time.Now().UnixMilli())
-	if _, fed := event.(core.Fed); fed {
+	if _, fed := event.(core.FeedBatch); fed {
 		time.Sleep(a.step)
 	}
 	a.mu.Lock()
@@ -227,9 +227,9 @@ func (a *agent) Step(build func(int64) core.Event) error {
 	}
 	a.events = append(a.events, event)
 	switch e := event.(type) {
-	case core.Offered:
+	case core.ReseedAcked:
 		a.offers[e.Pact] = a.offers[e.Pact][1:]
-	case core.Greeted:
+	case core.Handshake:
 		a.loop.Publish(core.Publish{Pact: e.Pact, Rewind: true})
 	case core.Acked:
 		for _, r := range e.Results {

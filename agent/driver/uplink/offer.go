@@ -104,14 +104,14 @@ func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.OfferPart) 
 
 // answered hands an answer to the core; false if the part must be sent again.
 func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.OfferPart, result *wire.BatchResult) (bool, time.Duration, error) {
-	ev := core.Offered{Pact: pact, Epoch: epoch, Next: part.Next}
+	ev := core.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)
 		switch {
 		case r.Outcome == wire.OutcomeApplied && end:
 			ev.Done = true
 		case r.Outcome == wire.OutcomeApplied:
-			ev.Taken++
+			ev.Accepted++
 		case r.Outcome == wire.OutcomeRefused && end:
 			return false, 0, fmt.Errorf("offer to %s: the end is refused: %w", pact, wire.Errorf(r.Reason, ""))
 		case r.Outcome == wire.OutcomeRefused:

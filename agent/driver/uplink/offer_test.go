@@ -119,9 +119,9 @@ func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
 			t.Errorf("the end says %v was read", held)
 		}
 		var count int
-		told := eventsOf[core.Offered](w.agent)
+		told := eventsOf[core.ReseedAcked](w.agent)
 		for _, e := range told {
-			count += e.Taken
+			count += e.Accepted
 		}
 		if len(told) != 3 || count != 5 || !told[2].Done || told[0].Done || told[2].Epoch != 1 {
 			t.Errorf("the core was told %+v", told)
@@ -177,8 +177,8 @@ func TestOfferRefused(t *testing.T) {
 		return out
 	})}
 	inWorld(t, h, offering(3), func(t *testing.T, w *world) {
-		told := eventsOf[core.Offered](w.agent)
-		if len(told) != 2 || told[0].Taken != 1 || told[0].Refused != 1 || told[1].Taken != 1 || !told[1].Done {
+		told := eventsOf[core.ReseedAcked](w.agent)
+		if len(told) != 2 || told[0].Accepted != 1 || told[0].Refused != 1 || told[1].Accepted != 1 || !told[1].Done {
 			t.Errorf("the core was told %+v", told)
 		}
 	})
@@ -227,7 +227,7 @@ func TestOfferEndsTheSession(t *testing.T) {
 				if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, tc.want) {
 					t.Errorf("status %+v, want %q", s, tc.want)
 				}
-				if told := eventsOf[core.Offered](w.agent); len(told) != 0 {
+				if told := eventsOf[core.ReseedAcked](w.agent); len(told) != 0 {
 					t.Errorf("the core was told %+v", told)
 				}
 				time.Sleep(time.Minute)

@@ -26,7 +26,7 @@ func TestGreetingReachesTheCore(t *testing.T) {
 		return nil
 	}}
 	inWorld(t, h, nil, func(t *testing.T, w *world) {
-		greeted := eventsOf[core.Greeted](w.agent)
+		greeted := eventsOf[core.Handshake](w.agent)
 		if len(greeted) != 2 {
 			t.Fatalf("told of %d pacts", len(greeted))
 		}
@@ -72,7 +72,7 @@ func TestFeedReachesTheCore(t *testing.T) {
 		return beat(ctx, s, slice)
 	}
 	inWorld(t, h, nil, func(t *testing.T, w *world) {
-		fed := eventsOf[core.Fed](w.agent)
+		fed := eventsOf[core.FeedBatch](w.agent)
 		if len(fed) != 2 || len(fed[0].Entries) != 1 || fed[0].Cursor.Offset != 8 || fed[0].Head != 10 {
 			t.Fatalf("told %+v", fed)
 		}
@@ -251,7 +251,7 @@ func TestForeignDocument(t *testing.T) {
 		if at := s.Pacts[helpdesk]; !s.Connected || at.Refused != "pact.version: the hub has version 4, this site accepted version 3" {
 			t.Errorf("status %+v", s)
 		}
-		if greeted := eventsOf[core.Greeted](w.agent); len(greeted) != 1 || greeted[0].Pact != bugs {
+		if greeted := eventsOf[core.Handshake](w.agent); len(greeted) != 1 || greeted[0].Pact != bugs {
 			t.Errorf("the core was told %+v", greeted)
 		}
 		if text := log.String(); strings.Count(text, "level=ERROR") != 1 || !strings.Contains(text, "version 4") {
@@ -285,7 +285,7 @@ func TestAllPactsRefused(t *testing.T) {
 		if s.Connected || !strings.Contains(s.Problem, want) || s.Pacts[bugs].Refused == "" {
 			t.Errorf("status %+v", s)
 		}
-		if n := h.greeted(); n < 15 || n > 60 || len(eventsOf[core.Greeted](w.agent)) != 0 {
+		if n := h.greeted(); n < 15 || n > 60 || len(eventsOf[core.Handshake](w.agent)) != 0 {
 			t.Errorf("%d greetings in 5 minutes", n)
 		}
 		member.Store(true)

@@ -131,8 +131,8 @@ func TestReadyBindingsFitSimulators(t *testing.T) {
 				t.Error(f)
 			}
 			for _, log := range b.Logs() {
-				if !caps.Collections[log.Log()].Add {
-					t.Errorf("%s are bound, but cannot be added", log.Log())
+				if !caps.Collections[log.Collection()].Add {
+					t.Errorf("%s are bound, but cannot be added", log.Collection())
 				}
 			}
 		})

@@ -110,7 +110,7 @@ func (f *tryFlags) run(c *cobra.Command, args []string) error {
 	if err != nil {
 		return err
 	}
-	if err := f.take(&out, b, b.Referred(&record)); err != nil {
+	if err := f.take(&out, b, b.WithNumberAndURL(&record)); err != nil {
 		return err
 	}
 	ok, summary := out.ok(), "nothing was written"
@@ -182,7 +182,7 @@ func (f *tryFlags) take(out *tried, b *binding.Binding, record *connectors.Recor
 	}
 	out.Record, out.Fields, out.Entries, out.Unbound = string(record.Key), []triedField{}, []triedEntry{}, []string{}
 	enters, p := b.Enters(record.Fields)
-	out.Restricted = b.Withholds(record)
+	out.Restricted = b.IsRestricted(record)
 	if out.Enters = enters && !out.Restricted; p != nil {
 		out.Problem = p.Error()
 	}
@@ -200,7 +200,7 @@ func (f *tryFlags) take(out *tried, b *binding.Binding, record *connectors.Recor
 		out.Fields = append(out.Fields, one)
 	}
 	for _, rule := range b.Logs() {
-		for _, e := range record.Children[rule.Log()] {
+		for _, e := range record.Children[rule.Collection()] {
 			leaves, why := rule.Try(e)
 			out.Entries = append(out.Entries, triedEntry{string(rule.Field()), e.Key, leaves, why})
 		}
