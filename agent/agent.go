@@ -34,7 +34,7 @@ type Agent struct {
 	uplink   *uplink.Loop
 	waker    *waker
 	metrics  *metrics
-	courier  *transfer.Courier // nil while no binding has attachments
+	courier  *transfer.Service // nil while no binding has attachments
 	systems  map[string]*system
 	gates    map[string]*authgate.Gate // by connection
 	webhooks *webhook.Service
@@ -109,7 +109,7 @@ func assemble(c Config) (*Agent, error) {
 	}
 	a.uplink = uplink.New(uplink.Config{
 		Addresses: c.Hub, Dial: c.Dial, Software: c.Software, Pacts: pacts,
-		Engine: a.engine, Memory: a.memory, Documents: a.config.checkDocument, Document: a.document, Now: c.Now, Log: c.Log,
+		Engine: a.engine, Store: a.memory, CheckDocument: a.config.checkDocument, Document: a.document, Now: c.Now, Log: c.Log,
 	})
 	files, err := a.openFiles()
 	if err != nil {
@@ -234,11 +234,11 @@ func (a *Agent) dispatch(effect core.Effect) {
 		}
 	case core.ReadAttachment:
 		if a.courier != nil && !stopping {
-			a.group.Go(func() error { return a.courier.Take(a.runs, e) })
+			a.group.Go(func() error { return a.courier.Download(a.runs, e) })
 		}
 	case core.FetchAttachment:
 		if a.courier != nil && !stopping {
-			a.group.Go(func() error { return a.courier.Collect(a.runs, e) })
+			a.group.Go(func() error { return a.courier.Fetch(a.runs, e) })
 		}
 	case core.Find:
 		if s := a.systems[e.System]; s != nil && !stopping {

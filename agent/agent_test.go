@@ -80,7 +80,7 @@ func (h *hub) take(op crdt.Op) crdt.Offset {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for i := range h.said {
-		if e := &h.said[i]; e.Register.Op.ID() == op.ID() && e.Register.Birth.Epoch == h.in() {
+		if e := &h.said[i]; e.Register.Op.ID() == op.ID() && e.Register.Origin.Epoch == h.in() {
 			return e.Offset
 		}
 	}
@@ -94,7 +94,7 @@ func (h *hub) behind(offset crdt.Offset) (out []wire.Entry, head crdt.Offset) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, e := range h.said {
-		if e.Offset > offset && e.Register.Birth.Epoch == h.in() {
+		if e.Offset > offset && e.Register.Origin.Epoch == h.in() {
 			out = append(out, e)
 		}
 	}

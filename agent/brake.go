@@ -170,7 +170,7 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 
 // tellBrake handles one portion.
 func (a *Agent) tellBrake(e core.ResolveBrakeCommand) (core.ResolveBrakeResult, error) {
-	effects, err := a.engine.Ask(func(now int64) core.Event {
+	effects, err := a.engine.StepWithEffects(func(now int64) core.Event {
 		e.NowMillis = now
 		return e
 	})

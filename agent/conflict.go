@@ -98,14 +98,14 @@ func (a *Agent) conflictsAsked(tx store.Tx, asked *admin.ConflictsAsked) (out []
 			out = append(out, some...)
 		}
 	}
-	return slices.DeleteFunc(out, func(c core.Conflict) bool { return !asked.All && c.State != crdt.LostOpen }), nil
+	return slices.DeleteFunc(out, func(c core.Conflict) bool { return !asked.All && c.State != crdt.ConflictOpen }), nil
 }
 
 // typesOf lists what an id may name in a pact: a record, or an entry of one of its logs.
 func typesOf(p *pact.Pact) []crdt.Type {
 	types := []crdt.Type{p.Record}
 	for i := range p.Fields {
-		if f := &p.Fields[i]; f.Type.IsLog() {
+		if f := &p.Fields[i]; f.Type.IsCollection() {
 			types = append(types, p.EntriesType(f.Name))
 		}
 	}
@@ -123,7 +123,7 @@ func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) 
 		out.Won = out.Current
 	}
 	switch {
-	case c.State == crdt.LostResolved:
+	case c.State == crdt.ConflictResolved:
 		by := versionOf(c.Resolver.ID, c.Resolver.Stamp, nil)
 		if c.Current.Op.ID() == c.Resolver.ID {
 			by = out.Current
@@ -133,7 +133,7 @@ func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) 
 		out.State = "restoring"
 	}
 	field, ok := a.pact(key.Pact).Field(key.Field)
-	if ok && out.State == crdt.LostOpen.String() && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge) {
+	if ok && out.State == crdt.ConflictOpen.String() && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge) {
 		out.Asks = out.Lost.Site
 	}
 	for _, v := range []*admin.Version{&out.Lost, &out.Won, &out.Current} { // Answered is one of them, or has no value
@@ -151,7 +151,7 @@ func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) 
 
 // namePersons says who made the versions of a conflict, where the journal knows.
 func namePersons(tx store.Tx, key crdt.Key, c *admin.Conflict) error {
-	return journal.Of(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+	return journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
 		for _, v := range []*admin.Version{&c.Lost, &c.Won, &c.Current, c.Answered} {
 			if v != nil && v.Person == "" && l.By != "" && v.Op == l.Op.String() {
 				v.Person = l.By
@@ -168,7 +168,7 @@ func orderUncertain(tx store.Tx, c *core.Conflict) (uncertain bool, err error) {
 	if c.Current.Op.ID() == c.Winner.ID {
 		won = c.Current.Op.Evidence
 	} else {
-		err = journal.Of(tx, c.Loser.Key.Pact, c.Loser.Key.Record, 0, func(l journal.Line) error {
+		err = journal.Scan(tx, c.Loser.Key.Pact, c.Loser.Key.Record, 0, func(l journal.Line) error {
 			if l.Op != c.Winner.ID || l.Evidence.Class == 0 {
 				return nil
 			}
@@ -300,7 +300,7 @@ func (a *Agent) Restore(r admin.Restore) (admin.Restoration, error) {
 
 // ask steps a person's word and returns what became of it.
 func (a *Agent) ask(build func(now int64) core.Event) (core.CommandResult, error) {
-	effects, err := a.engine.Ask(build)
+	effects, err := a.engine.StepWithEffects(build)
 	for _, e := range effects {
 		if answer, ok := e.(core.CommandResult); ok {
 			return answer, err

@@ -31,15 +31,15 @@ func TestOrderIsUncertainWhereSpansOverlap(t *testing.T) {
 	} {
 		key, by := crdt.Key{Pact: "p", Field: "title"}, crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
 		winner := crdt.Register{Op: crdt.Op{Key: key, Author: by, Seq: 2, Stamp: 1100 * milli, Evidence: tc.won}}
-		lost := crdt.NewLost(&crdt.Register{Op: crdt.Op{Key: key, Stamp: 1000 * milli, Evidence: tc.lost}}, &winner)
+		lost := crdt.NewConflict(&crdt.Register{Op: crdt.Op{Key: key, Stamp: 1000 * milli, Evidence: tc.lost}}, &winner)
 		err := store.NewMemory().Update(func(tx store.Tx) error {
-			if got, err := orderUncertain(tx, &core.Conflict{Lost: lost, Current: winner}); err != nil || got != tc.want {
+			if got, err := orderUncertain(tx, &core.Conflict{Conflict: lost, Current: winner}); err != nil || got != tc.want {
 				t.Errorf("%s: %v, %v", name, got, err)
 			}
-			if err := journal.Add(tx, key.Pact, key.Record, 1, []journal.Line{{What: journal.Edited, Op: winner.Op.ID(), Evidence: tc.won}}); err != nil {
+			if err := journal.Add(tx, key.Pact, key.Record, 1, []journal.Line{{Kind: journal.Edited, Op: winner.Op.ID(), Evidence: tc.won}}); err != nil {
 				return err
 			}
-			got, err := orderUncertain(tx, &core.Conflict{Lost: lost})
+			got, err := orderUncertain(tx, &core.Conflict{Conflict: lost})
 			if got != tc.want {
 				t.Errorf("%s, after the winner was replaced: %v", name, got)
 			}
@@ -63,7 +63,7 @@ func TestConflictsOfARecordBehindTheList(t *testing.T) {
 			loser.Op.Key = crdt.Key{Pact: "tickets", Type: "ticket", Record: last, Field: "title"}
 			winner := loser
 			winner.Op.Seq, winner.Op.Stamp = 2, crdt.StampOf(2000, 0)
-			lost := crdt.NewLost(&loser, &winner)
+			lost := crdt.NewConflict(&loser, &winner)
 			if _, err := inbox.Put(tx, new(crdt.NewRegister(lost.Op(), crdt.Position{}))); err != nil {
 				return err
 			}

@@ -40,7 +40,7 @@ func (a *Agent) openSystems(files *spool.Spool) {
 			source: source, failures: failures,
 			capture: poller.New(poller.Config{
 				System: s.Name, Connector: source, ReadBatch: caps.ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
-				Engine: a.engine, Cursors: a.memory, Now: c.Now, Log: c.Log, Seen: a.compareRead,
+				Engine: a.engine, Cursors: a.memory, Now: c.Now, Log: c.Log, OnRead: a.compareRead,
 				Failures: failures, Gate: readGate, Listed: listed, Slots: slots,
 			}),
 			apply: writer.New(writer.Config{
@@ -93,7 +93,7 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 			switch {
 			case h.Partition != "" && partition != "" && !strings.EqualFold(h.Partition, partition):
 			case h.Key == "":
-				a.systems[s.Name].capture.Poke()
+				a.systems[s.Name].capture.PollNow()
 			case !slices.Contains(keys, h.Key):
 				keys, revisions[h.Key] = append(keys, h.Key), h.Revision
 			case revisions[h.Key] != h.Revision:

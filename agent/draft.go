@@ -119,7 +119,7 @@ func (a *Agent) compareRead(system string, rec connectors.Record, ahead time.Dur
 	if a.systems[system].draft.Load() == nil {
 		return
 	}
-	a.engine.Settle()
+	a.engine.Flush()
 	read := core.Observed{System: system, Record: rec, ClockAhead: ahead}
 	a.compare(system, rec.Key, func(tx store.Tx, cfg *core.Config, now int64) (core.Previewed, error) {
 		read.NowMillis = now

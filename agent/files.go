@@ -32,7 +32,7 @@ func (a *Agent) openFiles() (*spool.Spool, error) {
 		systems[s.Name] = s.Object
 	}
 	a.courier = transfer.New(transfer.Config{
-		Addresses: c.Hub, Dial: c.Dial, Spool: files, Engine: a.engine, Memory: attachments{a}, Systems: systems, Log: c.Log,
+		Addresses: c.Hub, Dial: c.Dial, Spool: files, Engine: a.engine, Store: attachments{a}, Systems: systems, Log: c.Log,
 	})
 	return files, nil
 }
@@ -40,8 +40,8 @@ func (a *Agent) openFiles() (*spool.Spool, error) {
 // attachments answers the courier by the bindings in force.
 type attachments struct{ agent *Agent }
 
-// AttachedAs implements courier.Memory.
-func (m attachments) AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (at core.AttachmentLocation, ok bool, err error) {
+// LookupAttachment implements courier.Memory.
+func (m attachments) LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (at core.AttachmentLocation, ok bool, err error) {
 	err = m.agent.store.View(func(tx store.Tx) error {
 		at, ok, err = core.LocateAttachment(tx, m.agent.engine.Core(), entry, sum, site)
 		return err

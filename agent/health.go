@@ -45,7 +45,7 @@ func (a *Agent) unhealthy() []string {
 func (a *Agent) notReady() []string {
 	problems := a.unhealthy()
 	up := a.uplink.Status()
-	silent := a.config.Now().Sub(time.Unix(a.uplink.HeardUnix(), 0))
+	silent := a.config.Now().Sub(time.Unix(a.uplink.LastContactUnix(), 0))
 	switch {
 	case !up.Connected:
 		problems = append(problems, "no session with the hub: "+up.Problem)
@@ -57,7 +57,7 @@ func (a *Agent) notReady() []string {
 		switch {
 		case at.Refused != "":
 			problems = append(problems, fmt.Sprintf("pact %s: refused: %s", p.Name, at.Refused))
-		case up.Connected && at.Offering:
+		case up.Connected && at.Reseeding:
 			why := ""
 			if at.Delayed != "" {
 				why = fmt.Sprintf("; it puts that off: %s: %s", at.Delayed, wire.Describe(at.Delayed).Sentence)

@@ -282,7 +282,7 @@ func (a *Agent) jobSystems(j *admin.JobStart) (out []target, err error) {
 func (a *Agent) reread(systems []target) error {
 	ctx, cancel := context.WithTimeout(context.Background(), rereadMax)
 	defer cancel()
-	err := a.uplink.Between(ctx, func() error {
+	err := a.uplink.RunBetweenSessions(ctx, func() error {
 		done := map[crdt.Pact]bool{}
 		for _, s := range systems {
 			if done[s.pact] {

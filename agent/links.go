@@ -14,7 +14,7 @@ import (
 // nameLink replaces text, the value of a register, if that is a link.
 func (a *Agent) nameLink(tx store.Tx, name crdt.Pact, register crdt.Field, text *string) error {
 	field, ok := a.pact(name).Field(a.pact(name).FieldOf(crdt.Key{Field: register}))
-	if !ok || !field.Type.IsLink() || text == nil {
+	if !ok || !field.Type.IsRef() || text == nil {
 		return nil
 	}
 	id, err := crdt.ParseRecordID(*text)

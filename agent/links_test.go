@@ -17,7 +17,7 @@ func TestLinksAreToldByKeys(t *testing.T) {
 	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
 	c := configure(t, h, desk)
 	p := *c.Pacts[0]
-	p.Fields = append([]pact.Field{{Name: "parent", Type: pact.TypeLink}}, p.Fields...)
+	p.Fields = append([]pact.Field{{Name: "parent", Type: pact.TypeRef}}, p.Fields...)
 	b, findings := binding.Load("binding.yaml", []byte(strings.TrimSpace(bindingText)+"\n  parent: parent\n"), &p)
 	if len(findings) > 0 {
 		t.Fatal(findings)

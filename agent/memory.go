@@ -16,7 +16,7 @@ var _ = [1]struct{}{}[core.MaxHandshakeAuthors-wire.AuthorsTold]
 // memory reads from the store what the loops need.
 type memory struct{ store store.Store }
 
-// Incarnation implements uplink.Memory.
+// Incarnation implements uplink.Store.
 func (m memory) Incarnation() (n uint64, err error) {
 	err = m.store.View(func(tx store.Tx) error {
 		n, err = core.Incarnation(tx)
@@ -25,7 +25,7 @@ func (m memory) Incarnation() (n uint64, err error) {
 	return n, err
 }
 
-// FeedCursor implements uplink.Memory.
+// FeedCursor implements uplink.Store.
 func (m memory) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 	err = m.store.View(func(tx store.Tx) error {
 		feed, err := inbox.GetFeed(tx, pact)
@@ -35,7 +35,7 @@ func (m memory) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 	return at, err
 }
 
-// Pending implements uplink.Memory: a run without gaps, since one batch names
+// Pending implements uplink.Store: a run without gaps, since one batch names
 // one predecessor.
 func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
 	err = m.store.View(func(tx store.Tx) error {
@@ -45,7 +45,7 @@ func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (afte
 		if by, err := core.Superseded(tx); err != nil || by != 0 {
 			return err // another copy speaks
 		}
-		entries, err := outbox.Batch(tx, pact, from, opsMax)
+		entries, err := outbox.Unacked(tx, pact, from, opsMax)
 		bytes := 0
 		for i := range entries {
 			e := &entries[i]
@@ -63,8 +63,8 @@ func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (afte
 	return after, ops, next, err
 }
 
-// NextOffer implements uplink.Memory.
-func (m memory) NextOffer(pact crdt.Pact) (part core.OfferPart, open bool, err error) {
+// NextReseed implements uplink.Store.
+func (m memory) NextReseed(pact crdt.Pact) (part core.OfferPart, open bool, err error) {
 	err = m.store.View(func(tx store.Tx) error {
 		part, open, err = core.NextOffer(tx, pact, wire.BatchOpsMax, wire.BatchBytesMax, wire.OpBytes)
 		return err

@@ -101,7 +101,7 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 	up := m.agent.uplink.Status()
 	gauge(m.diskFull, 0) // during the pause, pausedHandler serves the metrics
 	gauge(m.connected, one(up.Connected))
-	gauge(m.heard, float64(m.agent.uplink.HeardUnix()))
+	gauge(m.heard, float64(m.agent.uplink.LastContactUnix()))
 	steps, _ := m.agent.engine.Progress()
 	out <- prometheus.MustNewConstMetric(m.steps, prometheus.CounterValue, float64(steps))
 	for _, s := range m.agent.config.Systems {

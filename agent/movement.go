@@ -30,7 +30,7 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 	}); err != nil {
 		return nil, err
 	}
-	starts, err := a.versionsOf(ctx, wire.Span{Key: share.key.Sibling(crdt.StartField(sel.pact.FieldOf(share.key)))})
+	starts, err := a.versionsOf(ctx, wire.Span{Key: share.key.Sibling(crdt.BaselineField(sel.pact.FieldOf(share.key)))})
 	if err != nil {
 		return nil, err
 	}

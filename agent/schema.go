@@ -40,7 +40,7 @@ func (a *Agent) watchSchema(ctx context.Context, s *System) {
 		a.gates[s.Connection].Report(err)
 		wait := schemaInterval
 		if fault := core.FaultOf(err); fault != nil {
-			a.systems[s.Name].failures.Note(fault)
+			a.systems[s.Name].failures.Record(fault)
 			a.config.Log.Warn("cannot load the system's fields; retrying", "system", s.Name, "error", err)
 			wait = max(backoff.Next(), fault.RetryAfter)
 		} else {

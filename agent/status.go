@@ -37,7 +37,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			if err != nil {
 				return err
 			}
-			conflicts, err := inbox.Conflicts(tx, p.Name)
+			conflicts, err := inbox.CountConflicts(tx, p.Name)
 			if err != nil {
 				return err
 			}
@@ -76,7 +76,7 @@ func (a *Agent) Status() (admin.Status, error) {
 // lag is how long the oldest op that the hub has not taken has waited here. The age
 // of the edit says nothing: a backfill brings edits of years ago.
 func (a *Agent) lag(tx store.Tx, name crdt.Pact) (time.Duration, error) {
-	first, err := outbox.Batch(tx, name, 0, 1)
+	first, err := outbox.Unacked(tx, name, 0, 1)
 	if err != nil || len(first) == 0 {
 		return 0, err
 	}
@@ -127,7 +127,7 @@ func (a *Agent) Poll() {
 		gate.ProbeNow()
 	}
 	for _, s := range a.systems {
-		s.capture.Poke()
+		s.capture.PollNow()
 	}
 }
 

@@ -69,7 +69,7 @@ func (a *Agent) storyOf(tx store.Tx, key crdt.Key, sinceMillis int64) (*story, e
 // read adds the journal of a record: what concerns field, or all for "".
 func (s *story) read(tx store.Tx, record crdt.Key, field crdt.Field, sinceMillis int64) error {
 	writes := map[uint64]bool{} // that concern it
-	return journal.Of(tx, record.Pact, record.Record, sinceMillis, func(l journal.Line) error {
+	return journal.Scan(tx, record.Pact, record.Record, sinceMillis, func(l journal.Line) error {
 		e := event{l, record.Sibling(l.Field)}
 		if of := s.pact.FieldOf(e.key); field != "" && of != field && (of != "" || l.Intent != 0 && !writes[l.Intent]) {
 			return nil
@@ -113,9 +113,9 @@ func (s *story) learn(op *crdt.Op) {
 }
 
 // eventOf is a version as something that happened.
-func eventOf(what journal.What, atMillis int64, op *crdt.Op) event {
+func eventOf(what journal.Kind, atMillis int64, op *crdt.Op) event {
 	return event{journal.Line{
-		AtMillis: atMillis, What: what, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp, Evidence: op.Evidence, Binding: op.Binding,
+		AtMillis: atMillis, Kind: what, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp, Evidence: op.Evidence, Binding: op.Binding,
 	}, op.Key}
 }
 
@@ -123,7 +123,7 @@ func eventOf(what journal.What, atMillis int64, op *crdt.Op) event {
 func (s *story) line(e *event) admin.TraceLine {
 	field := s.pact.FieldOf(e.key)
 	out := admin.TraceLine{
-		At: time.UnixMilli(e.AtMillis).UTC(), What: string(e.What), System: e.System, Field: string(field), Part: s.part(e.key),
+		At: time.UnixMilli(e.AtMillis).UTC(), What: string(e.Kind), System: e.System, Field: string(field), Part: s.part(e.key),
 		Write: e.Intent, Code: e.Code, Note: e.Note, By: e.By,
 	}
 	if op, ok := s.known[e.Op]; ok {
@@ -151,7 +151,7 @@ func (s *story) part(key crdt.Key) string {
 	if key.Type != s.pact.Record {
 		return key.Record.String()[:8]
 	}
-	if _, start := key.Field.StartOf(); start {
+	if _, start := key.Field.BaselineOf(); start {
 		return "stocktake"
 	}
 	if _, part, _ := strings.Cut(string(key.Field), "/"); key.Field.IsPart() {
@@ -165,7 +165,7 @@ func shownVersion(p *pact.Pact, op *crdt.Op) admin.Version {
 	out := versionOf(op.ID(), op.Stamp, op.Value)
 	v, err := crdt.OpenPlain(op.Value)
 	_, _, share := op.Key.Field.ShareOf()
-	_, start := op.Key.Field.StartOf()
+	_, start := op.Key.Field.BaselineOf()
 	switch {
 	case err != nil:
 	case deleted(op):
@@ -188,8 +188,8 @@ const takenOff = "(taken off)"
 
 // deleted reports whether op ends the life of a record or an entry.
 func deleted(op *crdt.Op) bool {
-	l, err := crdt.DecodeLife(op.Value)
-	return op.Key.Field == crdt.FieldLife && err == nil && l.Deleted
+	l, err := crdt.DecodeLifecycle(op.Value)
+	return op.Key.Field == crdt.FieldLifecycle && err == nil && l.Deleted
 }
 
 // authorOf returns who wrote an entry of a log; "" for other versions.

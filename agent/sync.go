@@ -72,7 +72,7 @@ func (a *Agent) Sync(ctx context.Context, r admin.SyncRequest) (admin.SyncResult
 			break
 		}
 	}
-	if out.State == admin.SyncShared && before != nil && before.Away == shadow.Here {
+	if out.State == admin.SyncShared && before != nil && before.Scope == shadow.InScope {
 		out.State = admin.SyncRefreshed
 	}
 	return out, a.store.View(func(tx store.Tx) error { return a.describeSynced(tx, s, &out) })
@@ -121,7 +121,7 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 		return "the system is paused; run entente resume, then try again", nil
 	case b.IsRestricted(rec):
 		return "it is restricted in its system; lift the restriction, or set share_restricted in " + b.File(), nil
-	case sh != nil && sh.Away != shadow.Left:
+	case sh != nil && sh.Scope != shadow.OutOfScope:
 		return "", nil
 	case sh == nil && apart:
 		return "it was unlinked or excluded; run entente link to link it", nil
@@ -167,9 +167,9 @@ func (a *Agent) syncProgress(tx store.Tx, s *System, out *admin.SyncResult) erro
 		out.State, out.Reason = admin.SyncPending, "the agent is still working on it; see entente status"
 	case sh == nil:
 		out.State, out.Reason = admin.SyncNotShared, "it is held; see entente holds"
-	case sh.Detached || sh.Away == shadow.Ended:
+	case sh.Detached || sh.Scope == shadow.DeletedElsewhere:
 		out.State, out.Reason = admin.SyncNotShared, "it was deleted here or at another site; see entente trace"
-	case sh.Away != shadow.Here:
+	case sh.Scope != shadow.InScope:
 		out.State, out.Reason = admin.SyncNotShared, "it no longer satisfies the binding's match, or is restricted"
 	default:
 		out.State, out.Reason = admin.SyncShared, ""

@@ -135,8 +135,8 @@ func (a *Agent) versions(tx store.Tx, key crdt.Key) (map[crdt.OpID]crdt.Op, erro
 	}
 	for i := range all {
 		op := all[i].Op
-		if op.Key.Field.IsLost() {
-			if lost, err := crdt.DecodeLost(&op); err == nil {
+		if op.Key.Field.IsConflict() {
+			if lost, err := crdt.DecodeConflict(&op); err == nil {
 				out[lost.Loser.ID()] = lost.Loser
 			}
 			continue

@@ -183,9 +183,9 @@ func (a *Agent) backs(sel *selection) ([]back, error) {
 // standing returns the selected versions that stand.
 func (a *Agent) standing(sel *selection) (all []back, err error) {
 	err = a.store.View(func(tx store.Tx) error {
-		return inbox.Walk(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error {
+		return inbox.Scan(tx, sel.pact.Name, nil, func(_ []byte, r crdt.Register) error {
 			key := r.Op.Key
-			if key.Field.Reserved() || key.Field.IsLost() || sel.records != nil && !sel.records[parentOf(sel.pact, &r.Op)] ||
+			if key.Field.Reserved() || key.Field.IsConflict() || sel.records != nil && !sel.records[parentOf(sel.pact, &r.Op)] ||
 				sel.asked.Field != "" && sel.asked.Field != string(key.Field) && sel.asked.Field != string(sel.pact.FieldOf(key)) {
 				return nil
 			}
@@ -226,7 +226,7 @@ func parentOf(p *pact.Pact, op *crdt.Op) crdt.RecordID {
 // persons returns who made the versions of a field, as far as the journal tells.
 func (a *Agent) persons(tx store.Tx, key crdt.Key) (map[crdt.OpID]string, error) {
 	out := map[crdt.OpID]string{}
-	return out, journal.Of(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+	return out, journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
 		if l.Field == key.Field && l.By != "" {
 			out[l.Op] = l.By
 		}
@@ -240,7 +240,7 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 		b.code = "undo.entry"
 		return nil
 	}
-	if _, start := b.key.Field.StartOf(); start {
+	if _, start := b.key.Field.BaselineOf(); start {
 		b.code = "undo.stocktake"
 		return nil
 	}
@@ -284,7 +284,7 @@ func (a *Agent) versionsOf(ctx context.Context, span wire.Span) (all []wire.Vers
 
 // mayPut says why this site could not put a value back, "" if it could.
 func (a *Agent) mayPut(p *pact.Pact, b *back) string {
-	field, ok := p.Behind(b.key.Field)
+	field, ok := p.FieldForRegister(b.key.Field)
 	if !ok || !field.MayWrite(a.config.Site) {
 		return pact.ReasonWriter
 	}
@@ -328,7 +328,7 @@ func (a *Agent) undoPlan(sel *selection, all []back) admin.Undo {
 // putBack does what was planned, and remembers it.
 func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 	u := undone.Undo{
-		AtMillis: a.config.Now().UnixMilli(), By: sel.asked.By, Reason: sel.asked.Reason, What: sel.asked.String(), Pact: sel.pact.Name,
+		AtMillis: a.config.Now().UnixMilli(), By: sel.asked.By, Reason: sel.asked.Reason, Selection: sel.asked.String(), Pact: sel.pact.Name,
 	}
 	out.State = "done"
 	for i := range all {
@@ -349,7 +349,7 @@ func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 			continue
 		}
 		out.Fields[i].Op = answer.Op.String()
-		u.Items = append(u.Items, undone.Item{Record: b.key.Record, Field: b.key.Field, Taken: b.stands.ID(), Op: answer.Op})
+		u.Items = append(u.Items, undone.Item{Record: b.key.Record, Field: b.key.Field, Reverted: b.stands.ID(), Op: answer.Op})
 	}
 	if len(u.Items) == 0 {
 		return nil
@@ -359,7 +359,7 @@ func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 		return err
 	})
 	a.config.Log.Info("audit: edits are taken back", "undo", out.Number, "pact", string(sel.pact.Name), "fields", len(u.Items),
-		"what", u.What, "by", u.By, "reason", u.Reason)
+		"what", u.Selection, "by", u.By, "reason", u.Reason)
 	return err
 }
 
@@ -371,7 +371,7 @@ func (a *Agent) Undos() ([]admin.UndoDone, error) {
 		for _, u := range all {
 			out = append(out, admin.UndoDone{
 				Here: string(a.config.Site), Number: u.Number, At: time.UnixMilli(u.AtMillis).UTC(), By: u.By, Reason: u.Reason,
-				What: u.What, Pact: string(u.Pact), Fields: len(u.Items),
+				What: u.Selection, Pact: string(u.Pact), Fields: len(u.Items),
 			})
 		}
 		return err

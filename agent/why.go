@@ -117,7 +117,7 @@ func whole(tx store.Tx, p *pact.Pact, key crdt.Key, parts []admin.TraceLine) (st
 	switch field, ok := p.Field(key.Field); {
 	case !ok || len(parts) == 0:
 		return "", nil
-	case field.Type.IsLog():
+	case field.Type.IsCollection():
 		return fmt.Sprintf("%d entries", len(parts)), nil
 	case field.Type == pact.TypeCounter:
 		n, known, err := core.Total(tx, p, key.Record, key.Field)
@@ -151,10 +151,10 @@ func (a *Agent) whySystem(tx store.Tx, s *story, system string, key crdt.Key) (a
 	for i := range s.events {
 		switch e := &s.events[i]; {
 		case e.System != system:
-		case e.What == journal.Called:
+		case e.Kind == journal.Called:
 			out.Call = new(s.line(e))
 		case s.pact.FieldOf(e.key) == key.Field:
-			if out.Last = new(s.line(e)); e.What == journal.Held {
+			if out.Last = new(s.line(e)); e.Kind == journal.Held {
 				places = append(places, e.key)
 			}
 		}
@@ -182,13 +182,13 @@ func (a *Agent) shows(tx store.Tx, s *story, system string, sh *shadow.Record, f
 		has, same := !shown.IsZero(), shown == op.ID()
 		switch field, ok := s.pact.Field(f); {
 		case !ok:
-		case field.Type.IsLog():
-			_, has, err = shadow.Child(tx, system, sh.ID, op.Key.Record)
+		case field.Type.IsCollection():
+			_, has, err = shadow.EntryLinkOf(tx, system, sh.ID, op.Key.Record)
 			same = has
 		case field.Type == pact.TypeCounter:
 			var total int64
 			total, same, err = core.Total(tx, s.pact, sh.ID, f)
-			n, _ := a.binding(system).Get(f, sh.Fields[f].Shown)
+			n, _ := a.binding(system).Get(f, sh.Fields[f].Observed)
 			has, same = !n.IsNull(), same && n.AsInt() == total
 		}
 		some, all = some || has, all && same
@@ -279,7 +279,7 @@ func systemSentence(s *admin.WhySystem) string {
 		text += fmt.Sprintf(" What it showed at %s followed from our own write, and was not sent.", s.Last.At.Format(time.DateTime+" MST"))
 	case s.Last.What == string(journal.Unsent):
 		text += fmt.Sprintf(" An edit that was seen there at %s was not sent: the field is only received.", s.Last.At.Format(time.DateTime+" MST"))
-	case s.Last.What == string(journal.Same):
+	case s.Last.What == string(journal.Unchanged):
 		text += fmt.Sprintf(" At %s it showed an equivalent value already, so nothing was written.", s.Last.At.Format(time.DateTime+" MST"))
 	default:
 		text += fmt.Sprintf(" Last there: %s at %s%s.", s.Last.What, s.Last.At.Format(time.DateTime+" MST"), codeText(s.Last))

@@ -18,7 +18,7 @@ func newMerge() *merge {
 	m := &merge{lineage: crdt.Lineage{{Child: 2, Parent: 1, At: 40}}}
 	m.current = crdt.NewRegister(crdttest.Op(100, "acme", 1, "current"), crdt.Position{Epoch: 1, Offset: 30})
 	m.winner = crdt.NewRegister(crdttest.Op(101, "globex", 1, "winner"), crdt.Position{})
-	m.winner.Op.Base = crdt.Base{Birth: crdt.Position{Epoch: 2, Offset: 3}}
+	m.winner.Op.Base = crdt.Base{Origin: crdt.Position{Epoch: 2, Offset: 3}}
 	m.loser = crdt.NewRegister(crdttest.Op(99, "globex", 2, "loser"), crdt.Position{})
 	m.preds = []crdt.OpID{crdttest.Vectors()[1].Op.ID()}
 	return m
@@ -28,15 +28,15 @@ var kept *crdt.Register
 
 func TestMergeCoreDoesNotAllocate(t *testing.T) {
 	m := newMerge()
-	if v := crdt.Judge(&m.current, &m.winner, m.lineage, m.preds); v != crdt.VerdictReplace {
+	if v := crdt.Classify(&m.current, &m.winner, m.lineage, m.preds); v != crdt.VerdictReplace {
 		t.Fatal(v)
 	}
-	if v := crdt.Judge(&m.current, &m.loser, m.lineage, m.preds); v != crdt.VerdictLost {
+	if v := crdt.Classify(&m.current, &m.loser, m.lineage, m.preds); v != crdt.VerdictLost {
 		t.Fatal(v)
 	}
 	allocs := testing.AllocsPerRun(100, func() {
 		for _, op := range []*crdt.Register{&m.winner, &m.loser, &m.current} {
-			if crdt.Judge(&m.current, op, m.lineage, m.preds) == 0 {
+			if crdt.Classify(&m.current, op, m.lineage, m.preds) == 0 {
 				t.Fatal("no verdict")
 			}
 			kept = crdt.Join(&m.current, op)
@@ -74,7 +74,7 @@ func BenchmarkJudge(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			b.ReportAllocs()
 			for b.Loop() {
-				if crdt.Judge(&m.current, op, m.lineage, m.preds) == 0 {
+				if crdt.Classify(&m.current, op, m.lineage, m.preds) == 0 {
 					b.Fatal("no verdict")
 				}
 			}
@@ -116,7 +116,7 @@ func BenchmarkLostRecord(b *testing.B) {
 	m := newMerge()
 	b.ReportAllocs()
 	for b.Loop() {
-		l := crdt.NewLost(&m.loser, &m.current)
+		l := crdt.NewConflict(&m.loser, &m.current)
 		if l.Op().Stamp == 0 {
 			b.Fatal("no stamp")
 		}

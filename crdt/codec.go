@@ -30,8 +30,8 @@ func (o *Op) AppendCanonical(b []byte) []byte {
 	b = binary.BigEndian.AppendUint64(b, uint64(o.Stamp))
 	b = appendID(b, o.ID())
 	b = appendID(b, o.Base.Pred)
-	b = binary.BigEndian.AppendUint64(b, uint64(o.Base.Birth.Epoch))
-	b = binary.AppendUvarint(b, uint64(o.Base.Birth.Offset))
+	b = binary.BigEndian.AppendUint64(b, uint64(o.Base.Origin.Epoch))
+	b = binary.AppendUvarint(b, uint64(o.Base.Origin.Offset))
 	b = binary.AppendUvarint(b, uint64(o.PactVersion))
 	b = binary.AppendUvarint(b, uint64(o.Binding))
 	b = append(b, byte(o.Evidence.Class))
@@ -45,7 +45,7 @@ func (o *Op) AppendCanonical(b []byte) []byte {
 // ErrNewer; it never panics. Names are not checked: see Op.Validate.
 func DecodeOp(b []byte) (Op, error) {
 	var o Op
-	err := (*Names)(nil).DecodeOp(&o, b)
+	err := (*Interner)(nil).DecodeOp(&o, b)
 	return o, err
 }
 
@@ -62,7 +62,7 @@ func PactOf(canonical []byte) (name []byte, ok bool) {
 
 // DecodeOp is the function DecodeOp, for many ops: it writes all of o, whose
 // strings it shares with ops that it has read before. After an error o is zero.
-func (n *Names) DecodeOp(o *Op, b []byte) error {
+func (n *Interner) DecodeOp(o *Op, b []byte) error {
 	if len(b) == 0 {
 		*o = Op{}
 		return fmt.Errorf("op: %w: empty", ErrMalformed)
@@ -85,8 +85,8 @@ func (n *Names) DecodeOp(o *Op, b []byte) error {
 	o.Stamp = Stamp(d.fixed64())
 	o.Author, o.Seq = d.id(n)
 	o.Base.Pred.Author, o.Base.Pred.Seq = d.id(n)
-	o.Base.Birth.Epoch = Epoch(d.fixed64())
-	o.Base.Birth.Offset = Offset(d.uvarint(1<<64 - 1))
+	o.Base.Origin.Epoch = Epoch(d.fixed64())
+	o.Base.Origin.Offset = Offset(d.uvarint(1<<64 - 1))
 	o.PactVersion = uint32(d.uvarint(1<<32 - 1))
 	o.Binding = uint32(d.uvarint(1<<32 - 1))
 	if c := d.take(1); c != nil {
@@ -162,7 +162,7 @@ func (d *decoder) name(bytesMax int) []byte { return d.take(int(d.uvarint(uint64
 
 // id reads an op's name. Nearly always its author is the one read last, whose bytes
 // are then these: none begin like another's.
-func (d *decoder) id(n *Names) (Author, Seq) {
+func (d *decoder) id(n *Interner) (Author, Seq) {
 	if n != nil && len(n.said) > 0 && bytes.HasPrefix(d.rest, n.said) {
 		d.rest = d.rest[len(n.said):]
 		return n.author, Seq(d.uvarint(1<<64 - 1))

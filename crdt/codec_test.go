@@ -104,7 +104,7 @@ func TestOpComesBack(t *testing.T) {
 // some cut off, are the same read in a row and each by itself.
 func TestOpsInARow(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		var names crdt.Names
+		var names crdt.Interner
 		for range rapid.IntRange(1, 20).Draw(t, "ops") {
 			op := rapid.OneOf(crdttest.Ops(), crdttest.WideOps()).Draw(t, "op")
 			b := op.AppendCanonical(nil)
@@ -168,7 +168,7 @@ func TestValidateNamesWhatIsWrong(t *testing.T) {
 		"type":            func(o *crdt.Op) { o.Key.Type = "" },
 		"zero record":     func(o *crdt.Op) { o.Key.Record = crdt.RecordID{} },
 		"field":           func(o *crdt.Op) { o.Key.Field = "ti tle" },
-		"conflict record": func(o *crdt.Op) { o.Key.Field = crdt.LostField("title", crdt.Digest{}) },
+		"conflict record": func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("title", crdt.Digest{}) },
 		"site":            func(o *crdt.Op) { o.Author.Site = "-acme" },
 		"agent":           func(o *crdt.Op) { o.Author.Agent = "a/b" },
 		"incarnation":     func(o *crdt.Op) { o.Author.Incarnation = 0 },

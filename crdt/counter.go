@@ -19,27 +19,27 @@ var ErrOverflow = errors.New("counter overflows")
 
 const startName = "~start"
 
-// Start is what a stocktake found, and the shares that it had seen.
+// Baseline is what a stocktake found, and the shares that it had seen.
 // The zero Start is nothing, found before any movement.
-type Start struct {
-	Found int64
+type Baseline struct {
+	Total int64
 	Seen  map[Author]int64
 }
 
 // Counter is a counter's registers, read. The zero Counter is 0.
 type Counter struct {
-	Start Start
-	Moved map[Author]int64 // cumulative movement by author
+	Baseline Baseline
+	Shares   map[Author]int64 // cumulative movement by author
 }
 
-// StartField names the stocktake register of a counter.
-func StartField(counter Field) Field { return counter + "/" + startName }
+// BaselineField names the stocktake register of a counter.
+func BaselineField(counter Field) Field { return counter + "/" + startName }
 
 // ShareField names the register of one author's movements.
 func ShareField(counter Field, a Author) Field { return counter + "/" + Field(a.String()) }
 
-// StartOf returns the counter whose stocktake register f is.
-func (f Field) StartOf() (counter Field, ok bool) {
+// BaselineOf returns the counter whose stocktake register f is.
+func (f Field) BaselineOf() (counter Field, ok bool) {
 	name, ok := strings.CutSuffix(string(f), "/"+startName)
 	return Field(name), ok && name != "" && !f.Reserved()
 }
@@ -57,42 +57,42 @@ func (f Field) ShareOf() (counter Field, a Author, ok bool) {
 	return Field(name), a, true
 }
 
-// Total returns Start.Found + Σ(moved − seen at the start). An author that the
+// Total returns Start.Total + Σ(moved − seen at the start). An author that the
 // stocktake had seen and whose share has not arrived here counts as unmoved
 // since. Errors: ErrOverflow.
 func (c *Counter) Total() (int64, error) {
 	var sum wide
-	sum.add(c.Start.Found)
-	for a, moved := range c.Moved {
+	sum.add(c.Baseline.Total)
+	for a, moved := range c.Shares {
 		sum.add(moved)
-		sum.subtract(c.Start.Seen[a])
+		sum.subtract(c.Baseline.Seen[a])
 	}
 	return sum.narrow()
 }
 
-// Stocktake returns the Start that makes the total found, whatever has moved so
+// NewBaseline returns the Start that makes the total found, whatever has moved so
 // far; movements that are unseen here count on top of it.
-func (c *Counter) Stocktake(found int64) Start {
-	s := Start{Found: found}
-	for a, seen := range c.Start.Seen { // shares that have not arrived here
+func (c *Counter) NewBaseline(found int64) Baseline {
+	s := Baseline{Total: found}
+	for a, seen := range c.Baseline.Seen { // shares that have not arrived here
 		s.see(a, seen)
 	}
-	for a, moved := range c.Moved {
+	for a, moved := range c.Shares {
 		s.see(a, moved)
 	}
 	return s
 }
 
-// Move returns the new cumulative share of author after it moved by delta.
+// ShareAfter returns the new cumulative share of author after it moved by delta.
 // Errors: ErrOverflow.
-func (c *Counter) Move(author Author, delta int64) (int64, error) {
+func (c *Counter) ShareAfter(author Author, delta int64) (int64, error) {
 	var sum wide
-	sum.add(c.Moved[author])
+	sum.add(c.Shares[author])
 	sum.add(delta)
 	return sum.narrow()
 }
 
-func (s *Start) see(a Author, cumulative int64) {
+func (s *Baseline) see(a Author, cumulative int64) {
 	if cumulative == 0 { // as good as unseen; left out, so that s has one encoding
 		delete(s.Seen, a)
 		return
@@ -112,30 +112,30 @@ func ShareValue(v value.Value) (int64, error) {
 }
 
 // Value encodes s as {found: int, seen: {author: int}}.
-func (s Start) Value() value.Value {
+func (s Baseline) Value() value.Value {
 	seen := make(map[string]value.Value, len(s.Seen))
 	for a, n := range s.Seen {
 		if n != 0 {
 			seen[a.String()] = value.Int(n)
 		}
 	}
-	return value.Map(map[string]value.Value{"found": value.Int(s.Found), "seen": value.Map(seen)})
+	return value.Map(map[string]value.Value{"found": value.Int(s.Total), "seen": value.Map(seen)})
 }
 
-// DecodeStart reads what Start.Value wrote and refuses everything else
+// DecodeBaseline reads what Start.Value wrote and refuses everything else
 // with ErrMalformed.
-func DecodeStart(v value.Value) (Start, error) {
+func DecodeBaseline(v value.Value) (Baseline, error) {
 	found, _ := v.Get("found")
 	seen, _ := v.Get("seen")
 	if v.Len() != 2 || found.Kind() != value.KindInt || seen.Kind() != value.KindMap {
-		return Start{}, fmt.Errorf("stocktake: %w: want found and seen", ErrMalformed)
+		return Baseline{}, fmt.Errorf("stocktake: %w: want found and seen", ErrMalformed)
 	}
-	s := Start{Found: found.AsInt()}
+	s := Baseline{Total: found.AsInt()}
 	for _, name := range seen.Keys() {
 		a, err := ParseAuthor(name)
 		n, _ := seen.Get(name)
 		if err != nil || a.String() != name || n.Kind() != value.KindInt || n.AsInt() == 0 {
-			return Start{}, fmt.Errorf("stocktake: %w: share of an author", ErrMalformed)
+			return Baseline{}, fmt.Errorf("stocktake: %w: share of an author", ErrMalformed)
 		}
 		s.see(a, n.AsInt())
 	}

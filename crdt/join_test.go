@@ -13,7 +13,7 @@ func TestJoinLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		some := crdttest.Registers()
 		a, b, c := some.Draw(t, "a"), some.Draw(t, "b"), some.Draw(t, "c")
-		if err := crdttest.Laws(crdt.Join, &a, &b, &c); err != nil {
+		if err := crdttest.CheckJoinLaws(crdt.Join, &a, &b, &c); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -26,7 +26,7 @@ func TestJoinEqualsTwin(t *testing.T) {
 		for i := range versions {
 			joined = *crdt.Join(&joined, &versions[i])
 		}
-		if want := crdttest.Twin(versions); !crdttest.SameRegister(&joined, &want) {
+		if want := crdttest.NaiveJoin(versions); !crdttest.SameRegister(&joined, &want) {
 			t.Fatalf("join %+v, twin %+v", joined, want)
 		}
 	})
@@ -49,10 +49,10 @@ func TestJoinOfSmallSetsExhaustively(t *testing.T) {
 	var grow func(versions []crdt.Register)
 	grow = func(versions []crdt.Register) {
 		if len(versions) > 0 {
-			want := crdttest.Twin(versions)
+			want := crdttest.NaiveJoin(versions)
 			crdttest.Groupings(crdt.Join, versions, func(got *crdt.Register) {
 				joins++
-				if got.Digest != want.Digest || got.Birth != want.Birth {
+				if got.Digest != want.Digest || got.Origin != want.Origin {
 					t.Fatalf("%+v: join %+v, twin %+v", versions, got, want)
 				}
 			})
@@ -97,7 +97,7 @@ func TestLawsFindBrokenJoins(t *testing.T) {
 	b := crdt.NewRegister(crdttest.Op(1, "globex", 1, "v"), crdt.Position{})
 	c := crdt.NewRegister(crdttest.Op(2, "acme", 2, "w"), crdt.Position{})
 	for name, join := range broken {
-		if crdttest.Laws(join, &a, &b, &c) == nil {
+		if crdttest.CheckJoinLaws(join, &a, &b, &c) == nil {
 			t.Errorf("%s: passes as a join", name)
 		}
 	}

@@ -8,13 +8,13 @@ type Verdict uint8
 const (
 	// VerdictFirst: the register was never written; the op becomes current.
 	VerdictFirst Verdict = iota + 1
-	// VerdictSame: the op is the current version; nothing changes.
-	VerdictSame
+	// VerdictDuplicate: the op is the current version; nothing changes.
+	VerdictDuplicate
 	// VerdictReplace: the op's author had seen the current version; the op
 	// becomes current and nobody lost anything.
 	VerdictReplace
-	// VerdictOld: what stands here was made on this op; nothing changes.
-	VerdictOld
+	// VerdictSuperseded: what stands here was made on this op; nothing changes.
+	VerdictSuperseded
 	// VerdictWon: concurrent; the op becomes current, the one that stood here
 	// becomes a conflict record.
 	VerdictWon
@@ -25,8 +25,8 @@ const (
 	VerdictMalformed
 )
 
-// Current reports whether the judged op is now the newest version.
-func (v Verdict) Current() bool {
+// IsCurrent reports whether the judged op is now the newest version.
+func (v Verdict) IsCurrent() bool {
 	return v == VerdictFirst || v == VerdictReplace || v == VerdictWon
 }
 
@@ -38,33 +38,33 @@ func (v Verdict) String() string {
 	return "unknown"
 }
 
-// Judge applies the conflict rule to op against the current version cur.
+// Classify applies the conflict rule to op against the current version cur.
 //
-// op had seen cur only if op.Base.Pred is cur, or op.Base.Birth covers cur's
+// op had seen cur only if op.Base.Pred is cur, or op.Base.Origin covers cur's
 // birth. Authorship proves nothing: one agent may serve two systems whose users
 // have not seen each other's edits. Neither does a greater stamp.
 //
 // loserPreds names what each loser of an open conflict record of this register
 // was made on: an op that is one of them is old, since a later edit by somebody
 // who saw it is kept.
-func Judge(cur, op *Register, lineage Lineage, loserPreds []OpID) Verdict {
+func Classify(cur, op *Register, lineage Lineage, loserPreds []OpID) Verdict {
 	if cur.IsZero() {
 		return VerdictFirst
 	}
 	order := op.Compare(cur)
 	if order == 0 {
-		return VerdictSame
+		return VerdictDuplicate
 	}
 	id := op.Op.ID()
 	if cur.Op.Base.Pred == id && !id.IsZero() {
-		return VerdictOld
+		return VerdictSuperseded
 	}
 	for _, pred := range loserPreds {
 		if pred == id {
-			return VerdictOld
+			return VerdictSuperseded
 		}
 	}
-	if Saw(&op.Op, cur, lineage) {
+	if HasSeen(&op.Op, cur, lineage) {
 		if op.Op.Stamp <= cur.Op.Stamp {
 			return VerdictMalformed
 		}
@@ -76,14 +76,14 @@ func Judge(cur, op *Register, lineage Lineage, loserPreds []OpID) Verdict {
 	return VerdictLost
 }
 
-// Saw reports whether op was made by somebody who had seen cur.
-func Saw(op *Op, cur *Register, lineage Lineage) bool { return op.Base.Saw(cur, lineage) }
+// HasSeen reports whether op was made by somebody who had seen cur.
+func HasSeen(op *Op, cur *Register, lineage Lineage) bool { return op.Base.HasSeen(cur, lineage) }
 
-// Saw reports whether somebody with b before his eyes had seen cur: b names
+// HasSeen reports whether somebody with b before his eyes had seen cur: b names
 // it, or b's birth covers cur's.
-func (b Base) Saw(cur *Register, lineage Lineage) bool {
+func (b Base) HasSeen(cur *Register, lineage Lineage) bool {
 	if !b.Pred.IsZero() && b.Pred == cur.Op.ID() {
 		return true
 	}
-	return lineage.Covers(b.Birth, cur.Birth)
+	return lineage.Covers(b.Origin, cur.Origin)
 }

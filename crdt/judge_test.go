@@ -10,9 +10,9 @@ import (
 // on returns op made on the shown version, as an agent states it: pred, and
 // birth where known, else what the shown version was itself made on.
 func on(shown crdt.Register, op crdt.Op) crdt.Op {
-	op.Base = crdt.Base{Pred: shown.Op.ID(), Birth: shown.Birth}
-	if op.Base.Birth.IsZero() {
-		op.Base.Birth = shown.Op.Base.Birth
+	op.Base = crdt.Base{Pred: shown.Op.ID(), Origin: shown.Origin}
+	if op.Base.Origin.IsZero() {
+		op.Base.Origin = shown.Op.Base.Origin
 	}
 	return op
 }
@@ -25,7 +25,7 @@ func apply(t *testing.T, l *crdttest.Log, op crdt.Op, want crdt.Verdict) crdt.Re
 	if got := l.Apply(op); got.Verdict != want {
 		t.Fatalf("%s: %s, want %s", op.ID(), got.Verdict, want)
 	}
-	if want.Current() && l.Current.Op.ID() != op.ID() {
+	if want.IsCurrent() && l.Current.Op.ID() != op.ID() {
 		t.Fatalf("%s: judged %s, but %s stands", op.ID(), want, l.Current.Op.ID())
 	}
 	return l.Current
@@ -90,8 +90,8 @@ func TestOffsetOfLosingOpIsNoBirth(t *testing.T) {
 	// The user edits on, still looking at "mine"; "theirs" was never shown.
 	next := on(pending(mine), crdttest.Op(30, "globex", 2, "mine, again"))
 	wrong := next
-	wrong.Base.Birth = lost.At
-	if r := pending(wrong); !crdt.Saw(&r.Op, &l.Current, l.Lineage) {
+	wrong.Base.Origin = lost.At
+	if r := pending(wrong); !crdt.HasSeen(&r.Op, &l.Current, l.Lineage) {
 		t.Error("the example lost its point: the loser's offset covers nothing")
 	}
 	theirs := l.Current.Op
@@ -121,7 +121,7 @@ func TestLaterOpOfTheSameAuthorIsNotSeen(t *testing.T) {
 	fifth := crdttest.Op(11, "acme", 5, "what was on the screen")
 	op := crdttest.Op(12, "globex", 1, "made on that")
 	op.Base = crdt.Base{Pred: fifth.ID()}
-	if crdt.Saw(&op, &cur, nil) {
+	if crdt.HasSeen(&op, &cur, nil) {
 		t.Error("an op counts as seen by one that names a later op of its author")
 	}
 }
@@ -144,7 +144,7 @@ func TestEditOnOwnPendingOpInheritsItsBase(t *testing.T) {
 	shown := apply(t, l, crdttest.Op(10, "globex", 1, "shown"), crdt.VerdictFirst)
 	refused := on(shown, crdttest.Op(20, "acme", 1, "refused by the pact"))
 	next := on(pending(refused), crdttest.Op(21, "acme", 2, "made on it"))
-	if next.Base.Birth != shown.Birth {
+	if next.Base.Origin != shown.Origin {
 		t.Fatalf("base %+v", next.Base)
 	}
 	apply(t, l, next, crdt.VerdictReplace) // "shown" was seen through the refused op
@@ -206,15 +206,15 @@ func TestLineageCovers(t *testing.T) {
 	for from, want := range map[crdt.Position]crdt.Position{
 		at(3, 15): at(1, 15), at(3, 16): at(3, 16), at(2, 50): at(1, 50), at(2, 51): at(2, 51), at(7, 1): at(7, 1),
 	} {
-		if got := offered.Home(from); got != want {
+		if got := offered.Canonical(from); got != want {
 			t.Errorf("the home of %s is %s, want %s", from, got, want)
 		}
 	}
-	if got := append(offered, crdt.Fork{Child: 3, Parent: 2, At: 60}).Home(at(3, 40)); got != at(1, 40) {
+	if got := append(offered, crdt.Fork{Child: 3, Parent: 2, At: 60}).Canonical(at(3, 40)); got != at(1, 40) {
 		t.Errorf("a copy of a copy: %s", got)
 	}
 	loop := crdt.Lineage{{Child: 1, Parent: 2, At: 5}, {Child: 2, Parent: 1, At: 5}}
-	loop.Home(at(1, 1)) // ends
+	loop.Canonical(at(1, 1)) // ends
 	if loop.Covers(at(1, 1), at(3, 1)) {
 		t.Error("a lineage that loops covers a stranger")
 	}
@@ -226,7 +226,7 @@ func TestOldOpWhoseSuccessorStands(t *testing.T) {
 	second := on(pending(first), crdttest.Op(11, "acme", 2, "b"))
 	l := crdttest.NewLog()
 	apply(t, l, second, crdt.VerdictFirst)
-	apply(t, l, first, crdt.VerdictOld)
+	apply(t, l, first, crdt.VerdictSuperseded)
 	recorded(t, l)
 }
 
@@ -237,7 +237,7 @@ func TestOldOpWhoseSuccessorIsARecordedLoser(t *testing.T) {
 	l := crdttest.NewLog()
 	apply(t, l, crdttest.Op(30, "globex", 1, "winner"), crdt.VerdictFirst)
 	apply(t, l, second, crdt.VerdictLost)
-	apply(t, l, first, crdt.VerdictOld)
+	apply(t, l, first, crdt.VerdictSuperseded)
 	recorded(t, l, second)
 }
 
@@ -265,7 +265,7 @@ func TestRepeatedOpGetsTheSameAnswer(t *testing.T) {
 	if again := l.Apply(first); again.Verdict != crdt.VerdictFirst || l.Head != head {
 		t.Errorf("%s at head %d, was %d", again.Verdict, l.Head, head)
 	}
-	if r := l.Current; crdt.Judge(&l.Current, &r, nil, nil) != crdt.VerdictSame {
+	if r := l.Current; crdt.Classify(&l.Current, &r, nil, nil) != crdt.VerdictDuplicate {
 		t.Error("the current version is not itself")
 	}
 }
@@ -279,7 +279,7 @@ func TestSeenVersionNeedsAGreaterStamp(t *testing.T) {
 			t.Errorf("stamp %d: a malformed op changed the state", stamp)
 		}
 		r := pending(on(shown, crdttest.Op(stamp, "globex", 1, "b")))
-		if v := crdt.Judge(&shown, &r, nil, nil); v != crdt.VerdictMalformed {
+		if v := crdt.Classify(&shown, &r, nil, nil); v != crdt.VerdictMalformed {
 			t.Errorf("stamp %d: %s", stamp, v)
 		}
 	}
@@ -301,12 +301,12 @@ func TestConcurrentOpsAreOrderedByStampAuthorDigest(t *testing.T) {
 		"incarnation": with(op, func(o *crdt.Op) { o.Author.Incarnation = 2 }),
 	}
 	for name, high := range rungs {
-		if crdt.Judge(&low, &high, nil, nil) != crdt.VerdictWon || crdt.Judge(&high, &low, nil, nil) != crdt.VerdictLost {
+		if crdt.Classify(&low, &high, nil, nil) != crdt.VerdictWon || crdt.Classify(&high, &low, nil, nil) != crdt.VerdictLost {
 			t.Errorf("%s does not decide", name)
 		}
 	}
 	twin := with(op, func(o *crdt.Op) { o.Seq = 2 })
-	won, lost := crdt.Judge(&low, &twin, nil, nil), crdt.Judge(&twin, &low, nil, nil)
+	won, lost := crdt.Classify(&low, &twin, nil, nil), crdt.Classify(&twin, &low, nil, nil)
 	if won == lost || won != crdt.VerdictWon && won != crdt.VerdictLost {
 		t.Errorf("digest does not decide: %s and %s", won, lost)
 	}

@@ -8,12 +8,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// FieldLife is the lifecycle register of a record. It never expires, and its
+// FieldLifecycle is the lifecycle register of a record. It never expires, and its
 // value is always in a plain envelope: the hub must read it.
-const FieldLife Field = "~life"
+const FieldLifecycle Field = "~life"
 
-// Life is the value of a lifecycle register. The zero Life is live.
-type Life struct {
+// Lifecycle is the value of a lifecycle register. The zero Life is live.
+type Lifecycle struct {
 	Deleted bool
 	// Seen is, for a delete, what the deleting system showed of each field; a
 	// field that is missing was not shown. Nil or empty while live.
@@ -28,13 +28,13 @@ const (
 // Value encodes l: the text "live", or a map {state: "deleted", seen: {field:
 // [epoch, offset]}}; where the shown version was the agent's own and not yet
 // acknowledged, [epoch, offset, site, agent, incarnation, seq].
-func (l Life) Value() value.Value {
+func (l Lifecycle) Value() value.Value {
 	if !l.Deleted {
 		return value.Text(lifeLive)
 	}
 	seen := make(map[string]value.Value, len(l.Seen))
 	for f, b := range l.Seen {
-		at := []value.Value{number(uint64(b.Birth.Epoch)), number(uint64(b.Birth.Offset))}
+		at := []value.Value{number(uint64(b.Origin.Epoch)), number(uint64(b.Origin.Offset))}
 		if !b.Pred.IsZero() {
 			at = appendIDValues(at, b.Pred)
 		}
@@ -47,29 +47,29 @@ func (l Life) Value() value.Value {
 }
 
 // Envelope is the value of an op on ~life.
-func (l Life) Envelope() []byte { return Plain(l.Value()) }
+func (l Lifecycle) Envelope() []byte { return Plain(l.Value()) }
 
-// LifeOf reads what Life.Value wrote and refuses everything else with an error
+// LifecycleOf reads what Life.Value wrote and refuses everything else with an error
 // that wraps ErrMalformed.
-func LifeOf(v value.Value) (Life, error) {
+func LifecycleOf(v value.Value) (Lifecycle, error) {
 	if v.Kind() == value.KindText && v.AsText() == lifeLive {
-		return Life{}, nil
+		return Lifecycle{}, nil
 	}
 	state, _ := v.Get("state")
 	seen, _ := v.Get("seen")
 	if v.Len() != 2 || state.AsText() != lifeDeleted || seen.Kind() != value.KindMap {
-		return Life{}, fmt.Errorf("%s: %w: neither live nor deleted", FieldLife, ErrMalformed)
+		return Lifecycle{}, fmt.Errorf("%s: %w: neither live nor deleted", FieldLifecycle, ErrMalformed)
 	}
-	l := Life{Deleted: true}
+	l := Lifecycle{Deleted: true}
 	for _, name := range seen.Keys() {
 		at, _ := seen.Get(name)
 		field, err := ParseField(name)
 		if err != nil {
-			return Life{}, fmt.Errorf("%s: %w: %w", FieldLife, ErrMalformed, err)
+			return Lifecycle{}, fmt.Errorf("%s: %w: %w", FieldLifecycle, ErrMalformed, err)
 		}
 		base, ok := baseOf(at)
 		if !ok {
-			return Life{}, fmt.Errorf("%s: %w: position of field %s", FieldLife, ErrMalformed, field)
+			return Lifecycle{}, fmt.Errorf("%s: %w: position of field %s", FieldLifecycle, ErrMalformed, field)
 		}
 		if l.Seen == nil {
 			l.Seen = make(map[Field]Base, seen.Len())
@@ -79,29 +79,29 @@ func LifeOf(v value.Value) (Life, error) {
 	return l, nil
 }
 
-// DecodeLife reads the value of an op on ~life.
-func DecodeLife(envelope []byte) (Life, error) {
+// DecodeLifecycle reads the value of an op on ~life.
+func DecodeLifecycle(envelope []byte) (Lifecycle, error) {
 	v, err := OpenPlain(envelope)
 	if err != nil {
-		return Life{}, fmt.Errorf("%s: %w", FieldLife, err)
+		return Lifecycle{}, fmt.Errorf("%s: %w", FieldLifecycle, err)
 	}
-	return LifeOf(v)
+	return LifecycleOf(v)
 }
 
-// Saw reports whether the author of the delete had seen version r of one of
+// HasSeen reports whether the author of the delete had seen version r of one of
 // the record's fields.
-func (l *Life) Saw(r *Register, lineage Lineage) bool {
+func (l *Lifecycle) HasSeen(r *Register, lineage Lineage) bool {
 	base, ok := l.Seen[r.Op.Key.Field]
-	return ok && base.Saw(r, lineage)
+	return ok && base.HasSeen(r, lineage)
 }
 
 // Unseen returns those of a record's registers that delete l would bury unseen,
 // in order of their fields: each becomes a conflict record. Reserved registers
 // hold no edits and don't count; neither does one that was never written.
-func (l *Life) Unseen(registers iter.Seq[*Register], lineage Lineage) []*Register {
+func (l *Lifecycle) Unseen(registers iter.Seq[*Register], lineage Lineage) []*Register {
 	var unseen []*Register
 	for r := range registers {
-		if l.Deleted && !r.IsZero() && !r.Op.Key.Field.Reserved() && !l.Saw(r, lineage) {
+		if l.Deleted && !r.IsZero() && !r.Op.Key.Field.Reserved() && !l.HasSeen(r, lineage) {
 			unseen = append(unseen, r)
 		}
 	}
@@ -116,7 +116,7 @@ func baseOf(v value.Value) (Base, bool) {
 	}
 	epoch, epochOK := numberOf(v.At(0))
 	offset, offsetOK := numberOf(v.At(1))
-	b.Birth = Position{Epoch: Epoch(epoch), Offset: Offset(offset)}
+	b.Origin = Position{Epoch: Epoch(epoch), Offset: Offset(offset)}
 	if v.Len() == 2 {
 		return b, epochOK && offsetOK
 	}

@@ -13,20 +13,20 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func anyLife() *rapid.Generator[crdt.Life] {
+func anyLife() *rapid.Generator[crdt.Lifecycle] {
 	fields := rapid.SampledFrom([]crdt.Field{"title", "status", "labels/00112233445566778899aabbccddeeff", "stock/~start"})
-	return rapid.Custom(func(t *rapid.T) crdt.Life {
+	return rapid.Custom(func(t *rapid.T) crdt.Lifecycle {
 		if rapid.Bool().Draw(t, "live") {
-			return crdt.Life{}
+			return crdt.Lifecycle{}
 		}
-		return crdt.Life{Deleted: true, Seen: rapid.MapOf(fields, crdttest.Bases()).Draw(t, "seen")}
+		return crdt.Lifecycle{Deleted: true, Seen: rapid.MapOf(fields, crdttest.Bases()).Draw(t, "seen")}
 	})
 }
 
 func TestLifeComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := anyLife().Draw(t, "life")
-		back, err := crdt.DecodeLife(l.Envelope())
+		back, err := crdt.DecodeLifecycle(l.Envelope())
 		if err != nil || !bytes.Equal(back.Envelope(), l.Envelope()) || back.Deleted != l.Deleted || len(back.Seen) != len(l.Seen) {
 			t.Fatalf("%+v came back as %+v, %v", l, back, err)
 		}
@@ -36,7 +36,7 @@ func TestLifeComesBack(t *testing.T) {
 			}
 		}
 	})
-	if v := (crdt.Life{}).Value(); v.AsText() != "live" {
+	if v := (crdt.Lifecycle{}).Value(); v.AsText() != "live" {
 		t.Errorf("the zero Life is %s", v)
 	}
 }
@@ -59,14 +59,14 @@ func TestLifeRefuses(t *testing.T) {
 		"malformed author": deleted(value.List(value.Int(1), value.Int(2), value.Text("Acme"), value.Text("one"), value.Int(1), value.Int(1))),
 	}
 	for name, v := range cases {
-		if l, err := crdt.LifeOf(v); !errors.Is(err, crdt.ErrMalformed) {
+		if l, err := crdt.LifecycleOf(v); !errors.Is(err, crdt.ErrMalformed) {
 			t.Errorf("%s: %+v, %v", name, l, err)
 		}
 	}
-	if _, err := crdt.DecodeLife([]byte{crdt.EnvelopeFormat + 1, 0, 0}); !errors.Is(err, crdt.ErrNewer) {
+	if _, err := crdt.DecodeLifecycle([]byte{crdt.EnvelopeFormat + 1, 0, 0}); !errors.Is(err, crdt.ErrNewer) {
 		t.Errorf("newer envelope: %v", err)
 	}
-	if _, err := crdt.DecodeLife([]byte{crdt.EnvelopeFormat, 1, 'k', 0}); !errors.Is(err, crdt.ErrSealed) {
+	if _, err := crdt.DecodeLifecycle([]byte{crdt.EnvelopeFormat, 1, 'k', 0}); !errors.Is(err, crdt.ErrSealed) {
 		t.Errorf("sealed: %v", err)
 	}
 }
@@ -85,11 +85,11 @@ func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
 	ownRegister := crdt.NewRegister(own, crdt.Position{Epoch: 1, Offset: 7})
 	record := []*crdt.Register{
 		born("title", 3), born("status", 4), born("priority", 5), born("labels/00112233445566778899aabbccddeeff", 6),
-		&ownRegister, born(crdt.FieldLife, 1), born(crdt.LinkField("acme", "redmine"), 2),
+		&ownRegister, born(crdt.FieldLifecycle, 1), born(crdt.LinkField("acme", "redmine"), 2),
 		{},
 	}
-	at := func(o crdt.Offset) crdt.Base { return crdt.Base{Birth: crdt.Position{Epoch: 1, Offset: o}} }
-	del := crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{
+	at := func(o crdt.Offset) crdt.Base { return crdt.Base{Origin: crdt.Position{Epoch: 1, Offset: o}} }
+	del := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{
 		"title": at(3), "status": at(2), "due": {Pred: own.ID()}, // priority and the label were not shown
 	}}
 	var got []crdt.Field
@@ -99,7 +99,7 @@ func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
 	if want := []crdt.Field{"labels/00112233445566778899aabbccddeeff", "priority", "status"}; !slices.Equal(got, want) {
 		t.Errorf("unseen %v, want %v", got, want)
 	}
-	if live := (crdt.Life{}); live.Unseen(slices.Values(record), nil) != nil {
+	if live := (crdt.Lifecycle{}); live.Unseen(slices.Values(record), nil) != nil {
 		t.Error("a live record buries something")
 	}
 	if len(del.Unseen(slices.Values(record), crdt.Lineage{{Child: 2, Parent: 1, At: 9}})) != 3 {
@@ -108,14 +108,14 @@ func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
 }
 
 func FuzzDecodeLife(f *testing.F) {
-	f.Add(crdt.Life{}.Envelope())
+	f.Add(crdt.Lifecycle{}.Envelope())
 	for _, v := range crdttest.Vectors() {
-		if v.Op.Key.Field == crdt.FieldLife {
+		if v.Op.Key.Field == crdt.FieldLifecycle {
 			f.Add(v.Op.Value)
 		}
 	}
 	f.Fuzz(func(t *testing.T, b []byte) {
-		l, err := crdt.DecodeLife(b)
+		l, err := crdt.DecodeLifecycle(b)
 		if err == nil && !bytes.Equal(l.Envelope(), b) {
 			t.Fatalf("%x has two encodings", b)
 		}

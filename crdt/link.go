@@ -2,10 +2,10 @@ package crdt
 
 import "strings"
 
-// FieldSame is the register by which a record is joined to another one that was
+// FieldMergedInto is the register by which a record is joined to another one that was
 // found to be the same thing: it holds that one's id, which is the smaller, or null
 // where the two were told apart again.
-const FieldSame Field = "~same"
+const FieldMergedInto Field = "~same"
 
 // Prefixes of the registers that belong to one system of one site.
 const (

@@ -19,8 +19,8 @@ func version(t *rapid.T, label string) crdt.Register {
 func TestLostComesBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		loser, winner, resolver := version(t, "loser"), version(t, "winner"), version(t, "resolver")
-		open := crdt.NewLost(&loser, &winner)
-		for _, l := range []crdt.Lost{open, open.Resolved(&resolver)} {
+		open := crdt.NewConflict(&loser, &winner)
+		for _, l := range []crdt.Conflict{open, open.Resolved(&resolver)} {
 			op := l.Op()
 			if _, err := crdt.ParseField(string(op.Key.Field)); err != nil {
 				t.Fatal(err)
@@ -29,7 +29,7 @@ func TestLostComesBack(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			back, err := crdt.DecodeLost(&stored)
+			back, err := crdt.DecodeConflict(&stored)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -48,7 +48,7 @@ func TestResolvedWinsEveryJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		loser := version(t, "loser")
 		a, b, c := version(t, "a"), version(t, "b"), version(t, "c")
-		open, other := crdt.NewLost(&loser, &a), crdt.NewLost(&loser, &b)
+		open, other := crdt.NewConflict(&loser, &a), crdt.NewConflict(&loser, &b)
 		resolved := other.Resolved(&c)
 		left := crdt.NewRegister(open.Op(), crdt.Position{Epoch: 1, Offset: 9})
 		right := crdt.NewRegister(resolved.Op(), crdt.Position{})
@@ -64,21 +64,21 @@ func TestResolvedWinsEveryJoin(t *testing.T) {
 func TestDecodeLostRefusesWhatDoesNotDerive(t *testing.T) {
 	loser := crdt.NewRegister(crdttest.Op(5, "acme", 1, "lost"), crdt.Position{})
 	winner := crdt.NewRegister(crdttest.Op(6, "globex", 1, "won"), crdt.Position{})
-	l := crdt.NewLost(&loser, &winner)
+	l := crdt.NewConflict(&loser, &winner)
 	good := l.Op()
-	if _, err := crdt.DecodeLost(&good); err != nil {
+	if _, err := crdt.DecodeConflict(&good); err != nil {
 		t.Fatal(err)
 	}
-	nested := crdt.NewLost(&crdt.Register{Op: good, Digest: good.Digest()}, &winner)
+	nested := crdt.NewConflict(&crdt.Register{Op: good, Digest: good.Digest()}, &winner)
 	cases := map[string]func(*crdt.Op){
 		"plain field":     func(o *crdt.Op) { o.Key.Field = "title" },
 		"another record":  func(o *crdt.Op) { o.Key.Record[3]++ },
-		"another digest":  func(o *crdt.Op) { o.Key.Field = crdt.LostField("title", crdt.Digest{}) },
-		"another field":   func(o *crdt.Op) { o.Key.Field = crdt.LostField("status", loser.Digest) },
+		"another digest":  func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("title", crdt.Digest{}) },
+		"another field":   func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("status", loser.Digest) },
 		"greater stamp":   func(o *crdt.Op) { o.Stamp++ },
 		"another author":  func(o *crdt.Op) { o.Author.Site = "globex" },
 		"a seq":           func(o *crdt.Op) { o.Seq = 1 },
-		"another base":    func(o *crdt.Op) { o.Base.Birth.Offset = 1 },
+		"another base":    func(o *crdt.Op) { o.Base.Origin.Offset = 1 },
 		"null":            func(o *crdt.Op) { o.Value = crdt.Plain(value.Null()) },
 		"nested":          func(o *crdt.Op) { *o = nested.Op() },
 		"trailing byte":   func(o *crdt.Op) { o.Value = append(bytes.Clone(o.Value), 0) },
@@ -88,7 +88,7 @@ func TestDecodeLostRefusesWhatDoesNotDerive(t *testing.T) {
 	for name, spoil := range cases {
 		op := good
 		spoil(&op)
-		if got, err := crdt.DecodeLost(&op); !errors.Is(err, crdt.ErrMalformed) {
+		if got, err := crdt.DecodeConflict(&op); !errors.Is(err, crdt.ErrMalformed) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
@@ -105,13 +105,13 @@ func TestRecordOfTheGreatestOpFits(t *testing.T) {
 			t.Fatalf("%s: %d bytes, %v", v.Name, len(v.Op.Value), err)
 		}
 		r := crdt.NewRegister(v.Op, crdt.Position{})
-		l := crdt.NewLost(&r, &r).Resolved(&r)
+		l := crdt.NewConflict(&r, &r).Resolved(&r)
 		made := l.Op()
 		stored, err := crdt.DecodeOp(made.AppendCanonical(nil))
 		if err != nil {
 			t.Fatalf("%s: a value of %d bytes: %v", v.Name, len(made.Value), err)
 		}
-		if _, err := crdt.DecodeLost(&stored); err != nil {
+		if _, err := crdt.DecodeConflict(&stored); err != nil {
 			t.Errorf("%s: %v", v.Name, err)
 		}
 	}
@@ -119,7 +119,7 @@ func TestRecordOfTheGreatestOpFits(t *testing.T) {
 
 func FuzzDecodeLost(f *testing.F) {
 	for _, v := range crdttest.Vectors() {
-		if v.Op.Key.Field.IsLost() {
+		if v.Op.Key.Field.IsConflict() {
 			f.Add(v.Op.AppendCanonical(nil))
 		}
 	}
@@ -128,7 +128,7 @@ func FuzzDecodeLost(f *testing.F) {
 		if err != nil {
 			return
 		}
-		l, err := crdt.DecodeLost(&op)
+		l, err := crdt.DecodeConflict(&op)
 		if err != nil {
 			return
 		}

@@ -1,10 +1,10 @@
 package crdt
 
-// Names remembers names that were read lately, so that reading many ops makes
+// Interner remembers names that were read lately, so that reading many ops makes
 // few strings: ops come in runs by few authors on few fields. It holds a bounded
 // number of them and has no influence on what is read. The zero Names is ready,
 // a nil one remembers nothing. It is for one goroutine.
-type Names struct {
+type Interner struct {
 	lastPact Pact
 	types    [4]Type
 	fields   [64]Field
@@ -13,7 +13,7 @@ type Names struct {
 	author   Author    // the one read last, of an op or of its predecessor
 }
 
-func (n *Names) pact(b []byte) Pact {
+func (n *Interner) pact(b []byte) Pact {
 	if n == nil {
 		return Pact(b)
 	}
@@ -24,7 +24,7 @@ func (n *Names) pact(b []byte) Pact {
 }
 
 // Type returns a record type of that name.
-func (n *Names) Type(b []byte) Type {
+func (n *Interner) Type(b []byte) Type {
 	if n == nil {
 		return Type(b)
 	}
@@ -36,7 +36,7 @@ func (n *Names) Type(b []byte) Type {
 }
 
 // Field returns a field of that name.
-func (n *Names) Field(b []byte) Field {
+func (n *Interner) Field(b []byte) Field {
 	if n == nil {
 		return Field(b)
 	}
@@ -48,7 +48,7 @@ func (n *Names) Field(b []byte) Field {
 }
 
 // Author returns an author of those names.
-func (n *Names) Author(site, agent []byte, incarnation uint64) Author {
+func (n *Interner) Author(site, agent []byte, incarnation uint64) Author {
 	if n == nil {
 		return Author{Site: Site(site), Agent: AgentName(agent), Incarnation: incarnation}
 	}

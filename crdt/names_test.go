@@ -19,10 +19,10 @@ func TestLongestNamesFit(t *testing.T) {
 	longest := 0
 	for _, f := range []crdt.Field{
 		plain,
-		crdt.FieldLife,
+		crdt.FieldLifecycle,
 		crdt.ElementField("helpdesk", plain, "urgent"),
 		crdt.ShareField(plain, author),
-		crdt.StartField(plain),
+		crdt.BaselineField(plain),
 		crdt.LinkField(author.Site, name),
 		crdt.Field(strings.Repeat("x", crdt.OpFieldBytesMax)),
 	} {
@@ -32,15 +32,15 @@ func TestLongestNamesFit(t *testing.T) {
 		if err := op.Validate(); err != nil {
 			t.Errorf("%d bytes: %v", len(f), err)
 		}
-		lost := crdt.LostField(f, op.Digest())
+		lost := crdt.ConflictField(f, op.Digest())
 		if _, err := crdt.ParseField(string(lost)); err != nil {
 			t.Errorf("conflict record of %d bytes: %v", len(lost), err)
 		}
-		if of, ok := lost.LostOf(); !ok || of != f {
+		if of, ok := lost.ConflictOf(); !ok || of != f {
 			t.Errorf("the record of %s is read as one of %s", f, of)
 		}
 	}
-	if longest != crdt.OpFieldBytesMax || len(crdt.LostField(crdt.Field(strings.Repeat("x", longest)), crdt.Digest{})) != crdt.FieldBytesMax {
+	if longest != crdt.OpFieldBytesMax || len(crdt.ConflictField(crdt.Field(strings.Repeat("x", longest)), crdt.Digest{})) != crdt.FieldBytesMax {
 		t.Errorf("the limits don't meet: %d", longest)
 	}
 	op := crdttest.Op(1, "acme", 1, "")
@@ -54,9 +54,9 @@ func TestLongestNamesFit(t *testing.T) {
 func TestKindsOfRegistersAreDisjoint(t *testing.T) {
 	author := crdt.Author{Site: "acme", Agent: "one", Incarnation: 3}
 	element := crdt.ElementField("helpdesk", "labels", "urgent")
-	share, start := crdt.ShareField("stock", author), crdt.StartField("stock")
-	link, lost := crdt.LinkField("acme", "redmine"), crdt.LostField(element, crdt.Digest{7})
-	lostShare, lostStart := crdt.LostField(share, crdt.Digest{7}), crdt.LostField(start, crdt.Digest{7})
+	share, start := crdt.ShareField("stock", author), crdt.BaselineField("stock")
+	link, lost := crdt.LinkField("acme", "redmine"), crdt.ConflictField(element, crdt.Digest{7})
+	lostShare, lostStart := crdt.ConflictField(share, crdt.Digest{7}), crdt.ConflictField(start, crdt.Digest{7})
 	kinds := func(f crdt.Field) (is []string) {
 		if _, ok := f.ElementOf(); ok {
 			is = append(is, "element")
@@ -64,19 +64,19 @@ func TestKindsOfRegistersAreDisjoint(t *testing.T) {
 		if _, _, ok := f.ShareOf(); ok {
 			is = append(is, "share")
 		}
-		if _, ok := f.StartOf(); ok {
+		if _, ok := f.BaselineOf(); ok {
 			is = append(is, "start")
 		}
 		if _, _, ok := f.LinkOf(); ok {
 			is = append(is, "link")
 		}
-		if _, ok := f.LostOf(); ok {
+		if _, ok := f.ConflictOf(); ok {
 			is = append(is, "lost")
 		}
 		return is
 	}
 	want := map[crdt.Field]string{
-		"title": "", crdt.FieldLife: "", element: "element", share: "share", start: "start", link: "link",
+		"title": "", crdt.FieldLifecycle: "", element: "element", share: "share", start: "start", link: "link",
 		lost: "lost", lostShare: "lost", lostStart: "lost", "~link/acme": "", "~lost/title": "", "~lost/": "", "/x": "",
 		"stock/acme/one/03": "", "stock/acme/one/0": "", "/~start": "", "~link/acme/redmine/x": "",
 	}

@@ -5,13 +5,13 @@ import "fmt"
 // ValueBytesMax bounds the value of one authored op, its envelope included.
 const ValueBytesMax = 64 << 10
 
-// LostBytesMax bounds the value of a conflict record, which holds a whole op.
-const LostBytesMax = ValueBytesMax + lostExtraBytesMax
+// ConflictBytesMax bounds the value of a conflict record, which holds a whole op.
+const ConflictBytesMax = ValueBytesMax + lostExtraBytesMax
 
 // ValueBytesMax bounds the value of an op on f: conflict records hold a whole op.
 func (f Field) ValueBytesMax() int {
-	if f.IsLost() {
-		return LostBytesMax
+	if f.IsConflict() {
+		return ConflictBytesMax
 	}
 	return ValueBytesMax
 }
@@ -21,9 +21,9 @@ func (f Field) ValueBytesMax() int {
 type Base struct {
 	// Pred names the version that was shown, own unacknowledged ops included.
 	Pred OpID
-	// Birth is where that version first became current. An op made on an own op
+	// Origin is where that version first became current. An op made on an own op
 	// of unknown position inherits that op's birth.
-	Birth Position
+	Origin Position
 }
 
 // EvidenceClass says how the time of an edit is known, best first.
@@ -92,7 +92,7 @@ func (o *Op) Validate() error {
 		return err
 	}
 	switch {
-	case o.Key.Field.IsLost():
+	case o.Key.Field.IsConflict():
 		return fmt.Errorf("op %s: %w: conflict records have no author", o.ID(), ErrName)
 	case len(o.Key.Field) > OpFieldBytesMax:
 		return fmt.Errorf("op %s: %w: field of %d bytes, limit %d", o.ID(), ErrName, len(o.Key.Field), OpFieldBytesMax)

@@ -85,9 +85,9 @@ func reach(reached []Position, p Position) []Position {
 	return append(reached, p)
 }
 
-// Home returns the oldest name of a place: what an epoch has of an older one,
+// Canonical returns the oldest name of a place: what an epoch has of an older one,
 // because it began as a copy, stands there under the same offset.
-func (l Lineage) Home(p Position) Position {
+func (l Lineage) Canonical(p Position) Position {
 	for range len(l) {
 		i := slices.IndexFunc(l, func(f Fork) bool { return f.Child == p.Epoch && f.From == 0 && p.Offset <= f.At })
 		if i < 0 {

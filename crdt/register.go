@@ -32,12 +32,12 @@ func (v *Version) IsZero() bool { return v.Stamp == 0 }
 type Register struct {
 	Op     Op
 	Digest Digest   // of Op; kept, because hashing is the dear part
-	Birth  Position // where Op first became current; zero while unknown
+	Origin Position // where Op first became current; zero while unknown
 }
 
 // NewRegister hashes op once.
 func NewRegister(op Op, birth Position) Register {
-	return Register{Op: op, Digest: op.Digest(), Birth: birth}
+	return Register{Op: op, Digest: op.Digest(), Origin: birth}
 }
 
 // Version returns what orders r.
@@ -68,9 +68,9 @@ func Join(a, b *Register) *Register {
 		return a
 	case c < 0:
 		return b
-	case a.Birth.IsZero():
+	case a.Origin.IsZero():
 		return b
-	case b.Birth.IsZero(), a.Birth.less(b.Birth):
+	case b.Origin.IsZero(), a.Origin.less(b.Origin):
 		return a
 	default:
 		return b

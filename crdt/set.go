@@ -59,9 +59,9 @@ func ElementValue(key Key, v value.Value) (element string, present bool, err err
 	return v.AsText(), true, nil
 }
 
-// SetChange returns what turns the set `from` into `to`, each sorted and without
+// SetDiff returns what turns the set `from` into `to`, each sorted and without
 // repetition.
-func SetChange(from, to []string) (added, removed []string) {
+func SetDiff(from, to []string) (added, removed []string) {
 	return without(to, from), without(from, to)
 }
 

@@ -56,7 +56,7 @@ func TestSetChangeLeadsFromOneToTheOther(t *testing.T) {
 	some := rapid.SliceOf(rapid.SampledFrom([]string{"", "a", "b", "c", "d"}))
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := some.Draw(t, "from"), some.Draw(t, "to")
-		added, removed := crdt.SetChange(from, to)
+		added, removed := crdt.SetDiff(from, to)
 		got := map[string]bool{}
 		for _, e := range from {
 			got[e] = true

@@ -125,10 +125,10 @@ func TestMalformedOps(t *testing.T) {
 		"no record":       func(o *crdt.Op) { o.Key.Record = crdt.RecordID{} },
 		"no evidence":     func(o *crdt.Op) { o.Evidence.Class = 0 },
 		"control bytes":   func(o *crdt.Op) { o.Key.Field = "a\x00b" },
-		"conflict record": func(o *crdt.Op) { o.Key.Field = crdt.LostField("title", crdt.Digest{1}) },
-		"life of noise":   func(o *crdt.Op) { o.Key.Field, o.Value = crdt.FieldLife, []byte{1, 2, 3} },
+		"conflict record": func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("title", crdt.Digest{1}) },
+		"life of noise":   func(o *crdt.Op) { o.Key.Field, o.Value = crdt.FieldLifecycle, []byte{1, 2, 3} },
 		"own predecessor": func(o *crdt.Op) { o.Base.Pred = o.ID() },
-		"nobody's birth":  func(o *crdt.Op) { o.Base.Birth = crdt.Position{Epoch: epoch, Offset: 1 << 60} },
+		"nobody's birth":  func(o *crdt.Op) { o.Base.Origin = crdt.Position{Epoch: epoch, Offset: 1 << 60} },
 	}
 	agent := 0
 	for name, spoil := range spoils {

@@ -33,11 +33,11 @@ func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.Co
 	if seq > 1 {
 		b.After = crdt.OpID{Author: author(globex), Seq: seq - 1}
 	}
-	for i, field := range []crdt.Field{pact.FieldEntry, crdt.FieldLife} {
+	for i, field := range []crdt.Field{pact.FieldEntry, crdt.FieldLifecycle} {
 		o := op(globex, seq+crdt.Seq(i), field)
 		o.Key.Type, o.Key.Record = "ticket.files", crdt.RecordID{1, byte(seq)}
-		if o.Value = crdt.Plain(value.Text("opaque to the hub")); field == crdt.FieldLife {
-			o.Value = crdt.Plain(crdt.Life{Deleted: deleted}.Value())
+		if o.Value = crdt.Plain(value.Text("opaque to the hub")); field == crdt.FieldLifecycle {
+			o.Value = crdt.Plain(crdt.Lifecycle{Deleted: deleted}.Value())
 		}
 		b.Ops = append(b.Ops, o)
 	}

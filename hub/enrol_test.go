@@ -160,7 +160,7 @@ func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := authority.Peer(granted.Pair, granted.CA); err != nil {
+	if _, err := authority.TLSConfig(granted.Pair, granted.CA); err != nil {
 		t.Error(err)
 	}
 	if _, err := try(c.Authority()); codeOf(err) != "token.invalid" {

@@ -36,11 +36,11 @@ func coerce(t pact.FieldType, v value.Value) (value.Value, *Problem) {
 	switch t {
 	case pact.TypeJSON:
 		return v, nil
-	case pact.TypeTextSet, pact.TypeLinkSet:
+	case pact.TypeTextSet, pact.TypeRefSet:
 		if v.Kind() == value.KindList {
 			return setOf(texts(v)), nil
 		}
-	case pact.TypeText, pact.TypeRichText, pact.TypeEnum, pact.TypeLink:
+	case pact.TypeText, pact.TypeRichText, pact.TypeEnum, pact.TypeRef:
 		if v.Kind() == value.KindText {
 			return v, nil
 		}

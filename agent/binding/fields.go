@@ -145,7 +145,7 @@ func stating(n yamlfile.Node, key, word string) {
 }
 
 func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
-	if f.Type.IsLog() {
+	if f.Type.IsCollection() {
 		l.log(n, f, in)
 		return
 	}
@@ -212,7 +212,7 @@ func (l *loader) field(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 
 // kind checks what only some types of fields have.
 func (l *loader) kind(n yamlfile.Node, r *rule, in *fieldFile) bool {
-	if r.field.Type.IsLink() && !l.link(n, in) {
+	if r.field.Type.IsRef() && !l.link(n, in) {
 		return false
 	}
 	if r.field.Type.IsSet() {

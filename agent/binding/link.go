@@ -13,9 +13,9 @@ import (
 func spoken(f *pact.Field) *pact.Field {
 	out := *f
 	switch f.Type {
-	case pact.TypeLink:
+	case pact.TypeRef:
 		out.Type = pact.TypeText
-	case pact.TypeLinkSet:
+	case pact.TypeRefSet:
 		out.Type = pact.TypeTextSet
 	default:
 		return f

@@ -27,9 +27,9 @@ func samples(f *pact.Field) []value.Value {
 		}
 	case pact.TypePerson:
 		out = append(out, value.Text("ann@example.com"))
-	case pact.TypeLink:
+	case pact.TypeRef:
 		out = append(out, value.Text("1"), value.Text("4711"))
-	case pact.TypeLinkSet:
+	case pact.TypeRefSet:
 		out = append(out, setOf([]string{"1"}), setOf([]string{"2", "4711"}))
 	case pact.TypeTextSet:
 		out = append(out, setOf([]string{"a"}), setOf([]string{"Alpha beta", "b"}))

@@ -240,9 +240,9 @@ func Fits(t pact.FieldType, k connectors.FieldKind) bool {
 		return k == connectors.FieldText || k == connectors.FieldRichText || k == connectors.FieldEnum
 	case pact.TypeTextSet:
 		return k == connectors.FieldSet
-	case pact.TypeLink:
+	case pact.TypeRef:
 		return k == connectors.FieldLink
-	case pact.TypeLinkSet:
+	case pact.TypeRefSet:
 		return k == connectors.FieldLinks
 	case pact.TypeJSON:
 		return true

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// To returns b as the core sees it.
-func To(b *binding.Binding) core.Binding {
+// Adapt returns b as the core sees it.
+func Adapt(b *binding.Binding) core.Binding {
 	out := bound{Binding: b}
 	for _, rule := range b.Logs() {
 		out.logs = append(out.logs, boundLog{rule})
@@ -53,7 +53,7 @@ func (b bound) Merge(f crdt.Field, had value.Value, before, after map[string]val
 
 // ForAttachments implements core.ImageBinding.
 func (b bound) ForAttachments(attachments []connectors.Entry) core.Binding {
-	return To(b.Binding.ForAttachments(attachments))
+	return Adapt(b.Binding.ForAttachments(attachments))
 }
 
 func (b bound) InScope(local map[string]value.Value) (bool, *core.Problem) {

@@ -184,7 +184,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		return err
 	}
 	a, absent := decodeAbsence(&r)
-	if !absent || p.CheckEntry(&r.Op) != "" || !isSynced(sh) {
+	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
 		return s.free(system, id, f)
 	}
 	h := Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: codeMergedElsewhere, Version: r.Op.ID()}
@@ -210,7 +210,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 }
 
 // isSynced reports whether sh, which may be nil, is a link over which edits travel.
-func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Away == shadow.Here }
+func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Scope == shadow.InScope }
 
 // holdWriteNotFound holds a record whose create or update failed with ClassNotFound.
 func (s *step) holdWriteNotFound(e Written, in *intent) error {

@@ -42,7 +42,7 @@ func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
 	acme.says(a, connectors.Comments, "written meanwhile")
 	acme.wantHeldKeys()
 	globex.wantHeldKeys()
-	if globex.noted(b, journal.Held) != 1 || globex.noted(b, journal.Freed) != 1 {
+	if globex.noted(b, journal.Held) != 1 || globex.noted(b, journal.HoldClosed) != 1 {
 		t.Errorf("globex's trace: %+v", globex.roadOf(b))
 	}
 }

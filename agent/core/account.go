@@ -9,7 +9,7 @@ import (
 // unassigned reports whether a person was written, and the system shows nobody or whom
 // it showed before: so do some that have no such account.
 func (v *view) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
-	field, ok := v.pact.Behind(f)
+	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type != pact.TypePerson || equalTuple(shown, want) {
 		return false
 	}

@@ -14,17 +14,17 @@ import (
 // notes when that begins and when it is over.
 func (s *step) away(v *view, in *intent) (bool, error) {
 	matches, problem := v.sys.Binding.InScope(v.rec.Fields)
-	switch v.sh.Away {
-	case shadow.Ended:
-		life, err := s.desired(v.key(crdt.FieldLife))
+	switch v.sh.Scope {
+	case shadow.DeletedElsewhere:
+		life, err := s.desired(v.key(crdt.FieldLifecycle))
 		if err != nil {
 			return true, err
 		}
-		if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
+		if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 			return true, s.looked(v)
 		}
 		return false, s.comeBack(v)
-	case shadow.Left:
+	case shadow.OutOfScope:
 		if problem != nil || !matches {
 			return true, s.looked(v)
 		}
@@ -35,17 +35,17 @@ func (s *step) away(v *view, in *intent) (bool, error) {
 		return true, err
 	}
 	switch {
-	case problem != nil || matches == v.sh.In:
+	case problem != nil || matches == v.sh.Matched:
 		return false, nil
 	case matches || v.sys.KeepOutOfScope:
-		v.sh.In = matches
+		v.sh.Matched = matches
 		s.touch(v.system, v.sh)
 		return false, nil
 	case in != nil:
 		return true, nil // its write is settled first, and nothing is said meanwhile
 	}
-	v.sh.In = false
-	return true, errors.Join(s.leave(v, shadow.Left, nil), s.untie(v))
+	v.sh.Matched = false
+	return true, errors.Join(s.leave(v, shadow.OutOfScope, nil), s.untie(v))
 }
 
 // enteredBefore tells a link that a lost store left that its record matched once: one that
@@ -54,8 +54,8 @@ func (s *step) enteredBefore(v *view) error {
 	if v.sh.Generation != 0 || v.rec.CreatedBy.Self {
 		return nil
 	}
-	life, err := s.desired(v.key(crdt.FieldLife))
-	v.sh.In = v.sh.In || s.own(life.Op.Author)
+	life, err := s.desired(v.key(crdt.FieldLifecycle))
+	v.sh.Matched = v.sh.Matched || s.own(life.Op.Author)
 	return err
 }
 
@@ -69,22 +69,22 @@ func (s *step) looked(v *view) error {
 // leave ends what travels between a record and its local one. What stands here is
 // remembered, so that a return is an edit of either side or none. set are local
 // fields that we have just written, and nobody edited.
-func (s *step) leave(v *view, why shadow.Away, set tuple) error {
-	v.sh.Away, v.sh.Revision = why, s.provenRevision(v)
+func (s *step) leave(v *view, why shadow.Scope, set tuple) error {
+	v.sh.Scope, v.sh.Revision = why, s.provenRevision(v)
 	for _, f := range v.sys.Binding.Fields() {
 		for _, name := range v.sys.Binding.Locals(f) {
 			if _, wrote := set[name]; !wrote {
 				continue
 			}
 			if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
-				v.sh.Fields[f] = shadow.Field{Shown: shown} // of nothing: a return writes what the pact has
+				v.sh.Fields[f] = shadow.Field{Observed: shown} // of nothing: a return writes what the pact has
 			}
 		}
 	}
 	s.touch(v.system, v.sh)
-	what := journal.Left
-	if why == shadow.Ended {
-		what = journal.Ended
+	what := journal.LeftScope
+	if why == shadow.DeletedElsewhere {
+		what = journal.DeletedElsewhere
 	}
 	v.line(s, "", what, crdt.OpID{}, "")
 	return s.freeAway(v)
@@ -95,7 +95,7 @@ func (s *step) leave(v *view, why shadow.Away, set tuple) error {
 func (s *step) freeAway(v *view) error {
 	err := s.eachHoldOf(v, func(h *Hold) error {
 		if h.Code == codeCounted {
-			if v.sh.Away == shadow.Left {
+			if v.sh.Scope == shadow.OutOfScope {
 				return nil
 			}
 			delete(v.sh.Fields, h.Field) // should it live again, two numbers meet
@@ -107,9 +107,9 @@ func (s *step) freeAway(v *view) error {
 
 // comeBack makes everything travel again, as if the record had only been unread.
 func (s *step) comeBack(v *view) error {
-	v.sh.Away, v.sh.In = shadow.Here, true
+	v.sh.Scope, v.sh.Matched = shadow.InScope, true
 	s.touch(v.system, v.sh)
-	v.line(s, "", journal.Returned, crdt.OpID{}, "")
+	v.line(s, "", journal.ReenteredScope, crdt.OpID{}, "")
 	return s.openAbsenceHolds(v.system, v.sh.ID)
 }
 
@@ -143,6 +143,6 @@ func (s *step) knownLeaver(system string, r *crdt.Register) (bool, error) {
 	if !untied(r) {
 		return false, nil
 	}
-	life, err := s.desired(r.Op.Key.Sibling(crdt.FieldLife))
+	life, err := s.desired(r.Op.Key.Sibling(crdt.FieldLifecycle))
 	return s.cfg.Systems[system].Capabilities.Correlation || s.own(life.Op.Author), err
 }

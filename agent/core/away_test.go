@@ -45,14 +45,14 @@ func (s *site) roadOf(key connectors.Key) (out []journal.Line) {
 		if err != nil {
 			return err
 		}
-		return journal.Of(tx, "ops", id, 0, func(l journal.Line) error { out = append(out, l); return nil })
+		return journal.Scan(tx, "ops", id, 0, func(l journal.Line) error { out = append(out, l); return nil })
 	})
 	return out
 }
 
-func (s *site) noted(key connectors.Key, what journal.What) (n int) {
+func (s *site) noted(key connectors.Key, what journal.Kind) (n int) {
 	for _, l := range s.roadOf(key) {
-		if l.What == what {
+		if l.Kind == what {
 			n++
 		}
 	}
@@ -68,7 +68,7 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 	w.rest()
 	globex.shows(b, "title", "printer")
 	acme.shows(a, "description", "smokes")
-	if acme.noted(a, journal.Left) != 1 || globex.noted(b, journal.Left) != 1 {
+	if acme.noted(a, journal.LeftScope) != 1 || globex.noted(b, journal.LeftScope) != 1 {
 		t.Errorf("acme %+v\nglobex %+v", acme.roadOf(a), globex.roadOf(b))
 	}
 	if len(acme.holds())+len(globex.holds()) > 0 {
@@ -86,7 +86,7 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 			t.Errorf("%s has %d tickets, conflicts %q", s.name, len(s.sys.Keys()), s.openValues())
 		}
 	}
-	if acme.noted(a, journal.Returned) != 1 {
+	if acme.noted(a, journal.ReenteredScope) != 1 {
 		t.Errorf("%+v", acme.roadOf(a))
 	}
 }

@@ -96,7 +96,7 @@ func (s *site) twins(of *site, keys []connectors.Key) (out []connectors.Key) {
 // deletedIn counts the pact's deleted records that a site knows.
 func (s *site) deletedIn(keys []connectors.Key) (n int) {
 	for _, key := range keys {
-		if l, err := crdt.DecodeLife(s.register(key, crdt.FieldLife).Op.Value); err == nil && l.Deleted {
+		if l, err := crdt.DecodeLifecycle(s.register(key, crdt.FieldLifecycle).Op.Value); err == nil && l.Deleted {
 			n++
 		}
 	}

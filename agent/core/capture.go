@@ -50,13 +50,13 @@ func (s *step) capture(v *view, f crdt.Field) error {
 // captureValue compares the local values of a field with its shadow.
 func (s *step) captureValue(v *view, f crdt.Field, shown tuple) error {
 	b, sh := v.sys.Binding, v.sh.Fields[f]
-	if sh.Shown != nil && equalTuple(shown, sh.Shown) {
-		if sh.Draft != nil { // it was taken back
+	if sh.Observed != nil && equalTuple(shown, sh.Observed) {
+		if sh.Debounce != nil { // it was taken back
 			s.image(v, f, shown, sh.Version)
 		}
 		return s.crossed(v, f, false)
 	}
-	if sh.Draft == nil && v.atStop(f, shown) && !person(v, b.Locals(f)) { // a step that came late
+	if sh.Debounce == nil && v.atStop(f, shown) && !person(v, b.Locals(f)) { // a step that came late
 		s.stopped(v, f, shown, s.systemNow(v.ahead))
 		return nil
 	}
@@ -70,7 +70,7 @@ func (s *step) captureValue(v *view, f crdt.Field, shown tuple) error {
 func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 	b, sh := v.sys.Binding, v.sh.Fields[f]
 	val, problem := v.outgoing(f, shown)
-	if problem != nil && sh.Shown == nil && !b.Sends(f) {
+	if problem != nil && sh.Observed == nil && !b.Sends(f) {
 		// The value would not be sent anyway. A write-only system is empty after a lost store.
 		s.image(v, f, shown, sh.Version)
 		return nil
@@ -86,8 +86,8 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 		s.image(v, f, shown, sh.Version)
 		return nil
 	}
-	if sh.Shown != nil {
-		if old, problem := b.Get(f, sh.Shown); problem == nil && old.Equal(val) {
+	if sh.Observed != nil {
+		if old, problem := b.Get(f, sh.Observed); problem == nil && old.Equal(val) {
 			s.image(v, f, shown, sh.Version)
 			return s.crossed(v, f, false)
 		}
@@ -106,7 +106,7 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 		return err
 	}
 	if !b.Sends(f) {
-		if sh.Shown != nil && !s.consequence(v, f, sh, shown) { // never dropped without a word
+		if sh.Observed != nil && !s.consequence(v, f, sh, shown) { // never dropped without a word
 			v.line(s, f, journal.Unsent, sh.Version.ID, "")
 			s.emit(Notice{Kind: NoticeUnsent, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
 		}
@@ -119,7 +119,7 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 		return s.crossed(v, f, true)
 	}
 	when := v.edited(f, shown)
-	if sh.Shown == nil && sh.Version.ID.IsZero() {
+	if sh.Observed == nil && sh.Version.ID.IsZero() {
 		return s.meet(v, f, shown, val, &want, when)
 	}
 	if val, problem = richer(v, f, sh, shown, val, &want); problem != nil {
@@ -154,10 +154,10 @@ func (s *step) crossed(v *view, f crdt.Field, edited bool) error {
 // normalized what we wrote. Other changes are side effects or edits; see sideeffect.go.
 func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) bool {
 	locals := v.sys.Binding.Locals(f)
-	if !recorded(&v.sys.Capabilities, locals) || sh.Shown == nil && sh.Version.ID.IsZero() {
+	if !recorded(&v.sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
 		return false
 	}
-	if sh.Draft != nil || v.released {
+	if sh.Debounce != nil || v.released {
 		return false // it began as somebody's edit
 	}
 	if !v.sys.Binding.Receives(f) {
@@ -171,7 +171,7 @@ func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) 
 		return true
 	}
 	since := last.At.UnixMilli() - sh.WroteMillis
-	return last.Actor.Automation && sh.WroteMillis > 0 && since <= s.cfg.echoMax().Milliseconds() && v.normalized(f, shown, sh.Shown)
+	return last.Actor.Automation && sh.WroteMillis > 0 && since <= s.cfg.echoMax().Milliseconds() && v.normalized(f, shown, sh.Observed)
 }
 
 // person reports whether the history names somebody who changed locals since they
@@ -180,7 +180,7 @@ func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) 
 func person(v *view, locals []string) bool {
 	for _, c := range slices.Backward(v.rec.History) {
 		switch {
-		case c.ID == v.sh.Mark && c.ID != "": // the change of an element has no name
+		case c.ID == v.sh.HistoryID && c.ID != "": // the change of an element has no name
 			return false
 		case !slices.Contains(locals, c.Field), c.Actor.Automation:
 			continue
@@ -284,7 +284,7 @@ func (s *step) edit(v *view, f crdt.Field, shown tuple, val value.Value, on edit
 	if err != nil || !ok {
 		return err
 	}
-	v.sh.Fields[f] = echoed(v, f, shadow.Field{Shown: shown, Version: op})
+	v.sh.Fields[f] = echoed(v, f, shadow.Field{Observed: shown, Version: op})
 	s.touch(v.system, v.sh)
 	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
 	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.sh.ID))
@@ -292,7 +292,7 @@ func (s *step) edit(v *view, f crdt.Field, shown tuple, val value.Value, on edit
 
 // sayEdit makes the op of a local edit; ok is false if it was held.
 func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when moment) (shadow.Version, bool, error) {
-	field, ok := v.pact.Behind(f)
+	field, ok := v.pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return shadow.Version{}, false, s.holdOut(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
 	}
@@ -332,10 +332,10 @@ func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when m
 func (s *step) image(v *view, f crdt.Field, shown tuple, version shadow.Version) {
 	sh := v.sh.Fields[f]
 	if version.ID != sh.Version.ID {
-		sh.Walk = nil
+		sh.Transition = nil
 	}
-	sh.Draft = nil
-	sh.Shown, sh.Version = shown, version
+	sh.Debounce = nil
+	sh.Observed, sh.Version = shown, version
 	v.sh.Fields[f] = sh
 	s.touch(v.system, v.sh)
 }
@@ -347,7 +347,7 @@ func (s *step) adopt(v *view, f crdt.Field, shown tuple, r *crdt.Register) error
 		return err
 	}
 	if v.sh.Fields[f].Version.ID != version.ID {
-		v.line(s, f, journal.Same, version.ID, "")
+		v.line(s, f, journal.Unchanged, version.ID, "")
 	}
 	s.image(v, f, shown, version)
 	return nil
@@ -378,14 +378,14 @@ func check(p *pact.Pact, r *crdt.Register) (v value.Value, code, message string)
 	if r.IsZero() {
 		return v, "register.empty", "never written"
 	}
-	if reason := p.CheckEntry(&r.Op); reason != "" {
+	if reason := p.CheckFeedOp(&r.Op); reason != "" {
 		return v, reason, "the pact accepted here does not allow this change"
 	}
 	v, err := crdt.OpenPlain(r.Op.Value)
 	if err != nil {
 		return v, "value.unreadable", err.Error()
 	}
-	field, ok := p.Behind(r.Op.Key.Field)
+	field, ok := p.FieldForRegister(r.Op.Key.Field)
 	if !ok {
 		return v, "", ""
 	}

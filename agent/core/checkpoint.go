@@ -152,7 +152,7 @@ func (s *step) currentCheckpoint(v *view) (*checkpoint, error) {
 	c := &checkpoint{mark: lastMark(v.rec.History), fields: map[string]checkpointField{}}
 	for _, f := range v.sys.Binding.Fields() {
 		sh := v.sh.Fields[f]
-		if _, element := f.ElementOf(); sh.Shown == nil || element && len(c.fields) >= maxCheckpointFields {
+		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.fields) >= maxCheckpointFields {
 			continue
 		}
 		h, held, err := s.holdOf(v.system, v.sh.ID, f)
@@ -160,7 +160,7 @@ func (s *step) currentCheckpoint(v *view) (*checkpoint, error) {
 			return nil, err
 		}
 		if !held || !h.Outgoing || disputed(&h) {
-			c.fields[shortHash(string(f))] = newCheckpointField(sh.Shown, sh.Version.ID, sh.Version.Stamp)
+			c.fields[shortHash(string(f))] = newCheckpointField(sh.Observed, sh.Version.ID, sh.Version.Stamp)
 		}
 	}
 	return c, nil
@@ -182,8 +182,8 @@ func (s *step) saveCheckpoint(v *view, before map[crdt.Field]shadow.Field, force
 		was, _ := saved.field(f)
 		now, ok := current.field(f)
 		sh := v.sh.Fields[f]
-		changed := sh.Version.ID != before[f].Version.ID || !equalTuple(sh.Shown, before[f].Shown)
-		if before[f].Shown == nil && now.shown == was.shown {
+		changed := sh.Version.ID != before[f].Version.ID || !equalTuple(sh.Observed, before[f].Observed)
+		if before[f].Observed == nil && now.shown == was.shown {
 			changed = false // the shadow was only rebuilt
 		}
 		if needed || !ok || now == was || !changed && saved.fields != nil {
@@ -220,7 +220,7 @@ func respellings(v *view) []respelling {
 	size := 0
 	for _, f := range v.sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, images := imagesOf(v.sh.Fields[f].Shown[string(f)])
+		text, images := imagesOf(v.sh.Fields[f].Observed[string(f)])
 		for _, image := range images {
 			if r := (respelling{local: shortHash(string(set) + "/" + image), text: text}); element && image != text {
 				if size += len(r.local) + len(r.text); size > maxRespelledBytes {
@@ -235,7 +235,7 @@ func respellings(v *view) []respelling {
 
 // keylessCopies returns the value of checkpoint.copies.
 func (s *step) keylessCopies(v *view) ([]string, error) {
-	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, connectors.Comments)
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
 	}
@@ -281,7 +281,7 @@ func (s *step) historyExplains(v *view, f crdt.Field, changed bool) (bool, error
 	if err != nil {
 		return false, err
 	}
-	return want.Op.ID() != sh.Version.ID || v.means(f, sh.Shown, &want), nil
+	return want.Op.ID() != sh.Version.ID || v.means(f, sh.Observed, &want), nil
 }
 
 // isCheckpoint reports whether an op only replaces the checkpoint of a link. Other sites cannot

@@ -141,11 +141,11 @@ func (s *step) seenText(v *view, f crdt.Field, id crdt.OpID) (seenText, error) {
 	}
 	if r.Op.ID() == id {
 		if val, ok := readable(v.pact, &r); ok {
-			out.Birth, out.Text = r.Birth, val.AsText()
+			out.Birth, out.Text = r.Origin, val.AsText()
 			return out, nil
 		}
 	}
-	if shown := v.sh.Fields[f].Shown; shown != nil {
+	if shown := v.sh.Fields[f].Observed; shown != nil {
 		if val, problem := v.sys.Binding.Get(f, shown); problem == nil {
 			out.Text = val.AsText()
 		}
@@ -166,7 +166,7 @@ func (s *step) common(c *claim, r *crdt.Register) (text string, ok bool, err err
 		if seen.ID == r.Op.Base.Pred {
 			return seen.Text, true, nil
 		}
-		if !feed.Lineage.Covers(r.Op.Base.Birth, seen.Birth) {
+		if !feed.Lineage.Covers(r.Op.Base.Origin, seen.Birth) {
 			continue
 		}
 		beaten, err := s.beatenSince(&seen, r)
@@ -184,8 +184,8 @@ func (s *step) beatenSince(seen *seenText, r *crdt.Register) (bool, error) {
 		if c.Winner.ID == r.Op.ID() || c.Winner.ID == seen.ID {
 			continue
 		}
-		record, err := inbox.Register(s.tx, r.Op.Key.Sibling(crdt.LostField(r.Op.Key.Field, c.Loser.Digest())))
-		if err != nil || record.Birth.Epoch != seen.Birth.Epoch || record.Birth.Offset > seen.Birth.Offset {
+		record, err := inbox.Register(s.tx, r.Op.Key.Sibling(crdt.ConflictField(r.Op.Key.Field, c.Loser.Digest())))
+		if err != nil || record.Origin.Epoch != seen.Birth.Epoch || record.Origin.Offset > seen.Birth.Offset {
 			return true, err
 		}
 	}

@@ -36,7 +36,7 @@ func ofFields(id crdt.OpID) *intent {
 		Fields: map[crdt.Field]intentField{"title": {
 			Before:  tuple{"subject": value.Text("a")},
 			Writes:  tuple{"subject": value.Text("b")},
-			Version: shadow.Version{ID: id, Stamp: 5, Birth: crdt.Position{Epoch: 1, Offset: 2}},
+			Version: shadow.Version{ID: id, Stamp: 5, Origin: crdt.Position{Epoch: 1, Offset: 2}},
 		}},
 	}
 }
@@ -161,7 +161,7 @@ func firstCodecs() []codec {
 		},
 		{
 			"claim", encodeClaim(&claim{
-				Op: id, Merges: 1, Restates: crdt.Base{Pred: id, Birth: crdt.Position{Epoch: 1, Offset: 2}},
+				Op: id, Merges: 1, Restates: crdt.Base{Pred: id, Origin: crdt.Position{Epoch: 1, Offset: 2}},
 				Seen: []seenText{{ID: id, Birth: crdt.Position{Epoch: 3, Offset: 4}, Text: "t"}},
 			}),
 			func(b []byte) ([]byte, error) { v, err := decodeClaim(b); return encodeClaim(v), err },

@@ -16,7 +16,7 @@ const ConflictsMax = 1000
 
 // Conflict is one edit that lost, and what stands in its place.
 type Conflict struct {
-	crdt.Lost
+	crdt.Conflict
 	// Current is what the register shall be now, own ops included. It is the winner
 	// until somebody writes again; zero for a register that was never written.
 	Current crdt.Register
@@ -42,10 +42,10 @@ func Conflicts(tx store.Tx, name crdt.Pact, all bool) (out []Conflict, err error
 		return nil
 	}
 	if !all {
-		return out, inbox.Open(tx, name, add)
+		return out, inbox.ScanConflicts(tx, name, add)
 	}
-	return out, inbox.Walk(tx, name, nil, func(_ []byte, r crdt.Register) error {
-		if !r.Op.Key.Field.IsLost() {
+	return out, inbox.Scan(tx, name, nil, func(_ []byte, r crdt.Register) error {
+		if !r.Op.Key.Field.IsConflict() {
 			return nil
 		}
 		return add(r)
@@ -58,7 +58,7 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 	all, err := inbox.OfRecord(tx, key)
 	var out []Conflict
 	for i := 0; err == nil && i < len(all); i++ {
-		if of, lost := all[i].Op.Key.Field.LostOf(); !lost || key.Field != "" && of != key.Field {
+		if of, lost := all[i].Op.Key.Field.ConflictOf(); !lost || key.Field != "" && of != key.Field {
 			continue
 		}
 		var c Conflict
@@ -72,7 +72,7 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 
 // conflictOf completes a conflict record; ok is false for one that cannot be read.
 func conflictOf(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
-	if c.Lost, err = crdt.DecodeLost(&r.Op); err != nil {
+	if c.Conflict, err = crdt.DecodeConflict(&r.Op); err != nil {
 		return c, false, nil
 	}
 	key := c.Loser.Key
@@ -155,9 +155,9 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 		return CommandResult{}, err
 	case !found:
 		return refuse(refusedUnknown, "no conflict record of this field keeps that op")
-	case c.State == crdt.LostResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
+	case c.State == crdt.ConflictResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
 		return CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
-	case c.State == crdt.LostResolved:
+	case c.State == crdt.ConflictResolved:
 		return refuse(refusedAnswered, "somebody who had seen the lost value has written since: "+c.Resolver.ID.String())
 	}
 	val, refusal, err := s.mayPut(p, c.Loser.Key, c.Loser.Value)
@@ -173,12 +173,12 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 	}
 	// Only a version that the feed has shown has a birth, and only a birth can be
 	// seen besides the loser that the op names.
-	if !feed.Met || c.Current.IsZero() || c.Current.Birth.IsZero() {
+	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
 	op, ok, err := s.say(draft{
 		key: key, value: val, system: systems[0], when: moment{class: crdt.EvidenceCommit},
-		base: crdt.Base{Pred: e.Op, Birth: c.Current.Birth}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+		base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {
 		return CommandResult{}, err
@@ -219,18 +219,18 @@ func (s *step) mayPut(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Valu
 	refuse := func(code, message string) (value.Value, Refusal, error) {
 		return value.Value{}, Refusal{Code: code, Message: message}, nil
 	}
-	field, ok := p.Behind(key.Field)
+	field, ok := p.FieldForRegister(key.Field)
 	if !ok {
 		return refuse(refusedKind, "this is no value of a field; look at the record on both sides")
 	}
 	if !field.MayWrite(s.cfg.Site) {
 		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
 	}
-	life, err := s.desired(key.Sibling(crdt.FieldLife))
+	life, err := s.desired(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return v, r, err
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		return refuse(refusedDeleted, "the record is deleted in the pact")
 	}
 	v, err = crdt.OpenPlain(envelope)

@@ -85,7 +85,7 @@ func TestConflictIsListedOnBothSides(t *testing.T) {
 		now, err := crdt.OpenPlain(c.Current.Op.Value)
 		w.must(err)
 		if lost.AsText() != "mine" || now.AsText() != "theirs" || c.Loser.Author.Site != acme.name ||
-			c.Winner.ID != c.Current.Op.ID() || c.Winner.ID.Author.Site != globex.name || c.State != crdt.LostOpen || c.Restoring {
+			c.Winner.ID != c.Current.Op.ID() || c.Winner.ID.Author.Site != globex.name || c.State != crdt.ConflictOpen || c.Restoring {
 			t.Errorf("%s: %+v", s.name, c)
 		}
 	}
@@ -114,7 +114,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 			if open := other.conflicts(false); len(open) != 0 {
 				t.Errorf("%s: %d are open", other.name, len(open))
 			}
-			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.LostResolved || all[0].Resolver.ID != first.Op {
+			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.ConflictResolved || all[0].Resolver.ID != first.Op {
 				t.Errorf("%s: %+v", other.name, all)
 			}
 			if again := other.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {

@@ -118,7 +118,7 @@ func (c *agentCopy) talk() {
 		c.step(h.feed(name, at, 1+w.rng.IntN(6), w.now))
 	default:
 		var batch []outbox.Entry
-		c.view(func(tx store.Tx) (err error) { batch, err = outbox.Batch(tx, name, 0, 1+w.rng.IntN(6)); return err })
+		c.view(func(tx store.Tx) (err error) { batch, err = outbox.Unacked(tx, name, 0, 1+w.rng.IntN(6)); return err })
 		e := core.Acked{NowMillis: w.now, Pact: name, Epoch: h.epoch}
 		for _, entry := range batch {
 			e.Results = append(e.Results, h.publish(entry, w.now))

@@ -66,7 +66,7 @@ type count struct {
 // count reads the counter f of a record. The problem is one that makes the sum
 // unknown.
 func (s *step) count(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c count, problem *Problem, err error) {
-	c.Moved = map[crdt.Author]int64{}
+	c.Shares = map[crdt.Author]int64{}
 	parts, err := s.partsOf(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
 	for i := range parts {
 		r := &parts[i]
@@ -78,8 +78,8 @@ func (s *step) count(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c count, pro
 			return c, &Problem{Code: code, Message: message}, nil
 		}
 		if _, whose, share := r.Op.Key.Field.ShareOf(); share {
-			c.Moved[whose] = val.AsInt()
-		} else if c.Start, err = crdt.DecodeStart(val); err == nil {
+			c.Shares[whose] = val.AsInt()
+		} else if c.Baseline, err = crdt.DecodeBaseline(val); err == nil {
 			c.start = *r
 		}
 		if r.Compare(&c.newest) > 0 {
@@ -115,16 +115,16 @@ func (s *step) captureCount(v *view, f crdt.Field) error {
 	sh, accounted := v.sh.Fields[f]
 	unmoved := accounted && v.rec.Revision != "" && v.rec.Revision == v.sh.Revision
 	doubt := v.sh.Generation < s.self.Generation && !unmoved
-	if sh.Shown == nil || doubt {
+	if sh.Observed == nil || doubt {
 		return s.meetCount(v, f, shown, val.AsInt(), doubt)
 	}
-	was, _ := b.Get(f, sh.Shown)
+	was, _ := b.Get(f, sh.Observed)
 	by, told := movements(v, f, was.AsInt(), val.AsInt())
 	if !told {
 		by = val.AsInt() - was.AsInt()
 	}
 	if by == 0 || !b.Sends(f) {
-		if !equalTuple(shown, sh.Shown) {
+		if !equalTuple(shown, sh.Observed) {
 			s.image(v, f, shown, sh.Version)
 		}
 		return s.crossed(v, f, false)
@@ -149,8 +149,8 @@ func movements(v *view, f crdt.Field, was, now int64) (by int64, told bool) {
 		return 0, false
 	}
 	start := 0
-	if v.sh.Mark != "" {
-		start = 1 + slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.Mark })
+	if v.sh.HistoryID != "" {
+		start = 1 + slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.HistoryID })
 		if start == 0 {
 			return 0, false
 		}
@@ -177,8 +177,8 @@ func (s *step) move(v *view, f crdt.Field, shown tuple, by int64) error {
 		return err
 	}
 	val, _ := readable(v.pact, &r)
-	own := crdt.Counter{Moved: map[crdt.Author]int64{s.author(): val.AsInt()}}
-	sum, overflow := own.Move(s.author(), by)
+	own := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): val.AsInt()}}
+	sum, overflow := own.ShareAfter(s.author(), by)
 	if overflow != nil {
 		return s.holdOut(v, f, "counter.overflow", overflow.Error(), false)
 	}
@@ -217,7 +217,7 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 	counted := !c.newest.IsZero()
 	// In an older copy of this store an equal number may still hide two movements, one
 	// that nobody said and one that did not arrive.
-	agrees := counted && c.total == n && (!doubt || v.sh.Fields[f].Shown == nil && !s.lags(v, f, &c, shown))
+	agrees := counted && c.total == n && (!doubt || v.sh.Fields[f].Observed == nil && !s.lags(v, f, &c, shown))
 	switch {
 	case problem != nil:
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
@@ -226,7 +226,7 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 		s.image(v, f, shown, version)
 		return errors.Join(err, s.crossed(v, f, false))
 	case !counted, released, !doubt && v.sys.OnInitialSync == InitialSyncLocal:
-		return s.sayCount(v, f, crdt.StartField(f), c.Stocktake(n).Value(), shown, &c.start)
+		return s.sayCount(v, f, crdt.BaselineField(f), c.NewBaseline(n).Value(), shown, &c.start)
 	}
 	return s.doubtCount(v, f, c.newest.Op.ID())
 }
@@ -236,7 +236,7 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 func (s *step) lags(v *view, f crdt.Field, c *count, shown tuple) bool {
 	locals := v.sys.Binding.Locals(f)
 	owed, moved := int64(0), false
-	for whose, by := range c.Moved { // a sum, in any order
+	for whose, by := range c.Shares { // a sum, in any order
 		if !s.own(whose) {
 			owed, moved = owed+by, true
 		}
@@ -245,7 +245,7 @@ func (s *step) lags(v *view, f crdt.Field, c *count, shown tuple) bool {
 		return false
 	}
 	if !s.own(c.start.Op.Author) {
-		owed += c.Start.Found
+		owed += c.Baseline.Total
 	}
 	if v.rec.CreatedBy.Self {
 		owed -= original(v.rec.History, locals, shown)[locals[0]].AsInt()
@@ -339,7 +339,7 @@ func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
 	case in.Kind == connectors.WriteCreate:
 		s.image(v, f, overlay(shown, w.Writes), w.Version)
 	case told:
-		if v.sh.Fields[f].Shown == nil {
+		if v.sh.Fields[f].Observed == nil {
 			s.image(v, f, w.Before, w.Version)
 		}
 	case in.State == stateDone:
@@ -356,7 +356,7 @@ func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
 // it showed their sum.
 func (s *step) seenCount(v *view, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
 	c, problem, err := s.count(v.pact, v.sh.ID, f)
-	shown, _ := v.sys.Binding.Get(f, v.sh.Fields[f].Shown)
+	shown, _ := v.sys.Binding.Get(f, v.sh.Fields[f].Observed)
 	if err != nil || problem != nil || shown.AsInt() != c.total {
 		return err
 	}
@@ -378,7 +378,7 @@ func wholeOf(register crdt.Field) crdt.Field {
 	if f, _, ok := register.ShareOf(); ok {
 		return f
 	}
-	if f, ok := register.StartOf(); ok {
+	if f, ok := register.BaselineOf(); ok {
 		return f
 	}
 	return register

@@ -44,11 +44,11 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	} else if busy {
 		return s.lookAt(system, recordItem(id), s.now+s.cfg.backoffMin().Milliseconds())
 	}
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
-	if err != nil || life.IsZero() || v.pact.CheckEntry(&life.Op) != "" {
+	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	if err != nil || life.IsZero() || v.pact.CheckFeedOp(&life.Op) != "" {
 		return err
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		return s.unheld(system, id, BrakeCreateIn.Code())
 	}
 	if tied, err := s.tiedBefore(v, id, &life); err != nil || tied {
@@ -168,10 +168,10 @@ func (s *step) create(v *view, in *intent) error {
 // this store forgot; life is its lifecycle register.
 func (s *step) mayExist(life *crdt.Register) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, life.Op.Key.Pact)
-	if f.Doubt == 0 {
+	if f.RestoreHead == 0 {
 		return false, err
 	}
-	return life.Birth.Epoch != f.Epoch || life.Birth.Offset <= f.Doubt, err // other epochs are older
+	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.RestoreHead, err // other epochs are older
 }
 
 // plan decides the fields of a create; nil if it has to wait.
@@ -193,7 +193,7 @@ func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
 			}
 			continue
 		}
-		field, ok := v.pact.Behind(f)
+		field, ok := v.pact.FieldForRegister(f)
 		if !ok {
 			continue
 		}
@@ -208,7 +208,7 @@ func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
 		if deferred {
 			continue
 		}
-		required := field.Required && !field.Type.IsLink() // a record never waits for another one
+		required := field.Required && !field.Type.IsRef() // a record never waits for another one
 		val, code, message := check(v.pact, &r)
 		if code == "register.empty" && !required {
 			continue

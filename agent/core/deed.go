@@ -14,7 +14,7 @@ import (
 type PlannedAction struct {
 	// Kind is Born, Edited, Left or Returned towards the pact, Created or Writing in the
 	// system, or Held.
-	Kind journal.What
+	Kind journal.Kind
 	// Field is as people know it, "" for the whole record. Register is the part of it.
 	Field, Register crdt.Field
 	Code            string // of a hold
@@ -35,9 +35,9 @@ func (s *step) deeds(system string, out *Previewed) error {
 	for _, at := range s.lines {
 		for i := range at.lines {
 			l := &at.lines[i]
-			d := PlannedAction{Kind: l.What, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
-			switch l.What {
-			case journal.Born, journal.Left, journal.Returned:
+			d := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
+			switch l.Kind {
+			case journal.Shared, journal.LeftScope, journal.ReenteredScope:
 			case journal.Held:
 				h, stands, err := s.holdOf(system, at.record, l.Field)
 				if err != nil {
@@ -68,8 +68,8 @@ func saidDeed(p *pact.Pact, op *crdt.Op) PlannedAction {
 	switch {
 	case err != nil:
 		return d
-	case op.Key.Field == crdt.FieldLife:
-		if l, err := crdt.DecodeLife(op.Value); err == nil && l.Deleted {
+	case op.Key.Field == crdt.FieldLifecycle:
+		if l, err := crdt.DecodeLifecycle(op.Value); err == nil && l.Deleted {
 			v, d.Internal = value.Text("(deleted)"), false
 		}
 	case op.Key.Type != p.Record:

@@ -16,15 +16,15 @@ import (
 // what they know of a difference is gone by the next read.
 func (s *step) drafting(v *view, f crdt.Field, shown tuple) (bool, error) {
 	settle, sh := v.sys.Binding.Debounce(f), v.sh.Fields[f]
-	if settle == 0 || sh.Shown == nil || s.consequence(v, f, sh, shown) {
+	if settle == 0 || sh.Observed == nil || s.consequence(v, f, sh, shown) {
 		return false, nil
 	}
-	if d := sh.Draft; d == nil || d.Shown != digest(shown) || d.SeenMillis > s.now {
-		sh.Draft = &shadow.Draft{Shown: digest(shown), SeenMillis: s.now, BeforeMillis: v.sh.Updated, UpdatedMillis: millis(v.rec.Updated)}
+	if d := sh.Debounce; d == nil || d.Digest != digest(shown) || d.SeenMillis > s.now {
+		sh.Debounce = &shadow.Debounce{Digest: digest(shown), SeenMillis: s.now, BeforeMillis: v.sh.Updated, UpdatedMillis: millis(v.rec.Updated)}
 		v.sh.Fields[f] = sh
 		s.touch(v.system, v.sh)
 	}
-	since := sh.Draft.SeenMillis
+	since := sh.Debounce.SeenMillis
 	if at := v.edited(f, shown).at; !at.IsZero() {
 		since = min(since, at.Add(-v.ahead).UnixMilli())
 	}
@@ -40,7 +40,7 @@ func (s *step) drafting(v *view, f crdt.Field, shown tuple) (bool, error) {
 // were a draft do not make them newer.
 func (v *view) edited(f crdt.Field, shown tuple) moment {
 	rec, before := v.rec, v.sh.Updated
-	if d := v.sh.Fields[f].Draft; d != nil && d.UpdatedMillis != 0 && d.Shown == digest(shown) {
+	if d := v.sh.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(shown) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis

@@ -140,7 +140,7 @@ func (u *unfolded) remembered(v *view) {
 	for _, f := range slices.Sorted(maps.Keys(v.sh.Fields)) {
 		if e := u.element(f); e != nil {
 			e.set.met = e.set.met || !v.remade
-			text, images := imagesOf(v.sh.Fields[f].Shown[string(f)])
+			text, images := imagesOf(v.sh.Fields[f].Observed[string(f)])
 			if e.was = append(e.was, images...); e.text == "" {
 				e.text = text
 			}

@@ -85,7 +85,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 		return v, false, err
 	}
 	s.send(d.key.Pact, false)
-	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Birth: d.base.Birth}
+	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: d.base.Origin}
 	if isCheckpoint(&op) {
 		return version, true, nil
 	}
@@ -99,7 +99,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 		s.emit(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
 	}
 	s.line(d.key.Pact, d.key.Record, journal.Line{
-		What: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
+		Kind: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
 		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.why, Note: note,
 	})
 	return version, true, nil
@@ -132,19 +132,19 @@ func (s *step) settleVersion(key crdt.Key, v shadow.Version) (shadow.Version, er
 		return v, nil
 	}
 	r, err := inbox.Register(s.tx, key)
-	if err == nil && r.Op.ID() == v.ID && !r.Birth.IsZero() {
-		v.Birth = r.Birth
+	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
+		v.Origin = r.Origin
 	}
 	return v, err
 }
 
 // versionOf is the version of r as a shadow keeps it.
 func (s *step) versionOf(r *crdt.Register) (shadow.Version, error) {
-	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Birth: r.Birth}
-	if !v.Birth.IsZero() {
+	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
+	if !v.Origin.IsZero() {
 		return v, nil
 	}
-	v.Birth = r.Op.Base.Birth // an own op of unknown position inherits
+	v.Origin = r.Op.Base.Origin // an own op of unknown position inherits
 	return s.settleVersion(r.Op.Key, v)
 }
 
@@ -179,7 +179,7 @@ func (s *step) acked(e Acked) error {
 		switch result.Outcome {
 		case OutcomeApplied:
 			if !entry.Acked && !isCheckpoint(&entry.Op) {
-				s.line(e.Pact, entry.Op.Key.Record, journal.Line{What: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
+				s.line(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
 			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.judged(&entry))
 		case OutcomeRefused:
@@ -201,7 +201,7 @@ func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
 	if f.Offset < f.Head {
 		return nil
 	}
-	more, err := outbox.Passed(s.tx, name, f.Offset)
+	more, err := outbox.DropCovered(s.tx, name, f.Offset)
 	if more {
 		s.emit(Wake{AtMillis: s.now})
 	}
@@ -212,7 +212,7 @@ func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
 func (s *step) passOn() error {
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
 		f, err := inbox.GetFeed(s.tx, name)
-		if err == nil && f.Met {
+		if err == nil && f.CaughtUp {
 			err = s.passed(&f, name)
 		}
 		if err != nil {
@@ -234,7 +234,7 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		return s.unleased(e, reason)
 	}
 	s.emit(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
-	s.line(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{What: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
+	s.line(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
 	pending, err := outbox.Pending(s.tx, e.Op.Key)
 	if err != nil {
 		return err
@@ -243,7 +243,7 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		return err
 	}
 	base := e.Base()
-	onBase := shadow.Version{ID: base.Pred, Birth: base.Birth}
+	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
 	if cur, err := s.desired(e.Op.Key); err != nil {
 		return err
 	} else if cur.Op.ID() == base.Pred {
@@ -362,7 +362,7 @@ func (s *step) resay(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Vers
 		return shadow.Version{}, err
 	}
 	s.send(op.Key.Pact, false)
-	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Birth: base.Birth}, nil
+	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
 }
 
 // rename replaces the version that shadows and writes under way name.
@@ -404,5 +404,5 @@ func (s *step) saw(base crdt.Base, r *crdt.Register) (bool, error) {
 		return false, nil
 	}
 	f, err := inbox.GetFeed(s.tx, r.Op.Key.Pact)
-	return base.Saw(r, f.Lineage), err
+	return base.HasSeen(r, f.Lineage), err
 }

@@ -28,7 +28,7 @@ func (e *DeletePolicy) asks() bool {
 }
 
 // end deals with a linked record that the pact has as deleted.
-func (s *step) end(v *view, life *crdt.Register, l *crdt.Life) error {
+func (s *step) end(v *view, life *crdt.Register, l *crdt.Lifecycle) error {
 	if v.sh.Detached && !v.restored {
 		return nil
 	}
@@ -37,7 +37,7 @@ func (s *step) end(v *view, life *crdt.Register, l *crdt.Life) error {
 	if v.restored && s.own(life.Op.Author) {
 		return s.relive(v, life)
 	}
-	if life.Birth.IsZero() {
+	if life.Origin.IsZero() {
 		return nil // of another system here; the hub has not judged it
 	}
 	h := Hold{System: v.system, Record: v.sh.ID, Key: v.sh.Key, Code: codeDeletedThere, Version: life.Op.ID()}
@@ -61,7 +61,7 @@ func (s *step) end(v *view, life *crdt.Register, l *crdt.Life) error {
 
 // spared says why a person has to decide on a record that was deleted elsewhere:
 // something was done here that whoever deleted it had not seen. "" if nothing was.
-func (s *step) spared(v *view, life *crdt.Register, l *crdt.Life) (string, error) {
+func (s *step) spared(v *view, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
 	if v.restored || v.returned {
 		return "the other side deleted this record, and it came back here since", nil
 	}
@@ -84,7 +84,7 @@ func (s *step) spared(v *view, life *crdt.Register, l *crdt.Life) (string, error
 
 // unseen reports whether the pact has a value or a comment of the record that the
 // author of its delete had not seen.
-func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Life) (bool, error) {
+func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
 	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
 	if err != nil {
 		return false, err
@@ -99,19 +99,19 @@ func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Life) (bool, error) 
 	}
 	for _, f := range names {
 		r, err := s.desired(v.key(f))
-		if err != nil || !f.Reserved() && !r.IsZero() && !l.Saw(&r, feed.Lineage) {
+		if err != nil || !f.Reserved() && !r.IsZero() && !l.HasSeen(&r, feed.Lineage) {
 			return true, err
 		}
 	}
 	children, err := inbox.Children(s.tx, v.pact.Name, v.sh.ID)
 	for _, child := range children {
 		for i := range v.pact.Fields {
-			if err != nil || !v.pact.Fields[i].Type.IsLog() {
+			if err != nil || !v.pact.Fields[i].Type.IsCollection() {
 				continue
 			}
 			var r crdt.Register
 			r, err = s.desired(v.childKey(v.pact.Fields[i].Name, child, pact.FieldEntry))
-			if !r.IsZero() && !feed.Lineage.Covers(life.Birth, r.Birth) {
+			if !r.IsZero() && !feed.Lineage.Covers(life.Origin, r.Origin) {
 				return true, err
 			}
 		}
@@ -131,9 +131,9 @@ func (s *step) beaten(v *view) (bool, error) {
 			return true, err
 		}
 	}
-	open, err := inbox.OpenOf(s.tx, v.key(crdt.FieldLife))
+	open, err := inbox.ConflictsOf(s.tx, v.key(crdt.FieldLifecycle))
 	return slices.ContainsFunc(open, func(r crdt.Register) bool {
-		l, err := crdt.DecodeLost(&r.Op)
+		l, err := crdt.DecodeConflict(&r.Op)
 		return err == nil && !l.Loser.Key.Field.Reserved() && s.own(l.Loser.Author)
 	}), err
 }
@@ -159,7 +159,7 @@ func (s *step) touchedSince(v *view, life *crdt.Register) bool {
 func (s *step) carryOut(v *view, life *crdt.Register) error {
 	policy := &v.sys.OnDelete
 	note := s.entryID(v.system, v.sh.Key, connectors.Comments, "deleted "+life.Op.ID().String())
-	_, said, err := shadow.Child(s.tx, v.system, v.sh.ID, note)
+	_, said, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, note)
 	if err != nil {
 		return err
 	}
@@ -181,13 +181,13 @@ func (s *step) carryOut(v *view, life *crdt.Register) error {
 	}
 	writes := changes(policy.Set, v.rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
-		return s.leave(v, shadow.Ended, policy.Set)
+		return s.leave(v, shadow.DeletedElsewhere, policy.Set)
 	}
 	version, err := s.versionOf(life)
 	if err != nil {
 		return err
 	}
-	in.Kind, in.Fields = connectors.WriteUpdate, map[crdt.Field]intentField{crdt.FieldLife: {Writes: writes, Version: version}}
+	in.Kind, in.Fields = connectors.WriteUpdate, map[crdt.Field]intentField{crdt.FieldLifecycle: {Writes: writes, Version: version}}
 	if policy.Delete {
 		in.Kind = connectors.WriteDelete
 	}
@@ -215,18 +215,18 @@ func (s *step) showsNote(v *view, life *crdt.Register) bool {
 
 // ends reports whether a write carries out that a record was deleted elsewhere.
 func (in *intent) ends() bool {
-	_, ends := in.Fields[crdt.FieldLife]
+	_, ends := in.Fields[crdt.FieldLifecycle]
 	return ends
 }
 
 // settleEnd decides what became of such a write, by the record that is shown still.
 // What did not happen is done again.
 func (s *step) settleEnd(v *view, in *intent) (*intent, error) {
-	writes := in.Fields[crdt.FieldLife].Writes
+	writes := in.Fields[crdt.FieldLifecycle].Writes
 	if in.Kind == connectors.WriteUpdate {
 		err := s.settled(v.system, in)
 		if in.State == stateDone || len(changes(writes, v.rec.Fields)) == 0 {
-			err = errors.Join(err, s.leave(v, shadow.Ended, writes))
+			err = errors.Join(err, s.leave(v, shadow.DeletedElsewhere, writes))
 		}
 		return nil, err
 	}
@@ -251,7 +251,7 @@ func (s *step) endedBy(system string, id crdt.RecordID) (bool, error) {
 	}
 	sh.Detached = true
 	s.touch(system, sh)
-	s.line(s.cfg.Systems[system].Binding.Pact(), id, journal.Line{What: journal.Ended, System: system, Op: in.Fields[crdt.FieldLife].Version.ID})
+	s.line(s.cfg.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
 	return true, errors.Join(s.settled(system, in), s.free(system, id, ""), s.passedBy(system, id, ""))
 }
 
@@ -262,7 +262,7 @@ func (s *step) relive(v *view, life *crdt.Register) error {
 		return err
 	}
 	_, ok, err := s.say(draft{
-		key: v.key(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, ahead: v.ahead,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.ahead,
 		base: version.Base(), above: life.Op.Stamp, when: moment{at: v.rec.Updated, class: crdt.EvidenceCommit},
 	})
 	if err != nil || !ok {
@@ -277,7 +277,7 @@ func (s *step) keepHere(h *Hold) error {
 	if err != nil || sh == nil {
 		return err
 	}
-	sh.Away = shadow.Ended
+	sh.Scope = shadow.DeletedElsewhere
 	s.touch(h.System, sh)
 	v := &view{system: h.System, sys: s.cfg.Systems[h.System], pact: s.pactOf(h.System), sh: sh}
 	return s.freeAway(v)

@@ -111,7 +111,7 @@ func (s *step) admit(v *view) error {
 		}
 		return s.meetKey(v, id)
 	}
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (s *step) admit(v *view) error {
 		if other, err := s.tiedToAnother(v.system, id); err != nil {
 			return err
 		} else if other { // the link register keeps only the newest word of a person
-			s.line(v.pact.Name, id, journal.Line{What: journal.Parted, System: v.system, Note: "told apart from " + string(v.rec.Key)})
+			s.line(v.pact.Name, id, journal.Line{Kind: journal.Unlinked, System: v.system, Note: "told apart from " + string(v.rec.Key)})
 			return s.setApart(v.system, id, v.rec.Key)
 		}
 		return s.rejoin(v, id)
@@ -351,12 +351,12 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 	}
 	born := moment{at: v.rec.Created, class: crdt.EvidenceHistory}
 	if _, _, err := s.say(draft{
-		key: v.key(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, when: born, ahead: v.ahead,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: born, ahead: v.ahead,
 	}); err != nil {
 		return err
 	}
 	s.emit(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
-	v.line(s, "", journal.Born, crdt.OpID{}, "")
+	v.line(s, "", journal.Shared, crdt.OpID{}, "")
 	if err := s.spread(v.system, v.pact.Name, id); err != nil {
 		return err
 	}
@@ -366,7 +366,7 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 // bear says one field of a new record.
 func (s *step) bear(v *view, f crdt.Field, shown tuple, on editOn, when moment) error {
 	val, _ := v.outgoing(f, shown)
-	if field, ok := v.pact.Behind(f); ok && !field.MayWrite(s.cfg.Site) {
+	if field, ok := v.pact.FieldForRegister(f); ok && !field.MayWrite(s.cfg.Site) {
 		s.image(v, f, shown, shadow.Version{}) // not ours to say: no edit, no hold
 		return nil
 	} else if !ok {

@@ -131,13 +131,13 @@ func (s *step) entry(v *view, rule CollectionRule, child crdt.RecordID) (e entry
 	if err != nil {
 		return e, false, err
 	}
-	life, err := s.desired(at.Sibling(crdt.FieldLife))
+	life, err := s.desired(at.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return e, false, err
 	}
 	val, readable := readable(v.pact, &r)
-	l, lifeErr := crdt.DecodeLife(life.Op.Value)
-	if !readable || lifeErr != nil || v.pact.CheckEntry(&life.Op) != "" || pact.CheckValue(field, val) != nil {
+	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
+	if !readable || lifeErr != nil || v.pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
 		return e, false, nil
 	}
 	parent, _ := val.Get("parent")

@@ -69,7 +69,7 @@ func (s *step) opened(e Opened) error {
 		if err := s.jobReopened(system); err != nil {
 			return err
 		}
-		if err := errors.Join(s.reissue(system), s.reissue(filesOf(system)), shadow.KeepCount(s.tx, system)); err != nil {
+		if err := errors.Join(s.reissue(system), s.reissue(filesOf(system)), shadow.InitCount(s.tx, system)); err != nil {
 			return err
 		}
 		open, err := s.intents(system)
@@ -113,14 +113,14 @@ func (s *step) greeted(e Handshake) error {
 	for _, a := range e.Authors {
 		known = max(known, a.Author.Incarnation)
 	}
-	forgot, err := s.forgot(e, f.Known)
+	forgot, err := s.forgot(e, f.HandledIncarnation)
 	if err != nil {
 		return err
 	}
 	if forgot && s.yields(known, &f) {
 		return s.superseded(known)
 	}
-	first := !f.Greeted()
+	first := !f.HeadKnown()
 	renewed, newEpoch := forgot, f.Epoch != e.Epoch
 	switch {
 	case newEpoch:
@@ -129,16 +129,16 @@ func (s *step) greeted(e Handshake) error {
 		}
 		renewed = f.Epoch != 0
 		if f = afresh(&f, &e); !renewed && s.self.Generation > 1 {
-			f.Doubt = max(e.Head, 1) // a lost store may have created records before the hub heard of it
+			f.RestoreHead = max(e.Head, 1) // a lost store may have created records before the hub heard of it
 		}
 	case forgot:
 		// Read the feed from its beginning: nothing may be captured on a memory that
 		// is older than what this agent has already said.
-		f.Offset, f.Met = 0, false
+		f.Offset, f.CaughtUp = 0, false
 	}
 	if forgot {
 		s.self.Claimed = 0 // said on an old memory: it claims again
-		f.Known = known
+		f.HandledIncarnation = known
 		if err := s.aged(e.Pact, &f, e.Head); err != nil {
 			return err
 		}
@@ -157,7 +157,7 @@ func (s *step) greeted(e Handshake) error {
 		f.FirstHead = e.Head
 	}
 	f.Head, f.Lineage = e.Head, e.Lineage
-	f.Met = f.Met || f.Offset >= f.Head && !f.Offer.Open
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
 	s.send(e.Pact, true)
 	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.lease(e.Pact, &f))
 }
@@ -208,12 +208,12 @@ func (s *step) reopen(e Handshake) error {
 			return err
 		}
 	}
-	return outbox.Reopen(s.tx, e.Pact)
+	return outbox.ResetAcks(s.tx, e.Pact)
 }
 
 func (s *step) fed(e FeedBatch) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
-	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Offer.Open {
+	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
 		return err // a slice of another life, one that is known, or one too early
 	}
 	if cloned, err := s.cloned(&e); err != nil {
@@ -229,14 +229,14 @@ func (s *step) fed(e FeedBatch) error {
 		if r.Op.Key.Pact != e.Pact {
 			continue // no hub of ours feeds this
 		}
-		if err := s.receive(r, f.Met); err != nil {
+		if err := s.receive(r, f.CaughtUp); err != nil {
 			return err
 		}
 	}
 	f.Offset, f.Head = e.Cursor.Offset, max(e.Head, e.Cursor.Offset)
-	f.Met = f.Met || f.Offset >= f.Head
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head
 	if f.Offset >= f.Head {
-		f.Whole = f.Offset
+		f.CompleteThrough = f.Offset
 	}
 	if e.Lineage != nil {
 		f.Lineage = e.Lineage
@@ -256,7 +256,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		return err
 	}
 	var was crdt.Register // an own word was carried out when it was said
-	if key.Field == crdt.FieldSame {
+	if key.Field == crdt.FieldMergedInto {
 		if was, err = s.desired(key); err != nil {
 			return err
 		}
@@ -269,10 +269,10 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		s.receivedLine(r)
 	}
 	p := s.cfg.Pacts[key.Pact]
-	if key.Field.IsLost() && changed {
+	if key.Field.IsConflict() && changed {
 		return s.lostRecord(r)
 	}
-	if p == nil || key.Field.IsLost() {
+	if p == nil || key.Field.IsConflict() {
 		return nil
 	}
 	if key.Type != p.Record {
@@ -298,7 +298,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	if _, owned := key.Field.Owner(); owned {
 		return nil // numbers, cutoffs and reports of holds change nothing in a system
 	}
-	if key.Field == crdt.FieldSame {
+	if key.Field == crdt.FieldMergedInto {
 		return s.joined(p, key.Record, changed && was.Op.ID() != r.Op.ID())
 	}
 	if leader, _, err := s.leads(p, key.Record); err != nil {
@@ -322,18 +322,18 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 // revives reports whether r brings a record back that was deleted, as far as the
 // feed was read.
 func (s *step) revives(r *crdt.Register) (bool, error) {
-	if r.Op.Key.Field != crdt.FieldLife {
+	if r.Op.Key.Field != crdt.FieldLifecycle {
 		return false, nil
 	}
 	was, err := inbox.Register(s.tx, r.Op.Key)
 	if err != nil || was.IsZero() {
 		return false, err
 	}
-	before, err := crdt.DecodeLife(was.Op.Value)
+	before, err := crdt.DecodeLifecycle(was.Op.Value)
 	if err != nil || !before.Deleted {
 		return false, nil
 	}
-	now, err := crdt.DecodeLife(r.Op.Value)
+	now, err := crdt.DecodeLifecycle(r.Op.Value)
 	return err == nil && !now.Deleted, nil
 }
 
@@ -362,7 +362,7 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 	if err := inbox.AddChild(s.tx, key.Pact, parent, key.Record); err != nil {
 		return err
 	}
-	life, err := inbox.Register(s.tx, key.Sibling(crdt.FieldLife))
+	life, err := inbox.Register(s.tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}
@@ -393,7 +393,7 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 // parentOf reads the parent of a child's entry; ok is false for one that was
 // never written or that the pact does not allow.
 func parentOf(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
-	if r.IsZero() || p.CheckEntry(&r.Op) != "" {
+	if r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
 		return crdt.RecordID{}, false
 	}
 	v, err := crdt.OpenPlain(r.Op.Value)
@@ -416,7 +416,7 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 		return err
 	}
 	if sh == nil {
-		life, err := s.desired(key.Sibling(crdt.FieldLife))
+		life, err := s.desired(key.Sibling(crdt.FieldLifecycle))
 		if err != nil || life.IsZero() {
 			return err // it is not whole yet
 		}
@@ -432,20 +432,20 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 	}
 	f, shown := sh.Fields[key.Field]
 	if shown && f.Version.ID == r.Op.ID() {
-		if f.Version.Birth == r.Birth {
+		if f.Version.Origin == r.Origin {
 			return nil
 		}
-		f.Version.Birth = r.Birth
+		f.Version.Origin = r.Origin
 		sh.Fields[key.Field] = f
 		s.touch(system, sh)
 		return s.decidable(system, sh, key)
 	}
-	if key.Field == crdt.FieldLife && sh.Away == shadow.Here {
+	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
 		if held, err := s.lifeMatters(system, r); err != nil || !held {
 			return err
 		}
 	}
-	if key.Field != crdt.FieldLife && sh.Away != shadow.Here {
+	if key.Field != crdt.FieldLifecycle && sh.Scope != shadow.InScope {
 		return nil
 	}
 	return s.look(system, keyItem(sh.Key))
@@ -454,7 +454,7 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 // lifeMatters reports whether a lifecycle register asks something of a linked
 // record: a delete, or a revival after one.
 func (s *step) lifeMatters(system string, r *crdt.Register) (bool, error) {
-	if l, err := crdt.DecodeLife(r.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
 		return true, nil
 	}
 	_, held, err := s.holdOf(system, r.Op.Key.Record, "")

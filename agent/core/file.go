@@ -115,8 +115,8 @@ func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry)
 // moveSums keeps what is known of the attachments that came along to a record's new key,
 // until the step is full. The old rows stay: until the link moves, ties are compared by them.
 func (s *step) moveSums(v *view) error {
-	return s.eachTie(v, func(_ *logView, tie *shadow.Entry, c *connectors.Entry) error {
-		if c == nil || tie.Log != connectors.Attachments || s.full() {
+	return s.eachTie(v, func(_ *logView, tie *shadow.EntryLink, c *connectors.Entry) error {
+		if c == nil || tie.Collection != connectors.Attachments || s.full() {
 			return nil
 		}
 		b, ok, err := s.tx.Get(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key))
@@ -205,7 +205,7 @@ func (s *step) scheduleFiles(system string) error {
 	if rule == nil || s.pactOf(system) == nil {
 		return nil
 	}
-	if feed, err := inbox.GetFeed(s.tx, s.pactOf(system).Name); err != nil || !feed.Greeted() {
+	if feed, err := inbox.GetFeed(s.tx, s.pactOf(system).Name); err != nil || !feed.HeadKnown() {
 		return err
 	}
 	for range startedMax {
@@ -391,13 +391,13 @@ func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, si
 		if err != nil || !whole || e.deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
 			return at, false, err
 		}
-		tie, tied, err := shadow.Child(tx, system, id, entry.Record)
+		tie, tied, err := shadow.EntryLinkOf(tx, system, id, entry.Record)
 		if err != nil {
 			return at, false, err
 		}
 		if sh, linked, err := shadow.Get(tx, system, id); err != nil {
 			return at, false, err
-		} else if tied && linked && tie.Key != "" && sh.Away != shadow.Restricted {
+		} else if tied && linked && tie.Key != "" && sh.Scope != shadow.Restricted {
 			key, err := s.currentKey(system, sh)
 			return AttachmentLocation{system, key, tie.Key, rule.BytesMax()}, err == nil, err
 		}

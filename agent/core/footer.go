@@ -49,6 +49,6 @@ func (s *step) afterWithdrawal(v *view, l *logView, c *connectors.Entry, e *entr
 	if !e.deleted {
 		return false, nil
 	}
-	life, err := s.desired(v.childKey(l.rule.Field(), e.child, crdt.FieldLife))
+	life, err := s.desired(v.childKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
 	return c.At.Add(-v.ahead).UnixMilli()-s.self.AheadMillis > life.Op.Stamp.Millis(), err
 }

@@ -57,7 +57,7 @@ func (s *step) goneBack(v *view) (bool, error) {
 	if !stopped {
 		more, err := s.retie(v, false)
 		if !more {
-			v.released, v.sh.Mark = true, lastMark(v.rec.History)
+			v.released, v.sh.HistoryID = true, lastMark(v.rec.History)
 		} else if released { // the word counts for the next portion, too
 			err = errors.Join(err, s.tx.Set(row, release))
 		}
@@ -106,17 +106,17 @@ func stepsBack(v *view) bool {
 	if v.rec.Deleted && len(v.rec.History) == 0 {
 		return false // a tombstone has no history
 	}
-	return v.sys.Capabilities.History && v.sh.Mark != "" &&
-		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.sh.Mark })
+	return v.sys.Capabilities.History && v.sh.HistoryID != "" &&
+		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.sh.HistoryID })
 }
 
 // differs reports whether a bound field shows something else than it did.
 func (s *step) differs(v *view) bool {
 	for f, was := range v.sh.Fields { // any of them
-		if was.Shown == nil {
+		if was.Observed == nil {
 			continue
 		}
-		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole && !equalTuple(shown, was.Shown) {
+		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole && !equalTuple(shown, was.Observed) {
 			return true
 		}
 	}
@@ -148,7 +148,7 @@ func (s *step) overrule(v *view) (more bool, err error) {
 			}
 		}
 	}
-	v.sh.Mark = lastMark(v.rec.History)
+	v.sh.HistoryID = lastMark(v.rec.History)
 	return false, s.free(v.system, v.sh.ID, "")
 }
 

@@ -146,7 +146,7 @@ func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error
 		return err
 	}
 	s.saidBytes += opBytes
-	s.holdLine(journal.Freed, &h)
+	s.holdLine(journal.HoldClosed, &h)
 	if !h.Quiet {
 		s.emit(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}

@@ -193,7 +193,7 @@ func (s *step) giveUp(v *view, in *intent) error {
 		if kind, _ := kindOf(&h); kind == BrakeChangeOut || h.Code == codeUnrecognized {
 			err = s.giveBack(v, f, shown)
 		} else {
-			v.sh.Fields[f] = shadow.Field{Shown: shown, Version: v.sh.Fields[f].Version}
+			v.sh.Fields[f] = shadow.Field{Observed: shown, Version: v.sh.Fields[f].Version}
 			s.touch(v.system, v.sh)
 		}
 		if err := errors.Join(err, s.free(v.system, v.sh.ID, f)); err != nil {
@@ -206,7 +206,7 @@ func (s *step) giveUp(v *view, in *intent) error {
 // giveBack makes what one field shows an image of nothing, and lets by what the
 // pact has, so that it is written over what a person discarded.
 func (s *step) giveBack(v *view, f crdt.Field, shown tuple) error {
-	v.sh.Fields[f] = shadow.Field{Shown: shown}
+	v.sh.Fields[f] = shadow.Field{Observed: shown}
 	s.touch(v.system, v.sh)
 	want, err := s.desired(v.key(f))
 	if err != nil || want.IsZero() {

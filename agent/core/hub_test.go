@@ -55,8 +55,8 @@ func (h *modelHub) clone() *modelHub {
 
 func (h *modelHub) put(r crdt.Register) {
 	h.head++
-	if r.Birth.IsZero() {
-		r.Birth = crdt.Position{Epoch: h.epoch, Offset: h.head}
+	if r.Origin.IsZero() {
+		r.Origin = crdt.Position{Epoch: h.epoch, Offset: h.head}
 	}
 	h.regs[r.Op.Key], h.at[r.Op.Key] = &r, h.head
 }
@@ -102,7 +102,7 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	for _, l := range h.losers[op.Key] {
 		preds = append(preds, l.Base.Pred)
 	}
-	switch crdt.Judge(cur, &r, h.lineage, preds) {
+	switch crdt.Classify(cur, &r, h.lineage, preds) {
 	case crdt.VerdictMalformed:
 		return false
 	case crdt.VerdictFirst, crdt.VerdictReplace:
@@ -125,11 +125,11 @@ func (h *modelHub) merge(op crdt.Op) bool {
 
 // resolve closes the record of a loser that r was made on.
 func (h *modelHub) resolve(loser *crdt.Op, r *crdt.Register) {
-	record := h.regs[loser.Key.Sibling(crdt.LostField(loser.Key.Field, loser.Digest()))]
+	record := h.regs[loser.Key.Sibling(crdt.ConflictField(loser.Key.Field, loser.Digest()))]
 	if record == nil {
 		return
 	}
-	if l, err := crdt.DecodeLost(&record.Op); err == nil {
+	if l, err := crdt.DecodeConflict(&record.Op); err == nil {
 		l = l.Resolved(r)
 		h.put(crdt.NewRegister(l.Op(), crdt.Position{}))
 	}
@@ -140,7 +140,7 @@ func (h *modelHub) lose(loser, winner *crdt.Register) {
 	if v, err := crdt.OpenPlain(loser.Op.Value); err == nil {
 		h.lost[v.AsText()] = true
 	}
-	l := crdt.NewLost(loser, winner)
+	l := crdt.NewConflict(loser, winner)
 	h.put(crdt.NewRegister(l.Op(), crdt.Position{}))
 }
 

@@ -59,7 +59,7 @@ func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 func (s *step) wantedImages(v *view, f crdt.Field, shown tuple, r *crdt.Register) (w intentField, ok bool, err error) {
 	sh := v.sh.Fields[f]
 	field, known := v.pact.Field(f)
-	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(shown, sh.Shown) {
+	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(shown, sh.Observed) {
 		return w, false, nil
 	}
 	images, ok := s.recordBinding(v.system, v.rec).(ImageBinding)
@@ -124,7 +124,7 @@ func (s *step) markUnlinkedComments(v *view, in *intent) error {
 		return nil
 	}
 	rule := logs[at]
-	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, connectors.Comments)
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, connectors.Comments)
 	if err != nil {
 		return err
 	}
@@ -142,7 +142,7 @@ func (s *step) markUnlinkedComments(v *view, in *intent) error {
 		}
 		// A comment that displays an older file of that name keeps it.
 		if namesakes(v.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, draftOf(rule, &e).Body) {
-			tie.Means = meansUnlinked
+			tie.SharedDigest = meansUnlinked
 			if err := s.putTie(v, &tie); err != nil {
 				return err
 			}

@@ -143,7 +143,7 @@ func (s *step) settled(system string, in *intent) error {
 func (s *step) doubt(system string, in *intent) error {
 	in.State, in.SinceMillis = stateDoubt, s.now
 	s.emit(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
-	s.writeLine(system, in, journal.Doubt, nil)
+	s.writeLine(system, in, journal.InDoubt, nil)
 	return s.keep(system, in)
 }
 
@@ -199,7 +199,7 @@ func encodeIntent(in *intent) []byte {
 		w.Values(f.Writes)
 		w.OpID(f.Version.ID)
 		w.Uint(uint64(f.Version.Stamp))
-		w.Position(f.Version.Birth)
+		w.Position(f.Version.Origin)
 	}
 	w.String(string(in.Log))
 	w.String(in.Entry.Key)
@@ -236,7 +236,7 @@ func decodeIntent(b []byte) (*intent, error) {
 		f := intentField{Before: r.Values(), Writes: r.Values()}
 		f.Version.ID = r.OpID()
 		f.Version.Stamp = crdt.Stamp(r.Uint())
-		f.Version.Birth = r.Position()
+		f.Version.Origin = r.Position()
 		in.Fields[name] = f
 	}
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know

@@ -369,10 +369,10 @@ func (s *step) jobStarted(e StartJobCommand) error {
 
 func (s *step) reread(e RereadFeed) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
-	if err != nil || f.Epoch == 0 || f.Offer.Open {
+	if err != nil || f.Epoch == 0 || f.Reseed.Active {
 		return err // it begins at the beginning anyway
 	}
-	f.Offset, f.Met = 0, false
+	f.Offset, f.CaughtUp = 0, false
 	return inbox.PutFeed(s.tx, e.Pact, f)
 }
 

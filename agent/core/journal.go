@@ -34,19 +34,19 @@ func (s *step) line(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 }
 
 // line notes what one field of a record shows.
-func (v *view) line(s *step, f crdt.Field, what journal.What, op crdt.OpID, code string) {
+func (v *view) line(s *step, f crdt.Field, what journal.Kind, op crdt.OpID, code string) {
 	s.line(v.pact.Name, v.sh.ID, journal.Line{
-		What: what, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
+		Kind: what, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
 	})
 }
 
 // writeLine notes what becomes of a write.
-func (s *step) writeLine(system string, in *intent, what journal.What, fault *Fault) {
+func (s *step) writeLine(system string, in *intent, what journal.Kind, fault *Fault) {
 	sys, ok := s.cfg.Systems[system]
 	if !ok {
 		return
 	}
-	l := journal.Line{What: what, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
+	l := journal.Line{Kind: what, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
 	if fault != nil {
 		l.Code, l.Note = "system."+string(fault.Class), fault.Message
 		l.Field = s.fieldAt(in, fault.Field)
@@ -76,7 +76,7 @@ func (s *step) calledLine(e *Written, in *intent) {
 	if in.ofLog() {
 		record = in.Child
 	}
-	s.line(s.pactOf(e.System).Name, record, journal.Line{What: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
+	s.line(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
 }
 
 // fieldAt returns the pact's field of a write that writes a local field; "" if
@@ -97,14 +97,14 @@ func (s *step) receivedLine(r *crdt.Register) {
 	if _, of, ok := key.Field.LinkOf(); ok {
 		system = of
 	}
-	if of, lost := key.Field.LostOf(); lost {
-		l, err := crdt.DecodeLost(&r.Op)
+	if of, lost := key.Field.ConflictOf(); lost {
+		l, err := crdt.DecodeConflict(&r.Op)
 		if err != nil {
 			return
 		}
-		line := journal.Line{What: journal.Lost, Field: of, Op: l.Loser.ID(), Base: l.Winner.ID, Stamp: l.Loser.Stamp, Evidence: l.Loser.Evidence}
-		if l.State == crdt.LostResolved {
-			line.What, line.Base = journal.Answered, l.Resolver.ID
+		line := journal.Line{Kind: journal.Conflicted, Field: of, Op: l.Loser.ID(), Base: l.Winner.ID, Stamp: l.Loser.Stamp, Evidence: l.Loser.Evidence}
+		if l.State == crdt.ConflictResolved {
+			line.Kind, line.Base = journal.Resolved, l.Resolver.ID
 		}
 		s.line(key.Pact, key.Record, line)
 		return
@@ -114,7 +114,7 @@ func (s *step) receivedLine(r *crdt.Register) {
 	}
 	if site, of, link := key.Field.LinkOf(); link && untied(r) {
 		s.line(key.Pact, key.Record, journal.Line{
-			What: journal.Left, Code: "record.left", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
+			Kind: journal.LeftScope, Code: "record.left", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
 		})
 		return
 	}
@@ -122,18 +122,18 @@ func (s *step) receivedLine(r *crdt.Register) {
 		return
 	}
 	s.line(key.Pact, key.Record, journal.Line{
-		What: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
+		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
 		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
 	})
 }
 
 // holdLine notes that a hold opens or closes.
-func (s *step) holdLine(what journal.What, h *Hold) {
+func (s *step) holdLine(what journal.Kind, h *Hold) {
 	sys, ok := s.cfg.Systems[h.System]
 	if !ok {
 		return
 	}
-	l := journal.Line{What: what, System: h.System, Field: h.Field, Op: h.Version, Code: h.Code, Binding: sys.Binding.Revision()}
+	l := journal.Line{Kind: what, System: h.System, Field: h.Field, Op: h.Version, Code: h.Code, Binding: sys.Binding.Revision()}
 	if what == journal.Held {
 		l.Note = h.Message
 	}

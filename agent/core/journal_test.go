@@ -14,11 +14,11 @@ import (
 
 // journal returns what this site remembers of one field of a record, as words.
 func (s *site) journal(key connectors.Key, f crdt.Field) (out []string) {
-	record := s.register(key, crdt.FieldLife).Op.Key.Record
+	record := s.register(key, crdt.FieldLifecycle).Op.Key.Record
 	s.view(func(tx store.Tx) error {
-		return journal.Of(tx, "ops", record, 0, func(l journal.Line) error {
+		return journal.Scan(tx, "ops", record, 0, func(l journal.Line) error {
 			if l.Field == f {
-				out = append(out, fmt.Sprint(l.What, " ", l.System, l.Code))
+				out = append(out, fmt.Sprint(l.Kind, " ", l.System, l.Code))
 			}
 			return nil
 		})

@@ -48,7 +48,7 @@ func (s *step) holdReusedKey(v *view) (bool, error) {
 func sameNaturalKey(v *view) bool {
 	return len(v.pact.Key) > 0 && !slices.ContainsFunc(v.pact.Key, func(f crdt.Field) bool {
 		shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
-		return !whole || !equalTuple(shown, v.sh.Fields[f].Shown)
+		return !whole || !equalTuple(shown, v.sh.Fields[f].Observed)
 	})
 }
 

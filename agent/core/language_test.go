@@ -47,7 +47,7 @@ func (s *site) declare(rules string, schema ...connectors.FieldSchema) {
 		s.w.t.Fatal(findings)
 	}
 	sys := s.cfg.Systems["desk"]
-	sys.Binding = bound.To(b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities))
+	sys.Binding = bound.Adapt(b.ForSystem(connectors.Schema{Fields: schema}, sys.Capabilities))
 	s.cfg.Systems["desk"] = sys
 }
 
@@ -66,8 +66,8 @@ func (w *world) share(pairs ...string) (a, b connectors.Key) {
 // losers lists the texts that lost a conflict.
 func (w *world) losers() (texts []string) {
 	for key, r := range w.hub.regs {
-		if key.Field.IsLost() {
-			lost, err := crdt.DecodeLost(&r.Op)
+		if key.Field.IsConflict() {
+			lost, err := crdt.DecodeConflict(&r.Op)
 			w.must(err)
 			v, err := crdt.OpenPlain(lost.Loser.Value)
 			w.must(err)

@@ -290,5 +290,5 @@ func (s *step) holdPossibleDuplicate(v *view, id crdt.RecordID) (held bool, err 
 // reportLate logs that an unconfirmed write took effect.
 func (s *step) reportLate(v *view, record crdt.RecordID, f crdt.Field, note string) {
 	s.emit(Notice{Kind: NoticeLateWrite, System: v.system, Pact: v.pact.Name, Record: record, Field: f})
-	s.line(v.pact.Name, record, journal.Line{What: journal.Late, System: v.system, Field: f, Note: note})
+	s.line(v.pact.Name, record, journal.Line{Kind: journal.Late, System: v.system, Field: f, Note: note})
 }

@@ -47,7 +47,7 @@ func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.E
 	if err := s.dropUnconfirmed(v, late); err != nil {
 		return false, err
 	}
-	tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, late.Child)
+	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, late.Child)
 	if err != nil {
 		return false, err
 	}
@@ -59,9 +59,9 @@ func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.E
 
 // markDuplicate ties c to a child record that no pact has, so that it is never exported.
 func (s *step) markDuplicate(v *view, l *logView, c *connectors.Entry) error {
-	tie := shadow.Entry{
-		Log: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), Duplicate: true,
-		Shown: digest(contentOf(l.rule.Collection(), c)), AtMillis: millis(c.At),
+	tie := shadow.EntryLink{
+		Collection: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), Duplicate: true,
+		ObservedDigest: digest(contentOf(l.rule.Collection(), c)), AtMillis: millis(c.At),
 	}
 	v.duplicates = append(v.duplicates, tie)
 	s.reportLate(v, v.sh.ID, l.rule.Field(), "a late write added the duplicate entry "+c.Key)
@@ -108,35 +108,35 @@ func (s *step) removeDuplicateEntry(v *view) (opened bool, err error) {
 		if held {
 			continue
 		}
-		if !v.sys.Capabilities.Collections[tie.Log].Delete {
+		if !v.sys.Capabilities.Collections[tie.Collection].Delete {
 			if err := s.holdDuplicateEntry(v.system, v.sh.Key, tie, "the connector cannot delete it"); err != nil {
 				return false, err
 			}
 			continue
 		}
-		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: v.rec.Key, Collection: tie.Log, Entry: connectors.EntryInput{Key: tie.Key}}
-		in := &intent{Kind: w.Kind, Record: v.sh.ID, Child: tie.Child, Key: w.Key, Revision: v.rec.Revision, Log: tie.Log, Entry: w.Entry}
+		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: v.rec.Key, Collection: tie.Collection, Entry: connectors.EntryInput{Key: tie.Key}}
+		in := &intent{Kind: w.Kind, Record: v.sh.ID, Child: tie.Child, Key: w.Key, Revision: v.rec.Revision, Log: tie.Collection, Entry: w.Entry}
 		return true, s.open(v.system, in, w)
 	}
 	return false, nil
 }
 
-func (s *step) holdDuplicateEntry(system string, key connectors.Key, tie *shadow.Entry, reason string) error {
-	return s.holdDuplicate(system, tie.Child, key, "entry "+tie.Key+" in "+string(tie.Log), reason)
+func (s *step) holdDuplicateEntry(system string, key connectors.Key, tie *shadow.EntryLink, reason string) error {
+	return s.holdDuplicate(system, tie.Child, key, "entry "+tie.Key+" in "+string(tie.Collection), reason)
 }
 
 // undoLateEntryUpdate handles a copy whose content an unconfirmed update set back, and reports
 // whether c is one. Reconcile then writes the current content again.
-func (s *step) undoLateEntryUpdate(v *view, field crdt.Field, c *connectors.Entry, tie *shadow.Entry) (bool, error) {
+func (s *step) undoLateEntryUpdate(v *view, field crdt.Field, c *connectors.Entry, tie *shadow.EntryLink) (bool, error) {
 	for _, late := range v.unconfirmed {
-		if late.Kind != connectors.WriteUpdateEntry || late.Child != tie.Child || !v.shows(tie.Log, c, &late.Entry) {
+		if late.Kind != connectors.WriteUpdateEntry || late.Child != tie.Child || !v.shows(tie.Collection, c, &late.Entry) {
 			continue
 		}
 		if err := s.dropUnconfirmed(v, late); err != nil {
 			return false, err
 		}
 		s.reportLate(v, v.sh.ID, field, "a late write changed entry "+c.Key)
-		tie.Shown, tie.Means = digest(contentOf(tie.Log, c)), late.Means
+		tie.ObservedDigest, tie.SharedDigest = digest(contentOf(tie.Collection, c)), late.Means
 		return true, s.putTie(v, tie)
 	}
 	return false, nil

@@ -66,10 +66,10 @@ func (v *view) conditionFails(late *intent) bool {
 // history does not have all changes of locals in that time.
 func (v *view) newChanges(locals []string) (changes []connectors.Change, ok bool) {
 	at := -1
-	if v.sh.Mark != "" {
-		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.Mark })
+	if v.sh.HistoryID != "" {
+		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.HistoryID })
 	}
-	return v.rec.History[at+1:], recorded(&v.sys.Capabilities, locals) && (at >= 0 || v.sh.Mark == "")
+	return v.rec.History[at+1:], recorded(&v.sys.Capabilities, locals) && (at >= 0 || v.sh.HistoryID == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
@@ -102,7 +102,7 @@ func (s *step) detectLateUpdates(v *view, in *intent) error {
 	}
 	var overwritten []crdt.Field
 	for _, f := range v.sys.Binding.Fields() {
-		if v.unconfirmedUpdate(f) == nil || counts(v.pact, f) || v.sh.Fields[f].Shown == nil {
+		if v.unconfirmedUpdate(f) == nil || counts(v.pact, f) || v.sh.Fields[f].Observed == nil {
 			continue
 		}
 		detect := s.detectByValue
@@ -164,7 +164,7 @@ func afterChanges(before tuple, changes []connectors.Change) tuple {
 // detectByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
 func (s *step) detectByHistory(v *view, in *intent, f crdt.Field) (bool, error) {
-	locals, shown := v.sys.Binding.Locals(f), v.sh.Fields[f].Shown
+	locals, shown := v.sys.Binding.Locals(f), v.sh.Fields[f].Observed
 	changes, _ := v.newChanges(locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -220,7 +220,7 @@ func (s *step) detectByValue(v *view, in *intent, f crdt.Field) (bool, error) {
 // unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
 // Any other value could also be a user's choice, and is held.
 func (s *step) captureLateValue(v *view, f crdt.Field, shown tuple) (bool, error) {
-	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.sh.Fields[f].Shown == nil {
+	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.sh.Fields[f].Observed == nil {
 		return false, nil // Shown is nil after the hold was released
 	}
 	late := v.writerOf(f, shown, v.unconfirmed...)

@@ -35,7 +35,7 @@ func (s *step) leaseKey(name crdt.Pact) crdt.Key {
 // lease says that this copy works, unless it did.
 func (s *step) lease(name crdt.Pact, f *inbox.Feed) error {
 	systems := s.systemsOf(name)
-	if !f.Met || f.Offer.Open || s.self.Superseded != 0 || s.self.Unleased == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
+	if !f.CaughtUp || f.Reseed.Active || s.self.Superseded != 0 || s.self.Unleased == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
 		return nil
 	}
 	r, err := s.desired(s.leaseKey(name))
@@ -88,7 +88,7 @@ func (s *step) leased(r *crdt.Register) error {
 // known, show that another one has taken over. At the first greeting of a life in a pact
 // they show an old store instead, though this copy may hold the lease of another pact.
 func (s *step) yields(known uint64, f *inbox.Feed) bool {
-	return s.self.Claimed != 0 && f.Greeted() && known >= s.self.Incarnation
+	return s.self.Claimed != 0 && f.HeadKnown() && known >= s.self.Incarnation
 }
 
 // cloned reports whether a slice has an op of this very incarnation that its outbox never

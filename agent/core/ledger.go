@@ -30,12 +30,12 @@ type Ledger struct {
 func LedgerOf(tx store.Tx, cfg *Config, share crdt.Key) (*Ledger, error) {
 	l := &Ledger{cfg: cfg, said: map[crdt.OpID]bool{}, taken: map[crdt.OpID]bool{}, opposite: map[crdt.OpID]bool{}}
 	counter := wholeOf(share.Field)
-	if err := journal.Of(tx, share.Pact, share.Record, 0, func(at journal.Line) error {
+	if err := journal.Scan(tx, share.Pact, share.Record, 0, func(at journal.Line) error {
 		switch {
 		case wholeOf(at.Field) != counter:
-		case at.What == journal.Edited:
+		case at.Kind == journal.Edited:
 			l.said[at.Op] = true
-		case at.What == journal.Undone:
+		case at.Kind == journal.Undone:
 			l.taken[at.Base], l.opposite[at.Op] = true, true
 		}
 		return nil
@@ -72,7 +72,7 @@ func (l *Ledger) Refusal(op crdt.OpID) Refusal {
 
 // mayTakeBack asks the ledger within the step that takes a movement back.
 func (s *step) mayTakeBack(share crdt.Key, op crdt.OpID) (Refusal, error) {
-	if feed, err := inbox.GetFeed(s.tx, share.Pact); err != nil || !feed.Met {
+	if feed, err := inbox.GetFeed(s.tx, share.Pact); err != nil || !feed.CaughtUp {
 		return Refusal{Code: refusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err
 	}
 	l, err := LedgerOf(s.tx, s.cfg, share)

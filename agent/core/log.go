@@ -28,18 +28,18 @@ const opBytes = 1 << 10
 func (s *step) full() bool { return s.saidBytes > saidBytesMax }
 
 // putTie stores a tie that is new or changed, and counts the room that it takes.
-func (s *step) putTie(v *view, tie *shadow.Entry) error {
+func (s *step) putTie(v *view, tie *shadow.EntryLink) error {
 	s.saidBytes += opBytes
-	return shadow.PutEntry(s.tx, v.system, v.sh.ID, tie)
+	return shadow.PutEntryLink(s.tx, v.system, v.sh.ID, tie)
 }
 
 // logView is one log of a record before the agent's eyes.
 type logView struct {
 	rule     CollectionRule
 	shown    []connectors.Entry
-	ties     map[string]shadow.Entry // by local key
-	position int                     // in shown, of the entry that is being captured
-	searched int                     // entryTime found no sent entry before this position
+	ties     map[string]shadow.EntryLink // by local key
+	position int                         // in shown, of the entry that is being captured
+	searched int                         // entryTime found no sent entry before this position
 	// Made when first needed:
 	loose []entry                        // of the pact, which an untied entry may be
 	alike map[string][]*connectors.Entry // shown, by the digest of their content
@@ -49,7 +49,7 @@ type logView struct {
 // there into child records. in is the open write of the record, or nil.
 func (s *step) captureLogs(v *view, in *intent) error {
 	for _, rule := range v.sys.Binding.Collections() {
-		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Collection())
+		ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, rule.Collection())
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 // staysHome looks at an untied entry that is not for others. A store that is lost may have
 // said it while it was.
 func (s *step) staysHome(v *view, l *logView, c *connectors.Entry) error {
-	tie := &shadow.Entry{Log: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), Here: true}
+	tie := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), CreatedHere: true}
 	if _, said, err := s.entry(v, l.rule, tie.Child); err != nil || !said {
 		return errors.Join(err, s.free(v.system, tie.Child, l.rule.Field()))
 	}
@@ -161,7 +161,7 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 	var untied []*entry
 	for i := range l.loose {
 		e, means := &l.loose[i], ""
-		tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
+		tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child)
 		if err != nil {
 			return false, err
 		}
@@ -200,7 +200,7 @@ func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
 	}
 	loose := known[:0]
 	for i := range known {
-		if tie, _, err := shadow.Child(s.tx, v.system, v.sh.ID, known[i].child); err != nil {
+		if tie, _, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, known[i].child); err != nil {
 			return nil, err
 		} else if tie.Key == "" || untied[tie.Key] {
 			loose = append(loose, known[i])
@@ -211,9 +211,9 @@ func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
 
 // tie notes that a local entry is a child record, and an image of what means.
 func (s *step) tie(v *view, l *logView, c *connectors.Entry, child crdt.RecordID, means string) error {
-	return s.putTie(v, &shadow.Entry{
-		Log: l.rule.Collection(), Key: c.Key, Child: child, Shown: digest(contentOf(l.rule.Collection(), c)), Means: means,
-		AtMillis: millis(c.At), Here: child == s.childOf(v, l, c),
+	return s.putTie(v, &shadow.EntryLink{
+		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(contentOf(l.rule.Collection(), c)), SharedDigest: means,
+		AtMillis: millis(c.At), CreatedHere: child == s.childOf(v, l, c),
 	})
 }
 
@@ -243,7 +243,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 		}
 	}
 	when := moment{at: c.At, class: crdt.EvidenceHistory}
-	live := draft{key: at.Sibling(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, when: when, ahead: v.ahead}
+	live := draft{key: at.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.ahead}
 	if !had.IsZero() { // said before by a newer copy of this store, perhaps half
 		if life, err := s.desired(live.key); err != nil {
 			return err
@@ -252,7 +252,7 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 				return err
 			}
 		}
-		return s.compareEntry(v, l, nil, c, &shadow.Entry{Log: rule.Collection(), Key: c.Key, Child: child, Here: true})
+		return s.compareEntry(v, l, nil, c, &shadow.EntryLink{Collection: rule.Collection(), Key: c.Key, Child: child, CreatedHere: true})
 	}
 	if problem != nil {
 		return s.holdEntry(v, rule, child, problem.Code, problem.Message, problem.Keep)

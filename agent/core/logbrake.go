@@ -85,7 +85,7 @@ func (s *step) moveHolds(v *view) error {
 
 // moveUnsaidHolds is moveHolds for entries that the pact lacks: their ids change with the key.
 func (s *step) moveUnsaidHolds(v *view, rule CollectionRule) error {
-	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, rule.Collection())
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, rule.Collection())
 	if err != nil || another(v) { // its keys name other entries
 		return err
 	}

@@ -27,18 +27,18 @@ const (
 // written, and from nowhere else. Copies follow.
 
 // writtenHere reports whether a child record was born of the entry that it is tied to.
-func (s *step) writtenHere(v *view, tie *shadow.Entry) bool {
+func (s *step) writtenHere(v *view, tie *shadow.EntryLink) bool {
 	if tie.AtMillis != 0 {
-		return tie.Here // the id would take a copy for the lost original whose key it has
+		return tie.CreatedHere // the id would take a copy for the lost original whose key it has
 	}
-	return tie.Here || s.entryID(v.system, v.sh.Key, tie.Log, tie.Key) == tie.Child
+	return tie.CreatedHere || s.entryID(v.system, v.sh.Key, tie.Collection, tie.Key) == tie.Child
 }
 
 // compareEntry looks at an entry that is tied already.
-func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry, tie *shadow.Entry) error {
-	shown := digest(contentOf(tie.Log, c))
+func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry, tie *shadow.EntryLink) error {
+	shown := digest(contentOf(tie.Collection, c))
 	here, stale := s.writtenHere(v, tie), v.sh.Generation == 0
-	if tie.Shown == shown && tie.MissingMillis == 0 && !tie.Gone && (!stale || !here) || in != nil && in.Child == tie.Child {
+	if tie.ObservedDigest == shown && tie.MissingMillis == 0 && !tie.Gone && (!stale || !here) || in != nil && in.Child == tie.Child {
 		return nil // or its open write settles it
 	}
 	if tie.Gone && !here {
@@ -49,11 +49,11 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		return err
 	}
 	tie.MissingMillis, tie.Gone, tie.AtMillis = 0, false, millis(c.At)
-	if tie.Here = here; here {
+	if tie.CreatedHere = here; here {
 		return s.amended(v, l.rule, c, &e, tie)
 	}
 	draft := draftOf(l.rule, &e)
-	if tie.Shown != "" && !v.shows(tie.Log, c, &draft) {
+	if tie.ObservedDigest != "" && !v.shows(tie.Collection, c, &draft) {
 		if stale { // it may be our own update
 			return s.tie(v, l, c, tie.Child, "")
 		}
@@ -62,16 +62,16 @@ func (s *step) compareEntry(v *view, l *logView, in *intent, c *connectors.Entry
 		}
 		return s.holdEntry(v, l.rule, tie.Child, codeEntryCopy, "somebody changed the copy of an entry from elsewhere; that stays here", true)
 	}
-	if tie.Means == "" || v.shows(tie.Log, c, &draft) {
-		tie.Means = digest(e.content)
+	if tie.SharedDigest == "" || v.shows(tie.Collection, c, &draft) {
+		tie.SharedDigest = digest(e.content)
 	}
-	tie.Shown = shown
+	tie.ObservedDigest = shown
 	return errors.Join(s.putTie(v, tie), s.free(v.system, tie.Child, l.rule.Field()))
 }
 
 // amended says what became of an entry that was written here; e is what the pact
 // has of it.
-func (s *step) amended(v *view, rule CollectionRule, c *connectors.Entry, e *entry, tie *shadow.Entry) error {
+func (s *step) amended(v *view, rule CollectionRule, c *connectors.Entry, e *entry, tie *shadow.EntryLink) error {
 	sends, problem := rule.Sends(*c)
 	content := saidOf(rule, c)
 	changed := digest(content) != digest(e.content)
@@ -88,7 +88,7 @@ func (s *step) amended(v *view, rule CollectionRule, c *connectors.Entry, e *ent
 		}
 	}
 	s.saidBytes += len(c.Body)
-	tie.Shown, tie.Means = digest(contentOf(tie.Log, c)), digest(content)
+	tie.ObservedDigest, tie.SharedDigest = digest(contentOf(tie.Collection, c)), digest(content)
 	return errors.Join(s.putTie(v, tie), s.free(v.system, e.child, rule.Field()))
 }
 
@@ -123,11 +123,11 @@ func (s *step) amend(v *view, rule CollectionRule, c *connectors.Entry, e *entry
 		}
 	}
 	if e.deleted {
-		life, err := s.desired(at.Sibling(crdt.FieldLife))
+		life, err := s.desired(at.Sibling(crdt.FieldLifecycle))
 		if err != nil {
 			return false, err
 		}
-		if ok, err := s.sayEntry(v, &life, crdt.Life{}.Value(), when); err != nil || !ok {
+		if ok, err := s.sayEntry(v, &life, crdt.Lifecycle{}.Value(), when); err != nil || !ok {
 			return false, err
 		}
 	}
@@ -194,11 +194,11 @@ func (s *step) withdraw(v *view, rule CollectionRule, e *entry, brake BrakeKind,
 	if err != nil {
 		return false, err
 	}
-	life, err := s.desired(at.Sibling(crdt.FieldLife))
+	life, err := s.desired(at.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return false, err
 	}
-	dead := crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{pact.FieldEntry: seen.Base()}}
+	dead := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{pact.FieldEntry: seen.Base()}}
 	if ok, err := s.sayEntry(v, &life, dead.Value(), entryMoment(v, time.Time{})); err != nil || !ok {
 		return false, err
 	}
@@ -215,10 +215,10 @@ func (s *step) captureMissing(v *view, l *logView, in *intent) error {
 		there[l.shown[i].Key] = true
 	}
 	known := 0
-	var missing []shadow.Entry
+	var missing []shadow.EntryLink
 	for _, key := range slices.Sorted(maps.Keys(l.ties)) {
 		tie := l.ties[key]
-		if tie.Gone || tie.Shown == "" {
+		if tie.Gone || tie.ObservedDigest == "" {
 			continue
 		}
 		if known++; !there[key] && (in == nil || in.Child != tie.Child) {
@@ -242,7 +242,7 @@ func (s *step) captureMissing(v *view, l *logView, in *intent) error {
 
 // goneEntry believes that an entry was deleted when a read of the whole log does not
 // have it that began a staleness bound after the first such read.
-func (s *step) goneEntry(v *view, l *logView, tie *shadow.Entry, brake BrakeKind) error {
+func (s *step) goneEntry(v *view, l *logView, tie *shadow.EntryLink, brake BrakeKind) error {
 	if tie.MissingMillis == 0 || tie.MissingMillis > s.now {
 		tie.MissingMillis = s.now
 		if err := s.putTie(v, tie); err != nil {
@@ -275,7 +275,7 @@ func (s *step) goneEntry(v *view, l *logView, tie *shadow.Entry, brake BrakeKind
 		err = s.free(v.system, tie.Child, l.rule.Field())
 	case e.deleted: // a person did what the system does not let us do
 		s.saidBytes += opBytes
-		return errors.Join(shadow.Untie(s.tx, v.system, v.sh.ID, tie), s.free(v.system, tie.Child, ""))
+		return errors.Join(shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, tie), s.free(v.system, tie.Child, ""))
 	default:
 		err = s.holdEntry(v, l.rule, tie.Child, codeEntryCopy, "somebody deleted the copy of an entry from elsewhere; that stays here", true)
 	}

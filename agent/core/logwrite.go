@@ -38,7 +38,7 @@ func (s *step) reconcileLogs(v *view) error {
 // reconcileEntry opens the write that one entry needs, if any; last says that no other
 // entry has its turn in this step.
 func (s *step) reconcileEntry(v *view, rule CollectionRule, e *entry) (last bool, err error) {
-	tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child)
+	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child)
 	if err != nil {
 		return false, err
 	}
@@ -54,14 +54,14 @@ func (s *step) reconcileEntry(v *view, rule CollectionRule, e *entry) (last bool
 	} else {
 		shown := v.rec.Children[rule.Collection()]
 		at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == tie.Key })
-		if tie.Key == "" || tie.Gone || tie.Shown == "" || at < 0 || s.writtenHere(v, &tie) {
+		if tie.Key == "" || tie.Gone || tie.ObservedDigest == "" || at < 0 || s.writtenHere(v, &tie) {
 			return false, nil // nothing to write to, or not ours
 		}
 		w.Entry.Key, w.Entry.Internal = tie.Key, w.Entry.Internal || shown[at].Internal // who made it so here had his reasons
 		switch {
 		case e.deleted:
 			w.Kind = connectors.WriteDeleteEntry
-		case tie.Means == digest(e.content):
+		case tie.SharedDigest == digest(e.content):
 			return false, nil
 		default:
 			w.Kind = connectors.WriteUpdateEntry
@@ -147,7 +147,7 @@ func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
 	if in.Kind == connectors.WriteAddEntry {
 		return s.settleAppend(v, in)
 	}
-	tie, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, in.Child)
+	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, in.Child)
 	if err != nil || !tied {
 		return nil, errors.Join(err, s.settled(v.system, in))
 	}
@@ -155,10 +155,10 @@ func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
 	at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
 	switch {
 	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == stateDone):
-		err = shadow.Untie(s.tx, v.system, v.sh.ID, &tie)
+		err = shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, &tie)
 	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == stateDone || v.shows(in.Log, &shown[at], &in.Entry)):
-		tie.Shown, tie.Means = digest(contentOf(in.Log, &shown[at])), in.Means
-		err = shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie)
+		tie.ObservedDigest, tie.SharedDigest = digest(contentOf(in.Log, &shown[at])), in.Means
+		err = shadow.PutEntryLink(s.tx, v.system, v.sh.ID, &tie)
 	default:
 		return nil, s.abandon(v.system, in) // it did not happen: doing it again is harmless
 	}
@@ -176,7 +176,7 @@ func (s *step) settledEntry(v *view, in *intent) error {
 // settleAppend looks for the entry that a write was to append.
 func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
 	key, shown := in.Receipt.Entry, v.rec.Children[in.Log]
-	ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, in.Log)
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, in.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -214,20 +214,20 @@ func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
 		return nil, s.abandon(v.system, in) // reconcile appends again
 	}
 	// A write that happened, though the system never showed it, is not repeated.
-	tie := shadow.Entry{Log: in.Log, Key: key, Child: in.Child, Means: in.Means}
+	tie := shadow.EntryLink{Collection: in.Log, Key: key, Child: in.Child, SharedDigest: in.Means}
 	if at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
-		tie.Shown, tie.AtMillis = digest(contentOf(in.Log, &shown[at])), millis(shown[at].At)
+		tie.ObservedDigest, tie.AtMillis = digest(contentOf(in.Log, &shown[at])), millis(shown[at].At)
 	}
 	if err := s.markUnlinkedComments(v, in); err != nil {
 		return nil, err
 	}
-	return nil, errors.Join(shadow.PutEntry(s.tx, v.system, v.sh.ID, &tie), s.settledEntry(v, in))
+	return nil, errors.Join(shadow.PutEntryLink(s.tx, v.system, v.sh.ID, &tie), s.settledEntry(v, in))
 }
 
 // refusedEntry parks a write to a log that the system refuses, until the entry
 // changes again. It reads the record again, so that the entries behind it are written.
 func (s *step) refusedEntry(e Written, in *intent) error {
-	tie, _, err := shadow.Child(s.tx, e.System, in.Record, in.Child)
+	tie, _, err := shadow.EntryLinkOf(s.tx, e.System, in.Record, in.Child)
 	if err != nil {
 		return err
 	}
@@ -251,17 +251,17 @@ func (in *intent) ofLog() bool {
 // childChanged reports whether a child record that a system shows is to be looked at
 // there again.
 func (s *step) childChanged(system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
-	tie, tied, err := shadow.Child(s.tx, system, parent, content.Op.Key.Record)
+	tie, tied, err := shadow.EntryLinkOf(s.tx, system, parent, content.Op.Key.Record)
 	if err != nil || !tied {
 		return true, err
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		return !tie.Gone, nil
 	}
 	val, err := crdt.OpenPlain(content.Op.Value)
-	if err != nil || tie.Means == "" {
+	if err != nil || tie.SharedDigest == "" {
 		return false, nil
 	}
 	e := entryOf(content.Op.Key.Record, content, val)
-	return tie.Gone || tie.Means != digest(e.content), nil
+	return tie.Gone || tie.SharedDigest != digest(e.content), nil
 }

@@ -89,7 +89,7 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 	if e.Apart {
 		val = value.Null()
 	}
-	at := crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldSame}
+	at := crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldMergedInto}
 	was, err := s.desired(at)
 	if err != nil {
 		return r, false, err
@@ -103,9 +103,9 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 	}); err != nil {
 		return r, false, err
 	}
-	what := journal.Line{What: journal.Tied, Note: "one with " + leader.String()}
+	what := journal.Line{Kind: journal.Linked, Note: "one with " + leader.String()}
 	if e.Apart {
-		what = journal.Line{What: journal.Parted, Note: "told apart from " + leader.String()}
+		what = journal.Line{Kind: journal.Unlinked, Note: "told apart from " + leader.String()}
 	}
 	s.line(p.Name, follower, what)
 	if !e.Apart {
@@ -117,11 +117,11 @@ func (s *step) unite(e Merged) (r Refusal, already bool, err error) {
 // joinable says why two records cannot be joined or told apart now; zero if they can.
 func (s *step) joinable(p *pact.Pact, systems []string, both ...crdt.RecordID) (r Refusal, err error) {
 	for _, id := range both {
-		life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLife})
+		life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
 		if err != nil {
 			return r, err
 		}
-		if l, err := crdt.DecodeLife(life.Op.Value); life.IsZero() || err != nil || l.Deleted {
+		if l, err := crdt.DecodeLifecycle(life.Op.Value); life.IsZero() || err != nil || l.Deleted {
 			return Refusal{Code: refusedRecord, Message: "the pact has no record " + id.String() + ", or it is deleted"}, nil
 		}
 		for _, system := range systems {
@@ -141,8 +141,8 @@ func (s *step) leads(p *pact.Pact, id crdt.RecordID) (leader crdt.RecordID, ever
 	if len(p.Merges) == 0 {
 		return leader, false, nil
 	}
-	r, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldSame})
-	if err != nil || r.IsZero() || p.CheckEntry(&r.Op) != "" {
+	r, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldMergedInto})
+	if err != nil || r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
 		return leader, false, err
 	}
 	v, err := crdt.OpenPlain(r.Op.Value)
@@ -207,7 +207,7 @@ func (s *step) carryRest(p *pact.Pact, id crdt.RecordID) error {
 }
 
 func (s *step) joinedHere(p *pact.Pact, follower crdt.RecordID) (bool, error) {
-	same, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldSame})
+	same, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: crdt.FieldMergedInto})
 	return s.own(same.Op.Author) && len(s.systemsOf(p.Name)) > 0, err
 }
 
@@ -221,7 +221,7 @@ func (s *step) carryFields(p *pact.Pact, follower, leader crdt.RecordID, seen bo
 	system := s.systemsOf(p.Name)[0]
 	for i := range p.Fields {
 		f := &p.Fields[i]
-		if f.Type.IsLog() || !f.MayWrite(s.cfg.Site) {
+		if f.Type.IsCollection() || !f.MayWrite(s.cfg.Site) {
 			continue
 		}
 		at := crdt.Key{Pact: p.Name, Type: p.Record, Record: follower, Field: f.Name}
@@ -239,7 +239,7 @@ func (s *step) carryFields(p *pact.Pact, follower, leader crdt.RecordID, seen bo
 		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is said too: an older edit may be on its way
 			continue
 		}
-		if !seen && (!feed.Met || s.full()) {
+		if !seen && (!feed.CaughtUp || s.full()) {
 			return s.lookAt(system, recordItem(follower), s.now+s.cfg.backoffMin().Milliseconds())
 		}
 		s.saidBytes += opBytes + len(theirs.Op.Value)
@@ -304,13 +304,13 @@ func (s *step) follow(system string, follower, leader crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	now.In = matchedOnce(sh)
+	now.Matched = matchedOnce(sh)
 	return errors.Join(s.sayLink(system, leader, key), s.look(system, keyItem(key)))
 }
 
 // matchedOnce reports whether a local record is shared only while it matches. That goes with
 // it from one record to another, whose first read then finds that it left.
-func matchedOnce(sh *shadow.Record) bool { return sh.In || sh.Away == shadow.Left }
+func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.Scope == shadow.OutOfScope }
 
 // followLate has a record that was just linked follow its leader, if it has one: its create
 // may have been open when the merge came.
@@ -366,6 +366,6 @@ func (s *step) unfollow(p *pact.Pact, system string, id crdt.RecordID) error {
 	if err != nil {
 		return err
 	}
-	now.In = now.In || in
+	now.Matched = now.Matched || in
 	return errors.Join(s.tx.Delete(apartKey(system, key)), s.sayLink(system, id, key), s.look(system, keyItem(key)))
 }

@@ -64,17 +64,17 @@ func (s *step) keyed(p *pact.Pact, r *crdt.Register) error {
 	if err != nil || !ok {
 		return err
 	}
-	return inbox.AddNatural(s.tx, p.Name, natural, r.Op.Key.Record)
+	return inbox.IndexNaturalKey(s.tx, p.Name, natural, r.Op.Key.Record)
 }
 
 // rekeyed makes a pact whose natural key is another one than before be read again
 // from its beginning, and its systems be listed again, to know everything by it.
 func (s *step) rekeyed(p *pact.Pact, f *inbox.Feed) error {
-	changed, err := inbox.Keyed(s.tx, p.Name, p.Key)
+	changed, err := inbox.SetKeyFields(s.tx, p.Name, p.Key)
 	if err != nil || !changed {
 		return err
 	}
-	f.Offset, f.Met = 0, false
+	f.Offset, f.CaughtUp = 0, false
 	for _, system := range s.systemsOf(p.Name) {
 		err = errors.Join(err, s.changeSystem(system, func(st *systemState) {
 			st.Cursor, st.ListedMillis, st.Surveyed = nil, 0, false
@@ -86,7 +86,7 @@ func (s *step) rekeyed(p *pact.Pact, f *inbox.Feed) error {
 // namesakes returns the records of the pact that have a natural key now, in order of
 // their ids.
 func (s *step) namesakes(p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
-	known, err := inbox.Natural(s.tx, p.Name, natural)
+	known, err := inbox.ByNaturalKey(s.tx, p.Name, natural)
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (s *step) meant(v *view, own crdt.RecordID) (id crdt.RecordID, known bool, 
 		return own, false, err
 	}
 	if len(all) == 0 {
-		life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: natural, Field: crdt.FieldLife})
+		life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: natural, Field: crdt.FieldLifecycle})
 		if err != nil || !life.IsZero() {
 			return own, false, err
 		}
@@ -181,11 +181,11 @@ func (s *step) meetKey(v *view, id crdt.RecordID) error {
 // takePlace links a local record to a record that has none here; old is the link of the
 // one that is gone, or nil.
 func (s *step) takePlace(v *view, id crdt.RecordID, old *shadow.Record) error {
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
-	l, lifeErr := crdt.DecodeLife(life.Op.Value)
+	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
 	mistaken := old != nil && s.own(life.Op.Author) // its old place was read first, and taken for a delete
 	revived := lifeErr == nil && l.Deleted && (mistaken || s.since(v, &life))
 	moved := false
@@ -248,7 +248,7 @@ func (s *step) revive(v *view, life *crdt.Register) error {
 		return err
 	}
 	if _, _, err := s.say(draft{ // first, since the hub records what is edited in a deleted record
-		key: v.key(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, ahead: v.ahead,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.ahead,
 		base: died.Base(), above: life.Op.Stamp, when: moment{at: v.rec.Created, class: crdt.EvidenceHistory},
 	}); err != nil {
 		return err
@@ -283,7 +283,7 @@ func (s *step) revive(v *view, life *crdt.Register) error {
 		if err != nil {
 			return err
 		}
-		if before := v.sh.Fields[f]; before.Shown != nil { // what came since, nobody here has seen
+		if before := v.sh.Fields[f]; before.Observed != nil { // what came since, nobody here has seen
 			version = before.Version
 		}
 		if err := s.bear(v, f, shown, editOn{version: version, above: was.Op.Stamp}, editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)); err != nil {
@@ -294,7 +294,7 @@ func (s *step) revive(v *view, life *crdt.Register) error {
 		return err
 	}
 	s.emit(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
-	v.line(s, "", journal.Born, crdt.OpID{}, "")
+	v.line(s, "", journal.Shared, crdt.OpID{}, "")
 	return errors.Join(s.spread(v.system, v.pact.Name, id), s.take(v))
 }
 
@@ -304,13 +304,13 @@ func (s *step) stranger(v *view, outside bool) error {
 	if len(v.pact.Key) == 0 {
 		return nil
 	}
-	was, had, err := shadow.DropStranger(s.tx, v.system, v.rec.Key)
+	was, had, err := shadow.DropUnlinked(s.tx, v.system, v.rec.Key)
 	if err != nil {
 		return err
 	}
 	natural, ok := s.shownKey(v)
 	if ok && !v.rec.Deleted {
-		if err := shadow.PutStranger(s.tx, v.system, natural, shadow.Stranger{Key: v.rec.Key, Outside: outside}); err != nil {
+		if err := shadow.PutUnlinked(s.tx, v.system, natural, shadow.Unlinked{Key: v.rec.Key, OutOfScope: outside}); err != nil {
 			return err
 		}
 	}
@@ -339,9 +339,9 @@ func (s *step) successor(system string, p *pact.Pact, id crdt.RecordID) (key con
 	if err != nil || !ok {
 		return "", false, err
 	}
-	all, err := shadow.Strangers(s.tx, system, natural)
+	all, err := shadow.ListUnlinked(s.tx, system, natural)
 	for _, st := range all {
-		if !st.Outside {
+		if !st.OutOfScope {
 			return st.Key, true, err
 		}
 	}
@@ -376,13 +376,13 @@ func (s *step) known(v *view, id crdt.RecordID, life crdt.OpID, attempts uint64)
 	held := func(code, message string) (bool, error) {
 		return true, s.hold(Hold{System: v.system, Record: id, Code: code, Message: message, Version: life})
 	}
-	strangers, err := shadow.Strangers(s.tx, v.system, natural)
+	strangers, err := shadow.ListUnlinked(s.tx, v.system, natural)
 	if err != nil {
 		return false, err
 	}
 	if len(strangers) > 0 {
 		st := strangers[0]
-		if st.Outside {
+		if st.OutOfScope {
 			return held(codeOutside, "record "+string(st.Key)+" here has the same key, and the binding keeps it out")
 		}
 		return true, errors.Join(s.look(v.system, keyItem(st.Key)), s.later(v.system, recordItem(id), attempts, 0))
@@ -413,7 +413,7 @@ func (s *step) surveyed(system string) (bool, error) {
 
 // gone forgets an unlinked local record that is not shown any more.
 func (s *step) gone(system string, key connectors.Key) error {
-	natural, had, err := shadow.DropStranger(s.tx, system, key)
+	natural, had, err := shadow.DropUnlinked(s.tx, system, key)
 	if err != nil || !had {
 		return err
 	}

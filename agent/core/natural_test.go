@@ -365,7 +365,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 	}
 	globex.sys.SetFaults()
 	w.rest()
-	life, err := crdt.DecodeLife(w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLife}].Op.Value)
+	life, err := crdt.DecodeLifecycle(w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLifecycle}].Op.Value)
 	if err != nil || !life.Deleted || len(acme.sys.Keys()) != 0 || globex.holdOn(b) != "record.deleted_elsewhere" {
 		t.Errorf("life %+v %v, acme shows %d, hold %q", life, err, len(acme.sys.Keys()), globex.holdOn(b))
 	}
@@ -404,7 +404,7 @@ func TestRandomThings(t *testing.T) {
 		w.rest()
 		records := map[crdt.RecordID]bool{}
 		for key := range w.hub.regs {
-			if key.Field == crdt.FieldLife && key.Type == "ticket" {
+			if key.Field == crdt.FieldLifecycle && key.Type == "ticket" {
 				records[key.Record] = true
 			}
 		}

@@ -32,8 +32,8 @@ type view struct {
 	reverts     map[crdt.Field]tuple // the local values of fields before side effects changed them
 	entryFailed bool                 // the last write was of an entry, and had no effect
 
-	unconfirmed []*intent      // ambiguous writes of the record that may still take effect
-	duplicates  []shadow.Entry // entries that such writes added a second time
+	unconfirmed []*intent          // ambiguous writes of the record that may still take effect
+	duplicates  []shadow.EntryLink // entries that such writes added a second time
 }
 
 func (v *view) key(f crdt.Field) crdt.Key {
@@ -187,7 +187,7 @@ func (s *step) takeIn(system string, rec *connectors.Record, ahead time.Duration
 
 // take is the road of one linked record.
 func (s *step) take(v *view) error {
-	if left, err := shadow.DropLeftover(s.tx, v.system, v.sh.ID); err != nil || left {
+	if left, err := shadow.DropLeftoverEntries(s.tx, v.system, v.sh.ID); err != nil || left {
 		return errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
 	}
 	s.saveNumber(v)
@@ -203,7 +203,7 @@ func (s *step) take(v *view) error {
 	if err := s.forgetRecreatedFields(v); err != nil {
 		return err
 	}
-	if v.sh.Away == shadow.Here {
+	if v.sh.Scope == shadow.InScope {
 		if back, err := s.goneBack(v); err != nil || back {
 			return err
 		}
@@ -261,7 +261,7 @@ func (s *step) take(v *view) error {
 		return err
 	}
 	v.sh.Revision, v.sh.Updated = s.provenRevision(v), millis(v.rec.Updated)
-	v.sh.Mark, v.sh.Generation, v.sh.Created = lastMark(v.rec.History), s.self.Generation, millis(v.rec.Created)
+	v.sh.HistoryID, v.sh.Generation, v.sh.Created = lastMark(v.rec.History), s.self.Generation, millis(v.rec.Created)
 	s.touch(v.system, v.sh)
 	if in == nil { // one write at a time
 		deleting, err := s.removeDuplicateEntry(v)
@@ -339,11 +339,11 @@ func (s *step) deletedHere(v *view) error {
 	if err := s.moot(v); err != nil {
 		return err
 	}
-	if v.sh.Detached || v.sh.Away != shadow.Here {
+	if v.sh.Detached || v.sh.Scope != shadow.InScope {
 		return nil
 	}
 	v.sh.Updated = millis(v.rec.Updated)
-	life, err := s.desired(v.key(crdt.FieldLife))
+	life, err := s.desired(v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
@@ -355,7 +355,7 @@ func (s *step) deletedHere(v *view) error {
 		v.sh.Detached = true
 		return errors.Join(s.unheld(v.system, v.sh.ID, codeMoving), s.look(v.system, keyItem(key)))
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		v.sh.Detached = true
 		return errors.Join(s.unheld(v.system, v.sh.ID, BrakeDeleteOut.Code()), s.unheld(v.system, v.sh.ID, codeMoving), s.passedBy(v.system, v.sh.ID, ""))
 	}
@@ -414,7 +414,7 @@ func (s *step) sayDeleted(v *view, life *crdt.Register) error {
 		return err
 	}
 	_, _, err = s.say(draft{
-		key: v.key(crdt.FieldLife), value: crdt.Life{Deleted: true, Seen: seen}.Value(), system: v.system,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(), system: v.system,
 		base: version.Base(), above: life.Op.Stamp, ahead: v.ahead,
 		when: moment{at: v.rec.Updated, class: crdt.EvidenceCommit},
 	})
@@ -501,7 +501,7 @@ func (s *step) missing(e ReadFailed) error {
 		if err != nil {
 			return err
 		}
-		if !linked || sh.Away != shadow.Here || sh.Detached { // nobody misses it, but it may have come back
+		if !linked || sh.Scope != shadow.InScope || sh.Detached { // nobody misses it, but it may have come back
 			if before.Attempts >= unlinkedMax {
 				return s.gone(e.System, e.Key)
 			}
@@ -574,7 +574,7 @@ func (s *step) released(e ReleaseHoldCommand) error {
 		s.touch(e.System, sh)
 	}
 	if f, ok := sh.Fields[e.Field]; ok && h.Outgoing {
-		f.Shown = nil // what is shown now is an edit again
+		f.Observed = nil // what is shown now is an edit again
 		sh.Fields[e.Field] = f
 		s.touch(e.System, sh)
 	}

@@ -30,7 +30,7 @@ type OfferPart struct {
 // meanwhile.
 func Offering(tx store.Tx, name crdt.Pact) (bool, error) {
 	f, err := inbox.GetFeed(tx, name)
-	return f.Offer.Open, err
+	return f.Reseed.Active, err
 }
 
 // OfferStatus is how far an offer is.
@@ -47,9 +47,9 @@ func OfferOf(tx store.Tx, name crdt.Pact) (out OfferStatus, err error) {
 	if err != nil {
 		return out, err
 	}
-	out = OfferStatus{Open: f.Offer.Open, Taken: f.Offer.Taken, Refused: f.Offer.Refused}
+	out = OfferStatus{Open: f.Reseed.Active, Taken: f.Reseed.Accepted, Refused: f.Reseed.Refused}
 	if out.Open {
-		out.Left, err = inbox.Count(tx, name, f.Offer.Next)
+		out.Left, err = inbox.Count(tx, name, f.Reseed.Next)
 	}
 	return out, err
 }
@@ -60,16 +60,16 @@ func OfferOf(tx store.Tx, name crdt.Pact) (out OfferStatus, err error) {
 // is held is what was held then.
 func NextOffer(tx store.Tx, name crdt.Pact, most, bytesMax int, size func(*crdt.Op) int) (part OfferPart, open bool, err error) {
 	f, err := inbox.GetFeed(tx, name)
-	if err != nil || !f.Offer.Open {
+	if err != nil || !f.Reseed.Active {
 		return part, false, err
 	}
-	if len(f.Offer.Next) == 0 {
-		part.Older = f.Offer.Older
+	if len(f.Reseed.Next) == 0 {
+		part.Older = f.Reseed.PrevLineage
 	}
-	part.Next, part.End = f.Offer.Next, true
-	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Offer.Head}, 0
-	err = inbox.Walk(tx, name, f.Offer.Next, func(key []byte, r crdt.Register) error {
-		if r.Birth.IsZero() || f.Lineage.Covers(at, r.Birth) {
+	part.Next, part.End = f.Reseed.Next, true
+	at, total := crdt.Position{Epoch: f.Epoch, Offset: f.Reseed.Head}, 0
+	err = inbox.Scan(tx, name, f.Reseed.Next, func(key []byte, r crdt.Register) error {
+		if r.Origin.IsZero() || f.Lineage.Covers(at, r.Origin) {
 			return nil
 		}
 		total += size(&r.Op)
@@ -83,38 +83,38 @@ func NextOffer(tx store.Tx, name crdt.Pact, most, bytesMax int, size func(*crdt.
 	if err != nil || !part.End {
 		return part, true, err
 	}
-	if f.Offer.Refused == 0 { // else it is not all there
-		part.Held = f.Held
+	if f.Reseed.Refused == 0 { // else it is not all there
+		part.Held = f.PastEpochs
 	}
-	part.After, err = outbox.After(tx, name)
+	part.After, err = outbox.Predecessor(tx, name)
 	return part, true, err
 }
 
 // afresh is the place in the feed of a new epoch. What was read of the old one is
 // to be offered.
 func afresh(f *inbox.Feed, e *Handshake) inbox.Feed {
-	held := f.Held
-	if f.Whole > 0 {
-		held = append(held, crdt.Position{Epoch: f.Epoch, Offset: f.Whole})
+	held := f.PastEpochs
+	if f.CompleteThrough > 0 {
+		held = append(held, crdt.Position{Epoch: f.Epoch, Offset: f.CompleteThrough})
 	}
 	return inbox.Feed{
-		Epoch: e.Epoch, Known: f.Known, RestartMillis: f.RestartMillis, Held: held[max(0, len(held)-inbox.HeldMax):],
-		Doubt: min(f.Doubt, 1), // it goes on, of what older epochs had
-		Offer: inbox.Offer{Open: f.Epoch != 0, Head: e.Head, Older: f.Lineage},
+		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: held[max(0, len(held)-inbox.PastEpochsMax):],
+		RestoreHead: min(f.RestoreHead, 1), // it goes on, of what older epochs had
+		Reseed:      inbox.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
 	}
 }
 
 // offered takes the hub's answer to a part in.
 func (s *step) offered(e ReseedAcked) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
-	if err != nil || f.Epoch != e.Epoch || !f.Offer.Open || bytes.Compare(e.Next, f.Offer.Next) < 0 {
+	if err != nil || f.Epoch != e.Epoch || !f.Reseed.Active || bytes.Compare(e.Next, f.Reseed.Next) < 0 {
 		return err // of another life, or known
 	}
-	f.Offer.Taken += uint64(max(e.Accepted, 0))
-	f.Offer.Refused += uint64(max(e.Refused, 0))
-	f.Offer.Next = e.Next
+	f.Reseed.Accepted += uint64(max(e.Accepted, 0))
+	f.Reseed.Refused += uint64(max(e.Refused, 0))
+	f.Reseed.Next = e.Next
 	if e.Done {
-		f.Offer = inbox.Offer{Taken: f.Offer.Taken, Refused: f.Offer.Refused}
+		f.Reseed = inbox.Reseed{Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
 		s.send(e.Pact, true)
 	}
 	return inbox.PutFeed(s.tx, e.Pact, f)

@@ -42,7 +42,7 @@ func (s *step) tooEarly(ev Event) (refused bool, err error) {
 	if p == nil {
 		return false, nil
 	}
-	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.Greeted() {
+	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.HeadKnown() {
 		return false, err
 	}
 	s.emit(CommandResult{Refusal: Refusal{Code: refusedUngreeted, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
@@ -75,7 +75,7 @@ func (s *step) forgot(e Handshake, dealtWith uint64) (bool, error) {
 func (s *step) aged(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
 	s.emit(Notice{Kind: NoticeStaleStore, Pact: name})
 	s.self.Generation++
-	f.Doubt = head
+	f.RestoreHead = head
 	return errors.Join(s.unsure(name), s.saveIdentity())
 }
 
@@ -85,7 +85,7 @@ func (s *step) stragglers(e *FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]
-		if !f.Met && r.Op.Author.Incarnation <= f.Known {
+		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
 			continue // the greeting told of that life, and nothing was captured since
 		}
 		is, err := s.straggles(e.Pact, r)
@@ -107,7 +107,7 @@ func (s *step) stragglers(e *FeedBatch, f *inbox.Feed) error {
 // know that. An op that it has said stays in the outbox until the feed has shown it.
 func (s *step) straggles(name crdt.Pact, r *crdt.Register) (bool, error) {
 	key, by := r.Op.Key, r.Op.Author
-	if !s.own(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsLost() || key.Record == crdt.LeaseRecord() {
+	if !s.own(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
 		return false, nil
 	}
 	if _, waits, err := outbox.Find(s.tx, name, r.Op.ID()); err != nil || waits {

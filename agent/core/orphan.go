@@ -38,7 +38,7 @@ func (s *step) adoptOrphans(v *view, l *logView, in *intent) error {
 	}
 	wasHere := map[crdt.RecordID]bool{}
 	for _, tie := range l.ties {
-		wasHere[tie.Child] = wasHere[tie.Child] || tie.Here
+		wasHere[tie.Child] = wasHere[tie.Child] || tie.CreatedHere
 	}
 	for i := 0; i < len(known) && !s.full(); i++ {
 		e := &known[i]
@@ -62,10 +62,10 @@ func (s *step) adoptOrphan(v *view, l *logView, e *entry, alike []*connectors.En
 	if at < 0 {
 		return nil
 	}
-	if _, tied, err := shadow.Child(s.tx, v.system, v.sh.ID, e.child); err != nil || tied {
+	if _, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child); err != nil || tied {
 		return err
 	}
-	tie := shadow.Entry{Log: l.rule.Collection(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), Here: true}
+	tie := shadow.EntryLink{Collection: l.rule.Collection(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), CreatedHere: true}
 	l.ties[tie.Key] = tie
 	return s.putTie(v, &tie)
 }

@@ -61,7 +61,7 @@ func (b wide) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.mo
 func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
 	w, acme, word := heavy(t)
 	said := len(acme.pending())
-	effects, err := acme.lightEngine().Ask(func(int64) core.Event { return word })
+	effects, err := acme.lightEngine().StepWithEffects(func(int64) core.Event { return word })
 	w.must(err)
 	if a, _ := effects[0].(core.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
 		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)

@@ -195,7 +195,7 @@ func Numbers(tx store.Tx, name crdt.Pact) ([]Number, error) {
 		return nil, ErrFeedBehind
 	}
 	var all []Number
-	err = inbox.Walk(tx, name, nil, func(_ []byte, r crdt.Register) error {
+	err = inbox.Scan(tx, name, nil, func(_ []byte, r crdt.Register) error {
 		if n, ok := numberIn(&r); ok {
 			all = append(all, n)
 		}

@@ -57,7 +57,7 @@ func (s *step) point(v *view, id crdt.RecordID) {
 	}
 	v.links = slices.ContainsFunc(v.sys.Binding.Fields(), func(f crdt.Field) bool {
 		field, ok := v.pact.Field(f)
-		return ok && field.Type.IsLink()
+		return ok && field.Type.IsRef()
 	})
 	if v.links {
 		v.sys.Binding = &pointing{Binding: v.sys.Binding, s: s, pact: v.pact, system: v.system, record: id}
@@ -72,9 +72,9 @@ func (p *pointing) Get(f crdt.Field, local map[string]value.Value) (value.Value,
 	}
 	field, ok := p.pact.Field(f)
 	switch {
-	case !ok || !field.Type.IsLink():
+	case !ok || !field.Type.IsRef():
 		return v, nil
-	case field.Type == pact.TypeLink:
+	case field.Type == pact.TypeRef:
 		id, problem := p.named(connectors.Key(v.AsText()))
 		return value.Bytes(id[:]), problem
 	}
@@ -92,10 +92,10 @@ func (p *pointing) Get(f crdt.Field, local map[string]value.Value) (value.Value,
 // Put implements Binding.
 func (p *pointing) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	field, ok := p.pact.Field(f)
-	if !ok || !field.Type.IsLink() || v.IsNull() {
+	if !ok || !field.Type.IsRef() || v.IsNull() {
 		return p.Binding.Put(f, v, local)
 	}
-	if field.Type == pact.TypeLink {
+	if field.Type == pact.TypeRef {
 		key, problem := p.shown(crdt.RecordID(v.AsBytes()))
 		if problem != nil {
 			return nil, problem
@@ -116,7 +116,7 @@ func (p *pointing) Put(f crdt.Field, v value.Value, local map[string]value.Value
 
 // Merge implements Merger, for the fields of a binding that does.
 func (p *pointing) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
-	if field, ok := p.pact.Field(f); ok && !field.Type.IsLink() {
+	if field, ok := p.pact.Field(f); ok && !field.Type.IsRef() {
 		if m, ok := p.Binding.(Merger); ok {
 			return m.Merge(f, had, before, after)
 		}

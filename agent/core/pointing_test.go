@@ -59,7 +59,7 @@ func related(t *testing.T, change ...func(*connectors.Capabilities)) (w *world, 
 	w = newWorld(t, 1, caps)
 	acme, globex = w.sites[0], w.sites[1]
 	p := tickets()
-	p.Fields = append(p.Fields, pact.Field{Name: "blocks", Type: pact.TypeLinkSet}, pact.Field{Name: "parent", Type: pact.TypeLink})
+	p.Fields = append(p.Fields, pact.Field{Name: "blocks", Type: pact.TypeRefSet}, pact.Field{Name: "parent", Type: pact.TypeRef})
 	slices.SortFunc(p.Fields, func(a, b pact.Field) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = p

@@ -37,12 +37,12 @@ func disputed(h *Hold) bool { return h.Code == codeAsk || h.Code == codeMerge }
 // lostRecord makes the systems look at a record when a conflict record of an edit made
 // here opens or closes.
 func (s *step) lostRecord(r *crdt.Register) error {
-	l, err := crdt.DecodeLost(&r.Op)
+	l, err := crdt.DecodeConflict(&r.Op)
 	p := s.cfg.Pacts[r.Op.Key.Pact]
 	if err != nil || p == nil || r.Op.Key.Type != p.Record || !s.own(l.Loser.Author) {
 		return nil
 	}
-	if field, ok := p.Field(l.Loser.Key.Field); ok && byTime(field) && l.State != crdt.LostOpen { // arbitrate ends the others
+	if field, ok := p.Field(l.Loser.Key.Field); ok && byTime(field) && l.State != crdt.ConflictOpen { // arbitrate ends the others
 		err = s.decided(&l.Loser)
 	}
 	return errors.Join(err, s.lookAgain(r.Op.Key))
@@ -68,7 +68,7 @@ func (s *step) lookAgain(key crdt.Key) error {
 // decidable looks at a record again of which a version that its system shows was born:
 // conflicts may have waited for that (see answer).
 func (s *step) decidable(system string, sh *shadow.Record, key crdt.Key) error {
-	open, err := inbox.OpenOf(s.tx, key)
+	open, err := inbox.ConflictsOf(s.tx, key)
 	if err != nil || len(open) == 0 {
 		return err
 	}
@@ -81,7 +81,7 @@ func byTime(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.
 // arbitrate answers the conflicts that edits made here have lost, as the pact says.
 // The merge knows none of this: an answer is an op like any other.
 func (s *step) arbitrate(v *view) error {
-	open, err := inbox.OpenOf(s.tx, v.key(crdt.FieldLife))
+	open, err := inbox.ConflictsOf(s.tx, v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
@@ -117,7 +117,7 @@ func (s *step) arbitrate(v *view) error {
 // answer follows the policy of one field whose edit lost.
 func (s *step) answer(v *view, c *Conflict) error {
 	cur := &c.Current
-	if c.Winner.Field != c.Loser.Key.Field || cur.Birth.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
+	if c.Winner.Field != c.Loser.Key.Field || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
 		return nil // buried by a delete; or what stands is still on its way
 	}
 	mine, refusal, err := s.mayPut(v.pact, c.Loser.Key, c.Loser.Value)
@@ -152,7 +152,7 @@ func (s *step) answer(v *view, c *Conflict) error {
 	preferred, prefers := field.Conflict.Preferred()
 	switch {
 	case prefers && preferred == s.cfg.Site && cur.Op.Author.Site != preferred:
-		return s.insist(v, c, mine, c.Loser.Base.Birth)
+		return s.insist(v, c, mine, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
 		return s.dispute(v, c, codeAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
 	case merges(field):
@@ -177,13 +177,13 @@ func (s *step) dispute(v *view, c *Conflict, code, message string) error {
 func (s *step) insist(v *view, c *Conflict, mine value.Value, seen crdt.Position) error {
 	op, ok, err := s.say(draft{
 		key: c.Loser.Key, value: mine, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: whyPreferred,
-		base: crdt.Base{Pred: c.Loser.ID(), Birth: seen}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+		base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
 	if sh := v.sh.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
-		s.image(v, c.Loser.Key.Field, sh.Shown, op)
+		s.image(v, c.Loser.Key.Field, sh.Observed, op)
 	}
 	return s.answered(v, c, &claim{Op: op.ID})
 }
@@ -218,13 +218,13 @@ func (s *step) merge(v *view, c *Conflict, claimed *claim, mine, theirs string) 
 	}
 	op, ok, err := s.say(draft{
 		key: c.Loser.Key, value: val, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: whyMerged,
-		base: crdt.Base{Pred: c.Loser.ID(), Birth: c.Current.Birth}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
 	next := &claim{Op: op.ID, Merges: claimed.Merges + 1, Seen: claimed.Seen}
-	next.sees(seenText{ID: c.Current.Op.ID(), Birth: c.Current.Birth, Text: theirs})
+	next.sees(seenText{ID: c.Current.Op.ID(), Birth: c.Current.Origin, Text: theirs})
 	return s.answered(v, c, next)
 }
 
@@ -246,20 +246,20 @@ func linesOf(lines []int) string {
 // no newer than what it repeats, so that it never beats an edit.
 func (s *step) restate(v *view, c *Conflict, claimed *claim) error {
 	val, ok := readable(v.pact, &c.Current)
-	if !ok || c.Current.Birth.IsZero() {
+	if !ok || c.Current.Origin.IsZero() {
 		return nil
 	}
 	op, ok, err := s.say(draft{
 		key: c.Loser.Key, value: val, system: v.system, when: moment{at: time.UnixMilli(0), class: crdt.EvidenceCommit}, why: whySame,
-		base: crdt.Base{Pred: c.Loser.ID(), Birth: c.Current.Birth}, above: c.Current.Op.Stamp,
+		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: c.Current.Op.Stamp,
 	})
 	if err != nil || !ok {
 		return err
 	}
 	if sh := v.sh.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
-		s.image(v, c.Loser.Key.Field, sh.Shown, op)
+		s.image(v, c.Loser.Key.Field, sh.Observed, op)
 	}
-	next := &claim{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Birth: c.Current.Birth}}
+	next := &claim{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
 	if claimed.Op == c.Current.Op.ID() { // what stands is what people here said
 		next = claimed
 		next.Op = op.ID
@@ -272,7 +272,7 @@ func (s *step) restate(v *view, c *Conflict, claimed *claim) error {
 func (c *claim) seenBy(lost *Conflict) bool {
 	base := lost.Current.Op.Base
 	return base.Pred == c.Restates.Pred ||
-		lost.Current.Op.ID() == lost.Winner.ID && base.Birth.Epoch == c.Restates.Birth.Epoch && base.Birth.Offset >= c.Restates.Birth.Offset
+		lost.Current.Op.ID() == lost.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
 }
 
 // answered notes what speaks for an edit now, and ends its hold.
@@ -299,9 +299,9 @@ func (s *step) yield(h *Hold) (busy bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
-	case found && c.State == crdt.LostOpen && c.Current.Birth.IsZero():
+	case found && c.State == crdt.ConflictOpen && c.Current.Origin.IsZero():
 		return true, nil
-	case found && c.State == crdt.LostOpen:
+	case found && c.State == crdt.ConflictOpen:
 		err = s.restate(v, &c, &claim{})
 	default:
 		err = s.dropClaim(h.System, h.Record, h.Field)

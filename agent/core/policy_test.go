@@ -277,8 +277,8 @@ func (w *world) checkLines() {
 	var texts []string
 	for key, r := range w.hub.regs {
 		op := &r.Op
-		if l, err := crdt.DecodeLost(op); err == nil {
-			if l.State != crdt.LostOpen {
+		if l, err := crdt.DecodeConflict(op); err == nil {
+			if l.State != crdt.ConflictOpen {
 				continue
 			}
 			op = &l.Loser

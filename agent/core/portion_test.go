@@ -83,7 +83,7 @@ func (l *lone) narrowly(ops, holds int) {
 
 func (l *lone) unsent() (n int) {
 	l.view(func(tx store.Tx) error {
-		all, err := outbox.Batch(tx, "ops", 0, 10*longLog)
+		all, err := outbox.Unacked(tx, "ops", 0, 10*longLog)
 		n = len(slices.DeleteFunc(all, isCheckpoint))
 		return err
 	})

@@ -99,8 +99,8 @@ func (s *step) lacks(v *view, id crdt.RecordID) (bool, error) {
 	if leader, _, err := s.leads(v.pact, id); err != nil || !leader.IsZero() {
 		return false, err
 	}
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
-	if l, unreadable := crdt.DecodeLife(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
+	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
 		return false, err
 	}
 	tied, err := s.tiedBefore(v, id, &life)

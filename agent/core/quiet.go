@@ -107,7 +107,7 @@ func (s *step) markBackfill(v *view) error {
 // isQuiet reports whether a write carries nothing but the past of its record.
 func (s *step) isQuiet(system string, in *intent) (bool, error) {
 	p := s.pactOf(system)
-	life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return false, err
 	}

@@ -61,7 +61,7 @@ func decodeRally(b []byte) (rally, error) {
 // too long. It stays held until the field shows something else, or a person says a word.
 func (s *step) rallies(v *view, f crdt.Field, shown tuple, val value.Value, when moment) (held bool, err error) {
 	sh, at := v.sh.Fields[f], rallyKey(v.system, v.sh.ID, f)
-	if sh.WroteMillis == 0 || sh.EchoShown == digest(shown) { // a read-back: see oscillates
+	if sh.WroteMillis == 0 || sh.EchoObserved == digest(shown) { // a read-back: see oscillates
 		return false, nil
 	}
 	var r rally

@@ -238,7 +238,7 @@ func (w *world) writes() int {
 func (w *world) check(k kind) {
 	records := 0
 	for key := range w.hub.regs {
-		if key.Type == "ticket" && key.Field == crdt.FieldLife {
+		if key.Type == "ticket" && key.Field == crdt.FieldLifecycle {
 			records++
 		}
 	}

@@ -54,9 +54,9 @@ func (s *step) mapped(v *view, f crdt.Field) error {
 // remap compares what one field showed with the version that it is an image of.
 func (s *step) remap(v *view, f crdt.Field) error {
 	b, sh := v.sys.Binding, v.sh.Fields[f]
-	shown, whole := tupleOf(sh.Shown, b.Locals(f))
-	if sh.Shown == nil || !whole { // the rule reads other local fields now: as at a first meeting
-		if sh.Shown != nil {
+	shown, whole := tupleOf(sh.Observed, b.Locals(f))
+	if sh.Observed == nil || !whole { // the rule reads other local fields now: as at a first meeting
+		if sh.Observed != nil {
 			v.sh.Fields[f] = shadow.Field{}
 		}
 		return nil

@@ -113,12 +113,12 @@ func TestRebindOfManyRecords(t *testing.T) {
 	by := crdt.Author{Site: "globex", Agent: "main", Incarnation: 1}
 	id := func(i int) (r crdt.RecordID) { binary.BigEndian.PutUint32(r[:], uint32(i+1)); return r }
 	key := func(i int) connectors.Key { return connectors.Key(fmt.Sprintf("%06d", i)) }
-	names := []crdt.Field{"status", crdt.FieldLife}
-	said := map[crdt.Field][]byte{"status": seal.Plain(value.Text("open")), crdt.FieldLife: seal.Plain(crdt.Life{}.Value())}
+	names := []crdt.Field{"status", crdt.FieldLifecycle}
+	said := map[crdt.Field][]byte{"status": seal.Plain(value.Text("open")), crdt.FieldLifecycle: seal.Plain(crdt.Lifecycle{}.Value())}
 	shown := fields("title", "printer", "description", "smokes", "status", "waiting")
 	version := func(i, f int) shadow.Version {
 		seq := crdt.Seq(len(names)*i + f + 1)
-		return shadow.Version{ID: crdt.OpID{Author: by, Seq: seq}, Stamp: crdt.Stamp(seq), Birth: crdt.Position{Epoch: 77, Offset: crdt.Offset(seq)}}
+		return shadow.Version{ID: crdt.OpID{Author: by, Seq: seq}, Stamp: crdt.Stamp(seq), Origin: crdt.Position{Epoch: 77, Offset: crdt.Offset(seq)}}
 	}
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		for i := range n { // in the order of the store's keys: it keeps them in one list
@@ -127,7 +127,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 				r := crdt.NewRegister(crdt.Op{
 					Key: crdt.Key{Pact: "ops", Type: "ticket", Record: id(i), Field: name}, Stamp: v.Stamp, Author: by, Seq: v.ID.Seq,
 					PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: said[name],
-				}, v.Birth)
+				}, v.Origin)
 				if _, err := inbox.Put(tx, &r); err != nil {
 					return err
 				}
@@ -138,7 +138,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		for i := range n {
 			r := &shadow.Record{ID: id(i), Key: key(i), Generation: 1, Binding: 1, Fields: map[crdt.Field]shadow.Field{}}
-			r.Fields["status"] = shadow.Field{Shown: fields("status", "waiting"), Version: version(i, 0)}
+			r.Fields["status"] = shadow.Field{Observed: fields("status", "waiting"), Version: version(i, 0)}
 			if err := shadow.Put(tx, "desk", r); err != nil {
 				return err
 			}

@@ -56,7 +56,7 @@ func (s *step) untieMissingCopies(v *view) error {
 		if !v.sys.Capabilities.Collections[log].Complete || slices.Contains(v.rec.Partial, log) {
 			continue
 		}
-		ties, err := shadow.Entries(s.tx, v.system, v.sh.ID, log)
+		ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, log)
 		if err != nil {
 			return err
 		}
@@ -65,11 +65,11 @@ func (s *step) untieMissingCopies(v *view) error {
 		}
 		for _, key := range slices.Sorted(maps.Keys(ties)) {
 			tie := ties[key]
-			if s.full() || tie.Gone || tie.Shown == "" || s.writtenHere(v, &tie) {
+			if s.full() || tie.Gone || tie.ObservedDigest == "" || s.writtenHere(v, &tie) {
 				continue
 			}
 			s.saidBytes += opBytes
-			if err := shadow.Untie(s.tx, v.system, v.sh.ID, &tie); err != nil {
+			if err := shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, &tie); err != nil {
 				return err
 			}
 		}
@@ -147,8 +147,8 @@ func (s *step) restoreImage(v *view, f crdt.Field, shown tuple, was checkpointFi
 	s.image(v, f, shown, shadow.Version{})
 	field, ok := v.pact.Field(f)
 	for i := range conflicts {
-		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.LostOpen && s.own(loser.Author) && was.isImageOf(loser) {
-			s.image(v, f, shown, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Birth: loser.Base.Birth})
+		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.own(loser.Author) && was.isImageOf(loser) {
+			s.image(v, f, shown, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
 			return s.claimed(v, field, loser.ID(), shadow.Version{})
 		}
 	}
@@ -214,7 +214,7 @@ func (s *step) recoverSeen(v *view, seen map[crdt.Field]crdt.Base) error {
 		was, _ := saved.field(f)
 		ownCount := wholeOf(f) != f && s.own(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
 		if was.isImageOf(&r.Op) || ownCount {
-			seen[f] = crdt.Base{Pred: r.Op.ID(), Birth: r.Birth}
+			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
 	}
 	return nil
@@ -224,13 +224,13 @@ func (s *step) recoverSeen(v *view, seen map[crdt.Field]crdt.Base) error {
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
 func (s *step) replayForgottenWrites(v *view, open *intent) error {
-	if v.released || len(v.rec.History) == 0 || lastMark(v.rec.History) == v.sh.Mark {
+	if v.released || len(v.rec.History) == 0 || lastMark(v.rec.History) == v.sh.HistoryID {
 		return nil
 	}
 	for _, f := range v.sys.Binding.Fields() {
 		locals, sh := v.sys.Binding.Locals(f), v.sh.Fields[f]
 		shown, whole := tupleOf(v.rec.Fields, locals)
-		if sh.Shown == nil || !whole || counts(v.pact, f) || !recorded(&v.sys.Capabilities, locals) {
+		if sh.Observed == nil || !whole || counts(v.pact, f) || !recorded(&v.sys.Capabilities, locals) {
 			continue
 		}
 		if open != nil {
@@ -238,9 +238,9 @@ func (s *step) replayForgottenWrites(v *view, open *intent) error {
 				continue
 			}
 		}
-		h := s.historySince(v, locals, v.sh.Mark)
+		h := s.historySince(v, locals, v.sh.HistoryID)
 		written := original(h.later, locals, shown)
-		if !h.wrote || h.created || len(h.later) == 0 || equalTuple(written, sh.Shown) {
+		if !h.wrote || h.created || len(h.later) == 0 || equalTuple(written, sh.Observed) {
 			continue
 		}
 		want, err := s.desired(v.key(f))
@@ -252,7 +252,7 @@ func (s *step) replayForgottenWrites(v *view, open *intent) error {
 				return err
 			}
 		}
-		v.sh.Fields[f] = shadow.Field{Shown: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
+		v.sh.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
 		s.touch(v.system, v.sh)
 	}
 	return nil

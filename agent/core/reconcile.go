@@ -13,19 +13,19 @@ import (
 // reconcile makes a system show what the registers say: it settles what is shown
 // already, and opens at most one write for the rest.
 func (s *step) reconcile(v *view) error {
-	life, err := s.desired(v.key(crdt.FieldLife))
+	life, err := s.desired(v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
 	if life.IsZero() { // half born by a copy of this store whose outbox was lost
 		_, _, err := s.say(draft{
-			key: v.key(crdt.FieldLife), value: crdt.Life{}.Value(), system: v.system, ahead: v.ahead,
+			key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.ahead,
 			when: moment{at: v.rec.Created, class: crdt.EvidenceHistory},
 		})
 		return errors.Join(err, s.look(v.system, keyItem(v.rec.Key)))
 	}
-	if l, err := crdt.DecodeLife(life.Op.Value); err == nil && l.Deleted {
-		if v.pact.CheckEntry(&life.Op) != "" || len(v.drafts) > 0 { // a draft is said first
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err == nil && l.Deleted {
+		if v.pact.CheckFeedOp(&life.Op) != "" || len(v.drafts) > 0 { // a draft is said first
 			return nil
 		}
 		return s.end(v, &life, &l)
@@ -57,15 +57,15 @@ func (s *step) reconcile(v *view) error {
 		if err != nil {
 			return err
 		}
-		if !ok || v.sh.Solo && len(in.Fields) > 0 {
+		if !ok || v.sh.SplitWrites && len(in.Fields) > 0 {
 			continue
 		}
 		in.Fields[f] = w
 		maps.Copy(writes, w.Writes)
 	}
 	if len(in.Fields) == 0 {
-		if v.sh.Solo {
-			v.sh.Solo = false
+		if v.sh.SplitWrites {
+			v.sh.SplitWrites = false
 			s.touch(v.system, v.sh)
 		}
 		return s.reconcileLogs(v)

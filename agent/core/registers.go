@@ -25,13 +25,13 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	var keys []crdt.Key
 	for i := range p.Fields {
 		f := &p.Fields[i]
-		if !f.Type.IsLog() {
+		if !f.Type.IsCollection() {
 			keys = append(keys, record.Sibling(f.Name))
 			continue
 		}
 		for _, child := range children {
 			at := crdt.Key{Pact: p.Name, Type: p.EntriesType(f.Name), Record: child, Field: pact.FieldEntry}
-			keys = append(keys, at, at.Sibling(crdt.FieldLife))
+			keys = append(keys, at, at.Sibling(crdt.FieldLifecycle))
 		}
 	}
 	for _, key := range keys {

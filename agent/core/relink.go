@@ -48,7 +48,7 @@ func (s *step) relink(system string, at crdt.Key) error {
 	if sh, err = s.link(system, at.Record, key, 0); err != nil {
 		return err
 	}
-	return errors.Join(shadow.Rejoin(s.tx, system, sh), s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
+	return errors.Join(shadow.ReattachEntries(s.tx, system, sh), s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
 }
 
 // vacate takes a local key from the record that has it by an older word than r, and reports

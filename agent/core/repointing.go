@@ -52,7 +52,7 @@ func decodeRepointing(b []byte) (repointing, error) {
 // repoint has the links to a record written again: its local record may be another
 // one now. They may be more than a transaction takes, so that later steps do it.
 func (s *step) repoint(p *pact.Pact, id crdt.RecordID) error {
-	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsLink() }) {
+	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsRef() }) {
 		return nil
 	}
 	s.emit(Wake{AtMillis: s.now})
@@ -94,12 +94,12 @@ func (s *step) linksTo(p *pact.Pact, at repointing) (links []crdt.Op, next strin
 		from = []byte(at.From)
 	}
 	reads, single, element := 0, value.Bytes(at.Record[:]), crdt.Present(at.Record.String())
-	err = inbox.Walk(s.tx, p.Name, from, func(key []byte, r crdt.Register) error {
+	err = inbox.Scan(s.tx, p.Name, from, func(key []byte, r crdt.Register) error {
 		if reads++; reads > repointReadsMax || len(links) == repointLinksMax {
 			next = string(key)
 			return store.ErrStop
 		}
-		if f, ok := p.Behind(r.Op.Key.Field); ok && f.Type.IsLink() {
+		if f, ok := p.FieldForRegister(r.Op.Key.Field); ok && f.Type.IsRef() {
 			if v, ok := readable(p, &r); ok && (v.Equal(single) || v.Equal(element)) {
 				links = append(links, r.Op)
 			}

@@ -21,7 +21,7 @@ func (s *step) predatesStart(v *view, life *crdt.Register) (bool, error) {
 	case s.own(life.Op.Author): // of another system here: its birth may be forgotten, too
 		return life.Op.Author != s.author() || life.Op.Stamp.Millis()+s.self.AheadMillis <= f.RestartMillis, nil
 	}
-	return life.Birth.Epoch != f.Epoch || life.Birth.Offset <= f.FirstHead, nil // other epochs are older
+	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.FirstHead, nil // other epochs are older
 }
 
 // justStarted postpones a record that predates the start, until the system's search shows
@@ -36,7 +36,7 @@ func (s *step) justStarted(system string, id crdt.RecordID) (bool, error) {
 		return false, err
 	}
 	v := &view{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system)}
-	life, err := s.desired(crdt.Key{Pact: name, Type: v.pact.Record, Record: id, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return false, err
 	}

@@ -36,10 +36,10 @@ func (s *step) freeRestrictedUnlinked(v *view) error {
 
 // applyRestriction pauses or resumes a linked record, and reports whether it is paused.
 func (s *step) applyRestriction(v *view) (paused bool, err error) {
-	wasPaused := v.sh.Away == shadow.Restricted
+	wasPaused := v.sh.Scope == shadow.Restricted
 	switch {
-	case v.rec.Deleted && (wasPaused || v.restricted() && v.sh.Away == shadow.Here):
-		v.sh.Away = shadow.Restricted // the deletion stays here too
+	case v.rec.Deleted && (wasPaused || v.restricted() && v.sh.Scope == shadow.InScope):
+		v.sh.Scope = shadow.Restricted // the deletion stays here too
 		if err := s.looked(v); err != nil {
 			return true, err
 		}
@@ -58,10 +58,10 @@ func (s *step) pauseRestricted(v *view) error {
 	if err := s.looked(v); err != nil {
 		return err
 	}
-	if v.sh.Away != shadow.Here && v.sh.Away != shadow.Restricted {
+	if v.sh.Scope != shadow.InScope && v.sh.Scope != shadow.Restricted {
 		return nil // it is not synced anyway, and cannot return while it is restricted
 	}
-	v.sh.Away = shadow.Restricted
+	v.sh.Scope = shadow.Restricted
 	in, err := s.intent(v.system, v.sh.ID)
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func (s *step) pauseRestricted(v *view) error {
 }
 
 func (s *step) resumeRestricted(v *view) error {
-	v.sh.Away = shadow.Here
+	v.sh.Scope = shadow.InScope
 	s.touch(v.system, v.sh)
 	if err := s.unshelveWrite(v.system, v.sh); err != nil {
 		return err
@@ -106,5 +106,5 @@ func (s *step) pausedAsRestricted(system string, key connectors.Key) (bool, erro
 		return false, nil
 	}
 	sh, err := s.shadow(system, id)
-	return sh != nil && sh.Away == shadow.Restricted, err
+	return sh != nil && sh.Scope == shadow.Restricted, err
 }

@@ -51,7 +51,7 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 	acme.comment(a, "secret note", false)
 	acme.attach(a, "secret.txt", "plan", false)
 	for key := range w.hub.regs {
-		if !key.Field.Reserved() || key.Field == crdt.FieldLife { // not the agents' leases
+		if !key.Field.Reserved() || key.Field == crdt.FieldLifecycle { // not the agents' leases
 			t.Errorf("the hub has %s", key)
 		}
 	}

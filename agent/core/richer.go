@@ -11,12 +11,12 @@ import (
 // system shows by itself.
 func richer(v *view, f crdt.Field, sh shadow.Field, shown tuple, val value.Value, want *crdt.Register) (value.Value, *Problem) {
 	m, ok := v.sys.Binding.(Merger)
-	if !ok || v.hasUnmappedPerson(f, shown) || sh.Shown == nil || want.Op.ID() != sh.Version.ID {
+	if !ok || v.hasUnmappedPerson(f, shown) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	had, ok := readable(v.pact, want)
 	if !ok {
 		return val, nil
 	}
-	return m.Merge(f, had, sh.Shown, shown)
+	return m.Merge(f, had, sh.Observed, shown)
 }

@@ -24,7 +24,7 @@ func (s *step) rivals(v *view, mine, theirs *crdt.Op) (bool, error) {
 func (s *step) meetRival(v *view, c *Conflict, mine value.Value) error {
 	switch v.sys.OnInitialSync {
 	case InitialSyncLocal:
-		return s.insist(v, c, mine, c.Current.Birth)
+		return s.insist(v, c, mine, c.Current.Origin)
 	case InitialSyncHold:
 		return s.dispute(v, c, codeAsk, "both sides had a value when they first met; a person decides which one stands")
 	default:

@@ -164,10 +164,10 @@ func TestRule1BaseIsWhatWasShown(t *testing.T) {
 		t.Fatalf("%d ops", len(ops))
 	}
 	second, third := ops[0].Op, ops[1].Op
-	if second.Base != (crdt.Base{Pred: first.Op.ID(), Birth: first.Birth}) {
-		t.Errorf("second is based on %+v, shown was %s born at %s", second.Base, first.Op.ID(), first.Birth)
+	if second.Base != (crdt.Base{Pred: first.Op.ID(), Origin: first.Origin}) {
+		t.Errorf("second is based on %+v, shown was %s born at %s", second.Base, first.Op.ID(), first.Origin)
 	}
-	if third.Base != (crdt.Base{Pred: second.ID(), Birth: first.Birth}) {
+	if third.Base != (crdt.Base{Pred: second.ID(), Origin: first.Origin}) {
 		t.Errorf("an edit on an own unacknowledged op inherits its birth: %+v", third.Base)
 	}
 	if second.Evidence.Class != crdt.EvidenceHistory || second.Stamp.Millis() != w.now-1000 || third.Stamp.Millis() != w.now {
@@ -377,9 +377,9 @@ func TestRule9GrantedDeleteNamesWhatWasShown(t *testing.T) {
 	title := acme.register(a, "title")
 	w.must(acme.sys.Delete(a))
 	w.rest()
-	life, err := crdt.DecodeLife(acme.register(a, crdt.FieldLife).Op.Value)
-	if err != nil || !life.Deleted || life.Seen["title"].Birth != title.Birth {
-		t.Errorf("life %+v (%v), title was born at %s", life, err, title.Birth)
+	life, err := crdt.DecodeLifecycle(acme.register(a, crdt.FieldLifecycle).Op.Value)
+	if err != nil || !life.Deleted || life.Seen["title"].Origin != title.Origin {
+		t.Errorf("life %+v (%v), title was born at %s", life, err, title.Origin)
 	}
 	if len(globex.sys.Keys()) != 1 || globex.holds()[""].Code != "record.deleted_elsewhere" {
 		t.Errorf("globex has %d tickets, holds %+v", len(globex.sys.Keys()), globex.holds())

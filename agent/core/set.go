@@ -44,7 +44,7 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 		local := u.Binding.Locals(f)[0]
 		shown, whole := v.rec.Fields[local]
 		u.sets[f] = &set{
-			name: f, local: local, shown: textsOf(shown), whole: whole, links: field.Type.IsLink(), owner: map[string]crdt.Field{},
+			name: f, local: local, shown: textsOf(shown), whole: whole, links: field.Type.IsRef(), owner: map[string]crdt.Field{},
 			takes: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
 			met:   v.takenBefore(),
 		}

@@ -160,7 +160,7 @@ func (v *view) sameRichText(f crdt.Field, a, b tuple) bool {
 // means something else, and is not another spelling of it. Some systems give every
 // new record their first status and allow the wanted one only as an update.
 func (s *step) dropped(v *view, f crdt.Field, shown, want tuple) bool {
-	field, ok := v.pact.Behind(f)
+	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type == pact.TypeText || field.Type == pact.TypeRichText {
 		return false
 	}
@@ -212,7 +212,7 @@ func (s *step) shows(v *view, f crdt.Field, w intentField, shown tuple, atMillis
 	}
 	v.countWrite(f, w)
 	s.image(v, f, stored, version)
-	v.line(s, f, journal.Shown, version.ID, "")
+	v.line(s, f, journal.Confirmed, version.ID, "")
 	sh := v.sh.Fields[f]
 	sh.WroteMillis = atMillis
 	v.sh.Fields[f] = sh
@@ -233,7 +233,7 @@ func (s *step) ranOver(v *view, f crdt.Field, t trace) error {
 	if problem != nil || !b.Sends(f) {
 		return nil // nothing that could be said; the system's own history keeps it
 	}
-	if before, problem := b.Get(f, old.Shown); old.Shown != nil && problem == nil && before.Equal(val) {
+	if before, problem := b.Get(f, old.Observed); old.Observed != nil && problem == nil && before.Equal(val) {
 		return nil
 	}
 	val, err := s.untruncated(v, f, t.ran, val)
@@ -271,7 +271,7 @@ func (s *step) doubtful(v *view, f crdt.Field, w intentField, shown tuple) error
 func (s *step) unproven(v *view, f crdt.Field, w intentField, shown, want tuple) error {
 	wrote, came := digest(want), digest(shown)
 	sh := v.sh.Fields[f]
-	if sh.EchoWritten == wrote && sh.EchoShown == came {
+	if sh.EchoWritten == wrote && sh.EchoObserved == came {
 		v.line(s, f, journal.Echo, w.Version.ID, "echo.repeated")
 		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
 	}
@@ -284,7 +284,7 @@ func (s *step) unproven(v *view, f crdt.Field, w intentField, shown, want tuple)
 		return err
 	}
 	sh = v.sh.Fields[f]
-	sh.EchoWritten, sh.EchoShown = wrote, came
+	sh.EchoWritten, sh.EchoObserved = wrote, came
 	v.sh.Fields[f] = sh
 	return nil
 }
@@ -293,11 +293,11 @@ func (s *step) unproven(v *view, f crdt.Field, w intentField, shown, want tuple)
 // is that read-back. Only of free text: among few values a person may well choose one twice.
 func echoed(v *view, f crdt.Field, next shadow.Field) shadow.Field {
 	was := v.sh.Fields[f]
-	if was.EchoShown == "" || was.EchoShown != digest(next.Shown) {
+	if was.EchoObserved == "" || was.EchoObserved != digest(next.Observed) {
 		return next
 	}
 	if field, ok := v.pact.Field(f); ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText) {
-		next.EchoWritten, next.EchoShown = was.EchoWritten, was.EchoShown
+		next.EchoWritten, next.EchoObserved = was.EchoWritten, was.EchoObserved
 	}
 	return next
 }
@@ -318,7 +318,7 @@ func (s *step) settleRest(v *view, in *intent) error {
 		}
 		locals := v.sys.Binding.Locals(f)
 		shown, ok := tupleOf(v.rec.Fields, locals)
-		if !ok || v.sh.Fields[f].Shown != nil {
+		if !ok || v.sh.Fields[f].Observed != nil {
 			continue
 		}
 		t := traceOf(&v.sys.Capabilities, v.rec.History, "", locals, nil)
@@ -402,7 +402,7 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 	}
 	if in.ends() {
 		return s.hold(Hold{
-			System: e.System, Record: in.Record, Key: in.Key, Code: codeDeletedThere, Version: in.Fields[crdt.FieldLife].Version.ID,
+			System: e.System, Record: in.Record, Key: in.Key, Code: codeDeletedThere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
 			Message: "the other side deleted this record, and the system refuses what the binding does then: " + e.Fault.Message,
 		})
 	}
@@ -428,7 +428,7 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 		if err != nil || sh == nil {
 			return err
 		}
-		sh.Solo = true
+		sh.SplitWrites = true
 		s.touch(e.System, sh)
 		return s.look(e.System, it)
 	}
@@ -450,7 +450,7 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 		return s.look(e.System, it)
 	}
 	h := Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeCreate, Message: e.Fault.Message}
-	life, err := s.desired(crdt.Key{Pact: sys.Binding.Pact(), Type: s.pactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: sys.Binding.Pact(), Type: s.pactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
@@ -462,7 +462,7 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 // bound to a local field.
 func (s *step) elementsWrittenTo(system string, fields []crdt.Field, local string) []crdt.Field {
 	return slices.DeleteFunc(slices.Clone(fields), func(f crdt.Field) bool {
-		set, ok := s.pactOf(system).Behind(f)
+		set, ok := s.pactOf(system).FieldForRegister(f)
 		return !ok || !set.Type.IsSet() || !slices.Contains(s.cfg.Systems[system].Binding.Locals(set.Name), local)
 	})
 }

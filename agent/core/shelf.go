@@ -37,7 +37,7 @@ func (s *step) shelve(system string, sh *shadow.Record) error {
 	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
-	return errors.Join(shadow.Shelve(s.tx, system, sh), s.free(system, sh.ID, ""))
+	return errors.Join(shadow.Suspend(s.tx, system, sh), s.free(system, sh.ID, ""))
 }
 
 func shelvedKey(system string, id crdt.RecordID) []byte {
@@ -54,14 +54,14 @@ func (s *step) unshelve(system string, id crdt.RecordID, key connectors.Key) (*s
 	if err != nil {
 		return nil, err
 	}
-	sh, ok, err := shadow.Unshelve(s.tx, system, id)
+	sh, ok, err := shadow.PopSuspended(s.tx, system, id)
 	if err != nil || !ok {
 		return fresh, err
 	}
 	sh.Key, sh.Revision = key, ""
 	s.touch(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
-		if counts(s.pactOf(system), f) && sh.Fields[f].Shown == nil {
+		if counts(s.pactOf(system), f) && sh.Fields[f].Observed == nil {
 			err = errors.Join(err, s.doubtCount(&view{system: system, sh: sh}, f, crdt.OpID{}))
 		}
 	}
@@ -97,11 +97,11 @@ func (s *step) succeed(v *view, old *shadow.Record) (moved bool, err error) {
 	if v.sh, err = s.unshelve(v.system, old.ID, v.rec.Key); err != nil {
 		return false, err
 	}
-	v.sh.Detached, v.sh.Away = false, shadow.Here
+	v.sh.Detached, v.sh.Scope = false, shadow.InScope
 	if moved {
 		return true, nil
 	}
-	v.sh.Mark, v.sh.Updated, v.sh.Created = "", 0, 0
+	v.sh.HistoryID, v.sh.Updated, v.sh.Created = "", 0, 0
 	in, err := s.intent(v.system, old.ID)
 	if err != nil || in == nil {
 		return false, err
@@ -128,7 +128,7 @@ func (s *step) remade(v *view, revived bool) error {
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
 		shown, whole := tupleOf(v.rec.Fields, b.Locals(f))
-		was, written := v.sh.Fields[f].Shown, in != nil && in.Fields[f].Writes != nil
+		was, written := v.sh.Fields[f].Observed, in != nil && in.Fields[f].Writes != nil
 		if !whole || was == nil || equalTuple(shown, was) && !written {
 			continue
 		}

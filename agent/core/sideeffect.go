@@ -102,7 +102,7 @@ func (v *view) beforeSideEffects(f crdt.Field, shown tuple) *connectors.Record {
 	if v.released || !v.sys.Binding.Receives(f) || !recorded(&v.sys.Capabilities, locals) {
 		return v.rec
 	}
-	stop := sh.Shown
+	stop := sh.Observed
 	if person(v, locals) { // the side effect may have undone an edit that was never read
 		stop = nil
 	}
@@ -113,9 +113,9 @@ func (v *view) beforeSideEffects(f crdt.Field, shown tuple) *connectors.Record {
 	// Some systems record a rule's change under the account that triggered it.
 	before, _ := tupleOf(rec.Fields, locals)
 	last, changed := lastChange(rec.History, locals)
-	_, comparable := tupleOf(sh.Shown, locals)
-	if changed && last.Actor.Self && last.New.Equal(before[last.Field]) && comparable && sh.Draft == nil && !v.normalized(f, before, sh.Shown) {
-		return v.withFields(sh.Shown)
+	_, comparable := tupleOf(sh.Observed, locals)
+	if changed && last.Actor.Self && last.New.Equal(before[last.Field]) && comparable && sh.Debounce == nil && !v.normalized(f, before, sh.Observed) {
+		return v.withFields(sh.Observed)
 	}
 	return rec
 }
@@ -146,7 +146,7 @@ func (s *step) captureSideEffect(v *view, f crdt.Field, shown tuple) (found bool
 	if err != nil {
 		return true, err
 	}
-	if !equalTuple(v.sh.Fields[f].Shown, before) {
+	if !equalTuple(v.sh.Fields[f].Observed, before) {
 		return true, nil // a user's edit is held, or waits for its settle time
 	}
 	return true, s.shareIfUnset(v, f, shown)
@@ -159,7 +159,7 @@ func (s *step) shareIfUnset(v *view, f crdt.Field, shown tuple) error {
 	if err != nil {
 		return err
 	}
-	if field, ok := v.pact.Behind(f); !ok || !want.IsZero() || !v.sys.Binding.Sends(f) || !field.MayWrite(s.cfg.Site) {
+	if field, ok := v.pact.FieldForRegister(f); !ok || !want.IsZero() || !v.sys.Binding.Sends(f) || !field.MayWrite(s.cfg.Site) {
 		return nil
 	}
 	val, problem := v.outgoing(f, shown)
@@ -170,7 +170,7 @@ func (s *step) shareIfUnset(v *view, f crdt.Field, shown tuple) error {
 		s.image(v, f, shown, shadow.Version{})
 		return nil
 	}
-	life, err := s.desired(v.key(crdt.FieldLife))
+	life, err := s.desired(v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
@@ -229,7 +229,7 @@ func (v *view) countWrite(f crdt.Field, w intentField) {
 		return
 	}
 	sh := v.sh.Fields[f]
-	sh.Reverts, sh.Walk = sh.Reverts+1, nil
+	sh.Reverts, sh.Transition = sh.Reverts+1, nil
 	v.sh.Fields[f] = sh
 }
 
@@ -247,7 +247,7 @@ func (s *step) freeRevertHold(v *view, h *Hold) error {
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || v.reverts[h.Field] != nil {
 		return nil
 	}
-	sh.Walk = nil
+	sh.Transition = nil
 	v.sh.Fields[h.Field] = sh
 	return s.free(v.system, v.sh.ID, h.Field)
 }

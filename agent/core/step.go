@@ -243,7 +243,7 @@ func (s *step) link(system string, id crdt.RecordID, key connectors.Key, generat
 		ID: id, Key: key, Generation: generation, Binding: s.cfg.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
 	}
 	s.touch(system, r)
-	_, _, err := shadow.DropStranger(s.tx, system, key)
+	_, _, err := shadow.DropUnlinked(s.tx, system, key)
 	return r, errors.Join(err, s.free(system, id, ""), s.free(system, s.recordID(system, key), ""), shadow.Put(s.tx, system, r),
 		s.openAbsenceHolds(system, id))
 }

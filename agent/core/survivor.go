@@ -230,7 +230,7 @@ func (s *step) skipCarriedEntry(v *view, l *logView, c *connectors.Entry) (bool,
 		if err := s.discoverMerge(v.system, sh); err != nil {
 			return false, err
 		}
-		if tied, err := shadow.HasEntry(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || tied {
+		if tied, err := shadow.HasEntryLink(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || tied {
 			return true, err
 		}
 		from := &view{system: v.system, sys: v.sys, pact: v.pact, sh: sh}
@@ -250,12 +250,12 @@ func (s *step) skipCarriedEntry(v *view, l *logView, c *connectors.Entry) (bool,
 	if !exported || parent == v.sh.ID {
 		return false, nil
 	}
-	if _, tied, err := shadow.Child(s.tx, v.system, parent, child); err != nil || tied {
+	if _, tied, err := shadow.EntryLinkOf(s.tx, v.system, parent, child); err != nil || tied {
 		return true, err
 	}
 	// The tie was lost with a store. Without it, the entry would be written back as a copy.
 	s.saidBytes += opBytes
-	return true, shadow.PutEntry(s.tx, v.system, parent, &shadow.Entry{Log: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), Here: true})
+	return true, shadow.PutEntryLink(s.tx, v.system, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), CreatedHere: true})
 }
 
 // discoverMerge queues a read of a record whose entries appear in another, unless the

@@ -261,7 +261,7 @@ func (s *step) sweepOver(system string, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	if sh, err := s.shadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Away != shadow.Here) {
+	if sh, err := s.shadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
 		return err
 	}
 	if k, queued, err := s.work(system, keyItem(key)); err != nil || queued && k.Revision == "" {

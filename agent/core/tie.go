@@ -70,7 +70,7 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 	if e.Apart {
 		return s.part(e, sh)
 	}
-	life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: e.Record, Field: crdt.FieldLife})
+	life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: e.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return r, false, err
 	}
@@ -78,7 +78,7 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 	if err != nil {
 		return r, false, err
 	}
-	l, lifeErr := crdt.DecodeLife(life.Op.Value)
+	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
 	switch {
 	case life.IsZero() || lifeErr != nil:
 		return Refusal{Code: refusedRecord, Message: "the pact has no such record"}, false, nil
@@ -94,9 +94,9 @@ func (s *step) tieHere(e Tied) (r Refusal, already bool, err error) {
 	if sh, err = s.link(e.System, e.Record, e.Key, s.self.Generation); err != nil {
 		return r, false, err
 	}
-	s.line(p.Name, e.Record, journal.Line{What: journal.Tied, System: e.System, Note: "tied to " + string(e.Key)})
+	s.line(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "tied to " + string(e.Key)})
 	return r, false, errors.Join(
-		shadow.Rejoin(s.tx, e.System, sh), s.endApart(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
+		shadow.ReattachEntries(s.tx, e.System, sh), s.endApart(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.look(e.System, keyItem(e.Key)))
 }
 
 // part tells a record and its local one apart.
@@ -105,14 +105,14 @@ func (s *step) part(e Tied, sh *shadow.Record) (r Refusal, already bool, err err
 		return Refusal{Code: refusedLoose, Message: "the two are not tied"}, false, nil
 	}
 	key := sh.Key
-	s.line(s.pactOf(e.System).Name, e.Record, journal.Line{What: journal.Parted, System: e.System, Note: "told apart from " + string(key)})
+	s.line(s.pactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "told apart from " + string(key)})
 	return r, false, errors.Join(s.unlinkForNow(e.System, sh), s.sayApart(e.System, e.Record, key))
 }
 
 // unlinkForNow is unlink of two that may be tied again: only the ties of their logs tell then
 // what was deleted meanwhile.
 func (s *step) unlinkForNow(system string, sh *shadow.Record) error {
-	return errors.Join(shadow.Part(s.tx, system, sh), s.unlinked(system, sh))
+	return errors.Join(shadow.UnlinkKeepingEntries(s.tx, system, sh), s.unlinked(system, sh))
 }
 
 // sayApart tells the pact, sealed, that a record is not that local one, and keeps

@@ -79,7 +79,7 @@ func (s *step) untruncated(v *view, f crdt.Field, shown tuple, val value.Value) 
 		return val, err
 	}
 	full, ok := readable(v.pact, &current)
-	if sh := v.sh.Fields[f]; !ok || sh.Shown != nil && sh.Version.ID == current.Op.ID() {
+	if sh := v.sh.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
 		return val, nil // richer has the exact base
 	}
 	short, ok := t.Shortened(f, full)

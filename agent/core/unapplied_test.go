@@ -60,10 +60,10 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 func TestInvalidReportsOfHoldsAreIgnored(t *testing.T) {
 	w, acme, globex, report := rejectedTitle(t)
 	version := value.Text(globex.holds()["title"].Version.String())
-	life := value.Text(w.hub.regs[report.Sibling(crdt.FieldLife)].Op.ID().String())
+	life := value.Text(w.hub.regs[report.Sibling(crdt.FieldLifecycle)].Op.ID().String())
 	for _, bad := range []value.Value{
 		value.Null(), version, value.List(value.Text("title"), version),
-		value.Map(map[string]value.Value{"title": value.Int(1), "status": version, "other": version, string(crdt.FieldLife): life}),
+		value.Map(map[string]value.Value{"title": value.Int(1), "status": version, "other": version, string(crdt.FieldLifecycle): life}),
 	} {
 		op := w.hub.regs[report].Op
 		op.Value = seal.Plain(bad)
@@ -73,7 +73,7 @@ func TestInvalidReportsOfHoldsAreIgnored(t *testing.T) {
 				return err
 			}
 			op.Stamp = old.Op.Stamp + 1
-			_, err = inbox.Put(tx, new(crdt.NewRegister(op, old.Birth)))
+			_, err = inbox.Put(tx, new(crdt.NewRegister(op, old.Origin)))
 			return err
 		}))
 		if got := acme.remoteHolds(report); len(got) != 0 {

@@ -53,14 +53,14 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 		key.Field = crdt.ShareField(counter, s.author())
 	}
 	r, own, err := Desired(s.tx, key)
-	base := crdt.Base{Pred: e.Op, Birth: r.Birth}
+	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
 	switch {
 	case err != nil:
 		return CommandResult{}, err
 	case share:
 		had, _ := readable(p, &r)
-		c := crdt.Counter{Moved: map[crdt.Author]int64{s.author(): had.AsInt()}}
-		sum, overflow := c.Move(s.author(), -e.Moved)
+		c := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): had.AsInt()}}
+		sum, overflow := c.ShareAfter(s.author(), -e.Moved)
 		if overflow != nil {
 			return refuse("counter.overflow", overflow.Error())
 		}
@@ -71,7 +71,7 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
 	case r.Op.ID() != e.Op:
 		return refuse(refusedChanged, "somebody has written the field since")
-	case own || r.Birth.IsZero():
+	case own || r.Origin.IsZero():
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
 	val, refusal, err := s.mayPut(p, key, e.Value)
@@ -88,6 +88,6 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
-	s.line(key.Pact, key.Record, journal.Line{What: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	s.line(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
 	return CommandResult{Op: version.ID}, s.spread("", e.Pact, e.Record)
 }

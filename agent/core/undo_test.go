@@ -29,7 +29,7 @@ func TestUndoIsAnEditOnWhatStands(t *testing.T) {
 		t.Errorf("a required field without a value: %+v", got)
 	}
 	life := word
-	life.Field, life.Op = crdt.FieldLife, acme.register(a, crdt.FieldLife).Op.ID()
+	life.Field, life.Op = crdt.FieldLifecycle, acme.register(a, crdt.FieldLifecycle).Op.ID()
 	if got := acme.ask(life); got.Refusal.Code != "conflict.kind" {
 		t.Errorf("a lifecycle: %+v", got)
 	}
@@ -57,7 +57,7 @@ func TestMovementIsTakenBackOnce(t *testing.T) {
 				acme.stock(a, n)
 				w.rest()
 			}
-			author := acme.register(a, crdt.StartField("stock")).Op.Author
+			author := acme.register(a, crdt.BaselineField("stock")).Op.Author
 			op := acme.register(a, crdt.ShareField("stock", author)).Op
 			undo := func(s *site) string {
 				defer w.rest()

@@ -33,12 +33,12 @@ func (v *view) hasUnmappedPerson(f crdt.Field, local tuple) bool {
 // system has stopped showing: the value differs, but the history has no new change.
 func (s *step) addressHidden(v *view, f crdt.Field, shown tuple) (bool, error) {
 	sh, locals := v.sh.Fields[f], v.sys.Binding.Locals(f)
-	if sh.Shown == nil || sh.Draft != nil || v.released || !recorded(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, shown) {
+	if sh.Observed == nil || sh.Debounce != nil || v.released || !recorded(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, shown) {
 		return false, nil
 	}
-	marked := v.sh.Mark == ""
+	marked := v.sh.HistoryID == ""
 	for _, c := range slices.Backward(v.rec.History) {
-		if c.ID == v.sh.Mark && c.ID != "" {
+		if c.ID == v.sh.HistoryID && c.ID != "" {
 			marked = true
 			break
 		}

@@ -44,7 +44,7 @@ func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, log connectors.Collec
 	if _, err := s.loadIdentity(); err != nil {
 		return -1, err
 	}
-	tie, tied, err := shadow.Child(tx, h.System, parent, h.Record)
+	tie, tied, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
 	if err != nil {
 		return -1, err
 	}

@@ -23,7 +23,7 @@ func (s *step) awaits(v *view, f crdt.Field, r *crdt.Register) (bool, error) {
 	case err != nil || !waits:
 		return false, err
 	case !e.Acked:
-		return true, outbox.Await(s.tx, e)
+		return true, outbox.MarkAwaited(s.tx, e)
 	}
 	rivals, err := s.rivals(v, &e.Op, &r.Op)
 	if err != nil {

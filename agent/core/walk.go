@@ -25,22 +25,22 @@ func (s *step) stride(v *view, f crdt.Field, toward crdt.OpID, goal tuple) (tupl
 		return goal, nil
 	}
 	sh, local := v.sh.Fields[f], b.Locals(f)[0]
-	walk := &shadow.Walk{Toward: toward}
-	if sh.Walk != nil && sh.Walk.Toward == toward {
-		walk.Passed = sh.Walk.Passed
+	walk := &shadow.Transition{Target: toward}
+	if sh.Transition != nil && sh.Transition.Target == toward {
+		walk.Visited = sh.Transition.Visited
 	}
-	if here := v.rec.Fields[local]; !slices.ContainsFunc(walk.Passed, here.Equal) {
-		walk.Passed = append(slices.Clip(walk.Passed), here)
+	if here := v.rec.Fields[local]; !slices.ContainsFunc(walk.Visited, here.Equal) {
+		walk.Visited = append(slices.Clip(walk.Visited), here)
 	}
-	writes, problem := b.NextTransition(f, goal, v.rec, walk.Passed)
+	writes, problem := b.NextTransition(f, goal, v.rec, walk.Visited)
 	switch {
 	case problem != nil:
-		walk.Passed = nil // a retry may go anywhere again
+		walk.Visited = nil // a retry may go anywhere again
 	case !writes[local].Equal(goal[local]):
-		walk.Stop = writes[local]
+		walk.Via = writes[local]
 	}
-	if sh.Walk != nil || !walk.Stop.IsNull() {
-		sh.Walk = walk
+	if sh.Transition != nil || !walk.Via.IsNull() {
+		sh.Transition = walk
 		v.sh.Fields[f] = sh
 		s.touch(v.system, v.sh)
 	}
@@ -50,8 +50,8 @@ func (s *step) stride(v *view, f crdt.Field, toward crdt.OpID, goal tuple) (tupl
 // atStop reports whether local values are the status on the way that the newest step of
 // f leads to.
 func (v *view) atStop(f crdt.Field, local tuple) bool {
-	walk := v.sh.Fields[f].Walk
-	return walk != nil && !walk.Stop.IsNull() && walk.Stop.Equal(v.status(f, local))
+	walk := v.sh.Fields[f].Transition
+	return walk != nil && !walk.Via.IsNull() && walk.Via.Equal(v.status(f, local))
 }
 
 // status picks the value of a field that walks; null if the binding in force lacks it.
@@ -65,27 +65,27 @@ func (v *view) status(f crdt.Field, local tuple) value.Value {
 // stopped notes that shown is a status on the way, since atMillis on the system's clock.
 func (s *step) stopped(v *view, f crdt.Field, shown tuple, atMillis int64) {
 	sh := v.sh.Fields[f]
-	if sh.Walk.Toward != sh.Version.ID { // the shadow of a revert keeps its goal
-		sh.Shown = shown
+	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
+		sh.Observed = shown
 	}
 	sh.WroteMillis = atMillis
 	v.sh.Fields[f] = sh
 	s.touch(v.system, v.sh)
-	v.line(s, f, journal.Echo, sh.Walk.Toward, "echo.transition")
+	v.line(s, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
 // thrownBack reports whether a walk stands where it was before, by no person's doing as
 // far as the history tells.
 func (v *view) thrownBack(f crdt.Field, shown tuple, t trace) bool {
-	walk := v.sh.Fields[f].Walk
-	return walk != nil && !t.foreign && !t.after && slices.ContainsFunc(walk.Passed, v.status(f, shown).Equal)
+	walk := v.sh.Fields[f].Transition
+	return walk != nil && !t.foreign && !t.after && slices.ContainsFunc(walk.Visited, v.status(f, shown).Equal)
 }
 
 // stuck holds a walk that was thrown back, and forgets where it was: a retry may take the same way.
 func (s *step) stuck(v *view, f crdt.Field, w intentField, shown tuple) error {
 	s.stopped(v, f, shown, s.systemNow(v.ahead))
 	sh := v.sh.Fields[f]
-	sh.Walk = &shadow.Walk{Toward: sh.Walk.Toward, Stop: sh.Walk.Stop}
+	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
 	v.sh.Fields[f] = sh
 	return s.hold(Hold{
 		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: codeStuck, Version: w.Version.ID,

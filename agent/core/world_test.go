@@ -340,7 +340,7 @@ func (s *site) view(fn func(store.Tx) error) {
 func (s *site) feed() bool {
 	var f inbox.Feed
 	s.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, "ops"); return err })
-	if f.Offset == s.w.hub.head && f.Met {
+	if f.Offset == s.w.hub.head && f.CaughtUp {
 		return false
 	}
 	ev := s.w.hub.feed("ops", f.Cursor(), 1+s.w.rng.IntN(6), s.clock())
@@ -354,7 +354,7 @@ func (s *site) feed() bool {
 func (s *site) publish() bool {
 	var batch []outbox.Entry
 	s.view(func(tx store.Tx) (err error) {
-		batch, err = outbox.Batch(tx, "ops", s.sent, 1+s.w.rng.IntN(4))
+		batch, err = outbox.Unacked(tx, "ops", s.sent, 1+s.w.rng.IntN(4))
 		return err
 	})
 	if len(batch) == 0 {

@@ -88,7 +88,7 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 // holds, and whose field now has another value.
 func (p *planner) isFinal(c *core.Conflict) bool {
 	field, ok := p.config.Pact.Field(c.Loser.Key.Field)
-	if !ok || c.State != crdt.LostOpen || c.Restoring || c.Loser.Author.Site != p.config.Site || c.Winner.Field != field.Name {
+	if !ok || c.State != crdt.ConflictOpen || c.Restoring || c.Loser.Author.Site != p.config.Site || c.Winner.Field != field.Name {
 		return false
 	}
 	preferred, _ := field.Conflict.Preferred()
@@ -101,8 +101,8 @@ func (p *planner) isFinal(c *core.Conflict) bool {
 // userEdit returns the journal's line of an op that is a recent edit in this system, or nil.
 func (p *planner) userEdit(tx store.Tx, op *crdt.Op) (edit *journal.Line, err error) {
 	since := p.config.Now().Add(-maxEditAge).UnixMilli()
-	err = journal.Of(tx, op.Key.Pact, op.Key.Record, since, func(l journal.Line) error {
-		if l.What == journal.Edited && l.Op == op.ID() && l.System == p.config.System && !strings.HasPrefix(l.Code, "conflict.") {
+	err = journal.Scan(tx, op.Key.Pact, op.Key.Record, since, func(l journal.Line) error {
+		if l.Kind == journal.Edited && l.Op == op.ID() && l.System == p.config.System && !strings.HasPrefix(l.Code, "conflict.") {
 			edit = &l
 			return store.ErrStop
 		}
@@ -134,7 +134,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 		return nil, err
 	}
 	why, explained := explain(&h)
-	field, known := p.config.Pact.Behind(h.Field)
+	field, known := p.config.Pact.FieldForRegister(h.Field)
 	if !known {
 		field, known = p.config.Pact.Field(h.Field)
 	}
@@ -162,7 +162,7 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 		compose: func(rec *connectors.Record) (*note, error) { return p.heldFieldNote(&h, field.Name, why, rec), nil },
 	}
 	switch {
-	case field.Type.IsLog():
+	case field.Type.IsCollection():
 		t.subject += "/" + h.Record.String()
 		t.compose = func(rec *connectors.Record) (*note, error) {
 			return p.heldEntryNote(&h, sh.ID, binding.LogOf(field.Type), why, rec)

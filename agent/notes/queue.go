@@ -94,7 +94,7 @@ func (w *Writer) Fed(e *core.FeedBatch) {
 			w.enqueue(item{kind: kindLinks, record: key.Record})
 		case isHeld:
 			w.enqueue(item{kind: kindRemoteHolds, record: key.Record})
-		case key.Field.IsLost():
+		case key.Field.IsConflict():
 			w.enqueue(item{kind: kindConflicts, record: key.Record})
 		}
 	}
@@ -296,7 +296,7 @@ func (w *Writer) scanEdits(tx store.Tx, only crdt.RecordID) error {
 		w.enqueue(item{kind: kindRemoteHolds, record: only})
 		return nil
 	}
-	return inbox.Open(tx, w.config.Pact.Name, func(r crdt.Register) error {
+	return inbox.ScanConflicts(tx, w.config.Pact.Name, func(r crdt.Register) error {
 		w.enqueue(item{kind: kindConflicts, record: r.Op.Key.Record})
 		return nil
 	})

@@ -231,7 +231,7 @@ func (p *planner) synced(tx store.Tx, record crdt.RecordID) (*shadow.Record, err
 	if err != nil {
 		return nil, err
 	}
-	if !linked || sh.Detached || sh.Away != shadow.Here {
+	if !linked || sh.Detached || sh.Scope != shadow.InScope {
 		return nil, nil
 	}
 	_, held, err := core.HoldOf(tx, p.config.System, record, "")

@@ -143,7 +143,7 @@ func Found(tx store.Tx, system string) (c Comparison, err error) {
 	}
 	r := pack.NewReader(b, besideVersion)
 	next := func() Verdict {
-		return Verdict{What: journal.What(r.String()), Code: r.String(), Value: r.Values()["value"]}
+		return Verdict{What: journal.Kind(r.String()), Code: r.String(), Value: r.Values()["value"]}
 	}
 	c.Edits = r.Uint()
 	for range r.Count() {

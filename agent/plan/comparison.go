@@ -33,7 +33,7 @@ type Edit struct {
 
 // Verdict is what a binding makes of an edit. The zero Verdict is nothing at all.
 type Verdict struct {
-	What  journal.What // see core.PlannedAction
+	What  journal.Kind // see core.PlannedAction
 	Code  string
 	Value value.Value
 }

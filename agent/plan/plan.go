@@ -48,7 +48,7 @@ type Outcome struct {
 
 // Effect is one kind of thing that would happen to one field.
 type Effect struct {
-	What  journal.What // see core.PlannedAction; Refused: by the system, in its dry run
+	What  journal.Kind // see core.PlannedAction; Refused: by the system, in its dry run
 	Inner bool         // see core.PlannedAction
 	Field crdt.Field
 	Code  string // of a hold
@@ -78,11 +78,11 @@ func (s *Side) add(p *pact.Pact, d *core.PlannedAction, born bool) {
 	field, known := p.Field(d.Field)
 	switch {
 	case d.Internal:
-	case d.Kind == journal.Born, d.Kind == journal.Created:
+	case d.Kind == journal.Shared, d.Kind == journal.Created:
 		s.Creates++
 	case d.Kind == journal.Held, d.Kind == journal.Refused:
 		s.Holds[d.Code]++
-	case known && field.Type.IsLog():
+	case known && field.Type.IsCollection():
 		s.Entries++
 	case known && (!born || !d.Outgoing):
 		s.Fields++
@@ -101,7 +101,7 @@ type Tally struct {
 }
 
 type effectKey struct {
-	what  journal.What
+	what  journal.Kind
 	field crdt.Field
 	code  string
 	inner bool

@@ -59,7 +59,7 @@ func (b *bench) binding(table, match string) *binding.Binding {
 func (b *bench) config(of *binding.Binding) *core.Config {
 	return &core.Config{
 		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"tickets": b.pact},
-		Systems: map[string]core.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: bound.To(of)}},
+		Systems: map[string]core.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: bound.Adapt(of)}},
 	}
 }
 
@@ -93,10 +93,10 @@ func (b *bench) happened(sinceMillis int64) map[string]uint64 {
 			if err != nil {
 				return err
 			}
-			return journal.Of(tx, "tickets", id, sinceMillis, func(l journal.Line) error {
-				switch l.What {
-				case journal.Edited, journal.Held, journal.Born, journal.Writing, journal.Left, journal.Returned:
-					out[fmt.Sprint(l.What, " ", l.Field, " ", l.Code)]++
+			return journal.Scan(tx, "tickets", id, sinceMillis, func(l journal.Line) error {
+				switch l.Kind {
+				case journal.Edited, journal.Held, journal.Shared, journal.Writing, journal.LeftScope, journal.ReenteredScope:
+					out[fmt.Sprint(l.Kind, " ", l.Field, " ", l.Code)]++
 				}
 				return nil
 			})

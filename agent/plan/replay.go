@@ -44,7 +44,7 @@ func (r *Request) replay(ctx context.Context, into *Comparison, rec *connectors.
 	}); err != nil {
 		return err
 	}
-	since := r.Since.Add(poller.Ahead(r.Connector))
+	since := r.Since.Add(poller.ClockOffset(r.Connector))
 	p.history(since)
 	p.entries(since)
 	for i := range standing {
@@ -158,7 +158,7 @@ func (p past) version(op *crdt.Op) {
 
 // verbatim reports whether no rule has a say in what a version becomes.
 func verbatim(field *pact.Field, v value.Value) bool {
-	return field.Type.IsLink() || field.Type == pact.TypeCounter || field.Type.IsSet() && v.IsNull()
+	return field.Type.IsRef() || field.Type == pact.TypeCounter || field.Type.IsSet() && v.IsNull()
 }
 
 // written is what becomes of a value that another site said.
@@ -202,7 +202,7 @@ func (p past) shared(s *core.System, local map[string]value.Value) bool {
 	return in || p.rec.CreatedBy.Self || p.linked && s.KeepOutOfScope
 }
 
-func verdict(what journal.What, v value.Value, problem *core.Problem) Verdict {
+func verdict(what journal.Kind, v value.Value, problem *core.Problem) Verdict {
 	if problem != nil && !problem.Clear {
 		return Verdict{What: journal.Held, Code: problem.Code}
 	}

@@ -133,7 +133,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 	var draft, now core.Previewed
 	var before map[crdt.Field]*value.Value
 	err = r.Store.View(func(tx store.Tx) (err error) {
-		at, ahead := r.Clock().UnixMilli(), poller.Ahead(r.Connector)
+		at, ahead := r.Clock().UnixMilli(), poller.ClockOffset(r.Connector)
 		if draft, err = core.Preview(tx, r.Draft, at, r.System, &rec, ahead); err != nil {
 			return err
 		}

@@ -67,7 +67,7 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	if err := checkFormat(dir); err != nil {
 		return nil, err
 	}
-	if err := badgerdir.MendVerified(filepath.Join(dir, "db")); errors.Is(err, badgerdir.ErrDamaged) {
+	if err := badgerdir.RepairVerified(filepath.Join(dir, "db")); errors.Is(err, badgerdir.ErrDamaged) {
 		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
 	} else if err != nil {
 		return nil, fmt.Errorf("agent store: %w", err)
@@ -210,9 +210,9 @@ func FormatOf(dir string) (int, error) {
 // lockFile is where the database says which process has it open.
 const lockFile = "LOCK"
 
-// HolderOf reads which process said last that it opened the store in dir; 0 if that
+// OwnerPID reads which process said last that it opened the store in dir; 0 if that
 // closed it. After a crash the number stays and may be another process's by now.
-func HolderOf(dir string) int {
+func OwnerPID(dir string) int {
 	text, err := os.ReadFile(filepath.Join(dir, "db", lockFile))
 	if err != nil {
 		return 0

@@ -57,7 +57,7 @@ func newAgent(w *world, site crdt.Site, desks []*desk, skew time.Duration) *agen
 	for _, d := range desks {
 		d.agent = a
 		a.cfg.Systems[d.name] = core.System{
-			Capabilities: d.sys.Capabilities(), Binding: bound.To(d.binding), OnDelete: d.ending(), Brakes: w.brakes(),
+			Capabilities: d.sys.Capabilities(), Binding: bound.Adapt(d.binding), OnDelete: d.ending(), Brakes: w.brakes(),
 			AmbiguousWait: w.plan.ambiguousWait(),
 		}
 	}

@@ -120,8 +120,8 @@ func (f *final) said(c *comment) (child crdt.RecordID, id string) {
 			f.fail("6 comments exactly once", f.names(f.ids[c.place], c.ids...), "comment %v is twice in the pact", c.ids)
 		}
 		child = key.Record
-		if life := f.registers[key.Sibling(crdt.FieldLife)]; life != nil {
-			if l, err := crdt.DecodeLife(life.Op.Value); err == nil && !l.Deleted {
+		if life := f.registers[key.Sibling(crdt.FieldLifecycle)]; life != nil {
+			if l, err := crdt.DecodeLifecycle(life.Op.Value); err == nil && !l.Deleted {
 				id = text
 			}
 		}
@@ -226,7 +226,7 @@ func (p place) tied(key string) (tied bool) {
 		if err != nil || !linked {
 			return err
 		}
-		ties, err := shadow.Entries(tx, p.desk.name, id, connectors.Comments)
+		ties, err := shadow.EntryLinks(tx, p.desk.name, id, connectors.Comments)
 		_, tied = ties[key]
 		return err
 	})

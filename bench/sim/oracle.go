@@ -49,9 +49,9 @@ func (w *world) atRest() *final {
 			continue
 		}
 		f.registers[r.Op.Key] = r
-		if r.Op.Key.Type == w.agreed.pact.Record && r.Op.Key.Field == crdt.FieldLife {
+		if r.Op.Key.Type == w.agreed.pact.Record && r.Op.Key.Field == crdt.FieldLifecycle {
 			f.records = append(f.records, r.Op.Key.Record)
-			l, err := crdt.DecodeLife(r.Op.Value)
+			l, err := crdt.DecodeLifecycle(r.Op.Value)
 			if err != nil {
 				w.fail("hub", nil, "life of %s: %v", r.Op.Key, err)
 			}
@@ -116,7 +116,7 @@ func (f *final) memory(a *agent) {
 			f.fail("18 progress", nil, "%s: outbox has %d ops at rest (%v)", a.site(), len(all), err)
 		}
 		n := 0
-		err = inbox.Walk(tx, pactName, nil, func(_ []byte, r crdt.Register) error {
+		err = inbox.Scan(tx, pactName, nil, func(_ []byte, r crdt.Register) error {
 			n++
 			if want := f.registers[r.Op.Key]; want == nil || want.Digest != r.Digest {
 				f.fail("1 convergence", []string{short(r.Op.Key.Record)}, "%s holds another version of %s than the hub: %s",
@@ -363,7 +363,7 @@ func (f *final) kept() {
 	}
 	for key, r := range f.registers {
 		var ids []string
-		if key.Field.IsLost() {
+		if key.Field.IsConflict() {
 			ids = f.lost(r)
 		} else if v, err := crdt.OpenPlain(r.Op.Value); err == nil && !f.deleted[key.Record] {
 			ids = markers(v)
@@ -383,7 +383,7 @@ func (f *final) kept() {
 
 // lost returns the markers that a conflict record keeps.
 func (f *final) lost(r *crdt.Register) []string {
-	l, err := crdt.DecodeLost(&r.Op)
+	l, err := crdt.DecodeConflict(&r.Op)
 	if err != nil {
 		f.fail("2 no lost update", []string{short(r.Op.Key.Record)}, "conflict record %s: %v", r.Op.Key, err)
 	}

@@ -232,11 +232,11 @@ func (f *final) value(id crdt.RecordID, field crdt.Field) (v value.Value) {
 
 // stock returns the pact's sum of a record.
 func (f *final) stock(id crdt.RecordID) int64 {
-	c := crdt.Counter{Moved: map[crdt.Author]int64{}}
-	c.Start, _ = crdt.DecodeStart(f.value(id, crdt.StartField("stock"))) // zero if nobody counted
+	c := crdt.Counter{Shares: map[crdt.Author]int64{}}
+	c.Baseline, _ = crdt.DecodeBaseline(f.value(id, crdt.BaselineField("stock"))) // zero if nobody counted
 	for key := range f.registers {
 		if _, whose, share := key.Field.ShareOf(); share && key.Record == id {
-			c.Moved[whose] = f.value(id, key.Field).AsInt()
+			c.Shares[whose] = f.value(id, key.Field).AsInt()
 		}
 	}
 	total, _ := c.Total() // people move little

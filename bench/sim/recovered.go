@@ -151,7 +151,7 @@ func (o *outage) contested(at heldAt) bool {
 func (f *final) checkNoFalseConflict(o *outage) {
 	var wrong []crdt.Key
 	for key := range f.registers {
-		field, lost := key.Field.LostOf()
+		field, lost := key.Field.ConflictOf()
 		if set, element := field.ElementOf(); element {
 			field = set
 		}
@@ -169,9 +169,9 @@ func (f *final) checkNoFalseConflict(o *outage) {
 // withdrawn and is public again. That text is published before the revival, so that the withdrawn
 // one never shows, and the hub records it as an edit of a deleted comment with or without a recovery.
 func (f *final) revivesComment(key crdt.Key) bool {
-	l, err := crdt.DecodeLost(&f.registers[key].Op)
-	life := f.registers[key.Sibling(crdt.FieldLife)]
-	return err == nil && key.Type != f.agreed.pact.Record && l.Winner.Field == crdt.FieldLife &&
+	l, err := crdt.DecodeConflict(&f.registers[key].Op)
+	life := f.registers[key.Sibling(crdt.FieldLifecycle)]
+	return err == nil && key.Type != f.agreed.pact.Record && l.Winner.Field == crdt.FieldLifecycle &&
 		life != nil && life.Op.Base.Pred == l.Winner.ID
 }
 

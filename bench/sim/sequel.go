@@ -176,7 +176,7 @@ func (f *final) moved(d *desk, id crdt.RecordID) {
 // Over a delete that travelled it states all of them (SEMANTICS rule 10); otherwise one that
 // it lacks may have been left out, which takes nothing off.
 func (f *final) restated(p place, id crdt.RecordID, rec *connectors.Record) {
-	revived := !p.desk.agent.desired(id, crdt.FieldLife).Op.Base.Pred.IsZero()
+	revived := !p.desk.agent.desired(id, crdt.FieldLifecycle).Op.Base.Pred.IsZero()
 	for _, t := range f.truth.tags {
 		differs := t.in(p.desk, rec) == (len(t.taken) > 0)
 		t.raced = slices.Contains(t.taken, p) || revived && differs && (t.place == p || f.ids[t.place] == id)
@@ -245,7 +245,7 @@ func (f *final) merged(d *desk, leader, follower crdt.RecordID) {
 func (f *final) join(apart bool) {
 	a := f.joiner
 	for range 2 {
-		was := a.desired(f.follower, crdt.FieldSame)
+		was := a.desired(f.follower, crdt.FieldMergedInto)
 		saw := []crdt.Register{a.desired(f.leader, "title"), a.desired(f.leader, "description")}
 		a.step(core.Merged{NowMillis: a.clock(), Pact: pactName, One: f.leader, Two: f.follower, Apart: apart})
 		for i := range saw {
@@ -254,7 +254,7 @@ func (f *final) join(apart bool) {
 				f.truth.seen[marker(v)] = true
 			}
 		}
-		if a.desired(f.follower, crdt.FieldSame).Op.Stamp != was.Op.Stamp {
+		if a.desired(f.follower, crdt.FieldMergedInto).Op.Stamp != was.Op.Stamp {
 			return
 		}
 		f.heal()

@@ -74,7 +74,7 @@ func (a *agent) hangUp() {
 }
 
 func (a *agent) pending(tx store.Tx) (int, error) {
-	entries, err := outbox.Batch(tx, pactName, 0, 1)
+	entries, err := outbox.Unacked(tx, pactName, 0, 1)
 	return len(entries), err
 }
 
@@ -86,7 +86,7 @@ func (a *agent) publish() bool {
 	}
 	b := wire.Batch{Pact: pactName, Epoch: s.epoch}
 	a.view(func(tx store.Tx) error {
-		entries, err := outbox.Batch(tx, pactName, s.next, 1+a.w.rng.IntN(6))
+		entries, err := outbox.Unacked(tx, pactName, s.next, 1+a.w.rng.IntN(6))
 		for i := range entries {
 			e := &entries[i]
 			if i == 0 {
@@ -129,7 +129,7 @@ func (a *agent) bring() bool {
 	}
 	o := wire.Offer{Pact: pactName, Epoch: a.session.epoch, Lineage: part.Older}
 	for i := range part.Registers {
-		o.Registers = append(o.Registers, wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Birth})
+		o.Registers = append(o.Registers, wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin})
 	}
 	if part.End {
 		o.End = &wire.OfferEnd{After: part.After, Held: part.Held}
@@ -240,7 +240,7 @@ func (a *agent) push() bool {
 	}
 	var f inbox.Feed
 	a.view(func(tx store.Tx) (err error) { f, err = inbox.GetFeed(tx, pactName); return err })
-	if slice.Cursor == s.cursor && (f.Met || len(s.feed) > 0) {
+	if slice.Cursor == s.cursor && (f.CaughtUp || len(s.feed) > 0) {
 		return false
 	}
 	s.cursor = slice.Cursor

@@ -37,7 +37,7 @@ func (w *world) tell(a *agent, x any) string {
 	case core.FeedBatch:
 		var b strings.Builder
 		for _, r := range e.Entries {
-			fmt.Fprintf(&b, " %s/%s=%s@%d.%d", short(r.Op.Key.Record), r.Op.Key.Field, r.Op.ID(), r.Birth.Epoch, r.Birth.Offset)
+			fmt.Fprintf(&b, " %s/%s=%s@%d.%d", short(r.Op.Key.Record), r.Op.Key.Field, r.Op.ID(), r.Origin.Epoch, r.Origin.Offset)
 		}
 		return fmt.Sprintf("Fed to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
 	case core.Notice:

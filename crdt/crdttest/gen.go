@@ -53,7 +53,7 @@ func Positions() *rapid.Generator[crdt.Position] {
 // Bases draws what an edit was made on.
 func Bases() *rapid.Generator[crdt.Base] {
 	return rapid.Custom(func(t *rapid.T) crdt.Base {
-		b := crdt.Base{Birth: Positions().Draw(t, "birth")}
+		b := crdt.Base{Origin: Positions().Draw(t, "birth")}
 		if rapid.Bool().Draw(t, "pred known") {
 			b.Pred = crdt.OpID{Author: Authors().Draw(t, "pred"), Seq: crdt.Seq(rapid.Uint64Min(1).Draw(t, "pred seq"))}
 		}
@@ -91,7 +91,7 @@ func WideOps() *rapid.Generator[crdt.Op] {
 			Field: crdt.Field(rapid.StringMatching(`(~[a-z0-9]|[a-z0-9_.-])[a-z0-9_./~-]{0,59}`).Draw(t, "field")),
 		}
 		copy(o.Key.Record[:], rapid.SliceOfN(rapid.ByteMin(1), 16, 16).Draw(t, "record"))
-		if o.Key.Field.IsLost() {
+		if o.Key.Field.IsConflict() {
 			o.Key.Field = "title"
 		}
 		o.Stamp = crdt.Stamp(rapid.Uint64Range(1, uint64(crdt.StampMax)-1).Draw(t, "stamp"))

@@ -13,10 +13,10 @@ import (
 // JoinFunc is the shape of crdt.Join, so that a broken one can be put to the laws.
 type JoinFunc func(a, b *crdt.Register) *crdt.Register
 
-// Laws reports the first law of a join that a, b and c break: commutative,
+// CheckJoinLaws reports the first law of a join that a, b and c break: commutative,
 // associative, idempotent, an upper bound of both sides, never-written as
 // identity.
-func Laws(join JoinFunc, a, b, c *crdt.Register) error {
+func CheckJoinLaws(join JoinFunc, a, b, c *crdt.Register) error {
 	var zero crdt.Register
 	laws := []struct {
 		name        string
@@ -39,14 +39,14 @@ func Laws(join JoinFunc, a, b, c *crdt.Register) error {
 // SameRegister reports whether a and b are one version with one birth, byte for
 // byte.
 func SameRegister(a, b *crdt.Register) bool {
-	return a.Digest == b.Digest && a.Birth == b.Birth &&
+	return a.Digest == b.Digest && a.Origin == b.Origin &&
 		bytes.Equal(a.Op.AppendCanonical(nil), b.Op.AppendCanonical(nil))
 }
 
-// Twin joins versions of one register the dumb way: it writes each as a string
+// NaiveJoin joins versions of one register the dumb way: it writes each as a string
 // that sorts as versions do, sorts, and takes the last, with the first birth
 // known of it.
-func Twin(versions []crdt.Register) crdt.Register {
+func NaiveJoin(versions []crdt.Register) crdt.Register {
 	type row struct {
 		order, birth string
 		register     crdt.Register
@@ -54,7 +54,7 @@ func Twin(versions []crdt.Register) crdt.Register {
 	var rows []row
 	for _, r := range versions {
 		if r.Op.Stamp != 0 {
-			rows = append(rows, row{sortable(&r.Op), sortableBirth(r.Birth), r})
+			rows = append(rows, row{sortable(&r.Op), sortableBirth(r.Origin), r})
 		}
 	}
 	if len(rows) == 0 {

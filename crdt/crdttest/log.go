@@ -2,47 +2,47 @@ package crdttest
 
 import "github.com/entente-sync/entente/crdt"
 
-// JudgeFunc is the shape of crdt.Judge, so that a broken one can be put to the
+// ClassifyFunc is the shape of crdt.Classify, so that a broken one can be put to the
 // world.
-type JudgeFunc func(cur, op *crdt.Register, lineage crdt.Lineage, loserPreds []crdt.OpID) crdt.Verdict
+type ClassifyFunc func(cur, op *crdt.Register, lineage crdt.Lineage, loserPreds []crdt.OpID) crdt.Verdict
 
 // Log is the reference for what a hub does with the ops of one register, in the
 // order of its log. It forgets nothing and is not made to be fast.
 type Log struct {
-	Judge   JudgeFunc
-	Epoch   crdt.Epoch
-	Lineage crdt.Lineage
-	Head    crdt.Offset
+	Classify ClassifyFunc
+	Epoch    crdt.Epoch
+	Lineage  crdt.Lineage
+	Head     crdt.Offset
 
 	Current crdt.Register
 	Open    map[crdt.OpID]crdt.Register // losers of open conflict records
 	Closed  map[crdt.OpID]crdt.OpID     // losers of resolved ones, and what resolved them
-	answers map[crdt.OpID]Answer
+	answers map[crdt.OpID]Result
 }
 
-// Answer is what an op's author hears.
-type Answer struct {
+// Result is what an op's author hears.
+type Result struct {
 	Verdict crdt.Verdict
 	At      crdt.Position // the feed has passed the op once it has passed this
 }
 
-// NewLog returns an empty log in epoch 1 under crdt.Judge.
+// NewLog returns an empty log in epoch 1 under crdt.Classify.
 func NewLog() *Log {
 	return &Log{
-		Judge: crdt.Judge, Epoch: 1,
+		Classify: crdt.Classify, Epoch: 1,
 		Open:   map[crdt.OpID]crdt.Register{},
-		Closed: map[crdt.OpID]crdt.OpID{}, answers: map[crdt.OpID]Answer{},
+		Closed: map[crdt.OpID]crdt.OpID{}, answers: map[crdt.OpID]Result{},
 	}
 }
 
 // Apply puts the next op into the log. A known op gets the same answer again.
 // A conflict record gets its offset before the winner.
-func (l *Log) Apply(op crdt.Op) Answer {
+func (l *Log) Apply(op crdt.Op) Result {
 	if answer, ok := l.answers[op.ID()]; ok {
 		return answer
 	}
 	r := crdt.NewRegister(op, crdt.Position{})
-	verdict := l.Judge(&l.Current, &r, l.Lineage, l.loserPreds())
+	verdict := l.Classify(&l.Current, &r, l.Lineage, l.loserPreds())
 	if verdict == crdt.VerdictMalformed {
 		return l.answer(op, verdict)
 	}
@@ -57,9 +57,9 @@ func (l *Log) Apply(op crdt.Op) Answer {
 	case crdt.VerdictLost:
 		l.record(r)
 	}
-	if verdict.Current() {
+	if verdict.IsCurrent() {
 		l.Head++
-		r.Birth = crdt.Position{Epoch: l.Epoch, Offset: l.Head}
+		r.Origin = crdt.Position{Epoch: l.Epoch, Offset: l.Head}
 		l.Current = r
 	}
 	return l.answer(op, verdict)
@@ -78,8 +78,8 @@ func (l *Log) record(loser crdt.Register) {
 	l.Open[loser.Op.ID()] = loser
 }
 
-func (l *Log) answer(op crdt.Op, v crdt.Verdict) Answer {
-	a := Answer{Verdict: v, At: crdt.Position{Epoch: l.Epoch, Offset: l.Head}}
+func (l *Log) answer(op crdt.Op, v crdt.Verdict) Result {
+	a := Result{Verdict: v, At: crdt.Position{Epoch: l.Epoch, Offset: l.Head}}
 	l.answers[op.ID()] = a
 	return a
 }

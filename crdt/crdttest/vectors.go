@@ -19,8 +19,8 @@ type NamedOp struct {
 func Vectors() []NamedOp {
 	full := Op(crdt.StampOf(1_700_000_000_123, 45), "acme", 300, "Printer on fire")
 	full.Base = crdt.Base{
-		Pred:  crdt.OpID{Author: crdt.Author{Site: "globex", Agent: "desk-2", Incarnation: 70_000}, Seq: 128},
-		Birth: crdt.Position{Epoch: 0xfedcba9876543210, Offset: 1 << 40},
+		Pred:   crdt.OpID{Author: crdt.Author{Site: "globex", Agent: "desk-2", Incarnation: 70_000}, Seq: 128},
+		Origin: crdt.Position{Epoch: 0xfedcba9876543210, Offset: 1 << 40},
 	}
 	full.PactVersion, full.Binding = 127, 128
 	full.Evidence = crdt.Evidence{Class: crdt.EvidencePoll, UncertaintyMillis: 60_000}
@@ -36,9 +36,9 @@ func Vectors() []NamedOp {
 	longest.Seq, longest.Stamp = 1<<64-1, crdt.StampMax-1
 
 	deleted := full
-	deleted.Key.Field = crdt.FieldLife
-	deleted.Value = crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{
-		"title": {Birth: full.Base.Birth}, "status": full.Base,
+	deleted.Key.Field = crdt.FieldLifecycle
+	deleted.Value = crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{
+		"title": {Origin: full.Base.Origin}, "status": full.Base,
 	}}.Envelope()
 
 	element := full
@@ -46,7 +46,7 @@ func Vectors() []NamedOp {
 	element.Value = crdt.Plain(crdt.Present("urgent"))
 
 	loser, winner := crdt.NewRegister(full, crdt.Position{}), crdt.NewRegister(Op(full.Stamp+1, "globex", 1, "x"), crdt.Position{})
-	open := crdt.NewLost(&loser, &winner)
+	open := crdt.NewConflict(&loser, &winner)
 	resolved := open.Resolved(&winner)
 	return []NamedOp{
 		{"least", Op(1, "a", 1, "")},

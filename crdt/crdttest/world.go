@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// World is a few agents that edit one register through a Log. It knows what
+// Simulation is a few agents that edit one register through a Log. It knows what
 // each user had truly seen, however the ops say it, and reports every edit that
 // was lost in silence.
 //
@@ -19,7 +19,7 @@ import (
 // outboxes in order and read the newest version whenever they are chosen, so
 // they are late, or long offline, as chance will have it. Clocks are skewed, agents
 // are killed, acks get lost, and the log is rebuilt in a new epoch.
-type World struct {
+type Simulation struct {
 	Log    *Log
 	choose func(n int) int // 0..n-1
 	agents []*agent
@@ -27,10 +27,10 @@ type World struct {
 	sent   []crdt.OpID
 	now    int64
 
-	// Rough lets outboxes be published in any order and ops be refused for good,
+	// Unordered lets outboxes be published in any order and ops be refused for good,
 	// their successors not re-based. The rule must still lose nothing, but may
 	// record what is no conflict.
-	Rough bool
+	Unordered bool
 	// LoserOffsets makes agents take the offset of a losing op for a birth. It is
 	// a known mistake, here to show that the world finds it.
 	LoserOffsets bool
@@ -56,9 +56,9 @@ type system struct {
 	skewMillis int64
 }
 
-// NewWorld builds a world whose chance is choose.
-func NewWorld(choose func(n int) int) *World {
-	w := &World{Log: NewLog(), choose: choose, seen: map[crdt.OpID]map[crdt.OpID]bool{}, now: 1000}
+// NewSimulation builds a world whose chance is choose.
+func NewSimulation(choose func(n int) int) *Simulation {
+	w := &Simulation{Log: NewLog(), choose: choose, seen: map[crdt.OpID]map[crdt.OpID]bool{}, now: 1000}
 	for i := range 2 + choose(3) {
 		a := &agent{author: crdt.Author{Site: crdt.Site(fmt.Sprintf("site%d", i)), Agent: "one", Incarnation: 1}}
 		for range 1 + choose(2) {
@@ -71,7 +71,7 @@ func NewWorld(choose func(n int) int) *World {
 
 // Run takes steps, then lets every agent catch up. It returns the first
 // violation.
-func (w *World) Run(steps int) error {
+func (w *Simulation) Run(steps int) error {
 	for range steps {
 		if err := w.step(); err != nil {
 			return err
@@ -93,7 +93,7 @@ func (w *World) Run(steps int) error {
 	return w.converged()
 }
 
-func (w *World) step() error {
+func (w *Simulation) step() error {
 	w.now += int64(w.choose(3))
 	a := w.agents[w.choose(len(w.agents))]
 	s := a.systems[w.choose(len(a.systems))]
@@ -116,7 +116,7 @@ func (w *World) step() error {
 }
 
 // edit is a user's, on what the system shows.
-func (w *World) edit(a *agent, s *system) error {
+func (w *Simulation) edit(a *agent, s *system) error {
 	clock := w.now + s.skewMillis
 	stamp, err := hlc.Next(clock, clock, s.shown.Op.Stamp)
 	if err != nil {
@@ -142,14 +142,14 @@ func baseOn(shown *crdt.Register) crdt.Base {
 	if shown.IsZero() {
 		return crdt.Base{}
 	}
-	b := crdt.Base{Pred: shown.Op.ID(), Birth: shown.Birth}
-	if b.Birth.IsZero() {
-		b.Birth = shown.Op.Base.Birth
+	b := crdt.Base{Pred: shown.Op.ID(), Origin: shown.Origin}
+	if b.Origin.IsZero() {
+		b.Origin = shown.Op.Base.Origin
 	}
 	return b
 }
 
-func (w *World) publish(a *agent) error {
+func (w *Simulation) publish(a *agent) error {
 	var unsent []*pending
 	for _, p := range a.outbox {
 		if !p.sent {
@@ -163,10 +163,10 @@ func (w *World) publish(a *agent) error {
 		return nil
 	}
 	p := unsent[0]
-	if w.Rough {
+	if w.Unordered {
 		p = unsent[w.choose(len(unsent))]
 	}
-	if w.Rough && w.choose(10) == 0 { // refused; the system shows it until the next write
+	if w.Unordered && w.choose(10) == 0 { // refused; the system shows it until the next write
 		a.outbox = slices.DeleteFunc(a.outbox, func(q *pending) bool { return q == p })
 		return nil
 	}
@@ -182,18 +182,18 @@ func (w *World) publish(a *agent) error {
 }
 
 // mistake gives a losing op the offset of its conflict record for a birth.
-func (w *World) mistake(a *agent, p *pending) {
-	p.version.Birth = p.at
+func (w *Simulation) mistake(a *agent, p *pending) {
+	p.version.Origin = p.at
 	for _, s := range a.systems {
 		if s.shown.Digest == p.version.Digest {
-			s.shown.Birth = p.version.Birth
+			s.shown.Origin = p.version.Origin
 		}
 	}
 }
 
 // read takes the newest version from the feed; an op leaves the outbox only when
 // the cursor has passed it.
-func (w *World) read(a *agent) {
+func (w *Simulation) read(a *agent) {
 	a.feed = w.Log.Current
 	a.cursor = crdt.Position{Epoch: w.Log.Epoch, Offset: w.Log.Head}
 	a.outbox = slices.DeleteFunc(a.outbox, func(p *pending) bool { return p.sent && w.Log.Lineage.Covers(a.cursor, p.at) })
@@ -210,7 +210,7 @@ func (a *agent) wanted() crdt.Register {
 }
 
 // check compares one verdict with the truth.
-func (w *World) check(before *crdt.Register, open []crdt.OpID, op *crdt.Register, v crdt.Verdict) error {
+func (w *Simulation) check(before *crdt.Register, open []crdt.OpID, op *crdt.Register, v crdt.Verdict) error {
 	id, cur := op.Op.ID(), before.Op.ID()
 	sawCur := !before.IsZero() && w.seen[id][cur]
 	switch v {
@@ -218,16 +218,16 @@ func (w *World) check(before *crdt.Register, open []crdt.OpID, op *crdt.Register
 		if !sawCur {
 			return fmt.Errorf("%s replaced %s unseen", id, cur)
 		}
-	case crdt.VerdictOld:
+	case crdt.VerdictSuperseded:
 		older := func(later crdt.OpID) bool { return w.seen[later][id] }
 		if !older(cur) && !slices.ContainsFunc(open, older) {
 			return fmt.Errorf("%s was dropped as old, and nothing that is kept had seen it", id)
 		}
 	case crdt.VerdictWon, crdt.VerdictLost:
-		if !w.Rough && (sawCur || w.seen[cur][id]) {
+		if !w.Unordered && (sawCur || w.seen[cur][id]) {
 			return fmt.Errorf("%s and %s are no conflict", id, cur)
 		}
-	case crdt.VerdictMalformed, crdt.VerdictSame:
+	case crdt.VerdictMalformed, crdt.VerdictDuplicate:
 		return fmt.Errorf("%s was judged %s", id, v)
 	}
 	if want := crdt.Join(before, op); want.Digest != w.Log.Current.Digest {
@@ -238,7 +238,7 @@ func (w *World) check(before *crdt.Register, open []crdt.OpID, op *crdt.Register
 
 // kept is invariant 2: every op is current, or in an open record, or was seen by
 // one that is.
-func (w *World) kept() error {
+func (w *Simulation) kept() error {
 	for _, id := range w.sent {
 		had := func(later crdt.OpID) bool { return later == id || w.seen[later][id] }
 		if had(w.Log.Current.Op.ID()) {
@@ -251,7 +251,7 @@ func (w *World) kept() error {
 	return nil
 }
 
-func (w *World) converged() error {
+func (w *Simulation) converged() error {
 	for _, a := range w.agents {
 		for _, s := range a.systems {
 			if s.shown.Digest != w.Log.Current.Digest {

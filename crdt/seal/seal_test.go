@@ -30,7 +30,7 @@ func linkOp() crdt.Op {
 		Stamp:    crdt.StampOf(1_700_000_000_000, 3),
 		Author:   crdt.Author{Site: "acme", Agent: "one", Incarnation: 2},
 		Seq:      7,
-		Base:     crdt.Base{Birth: crdt.Position{Epoch: 9, Offset: 4}},
+		Base:     crdt.Base{Origin: crdt.Position{Epoch: 9, Offset: 4}},
 		Evidence: crdt.Evidence{Class: crdt.EvidenceHistory},
 	}
 }
@@ -82,7 +82,7 @@ func TestEnvelopeOpensInNoOtherOp(t *testing.T) {
 		"incarnation":  func(o *crdt.Op) { o.Author.Incarnation++ },
 		"seq":          func(o *crdt.Op) { o.Seq++ },
 		"pred":         func(o *crdt.Op) { o.Base.Pred = o.ID() },
-		"birth":        func(o *crdt.Op) { o.Base.Birth.Offset++ },
+		"birth":        func(o *crdt.Op) { o.Base.Origin.Offset++ },
 		"pact version": func(o *crdt.Op) { o.PactVersion++ },
 		"binding":      func(o *crdt.Op) { o.Binding++ },
 		"evidence":     func(o *crdt.Op) { o.Evidence.Class = crdt.EvidencePoll },

@@ -28,7 +28,7 @@ func op(seq crdt.Seq, valueBytes int) crdt.Op {
 	return crdt.Op{
 		Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{15: 1}, Field: "title"},
 		Stamp: crdt.StampOf(1_800_000_000_000, 7), Author: a, Seq: seq,
-		Base:        crdt.Base{Pred: crdt.OpID{Author: a, Seq: seq - 1}, Birth: crdt.Position{Epoch: 0xe1, Offset: 9}},
+		Base:        crdt.Base{Pred: crdt.OpID{Author: a, Seq: seq - 1}, Origin: crdt.Position{Epoch: 0xe1, Offset: 9}},
 		PactVersion: 1, Binding: 3, Evidence: crdt.Evidence{Class: crdt.EvidenceCommit, UncertaintyMillis: 5},
 		Value: bytes.Repeat([]byte{'v'}, valueBytes),
 	}

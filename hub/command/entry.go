@@ -62,7 +62,7 @@ func Decode(b []byte) (Entry, error) { return new(Decoder).Decode(b) }
 // Decoder decodes one entry after the other in the same memory. The zero Decoder
 // is ready; it is for one goroutine.
 type Decoder struct {
-	names     crdt.Names
+	names     crdt.Interner
 	commands  []Command
 	publishes []*Publish // handed out by publish
 	used      int        // of publishes, by the entry at hand

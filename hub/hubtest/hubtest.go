@@ -141,7 +141,7 @@ func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 	c.tb.Helper()
 	pair, err := c.authority.Issue(id, "127.0.0.1")
 	check(c.tb, err)
-	settings, err := authority.Peer(pair, c.authority.CertPEM())
+	settings, err := authority.TLSConfig(pair, c.authority.CertPEM())
 	check(c.tb, err)
 	return settings
 }

@@ -204,14 +204,14 @@ func (r *Relay) author(who identity.Agent, c wire.Content) (crdt.Author, error) 
 	if err != nil {
 		return crdt.Author{}, err
 	}
-	life, err := r.cfg.State.Get(key.Sibling(crdt.FieldLife))
+	life, err := r.cfg.State.Get(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return crdt.Author{}, err
 	}
 	if entry == nil || life == nil {
 		return unknown("there is no such entry")
 	}
-	if l, err := crdt.DecodeLife(life.Register.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(life.Register.Op.Value); err != nil || l.Deleted {
 		return unknown("the entry is deleted")
 	}
 	return entry.Register.Op.Author, nil

@@ -38,7 +38,7 @@ func (m *members) Pact(crdt.Pact) (state.PactInfo, error) {
 func (m *members) Get(crdt.Key) (*state.Stored, error) {
 	s := &state.Stored{}
 	s.Register.Op.Author = crdt.Author{Site: globex.Site, Agent: globex.Name}
-	s.Register.Op.Value = crdt.Life{}.Envelope()
+	s.Register.Op.Value = crdt.Lifecycle{}.Envelope()
 	return s, nil
 }
 

@@ -86,7 +86,7 @@ func (p *Planted) claim() error {
 	for _, e := range entries {
 		switch e.Name() {
 		case "lost+found": // a directory that is a volume of its own
-		case filepath.Base(atomicfile.Aside(p.marker())): // a Seed before died while it wrote the marker
+		case filepath.Base(atomicfile.TempName(p.marker())): // a Seed before died while it wrote the marker
 		default:
 			return fmt.Errorf("%w: %s holds %s", ErrNotEmpty, p.Dir, e.Name())
 		}

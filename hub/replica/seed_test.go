@@ -49,7 +49,7 @@ func TestSeedCutShort(t *testing.T) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := os.WriteFile(atomicfile.Aside(p.marker()), []byte("A rest"), 0o600); err != nil {
+	if err := os.WriteFile(atomicfile.TempName(p.marker()), []byte("A rest"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	c := &cluster{

@@ -228,11 +228,11 @@ func FuzzApply(f *testing.F) {
 	first := edit(a, 1, key(1, "title"), 1, "x")
 	l.publish(epochOne, crdt.OpID{}, first, edit(a, 2, key(1, "notes"), 2, "y"))
 	l.publish(epochOne, crdt.OpID{}, edit(b, 1, key(1, "title"), 3, "z"))
-	del := edit(b, 2, key(1, crdt.FieldLife), 4, "")
-	del.Value = crdt.Life{Deleted: true}.Envelope()
+	del := edit(b, 2, key(1, crdt.FieldLifecycle), 4, "")
+	del.Value = crdt.Lifecycle{Deleted: true}.Envelope()
 	l.publish(epochOne, crdt.OpID{}, del)
 	l.apply(&command.Audit{}, &command.Fork{Parent: epochOne, Child: 2})
-	lost := l.get(key(1, crdt.LostField("title", first.Digest())))
+	lost := l.get(key(1, crdt.ConflictField("title", first.Digest())))
 	if lost == nil {
 		f.Fatal("no conflict record to offer")
 	}
@@ -315,11 +315,11 @@ func TestLargestConflict(t *testing.T) {
 	}
 	l.m = m
 	res := l.publish(epochOne, crdt.OpID{}, on(edit(a, 2, k, 3, "again"), large.ID(), 3))
-	lost := get(m, k.Sibling(crdt.LostField(k.Field, large.Digest())))
+	lost := get(m, k.Sibling(crdt.ConflictField(k.Field, large.Digest())))
 	if res[0].Outcome != state.OutcomeApplied || lost == nil {
 		t.Fatalf("%+v, record %v", res, lost)
 	}
-	if d, err := crdt.DecodeLost(&lost.Register.Op); err != nil || d.State != crdt.LostResolved {
+	if d, err := crdt.DecodeConflict(&lost.Register.Op); err != nil || d.State != crdt.ConflictResolved {
 		t.Fatalf("record %s: %v", d.State, err)
 	}
 	long := edit(a, 3, k, 4, "x")

@@ -142,7 +142,7 @@ func (d *disk) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func([]
 	return d.AllKept(index, func(message []byte) error {
 		v, err := state.ReadKept(message)
 		if err == nil {
-			err = v.Op(&op, new(crdt.Names))
+			err = v.Op(&op, new(crdt.Interner))
 		}
 		if err == nil && more && v.Offset >= from && op.Key == *key {
 			more, err = visit(message)

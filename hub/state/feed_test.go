@@ -123,9 +123,9 @@ func TestRefusedRunsAreBounded(t *testing.T) {
 	}
 }
 
-// fieldBytesMax is what crdt.LostField needs.
+// fieldBytesMax is what crdt.ConflictField needs.
 func TestFieldBytesMax(t *testing.T) {
-	if n := len(crdt.LostField("", crdt.Digest{})); fieldBytesMax != crdt.FieldBytesMax-n {
+	if n := len(crdt.ConflictField("", crdt.Digest{})); fieldBytesMax != crdt.FieldBytesMax-n {
 		t.Fatalf("a conflict record's name adds %d bytes", n)
 	}
 }

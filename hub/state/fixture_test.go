@@ -125,7 +125,7 @@ func edit(a crdt.Author, seq crdt.Seq, k crdt.Key, millis int64, text string) cr
 func on(op crdt.Op, pred crdt.OpID, birth crdt.Offset) crdt.Op {
 	op.Base.Pred = pred
 	if birth != 0 {
-		op.Base.Birth = crdt.Position{Epoch: epochOne, Offset: birth}
+		op.Base.Origin = crdt.Position{Epoch: epochOne, Offset: birth}
 	}
 	return op
 }

@@ -257,7 +257,7 @@ func ReadKept(message []byte) (KeptVersion, error) {
 var errKept = fmt.Errorf("%w: a version of the history is malformed", ErrDamaged)
 
 // Op decodes the version's op, with names that several share.
-func (v *KeptVersion) Op(op *crdt.Op, names *crdt.Names) error {
+func (v *KeptVersion) Op(op *crdt.Op, names *crdt.Interner) error {
 	if err := names.DecodeOp(op, v.op); err != nil {
 		return fmt.Errorf("%w: version %d of the history: %w", ErrDamaged, v.Offset, err)
 	}

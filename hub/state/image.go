@@ -182,7 +182,7 @@ func (f *frozenFeed) each(visit func(e *entry) error) error {
 // Image decodes f.
 func (f *Frozen) Image() (*Image, error) {
 	img := &Image{Meta: f.Meta, Roster: f.Roster, Pacts: f.Pacts, Authors: f.Authors}
-	var names crdt.Names
+	var names crdt.Interner
 	for i := range f.feeds {
 		err := f.feeds[i].each(func(e *entry) error {
 			v := Version{Op: e.op, Offset: e.offset, Birth: e.birth}

@@ -62,7 +62,7 @@ func (p *pactState) roomOffered(o *offered) Reason {
 // crowded reports whether v may not be taken because it would open conflict
 // records, and there is no room for them: the pact is full, and whatever lost
 // would have no place to be kept.
-func (p *pactState) crowded(rec uint32, v *version, life *crdt.Life, verdict crdt.Verdict) bool {
+func (p *pactState) crowded(rec uint32, v *version, life *crdt.Lifecycle, verdict crdt.Verdict) bool {
 	if p.registers.Count() < p.registersMax() {
 		return false
 	}
@@ -70,7 +70,7 @@ func (p *pactState) crowded(rec uint32, v *version, life *crdt.Life, verdict crd
 	switch {
 	case verdict == crdt.VerdictLost, verdict == crdt.VerdictWon:
 		return true
-	case !verdict.Current():
+	case !verdict.IsCurrent():
 		return false
 	case life != nil:
 		return life.Deleted && len(p.unseen(record, life)) > 0

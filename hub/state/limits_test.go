@@ -51,18 +51,18 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 	write := func(record byte, field crdt.Field, millis int64) crdt.Op {
 		return edit(crdt.Author{}, 0, key(record, field), millis, "x")
 	}
-	life := func(record byte, l crdt.Life, millis int64) crdt.Op {
-		op := write(record, crdt.FieldLife, millis)
+	life := func(record byte, l crdt.Lifecycle, millis int64) crdt.Op {
+		op := write(record, crdt.FieldLifecycle, millis)
 		op.Value = l.Envelope()
 		return op
 	}
-	shown := func(id crdt.OpID) crdt.Life {
-		return crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": {Pred: id}}}
+	shown := func(id crdt.OpID) crdt.Lifecycle {
+		return crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": {Pred: id}}}
 	}
 	first := acme.send(t, write(1, "title", 1), "")
-	live := acme.send(t, life(1, crdt.Life{}, 1), "")
+	live := acme.send(t, life(1, crdt.Lifecycle{}, 1), "")
 	other := acme.send(t, write(2, "title", 1), "")
-	alive := acme.send(t, life(2, crdt.Life{}, 1), "")
+	alive := acme.send(t, life(2, crdt.Lifecycle{}, 1), "")
 
 	// Full: nothing new, neither a record, a register, nor a conflict record.
 	acme.send(t, write(3, "title", 2), state.ReasonRegisters)
@@ -84,7 +84,7 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 	acme.send(t, on(life(1, shown(first), 5), live, 0), state.ReasonRegisters) // has not seen the second
 	deleted := acme.send(t, on(life(2, shown(other), 5), alive, 0), "")
 	globex.send(t, on(write(2, "title", 6), other, 0), state.ReasonRegisters) // an edit in a deleted record
-	acme.send(t, on(life(2, crdt.Life{}, 7), deleted, 0), "")
+	acme.send(t, on(life(2, crdt.Lifecycle{}, 7), deleted, 0), "")
 	info, err := l.m.Pact(tickets)
 	if err != nil || info.Digest.Registers.Count() != 4 {
 		t.Fatalf("%d registers, %v", info.Digest.Registers.Count(), err)
@@ -97,7 +97,7 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 		t.Fatal(r.Reason)
 	}
 	acme.send(t, on(life(1, shown(first), 8), live, 0), "")
-	if got := l.get(key(1, crdt.LostField("title", l.get(key(1, "title")).Register.Digest))); got == nil {
+	if got := l.get(key(1, crdt.ConflictField("title", l.get(key(1, "title")).Register.Digest))); got == nil {
 		t.Fatalf("the edit %s that the delete had not seen is not recorded", second)
 	}
 	acme.send(t, write(3, "title", 8), "")
@@ -111,8 +111,8 @@ func TestFullPactIsRebuilt(t *testing.T) {
 	old := limited(t, limits)
 	acme, globex := &sender{l: old, name: author("acme", 1)}, &sender{l: old, name: author("globex", 1)}
 	life := func(deleted bool, millis int64) crdt.Op {
-		op := edit(crdt.Author{}, 0, key(1, crdt.FieldLife), millis, "")
-		op.Value = crdt.Life{Deleted: deleted}.Envelope()
+		op := edit(crdt.Author{}, 0, key(1, crdt.FieldLifecycle), millis, "")
+		op.Value = crdt.Lifecycle{Deleted: deleted}.Envelope()
 		return op
 	}
 	live := acme.send(t, life(false, 1), "")
@@ -130,7 +130,7 @@ func TestFullPactIsRebuilt(t *testing.T) {
 			slices.Reverse(held)
 		}
 		for _, s := range held {
-			birth := crdt.Position{Epoch: epochOld, Offset: s.Register.Birth.Offset}
+			birth := crdt.Position{Epoch: epochOld, Offset: s.Register.Origin.Offset}
 			if r := l.offer("globex", nil, nil, command.Offered{Op: s.Register.Op, Birth: birth}).Ops[0]; r.Outcome != state.OutcomeApplied {
 				t.Errorf("%s, backward %v: %s %s", s.Register.Op.Key, backward, r.Outcome, r.Reason)
 			}

@@ -63,7 +63,7 @@ type Machine struct {
 	warm    map[versionName][]byte // canonical ops that this entry may need: see Prepare
 	led     []led                  // what Prepare found of this entry
 	spotted []spot                 // memory of led
-	known   crdt.Names
+	known   crdt.Interner
 	scratch version
 	torn    error // see Result.Err
 }

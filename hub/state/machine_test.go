@@ -77,7 +77,7 @@ func agree(t *rapid.T, w *twin, s *sim, i int) {
 	}
 	feed := feedAll(t, s.m, crdt.Position{}, 100)
 	if !slices.EqualFunc(feed, w.feed(), func(a *state.Stored, b version) bool {
-		return a.Offset == b.offset && a.Register.Digest == b.reg.Digest && a.Register.Birth == b.reg.Birth
+		return a.Offset == b.offset && a.Register.Digest == b.reg.Digest && a.Register.Origin == b.reg.Origin
 	}) {
 		t.Fatalf("feeds differ: machine %d, twin %d entries", len(feed), len(w.feed()))
 	}

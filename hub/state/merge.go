@@ -25,16 +25,16 @@ func derived(op crdt.Op) *version {
 // merge applies the conflict rule to a checked op, which leads to on. What has to be recorded gets
 // its offset before the winner, so the op's last effect is the newest offset.
 func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, on spot) (crdt.Offset, Reason) {
-	var life *crdt.Life
-	if op.Key.Field == crdt.FieldLife {
-		l, err := crdt.DecodeLife(op.Value)
+	var life *crdt.Lifecycle
+	if op.Key.Field == crdt.FieldLifecycle {
+		l, err := crdt.DecodeLifecycle(op.Value)
 		if err != nil {
 			return 0, ReasonMalformed
 		}
 		life = &l
 	}
 	v := &m.scratch
-	v.Op, v.Digest, v.Birth, v.canonical = *op, sha256.Sum256(canonical), crdt.Position{}, canonical
+	v.Op, v.Digest, v.Origin, v.canonical = *op, sha256.Sum256(canonical), crdt.Position{}, canonical
 	rec, field, at := on.rec, on.field, on.at
 	if at == 0 { // an op of the same entry may have made it
 		if rec == 0 {
@@ -46,7 +46,7 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, on spot) (c
 		at = p.at(rec, field)
 	}
 	cur := m.judged(p, at, op.Key.Field)
-	verdict := crdt.Judge(&cur, &v.Register, p.lineage, p.preds(rec, field))
+	verdict := crdt.Classify(&cur, &v.Register, p.lineage, p.preds(rec, field))
 	if verdict == crdt.VerdictMalformed {
 		return 0, ReasonStampBase
 	}
@@ -62,7 +62,7 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, on spot) (c
 		whole := m.whole(p, at)
 		m.lose(p, rec, &whole, &v.Register)
 	}
-	if verdict.Current() {
+	if verdict.IsCurrent() {
 		m.bury(p, rec, v, life)
 		m.put(p, rec, field, at, v)
 	}
@@ -84,7 +84,7 @@ func (m *Machine) judged(p *pactState, at uint32, field crdt.Field) crdt.Registe
 // bury records what is edited in a deleted record: the edits that a delete had
 // not seen, or an edit that arrives after one. life is what v says on ~life, nil
 // on any other field.
-func (m *Machine) bury(p *pactState, rec uint32, v *version, life *crdt.Life) {
+func (m *Machine) bury(p *pactState, rec uint32, v *version, life *crdt.Lifecycle) {
 	record := p.records.rows.at(rec)
 	switch {
 	case life != nil:
@@ -96,13 +96,13 @@ func (m *Machine) bury(p *pactState, rec uint32, v *version, life *crdt.Life) {
 			}
 		}
 	case record.deleted() && !v.Op.Key.Field.Reserved():
-		delete := p.header(p.at(rec, p.fields.id(string(crdt.FieldLife))), crdt.FieldLife)
+		delete := p.header(p.at(rec, p.fields.id(string(crdt.FieldLifecycle))), crdt.FieldLifecycle)
 		m.lose(p, rec, &v.Register, &delete)
 	}
 }
 
 // unseen returns the rows that a delete buries unseen, in order of their fields.
-func (p *pactState) unseen(record *record, life *crdt.Life) []uint32 {
+func (p *pactState) unseen(record *record, life *crdt.Lifecycle) []uint32 {
 	rows := map[crdt.Field]uint32{}
 	headers := func(yield func(*crdt.Register) bool) {
 		for _, ref := range p.records.registers(record) {
@@ -124,12 +124,12 @@ func (p *pactState) unseen(record *record, life *crdt.Life) []uint32 {
 // lose opens the conflict record of loser, which is whole. One that exists is
 // left as it is: it was opened for this very version.
 func (m *Machine) lose(p *pactState, rec uint32, loser, winner *crdt.Register) {
-	name := crdt.LostField(loser.Op.Key.Field, loser.Digest)
+	name := crdt.ConflictField(loser.Op.Key.Field, loser.Digest)
 	field := p.fields.intern(string(name))
 	if p.at(rec, field) != 0 {
 		return
 	}
-	lost := crdt.NewLost(loser, winner)
+	lost := crdt.NewConflict(loser, winner)
 	at := m.put(p, rec, field, 0, derived(lost.Op()))
 	p.open(rec, conflict{
 		row: at, field: p.fields.intern(string(loser.Op.Key.Field)), loser: loser.Op.ID(), pred: loser.Op.Base.Pred,
@@ -141,7 +141,7 @@ func (m *Machine) lose(p *pactState, rec uint32, loser, winner *crdt.Register) {
 // keeps its record, lest it be lost unrecorded later.
 func (m *Machine) resolve(p *pactState, rec, field uint32, cur *crdt.Register, v *version, verdict crdt.Verdict) {
 	pred := v.Op.Base.Pred
-	if pred.IsZero() || !cur.IsZero() && !verdict.Current() && cur.Op.ID() == pred {
+	if pred.IsZero() || !cur.IsZero() && !verdict.IsCurrent() && cur.Op.ID() == pred {
 		return
 	}
 	open := p.opened(rec)
@@ -151,7 +151,7 @@ func (m *Machine) resolve(p *pactState, rec, field uint32, cur *crdt.Register, v
 	}
 	at := open[i].row
 	record := m.whole(p, at)
-	lost, err := crdt.DecodeLost(&record.Op)
+	lost, err := crdt.DecodeConflict(&record.Op)
 	if err != nil {
 		return // unreachable: only lose and Restore, which decodes, put one here
 	}
@@ -165,10 +165,10 @@ func (m *Machine) resolve(p *pactState, rec, field uint32, cur *crdt.Register, v
 // before.
 func (m *Machine) put(p *pactState, rec, field, at uint32, v *version) uint32 {
 	p.head++
-	if v.Birth.IsZero() {
-		v.Birth = crdt.Position{Epoch: m.epoch, Offset: p.head}
+	if v.Origin.IsZero() {
+		v.Origin = crdt.Position{Epoch: m.epoch, Offset: p.head}
 	}
-	page, pushed := p.feed.push(&entry{op: v.canonical, offset: p.head, birth: v.Birth})
+	page, pushed := p.feed.push(&entry{op: v.canonical, offset: p.head, birth: v.Origin})
 	at, replaced := p.place(rec, field, at)
 	if p.history != nil {
 		m.grown += p.history.keep(at, kept{message: pushed, at: m.clock, offset: p.head, replaced: replaced})
@@ -199,9 +199,9 @@ func (p *pactState) fill(at uint32, r *crdt.Register, offset crdt.Offset, page u
 	row.digest, row.stamp, row.seq = r.Digest, r.Op.Stamp, uint32(r.Op.Seq)
 	row.author, row.page, row.behind = p.author(r.Op.Author).number, page, uint32(offset-g.first)
 	switch here := (crdt.Position{Epoch: g.epoch, Offset: offset}); {
-	case r.Birth != here || r.Op.Seq > math.MaxUint32:
+	case r.Origin != here || r.Op.Seq > math.MaxUint32:
 		row.author |= rowApart
-		p.apart[at] = apart{r.Op.Seq, r.Birth}
+		p.apart[at] = apart{r.Op.Seq, r.Origin}
 	case wasApart:
 		delete(p.apart, at)
 	}
@@ -222,7 +222,7 @@ func (m *Machine) whole(p *pactState, at uint32) crdt.Register {
 		panic(unread{fmt.Errorf("version %d of pact %s: %w", p.offset(at), p.agreed.Name, err)})
 	}
 	r.Digest = p.rows.at(at).digest
-	_, r.Birth = p.born(at)
+	_, r.Origin = p.born(at)
 	return r
 }
 

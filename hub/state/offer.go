@@ -19,9 +19,9 @@ const (
 // offered is one register of an offer, decoded as far as the rules need it.
 type offered struct {
 	*command.Offered
-	said *crdt.Op   // the op that somebody wrote: of a conflict record, its loser
-	lost *crdt.Lost // of a conflict record
-	life *crdt.Life // of a ~life register
+	said *crdt.Op        // the op that somebody wrote: of a conflict record, its loser
+	lost *crdt.Conflict  // of a conflict record
+	life *crdt.Lifecycle // of a ~life register
 }
 
 func (m *Machine) offer(c *command.Offer, e *command.Entry, res *Result) CommandResult {
@@ -72,7 +72,7 @@ func (m *Machine) checkOffered(p *pactState, o *offered, e *command.Entry) Reaso
 	if len(o.said.Key.Field) > fieldBytesMax || !wellFormed(o.said) || o.said.Seq > seqMax {
 		return ReasonMalformed
 	}
-	if reason := p.agreed.CheckStanding(o.said); reason != "" {
+	if reason := p.agreed.CheckStoredOp(o.said); reason != "" {
 		return Reason(reason)
 	}
 	if future(op.Stamp, e) {
@@ -87,14 +87,14 @@ func (m *Machine) checkOffered(p *pactState, o *offered, e *command.Entry) Reaso
 func (o *offered) decode() Reason {
 	o.said = &o.Op
 	switch {
-	case o.Op.Key.Field.IsLost():
-		lost, err := crdt.DecodeLost(&o.Op)
+	case o.Op.Key.Field.IsConflict():
+		lost, err := crdt.DecodeConflict(&o.Op)
 		if err != nil {
 			return unreadable(err)
 		}
 		o.lost, o.said = &lost, &lost.Loser
-	case o.Op.Key.Field == crdt.FieldLife:
-		life, err := crdt.DecodeLife(o.Op.Value)
+	case o.Op.Key.Field == crdt.FieldLifecycle:
+		life, err := crdt.DecodeLifecycle(o.Op.Value)
 		if err != nil {
 			return unreadable(err)
 		}
@@ -132,7 +132,7 @@ func (m *Machine) join(p *pactState, o *offered) crdt.Offset {
 	field := p.fields.intern(string(op.Key.Field))
 	at := p.at(rec, field)
 	v := derived(*op)
-	v.Birth = o.Birth
+	v.Origin = o.Birth
 	came := sighting{&v.Register, o.Place}
 	if at != 0 {
 		offset := p.offset(at)
@@ -144,7 +144,7 @@ func (m *Machine) join(p *pactState, o *offered) crdt.Offset {
 		stands := m.standing(p, offset, &cur)
 		if o.lost == nil && order < 0 && p.unsettled(rec, field, stands, came) {
 			m.lose(p, rec, &v.Register, &cur)
-			lost := p.fields.id(string(crdt.LostField(op.Key.Field, v.Digest)))
+			lost := p.fields.id(string(crdt.ConflictField(op.Key.Field, v.Digest)))
 			return p.offset(p.at(rec, lost))
 		}
 		if order <= 0 {
@@ -171,14 +171,14 @@ type sighting struct {
 }
 
 func (m *Machine) standing(p *pactState, offset crdt.Offset, r *crdt.Register) sighting {
-	return sighting{r, p.lineage.Home(crdt.Position{Epoch: m.epoch, Offset: offset})}
+	return sighting{r, p.lineage.Canonical(crdt.Position{Epoch: m.epoch, Offset: offset})}
 }
 
 // met reports whether one history had both of two versions: what it made of
 // them is decided, and its records come as registers.
 func (p *pactState) met(a, b sighting) bool {
-	for _, x := range [...]crdt.Position{a.Birth, a.place} {
-		for _, y := range [...]crdt.Position{b.Birth, b.place} {
+	for _, x := range [...]crdt.Position{a.Origin, a.place} {
+		for _, y := range [...]crdt.Position{b.Origin, b.place} {
 			if p.lineage.Covers(x, y) || p.lineage.Covers(y, x) {
 				return true
 			}
@@ -206,13 +206,13 @@ func (m *Machine) hear(p *pactState, id crdt.OpID) *author {
 // although nobody saw it: not the author of winner, no hub that had both, not the
 // author of an edit that is recorded.
 func (p *pactState) unsettled(rec, field uint32, winner, loser sighting) bool {
-	return !crdt.Saw(&winner.Op, loser.Register, p.lineage) && !p.met(winner, loser) &&
+	return !crdt.HasSeen(&winner.Op, loser.Register, p.lineage) && !p.met(winner, loser) &&
 		!slices.Contains(p.preds(rec, field), loser.Op.ID())
 }
 
 // buryOffered records what is edited in a deleted record, where delete and edit
 // meet for the first time.
-func (m *Machine) buryOffered(p *pactState, rec uint32, came sighting, life *crdt.Life) {
+func (m *Machine) buryOffered(p *pactState, rec uint32, came sighting, life *crdt.Lifecycle) {
 	record := p.records.rows.at(rec)
 	if life != nil {
 		record.setDeleted(life.Deleted)
@@ -227,18 +227,18 @@ func (m *Machine) buryOffered(p *pactState, rec uint32, came sighting, life *crd
 	if !record.deleted() || came.Op.Key.Field.Reserved() {
 		return
 	}
-	at := p.at(rec, p.fields.id(string(crdt.FieldLife)))
+	at := p.at(rec, p.fields.id(string(crdt.FieldLifecycle)))
 	delete := m.whole(p, at)
 	stands := m.standing(p, p.offset(at), &delete)
-	if l, err := crdt.DecodeLife(stands.Op.Value); err == nil && !p.met(came, stands) && !l.Saw(came.Register, p.lineage) {
+	if l, err := crdt.DecodeLifecycle(stands.Op.Value); err == nil && !p.met(came, stands) && !l.HasSeen(came.Register, p.lineage) {
 		m.lose(p, rec, came.Register, stands.Register)
 	}
 }
 
 // recorded takes over what a conflict record says that came whole, into a row.
-func (p *pactState) recorded(rec, at uint32, lost *crdt.Lost) {
+func (p *pactState) recorded(rec, at uint32, lost *crdt.Conflict) {
 	p.shut(rec, at)
-	if lost.State == crdt.LostOpen {
+	if lost.State == crdt.ConflictOpen {
 		p.open(rec, conflict{
 			row: at, field: p.fields.intern(string(lost.Loser.Key.Field)), loser: lost.Loser.ID(), pred: lost.Loser.Base.Pred,
 		})

@@ -20,7 +20,7 @@ func TestRefusedOffers(t *testing.T) {
 	a := author("acme", 1)
 	good := edit(a, 3, key(1, "title"), 1, "x")
 	loser, winner := crdt.NewRegister(good, crdt.Position{}), crdt.NewRegister(edit(author("globex", 1), 1, key(1, "title"), 2, "y"), crdt.Position{})
-	lost := crdt.NewLost(&loser, &winner)
+	lost := crdt.NewConflict(&loser, &winner)
 	foreign := lost
 	foreign.Loser.Author.Site = "umbrella"
 	with := func(change func(*crdt.Op)) command.Offered {
@@ -43,9 +43,9 @@ func TestRefusedOffers(t *testing.T) {
 		"a later version of the pact": {with(func(o *crdt.Op) { o.PactVersion = 9 }), state.ReasonPactVersion},
 		"a stamp of tomorrow":         {with(func(o *crdt.Op) { o.Stamp = crdt.StampOf(now+int64(driftMax)+1, 0) }), state.ReasonStampFuture},
 		"a delete that is not granted": {with(func(o *crdt.Op) {
-			o.Author.Site, o.Key.Field, o.Value = "initech", crdt.FieldLife, crdt.Life{Deleted: true}.Envelope()
+			o.Author.Site, o.Key.Field, o.Value = "initech", crdt.FieldLifecycle, crdt.Lifecycle{Deleted: true}.Envelope()
 		}), "pact.delete"},
-		"no lifecycle":                   {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLife }), state.ReasonMalformed},
+		"no lifecycle":                   {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLifecycle }), state.ReasonMalformed},
 		"no seq":                         {with(func(o *crdt.Op) { o.Seq = 0 }), state.ReasonMalformed},
 		"no name":                        {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
 		"no value":                       {with(func(o *crdt.Op) { o.Value = nil }), state.ReasonMalformed},
@@ -221,7 +221,7 @@ func TestOffersKeepWhatHistoryDecided(t *testing.T) {
 	}
 	var back []command.Offered // what is newer than the backup, the newest version first
 	for _, s := range feedAll(t, l.m, crdt.Position{Epoch: epochOne, Offset: 1}, 100) {
-		o := command.Offered{Op: s.Register.Op, Birth: s.Register.Birth}
+		o := command.Offered{Op: s.Register.Op, Birth: s.Register.Origin}
 		back = append([]command.Offered{o}, back...)
 	}
 	if len(back) != 2 || back[0].Op.ID() != next.ID() {

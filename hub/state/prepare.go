@@ -113,17 +113,17 @@ func (w wanted) prepare(p *pactState, op *crdt.Op, on spot, offered crdt.Digest,
 		}
 	}
 	switch {
-	case op.Key.Field == crdt.FieldLife:
+	case op.Key.Field == crdt.FieldLifecycle:
 		w.buried(p, op, record, learned)
 	case record.deleted():
-		w.add(p, p.at(on.rec, p.fields.id(string(crdt.FieldLife))))
+		w.add(p, p.at(on.rec, p.fields.id(string(crdt.FieldLifecycle))))
 	}
 }
 
 // buried adds what op, on ~life, may bury: what its delete has not seen as far as is
 // known before the entry, or every edit if that may change.
 func (w wanted) buried(p *pactState, op *crdt.Op, record *record, learned bool) {
-	life, err := crdt.DecodeLife(op.Value)
+	life, err := crdt.DecodeLifecycle(op.Value)
 	switch {
 	case err != nil, !life.Deleted: // refused, or buries nothing
 	case learned:

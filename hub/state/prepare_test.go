@@ -72,14 +72,14 @@ func buried(t *testing.T) *log {
 }
 
 // lifeOp is an op on the record's ~life.
-func lifeOp(a crdt.Author, seq crdt.Seq, l crdt.Life) crdt.Op {
-	op := edit(a, seq, key(1, crdt.FieldLife), 9, "")
+func lifeOp(a crdt.Author, seq crdt.Seq, l crdt.Lifecycle) crdt.Op {
+	op := edit(a, seq, key(1, crdt.FieldLifecycle), 9, "")
 	op.Value = l.Envelope()
 	return op
 }
 
 func born(offset crdt.Offset) crdt.Base {
-	return crdt.Base{Birth: crdt.Position{Epoch: epochOne, Offset: offset}}
+	return crdt.Base{Origin: crdt.Position{Epoch: epochOne, Offset: offset}}
 }
 
 // Of a record that is deleted only what the delete has not seen is read, and nothing
@@ -88,13 +88,13 @@ func TestPrepareReadsWhatIsBuried(t *testing.T) {
 	defer state.SetPageFull(1)()
 	all := map[crdt.Field]crdt.Base{"notes": born(1), "status": born(2), "title": born(3)}
 	for name, c := range map[string]struct {
-		life  crdt.Life
+		life  crdt.Lifecycle
 		reads int
 	}{
-		"live":         {crdt.Life{}, 0},
-		"all seen":     {crdt.Life{Deleted: true, Seen: all}, 0},
-		"two seen":     {crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{"notes": born(1), "title": born(3)}}, 1},
-		"nothing seen": {crdt.Life{Deleted: true}, 3},
+		"live":         {crdt.Lifecycle{}, 0},
+		"all seen":     {crdt.Lifecycle{Deleted: true, Seen: all}, 0},
+		"two seen":     {crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"notes": born(1), "title": born(3)}}, 1},
+		"nothing seen": {crdt.Lifecycle{Deleted: true}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := buried(t)
@@ -123,7 +123,7 @@ func TestPrepareAfterAnOffer(t *testing.T) {
 	l.disk.checkpoint(t, l.m)
 	info, err := l.m.Pact(tickets)
 	check(t, err)
-	op := lifeOp(author("globex", 1), 1, crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": born(info.Head)}})
+	op := lifeOp(author("globex", 1), 1, crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": born(info.Head)}})
 	lineage := info.Lineage
 	if !lineage.Covers(crdt.Position{Epoch: epochOne, Offset: info.Head}, crdt.Position{Epoch: epochOld, Offset: 8}) {
 		t.Fatalf("lineage %v: the delete has seen nothing", lineage)

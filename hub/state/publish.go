@@ -8,7 +8,7 @@ import (
 )
 
 // fieldBytesMax leaves room for the name of a field's conflict records, which
-// crdt.LostField makes.
+// crdt.ConflictField makes.
 const fieldBytesMax = crdt.FieldBytesMax - len("~lost/") - len("/") - 32
 
 func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) CommandResult {
@@ -149,7 +149,7 @@ func (p *pactState) check(c *command.Publish, a *author, op *crdt.Op, e *command
 	case op.Seq <= a.heard && p.standsOn(op):
 		return ReasonSeqReused
 	}
-	if birth := op.Base.Birth; birth.Epoch == c.Epoch && birth.Offset > p.head {
+	if birth := op.Base.Origin; birth.Epoch == c.Epoch && birth.Offset > p.head {
 		return ReasonStampBase // nobody can have seen that
 	}
 	return p.room(op, p.registersMax())

@@ -62,7 +62,7 @@ func TestOffersBringBackTheSame(t *testing.T) {
 		before, info := s.standing(), s.info()
 		for _, a := range s.agents[1:] { // only one need be abreast
 			for _, k := range sorted(a.inbox) {
-				if r := a.inbox[k]; rapid.IntRange(0, 3).Draw(t, "lacks") == 0 && !r.Op.Key.Field.IsLost() {
+				if r := a.inbox[k]; rapid.IntRange(0, 3).Draw(t, "lacks") == 0 && !r.Op.Key.Field.IsConflict() {
 					delete(a.inbox, k)
 					a.whole = 0 // it has not read this far
 				}
@@ -79,8 +79,8 @@ func TestOffersBringBackTheSame(t *testing.T) {
 		}
 		for k, r := range before {
 			got := after[k] // nothing asks for the birth of a conflict record
-			if got.Digest != r.Digest || got.Birth != r.Birth && !k.Field.IsLost() {
-				t.Fatalf("%s: %s born %s, before %s born %s", k, got.Op.ID(), got.Birth, r.Op.ID(), r.Birth)
+			if got.Digest != r.Digest || got.Origin != r.Origin && !k.Field.IsConflict() {
+				t.Fatalf("%s: %s born %s, before %s born %s", k, got.Op.ID(), got.Origin, r.Op.ID(), r.Origin)
 			}
 		}
 		if now := s.info(); now.Digest.Registers != info.Digest.Registers || now.Pact.Version != info.Pact.Version {
@@ -90,7 +90,7 @@ func TestOffersBringBackTheSame(t *testing.T) {
 			t.Fatal(err)
 		}
 		if other := replay(t, s.entries); !slices.EqualFunc(other.Image().Registers, s.m.Image().Registers, func(a, b *state.Stored) bool {
-			return a.Register.Digest == b.Register.Digest && a.Offset == b.Offset && a.Register.Birth == b.Register.Birth
+			return a.Register.Digest == b.Register.Digest && a.Offset == b.Offset && a.Register.Origin == b.Register.Origin
 		}) {
 			t.Fatal("a second machine differs after the same log")
 		}
@@ -239,8 +239,8 @@ func (s *sim) greet(a *agent) {
 	for _, k := range sorted(a.inbox) {
 		r := a.inbox[k]
 		now := crdt.Position{Epoch: s.epoch, Offset: info.Head}
-		if all || !info.Lineage.Covers(now, r.Birth) && !info.Lineage.Covers(now, r.place) {
-			a.offers.registers = append(a.offers.registers, command.Offered{Op: r.Op, Birth: r.Birth, Place: r.place})
+		if all || !info.Lineage.Covers(now, r.Origin) && !info.Lineage.Covers(now, r.place) {
+			a.offers.registers = append(a.offers.registers, command.Offered{Op: r.Op, Birth: r.Origin, Place: r.place})
 		}
 	}
 	a.cursor = crdt.Position{Epoch: s.epoch}

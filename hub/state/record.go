@@ -53,7 +53,7 @@ func (p *pactState) header(at uint32, field crdt.Field) (r crdt.Register) {
 	r.Op.Key.Field = field
 	r.Op.Stamp, r.Op.Author = row.stamp, p.authors[row.author&authorNumber].name
 	r.Digest = row.digest
-	r.Op.Seq, r.Birth = p.born(at)
+	r.Op.Seq, r.Origin = p.born(at)
 	return r
 }
 
@@ -131,7 +131,7 @@ func (p *pactState) trace(rec uint32, f crdt.Field, id crdt.OpID, digest crdt.Di
 	if p.id(at) == id {
 		return p.offset(at), p.rows.at(at).digest == digest
 	}
-	if lost := p.at(rec, p.fields.id(string(crdt.LostField(f, digest)))); lost != 0 {
+	if lost := p.at(rec, p.fields.id(string(crdt.ConflictField(f, digest)))); lost != 0 {
 		return p.offset(lost), true
 	}
 	offset := p.offset(at)

@@ -158,7 +158,7 @@ func (l *Loader) register(s *Stored) error {
 	if s.Offset <= p.head {
 		return fmt.Errorf("%w: offset %d is there twice", ErrDamaged, s.Offset)
 	}
-	e := entry{op: op.AppendCanonical(nil), offset: s.Offset, birth: s.Register.Birth}
+	e := entry{op: op.AppendCanonical(nil), offset: s.Offset, birth: s.Register.Origin}
 	n, _ := p.feed.push(&e)
 	return p.load(&s.Register, s.Offset, n)
 }
@@ -167,7 +167,7 @@ func (l *Loader) register(s *Stored) error {
 // done for many pages at once. It uses its memory again.
 type Contents struct {
 	versions []contained
-	names    crdt.Names
+	names    crdt.Interner
 }
 
 type contained struct {
@@ -188,7 +188,7 @@ func (c *Contents) Read(data []byte) error {
 		if err := c.names.DecodeOp(&v.Op, e.op); err != nil {
 			return fmt.Errorf("%w: version %d: %w", ErrDamaged, e.offset, err)
 		}
-		v.Digest, v.Birth, v.offset = sha256.Sum256(e.op), e.birth, e.offset
+		v.Digest, v.Origin, v.offset = sha256.Sum256(e.op), e.birth, e.offset
 		data = rest
 	}
 	return nil
@@ -207,7 +207,7 @@ func (l *Loader) Page(name PageName, c *Contents) error {
 	g := p.feed.pages[n]
 	for i := range c.versions {
 		v := &c.versions[i]
-		if v.offset <= p.head || v.offset < g.first || !g.reach(&entry{offset: v.offset, birth: v.Birth}) {
+		if v.offset <= p.head || v.offset < g.first || !g.reach(&entry{offset: v.offset, birth: v.Origin}) {
 			return fmt.Errorf("%w: version %d of pact %s is not behind the one before", ErrDamaged, v.offset, name.Pact)
 		}
 		if err := p.load(&v.Register, v.offset, n); err != nil {
@@ -229,13 +229,13 @@ func (p *pactState) load(r *crdt.Register, offset crdt.Offset, n uint32) error {
 	p.head = offset
 	p.registers.Add(r.Digest)
 	switch field := r.Op.Key.Field; {
-	case field == crdt.FieldLife:
-		life, err := crdt.DecodeLife(r.Op.Value)
+	case field == crdt.FieldLifecycle:
+		life, err := crdt.DecodeLifecycle(r.Op.Value)
 		if err != nil {
 			return fmt.Errorf("%w: %w", ErrDamaged, err)
 		}
 		p.records.rows.at(rec).setDeleted(life.Deleted)
-	case field.IsLost():
+	case field.IsConflict():
 		return p.loadLost(rec, at, r)
 	}
 	return nil
@@ -244,7 +244,7 @@ func (p *pactState) load(r *crdt.Register, offset crdt.Offset, n uint32) error {
 // loadLost notes what a conflict record says. Open ones come in the order of
 // opening, which is that of their offsets.
 func (p *pactState) loadLost(rec, at uint32, r *crdt.Register) error {
-	lost, err := crdt.DecodeLost(&r.Op)
+	lost, err := crdt.DecodeConflict(&r.Op)
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}

@@ -30,24 +30,24 @@ func TestRowsTellWhatWasPut(t *testing.T) {
 				epoch++
 			}
 			p.head += crdt.Offset(rapid.SampledFrom([]int{1, 1, 1, 1 << 20, 1 << 31}).Draw(t, "step"))
-			r := crdt.Register{Birth: crdt.Position{Epoch: epoch, Offset: p.head}}
+			r := crdt.Register{Origin: crdt.Position{Epoch: epoch, Offset: p.head}}
 			if rapid.IntRange(0, 3).Draw(t, "foreign") == 0 {
-				r.Birth = crdt.Position{Epoch: 3, Offset: crdt.Offset(rapid.IntRange(1, 1000).Draw(t, "born"))}
+				r.Origin = crdt.Position{Epoch: 3, Offset: crdt.Offset(rapid.IntRange(1, 1000).Draw(t, "born"))}
 			}
 			r.Op.Author, r.Op.Seq = author, rapid.SampledFrom([]crdt.Seq{1, 2, math.MaxUint32, math.MaxUint32 + 1, seqMax}).Draw(t, "seq")
 			f := crdt.Field(rapid.SampledFrom([]string{"a", "b", "c", "d"}).Draw(t, "field"))
 			field := p.fields.intern(string(f))
-			page, _ := p.feed.push(&entry{op: make([]byte, 400), offset: p.head, birth: r.Birth})
+			page, _ := p.feed.push(&entry{op: make([]byte, 400), offset: p.head, birth: r.Origin})
 			at, replaced := p.place(rec, field, p.at(rec, field))
 			if replaced != want[f].offset {
 				t.Fatalf("field %s replaces offset %d, want %d", f, replaced, want[f].offset)
 			}
 			p.fill(at, &r, p.head, page)
-			want[f] = told{r.Op.ID(), r.Birth, p.head}
+			want[f] = told{r.Op.ID(), r.Origin, p.head}
 			for f, w := range want {
 				at := p.at(rec, p.fields.id(string(f)))
 				r := p.header(at, f)
-				if got := (told{r.Op.ID(), r.Birth, p.offset(at)}); got != w || p.id(at) != w.id {
+				if got := (told{r.Op.ID(), r.Origin, p.offset(at)}); got != w || p.id(at) != w.id {
 					t.Fatalf("field %s: %+v and %v, want %+v", f, got, p.id(at), w)
 				}
 			}

@@ -92,7 +92,7 @@ func (s *sim) run(steps int, check func()) {
 }
 
 func (s *sim) edit(a *agent) {
-	fields := []crdt.Field{"title", "notes", "title", "notes", crdt.FieldLife, "status"}
+	fields := []crdt.Field{"title", "notes", "title", "notes", crdt.FieldLifecycle, "status"}
 	k := key(byte(rapid.IntRange(1, 2).Draw(s.t, "record")), rapid.SampledFrom(fields).Draw(s.t, "field"))
 	op := edit(a.author, a.next, k, int64(rapid.IntRange(0, 20).Draw(s.t, "time")), rapid.StringN(0, 3, 8).Draw(s.t, "value"))
 	before := a.shown[k]
@@ -104,7 +104,7 @@ func (s *sim) edit(a *agent) {
 		op.Stamp = crdt.StampOf(now+int64(driftMax)+1, 0)
 	}
 	seen := map[crdt.Digest]bool{}
-	if k.Field == crdt.FieldLife {
+	if k.Field == crdt.FieldLifecycle {
 		op.Value = s.life(a, k, seen)
 	}
 	if !before.reg.IsZero() {
@@ -114,13 +114,13 @@ func (s *sim) edit(a *agent) {
 	s.saw[digest] = seen
 	a.next++
 	a.outbox = append(a.outbox, op)
-	inherited := crdt.Base{Pred: op.ID(), Birth: op.Base.Birth}
+	inherited := crdt.Base{Pred: op.ID(), Origin: op.Base.Origin}
 	a.shown[k] = shown{base: inherited, stamp: op.Stamp, digest: digest, reg: crdt.NewRegister(op, crdt.Position{})}
 }
 
 // life is live, or a delete of what a shows of the record.
 func (s *sim) life(a *agent, k crdt.Key, seen map[crdt.Digest]bool) []byte {
-	l := crdt.Life{Deleted: rapid.Bool().Draw(s.t, "deleted")}
+	l := crdt.Lifecycle{Deleted: rapid.Bool().Draw(s.t, "deleted")}
 	if !l.Deleted {
 		return l.Envelope()
 	}
@@ -157,13 +157,13 @@ func (s *sim) read(a *agent) {
 		if known.IsZero() || reg.Compare(&known.Register) >= 0 {
 			a.inbox[reg.Op.Key] = held{reg, crdt.Position{Epoch: s.epoch, Offset: e.Offset}}
 		}
-		if reg.Op.Key.Field.IsLost() {
+		if reg.Op.Key.Field.IsConflict() {
 			continue
 		}
 		mine := a.shown[reg.Op.Key]
 		if mine.reg.IsZero() || reg.Compare(&mine.reg) >= 0 {
 			a.shown[reg.Op.Key] = shown{
-				base: crdt.Base{Pred: reg.Op.ID(), Birth: reg.Birth}, stamp: reg.Op.Stamp, digest: reg.Digest, reg: reg,
+				base: crdt.Base{Pred: reg.Op.ID(), Origin: reg.Origin}, stamp: reg.Op.Stamp, digest: reg.Digest, reg: reg,
 			}
 		}
 	}
@@ -250,7 +250,7 @@ func (s *sim) settle(a *agent, op crdt.Op, r state.OpResult) {
 		if cur := s.get(op.Key); cur != nil && cur.Offset <= a.cursor.Offset {
 			reg := cur.Register
 			a.shown[op.Key] = shown{
-				base: crdt.Base{Pred: reg.Op.ID(), Birth: reg.Birth}, stamp: reg.Op.Stamp, digest: reg.Digest, reg: reg,
+				base: crdt.Base{Pred: reg.Op.ID(), Origin: reg.Origin}, stamp: reg.Op.Stamp, digest: reg.Digest, reg: reg,
 			}
 		}
 	}
@@ -263,11 +263,11 @@ func (s *sim) lost() []crdt.OpID {
 	kept := map[crdt.Digest]bool{}
 	recorded := map[crdt.Digest]bool{}
 	for _, e := range feedAll(s.t, s.m, crdt.Position{}, 100) {
-		if !e.Register.Op.Key.Field.IsLost() {
+		if !e.Register.Op.Key.Field.IsConflict() {
 			s.see(kept, e.Register.Digest)
 			continue
 		}
-		l, err := crdt.DecodeLost(&e.Register.Op)
+		l, err := crdt.DecodeConflict(&e.Register.Op)
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -276,7 +276,7 @@ func (s *sim) lost() []crdt.OpID {
 	}
 	var out []crdt.OpID
 	for d, op := range s.applied {
-		life := s.get(op.Key.Sibling(crdt.FieldLife))
+		life := s.get(op.Key.Sibling(crdt.FieldLifecycle))
 		cur := s.get(op.Key)
 		buried := !op.Key.Field.Reserved() && life != nil && cur.Register.Digest == d &&
 			deleted(&life.Register) && !s.saw[life.Register.Digest][d] && !recorded[d]
@@ -289,6 +289,6 @@ func (s *sim) lost() []crdt.OpID {
 }
 
 func deleted(r *crdt.Register) bool {
-	l, err := crdt.DecodeLife(r.Op.Value)
+	l, err := crdt.DecodeLifecycle(r.Op.Value)
 	return err == nil && l.Deleted
 }

@@ -19,7 +19,7 @@ type Slice struct {
 
 // Decode decodes what is in s.
 func (s *Slice) Decode() ([]*Stored, error) {
-	var names crdt.Names
+	var names crdt.Interner
 	out := make([]*Stored, len(s.Versions))
 	for i := range s.Versions {
 		var err error

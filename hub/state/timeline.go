@@ -396,7 +396,7 @@ func (l *line) version(r *reader, k *KeptVersion) (v Dated, err error) {
 	if v.Register.Op.Key != l.key {
 		return v, fmt.Errorf("%w: version %d of the history is of another register", ErrDamaged, k.Offset)
 	}
-	v.Register.Digest, v.Register.Birth, v.Offset = sha256.Sum256(k.op), k.birth, k.Offset
+	v.Register.Digest, v.Register.Origin, v.Offset = sha256.Sum256(k.op), k.birth, k.Offset
 	v.Millis, v.Replaced = k.Millis, k.Replaced
 	return v, nil
 }

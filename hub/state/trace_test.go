@@ -128,10 +128,10 @@ func (r *tracer) verb(t *testing.T, words []string) string {
 func (r *tracer) pub(t *testing.T, plain []string, args map[string]string) string {
 	id := opID(t, plain[0])
 	op := edit(id.Author, id.Seq, key(byte(number(t, plain[1])), crdt.Field(plain[2])), int64(number(t, args["t"])), plain[3])
-	if op.Key.Field == crdt.FieldLife {
+	if op.Key.Field == crdt.FieldLifecycle {
 		op.Value = life(t, plain[3]).Envelope()
 	}
-	op.Base = crdt.Base{Pred: opID(t, args["pred"]), Birth: position(t, args["birth"])}
+	op.Base = crdt.Base{Pred: opID(t, args["pred"]), Origin: position(t, args["birth"])}
 	if v := args["pv"]; v != "" {
 		op.PactVersion = uint32(number(t, v))
 	}
@@ -163,14 +163,14 @@ func (r *tracer) news(t *testing.T, head crdt.Offset) {
 
 func describe(t *testing.T, s *state.Stored) string {
 	op := &s.Register.Op
-	if op.Key.Field.IsLost() {
-		l, err := crdt.DecodeLost(op)
+	if op.Key.Field.IsConflict() {
+		l, err := crdt.DecodeConflict(op)
 		if err != nil {
 			t.Fatal(err)
 		}
 		text := fmt.Sprintf("@%d %d %s conflict %s: lost %s to %s", s.Offset, op.Key.Record[15],
 			l.Loser.Key.Field, l.State, l.Loser.ID(), l.Winner.ID)
-		if l.State == crdt.LostResolved {
+		if l.State == crdt.ConflictResolved {
 			text += " closed by " + l.Resolver.ID.String()
 		}
 		return text
@@ -179,19 +179,19 @@ func describe(t *testing.T, s *state.Stored) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprintf("@%d %d %s = %s by %s born %s", s.Offset, op.Key.Record[15], op.Key.Field, v, op.ID(), s.Register.Birth)
+	return fmt.Sprintf("@%d %d %s = %s by %s born %s", s.Offset, op.Key.Record[15], op.Key.Field, v, op.ID(), s.Register.Origin)
 }
 
 // life reads live, or deleted(field=offset,...).
-func life(t *testing.T, s string) crdt.Life {
+func life(t *testing.T, s string) crdt.Lifecycle {
 	shown, ok := strings.CutPrefix(s, "deleted(")
 	if !ok {
-		return crdt.Life{}
+		return crdt.Lifecycle{}
 	}
-	l := crdt.Life{Deleted: true, Seen: map[crdt.Field]crdt.Base{}}
+	l := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{}}
 	for _, part := range strings.Split(strings.TrimSuffix(shown, ")"), ",") {
 		if f, at, ok := strings.Cut(part, "="); ok {
-			l.Seen[crdt.Field(f)] = crdt.Base{Birth: position(t, at)}
+			l.Seen[crdt.Field(f)] = crdt.Base{Origin: position(t, at)}
 		}
 	}
 	return l

@@ -65,7 +65,7 @@ func (w *twin) merge(r crdt.Register) state.Reason {
 	k := r.Op.Key
 	cur := w.current(k)
 	open := w.open(k)
-	saw := cur != nil && (r.Op.Base.Pred == cur.Op.ID() || !r.Op.Base.Birth.IsZero() && r.Op.Base.Birth.Offset >= cur.Birth.Offset)
+	saw := cur != nil && (r.Op.Base.Pred == cur.Op.ID() || !r.Op.Base.Origin.IsZero() && r.Op.Base.Origin.Offset >= cur.Origin.Offset)
 	old := cur != nil && cur.Op.Base.Pred == r.Op.ID()
 	for _, l := range open {
 		old = old || l.Loser.Base.Pred == r.Op.ID()
@@ -96,13 +96,13 @@ func (w *twin) merge(r crdt.Register) state.Reason {
 
 func (w *twin) bury(r *crdt.Register) {
 	k := r.Op.Key
-	if k.Field != crdt.FieldLife {
-		if life := w.current(k.Sibling(crdt.FieldLife)); life != nil && deleted(life) {
+	if k.Field != crdt.FieldLifecycle {
+		if life := w.current(k.Sibling(crdt.FieldLifecycle)); life != nil && deleted(life) {
 			w.lose(r, life)
 		}
 		return
 	}
-	life, err := crdt.DecodeLife(r.Op.Value)
+	life, err := crdt.DecodeLifecycle(r.Op.Value)
 	if err != nil || !life.Deleted {
 		return
 	}
@@ -112,14 +112,14 @@ func (w *twin) bury(r *crdt.Register) {
 			continue
 		}
 		base, ok := life.Seen[f]
-		if !ok || base.Pred != cur.Op.ID() && (base.Birth.IsZero() || base.Birth.Offset < cur.Birth.Offset) {
+		if !ok || base.Pred != cur.Op.ID() && (base.Origin.IsZero() || base.Origin.Offset < cur.Origin.Offset) {
 			w.lose(cur, r)
 		}
 	}
 }
 
 func (w *twin) lose(loser, winner *crdt.Register) {
-	l := crdt.NewLost(loser, winner)
+	l := crdt.NewConflict(loser, winner)
 	if op := l.Op(); w.current(op.Key) == nil {
 		w.put(op)
 	}
@@ -146,13 +146,13 @@ func (w *twin) current(k crdt.Key) *crdt.Register {
 }
 
 // open decodes the open conflict records of k.
-func (w *twin) open(k crdt.Key) (out []crdt.Lost) {
+func (w *twin) open(k crdt.Key) (out []crdt.Conflict) {
 	for _, v := range w.feed() {
-		f, ok := v.reg.Op.Key.Field.LostOf()
+		f, ok := v.reg.Op.Key.Field.ConflictOf()
 		if !ok || v.reg.Op.Key.Sibling(f) != k {
 			continue
 		}
-		if l, err := crdt.DecodeLost(&v.reg.Op); err == nil && l.State == crdt.LostOpen {
+		if l, err := crdt.DecodeConflict(&v.reg.Op); err == nil && l.State == crdt.ConflictOpen {
 			out = append(out, l)
 		}
 	}

@@ -24,18 +24,18 @@ type Stored struct {
 
 // Decode decodes v, whose value Stored shares, and hashes it. names may be nil.
 // The error is ErrDamaged.
-func (v *Version) Decode(names *crdt.Names) (*Stored, error) {
+func (v *Version) Decode(names *crdt.Interner) (*Stored, error) {
 	s := &Stored{Offset: v.Offset}
 	if err := v.DecodeOp(names, &s.Register.Op); err != nil {
 		return nil, err
 	}
-	s.Register.Digest, s.Register.Birth = sha256.Sum256(v.Op), v.Birth
+	s.Register.Digest, s.Register.Origin = sha256.Sum256(v.Op), v.Birth
 	return s, nil
 }
 
 // DecodeOp decodes the op alone, whose value it shares with v. names may be nil.
 // The error is ErrDamaged.
-func (v *Version) DecodeOp(names *crdt.Names, op *crdt.Op) error {
+func (v *Version) DecodeOp(names *crdt.Interner, op *crdt.Op) error {
 	if err := names.DecodeOp(op, v.Op); err != nil {
 		return fmt.Errorf("%w: version %d: %w", ErrDamaged, v.Offset, err)
 	}

@@ -163,7 +163,7 @@ func (a *annals) edit(millis int64, site crdt.Site, n int, blind bool) {
 	if cur, err := a.Get(op.Key); err != nil {
 		a.t.Fatal(err)
 	} else if cur != nil && !blind {
-		op.Base = crdt.Base{Pred: cur.Register.Op.ID(), Birth: cur.Register.Birth}
+		op.Base = crdt.Base{Pred: cur.Register.Op.ID(), Origin: cur.Register.Origin}
 	}
 	res := a.entry(millis, &command.Publish{Site: site, Agent: "main", Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{op}})
 	if r := res.Commands[0].Ops[0]; r.Outcome != state.OutcomeApplied {

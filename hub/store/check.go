@@ -54,7 +54,7 @@ type tally struct {
 	Checked
 	pacts map[crdt.Pact]*command.PactDigest
 	names *interner
-	known crdt.Names
+	known crdt.Interner
 	one   state.Image // the row at hand
 }
 

@@ -45,7 +45,7 @@ func keptPact(key []byte) (crdt.Pact, bool) {
 }
 
 // readKept checks a message of history, all of it, and returns its key.
-func readKept(message []byte, names *crdt.Names) (v state.KeptVersion, key []byte, err error) {
+func readKept(message []byte, names *crdt.Interner) (v state.KeptVersion, key []byte, err error) {
 	if v, err = state.ReadKept(message); err != nil {
 		return v, nil, err
 	}
@@ -68,7 +68,7 @@ func checkKept(key, message []byte) error {
 
 // history writes what joins the history, and removes some of what may go.
 func (w *writer) history(c *state.Changes) error {
-	added, names := 0, new(crdt.Names)
+	added, names := 0, new(crdt.Interner)
 	keep := func(message []byte) error {
 		_, key, err := readKept(message, names)
 		if err != nil {
@@ -290,7 +290,7 @@ type spooler struct {
 	dir   string
 	spool *spool
 	out   *bufio.Writer
-	names *crdt.Names
+	names *crdt.Interner
 }
 
 func (s *spooler) add(message []byte) error {
@@ -299,7 +299,7 @@ func (s *spooler) add(message []byte) error {
 		if err != nil {
 			return fmt.Errorf("%w: %w", errSpool, err)
 		}
-		s.spool, s.out, s.names = &spool{f}, bufio.NewWriterSize(f, 256<<10), new(crdt.Names)
+		s.spool, s.out, s.names = &spool{f}, bufio.NewWriterSize(f, 256<<10), new(crdt.Interner)
 	}
 	if _, _, err := readKept(message, s.names); err != nil {
 		return err

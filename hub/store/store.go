@@ -157,7 +157,7 @@ func openDB(dir string, opts Options) (db *badger.DB, err error) {
 		return nil, err
 	}
 	// Whether a checkpoint is whole is found out later: Open compares its index, LoadInto all of it.
-	if err := badgerdir.Mend(dir); err != nil {
+	if err := badgerdir.Repair(dir); err != nil {
 		return nil, err
 	}
 	tables, err := tableBytes(dir, opts.MemTableBytes)

@@ -24,9 +24,9 @@ func (p *Pact) Field(name crdt.Field) (*Field, bool) {
 	return &p.Fields[i], true
 }
 
-// Behind returns the shared field that a register of a record belongs to: the
+// FieldForRegister returns the shared field that a register of a record belongs to: the
 // field of that name, or the set or counter that the register is a part of.
-func (p *Pact) Behind(register crdt.Field) (*Field, bool) {
+func (p *Pact) FieldForRegister(register crdt.Field) (*Field, bool) {
 	base, _, _ := strings.Cut(string(register), "/")
 	f, ok := p.Field(crdt.Field(base))
 	if !ok || !f.consistsOf(register) {
@@ -41,7 +41,7 @@ func (p *Pact) FieldOf(key crdt.Key) crdt.Field {
 	if f := p.child(key.Type); f != nil {
 		return f.Name
 	}
-	if f, ok := p.Behind(key.Field); ok {
+	if f, ok := p.FieldForRegister(key.Field); ok {
 		return f.Name
 	}
 	return key.Field
@@ -91,7 +91,7 @@ func (p *Pact) CheckOp(site crdt.Site, op *crdt.Op) string {
 		return reason
 	case f != nil && f.Since > op.PactVersion:
 		return ReasonVersion
-	case op.Key.Field == crdt.FieldLife:
+	case op.Key.Field == crdt.FieldLifecycle:
 		return checkLife(op.Value, f != nil && f.Withdraw || p.MayDelete(site))
 	case f != nil && f.Type == TypeCounter:
 		if _, whose, share := op.Key.Field.ShareOf(); share && whose != op.Author {
@@ -101,11 +101,11 @@ func (p *Pact) CheckOp(site crdt.Site, op *crdt.Op) string {
 	return ""
 }
 
-// CheckStanding reports why op may not stand in a register, whenever it was
+// CheckStoredOp reports why op may not stand in a register, whenever it was
 // written: as CheckOp says to its author, except that a field which changed since
 // keeps what stood in it. Hubs ask it of what members offer; of a conflict record
 // they ask it of the loser.
-func (p *Pact) CheckStanding(op *crdt.Op) string {
+func (p *Pact) CheckStoredOp(op *crdt.Op) string {
 	f, _ := p.register(op.Author.Site, op.Key.Type, op.Key.Field)
 	if f == nil || op.PactVersion == 0 || op.PactVersion >= f.Since {
 		return p.CheckOp(op.Author.Site, op)
@@ -115,13 +115,13 @@ func (p *Pact) CheckStanding(op *crdt.Op) string {
 	return p.CheckOp(op.Author.Site, &now)
 }
 
-// CheckEntry reports why a receiving agent may not act on op from the feed: as
+// CheckFeedOp reports why a receiving agent may not act on op from the feed: as
 // CheckOp says to its author, and of a conflict record what it says of the loser.
-func (p *Pact) CheckEntry(op *crdt.Op) string {
-	if !op.Key.Field.IsLost() {
+func (p *Pact) CheckFeedOp(op *crdt.Op) string {
+	if !op.Key.Field.IsConflict() {
 		return p.CheckOp(op.Author.Site, op)
 	}
-	lost, err := crdt.DecodeLost(op)
+	lost, err := crdt.DecodeConflict(op)
 	if err != nil {
 		return unreadable(err)
 	}
@@ -142,13 +142,13 @@ func (p *Pact) MayWrite(site crdt.Site, typ crdt.Type, field crdt.Field) string 
 // the record itself, and says why site may not write it.
 func (p *Pact) register(site crdt.Site, typ crdt.Type, name crdt.Field) (*Field, string) {
 	if typ == p.Record {
-		if name == crdt.FieldSame && slices.Contains(p.Merges, site) {
+		if name == crdt.FieldMergedInto && slices.Contains(p.Merges, site) {
 			return nil, ""
 		}
 		if name.Reserved() {
 			return nil, reserved(site, name)
 		}
-		f, ok := p.Behind(name)
+		f, ok := p.FieldForRegister(name)
 		if !ok {
 			return nil, ReasonField
 		}
@@ -158,7 +158,7 @@ func (p *Pact) register(site crdt.Site, typ crdt.Type, name crdt.Field) (*Field,
 	switch {
 	case f == nil:
 		return nil, ReasonType
-	case name == FieldEntry || name == crdt.FieldLife:
+	case name == FieldEntry || name == crdt.FieldLifecycle:
 		return f, f.writer(site)
 	case name.Reserved():
 		return f, reserved(site, name)
@@ -170,15 +170,15 @@ func (p *Pact) register(site crdt.Site, typ crdt.Type, name crdt.Field) (*Field,
 // made of. Entries of logs are records of their own.
 func (f *Field) consistsOf(name crdt.Field) bool {
 	switch f.Type {
-	case TypeTextSet, TypeLinkSet:
+	case TypeTextSet, TypeRefSet:
 		set, ok := name.ElementOf()
 		return ok && set == f.Name
 	case TypeCounter:
-		whole, start := name.StartOf()
+		whole, start := name.BaselineOf()
 		counter, _, share := name.ShareOf()
 		return start && whole == f.Name || share && counter == f.Name
 	}
-	return name == f.Name && !f.Type.IsLog()
+	return name == f.Name && !f.Type.IsCollection()
 }
 
 // child returns the log field whose child records have type typ, or nil.
@@ -188,7 +188,7 @@ func (p *Pact) child(typ crdt.Type) *Field {
 		return nil
 	}
 	f, ok := p.Field(crdt.Field(rest[1:]))
-	if !ok || !f.Type.IsLog() {
+	if !ok || !f.Type.IsCollection() {
 		return nil
 	}
 	return f
@@ -202,14 +202,14 @@ func (f *Field) writer(site crdt.Site) string {
 }
 
 func reserved(site crdt.Site, name crdt.Field) string {
-	if name == crdt.FieldLife {
+	if name == crdt.FieldLifecycle {
 		return ""
 	}
 	owner, owned := name.Owner()
 	switch {
 	case owned && owner == site:
 		return ""
-	case owned, name.IsLost(): // a conflict record is made by the hub's Apply alone
+	case owned, name.IsConflict(): // a conflict record is made by the hub's Apply alone
 		return ReasonWriter
 	}
 	return ReasonField
@@ -222,7 +222,7 @@ func checkLife(envelope []byte, mayDelete bool) string {
 	if bytes.Equal(envelope, []byte(live)) {
 		return ""
 	}
-	life, err := crdt.DecodeLife(envelope)
+	life, err := crdt.DecodeLifecycle(envelope)
 	switch {
 	case err != nil:
 		return unreadable(err)

@@ -69,7 +69,7 @@ func (p *Pact) Encode() []byte {
 func (p *Pact) early() bool {
 	return len(p.Key) == 0 && len(p.Merges) == 0 && !slices.ContainsFunc(p.Fields, func(f Field) bool {
 		_, prefers := f.Conflict.Preferred()
-		return f.Withdraw || prefers || f.Type.IsLink() || f.Type == TypeJSON || f.Type == TypeCounter ||
+		return f.Withdraw || prefers || f.Type.IsRef() || f.Type == TypeJSON || f.Type == TypeCounter ||
 			f.Type == TypeWorklogs || f.Type == TypeAttachments
 	})
 }

@@ -73,27 +73,27 @@ const (
 	TypeDate     FieldType = "date"
 	TypeDateTime FieldType = "datetime"
 	TypePerson   FieldType = "person"
-	TypeLink     FieldType = "link"    // the id of another record of the pact
+	TypeRef      FieldType = "link"    // the id of another record of the pact
 	TypeJSON     FieldType = "json"    // any value
 	TypeCounter  FieldType = "counter" // a register per author, and one of stocktakes
 	TypeTextSet  FieldType = "set<text>"
-	TypeLinkSet  FieldType = "set<link>" // elements are ids as text
+	TypeRefSet   FieldType = "set<link>" // elements are ids as text
 	// Logs: each entry is a child record.
 	TypeComments    FieldType = "log<comment>"
 	TypeWorklogs    FieldType = "log<worklog>"
 	TypeAttachments FieldType = "log<attachment>"
 )
 
-// IsLog reports whether fields of type t have child records.
-func (t FieldType) IsLog() bool {
+// IsCollection reports whether fields of type t have child records.
+func (t FieldType) IsCollection() bool {
 	return t == TypeComments || t == TypeWorklogs || t == TypeAttachments
 }
 
 // IsSet reports whether fields of type t have a register for each element.
-func (t FieldType) IsSet() bool { return t == TypeTextSet || t == TypeLinkSet }
+func (t FieldType) IsSet() bool { return t == TypeTextSet || t == TypeRefSet }
 
-// IsLink reports whether fields of type t name other records of the pact.
-func (t FieldType) IsLink() bool { return t == TypeLink || t == TypeLinkSet }
+// IsRef reports whether fields of type t name other records of the pact.
+func (t FieldType) IsRef() bool { return t == TypeRef || t == TypeRefSet }
 
 // Visibility is a class of comments or attachments: who sees them inside the members'
 // systems. It keeps nothing that travels from any member, nor from the hub.

@@ -69,7 +69,7 @@ func drawPact(t *rapid.T) *pact.Pact {
 			Writers: some("writers", len(p.Members)), Since: rapid.Uint32Range(0, p.Version).Draw(t, "since"),
 			Conflict: rapid.SampledFrom([]pact.Policy{pact.PolicyNewest, pact.PolicyMerge, pact.Prefer("acme")}).Draw(t, "conflict"),
 		}
-		f.Withdraw = f.Type.IsLog() && rapid.Bool().Draw(t, "withdraw")
+		f.Withdraw = f.Type.IsCollection() && rapid.Bool().Draw(t, "withdraw")
 		if f.Type == pact.TypeEnum {
 			f.Values = []string{"x", "y"}
 		}
@@ -131,7 +131,7 @@ func TestCheckOpAgreesWithNaiveEvaluator(t *testing.T) {
 			Key:    crdt.Key{Pact: "ops", Type: typ, Field: field},
 			Author: crdt.Author{Site: site, Agent: "agent", Incarnation: 1}, PactVersion: rapid.Uint32Range(0, 6).Draw(t, "at"),
 		}
-		life := crdt.Life{Deleted: rapid.Bool().Draw(t, "delete")}
+		life := crdt.Lifecycle{Deleted: rapid.Bool().Draw(t, "delete")}
 		op.Value = crdt.Plain(value.Text("x"))
 		if field == "~life" {
 			op.Value = life.Envelope()
@@ -167,8 +167,8 @@ func TestReasons(t *testing.T) {
 		{"acme", "tickets", "title", 3, nil, pact.ReasonType},
 		{"acme", "ticket.title", "entry", 3, nil, pact.ReasonType},
 		{"acme", "ticket", "impact_note", 3, nil, pact.ReasonWriter},
-		{"globex", "ticket", "~life", 3, crdt.Life{Deleted: true}.Envelope(), pact.ReasonDelete},
-		{"globex", "ticket", "~life", 3, crdt.Life{}.Envelope(), ""},
+		{"globex", "ticket", "~life", 3, crdt.Lifecycle{Deleted: true}.Envelope(), pact.ReasonDelete},
+		{"globex", "ticket", "~life", 3, crdt.Lifecycle{}.Envelope(), ""},
 		{"globex", "ticket", "~life", 3, []byte{1, 0, 4, 1, 'x'}, pact.ReasonMalformed},
 		{"globex", "ticket", "~life", 3, []byte{2, 0, 0}, pact.ReasonNewer},
 		{"globex", "ticket", "~lost/title" + element, 3, nil, pact.ReasonWriter},
@@ -214,9 +214,9 @@ func TestCheckEntryAsksAboutTheLoser(t *testing.T) {
 	winner.Stamp, winner.Seq = 6, 2
 	check := func(o crdt.Op) string {
 		l, w := crdt.NewRegister(o, crdt.Position{}), crdt.NewRegister(winner, crdt.Position{})
-		lost := crdt.NewLost(&l, &w)
+		lost := crdt.NewConflict(&l, &w)
 		record := lost.Op()
-		return p.CheckEntry(&record)
+		return p.CheckFeedOp(&record)
 	}
 	if got := check(loser); got != "" {
 		t.Errorf("record of an allowed loser: %q", got)
@@ -226,7 +226,7 @@ func TestCheckEntryAsksAboutTheLoser(t *testing.T) {
 		t.Errorf("record of a loser that its author might not write: %q", got)
 	}
 	loser.Key.Field = "~lost/title" + element
-	if got := p.CheckEntry(&loser); got != pact.ReasonMalformed {
+	if got := p.CheckFeedOp(&loser); got != pact.ReasonMalformed {
 		t.Errorf("record that holds no loser: %q", got)
 	}
 }
@@ -451,11 +451,11 @@ func TestCheckValue(t *testing.T) {
 		{pact.Field{Type: pact.TypeComments, MaxLength: 1}, value.Map(comment), false},
 		{pact.Field{Type: "blob"}, value.Text("x"), false},
 		{pact.Field{Type: pact.TypeJSON}, value.List(value.Int(1)), true},
-		{pact.Field{Type: pact.TypeLink}, value.Bytes(make([]byte, 16)), true},
-		{pact.Field{Type: pact.TypeLink}, value.Bytes(make([]byte, 15)), false},
-		{pact.Field{Type: pact.TypeLinkSet}, value.Text(crdt.RecordID{1}.String()), true},
-		{pact.Field{Type: pact.TypeLinkSet}, value.Text("0A" + crdt.RecordID{}.String()[2:]), false},
-		{pact.Field{Type: pact.TypeLinkSet}, value.Text("12"), false},
+		{pact.Field{Type: pact.TypeRef}, value.Bytes(make([]byte, 16)), true},
+		{pact.Field{Type: pact.TypeRef}, value.Bytes(make([]byte, 15)), false},
+		{pact.Field{Type: pact.TypeRefSet}, value.Text(crdt.RecordID{1}.String()), true},
+		{pact.Field{Type: pact.TypeRefSet}, value.Text("0A" + crdt.RecordID{}.String()[2:]), false},
+		{pact.Field{Type: pact.TypeRefSet}, value.Text("12"), false},
 		{pact.Field{Type: pact.TypeCounter}, value.Int(-3), true},
 		{pact.Field{Type: pact.TypeWorklogs}, entry("body", value.Text("hi"), "seconds", value.Int(60)), true},
 		{pact.Field{Type: pact.TypeWorklogs}, value.Map(comment), false},

@@ -37,7 +37,7 @@ type Problem struct {
 func Types() []FieldType {
 	return []FieldType{
 		TypeText, TypeRichText, TypeEnum, TypeNumber, TypeDecimal, TypeBool,
-		TypeDate, TypeDateTime, TypePerson, TypeLink, TypeJSON, TypeCounter, TypeTextSet, TypeLinkSet,
+		TypeDate, TypeDateTime, TypePerson, TypeRef, TypeJSON, TypeCounter, TypeTextSet, TypeRefSet,
 		TypeComments, TypeWorklogs, TypeAttachments,
 	}
 }
@@ -135,10 +135,10 @@ func (c *collector) field(p *Pact, f *Field) {
 		c.add(path+"/type", "unknown type %q", clip(string(f.Type)))
 		return
 	}
-	if f.Withdraw && !f.Type.IsLog() {
+	if f.Withdraw && !f.Type.IsCollection() {
 		c.add(path+"/withdraw", "only entries of a log can be withdrawn")
 	}
-	if f.Type.IsLog() && len(p.EntriesType(f.Name)) > crdt.TypeBytesMax {
+	if f.Type.IsCollection() && len(p.EntriesType(f.Name)) > crdt.TypeBytesMax {
 		c.add(path, "%q is longer than %d bytes", p.EntriesType(f.Name), crdt.TypeBytesMax)
 	}
 	c.sites(p, path+"/writers", f.Writers)

@@ -60,13 +60,13 @@ func CheckRegister(f *Field, key crdt.Key, v value.Value) error {
 		return nil
 	}
 	switch f.Type {
-	case TypeTextSet, TypeLinkSet:
+	case TypeTextSet, TypeRefSet:
 		if _, present, err := crdt.ElementValue(key, v); err != nil || !present {
 			return refuse(err)
 		}
 	case TypeCounter:
-		if _, ok := key.Field.StartOf(); ok {
-			_, err := crdt.DecodeStart(v)
+		if _, ok := key.Field.BaselineOf(); ok {
+			_, err := crdt.DecodeBaseline(v)
 			return refuse(err)
 		}
 		_, err := crdt.ShareValue(v)
@@ -87,11 +87,11 @@ func (c Checker) Check(v value.Value) error {
 // kind returns what values of type t hold.
 func (t FieldType) kind() (value.Kind, bool) {
 	switch t {
-	case TypeText, TypeRichText, TypeEnum, TypePerson, TypeTextSet, TypeLinkSet:
+	case TypeText, TypeRichText, TypeEnum, TypePerson, TypeTextSet, TypeRefSet:
 		return value.KindText, true
 	case TypeNumber, TypeCounter:
 		return value.KindInt, true
-	case TypeLink:
+	case TypeRef:
 		return value.KindBytes, true
 	case TypeDecimal:
 		return value.KindDecimal, true
@@ -144,11 +144,11 @@ func (c Checker) check(v value.Value) string {
 		if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 || text != strings.ToLower(text) {
 			return "is not a lower-case e-mail address"
 		}
-	case TypeLink:
+	case TypeRef:
 		if len(v.AsBytes()) != len(crdt.RecordID{}) {
 			return "is not the id of a record"
 		}
-	case TypeLinkSet:
+	case TypeRefSet:
 		if id, err := crdt.ParseRecordID(text); err != nil || id.String() != text {
 			return "is not the id of a record"
 		}

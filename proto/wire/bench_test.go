@@ -15,7 +15,7 @@ func BenchmarkBatch(b *testing.B) {
 		op.Key.Pact = testPact
 		batch.Ops = append(batch.Ops, op)
 	}
-	var names crdt.Names
+	var names crdt.Interner
 	b.ReportAllocs()
 	ops := 0
 	for b.Loop() {

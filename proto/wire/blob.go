@@ -109,7 +109,7 @@ func encodeContent(c Content, from int64) *syncv1.GetRequest {
 }
 
 func decodeContent(m *syncv1.GetRequest) (c Content, from int64, err error) {
-	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), string(crdt.FieldLife))
+	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), string(crdt.FieldLifecycle))
 	if err != nil {
 		return c, 0, err
 	}

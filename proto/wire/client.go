@@ -175,7 +175,7 @@ type FeedClient struct {
 	stream syncv1.SyncService_SubscribeClient
 	pact   crdt.Pact
 	used   uint32 // messages consumed since the last grant
-	names  crdt.Names
+	names  crdt.Interner
 }
 
 // Recv waits for the next slice; one without entries is a heartbeat. Calling it

@@ -48,7 +48,7 @@ func TestBatchRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeBatch(m, new(crdt.Names))
+		got, err := decodeBatch(m, new(crdt.Interner))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -70,12 +70,12 @@ func TestSliceRoundTrip(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Names))
+		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner))
 		if err != nil {
 			t.Fatal(err)
 		}
 		same := func(a, b Entry) bool {
-			return a.Offset == b.Offset && a.Register.Birth == b.Register.Birth &&
+			return a.Offset == b.Offset && a.Register.Origin == b.Register.Origin &&
 				a.Register.Digest == b.Register.Digest && sameOp(a.Register.Op, b.Register.Op)
 		}
 		if got.Cursor != want.Cursor || got.Head != want.Head || got.PactVersion != want.PactVersion || !slices.Equal(got.Lineage, want.Lineage) ||
@@ -115,7 +115,7 @@ func TestOpBytesIsAnUpperBound(t *testing.T) {
 	biggest := crdttest.Op(crdt.StampMax-1, crdt.Site(strings.Repeat("s", crdt.NameBytesMax)), 1<<64-1, "x")
 	biggest.Author.Agent = crdt.AgentName(strings.Repeat("a", crdt.NameBytesMax))
 	biggest.Author.Incarnation = 1<<64 - 1
-	biggest.Base = crdt.Base{Pred: biggest.ID(), Birth: crdt.Position{Epoch: 1<<64 - 1, Offset: 1<<64 - 1}}
+	biggest.Base = crdt.Base{Pred: biggest.ID(), Origin: crdt.Position{Epoch: 1<<64 - 1, Offset: 1<<64 - 1}}
 	biggest.PactVersion, biggest.Binding, biggest.Evidence.UncertaintyMillis = 1<<32-1, 1<<32-1, 1<<32-1
 	biggest.Value = make([]byte, crdt.ValueBytesMax)
 	check := func(t interface{ Fatalf(string, ...any) }, op crdt.Op) {
@@ -171,7 +171,7 @@ func TestMalformedBatches(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := validBatch()
 			c.spoil(m)
-			_, err := decodeBatch(framed(t, m), new(crdt.Names))
+			_, err := decodeBatch(framed(t, m), new(crdt.Interner))
 			if ReasonOf(err) != c.reason || (err == nil) != (c.reason == "") {
 				t.Fatalf("got %v, want reason %q", err, c.reason)
 			}
@@ -232,7 +232,7 @@ func TestMalformedSlices(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := decodeSlice(testPact, framed(t, m), new(crdt.Names)); ReasonOf(err) != ReasonMalformed {
+		if _, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner)); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -275,7 +275,7 @@ func FuzzDecodeBatch(f *testing.F) {
 	f.Add([]byte(framed(f, validBatch())))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		batch, err := decodeBatch(b, new(crdt.Names))
+		batch, err := decodeBatch(b, new(crdt.Interner))
 		if err != nil {
 			if e := new(Error); !errors.As(err, &e) || !e.Reason.Known() {
 				t.Fatalf("an error without a known reason: %v", err)
@@ -286,7 +286,7 @@ func FuzzDecodeBatch(f *testing.F) {
 		if err != nil {
 			t.Fatalf("decoded, but not encoded again: %v", err)
 		}
-		twice, err := decodeBatch(again, new(crdt.Names))
+		twice, err := decodeBatch(again, new(crdt.Interner))
 		if err != nil || !slices.EqualFunc(twice.Ops, batch.Ops, sameOp) || twice.After != batch.After {
 			t.Fatalf("round trip: %v", err)
 		}
@@ -308,7 +308,7 @@ func FuzzDecodeSlice(f *testing.F) {
 	}
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := decodeSlice(testPact, b, new(crdt.Names))
+		s, err := decodeSlice(testPact, b, new(crdt.Interner))
 		if err != nil {
 			if !ReasonOf(err).Known() {
 				t.Fatalf("an error without a known reason: %v", err)

@@ -22,7 +22,7 @@ func encodeSlice(s Slice) (*syncv1.SubscribeResponse, error) {
 		e := &s.Entries[i]
 		size += OpBytes(&e.Register.Op)
 		m.Entries[i] = &syncv1.Entry{
-			Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Birth), Op: encodeOp(&e.Register.Op),
+			Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Origin), Op: encodeOp(&e.Register.Op),
 		}
 	}
 	if size > SliceBytesMax && len(s.Entries) > 1 {
@@ -36,7 +36,7 @@ const entriesField = 1
 
 // decodeSlice reads a SubscribeResponse, whose bytes it does not keep. It hashes
 // each op once: Register.Digest is computed here, not trusted.
-func decodeSlice(pact crdt.Pact, message frame, names *crdt.Names) (Slice, error) {
+func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (Slice, error) {
 	var m syncv1.SubscribeResponse
 	entries, err := apart(message, entriesField, &m, SliceEntriesMax)
 	if err != nil {

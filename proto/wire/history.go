@@ -80,7 +80,7 @@ func encodeMoment(at *Moment) *syncv1.AsOfRequest {
 func decodeMoment(m *syncv1.AsOfRequest) (Moment, error) {
 	field := m.GetField()
 	if field == "" {
-		field = string(crdt.FieldLife) // stands for all of them, to be checked
+		field = string(crdt.FieldLifecycle) // stands for all of them, to be checked
 	}
 	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), field)
 	if err != nil {
@@ -124,7 +124,7 @@ func encodeVersions(in []Version) []*syncv1.Version {
 		v := &in[i]
 		out[i] = &syncv1.Version{
 			Entry: &syncv1.Entry{
-				Offset: uint64(v.Offset), Birth: encodePosition(v.Register.Birth), Op: encodeOp(&v.Register.Op),
+				Offset: uint64(v.Offset), Birth: encodePosition(v.Register.Origin), Op: encodeOp(&v.Register.Op),
 			},
 			AtMs: v.Millis, Replaced: uint64(v.Replaced),
 		}

@@ -130,7 +130,7 @@ func TestMalformedOffers(t *testing.T) {
 		},
 		"record limit": {func(m *syncv1.OfferRequest) {
 			register(m).Op.Field = "~lost/title/0123456789abcdef0123456789abcdef"
-			register(m).Op.Value = make([]byte, crdt.LostBytesMax)
+			register(m).Op.Value = make([]byte, crdt.ConflictBytesMax)
 		}, ""},
 		"registers limit":     {func(m *syncv1.OfferRequest) { more(m, BatchOpsMax) }, ""},
 		"registers limit + 1": {func(m *syncv1.OfferRequest) { more(m, BatchOpsMax+1) }, ReasonBatchOversize},

@@ -57,7 +57,7 @@ func decodeOp(pact crdt.Pact, m *syncv1.Op) (crdt.Op, error) {
 	if o.Base.Pred, err = decodeID(m.GetBase().GetPred()); err != nil {
 		return crdt.Op{}, err
 	}
-	o.Base.Birth = decodePosition(m.GetBase().GetBirth())
+	o.Base.Origin = decodePosition(m.GetBase().GetBirth())
 	return o, nil
 }
 
@@ -97,7 +97,7 @@ func encodeBase(b crdt.Base) *syncv1.Base {
 	if b == (crdt.Base{}) {
 		return nil
 	}
-	return &syncv1.Base{Pred: encodeID(b.Pred), Birth: encodePosition(b.Birth)}
+	return &syncv1.Base{Pred: encodeID(b.Pred), Birth: encodePosition(b.Origin)}
 }
 
 func encodePosition(p crdt.Position) *syncv1.Position {

@@ -53,7 +53,7 @@ func (p *Packed) add(offset crdt.Offset, birth crdt.Position, size int, appendOp
 }
 
 // plain returns p for a subscriber that reads no canonical bytes.
-func (p *Packed) plain(pact crdt.Pact, names *crdt.Names) (*Packed, error) {
+func (p *Packed) plain(pact crdt.Pact, names *crdt.Interner) (*Packed, error) {
 	entries, err := apart(p.bytes, entriesField, &syncv1.SubscribeResponse{}, SliceEntriesMax)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (p *Packed) plain(pact crdt.Pact, names *crdt.Names) (*Packed, error) {
 			return nil, err
 		}
 		op := &e.Register.Op
-		out.add(e.Offset, e.Register.Birth, OpBytes(op), func(b []byte) []byte {
+		out.add(e.Offset, e.Register.Origin, OpBytes(op), func(b []byte) []byte {
 			b, at := open(b, 3)
 			return shut(appendOp(b, op), at)
 		})
@@ -123,7 +123,7 @@ func appendBase(b []byte, n protowire.Number, base *crdt.Base) []byte {
 		b = appendAuthor(b, 1, &base.Pred.Author)
 		b = shut(appendVarint(b, 2, uint64(base.Pred.Seq)), pred)
 	}
-	return shut(appendPosition(b, 2, base.Birth), at)
+	return shut(appendPosition(b, 2, base.Origin), at)
 }
 
 func appendPosition(b []byte, n protowire.Number, p crdt.Position) []byte {

@@ -16,7 +16,7 @@ func pack(s Slice) Slice {
 	p := &Packed{}
 	for i := range s.Entries {
 		e := &s.Entries[i]
-		p.Add(e.Offset, e.Register.Birth, e.Register.Op.AppendCanonical(nil))
+		p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
 	}
 	s.Entries, s.Packed = nil, p
 	return s
@@ -50,7 +50,7 @@ func TestPacked(t *testing.T) {
 		sent(t, slice, &want)
 		packed := pack(slice)
 		var err error
-		if packed.Packed, err = packed.Packed.plain(testPact, new(crdt.Names)); err != nil {
+		if packed.Packed, err = packed.Packed.plain(testPact, new(crdt.Interner)); err != nil {
 			t.Fatal(err)
 		}
 		sent(t, packed, &got)
@@ -81,7 +81,7 @@ func TestCanonicalIsChecked(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Names))
+		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner))
 		if name == "" && (err != nil || !sameOp(got.Entries[0].Register.Op, op)) || name != "" && ReasonOf(err) != ReasonOpMalformed {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
@@ -141,7 +141,7 @@ func BenchmarkSlice(b *testing.B) {
 					p.Reset()
 					for i := range slice.Entries {
 						e := &slice.Entries[i]
-						p.Add(e.Offset, e.Register.Birth, canonical[i])
+						p.Add(e.Offset, e.Register.Origin, canonical[i])
 					}
 					s = Slice{Packed: &p}
 				}

@@ -38,7 +38,7 @@ func encodeBatch(b Batch) (frame, error) {
 const batchHeadBytes = 256
 
 // decodeBatch reads a PublishRequest; the ops' values alias it.
-func decodeBatch(message frame, names *crdt.Names) (Batch, error) {
+func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 	var m syncv1.PublishRequest
 	ops, err := apart(message, opsField, &m, BatchOpsMax)
 	if err != nil {

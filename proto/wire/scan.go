@@ -21,7 +21,7 @@ import (
 // is for one goroutine, and for one message: it holds on to its bytes.
 type scanner struct {
 	pact         crdt.Pact
-	names        *crdt.Names
+	names        *crdt.Interner
 	author, pred said // the ones read last
 }
 
@@ -158,7 +158,7 @@ func (s *scanner) version(b []byte, e *Entry) (canonical []byte, err error) {
 		case 1 << 3:
 			e.Offset = crdt.Offset(f.uvarint())
 		case 2<<3 | delimited:
-			r.Birth = positionOf(&f)
+			r.Origin = positionOf(&f)
 		case 3<<3 | delimited:
 			op = f.bytes()
 		case 4<<3 | delimited:
@@ -177,7 +177,7 @@ func (s *scanner) version(b []byte, e *Entry) (canonical []byte, err error) {
 	if err := proto.Unmarshal(b, &m); err != nil {
 		return nil, malformed(err)
 	}
-	e.Offset, r.Birth = crdt.Offset(m.GetOffset()), decodePosition(m.GetBirth())
+	e.Offset, r.Origin = crdt.Offset(m.GetOffset()), decodePosition(m.GetBirth())
 	if canonical = m.GetCanonical(); len(canonical) > 0 {
 		return canonical, s.canonical(canonical, &r.Op)
 	}
@@ -248,7 +248,7 @@ func (s *scanner) baseOf(f *fields) (base crdt.Base) {
 		case 1<<3 | delimited:
 			base.Pred = s.idOf(&inner)
 		case 2<<3 | delimited:
-			base.Birth = positionOf(&inner)
+			base.Origin = positionOf(&inner)
 		default:
 			inner.odd = true
 		}

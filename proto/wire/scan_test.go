@@ -61,7 +61,7 @@ func spoiled(t *rapid.T, message, other []byte) []byte {
 
 // A scanner reads an op as protobuf does, whatever the bytes.
 func TestScannedOpIsProtobuf(t *testing.T) {
-	var names crdt.Names
+	var names crdt.Interner
 	rapid.Check(t, func(t *rapid.T) {
 		s := scanner{pact: testPact, names: &names}
 		for range rapid.IntRange(1, 3).Draw(t, "ops") {
@@ -74,7 +74,9 @@ func TestScannedOpIsProtobuf(t *testing.T) {
 func FuzzScanOp(f *testing.F) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	f.Add([]byte(framed(f, encodeOp(&op))))
-	f.Fuzz(func(t *testing.T, b []byte) { sameAsProtobuf(t, &scanner{pact: testPact, names: new(crdt.Names)}, b) })
+	f.Fuzz(func(t *testing.T, b []byte) {
+		sameAsProtobuf(t, &scanner{pact: testPact, names: new(crdt.Interner)}, b)
+	})
 }
 
 func sameAsProtobuf(t interface{ Fatalf(string, ...any) }, s *scanner, b []byte) {
@@ -104,7 +106,7 @@ func messageOf(e *syncv1.Entry) (crdt.Op, error) {
 
 // So it does with an entry, and with the message around it.
 func TestScannedSliceIsProtobuf(t *testing.T) {
-	var names crdt.Names
+	var names crdt.Interner
 	rapid.Check(t, func(t *rapid.T) {
 		encoded := func(label string) []byte {
 			s := slicesOf().Draw(t, label)
@@ -135,7 +137,7 @@ func TestScannedSliceIsProtobuf(t *testing.T) {
 		for i, e := range m.GetEntries() {
 			op, err := messageOf(e)
 			want := Entry{Offset: crdt.Offset(e.GetOffset()), Register: crdt.NewRegister(op, decodePosition(e.GetBirth()))}
-			if g := got.Entries[i]; err != nil || g.Offset != want.Offset || g.Register.Birth != want.Register.Birth || g.Register.Digest != want.Register.Digest {
+			if g := got.Entries[i]; err != nil || g.Offset != want.Offset || g.Register.Origin != want.Register.Origin || g.Register.Digest != want.Register.Digest {
 				t.Fatalf("entry %d: got %+v, want %+v, %v", i, g, want, err)
 			}
 		}
@@ -154,7 +156,7 @@ func TestOddAuthorTwice(t *testing.T) {
 	m.Author = nil
 	b := protowire.AppendTag(framed(t, m), number, protowire.BytesType)
 	b = protowire.AppendBytes(b, append([]byte("\x68\x01"), author...))
-	s := scanner{pact: testPact, names: new(crdt.Names)}
+	s := scanner{pact: testPact, names: new(crdt.Interner)}
 	for range 2 {
 		sameAsProtobuf(t, &s, b)
 	}

@@ -110,7 +110,7 @@ func (s slots) answered() {
 type publishStream struct {
 	stream syncv1.SyncService_PublishServer
 	slots  slots
-	names  crdt.Names // Recv's
+	names  crdt.Interner // Recv's
 }
 
 func (s *publishStream) Recv() (Batch, error) {
@@ -238,7 +238,7 @@ type feedStream struct {
 
 	pact      crdt.Pact
 	canonical bool // it reads canonical bytes
-	names     crdt.Names
+	names     crdt.Interner
 }
 
 // grants reads the subscriber's side until it closes or breaks, which ends the

@@ -312,7 +312,7 @@ func TestCreditsBoundTheHub(t *testing.T) {
 		if err != nil || len(s.Entries) != 1 || s.Entries[0].Offset != want || s.Cursor.Offset != want {
 			t.Fatalf("got %+v, %v, want offset %d", s, err, want)
 		}
-		if r := &s.Entries[0].Register; r.Digest != r.Op.Digest() || r.Birth.Offset != want || r.Op.Key.Pact != helpdesk {
+		if r := &s.Entries[0].Register; r.Digest != r.Op.Digest() || r.Origin.Offset != want || r.Op.Key.Pact != helpdesk {
 			t.Fatalf("register %+v", r)
 		}
 	}

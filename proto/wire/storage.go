@@ -96,11 +96,11 @@ func AppendRegister(b []byte, s *StoredRegister) []byte {
 	b = protowire.AppendTag(b, 1, protowire.BytesType)
 	b = protowire.AppendBytes(b, s.Register.Op.AppendCanonical(buf[:0]))
 	b = appendVarint(b, 2, uint64(s.Offset))
-	if e := uint64(s.Register.Birth.Epoch); e != 0 {
+	if e := uint64(s.Register.Origin.Epoch); e != 0 {
 		b = protowire.AppendTag(b, 3, protowire.Fixed64Type)
 		b = protowire.AppendFixed64(b, e)
 	}
-	return appendVarint(b, 4, uint64(s.Register.Birth.Offset))
+	return appendVarint(b, 4, uint64(s.Register.Origin.Offset))
 }
 
 func appendVarint(b []byte, n protowire.Number, v uint64) []byte {
@@ -127,7 +127,7 @@ func storedRegister(m *storagev1.StoredRegister) (StoredRegister, error) {
 	return StoredRegister{
 		Register: crdt.Register{
 			Op: op, Digest: sha256.Sum256(m.GetOp()),
-			Birth: crdt.Position{Epoch: crdt.Epoch(m.GetBirthEpoch()), Offset: crdt.Offset(m.GetBirthOffset())},
+			Origin: crdt.Position{Epoch: crdt.Epoch(m.GetBirthEpoch()), Offset: crdt.Offset(m.GetBirthOffset())},
 		},
 		Offset: crdt.Offset(m.GetOffset()),
 	}, nil

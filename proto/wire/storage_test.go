@@ -28,7 +28,7 @@ func TestRegisterHasTheBytesOfItsSchema(t *testing.T) {
 		}
 		want := marshal([]byte("head"), &storagev1.StoredRegister{
 			Op: s.Register.Op.AppendCanonical(nil), Offset: uint64(s.Offset),
-			BirthEpoch: uint64(s.Register.Birth.Epoch), BirthOffset: uint64(s.Register.Birth.Offset),
+			BirthEpoch: uint64(s.Register.Origin.Epoch), BirthOffset: uint64(s.Register.Origin.Offset),
 		})
 		got := AppendRegister([]byte("head"), &s)
 		if !bytes.Equal(got, want) {

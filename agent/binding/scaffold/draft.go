@@ -60,7 +60,7 @@ func matchLogs(p *pact.Pact, c connectors.Capabilities) []Match {
 	var out []Match
 	for i := range p.Fields {
 		f := &p.Fields[i]
-		if !f.Type.IsLog() {
+		if !f.Type.IsCollection() {
 			continue
 		}
 		log := binding.LogOf(f.Type)

@@ -79,7 +79,7 @@ func matchFields(p *pact.Pact, schema connectors.Schema) []Match {
 	var out []Match
 	for i := range p.Fields {
 		f := &p.Fields[i]
-		if f.Type.IsLog() {
+		if f.Type.IsCollection() {
 			continue
 		}
 		one, ok := m.found[f.Name]
@@ -135,7 +135,7 @@ const othersMax = 3
 func compare(p *pact.Pact, f *pact.Field, schema *connectors.Schema, j int) (pair, bool) {
 	local := &schema.Fields[j]
 	out := pair{field: f, local: local}
-	if f.Type.IsLog() {
+	if f.Type.IsCollection() {
 		return out, false
 	}
 	out.score, out.reason = likeness(string(f.Name), local)

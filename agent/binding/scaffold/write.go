@@ -96,7 +96,7 @@ func (m *Match) rule(site crdt.Site) []string {
 			lines = append(lines, "  "+part)
 		}
 		return append(append(append(lines, "  map:"), m.table.write()...), "  unmapped: hold")
-	case m.field.Type.IsLog() || len(parts) > 1:
+	case m.field.Type.IsCollection() || len(parts) > 1:
 	default:
 		return []string{name + ": " + quote(m.Local)}
 	}

@@ -66,12 +66,12 @@ func New(c Config) *Engine {
 // core decided, and hands the effects on. An error leaves the store as it was and
 // stops the engine for good: the same event would fail again.
 func (e *Engine) Step(build func(nowMillis int64) core.Event) error {
-	_, err := e.Ask(build)
+	_, err := e.StepWithEffects(build)
 	return err
 }
 
-// Ask is Step; it returns the effects, too, which the sink took already.
-func (e *Engine) Ask(build func(nowMillis int64) core.Event) ([]core.Effect, error) {
+// StepWithEffects is Step; it returns the effects, too, which the sink took already.
+func (e *Engine) StepWithEffects(build func(nowMillis int64) core.Event) ([]core.Effect, error) {
 	c := &call{build: build, done: make(chan struct{})}
 	e.mu.Lock()
 	e.queue = append(e.queue, c)
@@ -114,8 +114,8 @@ func (e *Engine) Core() *core.Config {
 	return e.config.Core
 }
 
-// Settle waits until View shows every step whose reads were begun.
-func (e *Engine) Settle() {
+// Flush waits until View shows every step whose reads were begun.
+func (e *Engine) Flush() {
 	e.turn <- struct{}{}
 	<-e.turn
 }

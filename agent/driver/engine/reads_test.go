@@ -31,7 +31,7 @@ func reading(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
 			read(r.Key)
 		}
 	})
-	met := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, Met: true}) }
+	met := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, CaughtUp: true}) }
 	if err := errors.Join(e.Step(opened), d.Store.Update(met)); err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 				if len(read) == 1 {
 					group.Go(func() { hint(t, e, "b") })
 					group.Go(func() {
-						if e.Settle(); d.commits() != commits {
+						if e.Flush(); d.commits() != commits {
 							t.Errorf("settled after %d commits, want %d", d.commits(), commits)
 						}
 					})

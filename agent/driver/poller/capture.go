@@ -64,8 +64,8 @@ type Config struct {
 	// Slots limits the calls in progress by its capacity.
 	Slots chan struct{}
 
-	// Seen, if not nil, gets each record that was read before the core does.
-	Seen func(system string, record connectors.Record, ahead time.Duration)
+	// OnRead, if not nil, gets each record that was read before the core does.
+	OnRead func(system string, record connectors.Record, ahead time.Duration)
 }
 
 // Loop reads one system. Its methods are safe for concurrent use.
@@ -137,7 +137,7 @@ func (l *Loop) Run(ctx context.Context) error {
 		case !errors.As(err, &failure):
 			return err
 		case failure.Class == connectors.ClassCursorExpired && !p.loading:
-			l.config.Failures.Note(core.FaultOf(err))
+			l.config.Failures.Record(core.FaultOf(err))
 			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
 			p.rescan = true
 		default:
@@ -151,7 +151,7 @@ func (l *Loop) Run(ctx context.Context) error {
 // backOff records a failed listing and waits before the next attempt.
 func (l *Loop) backOff(ctx context.Context, failure *connectors.Error, wait time.Duration) {
 	l.listFailure.Store(failure)
-	l.config.Failures.Note(core.FaultOf(failure))
+	l.config.Failures.Record(core.FaultOf(failure))
 	if failure.Class == connectors.ClassUnauthenticated && l.config.Gate != nil {
 		l.config.Log.Warn("authentication failed; the connection is paused until the credentials work",
 			"system", l.config.System, "error", failure)
@@ -261,7 +261,7 @@ func (l *Loop) Watch(ctx context.Context) {
 	var backoff retry.Backoff
 	for ctx.Err() == nil {
 		began := l.config.Now()
-		err := watcher.Watch(ctx, l.Poke)
+		err := watcher.Watch(ctx, l.PollNow)
 		if l.config.Now().Sub(began) > time.Minute {
 			backoff.Reset()
 		}
@@ -270,8 +270,8 @@ func (l *Loop) Watch(ctx context.Context) {
 	}
 }
 
-// Poke makes the loop list now.
-func (l *Loop) Poke() {
+// PollNow makes the loop list now.
+func (l *Loop) PollNow() {
 	select {
 	case l.hint <- struct{}{}:
 	default:
@@ -294,9 +294,9 @@ func (l *Loop) pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// Ahead returns how far the clock of an object's system is ahead of the local one,
+// ClockOffset returns how far the clock of an object's system is ahead of the local one,
 // or 0 if that is unknown.
-func Ahead(object any) time.Duration {
+func ClockOffset(object any) time.Duration {
 	if clocked, ok := object.(connectors.Clocked); ok {
 		if offset, known := clocked.ClockOffset(); known {
 			return offset

@@ -143,7 +143,7 @@ func TestPages(t *testing.T) {
 		if want := []string{"", "a", "b", "b"}; !slices.Equal(d.calls(), want) {
 			t.Errorf("asked from %q, want %q", d.calls(), want)
 		}
-		l.Poke()
+		l.PollNow()
 		synctest.Wait()
 		if len(d.calls()) != 5 {
 			t.Errorf("a poke listed %d times", len(d.calls())-4)
@@ -180,7 +180,7 @@ func TestFailingSystemCostsOnlyDelay(t *testing.T) {
 		if n < 10 || n > 30 || l.ListedUnix() != 0 {
 			t.Errorf("asked %d times in 10 minutes, listed at %d", n, l.ListedUnix())
 		}
-		l.Poke() // a person mended it
+		l.PollNow() // a person mended it
 		synctest.Wait()
 		if l.ListedUnix() != time.Now().Unix() || len(d.told()) != 1 {
 			t.Errorf("listed at %d, %d events", l.ListedUnix(), len(d.told()))
@@ -195,7 +195,7 @@ func TestRetryAfter(t *testing.T) {
 	}}
 	inLoop(t, d, func(t *testing.T, l *poller.Loop, _ chan error) {
 		time.Sleep(time.Minute)
-		l.Poke()
+		l.PollNow()
 		time.Sleep(119 * time.Second)
 		synctest.Wait()
 		if len(d.calls()) != 1 {

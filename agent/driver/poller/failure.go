@@ -20,8 +20,8 @@ type Failure struct {
 	Fault core.Fault
 }
 
-// Note remembers a fault; nil is none.
-func (f *Failures) Note(fault *core.Fault) {
+// Record remembers a fault; nil is none.
+func (f *Failures) Record(fault *core.Fault) {
 	if f != nil && fault != nil {
 		f.last.Store(&Failure{f.Now(), *fault})
 	}

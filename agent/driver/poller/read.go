@@ -68,10 +68,10 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 }
 
 func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
-	ahead := Ahead(l.config.Connector)
+	ahead := ClockOffset(l.config.Connector)
 	if fault := core.FaultOf(result.Err); fault != nil {
 		if fault.Class != connectors.ClassNotFound { // normal after a delete; otherwise the core opens a hold
-			l.config.Failures.Note(fault)
+			l.config.Failures.Record(fault)
 		}
 		return l.config.Engine.Step(func(now int64) core.Event {
 			return core.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
@@ -86,8 +86,8 @@ func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
 		}
 		l.missing.Store(&missing)
 	}
-	if l.config.Seen != nil {
-		l.config.Seen(r.System, result.Record, ahead)
+	if l.config.OnRead != nil {
+		l.config.OnRead(r.System, result.Record, ahead)
 	}
 	return l.config.Engine.Step(func(now int64) core.Event {
 		return core.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}

@@ -31,9 +31,9 @@ type Engine interface {
 	Step(build func(nowMillis int64) core.Event) error
 }
 
-// Memory tells which local attachment an entry names, if a site may have it.
-type Memory interface {
-	AttachedAs(entry crdt.Key, sum [32]byte, site crdt.Site) (core.AttachmentLocation, bool, error)
+// Store tells which local attachment an entry names, if a site may have it.
+type Store interface {
+	LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (core.AttachmentLocation, bool, error)
 }
 
 // Config of a courier. All fields are needed.
@@ -42,7 +42,7 @@ type Config struct {
 	Dial      func(address string) (*grpc.ClientConn, error)
 	Spool     *spool.Spool
 	Engine    Engine
-	Memory    Memory
+	Store     Store
 	Systems   map[string]connectors.Object
 	Log       *slog.Logger
 }
@@ -50,20 +50,20 @@ type Config struct {
 // servingMax bounds the contents that are sent at the same time.
 const servingMax = 4
 
-// Courier of one agent. Its methods are safe for concurrent use.
-type Courier struct {
+// Service of one agent. Its methods are safe for concurrent use.
+type Service struct {
 	config  Config
 	client  atomic.Pointer[wire.BlobClient] // nil while there is no connection
 	serving chan struct{}
 }
 
 // New returns a courier that has no connection yet.
-func New(c Config) *Courier {
-	return &Courier{config: c, serving: make(chan struct{}, servingMax)}
+func New(c Config) *Service {
+	return &Service{config: c, serving: make(chan struct{}, servingMax)}
 }
 
 // Run listens to what others want, until ctx ends.
-func (c *Courier) Run(ctx context.Context) error {
+func (c *Service) Run(ctx context.Context) error {
 	backoff := retry.Backoff{Min: 200 * time.Millisecond, Max: 15 * time.Second}
 	leader, turn := "", 0
 	for ctx.Err() == nil {
@@ -93,7 +93,7 @@ func (c *Courier) Run(ctx context.Context) error {
 }
 
 // listen serves what one node asks for; heard says that it did.
-func (c *Courier) listen(ctx context.Context, address string) (heard bool, err error) {
+func (c *Service) listen(ctx context.Context, address string) (heard bool, err error) {
 	conn, err := c.config.Dial(address)
 	if err != nil {
 		return false, fmt.Errorf("dial %s: %w", address, err)
@@ -111,7 +111,7 @@ func (c *Courier) listen(ctx context.Context, address string) (heard bool, err e
 }
 
 // serve answers one want.
-func (c *Courier) serve(ctx context.Context, client *wire.BlobClient, w wire.Want) {
+func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.Want) {
 	select {
 	case c.serving <- struct{}{}:
 		defer func() { <-c.serving }()
@@ -133,9 +133,9 @@ func (c *Courier) serve(ctx context.Context, client *wire.BlobClient, w wire.Wan
 
 // content opens what a want names, from the place on that it names, or says why not.
 // What the spool has forgotten is read from its system again.
-func (c *Courier) content(ctx context.Context, w wire.Want) (io.ReadCloser, wire.Reason) {
+func (c *Service) content(ctx context.Context, w wire.Want) (io.ReadCloser, wire.Reason) {
 	entry := crdt.Key{Pact: w.Content.Pact, Type: w.Content.Type, Record: w.Content.Record, Field: pact.FieldEntry}
-	at, ok, err := c.config.Memory.AttachedAs(entry, w.Content.Sum, w.Site)
+	at, ok, err := c.config.Store.LookupAttachment(entry, w.Content.Sum, w.Site)
 	switch {
 	case err != nil:
 		c.config.Log.Error("cannot tell which attachment is asked for", "error", err)
@@ -164,8 +164,8 @@ func (c *Courier) content(ctx context.Context, w wire.Want) (io.ReadCloser, wire
 	return file, ""
 }
 
-// Take reads a local attachment into the spool, and answers what it is.
-func (c *Courier) Take(ctx context.Context, t core.ReadAttachment) error {
+// Download reads a local attachment into the spool, and answers what it is.
+func (c *Service) Download(ctx context.Context, t core.ReadAttachment) error {
 	sum, bytes, fault := c.take(ctx, t.System, t.Key, t.Attachment, t.BytesMax)
 	if ctx.Err() != nil {
 		return nil // asked for again when the agent is opened
@@ -175,7 +175,7 @@ func (c *Courier) Take(ctx context.Context, t core.ReadAttachment) error {
 	})
 }
 
-func (c *Courier) take(ctx context.Context, system string, key connectors.Key, attachment string, most int64) (spool.Sum, int64, *core.Fault) {
+func (c *Service) take(ctx context.Context, system string, key connectors.Key, attachment string, most int64) (spool.Sum, int64, *core.Fault) {
 	from, ok := c.config.Systems[system].(connectors.Downloader)
 	if !ok {
 		return spool.Sum{}, 0, &core.Fault{Class: connectors.ClassDenied, Message: "the connector cannot download"}
@@ -185,13 +185,13 @@ func (c *Courier) take(ctx context.Context, system string, key connectors.Key, a
 		return spool.Sum{}, 0, core.FaultOf(err)
 	}
 	defer content.Close()
-	sum, bytes, err := c.config.Spool.Take(content, most)
+	sum, bytes, err := c.config.Spool.Add(content, most)
 	c.logFull(err)
 	return sum, bytes, faultOf(err)
 }
 
 // logFull reports an attachment that waits for room in the spool.
-func (c *Courier) logFull(err error) {
+func (c *Service) logFull(err error) {
 	if errors.Is(err, spool.ErrFull) || atomicfile.IsNoSpace(err) {
 		c.config.Log.Warn("an attachment waits for room in the spool; free some disk space or raise spool_bytes", "error", err)
 	}
@@ -211,9 +211,9 @@ func faultOf(err error) *core.Fault {
 	return &core.Fault{Class: connectors.ClassUnavailable, Message: err.Error()}
 }
 
-// Collect fetches what an entry names into the spool, and answers when it is there, or
+// Fetch fetches what an entry names into the spool, and answers when it is there, or
 // why it is not.
-func (c *Courier) Collect(ctx context.Context, e core.FetchAttachment) error {
+func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 	err := c.config.Spool.Receive(e.Sum, e.Bytes, func(from int64, to io.Writer) error {
 		client := c.client.Load()
 		if client == nil {

@@ -15,9 +15,9 @@ type errand struct {
 	done chan error
 }
 
-// Between ends the session, does what is asked when nothing of it is under way
+// RunBetweenSessions ends the session, does what is asked when nothing of it is under way
 // any more, and begins another. do may step, and its failure is the agent's.
-func (l *Loop) Between(ctx context.Context, do func() error) error {
+func (l *Loop) RunBetweenSessions(ctx context.Context, do func() error) error {
 	a := &errand{do, make(chan error, 1)}
 	select {
 	case l.asks <- a:

@@ -34,7 +34,7 @@ func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (
 			if err := l.config.Engine.Step(greeted(&w, p)); err != nil {
 				return w, local(err)
 			}
-			cursor, err := l.config.Memory.FeedCursor(p.Pact)
+			cursor, err := l.config.Store.FeedCursor(p.Pact)
 			if err != nil {
 				return w, local(err)
 			}
@@ -49,7 +49,7 @@ func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (
 // ask greets without consequences. A pact whose document is not the one that
 // this site accepted counts as refused; why says so for people.
 func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.Welcome, why map[crdt.Pact]string, err error) {
-	incarnation, err := l.config.Memory.Incarnation()
+	incarnation, err := l.config.Store.Incarnation()
 	if err != nil {
 		return w, nil, local(err)
 	}
@@ -79,12 +79,12 @@ func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.Welcome, wh
 	why = map[crdt.Pact]string{}
 	for i := range w.Pacts {
 		p := &w.Pacts[i]
-		if missing := waits[p.Pact]; missing != "" && (p.Refused != "" || l.config.Documents(*p) != nil) {
+		if missing := waits[p.Pact]; missing != "" && (p.Refused != "" || l.config.CheckDocument(*p) != nil) {
 			p.Refused = wire.ReasonPactUnaccepted
 			why[p.Pact] = string(p.Refused) + ": " + missing
 		} else if p.Refused != "" {
 			why[p.Pact] = string(p.Refused) + ": " + wire.Describe(p.Refused).Sentence
-		} else if err := l.config.Documents(*p); err != nil {
+		} else if err := l.config.CheckDocument(*p); err != nil {
 			p.Refused = wire.ReasonPactVersion
 			why[p.Pact] = string(p.Refused) + ": " + err.Error()
 		}

@@ -13,7 +13,7 @@ func (l *Loop) History(ctx context.Context, span wire.Span) (wire.Timeline, erro
 	if client == nil {
 		return wire.Timeline{}, wire.Errorf(wire.ReasonHubUnreachable, "no session: %s", l.Status().Problem)
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.config.SilenceMax)
+	ctx, cancel := context.WithTimeout(ctx, l.config.IdleTimeout)
 	defer cancel()
 	return client.History(ctx, span)
 }
@@ -25,7 +25,7 @@ func (l *Loop) AsOf(ctx context.Context, at wire.Moment) (wire.Past, error) {
 	if client == nil {
 		return wire.Past{}, wire.Errorf(wire.ReasonHubUnreachable, "no session: %s", l.Status().Problem)
 	}
-	ctx, cancel := context.WithTimeout(ctx, l.config.SilenceMax)
+	ctx, cancel := context.WithTimeout(ctx, l.config.IdleTimeout)
 	defer cancel()
 	return client.AsOf(ctx, at)
 }

@@ -268,7 +268,7 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 	return after, ops, next, nil
 }
 
-func (a *agent) NextOffer(pact crdt.Pact) (core.OfferPart, bool, error) {
+func (a *agent) NextReseed(pact crdt.Pact) (core.OfferPart, bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	parts := a.offers[pact]
@@ -332,9 +332,9 @@ func inWorld(t *testing.T, h *hub, prepare func(*config, *agent), test func(t *t
 		go func() { served <- server.Serve(listener) }()
 		config := uplink.Config{
 			Addresses: []string{"one", "two"}, Pacts: []crdt.Pact{helpdesk, bugs}, Software: "test",
-			Engine: w, Memory: w, Now: time.Now, Log: slog.New(slog.DiscardHandler),
-			Documents: func(wire.PactState) error { return nil },
-			Document:  func(crdt.Pact) ([]byte, uint32) { return nil, 0 },
+			Engine: w, Store: w, Now: time.Now, Log: slog.New(slog.DiscardHandler),
+			CheckDocument: func(wire.PactState) error { return nil },
+			Document:      func(crdt.Pact) ([]byte, uint32) { return nil, 0 },
 			Dial: func(address string) (*grpc.ClientConn, error) {
 				w.dialed = append(w.dialed, address)
 				return grpc.NewClient("passthrough:///"+address, append(wire.DialOptions(),

@@ -17,7 +17,7 @@ import (
 // offer brings a hub of a new epoch what it may have lost, part by part: the
 // next one goes out when the one before is answered and the answer is stored.
 func (l *Loop) offer(ctx context.Context, client *wire.Client, epoch crdt.Epoch, pact crdt.Pact) error {
-	part, open, err := l.config.Memory.NextOffer(pact)
+	part, open, err := l.config.Store.NextReseed(pact)
 	if err != nil {
 		return local(err)
 	}
@@ -30,13 +30,13 @@ func (l *Loop) offer(ctx context.Context, client *wire.Client, epoch crdt.Epoch,
 	if err != nil {
 		return fmt.Errorf("offer to %s: %w", pact, err)
 	}
-	silence := time.AfterFunc(l.config.SilenceMax, func() { cancel(errUnanswered) })
+	silence := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errUnanswered) })
 	defer silence.Stop()
-	l.updatePact(pact, func(at *PactStatus) { at.Offering = true })
+	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = true })
 	l.config.Log.Warn("the hub has a new epoch: it is brought what this agent holds", "pact", pact)
 	backoff := retry.Backoff{Min: restMin, Max: restMax}
 	for id := uint64(1); open; id++ {
-		silence.Reset(l.config.SilenceMax)
+		silence.Reset(l.config.IdleTimeout)
 		result, err := ask(stream, offerOf(id, pact, epoch, &part))
 		silence.Stop()
 		if err != nil {
@@ -55,11 +55,11 @@ func (l *Loop) offer(ctx context.Context, client *wire.Client, epoch crdt.Epoch,
 			continue
 		}
 		backoff.Reset()
-		if part, open, err = l.config.Memory.NextOffer(pact); err != nil {
+		if part, open, err = l.config.Store.NextReseed(pact); err != nil {
 			return local(err)
 		}
 	}
-	l.updatePact(pact, func(at *PactStatus) { at.Offering = false })
+	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = false })
 	return nil
 }
 
@@ -94,7 +94,7 @@ func ask(stream *wire.OfferClient, part wire.Offer) (wire.BatchResult, error) {
 func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.OfferPart) wire.Offer {
 	o := wire.Offer{ID: id, Pact: pact, Epoch: epoch, Lineage: part.Older, Registers: make([]wire.Offered, len(part.Registers))}
 	for i := range part.Registers {
-		o.Registers[i] = wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Birth}
+		o.Registers[i] = wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin}
 	}
 	if part.End {
 		o.End = &wire.OfferEnd{After: part.After, Held: part.Held}

@@ -67,7 +67,7 @@ func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoc
 	p := &publisher{
 		loop: l, epoch: epoch, pacts: pacts, stream: stream,
 		flight:  make(chan sent, wire.InFlightMax),
-		silence: time.AfterFunc(l.config.SilenceMax, func() { cancel(errUnanswered) }),
+		silence: time.AfterFunc(l.config.IdleTimeout, func() { cancel(errUnanswered) }),
 		lanes:   make(map[crdt.Pact]*lane, len(pacts)),
 	}
 	p.silence.Stop()
@@ -113,7 +113,7 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 	if !ok {
 		return false, nil
 	}
-	after, ops, next, err := p.loop.config.Memory.Pending(pact, from, wire.BatchOpsMax, wire.BatchBytesMax)
+	after, ops, next, err := p.loop.config.Store.Pending(pact, from, wire.BatchOpsMax, wire.BatchBytesMax)
 	if err != nil {
 		return false, local(err)
 	}
@@ -186,7 +186,7 @@ func (p *publisher) owe(n int) {
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
 	if p.owed += n; p.owed > 0 {
-		p.silence.Reset(p.loop.config.SilenceMax)
+		p.silence.Reset(p.loop.config.IdleTimeout)
 	} else {
 		p.silence.Stop()
 	}

@@ -208,7 +208,7 @@ func TestSilentFeed(t *testing.T) {
 		if n := h.greeted(); n != 2 {
 			t.Errorf("%d sessions", n)
 		}
-		if d := time.Since(time.Unix(w.loop.HeardUnix(), 0)); d > 11*time.Second {
+		if d := time.Since(time.Unix(w.loop.LastContactUnix(), 0)); d > 11*time.Second {
 			t.Errorf("last heard %s ago", d)
 		}
 	})
@@ -234,7 +234,7 @@ func TestForeignDocument(t *testing.T) {
 		a.fill(helpdesk, 1)
 		a.fill(bugs, 1)
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
-		c.Documents = func(p wire.PactState) error {
+		c.CheckDocument = func(p wire.PactState) error {
 			if p.Pact == helpdesk && !mended.Load() {
 				return errors.New("the hub has version 4, this site accepted version 3")
 			}

@@ -17,7 +17,7 @@ import (
 func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pact) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	cursor, err := l.config.Memory.FeedCursor(pact)
+	cursor, err := l.config.Store.FeedCursor(pact)
 	if err != nil {
 		return local(err)
 	}
@@ -25,10 +25,10 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	if err != nil {
 		return fmt.Errorf("subscribe to %s: %w", pact, regreet(err))
 	}
-	silence := time.AfterFunc(l.config.SilenceMax, func() { cancel(errSilent) })
+	silence := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errSilent) })
 	defer silence.Stop()
 	for {
-		silence.Reset(l.config.SilenceMax)
+		silence.Reset(l.config.IdleTimeout)
 		slice, err := stream.Recv()
 		silence.Stop() // our own work is no silence of the hub
 		if err != nil {

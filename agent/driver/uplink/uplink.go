@@ -28,8 +28,8 @@ type Engine interface {
 	Step(build func(nowMillis int64) core.Event) error
 }
 
-// Memory is what the loop reads of the agent's store.
-type Memory interface {
+// Store is what the loop reads of the agent's store.
+type Store interface {
 	// Incarnation that the agent writes with.
 	Incarnation() (uint64, error)
 	// FeedCursor is where the feed of pact goes on.
@@ -38,10 +38,10 @@ type Memory interface {
 	// outbox (0: the first) onwards, the op before that run, and the place after it.
 	// At most opsMax ops and bytesMax bytes, but at least one op if there is any.
 	Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error)
-	// NextOffer returns the next part of what a hub of a new epoch must be brought;
+	// NextReseed returns the next part of what a hub of a new epoch must be brought;
 	// open is false if there is nothing to bring. Pending returns nothing while it
 	// is open.
-	NextOffer(pact crdt.Pact) (part core.OfferPart, open bool, err error)
+	NextReseed(pact crdt.Pact) (part core.OfferPart, open bool, err error)
 }
 
 // Dialer connects to one node of the hub. The loop closes the connection.
@@ -54,18 +54,18 @@ type Config struct {
 	Software  string
 	Pacts     []crdt.Pact
 	Engine    Engine
-	Memory    Memory
-	// Documents checks the hub's pact document against what the site accepted; an
+	Store     Store
+	// CheckDocument checks the hub's pact document against what the site accepted; an
 	// error keeps that pact out of the session.
-	Documents func(wire.PactState) error
+	CheckDocument func(wire.PactState) error
 	// Document is the one that the site accepted. A hub that lacks it is told so.
 	Document func(crdt.Pact) (document []byte, version uint32)
-	// SilenceMax is how long the feed may be silent, or a batch without an answer,
+	// IdleTimeout is how long the feed may be silent, or a batch without an answer,
 	// before the connection counts as dead; the hub sends a heartbeat every 10 s.
 	// 0 means 30 s.
-	SilenceMax time.Duration
-	Now        func() time.Time
-	Log        *slog.Logger
+	IdleTimeout time.Duration
+	Now         func() time.Time
+	Log         *slog.Logger
 }
 
 // Loop is the uplink of one agent. Its methods are safe for concurrent use.
@@ -102,9 +102,9 @@ type PactStatus struct {
 	Head    crdt.Offset // as last heard
 	Cursor  crdt.Offset
 	Refused string // why this site may not take part, or ""
-	// Offering: the hub is brought what this agent holds; nothing else is sent or
+	// Reseeding: the hub is brought what this agent holds; nothing else is sent or
 	// read meanwhile.
-	Offering bool
+	Reseeding bool
 	// Delayed is why the hub put ops of this agent, or a part of an offer, off when it last answered, or "".
 	// They stay and are sent again.
 	Delayed wire.Reason
@@ -112,8 +112,8 @@ type PactStatus struct {
 
 // New returns a loop that has not begun.
 func New(c Config) *Loop {
-	if c.SilenceMax <= 0 {
-		c.SilenceMax = 30 * time.Second
+	if c.IdleTimeout <= 0 {
+		c.IdleTimeout = 30 * time.Second
 	}
 	l := &Loop{config: c, rewind: map[crdt.Pact]bool{}, wake: make(chan struct{}, 1), asks: make(chan *errand)}
 	l.status.Store(&Status{Problem: "not connected yet"})
@@ -142,8 +142,8 @@ func (l *Loop) Status() Status {
 	return s
 }
 
-// HeardUnix returns when the hub was last heard, in Unix seconds; 0 for never.
-func (l *Loop) HeardUnix() int64 { return l.heardUnix.Load() }
+// LastContactUnix returns when the hub was last heard, in Unix seconds; 0 for never.
+func (l *Loop) LastContactUnix() int64 { return l.heardUnix.Load() }
 
 // Run keeps a session with the hub until ctx ends (nil) or the engine stopped.
 func (l *Loop) Run(ctx context.Context) error {

@@ -149,7 +149,7 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 	for i, result := range results {
 		class := connectors.ClassOf(result.Err)
 		if addsAttachment(&writes[i]) && (class == "" || class == connectors.ClassInvalid || class == connectors.ClassDenied) {
-			l.config.Spool.Done(writes[i].Entry.Sum)
+			l.config.Spool.Release(writes[i].Entry.Sum)
 		}
 	}
 	return results
@@ -183,12 +183,12 @@ func (l *Loop) readBack(ctx context.Context, batch []core.Write, results []conne
 
 // answer passes the results to the core. Concurrent steps share one transaction.
 func (l *Loop) answer(batch []core.Write, results []connectors.WriteResult, calls string) error {
-	ahead := poller.Ahead(l.config.Connector)
+	ahead := poller.ClockOffset(l.config.Connector)
 	var steps errgroup.Group
 	for i, w := range batch {
 		result, fault := results[i], core.FaultOf(results[i].Err)
 		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // else it is deleted already
-			l.config.Failures.Note(fault)
+			l.config.Failures.Record(fault)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
 		steps.Go(func() error {

@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Open calls fn for each open conflict record of a pact in order of type, record
+// ScanConflicts calls fn for each open conflict record of a pact in order of type, record
 // and field, until fn returns store.ErrStop.
-func Open(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
+func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
 	return tx.Scan(pack.Key(tableConflict, string(pact)), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 4)
 		if err != nil {
@@ -30,9 +30,9 @@ func Open(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
 	})
 }
 
-// OpenOf returns the open conflict records of the record that key names, in order
+// ConflictsOf returns the open conflict records of the record that key names, in order
 // of their fields.
-func OpenOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
+func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 	prefix := pack.Key(tableConflict, string(key.Pact), string(key.Type), string(key.Record[:]))
 	err = tx.Scan(prefix, nil, func(at, _ []byte) error {
 		parts, err := pack.Parts(at, 4)
@@ -49,7 +49,7 @@ func OpenOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 // closeBirths takes it off the open conflicts that a record which lives was said to live
 // twice (SEMANTICS rule 11). No op closes them, since that op could beat a delete.
 func closeBirths(tx store.Tx, life crdt.Key) error {
-	open, err := OpenOf(tx, life)
+	open, err := ConflictsOf(tx, life)
 	if err != nil || len(open) == 0 {
 		return err
 	}
@@ -58,7 +58,7 @@ func closeBirths(tx store.Tx, life crdt.Key) error {
 		return err
 	}
 	for i := range open {
-		if l, err := crdt.DecodeLost(&open[i].Op); err != nil || !lives(&l.Loser) || stands.Op.Stamp < l.Winner.Stamp {
+		if l, err := crdt.DecodeConflict(&open[i].Op); err != nil || !lives(&l.Loser) || stands.Op.Stamp < l.Winner.Stamp {
 			continue
 		}
 		if err := tx.Delete(keyOf(tableConflict, open[i].Op.Key)); err != nil {
@@ -69,6 +69,6 @@ func closeBirths(tx store.Tx, life crdt.Key) error {
 }
 
 func lives(op *crdt.Op) bool {
-	l, err := crdt.DecodeLife(op.Value)
-	return op.Key.Field == crdt.FieldLife && err == nil && !l.Deleted
+	l, err := crdt.DecodeLifecycle(op.Value)
+	return op.Key.Field == crdt.FieldLifecycle && err == nil && !l.Deleted
 }

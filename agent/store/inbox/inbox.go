@@ -28,22 +28,22 @@ type Feed struct {
 	// Offset is the last position taken in; Head the last head heard of.
 	Offset, Head crdt.Offset
 	Lineage      crdt.Lineage
-	// Met: the feed was read to its head since the first connection, the last new
+	// CaughtUp: the feed was read to its head since the first connection, the last new
 	// epoch, or the last doubt about this store. Nothing is captured before.
-	Met bool
-	// Known is the newest incarnation of this agent that the hub knew of and this
+	CaughtUp bool
+	// HandledIncarnation is the newest incarnation of this agent that the hub knew of and this
 	// store did not, and that was dealt with.
-	Known uint64
-	// Doubt is the head of the feed when this store turned out to be an older copy
+	HandledIncarnation uint64
+	// RestoreHead is the head of the feed when this store turned out to be an older copy
 	// of itself: what the feed had by then may exist in a system already. So may what
 	// older epochs had, unless it is 0, which is no doubt.
-	Doubt crdt.Offset
-	// Whole is the newest head of this epoch that the feed was read to: everything
+	RestoreHead crdt.Offset
+	// CompleteThrough is the newest head of this epoch that the feed was read to: everything
 	// up to there is held. Before that, what replaced a version may lie ahead.
-	Whole crdt.Offset
-	// Held lists how far older epochs were read, as Whole says.
-	Held  []crdt.Position
-	Offer Offer
+	CompleteThrough crdt.Offset
+	// PastEpochs lists how far older epochs were read, as Whole says.
+	PastEpochs []crdt.Position
+	Reseed     Reseed
 	// RestartMillis is when the agent last started; 0 in the first life of its store.
 	RestartMillis int64
 	// FirstHead is the head at the first greeting since the agent started, 0 if that was
@@ -51,29 +51,29 @@ type Feed struct {
 	FirstHead crdt.Offset
 }
 
-// HeldMax bounds the older epochs that are remembered.
-const HeldMax = 64
+// PastEpochsMax bounds the older epochs that are remembered.
+const PastEpochsMax = 64
 
-// Offer is the progress of bringing what is held to a hub of a new epoch. Nothing
+// Reseed is the progress of bringing what is held to a hub of a new epoch. Nothing
 // of that epoch is read while it is open.
-type Offer struct {
-	Open  bool
-	Next  []byte       // store key to go on from; empty is the first
-	Head  crdt.Offset  // of the feed when the hub was greeted
-	Older crdt.Lineage // as the hub of the epoch before told it
-	// Taken and Refused count the registers that the hub answered, after the end
+type Reseed struct {
+	Active      bool
+	Next        []byte       // store key to go on from; empty is the first
+	Head        crdt.Offset  // of the feed when the hub was greeted
+	PrevLineage crdt.Lineage // as the hub of the epoch before told it
+	// Accepted and Refused count the registers that the hub answered, after the end
 	// too.
-	Taken, Refused uint64
+	Accepted, Refused uint64
 }
 
 // HeadUnknown is the Head from an agent's start until it has greeted a hub.
 const HeadUnknown = crdt.Offset(1) << 62
 
-// Greeted reports whether a hub has spoken of the pact since the agent started.
-func (f Feed) Greeted() bool { return f.Head != HeadUnknown }
+// HeadKnown reports whether a hub has spoken of the pact since the agent started.
+func (f Feed) HeadKnown() bool { return f.Head != HeadUnknown }
 
 // Ready reports whether the pact's records may be read and written: see Met.
-func (f Feed) Ready() bool { return f.Met && f.Greeted() }
+func (f Feed) Ready() bool { return f.CaughtUp && f.HeadKnown() }
 
 // Cursor is where to subscribe from.
 func (f Feed) Cursor() crdt.Position { return crdt.Position{Epoch: f.Epoch, Offset: f.Offset} }
@@ -97,21 +97,21 @@ func encodeFeed(f Feed) []byte {
 	w.Uint(uint64(f.Epoch))
 	w.Uint(uint64(f.Offset))
 	w.Uint(uint64(f.Head))
-	w.Bool(f.Met)
-	w.Uint(f.Known)
-	w.Uint(uint64(f.Doubt))
+	w.Bool(f.CaughtUp)
+	w.Uint(f.HandledIncarnation)
+	w.Uint(uint64(f.RestoreHead))
 	writeLineage(w, f.Lineage)
-	w.Uint(uint64(f.Whole))
-	w.Uint(uint64(len(f.Held)))
-	for _, at := range f.Held {
+	w.Uint(uint64(f.CompleteThrough))
+	w.Uint(uint64(len(f.PastEpochs)))
+	for _, at := range f.PastEpochs {
 		w.Position(at)
 	}
-	w.Bool(f.Offer.Open)
-	w.String(string(f.Offer.Next))
-	w.Uint(uint64(f.Offer.Head))
-	writeLineage(w, f.Offer.Older)
-	w.Uint(f.Offer.Taken)
-	w.Uint(f.Offer.Refused)
+	w.Bool(f.Reseed.Active)
+	w.String(string(f.Reseed.Next))
+	w.Uint(uint64(f.Reseed.Head))
+	writeLineage(w, f.Reseed.PrevLineage)
+	w.Uint(f.Reseed.Accepted)
+	w.Uint(f.Reseed.Refused)
 	w.Int(f.RestartMillis)
 	w.Uint(uint64(f.FirstHead))
 	return w.Bytes()
@@ -120,15 +120,15 @@ func encodeFeed(f Feed) []byte {
 func decodeFeed(b []byte) (Feed, error) {
 	r := pack.NewReader(b, feedVersion)
 	f := Feed{
-		Epoch:  crdt.Epoch(r.Uint()),
-		Offset: crdt.Offset(r.Uint()),
-		Head:   crdt.Offset(r.Uint()),
-		Met:    r.Bool(),
-		Known:  r.Uint(),
-		Doubt:  crdt.Offset(r.Uint()),
+		Epoch:              crdt.Epoch(r.Uint()),
+		Offset:             crdt.Offset(r.Uint()),
+		Head:               crdt.Offset(r.Uint()),
+		CaughtUp:           r.Bool(),
+		HandledIncarnation: r.Uint(),
+		RestoreHead:        crdt.Offset(r.Uint()),
 	}
 	if len(b) > 0 && b[0] == 1 { // which brought back own ops only
-		f.Offer.Open = r.Bool()
+		f.Reseed.Active = r.Bool()
 		_ = r.String()
 		for range r.Count() {
 			_, _ = r.Uint(), r.Uint()
@@ -141,11 +141,11 @@ func decodeFeed(b []byte) (Feed, error) {
 		return f, r.Close("feed place")
 	}
 	f.Lineage = readLineage(r)
-	f.Whole = crdt.Offset(r.Uint())
+	f.CompleteThrough = crdt.Offset(r.Uint())
 	for range r.Count() {
-		f.Held = append(f.Held, r.Position())
+		f.PastEpochs = append(f.PastEpochs, r.Position())
 	}
-	f.Offer = Offer{Open: r.Bool(), Next: []byte(r.String()), Head: crdt.Offset(r.Uint()), Older: readLineage(r), Taken: r.Uint(), Refused: r.Uint()}
+	f.Reseed = Reseed{Active: r.Bool(), Next: []byte(r.String()), Head: crdt.Offset(r.Uint()), PrevLineage: readLineage(r), Accepted: r.Uint(), Refused: r.Uint()}
 	if len(b) > 0 && b[0] > 2 {
 		f.RestartMillis, f.FirstHead = r.Int(), crdt.Offset(r.Uint())
 	}
@@ -188,18 +188,18 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 		return false, err
 	}
 	joined := crdt.Join(&old, r)
-	if !old.IsZero() && joined.Compare(&old) == 0 && joined.Birth == old.Birth {
+	if !old.IsZero() && joined.Compare(&old) == 0 && joined.Origin == old.Origin {
 		return false, nil
 	}
 	changed = old.IsZero() || joined.Compare(&old) != 0
-	if changed && joined.Op.Key.Field.IsLost() && joined.Op.Key.Record != crdt.LeaseRecord() {
+	if changed && joined.Op.Key.Field.IsConflict() && joined.Op.Key.Record != crdt.LeaseRecord() {
 		if err := markConflict(tx, joined); err != nil {
 			return false, err
 		}
 	}
 	err = tx.Set(registerKey(r.Op.Key), encodeRegister(joined))
-	if of, _ := r.Op.Key.Field.LostOf(); err == nil && changed && (of == crdt.FieldLife || r.Op.Key.Field == crdt.FieldLife) {
-		err = closeBirths(tx, r.Op.Key.Sibling(crdt.FieldLife))
+	if of, _ := r.Op.Key.Field.ConflictOf(); err == nil && changed && (of == crdt.FieldLifecycle || r.Op.Key.Field == crdt.FieldLifecycle) {
+		err = closeBirths(tx, r.Op.Key.Sibling(crdt.FieldLifecycle))
 	}
 	return changed, err
 }
@@ -208,14 +208,14 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 // counts as open.
 func markConflict(tx store.Tx, r *crdt.Register) error {
 	key := keyOf(tableConflict, r.Op.Key)
-	if l, err := crdt.DecodeLost(&r.Op); err == nil && l.State == crdt.LostResolved {
+	if l, err := crdt.DecodeConflict(&r.Op); err == nil && l.State == crdt.ConflictResolved {
 		return tx.Delete(key)
 	}
 	return tx.Set(key, pack.NewWriter(version).Bytes())
 }
 
-// Conflicts counts the open conflict records of a pact. It reads as many rows.
-func Conflicts(tx store.Tx, pact crdt.Pact) (n int, err error) {
+// CountConflicts counts the open conflict records of a pact. It reads as many rows.
+func CountConflicts(tx store.Tx, pact crdt.Pact) (n int, err error) {
 	err = tx.Scan(pack.Key(tableConflict, string(pact)), nil, func(_, _ []byte) error {
 		n++
 		return nil
@@ -252,9 +252,9 @@ func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// Walk calls fn for each register of a pact from key from (nil: the first)
+// Scan calls fn for each register of a pact from key from (nil: the first)
 // onwards, until fn returns store.ErrStop. key is where to go on from.
-func Walk(tx store.Tx, pact crdt.Pact, from []byte, fn func(key []byte, r crdt.Register) error) error {
+func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(key []byte, r crdt.Register) error) error {
 	return tx.Scan(pack.Key(tableRegister, string(pact)), from, func(key, b []byte) error {
 		r, err := decodeRegister(b)
 		if err != nil {
@@ -281,7 +281,7 @@ func keyOf(table byte, key crdt.Key) []byte {
 
 func encodeRegister(r *crdt.Register) []byte {
 	w := pack.NewWriter(version)
-	w.Position(r.Birth)
+	w.Position(r.Origin)
 	w.Op(&r.Op)
 	return w.Bytes()
 }

@@ -28,16 +28,16 @@ func register(stamp crdt.Stamp, birth crdt.Offset) crdt.Register {
 	}
 	r := crdt.NewRegister(op, crdt.Position{})
 	if birth > 0 {
-		r.Birth = crdt.Position{Epoch: 1, Offset: birth}
+		r.Origin = crdt.Position{Epoch: 1, Offset: birth}
 	}
 	return r
 }
 
 func feed() Feed {
 	return Feed{
-		Epoch: 1, Offset: 2, Head: 3, Lineage: crdt.Lineage{{Child: 1, Parent: 9, At: 4}}, Met: true, Known: 5, Doubt: 6,
-		RestartMillis: 7, FirstHead: 1, Whole: 2, Held: []crdt.Position{{Epoch: 9, Offset: 3}},
-		Offer: Offer{Open: true, Next: []byte("k"), Head: 1, Older: crdt.Lineage{{Child: 9, Parent: 8, At: 1, From: 1}}, Taken: 2, Refused: 1},
+		Epoch: 1, Offset: 2, Head: 3, Lineage: crdt.Lineage{{Child: 1, Parent: 9, At: 4}}, CaughtUp: true, HandledIncarnation: 5, RestoreHead: 6,
+		RestartMillis: 7, FirstHead: 1, CompleteThrough: 2, PastEpochs: []crdt.Position{{Epoch: 9, Offset: 3}},
+		Reseed: Reseed{Active: true, Next: []byte("k"), Head: 1, PrevLineage: crdt.Lineage{{Child: 9, Parent: 8, At: 1, From: 1}}, Accepted: 2, Refused: 1},
 	}
 }
 
@@ -60,8 +60,8 @@ func TestPutJoins(t *testing.T) {
 				return err
 			}
 			now, err := Register(tx, step.put.Op.Key)
-			if err != nil || changed != step.changed || now.Op.Stamp != step.stamp || now.Birth.Offset != step.birth {
-				t.Errorf("step %d: changed %v, stamp %d, birth %s (%v)", i, changed, now.Op.Stamp, now.Birth, err)
+			if err != nil || changed != step.changed || now.Op.Stamp != step.stamp || now.Origin.Offset != step.birth {
+				t.Errorf("step %d: changed %v, stamp %d, birth %s (%v)", i, changed, now.Op.Stamp, now.Origin, err)
 			}
 		}
 		all, err := OfRecord(tx, register(1, 0).Op.Key)
@@ -77,7 +77,7 @@ func TestPutJoins(t *testing.T) {
 
 func TestConflictsCountsOpenOnes(t *testing.T) {
 	loser, winner := register(5, 7), register(6, 8)
-	lost := crdt.NewLost(&loser, &winner)
+	lost := crdt.NewConflict(&loser, &winner)
 	closed := lost.Resolved(&winner)
 	open, resolved := crdt.NewRegister(lost.Op(), crdt.Position{}), crdt.NewRegister(closed.Op(), crdt.Position{})
 	err := store.NewMemory().Update(func(tx store.Tx) error {
@@ -88,8 +88,8 @@ func TestConflictsCountsOpenOnes(t *testing.T) {
 			if _, err := Put(tx, &step.put); err != nil {
 				return err
 			}
-			got, err := Conflicts(tx, "ops")
-			other, otherErr := Conflicts(tx, "op")
+			got, err := CountConflicts(tx, "ops")
+			other, otherErr := CountConflicts(tx, "op")
 			if err != nil || otherErr != nil || got != step.want || other != 0 {
 				t.Errorf("step %d: %d open, want %d; %d of another pact (%v, %v)", i, got, step.want, other, err, otherErr)
 			}
@@ -136,8 +136,8 @@ func oldFeed(t *testing.T, file string) (Feed, error) {
 
 func TestOldBytesStayReadable(t *testing.T) {
 	was, err := oldFeed(t, "rows-1.txt")
-	if now := feed(); err != nil || was.Epoch != now.Epoch || was.Head != now.Head || was.Doubt != now.Doubt ||
-		!slices.Equal(was.Lineage, now.Lineage) || !was.Offer.Open {
+	if now := feed(); err != nil || was.Epoch != now.Epoch || was.Head != now.Head || was.RestoreHead != now.RestoreHead ||
+		!slices.Equal(was.Lineage, now.Lineage) || !was.Reseed.Active {
 		t.Errorf("version 1 of a feed's place reads as %+v (%v)", was, err)
 	}
 	second := feed()

@@ -14,15 +14,15 @@ const (
 	tableKeyed   = 'M' // pact -> the key fields that tableNatural is of
 )
 
-// AddNatural notes that a record has the natural key that natural stands for.
+// IndexNaturalKey notes that a record has the natural key that natural stands for.
 // Nothing takes that back: who asks compares what the record has now.
-func AddNatural(tx store.Tx, pact crdt.Pact, natural, record crdt.RecordID) error {
+func IndexNaturalKey(tx store.Tx, pact crdt.Pact, natural, record crdt.RecordID) error {
 	return tx.Set(pack.Key(tableNatural, string(pact), string(natural[:]), string(record[:])), []byte{version})
 }
 
-// Natural returns the records that have a natural key, or had it once, in order of
+// ByNaturalKey returns the records that have a natural key, or had it once, in order of
 // their ids.
-func Natural(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) (out []crdt.RecordID, err error) {
+func ByNaturalKey(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) (out []crdt.RecordID, err error) {
 	return out, tx.Scan(pack.Key(tableNatural, string(pact), string(natural[:])), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
@@ -36,9 +36,9 @@ func Natural(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) (out []crdt.Rec
 	})
 }
 
-// Keyed notes which fields are a pact's natural key, and reports whether they were
+// SetKeyFields notes which fields are a pact's natural key, and reports whether they were
 // others before: then the feed is to be read again, to find the records by them.
-func Keyed(tx store.Tx, pact crdt.Pact, fields []crdt.Field) (changed bool, err error) {
+func SetKeyFields(tx store.Tx, pact crdt.Pact, fields []crdt.Field) (changed bool, err error) {
 	w := pack.NewWriter(version)
 	w.Uint(uint64(len(fields)))
 	for _, f := range fields {

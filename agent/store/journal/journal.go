@@ -31,42 +31,42 @@ const LinesMax = 256
 // noteBytesMax bounds each text of a line.
 const noteBytesMax = 200
 
-// What is what happened; a bounded set.
-type What string
+// Kind is what happened; a bounded set.
+type Kind string
 
 // What happens on the road of an edit.
 const (
-	Edited   What = "edited"   // a local edit became a version
-	Received What = "received" // the hub's feed showed a version
-	Lost     What = "lost"     // a version lost against another and is kept as a conflict
-	Answered What = "answered" // a conflict was answered
-	Accepted What = "accepted" // the hub took a version of ours
-	Refused  What = "refused"  // the hub refused a version of ours for good
-	Writing  What = "writing"  // a write to the system began
-	Called   What = "called"   // the requests of a write, and what the system answered
-	Shown    What = "shown"    // the system shows what was written
-	Same     What = "same"     // the system showed an equivalent value already; nothing was written
-	Echo     What = "echo"     // what the system shows follows from our own write, and stays at home
-	Unsent   What = "unsent"   // somebody edited a field that is only received; that stays at home
-	Failed   What = "failed"   // a write to the system failed
-	Doubt    What = "doubt"    // a write may have happened
-	Late     What = "late"     // a write with an ambiguous result took effect after its wait
-	Held     What = "held"     // something waits for a person
-	Freed    What = "freed"    // it waits no longer
-	Born     What = "born"     // a record of the system entered the pact
-	Created  What = "created"  // a record of the pact was created in the system
-	Undone   What = "undone"   // a person took a version back
-	Left     What = "left"     // the record left the binding's match: nothing travels until it is back
-	Returned What = "returned" // it is back
-	Ended    What = "ended"    // it was deleted elsewhere, and that was dealt with here
-	Tied     What = "tied"     // a person said that two records are one thing
-	Parted   What = "parted"   // a person said that they are not
+	Edited           Kind = "edited"   // a local edit became a version
+	Received         Kind = "received" // the hub's feed showed a version
+	Conflicted       Kind = "lost"     // a version lost against another and is kept as a conflict
+	Resolved         Kind = "answered" // a conflict was answered
+	Accepted         Kind = "accepted" // the hub took a version of ours
+	Refused          Kind = "refused"  // the hub refused a version of ours for good
+	Writing          Kind = "writing"  // a write to the system began
+	Called           Kind = "called"   // the requests of a write, and what the system answered
+	Confirmed        Kind = "shown"    // the system shows what was written
+	Unchanged        Kind = "same"     // the system showed an equivalent value already; nothing was written
+	Echo             Kind = "echo"     // what the system shows follows from our own write, and stays at home
+	Unsent           Kind = "unsent"   // somebody edited a field that is only received; that stays at home
+	Failed           Kind = "failed"   // a write to the system failed
+	InDoubt          Kind = "doubt"    // a write may have happened
+	Late             Kind = "late"     // a write with an ambiguous result took effect after its wait
+	Held             Kind = "held"     // something waits for a person
+	HoldClosed       Kind = "freed"    // it waits no longer
+	Shared           Kind = "born"     // a record of the system entered the pact
+	Created          Kind = "created"  // a record of the pact was created in the system
+	Undone           Kind = "undone"   // a person took a version back
+	LeftScope        Kind = "left"     // the record left the binding's match: nothing travels until it is back
+	ReenteredScope   Kind = "returned" // it is back
+	DeletedElsewhere Kind = "ended"    // it was deleted elsewhere, and that was dealt with here
+	Linked           Kind = "tied"     // a person said that two records are one thing
+	Unlinked         Kind = "parted"   // a person said that they are not
 )
 
 // Line is one thing that happened.
 type Line struct {
 	AtMillis int64 // the agent's clock
-	What     What
+	Kind     Kind
 	System   string     // "" where no system is concerned
 	Field    crdt.Field // "" where the whole record is
 	Op       crdt.OpID  // the version that it is about; zero for none
@@ -103,9 +103,9 @@ func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, line
 	return tx.Set(key, encode(all[:min(len(all), LinesMax)]))
 }
 
-// Of calls fn for each line of a record at sinceMillis or later, oldest first,
+// Scan calls fn for each line of a record at sinceMillis or later, oldest first,
 // until fn returns store.ErrStop.
-func Of(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
+func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
 	return tx.Scan(pack.Key(tableLines, string(pact), string(record[:])), linesKey(pact, record, sinceMillis), func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
@@ -175,7 +175,7 @@ func encode(lines []Line) []byte {
 	w.Uint(uint64(len(lines)))
 	for i := range lines {
 		l := &lines[i]
-		w.String(string(l.What))
+		w.String(string(l.Kind))
 		w.String(l.System)
 		w.String(string(l.Field))
 		w.OpID(l.Op)
@@ -198,7 +198,7 @@ func decode(b []byte, atMillis int64) ([]Line, error) {
 	r := pack.NewReader(b, version)
 	lines := make([]Line, 0, 4)
 	for range r.Count() {
-		l := Line{AtMillis: atMillis, What: What(r.String()), System: r.String(), Field: crdt.Field(r.String())}
+		l := Line{AtMillis: atMillis, Kind: Kind(r.String()), System: r.String(), Field: crdt.Field(r.String())}
 		l.Op, l.Base, l.Stamp = r.OpID(), r.OpID(), crdt.Stamp(r.Uint())
 		l.Evidence = crdt.Evidence{Class: crdt.EvidenceClass(r.Uint()), UncertaintyMillis: uint32(r.Uint())}
 		l.Binding, l.Intent = uint32(r.Uint()), r.Uint()

@@ -25,10 +25,10 @@ func sample() []Line {
 	by := crdt.Author{Site: "acme", Agent: "main", Incarnation: 7}
 	return []Line{
 		{
-			AtMillis: 5, What: Edited, System: "tracker", Field: "status", Op: crdt.OpID{Author: by, Seq: 2}, Base: crdt.OpID{Author: by, Seq: 1},
+			AtMillis: 5, Kind: Edited, System: "tracker", Field: "status", Op: crdt.OpID{Author: by, Seq: 2}, Base: crdt.OpID{Author: by, Seq: 1},
 			Stamp: 9, By: "ana@acme.example", Evidence: crdt.Evidence{Class: crdt.EvidenceHistory, UncertaintyMillis: 3}, Binding: 4,
 		},
-		{AtMillis: 5, What: Failed, System: "tracker", Intent: 8, Code: "system.denied", Note: "the account may not write"},
+		{AtMillis: 5, Kind: Failed, System: "tracker", Intent: 8, Code: "system.denied", Note: "the account may not write"},
 	}
 }
 
@@ -111,7 +111,7 @@ func TestJournalIsAList(t *testing.T) {
 			record := byte(rapid.IntRange(1, 3).Draw(t, "record"))
 			var lines []Line
 			for i := range rapid.IntRange(0, 3).Draw(t, "lines") {
-				l := Line{AtMillis: now, What: Held, Code: fmt.Sprint(len(all) + i)}
+				l := Line{AtMillis: now, Kind: Held, Code: fmt.Sprint(len(all) + i)}
 				lines = append(lines, l)
 			}
 			for _, l := range lines {
@@ -128,7 +128,7 @@ func TestJournalIsAList(t *testing.T) {
 				}
 			}
 			update(func(tx store.Tx) error {
-				return Of(tx, "p", crdt.RecordID{record}, since, func(l Line) error { got = append(got, l); return nil })
+				return Scan(tx, "p", crdt.RecordID{record}, since, func(l Line) error { got = append(got, l); return nil })
 			})
 			if !reflect.DeepEqual(got, want) {
 				t.Fatalf("record %d since %d: %v, want %v", record, since, got, want)
@@ -165,12 +165,12 @@ func TestOneTimeIsBounded(t *testing.T) {
 	db := store.NewMemory()
 	lines := make([]Line, LinesMax-1)
 	for i := range lines {
-		lines[i] = Line{AtMillis: 1, What: Held, Note: strings.Repeat("n", noteBytesMax+1)}
+		lines[i] = Line{AtMillis: 1, Kind: Held, Note: strings.Repeat("n", noteBytesMax+1)}
 	}
 	n := 0
 	err := db.Update(func(tx store.Tx) error {
 		err := errors.Join(Add(tx, "p", crdt.RecordID{1}, 1, lines), Add(tx, "p", crdt.RecordID{1}, 1, lines))
-		return errors.Join(err, Of(tx, "p", crdt.RecordID{1}, 0, func(l Line) error {
+		return errors.Join(err, Scan(tx, "p", crdt.RecordID{1}, 0, func(l Line) error {
 			n++
 			if len(l.Note) != noteBytesMax || !bytes.HasPrefix([]byte(l.Note), []byte("nn")) {
 				t.Errorf("a note of %d bytes", len(l.Note))

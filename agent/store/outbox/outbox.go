@@ -252,9 +252,9 @@ func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Field, err error) {
 	return out, err
 }
 
-// Batch returns entries that wait for an answer, from position from (0: the
+// Unacked returns entries that wait for an answer, from position from (0: the
 // first) onwards, at most max.
-func Batch(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
+func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
 	var out []Entry
 	err := tx.Scan(pack.Key(tableEntry, string(pact)), entryKey(pact, from), func(k, b []byte) error {
 		at, err := positionOf(k)
@@ -282,8 +282,8 @@ func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
 	return putEntry(tx, &e)
 }
 
-// Await notes that something waits for the answer to an op.
-func Await(tx store.Tx, e Entry) error {
+// MarkAwaited notes that something waits for the answer to an op.
+func MarkAwaited(tx store.Tx, e Entry) error {
 	e.Awaited = true
 	return putEntry(tx, &e)
 }
@@ -317,10 +317,10 @@ func Drop(tx store.Tx, e Entry) error {
 // passedMax bounds what one transaction removes.
 const passedMax = 1024
 
-// Passed removes the acked entries at the front that a feed cursor has passed:
+// DropCovered removes the acked entries at the front that a feed cursor has passed:
 // from then on the feed itself holds their outcome. It removes a bounded number,
 // and reports whether there may be more.
-func Passed(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err error) {
+func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err error) {
 	var gone []Entry
 	err = tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
 		at, err := positionOf(k)
@@ -348,9 +348,9 @@ func Passed(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err err
 	return len(gone) == passedMax, nil
 }
 
-// After is the op before the first one that is to be published: everything up to
+// Predecessor is the op before the first one that is to be published: everything up to
 // it was answered, and what became of it is known. Zero: nothing was.
-func After(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
+func Predecessor(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
 	s, err := GetState(tx, pact)
 	if err != nil {
 		return after, err
@@ -371,14 +371,14 @@ func After(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
 	return after, err
 }
 
-// Reopen makes every entry wait for an answer again, each behind the one before:
+// ResetAcks makes every entry wait for an answer again, each behind the one before:
 // its hub may not know what became of the ops that were refused in between.
-func Reopen(tx store.Tx, pact crdt.Pact) error {
+func ResetAcks(tx store.Tx, pact crdt.Pact) error {
 	all, err := List(tx, pact)
 	if err != nil {
 		return err
 	}
-	last, err := After(tx, pact)
+	last, err := Predecessor(tx, pact)
 	if err != nil {
 		return err
 	}

@@ -75,7 +75,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					for len(model) > 0 && model[0].Acked && model[0].Offset <= cursor {
 						model = model[1:]
 					}
-					if _, err := Passed(tx, "ops", cursor); err != nil {
+					if _, err := DropCovered(tx, "ops", cursor); err != nil {
 						return err
 					}
 				case 5:
@@ -86,7 +86,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 						model[i].Acked, model[i].Offset, model[i].After = false, 0, last
 						last = model[i].Op.ID()
 					}
-					if err := Reopen(tx, "ops"); err != nil {
+					if err := ResetAcks(tx, "ops"); err != nil {
 						return err
 					}
 				}
@@ -117,7 +117,7 @@ func compare(t *rapid.T, tx store.Tx, model []Entry) {
 			pending++
 		}
 	}
-	batch, err := Batch(tx, "ops", 0, 100)
+	batch, err := Unacked(tx, "ops", 0, 100)
 	if err != nil || len(batch) != waiting {
 		t.Fatalf("batch of %d, want %d (%v)", len(batch), waiting, err)
 	}
@@ -175,7 +175,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 				return err
 			}
 		}
-		if _, err := Passed(tx, "ops", 1); err != nil {
+		if _, err := DropCovered(tx, "ops", 1); err != nil {
 			return err
 		}
 		for table, rows := range map[byte]int{tableEntry: 0, tableRecord: 0, tableAuthor: 1} {

@@ -105,7 +105,7 @@ func (w *Writer) Position(p crdt.Position) {
 // Base writes what an edit was made on.
 func (w *Writer) Base(b crdt.Base) {
 	w.OpID(b.Pred)
-	w.Position(b.Birth)
+	w.Position(b.Origin)
 }
 
 // Op writes an op in its canonical bytes.
@@ -257,7 +257,7 @@ func (r *Reader) Position() crdt.Position {
 }
 
 // Base reads what an edit was made on.
-func (r *Reader) Base() crdt.Base { return crdt.Base{Pred: r.OpID(), Birth: r.Position()} }
+func (r *Reader) Base() crdt.Base { return crdt.Base{Pred: r.OpID(), Origin: r.Position()} }
 
 // Op reads an op; it is a copy.
 func (r *Reader) Op() crdt.Op {

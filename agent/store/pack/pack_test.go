@@ -47,14 +47,14 @@ func TestWhatIsWrittenIsRead(t *testing.T) {
 	w.Bool(true)
 	w.String("s")
 	w.Record(crdt.RecordID{1})
-	w.Base(crdt.Base{Pred: id, Birth: crdt.Position{Epoch: 4, Offset: 5}})
+	w.Base(crdt.Base{Pred: id, Origin: crdt.Position{Epoch: 4, Offset: 5}})
 	w.Values(map[string]value.Value{"b": value.Text("x"), "a": value.Null()})
 	r := pack.NewReader(w.Bytes(), 3)
 	n, i, b, s, record, base, m := r.Uint(), r.Int(), r.Bool(), r.String(), r.Record(), r.Base(), r.Values()
 	if err := r.Close("row"); err != nil {
 		t.Fatal(err)
 	}
-	if n != 7 || i != -7 || !b || s != "s" || record != (crdt.RecordID{1}) || base.Pred != id || base.Birth.Offset != 5 ||
+	if n != 7 || i != -7 || !b || s != "s" || record != (crdt.RecordID{1}) || base.Pred != id || base.Origin.Offset != 5 ||
 		len(m) != 2 || !m["b"].Equal(value.Text("x")) {
 		t.Errorf("read %v %v %v %q %v %+v %v", n, i, b, s, record, base, m)
 	}

@@ -12,7 +12,7 @@ import (
 func encode(r *Record) []byte {
 	format := byte(4)
 	for _, f := range r.Fields { // in any order
-		if f.Walk != nil || f.Draft != nil || f.Reverts > 0 {
+		if f.Transition != nil || f.Debounce != nil || f.Reverts > 0 {
 			format = 5
 		}
 	}
@@ -26,11 +26,11 @@ func encode(r *Record) []byte {
 	w.Record(r.ID)
 	w.String(string(r.Key))
 	w.String(r.Revision)
-	w.String(r.Mark)
+	w.String(r.HistoryID)
 	w.Int(r.Updated)
 	w.Uint(r.Generation)
 	w.Bool(r.Detached)
-	w.Bool(r.Solo)
+	w.Bool(r.SplitWrites)
 	w.Uint(uint64(r.Binding))
 	names := make([]crdt.Field, 0, len(r.Fields))
 	for f := range r.Fields {
@@ -41,21 +41,21 @@ func encode(r *Record) []byte {
 	for _, name := range names {
 		f := r.Fields[name]
 		w.String(string(name))
-		w.Bool(f.Shown != nil)
-		w.Values(f.Shown)
+		w.Bool(f.Observed != nil)
+		w.Values(f.Observed)
 		w.OpID(f.Version.ID)
 		w.Uint(uint64(f.Version.Stamp))
-		w.Position(f.Version.Birth)
+		w.Position(f.Version.Origin)
 		w.Int(f.WroteMillis)
 		w.String(f.EchoWritten)
-		w.String(f.EchoShown)
+		w.String(f.EchoObserved)
 		if format > 4 {
 			f.encodeUnderWay(w)
 		}
 	}
 	w.Int(r.Created)
-	w.Uint(uint64(r.Away))
-	w.Bool(r.In)
+	w.Uint(uint64(r.Scope))
+	w.Bool(r.Matched)
 	if format > 5 {
 		w.String(r.KeySpace)
 		w.Int(int64(r.FieldSerial))
@@ -69,15 +69,15 @@ func encode(r *Record) []byte {
 func decode(b []byte) (*Record, error) {
 	r := pack.NewReader(b, recordVersion)
 	out := &Record{
-		ID:         r.Record(),
-		Key:        connectors.Key(r.String()),
-		Revision:   r.String(),
-		Mark:       r.String(),
-		Updated:    r.Int(),
-		Generation: r.Uint(),
-		Detached:   r.Bool(),
-		Solo:       r.Bool(),
-		Fields:     map[crdt.Field]Field{},
+		ID:          r.Record(),
+		Key:         connectors.Key(r.String()),
+		Revision:    r.String(),
+		HistoryID:   r.String(),
+		Updated:     r.Int(),
+		Generation:  r.Uint(),
+		Detached:    r.Bool(),
+		SplitWrites: r.Bool(),
+		Fields:      map[crdt.Field]Field{},
 	}
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
 		out.Binding = uint32(r.Uint())
@@ -86,15 +86,15 @@ func decode(b []byte) (*Record, error) {
 		name := crdt.Field(r.String())
 		var f Field
 		shown := r.Bool()
-		f.Shown = r.Values()
-		if shown && f.Shown == nil {
-			f.Shown = map[string]value.Value{}
+		f.Observed = r.Values()
+		if shown && f.Observed == nil {
+			f.Observed = map[string]value.Value{}
 		}
 		f.Version.ID = r.OpID()
 		f.Version.Stamp = crdt.Stamp(r.Uint())
-		f.Version.Birth = r.Position()
+		f.Version.Origin = r.Position()
 		f.WroteMillis = r.Int()
-		f.EchoWritten, f.EchoShown = r.String(), r.String()
+		f.EchoWritten, f.EchoObserved = r.String(), r.String()
 		if b[0] > 4 {
 			f.decodeUnderWay(r)
 		}
@@ -104,7 +104,7 @@ func decode(b []byte) (*Record, error) {
 		out.Created = r.Int()
 	}
 	if len(b) > 0 && b[0] > 3 {
-		out.Away, out.In = Away(r.Uint()&0xff), r.Bool()
+		out.Scope, out.Matched = Scope(r.Uint()&0xff), r.Bool()
 	}
 	if len(b) > 0 && b[0] > 5 {
 		out.KeySpace, out.FieldSerial = r.String(), int(r.Int())
@@ -116,15 +116,15 @@ func decode(b []byte) (*Record, error) {
 }
 
 func (f *Field) encodeUnderWay(w *pack.Writer) {
-	if w.Bool(f.Walk != nil); f.Walk != nil {
-		w.OpID(f.Walk.Toward)
-		w.Values(map[string]value.Value{"passed": value.List(f.Walk.Passed...), "stop": f.Walk.Stop})
+	if w.Bool(f.Transition != nil); f.Transition != nil {
+		w.OpID(f.Transition.Target)
+		w.Values(map[string]value.Value{"passed": value.List(f.Transition.Visited...), "stop": f.Transition.Via})
 	}
-	if w.Bool(f.Draft != nil); f.Draft != nil {
-		w.String(f.Draft.Shown)
-		w.Int(f.Draft.SeenMillis)
-		w.Int(f.Draft.BeforeMillis)
-		w.Int(f.Draft.UpdatedMillis)
+	if w.Bool(f.Debounce != nil); f.Debounce != nil {
+		w.String(f.Debounce.Digest)
+		w.Int(f.Debounce.SeenMillis)
+		w.Int(f.Debounce.BeforeMillis)
+		w.Int(f.Debounce.UpdatedMillis)
 	}
 	w.Uint(f.Reverts)
 }
@@ -132,13 +132,13 @@ func (f *Field) encodeUnderWay(w *pack.Writer) {
 func (f *Field) decodeUnderWay(r *pack.Reader) {
 	if r.Bool() {
 		toward, parts := r.OpID(), r.Values()
-		f.Walk = &Walk{Toward: toward, Stop: parts["stop"]}
+		f.Transition = &Transition{Target: toward, Via: parts["stop"]}
 		for i := range parts["passed"].Len() {
-			f.Walk.Passed = append(f.Walk.Passed, parts["passed"].At(i))
+			f.Transition.Visited = append(f.Transition.Visited, parts["passed"].At(i))
 		}
 	}
 	if r.Bool() {
-		f.Draft = &Draft{Shown: r.String(), SeenMillis: r.Int(), BeforeMillis: r.Int(), UpdatedMillis: r.Int()}
+		f.Debounce = &Debounce{Digest: r.String(), SeenMillis: r.Int(), BeforeMillis: r.Int(), UpdatedMillis: r.Int()}
 	}
 	f.Reverts = r.Uint()
 }

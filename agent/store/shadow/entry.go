@@ -12,24 +12,24 @@ import (
 // entryVersion 2 knows what was shown, 3 when and where it was written, 4 duplicates.
 const entryVersion = 4
 
-// Entry ties one entry of a local log to a child record, and remembers what it
+// EntryLink ties one entry of a local log to a child record, and remembers what it
 // showed.
-type Entry struct {
-	Log   connectors.Collection
-	Key   string // "" if the system never told it
-	Child crdt.RecordID
-	// Shown is a digest of what the system showed last; "" means never compared, so
+type EntryLink struct {
+	Collection connectors.Collection
+	Key        string // "" if the system never told it
+	Child      crdt.RecordID
+	// ObservedDigest is a digest of what the system showed last; "" means never compared, so
 	// that what it shows next is the image of what stands. Means is a digest of the
 	// content in the pact that it is an image of.
-	Shown, Means string
+	ObservedDigest, SharedDigest string
 	// MissingMillis is when the record was first read whole without it; 0 if it was
 	// there at the last look. Gone: it does not exist here any more.
 	MissingMillis int64
 	Gone          bool
 	// AtMillis is the entry's time on the system's clock; 0 unknown.
 	AtMillis int64
-	// Here: the child record was born of this entry, whether or not its id tells so.
-	Here bool
+	// CreatedHere: the child record was born of this entry, whether or not its id tells so.
+	CreatedHere bool
 	// Duplicate marks a second copy that a late write added. No pact has its Child.
 	Duplicate bool
 }
@@ -52,9 +52,9 @@ func parsePlace(s string) (connectors.Collection, string) {
 	return connectors.Collection(name), key
 }
 
-// Entries returns what a log of a record is tied to, by local key.
-func Entries(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection) (map[string]Entry, error) {
-	out := map[string]Entry{}
+// EntryLinks returns what a log of a record is tied to, by local key.
+func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection) (map[string]EntryLink, error) {
+	out := map[string]EntryLink{}
 	err := tx.Scan(pack.Key(tableEntry, system, string(parent[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
@@ -65,22 +65,22 @@ func Entries(tx store.Tx, system string, parent crdt.RecordID, log connectors.Co
 			return nil
 		}
 		e, err := decodeEntry(b)
-		e.Log, e.Key = of, strings.Clone(name)
+		e.Collection, e.Key = of, strings.Clone(name)
 		out[e.Key] = e
 		return err
 	})
 	return out, err
 }
 
-// HasEntry reports whether the entry with a local key is tied to a child record.
-func HasEntry(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection, key string) (bool, error) {
+// HasEntryLink reports whether the entry with a local key is tied to a child record.
+func HasEntryLink(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection, key string) (bool, error) {
 	_, ok, err := tx.Get(pack.Key(tableEntry, system, string(parent[:]), place(log, key)))
 	return ok, err
 }
 
-// Child returns the entry that a child record is tied to in a system; ok is false
+// EntryLinkOf returns the entry that a child record is tied to in a system; ok is false
 // if there is none.
-func Child(tx store.Tx, system string, parent, child crdt.RecordID) (e Entry, ok bool, err error) {
+func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e EntryLink, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableChild, system, string(child[:])))
 	if err != nil || !ok {
 		return e, false, err
@@ -100,17 +100,17 @@ func Child(tx store.Tx, system string, parent, child crdt.RecordID) (e Entry, ok
 				return e, false, err
 			}
 			if e.Child != child { // its key was given out again
-				e = Entry{Gone: true}
+				e = EntryLink{Gone: true}
 			}
 		}
 	}
-	e.Log, e.Key, e.Child = log, key, child
+	e.Collection, e.Key, e.Child = log, key, child
 	return e, true, nil
 }
 
-// PutEntry stores an entry's tie, both ways.
-func PutEntry(tx store.Tx, system string, parent crdt.RecordID, e *Entry) error {
-	at := place(e.Log, e.Key)
+// PutEntryLink stores an entry's tie, both ways.
+func PutEntryLink(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
+	at := place(e.Collection, e.Key)
 	w := pack.NewWriter(version)
 	w.String(at)
 	if err := tx.Set(pack.Key(tableChild, system, string(e.Child[:])), w.Bytes()); err != nil || e.Key == "" {
@@ -119,41 +119,41 @@ func PutEntry(tx store.Tx, system string, parent crdt.RecordID, e *Entry) error 
 	return tx.Set(pack.Key(tableEntry, system, string(parent[:]), at), encodeEntry(e))
 }
 
-// Untie forgets which entry a child record is, so that it may become another. The
+// UnlinkEntry forgets which entry a child record is, so that it may become another. The
 // entry that it was is gone, and whoever still shows it tells nothing new.
-func Untie(tx store.Tx, system string, parent crdt.RecordID, e *Entry) error {
+func UnlinkEntry(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
 	e.Gone = true
-	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), place(e.Log, e.Key)), encodeEntry(e)); err != nil {
+	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), place(e.Collection, e.Key)), encodeEntry(e)); err != nil {
 		return err
 	}
-	if now, tied, err := Child(tx, system, parent, e.Child); err != nil || tied && now.Key != e.Key {
+	if now, tied, err := EntryLinkOf(tx, system, parent, e.Child); err != nil || tied && now.Key != e.Key {
 		return err
 	}
 	return tx.Delete(pack.Key(tableChild, system, string(e.Child[:])))
 }
 
-func encodeEntry(e *Entry) []byte {
+func encodeEntry(e *EntryLink) []byte {
 	w := pack.NewWriter(entryVersion)
 	w.Record(e.Child)
-	w.String(e.Shown)
-	w.String(e.Means)
+	w.String(e.ObservedDigest)
+	w.String(e.SharedDigest)
 	w.Int(e.MissingMillis)
 	w.Bool(e.Gone)
 	w.Int(e.AtMillis)
-	w.Bool(e.Here)
+	w.Bool(e.CreatedHere)
 	w.Bool(e.Duplicate)
 	return w.Bytes()
 }
 
-func decodeEntry(b []byte) (Entry, error) {
+func decodeEntry(b []byte) (EntryLink, error) {
 	r := pack.NewReader(b, entryVersion)
-	e := Entry{Child: r.Record()}
+	e := EntryLink{Child: r.Record()}
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
-		e.Shown, e.Means = r.String(), r.String()
+		e.ObservedDigest, e.SharedDigest = r.String(), r.String()
 		e.MissingMillis, e.Gone = r.Int(), r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
-		e.AtMillis, e.Here = r.Int(), r.Bool()
+		e.AtMillis, e.CreatedHere = r.Int(), r.Bool()
 	}
 	if len(b) > 0 && b[0] > 3 {
 		e.Duplicate = r.Bool()

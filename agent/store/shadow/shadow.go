@@ -36,81 +36,81 @@ const linkVersion = 2
 type Version struct {
 	ID    crdt.OpID
 	Stamp crdt.Stamp
-	// Birth is what an edit on this version states as its base: the version's own
+	// Origin is what an edit on this version states as its base: the version's own
 	// birth, or, while that is unknown, the one that it inherited.
-	Birth crdt.Position
+	Origin crdt.Position
 }
 
 // Base returns the base of an edit made on v.
-func (v Version) Base() crdt.Base { return crdt.Base{Pred: v.ID, Birth: v.Birth} }
+func (v Version) Base() crdt.Base { return crdt.Base{Pred: v.ID, Origin: v.Origin} }
 
 // Field is the shadow of one field.
 type Field struct {
-	// Shown are the local values last shown; nil means never compared.
-	Shown   map[string]value.Value
-	Version Version
+	// Observed are the local values last shown; nil means never compared.
+	Observed map[string]value.Value
+	Version  Version
 	// WroteMillis is when our own write last made the image, on the system's
 	// clock; 0 if a local edit did.
 	WroteMillis int64
-	// EchoWritten and EchoShown are digests of the last unproven pair of what we
+	// EchoWritten and EchoObserved are digests of the last unproven pair of what we
 	// wrote and what came back (SEMANTICS rule 7); empty if there was none.
-	EchoWritten, EchoShown string
-	Walk                   *Walk  // nil: the field is on no way
-	Draft                  *Draft // nil: no edit waits
+	EchoWritten, EchoObserved string
+	Transition                *Transition // nil: the field is on no way
+	Debounce                  *Debounce   // nil: no edit waits
 	// Reverts counts the side effects that were undone since the record's last other write.
 	Reverts uint64
 }
 
-// Walk is the way of a status through its workflow, from the first step that does not
+// Transition is the way of a status through its workflow, from the first step that does not
 // arrive until the field is an image of another version.
-type Walk struct {
-	Toward crdt.OpID     // the version that is to be shown
-	Passed []value.Value // local statuses from which a step was made
-	// Stop is where the newest step leads; null if that is the end.
-	Stop value.Value
+type Transition struct {
+	Target  crdt.OpID     // the version that is to be shown
+	Visited []value.Value // local statuses from which a step was made
+	// Via is where the newest step leads; null if that is the end.
+	Via value.Value
 }
 
-// Draft is a local edit that has not stood for its settle time.
-type Draft struct {
-	Shown      string // digest of the local values
+// Debounce is a local edit that has not stood for its settle time.
+type Debounce struct {
+	Digest     string // digest of the local values
 	SeenMillis int64  // when they were first read, on the agent's clock
 	// UpdatedMillis is the record's time at that read and BeforeMillis at the one before,
 	// on the system's clock: the edit was made between them.
 	BeforeMillis, UpdatedMillis int64
 }
 
-// Away says why nothing travels between a record and its local one, which is there.
-type Away uint8
+// Scope says why nothing travels between a record and its local one, which is there.
+type Scope uint8
 
 // Reasons of being away.
 const (
-	Here  Away = 0 // it is not away
-	Left  Away = 1 // it left the binding's match
-	Ended Away = 2 // it was deleted elsewhere, and that was dealt with here
+	InScope          Scope = 0 // it is not away
+	OutOfScope       Scope = 1 // it left the binding's match
+	DeletedElsewhere Scope = 2 // it was deleted elsewhere, and that was dealt with here
 	// Restricted means that the system restricts the record and the binding does not share such records.
-	Restricted Away = 3
+	Restricted Scope = 3
 )
 
 // Record is the link of one record to one local key, with its shadow.
 type Record struct {
-	ID       crdt.RecordID
-	Key      connectors.Key
-	Number   string // Record.Number as last read; "" is unknown or the same as Key
-	Revision string // as last read
-	Mark     string // id of the newest history entry taken in
-	Updated  int64  // Record.Updated as last read, Unix milliseconds
-	Created  int64  // Record.Created as last read, Unix milliseconds; 0 unknown
+	ID        crdt.RecordID
+	Key       connectors.Key
+	Number    string // Record.Number as last read; "" is unknown or the same as Key
+	Revision  string // as last read
+	HistoryID string // id of the newest history entry taken in
+	Updated   int64  // Record.Updated as last read, Unix milliseconds
+	Created   int64  // Record.Created as last read, Unix milliseconds; 0 unknown
 	// Generation below the agent's own means that this store is an older copy of
 	// itself, and the shadow is discarded at the next read. 0 means that it is being rebuilt.
 	Generation uint64
 	// Detached: the local record is deleted.
 	Detached bool
-	Away     Away
-	// In: the binding's match let the local record in when it was last looked at.
-	In bool
-	// Solo: the system refused a write of several fields without naming one, so
+	Scope    Scope
+	// Matched: the binding's match let the local record in when it was last looked at.
+	Matched bool
+	// SplitWrites: the system refused a write of several fields without naming one, so
 	// that they are written one by one.
-	Solo bool
+	SplitWrites bool
 	// Binding is the revision under which the fields were compared last; 0 is not
 	// known.
 	Binding uint32
@@ -151,7 +151,7 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 }
 
 // idle reports whether nothing travels between a record and its local one.
-func (r *Record) idle() bool { return r.Detached || r.Away != Here }
+func (r *Record) idle() bool { return r.Detached || r.Scope != InScope }
 
 // decodeLink reads a row of tableKey; known is false where the row does not say
 // whether the record is idle.

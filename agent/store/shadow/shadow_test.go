@@ -22,18 +22,18 @@ var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func sample() *Record {
 	return &Record{
-		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", Mark: "7", Updated: -5, Created: 8, Generation: 2, Solo: true, Binding: 9, Away: Left, In: true,
+		ID: crdt.RecordID{1, 2}, Key: "12", Revision: "r1", HistoryID: "7", Updated: -5, Created: 8, Generation: 2, SplitWrites: true, Binding: 9, Scope: OutOfScope, Matched: true,
 		Fields: map[crdt.Field]Field{
 			"title": {
-				Shown: map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()},
+				Observed: map[string]value.Value{"subject": value.Text("a"), "empty": value.Null()},
 				Version: Version{
 					ID:    crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: 2},
-					Stamp: 3, Birth: crdt.Position{Epoch: 4, Offset: 5},
+					Stamp: 3, Origin: crdt.Position{Epoch: 4, Offset: 5},
 				},
-				WroteMillis: 6, EchoWritten: "w", EchoShown: "s",
+				WroteMillis: 6, EchoWritten: "w", EchoObserved: "s",
 			},
 			"never": {},
-			"none":  {Shown: map[string]value.Value{}},
+			"none":  {Observed: map[string]value.Value{}},
 		},
 	}
 }
@@ -42,12 +42,12 @@ func TestOldBytesStayReadable(t *testing.T) {
 	first, second, third := sample(), sample(), sample()
 	first.Binding, first.Created, second.Created = 0, 0, 0
 	for _, old := range []*Record{first, second, third} {
-		old.Away, old.In = Here, false
+		old.Scope, old.Matched = InScope, false
 	}
 	fifth := sample()
 	fifth.Fields["status"] = Field{
-		Walk:  &Walk{Toward: fifth.Fields["title"].Version.ID, Passed: []value.Value{value.Text("new")}, Stop: value.Int(2)},
-		Draft: &Draft{Shown: "d", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
+		Transition: &Transition{Target: fifth.Fields["title"].Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
+		Debounce:   &Debounce{Digest: "d", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
 
 		Reverts: 1,
 	}
@@ -110,8 +110,8 @@ func TestLinksGoBothWays(t *testing.T) {
 func TestOldLinksAreCounted(t *testing.T) {
 	s := store.NewMemory()
 	err := s.Update(func(tx store.Tx) error {
-		for i, away := range []Away{Here, Left, Ended} {
-			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Away: away}
+		for i, away := range []Scope{InScope, OutOfScope, DeletedElsewhere} {
+			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Scope: away}
 			old := append([]byte{1}, r.ID[:]...)
 			if err := errors.Join(Put(tx, "desk", r), tx.Set(pack.Key(tableKey, "desk", string(r.Key)), old), tx.Delete(pack.Key(tableTally, "desk"))); err != nil {
 				return err
@@ -140,7 +140,7 @@ type unscanned struct{ store.Tx }
 func (unscanned) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return errors.New("a scan") }
 
 func TestTallyFollowsTheLinks(t *testing.T) {
-	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Away: Left}
+	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Scope: OutOfScope}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		after := func(what string, did error, want tally) {
 			linked, detached, err := Count(unscanned{tx}, "desk")
@@ -151,7 +151,7 @@ func TestTallyFollowsTheLinks(t *testing.T) {
 		after("a link", Put(tx, "desk", a), tally{1, 0})
 		after("the same", Put(tx, "desk", a), tally{1, 0})
 		after("an idle one", Put(tx, "desk", b), tally{2, 1})
-		after("an older store", errors.Join(tx.Delete(pack.Key(tableTally, "desk")), KeepCount(tx, "desk")), tally{2, 1})
+		after("an older store", errors.Join(tx.Delete(pack.Key(tableTally, "desk")), InitCount(tx, "desk")), tally{2, 1})
 		a.Detached = true
 		after("detached", Put(tx, "desk", a), tally{2, 2})
 		after("unlinked twice", errors.Join(Unlink(tx, "desk", b), Unlink(tx, "desk", b)), tally{1, 1})

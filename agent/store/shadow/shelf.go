@@ -10,9 +10,9 @@ import (
 
 const tableShelf = 'D' // system, record -> Record
 
-// Shelve ends the link of a record, and keeps its shadow and the ties of its logs for
+// Suspend ends the link of a record, and keeps its shadow and the ties of its logs for
 // Unshelve.
-func Shelve(tx store.Tx, system string, r *Record) error {
+func Suspend(tx store.Tx, system string, r *Record) error {
 	return errors.Join(
 		retally(tx, system, r.Key, tally{}),
 		tx.Set(pack.Key(tableShelf, system, string(r.ID[:])), encode(r)),
@@ -20,8 +20,8 @@ func Shelve(tx store.Tx, system string, r *Record) error {
 		tx.Delete(pack.Key(tableRecord, system, string(r.ID[:]))))
 }
 
-// Unshelve takes out the shadow that Shelve kept, if any. It links nothing.
-func Unshelve(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
+// PopSuspended takes out the shadow that Shelve kept, if any. It links nothing.
+func PopSuspended(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	row := pack.Key(tableShelf, system, string(id[:]))
 	b, ok, err := tx.Get(row)
 	if err != nil || !ok {

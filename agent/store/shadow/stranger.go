@@ -15,43 +15,43 @@ const (
 	tableNatural  = 'g' // system, local key -> natural id
 )
 
-// Stranger is a local record that was read and is linked to nothing. It is known by
+// Unlinked is a local record that was read and is linked to nothing. It is known by
 // its natural key, so that nobody makes the same thing a second time.
-type Stranger struct {
-	Key     connectors.Key
-	Outside bool // the binding does not let it in
+type Unlinked struct {
+	Key        connectors.Key
+	OutOfScope bool // the binding does not let it in
 }
 
-// Strangers returns the strangers whose natural key natural stands for, in order of
+// ListUnlinked returns the strangers whose natural key natural stands for, in order of
 // their local keys.
-func Strangers(tx store.Tx, system string, natural crdt.RecordID) (out []Stranger, err error) {
+func ListUnlinked(tx store.Tx, system string, natural crdt.RecordID) (out []Unlinked, err error) {
 	return out, tx.Scan(pack.Key(tableStranger, system, string(natural[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
 		}
 		r := pack.NewReader(b, version)
-		out = append(out, Stranger{Key: connectors.Key(parts[2]), Outside: r.Bool()})
+		out = append(out, Unlinked{Key: connectors.Key(parts[2]), OutOfScope: r.Bool()})
 		return r.Close("stranger")
 	})
 }
 
-// PutStranger notes a stranger by its natural key, in place of what was known of it.
-func PutStranger(tx store.Tx, system string, natural crdt.RecordID, s Stranger) error {
-	if _, _, err := DropStranger(tx, system, s.Key); err != nil {
+// PutUnlinked notes a stranger by its natural key, in place of what was known of it.
+func PutUnlinked(tx store.Tx, system string, natural crdt.RecordID, s Unlinked) error {
+	if _, _, err := DropUnlinked(tx, system, s.Key); err != nil {
 		return err
 	}
 	w, of := pack.NewWriter(version), pack.NewWriter(version)
-	w.Bool(s.Outside)
+	w.Bool(s.OutOfScope)
 	of.Record(natural)
 	return errors.Join(
 		tx.Set(pack.Key(tableStranger, system, string(natural[:]), string(s.Key)), w.Bytes()),
 		tx.Set(pack.Key(tableNatural, system, string(s.Key)), of.Bytes()))
 }
 
-// DropStranger forgets a local record that is linked, gone, or has no natural key,
+// DropUnlinked forgets a local record that is linked, gone, or has no natural key,
 // and returns which it had; ok is false if it was no stranger.
-func DropStranger(tx store.Tx, system string, key connectors.Key) (natural crdt.RecordID, ok bool, err error) {
+func DropUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.RecordID, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableNatural, system, string(key)))
 	if err != nil || !ok {
 		return natural, false, err

@@ -18,7 +18,7 @@ func one(idle bool) tally {
 }
 
 // Count returns how many records of a system are linked, and between how many of
-// these and their local ones nothing travels. After KeepCount it reads one row.
+// these and their local ones nothing travels. After InitCount it reads one row.
 func Count(tx store.Tx, system string) (linked, detached int, err error) {
 	b, ok, err := tx.Get(pack.Key(tableTally, system))
 	if err != nil {
@@ -36,8 +36,8 @@ func Count(tx store.Tx, system string) (linked, detached int, err error) {
 	return linked, detached, err
 }
 
-// KeepCount counts the links of a store that has no tally of them yet.
-func KeepCount(tx store.Tx, system string) error { return add(tx, system, tally{}) }
+// InitCount counts the links of a store that has no tally of them yet.
+func InitCount(tx store.Tx, system string) error { return add(tx, system, tally{}) }
 
 func add(tx store.Tx, system string, more tally) error {
 	linked, detached, err := Count(tx, system)

@@ -17,7 +17,7 @@ const droppedMax = 1024
 
 // Unlink forgets which local record r is, with the keys of the entries of its logs there.
 // What was said of them, and shown, stays known: nothing is made again. Of a long log, ties
-// are left for DropLeftover.
+// are left for DropLeftoverEntries.
 func Unlink(tx store.Tx, system string, r *Record) error {
 	if err := dropTies(tx, system, r.ID); err != nil {
 		return err
@@ -25,8 +25,8 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 	return dropLink(tx, system, r)
 }
 
-// Part is Unlink for a link that may go on: its ties are left over, unless Rejoin claims them.
-func Part(tx store.Tx, system string, r *Record) error {
+// UnlinkKeepingEntries is Unlink for a link that may go on: its ties are left over, unless Rejoin claims them.
+func UnlinkKeepingEntries(tx store.Tx, system string, r *Record) error {
 	row := pack.Key(tableLeftover, system, string(r.ID[:]))
 	_, older, err := tx.Get(row)
 	if err != nil {
@@ -39,8 +39,8 @@ func Part(tx store.Tx, system string, r *Record) error {
 	return errors.Join(tx.Set(row, whose), dropLink(tx, system, r))
 }
 
-// Rejoin gives a new link the ties that Part left, if they are of the same local record.
-func Rejoin(tx store.Tx, system string, r *Record) error {
+// ReattachEntries gives a new link the ties that Part left, if they are of the same local record.
+func ReattachEntries(tx store.Tx, system string, r *Record) error {
 	row := pack.Key(tableLeftover, system, string(r.ID[:]))
 	if whose, _, err := tx.Get(row); err != nil || !bytes.Equal(whose, leftBy(r.Key)) {
 		return err
@@ -60,9 +60,9 @@ func dropLink(tx store.Tx, system string, r *Record) error {
 	return tx.Delete(pack.Key(tableRecord, system, string(r.ID[:])))
 }
 
-// DropLeftover forgets a portion of the ties that Unlink left, and reports whether there were
+// DropLeftoverEntries forgets a portion of the ties that Unlink left, and reports whether there were
 // any. Until there are none, the logs of a new link must not be compared.
-func DropLeftover(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
+func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
 	row := pack.Key(tableLeftover, system, string(id[:]))
 	if _, left, err := tx.Get(row); err != nil || !left {
 		return false, err

@@ -28,21 +28,21 @@ var ErrUnknown = errors.New("no such undo")
 
 // Undo is fields that were put back together.
 type Undo struct {
-	Number   uint64 // from 1, growing
-	AtMillis int64
-	By       string
-	Reason   string
-	What     string // the selection, for people
-	Pact     crdt.Pact
-	Items    []Item
+	Number    uint64 // from 1, growing
+	AtMillis  int64
+	By        string
+	Reason    string
+	Selection string // the selection, for people
+	Pact      crdt.Pact
+	Items     []Item
 }
 
 // Item is one field that was put back.
 type Item struct {
-	Record crdt.RecordID
-	Field  crdt.Field
-	Taken  crdt.OpID // the version that was taken back
-	Op     crdt.OpID // the one that did it
+	Record   crdt.RecordID
+	Field    crdt.Field
+	Reverted crdt.OpID // the version that was taken back
+	Op       crdt.OpID // the one that did it
 }
 
 // Put remembers u as the next one, and returns its number.
@@ -95,7 +95,7 @@ func encode(u *Undo) []byte {
 	w := pack.NewWriter(version)
 	w.Uint(u.Number)
 	w.Int(u.AtMillis)
-	for _, text := range []string{u.By, u.Reason, u.What, string(u.Pact)} {
+	for _, text := range []string{u.By, u.Reason, u.Selection, string(u.Pact)} {
 		w.String(text)
 	}
 	w.Uint(uint64(len(u.Items)))
@@ -103,7 +103,7 @@ func encode(u *Undo) []byte {
 		at := &u.Items[i]
 		w.Record(at.Record)
 		w.String(string(at.Field))
-		w.OpID(at.Taken)
+		w.OpID(at.Reverted)
 		w.OpID(at.Op)
 	}
 	return w.Bytes()
@@ -111,9 +111,9 @@ func encode(u *Undo) []byte {
 
 func decode(b []byte) (Undo, error) {
 	r := pack.NewReader(b, version)
-	u := Undo{Number: r.Uint(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), What: r.String(), Pact: crdt.Pact(r.String())}
+	u := Undo{Number: r.Uint(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), Selection: r.String(), Pact: crdt.Pact(r.String())}
 	for range r.Count() {
-		u.Items = append(u.Items, Item{Record: r.Record(), Field: crdt.Field(r.String()), Taken: r.OpID(), Op: r.OpID()})
+		u.Items = append(u.Items, Item{Record: r.Record(), Field: crdt.Field(r.String()), Reverted: r.OpID(), Op: r.OpID()})
 	}
 	return u, r.Close("undo")
 }

@@ -20,8 +20,8 @@ var update = flag.Bool("update", false, "rewrite the golden bytes")
 func sample() *Undo {
 	by := crdt.Author{Site: "acme", Agent: "main", Incarnation: 7}
 	return &Undo{
-		Number: 3, AtMillis: 5, By: "ana", Reason: "r", What: "w", Pact: "p",
-		Items: []Item{{Record: crdt.RecordID{1}, Field: "status", Taken: crdt.OpID{Author: by, Seq: 1}, Op: crdt.OpID{Author: by, Seq: 2}}},
+		Number: 3, AtMillis: 5, By: "ana", Reason: "r", Selection: "w", Pact: "p",
+		Items: []Item{{Record: crdt.RecordID{1}, Field: "status", Reverted: crdt.OpID{Author: by, Seq: 1}, Op: crdt.OpID{Author: by, Seq: 2}}},
 	}
 }
 

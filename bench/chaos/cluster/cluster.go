@@ -86,7 +86,7 @@ func (c *Cluster) TLS(who identity.Agent) (*tls.Config, error) {
 	if err != nil {
 		return nil, err
 	}
-	return authority.Peer(pair, c.authority.CertPEM())
+	return authority.TLSConfig(pair, c.authority.CertPEM())
 }
 
 // Peers returns the nodes as agents reach them.

@@ -31,7 +31,7 @@ func (a *Lane) Make(op crdt.Op, refused bool) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	e := &entry{op: op, digest: op.Digest(), lane: a.id, place: len(a.ops) + 1, refused: refused}
-	e.lost = crdt.LostField(op.Key.Field, e.digest)
+	e.lost = crdt.ConflictField(op.Key.Field, e.digest)
 	a.ops = append(a.ops, e)
 	l.byID[name{op.Key.Pact, op.ID()}] = e
 	return e.place

@@ -134,7 +134,7 @@ func (l *Ledger) See(pact crdt.Pact, epoch crdt.Epoch, e *wire.Entry) {
 		l.pacts[pact] = p
 	}
 	r := &e.Register
-	if epoch != p.epoch || r.Birth.Epoch != p.epoch {
+	if epoch != p.epoch || r.Origin.Epoch != p.epoch {
 		l.violate(Lost, "pact %s: epoch %s, it was %s", pact, epoch, p.epoch)
 	}
 	if other, known := p.at[e.Offset]; known && other != r.Digest {
@@ -145,10 +145,10 @@ func (l *Ledger) See(pact crdt.Pact, epoch crdt.Epoch, e *wire.Entry) {
 		l.violate(Duplicated, "pact %s: %s on %s was at offset %d and is at %d", pact, r.Op.ID(), r.Op.Key.Field, born, e.Offset)
 	}
 	p.born[r.Digest] = e.Offset
-	if r.Birth.Offset != e.Offset {
-		l.violate(Order, "pact %s: %s at offset %d was born at %d", pact, r.Op.ID(), e.Offset, r.Birth.Offset)
+	if r.Origin.Offset != e.Offset {
+		l.violate(Order, "pact %s: %s at offset %d was born at %d", pact, r.Op.ID(), e.Offset, r.Origin.Offset)
 	}
-	if r.Op.Key.Field.IsLost() {
+	if r.Op.Key.Field.IsConflict() {
 		l.seeLost(pact, &r.Op)
 		return
 	}
@@ -168,7 +168,7 @@ func (l *Ledger) See(pact crdt.Pact, epoch crdt.Epoch, e *wire.Entry) {
 
 // seeLost checks that a conflict record holds an op that was sent.
 func (l *Ledger) seeLost(pact crdt.Pact, op *crdt.Op) {
-	lost, err := crdt.DecodeLost(op)
+	lost, err := crdt.DecodeConflict(op)
 	if err != nil {
 		l.violate(Invented, "pact %s: %v", pact, err)
 		return

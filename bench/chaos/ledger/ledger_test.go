@@ -50,7 +50,7 @@ func (w *world) op(site crdt.Site, field crdt.Field, on *wire.Entry) crdt.Op {
 		PactVersion: 1, Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
 	}
 	if on != nil {
-		o.Base = crdt.Base{Pred: on.Register.Op.ID(), Birth: on.Register.Birth}
+		o.Base = crdt.Base{Pred: on.Register.Op.ID(), Origin: on.Register.Origin}
 	}
 	w.places[o.ID()] = w.lanes[site].Make(o, false)
 	return o
@@ -118,7 +118,7 @@ func (w *world) end(kinds ...Kind) {
 // lost is the conflict record of loser.
 func lost(loser, winner crdt.Op) crdt.Op {
 	a, b := crdt.NewRegister(loser, crdt.Position{}), crdt.NewRegister(winner, crdt.Position{})
-	record := crdt.NewLost(&a, &b)
+	record := crdt.NewConflict(&a, &b)
 	return record.Op()
 }
 

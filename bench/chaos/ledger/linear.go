@@ -282,12 +282,12 @@ func (h *register) saw(s held, e *entry) (saw, may bool) {
 	switch {
 	case id == base.Pred:
 		return true, true
-	case base.Birth.Offset == 0:
+	case base.Origin.Offset == 0:
 		return false, false
 	case birth == 0:
 		return false, true
 	}
-	covers := birth <= base.Birth.Offset
+	covers := birth <= base.Origin.Offset
 	return covers, covers
 }
 

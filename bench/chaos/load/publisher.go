@@ -167,7 +167,7 @@ func (p *Publisher) write() {
 func (p *Publisher) base(key crdt.Key) (crdt.Base, crdt.Stamp) {
 	if own := p.pending[key]; own != nil {
 		if own.offset == 0 || p.view.Cursor() < own.offset {
-			return crdt.Base{Pred: own.op.ID(), Birth: own.op.Base.Birth}, own.op.Stamp
+			return crdt.Base{Pred: own.op.ID(), Origin: own.op.Base.Origin}, own.op.Stamp
 		}
 		delete(p.pending, key)
 	}
@@ -175,7 +175,7 @@ func (p *Publisher) base(key crdt.Key) (crdt.Base, crdt.Stamp) {
 	if shown.Offset == 0 {
 		return crdt.Base{}, 0
 	}
-	return crdt.Base{Pred: shown.ID, Birth: crdt.Position{Epoch: p.view.epoch(), Offset: shown.Offset}}, shown.Stamp
+	return crdt.Base{Pred: shown.ID, Origin: crdt.Position{Epoch: p.view.epoch(), Offset: shown.Offset}}, shown.Stamp
 }
 
 func (s *Subscriber) epoch() crdt.Epoch {

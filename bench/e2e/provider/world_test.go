@@ -148,7 +148,7 @@ func (w *world) startHub(pacts []*pact.Pact) {
 	w.check(err)
 	cert, err := w.ca.Issue(identity.Node{Hub: id.String(), Name: "n1"}, "127.0.0.1")
 	w.check(err)
-	peer, err := authority.Peer(cert, w.ca.CertPEM())
+	peer, err := authority.TLSConfig(cert, w.ca.CertPEM())
 	w.check(err)
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	w.check(err)
@@ -228,7 +228,7 @@ func (w *world) startProvider(conn connectors.Connection, pacts []*pact.Pact) {
 func (w *world) startAgent(c agent.Config) *agent.Agent {
 	cert, err := w.ca.Issue(identity.Agent{Site: c.Site, Name: "main"})
 	w.check(err)
-	peer, err := authority.Peer(cert, w.ca.CertPEM())
+	peer, err := authority.TLSConfig(cert, w.ca.CertPEM())
 	w.check(err)
 	c.Name, c.Dir, c.Hub, c.Dial = "main", filepath.Join(w.dir, string(c.Site)), []string{w.hub}, config.Dialer(peer)
 	a, err := agent.Open(c)

@@ -111,7 +111,7 @@ func (a *Agent) start() error {
 	if err != nil {
 		return err
 	}
-	peer, err := authority.Peer(cert, r.ca.CertPEM())
+	peer, err := authority.TLSConfig(cert, r.ca.CertPEM())
 	if err != nil {
 		return err
 	}

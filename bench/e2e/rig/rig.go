@@ -74,7 +74,7 @@ func (r *Rig) openHub(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	peer, err := authority.Peer(cert, r.ca.CertPEM())
+	peer, err := authority.TLSConfig(cert, r.ca.CertPEM())
 	if err != nil {
 		return err
 	}

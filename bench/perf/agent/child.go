@@ -160,7 +160,7 @@ func (s *staff) open(dir string, at *place) error {
 		}
 		return text
 	}
-	tls, err := authority.Peer(authority.Pair{CertPEM: read("agent.crt"), KeyPEM: read("agent.key")}, read("ca.crt"))
+	tls, err := authority.TLSConfig(authority.Pair{CertPEM: read("agent.crt"), KeyPEM: read("agent.key")}, read("ca.crt"))
 	if err != nil {
 		return err
 	}

@@ -16,7 +16,7 @@ func (s Shape) CRDT(op Op, author crdt.Author, birth crdt.Position) crdt.Op {
 		Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: op.Value,
 	}
 	if op.Pred > 0 {
-		out.Base = crdt.Base{Pred: crdt.OpID{Author: author, Seq: crdt.Seq(op.Pred)}, Birth: birth}
+		out.Base = crdt.Base{Pred: crdt.OpID{Author: author, Seq: crdt.Seq(op.Pred)}, Origin: birth}
 	}
 	return out
 }

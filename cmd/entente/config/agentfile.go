@@ -130,7 +130,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	peer, err := authority.Peer(pair, ca)
+	peer, err := authority.TLSConfig(pair, ca)
 	if err != nil {
 		r.doc.Fail("config.tls", "/hub/tls/ca", "", "%v", err)
 		return nil, r.err()

@@ -138,7 +138,7 @@ func (f tlsFiles) load(r *reader, at string) (authority.Pair, []byte) {
 // renew lets settings follow the files of certificate and key; log may be nil.
 func (f tlsFiles) renew(r *reader, settings *tls.Config, log *slog.Logger) {
 	certFile, keyFile := r.path(f.Cert), r.path(f.Key)
-	authority.Renew(settings, func() (authority.Pair, error) {
+	authority.EnableReload(settings, func() (authority.Pair, error) {
 		cert, certErr := os.ReadFile(certFile)
 		key, keyErr := os.ReadFile(keyFile)
 		return authority.Pair{CertPEM: cert, KeyPEM: key}, errors.Join(certErr, keyErr)

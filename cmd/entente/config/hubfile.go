@@ -128,7 +128,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	if out.Config.TLS, err = authority.Peer(pair, ca); err != nil {
+	if out.Config.TLS, err = authority.TLSConfig(pair, ca); err != nil {
 		r.doc.Fail("config.tls", "/tls/ca", "", "%v", err)
 		return nil, r.err()
 	}

@@ -189,7 +189,7 @@ func (h *host) openHub(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	secure, err := authority.Peer(pair, h.ca.CertPEM())
+	secure, err := authority.TLSConfig(pair, h.ca.CertPEM())
 	if err != nil {
 		return err
 	}
@@ -241,7 +241,7 @@ func (h *host) openAgent(s agentSetup) error {
 	if err != nil {
 		return err
 	}
-	peer, err := authority.Peer(cert, h.ca.CertPEM())
+	peer, err := authority.TLSConfig(cert, h.ca.CertPEM())
 	if err != nil {
 		return err
 	}

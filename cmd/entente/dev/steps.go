@@ -142,15 +142,15 @@ func (c *checker) keptLoser(record crdt.RecordID, lost string) string {
 		}
 		for _, s := range entries {
 			op := &s.Register.Op
-			if op.Key.Record != record || !op.Key.Field.IsLost() {
+			if op.Key.Record != record || !op.Key.Field.IsConflict() {
 				continue
 			}
-			l, err := crdt.DecodeLost(op)
+			l, err := crdt.DecodeConflict(op)
 			if err != nil {
 				return err.Error()
 			}
 			v, err := crdt.OpenPlain(l.Loser.Value)
-			if err == nil && l.State == crdt.LostOpen && v.Equal(value.Text(lost)) {
+			if err == nil && l.State == crdt.ConflictOpen && v.Equal(value.Text(lost)) {
 				return ""
 			}
 		}

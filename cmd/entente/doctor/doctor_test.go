@@ -66,7 +66,7 @@ func serve(t *testing.T, hosts ...string) (address string, ca *authority.Authori
 	if err != nil {
 		t.Fatal(err)
 	}
-	settings, err := authority.Peer(pair, ca.CertPEM())
+	settings, err := authority.TLSConfig(pair, ca.CertPEM())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -106,7 +106,7 @@ func (d *doctor) agentStore(ctx context.Context, c *agent.Config) {
 	d.space(c.Dir)
 	status, err := admin.NewClient(c.Admin).Status(ctx)
 	if err != nil {
-		if pid := store.HolderOf(dir); pid != 0 {
+		if pid := store.OwnerPID(dir); pid != 0 {
 			d.add("store", dir, Warning, you, fmt.Sprintf("if process %d is an agent, look at its log; else one crashed, and the next start mends that", pid),
 				"nobody answers at %s, and process %d has not closed it", c.Admin, pid)
 			return

@@ -25,8 +25,8 @@ import (
 // Lives of certificates. Enrolment with short-lived certificates will replace
 // the long ones.
 const (
-	RootLife = 10 * 365 * 24 * time.Hour
-	LeafLife = 365 * 24 * time.Hour
+	RootLifetime = 10 * 365 * 24 * time.Hour
+	LeafLifetime = 365 * 24 * time.Hour
 
 	backdated = 5 * time.Minute // clocks differ
 )
@@ -70,7 +70,7 @@ func New(name string, now func() time.Time) (*Authority, error) {
 		IsCA:                  true,
 		MaxPathLenZero:        true,
 	}
-	if err := date(template, now(), RootLife); err != nil {
+	if err := date(template, now(), RootLifetime); err != nil {
 		return nil, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -163,7 +163,7 @@ func (a *Authority) sign(public crypto.PublicKey, id identity.Identity, hosts ..
 			template.DNSNames = append(template.DNSNames, h)
 		}
 	}
-	if err := date(template, a.now(), LeafLife); err != nil {
+	if err := date(template, a.now(), LeafLifetime); err != nil {
 		return nil, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, public, a.key)

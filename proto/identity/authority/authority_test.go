@@ -81,11 +81,11 @@ func TestNodeServesAgent(t *testing.T) {
 		t.Fatal(err)
 	}
 	agent := identity.Agent{Site: "acme", Name: "a1"}
-	server, err := authority.Peer(issue(t, a, identity.Node{Hub: hub, Name: "n1"}, "127.0.0.1"), a.CertPEM())
+	server, err := authority.TLSConfig(issue(t, a, identity.Node{Hub: hub, Name: "n1"}, "127.0.0.1"), a.CertPEM())
 	if err != nil {
 		t.Fatal(err)
 	}
-	client, err := authority.Peer(issue(t, a, agent), a.CertPEM())
+	client, err := authority.TLSConfig(issue(t, a, agent), a.CertPEM())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,11 +108,11 @@ func TestStrangersAndAgentsThatServeAreRefused(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			server, err := authority.Peer(c.server, a.CertPEM())
+			server, err := authority.TLSConfig(c.server, a.CertPEM())
 			if err != nil {
 				t.Fatal(err)
 			}
-			client, err := authority.Peer(c.client, a.CertPEM())
+			client, err := authority.TLSConfig(c.client, a.CertPEM())
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -132,12 +132,12 @@ func TestExpiredIsRefusedUntilItIsRenewed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, err := authority.Load(pair, func() time.Time { return time.Now().Add(-authority.LeafLife - time.Hour) })
+	before, err := authority.Load(pair, func() time.Time { return time.Now().Add(-authority.LeafLifetime - time.Hour) })
 	if err != nil {
 		t.Fatal(err)
 	}
 	peer := func(p authority.Pair) *tls.Config {
-		settings, err := authority.Peer(p, now.CertPEM())
+		settings, err := authority.TLSConfig(p, now.CertPEM())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -16,11 +16,11 @@ import (
 // readMax is how long a handshake waits for the files: a disk may hang.
 const readMax = 100 * time.Millisecond
 
-// Renew makes settings of Peer ask read at each handshake, and show what it returns
+// EnableReload makes settings of Peer ask read at each handshake, and show what it returns
 // if that is a valid certificate of the same holder and authority, with its key.
 // Otherwise the one before stays, and log is told once. Whom settings trust does not
 // change. A server must drop settings.Certificates, which crypto/tls prefers.
-func Renew(settings *tls.Config, read func() (Pair, error), log *slog.Logger) {
+func EnableReload(settings *tls.Config, read func() (Pair, error), log *slog.Logger) {
 	r := &renewal{read: read, roots: settings.RootCAs, log: log}
 	r.current.Store(&settings.Certificates[0])
 	settings.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return r.get(), nil }

@@ -31,12 +31,12 @@ func TestRenewTakesOnlyASuccessor(t *testing.T) {
 		check(err)
 		self := identity.Agent{Site: "acme", Name: "main"}
 		first, next := issue(ca, self), issue(ca, self)
-		settings, err := authority.Peer(first, ca.CertPEM())
+		settings, err := authority.TLSConfig(first, ca.CertPEM())
 		check(err)
 		var log strings.Builder
 		files := make(chan authority.Pair, 1)
 		defer close(files)
-		authority.Renew(settings, func() (authority.Pair, error) { return <-files, nil }, slog.New(slog.NewTextHandler(&log, nil)))
+		authority.EnableReload(settings, func() (authority.Pair, error) { return <-files, nil }, slog.New(slog.NewTextHandler(&log, nil)))
 		shows := func(p authority.Pair) bool {
 			got, err := settings.GetClientCertificate(nil)
 			want, _ := pem.Decode(p.CertPEM)

@@ -6,10 +6,10 @@ import (
 	"fmt"
 )
 
-// Peer makes TLS settings for one certificate: TLS 1.3 only, the other side
+// TLSConfig makes TLS settings for one certificate: TLS 1.3 only, the other side
 // must show a certificate of the authority whose certificate is rootPEM. The same
 // settings serve and dial. Which role the other side has is for the caller to check.
-func Peer(p Pair, rootPEM []byte) (*tls.Config, error) {
+func TLSConfig(p Pair, rootPEM []byte) (*tls.Config, error) {
 	cert, err := tls.X509KeyPair(p.CertPEM, p.KeyPEM)
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrMalformed, err)

@@ -26,18 +26,18 @@ import (
 // ErrDamaged means that the directory lacks something that was on stable storage.
 var ErrDamaged = errors.New("the database's files are damaged")
 
-// Mend is called before the database in dir is opened. It does nothing where there is none,
+// Repair is called before the database in dir is opened. It does nothing where there is none,
 // or where a process has it open. It takes on trust that logs hold what lost tables held:
 // the caller must be able to tell whether the database is whole.
-func Mend(dir string) error {
+func Repair(dir string) error {
 	return mend(dir, func(_, _ []uint64) error { return nil })
 }
 
-// MendVerified is Mend for a caller who cannot tell. It reads every table, and returns
+// RepairVerified is Mend for a caller who cannot tell. It reads every table, and returns
 // ErrDamaged, now and at each later call, if one does not match its checksums, or is lost
 // or unknown to the manifest without its log. The database must number its commits itself
 // (not managed mode), and no merge of its newest tables may leave nothing at all.
-func MendVerified(dir string) error {
+func RepairVerified(dir string) error {
 	tables, _ := tablesIn(dir) // before the manifest is looked for, which is older than each
 	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(tables) > 0 {
 		return fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would remove them all

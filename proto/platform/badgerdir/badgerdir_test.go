@@ -106,7 +106,7 @@ func TestMendVerified(t *testing.T) {
 				}
 			}
 			for range 2 {
-				if err := badgerdir.MendVerified(dir); c.damaged != (err != nil) || c.damaged != errors.Is(err, badgerdir.ErrDamaged) {
+				if err := badgerdir.RepairVerified(dir); c.damaged != (err != nil) || c.damaged != errors.Is(err, badgerdir.ErrDamaged) {
 					t.Fatalf("got %v", err)
 				}
 			}
@@ -128,6 +128,6 @@ func TestAnOpenDatabaseIsLeftAlone(t *testing.T) {
 	defer open(t, dir).Close()
 	log := filepath.Join(dir, "00007.mem")
 	check(t, os.WriteFile(log, nil, 0o600))
-	check(t, badgerdir.Mend(dir))
+	check(t, badgerdir.Repair(dir))
 	check(t, os.Remove(log))
 }

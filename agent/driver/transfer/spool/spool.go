@@ -26,8 +26,8 @@ var (
 	ErrFull = errors.New("the spool is full")
 	// ErrOversize: the content is larger than it may be, or than it was said to be.
 	ErrOversize = errors.New("the content is too large")
-	// ErrWrong: what came is not the content that its SHA-256 names.
-	ErrWrong = errors.New("the content does not have its SHA-256")
+	// ErrChecksum: what came is not the content that its SHA-256 names.
+	ErrChecksum = errors.New("the content does not have its SHA-256")
 	// ErrBusy: the same content is being received already.
 	ErrBusy = errors.New("the content is on its way already")
 )
@@ -249,9 +249,9 @@ func (g *growing) Write(p []byte) (int, error) {
 	return g.to.Write(p)
 }
 
-// Take reads a content to its end, of which most bytes are allowed, and says what
+// Add reads a content to its end, of which most bytes are allowed, and says what
 // it is.
-func (s *Spool) Take(from io.Reader, most int64) (sum Sum, bytes int64, err error) {
+func (s *Spool) Add(from io.Reader, most int64) (sum Sum, bytes int64, err error) {
 	made, err := os.CreateTemp(s.dir, "*"+newSuffix)
 	if err != nil {
 		return sum, 0, fmt.Errorf("spool: %w", err)
@@ -288,7 +288,7 @@ func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer
 		return err
 	}
 	if have > size { // of somebody who said otherwise
-		return errors.Join(ErrWrong, s.end(w, name, nil, true, false))
+		return errors.Join(ErrChecksum, s.end(w, name, nil, true, false))
 	}
 	if err = s.reserve(name, size-have); err == nil && have < size {
 		err = fetch(have, &bounded{w, size - have})
@@ -297,7 +297,7 @@ func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer
 		return errors.Join(err, s.end(w, name, nil, errors.Is(err, ErrOversize), false))
 	}
 	if got, err := sumOf(w); err != nil || got != sum {
-		return errors.Join(ErrWrong, err, s.end(w, name, nil, true, false))
+		return errors.Join(ErrChecksum, err, s.end(w, name, nil, true, false))
 	}
 	return s.end(w, name, &sum, false, true)
 }
@@ -325,9 +325,9 @@ func (s *Spool) Open(sum Sum) (*os.File, error) {
 	return f, nil
 }
 
-// Done says that a received content was written where it belongs: it may make
+// Release says that a received content was written where it belongs: it may make
 // room for others.
-func (s *Spool) Done(sum Sum) { s.keep(sum, false) }
+func (s *Spool) Release(sum Sum) { s.keep(sum, false) }
 
 func (s *Spool) keep(sum Sum, keep bool) {
 	s.mu.Lock()

@@ -67,7 +67,7 @@ func TestTake(t *testing.T) {
 	s := open(t, dir, 1000)
 	c, sum := content(300, 'a')
 	for range 2 {
-		got, n, err := s.Take(bytes.NewReader(c), 500)
+		got, n, err := s.Add(bytes.NewReader(c), 500)
 		if err != nil || got != sum || n != 300 || s.Bytes() != 300 || !has(t, s, sum) {
 			t.Errorf("%s of %d, %v; the spool has %d", got, n, err, s.Bytes())
 		}
@@ -79,7 +79,7 @@ func TestTake(t *testing.T) {
 		"without end": {&endless{}, ErrOversize},
 		"broken off":  {io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errCut)), errCut},
 	} {
-		if _, _, err := s.Take(c.from, 500); !errors.Is(err, c.want) || s.Bytes() != 300 {
+		if _, _, err := s.Add(c.from, 500); !errors.Is(err, c.want) || s.Bytes() != 300 {
 			t.Errorf("%s: %v, the spool has %d", name, err, s.Bytes())
 		}
 	}
@@ -124,8 +124,8 @@ func TestReceive(t *testing.T) {
 		send func(int64, io.Writer) error
 		want error
 	}{
-		"other bytes": {300, sends(c), ErrWrong},
-		"too few":     {400, sends(c), ErrWrong},
+		"other bytes": {300, sends(c), ErrChecksum},
+		"too few":     {400, sends(c), ErrChecksum},
 		"too many":    {200, sends(c), ErrOversize},
 		"no room":     {2000, sends(c), ErrOversize},
 	} {
@@ -153,7 +153,7 @@ func TestRoom(t *testing.T) {
 	newer, newerSum := content(400, '2')
 	waits, waitsSum := content(600, '3')
 	for _, c := range [][]byte{old, newer} {
-		if _, _, err := s.Take(bytes.NewReader(c), 1000); err != nil {
+		if _, _, err := s.Add(bytes.NewReader(c), 1000); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -164,7 +164,7 @@ func TestRoom(t *testing.T) {
 	if err := s.Receive(lateSum, 500, sends(late)); !errors.Is(err, ErrFull) || !has(t, s, waitsSum) {
 		t.Errorf("%v, want full: what is there waits to be written", err)
 	}
-	s.Done(waitsSum)
+	s.Release(waitsSum)
 	if err := s.Receive(lateSum, 500, sends(late)); err != nil || s.Bytes() > 1000 {
 		t.Errorf("%v, %d bytes", err, s.Bytes())
 	}
@@ -189,7 +189,7 @@ func TestSpoolBound(t *testing.T) {
 			c, sum := content(rapid.IntRange(0, 60).Draw(t, "bytes"), byte(rapid.IntRange('a', 'd').Draw(t, "content")))
 			switch rapid.IntRange(0, 4).Draw(t, "do") {
 			case 0:
-				_, _, _ = s.Take(bytes.NewReader(c), most)
+				_, _, _ = s.Add(bytes.NewReader(c), most)
 			case 1:
 				stop := rapid.IntRange(0, len(c)).Draw(t, "stop")
 				_ = s.Receive(sum, int64(len(c)), func(from int64, to io.Writer) error {
@@ -197,7 +197,7 @@ func TestSpoolBound(t *testing.T) {
 					return err
 				})
 			case 2:
-				s.Done(sum)
+				s.Release(sum)
 			case 3:
 				if f, err := s.Open(sum); err == nil {
 					b, _ := io.ReadAll(f)
@@ -228,11 +228,11 @@ func TestFullVolumeRefusesContentUntilThereIsSpace(t *testing.T) {
 	noSpace := errors.New("no space")
 	s.CheckSpace = func(int64) error { return noSpace }
 	c, _ := content(100, 'a')
-	if _, _, err := s.Take(bytes.NewReader(c), 100); !errors.Is(err, ErrFull) || !errors.Is(err, noSpace) || s.Bytes() != 0 {
+	if _, _, err := s.Add(bytes.NewReader(c), 100); !errors.Is(err, ErrFull) || !errors.Is(err, noSpace) || s.Bytes() != 0 {
 		t.Errorf("on a full volume: %v, %d bytes kept", err, s.Bytes())
 	}
 	s.CheckSpace = func(int64) error { return nil }
-	if _, _, err := s.Take(bytes.NewReader(c), 100); err != nil {
+	if _, _, err := s.Add(bytes.NewReader(c), 100); err != nil {
 		t.Error(err)
 	}
 }

@@ -87,7 +87,7 @@ func (s *Subscriber) follow(feed *wire.FeedClient) error {
 			samples = samples[:0]
 			for i := range slice.Entries {
 				op := &slice.Entries[i].Register.Op
-				if op.Key.Field.IsLost() {
+				if op.Key.Field.IsConflict() {
 					continue
 				}
 				if writer := slices.Index(sites, string(op.Author.Site)); writer >= 0 {
@@ -122,7 +122,7 @@ func CatchUp(ctx context.Context, c *wire.Client, shape workload.Shape, writers 
 		}
 		for i := range slice.Entries {
 			op := &slice.Entries[i].Register.Op
-			if op.Key.Field.IsLost() {
+			if op.Key.Field.IsConflict() {
 				continue
 			}
 			register, ok := shape.Register(op.Key.Record, string(op.Key.Field))

@@ -201,7 +201,7 @@ func (c *Cluster) Connect(n *Node, agent identity.Agent) (*grpc.ClientConn, erro
 	if err != nil {
 		return nil, err
 	}
-	settings, err := authority.Peer(pair, c.ca.CertPEM())
+	settings, err := authority.TLSConfig(pair, c.ca.CertPEM())
 	if err != nil {
 		return nil, err
 	}
