@@ -39,7 +39,7 @@ const (
 	DefaultAmbiguousWait = 2 * time.Minute
 	// IdlePollFactor times System.Poll is the default of System.IdlePoll.
 	IdlePollFactor = 12
-	SweepDefault   = core.SweepRestDefault
+	SweepDefault   = core.DefaultSweepInterval
 )
 
 // Config is all that an agent needs. Dir, Site, Name, Hub, Dial, Pacts and

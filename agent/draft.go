@@ -121,18 +121,18 @@ func (a *Agent) compareRead(system string, rec connectors.Record, ahead time.Dur
 	}
 	a.engine.Flush()
 	read := core.Observed{System: system, Record: rec, ClockAhead: ahead}
-	a.compare(system, rec.Key, func(tx store.Tx, cfg *core.Config, now int64) (core.Previewed, error) {
+	a.compare(system, rec.Key, func(tx store.Tx, cfg *core.Config, now int64) (core.PreviewResult, error) {
 		read.NowMillis = now
-		return core.PreviewNews(tx, cfg, &read)
+		return core.PreviewChanges(tx, cfg, &read)
 	})
 }
 
 // compareCreate shows a draft a record that is about to be created: no read comes before.
 func (a *Agent) compareCreate(system string, intent core.IntentID) {
-	a.compare(system, "", func(tx store.Tx, cfg *core.Config, now int64) (core.Previewed, error) {
-		id, err := core.RecordOf(tx, intent)
+	a.compare(system, "", func(tx store.Tx, cfg *core.Config, now int64) (core.PreviewResult, error) {
+		id, err := core.RecordOfIntent(tx, intent)
 		if err != nil {
-			return core.Previewed{}, err
+			return core.PreviewResult{}, err
 		}
 		return core.PreviewCreate(tx, cfg, now, system, id)
 	})
@@ -140,13 +140,13 @@ func (a *Agent) compareCreate(system string, intent core.IntentID) {
 
 // compare notes what a system's draft and its binding make of one record. Nothing that
 // goes wrong with a draft stops the agent.
-func (a *Agent) compare(system string, key connectors.Key, preview func(store.Tx, *core.Config, int64) (core.Previewed, error)) {
+func (a *Agent) compare(system string, key connectors.Key, preview func(store.Tx, *core.Config, int64) (core.PreviewResult, error)) {
 	s := a.systems[system]
 	d := s.draft.Load()
 	if d == nil {
 		return
 	}
-	var drafted, now core.Previewed
+	var drafted, now core.PreviewResult
 	at := a.config.Now().UnixMilli()
 	err := a.store.View(func(tx store.Tx) (err error) {
 		if drafted, err = preview(tx, a.coreWith(system, d.binding), at); err == nil {

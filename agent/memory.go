@@ -39,10 +39,10 @@ func (m memory) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 // one predecessor.
 func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		if open, err := core.Offering(tx, pact); err != nil || open {
+		if open, err := core.ReseedOpen(tx, pact); err != nil || open {
 			return err // what older epochs had comes first
 		}
-		if by, err := core.Superseded(tx); err != nil || by != 0 {
+		if by, err := core.SupersededBy(tx); err != nil || by != 0 {
 			return err // another copy speaks
 		}
 		entries, err := outbox.Unacked(tx, pact, from, opsMax)
@@ -64,9 +64,9 @@ func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (afte
 }
 
 // NextReseed implements uplink.Store.
-func (m memory) NextReseed(pact crdt.Pact) (part core.OfferPart, open bool, err error) {
+func (m memory) NextReseed(pact crdt.Pact) (part core.ReseedPart, open bool, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		part, open, err = core.NextOffer(tx, pact, wire.BatchOpsMax, wire.BatchBytesMax, wire.OpBytes)
+		part, open, err = core.NextReseedPart(tx, pact, wire.BatchOpsMax, wire.BatchBytesMax, wire.OpBytes)
 		return err
 	})
 	return part, open, err

@@ -141,14 +141,14 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 			return err
 		}
 		gauge(m.outbox, float64(state.Len), string(p.Name))
-		offer, err := core.OfferOf(tx, p.Name)
+		offer, err := core.ReseedStatusOf(tx, p.Name)
 		if err != nil {
 			return err
 		}
 		gauge(m.offering, one(offer.Open), string(p.Name))
-		gauge(m.offered, float64(offer.Taken), string(p.Name))
+		gauge(m.offered, float64(offer.Accepted), string(p.Name))
 		gauge(m.offerRefused, float64(offer.Refused), string(p.Name))
-		gauge(m.offerLeft, float64(offer.Left), string(p.Name))
+		gauge(m.offerLeft, float64(offer.Remaining), string(p.Name))
 	}
 	for _, s := range m.agent.config.Systems {
 		st, err := core.StatusOf(tx, s.Name)

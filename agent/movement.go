@@ -11,7 +11,7 @@ import (
 )
 
 // Every movement of a counter stands, whatever came after it, until a stocktake. It is
-// taken back by its opposite, at most once: see core.Ledger.
+// taken back by its opposite, at most once: see core.CounterLedger.
 
 // mayHaveMoved reports whether op is the share of a counter with an earlier version that
 // could be selected.
@@ -23,9 +23,9 @@ func (s *selection) mayHaveMoved(op *crdt.Op) bool {
 // movements asks the hub for the selected movements of one share. It leaves out those that
 // were taken back, and those that did it unless their undo is named.
 func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out []back, err error) {
-	var ledger *core.Ledger
+	var ledger *core.CounterLedger
 	if err := a.store.View(func(tx store.Tx) (err error) {
-		ledger, err = core.LedgerOf(tx, a.engine.Core(), share.key)
+		ledger, err = core.LoadCounterLedger(tx, a.engine.Core(), share.key)
 		return err
 	}); err != nil {
 		return nil, err
@@ -41,8 +41,8 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 		sum, _ := crdt.OpenPlain(v.Register.Op.Value) // mayPut refuses one that cannot be read
 		b.stands, b.value, b.moved = v.Register.Op, v.Register.Op.Value, sum.AsInt()-before
 		before = sum.AsInt()
-		switch refused := ledger.Refusal(b.stands.ID()).Code; {
-		case !sel.takes(&b.stands, b.by), refused == core.RefusedTaken, sel.ops == nil && ledger.Opposite(b.stands.ID()):
+		switch refused := ledger.CheckUndo(b.stands.ID()).Code; {
+		case !sel.takes(&b.stands, b.by), refused == core.RefusedAlreadyUndone, sel.ops == nil && ledger.IsReversal(b.stands.ID()):
 			continue
 		case i == 0 && (v.Replaced != 0 || v.Millis == 0):
 			b.code, b.moved = "undo.forgotten", 0

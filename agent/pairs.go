@@ -76,7 +76,7 @@ func (a *Agent) applyPairs(ctx context.Context, plan *pairing.Plan) error {
 		}
 		answer, err := a.ask(func(now int64) core.Event {
 			if row.Code != "" {
-				return core.Excluded{NowMillis: now, System: row.Event.System, Key: row.Event.Key, Record: row.Event.Record}
+				return core.ExcludeCommand{NowMillis: now, System: row.Event.System, Key: row.Event.Key, Record: row.Event.Record}
 			}
 			e := row.Event
 			e.NowMillis = now

@@ -38,9 +38,9 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 	for _, s := range systems {
 		_, err := a.ask(func(now int64) core.Event {
 			if v.Verb == "resume" {
-				return core.Resumed{NowMillis: now, System: s.Name}
+				return core.ResumeCommand{NowMillis: now, System: s.Name}
 			}
-			return core.Paused{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason, Notice: v.Notice}
+			return core.PauseCommand{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason, Notice: v.Notice}
 		})
 		if err != nil {
 			return nil, err
@@ -51,12 +51,12 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 }
 
 // firstPauses are those that the agent is to begin with.
-func (a *Agent) firstPauses() (out []core.Paused) {
+func (a *Agent) firstPauses() (out []core.PauseCommand) {
 	if a.config.PausedBy == "" {
 		return nil
 	}
 	for _, s := range a.config.Systems {
-		out = append(out, core.Paused{System: s.Name, By: a.config.PausedBy, Reason: "the agent was started paused"})
+		out = append(out, core.PauseCommand{System: s.Name, By: a.config.PausedBy, Reason: "the agent was started paused"})
 	}
 	return out
 }

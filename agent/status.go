@@ -41,7 +41,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			if err != nil {
 				return err
 			}
-			offer, err := core.OfferOf(tx, p.Name)
+			offer, err := core.ReseedStatusOf(tx, p.Name)
 			if err != nil {
 				return err
 			}
@@ -57,7 +57,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			status.Pacts = append(status.Pacts, admin.PactStatus{
 				Pact: string(p.Name), Version: p.Version, Paused: paused,
 				Refused: at.Refused, Cursor: uint64(at.Cursor), Head: uint64(at.Head), Outbox: state.Len, LagSeconds: lag.Seconds(), Conflicts: conflicts,
-				Offering: offer.Open, Offered: offer.Taken, OfferRefused: offer.Refused, OfferLeft: offer.Left,
+				Offering: offer.Open, Offered: offer.Accepted, OfferRefused: offer.Refused, OfferLeft: offer.Remaining,
 			})
 		}
 		for _, s := range a.config.Systems {
@@ -101,7 +101,7 @@ func (a *Agent) systemStatus(tx store.Tx, s *System) (admin.SystemStatus, error)
 	}
 	for _, w := range waiting[:min(len(waiting), admin.MaxWaitingWrites)] {
 		out.WaitingWrites = append(out.WaitingWrites, admin.WaitingWrite{
-			Record: w.Record.String(), Key: string(w.Key), Collection: string(w.Log), RetryAt: time.UnixMilli(w.RetryMillis).UTC(),
+			Record: w.Record.String(), Key: string(w.Key), Collection: string(w.Collection), RetryAt: time.UnixMilli(w.RetryMillis).UTC(),
 		})
 	}
 	if f := a.systems[s.Name].failures.Last(); f != nil {

@@ -53,7 +53,7 @@ func (a *Agent) Sync(ctx context.Context, r admin.SyncRequest) (admin.SyncResult
 		out.State = admin.SyncNotShared
 		return out, nil
 	}
-	if err := a.engine.Step(func(now int64) core.Event { return core.Requested{NowMillis: now, System: s.Name, Key: rec.Key} }); err != nil {
+	if err := a.engine.Step(func(now int64) core.Event { return core.SyncRequested{NowMillis: now, System: s.Name, Key: rec.Key} }); err != nil {
 		return out, err
 	}
 	a.config.Log.Info("audit: sync of one record requested", "system", s.Name, "key", out.Key, "by", r.By, "reason", r.Reason)
@@ -110,7 +110,7 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 	if err != nil {
 		return "", err
 	}
-	_, apart, err := core.ToldApart(tx, system, rec.Key)
+	_, apart, err := core.UnlinkedFrom(tx, system, rec.Key)
 	if err != nil {
 		return "", err
 	}

@@ -126,7 +126,7 @@ func (a *Agent) tieOf(ctx context.Context, asked *admin.TieAsked) (*tie, error) 
 		}
 		t.other = two.record.String()
 		t.event = func(now int64) core.Event {
-			return core.Merged{NowMillis: now, Pact: at.pact, One: at.record, Two: two.record, Apart: asked.Verb == "split"}
+			return core.MergeCommand{NowMillis: now, Pact: at.pact, First: at.record, Second: two.record, Unmerge: asked.Verb == "split"}
 		}
 		return t, nil
 	}
@@ -142,7 +142,7 @@ func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
 			return err
 		}
 		for _, s := range a.config.Systems {
-			id, ok, err := core.ToldApart(tx, s.Name, connectors.Key(name))
+			id, ok, err := core.UnlinkedFrom(tx, s.Name, connectors.Key(name))
 			if err != nil {
 				return err
 			}
@@ -164,7 +164,7 @@ func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
 // linkOf reads the local record that is to be tied, which must be there.
 func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
 	t.event = func(now int64) core.Event {
-		return core.Tied{NowMillis: now, System: t.system.Name, Record: t.at.record, Key: connectors.Key(t.other), Apart: apart}
+		return core.LinkCommand{NowMillis: now, System: t.system.Name, Record: t.at.record, Key: connectors.Key(t.other), Unlink: apart}
 	}
 	if apart {
 		return nil

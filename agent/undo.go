@@ -337,8 +337,8 @@ func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 			continue
 		}
 		answer, err := a.ask(func(now int64) core.Event {
-			return core.Undone{
-				NowMillis: now, Pact: sel.pact.Name, Record: b.key.Record, Field: b.key.Field, Op: b.stands.ID(), Value: b.value, Moved: b.moved,
+			return core.UndoCommand{
+				NowMillis: now, Pact: sel.pact.Name, Record: b.key.Record, Field: b.key.Field, Op: b.stands.ID(), Value: b.value, Delta: b.moved,
 				Note: strings.TrimSpace(sel.asked.By + " " + sel.asked.Reason),
 			}
 		})

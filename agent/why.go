@@ -120,7 +120,7 @@ func whole(tx store.Tx, p *pact.Pact, key crdt.Key, parts []admin.TraceLine) (st
 	case field.Type.IsCollection():
 		return fmt.Sprintf("%d entries", len(parts)), nil
 	case field.Type == pact.TypeCounter:
-		n, known, err := core.Total(tx, p, key.Record, key.Field)
+		n, known, err := core.CounterTotal(tx, p, key.Record, key.Field)
 		if !known {
 			return "not known", err
 		}
@@ -187,7 +187,7 @@ func (a *Agent) shows(tx store.Tx, s *story, system string, sh *shadow.Record, f
 			same = has
 		case field.Type == pact.TypeCounter:
 			var total int64
-			total, same, err = core.Total(tx, s.pact, sh.ID, f)
+			total, same, err = core.CounterTotal(tx, s.pact, sh.ID, f)
 			n, _ := a.binding(system).Get(f, sh.Fields[f].Observed)
 			has, same = !n.IsNull(), same && n.AsInt() == total
 		}

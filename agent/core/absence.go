@@ -58,7 +58,7 @@ func decodeAbsence(r *crdt.Register) (a absence, absent bool) {
 // and reports that to the other sites. It returns false if there is no point in polling
 // the record, because its entries go to the record that it was merged into.
 func (s *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll bool, err error) {
-	h := Hold{System: system, Record: sh.ID, Key: sh.Key, Code: codeGone, Outgoing: true, Message: fault.Message}
+	h := Hold{System: system, Record: sh.ID, Key: sh.Key, Code: codeNotFound, Outgoing: true, Message: fault.Message}
 	a := absence{merged: fault.MergedInto != ""}
 	switch {
 	case fault.Class == connectors.ClassDenied:
@@ -88,18 +88,18 @@ func (s *step) reportAbsent(system string, id crdt.RecordID, a absence) error {
 }
 
 // reportPresent withdraws the report of an absence, if there is one.
-func (s *step) reportPresent(v *view) error {
-	if err := s.forgetMerge(v.system, v.sh.ID); err != nil {
+func (s *step) reportPresent(v *recordCtx) error {
+	if err := s.forgetMerge(v.system, v.shadow.ID); err != nil {
 		return err
 	}
-	return s.emitAbsence(v.system, v.sh.ID, value.Null())
+	return s.emitAbsence(v.system, v.shadow.ID, value.Null())
 }
 
 // emitAbsence sets a record's absence register unless it already has the value.
 func (s *step) emitAbsence(system string, id crdt.RecordID, val value.Value) error {
 	p := s.pactOf(system)
 	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.AbsenceField(s.cfg.Site, system)}
-	r, err := s.desired(key)
+	r, err := s.desiredRegister(key)
 	if err != nil {
 		return err
 	}
@@ -172,14 +172,14 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 	if p == nil {
 		return nil
 	}
-	r, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+	r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
 	if err != nil {
 		return err
 	}
 	if site == s.cfg.Site && theirs == system {
 		return s.restoreMerge(system, &r)
 	}
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	if err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		h.Message = where + " was merged into one that is not shared; edits and comments made here no longer reach it"
 	default:
 		name := a.survivor.String()
-		survivor, err := s.shadow(system, a.survivor)
+		survivor, err := s.loadShadow(system, a.survivor)
 		if err != nil {
 			return err
 		}
@@ -214,17 +214,17 @@ func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.S
 
 // holdWriteNotFound holds a record whose create or update failed with ClassNotFound.
 func (s *step) holdWriteNotFound(e Written, in *intent) error {
-	sh, err := s.shadow(e.System, in.Record)
+	sh, err := s.loadShadow(e.System, in.Record)
 	if err != nil {
 		return err
 	}
 	if sh == nil {
-		err = s.hold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeGone, Outgoing: true, Message: e.Fault.Message})
+		err = s.hold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeNotFound, Outgoing: true, Message: e.Fault.Message})
 	} else {
 		_, err = s.holdAbsent(e.System, sh, e.Fault)
 	}
 	if err != nil {
 		return err
 	}
-	return s.backOffMissing(e.System, s.itemOf(in), work{}, s.cfg.backoffMax())
+	return s.backOffMissing(e.System, s.itemOf(in), workState{}, s.cfg.backoffMax())
 }

@@ -8,7 +8,7 @@ import (
 
 // unassigned reports whether a person was written, and the system shows nobody or whom
 // it showed before: so do some that have no such account.
-func (v *view) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
+func (v *recordCtx) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type != pact.TypePerson || equalTuple(shown, want) {
 		return false
@@ -20,13 +20,13 @@ func (v *view) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
 
 // noAccount holds such a write as if it had been refused. As an edit it would take the
 // person off the record everywhere. What a create dropped is tried as an update first.
-func (s *step) noAccount(v *view, in *intent, f crdt.Field, shown tuple) error {
+func (s *step) noAccount(v *recordCtx, in *intent, f crdt.Field, shown tuple) error {
 	s.image(v, f, shown, v.versionBefore(f, in.Fields[f]))
 	if in.Kind == connectors.WriteCreate {
 		return nil
 	}
 	return s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
 		Message: "the system took the write and does not show this person: it may have no such account",
 	})
 }

@@ -73,13 +73,13 @@ func (s *step) announce(system string) error {
 	if p == nil {
 		return nil
 	}
-	r, err := s.desired(s.leaseKey(p.Name))
-	if err != nil || !s.ownLease(&r) {
+	r, err := s.desiredRegister(s.leaseKey(p.Name))
+	if err != nil || !s.ownsLease(&r) {
 		return err
 	}
 	notices, err := s.notices(p.Name)
 	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(notices)) {
 		return err
 	}
-	return s.sayLease(p.Name, &r, notices)
+	return s.emitLease(p.Name, &r, notices)
 }

@@ -12,11 +12,11 @@ import (
 // away reports whether nothing travels between a record and its local one, which is
 // there: it left the binding's match, or was deleted elsewhere and dealt with. It
 // notes when that begins and when it is over.
-func (s *step) away(v *view, in *intent) (bool, error) {
+func (s *step) away(v *recordCtx, in *intent) (bool, error) {
 	matches, problem := v.sys.Binding.InScope(v.rec.Fields)
-	switch v.sh.Scope {
+	switch v.shadow.Scope {
 	case shadow.DeletedElsewhere:
-		life, err := s.desired(v.key(crdt.FieldLifecycle))
+		life, err := s.desiredRegister(v.key(crdt.FieldLifecycle))
 		if err != nil {
 			return true, err
 		}
@@ -28,60 +28,60 @@ func (s *step) away(v *view, in *intent) (bool, error) {
 		if problem != nil || !matches {
 			return true, s.looked(v)
 		}
-		v.returned = true
-		return false, errors.Join(s.comeBack(v), s.sayLink(v.system, v.sh.ID, v.rec.Key))
+		v.reentered = true
+		return false, errors.Join(s.comeBack(v), s.sayLink(v.system, v.shadow.ID, v.rec.Key))
 	}
 	if err := s.enteredBefore(v); err != nil {
 		return true, err
 	}
 	switch {
-	case problem != nil || matches == v.sh.Matched:
+	case problem != nil || matches == v.shadow.Matched:
 		return false, nil
 	case matches || v.sys.KeepOutOfScope:
-		v.sh.Matched = matches
-		s.touch(v.system, v.sh)
+		v.shadow.Matched = matches
+		s.markShadowDirty(v.system, v.shadow)
 		return false, nil
 	case in != nil:
 		return true, nil // its write is settled first, and nothing is said meanwhile
 	}
-	v.sh.Matched = false
+	v.shadow.Matched = false
 	return true, errors.Join(s.leave(v, shadow.OutOfScope, nil), s.untie(v))
 }
 
 // enteredBefore tells a link that a lost store left that its record matched once: one that
 // people made here was born by that.
-func (s *step) enteredBefore(v *view) error {
-	if v.sh.Generation != 0 || v.rec.CreatedBy.Self {
+func (s *step) enteredBefore(v *recordCtx) error {
+	if v.shadow.Generation != 0 || v.rec.CreatedBy.Self {
 		return nil
 	}
-	life, err := s.desired(v.key(crdt.FieldLifecycle))
-	v.sh.Matched = v.sh.Matched || s.own(life.Op.Author)
+	life, err := s.desiredRegister(v.key(crdt.FieldLifecycle))
+	v.shadow.Matched = v.shadow.Matched || s.isOwnAuthor(life.Op.Author)
 	return err
 }
 
 // looked notes that a record was looked at from which nothing is taken.
-func (s *step) looked(v *view) error {
-	v.sh.Revision = s.provenRevision(v)
-	s.touch(v.system, v.sh)
+func (s *step) looked(v *recordCtx) error {
+	v.shadow.Revision = s.reliableRevision(v)
+	s.markShadowDirty(v.system, v.shadow)
 	return nil
 }
 
 // leave ends what travels between a record and its local one. What stands here is
 // remembered, so that a return is an edit of either side or none. set are local
 // fields that we have just written, and nobody edited.
-func (s *step) leave(v *view, why shadow.Scope, set tuple) error {
-	v.sh.Scope, v.sh.Revision = why, s.provenRevision(v)
+func (s *step) leave(v *recordCtx, why shadow.Scope, set tuple) error {
+	v.shadow.Scope, v.shadow.Revision = why, s.reliableRevision(v)
 	for _, f := range v.sys.Binding.Fields() {
 		for _, name := range v.sys.Binding.Locals(f) {
 			if _, wrote := set[name]; !wrote {
 				continue
 			}
 			if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
-				v.sh.Fields[f] = shadow.Field{Observed: shown} // of nothing: a return writes what the pact has
+				v.shadow.Fields[f] = shadow.Field{Observed: shown} // of nothing: a return writes what the pact has
 			}
 		}
 	}
-	s.touch(v.system, v.sh)
+	s.markShadowDirty(v.system, v.shadow)
 	what := journal.LeftScope
 	if why == shadow.DeletedElsewhere {
 		what = journal.DeletedElsewhere
@@ -92,32 +92,32 @@ func (s *step) leave(v *view, why shadow.Scope, set tuple) error {
 
 // freeAway ends the holds of a record that is away. A return finds them again by what is
 // shown then, all but that of a number in doubt, whose difference would be a movement.
-func (s *step) freeAway(v *view) error {
+func (s *step) freeAway(v *recordCtx) error {
 	err := s.eachHoldOf(v, func(h *Hold) error {
 		if h.Code == codeCounted {
-			if v.sh.Scope == shadow.OutOfScope {
+			if v.shadow.Scope == shadow.OutOfScope {
 				return nil
 			}
-			delete(v.sh.Fields, h.Field) // should it live again, two numbers meet
+			delete(v.shadow.Fields, h.Field) // should it live again, two numbers meet
 		}
 		return s.free(h.System, h.Record, h.Field)
 	})
-	return errors.Join(err, s.passedBy(v.system, v.sh.ID, ""), s.stopSyncing(v.system, v.sh.ID))
+	return errors.Join(err, s.passedBy(v.system, v.shadow.ID, ""), s.stopSyncing(v.system, v.shadow.ID))
 }
 
 // comeBack makes everything travel again, as if the record had only been unread.
-func (s *step) comeBack(v *view) error {
-	v.sh.Scope, v.sh.Matched = shadow.InScope, true
-	s.touch(v.system, v.sh)
+func (s *step) comeBack(v *recordCtx) error {
+	v.shadow.Scope, v.shadow.Matched = shadow.InScope, true
+	s.markShadowDirty(v.system, v.shadow)
 	v.line(s, "", journal.ReenteredScope, crdt.OpID{}, "")
-	return s.openAbsenceHolds(v.system, v.sh.ID)
+	return s.openAbsenceHolds(v.system, v.shadow.ID)
 }
 
 // untie tells the members that a record stands for nothing here any more: its link is
 // null, for everybody to read. The local key stays this agent's own.
-func (s *step) untie(v *view) error {
+func (s *step) untie(v *recordCtx) error {
 	at := v.key(crdt.LinkField(s.cfg.Site, v.system))
-	r, err := s.desired(at)
+	r, err := s.desiredRegister(at)
 	if err != nil {
 		return err
 	}
@@ -143,6 +143,6 @@ func (s *step) knownLeaver(system string, r *crdt.Register) (bool, error) {
 	if !untied(r) {
 		return false, nil
 	}
-	life, err := s.desired(r.Op.Key.Sibling(crdt.FieldLifecycle))
-	return s.cfg.Systems[system].Capabilities.Correlation || s.own(life.Op.Author), err
+	life, err := s.desiredRegister(r.Op.Key.Sibling(crdt.FieldLifecycle))
+	return s.cfg.Systems[system].Capabilities.Correlation || s.isOwnAuthor(life.Op.Author), err
 }

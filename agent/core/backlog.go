@@ -23,38 +23,38 @@ const (
 )
 
 // behind reports whether an item that is put on the list now belongs in the backlog.
-func (s *step) behind(system string, it item) (bool, error) {
-	st, err := systemOf(s.tx, system)
+func (s *step) behind(system string, it workItem) (bool, error) {
+	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.Items <= backlogMin {
 		return false, err
 	}
 	if it.kind != itemKey {
 		return it.kind == itemRecord, nil
 	}
-	_, linked, err := s.linked(system, connectors.Key(it.name))
+	_, linked, err := s.recordByKey(system, connectors.Key(it.name))
 	return !linked, err
 }
 
 // nextInTurn returns the item that is to be started now, or else the one that is due
 // first.
-func (s *step) nextInTurn(system string, st *systemState) (item, int64, bool, error) {
-	live, liveDue, isLive, err := s.next(tableDue, system)
+func (s *step) nextInTurn(system string, st *systemState) (workItem, int64, bool, error) {
+	live, liveDue, isLive, err := s.nextWorkItem(tableDue, system)
 	if err != nil {
-		return item{}, 0, false, err
+		return workItem{}, 0, false, err
 	}
-	load, loadDue, isLoad, err := s.next(tableBacklog, system)
+	load, loadDue, isLoad, err := s.nextWorkItem(tableBacklog, system)
 	if err == nil && isLoad && load.kind == itemRecord {
 		isLoad, err = s.roomToCreate(system)
 	}
 	switch {
-	case err != nil || !isLoad || isLive && s.putOff(loadDue) && (liveDue < loadDue || !s.putOff(liveDue)):
+	case err != nil || !isLoad || isLive && s.isNotYetDue(loadDue) && (liveDue < loadDue || !s.isNotYetDue(liveDue)):
 		return live, liveDue, isLive, err
-	case !isLive || s.putOff(liveDue):
+	case !isLive || s.isNotYetDue(liveDue):
 		return load, loadDue, true, nil
 	case st.Overtaken < overtakenMax:
-		return live, liveDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken++ })
+		return live, liveDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken++ })
 	}
-	return load, loadDue, true, s.changeSystem(system, func(st *systemState) { st.Overtaken = 0 })
+	return load, loadDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
 }
 
 // roomToCreate reports false while a system that takes one create at a time is asked for

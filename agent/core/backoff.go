@@ -9,8 +9,8 @@ import (
 )
 
 // resetBackoff forgets the failed attempts of a queued item and makes it due now.
-func (s *step) resetBackoff(system string, it item) error {
-	k, queued, err := s.work(system, it)
+func (s *step) resetBackoff(system string, it workItem) error {
+	k, queued, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -32,14 +32,14 @@ func (s *step) resetBackoffOfHold(h *Hold) error {
 		return err
 	}
 	key := h.Key
-	sh, err := s.shadow(h.System, h.Record)
+	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
 		key = sh.Key
 	}
-	parent, _, err := s.linked(h.System, key)
+	parent, _, err := s.recordByKey(h.System, key)
 	if err != nil {
 		return err
 	}
@@ -48,14 +48,14 @@ func (s *step) resetBackoffOfHold(h *Hold) error {
 
 // backOffMissing schedules the next read of a record that the system did not show.
 // before is the work of the read that failed.
-func (s *step) backOffMissing(system string, it item, before work, wait time.Duration) error {
-	if before.Again { // the record may have come back while it was read
+func (s *step) backOffMissing(system string, it workItem, before workState, wait time.Duration) error {
+	if before.Requeue { // the record may have come back while it was read
 		wait = 0
 	}
-	if err := s.later(system, it, before.Attempts, wait); err != nil {
+	if err := s.retryLater(system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := s.work(system, it)
+	k, _, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (s *step) backOffMissing(system string, it item, before work, wait time.Dur
 // wakeMissing makes the read of a missing record due now, because a listing or a webhook
 // suggests that it is back. Reads that back off for another reason keep waiting.
 func (s *step) wakeMissing(system string, key connectors.Key) error {
-	k, _, err := s.work(system, keyItem(key))
+	k, _, err := s.loadWork(system, keyItem(key))
 	if err != nil {
 		return err
 	}
@@ -82,30 +82,30 @@ func (s *step) wakeMissing(system string, key connectors.Key) error {
 // that has not taken effect, so every read but the first is delayed.
 func (s *step) readBackWithBackoff(e Written, in *intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
-		return s.readBack(e, in) // creates and new entries wait before their retry
+		return s.readBackWrite(e, in) // creates and new entries wait before their retry
 	}
 	it := keyItem(in.Key)
-	k, _, err := s.work(e.System, it)
+	k, _, err := s.loadWork(e.System, it)
 	if err != nil {
 		return err
 	}
 	switch {
-	case k.Issued: // readBack replaces the read in progress
+	case k.Issued: // readBackWrite replaces the read in progress
 	case in.Attempts > 0:
-		return s.later(e.System, it, in.Attempts, e.Fault.RetryAfter)
+		return s.retryLater(e.System, it, in.Attempts, e.Fault.RetryAfter)
 	case e.Record == nil:
 		return s.retryNow(e.System, it)
 	}
 	s.attempts = in.Attempts + 1
-	return s.readBack(e, in)
+	return s.readBackWrite(e, in)
 }
 
 // retryNow makes an item due at once, and counts one failed attempt.
-func (s *step) retryNow(system string, it item) error {
-	if err := s.look(system, it); err != nil {
+func (s *step) retryNow(system string, it workItem) error {
+	if err := s.enqueueNow(system, it); err != nil {
 		return err
 	}
-	had, _, err := s.work(system, it)
+	had, _, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}

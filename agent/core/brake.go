@@ -185,7 +185,7 @@ func (s *step) engage(system string, kind BrakeKind, st *brakeState) error {
 		return nil
 	}
 	st.Engaged, st.SinceMillis = true, s.now
-	s.emit(Notice{Kind: NoticeBraked, System: system, Pact: s.cfg.Systems[system].Binding.Pact(), Code: kind.Code()})
+	s.addEffect(Notice{Kind: NoticeBraked, System: system, Pact: s.cfg.Systems[system].Binding.Pact(), Code: kind.Code()})
 	return s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 

@@ -154,7 +154,7 @@ func (s *step) brakeTold(e ResolveBrakeCommand) error {
 		if e.Discard {
 			err = s.skip(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
 		} else {
-			err = s.released(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
+			err = s.handleReleased(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
 		}
 		if err != nil {
 			return err
@@ -165,6 +165,6 @@ func (s *step) brakeTold(e ResolveBrakeCommand) error {
 	} else if err := s.tx.Delete(brakeKey(e.System, e.Kind)); err != nil {
 		return err
 	}
-	s.emit(answer)
+	s.addEffect(answer)
 	return nil
 }

@@ -14,8 +14,8 @@ import (
 
 // captureFields turns local edits into ops. Fields with an open write are not
 // looked at: in is that write, or nil.
-func (s *step) captureFields(v *view, in *intent) error {
-	if err := s.oversize(v); err != nil {
+func (s *step) captureFields(v *recordCtx, in *intent) error {
+	if err := s.updateOversizeSetHolds(v); err != nil {
 		return err
 	}
 	for _, f := range v.sys.Binding.Fields() {
@@ -32,7 +32,7 @@ func (s *step) captureFields(v *view, in *intent) error {
 }
 
 // capture compares one field with its shadow.
-func (s *step) capture(v *view, f crdt.Field) error {
+func (s *step) capture(v *recordCtx, f crdt.Field) error {
 	if counts(v.pact, f) {
 		return s.captureCount(v, f)
 	}
@@ -48,16 +48,16 @@ func (s *step) capture(v *view, f crdt.Field) error {
 }
 
 // captureValue compares the local values of a field with its shadow.
-func (s *step) captureValue(v *view, f crdt.Field, shown tuple) error {
-	b, sh := v.sys.Binding, v.sh.Fields[f]
+func (s *step) captureValue(v *recordCtx, f crdt.Field, shown tuple) error {
+	b, sh := v.sys.Binding, v.shadow.Fields[f]
 	if sh.Observed != nil && equalTuple(shown, sh.Observed) {
 		if sh.Debounce != nil { // it was taken back
 			s.image(v, f, shown, sh.Version)
 		}
 		return s.crossed(v, f, false)
 	}
-	if sh.Debounce == nil && v.atStop(f, shown) && !person(v, b.Locals(f)) { // a step that came late
-		s.stopped(v, f, shown, s.systemNow(v.ahead))
+	if sh.Debounce == nil && v.atIntermediateStatus(f, shown) && !person(v, b.Locals(f)) { // a step that came late
+		s.recordIntermediateStatus(v, f, shown, s.systemNow(v.clockAhead))
 		return nil
 	}
 	if waits, err := s.drafting(v, f, shown); err != nil || waits {
@@ -67,16 +67,16 @@ func (s *step) captureValue(v *view, f crdt.Field, shown tuple) error {
 }
 
 // captureChange takes in a field that shows something else than its shadow.
-func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
-	b, sh := v.sys.Binding, v.sh.Fields[f]
-	val, problem := v.outgoing(f, shown)
+func (s *step) captureChange(v *recordCtx, f crdt.Field, shown tuple) error {
+	b, sh := v.sys.Binding, v.shadow.Fields[f]
+	val, problem := v.outgoingValue(f, shown)
 	if problem != nil && sh.Observed == nil && !b.Sends(f) {
 		// The value would not be sent anyway. A write-only system is empty after a lost store.
 		s.image(v, f, shown, sh.Version)
 		return nil
 	}
 	if problem != nil {
-		return s.unsaid(v, f, problem)
+		return s.holdUnmappableEdit(v, f, problem)
 	}
 	hidden, err := s.addressHidden(v, f, shown)
 	if err != nil {
@@ -92,15 +92,15 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 			return s.crossed(v, f, false)
 		}
 	}
-	want, err := s.desired(v.key(f))
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}
-	if val, err = s.untruncated(v, f, shown, val); err != nil {
+	if val, err = s.restoreTruncatedEnd(v, f, shown, val); err != nil {
 		return err
 	}
 	if wanted, ok := readable(v.pact, &want); ok && wanted.Equal(val) {
-		return errors.Join(s.adopt(v, f, shown, &want), s.agreed(v, f), s.crossed(v, f, true)) // rule 11
+		return errors.Join(s.adopt(v, f, shown, &want), s.closeAgreedConflict(v, f), s.crossed(v, f, true)) // rule 11
 	}
 	if late, err := s.captureLateValue(v, f, shown); err != nil || late {
 		return err
@@ -108,7 +108,7 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 	if !b.Sends(f) {
 		if sh.Observed != nil && !s.consequence(v, f, sh, shown) { // never dropped without a word
 			v.line(s, f, journal.Unsent, sh.Version.ID, "")
-			s.emit(Notice{Kind: NoticeUnsent, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
+			s.addEffect(Notice{Kind: NoticeUnsent, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID, Field: f})
 		}
 		s.image(v, f, shown, sh.Version)
 		return nil
@@ -122,14 +122,14 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 	if sh.Observed == nil && sh.Version.ID.IsZero() {
 		return s.meet(v, f, shown, val, &want, when)
 	}
-	if val, problem = richer(v, f, sh, shown, val, &want); problem != nil {
+	if val, problem = mergeLossyEdit(v, f, sh, shown, val, &want); problem != nil {
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
 	}
-	if held, err := s.rallies(v, f, shown, val, when); err != nil || held {
+	if held, err := s.detectSyncLoop(v, f, shown, val, when); err != nil || held {
 		return err
 	}
 	if stopped, err := s.braked(BrakeChangeOut, Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Outgoing: true,
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Outgoing: true,
 		Message: "more fields were changed here within an hour than the brake lets travel",
 	}); err != nil || stopped {
 		return err
@@ -139,20 +139,20 @@ func (s *step) captureChange(v *view, f crdt.Field, shown tuple) error {
 
 // crossed ends the hold of a field: its local edit was said, or is gone.
 // The hold of an op that the hub refused stays until the field is edited again.
-func (s *step) crossed(v *view, f crdt.Field, edited bool) error {
-	h, ok, err := s.holdOf(v.system, v.sh.ID, f)
+func (s *step) crossed(v *recordCtx, f crdt.Field, edited bool) error {
+	h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
 	if err != nil || !ok {
 		return err
 	}
 	if !edited && (!h.Outgoing || !h.Version.IsZero()) {
-		return s.freeRevertHold(v, &h)
+		return s.closeRevertHold(v, &h)
 	}
-	return s.free(v.system, v.sh.ID, f)
+	return s.free(v.system, v.shadow.ID, f)
 }
 
 // consequence reports whether our own account wrote the shown value, or an automation
 // normalized what we wrote. Other changes are side effects or edits; see sideeffect.go.
-func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) bool {
+func (s *step) consequence(v *recordCtx, f crdt.Field, sh shadow.Field, shown tuple) bool {
 	locals := v.sys.Binding.Locals(f)
 	if !recorded(&v.sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
 		return false
@@ -177,10 +177,10 @@ func (s *step) consequence(v *view, f crdt.Field, sh shadow.Field, shown tuple) 
 // person reports whether the history names somebody who changed locals since they
 // were last taken in, and since our own last write: an automation may have worked
 // on what he left.
-func person(v *view, locals []string) bool {
+func person(v *recordCtx, locals []string) bool {
 	for _, c := range slices.Backward(v.rec.History) {
 		switch {
-		case c.ID == v.sh.HistoryID && c.ID != "": // the change of an element has no name
+		case c.ID == v.shadow.HistoryID && c.ID != "": // the change of an element has no name
 			return false
 		case !slices.Contains(locals, c.Field), c.Actor.Automation:
 			continue
@@ -192,8 +192,8 @@ func person(v *view, locals []string) bool {
 
 // meet settles a field that is filled on both sides and was never compared. It
 // writes no conflict record: an edit made here has seen what the pact has.
-func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *crdt.Register, when moment) error {
-	if v.sh.Generation == 0 {
+func (s *step) meet(v *recordCtx, f crdt.Field, shown tuple, val value.Value, want *crdt.Register, when moment) error {
+	if v.shadow.Generation == 0 {
 		decided, err := s.recoverField(v, f, shown, val, want, when)
 		if err != nil {
 			return err
@@ -203,9 +203,9 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 		}
 	}
 	if _, element := f.ElementOf(); element {
-		return s.meetElement(v, f, shown, val, want, when)
+		return s.initialSyncElement(v, f, shown, val, want, when)
 	}
-	if v.sh.Generation == 0 && s.forgotten(v, f, val, when) {
+	if v.shadow.Generation == 0 && s.forgotten(v, f, val, when) {
 		return s.edit(v, f, shown, val, editOn{}, when)
 	}
 	if want.IsZero() {
@@ -218,7 +218,7 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 	wanted, ok := readable(v.pact, want)
 	local := false
 	policy := v.sys.OnInitialSync
-	if v.sh.Generation == 0 && wroteIt(v, f) {
+	if v.shadow.Generation == 0 && wroteIt(v, f) {
 		policy = InitialSyncPact // what a lost store wrote is no value of this side
 	}
 	if v.sys.Binding.UsesNumberOrURL(f) {
@@ -234,7 +234,7 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 		}
 		local = ok && wanted.IsNull()
 	default:
-		at := when.at.Add(-v.ahead).UnixMilli() - s.self.AheadMillis
+		at := when.at.Add(-v.clockAhead).UnixMilli() - s.self.AheadMillis
 		local = !val.IsNull() && !when.at.IsZero() && at > want.Op.Stamp.Millis()
 		local = local && !wroteIt(v, f) // our own write of an older version
 	}
@@ -252,7 +252,7 @@ func (s *step) meet(v *view, f crdt.Field, shown tuple, val value.Value, want *c
 // forgotten reports whether a value is an edit that a lost store may not have said:
 // the record is known by its link alone, and somebody made the value. On nothing, and at
 // its own time, the merge decides, and what loses is kept.
-func (s *step) forgotten(v *view, f crdt.Field, val value.Value, when moment) bool {
+func (s *step) forgotten(v *recordCtx, f crdt.Field, val value.Value, when moment) bool {
 	field, ok := v.pact.Field(f)
 	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 	made := !val.IsNull() || changed && !last.Actor.Automation // only a history tells emptied from never filled
@@ -261,7 +261,7 @@ func (s *step) forgotten(v *view, f crdt.Field, val value.Value, when moment) bo
 
 // wroteIt reports whether our own account made what a field shows, as far as the
 // system tells.
-func wroteIt(v *view, f crdt.Field) bool {
+func wroteIt(v *recordCtx, f crdt.Field) bool {
 	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 	if changed {
 		return last.Actor.Self
@@ -279,19 +279,19 @@ type editOn struct {
 }
 
 // edit says a local edit and makes what is shown its image.
-func (s *step) edit(v *view, f crdt.Field, shown tuple, val value.Value, on editOn, when moment) error {
+func (s *step) edit(v *recordCtx, f crdt.Field, shown tuple, val value.Value, on editOn, when moment) error {
 	op, ok, err := s.sayEdit(v, f, val, on, when)
 	if err != nil || !ok {
 		return err
 	}
-	v.sh.Fields[f] = echoed(v, f, shadow.Field{Observed: shown, Version: op})
-	s.touch(v.system, v.sh)
-	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
-	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.sh.ID))
+	v.shadow.Fields[f] = keepEchoPair(v, f, shadow.Field{Observed: shown, Version: op})
+	s.markShadowDirty(v.system, v.shadow)
+	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID, Field: f})
+	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.shadow.ID))
 }
 
 // sayEdit makes the op of a local edit; ok is false if it was held.
-func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when moment) (shadow.Version, bool, error) {
+func (s *step) sayEdit(v *recordCtx, f crdt.Field, val value.Value, on editOn, when moment) (shadow.Version, bool, error) {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return shadow.Version{}, false, s.holdOut(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
@@ -304,10 +304,10 @@ func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when m
 		return shadow.Version{}, false, err
 	}
 	d := draft{
-		key: v.key(f), value: val, system: v.system, ahead: v.ahead, when: when,
+		key: v.key(f), value: val, system: v.system, ahead: v.clockAhead, when: when,
 		base: version.Base(), above: max(version.Stamp, on.above),
 	}
-	want, err := s.desired(v.key(f))
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
@@ -329,24 +329,24 @@ func (s *step) sayEdit(v *view, f crdt.Field, val value.Value, on editOn, when m
 }
 
 // image notes that shown is an image of version.
-func (s *step) image(v *view, f crdt.Field, shown tuple, version shadow.Version) {
-	sh := v.sh.Fields[f]
+func (s *step) image(v *recordCtx, f crdt.Field, shown tuple, version shadow.Version) {
+	sh := v.shadow.Fields[f]
 	if version.ID != sh.Version.ID {
 		sh.Transition = nil
 	}
 	sh.Debounce = nil
 	sh.Observed, sh.Version = shown, version
-	v.sh.Fields[f] = sh
-	s.touch(v.system, v.sh)
+	v.shadow.Fields[f] = sh
+	s.markShadowDirty(v.system, v.shadow)
 }
 
 // adopt notes that shown is an image of register r.
-func (s *step) adopt(v *view, f crdt.Field, shown tuple, r *crdt.Register) error {
+func (s *step) adopt(v *recordCtx, f crdt.Field, shown tuple, r *crdt.Register) error {
 	version, err := s.versionOf(r)
 	if err != nil {
 		return err
 	}
-	if v.sh.Fields[f].Version.ID != version.ID {
+	if v.shadow.Fields[f].Version.ID != version.ID {
 		v.line(s, f, journal.Unchanged, version.ID, "")
 	}
 	s.image(v, f, shown, version)
@@ -354,13 +354,13 @@ func (s *step) adopt(v *view, f crdt.Field, shown tuple, r *crdt.Register) error
 }
 
 // holdOut parks a local edit, and with it the inbound writes to its field.
-func (s *step) holdOut(v *view, f crdt.Field, code, message string, quiet bool) error {
-	if _, known := v.sh.Fields[f]; !known && f.IsPart() { // else nobody would ask for it once it is gone
-		v.sh.Fields[f] = shadow.Field{}
-		s.touch(v.system, v.sh)
+func (s *step) holdOut(v *recordCtx, f crdt.Field, code, message string, quiet bool) error {
+	if _, known := v.shadow.Fields[f]; !known && f.IsPart() { // else nobody would ask for it once it is gone
+		v.shadow.Fields[f] = shadow.Field{}
+		s.markShadowDirty(v.system, v.shadow)
 	}
 	return s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key,
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,
 	})
 }

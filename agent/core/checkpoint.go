@@ -134,13 +134,13 @@ func withoutCheckpoint(link value.Value) value.Value {
 
 // loadCheckpoint returns the record's link register and its checkpoint. The checkpoint is nil
 // if the register does not name this local record.
-func (s *step) loadCheckpoint(v *view) (crdt.Register, *checkpoint, error) {
-	r, err := s.desired(v.key(crdt.LinkField(s.cfg.Site, v.system)))
+func (s *step) loadCheckpoint(v *recordCtx) (crdt.Register, *checkpoint, error) {
+	r, err := s.desiredRegister(v.key(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil {
 		return r, nil, err
 	}
 	link, unreadable := seal.Open(s.linkKey(), &r.Op)
-	if key, apart := keyOfTie(link); unreadable == nil && !apart && key == v.sh.Key {
+	if key, apart := parseLinkValue(link); unreadable == nil && !apart && key == v.shadow.Key {
 		return r, decodeCheckpoint(link), nil
 	}
 	return r, nil, nil
@@ -148,18 +148,18 @@ func (s *step) loadCheckpoint(v *view) (crdt.Register, *checkpoint, error) {
 
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
-func (s *step) currentCheckpoint(v *view) (*checkpoint, error) {
+func (s *step) currentCheckpoint(v *recordCtx) (*checkpoint, error) {
 	c := &checkpoint{mark: lastMark(v.rec.History), fields: map[string]checkpointField{}}
 	for _, f := range v.sys.Binding.Fields() {
-		sh := v.sh.Fields[f]
+		sh := v.shadow.Fields[f]
 		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.fields) >= maxCheckpointFields {
 			continue
 		}
-		h, held, err := s.holdOf(v.system, v.sh.ID, f)
+		h, held, err := s.holdOf(v.system, v.shadow.ID, f)
 		if err != nil {
 			return nil, err
 		}
-		if !held || !h.Outgoing || disputed(&h) {
+		if !held || !h.Outgoing || isConflictHold(&h) {
 			c.fields[shortHash(string(f))] = newCheckpointField(sh.Observed, sh.Version.ID, sh.Version.Stamp)
 		}
 	}
@@ -168,7 +168,7 @@ func (s *step) currentCheckpoint(v *view) (*checkpoint, error) {
 
 // saveCheckpoint publishes a new checkpoint if a rebuilt store would need it, or if force is
 // set. before holds the shadow's fields as they were before this read.
-func (s *step) saveCheckpoint(v *view, before map[crdt.Field]shadow.Field, force bool) error {
+func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, force bool) error {
 	link, saved, err := s.loadCheckpoint(v)
 	if err != nil || saved == nil {
 		return err
@@ -181,7 +181,7 @@ func (s *step) saveCheckpoint(v *view, before map[crdt.Field]shadow.Field, force
 	for _, f := range v.sys.Binding.Fields() {
 		was, _ := saved.field(f)
 		now, ok := current.field(f)
-		sh := v.sh.Fields[f]
+		sh := v.shadow.Fields[f]
 		changed := sh.Version.ID != before[f].Version.ID || !equalTuple(sh.Observed, before[f].Observed)
 		if before[f].Observed == nil && now.shown == was.shown {
 			changed = false // the shadow was only rebuilt
@@ -208,19 +208,19 @@ func (s *step) saveCheckpoint(v *view, before map[crdt.Field]shadow.Field, force
 	}
 	// The stamp stays in the same millisecond, because it tells when the record was linked.
 	_, _, err = s.say(draft{
-		key: link.Op.Key, value: current.linkValue(v.sh.Key), sealed: true, system: v.system, base: base.Base(), above: link.Op.Stamp,
+		key: link.Op.Key, value: current.linkValue(v.shadow.Key), sealed: true, system: v.system, base: base.Base(), above: link.Op.Stamp,
 		when: moment{at: time.UnixMilli(link.Op.Stamp.Millis()), class: crdt.EvidenceCommit},
 	})
 	return err
 }
 
 // respellings returns the value of checkpoint.respelled.
-func respellings(v *view) []respelling {
+func respellings(v *recordCtx) []respelling {
 	var all []respelling
 	size := 0
 	for _, f := range v.sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, images := imagesOf(v.sh.Fields[f].Observed[string(f)])
+		text, images := imagesOf(v.shadow.Fields[f].Observed[string(f)])
 		for _, image := range images {
 			if r := (respelling{local: shortHash(string(set) + "/" + image), text: text}); element && image != text {
 				if size += len(r.local) + len(r.text); size > maxRespelledBytes {
@@ -234,8 +234,8 @@ func respellings(v *view) []respelling {
 }
 
 // keylessCopies returns the value of checkpoint.copies.
-func (s *step) keylessCopies(v *view) ([]string, error) {
-	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, connectors.Comments)
+func (s *step) keylessCopies(v *recordCtx) ([]string, error) {
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
 	}
@@ -250,7 +250,7 @@ func (s *step) keylessCopies(v *view) ([]string, error) {
 
 // needsCheckpoint reports whether a rebuilt store could not recognize the result of a write
 // to a log: an update, a deletion, or a new comment without a correlation key.
-func needsCheckpoint(v *view, in *intent) bool {
+func needsCheckpoint(v *recordCtx, in *intent) bool {
 	if in == nil {
 		return false
 	}
@@ -263,8 +263,8 @@ func needsCheckpoint(v *view, in *intent) bool {
 
 // historyExplains reports whether a rebuilt store can recover the shadow of f from the
 // system's history alone: the value is the agent's own write, and reads back as it was written.
-func (s *step) historyExplains(v *view, f crdt.Field, changed bool) (bool, error) {
-	locals, sh := v.sys.Binding.Locals(f), v.sh.Fields[f]
+func (s *step) historyExplains(v *recordCtx, f crdt.Field, changed bool) (bool, error) {
+	locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
 	if !recorded(&v.sys.Capabilities, locals) {
 		return false, nil
 	}
@@ -277,11 +277,11 @@ func (s *step) historyExplains(v *view, f crdt.Field, changed bool) (bool, error
 	if !changed {
 		return true, nil // it was checked when it changed
 	}
-	want, err := s.desired(v.key(f))
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return false, err
 	}
-	return want.Op.ID() != sh.Version.ID || v.means(f, sh.Observed, &want), nil
+	return want.Op.ID() != sh.Version.ID || v.mapsTo(f, sh.Observed, &want), nil
 }
 
 // isCheckpoint reports whether an op only replaces the checkpoint of a link. Other sites cannot

@@ -88,13 +88,13 @@ func (s *step) dropClaim(system string, record crdt.RecordID, f crdt.Field) erro
 }
 
 // claimed notes an edit that was just said, made on a version.
-func (s *step) claimed(v *view, field *pact.Field, op crdt.OpID, on shadow.Version) error {
+func (s *step) claimed(v *recordCtx, field *pact.Field, op crdt.OpID, on shadow.Version) error {
 	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
 		return nil
 	}
 	next := &claim{Op: op}
 	if merges(field) && !on.ID.IsZero() {
-		old, err := s.claim(v.system, v.sh.ID, field.Name)
+		old, err := s.claim(v.system, v.shadow.ID, field.Name)
 		if err != nil {
 			return err
 		}
@@ -107,7 +107,7 @@ func (s *step) claimed(v *view, field *pact.Field, op crdt.OpID, on shadow.Versi
 		}
 		next.sees(seen)
 	}
-	return s.putClaim(v.system, v.sh.ID, field.Name, next)
+	return s.putClaim(v.system, v.shadow.ID, field.Name, next)
 }
 
 // merges reports whether conflicts of a field are merged.
@@ -133,7 +133,7 @@ func (c *claim) sees(seen seenText) {
 
 // seenText is the text of a version that a system shows, before an edit made on it
 // becomes its image.
-func (s *step) seenText(v *view, f crdt.Field, id crdt.OpID) (seenText, error) {
+func (s *step) seenText(v *recordCtx, f crdt.Field, id crdt.OpID) (seenText, error) {
 	out := seenText{ID: id}
 	r, err := inbox.Register(s.tx, v.key(f))
 	if err != nil {
@@ -145,7 +145,7 @@ func (s *step) seenText(v *view, f crdt.Field, id crdt.OpID) (seenText, error) {
 			return out, nil
 		}
 	}
-	if shown := v.sh.Fields[f].Observed; shown != nil {
+	if shown := v.shadow.Fields[f].Observed; shown != nil {
 		if val, problem := v.sys.Binding.Get(f, shown); problem == nil {
 			out.Text = val.AsText()
 		}

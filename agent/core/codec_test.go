@@ -61,8 +61,8 @@ func sweepAgain(b []byte) ([]byte, error) {
 }
 
 func repointingAgain(b []byte) ([]byte, error) {
-	v, err := decodeRepointing(b)
-	return encodeRepointing(v), err
+	v, err := decodeRefRewrite(b)
+	return encodeRefRewrite(v), err
 }
 
 func queuedAgain(b []byte) ([]byte, error) {
@@ -93,21 +93,21 @@ func jobAgain(b []byte) ([]byte, error) {
 // codecs are the first versions of rows, and later ones with what they added.
 func codecs() []codec {
 	return append(firstCodecs(), []codec{
-		{"system-3", encodeSystem(systemState{Surveyed: true, Sealed: true}), systemAgain},
-		{"system-4", encodeSystem(systemState{WorkedMillis: 1, SearchedMillis: 2, Items: 3, Overtaken: 4}), systemAgain},
-		{"work-2", encodeWork(work{Behind: true}), workAgain},
+		{"system-3", encodeSystem(systemState{InitialScanDone: true, LinksUnreadable: true}), systemAgain},
+		{"system-4", encodeSystem(systemState{ProcessedMillis: 1, CheckedMillis: 2, Items: 3, Overtaken: 4}), systemAgain},
+		{"work-2", encodeWork(workState{InBacklog: true}), workAgain},
 		{"job-2", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, listed: true}), jobAgain},
 		{"job-3", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, RebindPending: true}), jobAgain},
 		{"queued-2", encodeQueued(queued{issued: true}), queuedAgain},
 		{"queued-3", encodeQueued(queued{failures: 1, failedMillis: 2}), queuedAgain},
-		{"sweep-2", encodeSweep(sweep{Scanning: true, Cursor: []byte("c"), Pending: []connectors.Key{"a", "b"}}), sweepAgain},
+		{"sweep-2", encodeSweep(sweepState{Scanning: true, Cursor: []byte("c"), Pending: []connectors.Key{"a", "b"}}), sweepAgain},
 		{
-			"flips", encodeFlips(flips{SinceMillis: 1, Count: 2}),
-			func(b []byte) ([]byte, error) { v, err := decodeFlips(b); return encodeFlips(v), err },
+			"flips", encodeMismatchCount(mismatchCount{SinceMillis: 1, Count: 2}),
+			func(b []byte) ([]byte, error) { v, err := decodeMismatchCount(b); return encodeMismatchCount(v), err },
 		},
 		{
-			"rally", encodeRally(rally{Count: 1, Answered: 2, Letters: 3, Round: 4, Frozen: "f"}),
-			func(b []byte) ([]byte, error) { v, err := decodeRally(b); return encodeRally(v), err },
+			"rally", encodeSyncLoop(syncLoop{Count: 1, Written: 2, Checksum: 3, ChecksumDelta: 4, HeldDigest: "f"}),
+			func(b []byte) ([]byte, error) { v, err := decodeSyncLoop(b); return encodeSyncLoop(v), err },
 		},
 	}...)
 }
@@ -125,7 +125,7 @@ func firstCodecs() []codec {
 			systemAgain,
 		},
 		{
-			"work", encodeWork(work{DueMillis: 1, Issued: true, Again: true, Void: true, Attempts: 2}),
+			"work", encodeWork(workState{DueMillis: 1, Issued: true, Requeue: true, Stale: true, Attempts: 2}),
 			workAgain,
 		},
 		{
@@ -147,8 +147,8 @@ func firstCodecs() []codec {
 			}),
 			jobAgain,
 		},
-		{"sweep", encodeSweep(sweep{DueMillis: 1, After: "k"}), sweepAgain},
-		{"repointing", encodeRepointing(repointing{Pact: "p", Record: crdt.RecordID{1}, From: "k"}), repointingAgain},
+		{"sweep", encodeSweep(sweepState{DueMillis: 1, After: "k"}), sweepAgain},
+		{"repointing", encodeRefRewrite(refRewrite{Pact: "p", Record: crdt.RecordID{1}, From: "k"}), repointingAgain},
 		{"pause", encodePause(Pause{SinceMillis: 1, UntilMillis: 2, By: "ana", Reason: "r"}), pauseAgain},
 		{"queued", encodeQueued(queued{issued: true, own: true, dry: true}), queuedAgain},
 		{

@@ -62,7 +62,7 @@ type System struct {
 	Manual bool
 	// BackfillBefore: a record that was last changed earlier is born by a backfill only.
 	BackfillBefore time.Time
-	// SweepInterval is the time between two sweeps; 0 means SweepRestDefault.
+	// SweepInterval is the time between two sweeps; 0 means DefaultSweepInterval.
 	SweepInterval time.Duration
 	// Filter evaluates the filters of jobs; nil lets everything pass.
 	Filter Filter

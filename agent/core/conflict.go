@@ -134,7 +134,7 @@ const (
 func (s *step) restored(e RestoreCommand) error {
 	answer, err := s.restore(e)
 	if err == nil {
-		s.emit(answer)
+		s.addEffect(answer)
 	}
 	return err
 }
@@ -186,7 +186,7 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
-	s.emit(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
+	s.addEffect(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
 	return CommandResult{Op: op.ID}, s.spread("", e.Pact, e.Record)
 }
 
@@ -226,7 +226,7 @@ func (s *step) mayPut(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Valu
 	if !field.MayWrite(s.cfg.Site) {
 		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
 	}
-	life, err := s.desired(key.Sibling(crdt.FieldLifecycle))
+	life, err := s.desiredRegister(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return v, r, err
 	}

@@ -80,7 +80,7 @@ func (c *agentCopy) start(chance byte) {
 
 func (c *agentCopy) stopped() bool {
 	var by uint64
-	c.view(func(tx store.Tx) (err error) { by, err = core.Superseded(tx); return err })
+	c.view(func(tx store.Tx) (err error) { by, err = core.SupersededBy(tx); return err })
 	return by != 0
 }
 

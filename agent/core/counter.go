@@ -49,7 +49,7 @@ func (s *step) partsOf(key crdt.Key) ([]crdt.Register, error) {
 			return nil, err
 		}
 		var r crdt.Register
-		r, err = s.desired(key.Sibling(f))
+		r, err = s.desiredRegister(key.Sibling(f))
 		out = append(out, r)
 	}
 	return out, err
@@ -95,7 +95,7 @@ func (s *step) count(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c count, pro
 }
 
 // captureCount says what people moved since a number was taken in last.
-func (s *step) captureCount(v *view, f crdt.Field) error {
+func (s *step) captureCount(v *recordCtx, f crdt.Field) error {
 	b := v.sys.Binding
 	shown, ok := tupleOf(v.rec.Fields, b.Locals(f))
 	if !ok {
@@ -108,13 +108,13 @@ func (s *step) captureCount(v *view, f crdt.Field) error {
 	if val.IsNull() {
 		return nil // nobody counted here: no movement, and reconcile writes the sum
 	}
-	h, held, err := s.holdOf(v.system, v.sh.ID, f)
+	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
 	if err != nil || held && h.Code == codeCounted {
 		return err
 	}
-	sh, accounted := v.sh.Fields[f]
-	unmoved := accounted && v.rec.Revision != "" && v.rec.Revision == v.sh.Revision
-	doubt := v.sh.Generation < s.self.Generation && !unmoved
+	sh, accounted := v.shadow.Fields[f]
+	unmoved := accounted && v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
+	doubt := v.shadow.Generation < s.self.Generation && !unmoved
 	if sh.Observed == nil || doubt {
 		return s.meetCount(v, f, shown, val.AsInt(), doubt)
 	}
@@ -133,7 +133,7 @@ func (s *step) captureCount(v *view, f crdt.Field) error {
 		return s.doubtCount(v, f, crdt.OpID{})
 	}
 	if stopped, err := s.braked(BrakeChangeOut, Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Outgoing: true,
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Outgoing: true,
 		Message: "more fields were changed here within an hour than the brake lets travel",
 	}); err != nil || stopped {
 		return err
@@ -143,14 +143,14 @@ func (s *step) captureCount(v *view, f crdt.Field) error {
 
 // movements sums what others than our own account moved since the record was taken
 // in last. told is false where the history does not lead from was to now without a gap.
-func movements(v *view, f crdt.Field, was, now int64) (by int64, told bool) {
+func movements(v *recordCtx, f crdt.Field, was, now int64) (by int64, told bool) {
 	locals := v.sys.Binding.Locals(f)
 	if !recorded(&v.sys.Capabilities, locals) {
 		return 0, false
 	}
 	start := 0
-	if v.sh.HistoryID != "" {
-		start = 1 + slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.HistoryID })
+	if v.shadow.HistoryID != "" {
+		start = 1 + slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.shadow.HistoryID })
 		if start == 0 {
 			return 0, false
 		}
@@ -170,9 +170,9 @@ func movements(v *view, f crdt.Field, was, now int64) (by int64, told bool) {
 }
 
 // move adds a movement to this agent's share and takes the shown number in.
-func (s *step) move(v *view, f crdt.Field, shown tuple, by int64) error {
+func (s *step) move(v *recordCtx, f crdt.Field, shown tuple, by int64) error {
 	share := crdt.ShareField(f, s.author())
-	r, err := s.desired(v.key(share))
+	r, err := s.desiredRegister(v.key(share))
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func (s *step) move(v *view, f crdt.Field, shown tuple, by int64) error {
 }
 
 // sayCount says a register of a counter, and makes what is shown accounted for.
-func (s *step) sayCount(v *view, f, register crdt.Field, val value.Value, shown tuple, on *crdt.Register) error {
+func (s *step) sayCount(v *recordCtx, f, register crdt.Field, val value.Value, shown tuple, on *crdt.Register) error {
 	if field, ok := v.pact.Field(f); !ok || !field.MayWrite(s.cfg.Site) {
 		return s.holdOut(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
 	}
@@ -194,30 +194,30 @@ func (s *step) sayCount(v *view, f, register crdt.Field, val value.Value, shown 
 	if err != nil {
 		return err
 	}
-	when := editMoment(&v.sys.Capabilities, v.rec, v.sys.Binding.Locals(f), shown, v.sh.Updated)
+	when := editMoment(&v.sys.Capabilities, v.rec, v.sys.Binding.Locals(f), shown, v.shadow.Updated)
 	said, ok, err := s.sayEdit(v, register, val, editOn{version: version}, when)
 	if err != nil || !ok {
 		return err
 	}
-	v.sh.Fields[register] = shadow.Field{Version: said}
+	v.shadow.Fields[register] = shadow.Field{Version: said}
 	s.image(v, f, shown, said)
-	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.sh.ID, Field: f})
-	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.sh.ID))
+	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID, Field: f})
+	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.shadow.ID))
 }
 
 // meetCount settles a number of which nobody knows what it accounts for: at a first
 // meeting, after a release, and in an older copy of this store (doubt). Two numbers
 // that differ are never guessed about.
-func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool) error {
-	c, problem, err := s.count(v.pact, v.sh.ID, f)
+func (s *step) meetCount(v *recordCtx, f crdt.Field, shown tuple, n int64, doubt bool) error {
+	c, problem, err := s.count(v.pact, v.shadow.ID, f)
 	if err != nil {
 		return err
 	}
-	released := !doubt && !v.sh.Fields[f].Version.ID.IsZero()
+	released := !doubt && !v.shadow.Fields[f].Version.ID.IsZero()
 	counted := !c.newest.IsZero()
 	// In an older copy of this store an equal number may still hide two movements, one
 	// that nobody said and one that did not arrive.
-	agrees := counted && c.total == n && (!doubt || v.sh.Fields[f].Observed == nil && !s.lags(v, f, &c, shown))
+	agrees := counted && c.total == n && (!doubt || v.shadow.Fields[f].Observed == nil && !s.lags(v, f, &c, shown))
 	switch {
 	case problem != nil:
 		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
@@ -233,18 +233,18 @@ func (s *step) meetCount(v *view, f crdt.Field, shown tuple, n int64, doubt bool
 
 // lags reports whether others moved a counter, and the history tells that our own account
 // wrote another amount here than they said.
-func (s *step) lags(v *view, f crdt.Field, c *count, shown tuple) bool {
+func (s *step) lags(v *recordCtx, f crdt.Field, c *count, shown tuple) bool {
 	locals := v.sys.Binding.Locals(f)
 	owed, moved := int64(0), false
 	for whose, by := range c.Shares { // a sum, in any order
-		if !s.own(whose) {
+		if !s.isOwnAuthor(whose) {
 			owed, moved = owed+by, true
 		}
 	}
 	if !moved || !recorded(&v.sys.Capabilities, locals) {
 		return false
 	}
-	if !s.own(c.start.Op.Author) {
+	if !s.isOwnAuthor(c.start.Op.Author) {
 		owed += c.Baseline.Total
 	}
 	if v.rec.CreatedBy.Self {
@@ -259,17 +259,17 @@ func (s *step) lags(v *view, f crdt.Field, c *count, shown tuple) bool {
 }
 
 // doubtCount holds a number until a person says what it is.
-func (s *step) doubtCount(v *view, f crdt.Field, version crdt.OpID) error {
-	sh := v.sh.Fields[f]
+func (s *step) doubtCount(v *recordCtx, f crdt.Field, version crdt.OpID) error {
+	sh := v.shadow.Fields[f]
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
-	v.sh.Fields[f] = sh
-	s.touch(v.system, v.sh)
+	v.shadow.Fields[f] = sh
+	s.markShadowDirty(v.system, v.shadow)
 	return s.holdOut(v, f, codeCounted,
 		"nobody knows which movements this number has; release it once it is right, and it counts as a stocktake", false)
 }
 
 // wantedCount says what to write so that the system shows the sum.
-func (s *step) wantedCount(v *view, f crdt.Field) (w intentField, ok bool, err error) {
+func (s *step) wantedCount(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
 	b := v.sys.Binding
 	locals := b.Locals(f)
 	shown, whole := tupleOf(v.rec.Fields, locals)
@@ -277,11 +277,11 @@ func (s *step) wantedCount(v *view, f crdt.Field) (w intentField, ok bool, err e
 	if !b.Receives(f) || !whole || !c.Conditional && !slices.Contains(c.Deltas, locals[0]) && !recorded(c, locals) {
 		return w, false, nil
 	}
-	sum, problem, err := s.count(v.pact, v.sh.ID, f)
+	sum, problem, err := s.count(v.pact, v.shadow.ID, f)
 	if err != nil || sum.newest.IsZero() {
 		return w, false, err
 	}
-	h, held, err := s.holdOf(v.system, v.sh.ID, f)
+	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
 	if err != nil || held && (h.Outgoing || h.Version == sum.newest.Op.ID()) {
 		return w, false, err
 	}
@@ -291,16 +291,16 @@ func (s *step) wantedCount(v *view, f crdt.Field) (w intentField, ok bool, err e
 	}
 	if problem != nil {
 		return w, false, s.hold(Hold{
-			System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key,
+			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key,
 			Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: sum.newest.Op.ID(),
 		})
 	}
-	changed := changes(writes, v.rec.Fields)
+	changed := changedValues(writes, v.rec.Fields)
 	if len(changed) == 0 {
-		return w, false, s.arrived(v, f)
+		return w, false, s.closeIncomingHold(v, f)
 	}
 	if stopped, err := s.braked(BrakeChangeIn, Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Version: sum.newest.Op.ID(),
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Version: sum.newest.Op.ID(),
 		Message: "more fields were to be changed here within an hour than the brake allows",
 	}); err != nil || stopped {
 		return w, false, err
@@ -310,7 +310,7 @@ func (s *step) wantedCount(v *view, f crdt.Field) (w intentField, ok bool, err e
 }
 
 // planCount adds the sum to a create, if there is one.
-func (s *step) planCount(v *view, id crdt.RecordID, f crdt.Field, in *intent) error {
+func (s *step) planCount(v *recordCtx, id crdt.RecordID, f crdt.Field, in *intent) error {
 	sum, problem, err := s.count(v.pact, id, f)
 	if err != nil || problem != nil || sum.newest.IsZero() {
 		return err // once the record is there, reconcile tells what is wrong
@@ -326,7 +326,7 @@ func (s *step) planCount(v *view, id crdt.RecordID, f crdt.Field, in *intent) er
 // settleCount judges the write of a number. Where the history tells the movements,
 // capture reads them from there, ours left out. Else the write is what people went on
 // from, if it is known that it happened.
-func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
+func (s *step) settleCount(v *recordCtx, in *intent, f crdt.Field) error {
 	w := in.Fields[f]
 	shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
 	if !whole {
@@ -339,7 +339,7 @@ func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
 	case in.Kind == connectors.WriteCreate:
 		s.image(v, f, overlay(shown, w.Writes), w.Version)
 	case told:
-		if v.sh.Fields[f].Observed == nil {
+		if v.shadow.Fields[f].Observed == nil {
 			s.image(v, f, w.Before, w.Version)
 		}
 	case in.State == stateDone:
@@ -349,14 +349,14 @@ func (s *step) settleCount(v *view, in *intent, f crdt.Field) error {
 	default:
 		return s.doubtCount(v, f, w.Version.ID)
 	}
-	return s.arrived(v, f)
+	return s.closeIncomingHold(v, f)
 }
 
 // seenCount names the registers of a counter that a deleted record showed: all, if
 // it showed their sum.
-func (s *step) seenCount(v *view, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
-	c, problem, err := s.count(v.pact, v.sh.ID, f)
-	shown, _ := v.sys.Binding.Get(f, v.sh.Fields[f].Observed)
+func (s *step) seenCount(v *recordCtx, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
+	c, problem, err := s.count(v.pact, v.shadow.ID, f)
+	shown, _ := v.sys.Binding.Get(f, v.shadow.Fields[f].Observed)
 	if err != nil || problem != nil || shown.AsInt() != c.total {
 		return err
 	}
@@ -388,7 +388,7 @@ func wholeOf(register crdt.Field) crdt.Field {
 // it joins the share of this one.
 func (s *step) reshare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, err error) {
 	var before, own value.Value
-	standing, err := s.desired(old.Key)
+	standing, err := s.desiredRegister(old.Key)
 	if err == nil && !standing.IsZero() {
 		before, err = crdt.OpenPlain(standing.Op.Value)
 	}
@@ -401,7 +401,7 @@ func (s *step) reshare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op cr
 	}
 	op = old
 	op.Key.Field = crdt.ShareField(counter, s.author())
-	mine, err := s.desired(op.Key)
+	mine, err := s.desiredRegister(op.Key)
 	if err == nil && !mine.IsZero() {
 		own, err = crdt.OpenPlain(mine.Op.Value)
 	}
@@ -418,7 +418,7 @@ func (s *step) reshare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op cr
 // first meeting.
 func (s *step) recount(key crdt.Key, f crdt.Field) error {
 	for _, system := range s.systemsOf(key.Pact) {
-		sh, err := s.shadow(system, key.Record)
+		sh, err := s.loadShadow(system, key.Record)
 		if err != nil {
 			return err
 		}
@@ -426,8 +426,8 @@ func (s *step) recount(key crdt.Key, f crdt.Field) error {
 			continue
 		}
 		delete(sh.Fields, f)
-		s.touch(system, sh)
-		if err := s.look(system, keyItem(sh.Key)); err != nil {
+		s.markShadowDirty(system, sh)
+		if err := s.enqueueNow(system, keyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -458,7 +458,7 @@ func (s *step) unsure(name crdt.Pact) error {
 
 // byDelta turns the numbers of an update into movements where the system takes them.
 // replaces says that a number is written that only its revision guards.
-func byDelta(v *view, w *connectors.Write) (replaces bool) {
+func byDelta(v *recordCtx, w *connectors.Write) (replaces bool) {
 	for _, f := range v.sys.Binding.Fields() {
 		if !counts(v.pact, f) {
 			continue

@@ -18,14 +18,14 @@ import (
 // once it is live and whole. attempts is how often that failed before; absent is the
 // create of it that has just been proven not to have happened, or nil.
 func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
-	sh, err := s.shadow(system, id)
-	if err = errors.Join(err, s.carryRest(s.pactOf(system), id)); err != nil {
+	sh, err := s.loadShadow(system, id)
+	if err = errors.Join(err, s.resumeMergeCopy(s.pactOf(system), id)); err != nil {
 		return err
 	}
 	if sh != nil {
-		return s.revisit(system, sh)
+		return s.revisitLinked(system, sh)
 	}
-	if waits, err := s.justStarted(system, id); err != nil || waits {
+	if waits, err := s.deferCreateAfterRestart(system, id); err != nil || waits {
 		return err
 	}
 	in, err := s.intent(system, id)
@@ -35,16 +35,16 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	if in != nil {
 		return s.doubtfulCreate(system, in, attempts)
 	}
-	v := &view{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
-	if leader, _, err := s.leads(v.pact, id); err != nil || !leader.IsZero() {
+	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
+	if leader, _, err := s.mergeTargetOf(v.pact, id); err != nil || !leader.IsZero() {
 		return err // it is another one
 	}
 	if busy, err := s.creating(system); err != nil {
 		return err
 	} else if busy {
-		return s.lookAt(system, recordItem(id), s.now+s.cfg.backoffMin().Milliseconds())
+		return s.enqueueAt(system, recordItem(id), s.now+s.cfg.backoffMin().Milliseconds())
 	}
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil || life.IsZero() || v.pact.CheckFeedOp(&life.Op) != "" {
 		return err
 	}
@@ -54,7 +54,7 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	if tied, err := s.tiedBefore(v, id, &life); err != nil || tied {
 		return err
 	}
-	if known, err := s.known(v, id, life.Op.ID(), attempts); err != nil || known {
+	if known, err := s.deferCreateOnKeyMatch(v, id, life.Op.ID(), attempts); err != nil || known {
 		return err
 	}
 	in, err = s.plan(v, id)
@@ -71,7 +71,7 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	}
 	if h, ok, err := s.holdOf(system, id, ""); err != nil {
 		return err
-	} else if ok && h.Code != codeCreate {
+	} else if ok && h.Code != codeCreateRefused {
 		err = s.free(system, id, "")
 		if err != nil {
 			return err
@@ -88,17 +88,17 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 
 // createOnce creates a record, or first looks for it if this store may have forgotten that
 // it did.
-func (s *step) createOnce(v *view, in *intent, life *crdt.Register) error {
+func (s *step) createOnce(v *recordCtx, in *intent, life *crdt.Register) error {
 	if lost, err := s.mayExist(life); err != nil {
 		return err
 	} else if lost {
 		in.Forgotten = true
-		return errors.Join(s.intend(v.system, in), s.doubt(v.system, in), s.look(v.system, recordItem(in.Record)))
+		return errors.Join(s.intend(v.system, in), s.doubt(v.system, in), s.enqueueNow(v.system, recordItem(in.Record)))
 	}
 	if older, err := s.predatesStart(v, life); err != nil {
 		return err
 	} else if older {
-		return s.lookFirst(v.system, in)
+		return s.lookUpBeforeCreate(v.system, in)
 	}
 	return s.create(v, in)
 }
@@ -107,26 +107,26 @@ func (s *step) createOnce(v *view, in *intent, life *crdt.Register) error {
 // created: it left the match here, a person told it apart, or it is tied to a local one
 // that this store does not know. A link to a key that is free names a record that was
 // deleted here.
-func (s *step) tiedBefore(v *view, id crdt.RecordID, life *crdt.Register) (bool, error) {
-	r, err := s.desired(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
+func (s *step) tiedBefore(v *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
+	r, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil || r.IsZero() || untied(&r) {
 		return !r.IsZero(), err
 	}
 	message := "the record is tied to a local one by a link that this store cannot read"
-	switch s.tieOf(&r) {
-	case tieApart:
-		return true, s.unheld(v.system, id, codeLink)
-	case tieKey:
+	switch s.linkStateOf(&r) {
+	case linkStateUnlinked:
+		return true, s.unheld(v.system, id, codeLinkUnreadable)
+	case linkStateLinked:
 		key, err := seal.Open(s.linkKey(), &r.Op)
 		if err != nil {
 			return false, err
 		}
-		if _, taken, err := s.linked(v.system, connectors.Key(withoutCheckpoint(key).AsText())); err != nil || !taken {
+		if _, taken, err := s.recordByKey(v.system, connectors.Key(withoutCheckpoint(key).AsText())); err != nil || !taken {
 			return false, err
 		}
 		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente link if it exists under another key"
 	}
-	return true, s.hold(Hold{System: v.system, Record: id, Code: codeLink, Version: life.Op.ID(), Message: message})
+	return true, s.hold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }
 
 // creating reports whether a create is open in a system whose creates carry no
@@ -137,7 +137,7 @@ func (s *step) creating(system string) (bool, error) {
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		return false, nil
 	}
-	st, err := systemOf(s.tx, system)
+	st, err := loadSystemState(s.tx, system)
 	if err != nil {
 		return false, err
 	}
@@ -150,14 +150,14 @@ func (s *step) creating(system string) (bool, error) {
 }
 
 // create opens the write of a planned create.
-func (s *step) create(v *view, in *intent) error {
+func (s *step) create(v *recordCtx, in *intent) error {
 	writes := tuple{}
 	maps.Copy(writes, v.sys.Binding.OnCreate())
 	for _, f := range sortedFields(in.Fields) {
 		maps.Copy(writes, in.Fields[f].Writes)
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
-	fold(v, &w)
+	collapseSets(v, &w)
 	if v.sys.Capabilities.Correlation {
 		w.Correlation = in.Record.String()
 	}
@@ -175,8 +175,8 @@ func (s *step) mayExist(life *crdt.Register) (bool, error) {
 }
 
 // plan decides the fields of a create; nil if it has to wait.
-func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
-	if err := s.unfold(v, id); err != nil {
+func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
+	if err := s.expandSets(v, id); err != nil {
 		return nil, err
 	}
 	in := &intent{Kind: connectors.WriteCreate, Record: id, Fields: map[crdt.Field]intentField{}}
@@ -197,7 +197,7 @@ func (s *step) plan(v *view, id crdt.RecordID) (*intent, error) {
 		if !ok {
 			continue
 		}
-		r, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: f})
+		r, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: f})
 		if err != nil {
 			return nil, err
 		}
@@ -258,7 +258,7 @@ func (s *step) refusedBefore(system string, r *crdt.Register) (h Hold, refused b
 	if err != nil || !ok || r.IsZero() || h.Version != r.Op.ID() {
 		return h, false, err
 	}
-	refused, err = s.waits(&h, r.Op.ID())
+	refused, err = s.holdBlocksVersion(&h, r.Op.ID())
 	return h, refused, err
 }
 
@@ -269,7 +269,7 @@ func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error 
 		return nil // its answer comes
 	}
 	if in.State == stateDone {
-		return s.look(system, keyItem(in.Key))
+		return s.enqueueNow(system, keyItem(in.Key))
 	}
 	if err := s.steppedBack(system, in); err != nil {
 		return err
@@ -280,7 +280,7 @@ func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error 
 	}
 	if absent, err := s.unlisted(system, in); err != nil || !absent {
 		wait := max(s.doubtUntil(system, in)-s.now, s.cfg.backoffMin().Milliseconds())
-		return errors.Join(err, s.lookAt(system, recordItem(in.Record), s.now+wait))
+		return errors.Join(err, s.enqueueAt(system, recordItem(in.Record), s.now+wait))
 	}
 	return s.createAgain(system, in)
 }
@@ -288,13 +288,13 @@ func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error 
 // find looks a create up by its correlation key.
 func (s *step) find(system string, in *intent) error {
 	in.State, in.CalledMillis = stateFinding, s.now
-	s.emit(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
-	return errors.Join(s.flight(system, s.cfg.cost(system, callFind)), s.keep(system, in))
+	s.addEffect(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
+	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callFind)), s.keep(system, in))
 }
 
 // createAgain forgets a create whose absence is proven, and begins anew.
 func (s *step) createAgain(system string, in *intent) error {
-	if err := s.abandon(system, in); err != nil {
+	if err := s.abandonIntent(system, in); err != nil {
 		return err
 	}
 	return s.bring(system, in.Record, in.Attempts, in)
@@ -304,7 +304,7 @@ func (s *step) createAgain(system string, in *intent) error {
 // a listing read to its end after the staleness bound, and every unknown record
 // in it looked at (see sameShape).
 func (s *step) unlisted(system string, in *intent) (bool, error) {
-	st, err := systemOf(s.tx, system)
+	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.ListedMillis < s.doubtUntil(system, in) || st.ListedMillis > s.now {
 		return false, err // or the clock stepped back since
 	}
@@ -320,11 +320,11 @@ func (s *step) unread(system string) (waits bool, err error) {
 		if err != nil {
 			return err
 		}
-		it, err := itemOf(parts[1])
+		it, err := parseWorkItem(parts[1])
 		if err != nil || it.kind != itemKey {
 			return err
 		}
-		if _, known, err := s.linked(system, connectors.Key(it.name)); err != nil || known {
+		if _, known, err := s.recordByKey(system, connectors.Key(it.name)); err != nil || known {
 			return err
 		}
 		waits = true
@@ -361,21 +361,21 @@ func (s *step) found(e Found) error {
 		return err
 	}
 	in.State = stateDoubt
-	if err := errors.Join(s.flight(system, -s.cfg.cost(system, callFind)), s.keep(system, in)); err != nil {
+	if err := errors.Join(s.addInFlight(system, -s.cfg.cost(system, callFind)), s.keep(system, in)); err != nil {
 		return err
 	}
 	it := recordItem(in.Record)
-	if e.Fault != nil && in.precaution() && s.pactOf(system) != nil {
-		return s.lookUpFailed(e, in)
+	if e.Fault != nil && in.isPrecaution() && s.pactOf(system) != nil {
+		return s.failPrecautionLookup(e, in)
 	}
 	if e.Fault != nil {
-		return s.later(system, it, in.Attempts, e.Fault.RetryAfter)
+		return s.retryLater(system, it, in.Attempts, e.Fault.RetryAfter)
 	}
 	if s.pactOf(system) == nil {
-		return s.look(system, it)
+		return s.enqueueNow(system, it)
 	}
 	for _, key := range e.Keys {
-		if _, taken, err := s.linked(system, key); err != nil {
+		if _, taken, err := s.recordByKey(system, key); err != nil {
 			return err
 		} else if taken {
 			continue // a copy that a person made carries the key, too
@@ -384,14 +384,14 @@ func (s *step) found(e Found) error {
 			return err
 		}
 		in.State, in.SinceMillis = stateDone, s.now
-		return errors.Join(s.keep(system, in), s.look(system, keyItem(key)))
+		return errors.Join(s.keep(system, in), s.enqueueNow(system, keyItem(key)))
 	}
 	// What counts is when the look-up began: its answer may be old.
 	if in.CalledMillis > s.now {
-		return s.lookAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // by a clock that stepped back since
+		return s.enqueueAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // by a clock that stepped back since
 	}
 	if wait := s.doubtUntil(system, in) - in.CalledMillis; wait > 0 {
-		return s.lookAt(system, it, s.now+min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4)))
+		return s.enqueueAt(system, it, s.now+min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4)))
 	}
 	return s.createAgain(system, in)
 }
@@ -410,11 +410,11 @@ func (s *step) created(system string, in *intent, key connectors.Key) error {
 	if err := s.unlinkReusedKey(system, key, in.Record); err != nil {
 		return err
 	}
-	sh, err := s.link(system, in.Record, key, generation)
+	sh, err := s.linkRecord(system, in.Record, key, generation)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.passedBy(system, in.Record, ""), s.followLate(system, in.Record)); err != nil {
+	if err := errors.Join(s.passedBy(system, in.Record, ""), s.enqueueIfMerged(system, in.Record)); err != nil {
 		return err
 	}
 	return s.sayLink(system, sh.ID, key)
@@ -425,17 +425,17 @@ func (s *step) sayLink(system string, id crdt.RecordID, key connectors.Key) erro
 	return s.sayTie(system, id, value.Text(string(key)))
 }
 
-// sayTie says what the link register of a record shall hold: see tieOf.
+// sayTie says what the link register of a record shall hold: see linkState.
 func (s *step) sayTie(system string, id crdt.RecordID, tie value.Value) error {
 	p := s.pactOf(system)
 	at := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)}
-	r, err := s.desired(at)
+	r, err := s.desiredRegister(at)
 	if err != nil {
 		return err
 	}
 	if old, err := seal.Open(s.linkKey(), &r.Op); err == nil && withoutCheckpoint(old).Equal(withoutCheckpoint(tie)) {
 		return nil
-	} else if err := s.keepApart(system, old); err != nil {
+	} else if err := s.preserveUnlink(system, old); err != nil {
 		return err
 	}
 	base, err := s.versionOf(&r)

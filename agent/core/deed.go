@@ -27,10 +27,10 @@ type PlannedAction struct {
 }
 
 // deeds reads what a rehearsal did.
-func (s *step) deeds(system string, out *Previewed) error {
+func (s *step) deeds(system string, out *PreviewResult) error {
 	p := s.pactOf(system)
-	for i := range s.said {
-		out.Deeds = append(out.Deeds, saidDeed(p, &s.said[i]))
+	for i := range s.emitted {
+		out.Actions = append(out.Actions, saidDeed(p, &s.emitted[i]))
 	}
 	for _, at := range s.lines {
 		for i := range at.lines {
@@ -47,16 +47,16 @@ func (s *step) deeds(system string, out *Previewed) error {
 			default:
 				continue
 			}
-			out.Deeds = append(out.Deeds, d)
+			out.Actions = append(out.Actions, d)
 		}
 	}
-	for _, e := range s.out {
+	for _, e := range s.effects {
 		if w, ok := e.(Write); ok {
 			_, in, err := s.intentByID(w.Intent)
 			if err != nil {
 				return err
 			}
-			out.Writes, out.Deeds = append(out.Writes, w.Write), append(out.Deeds, s.writeDeeds(&w, in)...)
+			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, s.writeDeeds(&w, in)...)
 		}
 	}
 	return nil
@@ -90,7 +90,7 @@ func (s *step) writeDeeds(w *Write, in *intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}
-	if in.ofLog() {
+	if in.isEntryWrite() {
 		d := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
 		for _, rule := range s.cfg.Systems[w.System].Binding.Collections() {
 			if rule.Collection() == in.Log {

@@ -29,7 +29,7 @@ func (s *step) deferFields(e Written, in *intent, fields ...crdt.Field) error {
 			return err
 		}
 	}
-	return s.look(e.System, s.itemOf(in))
+	return s.enqueueNow(e.System, s.itemOf(in))
 }
 
 // deferred reports whether f is left out of the create of a record.

@@ -14,33 +14,33 @@ import (
 // drafting reports whether shown, which differs from the shadow of f, is still a draft;
 // the record is read again when that ends. A first meeting and a recovery do not wait:
 // what they know of a difference is gone by the next read.
-func (s *step) drafting(v *view, f crdt.Field, shown tuple) (bool, error) {
-	settle, sh := v.sys.Binding.Debounce(f), v.sh.Fields[f]
+func (s *step) drafting(v *recordCtx, f crdt.Field, shown tuple) (bool, error) {
+	settle, sh := v.sys.Binding.Debounce(f), v.shadow.Fields[f]
 	if settle == 0 || sh.Observed == nil || s.consequence(v, f, sh, shown) {
 		return false, nil
 	}
 	if d := sh.Debounce; d == nil || d.Digest != digest(shown) || d.SeenMillis > s.now {
-		sh.Debounce = &shadow.Debounce{Digest: digest(shown), SeenMillis: s.now, BeforeMillis: v.sh.Updated, UpdatedMillis: millis(v.rec.Updated)}
-		v.sh.Fields[f] = sh
-		s.touch(v.system, v.sh)
+		sh.Debounce = &shadow.Debounce{Digest: digest(shown), SeenMillis: s.now, BeforeMillis: v.shadow.Updated, UpdatedMillis: millis(v.rec.Updated)}
+		v.shadow.Fields[f] = sh
+		s.markShadowDirty(v.system, v.shadow)
 	}
 	since := sh.Debounce.SeenMillis
 	if at := v.edited(f, shown).at; !at.IsZero() {
-		since = min(since, at.Add(-v.ahead).UnixMilli())
+		since = min(since, at.Add(-v.clockAhead).UnixMilli())
 	}
 	due := since + settle.Milliseconds()
 	if due <= s.now {
 		return false, nil
 	}
-	v.drafts = append(v.drafts, f)
-	return true, s.lookAt(v.system, keyItem(v.rec.Key), due)
+	v.debounced = append(v.debounced, f)
+	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), due)
 }
 
 // edited is when the shown values of f came about. Changes of other fields while they
 // were a draft do not make them newer.
-func (v *view) edited(f crdt.Field, shown tuple) moment {
-	rec, before := v.rec, v.sh.Updated
-	if d := v.sh.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(shown) {
+func (v *recordCtx) edited(f crdt.Field, shown tuple) moment {
+	rec, before := v.rec, v.shadow.Updated
+	if d := v.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(shown) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis
@@ -50,7 +50,7 @@ func (v *view) edited(f crdt.Field, shown tuple) moment {
 
 // ripe returns when some fields of an unlinked record will have stood for their settle
 // times, by what its system tells. A time that lies further ahead than that tells nothing.
-func (s *step) ripe(v *view, fields []crdt.Field) (dueMillis int64) {
+func (s *step) ripe(v *recordCtx, fields []crdt.Field) (dueMillis int64) {
 	b := v.sys.Binding
 	for _, f := range fields {
 		settle := b.Debounce(f).Milliseconds()
@@ -58,7 +58,7 @@ func (s *step) ripe(v *view, fields []crdt.Field) (dueMillis int64) {
 			continue
 		}
 		at := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), v.rec.Fields, 0).at
-		if since := at.Add(-v.ahead).UnixMilli(); !at.IsZero() && since <= s.now+settle {
+		if since := at.Add(-v.clockAhead).UnixMilli(); !at.IsZero() && since <= s.now+settle {
 			dueMillis = max(dueMillis, since+settle)
 		}
 	}

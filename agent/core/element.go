@@ -133,14 +133,14 @@ func (u *unfolded) element(f crdt.Field) *element {
 }
 
 // remembered adds the elements that the system showed.
-func (u *unfolded) remembered(v *view) {
-	if v.sh == nil {
+func (u *unfolded) remembered(v *recordCtx) {
+	if v.shadow == nil {
 		return
 	}
-	for _, f := range slices.Sorted(maps.Keys(v.sh.Fields)) {
+	for _, f := range slices.Sorted(maps.Keys(v.shadow.Fields)) {
 		if e := u.element(f); e != nil {
-			e.set.met = e.set.met || !v.remade
-			text, images := imagesOf(v.sh.Fields[f].Observed[string(f)])
+			e.set.met = e.set.met || !v.recreated
+			text, images := imagesOf(v.shadow.Fields[f].Observed[string(f)])
 			if e.was = append(e.was, images...); e.text == "" {
 				e.text = text
 			}
@@ -149,10 +149,10 @@ func (u *unfolded) remembered(v *view) {
 }
 
 // read adds the elements that the system shows now, and notes their owners.
-func (u *unfolded) read(v *view) {
+func (u *unfolded) read(v *recordCtx) {
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
 		of := u.sets[name]
-		if len(of.shown) > elementsMax {
+		if len(of.shown) > maxSetElements {
 			of.shown, of.whole = nil, false
 			continue
 		}

@@ -80,23 +80,23 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 			Message: fmt.Sprintf("the value has %d bytes, limit %d", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
 	}
-	op, err = s.append(op, finish)
+	op, err = s.appendToOutbox(op, finish)
 	if err != nil {
 		return v, false, err
 	}
-	s.send(d.key.Pact, false)
+	s.requestPublish(d.key.Pact, false)
 	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: d.base.Origin}
 	if isCheckpoint(&op) {
 		return version, true, nil
 	}
-	if s.listen {
-		s.said = append(s.said, op)
+	if s.collectOps {
+		s.emitted = append(s.emitted, op)
 	}
 	note := ""
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampedMin {
 		d.why = cmp.Or(d.why, "stamp.clamped")
 		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
-		s.emit(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
+		s.addEffect(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
 	}
 	s.line(d.key.Pact, d.key.Record, journal.Line{
 		Kind: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
@@ -111,7 +111,7 @@ func (s *step) spread(from string, name crdt.Pact, record crdt.RecordID) error {
 		if system == from {
 			continue
 		}
-		sh, err := s.shadow(system, record)
+		sh, err := s.loadShadow(system, record)
 		if err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (s *step) spread(from string, name crdt.Pact, record crdt.RecordID) error {
 		if sh != nil {
 			it = keyItem(sh.Key)
 		}
-		if err := s.look(system, it); err != nil {
+		if err := s.enqueueNow(system, it); err != nil {
 			return err
 		}
 	}
@@ -181,11 +181,11 @@ func (s *step) acked(e Acked) error {
 			if !entry.Acked && !isCheckpoint(&entry.Op) {
 				s.line(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
-			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.judged(&entry))
+			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.wakeAwaitingRecord(&entry))
 		case OutcomeRefused:
 			err = s.refused(entry, result.Reason, e.HubMillis)
 		default:
-			s.send(e.Pact, true)
+			s.requestPublish(e.Pact, true)
 		}
 		if err != nil {
 			return err
@@ -203,7 +203,7 @@ func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
 	}
 	more, err := outbox.DropCovered(s.tx, name, f.Offset)
 	if more {
-		s.emit(Wake{AtMillis: s.now})
+		s.addEffect(Wake{AtMillis: s.now})
 	}
 	return err
 }
@@ -228,23 +228,23 @@ func (s *step) passOn() error {
 func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 	const taken = "author.superseded"
 	if reason == taken && e.Op.Author == s.author() {
-		return s.superseded(s.self.Incarnation + 1)
+		return s.markSuperseded(s.self.Incarnation + 1)
 	}
 	if e.Op.Key.Record == crdt.LeaseRecord() {
-		return s.unleased(e, reason)
+		return s.dropRefusedLease(e, reason)
 	}
-	s.emit(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
+	s.addEffect(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
 	s.line(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
 	pending, err := outbox.Pending(s.tx, e.Op.Key)
 	if err != nil {
 		return err
 	}
-	if err := s.drop(e); err != nil {
+	if err := s.dropFromOutbox(e); err != nil {
 		return err
 	}
 	base := e.Base()
 	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
-	if cur, err := s.desired(e.Op.Key); err != nil {
+	if cur, err := s.desiredRegister(e.Op.Key); err != nil {
 		return err
 	} else if cur.Op.ID() == base.Pred {
 		onBase.Stamp = cur.Op.Stamp
@@ -266,7 +266,7 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		}
 	}
 	for _, system := range s.systemsOf(e.Op.Key.Pact) {
-		sh, err := s.shadow(system, e.Op.Key.Record)
+		sh, err := s.loadShadow(system, e.Op.Key.Record)
 		if err != nil {
 			return err
 		}
@@ -316,7 +316,7 @@ func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.V
 // of an op had seen.
 func (s *step) stampUnder(e *outbox.Entry) (crdt.Stamp, error) {
 	base := e.Base()
-	cur, err := s.desired(e.Op.Key)
+	cur, err := s.desiredRegister(e.Op.Key)
 	if err != nil {
 		return 0, err
 	}
@@ -357,18 +357,18 @@ func (s *step) resay(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Vers
 			return err
 		}
 	}
-	op, err := s.append(op, finish)
+	op, err := s.appendToOutbox(op, finish)
 	if err != nil {
 		return shadow.Version{}, err
 	}
-	s.send(op.Key.Pact, false)
+	s.requestPublish(op.Key.Pact, false)
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
 }
 
 // rename replaces the version that shadows and writes under way name.
 func (s *step) rename(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 	for _, system := range s.systemsOf(key.Pact) {
-		sh, err := s.shadow(system, key.Record)
+		sh, err := s.loadShadow(system, key.Record)
 		if err != nil {
 			return err
 		}
@@ -376,7 +376,7 @@ func (s *step) rename(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 			f := sh.Fields[key.Field]
 			f.Version = to
 			sh.Fields[key.Field] = f
-			s.touch(system, sh)
+			s.markShadowDirty(system, sh)
 		}
 		if err := s.renameClaim(system, key, from, to.ID); err != nil {
 			return err

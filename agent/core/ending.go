@@ -28,20 +28,20 @@ func (e *DeletePolicy) asks() bool {
 }
 
 // end deals with a linked record that the pact has as deleted.
-func (s *step) end(v *view, life *crdt.Register, l *crdt.Lifecycle) error {
-	if v.sh.Detached && !v.restored {
+func (s *step) end(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) error {
+	if v.shadow.Detached && !v.restored {
 		return nil
 	}
-	v.sh.Detached = false
-	s.touch(v.system, v.sh)
-	if v.restored && s.own(life.Op.Author) {
+	v.shadow.Detached = false
+	s.markShadowDirty(v.system, v.shadow)
+	if v.restored && s.isOwnAuthor(life.Op.Author) {
 		return s.relive(v, life)
 	}
 	if life.Origin.IsZero() {
 		return nil // of another system here; the hub has not judged it
 	}
-	h := Hold{System: v.system, Record: v.sh.ID, Key: v.sh.Key, Code: codeDeletedThere, Version: life.Op.ID()}
-	if old, held, err := s.holdOf(v.system, v.sh.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
+	h := Hold{System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeDeletedElsewhere, Version: life.Op.ID()}
+	if old, held, err := s.holdOf(v.system, v.shadow.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
 		return err // a person was asked
 	}
 	var err error
@@ -61,8 +61,8 @@ func (s *step) end(v *view, life *crdt.Register, l *crdt.Lifecycle) error {
 
 // spared says why a person has to decide on a record that was deleted elsewhere:
 // something was done here that whoever deleted it had not seen. "" if nothing was.
-func (s *step) spared(v *view, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
-	if v.restored || v.returned {
+func (s *step) spared(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
+	if v.restored || v.reentered {
 		return "the other side deleted this record, and it came back here since", nil
 	}
 	unseen, err := s.unseen(v, life, l)
@@ -84,7 +84,7 @@ func (s *step) spared(v *view, life *crdt.Register, l *crdt.Lifecycle) (string, 
 
 // unseen reports whether the pact has a value or a comment of the record that the
 // author of its delete had not seen.
-func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
+func (s *step) unseen(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
 	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
 	if err != nil {
 		return false, err
@@ -98,19 +98,19 @@ func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Lifecycle) (bool, er
 		names = append(names, all[i].Op.Key.Field)
 	}
 	for _, f := range names {
-		r, err := s.desired(v.key(f))
+		r, err := s.desiredRegister(v.key(f))
 		if err != nil || !f.Reserved() && !r.IsZero() && !l.HasSeen(&r, feed.Lineage) {
 			return true, err
 		}
 	}
-	children, err := inbox.Children(s.tx, v.pact.Name, v.sh.ID)
+	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
 	for _, child := range children {
 		for i := range v.pact.Fields {
 			if err != nil || !v.pact.Fields[i].Type.IsCollection() {
 				continue
 			}
 			var r crdt.Register
-			r, err = s.desired(v.childKey(v.pact.Fields[i].Name, child, pact.FieldEntry))
+			r, err = s.desiredRegister(v.childKey(v.pact.Fields[i].Name, child, pact.FieldEntry))
 			if !r.IsZero() && !feed.Lineage.Covers(life.Origin, r.Origin) {
 				return true, err
 			}
@@ -121,28 +121,28 @@ func (s *step) unseen(v *view, life *crdt.Register, l *crdt.Lifecycle) (bool, er
 
 // beaten reports whether an edit that was made here has lost and nobody answered that,
 // or waits in the outbox under another version.
-func (s *step) beaten(v *view) (bool, error) {
-	ops, err := s.waitingOf(v.key(""))
+func (s *step) beaten(v *recordCtx) (bool, error) {
+	ops, err := s.pendingOpsOf(v.key(""))
 	if err != nil {
 		return false, err
 	}
 	for i := range ops {
-		if r, err := s.desired(ops[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != ops[i].ID() {
+		if r, err := s.desiredRegister(ops[i].Key); err != nil || !r.Op.Key.Field.Reserved() && r.Op.ID() != ops[i].ID() {
 			return true, err
 		}
 	}
 	open, err := inbox.ConflictsOf(s.tx, v.key(crdt.FieldLifecycle))
 	return slices.ContainsFunc(open, func(r crdt.Register) bool {
 		l, err := crdt.DecodeConflict(&r.Op)
-		return err == nil && !l.Loser.Key.Field.Reserved() && s.own(l.Loser.Author)
+		return err == nil && !l.Loser.Key.Field.Reserved() && s.isOwnAuthor(l.Loser.Author)
 	}), err
 }
 
 // touchedSince reports whether somebody else than us changed a local record after it
 // was deleted elsewhere, in whatever field.
-func (s *step) touchedSince(v *view, life *crdt.Register) bool {
+func (s *step) touchedSince(v *recordCtx, life *crdt.Register) bool {
 	own := int64(0)
-	for _, f := range v.sh.Fields { // the newest, in any order
+	for _, f := range v.shadow.Fields { // the newest, in any order
 		own = max(own, f.WroteMillis)
 	}
 	for i := range v.rec.Comments() {
@@ -151,35 +151,35 @@ func (s *step) touchedSince(v *view, life *crdt.Register) bool {
 		}
 	}
 	at := millis(v.rec.Updated)
-	return at > own && at-v.ahead.Milliseconds()-s.self.AheadMillis > life.Op.Stamp.Millis()
+	return at > own && at-v.clockAhead.Milliseconds()-s.self.AheadMillis > life.Op.Stamp.Millis()
 }
 
 // carryOut does what the binding says about deletes elsewhere: it comments, then sets
 // fields or deletes, one write after the other.
-func (s *step) carryOut(v *view, life *crdt.Register) error {
+func (s *step) carryOut(v *recordCtx, life *crdt.Register) error {
 	policy := &v.sys.OnDelete
-	note := s.entryID(v.system, v.sh.Key, connectors.Comments, "deleted "+life.Op.ID().String())
-	_, said, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, note)
+	note := s.entryID(v.system, v.shadow.Key, connectors.Comments, "deleted "+life.Op.ID().String())
+	_, said, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, note)
 	if err != nil {
 		return err
 	}
 	said = said || s.showsNote(v, life)
 	if !said {
 		if stopped, err := s.braked(BrakeDeleteIn, Hold{
-			System: v.system, Record: v.sh.ID, Key: v.sh.Key, Version: life.Op.ID(),
+			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Version: life.Op.ID(),
 			Message: "more records were deleted elsewhere within an hour than the brake allows",
 		}); err != nil || stopped {
 			return err
 		}
 	}
-	in := &intent{Record: v.sh.ID, Key: v.rec.Key, Revision: v.rec.Revision, Mark: lastMark(v.rec.History)}
+	in := &intent{Record: v.shadow.ID, Key: v.rec.Key, Revision: v.rec.Revision, Mark: lastMark(v.rec.History)}
 	if policy.Comment != "" && !said && v.sys.Capabilities.Collections[connectors.Comments].Add {
-		in.Kind, in.Child, in.Mark, in.Standing = connectors.WriteAddEntry, note, lastEntry(v.rec.Comments()), life.Op.ID()
+		in.Kind, in.Child, in.Mark, in.Standing = connectors.WriteAddEntry, note, lastEntryKey(v.rec.Comments()), life.Op.ID()
 		in.Log = connectors.Comments
 		in.Entry = connectors.EntryInput{Body: policy.Comment, Internal: v.sys.Capabilities.Collections[connectors.Comments].Internal}
 		return s.open(v.system, in, connectors.Write{Kind: in.Kind, Key: in.Key, Correlation: note.String(), Collection: in.Log, Entry: in.Entry})
 	}
-	writes := changes(policy.Set, v.rec.Fields)
+	writes := changedValues(policy.Set, v.rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
 		return s.leave(v, shadow.DeletedElsewhere, policy.Set)
 	}
@@ -199,16 +199,16 @@ func (s *step) carryOut(v *view, life *crdt.Register) error {
 }
 
 // isNote reports whether an entry is our comment on a delete, which is for nobody else.
-func (v *view) isNote(log connectors.Collection, c *connectors.Entry) bool {
+func (v *recordCtx) isNote(log connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: v.sys.OnDelete.Comment}
 	return note.Body != "" && log == connectors.Comments && c.Author.Self && v.shows(log, c, &note)
 }
 
 // showsNote reports whether a record has our comment on this delete, of which a store that
 // was lost or set back has no tie.
-func (s *step) showsNote(v *view, life *crdt.Register) bool {
+func (s *step) showsNote(v *recordCtx, life *crdt.Register) bool {
 	return s.self.Generation > 1 && slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool {
-		at := c.At.Add(orphanApartMax-v.ahead).UnixMilli() - s.self.AheadMillis
+		at := c.At.Add(maxOrphanTimeDiff-v.clockAhead).UnixMilli() - s.self.AheadMillis
 		return v.isNote(connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
 	})
 }
@@ -221,11 +221,11 @@ func (in *intent) ends() bool {
 
 // settleEnd decides what became of such a write, by the record that is shown still.
 // What did not happen is done again.
-func (s *step) settleEnd(v *view, in *intent) (*intent, error) {
+func (s *step) settleEnd(v *recordCtx, in *intent) (*intent, error) {
 	writes := in.Fields[crdt.FieldLifecycle].Writes
 	if in.Kind == connectors.WriteUpdate {
 		err := s.settled(v.system, in)
-		if in.State == stateDone || len(changes(writes, v.rec.Fields)) == 0 {
+		if in.State == stateDone || len(changedValues(writes, v.rec.Fields)) == 0 {
 			err = errors.Join(err, s.leave(v, shadow.DeletedElsewhere, writes))
 		}
 		return nil, err
@@ -234,9 +234,9 @@ func (s *step) settleEnd(v *view, in *intent) (*intent, error) {
 		return nil, err
 	}
 	if wait := s.doubtUntil(v.system, in) - s.now; wait > 0 { // a stale answer may show it for a while
-		return in, s.lookAt(v.system, keyItem(v.rec.Key), s.now+min(wait, s.cfg.backoffMax().Milliseconds()))
+		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+min(wait, s.cfg.backoffMax().Milliseconds()))
 	}
-	return nil, s.abandon(v.system, in)
+	return nil, s.abandonIntent(v.system, in)
 }
 
 // endedBy notes that a record is gone which we were deleting; false if it was not us.
@@ -245,51 +245,51 @@ func (s *step) endedBy(system string, id crdt.RecordID) (bool, error) {
 	if err != nil || in == nil || in.Kind != connectors.WriteDelete {
 		return false, err
 	}
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil || in.busy() {
 		return true, err
 	}
 	sh.Detached = true
-	s.touch(system, sh)
+	s.markShadowDirty(system, sh)
 	s.line(s.cfg.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
 	return true, errors.Join(s.settled(system, in), s.free(system, id, ""), s.passedBy(system, id, ""))
 }
 
 // relive says that a record lives which people here deleted, and have restored.
-func (s *step) relive(v *view, life *crdt.Register) error {
+func (s *step) relive(v *recordCtx, life *crdt.Register) error {
 	version, err := s.versionOf(life)
 	if err != nil {
 		return err
 	}
 	_, ok, err := s.say(draft{
-		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.ahead,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
 		base: version.Base(), above: life.Op.Stamp, when: moment{at: v.rec.Updated, class: crdt.EvidenceCommit},
 	})
 	if err != nil || !ok {
 		return err
 	}
-	return errors.Join(s.spread(v.system, v.pact.Name, v.sh.ID), s.look(v.system, keyItem(v.rec.Key)))
+	return errors.Join(s.spread(v.system, v.pact.Name, v.shadow.ID), s.enqueueNow(v.system, keyItem(v.rec.Key)))
 }
 
 // keepHere lets a record live on here alone that was deleted elsewhere.
 func (s *step) keepHere(h *Hold) error {
-	sh, err := s.shadow(h.System, h.Record)
+	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err
 	}
 	sh.Scope = shadow.DeletedElsewhere
-	s.touch(h.System, sh)
-	v := &view{system: h.System, sys: s.cfg.Systems[h.System], pact: s.pactOf(h.System), sh: sh}
+	s.markShadowDirty(h.System, sh)
+	v := &recordCtx{system: h.System, sys: s.cfg.Systems[h.System], pact: s.pactOf(h.System), shadow: sh}
 	return s.freeAway(v)
 }
 
 // eachHoldOf calls fn for each hold of a record.
-func (s *step) eachHoldOf(v *view, fn func(*Hold) error) error {
-	names := slices.AppendSeq([]crdt.Field{""}, maps.Keys(v.sh.Fields))
+func (s *step) eachHoldOf(v *recordCtx, fn func(*Hold) error) error {
+	names := slices.AppendSeq([]crdt.Field{""}, maps.Keys(v.shadow.Fields))
 	names = append(names, v.sys.Binding.Fields()...)
 	slices.Sort(names)
 	for _, f := range slices.Compact(names) {
-		h, ok, err := s.holdOf(v.system, v.sh.ID, f)
+		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
 		if err == nil && ok {
 			err = fn(&h)
 		}

@@ -14,11 +14,11 @@ import (
 
 // enter looks at a local record that is linked to nothing: it may be one that we
 // created or knew, or else it is born when the binding lets it in.
-func (s *step) enter(v *view) error {
-	if err := s.unheld(v.system, s.recordID(v.system, v.rec.Key), codeTooMuch); err != nil {
+func (s *step) enter(v *recordCtx) error {
+	if err := s.unheld(v.system, s.recordID(v.system, v.rec.Key), codeRecordOversize); err != nil {
 		return err
 	}
-	if err := s.freeRestrictedUnlinked(v); err != nil {
+	if err := s.closeRestrictedUnlinked(v); err != nil {
 		return err
 	}
 	if duplicate, err := s.enterDuplicate(v); err != nil || duplicate {
@@ -26,10 +26,10 @@ func (s *step) enter(v *view) error {
 	}
 	if v.rec.Deleted {
 		if ours, err := s.sought(v); err != nil || !ours {
-			return errors.Join(err, s.stranger(v, true))
+			return errors.Join(err, s.indexUnlinked(v, true))
 		}
 	}
-	if apart, err := s.apart(v.system, v.rec.Key); err != nil || apart {
+	if apart, err := s.isMarkedUnlinked(v.system, v.rec.Key); err != nil || apart {
 		return err
 	}
 	own, waits, err := s.ownCreate(v)
@@ -52,7 +52,7 @@ func (s *step) enter(v *view) error {
 		waits = waits || !abreast
 	}
 	if waits {
-		return s.lookAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
+		return s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 	}
 	if own != nil {
 		if err := s.created(v.system, own, v.rec.Key); err != nil {
@@ -62,14 +62,14 @@ func (s *step) enter(v *view) error {
 		if err := s.keep(v.system, own); err != nil {
 			return err
 		}
-		return s.takeIn(v.system, v.rec, v.ahead)
+		return s.ingestRecord(v.system, v.rec, v.clockAhead)
 	}
 	return s.admit(v)
 }
 
 // sought reports whether a deleted record is what a forgotten create made, which no look-up
 // finds. Of a record that was ever tied here it may be an earlier copy instead.
-func (s *step) sought(v *view) (bool, error) {
+func (s *step) sought(v *recordCtx) (bool, error) {
 	id, _ := crdt.ParseRecordID(v.rec.Correlation) // anything else names no record
 	if !v.sys.Capabilities.Correlation || !v.rec.CreatedBy.Self || id.String() != v.rec.Correlation {
 		return false, nil
@@ -78,12 +78,12 @@ func (s *step) sought(v *view) (bool, error) {
 	if err != nil || in == nil || !in.Forgotten || in.Key != "" {
 		return false, err
 	}
-	tie, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	tie, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	return tie.IsZero(), err
 }
 
 // admit links an unlinked record that no open create of ours made, or lets it be born.
-func (s *step) admit(v *view) error {
+func (s *step) admit(v *recordCtx) error {
 	id, known, err := s.which(v)
 	if err != nil {
 		return err
@@ -96,42 +96,42 @@ func (s *step) admit(v *view) error {
 	if unrequested {
 		in, problem = false, nil
 	}
-	withheld := in && v.restricted()
+	withheld := in && v.isRestricted()
 	in = in && !withheld
 	unripe := func(fields []crdt.Field) (bool, error) {
 		due := s.ripe(v, fields)
 		if !in || due <= s.now || v.rec.CreatedBy.Self {
 			return false, nil
 		}
-		return true, errors.Join(s.stranger(v, false), s.lookAt(v.system, keyItem(v.rec.Key), due))
+		return true, errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), due))
 	}
 	if known && in && problem == nil {
 		if waits, err := unripe(v.pact.Key); waits { // half a key may name another thing
 			return err
 		}
-		return s.meetKey(v, id)
+		return s.linkByNaturalKey(v, id)
 	}
-	life, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
-	tied, err := s.desired(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
+	tied, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil {
 		return err
 	}
 	if !known && !life.IsZero() && (in || !untied(&tied)) {
-		if other, err := s.tiedToAnother(v.system, id); err != nil {
+		if other, err := s.hasLiveLink(v.system, id); err != nil {
 			return err
 		} else if other { // the link register keeps only the newest word of a person
 			s.line(v.pact.Name, id, journal.Line{Kind: journal.Unlinked, System: v.system, Note: "told apart from " + string(v.rec.Key)})
-			return s.setApart(v.system, id, v.rec.Key)
+			return s.markUnlinked(v.system, id, v.rec.Key)
 		}
 		return s.rejoin(v, id)
 	}
 	if waits, err := unripe(v.sys.Binding.Fields()); waits {
 		return err
 	}
-	if err := s.stranger(v, !in || problem != nil); err != nil {
+	if err := s.indexUnlinked(v, !in || problem != nil); err != nil {
 		return err
 	}
 	waiting := s.recordID(v.system, v.rec.Key) // holds are this record's, whatever it will be
@@ -154,8 +154,8 @@ func (s *step) admit(v *view) error {
 }
 
 // keptOut reports whether a record may not enter now; unless it is of the past, it is held.
-func (s *step) keptOut(v *view, waiting crdt.RecordID) (bool, error) {
-	if waits, err := s.unchosen(v); err != nil || waits {
+func (s *step) keptOut(v *recordCtx, waiting crdt.RecordID) (bool, error) {
+	if waits, err := s.awaitsBackfill(v); err != nil || waits {
 		return true, err
 	}
 	if held, err := s.holdPossibleDuplicate(v, waiting); err != nil || held {
@@ -178,13 +178,13 @@ const passLink BrakeKind = "link"
 
 // sealed holds a record that may be one of those that the pact has: their links were
 // sealed by a store that is lost, and so is the key.
-func (s *step) sealed(v *view, waiting crdt.RecordID) (bool, error) {
-	st, err := systemOf(s.tx, v.system)
-	if err != nil || !st.Sealed {
+func (s *step) sealed(v *recordCtx, waiting crdt.RecordID) (bool, error) {
+	st, err := loadSystemState(s.tx, v.system)
+	if err != nil || !st.LinksUnreadable {
 		return false, err
 	}
 	h := Hold{
-		System: v.system, Record: waiting, Key: v.rec.Key, Number: v.rec.Number, Code: codeLink, Outgoing: true,
+		System: v.system, Record: waiting, Key: v.rec.Key, Number: v.rec.Number, Code: codeLinkUnreadable, Outgoing: true,
 		Message: "the record may be one that the pact has: the links of a lost store cannot be read without its recovery key",
 	}
 	if passed, err := s.passes(passLink, &h); err != nil || passed {
@@ -195,20 +195,20 @@ func (s *step) sealed(v *view, waiting crdt.RecordID) (bool, error) {
 
 // which returns the record of the pact that an unlinked local one is, or is to
 // become; known says that the pact has one with its natural key.
-func (s *step) which(v *view) (id crdt.RecordID, known bool, err error) {
+func (s *step) which(v *recordCtx) (id crdt.RecordID, known bool, err error) {
 	own := s.recordID(v.system, v.rec.Key)
 	if named, err := crdt.ParseRecordID(v.rec.Correlation); err == nil && !named.IsZero() && v.rec.CreatedBy.Self {
-		if sh, err := s.shadow(v.system, named); err != nil {
+		if sh, err := s.loadShadow(v.system, named); err != nil {
 			return own, false, err
 		} else if sh == nil { // else somebody copied the record, key and all
 			return named, false, nil
 		}
 	}
-	return s.meant(v, own)
+	return s.matchByKey(v, own)
 }
 
 // silent reports whether nothing of this system leaves it but the names of its copies.
-func (s *step) silent(v *view) bool {
+func (s *step) silent(v *recordCtx) bool {
 	for _, f := range v.sys.Binding.Fields() {
 		if v.sys.Binding.Sends(f) && !v.sys.Binding.UsesNumberOrURL(f) {
 			return false
@@ -219,7 +219,7 @@ func (s *step) silent(v *view) bool {
 
 // ownCreate finds the create of ours that may have made an unlinked record. waits
 // is true while that create's own answer is to come.
-func (s *step) ownCreate(v *view) (own *intent, waits bool, err error) {
+func (s *step) ownCreate(v *recordCtx) (own *intent, waits bool, err error) {
 	open, err := s.intents(v.system)
 	if err != nil {
 		return nil, false, err
@@ -250,7 +250,7 @@ func (s *step) ownCreate(v *view) (own *intent, waits bool, err error) {
 
 // sameShape reports whether a record, as it was created, looks like what a
 // create wrote, in a system whose creates carry no key.
-func sameShape(v *view, in *intent) bool {
+func sameShape(v *recordCtx, in *intent) bool {
 	for _, f := range sortedFields(in.Fields) {
 		if f.IsPart() {
 			continue // which systems spell in their own way
@@ -271,8 +271,8 @@ func sameShape(v *view, in *intent) bool {
 
 // rejoin links a record that the pact knows to the local one that it was, or is,
 // here. Every field is compared as at a first meeting.
-func (s *step) rejoin(v *view, id crdt.RecordID) (err error) {
-	tie, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+func (s *step) rejoin(v *recordCtx, id crdt.RecordID) (err error) {
+	tie, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	if err != nil {
 		return err
 	}
@@ -280,22 +280,22 @@ func (s *step) rejoin(v *view, id crdt.RecordID) (err error) {
 	if v.rec.CreatedBy.Self && tie.IsZero() {
 		generation = 0 // made by a store that was lost before it could say so: see forgotten
 	}
-	if v.sh, err = s.link(v.system, id, v.rec.Key, generation); err != nil {
+	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, generation); err != nil {
 		return err
 	}
 	if err := s.sayLink(v.system, id, v.rec.Key); err != nil {
 		return err
 	}
-	return s.take(v)
+	return s.syncRecord(v)
 }
 
 // birth brings a local record into the pact: its fields, its link, and last that
 // it is live, so that nobody creates half of it.
-func (s *step) birth(v *view, id crdt.RecordID) (err error) {
-	if v.sh, err = s.link(v.system, id, v.rec.Key, s.self.Generation); err != nil {
+func (s *step) birth(v *recordCtx, id crdt.RecordID) (err error) {
+	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, s.self.Generation); err != nil {
 		return err
 	}
-	if err := s.unfold(v, id); err != nil {
+	if err := s.expandSets(v, id); err != nil {
 		return err
 	}
 	b := v.sys.Binding
@@ -314,19 +314,19 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 			}
 			continue
 		}
-		val, problem := v.outgoing(f, shown)
-		had, err := s.desired(v.key(f))
+		val, problem := v.outgoingValue(f, shown)
+		had, err := s.desiredRegister(v.key(f))
 		if err != nil {
 			return err
 		}
 		when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)
 		said, _ := readable(v.pact, &had)
-		unsaid := s.own(had.Op.Author) && !said.Equal(val) && s.forgotten(v, f, val, when)
+		unsaid := s.isOwnAuthor(had.Op.Author) && !said.Equal(val) && s.forgotten(v, f, val, when)
 		switch {
 		case !had.IsZero() && !unsaid:
 			continue // half born once by a newer copy of this store: capture compares
 		case problem != nil:
-			if err := s.bearClipped(v, f, shown, when); err != nil {
+			if err := s.emitClipped(v, f, shown, when); err != nil {
 				return err
 			}
 			err = s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
@@ -351,21 +351,21 @@ func (s *step) birth(v *view, id crdt.RecordID) (err error) {
 	}
 	born := moment{at: v.rec.Created, class: crdt.EvidenceHistory}
 	if _, _, err := s.say(draft{
-		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: born, ahead: v.ahead,
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: born, ahead: v.clockAhead,
 	}); err != nil {
 		return err
 	}
-	s.emit(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
+	s.addEffect(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
 	v.line(s, "", journal.Shared, crdt.OpID{}, "")
 	if err := s.spread(v.system, v.pact.Name, id); err != nil {
 		return err
 	}
-	return s.take(v)
+	return s.syncRecord(v)
 }
 
 // bear says one field of a new record.
-func (s *step) bear(v *view, f crdt.Field, shown tuple, on editOn, when moment) error {
-	val, _ := v.outgoing(f, shown)
+func (s *step) bear(v *recordCtx, f crdt.Field, shown tuple, on editOn, when moment) error {
+	val, _ := v.outgoingValue(f, shown)
 	if field, ok := v.pact.FieldForRegister(f); ok && !field.MayWrite(s.cfg.Site) {
 		s.image(v, f, shown, shadow.Version{}) // not ours to say: no edit, no hold
 		return nil

@@ -76,7 +76,7 @@ const secondsGrain = 60
 
 // shows reports whether a local entry is what d was to leave, whatever the system
 // did to spaces, line ends and the spelling of a markup that the binding names.
-func (v *view) shows(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
+func (v *recordCtx) shows(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	apart := c.Seconds - d.Seconds
 	same := trimmed(c.Body) == trimmed(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
 		return rule.Collection() == log && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
@@ -85,14 +85,14 @@ func (v *view) shows(log connectors.Collection, c *connectors.Entry, d *connecto
 		c.Bytes == d.Bytes && spelling(value.Text(c.Name)).Equal(spelling(value.Text(d.Name)))
 }
 
-func (v *view) childKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
+func (v *recordCtx) childKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
 	return crdt.Key{Pact: v.pact.Name, Type: v.pact.EntriesType(field), Record: child, Field: register}
 }
 
 // entries returns the entries of one log of a record that the pact knows, deleted
 // ones too, in the order in which they were made.
-func (s *step) entries(v *view, rule CollectionRule) ([]entry, error) {
-	children, err := inbox.Children(s.tx, v.pact.Name, v.sh.ID)
+func (s *step) entries(v *recordCtx, rule CollectionRule) ([]entry, error) {
+	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
 	if err != nil {
 		return nil, err
 	}
@@ -121,17 +121,17 @@ func (s *step) entries(v *view, rule CollectionRule) ([]entry, error) {
 
 // entry reads one entry; ok is false for one that is not whole, that the pact does
 // not allow, or that is of another log.
-func (s *step) entry(v *view, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
+func (s *step) entry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok {
 		return e, false, nil
 	}
 	at := v.childKey(rule.Field(), child, pact.FieldEntry)
-	r, err := s.desired(at)
+	r, err := s.desiredRegister(at)
 	if err != nil {
 		return e, false, err
 	}
-	life, err := s.desired(at.Sibling(crdt.FieldLifecycle))
+	life, err := s.desiredRegister(at.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return e, false, err
 	}

@@ -31,7 +31,7 @@ type Opened struct {
 	TakeOver bool
 	// Pauses are in force before any work is started. A system that is paused without an
 	// end keeps the pause that it has.
-	Pauses []Paused
+	Pauses []PauseCommand
 }
 
 // AuthorState is what a hub knows of one author in one pact.
@@ -43,7 +43,7 @@ type AuthorState struct {
 }
 
 // Handshake says that a hub welcomed the agent to one pact. A new epoch resets the
-// feed cursor and opens an offer: bring it (see [NextOffer]) before anything is
+// feed cursor and opens an offer: bring it (see [NextReseedPart]) before anything is
 // published, and then subscribe from [Cursor].
 type Handshake struct {
 	NowMillis int64
@@ -75,7 +75,7 @@ type FeedBatch struct {
 	Lineage crdt.Lineage
 }
 
-// ReseedAcked is the hub's answer to one part of an offer (see [OfferPart]). Answers
+// ReseedAcked is the hub's answer to one part of an offer (see [ReseedPart]). Answers
 // may be repeated.
 type ReseedAcked struct {
 	NowMillis         int64

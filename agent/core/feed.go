@@ -55,7 +55,7 @@ func (s *step) opened(e Opened) error {
 		}
 		f.Head = inbox.HeadUnknown
 		f.RestartMillis = restartMillis
-		if err := s.rekeyed(s.cfg.Pacts[name], &f); err != nil {
+		if err := s.reindexIfKeyChanged(s.cfg.Pacts[name], &f); err != nil {
 			return err
 		}
 		if err := inbox.PutFeed(s.tx, name, f); err != nil {
@@ -69,7 +69,7 @@ func (s *step) opened(e Opened) error {
 		if err := s.jobReopened(system); err != nil {
 			return err
 		}
-		if err := errors.Join(s.reissue(system), s.reissue(filesOf(system)), shadow.InitCount(s.tx, system)); err != nil {
+		if err := errors.Join(s.requeueIssued(system), s.requeueIssued(filesOf(system)), shadow.InitCount(s.tx, system)); err != nil {
 			return err
 		}
 		open, err := s.intents(system)
@@ -83,7 +83,7 @@ func (s *step) opened(e Opened) error {
 				err = s.doubt(system, in)
 			}
 			if err == nil {
-				err = s.look(system, s.itemOf(in))
+				err = s.enqueueNow(system, s.itemOf(in))
 			}
 			if err != nil {
 				return err
@@ -94,7 +94,7 @@ func (s *step) opened(e Opened) error {
 }
 
 // itemOf is what to look at to learn what became of a write.
-func (s *step) itemOf(in *intent) item {
+func (s *step) itemOf(in *intent) workItem {
 	if in.Key == "" {
 		return recordItem(in.Record)
 	}
@@ -113,22 +113,22 @@ func (s *step) greeted(e Handshake) error {
 	for _, a := range e.Authors {
 		known = max(known, a.Author.Incarnation)
 	}
-	forgot, err := s.forgot(e, f.HandledIncarnation)
+	forgot, err := s.hubHasUnknownOps(e, f.HandledIncarnation)
 	if err != nil {
 		return err
 	}
-	if forgot && s.yields(known, &f) {
-		return s.superseded(known)
+	if forgot && s.isSupersededBy(known, &f) {
+		return s.markSuperseded(known)
 	}
 	first := !f.HeadKnown()
 	renewed, newEpoch := forgot, f.Epoch != e.Epoch
 	switch {
 	case newEpoch:
 		if f.Epoch != 0 {
-			s.emit(Notice{Kind: NoticeNewEpoch, Pact: e.Pact})
+			s.addEffect(Notice{Kind: NoticeNewEpoch, Pact: e.Pact})
 		}
 		renewed = f.Epoch != 0
-		if f = afresh(&f, &e); !renewed && s.self.Generation > 1 {
+		if f = feedForNewEpoch(&f, &e); !renewed && s.self.Generation > 1 {
 			f.RestoreHead = max(e.Head, 1) // a lost store may have created records before the hub heard of it
 		}
 	case forgot:
@@ -139,7 +139,7 @@ func (s *step) greeted(e Handshake) error {
 	if forgot {
 		s.self.Claimed = 0 // said on an old memory: it claims again
 		f.HandledIncarnation = known
-		if err := s.aged(e.Pact, &f, e.Head); err != nil {
+		if err := s.markStoreStale(e.Pact, &f, e.Head); err != nil {
 			return err
 		}
 	}
@@ -158,8 +158,8 @@ func (s *step) greeted(e Handshake) error {
 	}
 	f.Head, f.Lineage = e.Head, e.Lineage
 	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
-	s.send(e.Pact, true)
-	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.lease(e.Pact, &f))
+	s.requestPublish(e.Pact, true)
+	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.acquireLease(e.Pact, &f))
 }
 
 // reopen prepares the outbox for a hub of another epoch. What waits is published
@@ -189,7 +189,7 @@ func (s *step) reopen(e Handshake) error {
 		if to, ok := renamed[base.Pred]; ok {
 			base.Pred = to
 		}
-		if err := s.drop(entry); err != nil {
+		if err := s.dropFromOutbox(entry); err != nil {
 			return err
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
@@ -216,12 +216,12 @@ func (s *step) fed(e FeedBatch) error {
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
 		return err // a slice of another life, one that is known, or one too early
 	}
-	if cloned, err := s.cloned(&e); err != nil {
+	if cloned, err := s.hasClonedOps(&e); err != nil {
 		return err
 	} else if cloned {
-		return s.superseded(s.self.Incarnation)
+		return s.markSuperseded(s.self.Incarnation)
 	}
-	if err := s.stragglers(&e, &f); err != nil {
+	if err := s.detectForgottenOps(&e, &f); err != nil {
 		return err
 	}
 	for i := range e.Entries {
@@ -244,7 +244,7 @@ func (s *step) fed(e FeedBatch) error {
 	if err := inbox.PutFeed(s.tx, e.Pact, f); err != nil {
 		return err
 	}
-	return errors.Join(s.passed(&f, e.Pact), s.lease(e.Pact, &f))
+	return errors.Join(s.passed(&f, e.Pact), s.acquireLease(e.Pact, &f))
 }
 
 // receive takes one register in and marks what it may change. met: the feed was
@@ -257,7 +257,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	}
 	var was crdt.Register // an own word was carried out when it was said
 	if key.Field == crdt.FieldMergedInto {
-		if was, err = s.desired(key); err != nil {
+		if was, err = s.desiredRegister(key); err != nil {
 			return err
 		}
 	}
@@ -270,7 +270,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	}
 	p := s.cfg.Pacts[key.Pact]
 	if key.Field.IsConflict() && changed {
-		return s.lostRecord(r)
+		return s.receiveConflict(r)
 	}
 	if p == nil || key.Field.IsConflict() {
 		return nil
@@ -279,12 +279,12 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		return s.receiveChild(p, r)
 	}
 	if changed || !met {
-		if err := s.keyed(p, r); err != nil {
+		if err := s.indexNaturalKey(p, r); err != nil {
 			return err
 		}
 	}
 	if key.Record == crdt.LeaseRecord() {
-		return s.leased(r)
+		return s.receiveLease(r)
 	}
 	if isAbsence(key.Field) {
 		return s.receiveAbsence(key)
@@ -293,18 +293,18 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		if _, bound := s.cfg.Systems[system]; !bound || site != s.cfg.Site {
 			return nil
 		}
-		return s.relink(system, key)
+		return s.restoreLink(system, key)
 	}
 	if _, owned := key.Field.Owner(); owned {
 		return nil // numbers, cutoffs and reports of holds change nothing in a system
 	}
 	if key.Field == crdt.FieldMergedInto {
-		return s.joined(p, key.Record, changed && was.Op.ID() != r.Op.ID())
+		return s.syncMergeState(p, key.Record, changed && was.Op.ID() != r.Op.ID())
 	}
-	if leader, _, err := s.leads(p, key.Record); err != nil {
+	if leader, _, err := s.mergeTargetOf(p, key.Record); err != nil {
 		return err
 	} else if !leader.IsZero() { // said by somebody who had not heard of it
-		return s.carry(p, key.Record, leader, false)
+		return s.copyToMergeTarget(p, key.Record, leader, false)
 	}
 	for _, system := range s.systemsOf(key.Pact) {
 		if revived && changed {
@@ -340,11 +340,11 @@ func (s *step) revives(r *crdt.Register) (bool, error) {
 // returns forgets the local record of one that lives again, if that was deleted
 // here: it is made anew.
 func (s *step) returns(system string, id crdt.RecordID) error {
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil || !sh.Detached {
 		return err
 	}
-	return s.unlink(system, sh)
+	return s.unlinkRecord(system, sh)
 }
 
 // receiveChild makes the systems look at the parent of a child that became
@@ -371,19 +371,19 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 		if err != nil {
 			return err
 		}
-		sh, err := s.shadow(system, parent)
+		sh, err := s.loadShadow(system, parent)
 		if err != nil {
 			return err
 		}
 		if sh == nil {
 			continue // it waits for its parent
 		}
-		if changed, err := s.childChanged(system, parent, &content, &life); err != nil {
+		if changed, err := s.childNeedsSync(system, parent, &content, &life); err != nil {
 			return err
 		} else if !changed {
 			continue
 		}
-		if err := s.look(system, keyItem(sh.Key)); err != nil {
+		if err := s.enqueueNow(system, keyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -411,24 +411,24 @@ func parentOf(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 // A changed register ends the hold of a create that the system refused.
 func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 	key := r.Op.Key
-	sh, err := s.shadow(system, key.Record)
+	sh, err := s.loadShadow(system, key.Record)
 	if err != nil {
 		return err
 	}
 	if sh == nil {
-		life, err := s.desired(key.Sibling(crdt.FieldLifecycle))
+		life, err := s.desiredRegister(key.Sibling(crdt.FieldLifecycle))
 		if err != nil || life.IsZero() {
 			return err // it is not whole yet
 		}
 		if h, ok, err := s.holdOf(system, key.Record, ""); err != nil {
 			return err
-		} else if ok && changed && h.Code == codeCreate {
+		} else if ok && changed && h.Code == codeCreateRefused {
 			if err := s.free(system, key.Record, ""); err != nil {
 				return err
 			}
 		}
 		ageMillis := s.now - s.self.AheadMillis - life.Op.Stamp.Millis()
-		return s.enlist(system, recordItem(key.Record), s.now, ageMillis < freshMax.Milliseconds(), causeOther)
+		return s.enqueueItem(system, recordItem(key.Record), s.now, ageMillis < freshMax.Milliseconds(), causeOther)
 	}
 	f, shown := sh.Fields[key.Field]
 	if shown && f.Version.ID == r.Op.ID() {
@@ -437,8 +437,8 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 		}
 		f.Version.Origin = r.Origin
 		sh.Fields[key.Field] = f
-		s.touch(system, sh)
-		return s.decidable(system, sh, key)
+		s.markShadowDirty(system, sh)
+		return s.enqueueIfConflicted(system, sh, key)
 	}
 	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
 		if held, err := s.lifeMatters(system, r); err != nil || !held {
@@ -448,7 +448,7 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 	if key.Field != crdt.FieldLifecycle && sh.Scope != shadow.InScope {
 		return nil
 	}
-	return s.look(system, keyItem(sh.Key))
+	return s.enqueueNow(system, keyItem(sh.Key))
 }
 
 // lifeMatters reports whether a lifecycle register asks something of a linked

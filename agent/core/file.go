@@ -83,12 +83,12 @@ func (e AttachmentFetched) now() int64 { return e.NowMillis }
 // a system's work, and a limit of its own.
 func filesOf(system string) string { return system + "\x00files" }
 
-func takeItem(key connectors.Key, attachment string) item {
-	return item{itemTake, string(pack.Key(0, string(key), attachment))}
+func takeItem(key connectors.Key, attachment string) workItem {
+	return workItem{itemHashFile, string(pack.Key(0, string(key), attachment))}
 }
 
-func collectItem(parent, child crdt.RecordID) item {
-	return item{itemCollect, string(parent[:]) + string(child[:])}
+func collectItem(parent, child crdt.RecordID) workItem {
+	return workItem{itemFetchFile, string(parent[:]) + string(child[:])}
 }
 
 // sums gives local attachments the SHA-256 that is known of them, and the size that
@@ -114,12 +114,12 @@ func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry)
 
 // moveSums keeps what is known of the attachments that came along to a record's new key,
 // until the step is full. The old rows stay: until the link moves, ties are compared by them.
-func (s *step) moveSums(v *view) error {
-	return s.eachTie(v, func(_ *logView, tie *shadow.EntryLink, c *connectors.Entry) error {
-		if c == nil || tie.Collection != connectors.Attachments || s.full() {
+func (s *step) moveSums(v *recordCtx) error {
+	return s.eachEntryLink(v, func(_ *collectionCtx, tie *shadow.EntryLink, c *connectors.Entry) error {
+		if c == nil || tie.Collection != connectors.Attachments || s.budgetExhausted() {
 			return nil
 		}
-		b, ok, err := s.tx.Get(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key))
+		b, ok, err := s.tx.Get(pack.Key(tableSum, v.system, string(v.shadow.Key), tie.Key))
 		if err != nil || !ok {
 			return err
 		}
@@ -127,57 +127,57 @@ func (s *step) moveSums(v *view) error {
 		if had, _, err := s.tx.Get(row); err != nil || bytes.Equal(had, b) {
 			return err
 		}
-		s.saidBytes += opBytes
+		s.usedBytes += opOverheadBytes
 		return s.tx.Set(row, bytes.Clone(b))
 	})
 }
 
 // untaken reports whether a local attachment must be read before it can be said, and
 // has that done.
-func (s *step) untaken(v *view, rule CollectionRule, c *connectors.Entry) (bool, error) {
+func (s *step) untaken(v *recordCtx, rule CollectionRule, c *connectors.Entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false, nil
 	}
-	child := s.entryID(v.system, v.sh.Key, rule.Collection(), c.Key)
+	child := s.entryID(v.system, v.shadow.Key, rule.Collection(), c.Key)
 	if c.Bytes > rule.BytesMax() {
 		return true, s.holdEntry(v, rule, child, codeFileSize, "the file is larger than the binding lets leave", true)
 	}
 	if h, held, err := s.holdOf(v.system, child, rule.Field()); err != nil || held && h.Code == codeFileSize {
 		return true, err
 	}
-	return true, s.fetch(v.system, takeItem(v.sh.Key, c.Key))
+	return true, s.fetch(v.system, takeItem(v.shadow.Key, c.Key))
 }
 
 // fetch puts a content on the list, unless it is there.
-func (s *step) fetch(system string, it item) error {
-	_, listed, err := s.work(filesOf(system), it)
+func (s *step) fetch(system string, it workItem) error {
+	_, listed, err := s.loadWork(filesOf(system), it)
 	if err != nil || listed {
 		return err
 	}
-	s.saidBytes += opBytes
-	return s.look(filesOf(system), it)
+	s.usedBytes += opOverheadBytes
+	return s.enqueueNow(filesOf(system), it)
 }
 
 // fetched reports whether what an entry names can be written, and otherwise has it
 // fetched.
-func (s *step) fetched(v *view, rule CollectionRule, e *entry) (bool, error) {
+func (s *step) fetched(v *recordCtx, rule CollectionRule, e *entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments {
 		return true, nil
 	}
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
 		return false, s.hold(Hold{
-			System: v.system, Record: e.child, Key: v.sh.Key, Code: codeFileSize, Version: e.standing, Quiet: true,
+			System: v.system, Record: e.child, Key: v.shadow.Key, Code: codeFileSize, Version: e.standing, Quiet: true,
 			Message: "the file is larger than the binding lets in",
 		})
 	}
-	if waits, err := s.maybeHere(v, e); err != nil || waits {
+	if waits, err := s.mayBeUnreadLocalFile(v, e); err != nil || waits {
 		return false, err
 	}
 	_, here, err := s.tx.Get(pack.Key(tableArrived, v.system, string(e.child[:])))
 	if err != nil || here {
 		return here, err
 	}
-	return false, s.fetch(v.system, collectItem(v.sh.ID, e.child))
+	return false, s.fetch(v.system, collectItem(v.shadow.ID, e.child))
 }
 
 // spent forgets that the content of a write is here: it was written, or is to be
@@ -208,30 +208,30 @@ func (s *step) scheduleFiles(system string) error {
 	if feed, err := inbox.GetFeed(s.tx, s.pactOf(system).Name); err != nil || !feed.HeadKnown() {
 		return err
 	}
-	for range startedMax {
-		st, err := systemOf(s.tx, list)
+	for range maxStartsPerStep {
+		st, err := loadSystemState(s.tx, list)
 		if err != nil || st.InFlight >= filesInFlightMax {
 			return err
 		}
-		it, due, ok, err := s.next(tableDue, list)
+		it, due, ok, err := s.nextWorkItem(tableDue, list)
 		if err != nil || !ok {
 			return err
 		}
-		if s.putOff(due) {
-			s.emit(Wake{AtMillis: due})
+		if s.isNotYetDue(due) {
+			s.addEffect(Wake{AtMillis: due})
 			return nil
 		}
 		if err := s.startFile(system, rule, it); err != nil {
 			return err
 		}
 	}
-	s.emit(Wake{AtMillis: s.now})
+	s.addEffect(Wake{AtMillis: s.now})
 	return nil
 }
 
-func (s *step) startFile(system string, rule CollectionRule, it item) error {
+func (s *step) startFile(system string, rule CollectionRule, it workItem) error {
 	list := filesOf(system)
-	k, _, err := s.work(list, it)
+	k, _, err := s.loadWork(list, it)
 	if err != nil {
 		return err
 	}
@@ -240,28 +240,28 @@ func (s *step) startFile(system string, rule CollectionRule, it item) error {
 	if err != nil || effect == nil {
 		return errors.Join(err, s.putWork(list, it, &had, nil))
 	}
-	k.Issued, k.Again, k.Void, k.DueMillis = true, false, false, s.now
-	s.emit(effect)
-	return errors.Join(s.flight(list, 1), s.putWork(list, it, &had, &k))
+	k.Issued, k.Requeue, k.Stale, k.DueMillis = true, false, false, s.now
+	s.addEffect(effect)
+	return errors.Join(s.addInFlight(list, 1), s.putWork(list, it, &had, &k))
 }
 
 // fileEffect is what an item of the list asks for; nil if nobody needs it any more.
-func (s *step) fileEffect(system string, rule CollectionRule, it item) (Effect, error) {
-	if it.kind == itemTake {
+func (s *step) fileEffect(system string, rule CollectionRule, it workItem) (Effect, error) {
+	if it.kind == itemHashFile {
 		parts, err := pack.Parts([]byte(it.name), 2)
 		if err != nil {
 			return nil, err
 		}
 		return ReadAttachment{System: system, Key: connectors.Key(parts[0]), Attachment: parts[1], BytesMax: rule.BytesMax()}, nil
 	}
-	v := &view{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), sh: &shadow.Record{ID: crdt.RecordID([]byte(it.name[:16]))}}
+	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), shadow: &shadow.Record{ID: crdt.RecordID([]byte(it.name[:16]))}}
 	child := crdt.RecordID([]byte(it.name[16:]))
 	e, ok, err := s.entry(v, rule, child)
 	if err != nil || !ok || e.deleted {
 		return nil, err
 	}
 	return FetchAttachment{
-		System: system, Entry: v.childKey(rule.Field(), child, pact.FieldEntry), Parent: v.sh.ID,
+		System: system, Entry: v.childKey(rule.Field(), child, pact.FieldEntry), Parent: v.shadow.ID,
 		Sum: [32]byte(e.content["sha256"].AsBytes()), Bytes: e.content["bytes"].AsInt(),
 	}, nil
 }
@@ -273,7 +273,7 @@ func (s *step) taken(e AttachmentRead) error {
 		return nil
 	}
 	it, list := takeItem(e.Key, e.Attachment), filesOf(e.System)
-	k, err := s.returned(list, it)
+	k, err := s.finishRead(list, it)
 	if err != nil {
 		return err
 	}
@@ -283,21 +283,21 @@ func (s *step) taken(e AttachmentRead) error {
 		w.Int(e.Bytes)
 		return errors.Join(
 			s.tx.Set(pack.Key(tableSum, e.System, string(e.Key), e.Attachment), w.Bytes()),
-			s.look(e.System, keyItem(e.Key)))
+			s.enqueueNow(e.System, keyItem(e.Key)))
 	}
 	rule := s.fileRule(e.System)
 	switch {
 	case rule == nil:
 		return nil
 	case e.Fault.Class == connectors.ClassNotFound: // it was deleted meanwhile
-		return s.look(e.System, keyItem(e.Key))
+		return s.enqueueNow(e.System, keyItem(e.Key))
 	case e.Fault.Class == connectors.ClassInvalid:
 		return s.hold(Hold{
 			System: e.System, Record: s.entryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
 			Code: codeFileSize, Message: e.Fault.Message, Outgoing: true, Quiet: true,
 		})
 	}
-	return s.later(list, it, k.Attempts, e.Fault.RetryAfter)
+	return s.retryLater(list, it, k.Attempts, e.Fault.RetryAfter)
 }
 
 // collected takes in that a content is here, or says what its entry waits for.
@@ -307,11 +307,11 @@ func (s *step) collected(e AttachmentFetched) error {
 	}
 	child := e.Entry.Record
 	it, list := collectItem(e.Parent, child), filesOf(e.System)
-	k, err := s.returned(list, it)
+	k, err := s.finishRead(list, it)
 	if err != nil {
 		return err
 	}
-	sh, err := s.shadow(e.System, e.Parent)
+	sh, err := s.loadShadow(e.System, e.Parent)
 	if err != nil || sh == nil {
 		return err
 	}
@@ -319,14 +319,14 @@ func (s *step) collected(e AttachmentFetched) error {
 		return errors.Join(
 			s.tx.Set(pack.Key(tableArrived, e.System, string(child[:])), []byte{sumVersion}),
 			s.unheld(e.System, child, codeFileAway),
-			s.look(e.System, keyItem(sh.Key)))
+			s.enqueueNow(e.System, keyItem(sh.Key)))
 	}
 	if k.Attempts == 0 { // a comment may be waiting for this file
-		if err := s.look(e.System, keyItem(sh.Key)); err != nil {
+		if err := s.enqueueNow(e.System, keyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
-	r, err := s.desired(e.Entry)
+	r, err := s.desiredRegister(e.Entry)
 	if err != nil {
 		return err
 	}
@@ -334,7 +334,7 @@ func (s *step) collected(e AttachmentFetched) error {
 		s.hold(Hold{
 			System: e.System, Record: child, Key: sh.Key, Code: codeFileAway, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
 		}),
-		s.later(list, it, k.Attempts, e.Fault.RetryAfter))
+		s.retryLater(list, it, k.Attempts, e.Fault.RetryAfter))
 }
 
 // fileName is a name that leads out of no directory and breaks no line.
@@ -366,12 +366,12 @@ type AttachmentLocation struct {
 // content: what a site may be served that asks for it. ok is false if there is none,
 // or if it is not for that site.
 func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
-	s := &step{tx: tx, cfg: cfg, shadows: map[shadowKey]*cached{}}
+	s := &step{tx: tx, cfg: cfg, shadows: map[shadowKey]*cachedShadow{}}
 	p := cfg.Pacts[entry.Pact]
 	if p == nil || !p.IsMember(site) || !p.HasAttachments(entry.Type) || entry.Field != pact.FieldEntry {
 		return at, false, nil
 	}
-	r, err := s.desired(entry)
+	r, err := s.desiredRegister(entry)
 	if err != nil || r.IsZero() {
 		return at, false, err
 	}
@@ -386,7 +386,7 @@ func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, si
 		if rule == nil || p.EntriesType(rule.Field()) != entry.Type {
 			continue
 		}
-		v := &view{system: system, sys: cfg.Systems[system], pact: p, sh: &shadow.Record{ID: id}}
+		v := &recordCtx{system: system, sys: cfg.Systems[system], pact: p, shadow: &shadow.Record{ID: id}}
 		e, whole, err := s.entry(v, rule, entry.Record)
 		if err != nil || !whole || e.deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
 			return at, false, err

@@ -27,14 +27,14 @@ func encloses(log connectors.Collection, c *connectors.Entry, d *connectors.Entr
 
 // enclosed returns the entry of another site whose words are the most of c, among those that
 // a lost store may have copied; nil if c has none of them inside.
-func (s *step) enclosed(l *logView, c *connectors.Entry, untied []*entry) (most *entry) {
+func (s *step) enclosed(l *collectionCtx, c *connectors.Entry, untied []*entry) (most *entry) {
 	if s.self.Generation == 1 || !keyless(l.rule.Collection(), c) {
 		return nil
 	}
 	around, longest := wordsOf(c.Body), 0
 	for _, e := range untied {
 		draft := draftOf(l.rule, e)
-		if e.site != s.cfg.Site && most == nil && truncatedCopy(l.rule.Collection(), c, &draft) {
+		if e.site != s.cfg.Site && most == nil && isTruncatedCopy(l.rule.Collection(), c, &draft) {
 			most = e
 		}
 		if words := wordsOf(draft.Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(around, words) {
@@ -45,10 +45,10 @@ func (s *step) enclosed(l *logView, c *connectors.Entry, untied []*entry) (most 
 }
 
 // afterWithdrawal reports whether c was made after e was taken back: as its copy it would be deleted.
-func (s *step) afterWithdrawal(v *view, l *logView, c *connectors.Entry, e *entry) (bool, error) {
+func (s *step) afterWithdrawal(v *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
 	if !e.deleted {
 		return false, nil
 	}
-	life, err := s.desired(v.childKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
-	return c.At.Add(-v.ahead).UnixMilli()-s.self.AheadMillis > life.Op.Stamp.Millis(), err
+	life, err := s.desiredRegister(v.childKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
+	return c.At.Add(-v.clockAhead).UnixMilli()-s.self.AheadMillis > life.Op.Stamp.Millis(), err
 }

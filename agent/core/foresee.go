@@ -19,31 +19,31 @@ type DryRunResult struct {
 // read. rec is the local record that it is about, nil for none; ahead is how far its
 // system's clock is ahead.
 func DryRunCommand(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
-	s, err := rehearsal(tx, cfg, ev.now())
+	s, err := newDryRun(tx, cfg, ev.now())
 	if err != nil {
 		return out, err
 	}
-	if err := s.dispatch(ev); err != nil {
+	if err := s.dispatchEvent(ev); err != nil {
 		return out, err
 	}
-	for _, e := range s.out {
+	for _, e := range s.effects {
 		if a, ok := e.(CommandResult); ok {
 			out.Result = a
 		}
 	}
 	if rec != nil && out.Result == (CommandResult{}) {
-		if err := s.takeIn(system, rec, ahead); err != nil {
+		if err := s.ingestRecord(system, rec, ahead); err != nil {
 			return out, err
 		}
 	}
-	if s.broken != nil {
-		return out, s.broken
+	if s.refErr != nil {
+		return out, s.refErr
 	}
-	for _, e := range s.out {
+	for _, e := range s.effects {
 		if w, ok := e.(Write); ok {
 			out.Writes = append(out.Writes, w.Write)
 		}
 	}
-	out.Ops = s.said
+	out.Ops = s.emitted
 	return out, nil
 }

@@ -15,15 +15,15 @@ const codeReplaced = "record.replaced"
 // does in a system that was restored from a backup: its old values are nobody's
 // edits, and a write would rest on what is not there any more. What came forward
 // again is let go if it shows what it did; a stale answer of a replica does that.
-func (s *step) goneBack(v *view) (bool, error) {
-	h, held, err := s.holdOf(v.system, v.sh.ID, "")
+func (s *step) goneBack(v *recordCtx) (bool, error) {
+	h, held, err := s.holdOf(v.system, v.shadow.ID, "")
 	if err != nil {
 		return false, err
 	}
 	held = held && (h.Code == BrakeRestored.Code() || h.Code == codeReplaced)
 	if another(v) {
 		return true, s.hold(Hold{
-			System: v.system, Record: v.sh.ID, Key: v.sh.Key, Code: codeReplaced, Outgoing: true,
+			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeReplaced, Outgoing: true,
 			Message: "another record stands under this key now; nothing travels from it or to it",
 		})
 	}
@@ -32,7 +32,7 @@ func (s *step) goneBack(v *view) (bool, error) {
 			return false, err
 		}
 	}
-	if differ, err := s.logsDiffer(v); err != nil {
+	if differ, err := s.collectionsDiffer(v); err != nil {
 		return false, err
 	} else if !differ && !v.rec.Deleted && !s.differs(v) {
 		return false, s.unchangedAfterAll(v, held)
@@ -42,22 +42,22 @@ func (s *step) goneBack(v *view) (bool, error) {
 	} else if held && ok && word.Skip {
 		return s.overrule(v)
 	}
-	row := passKey(v.system, v.sh.ID, "")
+	row := passKey(v.system, v.shadow.ID, "")
 	release, released, err := s.tx.Get(row)
 	if err != nil {
 		return false, err
 	}
 	stopped, err := s.braked(BrakeRestored, Hold{
-		System: v.system, Record: v.sh.ID, Key: v.sh.Key, Outgoing: true,
+		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Outgoing: true,
 		Message: "the system shows an older state of this record than before, as after a restored backup",
 	})
 	if err != nil {
 		return false, err
 	}
 	if !stopped {
-		more, err := s.retie(v, false)
+		more, err := s.relinkEntries(v, false)
 		if !more {
-			v.released, v.sh.HistoryID = true, lastMark(v.rec.History)
+			v.released, v.shadow.HistoryID = true, lastMark(v.rec.History)
 		} else if released { // the word counts for the next portion, too
 			err = errors.Join(err, s.tx.Set(row, release))
 		}
@@ -67,13 +67,13 @@ func (s *step) goneBack(v *view) (bool, error) {
 		return true, nil
 	}
 	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.backoffMin())
-	return true, s.lookAt(v.system, keyItem(v.rec.Key), s.now+stale.Milliseconds())
+	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+stale.Milliseconds())
 }
 
 // wasReleased reports whether a person released a record that went back. An edit since then
 // hides that it did.
-func (s *step) wasReleased(v *view) (bool, error) {
-	b, ok, err := s.tx.Get(passKey(v.system, v.sh.ID, ""))
+func (s *step) wasReleased(v *recordCtx) (bool, error) {
+	b, ok, err := s.tx.Get(passKey(v.system, v.shadow.ID, ""))
 	if err != nil || !ok {
 		return false, err
 	}
@@ -82,37 +82,37 @@ func (s *step) wasReleased(v *view) (bool, error) {
 }
 
 // unchangedAfterAll lets go of a record that went back, and shows what it did.
-func (s *step) unchangedAfterAll(v *view, held bool) error {
+func (s *step) unchangedAfterAll(v *recordCtx, held bool) error {
 	if held {
-		return s.free(v.system, v.sh.ID, "")
+		return s.free(v.system, v.shadow.ID, "")
 	}
-	_, err := s.passes(BrakeRestored, &Hold{System: v.system, Record: v.sh.ID, Outgoing: true})
+	_, err := s.passes(BrakeRestored, &Hold{System: v.system, Record: v.shadow.ID, Outgoing: true})
 	return err
 }
 
 // another reports whether a record was created at another time than the one that
 // its key named before.
-func another(v *view) bool {
+func another(v *recordCtx) bool {
 	created := millis(v.rec.Created)
-	return created != 0 && v.sh.Created != 0 && created != v.sh.Created
+	return created != 0 && v.shadow.Created != 0 && created != v.shadow.Created
 }
 
 // stepsBack reports whether a record was changed last before it was read last, or
 // forgot what its history told then.
-func stepsBack(v *view) bool {
-	if at := millis(v.rec.Updated); at != 0 && at < v.sh.Updated {
+func stepsBack(v *recordCtx) bool {
+	if at := millis(v.rec.Updated); at != 0 && at < v.shadow.Updated {
 		return true
 	}
 	if v.rec.Deleted && len(v.rec.History) == 0 {
 		return false // a tombstone has no history
 	}
-	return v.sys.Capabilities.History && v.sh.HistoryID != "" &&
-		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.sh.HistoryID })
+	return v.sys.Capabilities.History && v.shadow.HistoryID != "" &&
+		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.shadow.HistoryID })
 }
 
 // differs reports whether a bound field shows something else than it did.
-func (s *step) differs(v *view) bool {
-	for f, was := range v.sh.Fields { // any of them
+func (s *step) differs(v *recordCtx) bool {
+	for f, was := range v.shadow.Fields { // any of them
 		if was.Observed == nil {
 			continue
 		}
@@ -125,8 +125,8 @@ func (s *step) differs(v *view) bool {
 
 // overrule makes what a record shows an image of nothing, so that what the pact has
 // is written over it. more is that of retie.
-func (s *step) overrule(v *view) (more bool, err error) {
-	in, err := s.intent(v.system, v.sh.ID)
+func (s *step) overrule(v *recordCtx) (more bool, err error) {
+	in, err := s.intent(v.system, v.shadow.ID)
 	if err != nil {
 		return false, err
 	}
@@ -138,7 +138,7 @@ func (s *step) overrule(v *view) (more bool, err error) {
 			return false, err
 		}
 	}
-	if more, err := s.retie(v, true); err != nil || more {
+	if more, err := s.relinkEntries(v, true); err != nil || more {
 		return more, err
 	}
 	for _, f := range v.sys.Binding.Fields() {
@@ -148,15 +148,15 @@ func (s *step) overrule(v *view) (more bool, err error) {
 			}
 		}
 	}
-	v.sh.HistoryID = lastMark(v.rec.History)
-	return false, s.free(v.system, v.sh.ID, "")
+	v.shadow.HistoryID = lastMark(v.rec.History)
+	return false, s.free(v.system, v.shadow.ID, "")
 }
 
 // overruleField gives up what one field shows. Where the pact never had a value, nothing can be
 // written over it and nothing be lost: it is an edit. But an element is taken out, since it may
 // be the system's spelling of one that was.
-func (s *step) overruleField(v *view, f crdt.Field, shown tuple) error {
-	want, err := s.desired(v.key(f))
+func (s *step) overruleField(v *recordCtx, f crdt.Field, shown tuple) error {
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}

@@ -41,11 +41,11 @@ func (c readCause) next() readCause {
 
 // retryRead schedules the next attempt of a read that failed without showing whether the
 // record exists. before is the work of that read.
-func (s *step) retryRead(system string, it item, before work, wait time.Duration) error {
-	if err := s.later(system, it, before.Attempts, wait); err != nil {
+func (s *step) retryRead(system string, it workItem, before workState, wait time.Duration) error {
+	if err := s.retryLater(system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := s.work(system, it)
+	k, _, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}

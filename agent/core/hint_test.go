@@ -17,7 +17,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	list := func(s *site) {
 		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Items: []connectors.Item{{Key: key}}})
 	}
-	request := func(s *site) { s.step(core.Requested{NowMillis: s.clock(), System: "desk", Key: key}) }
+	request := func(s *site) { s.step(core.SyncRequested{NowMillis: s.clock(), System: "desk", Key: key}) }
 	throttle := func(s *site) {
 		s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	}

@@ -103,7 +103,7 @@ func (s *step) hold(h Hold) error {
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // each read finds it again, and a record may have thousands
 	}
-	s.saidBytes += opBytes
+	s.usedBytes += opOverheadBytes
 	if ok {
 		err = s.countAsking(&old, -1)
 	}
@@ -125,13 +125,13 @@ func (s *step) hold(h Hold) error {
 		s.holdLine(journal.Held, &h)
 	}
 	if (!same || reopened || old.Quiet) && !h.Quiet {
-		s.emit(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		s.addEffect(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	if h.isUnapplied() && (!old.isUnapplied() || old.Version != h.Version) {
-		s.emit(Notice{Kind: NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		s.addEffect(Notice{Kind: NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	if !same && h.Outgoing && h.Code == codeFileSize {
-		s.emit(Notice{Kind: NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		s.addEffect(Notice{Kind: NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	return errors.Join(s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), s.countAsking(&h, 1))
 }
@@ -145,10 +145,10 @@ func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error
 	if err := s.countAsking(&h, -1); err != nil {
 		return err
 	}
-	s.saidBytes += opBytes
+	s.usedBytes += opOverheadBytes
 	s.holdLine(journal.HoldClosed, &h)
 	if !h.Quiet {
-		s.emit(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
+		s.addEffect(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
 	if _, err := s.forget(system, record, field); err != nil {
 		return err

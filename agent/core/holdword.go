@@ -95,29 +95,29 @@ func (s *step) handled(e ResolveHoldCommand) error {
 	case err != nil:
 		return err
 	case !ok:
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
 		return nil
 	}
 	if gone, err := skipped(s.tx, &h); err != nil {
 		return err
 	} else if gone && !e.Skip { // to know of it takes no decision back
-		s.emit(CommandResult{AlreadyDone: true})
+		s.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	}
-	if _, braked := kindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedThere {
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedWhole, Message: "a whole record is held, which cannot be skipped"}})
+	if _, braked := kindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedElsewhere {
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedWhole, Message: "a whole record is held, which cannot be skipped"}})
 		return nil
 	}
-	if e.Skip && disputed(&h) {
-		busy, err := s.yield(&h)
+	if e.Skip && isConflictHold(&h) {
+		busy, err := s.concedeConflict(&h)
 		answer := CommandResult{}
 		if busy {
 			answer.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
 		}
-		s.emit(answer)
+		s.addEffect(answer)
 		return err
 	}
-	s.emit(CommandResult{})
+	s.addEffect(CommandResult{})
 	return s.skip(&h, e)
 }
 
@@ -128,7 +128,7 @@ func (s *step) skip(h *Hold, e ResolveHoldCommand) error {
 	switch {
 	case e.Skip && kind == BrakeDeleteOut && !entry:
 		return s.detach(h)
-	case e.Skip && (kind == BrakeDeleteIn || h.Code == codeDeletedThere):
+	case e.Skip && (kind == BrakeDeleteIn || h.Code == codeDeletedElsewhere):
 		return s.keepHere(h)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || entry {
@@ -142,11 +142,11 @@ func (s *step) skip(h *Hold, e ResolveHoldCommand) error {
 	if !e.Skip || !h.Outgoing {
 		return nil
 	}
-	sh, err := s.shadow(h.System, h.Record)
+	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err
 	}
-	return s.look(h.System, keyItem(sh.Key))
+	return s.enqueueNow(h.System, keyItem(sh.Key))
 }
 
 // forget drops the word on a hold that is gone, and reports whether there was one.
@@ -161,10 +161,10 @@ func (s *step) forget(system string, record crdt.RecordID, field crdt.Field) (bo
 // giveUp makes what is shown of skipped local edits an image of what was shown
 // before, so that nothing is said of them and inbound writes go on. It comes after
 // capture, which has just held them again: an edit that can cross did.
-func (s *step) giveUp(v *view, in *intent) error {
+func (s *step) giveUp(v *recordCtx, in *intent) error {
 	var words []Resolution
 	var fields []crdt.Field
-	err := s.tx.Scan(pack.Key(tableWord, v.system, string(v.sh.ID[:])), nil, func(key, b []byte) error {
+	err := s.tx.Scan(pack.Key(tableWord, v.system, string(v.shadow.ID[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
@@ -182,7 +182,7 @@ func (s *step) giveUp(v *view, in *intent) error {
 				continue // its write is settled first
 			}
 		}
-		h, ok, err := s.holdOf(v.system, v.sh.ID, f)
+		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
 		if err != nil {
 			return err
 		}
@@ -193,10 +193,10 @@ func (s *step) giveUp(v *view, in *intent) error {
 		if kind, _ := kindOf(&h); kind == BrakeChangeOut || h.Code == codeUnrecognized {
 			err = s.giveBack(v, f, shown)
 		} else {
-			v.sh.Fields[f] = shadow.Field{Observed: shown, Version: v.sh.Fields[f].Version}
-			s.touch(v.system, v.sh)
+			v.shadow.Fields[f] = shadow.Field{Observed: shown, Version: v.shadow.Fields[f].Version}
+			s.markShadowDirty(v.system, v.shadow)
 		}
-		if err := errors.Join(err, s.free(v.system, v.sh.ID, f)); err != nil {
+		if err := errors.Join(err, s.free(v.system, v.shadow.ID, f)); err != nil {
 			return err
 		}
 	}
@@ -205,26 +205,26 @@ func (s *step) giveUp(v *view, in *intent) error {
 
 // giveBack makes what one field shows an image of nothing, and lets by what the
 // pact has, so that it is written over what a person discarded.
-func (s *step) giveBack(v *view, f crdt.Field, shown tuple) error {
-	v.sh.Fields[f] = shadow.Field{Observed: shown}
-	s.touch(v.system, v.sh)
-	want, err := s.desired(v.key(f))
+func (s *step) giveBack(v *recordCtx, f crdt.Field, shown tuple) error {
+	v.shadow.Fields[f] = shadow.Field{Observed: shown}
+	s.markShadowDirty(v.system, v.shadow)
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil || want.IsZero() {
 		return err
 	}
-	return s.pass(BrakeChangeIn, &Hold{System: v.system, Record: v.sh.ID, Field: f, Version: want.Op.ID()})
+	return s.pass(BrakeChangeIn, &Hold{System: v.system, Record: v.shadow.ID, Field: f, Version: want.Op.ID()})
 }
 
 // detach keeps a local deletion at home: the record lives on in the pact, and is
 // shown no more here.
 func (s *step) detach(h *Hold) error {
-	sh, err := s.shadow(h.System, h.Record)
+	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
 		sh.Detached = true
-		s.touch(h.System, sh)
+		s.markShadowDirty(h.System, sh)
 		if err := s.reportAbsent(h.System, sh.ID, absence{}); err != nil {
 			return err
 		}

@@ -145,7 +145,7 @@ func (h *modelHub) lose(loser, winner *crdt.Register) {
 }
 
 // offer joins registers and knows where an outbox goes on.
-func (h *modelHub) offer(part *core.OfferPart) {
+func (h *modelHub) offer(part *core.ReseedPart) {
 	for _, r := range part.Registers {
 		if cur := h.regs[r.Op.Key]; cur == nil || r.Compare(cur) > 0 {
 			h.put(r)

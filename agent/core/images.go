@@ -56,8 +56,8 @@ func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 // wantedImages returns the write that adds URLs to the images of a field that already
 // shows the register r. Like a revert, it keeps the version and counts toward maxReverts,
 // which ends the attempts if the system rejects or ignores it.
-func (s *step) wantedImages(v *view, f crdt.Field, shown tuple, r *crdt.Register) (w intentField, ok bool, err error) {
-	sh := v.sh.Fields[f]
+func (s *step) wantedImages(v *recordCtx, f crdt.Field, shown tuple, r *crdt.Register) (w intentField, ok bool, err error) {
+	sh := v.shadow.Fields[f]
 	field, known := v.pact.Field(f)
 	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(shown, sh.Observed) {
 		return w, false, nil
@@ -71,24 +71,24 @@ func (s *step) wantedImages(v *view, f crdt.Field, shown tuple, r *crdt.Register
 	if len(writes) == 0 {
 		return w, false, nil
 	}
-	if _, held, err := s.holdOf(v.system, v.sh.ID, f); err != nil || held {
+	if _, held, err := s.holdOf(v.system, v.shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
 	sh.Reverts++
-	v.sh.Fields[f] = sh
-	s.touch(v.system, v.sh)
+	v.shadow.Fields[f] = sh
+	s.markShadowDirty(v.system, v.shadow)
 	return intentField{Before: shown, Writes: writes, Version: sh.Version}, true, nil
 }
 
 // writeImagesFirst starts to sync the attachments that a new comment displays, and reports
 // whether the comment must wait for that. It does not wait for a file that is unknown or
 // held, or after a failed attempt.
-func (s *step) writeImagesFirst(v *view, comments CollectionRule, comment *entry) (wait bool, err error) {
+func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *entry) (wait bool, err error) {
 	names, rule := imageNames(comments, comment), s.fileRule(v.system)
 	if len(names) == 0 || rule == nil || !rule.Receives() || !v.sys.Capabilities.Collections[connectors.Attachments].Add {
 		return false, nil
 	}
-	if s.attempts > 0 || v.entryFailed || s.listen { // a dry run downloads nothing
+	if s.attempts > 0 || v.entryFailed || s.collectOps { // a dry run downloads nothing
 		return false, nil
 	}
 	files, err := s.entries(v, rule)
@@ -103,7 +103,7 @@ func (s *step) writeImagesFirst(v *view, comments CollectionRule, comment *entry
 		if opened, err := s.reconcileEntry(v, rule, file); err != nil || opened {
 			return opened, err
 		}
-		download, queued, err := s.work(filesOf(v.system), collectItem(v.sh.ID, file.child))
+		download, queued, err := s.loadWork(filesOf(v.system), collectItem(v.shadow.ID, file.child))
 		if err != nil {
 			return false, err
 		}
@@ -114,7 +114,7 @@ func (s *step) writeImagesFirst(v *view, comments CollectionRule, comment *entry
 
 // markUnlinkedComments schedules an update of the copied comments that were written before
 // the attachment that the write in has just added, and that display it.
-func (s *step) markUnlinkedComments(v *view, in *intent) error {
+func (s *step) markUnlinkedComments(v *recordCtx, in *intent) error {
 	if in.Log != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}
@@ -124,26 +124,26 @@ func (s *step) markUnlinkedComments(v *view, in *intent) error {
 		return nil
 	}
 	rule := logs[at]
-	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, connectors.Comments)
+	ties, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
 	if err != nil {
 		return err
 	}
 	for _, c := range v.rec.Comments() {
 		tie, tied := ties[c.Key]
-		if !tied || tie.Duplicate || s.writtenHere(v, &tie) {
+		if !tied || tie.Duplicate || s.isLocalOriginal(v, &tie) {
 			continue
 		}
 		e, ok, err := s.entry(v, rule, tie.Child)
 		if err != nil {
 			return err
 		}
-		if !ok || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || s.full() {
+		if !ok || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || s.budgetExhausted() {
 			continue
 		}
 		// A comment that displays an older file of that name keeps it.
 		if namesakes(v.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, draftOf(rule, &e).Body) {
 			tie.SharedDigest = meansUnlinked
-			if err := s.putTie(v, &tie); err != nil {
+			if err := s.putEntryLink(v, &tie); err != nil {
 				return err
 			}
 		}

@@ -107,12 +107,12 @@ func (s *step) openUnguarded(system string, in *intent, w connectors.Write, u *U
 		return err
 	}
 	var err error
-	if w.Quiet, err = s.isQuiet(system, in); err != nil {
+	if w.Quiet, err = s.isQuietWrite(system, in); err != nil {
 		return err
 	}
-	s.emit(Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
+	s.addEffect(Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
 	s.writeLine(system, in, journal.Writing, nil)
-	return s.flight(system, s.cfg.cost(system, callWrite))
+	return s.addInFlight(system, s.cfg.cost(system, callWrite))
 }
 
 // intend stores a new intent.
@@ -142,7 +142,7 @@ func (s *step) settled(system string, in *intent) error {
 // doubt notes that a write may have happened.
 func (s *step) doubt(system string, in *intent) error {
 	in.State, in.SinceMillis = stateDoubt, s.now
-	s.emit(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
+	s.addEffect(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
 	s.writeLine(system, in, journal.InDoubt, nil)
 	return s.keep(system, in)
 }

@@ -130,9 +130,9 @@ func (c *JobCount) Add(o JobCount) {
 }
 
 // add counts one record.
-func (c *JobCount) add(f found) {
+func (c *JobCount) add(f ingestOutcome) {
 	switch {
-	case f.born:
+	case f.shared:
 		c.Entered++
 	case f.linked && !f.linkedBefore:
 		c.Connected++
@@ -331,7 +331,7 @@ func JobRunningRefusal() Refusal {
 
 func (s *step) jobStarted(e StartJobCommand) error {
 	if s.pactOf(e.System) == nil {
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
 	old, _, err := JobOf(s.tx, e.System)
@@ -343,17 +343,17 @@ func (s *step) jobStarted(e StartJobCommand) error {
 	case err != nil:
 		return err
 	case e.Kind == JobRebind && (old.Open() || waiting):
-		s.emit(CommandResult{})
+		s.addEffect(CommandResult{})
 		old.RebindPending = true
 		return s.keepJob(e.System, &old)
 	case old.Open():
-		s.emit(CommandResult{Refusal: JobRunningRefusal()})
+		s.addEffect(CommandResult{Refusal: JobRunningRefusal()})
 		return nil
 	case waiting:
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Temporary: true}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Temporary: true}})
 		return nil
 	}
-	s.emit(CommandResult{})
+	s.addEffect(CommandResult{})
 	j := &Job{
 		Kind: e.Kind, State: JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
 		StartedMillis: s.now, RunMillis: s.now, Total: left, RebindPending: old.RebindPending && e.Kind != JobRebind,
@@ -398,16 +398,16 @@ func (s *step) jobTold(e SetJobStateCommand) error {
 	}
 	switch {
 	case !ok:
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
 		return nil
 	case j.State == e.State:
-		s.emit(CommandResult{AlreadyDone: true})
+		s.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	case !j.Open():
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
 		return nil
 	}
-	s.emit(CommandResult{})
+	s.addEffect(CommandResult{})
 	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, s.now, "", 0
 	if e.State == JobCanceled {
 		j.EndedMillis = s.now

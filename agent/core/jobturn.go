@@ -51,14 +51,14 @@ func (s *step) rebindAfter(system string, j *Job) error {
 	if !j.RebindPending || j.Open() {
 		return nil
 	}
-	if due := j.EndedMillis + followMillis; s.putOff(due) {
-		s.emit(Wake{AtMillis: due})
+	if due := j.EndedMillis + followMillis; s.isNotYetDue(due) {
+		s.addEffect(Wake{AtMillis: due})
 		return nil
 	}
 	if left, waiting, err := s.queueLeft(system); err != nil || waiting || left > 0 {
 		return err
 	}
-	s.emit(Wake{AtMillis: s.now})
+	s.addEffect(Wake{AtMillis: s.now})
 	return s.keepJob(system, &Job{Kind: JobRebind, State: JobRunning, StartedMillis: s.now, RunMillis: s.now})
 }
 
@@ -91,7 +91,7 @@ func (s *step) clear(system string) error {
 			return err
 		}
 		if keys = append(keys, key); len(keys) == jobPage {
-			s.emit(Wake{AtMillis: s.now})
+			s.addEffect(Wake{AtMillis: s.now})
 			return store.ErrStop
 		}
 		return nil
@@ -109,7 +109,7 @@ func (s *step) gather(system string, j *Job) error {
 	}
 	if j.Kind == JobBackfill || j.Kind == JobRebind && !j.listed {
 		j.asked = true
-		s.emit(List{System: system, Job: j.StartedMillis, Cursor: connectors.Cursor(j.cursor)})
+		s.addEffect(List{System: system, Job: j.StartedMillis, Cursor: connectors.Cursor(j.cursor)})
 		return nil
 	}
 	var after *connectors.Key
@@ -128,7 +128,7 @@ func (s *step) gather(system string, j *Job) error {
 		return err
 	}
 	for _, key := range keys {
-		if done, err := s.compared(system, j, key); err != nil {
+		if done, err := s.isRebound(system, j, key); err != nil {
 			return err
 		} else if done {
 			continue
@@ -142,7 +142,7 @@ func (s *step) gather(system string, j *Job) error {
 		return nil
 	}
 	j.cursor = []byte(keys[len(keys)-1])
-	s.emit(Wake{AtMillis: s.now})
+	s.addEffect(Wake{AtMillis: s.now})
 	return nil
 }
 
@@ -157,7 +157,7 @@ func (s *step) enqueue(system string, j *Job, key connectors.Key) error {
 // jobListed takes a page of a job's own listing in.
 func (s *step) jobListed(e JobListed) error {
 	if e.Job == 0 {
-		return s.sweepListed(e)
+		return s.handleSweepPage(e)
 	}
 	j, ok, err := JobOf(s.tx, e.System)
 	if err != nil || !ok || j.StartedMillis != e.Job || !j.asked {
@@ -218,7 +218,7 @@ func (s *step) rest(j *Job, f *Fault) {
 func (s *step) readOn(system string, j *Job) error {
 	for {
 		if s.resting(j) {
-			s.emit(Wake{AtMillis: j.WaitUntilMillis})
+			s.addEffect(Wake{AtMillis: j.WaitUntilMillis})
 			return nil
 		}
 		j.WaitReason, j.WaitUntilMillis = "", 0
@@ -232,7 +232,7 @@ func (s *step) readOn(system string, j *Job) error {
 			}
 			return nil
 		}
-		st, err := systemOf(s.tx, system)
+		st, err := loadSystemState(s.tx, system)
 		if err != nil {
 			return err
 		}
@@ -283,11 +283,11 @@ func (s *step) nextQueued(system string) (key connectors.Key, waiting bool, unde
 // readQueued asks for one record, or waits with whoever asked for it already.
 func (s *step) readQueued(system string, j *Job, key connectors.Key) error {
 	it := keyItem(key)
-	_, wanted, err := s.work(system, it)
+	_, wanted, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
-	busy, err := s.writing(system, key)
+	busy, err := s.writeInFlight(system, key)
 	if err != nil {
 		return err
 	}
@@ -297,11 +297,11 @@ func (s *step) readQueued(system string, j *Job, key connectors.Key) error {
 	}
 	q.issued, q.dry = true, j.DryRun
 	if wanted || busy {
-		err = s.look(system, it)
+		err = s.enqueueNow(system, it)
 	} else {
 		q.own = true
-		s.emit(Read{System: system, Key: key, Priority: connectors.PriorityBackfill})
-		err = errors.Join(s.flight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, nil, &work{DueMillis: s.now, Issued: true}))
+		s.addEffect(Read{System: system, Key: key, Priority: connectors.PriorityBackfill})
+		err = errors.Join(s.addInFlight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, nil, &workState{DueMillis: s.now, Issued: true}))
 	}
 	return errors.Join(err, s.tx.Set(queueKey(system, key), encodeQueued(q)))
 }
@@ -320,7 +320,7 @@ func (s *step) jobObserved(e *Observed) (taken bool, err error) {
 	if err := s.tx.Delete(queueKey(e.System, e.Record.Key)); err != nil {
 		return false, err
 	}
-	var f found
+	var f ingestOutcome
 	out, err := s.leftOut(e, &j)
 	switch {
 	case err != nil:
@@ -328,7 +328,7 @@ func (s *step) jobObserved(e *Observed) (taken bool, err error) {
 	case out && q.own:
 		taken = true
 	case q.dry:
-		f, err = s.aside().lookedAt(e, j.Kind == JobBackfill && !out)
+		f, err = s.forkDryRun().lookedAt(e, j.Kind == JobBackfill && !out)
 		taken = q.own
 	default:
 		f, err = s.lookedAt(e, j.Kind == JobBackfill && j.Open() && !out)
@@ -346,18 +346,18 @@ func (s *step) jobObserved(e *Observed) (taken bool, err error) {
 }
 
 // lookedAt takes a record in for a job; chosen says that it may be of the past.
-func (s *step) lookedAt(e *Observed, chosen bool) (found, error) {
+func (s *step) lookedAt(e *Observed, chosen bool) (ingestOutcome, error) {
 	if chosen {
-		if err := s.choose(e.System, &e.Record); err != nil {
-			return found{}, err
+		if err := s.selectForBackfill(e.System, &e.Record); err != nil {
+			return ingestOutcome{}, err
 		}
 	}
-	return s.watched(e.System, &e.Record, e.ClockAhead)
+	return s.ingestAndReport(e.System, &e.Record, e.ClockAhead)
 }
 
 // leftOut reports whether since or filter keep a record out that is not linked.
 func (s *step) leftOut(e *Observed, j *Job) (bool, error) {
-	_, linked, err := s.linked(e.System, e.Record.Key)
+	_, linked, err := s.recordByKey(e.System, e.Record.Key)
 	if err != nil || linked {
 		return false, err
 	}
@@ -383,7 +383,7 @@ func (s *step) jobMissing(e *ReadFailed) (own bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	st, err := systemOf(s.tx, e.System)
+	st, err := loadSystemState(s.tx, e.System)
 	if err != nil {
 		return false, err
 	}
@@ -392,7 +392,7 @@ func (s *step) jobMissing(e *ReadFailed) (own bool, err error) {
 		q.failedMillis = s.now
 	}
 	// A record that fails for long, in a system that can be listed, fails by itself.
-	hopeless := e.oversize || q.failures >= unlinkedMax && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
+	hopeless := e.oversize || q.failures >= maxUnlinkedReads && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
 	if class == connectors.ClassNotFound || class == connectors.ClassDenied || hopeless || !j.Open() {
 		if j.Open() {
 			j.Count.Failed++
@@ -446,11 +446,11 @@ func (s *step) jobReopened(system string) error {
 	}
 	for _, key := range issued {
 		if own[key] {
-			k, ok, err := s.work(system, keyItem(key))
+			k, ok, err := s.loadWork(system, keyItem(key))
 			if err != nil {
 				return err
 			}
-			if ok && k.Issued && !k.Again && !k.Void {
+			if ok && k.Issued && !k.Requeue && !k.Stale {
 				err = s.putWork(system, keyItem(key), &k, nil)
 			}
 			if err != nil {

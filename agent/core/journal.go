@@ -34,8 +34,8 @@ func (s *step) line(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 }
 
 // line notes what one field of a record shows.
-func (v *view) line(s *step, f crdt.Field, what journal.Kind, op crdt.OpID, code string) {
-	s.line(v.pact.Name, v.sh.ID, journal.Line{
+func (v *recordCtx) line(s *step, f crdt.Field, what journal.Kind, op crdt.OpID, code string) {
+	s.line(v.pact.Name, v.shadow.ID, journal.Line{
 		Kind: what, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
 	})
 }
@@ -52,7 +52,7 @@ func (s *step) writeLine(system string, in *intent, what journal.Kind, fault *Fa
 		l.Field = s.fieldAt(in, fault.Field)
 	}
 	name := sys.Binding.Pact()
-	if in.ofLog() {
+	if in.isEntryWrite() {
 		s.line(name, in.Child, l)
 		return
 	}
@@ -73,7 +73,7 @@ func (s *step) calledLine(e *Written, in *intent) {
 		return
 	}
 	record := in.Record
-	if in.ofLog() {
+	if in.isEntryWrite() {
 		record = in.Child
 	}
 	s.line(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
@@ -154,14 +154,14 @@ func (s *step) keepJournal() error {
 // woken does what only time asks for.
 func (s *step) woken() error {
 	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		if err := s.sweepOn(system); err != nil {
+		if err := s.advanceSweep(system); err != nil {
 			return err
 		}
 	}
 	if err := s.passOn(); err != nil {
 		return err
 	}
-	if err := s.repointOn(); err != nil {
+	if err := s.advanceRefRewrite(); err != nil {
 		return err
 	}
 	return journal.Prune(s.tx, s.now-s.cfg.journalKeep().Milliseconds(), journalPruneMax)

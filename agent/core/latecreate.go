@@ -51,7 +51,7 @@ func (s *step) saveDuplicate(system string, key connectors.Key, d *duplicate) er
 
 // mismatches counts the fields of a create that the record did not start with, ignoring
 // differences that a system's normalization can cause.
-func (v *view) mismatches(create *intent) (n int) {
+func (v *recordCtx) mismatches(create *intent) (n int) {
 	for f, w := range create.Fields {
 		if f.IsPart() {
 			continue // systems spell the elements of sets in their own way
@@ -67,7 +67,7 @@ func (v *view) mismatches(create *intent) (n int) {
 
 // closestCreate returns the first of the creates among writes that has the fewest
 // mismatches with the record, or nil if there is no create.
-func (v *view) closestCreate(writes []*intent) (closest *intent) {
+func (v *recordCtx) closestCreate(writes []*intent) (closest *intent) {
 	for _, in := range writes {
 		if in.Kind == connectors.WriteCreate && (closest == nil || v.mismatches(in) < v.mismatches(closest)) {
 			closest = in
@@ -77,7 +77,7 @@ func (v *view) closestCreate(writes []*intent) (closest *intent) {
 }
 
 // unconfirmedCreates returns the unconfirmed creates that may have made an unlinked record.
-func (s *step) unconfirmedCreates(v *view) (creates []*intent, err error) {
+func (s *step) unconfirmedCreates(v *recordCtx) (creates []*intent, err error) {
 	if !v.rec.CreatedBy.Self {
 		return nil, nil
 	}
@@ -92,7 +92,7 @@ func (s *step) unconfirmedCreates(v *view) (creates []*intent, err error) {
 // matchLateCreate looks for an unconfirmed create that made an unlinked record. open is the
 // open create that may have made it, or nil. The result is the open create to link the record
 // to, or nil; done means that the record needs nothing else in this step.
-func (s *step) matchLateCreate(v *view, open *intent) (own *intent, done bool, err error) {
+func (s *step) matchLateCreate(v *recordCtx, open *intent) (own *intent, done bool, err error) {
 	creates, err := s.unconfirmedCreates(v)
 	if err != nil {
 		return nil, false, err
@@ -104,11 +104,11 @@ func (s *step) matchLateCreate(v *view, open *intent) (own *intent, done bool, e
 	case !v.sys.Capabilities.Correlation && v.mismatches(late) > 0:
 		return nil, false, nil // holdPossibleDuplicate keeps it here
 	}
-	sh, err := s.shadow(v.system, late.Record)
+	sh, err := s.loadShadow(v.system, late.Record)
 	if err != nil {
 		return nil, false, err
 	}
-	link, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: late.Record, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: late.Record, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	if err != nil {
 		return nil, false, err
 	}
@@ -118,7 +118,7 @@ func (s *step) matchLateCreate(v *view, open *intent) (own *intent, done bool, e
 	}
 	switch {
 	case sh == nil && retry != nil && retry.busy():
-		return nil, true, s.lookAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
+		return nil, true, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 	case sh == nil && retry != nil:
 		return retry, false, nil
 	case sh != nil && sh.Created == millis(v.rec.Created) && len(v.pact.Key) > 0:
@@ -140,7 +140,7 @@ func (s *step) matchLateCreate(v *view, open *intent) (own *intent, done bool, e
 
 // swapLateCreate handles a record that was linked to the open create in, but that an earlier
 // attempt with other values made. The two attempts exchange their fields.
-func (s *step) swapLateCreate(v *view, in *intent) error {
+func (s *step) swapLateCreate(v *recordCtx, in *intent) error {
 	late := v.closestCreate(append([]*intent{in}, v.unconfirmed...))
 	if late == in || in.Receipt.Key != "" {
 		return nil
@@ -150,7 +150,7 @@ func (s *step) swapLateCreate(v *view, in *intent) error {
 }
 
 // enterDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
-func (s *step) enterDuplicate(v *view) (bool, error) {
+func (s *step) enterDuplicate(v *recordCtx) (bool, error) {
 	d, err := s.duplicateAt(v.system, v.rec.Key)
 	switch {
 	case err != nil:
@@ -176,7 +176,7 @@ func (s *step) missingDuplicate(system string, key connectors.Key) (bool, error)
 
 // removeDuplicate deletes a duplicate record, or opens a hold if that is impossible or could
 // destroy a user's work.
-func (s *step) removeDuplicate(v *view, d *duplicate) error {
+func (s *step) removeDuplicate(v *recordCtx, d *duplicate) error {
 	id := s.recordID(v.system, v.rec.Key)
 	if in, err := s.intent(v.system, id); err != nil || in != nil {
 		return err
@@ -184,7 +184,7 @@ func (s *step) removeDuplicate(v *view, d *duplicate) error {
 	if _, held, err := s.holdOf(v.system, id, ""); err != nil || held {
 		return err
 	}
-	sh, err := s.shadow(v.system, d.Create.Record)
+	sh, err := s.loadShadow(v.system, d.Create.Record)
 	if err != nil {
 		return err
 	}
@@ -210,7 +210,7 @@ func (s *step) removeDuplicate(v *view, d *duplicate) error {
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.
-func (v *view) editedByUser(create *intent) bool {
+func (v *recordCtx) editedByUser(create *intent) bool {
 	user := func(a connectors.Actor) bool { return !a.Self && !a.Automation }
 	for _, entries := range v.rec.Children {
 		if slices.ContainsFunc(entries, func(e connectors.Entry) bool { return user(e.Author) }) {
@@ -240,7 +240,7 @@ func (in *intent) deletesDuplicate() bool { return in.Kind == connectors.WriteDe
 
 // duplicateDeleted takes in the result of a write that removeDuplicate opened.
 func (s *step) duplicateDeleted(e Written, in *intent) error {
-	if err := errors.Join(s.settled(e.System, in), s.void(e.System, in.Key)); err != nil {
+	if err := errors.Join(s.settled(e.System, in), s.invalidateRead(e.System, in.Key)); err != nil {
 		return err
 	}
 	if e.Fault == nil {
@@ -254,12 +254,12 @@ func (s *step) duplicateDeleted(e Written, in *intent) error {
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return s.holdDuplicate(e.System, in.Record, in.Key, "record", "the system refused the delete: "+e.Fault.Message)
 	}
-	return s.later(e.System, keyItem(in.Key), in.Attempts, e.Fault.RetryAfter)
+	return s.retryLater(e.System, keyItem(in.Key), in.Attempts, e.Fault.RetryAfter)
 }
 
 // holdPossibleDuplicate keeps a new record of the agent's account from being exported if a
 // create of the agent may have made it. id is the record's id for holds.
-func (s *step) holdPossibleDuplicate(v *view, id crdt.RecordID) (held bool, err error) {
+func (s *step) holdPossibleDuplicate(v *recordCtx, id crdt.RecordID) (held bool, err error) {
 	if !v.rec.CreatedBy.Self {
 		return false, nil
 	}
@@ -267,7 +267,7 @@ func (s *step) holdPossibleDuplicate(v *view, id crdt.RecordID) (held bool, err 
 	if err != nil {
 		return false, err
 	}
-	suspect := slices.ContainsFunc(creates, func(in *intent) bool { return !s.expired(v, in) })
+	suspect := slices.ContainsFunc(creates, func(in *intent) bool { return !s.unconfirmedExpired(v, in) })
 	if !v.sys.Capabilities.Correlation {
 		open, err := s.intents(v.system)
 		if err != nil {
@@ -275,7 +275,7 @@ func (s *step) holdPossibleDuplicate(v *view, id crdt.RecordID) (held bool, err 
 		}
 		suspect = suspect || slices.ContainsFunc(open, func(in *intent) bool { return in.Kind == connectors.WriteCreate && in.ambiguous() })
 	} else if named, invalid := crdt.ParseRecordID(v.rec.Correlation); invalid == nil {
-		sh, err := s.shadow(v.system, named)
+		sh, err := s.loadShadow(v.system, named)
 		if err != nil {
 			return false, err
 		}
@@ -288,7 +288,7 @@ func (s *step) holdPossibleDuplicate(v *view, id crdt.RecordID) (held bool, err 
 }
 
 // reportLate logs that an unconfirmed write took effect.
-func (s *step) reportLate(v *view, record crdt.RecordID, f crdt.Field, note string) {
-	s.emit(Notice{Kind: NoticeLateWrite, System: v.system, Pact: v.pact.Name, Record: record, Field: f})
+func (s *step) reportLate(v *recordCtx, record crdt.RecordID, f crdt.Field, note string) {
+	s.addEffect(Notice{Kind: NoticeLateWrite, System: v.system, Pact: v.pact.Name, Record: record, Field: f})
 	s.line(v.pact.Name, record, journal.Line{Kind: journal.Late, System: v.system, Field: f, Note: note})
 }

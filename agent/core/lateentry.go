@@ -10,10 +10,10 @@ import (
 
 // lateAdd returns the unconfirmed write that added c, or nil. Equal content is preferred to
 // a match by correlation key or by enclosed text.
-func (v *view) lateAdd(log connectors.Collection, c *connectors.Entry) (match *intent) {
+func (v *recordCtx) lateAdd(log connectors.Collection, c *connectors.Entry) (match *intent) {
 	for _, late := range v.unconfirmed {
 		other := c.Correlation != "" && c.Correlation != late.Child.String()
-		if late.Kind != connectors.WriteAddEntry || late.Log != log || other || !v.appended(late, c) {
+		if late.Kind != connectors.WriteAddEntry || late.Log != log || other || !v.mayBeAddedBy(late, c) {
 			continue
 		}
 		if v.shows(log, c, &late.Entry) {
@@ -28,7 +28,7 @@ func (v *view) lateAdd(log connectors.Collection, c *connectors.Entry) (match *i
 
 // addedEarlier reports whether c has the content of an unconfirmed write and not that of the
 // open write in.
-func (v *view) addedEarlier(in *intent, c *connectors.Entry) bool {
+func (v *recordCtx) addedEarlier(in *intent, c *connectors.Entry) bool {
 	late := v.lateAdd(in.Log, c)
 	return late != nil && v.shows(in.Log, c, &late.Entry) && !v.shows(in.Log, c, &in.Entry)
 }
@@ -36,7 +36,7 @@ func (v *view) addedEarlier(in *intent, c *connectors.Entry) bool {
 // captureLateEntry handles an untied entry that an unconfirmed write added, and reports
 // whether c is one. It becomes the copy of its child record, or a duplicate if there is a copy
 // already. in is the open write of the record, or nil.
-func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.Entry) (bool, error) {
+func (s *step) captureLateEntry(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry) (bool, error) {
 	late := v.lateAdd(l.rule.Collection(), c)
 	if late == nil {
 		return false, nil
@@ -47,35 +47,35 @@ func (s *step) captureLateEntry(v *view, l *logView, in *intent, c *connectors.E
 	if err := s.dropUnconfirmed(v, late); err != nil {
 		return false, err
 	}
-	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, late.Child)
+	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, late.Child)
 	if err != nil {
 		return false, err
 	}
 	if !tied || tie.Key == "" {
-		return true, s.tie(v, l, c, late.Child, late.Means)
+		return true, s.linkEntry(v, l, c, late.Child, late.Means)
 	}
 	return true, s.markDuplicate(v, l, c)
 }
 
 // markDuplicate ties c to a child record that no pact has, so that it is never exported.
-func (s *step) markDuplicate(v *view, l *logView, c *connectors.Entry) error {
+func (s *step) markDuplicate(v *recordCtx, l *collectionCtx, c *connectors.Entry) error {
 	tie := shadow.EntryLink{
-		Collection: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), Duplicate: true,
+		Collection: l.rule.Collection(), Key: c.Key, Child: s.childIDOf(v, l, c), Duplicate: true,
 		ObservedDigest: digest(contentOf(l.rule.Collection(), c)), AtMillis: millis(c.At),
 	}
 	v.duplicates = append(v.duplicates, tie)
-	s.reportLate(v, v.sh.ID, l.rule.Field(), "a late write added the duplicate entry "+c.Key)
-	return s.putTie(v, &tie)
+	s.reportLate(v, v.shadow.ID, l.rule.Field(), "a late write added the duplicate entry "+c.Key)
+	return s.putEntryLink(v, &tie)
 }
 
 // holdPossibleCopy keeps a new entry of the agent's account from being exported if a write
 // of the agent may have added it: the log has an ambiguous write whose content the system may
 // have rewritten, or the entry repeats the copy of an entry from another site.
-func (s *step) holdPossibleCopy(v *view, l *logView, in *intent, c *connectors.Entry) (held bool, err error) {
+func (s *step) holdPossibleCopy(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry) (held bool, err error) {
 	if !c.Author.Self {
 		return false, nil
 	}
-	log, child := l.rule.Collection(), s.childOf(v, l, c)
+	log, child := l.rule.Collection(), s.childIDOf(v, l, c)
 	known, err := s.entries(v, l.rule)
 	if err != nil {
 		return false, err
@@ -84,21 +84,21 @@ func (s *step) holdPossibleCopy(v *view, l *logView, in *intent, c *connectors.E
 		return false, nil // exported already
 	}
 	mayHaveAdded := func(w *intent) bool {
-		return w != nil && w.Kind == connectors.WriteAddEntry && w.Log == log && w.ambiguous() && newer(l.shown, w.Mark, c.Key)
+		return w != nil && w.Kind == connectors.WriteAddEntry && w.Log == log && w.ambiguous() && isAfterMark(l.observed, w.Mark, c.Key)
 	}
 	repeats := func(e entry) bool {
 		draft := draftOf(l.rule, &e)
 		return c.Correlation == e.child.String() || e.site != s.cfg.Site && !e.deleted && v.shows(log, c, &draft)
 	}
 	return s.holdUnrecognized(Hold{
-		System: v.system, Record: child, Field: l.rule.Field(), Key: v.sh.Key,
+		System: v.system, Record: child, Field: l.rule.Field(), Key: v.shadow.Key,
 		Message: "the agent's account added entry " + c.Key + ", and it may duplicate one that is synced already; it is not exported",
 	}, mayHaveAdded(in) || slices.ContainsFunc(v.unconfirmed, mayHaveAdded) || slices.ContainsFunc(known, repeats))
 }
 
 // removeDuplicateEntry opens the delete of one duplicate entry, and reports whether it did.
 // It opens a hold for each one that the connector cannot delete.
-func (s *step) removeDuplicateEntry(v *view) (opened bool, err error) {
+func (s *step) removeDuplicateEntry(v *recordCtx) (opened bool, err error) {
 	for i := range v.duplicates {
 		tie := &v.duplicates[i]
 		_, held, err := s.holdOf(v.system, tie.Child, "")
@@ -109,13 +109,13 @@ func (s *step) removeDuplicateEntry(v *view) (opened bool, err error) {
 			continue
 		}
 		if !v.sys.Capabilities.Collections[tie.Collection].Delete {
-			if err := s.holdDuplicateEntry(v.system, v.sh.Key, tie, "the connector cannot delete it"); err != nil {
+			if err := s.holdDuplicateEntry(v.system, v.shadow.Key, tie, "the connector cannot delete it"); err != nil {
 				return false, err
 			}
 			continue
 		}
 		w := connectors.Write{Kind: connectors.WriteDeleteEntry, Key: v.rec.Key, Collection: tie.Collection, Entry: connectors.EntryInput{Key: tie.Key}}
-		in := &intent{Kind: w.Kind, Record: v.sh.ID, Child: tie.Child, Key: w.Key, Revision: v.rec.Revision, Log: tie.Collection, Entry: w.Entry}
+		in := &intent{Kind: w.Kind, Record: v.shadow.ID, Child: tie.Child, Key: w.Key, Revision: v.rec.Revision, Log: tie.Collection, Entry: w.Entry}
 		return true, s.open(v.system, in, w)
 	}
 	return false, nil
@@ -127,7 +127,7 @@ func (s *step) holdDuplicateEntry(system string, key connectors.Key, tie *shadow
 
 // undoLateEntryUpdate handles a copy whose content an unconfirmed update set back, and reports
 // whether c is one. Reconcile then writes the current content again.
-func (s *step) undoLateEntryUpdate(v *view, field crdt.Field, c *connectors.Entry, tie *shadow.EntryLink) (bool, error) {
+func (s *step) undoLateEntryUpdate(v *recordCtx, field crdt.Field, c *connectors.Entry, tie *shadow.EntryLink) (bool, error) {
 	for _, late := range v.unconfirmed {
 		if late.Kind != connectors.WriteUpdateEntry || late.Child != tie.Child || !v.shows(tie.Collection, c, &late.Entry) {
 			continue
@@ -135,9 +135,9 @@ func (s *step) undoLateEntryUpdate(v *view, field crdt.Field, c *connectors.Entr
 		if err := s.dropUnconfirmed(v, late); err != nil {
 			return false, err
 		}
-		s.reportLate(v, v.sh.ID, field, "a late write changed entry "+c.Key)
+		s.reportLate(v, v.shadow.ID, field, "a late write changed entry "+c.Key)
 		tie.ObservedDigest, tie.SharedDigest = digest(contentOf(tie.Collection, c)), late.Means
-		return true, s.putTie(v, tie)
+		return true, s.putEntryLink(v, tie)
 	}
 	return false, nil
 }

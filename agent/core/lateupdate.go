@@ -14,13 +14,13 @@ import (
 // the current one again.
 
 // equivalent reports whether two local values of f differ at most by a system's normalization.
-func (v *view) equivalent(f crdt.Field, a, b tuple) bool {
+func (v *recordCtx) equivalent(f crdt.Field, a, b tuple) bool {
 	return sameShown(a, b, slices.Collect(maps.Keys(a))) || v.sameRichText(f, a, b)
 }
 
 // writerOf returns the update among writes that sets f to shown, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
-func (v *view) writerOf(f crdt.Field, shown tuple, writes ...*intent) (match *intent) {
+func (v *recordCtx) writerOf(f crdt.Field, shown tuple, writes ...*intent) (match *intent) {
 	for _, in := range writes {
 		if !in.updates(f) {
 			continue
@@ -46,7 +46,7 @@ func (in *intent) updates(f crdt.Field) bool {
 }
 
 // unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
-func (v *view) unconfirmedUpdate(f crdt.Field) *intent {
+func (v *recordCtx) unconfirmedUpdate(f crdt.Field) *intent {
 	if i := slices.IndexFunc(v.unconfirmed, func(in *intent) bool { return in.updates(f) }); i >= 0 {
 		return v.unconfirmed[i]
 	}
@@ -56,7 +56,7 @@ func (v *view) unconfirmedUpdate(f crdt.Field) *intent {
 // conditionFails reports whether the system would now reject an unconfirmed update because of
 // its Write.IfRevision. With a history the update is kept, because a system may check the
 // revision long before it commits, and the history tells a late write from an edit.
-func (v *view) conditionFails(late *intent) bool {
+func (v *recordCtx) conditionFails(late *intent) bool {
 	c := &v.sys.Capabilities
 	return late.Kind == connectors.WriteUpdate && c.Conditional && !c.History &&
 		late.Revision != "" && v.rec.Revision != "" && late.Revision != v.rec.Revision
@@ -64,17 +64,17 @@ func (v *view) conditionFails(late *intent) bool {
 
 // newChanges returns the history since the record was last captured. ok is false if the
 // history does not have all changes of locals in that time.
-func (v *view) newChanges(locals []string) (changes []connectors.Change, ok bool) {
+func (v *recordCtx) newChanges(locals []string) (changes []connectors.Change, ok bool) {
 	at := -1
-	if v.sh.HistoryID != "" {
-		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.sh.HistoryID })
+	if v.shadow.HistoryID != "" {
+		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.shadow.HistoryID })
 	}
-	return v.rec.History[at+1:], recorded(&v.sys.Capabilities, locals) && (at >= 0 || v.sh.HistoryID == "")
+	return v.rec.History[at+1:], recorded(&v.sys.Capabilities, locals) && (at >= 0 || v.shadow.HistoryID == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
 // visible. except lists fields that count as not visible in any case.
-func (s *step) saveUnconfirmedUpdate(v *view, in *intent, except []crdt.Field) error {
+func (s *step) saveUnconfirmedUpdate(v *recordCtx, in *intent, except []crdt.Field) error {
 	late := *in
 	late.Fields = maps.Clone(in.Fields)
 	maps.DeleteFunc(late.Fields, func(f crdt.Field, w intentField) bool {
@@ -96,13 +96,13 @@ func (s *step) saveUnconfirmedUpdate(v *view, in *intent, except []crdt.Field) e
 
 // detectLateUpdates looks for the effects of unconfirmed updates. It runs before the open
 // write in, which may be nil, is settled, and removes the fields that it decides from in.
-func (s *step) detectLateUpdates(v *view, in *intent) error {
+func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
 	if in != nil && in.busy() {
 		return nil
 	}
 	var overwritten []crdt.Field
 	for _, f := range v.sys.Binding.Fields() {
-		if v.unconfirmedUpdate(f) == nil || counts(v.pact, f) || v.sh.Fields[f].Observed == nil {
+		if v.unconfirmedUpdate(f) == nil || counts(v.pact, f) || v.shadow.Fields[f].Observed == nil {
 			continue
 		}
 		detect := s.detectByValue
@@ -163,8 +163,8 @@ func afterChanges(before tuple, changes []connectors.Change) tuple {
 
 // detectByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
-func (s *step) detectByHistory(v *view, in *intent, f crdt.Field) (bool, error) {
-	locals, shown := v.sys.Binding.Locals(f), v.sh.Fields[f].Observed
+func (s *step) detectByHistory(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
+	locals, shown := v.sys.Binding.Locals(f), v.shadow.Fields[f].Observed
 	changes, _ := v.newChanges(locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -180,7 +180,7 @@ func (s *step) detectByHistory(v *view, in *intent, f crdt.Field) (bool, error) 
 	for _, run := range runs {
 		t := traceOf(&v.sys.Capabilities, run, "", locals, shown)
 		if t.ran != nil {
-			if err := s.ranOver(v, f, t); err != nil {
+			if err := s.captureOverwritten(v, f, t); err != nil {
 				return false, err
 			}
 		}
@@ -192,7 +192,7 @@ func (s *step) detectByHistory(v *view, in *intent, f crdt.Field) (bool, error) 
 				late = writer
 			}
 		}
-		if err := s.shows(v, f, w, shown, millis(t.at)); err != nil {
+		if err := s.recordReadBack(v, f, w, shown, millis(t.at)); err != nil {
 			return false, err
 		}
 	}
@@ -201,7 +201,7 @@ func (s *step) detectByHistory(v *view, in *intent, f crdt.Field) (bool, error) 
 
 // detectByValue reports whether f has the value of an unconfirmed update instead of the one
 // that the open write sets. captureLateValue then decides the field.
-func (s *step) detectByValue(v *view, in *intent, f crdt.Field) (bool, error) {
+func (s *step) detectByValue(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
 	shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
 	if !whole || !in.updates(f) {
 		return false, nil
@@ -213,14 +213,14 @@ func (s *step) detectByValue(v *view, in *intent, f crdt.Field) (bool, error) {
 	if in.State != stateDone {
 		return !equalTuple(shown, w.Before), nil
 	}
-	return true, s.shows(v, f, w, overlay(w.Before, w.Writes), s.systemNow(v.ahead))
+	return true, s.recordReadBack(v, f, w, overlay(w.Before, w.Writes), s.systemNow(v.clockAhead))
 }
 
 // captureLateValue handles a changed field without a history that has the value of an
 // unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
 // Any other value could also be a user's choice, and is held.
-func (s *step) captureLateValue(v *view, f crdt.Field, shown tuple) (bool, error) {
-	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.sh.Fields[f].Observed == nil {
+func (s *step) captureLateValue(v *recordCtx, f crdt.Field, shown tuple) (bool, error) {
+	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.shadow.Fields[f].Observed == nil {
 		return false, nil // Shown is nil after the hold was released
 	}
 	late := v.writerOf(f, shown, v.unconfirmed...)
@@ -237,15 +237,15 @@ func (s *step) captureLateValue(v *view, f crdt.Field, shown tuple) (bool, error
 		return true, s.holdOut(v, f, codeUnrecognized,
 			"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
 	}
-	if err := s.shows(v, f, late.Fields[f], shown, s.systemNow(v.ahead)); err != nil {
+	if err := s.recordReadBack(v, f, late.Fields[f], shown, s.systemNow(v.clockAhead)); err != nil {
 		return false, err
 	}
 	return true, s.confirmField(v, late, f)
 }
 
 // confirmField removes a field that took effect from an unconfirmed update.
-func (s *step) confirmField(v *view, late *intent, f crdt.Field) error {
-	s.reportLate(v, v.sh.ID, f, "a write that had timed out took effect")
+func (s *step) confirmField(v *recordCtx, late *intent, f crdt.Field) error {
+	s.reportLate(v, v.shadow.ID, f, "a write that had timed out took effect")
 	if delete(late.Fields, f); len(late.Fields) == 0 {
 		return s.dropUnconfirmed(v, late)
 	}
@@ -254,19 +254,19 @@ func (s *step) confirmField(v *view, late *intent, f crdt.Field) error {
 
 // holdLateDelete keeps the deletion of a record that was restored at another site from being
 // exported if an unconfirmed delete may have caused it.
-func (s *step) holdLateDelete(v *view) (held bool, err error) {
-	writes, err := s.unconfirmedWrites(v.system, v.sh.ID)
+func (s *step) holdLateDelete(v *recordCtx) (held bool, err error) {
+	writes, err := s.unconfirmedWrites(v.system, v.shadow.ID)
 	if err != nil {
 		return false, err
 	}
 	return s.holdUnrecognized(Hold{
-		System: v.system, Record: v.sh.ID, Key: v.sh.Key,
+		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key,
 		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
-	}, slices.ContainsFunc(writes, func(in *intent) bool { return in.Kind == connectors.WriteDelete && !s.expired(v, in) }))
+	}, slices.ContainsFunc(writes, func(in *intent) bool { return in.Kind == connectors.WriteDelete && !s.unconfirmedExpired(v, in) }))
 }
 
 // mayBeLateDelta reports whether an unconfirmed update moves the counter f by the given amount.
-func (v *view) mayBeLateDelta(f crdt.Field, by int64) bool {
+func (v *recordCtx) mayBeLateDelta(f crdt.Field, by int64) bool {
 	return slices.ContainsFunc(v.unconfirmed, func(late *intent) bool {
 		if !late.updates(f) {
 			return false

@@ -15,9 +15,9 @@ import (
 // or in a refusal, is superseded: it does nothing any more until a person says so.
 // No copy yields to an older incarnation.
 
-// Superseded returns the incarnation of the copy that has taken over, 0 if this one
+// SupersededBy returns the incarnation of the copy that has taken over, 0 if this one
 // works.
-func Superseded(tx store.Tx) (uint64, error) {
+func SupersededBy(tx store.Tx) (uint64, error) {
 	b, ok, err := tx.Get(pack.Key(tableIdentity))
 	if err != nil || !ok {
 		return 0, err
@@ -32,35 +32,35 @@ func (s *step) leaseKey(name crdt.Pact) crdt.Key {
 	}
 }
 
-// lease says that this copy works, unless it did.
-func (s *step) lease(name crdt.Pact, f *inbox.Feed) error {
+// acquireLease says that this copy works, unless it did.
+func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 	systems := s.systemsOf(name)
 	if !f.CaughtUp || f.Reseed.Active || s.self.Superseded != 0 || s.self.Unleased == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
 		return nil
 	}
-	r, err := s.desired(s.leaseKey(name))
-	if err != nil || s.ownLease(&r) {
+	r, err := s.desiredRegister(s.leaseKey(name))
+	if err != nil || s.ownsLease(&r) {
 		return err
 	}
 	notices, err := s.notices(name)
 	if err != nil {
 		return err
 	}
-	if err := s.sayLease(name, &r, notices); err != nil || s.self.Claimed == s.self.Incarnation {
+	if err := s.emitLease(name, &r, notices); err != nil || s.self.Claimed == s.self.Incarnation {
 		return err
 	}
 	s.self.Claimed = s.self.Incarnation
 	return s.saveIdentity()
 }
 
-// ownLease reports whether this copy has said r.
-func (s *step) ownLease(r *crdt.Register) bool {
+// ownsLease reports whether this copy has said r.
+func (s *step) ownsLease(r *crdt.Register) bool {
 	by := r.Op.Author
 	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Claimed || by == s.author()
 }
 
-// sayLease says the lease on the version r.
-func (s *step) sayLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
+// emitLease says the lease on the version r.
+func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
 	base, err := s.versionOf(r)
 	if err != nil {
 		return err
@@ -72,29 +72,29 @@ func (s *step) sayLease(name crdt.Pact, r *crdt.Register, notices value.Value) e
 	return err
 }
 
-// leased reads who works, as the feed shows it.
-func (s *step) leased(r *crdt.Register) error {
+// receiveLease reads who works, as the feed shows it.
+func (s *step) receiveLease(r *crdt.Register) error {
 	by := r.Op.Author
 	if by.Site != s.cfg.Site || by.Agent != s.cfg.Agent || by.Incarnation <= s.self.Incarnation {
 		return nil
 	}
 	if s.self.Claimed != 0 {
-		return s.superseded(by.Incarnation)
+		return s.markSuperseded(by.Incarnation)
 	}
 	return s.renew(by.Incarnation) // an older copy of the store, or an older life's clock
 }
 
-// yields reports whether ops that this copy never said, the newest by the incarnation
+// isSupersededBy reports whether ops that this copy never said, the newest by the incarnation
 // known, show that another one has taken over. At the first greeting of a life in a pact
 // they show an old store instead, though this copy may hold the lease of another pact.
-func (s *step) yields(known uint64, f *inbox.Feed) bool {
+func (s *step) isSupersededBy(known uint64, f *inbox.Feed) bool {
 	return s.self.Claimed != 0 && f.HeadKnown() && known >= s.self.Incarnation
 }
 
-// cloned reports whether a slice has an op of this very incarnation that its outbox never
+// hasClonedOps reports whether a slice has an op of this very incarnation that its outbox never
 // numbered: the machine was copied while it ran, or two copies drew the same chance.
 // Neither is the newer one then, and both may stop.
-func (s *step) cloned(e *FeedBatch) (bool, error) {
+func (s *step) hasClonedOps(e *FeedBatch) (bool, error) {
 	self, newest := s.author(), crdt.Seq(0)
 	for i := range e.Entries {
 		if op := &e.Entries[i].Op; op.Author == self && op.Key.Pact == e.Pact {
@@ -108,21 +108,21 @@ func (s *step) cloned(e *FeedBatch) (bool, error) {
 	return st.Author != self || newest > st.Seq, err
 }
 
-// superseded ends the work of this copy.
-func (s *step) superseded(by uint64) error {
+// markSuperseded ends the work of this copy.
+func (s *step) markSuperseded(by uint64) error {
 	s.self.Superseded = max(by, 1)
 	return s.saveIdentity()
 }
 
-// unleased gives up a claim that the hub refused: whoever cannot say that it works
+// dropRefusedLease gives up a claim that the hub refused: whoever cannot say that it works
 // does so anyway, unless a clone has made the claim under the same name.
-func (s *step) unleased(e outbox.Entry, reason string) error {
+func (s *step) dropRefusedLease(e outbox.Entry, reason string) error {
 	if reason == "seq.reused" && e.Op.Author == s.author() {
-		return s.superseded(s.self.Incarnation)
+		return s.markSuperseded(s.self.Incarnation)
 	}
 	s.self.Unleased = e.Op.Author.Incarnation
 	if err := s.saveIdentity(); err != nil {
 		return err
 	}
-	return s.drop(e)
+	return s.dropFromOutbox(e)
 }

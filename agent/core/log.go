@@ -16,104 +16,104 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// saidBytesMax bounds the entries that one step says: a record may come with
+// maxStepBytes bounds the entries that one step says: a record may come with
 // thousands, and a store's transaction is small. Only what the next step need not do
 // again counts, or that step would end at the same entry.
-const saidBytesMax = 256 << 10
+const maxStepBytes = 256 << 10
 
-// opBytes is what the rows of one said entry take besides its text.
-const opBytes = 1 << 10
+// opOverheadBytes is what the rows of one said entry take besides its text.
+const opOverheadBytes = 1 << 10
 
-// full reports whether the rest of a log is left to another step.
-func (s *step) full() bool { return s.saidBytes > saidBytesMax }
+// budgetExhausted reports whether the rest of a log is left to another step.
+func (s *step) budgetExhausted() bool { return s.usedBytes > maxStepBytes }
 
-// putTie stores a tie that is new or changed, and counts the room that it takes.
-func (s *step) putTie(v *view, tie *shadow.EntryLink) error {
-	s.saidBytes += opBytes
-	return shadow.PutEntryLink(s.tx, v.system, v.sh.ID, tie)
+// putEntryLink stores a tie that is new or changed, and counts the room that it takes.
+func (s *step) putEntryLink(v *recordCtx, link *shadow.EntryLink) error {
+	s.usedBytes += opOverheadBytes
+	return shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, link)
 }
 
-// logView is one log of a record before the agent's eyes.
-type logView struct {
-	rule     CollectionRule
-	shown    []connectors.Entry
-	ties     map[string]shadow.EntryLink // by local key
-	position int                         // in shown, of the entry that is being captured
-	searched int                         // entryTime found no sent entry before this position
+// collectionCtx is one log of a record before the agent's eyes.
+type collectionCtx struct {
+	rule       CollectionRule
+	observed   []connectors.Entry
+	entryLinks map[string]shadow.EntryLink // by local key
+	position   int                         // in shown, of the entry that is being captured
+	searched   int                         // entryTime found no sent entry before this position
 	// Made when first needed:
-	loose []entry                        // of the pact, which an untied entry may be
-	alike map[string][]*connectors.Entry // shown, by the digest of their content
+	candidates []entry                        // of the pact, which an untied entry may be
+	byContent  map[string][]*connectors.Entry // shown, by the digest of their content
 }
 
-// captureLogs turns what people added to the logs of a record, changed or deleted
+// captureCollections turns what people added to the logs of a record, changed or deleted
 // there into child records. in is the open write of the record, or nil.
-func (s *step) captureLogs(v *view, in *intent) error {
+func (s *step) captureCollections(v *recordCtx, in *intent) error {
 	for _, rule := range v.sys.Binding.Collections() {
-		ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, rule.Collection())
+		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
 		if err != nil {
 			return err
 		}
 		if rule.Collection() == connectors.Attachments {
-			if err := s.sums(v.system, v.sh.Key, v.rec.Attachments()); err != nil {
+			if err := s.sums(v.system, v.shadow.Key, v.rec.Attachments()); err != nil {
 				return err
 			}
 		}
-		l := &logView{rule: rule, shown: v.rec.Children[rule.Collection()], ties: ties}
+		l := &collectionCtx{rule: rule, observed: v.rec.Children[rule.Collection()], entryLinks: entryLinks}
 		if err := s.adoptOrphans(v, l, in); err != nil {
 			return err
 		}
-		for i := range l.shown {
-			if s.full() {
-				return s.look(v.system, keyItem(v.rec.Key)) // the rest in a transaction of its own
+		for i := range l.observed {
+			if s.budgetExhausted() {
+				return s.enqueueNow(v.system, keyItem(v.rec.Key)) // the rest in a transaction of its own
 			}
 			l.position = i
-			if err := s.captureEntry(v, l, in, &l.shown[i]); err != nil {
+			if err := s.captureEntry(v, l, in, &l.observed[i]); err != nil {
 				return err
 			}
 		}
-		if err := s.captureMissing(v, l, in); err != nil {
+		if err := s.captureMissingEntries(v, l, in); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry) error {
-	if tie, tied := l.ties[c.Key]; tied && !outlived(&tie, c) {
-		if tie.Duplicate {
-			if !tie.Gone {
-				v.duplicates = append(v.duplicates, tie)
+func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry) error {
+	if link, linked := l.entryLinks[c.Key]; linked && !entryKeyReused(&link, c) {
+		if link.Duplicate {
+			if !link.Gone {
+				v.duplicates = append(v.duplicates, link)
 			}
 			return nil
 		}
-		return s.compareEntry(v, l, in, c, &tie)
+		return s.compareEntry(v, l, in, c, &link)
 	}
 	if carried, err := s.skipCarriedEntry(v, l, c); err != nil || carried {
 		return err
 	}
 	if c.Author.Self {
-		if in != nil && in.Kind == connectors.WriteAddEntry && in.Log == l.rule.Collection() && v.appended(in, c) {
+		if in != nil && in.Kind == connectors.WriteAddEntry && in.Log == l.rule.Collection() && v.mayBeAddedBy(in, c) {
 			return nil // it may be that write's, which its answer tells
 		}
 		if late, err := s.captureLateEntry(v, l, in, c); err != nil || late {
 			return err
 		}
-		if matched, err := s.matchOwn(v, l, c); err != nil || matched || v.isNote(l.rule.Collection(), c) {
+		if matched, err := s.matchOwnEntry(v, l, c); err != nil || matched || v.isNote(l.rule.Collection(), c) {
 			return err
 		}
 	}
-	if old, err := s.beforeCutoff(v, s.childOf(v, l, c), millis(c.At)-v.ahead.Milliseconds()); err != nil || old {
+	if old, err := s.beforeCutoff(v, s.childIDOf(v, l, c), millis(c.At)-v.clockAhead.Milliseconds()); err != nil || old {
 		return err
 	}
 	sends, problem := l.rule.Sends(*c)
 	if !sends && problem == nil {
-		return s.staysHome(v, l, c)
+		return s.captureLocalOnlyEntry(v, l, c)
 	}
 	if c.Author.Self {
-		if abreast, err := s.abreast(v.pact.Name); err != nil {
+		if caughtUp, err := s.abreast(v.pact.Name); err != nil {
 			return err
-		} else if !abreast {
-			return s.lookAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
+		} else if !caughtUp {
+			return s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 		}
 	}
 	if problem == nil {
@@ -124,33 +124,33 @@ func (s *step) captureEntry(v *view, l *logView, in *intent, c *connectors.Entry
 	if held, err := s.holdPossibleCopy(v, l, in, c); err != nil || held {
 		return err
 	}
-	return s.newEntry(v, l, c, problem)
+	return s.emitNewEntry(v, l, c, problem)
 }
 
-// staysHome looks at an untied entry that is not for others. A store that is lost may have
+// captureLocalOnlyEntry looks at an untied entry that is not for others. A store that is lost may have
 // said it while it was.
-func (s *step) staysHome(v *view, l *logView, c *connectors.Entry) error {
-	tie := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: s.childOf(v, l, c), AtMillis: millis(c.At), CreatedHere: true}
-	if _, said, err := s.entry(v, l.rule, tie.Child); err != nil || !said {
-		return errors.Join(err, s.free(v.system, tie.Child, l.rule.Field()))
+func (s *step) captureLocalOnlyEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) error {
+	link := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: s.childIDOf(v, l, c), AtMillis: millis(c.At), CreatedHere: true}
+	if _, emitted, err := s.entry(v, l.rule, link.Child); err != nil || !emitted {
+		return errors.Join(err, s.free(v.system, link.Child, l.rule.Field()))
 	}
-	return errors.Join(s.putTie(v, tie), s.compareEntry(v, l, nil, c, tie))
+	return errors.Join(s.putEntryLink(v, link), s.compareEntry(v, l, nil, c, link))
 }
 
-// childOf names the child record that an untied entry is to be.
-func (s *step) childOf(v *view, l *logView, c *connectors.Entry) crdt.RecordID {
+// childIDOf names the child record that an untied entry is to be.
+func (s *step) childIDOf(v *recordCtx, l *collectionCtx, c *connectors.Entry) crdt.RecordID {
 	name := c.Key
-	if _, reused := l.ties[c.Key]; reused {
+	if _, reused := l.entryLinks[c.Key]; reused {
 		name += "\x00" + strconv.FormatInt(millis(c.At), 10)
 	}
-	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.sh.Key), l.rule.Collection(), name) // the same after a merge
+	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.shadow.Key), l.rule.Collection(), name) // the same after a merge
 }
 
-// matchOwn ties an entry by our own account to a known one of equal content, or that its
+// matchOwnEntry ties an entry by our own account to a known one of equal content, or that its
 // correlation key names, and that has no other key here: our write, whose memory was lost.
-func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool, err error) {
-	if l.loose == nil {
-		if l.loose, err = s.looseEntries(v, l); err != nil {
+func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) (matched bool, err error) {
+	if l.candidates == nil {
+		if l.candidates, err = s.candidateEntries(v, l); err != nil {
 			return false, err
 		}
 	}
@@ -158,75 +158,75 @@ func (s *step) matchOwn(v *view, l *logView, c *connectors.Entry) (matched bool,
 	if err != nil {
 		return false, err
 	}
-	var untied []*entry
-	for i := range l.loose {
-		e, means := &l.loose[i], ""
-		tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child)
+	var unlinked []*entry
+	for i := range l.candidates {
+		e, sourceDigest := &l.candidates[i], ""
+		link, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, e.child)
 		if err != nil {
 			return false, err
 		}
-		switch draft := draftOf(l.rule, e); {
-		case tied && tie.Key != "" && tie.Key != c.Key:
+		switch input := draftOf(l.rule, e); {
+		case linked && link.Key != "" && link.Key != c.Key:
 			continue
-		case !e.deleted && v.shows(l.rule.Collection(), c, &draft):
-			means = digest(e.content)
-		case c.Correlation == e.child.String(), tied && tie.Key == c.Key && !tie.Gone, // changed or taken back since
+		case !e.deleted && v.shows(l.rule.Collection(), c, &input):
+			sourceDigest = digest(e.content)
+		case c.Correlation == e.child.String(), linked && link.Key == c.Key && !link.Gone, // changed or taken back since
 			slices.Contains(saved.copies, copyHash(c.Key, e.child)):
 		default:
 			if after, err := s.afterWithdrawal(v, l, c, e); err != nil {
 				return false, err
 			} else if !after {
-				untied = append(untied, e)
+				unlinked = append(unlinked, e)
 			}
 			continue
 		}
-		return true, s.tie(v, l, c, e.child, means)
+		return true, s.linkEntry(v, l, c, e.child, sourceDigest)
 	}
-	if e := s.enclosed(l, c, untied); e != nil {
-		return true, s.tie(v, l, c, e.child, digest(e.content))
+	if e := s.enclosed(l, c, unlinked); e != nil {
+		return true, s.linkEntry(v, l, c, e.child, digest(e.content))
 	}
 	return false, nil
 }
 
-// looseEntries returns the pact's entries without those that stand firmly under a local key.
-func (s *step) looseEntries(v *view, l *logView) ([]entry, error) {
+// candidateEntries returns the pact's entries without those that stand firmly under a local key.
+func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error) {
 	known, err := s.entries(v, l.rule)
 	if err != nil {
 		return nil, err
 	}
-	untied := map[string]bool{}
-	for i := range l.shown {
-		untied[l.shown[i].Key] = l.untied(&l.shown[i])
+	unlinked := map[string]bool{}
+	for i := range l.observed {
+		unlinked[l.observed[i].Key] = l.isUnlinked(&l.observed[i])
 	}
 	loose := known[:0]
 	for i := range known {
-		if tie, _, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, known[i].child); err != nil {
+		if link, _, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, known[i].child); err != nil {
 			return nil, err
-		} else if tie.Key == "" || untied[tie.Key] {
+		} else if link.Key == "" || unlinked[link.Key] {
 			loose = append(loose, known[i])
 		}
 	}
 	return loose, nil
 }
 
-// tie notes that a local entry is a child record, and an image of what means.
-func (s *step) tie(v *view, l *logView, c *connectors.Entry, child crdt.RecordID, means string) error {
-	return s.putTie(v, &shadow.EntryLink{
-		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(contentOf(l.rule.Collection(), c)), SharedDigest: means,
-		AtMillis: millis(c.At), CreatedHere: child == s.childOf(v, l, c),
+// linkEntry notes that a local entry is a child record, and an image of what means.
+func (s *step) linkEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, child crdt.RecordID, sourceDigest string) error {
+	return s.putEntryLink(v, &shadow.EntryLink{
+		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(contentOf(l.rule.Collection(), c)), SharedDigest: sourceDigest,
+		AtMillis: millis(c.At), CreatedHere: child == s.childIDOf(v, l, c),
 	})
 }
 
-// newEntry says one local entry, or holds it if the binding has a problem with it.
-func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Problem) error {
+// emitNewEntry says one local entry, or holds it if the binding has a problem with it.
+func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, problem *Problem) error {
 	rule := l.rule
 	field, ok := v.pact.Field(rule.Field())
 	if !ok || !field.MayWrite(s.cfg.Site) {
 		return nil
 	}
-	child := s.childOf(v, l, c)
-	at := v.childKey(rule.Field(), child, pact.FieldEntry)
-	had, err := s.desired(at)
+	child := s.childIDOf(v, l, c)
+	key := v.childKey(rule.Field(), child, pact.FieldEntry)
+	existing, err := s.desiredRegister(key)
 	if err != nil {
 		return err
 	}
@@ -235,17 +235,17 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if err != nil {
 		return err
 	}
-	val := wholeEntry(v, field, c, content, created)
-	unfit := pact.CheckValue(field, val)
-	if had.IsZero() && problem == nil && unfit == nil {
-		if stopped, err := s.newEntryBraked(v, rule, c, child); err != nil || stopped {
+	val := entryValue(v, field, c, content, created)
+	invalid := pact.CheckValue(field, val)
+	if existing.IsZero() && problem == nil && invalid == nil {
+		if stopped, err := s.brakeNewEntry(v, rule, c, child); err != nil || stopped {
 			return err
 		}
 	}
 	when := moment{at: c.At, class: crdt.EvidenceHistory}
-	live := draft{key: at.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.ahead}
-	if !had.IsZero() { // said before by a newer copy of this store, perhaps half
-		if life, err := s.desired(live.key); err != nil {
+	live := draft{key: key.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.clockAhead}
+	if !existing.IsZero() { // said before by a newer copy of this store, perhaps half
+		if life, err := s.desiredRegister(live.key); err != nil {
 			return err
 		} else if life.IsZero() {
 			if _, _, err := s.say(live); err != nil {
@@ -257,41 +257,41 @@ func (s *step) newEntry(v *view, l *logView, c *connectors.Entry, problem *Probl
 	if problem != nil {
 		return s.holdEntry(v, rule, child, problem.Code, problem.Message, problem.Keep)
 	}
-	if unfit != nil {
-		return s.holdEntry(v, rule, child, pact.ReasonValue, unfit.Error(), false)
+	if invalid != nil {
+		return s.holdEntry(v, rule, child, pact.ReasonValue, invalid.Error(), false)
 	}
-	if _, ok, err := s.say(draft{key: at, value: val, system: v.system, when: when, ahead: v.ahead}); err != nil || !ok {
+	if _, ok, err := s.say(draft{key: key, value: val, system: v.system, when: when, ahead: v.clockAhead}); err != nil || !ok {
 		return err
 	}
 	if _, _, err := s.say(live); err != nil {
 		return err
 	}
-	if err := inbox.AddChild(s.tx, v.pact.Name, v.sh.ID, child); err != nil {
+	if err := inbox.AddChild(s.tx, v.pact.Name, v.shadow.ID, child); err != nil {
 		return err
 	}
 	if err := s.free(v.system, child, rule.Field()); err != nil {
 		return err
 	}
-	s.saidBytes += len(c.Body)
-	s.emit(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
-	return errors.Join(s.tie(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.sh.ID))
+	s.usedBytes += len(c.Body)
+	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
+	return errors.Join(s.linkEntry(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// wholeEntry is the pact's value of a local entry.
-func wholeEntry(v *view, field *pact.Field, c *connectors.Entry, content tuple, at time.Time) value.Value {
+// entryValue is the pact's value of a local entry.
+func entryValue(v *recordCtx, field *pact.Field, c *connectors.Entry, content tuple, key time.Time) value.Value {
 	author := map[string]value.Value{"name": value.Text(c.Author.Name)}
 	if c.Author.Email != "" && slices.Contains(field.Share, "email") {
 		author["email"] = value.Text(c.Author.Email)
 	}
 	all := maps.Clone(content)
-	all["parent"], all["author"], all["at"] = value.Bytes(v.sh.ID[:]), value.Map(author), value.Time(at)
+	all["parent"], all["author"], all["at"] = value.Bytes(v.shadow.ID[:]), value.Map(author), value.Time(key)
 	return value.Map(all)
 }
 
 // holdEntry parks one local entry; the others flow.
-func (s *step) holdEntry(v *view, rule CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
+func (s *step) holdEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
 	return s.hold(Hold{
-		System: v.system, Record: child, Field: rule.Field(), Key: v.sh.Key,
+		System: v.system, Record: child, Field: rule.Field(), Key: v.shadow.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,
 	})
 }

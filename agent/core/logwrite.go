@@ -9,11 +9,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// reconcileLogs makes the logs of a record show what others wrote: the oldest entry
+// reconcileCollections makes the logs of a record show what others wrote: the oldest entry
 // first, one write under way per record.
-func (s *step) reconcileLogs(v *view) error {
-	if s.full() { // what capture has not reached would seem to be missing
-		return s.look(v.system, keyItem(v.rec.Key))
+func (s *step) reconcileCollections(v *recordCtx) error {
+	if s.budgetExhausted() { // what capture has not reached would seem to be missing
+		return s.enqueueNow(v.system, keyItem(v.rec.Key))
 	}
 	for _, rule := range v.sys.Binding.Collections() {
 		if !rule.Receives() || !v.sys.Capabilities.Collections[rule.Collection()].Add {
@@ -27,8 +27,8 @@ func (s *step) reconcileLogs(v *view) error {
 			if last, err := s.reconcileEntry(v, rule, &known[i]); err != nil || last {
 				return err
 			}
-			if s.full() { // the rest in a transaction of its own
-				return s.look(v.system, keyItem(v.rec.Key))
+			if s.budgetExhausted() { // the rest in a transaction of its own
+				return s.enqueueNow(v.system, keyItem(v.rec.Key))
 			}
 		}
 	}
@@ -37,13 +37,13 @@ func (s *step) reconcileLogs(v *view) error {
 
 // reconcileEntry opens the write that one entry needs, if any; last says that no other
 // entry has its turn in this step.
-func (s *step) reconcileEntry(v *view, rule CollectionRule, e *entry) (last bool, err error) {
-	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child)
+func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last bool, err error) {
+	link, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, e.child)
 	if err != nil {
 		return false, err
 	}
 	w := connectors.Write{Key: v.rec.Key, Collection: rule.Collection(), Entry: draftOf(rule, e)}
-	if !tied {
+	if !linked {
 		if e.deleted {
 			return false, nil
 		}
@@ -52,58 +52,58 @@ func (s *step) reconcileEntry(v *view, rule CollectionRule, e *entry) (last bool
 		}
 		w.Kind, w.Correlation = connectors.WriteAddEntry, e.child.String()
 	} else {
-		shown := v.rec.Children[rule.Collection()]
-		at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == tie.Key })
-		if tie.Key == "" || tie.Gone || tie.ObservedDigest == "" || at < 0 || s.writtenHere(v, &tie) {
+		observed := v.rec.Children[rule.Collection()]
+		at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == link.Key })
+		if link.Key == "" || link.Gone || link.ObservedDigest == "" || at < 0 || s.isLocalOriginal(v, &link) {
 			return false, nil // nothing to write to, or not ours
 		}
-		w.Entry.Key, w.Entry.Internal = tie.Key, w.Entry.Internal || shown[at].Internal // who made it so here had his reasons
+		w.Entry.Key, w.Entry.Internal = link.Key, w.Entry.Internal || observed[at].Internal // who made it so here had his reasons
 		switch {
 		case e.deleted:
 			w.Kind = connectors.WriteDeleteEntry
-		case tie.SharedDigest == digest(e.content):
+		case link.SharedDigest == digest(e.content):
 			return false, nil
 		default:
 			w.Kind = connectors.WriteUpdateEntry
 		}
 	}
-	if held, err := s.heldEntry(v, rule, e, &w); err != nil || held {
+	if held, err := s.holdUnwritableEntry(v, rule, e, &w); err != nil || held {
 		return false, err
 	}
 	if w.Kind == connectors.WriteAddEntry {
-		if here, err := s.fetched(v, rule, e); err != nil || !here {
+		if available, err := s.fetched(v, rule, e); err != nil || !available {
 			return false, err
 		}
 		if wait, err := s.writeImagesFirst(v, rule, e); err != nil || wait {
 			return wait, err
 		}
 	}
-	if stopped, err := s.entryBrakedIn(v, e, w.Kind); err != nil || stopped {
+	if stopped, err := s.brakeIncomingEntry(v, e, w.Kind); err != nil || stopped {
 		return false, err
 	}
 	in := &intent{
-		Kind: w.Kind, Record: v.sh.ID, Child: e.child, Key: v.rec.Key, Revision: v.rec.Revision,
-		Mark: lastEntry(v.rec.Children[rule.Collection()]), Log: rule.Collection(), Entry: w.Entry, Means: digest(e.content), Standing: e.standing,
+		Kind: w.Kind, Record: v.shadow.ID, Child: e.child, Key: v.rec.Key, Revision: v.rec.Revision,
+		Mark: lastEntryKey(v.rec.Children[rule.Collection()]), Log: rule.Collection(), Entry: w.Entry, Means: digest(e.content), Standing: e.standing,
 	}
 	return true, s.open(v.system, in, w)
 }
 
-// heldEntry holds a write to a log that the system cannot do, and reports whether
+// holdUnwritableEntry holds a write to a log that the system cannot do, and reports whether
 // it waits. What came of a newer version is asked again.
-func (s *step) heldEntry(v *view, rule CollectionRule, e *entry, w *connectors.Write) (bool, error) {
+func (s *step) holdUnwritableEntry(v *recordCtx, rule CollectionRule, e *entry, w *connectors.Write) (bool, error) {
 	if h, held, err := s.holdOf(v.system, e.child, ""); err != nil || held && h.Version == e.standing {
 		return held, err
 	}
 	if _, held, err := s.holdOf(v.system, e.child, rule.Field()); err != nil || held && w.Kind == connectors.WriteUpdateEntry {
 		return held, err // somebody changed our copy: nothing runs over that
 	}
-	h := Hold{System: v.system, Record: e.child, Key: v.sh.Key, Version: e.standing}
+	h := Hold{System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.standing}
 	c := v.sys.Capabilities.Collections[w.Collection]
 	switch {
 	case w.Kind == connectors.WriteDeleteEntry && !c.Delete:
-		h.Code, h.Message = codeEntryWithdraw, "its author took it back; this system does not let the agent delete the copy: do it by hand"
+		h.Code, h.Message = codeEntryDeleteUnsupported, "its author took it back; this system does not let the agent delete the copy: do it by hand"
 	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
-		h.Code, h.Message, h.Quiet = codeEntryAmend, "its author changed it; this system does not let the agent change the copy", true
+		h.Code, h.Message, h.Quiet = codeEntryUpdateUnsupported, "its author changed it; this system does not let the agent change the copy", true
 	case w.Kind != connectors.WriteDeleteEntry && e.internal() && !c.Internal:
 		h.Code, h.Message = codeEntryInternal, "it is internal, and this system cannot keep it so"
 	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
@@ -114,128 +114,128 @@ func (s *step) heldEntry(v *view, rule CollectionRule, e *entry, w *connectors.W
 	return true, s.hold(h)
 }
 
-func lastEntry(shown []connectors.Entry) string {
-	if len(shown) == 0 {
+func lastEntryKey(observed []connectors.Entry) string {
+	if len(observed) == 0 {
 		return ""
 	}
-	return shown[len(shown)-1].Key
+	return observed[len(observed)-1].Key
 }
 
-// appended reports whether c may be what a write of ours left in the log: by our
+// mayBeAddedBy reports whether c may be what a write of ours left in the log: by our
 // account, newer than what was shown before it, and of equal content or with that inside.
-func (v *view) appended(in *intent, c *connectors.Entry) bool {
+func (v *recordCtx) mayBeAddedBy(in *intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
 		return true
 	}
-	return c.Author.Self && newer(v.rec.Children[in.Log], in.Mark, c.Key) &&
-		(v.shows(in.Log, c, &in.Entry) || encloses(in.Log, c, &in.Entry) || truncatedCopy(in.Log, c, &in.Entry))
+	return c.Author.Self && isAfterMark(v.rec.Children[in.Log], in.Mark, c.Key) &&
+		(v.shows(in.Log, c, &in.Entry) || encloses(in.Log, c, &in.Entry) || isTruncatedCopy(in.Log, c, &in.Entry))
 }
 
-// newer reports whether an entry stands behind mark; if mark is gone, every entry
+// isAfterMark reports whether an entry stands behind mark; if mark is gone, every entry
 // does.
-func newer(shown []connectors.Entry, mark, key string) bool {
+func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	at := func(k string) int {
-		return slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == k })
+		return slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == k })
 	}
 	return at(key) > at(mark)
 }
 
-// settleEntry decides what became of a write to a log. It returns the intent while
+// confirmEntryWrite decides what became of a write to a log. It returns the intent while
 // that is open.
-func (s *step) settleEntry(v *view, in *intent) (*intent, error) {
-	v.entryFailed = true // until settledEntry
+func (s *step) confirmEntryWrite(v *recordCtx, in *intent) (*intent, error) {
+	v.entryFailed = true // until finishEntryWrite
 	if in.Kind == connectors.WriteAddEntry {
-		return s.settleAppend(v, in)
+		return s.confirmEntryAdd(v, in)
 	}
-	tie, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, in.Child)
-	if err != nil || !tied {
+	link, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, in.Child)
+	if err != nil || !linked {
 		return nil, errors.Join(err, s.settled(v.system, in))
 	}
-	shown := v.rec.Children[in.Log]
-	at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
+	observed := v.rec.Children[in.Log]
+	at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
 	switch {
 	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == stateDone):
-		err = shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, &tie)
-	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == stateDone || v.shows(in.Log, &shown[at], &in.Entry)):
-		tie.ObservedDigest, tie.SharedDigest = digest(contentOf(in.Log, &shown[at])), in.Means
-		err = shadow.PutEntryLink(s.tx, v.system, v.sh.ID, &tie)
+		err = shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &link)
+	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == stateDone || v.shows(in.Log, &observed[at], &in.Entry)):
+		link.ObservedDigest, link.SharedDigest = digest(contentOf(in.Log, &observed[at])), in.Means
+		err = shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link)
 	default:
-		return nil, s.abandon(v.system, in) // it did not happen: doing it again is harmless
+		return nil, s.abandonIntent(v.system, in) // it did not happen: doing it again is harmless
 	}
-	return nil, errors.Join(err, s.settledEntry(v, in))
+	return nil, errors.Join(err, s.finishEntryWrite(v, in))
 }
 
-// settledEntry ends a write to a log that happened.
-func (s *step) settledEntry(v *view, in *intent) error {
+// finishEntryWrite ends a write to a log that happened.
+func (s *step) finishEntryWrite(v *recordCtx, in *intent) error {
 	v.entryFailed = false
 	v.resetReverts()
-	s.emit(Notice{Kind: NoticeEntryWritten, System: v.system, Pact: v.pact.Name, Record: in.Child})
+	s.addEffect(Notice{Kind: NoticeEntryWritten, System: v.system, Pact: v.pact.Name, Record: in.Child})
 	return errors.Join(s.free(v.system, in.Child, ""), s.passedBy(v.system, in.Child, ""), s.spent(v.system, in), s.settled(v.system, in))
 }
 
-// settleAppend looks for the entry that a write was to append.
-func (s *step) settleAppend(v *view, in *intent) (*intent, error) {
-	key, shown := in.Receipt.Entry, v.rec.Children[in.Log]
-	ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, in.Log)
+// confirmEntryAdd looks for the entry that a write was to append.
+func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
+	key, observed := in.Receipt.Entry, v.rec.Children[in.Log]
+	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, in.Log)
 	if err != nil {
 		return nil, err
 	}
-	var strange []string // by our account, behind the mark, of other content
-	for i := range shown {
-		c := &shown[i]
+	var unrecognized []string // by our account, behind the mark, of other content
+	for i := range observed {
+		c := &observed[i]
 		if key != "" {
 			break
 		}
-		tie, tied := ties[c.Key]
+		link, linked := entryLinks[c.Key]
 		switch {
-		case tied && !outlived(&tie, c), v.addedEarlier(in, c):
-		case v.appended(in, c):
+		case linked && !entryKeyReused(&link, c), v.addedEarlier(in, c):
+		case v.mayBeAddedBy(in, c):
 			key = c.Key
-		case c.Author.Self && newer(shown, in.Mark, c.Key):
-			strange = append(strange, c.Key)
+		case c.Author.Self && isAfterMark(observed, in.Mark, c.Key):
+			unrecognized = append(unrecognized, c.Key)
 		}
 	}
-	if key == "" && in.State == stateDone && len(strange) == 1 {
-		key = strange[0] // the system rewrote it beyond recognition
+	if key == "" && in.State == stateDone && len(unrecognized) == 1 {
+		key = unrecognized[0] // the system rewrote it beyond recognition
 	}
 	if err := s.steppedBack(v.system, in); err != nil {
 		return nil, err
 	}
 	wait := s.doubtUntil(v.system, in) - s.now
-	if s.began > 0 && s.began <= s.now {
-		wait = s.doubtUntil(v.system, in) - s.began // what was read may be as old as that
+	if s.readStart > 0 && s.readStart <= s.now {
+		wait = s.doubtUntil(v.system, in) - s.readStart // what was read may be as old as that
 	}
 	switch {
 	case key == "" && wait > 0:
 		at := s.now + min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4))
-		return in, s.lookAt(v.system, keyItem(v.rec.Key), at)
+		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), at)
 	case key == "" && in.State == stateDoubt:
 		v.unconfirmed = append(v.unconfirmed, in)
-		return nil, s.abandon(v.system, in) // reconcile appends again
+		return nil, s.abandonIntent(v.system, in) // reconcile appends again
 	}
 	// A write that happened, though the system never showed it, is not repeated.
-	tie := shadow.EntryLink{Collection: in.Log, Key: key, Child: in.Child, SharedDigest: in.Means}
-	if at := slices.IndexFunc(shown, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
-		tie.ObservedDigest, tie.AtMillis = digest(contentOf(in.Log, &shown[at])), millis(shown[at].At)
+	link := shadow.EntryLink{Collection: in.Log, Key: key, Child: in.Child, SharedDigest: in.Means}
+	if at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
+		link.ObservedDigest, link.AtMillis = digest(contentOf(in.Log, &observed[at])), millis(observed[at].At)
 	}
 	if err := s.markUnlinkedComments(v, in); err != nil {
 		return nil, err
 	}
-	return nil, errors.Join(shadow.PutEntryLink(s.tx, v.system, v.sh.ID, &tie), s.settledEntry(v, in))
+	return nil, errors.Join(shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link), s.finishEntryWrite(v, in))
 }
 
-// refusedEntry parks a write to a log that the system refuses, until the entry
+// holdRejectedEntry parks a write to a log that the system refuses, until the entry
 // changes again. It reads the record again, so that the entries behind it are written.
-func (s *step) refusedEntry(e Written, in *intent) error {
-	tie, _, err := shadow.EntryLinkOf(s.tx, e.System, in.Record, in.Child)
+func (s *step) holdRejectedEntry(e Written, in *intent) error {
+	link, _, err := shadow.EntryLinkOf(s.tx, e.System, in.Record, in.Child)
 	if err != nil {
 		return err
 	}
-	if err := s.look(e.System, s.itemOf(in)); err != nil {
+	if err := s.enqueueNow(e.System, s.itemOf(in)); err != nil {
 		return err
 	}
-	if tie.Duplicate {
-		return s.holdDuplicateEntry(e.System, in.Key, &tie, "the system refused the delete: "+e.Fault.Message)
+	if link.Duplicate {
+		return s.holdDuplicateEntry(e.System, in.Key, &link, "the system refused the delete: "+e.Fault.Message)
 	}
 	return s.hold(Hold{
 		System: e.System, Record: in.Child, Key: in.Key, Code: "system." + string(e.Fault.Class), Message: e.Fault.Message,
@@ -243,25 +243,25 @@ func (s *step) refusedEntry(e Written, in *intent) error {
 	})
 }
 
-// ofLog reports whether a write is to an entry of a log.
-func (in *intent) ofLog() bool {
+// isEntryWrite reports whether a write is to an entry of a log.
+func (in *intent) isEntryWrite() bool {
 	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
 }
 
-// childChanged reports whether a child record that a system shows is to be looked at
+// childNeedsSync reports whether a child record that a system shows is to be looked at
 // there again.
-func (s *step) childChanged(system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
-	tie, tied, err := shadow.EntryLinkOf(s.tx, system, parent, content.Op.Key.Record)
-	if err != nil || !tied {
+func (s *step) childNeedsSync(system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
+	link, linked, err := shadow.EntryLinkOf(s.tx, system, parent, content.Op.Key.Record)
+	if err != nil || !linked {
 		return true, err
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-		return !tie.Gone, nil
+		return !link.Gone, nil
 	}
 	val, err := crdt.OpenPlain(content.Op.Value)
-	if err != nil || tie.SharedDigest == "" {
+	if err != nil || link.SharedDigest == "" {
 		return false, nil
 	}
 	e := entryOf(content.Op.Key.Record, content, val)
-	return tie.Gone || tie.SharedDigest != digest(e.content), nil
+	return link.Gone || link.SharedDigest != digest(e.content), nil
 }

@@ -7,22 +7,22 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Requested asks to sync one local record now. The record is read, and is shared even if
+// SyncRequested asks to sync one local record now. The record is read, and is shared even if
 // its system is manual or it is older than System.BackfillBefore. The binding's match,
 // restrictions and brakes still apply.
-type Requested struct {
+type SyncRequested struct {
 	NowMillis int64
 	System    string
 	Key       connectors.Key
 }
 
-func (e Requested) now() int64 { return e.NowMillis }
+func (e SyncRequested) now() int64 { return e.NowMillis }
 
-func (s *step) requested(e Requested) error {
+func (s *step) handleSyncRequested(e SyncRequested) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
-	if err := s.tx.Set(pack.Key(tableChosen, e.System, string(e.Key)), []byte{chosenVersion}); err != nil {
+	if err := s.tx.Set(pack.Key(tableSelected, e.System, string(e.Key)), []byte{selectedVersion}); err != nil {
 		return err
 	}
 	return s.enqueueNamed(e.System, e.Key, "", causeOther)
@@ -30,18 +30,18 @@ func (s *step) requested(e Requested) error {
 
 // awaitsRequest reports whether an unlinked record of a manual system must stay out of the
 // pact. A link register of id shows that a store which is now lost had the request.
-func (s *step) awaitsRequest(v *view, id crdt.RecordID, naturalKey bool) (bool, error) {
+func (s *step) awaitsRequest(v *recordCtx, id crdt.RecordID, naturalKey bool) (bool, error) {
 	if !v.sys.Manual {
 		return false, nil
 	}
-	_, requested, err := s.tx.Get(pack.Key(tableChosen, v.system, string(v.rec.Key)))
+	_, requested, err := s.tx.Get(pack.Key(tableSelected, v.system, string(v.rec.Key)))
 	if err != nil {
 		return false, err
 	}
 	if requested || naturalKey { // another local record may have had the same natural key
 		return !requested, nil
 	}
-	link, err := s.desired(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	return link.IsZero(), err
 }
 

@@ -53,7 +53,7 @@ func outgoingWrites(b Binding, rec *connectors.Record) WriteCount {
 }
 
 // incomingWrites counts the writes that copy a record of the pact to a system.
-func (s *step) incomingWrites(v *view) (WriteCount, error) {
+func (s *step) incomingWrites(v *recordCtx) (WriteCount, error) {
 	count := WriteCount{Records: 1}
 	for _, rule := range v.sys.Binding.Collections() {
 		entries, err := s.entries(v, rule)

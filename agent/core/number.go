@@ -9,10 +9,10 @@ import (
 
 // saveNumber stores the number of a linked record in its shadow. A read without a number,
 // such as that of a deleted record, keeps the last one.
-func (s *step) saveNumber(v *view) {
-	if v.rec.Number != "" && v.rec.Number != v.sh.Number {
-		v.sh.Number = v.rec.Number
-		s.touch(v.system, v.sh)
+func (s *step) saveNumber(v *recordCtx) {
+	if v.rec.Number != "" && v.rec.Number != v.shadow.Number {
+		v.shadow.Number = v.rec.Number
+		s.markShadowDirty(v.system, v.shadow)
 	}
 }
 

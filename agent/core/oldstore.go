@@ -14,27 +14,27 @@ import (
 // before its first greeting. Ops that were still on their way then, or that a partner brings
 // to a restored hub, show in the feed.
 
-const refusedUngreeted = "agent.ungreeted"
+const refusedNoHandshake = "agent.ungreeted"
 
-// tooEarly refuses a person's word that would make an op before the first greeting: behind
+// refuseBeforeHandshake refuses a person's word that would make an op before the first greeting: behind
 // an op of this life, forgot sees nothing of earlier ones.
-func (s *step) tooEarly(ev Event) (refused bool, err error) {
+func (s *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
 	var p *pact.Pact
 	switch e := ev.(type) {
-	case Tied:
+	case LinkCommand:
 		p = s.pactOf(e.System)
-	case Paired:
+	case PairCommand:
 		p = s.pactOf(e.System)
-	case Excluded:
+	case ExcludeCommand:
 		p = s.pactOf(e.System)
-	case Merged:
+	case MergeCommand:
 		p = s.cfg.Pacts[e.Pact]
 	case RestoreCommand:
 		p = s.cfg.Pacts[e.Pact]
-	case Undone:
+	case UndoCommand:
 		p = s.cfg.Pacts[e.Pact]
 	case ResolveHoldCommand:
-		if h, _, err := s.holdOf(e.System, e.Record, e.Field); err != nil || !e.Skip || !disputed(&h) {
+		if h, _, err := s.holdOf(e.System, e.Record, e.Field); err != nil || !e.Skip || !isConflictHold(&h) {
 			return false, err
 		}
 		p = s.pactOf(e.System)
@@ -45,13 +45,13 @@ func (s *step) tooEarly(ev Event) (refused bool, err error) {
 	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.HeadKnown() {
 		return false, err
 	}
-	s.emit(CommandResult{Refusal: Refusal{Code: refusedUngreeted, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
+	s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
 	return true, nil
 }
 
-// forgot reports whether the hub knows ops of this agent that its outbox never
+// hubHasUnknownOps reports whether the hub knows ops of this agent that its outbox never
 // numbered, by incarnations that were not dealt with yet.
-func (s *step) forgot(e Handshake, dealtWith uint64) (bool, error) {
+func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
 	st, err := outbox.GetState(s.tx, e.Pact)
 	if err != nil {
 		return false, err
@@ -59,7 +59,7 @@ func (s *step) forgot(e Handshake, dealtWith uint64) (bool, error) {
 	for _, a := range e.Authors {
 		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
 		known := max(a.Seen, a.Heard)
-		if !own || known == 0 || a.Author.Incarnation <= dealtWith {
+		if !own || known == 0 || a.Author.Incarnation <= handled {
 			continue
 		}
 		newer := a.Author.Incarnation > st.Author.Incarnation
@@ -70,49 +70,49 @@ func (s *step) forgot(e Handshake, dealtWith uint64) (bool, error) {
 	return false, nil
 }
 
-// aged puts in doubt what this store remembers, and whether what a feed has up to head
+// markStoreStale puts in doubt what this store remembers, and whether what a feed has up to head
 // was created here. The caller stores f.
-func (s *step) aged(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
-	s.emit(Notice{Kind: NoticeStaleStore, Pact: name})
+func (s *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
+	s.addEffect(Notice{Kind: NoticeStaleStore, Pact: name})
 	s.self.Generation++
 	f.RestoreHead = head
 	return errors.Join(s.unsure(name), s.saveIdentity())
 }
 
-// stragglers looks in a slice that is yet to be taken in for ops of a forgotten life which
+// detectForgottenOps looks in a slice that is yet to be taken in for ops of a forgotten life which
 // the greeting did not tell of. This life may have said their movements a second time.
-func (s *step) stragglers(e *FeedBatch, f *inbox.Feed) error {
+func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]
 		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
 			continue // the greeting told of that life, and nothing was captured since
 		}
-		is, err := s.straggles(e.Pact, r)
-		if counter, _, share := r.Op.Key.Field.ShareOf(); is && share && err == nil {
+		forgotten, err := s.isForgottenOp(e.Pact, r)
+		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
 			err = s.recount(r.Op.Key, counter)
 		}
 		if err != nil {
 			return err
 		}
-		found = found || is
+		found = found || forgotten
 	}
 	if !found {
 		return nil
 	}
-	return s.aged(e.Pact, f, max(e.Head, e.Cursor.Offset))
+	return s.markStoreStale(e.Pact, f, max(e.Head, e.Cursor.Offset))
 }
 
-// straggles reports whether an earlier life of this agent said r, and this store does not
+// isForgottenOp reports whether an earlier life of this agent said r, and this store does not
 // know that. An op that it has said stays in the outbox until the feed has shown it.
-func (s *step) straggles(name crdt.Pact, r *crdt.Register) (bool, error) {
+func (s *step) isForgottenOp(name crdt.Pact, r *crdt.Register) (bool, error) {
 	key, by := r.Op.Key, r.Op.Author
-	if !s.own(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
+	if !s.isOwnAuthor(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
 		return false, nil
 	}
 	if _, waits, err := outbox.Find(s.tx, name, r.Op.ID()); err != nil || waits {
 		return false, err
 	}
-	held, err := inbox.Register(s.tx, key)
-	return r.Compare(&held) > 0, err
+	stored, err := inbox.Register(s.tx, key)
+	return r.Compare(&stored) > 0, err
 }

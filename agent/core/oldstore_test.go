@@ -107,9 +107,9 @@ func TestNoWordIsSaidBeforeTheGreeting(t *testing.T) {
 			acme.stock(a, 9)
 			w.rest()
 			word := map[string]core.Event{
-				"unlink":        core.Tied{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Apart: true},
-				"merge":         core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(second), Two: acme.recordOf(third)},
-				"undo":          core.Undone{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: stands.ID(), Value: lost.Value},
+				"unlink":        core.LinkCommand{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Unlink: true},
+				"merge":         core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(second), Second: acme.recordOf(third)},
+				"undo":          core.UndoCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: stands.ID(), Value: lost.Value},
 				"restore-value": core.RestoreCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
 				"skip":          core.ResolveHoldCommand{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
 			}[verb]

@@ -14,19 +14,19 @@ const minClockCorrection = 2 * time.Second
 // sort by it, so it is at least a millisecond after that of the preceding entry of this
 // site. That keeps the source order when a system reports only whole seconds, and when
 // the estimate of its clock changes between two reads.
-func (s *step) entryTime(v *view, l *logView, c *connectors.Entry) (time.Time, error) {
+func (s *step) entryTime(v *recordCtx, l *collectionCtx, c *connectors.Entry) (time.Time, error) {
 	at := c.At
-	if v.ahead.Abs() >= minClockCorrection {
-		at = at.Add(-v.ahead)
+	if v.clockAhead.Abs() >= minClockCorrection {
+		at = at.Add(-v.clockAhead)
 	}
 	for i := l.position - 1; i >= l.searched && !at.IsZero(); i-- {
-		before := &l.shown[i]
-		if apart := c.At.Sub(before.At); apart < 0 || apart > orphanApartMax {
+		before := &l.observed[i]
+		if diff := c.At.Sub(before.At); diff < 0 || diff > maxOrphanTimeDiff {
 			break
 		}
-		child := s.childOf(v, l, before)
-		if tie, tied := l.ties[before.Key]; tied && !outlived(&tie, before) {
-			child = tie.Child
+		child := s.childIDOf(v, l, before)
+		if link, linked := l.entryLinks[before.Key]; linked && !entryKeyReused(&link, before) {
+			child = link.Child
 		}
 		e, sent, err := s.entry(v, l.rule, child)
 		if err != nil {

@@ -13,39 +13,39 @@ import (
 // only its tie leads to it. An orphan is an entry of this site that has lost that tie: with
 // the store, or as a file under a new key, of which nothing is known until it is read.
 
-// orphanApartMax is how far two measurements of a system's clock may set one entry apart.
-const orphanApartMax = time.Minute
+// maxOrphanTimeDiff is how far two measurements of a system's clock may set one entry apart.
+const maxOrphanTimeDiff = time.Minute
 
 // adoptOrphans ties orphans to the local entries that show them, also as internal ones.
 // in is the open write of the record, or nil.
-func (s *step) adoptOrphans(v *view, l *logView, in *intent) error {
-	st, err := systemOf(s.tx, v.system)
+func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
+	st, err := loadSystemState(s.tx, v.system)
 	if err != nil {
 		return err
 	}
 	// Without its recovery key, a new store derives other ids for the same entries.
-	if len(v.pact.Key) == 0 && !st.Sealed {
+	if len(v.pact.Key) == 0 && !st.LinksUnreadable {
 		return nil
 	}
-	storeLost := s.self.Generation > 1 || st.Sealed
-	unsaid, named, err := s.unsaidEntries(v, l)
-	if err != nil || len(unsaid) == 0 {
+	storeLost := s.self.Generation > 1 || st.LinksUnreadable
+	unsent, named, err := s.unsentEntries(v, l)
+	if err != nil || len(unsent) == 0 {
 		return err
 	}
 	known, err := s.entries(v, l.rule)
 	if err != nil {
 		return err
 	}
-	wasHere := map[crdt.RecordID]bool{}
-	for _, tie := range l.ties {
-		wasHere[tie.Child] = wasHere[tie.Child] || tie.CreatedHere
+	wasOriginal := map[crdt.RecordID]bool{}
+	for _, link := range l.entryLinks {
+		wasOriginal[link.Child] = wasOriginal[link.Child] || link.CreatedHere
 	}
-	for i := 0; i < len(known) && !s.full(); i++ {
+	for i := 0; i < len(known) && !s.budgetExhausted(); i++ {
 		e := &known[i]
 		if e.deleted || e.site != s.cfg.Site || named[e.child] || in != nil && in.Child == e.child {
 			continue
 		}
-		if err := s.adoptOrphan(v, l, e, unsaid[digest(e.content)], wasHere[e.child], storeLost); err != nil {
+		if err := s.adoptOrphan(v, l, e, unsent[digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
 			return err
 		}
 	}
@@ -54,46 +54,46 @@ func (s *step) adoptOrphans(v *view, l *logView, in *intent) error {
 
 // adoptOrphan ties e, unless it is tied, to the first free one of alike. Without an ended
 // tie that says it was written here, author and time must say so.
-func (s *step) adoptOrphan(v *view, l *logView, e *entry, alike []*connectors.Entry, wasHere, storeLost bool) error {
-	at := slices.IndexFunc(alike, func(c *connectors.Entry) bool {
-		apart := c.At.Add(-v.ahead).Sub(time.UnixMilli(e.atMillis)).Abs()
-		return l.untied(c) && (wasHere || storeLost && c.Author.Name == e.author && apart <= orphanApartMax)
+func (s *step) adoptOrphan(v *recordCtx, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) error {
+	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
+		diff := c.At.Add(-v.clockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
+		return l.isUnlinked(c) && (wasOriginal || storeLost && c.Author.Name == e.author && diff <= maxOrphanTimeDiff)
 	})
 	if at < 0 {
 		return nil
 	}
-	if _, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, e.child); err != nil || tied {
+	if _, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, e.child); err != nil || linked {
 		return err
 	}
-	tie := shadow.EntryLink{Collection: l.rule.Collection(), Key: alike[at].Key, Child: e.child, AtMillis: millis(alike[at].At), CreatedHere: true}
-	l.ties[tie.Key] = tie
-	return s.putTie(v, &tie)
+	link := shadow.EntryLink{Collection: l.rule.Collection(), Key: sameContent[at].Key, Child: e.child, AtMillis: millis(sameContent[at].At), CreatedHere: true}
+	l.entryLinks[link.Key] = link
+	return s.putEntryLink(v, &link)
 }
 
-func (l *logView) untied(c *connectors.Entry) bool {
-	tie, tied := l.ties[c.Key]
-	return !tied || outlived(&tie, c)
+func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
+	link, linked := l.entryLinks[c.Key]
+	return !linked || entryKeyReused(&link, c)
 }
 
-// unsaidEntries sorts the untied entries of people. named are those that the pact has under
+// unsentEntries sorts the untied entries of people. named are those that the pact has under
 // the ids of their keys. The others stand by the digest of their content, and internal ones
 // also, last, by what that was if they were public once.
-func (s *step) unsaidEntries(v *view, l *logView) (unsaid map[string][]*connectors.Entry, named map[crdt.RecordID]bool, err error) {
-	unsaid, named = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
+func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, named map[crdt.RecordID]bool, err error) {
+	unsent, named = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
-	for i := range l.shown {
-		c := &l.shown[i]
-		if c.Author.Self || !l.untied(c) {
+	for i := range l.observed {
+		c := &l.observed[i]
+		if c.Author.Self || !l.isUnlinked(c) {
 			continue
 		}
-		child := s.childOf(v, l, c)
+		child := s.childIDOf(v, l, c)
 		if _, named[child], err = s.entry(v, l.rule, child); err != nil {
 			return nil, nil, err
 		} else if named[child] {
 			continue
 		}
 		content := digest(saidOf(l.rule, c))
-		if unsaid[content] = append(unsaid[content], c); c.Internal {
+		if unsent[content] = append(unsent[content], c); c.Internal {
 			internal = append(internal, c)
 		}
 	}
@@ -101,16 +101,16 @@ func (s *step) unsaidEntries(v *view, l *logView) (unsaid map[string][]*connecto
 		public := *c
 		public.Internal = false
 		content := digest(saidOf(l.rule, &public))
-		unsaid[content] = append(unsaid[content], c)
+		unsent[content] = append(unsent[content], c)
 	}
-	return unsaid, named, nil
+	return unsent, named, nil
 }
 
-// maybeHere reports whether a file of this site may be a local one that is yet to be read.
-func (s *step) maybeHere(v *view, e *entry) (bool, error) {
+// mayBeUnreadLocalFile reports whether a file of this site may be a local one that is yet to be read.
+func (s *step) mayBeUnreadLocalFile(v *recordCtx, e *entry) (bool, error) {
 	for i := range v.rec.Attachments() {
 		if c := &v.rec.Attachments()[i]; e.site == s.cfg.Site && fileName(c.Name) == e.text("name") {
-			if _, listed, err := s.work(filesOf(v.system), takeItem(v.sh.Key, c.Key)); err != nil || listed {
+			if _, listed, err := s.loadWork(filesOf(v.system), takeItem(v.shadow.Key, c.Key)); err != nil || listed {
 				return listed, err
 			}
 		}

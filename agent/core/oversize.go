@@ -2,16 +2,16 @@ package core
 
 import "github.com/entente-sync/entente/crdt"
 
-// codeTooMuch is the code of the hold of a record whose changes no transaction takes.
-const codeTooMuch = "record.oversize"
+// codeRecordOversize is the code of the hold of a record whose changes no transaction takes.
+const codeRecordOversize = "record.oversize"
 
-// Lighter returns the event that takes the place of one whose step alone was too much for a
+// OversizeFallback returns the event that takes the place of one whose step alone was too much for a
 // transaction, so that one record waits and not all; nil if there is none.
-func Lighter(ev Event) Event {
+func OversizeFallback(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:
 		return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, oversize: true}
-	case Merged:
+	case MergeCommand:
 		if !e.oversize {
 			e.oversize = true
 			return e
@@ -34,7 +34,7 @@ func (s *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error 
 		return err // that hold stays, with a person's word on it
 	}
 	return s.hold(Hold{
-		System: e.System, Record: id, Key: e.Key, Code: codeTooMuch, Outgoing: true,
+		System: e.System, Record: id, Key: e.Key, Code: codeRecordOversize, Outgoing: true,
 		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
 	})
 }

@@ -75,7 +75,7 @@ func TestLargeMergeIsReadAgain(t *testing.T) {
 			w, acme, word := heavy(t)
 			acme.ask(word)
 			for _, e := range acme.outbox() {
-				if lost == 0 || e.Op.Key.Record != word.One {
+				if lost == 0 || e.Op.Key.Record != word.First {
 					w.hub.publish(e, w.now)
 				}
 			}
@@ -92,7 +92,7 @@ func TestLargeMergeIsReadAgain(t *testing.T) {
 			}
 			carried := 0
 			for _, e := range acme.pending() {
-				if e.Op.Key.Record == word.One && e.Op.Key.Field[0] == 'x' {
+				if e.Op.Key.Record == word.First && e.Op.Key.Field[0] == 'x' {
 					carried++
 				}
 			}
@@ -104,7 +104,7 @@ func TestLargeMergeIsReadAgain(t *testing.T) {
 }
 
 // heavy returns a merge whose follower has more than a light store takes in one step.
-func heavy(t *testing.T) (*world, *site, core.Merged) {
+func heavy(t *testing.T) (*world, *site, core.MergeCommand) {
 	t.Helper()
 	w, acme, _, one, _ := calm(t, nil)
 	two := acme.thing("", "second")
@@ -123,7 +123,7 @@ func heavy(t *testing.T) (*world, *site, core.Merged) {
 	acme.cfg.Systems["desk"] = desk
 	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{two}})
 	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
-	return w, acme, core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(one), Two: acme.recordOf(two)}
+	return w, acme, core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(one), Second: acme.recordOf(two)}
 }
 
 func (s *site) lightEngine() *engine.Engine {

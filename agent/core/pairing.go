@@ -12,10 +12,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Paired links a local record to a record of the pact that another tool kept in sync
-// with it. Their fields are compared as for [Tied]. Their existing comments, attachments
+// PairCommand links a local record to a record of the pact that another tool kept in sync
+// with it. Their fields are compared as for [LinkCommand]. Their existing comments, attachments
 // and worklogs are not synced, because that tool has copied them. The result is an Answer.
-type Paired struct {
+type PairCommand struct {
 	NowMillis int64
 	System    string
 	Record    crdt.RecordID
@@ -27,9 +27,9 @@ type Paired struct {
 	SinceMillis int64
 }
 
-// Excluded keeps an unlinked local record out of the pact until it is linked. The result
+// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result
 // is an Answer.
-type Excluded struct {
+type ExcludeCommand struct {
 	NowMillis int64
 	System    string
 	Key       connectors.Key
@@ -37,38 +37,38 @@ type Excluded struct {
 	Record crdt.RecordID
 }
 
-func (e Paired) now() int64   { return e.NowMillis }
-func (e Excluded) now() int64 { return e.NowMillis }
+func (e PairCommand) now() int64    { return e.NowMillis }
+func (e ExcludeCommand) now() int64 { return e.NowMillis }
 
 // cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment
 // of linking are identified by id, so that a comment made just after it is never skipped.
 const cutoffMargin = 10 * time.Minute
 
-func (s *step) paired(e Paired) error {
-	refusal, already, err := s.tieHere(Tied{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
+func (s *step) handlePair(e PairCommand) error {
+	refusal, already, err := s.applyLink(LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
 	if err != nil {
 		return err
 	}
-	s.emit(CommandResult{Refusal: refusal, AlreadyDone: already})
+	s.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
 	if refusal.Code != "" || already {
 		return nil
 	}
-	sh, err := s.shadow(e.System, e.Record)
+	sh, err := s.loadShadow(e.System, e.Record)
 	if err != nil {
 		return err
 	}
-	v := &view{system: e.System, sys: s.cfg.Systems[e.System], pact: s.pactOf(e.System), sh: sh}
-	cutoff, err := s.cutoff(v, e)
+	v := &recordCtx{system: e.System, sys: s.cfg.Systems[e.System], pact: s.pactOf(e.System), shadow: sh}
+	cutoff, err := s.cutoffValue(v, e)
 	if err != nil {
 		return err
 	}
 	return s.setRegister(v, crdt.CutoffField(s.cfg.Site, v.system), cutoff)
 }
 
-// cutoff returns the value of a cutoff register: a time in milliseconds, followed by the
+// cutoffValue returns the value of a cutoff register: a time in milliseconds, followed by the
 // ids of the later entries that exist already. The hub stores it, so it survives the
 // loss of the agent's store.
-func (s *step) cutoff(v *view, e Paired) (value.Value, error) {
+func (s *step) cutoffValue(v *recordCtx, e PairCommand) (value.Value, error) {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis)), nil
 	}
@@ -95,8 +95,8 @@ func (s *step) cutoff(v *view, e Paired) (value.Value, error) {
 }
 
 // beforeCutoff reports whether another tool synced an entry before its record was paired.
-func (s *step) beforeCutoff(v *view, child crdt.RecordID, atMillis int64) (bool, error) {
-	r, err := s.desired(v.key(crdt.CutoffField(s.cfg.Site, v.system)))
+func (s *step) beforeCutoff(v *recordCtx, child crdt.RecordID, atMillis int64) (bool, error) {
+	r, err := s.desiredRegister(v.key(crdt.CutoffField(s.cfg.Site, v.system)))
 	if err != nil || r.IsZero() {
 		return false, err
 	}
@@ -112,20 +112,20 @@ func (s *step) beforeCutoff(v *view, child crdt.RecordID, atMillis int64) (bool,
 	return atMillis < list.At(0).AsInt(), nil
 }
 
-func (s *step) excluded(e Excluded) error {
+func (s *step) handleExclude(e ExcludeCommand) error {
 	if s.pactOf(e.System) == nil {
-		s.emit(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
-	_, linked, err := s.linked(e.System, e.Key)
+	_, linked, err := s.recordByKey(e.System, e.Key)
 	if err != nil {
 		return err
 	}
-	s.emit(CommandResult{AlreadyDone: linked})
+	s.addEffect(CommandResult{AlreadyDone: linked})
 	if linked {
 		return nil
 	}
-	sh, err := s.shadow(e.System, e.Record)
+	sh, err := s.loadShadow(e.System, e.Record)
 	if err != nil {
 		return err
 	}
@@ -134,13 +134,13 @@ func (s *step) excluded(e Excluded) error {
 		return err
 	}
 	if e.Record.IsZero() || sh != nil || in != nil {
-		return s.sayApart(e.System, s.apartID(e.System, e.Key), e.Key)
+		return s.emitUnlink(e.System, s.unlinkMarkerID(e.System, e.Key), e.Key)
 	}
-	return s.sayApart(e.System, e.Record, e.Key)
+	return s.emitUnlink(e.System, e.Record, e.Key)
 }
 
 // publishNumber keeps the number register of a linked record up to date.
-func (s *step) publishNumber(v *view) error {
+func (s *step) publishNumber(v *recordCtx) error {
 	if !v.sys.ShareNumber {
 		return nil
 	}
@@ -150,8 +150,8 @@ func (s *step) publishNumber(v *view) error {
 
 // setRegister emits an op for a register that only this system writes, unless it has
 // that value.
-func (s *step) setRegister(v *view, f crdt.Field, val value.Value) error {
-	r, err := s.desired(v.key(f))
+func (s *step) setRegister(v *recordCtx, f crdt.Field, val value.Value) error {
+	r, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}

@@ -41,7 +41,7 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 		s.w.t.Fatalf("numbers %+v", numbers)
 	}
 	rec, _ := s.sys.Get(b)
-	e := core.Paired{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
+	e := core.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
 	if got := s.ask(e); got != (core.CommandResult{}) {
 		s.w.t.Fatalf("%+v", got)
 	}
@@ -94,7 +94,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	w, acme, globex, _, b := syncedElsewhere(t)
 	globex.pair(b, 0)
 	other := globex.sys.Create("old tool", fields("title", "partner unknown"), time.Time{})
-	globex.ask(core.Excluded{NowMillis: globex.clock(), System: "desk", Key: other})
+	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
 	globex.resume()
 	w.rest()
 	globex.store = newStore()
@@ -108,7 +108,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 
 func TestExcludedPairIsCreatedOnNeitherSide(t *testing.T) {
 	w, acme, globex, a, b := syncedElsewhere(t)
-	globex.ask(core.Excluded{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
+	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
 	globex.resume()
 	w.rest()
 	globex.pair(b, 0)

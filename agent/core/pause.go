@@ -23,9 +23,9 @@ type Pause struct {
 	Notice      string // for the other sites; "": they are not told
 }
 
-// Paused is a person's word to pause a system. One that is paused keeps its
+// PauseCommand is a person's word to pause a system. One that is paused keeps its
 // beginning, and takes the rest. The answer is an Answer.
-type Paused struct {
+type PauseCommand struct {
 	NowMillis   int64
 	System      string
 	UntilMillis int64
@@ -33,14 +33,14 @@ type Paused struct {
 	Notice      string
 }
 
-// Resumed is a person's word that a system goes on. The answer is an Answer.
-type Resumed struct {
+// ResumeCommand is a person's word that a system goes on. The answer is an Answer.
+type ResumeCommand struct {
 	NowMillis int64
 	System    string
 }
 
-func (e Paused) now() int64  { return e.NowMillis }
-func (e Resumed) now() int64 { return e.NowMillis }
+func (e PauseCommand) now() int64  { return e.NowMillis }
+func (e ResumeCommand) now() int64 { return e.NowMillis }
 
 // PauseOf returns the pause of a system; ok is false while it is not paused.
 func PauseOf(tx store.Tx, system string) (p Pause, ok bool, err error) {
@@ -71,25 +71,25 @@ func decodePause(b []byte) (Pause, error) {
 	return p, r.Close("pause")
 }
 
-func (s *step) pause(e Paused) error {
-	p, was, err := PauseOf(s.tx, e.System)
+func (s *step) handlePause(e PauseCommand) error {
+	p, wasPaused, err := PauseOf(s.tx, e.System)
 	if err != nil {
 		return err
 	}
-	if !was {
+	if !wasPaused {
 		p.SinceMillis = s.now
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
-	s.emit(CommandResult{AlreadyDone: was})
+	s.addEffect(CommandResult{AlreadyDone: wasPaused})
 	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announce(e.System))
 }
 
-// beginPaused takes in Opened.Pauses.
-func (s *step) beginPaused(all []Paused) error {
+// applyInitialPauses takes in Opened.Pauses.
+func (s *step) applyInitialPauses(all []PauseCommand) error {
 	for _, e := range all {
-		p, was, err := PauseOf(s.tx, e.System)
-		if err == nil && (!was || p.UntilMillis != 0) {
-			err = s.pause(e)
+		p, wasPaused, err := PauseOf(s.tx, e.System)
+		if err == nil && (!wasPaused || p.UntilMillis != 0) {
+			err = s.handlePause(e)
 		}
 		if err != nil {
 			return err
@@ -98,46 +98,46 @@ func (s *step) beginPaused(all []Paused) error {
 	return nil
 }
 
-func (s *step) resume(e Resumed) error {
-	_, was, err := PauseOf(s.tx, e.System)
+func (s *step) handleResume(e ResumeCommand) error {
+	_, wasPaused, err := PauseOf(s.tx, e.System)
 	if err != nil {
 		return err
 	}
-	s.emit(CommandResult{AlreadyDone: !was})
+	s.addEffect(CommandResult{AlreadyDone: !wasPaused})
 	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.jobGoesOn(e.System), s.announce(e.System))
 }
 
-// paused reports whether a system is paused now, and ends a pause whose time is up.
-func (s *step) paused(system string) (bool, error) {
+// refreshPause reports whether a system is paused now, and ends a pause whose time is up.
+func (s *step) refreshPause(system string) (bool, error) {
 	p, ok, err := PauseOf(s.tx, system)
 	if err != nil || !ok || p.UntilMillis == 0 {
 		return ok, err
 	}
 	if s.now < p.UntilMillis {
-		s.emit(Wake{AtMillis: p.UntilMillis})
+		s.addEffect(Wake{AtMillis: p.UntilMillis})
 		return true, nil
 	}
-	s.emit(Notice{Kind: NoticeResumed, System: system})
+	s.addEffect(Notice{Kind: NoticeResumed, System: system})
 	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.jobGoesOn(system))
 }
 
-// setAside is what an answer tells that comes back to a paused system: calls that
+// deferIfPaused is what an answer tells that comes back to a paused system: calls that
 // were under way are over, and what they show is looked at again afterwards.
-func (s *step) setAside(ev Event) (Event, error) {
-	later := Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
+func (s *step) deferIfPaused(ev Event) (Event, error) {
+	unavailable := Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
 	switch e := ev.(type) {
 	case Observed:
-		if paused, err := s.paused(e.System); err != nil || paused {
-			return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: later}, err
+		if paused, err := s.refreshPause(e.System); err != nil || paused {
+			return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: unavailable}, err
 		}
 	case Written:
-		if paused, err := s.paused(e.System); err != nil || paused {
+		if paused, err := s.refreshPause(e.System); err != nil || paused {
 			e.Record = nil
 			return e, err
 		}
 	case Found:
-		if paused, err := s.paused(e.System); err != nil || paused {
-			e.Keys, e.Fault = nil, &later
+		if paused, err := s.refreshPause(e.System); err != nil || paused {
+			e.Keys, e.Fault = nil, &unavailable
 			return e, err
 		}
 	}

@@ -12,11 +12,11 @@ import (
 )
 
 func (s *site) pause(until int64) core.CommandResult {
-	return s.ask(core.Paused{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
+	return s.ask(core.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
 }
 
 func (s *site) resume() core.CommandResult {
-	return s.ask(core.Resumed{NowMillis: s.clock(), System: "desk"})
+	return s.ask(core.ResumeCommand{NowMillis: s.clock(), System: "desk"})
 }
 
 func (s *site) paused() (p core.Pause, ok bool) {
@@ -141,14 +141,14 @@ func TestPauseIsToldOnlyWithANotice(t *testing.T) {
 	}
 	acme.pause(0)
 	heard(0, "")
-	acme.ask(core.Paused{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
+	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
 	heard(0, "soon")
 	acme.open()
 	heard(0, "soon")
 	acme.resume()
 	heard(0, "")
 	until := acme.clock() + 1000
-	acme.ask(core.Paused{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
+	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
 	heard(until-1, "a second")
 	heard(until, "")
 }

@@ -23,25 +23,25 @@ import (
 // as that is taken in.
 
 const (
-	// tablePointer lists links that wait: system, what for, record with the link.
-	tablePointer = 'L'
+	// tablePendingRef lists links that wait: system, what for, record with the link.
+	tablePendingRef = 'L'
 
-	pointerVersion = 1
+	pendingRefVersion = 1
 )
 
-// codeAway is the code of a link whose record is not here, or not shared.
-const codeAway = "link.away"
+// codeRefUnresolved is the code of a link whose record is not here, or not shared.
+const codeRefUnresolved = "link.away"
 
-// codeRunOver is the code of a link like that which our own write ran over, so that
+// codeRefOverwritten is the code of a link like that which our own write ran over, so that
 // nobody can say it any more. Nothing waits behind its hold, and only a person or an
 // edit of the field ends it.
-const codeRunOver = "link.replaced"
+const codeRefOverwritten = "link.replaced"
 
-// pointersMax bounds the records that one step looks at again for one that came.
-const pointersMax = 1000
+// maxRefWakeups bounds the records that one step looks at again for one that came.
+const maxRefWakeups = 1000
 
-// pointing is a binding whose links name records of the pact.
-type pointing struct {
+// refBinding is a binding whose links name records of the pact.
+type refBinding struct {
 	Binding
 	s      *step
 	pact   *pact.Pact
@@ -49,23 +49,23 @@ type pointing struct {
 	record crdt.RecordID // that has the links
 }
 
-// point makes v speak of records by their ids, if its binding has links; id is the
+// wrapRefBinding makes v speak of records by their ids, if its binding has links; id is the
 // record that v shows, or is to show.
-func (s *step) point(v *view, id crdt.RecordID) {
-	if _, again := v.sys.Binding.(*pointing); again {
+func (s *step) wrapRefBinding(v *recordCtx, id crdt.RecordID) {
+	if _, wrapped := v.sys.Binding.(*refBinding); wrapped {
 		return
 	}
-	v.links = slices.ContainsFunc(v.sys.Binding.Fields(), func(f crdt.Field) bool {
+	v.hasRefs = slices.ContainsFunc(v.sys.Binding.Fields(), func(f crdt.Field) bool {
 		field, ok := v.pact.Field(f)
 		return ok && field.Type.IsRef()
 	})
-	if v.links {
-		v.sys.Binding = &pointing{Binding: v.sys.Binding, s: s, pact: v.pact, system: v.system, record: id}
+	if v.hasRefs {
+		v.sys.Binding = &refBinding{Binding: v.sys.Binding, s: s, pact: v.pact, system: v.system, record: id}
 	}
 }
 
 // Get implements Binding.
-func (p *pointing) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
+func (p *refBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
 	v, problem := p.Binding.Get(f, local)
 	if problem != nil || v.IsNull() {
 		return v, problem
@@ -75,12 +75,12 @@ func (p *pointing) Get(f crdt.Field, local map[string]value.Value) (value.Value,
 	case !ok || !field.Type.IsRef():
 		return v, nil
 	case field.Type == pact.TypeRef:
-		id, problem := p.named(connectors.Key(v.AsText()))
+		id, problem := p.resolveKey(connectors.Key(v.AsText()))
 		return value.Bytes(id[:]), problem
 	}
 	var ids []value.Value
 	for _, key := range textsOf(v) {
-		id, problem := p.named(connectors.Key(key))
+		id, problem := p.resolveKey(connectors.Key(key))
 		if problem != nil {
 			return value.Null(), problem
 		}
@@ -90,13 +90,13 @@ func (p *pointing) Get(f crdt.Field, local map[string]value.Value) (value.Value,
 }
 
 // Put implements Binding.
-func (p *pointing) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
+func (p *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	field, ok := p.pact.Field(f)
 	if !ok || !field.Type.IsRef() || v.IsNull() {
 		return p.Binding.Put(f, v, local)
 	}
 	if field.Type == pact.TypeRef {
-		key, problem := p.shown(crdt.RecordID(v.AsBytes()))
+		key, problem := p.resolveID(crdt.RecordID(v.AsBytes()))
 		if problem != nil {
 			return nil, problem
 		}
@@ -105,7 +105,7 @@ func (p *pointing) Put(f crdt.Field, v value.Value, local map[string]value.Value
 	var keys []value.Value
 	for _, text := range textsOf(v) {
 		id, _ := crdt.ParseRecordID(text) // as the pact's check demands
-		key, problem := p.shown(id)
+		key, problem := p.resolveID(id)
 		if problem != nil {
 			return nil, problem
 		}
@@ -115,7 +115,7 @@ func (p *pointing) Put(f crdt.Field, v value.Value, local map[string]value.Value
 }
 
 // Merge implements Merger, for the fields of a binding that does.
-func (p *pointing) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
+func (p *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	if field, ok := p.pact.Field(f); ok && !field.Type.IsRef() {
 		if m, ok := p.Binding.(Merger); ok {
 			return m.Merge(f, had, before, after)
@@ -124,9 +124,9 @@ func (p *pointing) Merge(f crdt.Field, had value.Value, before, after map[string
 	return p.Get(f, after)
 }
 
-// named returns the record of the pact that a local one is.
-func (p *pointing) named(key connectors.Key) (crdt.RecordID, *Problem) {
-	id, err := p.s.standsFor(p.pact, p.system, key)
+// resolveKey returns the record of the pact that a local one is.
+func (p *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *Problem) {
+	id, err := p.s.refTargetOf(p.pact, p.system, key)
 	if err == nil {
 		var paused bool
 		if paused, err = p.s.pausedAsRestricted(p.system, key); paused {
@@ -134,82 +134,82 @@ func (p *pointing) named(key connectors.Key) (crdt.RecordID, *Problem) {
 		}
 	}
 	if err == nil && id.IsZero() {
-		err = p.s.await(p.system, "k"+string(key), p.record)
+		err = p.s.addPendingRef(p.system, "k"+string(key), p.record)
 	}
-	p.s.broken = errors.Join(p.s.broken, err)
+	p.s.refErr = errors.Join(p.s.refErr, err)
 	if id.IsZero() {
-		return id, &Problem{Code: codeAway, Message: "the link names a record of this system that is not shared (yet)", Keep: true}
+		return id, &Problem{Code: codeRefUnresolved, Message: "the link names a record of this system that is not shared (yet)", Keep: true}
 	}
 	return id, nil
 }
 
-// shown returns the local record that a record of the pact is.
-func (p *pointing) shown(id crdt.RecordID) (connectors.Key, *Problem) {
-	leader, _, err := p.s.leads(p.pact, id)
-	if !leader.IsZero() {
-		id = leader
+// resolveID returns the local record that a record of the pact is.
+func (p *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *Problem) {
+	mergeTarget, _, err := p.s.mergeTargetOf(p.pact, id)
+	if !mergeTarget.IsZero() {
+		id = mergeTarget
 	}
-	key, hereErr := p.s.here(p.system, id)
-	if err = errors.Join(err, hereErr); err == nil && key == "" {
-		err = p.s.await(p.system, "r"+string(id[:]), p.record)
+	key, keyErr := p.s.liveKeyOf(p.system, id)
+	if err = errors.Join(err, keyErr); err == nil && key == "" {
+		err = p.s.addPendingRef(p.system, "r"+string(id[:]), p.record)
 	}
-	p.s.broken = errors.Join(p.s.broken, err)
+	p.s.refErr = errors.Join(p.s.refErr, err)
 	if key == "" {
-		return "", &Problem{Code: codeAway, Message: "the link names a record of the pact that is not here (yet)", Keep: true}
+		return "", &Problem{Code: codeRefUnresolved, Message: "the link names a record of the pact that is not here (yet)", Keep: true}
 	}
 	return key, nil
 }
 
-// standsFor returns the record of the pact that a local one is, zero for none. What
+// refTargetOf returns the record of the pact that a local one is, zero for none. What
 // was joined to another record keeps its name, since the two may be told apart again.
-func (s *step) standsFor(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
-	id, ok, err := s.linked(system, key)
+func (s *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
+	id, ok, err := s.recordByKey(system, key)
 	if err != nil || ok {
 		return id, err
 	}
-	b, ok, err := s.tx.Get(apartKey(system, key))
+	b, ok, err := s.tx.Get(unlinkedKey(system, key))
 	if err != nil || !ok {
 		return id, err
 	}
-	r := pack.NewReader(b, apartVersion)
+	r := pack.NewReader(b, unlinkedVersion)
 	id, err = r.Record(), r.Close("apart")
 	if err != nil {
 		return crdt.RecordID{}, err
 	}
-	if leader, _, err := s.leads(p, id); err != nil || leader.IsZero() {
+	if mergeTarget, _, err := s.mergeTargetOf(p, id); err != nil || mergeTarget.IsZero() {
 		return crdt.RecordID{}, err
 	}
 	return id, nil
 }
 
-// here returns the local key of a record that the system still shows, else "".
-func (s *step) here(system string, id crdt.RecordID) (connectors.Key, error) {
-	sh, err := s.shadow(system, id)
+// liveKeyOf returns the local key of a record that the system still shows, else "".
+func (s *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error) {
+	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil {
 		return "", err
 	}
-	if gone, err := s.vanished(system, sh); err != nil || gone {
+	if gone, err := s.isLocalRecordGone(system, sh); err != nil || gone {
 		return "", err
 	}
 	return sh.Key, nil
 }
 
-// await notes that a link of a record waits for another one: target is "r" and an id,
+// addPendingRef notes that a link of a record waits for another one: target is "r" and an id,
 // or "k" and a local key.
-func (s *step) await(system, target string, record crdt.RecordID) error {
-	key := pack.Key(tablePointer, system, target, string(record[:]))
+func (s *step) addPendingRef(system, target string, record crdt.RecordID) error {
+	key := pack.Key(tablePendingRef, system, target, string(record[:]))
 	if _, known, err := s.tx.Get(key); err != nil || known {
 		return err
 	}
-	return s.tx.Set(key, pack.NewWriter(pointerVersion).Bytes())
+	return s.tx.Set(key, pack.NewWriter(pendingRefVersion).Bytes())
 }
 
-// came looks again at the records whose links wait for one that is here now, so many
+// wakePendingRefs looks again at the records whose links wait for one that is here now, so many
 // at a time; more says that there are others.
-func (s *step) came(system, target string) (more bool, err error) {
+func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 	var keys [][]byte
-	err = s.tx.Scan(pack.Key(tablePointer, system, target), nil, func(key, _ []byte) error {
-		if more = len(keys) == pointersMax; more {
+	err = s.tx.Scan(pack.Key(tablePendingRef, system, target), nil, func(key, _ []byte) error {
+		if more = len(keys) == maxRefWakeups; more {
 			return store.ErrStop
 		}
 		keys = append(keys, slices.Clone(key))
@@ -221,9 +221,9 @@ func (s *step) came(system, target string) (more bool, err error) {
 			return more, err
 		}
 		// One without a local record is not there yet, and asks when it is created.
-		sh, shErr := s.shadow(system, crdt.RecordID([]byte(parts[2])))
+		sh, shErr := s.loadShadow(system, crdt.RecordID([]byte(parts[2])))
 		if err = errors.Join(shErr, s.tx.Delete(key)); err == nil && sh != nil {
-			err = s.look(system, keyItem(sh.Key))
+			err = s.enqueueNow(system, keyItem(sh.Key))
 		}
 		if err != nil {
 			return more, err
@@ -232,34 +232,34 @@ func (s *step) came(system, target string) (more bool, err error) {
 	return more, err
 }
 
-// pointedAt is came for a local record that is taken in, by either of its names.
-func (s *step) pointedAt(v *view) error {
-	if !v.links {
+// wakeReferrers is came for a local record that is taken in, by either of its names.
+func (s *step) wakeReferrers(v *recordCtx) error {
+	if !v.hasRefs {
 		return nil
 	}
-	byKey, err := s.came(v.system, "k"+string(v.sh.Key))
+	byKey, err := s.wakePendingRefs(v.system, "k"+string(v.shadow.Key))
 	if err != nil {
 		return err
 	}
-	byID, err := s.came(v.system, "r"+string(v.sh.ID[:]))
+	byID, err := s.wakePendingRefs(v.system, "r"+string(v.shadow.ID[:]))
 	if err == nil && (byKey || byID) {
-		err = s.look(v.system, keyItem(v.sh.Key))
+		err = s.enqueueNow(v.system, keyItem(v.shadow.Key))
 	}
 	return err
 }
 
-// unsaid holds a local edit that the binding cannot say. A link waits quietly, unless it
+// holdUnmappableEdit holds a local edit that the binding cannot say. A link waits quietly, unless it
 // replaces one that the other sites still have, or a newer version would wait behind it.
-func (s *step) unsaid(v *view, f crdt.Field, p *Problem) error {
-	if p.Code != codeAway || !v.sys.Binding.Receives(f) {
+func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error {
+	if p.Code != codeRefUnresolved || !v.sys.Binding.Receives(f) {
 		return s.holdOut(v, f, p.Code, p.Message, p.Keep)
 	}
-	want, err := s.desired(v.key(f))
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}
-	seen := v.sh.Fields[f].Version
-	if want.IsZero() || want.Op.ID() == seen.ID || older(&want, seen.Stamp, seen.ID.Author) {
+	seen := v.shadow.Fields[f].Version
+	if want.IsZero() || want.Op.ID() == seen.ID || isOlderThan(&want, seen.Stamp, seen.ID.Author) {
 		if previous, ok := readable(v.pact, &want); ok && !previous.IsNull() && !f.IsPart() {
 			return s.holdOut(v, f, p.Code, p.Message+", so the other sites still have the previous link", false)
 		}
@@ -268,10 +268,10 @@ func (s *step) unsaid(v *view, f crdt.Field, p *Problem) error {
 	return s.holdOut(v, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
 }
 
-// waits reports whether a version that a field holds back is not tried again. A link
+// holdBlocksVersion reports whether a version that a field holds back is not tried again. A link
 // is, with each look, unless a person said that it shall not cross.
-func (s *step) waits(h *Hold, op crdt.OpID) (bool, error) {
-	if h.Outgoing || h.Version != op || h.Code != codeAway {
+func (s *step) holdBlocksVersion(h *Hold, op crdt.OpID) (bool, error) {
+	if h.Outgoing || h.Version != op || h.Code != codeRefUnresolved {
 		return h.Outgoing || h.Version == op, nil
 	}
 	w, known, err := ResolutionOf(s.tx, h)

@@ -357,7 +357,7 @@ func TestAllLinksFollowAMerge(t *testing.T) {
 		acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
 	}
 	w.rest()
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: acme.recordOf(late)})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
 	for acme.publish() || globex.feed() {
 		continue
 	}
@@ -389,7 +389,7 @@ func TestLinkFollowsAMerge(t *testing.T) {
 		s.cfg.Pacts["ops"] = &p
 	}
 	one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 	w.rest()
 	leader, follower := 0, 1
 	if slices.Compare(one[:], two[:]) > 0 {
@@ -398,7 +398,7 @@ func TestLinkFollowsAMerge(t *testing.T) {
 	acme.edit(keys[2], "parent", string(keys[follower]))
 	w.rest()
 	globex.shows(twins[2], "parent", string(twins[leader]))
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two, Apart: true})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
 	w.rest()
 	acme.shows(keys[2], "parent", string(keys[follower]))
 	globex.shows(twins[2], "parent", string(twins[follower]))

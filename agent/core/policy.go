@@ -16,47 +16,47 @@ import (
 
 // Codes of holds of fields whose conflict waits for a person.
 const (
-	codeAsk   = "conflict.ask"
-	codeMerge = "conflict.merge"
+	codeConflictAsk   = "conflict.ask"
+	codeConflictMerge = "conflict.merge"
 )
 
 // Why an op answers a conflict, as the journal says it.
 const (
-	whyPreferred = "conflict.preferred"
-	whyMerged    = "conflict.merged"
-	whySame      = "conflict.same"
+	reasonPreferred = "conflict.preferred"
+	reasonMerged    = "conflict.merged"
+	reasonSame      = "conflict.same"
 )
 
-// mergesMax bounds the merges that are made for one edit while others go on
+// maxTextMerges bounds the merges that are made for one edit while others go on
 // writing; then a person is asked.
-const mergesMax = 3
+const maxTextMerges = 3
 
-// disputed reports whether a hold is about a conflict.
-func disputed(h *Hold) bool { return h.Code == codeAsk || h.Code == codeMerge }
+// isConflictHold reports whether a hold is about a conflict.
+func isConflictHold(h *Hold) bool { return h.Code == codeConflictAsk || h.Code == codeConflictMerge }
 
-// lostRecord makes the systems look at a record when a conflict record of an edit made
+// receiveConflict makes the systems look at a record when a conflict record of an edit made
 // here opens or closes.
-func (s *step) lostRecord(r *crdt.Register) error {
+func (s *step) receiveConflict(r *crdt.Register) error {
 	l, err := crdt.DecodeConflict(&r.Op)
 	p := s.cfg.Pacts[r.Op.Key.Pact]
-	if err != nil || p == nil || r.Op.Key.Type != p.Record || !s.own(l.Loser.Author) {
+	if err != nil || p == nil || r.Op.Key.Type != p.Record || !s.isOwnAuthor(l.Loser.Author) {
 		return nil
 	}
-	if field, ok := p.Field(l.Loser.Key.Field); ok && byTime(field) && l.State != crdt.ConflictOpen { // arbitrate ends the others
-		err = s.decided(&l.Loser)
+	if field, ok := p.Field(l.Loser.Key.Field); ok && newestWins(field) && l.State != crdt.ConflictOpen { // arbitrate ends the others
+		err = s.closeConflictHolds(&l.Loser)
 	}
-	return errors.Join(err, s.lookAgain(r.Op.Key))
+	return errors.Join(err, s.enqueueInAllSystems(r.Op.Key))
 }
 
-// own reports whether this agent is an author, in whatever life.
-func (s *step) own(a crdt.Author) bool { return a.Site == s.cfg.Site && a.Agent == s.cfg.Agent }
+// isOwnAuthor reports whether this agent is an author, in whatever life.
+func (s *step) isOwnAuthor(a crdt.Author) bool { return a.Site == s.cfg.Site && a.Agent == s.cfg.Agent }
 
-// lookAgain puts a record on the list of every system that shows it.
-func (s *step) lookAgain(key crdt.Key) error {
+// enqueueInAllSystems puts a record on the list of every system that shows it.
+func (s *step) enqueueInAllSystems(key crdt.Key) error {
 	for _, system := range s.systemsOf(key.Pact) {
-		sh, err := s.shadow(system, key.Record)
+		sh, err := s.loadShadow(system, key.Record)
 		if err == nil && sh != nil {
-			err = s.look(system, keyItem(sh.Key))
+			err = s.enqueueNow(system, keyItem(sh.Key))
 		}
 		if err != nil {
 			return err
@@ -65,22 +65,22 @@ func (s *step) lookAgain(key crdt.Key) error {
 	return nil
 }
 
-// decidable looks at a record again of which a version that its system shows was born:
+// enqueueIfConflicted looks at a record again of which a version that its system shows was born:
 // conflicts may have waited for that (see answer).
-func (s *step) decidable(system string, sh *shadow.Record, key crdt.Key) error {
+func (s *step) enqueueIfConflicted(system string, sh *shadow.Record, key crdt.Key) error {
 	open, err := inbox.ConflictsOf(s.tx, key)
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	return s.look(system, keyItem(sh.Key))
+	return s.enqueueNow(system, keyItem(sh.Key))
 }
 
-// byTime reports whether the newest edit of a field stands, as the merge has it.
-func byTime(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
+// newestWins reports whether the newest edit of a field stands, as the merge has it.
+func newestWins(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
 
-// arbitrate answers the conflicts that edits made here have lost, as the pact says.
+// applyConflictPolicies answers the conflicts that edits made here have lost, as the pact says.
 // The merge knows none of this: an answer is an op like any other.
-func (s *step) arbitrate(v *view) error {
+func (s *step) applyConflictPolicies(v *recordCtx) error {
 	open, err := inbox.ConflictsOf(s.tx, v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
@@ -91,21 +91,21 @@ func (s *step) arbitrate(v *view) error {
 		if err != nil {
 			return err
 		}
-		if !ok || !s.own(c.Loser.Author) {
+		if !ok || !s.isOwnAuthor(c.Loser.Author) {
 			continue
 		}
 		waiting[c.Loser.ID()] = true
-		if err := s.answer(v, &c); err != nil {
+		if err := s.applyConflictPolicy(v, &c); err != nil {
 			return err
 		}
 	}
 	for _, f := range v.sys.Binding.Fields() {
-		if field, ok := v.pact.Field(f); !ok || byTime(field) {
+		if field, ok := v.pact.Field(f); !ok || newestWins(field) {
 			continue
 		}
-		h, ok, err := s.holdOf(v.system, v.sh.ID, f)
-		if err == nil && ok && disputed(&h) && !waiting[h.Version] { // somebody has decided
-			err = s.free(v.system, v.sh.ID, f)
+		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+		if err == nil && ok && isConflictHold(&h) && !waiting[h.Version] { // somebody has decided
+			err = s.free(v.system, v.shadow.ID, f)
 		}
 		if err != nil {
 			return err
@@ -114,8 +114,8 @@ func (s *step) arbitrate(v *view) error {
 	return nil
 }
 
-// answer follows the policy of one field whose edit lost.
-func (s *step) answer(v *view, c *Conflict) error {
+// applyConflictPolicy follows the policy of one field whose edit lost.
+func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	cur := &c.Current
 	if c.Winner.Field != c.Loser.Key.Field || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
 		return nil // buried by a delete; or what stands is still on its way
@@ -128,173 +128,173 @@ func (s *step) answer(v *view, c *Conflict) error {
 	if !ok {
 		return nil
 	}
-	claimed, err := s.claim(v.system, v.sh.ID, c.Loser.Key.Field)
+	defended, err := s.claim(v.system, v.shadow.ID, c.Loser.Key.Field)
 	if err != nil {
 		return err
 	}
-	stands, restates := claimed.Op == c.Loser.ID(), !claimed.Restates.Pred.IsZero()
-	if mine.Equal(theirs) || stands && restates && claimed.seenBy(c) {
-		return s.restate(v, c, claimed) // rule 11
+	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
+	if mine.Equal(theirs) || isDefended && restates && defended.seenByWinner(c) {
+		return s.restateWinner(v, c, defended) // rule 11
 	}
-	h, held, err := s.holdOf(v.system, v.sh.ID, c.Loser.Key.Field)
-	if err != nil || held && h.Outgoing && !disputed(&h) {
+	h, held, err := s.holdOf(v.system, v.shadow.ID, c.Loser.Key.Field)
+	if err != nil || held && h.Outgoing && !isConflictHold(&h) {
 		return err
 	}
-	if rivals, err := s.rivals(v, &c.Loser, &cur.Op); err != nil {
+	if concurrent, err := s.isConcurrentCreate(v, &c.Loser, &cur.Op); err != nil {
 		return err
-	} else if rivals {
-		return s.meetRival(v, c, mine)
+	} else if concurrent {
+		return s.resolveConcurrentCreate(v, c, mine)
 	}
-	if !stands || restates {
+	if !isDefended || restates {
 		return nil
 	}
 	field, _ := v.pact.Field(c.Loser.Key.Field)
 	preferred, prefers := field.Conflict.Preferred()
 	switch {
 	case prefers && preferred == s.cfg.Site && cur.Op.Author.Site != preferred:
-		return s.insist(v, c, mine, c.Loser.Base.Origin)
+		return s.emitPreferred(v, c, mine, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
-		return s.dispute(v, c, codeAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
+		return s.holdConflict(v, c, codeConflictAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
 	case merges(field):
-		return s.merge(v, c, claimed, mine.AsText(), theirs.AsText())
+		return s.mergeText(v, c, defended, mine.AsText(), theirs.AsText())
 	case field.Conflict == pact.PolicyMerge:
-		return s.dispute(v, c, codeMerge, "both sides changed the field, and only texts can be merged")
+		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the field, and only texts can be merged")
 	}
 	return nil
 }
 
-// dispute holds a field that shows an edit which lost. Nothing is written over it
+// holdConflict holds a field that shows an edit which lost. Nothing is written over it
 // until somebody decides.
-func (s *step) dispute(v *view, c *Conflict, code, message string) error {
+func (s *step) holdConflict(v *recordCtx, c *Conflict, code, message string) error {
 	return s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Field: c.Loser.Key.Field, Key: v.sh.Key, Code: code, Message: message,
+		System: v.system, Record: v.shadow.ID, Field: c.Loser.Key.Field, Key: v.shadow.Key, Code: code, Message: message,
 		Outgoing: true, Version: c.Loser.ID(),
 	})
 }
 
-// insist says an edit of the preferred site again, as newer than what beat it. Unless
+// emitPreferred says an edit of the preferred site again, as newer than what beat it. Unless
 // seen covers that, the other side's edit is kept as a conflict, and not gone.
-func (s *step) insist(v *view, c *Conflict, mine value.Value, seen crdt.Position) error {
+func (s *step) emitPreferred(v *recordCtx, c *Conflict, mine value.Value, seen crdt.Position) error {
 	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: mine, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: whyPreferred,
+		key: c.Loser.Key, value: mine, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: reasonPreferred,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
-	if sh := v.sh.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
+	if sh := v.shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
 		s.image(v, c.Loser.Key.Field, sh.Observed, op)
 	}
-	return s.answered(v, c, &claim{Op: op.ID})
+	return s.finishConflict(v, c, &claim{Op: op.ID})
 }
 
-// merge joins a text that lost with the one that stands, for which both must rest
+// mergeText joins a text that lost with the one that stands, for which both must rest
 // on a text that is known here.
-func (s *step) merge(v *view, c *Conflict, claimed *claim, mine, theirs string) error {
-	if claimed.Merges >= mergesMax {
-		return s.dispute(v, c, codeMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", claimed.Merges))
+func (s *step) mergeText(v *recordCtx, c *Conflict, defended *claim, mine, theirs string) error {
+	if defended.Merges >= maxTextMerges {
+		return s.holdConflict(v, c, codeConflictMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", defended.Merges))
 	}
-	base, ok, err := s.common(claimed, &c.Current)
+	base, ok, err := s.common(defended, &c.Current)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		return s.dispute(v, c, codeMerge, "both sides changed the text, and the one that both began with is not known here")
+		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the text, and the one that both began with is not known here")
 	}
-	merged, clashes := threeway.Merge(base, mine, theirs)
-	if len(clashes) > 0 { // a system may have changed line ends and space everywhere
-		merged, clashes = threeway.Merge(trimmed(base), trimmed(mine), trimmed(theirs))
+	merged, overlaps := threeway.Merge(base, mine, theirs)
+	if len(overlaps) > 0 { // a system may have changed line ends and space everywhere
+		merged, overlaps = threeway.Merge(trimmed(base), trimmed(mine), trimmed(theirs))
 	}
-	if len(clashes) > 0 {
-		return s.dispute(v, c, codeMerge, "both sides changed the same words, at "+linesOf(clashes))
+	if len(overlaps) > 0 {
+		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the same words, at "+formatLines(overlaps))
 	}
 	if merged == theirs {
-		return s.restate(v, c, claimed)
+		return s.restateWinner(v, c, defended)
 	}
 	val := value.Text(merged)
 	field, _ := v.pact.Field(c.Loser.Key.Field)
 	if err := pact.CheckValue(field, val); err != nil {
-		return s.dispute(v, c, codeMerge, "the merged text does not fit: "+err.Error())
+		return s.holdConflict(v, c, codeConflictMerge, "the merged text does not fit: "+err.Error())
 	}
 	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: val, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: whyMerged,
+		key: c.Loser.Key, value: val, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: reasonMerged,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
-	next := &claim{Op: op.ID, Merges: claimed.Merges + 1, Seen: claimed.Seen}
+	next := &claim{Op: op.ID, Merges: defended.Merges + 1, Seen: defended.Seen}
 	next.sees(seenText{ID: c.Current.Op.ID(), Birth: c.Current.Origin, Text: theirs})
-	return s.answered(v, c, next)
+	return s.finishConflict(v, c, next)
 }
 
-// linesOf names lines for people, the first of them.
-func linesOf(lines []int) string {
-	const named = 3
+// formatLines names lines for people, the first of them.
+func formatLines(lines []int) string {
+	const maxLines = 3
 	var text []string
-	for _, line := range lines[:min(len(lines), named)] {
+	for _, line := range lines[:min(len(lines), maxLines)] {
 		text = append(text, fmt.Sprint("line ", line))
 	}
-	if len(lines) > named {
+	if len(lines) > maxLines {
 		text = append(text, "and more")
 	}
 	return strings.Join(text, ", ")
 }
 
-// restate closes the record of an edit that said nothing else, or that nobody
+// restateWinner closes the record of an edit that said nothing else, or that nobody
 // stands for any more: what stands is said again by somebody who has seen both. It is
 // no newer than what it repeats, so that it never beats an edit.
-func (s *step) restate(v *view, c *Conflict, claimed *claim) error {
+func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *claim) error {
 	val, ok := readable(v.pact, &c.Current)
 	if !ok || c.Current.Origin.IsZero() {
 		return nil
 	}
 	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: val, system: v.system, when: moment{at: time.UnixMilli(0), class: crdt.EvidenceCommit}, why: whySame,
+		key: c.Loser.Key, value: val, system: v.system, when: moment{at: time.UnixMilli(0), class: crdt.EvidenceCommit}, why: reasonSame,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: c.Current.Op.Stamp,
 	})
 	if err != nil || !ok {
 		return err
 	}
-	if sh := v.sh.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
+	if sh := v.shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
 		s.image(v, c.Loser.Key.Field, sh.Observed, op)
 	}
 	next := &claim{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
-	if claimed.Op == c.Current.Op.ID() { // what stands is what people here said
-		next = claimed
+	if defended.Op == c.Current.Op.ID() { // what stands is what people here said
+		next = defended
 		next.Op = op.ID
 	}
-	return s.answered(v, c, next)
+	return s.finishConflict(v, c, next)
 }
 
-// seenBy reports whether the op that beat a restatement was made by somebody who had
+// seenByWinner reports whether the op that beat a restatement was made by somebody who had
 // seen what it restates.
-func (c *claim) seenBy(lost *Conflict) bool {
-	base := lost.Current.Op.Base
+func (c *claim) seenByWinner(conflict *Conflict) bool {
+	base := conflict.Current.Op.Base
 	return base.Pred == c.Restates.Pred ||
-		lost.Current.Op.ID() == lost.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
+		conflict.Current.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
 }
 
-// answered notes what speaks for an edit now, and ends its hold.
-func (s *step) answered(v *view, c *Conflict, next *claim) error {
+// finishConflict notes what speaks for an edit now, and ends its hold.
+func (s *step) finishConflict(v *recordCtx, c *Conflict, next *claim) error {
 	f := c.Loser.Key.Field
-	h, held, err := s.holdOf(v.system, v.sh.ID, f)
-	if err == nil && held && disputed(&h) {
-		err = s.free(v.system, v.sh.ID, f)
+	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+	if err == nil && held && isConflictHold(&h) {
+		err = s.free(v.system, v.shadow.ID, f)
 	}
-	return errors.Join(err, s.putClaim(v.system, v.sh.ID, f, next), s.spread(v.system, v.pact.Name, v.sh.ID))
+	return errors.Join(err, s.putClaim(v.system, v.shadow.ID, f, next), s.spread(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// yield gives up the edit that a disputed field shows: what stands elsewhere is
+// concedeConflict gives up the edit that a disputed field shows: what stands elsewhere is
 // accepted, and the conflict closes on every side. busy means that what stands is
 // still on its way.
-func (s *step) yield(h *Hold) (busy bool, err error) {
-	sh, err := s.shadow(h.System, h.Record)
+func (s *step) concedeConflict(h *Hold) (busy bool, err error) {
+	sh, err := s.loadShadow(h.System, h.Record)
 	p := s.pactOf(h.System)
 	if err != nil || sh == nil || p == nil {
 		return false, err
 	}
-	v := &view{system: h.System, sys: s.cfg.Systems[h.System], pact: p, sh: sh}
+	v := &recordCtx{system: h.System, sys: s.cfg.Systems[h.System], pact: p, shadow: sh}
 	c, found, err := s.lostTo(v.key(h.Field), h.Version)
 	switch {
 	case err != nil:
@@ -302,23 +302,23 @@ func (s *step) yield(h *Hold) (busy bool, err error) {
 	case found && c.State == crdt.ConflictOpen && c.Current.Origin.IsZero():
 		return true, nil
 	case found && c.State == crdt.ConflictOpen:
-		err = s.restate(v, &c, &claim{})
+		err = s.restateWinner(v, &c, &claim{})
 	default:
 		err = s.dropClaim(h.System, h.Record, h.Field)
 	}
-	return false, errors.Join(err, s.free(h.System, h.Record, h.Field), s.look(h.System, keyItem(sh.Key)))
+	return false, errors.Join(err, s.free(h.System, h.Record, h.Field), s.enqueueNow(h.System, keyItem(sh.Key)))
 }
 
-// agreed closes the conflict of a field in which a person has just entered what
+// closeAgreedConflict closes the conflict of a field in which a person has just entered what
 // stands elsewhere.
-func (s *step) agreed(v *view, f crdt.Field) error {
-	h, held, err := s.holdOf(v.system, v.sh.ID, f)
-	if err != nil || !held || !disputed(&h) {
+func (s *step) closeAgreedConflict(v *recordCtx, f crdt.Field) error {
+	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+	if err != nil || !held || !isConflictHold(&h) {
 		return err
 	}
-	busy, err := s.yield(&h)
+	busy, err := s.concedeConflict(&h)
 	if busy {
-		err = s.dropClaim(v.system, v.sh.ID, f)
+		err = s.dropClaim(v.system, v.shadow.ID, f)
 	}
 	return err
 }

@@ -25,7 +25,7 @@ type backfillTimes struct {
 	beforeMillis int64
 }
 
-func (s *step) backfillTimesOf(system string) (t backfillTimes, ok bool, err error) {
+func (s *step) loadBackfillTimes(system string) (t backfillTimes, ok bool, err error) {
 	b, ok, err := s.tx.Get(pack.Key(tableBackfill, system))
 	if err != nil {
 		return t, false, err
@@ -48,7 +48,7 @@ func (s *step) putBackfillTimes(system string, t backfillTimes) error {
 // noteConnected starts the first load of a system, unless it is known. A store that
 // replaces a lost one has no first load: what it missed were live edits.
 func (s *step) noteConnected(system string, replacesLostStore bool) error {
-	t, known, err := s.backfillTimesOf(system)
+	t, known, err := s.loadBackfillTimes(system)
 	if err != nil {
 		return err
 	}
@@ -67,11 +67,11 @@ func (s *step) noteBackfillJob(system string, j *Job) error {
 	if j.DryRun {
 		return nil
 	}
-	st, err := systemOf(s.tx, system)
+	st, err := loadSystemState(s.tx, system)
 	if err != nil {
 		return err
 	}
-	t, _, err := s.backfillTimesOf(system)
+	t, _, err := s.loadBackfillTimes(system)
 	if err != nil {
 		return err
 	}
@@ -80,20 +80,20 @@ func (s *step) noteBackfillJob(system string, j *Job) error {
 }
 
 // markBackfill marks a record that is being shared, unless a live edit caused that.
-func (s *step) markBackfill(v *view) error {
-	t, _, err := s.backfillTimesOf(v.system)
+func (s *step) markBackfill(v *recordCtx) error {
+	t, _, err := s.loadBackfillTimes(v.system)
 	if err != nil {
 		return err
 	}
 	updatedMillis := millis(v.rec.Updated)
-	if v.ahead.Abs() >= minClockCorrection {
-		updatedMillis -= v.ahead.Milliseconds()
+	if v.clockAhead.Abs() >= minClockCorrection {
+		updatedMillis -= v.clockAhead.Milliseconds()
 	}
 	if v.rec.Updated.IsZero() || updatedMillis >= t.beforeMillis {
 		return nil
 	}
 	key := v.key(crdt.BackfillField(s.cfg.Site, s.cfg.Agent))
-	r, err := s.desired(key)
+	r, err := s.desiredRegister(key)
 	if err != nil {
 		return err
 	}
@@ -104,18 +104,18 @@ func (s *step) markBackfill(v *view) error {
 	return err
 }
 
-// isQuiet reports whether a write carries nothing but the past of its record.
-func (s *step) isQuiet(system string, in *intent) (bool, error) {
+// isQuietWrite reports whether a write carries nothing but the past of its record.
+func (s *step) isQuietWrite(system string, in *intent) (bool, error) {
 	p := s.pactOf(system)
-	life, err := s.desired(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
+	life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return false, err
 	}
-	mark, err := s.desired(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
+	mark, err := s.desiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	if err != nil {
 		return false, err
 	}
-	t, _, err := s.backfillTimesOf(system)
+	t, _, err := s.loadBackfillTimes(system)
 	if err != nil {
 		return false, err
 	}

@@ -12,9 +12,9 @@ import (
 
 var noWhile [2]time.Duration
 
-// rally lets each system answer every write of a field, a while after it was read back,
+// syncLoop lets each system answer every write of a field, a while after it was read back,
 // and returns how many rounds that went on.
-func rally(w *world, field string, while [2]time.Duration, rounds int, answer func(side int, shown string) string) int {
+func syncLoop(w *world, field string, while [2]time.Duration, rounds int, answer func(side int, shown string) string) int {
 	seen := map[*site]int{}
 	for round := range rounds {
 		answered := false
@@ -65,7 +65,7 @@ func TestRallies(t *testing.T) {
 				if history { // which names somebody for each answer
 					want = max(want, 10)
 				}
-				if got := rally(w, c.field, c.while, endless, c.answer); got != want {
+				if got := syncLoop(w, c.field, c.while, endless, c.answer); got != want {
 					t.Fatalf("%d rounds, want %d", got, want)
 				}
 				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
@@ -85,7 +85,7 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 		t.Run(word, func(t *testing.T) {
 			w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
 			acme.edit(a, "description", "x")
-			rally(w, "description", noWhile, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
+			syncLoop(w, "description", noWhile, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
 			w.now += 24 * time.Hour.Milliseconds()
 			globex.edit(b, "title", "a day later")
 			globex.open()
@@ -115,7 +115,7 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 func TestAnAnswerThatWasTakenBackMayBeGivenLater(t *testing.T) {
 	w, acme, globex, a, b := calm(t, nil)
 	acme.edit(a, "status", "open")
-	rally(w, "status", noWhile, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
+	syncLoop(w, "status", noWhile, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
 	globex.edit(b, "status", "open")
 	w.rest()
 	if h := globex.holds(); len(h) > 0 {

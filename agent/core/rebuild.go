@@ -18,58 +18,58 @@ import (
 
 // discardStaleShadow forgets what a store that was restored from a copy remembers of a
 // record's fields, and the write of fields that it had open.
-func (s *step) discardStaleShadow(v *view) error {
-	if v.sh.Generation == 0 || v.sh.Generation >= s.self.Generation {
+func (s *step) discardStaleShadow(v *recordCtx) error {
+	if v.shadow.Generation == 0 || v.shadow.Generation >= s.self.Generation {
 		return nil
 	}
-	unchanged := v.rec.Revision != "" && v.rec.Revision == v.sh.Revision
-	for f, sh := range v.sh.Fields { // in any order
+	unchanged := v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
+	for f, sh := range v.shadow.Fields { // in any order
 		switch {
 		case !counts(v.pact, wholeOf(f)):
-			delete(v.sh.Fields, f)
+			delete(v.shadow.Fields, f)
 		case !unchanged:
-			v.sh.Fields[f] = shadow.Field{Version: sh.Version} // which the release of a hold needs
+			v.shadow.Fields[f] = shadow.Field{Version: sh.Version} // which the release of a hold needs
 		}
 	}
-	v.sh.Generation = 0
-	s.touch(v.system, v.sh)
-	in, err := s.intent(v.system, v.sh.ID)
+	v.shadow.Generation = 0
+	s.markShadowDirty(v.system, v.shadow)
+	in, err := s.intent(v.system, v.shadow.ID)
 	if err != nil {
 		return err
 	}
-	if in != nil && !in.busy() && !in.ofLog() && !in.ends() {
+	if in != nil && !in.busy() && !in.isEntryWrite() && !in.ends() {
 		if err := s.settled(v.system, in); err != nil {
 			return err
 		}
 	}
-	if err := s.untieMissingCopies(v); err != nil {
+	if err := s.unlinkMissingCopies(v); err != nil {
 		return err
 	}
-	return s.unfold(v, v.sh.ID)
+	return s.expandSets(v, v.shadow.ID)
 }
 
-// untieMissingCopies forgets copies of log entries that the system no longer shows. The agent
+// unlinkMissingCopies forgets copies of log entries that the system no longer shows. The agent
 // may have deleted them itself, so they are written again if their originals exist.
-func (s *step) untieMissingCopies(v *view) error {
+func (s *step) unlinkMissingCopies(v *recordCtx) error {
 	for _, rule := range v.sys.Binding.Collections() {
-		log := rule.Collection()
-		if !v.sys.Capabilities.Collections[log].Complete || slices.Contains(v.rec.Partial, log) {
+		collection := rule.Collection()
+		if !v.sys.Capabilities.Collections[collection].Complete || slices.Contains(v.rec.Partial, collection) {
 			continue
 		}
-		ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, log)
+		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, collection)
 		if err != nil {
 			return err
 		}
-		for _, shown := range v.rec.Children[log] {
-			delete(ties, shown.Key)
+		for _, observed := range v.rec.Children[collection] {
+			delete(entryLinks, observed.Key)
 		}
-		for _, key := range slices.Sorted(maps.Keys(ties)) {
-			tie := ties[key]
-			if s.full() || tie.Gone || tie.ObservedDigest == "" || s.writtenHere(v, &tie) {
+		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
+			link := entryLinks[key]
+			if s.budgetExhausted() || link.Gone || link.ObservedDigest == "" || s.isLocalOriginal(v, &link) {
 				continue
 			}
-			s.saidBytes += opBytes
-			if err := shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, &tie); err != nil {
+			s.usedBytes += opOverheadBytes
+			if err := shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &link); err != nil {
 				return err
 			}
 		}
@@ -79,7 +79,7 @@ func (s *step) untieMissingCopies(v *view) error {
 
 // recoverField decides whether a field without a shadow is outdated or was edited, and
 // captures the edit. It returns false if neither the checkpoint nor the history has evidence.
-func (s *step) recoverField(v *view, f crdt.Field, shown tuple, val value.Value, want *crdt.Register, when moment) (decided bool, err error) {
+func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when moment) (decided bool, err error) {
 	saved, err := s.savedCheckpoint(v)
 	if err != nil {
 		return false, err
@@ -88,7 +88,7 @@ func (s *step) recoverField(v *view, f crdt.Field, shown tuple, val value.Value,
 	if was.stamp > want.Op.Stamp {
 		return false, nil // the hub refused or lost that version
 	}
-	edited := known && was.shown != shortHash(digest(shown))
+	edited := known && was.shown != shortHash(digest(observed))
 	sawWant := known && was.isImageOf(&want.Op)
 	if locals := v.sys.Binding.Locals(f); recorded(&v.sys.Capabilities, locals) {
 		mark := ""
@@ -104,7 +104,7 @@ func (s *step) recoverField(v *view, f crdt.Field, shown tuple, val value.Value,
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
 			if i > 0 || h.wrote || !known {
-				sawWant = sawWant || v.means(f, original(h.later[i:], locals, shown), want)
+				sawWant = sawWant || v.mapsTo(f, original(h.later[i:], locals, observed), want)
 			}
 		}
 		if !known && sawWant {
@@ -115,7 +115,7 @@ func (s *step) recoverField(v *view, f crdt.Field, shown tuple, val value.Value,
 		return false, nil
 	}
 	if !edited {
-		return true, s.restoreImage(v, f, shown, was, want)
+		return true, s.restoreShadowField(v, f, observed, was, want)
 	}
 	var base shadow.Version
 	if sawWant && !want.IsZero() {
@@ -123,19 +123,19 @@ func (s *step) recoverField(v *view, f crdt.Field, shown tuple, val value.Value,
 			return false, err
 		}
 	}
-	return true, s.edit(v, f, shown, val, editOn{version: base}, when)
+	return true, s.edit(v, f, observed, val, editOn{version: base}, when)
 }
 
-// restoreImage rebuilds the shadow of a field that nobody edited. Unless the field shows want,
+// restoreShadowField rebuilds the shadow of a field that nobody edited. Unless the field shows want,
 // reconcile then writes that. If it shows an own edit that lost a conflict which is still open,
 // the pact's conflict policy applies to that edit again.
-func (s *step) restoreImage(v *view, f crdt.Field, shown tuple, was checkpointField, want *crdt.Register) error {
-	if was.shown != shortHash(digest(shown)) {
-		s.image(v, f, shown, shadow.Version{})
+func (s *step) restoreShadowField(v *recordCtx, f crdt.Field, observed tuple, was checkpointField, want *crdt.Register) error {
+	if was.shown != shortHash(digest(observed)) {
+		s.image(v, f, observed, shadow.Version{})
 		return s.crossed(v, f, false)
 	}
 	if was.isImageOf(&want.Op) {
-		if err := s.adopt(v, f, shown, want); err != nil {
+		if err := s.adopt(v, f, observed, want); err != nil {
 			return err
 		}
 		return s.crossed(v, f, false)
@@ -144,11 +144,11 @@ func (s *step) restoreImage(v *view, f crdt.Field, shown tuple, was checkpointFi
 	if err != nil {
 		return err
 	}
-	s.image(v, f, shown, shadow.Version{})
+	s.image(v, f, observed, shadow.Version{})
 	field, ok := v.pact.Field(f)
 	for i := range conflicts {
-		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.own(loser.Author) && was.isImageOf(loser) {
-			s.image(v, f, shown, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
+		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.isOwnAuthor(loser.Author) && was.isImageOf(loser) {
+			s.image(v, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
 			return s.claimed(v, field, loser.ID(), shadow.Version{})
 		}
 	}
@@ -157,8 +157,8 @@ func (s *step) restoreImage(v *view, f crdt.Field, shown tuple, was checkpointFi
 
 // recoverRespellings tells a rebuilt record which local set elements are images of elements that
 // the pact spells differently. Otherwise one that was removed elsewhere would look like a new one.
-func (s *step) recoverRespellings(u *unfolded, v *view) error {
-	if v.sh == nil || v.sh.Generation != 0 {
+func (s *step) recoverRespellings(u *unfolded, v *recordCtx) error {
+	if v.shadow == nil || v.shadow.Generation != 0 {
 		return nil
 	}
 	saved, err := s.savedCheckpoint(v)
@@ -166,12 +166,12 @@ func (s *step) recoverRespellings(u *unfolded, v *view) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		for _, shown := range u.sets[name].shown {
-			local := shortHash(string(name) + "/" + shown)
+		for _, observed := range u.sets[name].shown {
+			local := shortHash(string(name) + "/" + observed)
 			for _, r := range saved.respelled {
 				if r.local == local {
 					e := u.element(crdt.ElementField(v.pact.Name, name, r.text))
-					e.text, e.was = r.text, append(e.was, shown)
+					e.text, e.was = r.text, append(e.was, observed)
 				}
 			}
 		}
@@ -180,7 +180,7 @@ func (s *step) recoverRespellings(u *unfolded, v *view) error {
 }
 
 // savedCheckpoint returns the record's checkpoint, which may be empty. It is read once per view.
-func (s *step) savedCheckpoint(v *view) (*checkpoint, error) {
+func (s *step) savedCheckpoint(v *recordCtx) (*checkpoint, error) {
 	if v.checkpoint != nil {
 		return v.checkpoint, nil
 	}
@@ -196,8 +196,8 @@ func (s *step) savedCheckpoint(v *view) (*checkpoint, error) {
 }
 
 // recoverSeen adds to seen the versions that a deleted record showed according to its checkpoint.
-func (s *step) recoverSeen(v *view, seen map[crdt.Field]crdt.Base) error {
-	if v.sh.Generation >= s.self.Generation {
+func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
+	if v.shadow.Generation >= s.self.Generation {
 		return nil
 	}
 	saved, err := s.savedCheckpoint(v)
@@ -212,7 +212,7 @@ func (s *step) recoverSeen(v *view, seen map[crdt.Field]crdt.Base) error {
 		r := &registers[i]
 		f := r.Op.Key.Field
 		was, _ := saved.field(f)
-		ownCount := wholeOf(f) != f && s.own(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
+		ownCount := wholeOf(f) != f && s.isOwnAuthor(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
 		if was.isImageOf(&r.Op) || ownCount {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
@@ -223,14 +223,14 @@ func (s *step) recoverSeen(v *view, seen map[crdt.Field]crdt.Base) error {
 // replayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
-func (s *step) replayForgottenWrites(v *view, open *intent) error {
-	if v.released || len(v.rec.History) == 0 || lastMark(v.rec.History) == v.sh.HistoryID {
+func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
+	if v.released || len(v.rec.History) == 0 || lastMark(v.rec.History) == v.shadow.HistoryID {
 		return nil
 	}
 	for _, f := range v.sys.Binding.Fields() {
-		locals, sh := v.sys.Binding.Locals(f), v.sh.Fields[f]
-		shown, whole := tupleOf(v.rec.Fields, locals)
-		if sh.Observed == nil || !whole || counts(v.pact, f) || !recorded(&v.sys.Capabilities, locals) {
+		locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
+		observed, complete := tupleOf(v.rec.Fields, locals)
+		if sh.Observed == nil || !complete || counts(v.pact, f) || !recorded(&v.sys.Capabilities, locals) {
 			continue
 		}
 		if open != nil {
@@ -238,22 +238,22 @@ func (s *step) replayForgottenWrites(v *view, open *intent) error {
 				continue
 			}
 		}
-		h := s.historySince(v, locals, v.sh.HistoryID)
-		written := original(h.later, locals, shown)
+		h := s.historySince(v, locals, v.shadow.HistoryID)
+		written := original(h.later, locals, observed)
 		if !h.wrote || h.created || len(h.later) == 0 || equalTuple(written, sh.Observed) {
 			continue
 		}
-		want, err := s.desired(v.key(f))
+		want, err := s.desiredRegister(v.key(f))
 		if err != nil {
 			return err
 		}
-		if v.means(f, written, &want) {
+		if v.mapsTo(f, written, &want) {
 			if sh.Version, err = s.versionOf(&want); err != nil {
 				return err
 			}
 		}
-		v.sh.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
-		s.touch(v.system, v.sh)
+		v.shadow.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
+		s.markShadowDirty(v.system, v.shadow)
 	}
 	return nil
 }
@@ -271,7 +271,7 @@ type fieldHistory struct {
 
 // historySince summarizes the changes of locals after the history entry mark. If mark is
 // empty or unknown, it begins with the record's creation.
-func (s *step) historySince(v *view, locals []string, mark string) fieldHistory {
+func (s *step) historySince(v *recordCtx, locals []string, mark string) fieldHistory {
 	start := 0
 	if mark != "" {
 		start = 1 + slices.IndexFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == mark })
@@ -294,8 +294,8 @@ func (s *step) historySince(v *view, locals []string, mark string) fieldHistory 
 	return h
 }
 
-// means reports whether local values of f map to the value of r.
-func (v *view) means(f crdt.Field, local tuple, r *crdt.Register) bool {
+// mapsTo reports whether local values of f map to the value of r.
+func (v *recordCtx) mapsTo(f crdt.Field, local tuple, r *crdt.Register) bool {
 	wanted, ok := readable(v.pact, r)
 	if !ok {
 		return false

@@ -35,7 +35,7 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 		}
 	}
 	for _, key := range keys {
-		r, err := s.desired(key)
+		r, err := s.desiredRegister(key)
 		if err != nil {
 			return nil, err
 		}
@@ -44,8 +44,8 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
 }
 
-// Total returns the number of a counter; ok is false where it is not known.
-func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
+// CounterTotal returns the number of a counter; ok is false where it is not known.
+func CounterTotal(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
 	c, problem, err := (&step{tx: tx}).count(p, id, f)
 	return c.total, problem == nil && !c.newest.IsZero(), err
 }

@@ -10,13 +10,13 @@ import (
 	"github.com/entente-sync/entente/crdt/seal"
 )
 
-// relink makes this store's links what a link register of its own says: it may be lost or old.
-func (s *step) relink(system string, at crdt.Key) error {
-	r, err := s.desired(at)
+// restoreLink makes this store's links what a link register of its own says: it may be lost or old.
+func (s *step) restoreLink(system string, at crdt.Key) error {
+	r, err := s.desiredRegister(at)
 	if err != nil || r.Op.Author == s.author() {
 		return err
 	}
-	sh, err := s.shadow(system, at.Record)
+	sh, err := s.loadShadow(system, at.Record)
 	if err != nil {
 		return err
 	}
@@ -25,54 +25,54 @@ func (s *step) relink(system string, at crdt.Key) error {
 		if known, err := s.knownLeaver(system, &r); err != nil || known || sh != nil {
 			return err
 		}
-		return s.changeSystem(system, func(st *systemState) { st.Sealed = true })
+		return s.updateSystemState(system, func(st *systemState) { st.LinksUnreadable = true })
 	}
-	key, apart := keyOfTie(v)
+	key, unlinked := parseLinkValue(v)
 	switch {
 	case key == "":
 		return nil
 	case sh == nil:
-	case !apart && (sh.Key == key || len(s.pactOf(system).Key) > 0): // one that moved inherits the shadow: see succeed
+	case !unlinked && (sh.Key == key || len(s.pactOf(system).Key) > 0): // one that moved inherits the shadow: see succeed
 		return nil
 	default:
-		if ended, err := s.endLink(system, sh); err != nil || !ended {
+		if ended, err := s.endStaleLink(system, sh); err != nil || !ended {
 			return err
 		}
 	}
-	if free, err := s.vacate(system, key, &r); err != nil || !free {
+	if free, err := s.vacateKey(system, key, &r); err != nil || !free {
 		return err
 	}
-	if apart {
-		return s.setApart(system, at.Record, key)
+	if unlinked {
+		return s.markUnlinked(system, at.Record, key)
 	}
-	if sh, err = s.link(system, at.Record, key, 0); err != nil {
+	if sh, err = s.linkRecord(system, at.Record, key, 0); err != nil {
 		return err
 	}
-	return errors.Join(shadow.ReattachEntries(s.tx, system, sh), s.tx.Delete(apartKey(system, key)), s.look(system, keyItem(key)))
+	return errors.Join(shadow.ReattachEntries(s.tx, system, sh), s.tx.Delete(unlinkedKey(system, key)), s.enqueueNow(system, keyItem(key)))
 }
 
-// vacate takes a local key from the record that has it by an older word than r, and reports
+// vacateKey takes a local key from the record that has it by an older word than r, and reports
 // whether it is free. What became of that record follows in the feed.
-func (s *step) vacate(system string, key connectors.Key, r *crdt.Register) (bool, error) {
+func (s *step) vacateKey(system string, key connectors.Key, r *crdt.Register) (bool, error) {
 	at := r.Op.Key
-	id, taken, err := s.linked(system, key)
+	id, taken, err := s.recordByKey(system, key)
 	if err != nil || !taken {
 		return true, err
 	}
 	at.Record = id
-	has, err := s.desired(at)
+	has, err := s.desiredRegister(at)
 	if err != nil || cmp.Or(cmp.Compare(has.Op.Author.Incarnation, r.Op.Author.Incarnation), cmp.Compare(has.Op.Seq, r.Op.Seq)) > 0 {
 		return false, err
 	}
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	if err != nil {
 		return false, err
 	}
-	return s.endLink(system, sh)
+	return s.endStaleLink(system, sh)
 }
 
-// endLink ends a link that ended in a time which this store forgot, unless its write is under way.
-func (s *step) endLink(system string, sh *shadow.Record) (bool, error) {
+// endStaleLink ends a link that ended in a time which this store forgot, unless its write is under way.
+func (s *step) endStaleLink(system string, sh *shadow.Record) (bool, error) {
 	in, err := s.intent(system, sh.ID)
 	if err != nil || in != nil && in.busy() { // an old store writes nothing before it has read the feed
 		return false, err
@@ -80,5 +80,5 @@ func (s *step) endLink(system string, sh *shadow.Record) (bool, error) {
 	if in != nil {
 		err = s.settled(system, in)
 	}
-	return true, errors.Join(err, s.unlinkForNow(system, sh))
+	return true, errors.Join(err, s.unlinkKeepingEntries(system, sh))
 }

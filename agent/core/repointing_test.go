@@ -22,13 +22,13 @@ func TestLinksAreRepointedInParts(t *testing.T) {
 	if slices.Compare(one[:], two[:]) > 0 {
 		follower = 0
 	}
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 	w.rest()
 	for range children {
 		acme.sys.Create("jane", fields("title", "child", "parent", string(keys[follower])), time.Time{})
 	}
 	w.rest()
-	globex.step(core.Merged{NowMillis: globex.clock(), Pact: "ops", One: one, Two: two, Apart: true})
+	globex.step(core.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
 	globex.step(core.Woken{NowMillis: globex.clock()})
 	globex.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
@@ -77,7 +77,7 @@ func TestElementsAreRepointed(t *testing.T) {
 				slices.Reverse(keys[:2])
 				slices.Reverse(twins[:2])
 			}
-			acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: one, Two: two})
+			acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 			w.rest()
 			n := 1
 			if tc.both {
@@ -92,7 +92,7 @@ func TestElementsAreRepointed(t *testing.T) {
 				w.rest()
 				globex.blocksOnly(twins[2], twins[1])
 			}
-			globex.step(core.Merged{NowMillis: globex.clock(), Pact: "ops", One: one, Two: two, Apart: true})
+			globex.step(core.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
 			w.rest()
 			acme.blocksOnly(keys[2], keys[:n]...)
 			globex.blocksOnly(twins[2], twins[:n]...)
@@ -126,13 +126,13 @@ func TestElementFollowsALeaderThatIsMadeAnew(t *testing.T) {
 		w.rest()
 		leader = acme.recordOf(late)
 	}
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: leader, Two: follower})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: leader, Second: follower})
 	acme.block(keys[2], late)
 	w.rest()
 	globex.blocksOnly(twins[2], twins[1])
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
-	acme.step(core.Merged{NowMillis: acme.clock(), Pact: "ops", One: leader, Two: follower, Apart: true})
+	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: leader, Second: follower, Unmerge: true})
 	w.rest()
 	acme.blocksOnly(keys[2], late)
 	own := globex.twins(acme, []connectors.Key{late})

@@ -13,20 +13,20 @@ import (
 // codeRestricted is the code of the hold that makes such a record visible.
 const codeRestricted = "record.restricted"
 
-// restricted reports whether the record must stay at this site.
-func (v *view) restricted() bool { return v.sys.Binding.IsRestricted(v.rec) }
+// isRestricted reports whether the record must stay at this site.
+func (v *recordCtx) isRestricted() bool { return v.sys.Binding.IsRestricted(v.rec) }
 
 // holdRestrictedUnlinked notes why a record that matches the binding is not shared.
-func (s *step) holdRestrictedUnlinked(v *view) error {
+func (s *step) holdRestrictedUnlinked(v *recordCtx) error {
 	return s.hold(Hold{
 		System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number, Code: codeRestricted, Outgoing: true, Quiet: true,
 		Message: "the record is restricted in its system, so it is not shared",
 	})
 }
 
-// freeRestrictedUnlinked closes that hold if it no longer applies.
-func (s *step) freeRestrictedUnlinked(v *view) error {
-	if v.restricted() && !v.rec.Deleted {
+// closeRestrictedUnlinked closes that hold if it no longer applies.
+func (s *step) closeRestrictedUnlinked(v *recordCtx) error {
+	if v.isRestricted() && !v.rec.Deleted {
 		if matches, _ := v.sys.Binding.InScope(v.rec.Fields); matches {
 			return nil
 		}
@@ -35,18 +35,18 @@ func (s *step) freeRestrictedUnlinked(v *view) error {
 }
 
 // applyRestriction pauses or resumes a linked record, and reports whether it is paused.
-func (s *step) applyRestriction(v *view) (paused bool, err error) {
-	wasPaused := v.sh.Scope == shadow.Restricted
+func (s *step) applyRestriction(v *recordCtx) (paused bool, err error) {
+	wasPaused := v.shadow.Scope == shadow.Restricted
 	switch {
-	case v.rec.Deleted && (wasPaused || v.restricted() && v.sh.Scope == shadow.InScope):
-		v.sh.Scope = shadow.Restricted // the deletion stays here too
+	case v.rec.Deleted && (wasPaused || v.isRestricted() && v.shadow.Scope == shadow.InScope):
+		v.shadow.Scope = shadow.Restricted // the deletion stays here too
 		if err := s.looked(v); err != nil {
 			return true, err
 		}
-		return true, s.unheld(v.system, v.sh.ID, codeRestricted)
+		return true, s.unheld(v.system, v.shadow.ID, codeRestricted)
 	case v.rec.Deleted:
 		return false, nil
-	case v.restricted():
+	case v.isRestricted():
 		return true, s.pauseRestricted(v)
 	case wasPaused:
 		return false, s.resumeRestricted(v)
@@ -54,24 +54,24 @@ func (s *step) applyRestriction(v *view) (paused bool, err error) {
 	return false, nil
 }
 
-func (s *step) pauseRestricted(v *view) error {
+func (s *step) pauseRestricted(v *recordCtx) error {
 	if err := s.looked(v); err != nil {
 		return err
 	}
-	if v.sh.Scope != shadow.InScope && v.sh.Scope != shadow.Restricted {
+	if v.shadow.Scope != shadow.InScope && v.shadow.Scope != shadow.Restricted {
 		return nil // it is not synced anyway, and cannot return while it is restricted
 	}
-	v.sh.Scope = shadow.Restricted
-	in, err := s.intent(v.system, v.sh.ID)
+	v.shadow.Scope = shadow.Restricted
+	in, err := s.intent(v.system, v.shadow.ID)
 	if err != nil {
 		return err
 	}
 	if in != nil && !in.busy() { // settling a write can emit what the record shows now
-		if err := s.shelveWrite(v.system, in); err != nil {
+		if err := s.suspendIntent(v.system, in); err != nil {
 			return err
 		}
 	}
-	old, _, err := s.holdOf(v.system, v.sh.ID, "")
+	old, _, err := s.holdOf(v.system, v.shadow.ID, "")
 	if err != nil {
 		return err
 	}
@@ -81,30 +81,30 @@ func (s *step) pauseRestricted(v *view) error {
 	// Unlike the hold of a record that was never shared, this one asks for attention: the
 	// partners' edits wait, and a default security level would stop every copy unnoticed.
 	return s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Key: v.sh.Key, Code: codeRestricted, Outgoing: true,
+		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeRestricted, Outgoing: true,
 		Message: "the record is restricted in its system; nothing is sent or received " +
 			"until the restriction is lifted or the binding sets share_restricted",
 	})
 }
 
-func (s *step) resumeRestricted(v *view) error {
-	v.sh.Scope = shadow.InScope
-	s.touch(v.system, v.sh)
-	if err := s.unshelveWrite(v.system, v.sh); err != nil {
+func (s *step) resumeRestricted(v *recordCtx) error {
+	v.shadow.Scope = shadow.InScope
+	s.markShadowDirty(v.system, v.shadow)
+	if err := s.resumeIntent(v.system, v.shadow); err != nil {
 		return err
 	}
-	return s.unheld(v.system, v.sh.ID, codeRestricted)
+	return s.unheld(v.system, v.shadow.ID, codeRestricted)
 }
 
 // pausedAsRestricted reports whether a local record is linked and paused.
 func (s *step) pausedAsRestricted(system string, key connectors.Key) (bool, error) {
-	id, linked, err := s.linked(system, key)
+	id, linked, err := s.recordByKey(system, key)
 	if err != nil {
 		return false, err
 	}
 	if !linked {
 		return false, nil
 	}
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	return sh != nil && sh.Scope == shadow.Restricted, err
 }

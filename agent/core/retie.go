@@ -10,49 +10,49 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// retiedMax bounds the ties that one step changes: a store's transaction is small.
-const retiedMax = 512
+// maxEntryRelinks bounds the ties that one step changes: a store's transaction is small.
+const maxEntryRelinks = 512
 
-// tiedEntry finds the entry that a tie was made for; nil if it is not shown. A restored
+// linkedEntry finds the entry that a tie was made for; nil if it is not shown. A restored
 // system gives keys out again, so that the time counts, too.
-func tiedEntry(shown []connectors.Entry, tie *shadow.EntryLink) *connectors.Entry {
-	for i := range shown {
-		if c := &shown[i]; c.Key == tie.Key && (tie.AtMillis == 0 || tie.AtMillis == millis(c.At)) {
+func linkedEntry(observed []connectors.Entry, link *shadow.EntryLink) *connectors.Entry {
+	for i := range observed {
+		if c := &observed[i]; c.Key == link.Key && (link.AtMillis == 0 || link.AtMillis == millis(c.At)) {
 			return c
 		}
 	}
 	return nil
 }
 
-// outlived reports whether a tie is of an entry that is gone, and whose key c has now.
-func outlived(tie *shadow.EntryLink, c *connectors.Entry) bool {
-	return (tie.Gone || tie.MissingMillis != 0) && tie.AtMillis != 0 && tie.AtMillis != millis(c.At)
+// entryKeyReused reports whether a tie is of an entry that is gone, and whose key c has now.
+func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
+	return (link.Gone || link.MissingMillis != 0) && link.AtMillis != 0 && link.AtMillis != millis(c.At)
 }
 
-// eachTie calls fn with every tie of the logs that a record shows, in order, and with the
+// eachEntryLink calls fn with every tie of the logs that a record shows, in order, and with the
 // entry that it was made for, or nil.
-func (s *step) eachTie(v *view, fn func(*logView, *shadow.EntryLink, *connectors.Entry) error) error {
+func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry) error) error {
 	for _, rule := range v.sys.Binding.Collections() {
-		ties, err := shadow.EntryLinks(s.tx, v.system, v.sh.ID, rule.Collection())
-		shown := slices.Clone(v.rec.Children[rule.Collection()]) // a sum may be of the file that had the key before
+		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
+		observed := slices.Clone(v.rec.Children[rule.Collection()]) // a sum may be of the file that had the key before
 		if err == nil && rule.Collection() == connectors.Attachments {
-			err = s.sums(v.system, v.sh.Key, shown)
+			err = s.sums(v.system, v.shadow.Key, observed)
 		}
 		if err != nil {
 			return err
 		}
-		l := &logView{rule: rule, shown: shown, ties: ties}
-		byKey := make(map[string][]connectors.Entry, len(shown))
-		for i := range shown {
-			byKey[shown[i].Key] = shown[i : i+1]
+		l := &collectionCtx{rule: rule, observed: observed, entryLinks: entryLinks}
+		byKey := make(map[string][]connectors.Entry, len(observed))
+		for i := range observed {
+			byKey[observed[i].Key] = observed[i : i+1]
 		}
-		for _, key := range slices.Sorted(maps.Keys(ties)) {
-			tie := ties[key]
-			c := tiedEntry(byKey[key], &tie)
-			if c == nil && (tie.Gone || tie.MissingMillis != 0 || slices.Contains(v.rec.Partial, tie.Collection)) {
+		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
+			link := entryLinks[key]
+			c := linkedEntry(byKey[key], &link)
+			if c == nil && (link.Gone || link.MissingMillis != 0 || slices.Contains(v.rec.Partial, link.Collection)) {
 				continue // nothing new
 			}
-			if err := fn(l, &tie, c); err != nil {
+			if err := fn(l, &link, c); err != nil {
 				return err
 			}
 		}
@@ -60,95 +60,95 @@ func (s *step) eachTie(v *view, fn func(*logView, *shadow.EntryLink, *connectors
 	return nil
 }
 
-// logsDiffer reports whether an entry that was known is missing, changed or back.
-func (s *step) logsDiffer(v *view) (differ bool, err error) {
-	err = s.eachTie(v, func(_ *logView, tie *shadow.EntryLink, c *connectors.Entry) error {
-		differ = differ || c == nil || tie.Gone || tie.ObservedDigest != "" && tie.ObservedDigest != digest(contentOf(tie.Collection, c))
+// collectionsDiffer reports whether an entry that was known is missing, changed or back.
+func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
+	err = s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != digest(contentOf(link.Collection, c))
 		return nil
 	})
 	return differ, err
 }
 
-// retie fits the ties of a record's logs to a local record that was restored, moved or made
+// relinkEntries fits the ties of a record's logs to a local record that was restored, moved or made
 // again. What that lacks nobody took back: it is written again. Copies follow the pact.
 // With discard, what entries that were written here show now does not travel.
 // With more, it did a portion and has the record read again: nothing else may happen to it yet.
-func (s *step) retie(v *view, discard bool) (more bool, err error) {
+func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) {
 	changed := 0
-	err = s.eachTie(v, func(l *logView, tie *shadow.EntryLink, c *connectors.Entry) error {
-		if more = changed == retiedMax; more {
+	err = s.eachEntryLink(v, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+		if more = changed == maxEntryRelinks; more {
 			return nil
 		}
-		was := *tie
-		tie.CreatedHere = s.writtenHere(v, tie)
+		was := *link
+		link.CreatedHere = s.isLocalOriginal(v, link)
 		if c == nil {
 			changed++
-			return s.rekey(v, l, *tie)
+			return s.relinkByContent(v, l, *link)
 		}
-		shown := digest(contentOf(tie.Collection, c))
+		observed := digest(contentOf(link.Collection, c))
 		switch sends, _ := l.rule.Sends(*c); {
-		case tie.ObservedDigest == shown && !tie.Gone:
-		case !tie.CreatedHere:
-			if now, tied, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, tie.Child); err != nil {
+		case link.ObservedDigest == observed && !link.Gone:
+		case !link.CreatedHere:
+			if current, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, link.Child); err != nil {
 				return err
-			} else if tied && now.Key != tie.Key && tiedEntry(l.shown, &now) != nil {
+			} else if linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
 				return nil // it has a newer copy
 			}
-			tie.ObservedDigest, tie.SharedDigest, tie.Gone, tie.MissingMillis = shown, "", false, 0
+			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
 		case discard && sends:
-			tie.ObservedDigest, tie.Gone, tie.MissingMillis = shown, false, 0
-			if err := s.free(v.system, tie.Child, l.rule.Field()); err != nil {
+			link.ObservedDigest, link.Gone, link.MissingMillis = observed, false, 0
+			if err := s.free(v.system, link.Child, l.rule.Field()); err != nil {
 				return err
 			}
 		}
-		if *tie != was {
+		if *link != was {
 			changed++
-		} else if now, _, err := shadow.EntryLinkOf(s.tx, v.system, v.sh.ID, tie.Child); err != nil || now == was {
+		} else if current, _, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, link.Child); err != nil || current == was {
 			return err
 		}
-		return shadow.PutEntryLink(s.tx, v.system, v.sh.ID, tie)
+		return shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, link)
 	})
 	if err != nil || !more {
 		return false, err
 	}
-	return true, s.look(v.system, keyItem(v.rec.Key))
+	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
 }
 
-// moveLogs is retie for a record under a new key, which sums and holds follow.
-func (s *step) moveLogs(v *view) (more bool, err error) {
-	if more, err := s.retie(v, false); err != nil || more {
+// moveCollections is retie for a record under a new key, which sums and holds follow.
+func (s *step) moveCollections(v *recordCtx) (more bool, err error) {
+	if more, err := s.relinkEntries(v, false); err != nil || more {
 		return more, err
 	}
-	if err := errors.Join(s.moveSums(v), s.moveHolds(v)); err != nil || !s.full() {
+	if err := errors.Join(s.moveSums(v), s.moveEntryHolds(v)); err != nil || !s.budgetExhausted() {
 		return false, err
 	}
-	return true, s.look(v.system, keyItem(v.rec.Key))
+	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
 }
 
-// rekey moves a tie whose entry is not shown to an untied one of the same content, or ends it.
-func (s *step) rekey(v *view, l *logView, tie shadow.EntryLink) error {
-	lost := tie
-	if lost.AtMillis == 0 {
-		lost.AtMillis = -1 // whatever has its key from now on is another entry
+// relinkByContent moves a tie whose entry is not shown to an untied one of the same content, or ends it.
+func (s *step) relinkByContent(v *recordCtx, l *collectionCtx, link shadow.EntryLink) error {
+	old := link
+	if old.AtMillis == 0 {
+		old.AtMillis = -1 // whatever has its key from now on is another entry
 	}
 	err := errors.Join(
-		shadow.UnlinkEntry(s.tx, v.system, v.sh.ID, &lost), s.free(v.system, tie.Child, ""), s.free(v.system, tie.Child, l.rule.Field()))
-	if tie.Collection == connectors.Attachments { // the next file under its key is another
-		err = errors.Join(err, s.tx.Delete(pack.Key(tableSum, v.system, string(v.sh.Key), tie.Key)))
+		shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &old), s.free(v.system, link.Child, ""), s.free(v.system, link.Child, l.rule.Field()))
+	if link.Collection == connectors.Attachments { // the next file under its key is another
+		err = errors.Join(err, s.tx.Delete(pack.Key(tableSum, v.system, string(v.shadow.Key), link.Key)))
 	}
-	delete(l.ties, tie.Key)
-	if l.alike == nil {
-		l.alike = map[string][]*connectors.Entry{}
-		for i := range l.shown {
-			content := digest(contentOf(tie.Collection, &l.shown[i]))
-			l.alike[content] = append(l.alike[content], &l.shown[i])
+	delete(l.entryLinks, link.Key)
+	if l.byContent == nil {
+		l.byContent = map[string][]*connectors.Entry{}
+		for i := range l.observed {
+			content := digest(contentOf(link.Collection, &l.observed[i]))
+			l.byContent[content] = append(l.byContent[content], &l.observed[i])
 		}
 	}
-	for _, c := range l.alike[tie.ObservedDigest] {
-		if _, tied := l.ties[c.Key]; !tied {
-			tie.Key, tie.AtMillis = c.Key, millis(c.At)
-			l.ties[c.Key] = tie
-			return errors.Join(err, shadow.PutEntryLink(s.tx, v.system, v.sh.ID, &tie))
+	for _, c := range l.byContent[link.ObservedDigest] {
+		if _, linked := l.entryLinks[c.Key]; !linked {
+			link.Key, link.AtMillis = c.Key, millis(c.At)
+			l.entryLinks[c.Key] = link
+			return errors.Join(err, shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link))
 		}
 	}
 	return err

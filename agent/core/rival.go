@@ -8,35 +8,35 @@ import (
 // Two sides that share the same natural key before either hears of the other meet in the
 // merge, where the newer value stands. The side that lost then follows its OnInitialSync.
 
-// rivals reports whether OnInitialSync, and not time, decides between an own op and a version from
+// isConcurrentCreate reports whether OnInitialSync, and not time, decides between an own op and a version from
 // elsewhere. Both were made on nothing, and were there when the record was tied here: neither
 // can be an edit by somebody who had seen the other.
-func (s *step) rivals(v *view, mine, theirs *crdt.Op) (bool, error) {
+func (s *step) isConcurrentCreate(v *recordCtx, mine, theirs *crdt.Op) (bool, error) {
 	if len(v.pact.Key) == 0 || v.sys.OnInitialSync == "" || v.sys.OnInitialSync == InitialSyncNewest || mine.Key.Field.IsPart() || counts(v.pact, mine.Key.Field) ||
-		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.sh.Fields[mine.Key.Field].Version.ID != mine.ID() {
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
 		return false, nil
 	}
-	link, err := s.desired(v.key(crdt.LinkField(s.cfg.Site, v.system)))
+	link, err := s.desiredRegister(v.key(crdt.LinkField(s.cfg.Site, v.system)))
 	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis(), err
 }
 
-// meetRival answers the conflict of two rivals; what is decided closes its record.
-func (s *step) meetRival(v *view, c *Conflict, mine value.Value) error {
+// resolveConcurrentCreate answers the conflict of two rivals; what is decided closes its record.
+func (s *step) resolveConcurrentCreate(v *recordCtx, c *Conflict, mine value.Value) error {
 	switch v.sys.OnInitialSync {
 	case InitialSyncLocal:
-		return s.insist(v, c, mine, c.Current.Origin)
+		return s.emitPreferred(v, c, mine, c.Current.Origin)
 	case InitialSyncHold:
-		return s.dispute(v, c, codeAsk, "both sides had a value when they first met; a person decides which one stands")
+		return s.holdConflict(v, c, codeConflictAsk, "both sides had a value when they first met; a person decides which one stands")
 	default:
-		return s.restate(v, c, &claim{})
+		return s.restateWinner(v, c, &claim{})
 	}
 }
 
-// decided ends the holds of a rival whose conflict record was closed.
-func (s *step) decided(loser *crdt.Op) error {
+// closeConflictHolds ends the holds of a rival whose conflict record was closed.
+func (s *step) closeConflictHolds(loser *crdt.Op) error {
 	for _, system := range s.systemsOf(loser.Key.Pact) {
 		h, _, err := s.holdOf(system, loser.Key.Record, loser.Key.Field)
-		if err == nil && disputed(&h) && h.Version == loser.ID() {
+		if err == nil && isConflictHold(&h) && h.Version == loser.ID() {
 			err = s.free(system, h.Record, h.Field)
 		}
 		if err != nil {

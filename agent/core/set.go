@@ -22,18 +22,18 @@ import (
 // null, or the element as the pact has it; where the system spells it otherwise a
 // list: that, and the shown elements which are its images.
 
-// elementsMax bounds the elements of one set in one record. A larger set is held.
-const elementsMax = 1000
+// maxSetElements bounds the elements of one set in one record. A larger set is held.
+const maxSetElements = 1000
 
-const codeOversize = "set.oversize"
+const codeSetOversize = "set.oversize"
 
-// unfold makes v show the elements of record id one by one, if the binding has sets.
+// expandSets makes v show the elements of record id one by one, if the binding has sets.
 // It may be done again after the shadow changed.
-func (s *step) unfold(v *view, id crdt.RecordID) error {
-	if u, again := v.sys.Binding.(*unfolded); again {
+func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
+	if u, expanded := v.sys.Binding.(*unfolded); expanded {
 		v.sys, v.rec = u.sys, u.rec
 	}
-	s.point(v, id)
+	s.wrapRefBinding(v, id)
 	u := &unfolded{Binding: v.sys.Binding, sys: v.sys, rec: v.rec, elements: map[crdt.Field]*element{}, sets: map[crdt.Field]*set{}}
 	for _, f := range v.sys.Binding.Fields() {
 		field, ok := v.pact.Field(f)
@@ -42,17 +42,17 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 			continue
 		}
 		local := u.Binding.Locals(f)[0]
-		shown, whole := v.rec.Fields[local]
+		observed, complete := v.rec.Fields[local]
 		u.sets[f] = &set{
-			name: f, local: local, shown: textsOf(shown), whole: whole, links: field.Type.IsRef(), owner: map[string]crdt.Field{},
+			name: f, local: local, shown: textsOf(observed), whole: complete, links: field.Type.IsRef(), owner: map[string]crdt.Field{},
 			takes: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
-			met:   v.takenBefore(),
+			met:   v.syncedBefore(),
 		}
 	}
 	if len(u.sets) == 0 {
 		return nil
 	}
-	if err := errors.Join(s.registered(u, v, id), s.awaited(u, v, id)); err != nil {
+	if err := errors.Join(s.addSharedElements(u, v, id), s.addIntentElements(u, v, id)); err != nil {
 		return err
 	}
 	if err := s.recoverRespellings(u, v); err != nil {
@@ -67,14 +67,14 @@ func (s *step) unfold(v *view, id crdt.RecordID) error {
 	return nil
 }
 
-// takenBefore reports whether the record was taken in under this binding, as far as its system
+// syncedBefore reports whether the record was taken in under this binding, as far as its system
 // tells times or revisions.
-func (v *view) takenBefore() bool {
-	return v.sh != nil && v.sh.Binding == v.sys.Binding.Revision() && (v.sh.Updated != 0 || v.sh.Revision != "")
+func (v *recordCtx) syncedBefore() bool {
+	return v.shadow != nil && v.shadow.Binding == v.sys.Binding.Revision() && (v.shadow.Updated != 0 || v.shadow.Revision != "")
 }
 
-// registered adds the elements that the pact has, or had.
-func (s *step) registered(u *unfolded, v *view, id crdt.RecordID) error {
+// addSharedElements adds the elements that the pact has, or had.
+func (s *step) addSharedElements(u *unfolded, v *recordCtx, id crdt.RecordID) error {
 	parts, err := s.partsOf(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id})
 	for i := range parts {
 		e := u.element(parts[i].Op.Key.Field)
@@ -89,8 +89,8 @@ func (s *step) registered(u *unfolded, v *view, id crdt.RecordID) error {
 	return err
 }
 
-// awaited adds the elements of an open write.
-func (s *step) awaited(u *unfolded, v *view, id crdt.RecordID) error {
+// addIntentElements adds the elements of an open write.
+func (s *step) addIntentElements(u *unfolded, v *recordCtx, id crdt.RecordID) error {
 	in, err := s.intent(v.system, id)
 	if err != nil || in == nil {
 		return err
@@ -109,10 +109,10 @@ func (s *step) awaited(u *unfolded, v *view, id crdt.RecordID) error {
 	return nil
 }
 
-// fold puts the elements of a write together: as a delta where the system takes
+// collapseSets puts the elements of a write together: as a delta where the system takes
 // one, else as the whole set. replaces says that there is such a one, which may be
 // written only on the condition that it is still what was read.
-func fold(v *view, w *connectors.Write) (replaces bool) {
+func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 	u, ok := v.sys.Binding.(*unfolded)
 	if !ok {
 		return false
@@ -130,9 +130,9 @@ func fold(v *view, w *connectors.Write) (replaces bool) {
 		}
 		if _, forms := imagesOf(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
-			for _, shown := range astray(u, crdt.Field(name)) {
-				if !u.needed(e.set, shown) {
-					d.Remove = append(d.Remove, shown)
+			for _, observed := range astray(u, crdt.Field(name)) {
+				if !u.needed(e.set, observed) {
+					d.Remove = append(d.Remove, observed)
 				}
 			}
 		} else {
@@ -154,21 +154,21 @@ func fold(v *view, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// oversize holds a set that is too large, and frees one that was.
-func (s *step) oversize(v *view) error {
+// updateOversizeSetHolds holds a set that is too large, and frees one that was.
+func (s *step) updateOversizeSetHolds(v *recordCtx) error {
 	u, ok := v.sys.Binding.(*unfolded)
 	if !ok {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		h, held, err := s.holdOf(v.system, v.sh.ID, name)
-		switch many := len(textsOf(u.rec.Fields[u.sets[name].local])) > elementsMax; {
+		h, held, err := s.holdOf(v.system, v.shadow.ID, name)
+		switch tooLarge := len(textsOf(u.rec.Fields[u.sets[name].local])) > maxSetElements; {
 		case err != nil:
 			return err
-		case many:
-			err = s.holdOut(v, name, codeOversize, fmt.Sprintf("the system shows more than %d elements", elementsMax), false)
-		case held && h.Code == codeOversize:
-			err = s.free(v.system, v.sh.ID, name)
+		case tooLarge:
+			err = s.holdOut(v, name, codeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
+		case held && h.Code == codeSetOversize:
+			err = s.free(v.system, v.shadow.ID, name)
 		}
 		if err != nil {
 			return err
@@ -177,19 +177,19 @@ func (s *step) oversize(v *view) error {
 	return nil
 }
 
-// meetElement settles an element that was never compared. Sets are united, unless
+// initialSyncElement settles an element that was never compared. Sets are united, unless
 // on_meet names a side and that one has a set at all.
-func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, want *crdt.Register, when moment) error {
+func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when moment) error {
 	u, ok := v.sys.Binding.(*unfolded)
 	if !ok || val.IsNull() && want.IsZero() {
-		s.image(v, f, shown, shadow.Version{})
+		s.image(v, f, observed, shadow.Version{})
 		return s.crossed(v, f, false)
 	}
-	of := u.elements[f].set
-	both := of.present && len(of.shown) > 0
+	parent := u.elements[f].set
+	both := parent.present && len(parent.shown) > 0
 	local := !val.IsNull() && want.IsZero()
 	policy := v.sys.OnInitialSync
-	if _, asked := v.sh.Fields[f]; of.met && !asked || v.sh.Generation == 0 && policy != InitialSyncHold {
+	if _, seen := v.shadow.Fields[f]; parent.met && !seen || v.shadow.Generation == 0 && policy != InitialSyncHold {
 		policy = InitialSyncNewest // this store or a lost one had met the set: what differs is an edit of either side
 	}
 	switch {
@@ -202,11 +202,11 @@ func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, 
 	case !want.IsZero() && policy != InitialSyncPact:
 		// Only the history proves that somebody put it in, or took it out, since.
 		last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
-		at := last.At.Add(-v.ahead).UnixMilli() - s.self.AheadMillis
-		local = changed && !last.Actor.Self && last.New.Equal(shown[last.Field]) && at > want.Op.Stamp.Millis()
+		at := last.At.Add(-v.clockAhead).UnixMilli() - s.self.AheadMillis
+		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
 	}
 	if !local {
-		s.image(v, f, shown, shadow.Version{}) // reconcile writes what the pact has
+		s.image(v, f, observed, shadow.Version{}) // reconcile writes what the pact has
 		return nil
 	}
 	version, err := s.versionOf(want)
@@ -214,11 +214,11 @@ func (s *step) meetElement(v *view, f crdt.Field, shown tuple, val value.Value, 
 		return err
 	}
 	if !val.IsNull() || !want.IsZero() {
-		return s.edit(v, f, shown, val, editOn{version: version}, when)
+		return s.edit(v, f, observed, val, editOn{version: version}, when)
 	}
 	if _, _, err := s.sayEdit(v, f, val, editOn{}, when); err != nil {
 		return err
 	}
-	s.image(v, f, shown, shadow.Version{})
+	s.image(v, f, observed, shadow.Version{})
 	return nil
 }

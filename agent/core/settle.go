@@ -13,13 +13,13 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// written takes the outcome of a write in.
-func (s *step) written(e Written) error {
+// handleWritten takes the outcome of a write in.
+func (s *step) handleWritten(e Written) error {
 	system, in, err := s.intentByID(e.Intent)
 	if err != nil || in == nil || in.State != stateFlying || system != e.System {
 		return err
 	}
-	if err := s.flight(system, -s.cfg.cost(system, callWrite)); err != nil {
+	if err := s.addInFlight(system, -s.cfg.cost(system, callWrite)); err != nil {
 		return err
 	}
 	if in.deletesDuplicate() {
@@ -30,7 +30,7 @@ func (s *step) written(e Written) error {
 	}
 	s.calledLine(&e, in)
 	if e.Fault != nil {
-		return s.failed(e, in)
+		return s.handleWriteFailure(e, in)
 	}
 	in.State, in.SinceMillis, in.Receipt = stateDone, s.now, e.Receipt
 	if in.Kind == connectors.WriteCreate {
@@ -41,25 +41,25 @@ func (s *step) written(e Written) error {
 	if err := s.keep(system, in); err != nil {
 		return err
 	}
-	return s.readBack(e, in)
+	return s.readBackWrite(e, in)
 }
 
-// readBack settles a write by the record read after it, or asks for one.
-func (s *step) readBack(e Written, in *intent) error {
-	if err := s.void(e.System, in.Key); err != nil {
+// readBackWrite settles a write by the record read after it, or asks for one.
+func (s *step) readBackWrite(e Written, in *intent) error {
+	if err := s.invalidateRead(e.System, in.Key); err != nil {
 		return err
 	}
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || s.pactOf(e.System) == nil {
-		return s.look(e.System, s.itemOf(in))
+		return s.enqueueNow(e.System, s.itemOf(in))
 	}
-	return s.takeIn(e.System, e.Record, e.ClockAhead)
+	return s.ingestRecord(e.System, e.Record, e.ClockAhead)
 }
 
-// settle decides what became of a write, by the record as it is shown now. It
+// confirmWrite decides what became of a write, by the record as it is shown now. It
 // returns the intent if that is still open.
-func (s *step) settle(v *view, in *intent) (*intent, error) {
-	if in.ofLog() {
-		return s.settleEntry(v, in)
+func (s *step) confirmWrite(v *recordCtx, in *intent) (*intent, error) {
+	if in.isEntryWrite() {
+		return s.confirmEntryWrite(v, in)
 	}
 	if in.ends() {
 		return s.settleEnd(v, in)
@@ -73,78 +73,78 @@ func (s *step) settle(v *view, in *intent) (*intent, error) {
 		}
 	}
 	for _, f := range sortedFields(in.Fields) {
-		if err := s.settleField(v, in, f); err != nil {
+		if err := s.confirmFieldWrite(v, in, f); err != nil {
 			return nil, err
 		}
 	}
 	if in.Kind == connectors.WriteCreate {
-		if err := s.settleRest(v, in); err != nil {
+		if err := s.confirmUnsetFields(v, in); err != nil {
 			return nil, err
 		}
-		s.emit(Notice{Kind: NoticeCreated, System: v.system, Pact: v.pact.Name, Record: v.sh.ID})
+		s.addEffect(Notice{Kind: NoticeCreated, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID})
 		v.line(s, "", journal.Created, crdt.OpID{}, "")
 	} else {
-		s.emit(Notice{Kind: NoticeUpdated, System: v.system, Pact: v.pact.Name, Record: v.sh.ID})
+		s.addEffect(Notice{Kind: NoticeUpdated, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID})
 	}
 	return nil, s.settled(v.system, in)
 }
 
-// settleField decides one field of a write: image, run over, not written, or
+// confirmFieldWrite decides one field of a write: image, run over, not written, or
 // edited since (SEMANTICS rules 5 to 7). What it leaves to capture differs from the
 // shadow.
-func (s *step) settleField(v *view, in *intent, f crdt.Field) error {
+func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	if counts(v.pact, f) {
 		return s.settleCount(v, in, f)
 	}
 	w := in.Fields[f]
 	locals := v.sys.Binding.Locals(f)
-	shown, ok := tupleOf(v.rec.Fields, locals)
+	observed, ok := tupleOf(v.rec.Fields, locals)
 	if !ok {
 		return nil
 	}
-	want := overlay(shown, w.Writes)
+	want := overlay(observed, w.Writes)
 	if w.Before != nil {
 		want = overlay(w.Before, w.Writes)
 	}
 	c := &v.sys.Capabilities
 	t := traceOf(c, v.rec.History, in.Mark, locals, w.Before)
 	done := in.State == stateDone || in.Kind == connectors.WriteCreate
-	if done && v.thrownBack(f, shown, t) {
-		return s.stuck(v, f, w, shown)
+	if done && v.transitionReverted(f, observed, t) {
+		return s.holdStuckTransition(v, f, w, observed)
 	}
-	if done && !t.foreign && !t.after && v.unassigned(f, w, shown, want) {
-		return s.noAccount(v, in, f, shown)
+	if done && !t.foreign && !t.after && v.unassigned(f, w, observed, want) {
+		return s.noAccount(v, in, f, observed)
 	}
 	if t.known {
 		if in.Kind == connectors.WriteCreate && (t.foreign || t.after) {
-			return s.shows(v, f, w, s.asStored(v, f, want), s.systemNow(v.ahead)) // capture finds the edit
+			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), s.systemNow(v.clockAhead)) // capture finds the edit
 		}
-		if in.Kind == connectors.WriteCreate && !t.wrote && s.dropped(v, f, shown, want) {
-			s.image(v, f, shown, shadow.Version{}) // and reconcile writes it
+		if in.Kind == connectors.WriteCreate && !t.wrote && s.valueIgnored(v, f, observed, want) {
+			s.image(v, f, observed, shadow.Version{}) // and reconcile writes it
 			return nil
 		}
-		return s.settleByHistory(v, f, w, t, shown, want, done)
+		return s.confirmByHistory(v, f, w, t, observed, want, done)
 	}
 	proof := done && in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision
 	switch {
-	case !done && equalTuple(shown, w.Before) && !equalTuple(shown, want):
+	case !done && equalTuple(observed, w.Before) && !equalTuple(observed, want):
 		return nil // not written: reconcile writes it again
-	case proof && in.Kind == connectors.WriteCreate && s.dropped(v, f, shown, want):
-		s.image(v, f, shown, shadow.Version{}) // and reconcile writes it
+	case proof && in.Kind == connectors.WriteCreate && s.valueIgnored(v, f, observed, want):
+		s.image(v, f, observed, shadow.Version{}) // and reconcile writes it
 		return nil
-	case proof || sameShown(shown, want, c.Normalizes):
-		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
-	case v.sameRichText(f, shown, want), s.cutBySystem(v, f, want, shown):
-		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
+	case proof || sameShown(observed, want, c.Normalizes):
+		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
+	case v.sameRichText(f, observed, want), s.truncatedBySystem(v, f, want, observed):
+		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	case !done:
-		return s.doubtful(v, f, w, shown)
+		return s.captureAmbiguousEdit(v, f, w, observed)
 	}
-	return s.unproven(v, f, w, shown, want)
+	return s.confirmUnexplained(v, f, w, observed, want)
 }
 
 // sameRichText reports whether f is rich text and both local values convert to the
 // same pact value. A system that parses rich text returns it in its own encoding.
-func (v *view) sameRichText(f crdt.Field, a, b tuple) bool {
+func (v *recordCtx) sameRichText(f crdt.Field, a, b tuple) bool {
 	if field, ok := v.pact.Field(f); !ok || field.Type != pact.TypeRichText {
 		return false
 	}
@@ -156,10 +156,10 @@ func (v *view) sameRichText(f crdt.Field, a, b tuple) bool {
 	return problem == nil && first.Equal(second)
 }
 
-// dropped reports whether a create did not take a value over: what is shown
+// valueIgnored reports whether a create did not take a value over: what is shown
 // means something else, and is not another spelling of it. Some systems give every
 // new record their first status and allow the wanted one only as an update.
-func (s *step) dropped(v *view, f crdt.Field, shown, want tuple) bool {
+func (s *step) valueIgnored(v *recordCtx, f crdt.Field, observed, want tuple) bool {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type == pact.TypeText || field.Type == pact.TypeRichText {
 		return false
@@ -168,43 +168,43 @@ func (s *step) dropped(v *view, f crdt.Field, shown, want tuple) bool {
 	if problem != nil {
 		return false
 	}
-	val, problem := v.sys.Binding.Get(f, shown)
+	val, problem := v.sys.Binding.Get(f, observed)
 	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
 }
 
-func (s *step) settleByHistory(v *view, f crdt.Field, w intentField, t trace, shown, want tuple, done bool) error {
-	same := sameShown(shown, want, v.sys.Capabilities.Normalizes)
-	if !done && equalTuple(shown, w.Before) { // unchanged is no spelling of something new
-		same = equalTuple(shown, want)
+func (s *step) confirmByHistory(v *recordCtx, f crdt.Field, w intentField, t trace, observed, want tuple, done bool) error {
+	same := sameShown(observed, want, v.sys.Capabilities.Normalizes)
+	if !done && equalTuple(observed, w.Before) { // unchanged is no spelling of something new
+		same = equalTuple(observed, want)
 	}
 	switch {
 	case t.wrote:
 		if t.ran != nil {
-			if err := s.ranOver(v, f, t); err != nil {
+			if err := s.captureOverwritten(v, f, t); err != nil {
 				return err
 			}
 		}
 		if t.after && !same {
-			return s.shows(v, f, w, s.asStored(v, f, want), millis(t.at)) // and capture finds the edit
+			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), millis(t.at)) // and capture finds the edit
 		}
-		return s.shows(v, f, w, shown, millis(t.at))
+		return s.recordReadBack(v, f, w, observed, millis(t.at))
 	case t.foreign && done && !same: // our write changed nothing when it came
-		return s.doubtful(v, f, w, shown)
+		return s.captureAmbiguousEdit(v, f, w, observed)
 	case done || same:
-		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
+		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	}
 	return nil // not written: what differs is an edit on the old version
 }
 
-// shows makes shown the image of what was written.
-func (s *step) shows(v *view, f crdt.Field, w intentField, shown tuple, atMillis int64) error {
-	if v.atStop(f, w.Writes) {
-		s.stopped(v, f, shown, atMillis)
+// recordReadBack makes shown the image of what was written.
+func (s *step) recordReadBack(v *recordCtx, f crdt.Field, w intentField, observed tuple, atMillis int64) error {
+	if v.atIntermediateStatus(f, w.Writes) {
+		s.recordIntermediateStatus(v, f, observed, atMillis)
 		return nil
 	}
-	stored := v.storedValue(f, w, shown) // capture finds the side effects
+	stored := v.storedValue(f, w, observed) // capture finds the side effects
 	if s.replacedOnWrite(v, f, w, stored) {
-		return s.holdReplaced(v, f, w, shown)
+		return s.holdReplaced(v, f, w, observed)
 	}
 	version, err := s.settleVersion(v.key(f), w.Version)
 	if err != nil {
@@ -213,20 +213,20 @@ func (s *step) shows(v *view, f crdt.Field, w intentField, shown tuple, atMillis
 	v.countWrite(f, w)
 	s.image(v, f, stored, version)
 	v.line(s, f, journal.Confirmed, version.ID, "")
-	sh := v.sh.Fields[f]
+	sh := v.shadow.Fields[f]
 	sh.WroteMillis = atMillis
-	v.sh.Fields[f] = sh
-	return s.arrived(v, f)
+	v.shadow.Fields[f] = sh
+	return s.closeIncomingHold(v, f)
 }
 
-// ranOver captures the value that our write ran over, on what its author saw.
-func (s *step) ranOver(v *view, f crdt.Field, t trace) error {
+// captureOverwritten captures the value that our write ran over, on what its author saw.
+func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t trace) error {
 	b := v.sys.Binding
-	val, problem := v.outgoing(f, t.ran)
-	old := v.sh.Fields[f]
-	if problem != nil && problem.Code == codeAway && b.Sends(f) {
+	val, problem := v.outgoingValue(f, t.ran)
+	old := v.shadow.Fields[f]
+	if problem != nil && problem.Code == codeRefUnresolved && b.Sends(f) {
 		return s.hold(Hold{
-			System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: codeRunOver,
+			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeRefOverwritten,
 			Message: "somebody set a link here to a record that is not shared (yet), and a write from elsewhere replaced it: set it again if it is to stand",
 		})
 	}
@@ -236,7 +236,7 @@ func (s *step) ranOver(v *view, f crdt.Field, t trace) error {
 	if before, problem := b.Get(f, old.Observed); old.Observed != nil && problem == nil && before.Equal(val) {
 		return nil
 	}
-	val, err := s.untruncated(v, f, t.ran, val)
+	val, err := s.restoreTruncatedEnd(v, f, t.ran, val)
 	if err != nil {
 		return err
 	}
@@ -244,55 +244,55 @@ func (s *step) ranOver(v *view, f crdt.Field, t trace) error {
 	return err
 }
 
-// doubtful captures a value of which it is not sure what it was made on.
-func (s *step) doubtful(v *view, f crdt.Field, w intentField, shown tuple) error {
+// captureAmbiguousEdit captures a value of which it is not sure what it was made on.
+func (s *step) captureAmbiguousEdit(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
 	b := v.sys.Binding
-	val, problem := v.outgoing(f, shown)
+	val, problem := v.outgoingValue(f, observed)
 	if problem != nil || !b.Sends(f) {
 		return nil // capture holds it
 	}
-	val, err := s.untruncated(v, f, shown, val)
+	val, err := s.restoreTruncatedEnd(v, f, observed, val)
 	if err != nil {
 		return err
 	}
-	if want, err := s.desired(v.key(f)); err != nil {
+	if want, err := s.desiredRegister(v.key(f)); err != nil {
 		return err
 	} else if wanted, ok := readable(v.pact, &want); ok && wanted.Equal(val) {
-		return s.adopt(v, f, shown, &want)
+		return s.adopt(v, f, observed, &want)
 	}
-	old := v.sh.Fields[f].Version
-	when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, v.sh.Updated)
-	return s.edit(v, f, shown, val, editOn{version: old, doubt: true, above: w.Version.Stamp}, when)
+	old := v.shadow.Fields[f].Version
+	when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), observed, v.shadow.Updated)
+	return s.edit(v, f, observed, val, editOn{version: old, doubt: true, above: w.Version.Stamp}, when)
 }
 
-// unproven judges a read-back that differs from what was written, with nothing
+// confirmUnexplained judges a read-back that differs from what was written, with nothing
 // to tell a normaliser from a person. The first time it is an edit on our version;
 // the same pair again is an echo.
-func (s *step) unproven(v *view, f crdt.Field, w intentField, shown, want tuple) error {
-	wrote, came := digest(want), digest(shown)
-	sh := v.sh.Fields[f]
-	if sh.EchoWritten == wrote && sh.EchoObserved == came {
+func (s *step) confirmUnexplained(v *recordCtx, f crdt.Field, w intentField, observed, want tuple) error {
+	wrote, readBack := digest(want), digest(observed)
+	sh := v.shadow.Fields[f]
+	if sh.EchoWritten == wrote && sh.EchoObserved == readBack {
 		v.line(s, f, journal.Echo, w.Version.ID, "echo.repeated")
-		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
+		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	}
-	if frozen, err := s.oscillates(v, f, w); err != nil {
+	if held, err := s.countReadBackMismatch(v, f, w); err != nil {
 		return err
-	} else if frozen {
-		return s.shows(v, f, w, shown, s.systemNow(v.ahead))
+	} else if held {
+		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	}
-	if err := s.shows(v, f, w, want, s.systemNow(v.ahead)); err != nil {
+	if err := s.recordReadBack(v, f, w, want, s.systemNow(v.clockAhead)); err != nil {
 		return err
 	}
-	sh = v.sh.Fields[f]
-	sh.EchoWritten, sh.EchoObserved = wrote, came
-	v.sh.Fields[f] = sh
+	sh = v.shadow.Fields[f]
+	sh.EchoWritten, sh.EchoObserved = wrote, readBack
+	v.shadow.Fields[f] = sh
 	return nil
 }
 
-// echoed returns next, the shadow of an edit, with the pair that unproven noted if the edit
+// keepEchoPair returns next, the shadow of an edit, with the pair that unproven noted if the edit
 // is that read-back. Only of free text: among few values a person may well choose one twice.
-func echoed(v *view, f crdt.Field, next shadow.Field) shadow.Field {
-	was := v.sh.Fields[f]
+func keepEchoPair(v *recordCtx, f crdt.Field, next shadow.Field) shadow.Field {
+	was := v.shadow.Fields[f]
 	if was.EchoObserved == "" || was.EchoObserved != digest(next.Observed) {
 		return next
 	}
@@ -309,54 +309,54 @@ func digest(t tuple) string {
 	return string(sum[:])
 }
 
-// settleRest takes in the fields that a create did not set: what the system
+// confirmUnsetFields takes in the fields that a create did not set: what the system
 // filled in by itself is no edit, but for its number and URL, which capture says.
-func (s *step) settleRest(v *view, in *intent) error {
+func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
 		if _, set := in.Fields[f]; set || counts(v.pact, f) || v.sys.Binding.UsesNumberOrURL(f) {
 			continue
 		}
 		locals := v.sys.Binding.Locals(f)
-		shown, ok := tupleOf(v.rec.Fields, locals)
-		if !ok || v.sh.Fields[f].Observed != nil {
+		observed, ok := tupleOf(v.rec.Fields, locals)
+		if !ok || v.shadow.Fields[f].Observed != nil {
 			continue
 		}
 		t := traceOf(&v.sys.Capabilities, v.rec.History, "", locals, nil)
-		deferred, err := s.deferred(v.system, v.sh.ID, f)
+		deferred, err := s.deferred(v.system, v.shadow.ID, f)
 		if err != nil {
 			return err
 		}
 		switch proof := in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision; {
 		case t.known && (t.foreign || t.after):
-			shown = original(v.rec.History, locals, shown) // capture finds the edit
+			observed = original(v.rec.History, locals, observed) // capture finds the edit
 		case (t.known || proof) && v.setBySystem(f):
-			s.image(v, f, shown, shadow.Version{})
-			if err := s.shareIfUnset(v, f, shown); err != nil {
+			s.image(v, f, observed, shadow.Version{})
+			if err := s.shareIfUnset(v, f, observed); err != nil {
 				return err
 			}
 			continue
-		case !t.known && !proof && !v.setsOut(f, shown) && !deferred:
-			val, problem := v.sys.Binding.Get(f, shown)
-			if problem != nil && problem.Code == codeAway {
+		case !t.known && !proof && !v.isInitialStatus(f, observed) && !deferred:
+			val, problem := v.sys.Binding.Get(f, observed)
+			if problem != nil && problem.Code == codeRefUnresolved {
 				continue // no system fills in a link by itself: capture holds the edit
 			}
 			if problem == nil && !val.IsNull() && v.sys.Binding.Sends(f) {
 				// Somebody's edit or the system's own default: nothing tells, and an edit
 				// must not be lost.
-				when := editMoment(&v.sys.Capabilities, v.rec, locals, shown, 0)
-				if err := s.edit(v, f, shown, val, editOn{}, when); err != nil {
+				when := editMoment(&v.sys.Capabilities, v.rec, locals, observed, 0)
+				if err := s.edit(v, f, observed, val, editOn{}, when); err != nil {
 					return err
 				}
 				continue
 			}
 		}
-		s.image(v, f, shown, shadow.Version{})
+		s.image(v, f, observed, shadow.Version{})
 	}
 	return nil
 }
 
-// failed acts on a write that did not happen, or may not have.
-func (s *step) failed(e Written, in *intent) error {
+// handleWriteFailure acts on a write that did not happen, or may not have.
+func (s *step) handleWriteFailure(e Written, in *intent) error {
 	s.writeLine(e.System, in, journal.Failed, e.Fault)
 	switch e.Fault.Class {
 	case connectors.ClassAmbiguous, connectors.ClassMalformed:
@@ -371,30 +371,30 @@ func (s *step) failed(e Written, in *intent) error {
 	it := s.itemOf(in)
 	switch e.Fault.Class {
 	case connectors.ClassConflict:
-		return s.look(e.System, it)
+		return s.enqueueNow(e.System, it)
 	case connectors.ClassInvalid, connectors.ClassDenied:
-		return s.rejected(e, in, it)
+		return s.handleWriteRejected(e, in, it)
 	case connectors.ClassNotFound:
 		if in.Kind == connectors.WriteDelete {
-			return s.look(e.System, it) // gone already, or not shown
+			return s.enqueueNow(e.System, it) // gone already, or not shown
 		}
-		if in.ofLog() { // of the record or the entry, the next read will tell
-			return s.later(e.System, it, in.Attempts, 0)
+		if in.isEntryWrite() { // of the record or the entry, the next read will tell
+			return s.retryLater(e.System, it, in.Attempts, 0)
 		}
 		return s.holdWriteNotFound(e, in)
 	}
-	k, _, err := s.work(e.System, it)
+	k, _, err := s.loadWork(e.System, it)
 	if err != nil {
 		return err
 	}
 	if k.Issued {
 		return nil // the read under way will try again
 	}
-	return s.later(e.System, it, max(k.Attempts, in.Attempts), e.Fault.RetryAfter)
+	return s.retryLater(e.System, it, max(k.Attempts, in.Attempts), e.Fault.RetryAfter)
 }
 
-// rejected parks what the system refuses, and goes on with the rest.
-func (s *step) rejected(e Written, in *intent, it item) error {
+// handleWriteRejected parks what the system refuses, and goes on with the rest.
+func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 	code := "system." + string(e.Fault.Class)
 	sys, bound := s.cfg.Systems[e.System]
 	if !bound {
@@ -402,12 +402,12 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 	}
 	if in.ends() {
 		return s.hold(Hold{
-			System: e.System, Record: in.Record, Key: in.Key, Code: codeDeletedThere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
+			System: e.System, Record: in.Record, Key: in.Key, Code: codeDeletedElsewhere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
 			Message: "the other side deleted this record, and the system refuses what the binding does then: " + e.Fault.Message,
 		})
 	}
-	if in.ofLog() {
-		return s.refusedEntry(e, in)
+	if in.isEntryWrite() {
+		return s.holdRejectedEntry(e, in)
 	}
 	fields := sortedFields(in.Fields)
 	for _, f := range fields {
@@ -420,17 +420,17 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 			return errors.Join(s.hold(Hold{
 				System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message,
 				Version: w.Version.ID,
-			}), s.look(e.System, it))
+			}), s.enqueueNow(e.System, it))
 		}
 	}
 	if in.Kind == connectors.WriteUpdate {
-		sh, err := s.shadow(e.System, in.Record)
+		sh, err := s.loadShadow(e.System, in.Record)
 		if err != nil || sh == nil {
 			return err
 		}
 		sh.SplitWrites = true
-		s.touch(e.System, sh)
-		return s.look(e.System, it)
+		s.markShadowDirty(e.System, sh)
+		return s.enqueueNow(e.System, it)
 	}
 	// A create writes a set whole, so the fault names the set and not an element. Create the
 	// record without the set; updates then try each element.
@@ -447,10 +447,10 @@ func (s *step) rejected(e Written, in *intent, it item) error {
 				return err
 			}
 		}
-		return s.look(e.System, it)
+		return s.enqueueNow(e.System, it)
 	}
-	h := Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeCreate, Message: e.Fault.Message}
-	life, err := s.desired(crdt.Key{Pact: sys.Binding.Pact(), Type: s.pactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLifecycle})
+	h := Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeCreateRefused, Message: e.Fault.Message}
+	life, err := s.desiredRegister(crdt.Key{Pact: sys.Binding.Pact(), Type: s.pactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
@@ -467,17 +467,17 @@ func (s *step) elementsWrittenTo(system string, fields []crdt.Field, local strin
 	})
 }
 
-// arrived ends the hold of an inbound version that did not get in. That a link was run
+// closeIncomingHold ends the hold of an inbound version that did not get in. That a link was run
 // over stays to be told.
-func (s *step) arrived(v *view, f crdt.Field) error {
-	if err := s.passedBy(v.system, v.sh.ID, f); err != nil {
+func (s *step) closeIncomingHold(v *recordCtx, f crdt.Field) error {
+	if err := s.passedBy(v.system, v.shadow.ID, f); err != nil {
 		return err
 	}
-	h, ok, err := s.holdOf(v.system, v.sh.ID, f)
-	if err != nil || !ok || h.Outgoing || h.Code == codeRunOver {
+	h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+	if err != nil || !ok || h.Outgoing || h.Code == codeRefOverwritten {
 		return err
 	}
-	return s.free(v.system, v.sh.ID, f)
+	return s.free(v.system, v.shadow.ID, f)
 }
 
 func sortedFields(m map[crdt.Field]intentField) []crdt.Field {

@@ -14,13 +14,13 @@ import (
 // A link that a merge or a move ends may go on. Its shadow and its open write wait on a
 // shelf: only they tell an edit from a value that is merely old, and what the edit had seen.
 
-const tableShelved = 'I' // system, record -> intent
+const tableSuspendedIntent = 'I' // system, record -> intent
 
-// shelve ends a link whose write, if it has one, is not under way.
-func (s *step) shelve(system string, sh *shadow.Record) error {
+// suspendLink ends a link whose write, if it has one, is not under way.
+func (s *step) suspendLink(system string, sh *shadow.Record) error {
 	in, err := s.intent(system, sh.ID)
 	if err == nil && in != nil {
-		err = s.shelveWrite(system, in)
+		err = s.suspendIntent(system, in)
 	}
 	if err != nil {
 		return err
@@ -40,17 +40,17 @@ func (s *step) shelve(system string, sh *shadow.Record) error {
 	return errors.Join(shadow.Suspend(s.tx, system, sh), s.free(system, sh.ID, ""))
 }
 
-func shelvedKey(system string, id crdt.RecordID) []byte {
-	return pack.Key(tableShelved, system, string(id[:]))
+func suspendedIntentKey(system string, id crdt.RecordID) []byte {
+	return pack.Key(tableSuspendedIntent, system, string(id[:]))
 }
 
-func (s *step) shelveWrite(system string, in *intent) error {
-	return errors.Join(s.tx.Set(shelvedKey(system, in.Record), encodeIntent(in)), s.settled(system, in))
+func (s *step) suspendIntent(system string, in *intent) error {
+	return errors.Join(s.tx.Set(suspendedIntentKey(system, in.Record), encodeIntent(in)), s.settled(system, in))
 }
 
-// unshelve links a record to a local one, with what the shelf has of it.
-func (s *step) unshelve(system string, id crdt.RecordID, key connectors.Key) (*shadow.Record, error) {
-	fresh, err := s.link(system, id, key, s.self.Generation)
+// resumeLink links a record to a local one, with what the shelf has of it.
+func (s *step) resumeLink(system string, id crdt.RecordID, key connectors.Key) (*shadow.Record, error) {
+	fresh, err := s.linkRecord(system, id, key, s.self.Generation)
 	if err != nil {
 		return nil, err
 	}
@@ -59,17 +59,17 @@ func (s *step) unshelve(system string, id crdt.RecordID, key connectors.Key) (*s
 		return fresh, err
 	}
 	sh.Key, sh.Revision = key, ""
-	s.touch(system, sh)
+	s.markShadowDirty(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
 		if counts(s.pactOf(system), f) && sh.Fields[f].Observed == nil {
-			err = errors.Join(err, s.doubtCount(&view{system: system, sh: sh}, f, crdt.OpID{}))
+			err = errors.Join(err, s.doubtCount(&recordCtx{system: system, shadow: sh}, f, crdt.OpID{}))
 		}
 	}
-	return sh, errors.Join(err, s.unshelveWrite(system, sh))
+	return sh, errors.Join(err, s.resumeIntent(system, sh))
 }
 
-func (s *step) unshelveWrite(system string, sh *shadow.Record) error {
-	row := shelvedKey(system, sh.ID)
+func (s *step) resumeIntent(system string, sh *shadow.Record) error {
+	row := suspendedIntentKey(system, sh.ID)
 	b, ok, err := s.tx.Get(row)
 	if err != nil || !ok {
 		return err
@@ -84,58 +84,58 @@ func (s *step) unshelveWrite(system string, sh *shadow.Record) error {
 	return errors.Join(s.tx.Delete(row), s.keep(system, in))
 }
 
-// markLost is in no history: what a write left cannot be read from it.
-const markLost = "\x00"
+// unknownMark is in no history: what a write left cannot be read from it.
+const unknownMark = "\x00"
 
-// succeed gives a local record the link of the one that is gone, and whose natural key it
+// inheritLink gives a local record the link of the one that is gone, and whose natural key it
 // has. moved: it is that one under another key, with its past; else it was made again.
-func (s *step) succeed(v *view, old *shadow.Record) (moved bool, err error) {
+func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err error) {
 	moved = old.Created != 0 && !another(v) && !stepsBack(v)
-	if err := s.shelve(v.system, old); err != nil {
+	if err := s.suspendLink(v.system, old); err != nil {
 		return false, err
 	}
-	if v.sh, err = s.unshelve(v.system, old.ID, v.rec.Key); err != nil {
+	if v.shadow, err = s.resumeLink(v.system, old.ID, v.rec.Key); err != nil {
 		return false, err
 	}
-	v.sh.Detached, v.sh.Scope = false, shadow.InScope
+	v.shadow.Detached, v.shadow.Scope = false, shadow.InScope
 	if moved {
 		return true, nil
 	}
-	v.sh.HistoryID, v.sh.Updated, v.sh.Created = "", 0, 0
+	v.shadow.HistoryID, v.shadow.Updated, v.shadow.Created = "", 0, 0
 	in, err := s.intent(v.system, old.ID)
 	if err != nil || in == nil {
 		return false, err
 	}
-	in.Mark = markLost
+	in.Mark = unknownMark
 	switch {
 	case in.ends():
 		return false, s.settled(v.system, in)
-	case in.ofLog():
+	case in.isEntryWrite():
 		in.State = stateDoubt // it happened to the other record
 	}
 	return false, s.keep(v.system, in)
 }
 
-// remade keeps of an inherited shadow what holds of a record that was made again. A field
+// resetRecreatedShadow keeps of an inherited shadow what holds of a record that was made again. A field
 // that was left empty clears nothing elsewhere, another number is no movement, and an
 // on_meet that names a side or a person has its way.
-func (s *step) remade(v *view, revived bool) error {
-	v.remade = true
-	in, err := s.intent(v.system, v.sh.ID)
-	if err = errors.Join(err, s.unfold(v, v.sh.ID)); err != nil {
+func (s *step) resetRecreatedShadow(v *recordCtx, revived bool) error {
+	v.recreated = true
+	in, err := s.intent(v.system, v.shadow.ID)
+	if err = errors.Join(err, s.expandSets(v, v.shadow.ID)); err != nil {
 		return err
 	}
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
-		shown, whole := tupleOf(v.rec.Fields, b.Locals(f))
-		was, written := v.sh.Fields[f].Observed, in != nil && in.Fields[f].Writes != nil
-		if !whole || was == nil || equalTuple(shown, was) && !written {
+		observed, complete := tupleOf(v.rec.Fields, b.Locals(f))
+		was, written := v.shadow.Fields[f].Observed, in != nil && in.Fields[f].Writes != nil
+		if !complete || was == nil || equalTuple(observed, was) && !written {
 			continue
 		}
-		switch val, problem := b.Get(f, shown); {
+		switch val, problem := b.Get(f, observed); {
 		case revived && !counts(v.pact, f): // revive says it
 		case problem == nil && val.IsNull(), v.sys.OnInitialSync != "" && v.sys.OnInitialSync != InitialSyncNewest:
-			delete(v.sh.Fields, f)
+			delete(v.shadow.Fields, f)
 			if written {
 				delete(in.Fields, f)
 				err = errors.Join(err, s.keep(v.system, in))

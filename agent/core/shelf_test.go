@@ -58,7 +58,7 @@ func doubled(t *testing.T) (w *world, acme, globex *site, keys []connectors.Key,
 		keys[0], keys[1] = keys[1], keys[0]
 	}
 	return w, acme, globex, keys, func(apart bool) {
-		if got := globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two, Apart: apart}); got != (core.CommandResult{}) {
+		if got := globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: apart}); got != (core.CommandResult{}) {
 			t.Fatalf("%+v", got)
 		}
 	}

@@ -57,12 +57,12 @@ func followsOwnWrite(rec *connectors.Record, i int) bool {
 // as these were made by automations in response to the agent's writes. It goes back no
 // further than the values in stop, which may be nil. If the changes only normalized a
 // text, or there are none, it returns v.rec.
-func (v *view) withoutSideEffects(f crdt.Field, shown, stop tuple) *connectors.Record {
+func (v *recordCtx) withoutSideEffects(f crdt.Field, observed, stop tuple) *connectors.Record {
 	locals := v.sys.Binding.Locals(f)
 	if !recorded(&v.sys.Capabilities, locals) {
 		return v.rec
 	}
-	before, undone := maps.Clone(shown), []int{}
+	before, undone := maps.Clone(observed), []int{}
 	for i, c := range slices.Backward(v.rec.History) {
 		if !slices.Contains(locals, c.Field) {
 			continue
@@ -72,7 +72,7 @@ func (v *view) withoutSideEffects(f crdt.Field, shown, stop tuple) *connectors.R
 		}
 		before[c.Field], undone = c.Old, append(undone, i)
 	}
-	if v.normalized(f, before, shown) {
+	if v.normalized(f, before, observed) {
 		return v.rec
 	}
 	rec := v.withFields(before)
@@ -84,12 +84,12 @@ func (v *view) withoutSideEffects(f crdt.Field, shown, stop tuple) *connectors.R
 }
 
 // normalized reports whether two local values of f differ at most in case, spacing or markup.
-func (v *view) normalized(f crdt.Field, a, b tuple) bool {
+func (v *recordCtx) normalized(f crdt.Field, a, b tuple) bool {
 	return sameShown(a, b, v.sys.Binding.Locals(f)) || v.sameRichText(f, a, b)
 }
 
 // withFields returns a copy of the record in which some fields have other values.
-func (v *view) withFields(fields tuple) *connectors.Record {
+func (v *recordCtx) withFields(fields tuple) *connectors.Record {
 	rec := *v.rec
 	rec.Fields = overlay(rec.Fields, fields)
 	return &rec
@@ -97,8 +97,8 @@ func (v *view) withFields(fields tuple) *connectors.Record {
 
 // beforeSideEffects returns the record as users last left field f, or v.rec if no side
 // effect has changed it since.
-func (v *view) beforeSideEffects(f crdt.Field, shown tuple) *connectors.Record {
-	sh, locals := v.sh.Fields[f], v.sys.Binding.Locals(f)
+func (v *recordCtx) beforeSideEffects(f crdt.Field, observed tuple) *connectors.Record {
+	sh, locals := v.shadow.Fields[f], v.sys.Binding.Locals(f)
 	if v.released || !v.sys.Binding.Receives(f) || !recorded(&v.sys.Capabilities, locals) {
 		return v.rec
 	}
@@ -106,10 +106,10 @@ func (v *view) beforeSideEffects(f crdt.Field, shown tuple) *connectors.Record {
 	if person(v, locals) { // the side effect may have undone an edit that was never read
 		stop = nil
 	}
-	if equalTuple(shown, stop) {
+	if equalTuple(observed, stop) {
 		return v.rec
 	}
-	rec := v.withoutSideEffects(f, shown, stop)
+	rec := v.withoutSideEffects(f, observed, stop)
 	// Some systems record a rule's change under the account that triggered it.
 	before, _ := tupleOf(rec.Fields, locals)
 	last, changed := lastChange(rec.History, locals)
@@ -122,17 +122,17 @@ func (v *view) beforeSideEffects(f crdt.Field, shown tuple) *connectors.Record {
 
 // captureSideEffect captures a field that a side effect has changed, and reports whether
 // f is one.
-func (s *step) captureSideEffect(v *view, f crdt.Field, shown tuple) (found bool, err error) {
-	actual, rec := v.rec, v.beforeSideEffects(f, shown)
+func (s *step) captureSideEffect(v *recordCtx, f crdt.Field, observed tuple) (found bool, err error) {
+	actual, rec := v.rec, v.beforeSideEffects(f, observed)
 	if rec == actual {
 		return false, nil
 	}
-	want, err := s.desired(v.key(f))
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return false, err
 	}
-	if wanted, ok := readable(v.pact, &want); ok && want.Op.ID() != v.sh.Fields[f].Version.ID {
-		if val, problem := v.sys.Binding.Get(f, shown); problem == nil && val.Equal(wanted) {
+	if wanted, ok := readable(v.pact, &want); ok && want.Op.ID() != v.shadow.Fields[f].Version.ID {
+		if val, problem := v.sys.Binding.Get(f, observed); problem == nil && val.Equal(wanted) {
 			return false, nil // the pact has a newer version with this very value
 		}
 	}
@@ -146,57 +146,57 @@ func (s *step) captureSideEffect(v *view, f crdt.Field, shown tuple) (found bool
 	if err != nil {
 		return true, err
 	}
-	if !equalTuple(v.sh.Fields[f].Observed, before) {
+	if !equalTuple(v.shadow.Fields[f].Observed, before) {
 		return true, nil // a user's edit is held, or waits for its settle time
 	}
-	return true, s.shareIfUnset(v, f, shown)
+	return true, s.shareIfUnset(v, f, observed)
 }
 
 // shareIfUnset sends a value that the system set by itself, if the pact never had one for
 // f. The op is dated at the record's creation, so that any user's edit wins over it.
-func (s *step) shareIfUnset(v *view, f crdt.Field, shown tuple) error {
-	want, err := s.desired(v.key(f))
+func (s *step) shareIfUnset(v *recordCtx, f crdt.Field, observed tuple) error {
+	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}
 	if field, ok := v.pact.FieldForRegister(f); !ok || !want.IsZero() || !v.sys.Binding.Sends(f) || !field.MayWrite(s.cfg.Site) {
 		return nil
 	}
-	val, problem := v.outgoing(f, shown)
+	val, problem := v.outgoingValue(f, observed)
 	if problem != nil {
-		return s.unsaid(v, f, problem)
+		return s.holdUnmappableEdit(v, f, problem)
 	}
 	if val.IsNull() {
-		s.image(v, f, shown, shadow.Version{})
+		s.image(v, f, observed, shadow.Version{})
 		return nil
 	}
-	life, err := s.desired(v.key(crdt.FieldLifecycle))
+	life, err := s.desiredRegister(v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
 	delete(v.reverts, f)
-	return s.edit(v, f, shown, val, editOn{}, moment{at: life.Op.Stamp.Time().Add(v.ahead), class: crdt.EvidenceHistory})
+	return s.edit(v, f, observed, val, editOn{}, moment{at: life.Op.Stamp.Time().Add(v.clockAhead), class: crdt.EvidenceHistory})
 }
 
 // setBySystem reports whether a field that a create left out was then set by a rule, or
 // has a default assignee. Other defaults count as the system's form of an empty field.
-func (v *view) setBySystem(f crdt.Field) bool {
+func (v *recordCtx) setBySystem(f crdt.Field) bool {
 	field, ok := v.pact.Field(f)
 	_, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 	return ok && (changed || field.Type == pact.TypePerson)
 }
 
-// wantedRevert returns the write that undoes a side effect on f; ok is false if there is
+// planRevert returns the write that undoes a side effect on f; ok is false if there is
 // none. r is the register that the field showed before.
-func (s *step) wantedRevert(v *view, f crdt.Field, shown tuple, r *crdt.Register) (w intentField, ok bool, err error) {
-	sh, b := v.sh.Fields[f], v.sys.Binding
-	if _, held, err := s.holdOf(v.system, v.sh.ID, f); err != nil || held {
+func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
+	sh, b := v.shadow.Fields[f], v.sys.Binding
+	if _, held, err := s.holdOf(v.system, v.shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
-	hold := Hold{System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Version: r.Op.ID()}
+	hold := Hold{System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Version: r.Op.ID()}
 	if sh.Reverts >= maxReverts {
 		sh.Reverts = maxReverts - 1 // a retry writes once more
-		v.sh.Fields[f] = sh
+		v.shadow.Fields[f] = sh
 		hold.Code, hold.Message = codeOverridden, "a rule of the system changes this field again each time the agent writes it back"
 		return w, false, s.hold(hold)
 	}
@@ -208,91 +208,91 @@ func (s *step) wantedRevert(v *view, f crdt.Field, shown tuple, r *crdt.Register
 		maps.Copy(writes, extras)
 	}
 	maps.Copy(writes, v.reverts[f])
-	writes, problem := s.stride(v, f, r.Op.ID(), changes(writes, v.rec.Fields))
+	writes, problem := s.nextTransition(v, f, r.Op.ID(), changedValues(writes, v.rec.Fields))
 	if problem != nil {
 		hold.Code, hold.Message = problem.Code, problem.Message
 		return w, false, s.hold(hold)
 	}
 	v.line(s, f, journal.Echo, r.Op.ID(), "echo.reverted")
-	return intentField{Before: shown, Writes: writes, Version: sh.Version}, true, nil
+	return intentField{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
 // isRevert reports whether w wrote back the version that the field showed already.
-func (v *view) isRevert(f crdt.Field, w intentField) bool {
-	return !w.Version.ID.IsZero() && w.Version.ID == v.sh.Fields[f].Version.ID
+func (v *recordCtx) isRevert(f crdt.Field, w intentField) bool {
+	return !w.Version.ID.IsZero() && w.Version.ID == v.shadow.Fields[f].Version.ID
 }
 
 // countWrite counts a completed write of f toward maxReverts.
-func (v *view) countWrite(f crdt.Field, w intentField) {
+func (v *recordCtx) countWrite(f crdt.Field, w intentField) {
 	if !v.isRevert(f, w) {
 		v.resetReverts()
 		return
 	}
-	sh := v.sh.Fields[f]
+	sh := v.shadow.Fields[f]
 	sh.Reverts, sh.Transition = sh.Reverts+1, nil
-	v.sh.Fields[f] = sh
+	v.shadow.Fields[f] = sh
 }
 
 // resetReverts notes a write that may have side effects of its own.
-func (v *view) resetReverts() {
-	for f, sh := range v.sh.Fields { // in any order
+func (v *recordCtx) resetReverts() {
+	for f, sh := range v.shadow.Fields { // in any order
 		sh.Reverts = 0
-		v.sh.Fields[f] = sh
+		v.shadow.Fields[f] = sh
 	}
 }
 
-// freeRevertHold closes the hold of a failed revert once a user has set the field back.
-func (s *step) freeRevertHold(v *view, h *Hold) error {
-	sh := v.sh.Fields[h.Field]
+// closeRevertHold closes the hold of a failed revert once a user has set the field back.
+func (s *step) closeRevertHold(v *recordCtx, h *Hold) error {
+	sh := v.shadow.Fields[h.Field]
 	if h.Outgoing || h.Version.IsZero() || h.Version != sh.Version.ID || v.reverts[h.Field] != nil {
 		return nil
 	}
 	sh.Transition = nil
-	v.sh.Fields[h.Field] = sh
-	return s.free(v.system, v.sh.ID, h.Field)
+	v.shadow.Fields[h.Field] = sh
+	return s.free(v.system, v.shadow.ID, h.Field)
 }
 
 // storedValue returns the local values that a write of f left, before any side effects.
-func (v *view) storedValue(f crdt.Field, w intentField, shown tuple) tuple {
+func (v *recordCtx) storedValue(f crdt.Field, w intentField, observed tuple) tuple {
 	locals := v.sys.Binding.Locals(f)
-	if actual, _ := tupleOf(v.rec.Fields, locals); !equalTuple(shown, actual) {
-		return shown
+	if actual, _ := tupleOf(v.rec.Fields, locals); !equalTuple(observed, actual) {
+		return observed
 	}
-	stored, _ := tupleOf(v.withoutSideEffects(f, shown, overlay(shown, w.Writes)).Fields, locals)
+	stored, _ := tupleOf(v.withoutSideEffects(f, observed, overlay(observed, w.Writes)).Fields, locals)
 	return stored
 }
 
 // replacedOnWrite reports whether the system stored another choice than the one that was
 // written. Texts, numbers and times are left out, because systems normalize them.
-func (s *step) replacedOnWrite(v *view, f crdt.Field, w intentField, stored tuple) bool {
+func (s *step) replacedOnWrite(v *recordCtx, f crdt.Field, w intentField, stored tuple) bool {
 	field, ok := v.pact.Field(f)
 	choice := ok && (field.Type == pact.TypeEnum || field.Type == pact.TypePerson || field.Type == pact.TypeBool)
-	return choice && s.dropped(v, f, stored, overlay(stored, w.Writes))
+	return choice && s.valueIgnored(v, f, stored, overlay(stored, w.Writes))
 }
 
 // holdReplaced holds a field for which the system stored another value. Writing it again
 // would have the same result.
-func (s *step) holdReplaced(v *view, f crdt.Field, w intentField, shown tuple) error {
-	s.image(v, f, shown, v.versionBefore(f, w))
+func (s *step) holdReplaced(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
+	s.image(v, f, observed, v.versionBefore(f, w))
 	return s.hold(Hold{
-		System: v.system, Record: v.sh.ID, Field: f, Key: v.sh.Key, Code: codeOverridden, Version: w.Version.ID,
+		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeOverridden, Version: w.Version.ID,
 		Message: "the system accepted the write but stored another value",
 	})
 }
 
 // versionBefore returns the version that f shows if the write w had no effect.
-func (v *view) versionBefore(f crdt.Field, w intentField) shadow.Version {
+func (v *recordCtx) versionBefore(f crdt.Field, w intentField) shadow.Version {
 	if v.isRevert(f, w) {
 		return shadow.Version{}
 	}
-	return v.sh.Fields[f].Version
+	return v.shadow.Fields[f].Version
 }
 
 // writeEntriesFirst opens the write of a pending comment or file ahead of a pending enum,
 // and reports whether it did. The enum is often a status: an entry may reopen the ticket,
 // or a closed ticket may refuse it. After a failed write, fields go first again, so that
 // one bad entry does not block them.
-func (s *step) writeEntriesFirst(v *view) (opened bool, err error) {
+func (s *step) writeEntriesFirst(v *recordCtx) (opened bool, err error) {
 	if s.attempts > 0 || v.entryFailed || len(v.sys.Binding.Collections()) == 0 {
 		return false, nil
 	}
@@ -301,18 +301,18 @@ func (s *step) writeEntriesFirst(v *view) (opened bool, err error) {
 		if field, ok := v.pact.Field(f); pending || !ok || field.Type != pact.TypeEnum {
 			continue
 		}
-		r, err := s.desired(v.key(f))
+		r, err := s.desiredRegister(v.key(f))
 		if err != nil {
 			return false, err
 		}
-		pending = r.Op.ID() != v.sh.Fields[f].Version.ID
+		pending = r.Op.ID() != v.shadow.Fields[f].Version.ID
 	}
 	if !pending {
 		return false, nil
 	}
-	if err := s.reconcileLogs(v); err != nil {
+	if err := s.reconcileCollections(v); err != nil {
 		return false, err
 	}
-	in, err := s.intent(v.system, v.sh.ID)
+	in, err := s.intent(v.system, v.shadow.ID)
 	return in != nil, err
 }

@@ -21,7 +21,7 @@ type SystemStatus struct {
 
 // SourceCursor is where the listing of a system goes on.
 func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
-	st, err := systemOf(tx, system)
+	st, err := loadSystemState(tx, system)
 	return st.Cursor, err
 }
 
@@ -30,11 +30,11 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	files, err := systemOf(tx, filesOf(system))
+	files, err := loadSystemState(tx, filesOf(system))
 	if err != nil {
 		return st, err
 	}
-	records, err := systemOf(tx, system)
+	records, err := loadSystemState(tx, system)
 	if err != nil {
 		return st, err
 	}

@@ -15,8 +15,8 @@ import (
 
 // Errors of Step. None of them is caused by what a system or a hub says.
 var (
-	ErrUnopened = errors.New("agent core: the first event must be Opened")
-	ErrEvent    = errors.New("agent core: unknown event")
+	ErrUnopened     = errors.New("agent core: the first event must be Opened")
+	ErrUnknownEvent = errors.New("agent core: unknown event")
 	// ErrSuperseded is of every event after another copy of this agent has taken over,
 	// until Opened.TakeOver.
 	ErrSuperseded = errors.New("another copy of this agent has taken over")
@@ -27,38 +27,38 @@ var (
 // back and nothing happened. Equal store, configuration and event give equal
 // writes and effects.
 func Step(tx store.Tx, cfg *Config, ev Event) ([]Effect, error) {
-	s := &step{tx: tx, cfg: cfg, now: ev.now(), shadows: map[shadowKey]*cached{}}
-	if err := s.run(ev); err != nil {
+	s := &step{tx: tx, cfg: cfg, now: ev.now(), shadows: map[shadowKey]*cachedShadow{}}
+	if err := s.runEvent(ev); err != nil {
 		return nil, fmt.Errorf("agent core: %T: %w", ev, err)
 	}
-	return s.out, nil
+	return s.effects, nil
 }
 
 // step is the work of one event.
 type step struct {
-	tx   store.Tx
-	cfg  *Config
-	now  int64
-	self identity
-	out  []Effect
+	tx      store.Tx
+	cfg     *Config
+	now     int64
+	self    identity
+	effects []Effect
 
-	shadows map[shadowKey]*cached
-	order   []shadowKey            // of shadows, as first touched
-	waiting map[crdt.Key][]crdt.Op // by record, once asked for: see waitingOf
-	publish map[crdt.Pact]bool
-	lines   []journaled // for the journal
-	listen  bool        // keep what is said
-	said    []crdt.Op
+	shadows     map[shadowKey]*cachedShadow
+	shadowOrder []shadowKey            // of shadows, as first touched
+	pendingOps  map[crdt.Key][]crdt.Op // by record, once asked for: see pendingOpsOf
+	publish     map[crdt.Pact]bool
+	lines       []journaled // for the journal
+	collectOps  bool        // keep what is said
+	emitted     []crdt.Op
 
-	// broken is what the store answered while a link was looked up: see pointing.
-	broken error
+	// refErr is what the store answered while a link was looked up: see pointing.
+	refErr error
 
-	// began is when the read of what is at hand began, 0 for now.
-	began int64
+	// readStart is when the read of what is at hand began, 0 for now.
+	readStart int64
 	// attempts is how often the item at hand failed before.
 	attempts uint64
-	// saidBytes counts the entries, ties and holds that this step changed: see saidBytesMax.
-	saidBytes int
+	// usedBytes counts the entries, ties and holds that this step changed: see maxStepBytes.
+	usedBytes int
 }
 
 type shadowKey struct {
@@ -66,57 +66,57 @@ type shadowKey struct {
 	record crdt.RecordID
 }
 
-type cached struct {
+type cachedShadow struct {
 	record *shadow.Record // nil: not linked
 	dirty  bool
 }
 
-func (s *step) run(ev Event) error {
+func (s *step) runEvent(ev Event) error {
 	known, err := s.loadIdentity()
 	if err != nil {
 		return err
 	}
 	if opened, ok := ev.(Opened); ok {
-		err = errors.Join(s.opened(opened), s.beginPaused(opened.Pauses))
+		err = errors.Join(s.opened(opened), s.applyInitialPauses(opened.Pauses))
 	} else if !known {
 		return ErrUnopened
 	} else if s.self.Superseded != 0 {
 		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, s.self.Superseded)
 	} else {
-		err = s.dispatch(ev)
+		err = s.dispatchEvent(ev)
 	}
-	if err = errors.Join(err, s.broken); err != nil {
+	if err = errors.Join(err, s.refErr); err != nil {
 		return err
 	}
 	if s.self.Superseded != 0 { // nothing that this step wanted is done any more
-		s.out = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: s.now}}
-		return errors.Join(s.flush(), s.keepJournal())
+		s.effects = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: s.now}}
+		return errors.Join(s.flushShadows(), s.keepJournal())
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		paused, err := s.paused(name)
+		paused, err := s.refreshPause(name)
 		switch {
 		case err != nil:
 		case paused:
 			err = s.clearCancelled(name)
 		default:
-			err = errors.Join(s.schedule(name), s.scheduleFiles(name))
+			err = errors.Join(s.scheduleWork(name), s.scheduleFiles(name))
 		}
 		if err != nil {
 			return err
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.publish)) {
-		s.emit(Publish{Pact: name, Rewind: s.publish[name]})
+		s.addEffect(Publish{Pact: name, Rewind: s.publish[name]})
 	}
-	return errors.Join(s.flush(), s.keepJournal())
+	return errors.Join(s.flushShadows(), s.keepJournal())
 }
 
-func (s *step) dispatch(ev Event) error {
-	ev, err := s.setAside(ev)
+func (s *step) dispatchEvent(ev Event) error {
+	ev, err := s.deferIfPaused(ev)
 	if err != nil {
 		return err
 	}
-	if refused, err := s.tooEarly(ev); err != nil || refused {
+	if refused, err := s.refuseBeforeHandshake(ev); err != nil || refused {
 		return err
 	}
 	switch e := ev.(type) {
@@ -125,21 +125,21 @@ func (s *step) dispatch(ev Event) error {
 	case FeedBatch:
 		return s.fed(e)
 	case ReseedAcked:
-		return s.offered(e)
+		return s.handleReseedAck(e)
 	case Acked:
 		return s.acked(e)
 	case Listed:
-		return s.listed(e)
+		return s.handleListed(e)
 	case Hinted:
 		return s.hinted(e)
-	case Requested:
-		return s.requested(e)
+	case SyncRequested:
+		return s.handleSyncRequested(e)
 	case Observed:
-		return s.observed(e)
+		return s.handleObserved(e)
 	case ReadFailed:
-		return s.missing(e)
+		return s.handleMissing(e)
 	case Written:
-		return s.written(e)
+		return s.handleWritten(e)
 	case Found:
 		return s.found(e)
 	case AttachmentRead:
@@ -147,7 +147,7 @@ func (s *step) dispatch(ev Event) error {
 	case AttachmentFetched:
 		return s.collected(e)
 	case ReleaseHoldCommand:
-		return s.released(e)
+		return s.handleReleased(e)
 	case StartJobCommand:
 		return s.jobStarted(e)
 	case SetJobStateCommand:
@@ -162,39 +162,39 @@ func (s *step) dispatch(ev Event) error {
 		return s.brakeTold(e)
 	case RestoreCommand:
 		return s.restored(e)
-	case Undone:
-		return s.undone(e)
-	case Tied:
-		return s.tieTold(e)
-	case Paired:
-		return s.paired(e)
-	case Excluded:
-		return s.excluded(e)
-	case Merged:
-		return s.merged(e)
-	case Paused:
-		return s.pause(e)
-	case Resumed:
-		return s.resume(e)
+	case UndoCommand:
+		return s.handleUndo(e)
+	case LinkCommand:
+		return s.handleLink(e)
+	case PairCommand:
+		return s.handlePair(e)
+	case ExcludeCommand:
+		return s.handleExclude(e)
+	case MergeCommand:
+		return s.handleMerge(e)
+	case PauseCommand:
+		return s.handlePause(e)
+	case ResumeCommand:
+		return s.handleResume(e)
 	case Woken:
 		return s.woken()
 	}
-	return fmt.Errorf("%w: %T", ErrEvent, ev)
+	return fmt.Errorf("%w: %T", ErrUnknownEvent, ev)
 }
 
-func (s *step) emit(e Effect) { s.out = append(s.out, e) }
+func (s *step) addEffect(e Effect) { s.effects = append(s.effects, e) }
 
-// send notes that the outbox of a pact has something to send.
-func (s *step) send(name crdt.Pact, rewind bool) {
+// requestPublish notes that the outbox of a pact has something to send.
+func (s *step) requestPublish(name crdt.Pact, rewind bool) {
 	if s.publish == nil {
 		s.publish = map[crdt.Pact]bool{}
 	}
 	s.publish[name] = s.publish[name] || rewind
 }
 
-// shadow returns the shadow of a record in a system, nil if it is not linked.
+// loadShadow returns the shadow of a record in a system, nil if it is not linked.
 // Changes must be announced with touch.
-func (s *step) shadow(system string, id crdt.RecordID) (*shadow.Record, error) {
+func (s *step) loadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
 	at := shadowKey{system, id}
 	if c, ok := s.shadows[at]; ok {
 		return c.record, nil
@@ -206,25 +206,25 @@ func (s *step) shadow(system string, id crdt.RecordID) (*shadow.Record, error) {
 	if !ok {
 		r = nil
 	}
-	s.shadows[at] = &cached{record: r}
-	s.order = append(s.order, at)
+	s.shadows[at] = &cachedShadow{record: r}
+	s.shadowOrder = append(s.shadowOrder, at)
 	return r, nil
 }
 
-// touch announces that r, the shadow of a record in a system, is new or changed.
-func (s *step) touch(system string, r *shadow.Record) {
+// markShadowDirty announces that r, the shadow of a record in a system, is new or changed.
+func (s *step) markShadowDirty(system string, r *shadow.Record) {
 	at := shadowKey{system, r.ID}
 	c, ok := s.shadows[at]
 	if !ok {
-		c = &cached{}
+		c = &cachedShadow{}
 		s.shadows[at] = c
-		s.order = append(s.order, at)
+		s.shadowOrder = append(s.shadowOrder, at)
 	}
 	c.record, c.dirty = r, true
 }
 
-func (s *step) flush() error {
-	for _, at := range s.order {
+func (s *step) flushShadows() error {
+	for _, at := range s.shadowOrder {
 		c := s.shadows[at]
 		if !c.dirty {
 			continue
@@ -236,13 +236,13 @@ func (s *step) flush() error {
 	return nil
 }
 
-// link makes a new shadow, written through at once so that a look-up by key
+// linkRecord makes a new shadow, written through at once so that a look-up by key
 // sees it within this step. What waited because the two were not linked is over.
-func (s *step) link(system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
+func (s *step) linkRecord(system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	r := &shadow.Record{
 		ID: id, Key: key, Generation: generation, Binding: s.cfg.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
 	}
-	s.touch(system, r)
+	s.markShadowDirty(system, r)
 	_, _, err := shadow.DropUnlinked(s.tx, system, key)
 	return r, errors.Join(err, s.free(system, id, ""), s.free(system, s.recordID(system, key), ""), shadow.Put(s.tx, system, r),
 		s.openAbsenceHolds(system, id))

@@ -31,11 +31,11 @@ func (s *step) recordMerge(system string, merged *shadow.Record, into connectors
 	if err := s.forgetMerge(system, merged.ID); err != nil {
 		return none, err
 	}
-	id, _, err := s.linked(system, into)
+	id, _, err := s.recordByKey(system, into)
 	if err != nil {
 		return none, err
 	}
-	survivor, err := s.shadow(system, id)
+	survivor, err := s.loadShadow(system, id)
 	if err != nil {
 		return none, err
 	}
@@ -43,14 +43,14 @@ func (s *step) recordMerge(system string, merged *shadow.Record, into connectors
 	if err != nil {
 		return none, err
 	}
-	if !isSynced(survivor) || id == merged.ID || h.Code == codeGone || h.Code == codeDenied {
+	if !isSynced(survivor) || id == merged.ID || h.Code == codeNotFound || h.Code == codeDenied {
 		return none, nil
 	}
 	in, err := s.intent(system, merged.ID)
 	if err != nil {
 		return none, err
 	}
-	// No read can settle this write. If it added an entry, matchOwn finds that in the survivor.
+	// No read can settle this write. If it added an entry, matchOwnEntry finds that in the survivor.
 	if in != nil && !in.busy() {
 		if err := s.settled(system, in); err != nil {
 			return none, err
@@ -59,7 +59,7 @@ func (s *step) recordMerge(system string, merged *shadow.Record, into connectors
 	if err := s.putMerge(system, merged.ID, id); err != nil {
 		return none, err
 	}
-	return id, s.look(system, keyItem(into))
+	return id, s.enqueueNow(system, keyItem(into))
 }
 
 // putMerge stores the survivor of a merged record.
@@ -118,7 +118,7 @@ func (s *step) currentKey(system string, sh *shadow.Record) (connectors.Key, err
 	if err != nil {
 		return "", err
 	}
-	survivor, err := s.shadow(system, id)
+	survivor, err := s.loadShadow(system, id)
 	if !isSynced(survivor) {
 		return sh.Key, err
 	}
@@ -149,14 +149,14 @@ func (s *step) rereadMergedInto(system string, survivor crdt.RecordID) error {
 		return err
 	}
 	for _, id := range ids {
-		sh, err := s.shadow(system, id)
+		sh, err := s.loadShadow(system, id)
 		if err != nil {
 			return err
 		}
 		if sh == nil {
 			continue
 		}
-		if err := errors.Join(s.forgetMerge(system, id), s.look(system, keyItem(sh.Key))); err != nil {
+		if err := errors.Join(s.forgetMerge(system, id), s.enqueueNow(system, keyItem(sh.Key))); err != nil {
 			return err
 		}
 	}
@@ -170,26 +170,26 @@ func (s *step) stopSyncing(system string, id crdt.RecordID) error {
 }
 
 // ownsEntry reports whether an entry with the given parent belongs in v's collections.
-func (s *step) ownsEntry(v *view, parent []byte) (bool, error) {
-	if len(parent) != len(v.sh.ID) {
+func (s *step) ownsEntry(v *recordCtx, parent []byte) (bool, error) {
+	if len(parent) != len(v.shadow.ID) {
 		return false, nil
 	}
-	if crdt.RecordID(parent) == v.sh.ID {
+	if crdt.RecordID(parent) == v.shadow.ID {
 		return true, nil
 	}
 	survivor, err := s.survivorOf(v.system, crdt.RecordID(parent))
-	return survivor == v.sh.ID, err
+	return survivor == v.shadow.ID, err
 }
 
 // mergedEntries returns the entries of the records that were merged into v's.
-func (s *step) mergedEntries(v *view, rule CollectionRule) ([]entry, error) {
-	ids, err := s.mergedInto(v.system, v.sh.ID)
+func (s *step) mergedEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
+	ids, err := s.mergedInto(v.system, v.shadow.ID)
 	if err != nil {
 		return nil, err
 	}
 	var out []entry
 	for _, id := range ids {
-		from := &view{system: v.system, sys: v.sys, pact: v.pact, sh: &shadow.Record{ID: id}}
+		from := &recordCtx{system: v.system, sys: v.sys, pact: v.pact, shadow: &shadow.Record{ID: id}}
 		children, err := inbox.Children(s.tx, v.pact.Name, id)
 		if err != nil {
 			return nil, err
@@ -213,48 +213,48 @@ func (s *step) mergedEntries(v *view, rule CollectionRule) ([]entry, error) {
 
 // skipCarriedEntry reports whether a merge carried c into v's record after it was synced
 // as part of the merged record. An entry that was not synced yet is new to the survivor.
-func (s *step) skipCarriedEntry(v *view, l *logView, c *connectors.Entry) (bool, error) {
+func (s *step) skipCarriedEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) (bool, error) {
 	if c.MergedFrom == "" {
 		return false, nil
 	}
-	id, _, err := s.linked(v.system, c.MergedFrom)
+	id, _, err := s.recordByKey(v.system, c.MergedFrom)
 	if err != nil {
 		return false, err
 	}
-	sh, err := s.shadow(v.system, id)
+	sh, err := s.loadShadow(v.system, id)
 	if err != nil {
 		return false, err
 	}
-	child := s.childOf(v, l, c)
+	child := s.childIDOf(v, l, c)
 	if sh != nil {
 		if err := s.discoverMerge(v.system, sh); err != nil {
 			return false, err
 		}
-		if tied, err := shadow.HasEntryLink(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || tied {
+		if linked, err := shadow.HasEntryLink(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || linked {
 			return true, err
 		}
-		from := &view{system: v.system, sys: v.sys, pact: v.pact, sh: sh}
-		if old, err := s.beforeCutoff(from, child, millis(c.At)-v.ahead.Milliseconds()); err != nil || old {
+		from := &recordCtx{system: v.system, sys: v.sys, pact: v.pact, shadow: sh}
+		if old, err := s.beforeCutoff(from, child, millis(c.At)-v.clockAhead.Milliseconds()); err != nil || old {
 			return true, err
 		}
 	}
 	if c.Author.Self { // a copy, which is never exported
-		_, err := s.matchOwn(v, l, c)
+		_, err := s.matchOwnEntry(v, l, c)
 		return true, err
 	}
-	r, err := s.desired(v.childKey(l.rule.Field(), child, pact.FieldEntry))
+	r, err := s.desiredRegister(v.childKey(l.rule.Field(), child, pact.FieldEntry))
 	if err != nil {
 		return false, err
 	}
 	parent, exported := parentOf(v.pact, &r)
-	if !exported || parent == v.sh.ID {
+	if !exported || parent == v.shadow.ID {
 		return false, nil
 	}
-	if _, tied, err := shadow.EntryLinkOf(s.tx, v.system, parent, child); err != nil || tied {
+	if _, linked, err := shadow.EntryLinkOf(s.tx, v.system, parent, child); err != nil || linked {
 		return true, err
 	}
 	// The tie was lost with a store. Without it, the entry would be written back as a copy.
-	s.saidBytes += opBytes
+	s.usedBytes += opOverheadBytes
 	return true, shadow.PutEntryLink(s.tx, v.system, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), CreatedHere: true})
 }
 
@@ -268,5 +268,5 @@ func (s *step) discoverMerge(system string, sh *shadow.Record) error {
 	if survivor != sh.ID || !isSynced(sh) {
 		return nil
 	}
-	return errors.Join(s.wakeMissing(system, sh.Key), s.look(system, keyItem(sh.Key)))
+	return errors.Join(s.wakeMissing(system, sh.Key), s.enqueueNow(system, keyItem(sh.Key)))
 }

@@ -14,8 +14,8 @@ const tableSweep = 'W' // system -> sweep
 
 const sweepVersion = 1
 
-// SweepRestDefault is the time between two sweeps unless System says otherwise.
-const SweepRestDefault = 24 * time.Hour
+// DefaultSweepInterval is the time between two sweeps unless System says otherwise.
+const DefaultSweepInterval = 24 * time.Hour
 
 // sweepPaceMillis is the least time between two calls of a sweep.
 const sweepPaceMillis = 1000
@@ -26,14 +26,14 @@ const tableVerified = 'm' // system, key -> nothing
 // maxSweepSkips limits how many verified records one step passes over.
 const maxSweepSkips = 256
 
-// sweep finds what the change stream missed: a skipped change or record, a deleted
+// sweepState finds what the change stream missed: a skipped change or record, a deleted
 // record, a restored backup. It first scans the system and reads the records whose
 // revision is not known. It then reads the linked records that the scan did not list.
-type sweep struct {
+type sweepState struct {
 	DueMillis int64          // of the next record or page
 	After     connectors.Key // the last record that was queued or passed over
 	// Scanning is set in the first phase, and Walking in the second.
-	Scanning, Walking bool
+	Scanning, CheckingLinked bool
 	// Pending holds the keys from the last page that still have to be read. Cursor is
 	// the next page, unless LastPage is set.
 	Pending  []connectors.Key
@@ -43,98 +43,98 @@ type sweep struct {
 	ScanMillis int64
 }
 
-func encodeSweep(at sweep) []byte {
+func encodeSweep(state sweepState) []byte {
 	w := pack.NewWriter(sweepVersion)
-	w.Int(at.DueMillis)
-	w.String(string(at.After))
-	w.Int(at.ScanMillis)
-	w.Bool(at.Scanning)
-	w.Bool(at.Walking)
-	w.Bool(at.LastPage)
-	w.String(string(at.Cursor))
-	w.Uint(uint64(len(at.Pending)))
-	for _, key := range at.Pending {
+	w.Int(state.DueMillis)
+	w.String(string(state.After))
+	w.Int(state.ScanMillis)
+	w.Bool(state.Scanning)
+	w.Bool(state.CheckingLinked)
+	w.Bool(state.LastPage)
+	w.String(string(state.Cursor))
+	w.Uint(uint64(len(state.Pending)))
+	for _, key := range state.Pending {
 		w.String(string(key))
 	}
 	return w.Bytes()
 }
 
-func decodeSweep(b []byte) (sweep, error) {
+func decodeSweep(b []byte) (sweepState, error) {
 	r := pack.NewReader(b, sweepVersion)
-	at := sweep{DueMillis: r.Int(), After: connectors.Key(r.String())}
-	at.ScanMillis = r.Int()
-	at.Scanning, at.Walking, at.LastPage, at.Cursor = r.Bool(), r.Bool(), r.Bool(), connectors.Cursor(r.String())
+	state := sweepState{DueMillis: r.Int(), After: connectors.Key(r.String())}
+	state.ScanMillis = r.Int()
+	state.Scanning, state.CheckingLinked, state.LastPage, state.Cursor = r.Bool(), r.Bool(), r.Bool(), connectors.Cursor(r.String())
 	for range r.Count() {
-		at.Pending = append(at.Pending, connectors.Key(r.String()))
+		state.Pending = append(state.Pending, connectors.Key(r.String()))
 	}
-	return at, r.Close("sweep")
+	return state, r.Close("sweep")
 }
 
-func (s *step) sweepOf(system string) (at sweep, ok bool, err error) {
+func (s *step) loadSweep(system string) (state sweepState, ok bool, err error) {
 	b, ok, err := s.tx.Get(pack.Key(tableSweep, system))
 	if ok {
-		at, err = decodeSweep(b)
+		state, err = decodeSweep(b)
 	}
-	return at, ok, err
+	return state, ok, err
 }
 
-func (s *step) keepSweep(system string, at sweep) error {
-	s.emit(Wake{AtMillis: at.DueMillis})
-	return s.tx.Set(pack.Key(tableSweep, system), encodeSweep(at))
+func (s *step) saveSweep(system string, state sweepState) error {
+	s.addEffect(Wake{AtMillis: state.DueMillis})
+	return s.tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
 }
 
-// sweepOn takes a system's sweep a record or a page further, if its time has come.
-func (s *step) sweepOn(system string) error {
-	restMillis := orDuration(s.cfg.Systems[system].SweepInterval, SweepRestDefault).Milliseconds()
-	at, ok, err := s.sweepOf(system)
+// advanceSweep takes a system's sweep a record or a page further, if its time has come.
+func (s *step) advanceSweep(system string) error {
+	intervalMillis := orDuration(s.cfg.Systems[system].SweepInterval, DefaultSweepInterval).Milliseconds()
+	state, ok, err := s.loadSweep(system)
 	switch {
 	case err != nil:
 		return err
-	case !ok || at.DueMillis > s.now+restMillis: // or the clock stepped back, or the rest is shorter now
-		at.DueMillis = s.now + restMillis
-		return s.keepSweep(system, at)
-	case at.Scanning || at.Walking:
-		s.emit(Wake{AtMillis: max(at.DueMillis, s.now+sweepPaceMillis)})
+	case !ok || state.DueMillis > s.now+intervalMillis: // or the clock stepped back, or the rest is shorter now
+		state.DueMillis = s.now + intervalMillis
+		return s.saveSweep(system, state)
+	case state.Scanning || state.CheckingLinked:
+		s.addEffect(Wake{AtMillis: max(state.DueMillis, s.now+sweepPaceMillis)})
 	}
-	if at.DueMillis > s.now {
+	if state.DueMillis > s.now {
 		return nil
 	}
-	patient := s.now-at.DueMillis < restMillis // one record may fail for ever
-	if waits, err := s.unanswered(system, at.After); err != nil || waits && patient {
+	mayWait := s.now-state.DueMillis < intervalMillis // one record may fail for ever
+	if waits, err := s.readOutstanding(system, state.After); err != nil || waits && mayWait {
 		return err
 	}
-	if !at.Scanning && !at.Walking {
-		at.Scanning, at.ScanMillis = true, s.now
+	if !state.Scanning && !state.CheckingLinked {
+		state.Scanning, state.ScanMillis = true, s.now
 	}
 	// A scan that keeps failing must not prevent the second phase.
-	if at.Scanning && (at.LastPage || s.now-at.ScanMillis >= restMillis) && len(at.Pending) == 0 {
-		at = sweep{Walking: true}
+	if state.Scanning && (state.LastPage || s.now-state.ScanMillis >= intervalMillis) && len(state.Pending) == 0 {
+		state = sweepState{CheckingLinked: true}
 	}
 	switch {
-	case at.Walking:
-		err = s.sweepLinked(system, &at, restMillis)
-	case len(at.Pending) > 0:
-		err = s.sweepPending(system, &at)
+	case state.CheckingLinked:
+		err = s.sweepLinked(system, &state, intervalMillis)
+	case len(state.Pending) > 0:
+		err = s.sweepPending(system, &state)
 	default: // a page that fails, or is lost with the process, is requested again
-		at.After, at.DueMillis = "", s.now+s.cfg.backoffMax().Milliseconds()
-		s.emit(List{System: system, Cursor: at.Cursor})
+		state.After, state.DueMillis = "", s.now+s.cfg.backoffMax().Milliseconds()
+		s.addEffect(List{System: system, Cursor: state.Cursor})
 	}
 	if err != nil {
 		return err
 	}
-	return s.keepSweep(system, at)
+	return s.saveSweep(system, state)
 }
 
 // startSweep starts a sweep now, unless one is running.
 func (s *step) startSweep(system string) error {
-	at, _, err := s.sweepOf(system)
+	state, _, err := s.loadSweep(system)
 	if err != nil {
 		return err
 	}
-	if at.Scanning || at.Walking {
+	if state.Scanning || state.CheckingLinked {
 		return nil
 	}
-	return s.keepSweep(system, sweep{DueMillis: s.now})
+	return s.saveSweep(system, sweepState{DueMillis: s.now})
 }
 
 // sweepBatch returns how many records a sweep queues at a time: as many as one
@@ -144,22 +144,22 @@ func (s *step) sweepBatch(system string) int {
 }
 
 // sweepPending queues the next records from the scan.
-func (s *step) sweepPending(system string, at *sweep) error {
-	n := min(s.sweepBatch(system), len(at.Pending))
-	for _, key := range at.Pending[:n] {
-		if err := s.sweepOver(system, key); err != nil {
+func (s *step) sweepPending(system string, state *sweepState) error {
+	n := min(s.sweepBatch(system), len(state.Pending))
+	for _, key := range state.Pending[:n] {
+		if err := s.enqueueSweepRead(system, key); err != nil {
 			return err
 		}
 	}
-	at.After, at.Pending, at.DueMillis, at.ScanMillis = at.Pending[n-1], at.Pending[n:], s.now+sweepPaceMillis, s.now
+	state.After, state.Pending, state.DueMillis, state.ScanMillis = state.Pending[n-1], state.Pending[n:], s.now+sweepPaceMillis, s.now
 	return nil
 }
 
 // sweepLinked queues the next linked records that the scan did not list, and ends
 // the sweep after the last one.
-func (s *step) sweepLinked(system string, at *sweep, restMillis int64) error {
+func (s *step) sweepLinked(system string, state *sweepState, intervalMillis int64) error {
 	var keys []connectors.Key
-	err := shadow.Keys(s.tx, system, &at.After, func(key connectors.Key) error {
+	err := shadow.Keys(s.tx, system, &state.After, func(key connectors.Key) error {
 		if keys = append(keys, key); len(keys) == maxSweepSkips {
 			return store.ErrStop
 		}
@@ -168,10 +168,10 @@ func (s *step) sweepLinked(system string, at *sweep, restMillis int64) error {
 	if err != nil {
 		return err
 	}
-	at.DueMillis = s.now + sweepPaceMillis
+	state.DueMillis = s.now + sweepPaceMillis
 	room := s.sweepBatch(system)
 	for _, key := range keys {
-		at.After = key
+		state.After = key
 		mark := pack.Key(tableVerified, system, string(key))
 		_, verified, err := s.tx.Get(mark)
 		if err != nil {
@@ -181,7 +181,7 @@ func (s *step) sweepLinked(system string, at *sweep, restMillis int64) error {
 			err = s.tx.Delete(mark)
 		} else {
 			room--
-			err = s.sweepOver(system, key)
+			err = s.enqueueSweepRead(system, key)
 		}
 		if err != nil {
 			return err
@@ -191,26 +191,26 @@ func (s *step) sweepLinked(system string, at *sweep, restMillis int64) error {
 		}
 	}
 	if len(keys) < maxSweepSkips {
-		*at = sweep{DueMillis: s.now + restMillis}
+		*state = sweepState{DueMillis: s.now + intervalMillis}
 	}
 	return nil
 }
 
-// sweepListed processes a page of the sweep's scan. If the system rejects the scan,
+// handleSweepPage processes a page of the sweep's scan. If the system rejects the scan,
 // the sweep continues with the linked records.
-func (s *step) sweepListed(e JobListed) error {
-	at, _, err := s.sweepOf(e.System)
+func (s *step) handleSweepPage(e JobListed) error {
+	state, _, err := s.loadSweep(e.System)
 	if err != nil {
 		return err
 	}
-	if !at.Scanning || len(at.Pending) > 0 {
+	if !state.Scanning || len(state.Pending) > 0 {
 		return nil // a repeated answer
 	}
 	if f := e.Fault; f != nil {
 		transient := []connectors.Class{connectors.ClassUnavailable, connectors.ClassThrottled, connectors.ClassUnauthenticated}
-		at.LastPage = !slices.Contains(transient, f.Class)
-		at.DueMillis = max(at.DueMillis, s.now+f.RetryAfter.Milliseconds())
-		return s.keepSweep(e.System, at)
+		state.LastPage = !slices.Contains(transient, f.Class)
+		state.DueMillis = max(state.DueMillis, s.now+f.RetryAfter.Milliseconds())
+		return s.saveSweep(e.System, state)
 	}
 	for _, ref := range e.Items {
 		known, err := s.markVerified(e.System, ref)
@@ -218,17 +218,17 @@ func (s *step) sweepListed(e JobListed) error {
 			return err
 		}
 		if !known {
-			at.Pending = append(at.Pending, ref.Key)
+			state.Pending = append(state.Pending, ref.Key)
 		}
 	}
-	at.DueMillis, at.ScanMillis, at.Cursor, at.LastPage = s.now+sweepPaceMillis, s.now, e.Next, !e.More
-	return s.keepSweep(e.System, at)
+	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = s.now+sweepPaceMillis, s.now, e.Next, !e.More
+	return s.saveSweep(e.System, state)
 }
 
 // markVerified marks a scanned record if it is linked, so that the second phase
 // passes over it. It reports whether the record's revision is known.
 func (s *step) markVerified(system string, ref connectors.Item) (known bool, err error) {
-	_, linked, err := s.linked(system, ref.Key)
+	_, linked, err := s.recordByKey(system, ref.Key)
 	if err != nil {
 		return false, err
 	}
@@ -238,16 +238,16 @@ func (s *step) markVerified(system string, ref connectors.Item) (known bool, err
 	if err := s.tx.Set(pack.Key(tableVerified, system, string(ref.Key)), []byte{sweepVersion}); err != nil {
 		return false, err
 	}
-	return s.unchanged(system, ref)
+	return s.isKnownRevision(system, ref)
 }
 
-// unanswered reports whether the read of a record is outstanding, and not because the
+// readOutstanding reports whether the read of a record is outstanding, and not because the
 // system hides it: a system that is down, paused or busy gets no backlog from a sweep.
-func (s *step) unanswered(system string, key connectors.Key) (bool, error) {
-	if _, waits, err := s.work(system, keyItem(key)); err != nil || !waits {
+func (s *step) readOutstanding(system string, key connectors.Key) (bool, error) {
+	if _, waits, err := s.loadWork(system, keyItem(key)); err != nil || !waits {
 		return false, err
 	}
-	id, _, err := s.linked(system, key)
+	id, _, err := s.recordByKey(system, key)
 	if err != nil {
 		return false, err
 	}
@@ -255,17 +255,17 @@ func (s *step) unanswered(system string, key connectors.Key) (bool, error) {
 	return !held, err
 }
 
-// sweepOver looks at a record, unless nothing travels to it.
-func (s *step) sweepOver(system string, key connectors.Key) error {
-	id, _, err := s.linked(system, key)
+// enqueueSweepRead looks at a record, unless nothing travels to it.
+func (s *step) enqueueSweepRead(system string, key connectors.Key) error {
+	id, _, err := s.recordByKey(system, key)
 	if err != nil {
 		return err
 	}
-	if sh, err := s.shadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
+	if sh, err := s.loadShadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
 		return err
 	}
-	if k, queued, err := s.work(system, keyItem(key)); err != nil || queued && k.Revision == "" {
+	if k, queued, err := s.loadWork(system, keyItem(key)); err != nil || queued && k.Revision == "" {
 		return err
 	}
-	return s.enlist(system, keyItem(key), s.now, false, causeSweep)
+	return s.enqueueItem(system, keyItem(key), s.now, false, causeSweep)
 }

@@ -13,7 +13,7 @@ import (
 
 func (s *site) tie(record crdt.RecordID, key connectors.Key, apart bool) core.CommandResult {
 	s.w.t.Helper()
-	return s.ask(core.Tied{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Apart: apart})
+	return s.ask(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: apart})
 }
 
 // still checks that nobody made or deleted anything since the counts were reset.
@@ -72,7 +72,7 @@ func TestTieIsRefused(t *testing.T) {
 		"link.record": acme.tie(crdt.RecordID{7}, "99", false),
 		"link.tied":   acme.tie(id, other, false),
 		"link.none":   acme.tie(id, other, true),
-		"merge.grant": acme.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: id, Two: second}),
+		"merge.grant": acme.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
 	} {
 		if got.Refusal.Code != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -106,7 +106,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	for _, s := range w.sites {
 		s.sys.ResetCounts()
 	}
-	join := core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two}
+	join := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two}
 	if got := globex.ask(join); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
@@ -125,7 +125,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	globex.shows(leads, "title", "goes on")
 	globex.shows(followsThere, "title", "the printer")
 	w.still()
-	join.Apart = true
+	join.Unmerge = true
 	if got := globex.ask(join); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
@@ -155,7 +155,7 @@ func TestEditOfAMergedRecordIsCarriedOver(t *testing.T) {
 	}
 	acme.edit(follows, "title", "late")
 	acme.observe(follows)
-	globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two})
+	globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 	w.rest()
 	acme.shows(lead, "title", "late")
 }
@@ -175,7 +175,7 @@ func TestMergeMeetsACreate(t *testing.T) {
 			for !acme.flying() && acme.feed() {
 				continue
 			}
-			globex.ask(core.Merged{NowMillis: w.now, Pact: "ops", One: one, Two: two})
+			globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 			for globex.publish() || acme.feed() {
 				continue
 			}
@@ -244,12 +244,12 @@ func TestMergeSharesNothingThatLeftTheMatch(t *testing.T) {
 			if acme.recordOf(keys[1]).String() < acme.recordOf(keys[0]).String() {
 				slices.Reverse(keys)
 			}
-			join := core.Merged{NowMillis: w.now, Pact: "ops", One: acme.recordOf(keys[0]), Two: acme.recordOf(keys[1])}
-			acme.tie(join.One, "", true)
+			join := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(keys[0]), Second: acme.recordOf(keys[1])}
+			acme.tie(join.First, "", true)
 			if leaves == "before the undo" {
 				acme.ask(join)
 				w.rest()
-				join.Apart = true
+				join.Unmerge = true
 			}
 			if acme.label(keys[1], false); leaves != "unread" {
 				w.rest()

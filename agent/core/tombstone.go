@@ -29,14 +29,14 @@ func (s *step) saveTombstone(system string, listed connectors.Item) error {
 		return err
 	}
 	it := keyItem(listed.Key)
-	k, queued, err := s.work(system, it)
+	k, queued, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	if !queued || k.Issued {
-		return s.look(system, it)
+		return s.enqueueNow(system, it)
 	}
-	return s.putWork(system, it, &k, &work{DueMillis: s.now})
+	return s.putWork(system, it, &k, &workState{DueMillis: s.now})
 }
 
 // dropTombstone removes the tombstone of a key, if there is one.
@@ -66,7 +66,7 @@ func (s *step) deletedRecord(system string, key connectors.Key) (*connectors.Rec
 	if err := r.Close("tombstone"); err != nil {
 		return nil, err
 	}
-	id, linked, err := s.linked(system, key)
+	id, linked, err := s.recordByKey(system, key)
 	if err != nil {
 		return nil, err
 	}
@@ -75,7 +75,7 @@ func (s *step) deletedRecord(system string, key connectors.Key) (*connectors.Rec
 		// Nothing refers to this key, so it is not read again.
 		return rec, s.dropTombstone(system, key)
 	}
-	sh, err := s.shadow(system, id)
+	sh, err := s.loadShadow(system, id)
 	if err != nil {
 		return nil, err
 	}

@@ -28,31 +28,31 @@ type Truncater interface {
 // limit. A shorter one is more likely a user's edit.
 const minTruncatedBytes = 32
 
-// truncater returns the binding of a view without the wrappers for sets and links.
-func (s *step) truncater(v *view) (Truncater, bool) {
+// truncaterOf returns the binding of a view without the wrappers for sets and links.
+func (s *step) truncaterOf(v *recordCtx) (Truncater, bool) {
 	t, ok := s.recordBinding(v.system, v.rec).(Truncater)
 	return t, ok
 }
 
-// showsStartOf reports whether shown is the text full without its end.
-func (s *step) showsStartOf(v *view, f crdt.Field, full value.Value, shown tuple) bool {
-	t, ok := s.truncater(v)
-	return ok && t.Truncated(f, full, shown)
+// isTruncationOf reports whether shown is the text full without its end.
+func (s *step) isTruncationOf(v *recordCtx, f crdt.Field, full value.Value, observed tuple) bool {
+	t, ok := s.truncaterOf(v)
+	return ok && t.Truncated(f, full, observed)
 }
 
-// cutBySystem reports whether the system truncated the text that was written.
-func (s *step) cutBySystem(v *view, f crdt.Field, written, shown tuple) bool {
+// truncatedBySystem reports whether the system truncated the text that was written.
+func (s *step) truncatedBySystem(v *recordCtx, f crdt.Field, written, observed tuple) bool {
 	locals := v.sys.Binding.Locals(f)
-	if len(locals) != 1 || len(shown[locals[0]].AsText()) < minTruncatedBytes {
+	if len(locals) != 1 || len(observed[locals[0]].AsText()) < minTruncatedBytes {
 		return false
 	}
 	full, problem := v.sys.Binding.Get(f, written)
-	return problem == nil && s.showsStartOf(v, f, full, shown)
+	return problem == nil && s.isTruncationOf(v, f, full, observed)
 }
 
-// asStored returns what the system stored of a write that a user has edited since: the
+// storedBeforeEdit returns what the system stored of a write that a user has edited since: the
 // truncated text if the history shows one, and otherwise written.
-func (s *step) asStored(v *view, f crdt.Field, written tuple) tuple {
+func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple {
 	locals := v.sys.Binding.Locals(f)
 	stored := original(v.rec.History, locals, written)
 	for _, c := range v.rec.History {
@@ -60,26 +60,26 @@ func (s *step) asStored(v *view, f crdt.Field, written tuple) tuple {
 			stored[c.Field] = c.New
 		}
 	}
-	if s.cutBySystem(v, f, written, stored) {
+	if s.truncatedBySystem(v, f, written, stored) {
 		return stored
 	}
 	return written
 }
 
-// untruncated returns the value of a local text whose base version is unknown or no
+// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no
 // longer stored. If the current version exceeds the system's declared limit, no user
 // there has seen its end, which is therefore kept. Otherwise the result is val.
-func (s *step) untruncated(v *view, f crdt.Field, shown tuple, val value.Value) (value.Value, error) {
-	t, ok := s.truncater(v)
+func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, val value.Value) (value.Value, error) {
+	t, ok := s.truncaterOf(v)
 	if !ok || val.Kind() != value.KindText {
 		return val, nil
 	}
-	current, err := s.desired(v.key(f))
+	current, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return val, err
 	}
 	full, ok := readable(v.pact, &current)
-	if sh := v.sh.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
+	if sh := v.shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
 		return val, nil // richer has the exact base
 	}
 	short, ok := t.Shortened(f, full)
@@ -87,36 +87,36 @@ func (s *step) untruncated(v *view, f crdt.Field, shown tuple, val value.Value) 
 		return val, nil
 	}
 	local := v.sys.Binding.Locals(f)[0]
-	if t.Truncated(f, full, shown) && 2*len(shown[local].AsText()) >= len(short[local].AsText()) {
+	if t.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
 		return full, nil
 	}
-	if merged, problem := t.Merge(f, full, short, shown); problem == nil {
+	if merged, problem := t.Merge(f, full, short, observed); problem == nil {
 		return merged, nil
 	}
 	return val, nil
 }
 
-// bearClipped sends the start of a required text that exceeds the pact's max, so that
+// emitClipped sends the start of a required text that exceeds the pact's max, so that
 // other sites can create the record. The field itself stays held.
-func (s *step) bearClipped(v *view, f crdt.Field, shown tuple, when moment) error {
-	t, ok := s.truncater(v)
+func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when moment) error {
+	t, ok := s.truncaterOf(v)
 	if field, known := v.pact.Field(f); !ok || !known || !field.Required || slices.Contains(v.pact.Key, f) {
 		return nil
 	}
-	val, ok := t.Clipped(f, shown)
+	val, ok := t.Clipped(f, observed)
 	if !ok {
 		return nil
 	}
 	version, sent, err := s.sayEdit(v, f, val, editOn{}, when)
 	if sent {
-		v.sh.Fields[f] = shadow.Field{Version: version} // the local text is no image of it
-		s.touch(v.system, v.sh)
+		v.shadow.Fields[f] = shadow.Field{Version: version} // the local text is no image of it
+		s.markShadowDirty(v.system, v.shadow)
 	}
 	return err
 }
 
-// truncatedCopy reports whether c may be a copy of d that the system truncated.
-func truncatedCopy(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
+// isTruncatedCopy reports whether c may be a copy of d that the system truncated.
+func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	words := wordsOf(c.Body)
-	return keyless(log, c) && len(words) >= minTruncatedBytes && strings.HasPrefix(wordsOf(d.Body), words)
+	return keyless(collection, c) && len(words) >= minTruncatedBytes && strings.HasPrefix(wordsOf(d.Body), words)
 }

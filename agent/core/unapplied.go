@@ -44,16 +44,16 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 
 // publishHolds keeps the [crdt.HeldField] of a linked record up to date. An entry does not
 // end with its hold, but when the version arrives, so a failed retry emits no op.
-func (s *step) publishHolds(v *view) error {
+func (s *step) publishHolds(v *recordCtx) error {
 	if !v.sys.ShareHolds {
 		return nil
 	}
-	holds, err := UnappliedHolds(s.tx, v.pact, v.system, v.sh)
+	holds, err := UnappliedHolds(s.tx, v.pact, v.system, v.shadow)
 	if err != nil {
 		return err
 	}
 	register := crdt.HeldField(s.cfg.Site, v.system)
-	r, err := s.desired(v.key(register))
+	r, err := s.desiredRegister(v.key(register))
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *step) publishHolds(v *view) error {
 	versions := map[string]value.Value{}
 	for i := range v.pact.Fields {
 		f := v.pact.Fields[i].Name
-		if old := heldVersion(&r, f); old != "" && old != v.sh.Fields[f].Version.ID.String() {
+		if old := heldVersion(&r, f); old != "" && old != v.shadow.Fields[f].Version.ID.String() {
 			versions[string(f)] = value.Text(old)
 		}
 	}

@@ -21,8 +21,8 @@ import (
 
 const tableUnconfirmed = '~' // system, record, intent id -> intent
 
-// unconfirmedKeep is how long after System.AmbiguousWait an unconfirmed write is kept.
-const unconfirmedKeep = 24 * time.Hour
+// unconfirmedRetention is how long after System.AmbiguousWait an unconfirmed write is kept.
+const unconfirmedRetention = 24 * time.Hour
 
 // Codes of the holds that late writes cause.
 const (
@@ -56,10 +56,10 @@ func (c *Config) retryAt(system string, in *intent) int64 {
 
 // WaitingWrite is an ambiguous write that is retried unless its effect appears first.
 type WaitingWrite struct {
-	Record crdt.RecordID
-	Key    connectors.Key // "" for a create
-	Kind   connectors.WriteKind
-	Log    connectors.Collection // "" for a create
+	Record     crdt.RecordID
+	Key        connectors.Key // "" for a create
+	Kind       connectors.WriteKind
+	Collection connectors.Collection // "" for a create
 	// RetryMillis is the earliest time of the retry, on the agent's clock.
 	RetryMillis int64
 }
@@ -75,7 +75,7 @@ func WaitingWrites(tx store.Tx, cfg *Config, system string) ([]WaitingWrite, err
 	var out []WaitingWrite
 	for _, in := range open {
 		if in.waitsBeforeRetry(&caps) {
-			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Log: in.Log, RetryMillis: cfg.retryAt(system, in)})
+			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Collection: in.Log, RetryMillis: cfg.retryAt(system, in)})
 		}
 	}
 	return out, nil
@@ -96,14 +96,14 @@ func (s *step) saveUnconfirmed(system string, in *intent) error {
 }
 
 // dropUnconfirmed deletes an unconfirmed write that took effect or no longer can.
-func (s *step) dropUnconfirmed(v *view, late *intent) error {
+func (s *step) dropUnconfirmed(v *recordCtx, late *intent) error {
 	v.unconfirmed = slices.DeleteFunc(slices.Clone(v.unconfirmed), func(in *intent) bool { return in == late })
 	return s.tx.Delete(unconfirmedKey(v.system, late))
 }
 
-// abandon closes an intent whose effect is not visible. An ambiguous one becomes an
+// abandonIntent closes an intent whose effect is not visible. An ambiguous one becomes an
 // unconfirmed write.
-func (s *step) abandon(system string, in *intent) error {
+func (s *step) abandonIntent(system string, in *intent) error {
 	if in.ambiguous() {
 		if err := s.saveUnconfirmed(system, in); err != nil {
 			return err
@@ -112,17 +112,17 @@ func (s *step) abandon(system string, in *intent) error {
 	return s.settled(system, in)
 }
 
-// expired reports whether an unconfirmed write is too old to take effect.
-func (s *step) expired(v *view, late *intent) bool {
-	return s.now > late.SinceMillis+(v.sys.AmbiguousWait+unconfirmedKeep).Milliseconds()
+// unconfirmedExpired reports whether an unconfirmed write is too old to take effect.
+func (s *step) unconfirmedExpired(v *recordCtx, late *intent) bool {
+	return s.now > late.SinceMillis+(v.sys.AmbiguousWait+unconfirmedRetention).Milliseconds()
 }
 
 // expireUnconfirmed deletes the unconfirmed writes of a record that can no longer take
 // effect. It runs after capture, so that an agent that was stopped for long still sees them once.
-func (s *step) expireUnconfirmed(v *view) error {
+func (s *step) expireUnconfirmed(v *recordCtx) error {
 	var errs []error
 	for _, late := range v.unconfirmed {
-		if s.expired(v, late) || v.conditionFails(late) {
+		if s.unconfirmedExpired(v, late) || v.conditionFails(late) {
 			errs = append(errs, s.dropUnconfirmed(v, late))
 		}
 	}

@@ -6,36 +6,36 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Undone is a person's word that a field shall have the value again that it had
+// UndoCommand is a person's word that a field shall have the value again that it had
 // before. It becomes an op of this site on the version that is taken back, and a
 // refusal if that does not stand any more. The answer is an Answer.
-type Undone struct {
+type UndoCommand struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	Record    crdt.RecordID
 	Field     crdt.Field
 	Op        crdt.OpID // that stands, and is taken back
 	Value     []byte    // an envelope: what the field had before
-	// Moved is, where Field is a share of a counter, by how much Op moved it. That is taken
+	// Delta is, where Field is a share of a counter, by how much Op moved it. That is taken
 	// off this agent's own share, whatever has moved since, if its Ledger allows; Value means nothing.
-	Moved int64
+	Delta int64
 	Note  string // for the journal
 }
 
-func (e Undone) now() int64 { return e.NowMillis }
+func (e UndoCommand) now() int64 { return e.NowMillis }
 
-// refusedChanged: another version stands meanwhile.
-const refusedChanged = "undo.changed"
+// refusedFieldChanged: another version stands meanwhile.
+const refusedFieldChanged = "undo.changed"
 
-func (s *step) undone(e Undone) error {
-	answer, err := s.undo(e)
+func (s *step) handleUndo(e UndoCommand) error {
+	answer, err := s.applyUndo(e)
 	if err == nil {
-		s.emit(answer)
+		s.addEffect(answer)
 	}
 	return err
 }
 
-func (s *step) undo(e Undone) (CommandResult, error) {
+func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	refuse := func(code, message string) (CommandResult, error) {
 		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
@@ -47,7 +47,7 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
 	if share {
-		if refusal, err := s.mayTakeBack(key, e.Op); err != nil || refusal.Code != "" {
+		if refusal, err := s.checkDeltaUndo(key, e.Op); err != nil || refusal.Code != "" {
 			return CommandResult{Refusal: refusal}, err
 		}
 		key.Field = crdt.ShareField(counter, s.author())
@@ -60,7 +60,7 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 	case share:
 		had, _ := readable(p, &r)
 		c := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): had.AsInt()}}
-		sum, overflow := c.ShareAfter(s.author(), -e.Moved)
+		sum, overflow := c.ShareAfter(s.author(), -e.Delta)
 		if overflow != nil {
 			return refuse("counter.overflow", overflow.Error())
 		}
@@ -70,7 +70,7 @@ func (s *step) undo(e Undone) (CommandResult, error) {
 		}
 		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
 	case r.Op.ID() != e.Op:
-		return refuse(refusedChanged, "somebody has written the field since")
+		return refuse(refusedFieldChanged, "somebody has written the field since")
 	case own || r.Origin.IsZero():
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}

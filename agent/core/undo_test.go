@@ -16,7 +16,7 @@ func TestUndoIsAnEditOnWhatStands(t *testing.T) {
 	globex.edit(b, "title", "wrong")
 	w.rest()
 	stands := acme.register(a, "title").Op
-	word := core.Undone{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: stands.ID(), Value: before.Value}
+	word := core.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: stands.ID(), Value: before.Value}
 
 	old := word
 	old.Op = before.ID()
@@ -61,7 +61,7 @@ func TestMovementIsTakenBackOnce(t *testing.T) {
 			op := acme.register(a, crdt.ShareField("stock", author)).Op
 			undo := func(s *site) string {
 				defer w.rest()
-				return s.ask(core.Undone{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Moved: -3}).Refusal.Code
+				return s.ask(core.UndoCommand{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: -3}).Refusal.Code
 			}
 			backup, who := acme.store.(*store.Memory).Clone(), acme
 			if code := undo(acme); code != "" {

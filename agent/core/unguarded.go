@@ -16,8 +16,8 @@ type Unguarded struct {
 	ReadAt time.Time
 }
 
-// unguarded returns nil if the system guards all fields of w.
-func (v *view) unguarded(w *connectors.Write) *Unguarded {
+// unguardedFields returns nil if the system guards all fields of w.
+func (v *recordCtx) unguardedFields(w *connectors.Write) *Unguarded {
 	var u *Unguarded
 	for name := range w.Fields {
 		if read, ok := v.rec.Fields[name]; ok && !v.sys.Capabilities.Guards(name) {

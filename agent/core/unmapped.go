@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// outgoing returns the pact value to send for local values of f. It is null for a person
+// outgoingValue returns the pact value to send for local values of f. It is null for a person
 // whom the binding cannot map, such as a group, so that no partner keeps the previous one.
-func (v *view) outgoing(f crdt.Field, local tuple) (value.Value, *Problem) {
+func (v *recordCtx) outgoingValue(f crdt.Field, local tuple) (value.Value, *Problem) {
 	val, problem := v.sys.Binding.Get(f, local)
 	if problem != nil && problem.Clear {
 		return value.Null(), nil
@@ -19,11 +19,11 @@ func (v *view) outgoing(f crdt.Field, local tuple) (value.Value, *Problem) {
 }
 
 // hasUnmappedPerson reports whether a person field is set, but is sent as empty.
-func (v *view) hasUnmappedPerson(f crdt.Field, local tuple) bool {
+func (v *recordCtx) hasUnmappedPerson(f crdt.Field, local tuple) bool {
 	if field, ok := v.pact.Field(f); !ok || field.Type != pact.TypePerson {
 		return false
 	}
-	val, problem := v.outgoing(f, local)
+	val, problem := v.outgoingValue(f, local)
 	return problem == nil && val.IsNull() && slices.ContainsFunc(v.sys.Binding.Locals(f), func(name string) bool {
 		return !plainText(local[name]).IsNull()
 	})
@@ -31,14 +31,14 @@ func (v *view) hasUnmappedPerson(f crdt.Field, local tuple) bool {
 
 // addressHidden reports whether f still has the same person, whose e-mail address the
 // system has stopped showing: the value differs, but the history has no new change.
-func (s *step) addressHidden(v *view, f crdt.Field, shown tuple) (bool, error) {
-	sh, locals := v.sh.Fields[f], v.sys.Binding.Locals(f)
-	if sh.Observed == nil || sh.Debounce != nil || v.released || !recorded(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, shown) {
+func (s *step) addressHidden(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
+	sh, locals := v.shadow.Fields[f], v.sys.Binding.Locals(f)
+	if sh.Observed == nil || sh.Debounce != nil || v.released || !recorded(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, observed) {
 		return false, nil
 	}
-	marked := v.sh.HistoryID == ""
+	marked := v.shadow.HistoryID == ""
 	for _, c := range slices.Backward(v.rec.History) {
-		if c.ID == v.sh.HistoryID && c.ID != "" {
+		if c.ID == v.shadow.HistoryID && c.ID != "" {
 			marked = true
 			break
 		}
@@ -47,9 +47,9 @@ func (s *step) addressHidden(v *view, f crdt.Field, shown tuple) (bool, error) {
 		}
 	}
 	// A history may leave out changes to hidden users, so the previous person must be absent too.
-	if last, ok := lastChange(v.rec.History, locals); !marked || ok && !last.New.Equal(shown[last.Field]) {
+	if last, ok := lastChange(v.rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
 		return false, nil
 	}
-	_, held, err := s.holdOf(v.system, v.sh.ID, f) // a held edit is older than the mark
+	_, held, err := s.holdOf(v.system, v.shadow.ID, f) // a held edit is older than the mark
 	return !held, err
 }

@@ -39,17 +39,17 @@ func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
 
 // HeldEntry returns the index in entries of the one that the hold h of a log is about, or
 // -1. entries are a collection of the local record h.Key, which is linked to parent.
-func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, log connectors.Collection, entries []connectors.Entry) (int, error) {
+func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
 	s := &step{tx: tx}
 	if _, err := s.loadIdentity(); err != nil {
 		return -1, err
 	}
-	tie, tied, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
+	link, linked, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
 	if err != nil {
 		return -1, err
 	}
 	return slices.IndexFunc(entries, func(c connectors.Entry) bool {
-		return tied && tie.Key == c.Key || s.entryID(h.System, h.Key, log, c.Key) == h.Record
+		return linked && link.Key == c.Key || s.entryID(h.System, h.Key, collection, c.Key) == h.Record
 	}), nil
 }
 

@@ -28,17 +28,17 @@ const workVersion = 2
 // listing was worked off and how much work there is.
 const systemVersion = 4
 
-// startedMax bounds what one step starts by itself, so that a long feed slice
+// maxStartsPerStep bounds what one step starts by itself, so that a long feed slice
 // does not make one long transaction.
-const startedMax = 64
+const maxStartsPerStep = 64
 
-// dueMax bounds how far ahead anything is put off: a longer wait is made of several.
+// maxDelay bounds how far ahead anything is put off: a longer wait is made of several.
 // What lies beyond was put there by a clock that has stepped back since, and is due.
-const dueMax = 2 * time.Hour
+const maxDelay = 2 * time.Hour
 
-// item is one thing to look at: a local record to read, or a record of the
+// workItem is one thing to look at: a local record to read, or a record of the
 // feed that has no local key yet.
-type item struct {
+type workItem struct {
 	kind byte
 	name string
 }
@@ -47,33 +47,33 @@ const (
 	itemKey    = 'K'
 	itemRecord = 'R'
 
-	itemTake    = 'T' // see file.go
-	itemCollect = 'C'
+	itemHashFile  = 'T' // see file.go
+	itemFetchFile = 'C'
 )
 
-func keyItem(key connectors.Key) item  { return item{itemKey, string(key)} }
-func recordItem(id crdt.RecordID) item { return item{itemRecord, string(id[:])} }
-func (i item) String() string          { return string(i.kind) + i.name }
-func itemOf(s string) (item, error) {
-	lengths := map[byte]int{itemRecord: 17, itemCollect: 33}
+func keyItem(key connectors.Key) workItem  { return workItem{itemKey, string(key)} }
+func recordItem(id crdt.RecordID) workItem { return workItem{itemRecord, string(id[:])} }
+func (i workItem) String() string          { return string(i.kind) + i.name }
+func parseWorkItem(s string) (workItem, error) {
+	lengths := map[byte]int{itemRecord: 17, itemFetchFile: 33}
 	known := s != "" && strings.IndexByte("KRTC", s[0]) >= 0
 	if !known || lengths[s[0]] != 0 && len(s) != lengths[s[0]] {
-		return item{}, fmt.Errorf("work item: %w", pack.ErrCorrupt)
+		return workItem{}, fmt.Errorf("work item: %w", pack.ErrCorrupt)
 	}
-	return item{s[0], s[1:]}, nil
+	return workItem{s[0], s[1:]}, nil
 }
 
-// work is the state of one item.
-type work struct {
+// workState is the state of one item.
+type workState struct {
 	DueMillis int64 // while Issued: when that began
 	Issued    bool  // a Read is under way
-	Again     bool  // something changed since it was issued
-	// Void: what the Read under way shows may be older than what was taken in
+	Requeue   bool  // something changed since it was issued
+	// Stale: what the Read under way shows may be older than what was taken in
 	// since; its answer is not looked at.
-	Void     bool
-	Attempts uint64
-	Behind   bool // it waits in the backlog
-	Cause    readCause
+	Stale     bool
+	Attempts  uint64
+	InBacklog bool // it waits in the backlog
+	Cause     readCause
 	// Missing means that the item backs off because the system did not show the record.
 	Missing bool
 	// Revision is set if the next read is needed only to see this revision.
@@ -102,14 +102,14 @@ type systemState struct {
 	Creates    int
 	// ListedMillis is when the listing was last read to its end.
 	ListedMillis int64
-	// Surveyed: every record that was there at the first listing was looked at, so
+	// InitialScanDone: every record that was there at the first listing was looked at, so
 	// that what is linked to nothing is known by its natural key.
-	Surveyed bool
-	// Sealed: the pact ties records to local keys that this store cannot read.
-	Sealed bool
-	// WorkedMillis is a ListedMillis whose unknown records were all looked at; SearchedMillis
-	// is when that was last asked. See workedOff.
-	WorkedMillis, SearchedMillis int64
+	InitialScanDone bool
+	// LinksUnreadable: the pact ties records to local keys that this store cannot read.
+	LinksUnreadable bool
+	// ProcessedMillis is a ListedMillis whose unknown records were all looked at; CheckedMillis
+	// is when that was last asked. See pollListingProcessed.
+	ProcessedMillis, CheckedMillis int64
 	// Items counts the rows of work; Overtaken how many went before the backlog since it
 	// had its turn.
 	Items, Overtaken int
@@ -122,10 +122,10 @@ func encodeSystem(st systemState) []byte {
 	w.Int(st.HourMillis)
 	w.Uint(uint64(st.Creates))
 	w.Int(st.ListedMillis)
-	w.Bool(st.Surveyed)
-	w.Bool(st.Sealed)
-	w.Int(st.WorkedMillis)
-	w.Int(st.SearchedMillis)
+	w.Bool(st.InitialScanDone)
+	w.Bool(st.LinksUnreadable)
+	w.Int(st.ProcessedMillis)
+	w.Int(st.CheckedMillis)
 	w.Int(int64(st.Items))
 	w.Int(int64(st.Overtaken))
 	return w.Bytes()
@@ -139,19 +139,19 @@ func decodeSystem(b []byte) (systemState, error) {
 	st.Creates = int(r.Uint() & 0xffffffff)
 	st.ListedMillis = r.Int()
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
-		st.Surveyed = r.Bool()
+		st.InitialScanDone = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
-		st.Sealed = r.Bool()
+		st.LinksUnreadable = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 3 {
-		st.WorkedMillis, st.SearchedMillis = r.Int(), r.Int()
+		st.ProcessedMillis, st.CheckedMillis = r.Int(), r.Int()
 		st.Items, st.Overtaken = int(r.Int()), int(r.Int())
 	}
 	return st, r.Close("system state")
 }
 
-func systemOf(tx store.Tx, system string) (systemState, error) {
+func loadSystemState(tx store.Tx, system string) (systemState, error) {
 	b, ok, err := tx.Get(pack.Key(tableSystem, system))
 	if err != nil || !ok {
 		return systemState{}, err
@@ -159,8 +159,8 @@ func systemOf(tx store.Tx, system string) (systemState, error) {
 	return decodeSystem(b)
 }
 
-func (s *step) changeSystem(system string, change func(*systemState)) error {
-	st, err := systemOf(s.tx, system)
+func (s *step) updateSystemState(system string, change func(*systemState)) error {
+	st, err := loadSystemState(s.tx, system)
 	if err != nil {
 		return err
 	}
@@ -168,69 +168,69 @@ func (s *step) changeSystem(system string, change func(*systemState)) error {
 	return s.tx.Set(pack.Key(tableSystem, system), encodeSystem(st))
 }
 
-// flight counts the calls under way.
-func (s *step) flight(system string, n int) error {
-	return s.changeSystem(system, func(st *systemState) { st.InFlight = max(0, st.InFlight+n) })
+// addInFlight counts the calls under way.
+func (s *step) addInFlight(system string, n int) error {
+	return s.updateSystemState(system, func(st *systemState) { st.InFlight = max(0, st.InFlight+n) })
 }
 
-func encodeWork(k work) []byte {
+func encodeWork(k workState) []byte {
 	w := pack.NewWriter(workVersion)
 	w.Int(k.DueMillis)
 	w.Bool(k.Issued)
-	w.Bool(k.Again)
-	w.Bool(k.Void)
+	w.Bool(k.Requeue)
+	w.Bool(k.Stale)
 	w.Uint(k.Attempts)
-	w.Bool(k.Behind)
+	w.Bool(k.InBacklog)
 	w.Uint(uint64(k.Cause))
 	w.String(k.Revision)
 	w.Bool(k.Missing)
 	return w.Bytes()
 }
 
-func decodeWork(b []byte) (work, error) {
+func decodeWork(b []byte) (workState, error) {
 	r := pack.NewReader(b, workVersion)
-	k := work{DueMillis: r.Int(), Issued: r.Bool(), Again: r.Bool(), Void: r.Bool(), Attempts: r.Uint()}
+	k := workState{DueMillis: r.Int(), Issued: r.Bool(), Requeue: r.Bool(), Stale: r.Bool(), Attempts: r.Uint()}
 	if len(b) > 0 && b[0] > 1 {
-		k.Behind, k.Cause, k.Revision = r.Bool(), readCause(r.Uint()), r.String()
+		k.InBacklog, k.Cause, k.Revision = r.Bool(), readCause(r.Uint()), r.String()
 		k.Missing = r.Bool()
 	}
 	return k, r.Close("work")
 }
 
-func (s *step) work(system string, it item) (work, bool, error) {
+func (s *step) loadWork(system string, it workItem) (workState, bool, error) {
 	b, ok, err := s.tx.Get(pack.Key(tableWork, system, it.String()))
 	if err != nil || !ok {
-		return work{}, false, err
+		return workState{}, false, err
 	}
 	k, err := decodeWork(b)
 	return k, err == nil, err
 }
 
-func dueKey(system string, k *work, it item) []byte {
+func dueKey(system string, k *workState, it workItem) []byte {
 	table := byte(tableDue)
-	if k.Behind {
+	if k.InBacklog {
 		table = tableBacklog
 	}
 	return pack.Key(table, system, pack.Ordered(uint64(max(k.DueMillis, 0))), it.String())
 }
 
 // putWork replaces the work of an item; had is what was stored before, if any.
-func (s *step) putWork(system string, it item, had *work, k *work) error {
+func (s *step) putWork(system string, it workItem, old *workState, k *workState) error {
 	var errs []error
-	if had != nil && !had.Issued {
-		errs = append(errs, s.tx.Delete(dueKey(system, had, it)))
+	if old != nil && !old.Issued {
+		errs = append(errs, s.tx.Delete(dueKey(system, old, it)))
 	}
-	if had == nil {
-		errs = append(errs, s.changeSystem(system, func(st *systemState) { st.Items++ }))
+	if old == nil {
+		errs = append(errs, s.updateSystemState(system, func(st *systemState) { st.Items++ }))
 	}
 	if k == nil {
-		errs = append(errs, s.changeSystem(system, func(st *systemState) { st.Items-- }))
+		errs = append(errs, s.updateSystemState(system, func(st *systemState) { st.Items-- }))
 		return errors.Join(append(errs, s.tx.Delete(pack.Key(tableWork, system, it.String())))...)
 	}
 	if !k.Issued {
 		var err error
-		k.Behind, err = s.behind(system, it)
-		if k.Behind && k.fresh {
+		k.InBacklog, err = s.behind(system, it)
+		if k.InBacklog && k.fresh {
 			k.DueMillis = min(k.DueMillis, s.now-headStart.Milliseconds())
 		}
 		errs = append(errs, err, s.tx.Set(dueKey(system, k, it), []byte{workVersion}))
@@ -238,18 +238,18 @@ func (s *step) putWork(system string, it item, had *work, k *work) error {
 	return errors.Join(append(errs, s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
 }
 
-// look puts an item on the list, due now, unless it backs off.
-func (s *step) look(system string, it item) error { return s.lookAt(system, it, s.now) }
+// enqueueNow puts an item on the list, due now, unless it backs off.
+func (s *step) enqueueNow(system string, it workItem) error { return s.enqueueAt(system, it, s.now) }
 
-// lookAt puts an item on the list; an earlier time that it already has stays.
-func (s *step) lookAt(system string, it item, dueMillis int64) error {
-	return s.enlist(system, it, dueMillis, false, causeOther)
+// enqueueAt puts an item on the list; an earlier time that it already has stays.
+func (s *step) enqueueAt(system string, it workItem, dueMillis int64) error {
+	return s.enqueueItem(system, it, dueMillis, false, causeOther)
 }
 
-// enlist is lookAt for an item that may be fresh: see work.
-func (s *step) enlist(system string, it item, dueMillis int64, fresh bool, cause readCause) error {
-	dueMillis = min(dueMillis, s.horizon())
-	k, ok, err := s.work(system, it)
+// enqueueItem is enqueueAt for an item that may be fresh: see work.
+func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bool, cause readCause) error {
+	dueMillis = min(dueMillis, s.latestDueTime())
+	k, ok, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -263,77 +263,77 @@ func (s *step) enlist(system string, it item, dueMillis int64, fresh bool, cause
 	}
 	switch {
 	case !ok:
-		return s.putWork(system, it, nil, &work{DueMillis: dueMillis, fresh: fresh, Cause: cause})
+		return s.putWork(system, it, nil, &workState{DueMillis: dueMillis, fresh: fresh, Cause: cause})
 	case k.Issued:
-		had := k
-		k.Again = true
-		return s.putWork(system, it, &had, &k)
+		old := k
+		k.Requeue = true
+		return s.putWork(system, it, &old, &k)
 	case k.Attempts > 0 || k.DueMillis <= dueMillis:
-		if !k.Behind || it.kind != itemKey && !fresh {
+		if !k.InBacklog || it.kind != itemKey && !fresh {
 			return nil
 		}
 		dueMillis = k.DueMillis // it may have been linked since
 	}
-	had := k
+	old := k
 	k.DueMillis, k.fresh = dueMillis, fresh && k.Attempts == 0
-	return s.putWork(system, it, &had, &k)
+	return s.putWork(system, it, &old, &k)
 }
 
-// later puts an item back after its attempts-th failure, at least wait from
+// retryLater puts an item back after its attempts-th failure, at least wait from
 // now and longer with every attempt.
-func (s *step) later(system string, it item, attempts uint64, wait time.Duration) error {
-	k, ok, err := s.work(system, it)
+func (s *step) retryLater(system string, it workItem, attempts uint64, wait time.Duration) error {
+	k, ok, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
-	var had *work
+	var old *workState
 	if ok {
-		had = &k
+		old = &k
 	}
 	backoff := min(s.cfg.backoffMin()<<min(attempts, 20), s.cfg.backoffMax())
-	due := min(s.now+max(max(backoff, wait).Milliseconds(), 1), s.horizon())
-	return s.putWork(system, it, had, &work{DueMillis: due, Attempts: attempts + 1})
+	due := min(s.now+max(max(backoff, wait).Milliseconds(), 1), s.latestDueTime())
+	return s.putWork(system, it, old, &workState{DueMillis: due, Attempts: attempts + 1})
 }
 
-// returned ends a Read: the item leaves the list, or comes back at once if
+// finishRead ends a Read: the item leaves the list, or comes back at once if
 // something changed meanwhile. It returns the work as it was.
-func (s *step) returned(system string, it item) (work, error) {
-	k, ok, err := s.work(system, it)
+func (s *step) finishRead(system string, it workItem) (workState, error) {
+	k, ok, err := s.loadWork(system, it)
 	if err != nil || !ok || !k.Issued {
 		return k, err
 	}
-	if err := s.flight(system, -s.cfg.cost(system, callRead)); err != nil {
+	if err := s.addInFlight(system, -s.cfg.cost(system, callRead)); err != nil {
 		return k, err
 	}
-	had := k
+	old := k
 	switch {
-	case k.Void:
-		return k, s.putWork(system, it, &had, &work{DueMillis: s.now})
-	case k.Again:
-		return k, s.putWork(system, it, &had, &work{DueMillis: s.now, Revision: k.Revision, Cause: k.Cause.next()})
+	case k.Stale:
+		return k, s.putWork(system, it, &old, &workState{DueMillis: s.now})
+	case k.Requeue:
+		return k, s.putWork(system, it, &old, &workState{DueMillis: s.now, Revision: k.Revision, Cause: k.Cause.next()})
 	}
-	return k, s.putWork(system, it, &had, nil)
+	return k, s.putWork(system, it, &old, nil)
 }
 
-// void makes a Read under way worthless: something newer was taken in.
-func (s *step) void(system string, key connectors.Key) error {
-	k, ok, err := s.work(system, keyItem(key))
+// invalidateRead makes a Read under way worthless: something newer was taken in.
+func (s *step) invalidateRead(system string, key connectors.Key) error {
+	k, ok, err := s.loadWork(system, keyItem(key))
 	if err != nil || !ok || !k.Issued {
 		return err
 	}
-	had := k
-	k.Void = true
-	return s.putWork(system, keyItem(key), &had, &k)
+	old := k
+	k.Stale = true
+	return s.putWork(system, keyItem(key), &old, &k)
 }
 
-// schedule starts what is due in one system, as far as its limit allows.
-func (s *step) schedule(system string) error {
+// scheduleWork starts what is due in one system, as far as its limit allows.
+func (s *step) scheduleWork(system string) error {
 	feed, err := inbox.GetFeed(s.tx, s.cfg.Systems[system].Binding.Pact())
 	if err != nil || !feed.Ready() || s.pactOf(system) == nil || s.cfg.Systems[system].SchemaPending {
 		return err
 	}
-	for range startedMax {
-		st, err := systemOf(s.tx, system)
+	for range maxStartsPerStep {
+		st, err := loadSystemState(s.tx, system)
 		if err != nil || st.InFlight >= s.cfg.capacity(system) {
 			return err // an answer will come, and with it the next turn
 		}
@@ -341,42 +341,44 @@ func (s *step) schedule(system string) error {
 		if err != nil {
 			return err
 		}
-		later := s.putOff(due)
-		if ok && later {
-			s.emit(Wake{AtMillis: due})
+		notDue := s.isNotYetDue(due)
+		if ok && notDue {
+			s.addEffect(Wake{AtMillis: due})
 		}
-		if !ok || later {
+		if !ok || notDue {
 			return s.turn(system)
 		}
-		if err := s.start(system, it); err != nil {
+		if err := s.startWorkItem(system, it); err != nil {
 			return err
 		}
 	}
-	s.emit(Wake{AtMillis: s.now})
+	s.addEffect(Wake{AtMillis: s.now})
 	return nil
 }
 
-// horizon is the latest time to which anything is put off: see dueMax.
-func (s *step) horizon() int64 { return s.now + dueMax.Milliseconds() }
+// latestDueTime is the latest time to which anything is put off: see maxDelay.
+func (s *step) latestDueTime() int64 { return s.now + maxDelay.Milliseconds() }
 
-// putOff reports whether the time of an item is yet to come.
-func (s *step) putOff(dueMillis int64) bool { return dueMillis > s.now && dueMillis <= s.horizon() }
+// isNotYetDue reports whether the time of an item is yet to come.
+func (s *step) isNotYetDue(dueMillis int64) bool {
+	return dueMillis > s.now && dueMillis <= s.latestDueTime()
+}
 
-// next returns an item of tableDue or tableBacklog that is due, or else the one that
+// nextWorkItem returns an item of tableDue or tableBacklog that is due, or else the one that
 // will be first. What lies beyond the horizon stands last, and those before it may be
 // waiting for it.
-func (s *step) next(table byte, system string) (it item, due int64, ok bool, err error) {
-	if it, due, ok, err = s.firstFrom(table, system, nil); err != nil || !ok || !s.putOff(due) {
+func (s *step) nextWorkItem(table byte, system string) (it workItem, due int64, ok bool, err error) {
+	if it, due, ok, err = s.firstWorkItemFrom(table, system, nil); err != nil || !ok || !s.isNotYetDue(due) {
 		return it, due, ok, err
 	}
-	beyond := pack.Key(table, system, pack.Ordered(uint64(s.horizon()+1)))
-	if stray, strayDue, found, err := s.firstFrom(table, system, beyond); err != nil || found {
+	beyond := pack.Key(table, system, pack.Ordered(uint64(s.latestDueTime()+1)))
+	if stray, strayDue, found, err := s.firstWorkItemFrom(table, system, beyond); err != nil || found {
 		return stray, strayDue, found, err
 	}
 	return it, due, true, nil
 }
 
-func (s *step) firstFrom(table byte, system string, from []byte) (it item, due int64, ok bool, err error) {
+func (s *step) firstWorkItemFrom(table byte, system string, from []byte) (it workItem, due int64, ok bool, err error) {
 	err = s.tx.Scan(pack.Key(table, system), from, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
@@ -386,7 +388,7 @@ func (s *step) firstFrom(table byte, system string, from []byte) (it item, due i
 			return fmt.Errorf("work order: %w", pack.ErrCorrupt)
 		}
 		due, ok = int64(binary.BigEndian.Uint64([]byte(parts[1]))), true
-		if it, err = itemOf(parts[2]); err != nil {
+		if it, err = parseWorkItem(parts[2]); err != nil {
 			return err
 		}
 		return store.ErrStop
@@ -394,61 +396,61 @@ func (s *step) firstFrom(table byte, system string, from []byte) (it item, due i
 	return it, due, ok, err
 }
 
-func (s *step) start(system string, it item) error {
-	k, _, err := s.work(system, it)
+func (s *step) startWorkItem(system string, it workItem) error {
+	k, _, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
-	had := k
+	old := k
 	if it.kind == itemRecord {
-		if err := s.putWork(system, it, &had, nil); err != nil {
+		if err := s.putWork(system, it, &old, nil); err != nil {
 			return err
 		}
-		before := len(s.out)
+		before := len(s.effects)
 		if err := s.bring(system, crdt.RecordID([]byte(it.name)), k.Attempts, nil); err != nil {
 			return err
 		}
-		for i, effect := range s.out[before:] {
+		for i, effect := range s.effects[before:] {
 			if w, ok := effect.(Write); ok {
 				w.Priority = k.priority(s.now)
-				s.out[before+i] = w
+				s.effects[before+i] = w
 			}
 		}
 		return nil
 	}
-	if busy, err := s.writing(system, connectors.Key(it.name)); err != nil {
+	if busy, err := s.writeInFlight(system, connectors.Key(it.name)); err != nil {
 		return err
 	} else if busy { // a read beside a write may show either side of it
 		k.DueMillis = s.now + s.cfg.backoffMin().Milliseconds()
-		return s.putWork(system, it, &had, &k)
+		return s.putWork(system, it, &old, &k)
 	}
-	known, err := s.unchanged(system, connectors.Item{Key: connectors.Key(it.name), Revision: k.Revision})
+	known, err := s.isKnownRevision(system, connectors.Item{Key: connectors.Key(it.name), Revision: k.Revision})
 	if err != nil {
 		return err
 	}
 	if known {
-		return s.putWork(system, it, &had, nil)
+		return s.putWork(system, it, &old, nil)
 	}
-	s.emit(Read{System: system, Key: connectors.Key(it.name), Priority: k.priority(s.now), Listed: k.Cause == causeListing})
-	k.Issued, k.Again, k.Void, k.DueMillis, k.Revision = true, false, false, s.now, ""
-	return errors.Join(s.flight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, &had, &k))
+	s.addEffect(Read{System: system, Key: connectors.Key(it.name), Priority: k.priority(s.now), Listed: k.Cause == causeListing})
+	k.Issued, k.Requeue, k.Stale, k.DueMillis, k.Revision = true, false, false, s.now, ""
+	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, &old, &k))
 }
 
 // priority returns the priority of the call that starts k. A fresh item in the
 // backlog, which is recognized by its head start, is a user's new record.
-func (k *work) priority(nowMillis int64) connectors.Priority {
+func (k *workState) priority(nowMillis int64) connectors.Priority {
 	switch {
 	case k.Cause == causeSweep:
 		return connectors.PrioritySweep
-	case k.Behind && k.DueMillis > nowMillis-headStart.Milliseconds():
+	case k.InBacklog && k.DueMillis > nowMillis-headStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
 	return connectors.PriorityLive
 }
 
-// writing reports whether a write to a local record is under way.
-func (s *step) writing(system string, key connectors.Key) (bool, error) {
-	id, linked, err := s.linked(system, key)
+// writeInFlight reports whether a write to a local record is under way.
+func (s *step) writeInFlight(system string, key connectors.Key) (bool, error) {
+	id, linked, err := s.recordByKey(system, key)
 	if err != nil || !linked {
 		return false, err
 	}
@@ -456,24 +458,24 @@ func (s *step) writing(system string, key connectors.Key) (bool, error) {
 	return in != nil && in.busy(), err
 }
 
-// reissue puts everything that was under way back on the list, and counts the list.
-func (s *step) reissue(system string) error {
+// requeueIssued puts everything that was under way back on the list, and counts the list.
+func (s *step) requeueIssued(system string) error {
 	all := 0
-	issued, err := s.items(system, func(_ item, k work) bool { all++; return k.Issued })
+	issued, err := s.listWorkItems(system, func(_ workItem, k workState) bool { all++; return k.Issued })
 	if err != nil {
 		return err
 	}
 	for _, it := range issued {
-		if err := s.putWork(system, it, &work{Issued: true}, &work{DueMillis: s.now}); err != nil {
+		if err := s.putWork(system, it, &workState{Issued: true}, &workState{DueMillis: s.now}); err != nil {
 			return err
 		}
 	}
-	return s.changeSystem(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
+	return s.updateSystemState(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
 }
 
-// items lists the work of a system that is wanted.
-func (s *step) items(system string, wanted func(item, work) bool) ([]item, error) {
-	var out []item
+// listWorkItems lists the work of a system that is wanted.
+func (s *step) listWorkItems(system string, wanted func(workItem, workState) bool) ([]workItem, error) {
+	var out []workItem
 	err := s.tx.Scan(pack.Key(tableWork, system), nil, func(key, b []byte) error {
 		k, err := decodeWork(b)
 		if err != nil {
@@ -483,7 +485,7 @@ func (s *step) items(system string, wanted func(item, work) bool) ([]item, error
 		if err != nil {
 			return err
 		}
-		it, err := itemOf(parts[1])
+		it, err := parseWorkItem(parts[1])
 		if err == nil && wanted(it, k) {
 			out = append(out, it)
 		}

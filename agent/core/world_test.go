@@ -143,10 +143,10 @@ func (s *site) greet() {
 // bring brings a hub of a new epoch what it may have lost.
 func (s *site) bring() {
 	for {
-		var part core.OfferPart
+		var part core.ReseedPart
 		var open bool
 		s.view(func(tx store.Tx) (err error) {
-			part, open, err = core.NextOffer(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
+			part, open, err = core.NextReseedPart(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
 			return err
 		})
 		if !open {

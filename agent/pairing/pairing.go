@@ -22,7 +22,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Codes of problems with one pair, in addition to the refusals of core.Paired.
+// Codes of problems with one pair, in addition to the refusals of core.PairCommand.
 const (
 	codeLocal     = "link.local"
 	codePartner   = "link.partner"
@@ -49,7 +49,7 @@ type Plan struct {
 type Row struct {
 	admin.PairResult
 	// Event links the pair. Its Key or Record is zero if that side was not found.
-	Event core.Paired
+	Event core.PairCommand
 }
 
 func (r *Row) fail(code, format string, args ...any) {
@@ -147,8 +147,8 @@ func (p *planner) resolve(pair admin.Pair, rec *connectors.Record) (Row, error) 
 }
 
 // event returns the Paired event of a local record, without the partner's record.
-func (p *planner) event(rec *connectors.Record) core.Paired {
-	e := core.Paired{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
+func (p *planner) event(rec *connectors.Record) core.PairCommand {
+	e := core.PairCommand{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
 	if !p.Since.IsZero() {
 		e.SinceMillis = p.Since.UnixMilli()
 	}

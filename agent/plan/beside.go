@@ -65,9 +65,9 @@ func BesideOf(tx store.Tx, system string) (*Beside, error) {
 
 // Pair lays two previews of one record side by side. What both do pairs up first, then
 // what they do to the same field.
-func Pair(key connectors.Key, atMillis int64, draft, now *core.Previewed) (out []Edit) {
-	told := func(p *core.Previewed) []core.PlannedAction {
-		return slices.DeleteFunc(slices.Clone(p.Deeds), func(d core.PlannedAction) bool { return d.Internal })
+func Pair(key connectors.Key, atMillis int64, draft, now *core.PreviewResult) (out []Edit) {
+	told := func(p *core.PreviewResult) []core.PlannedAction {
+		return slices.DeleteFunc(slices.Clone(p.Actions), func(d core.PlannedAction) bool { return d.Internal })
 	}
 	left := told(draft)
 	for _, d := range told(now) {

@@ -119,7 +119,7 @@ func NewTally(p *pact.Pact) *Tally {
 // Add takes in, once for each key, what would become of a record under the draft, and
 // what will without it: only the difference is the draft's. before has the values that
 // stand in registers of the pact.
-func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[crdt.Field]*value.Value) {
+func (t *Tally) Add(key connectors.Key, draft, now *core.PreviewResult, before map[crdt.Field]*value.Value) {
 	if draft.Busy || now.Busy {
 		t.out.Busy++
 		return
@@ -127,9 +127,9 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[c
 	if draft.Connected > 0 {
 		t.met[draft.Record] = true
 	}
-	sum := digest(draft.Deeds)
-	if sum == digest(now.Deeds) {
-		if len(draft.Deeds) == 0 || draft.Unchanged+draft.Left > 0 {
+	sum := digest(draft.Actions)
+	if sum == digest(now.Actions) {
+		if len(draft.Actions) == 0 || draft.Unchanged+draft.Left > 0 {
 			t.out.Count.Add(draft.JobCount)
 		} else {
 			t.out.Count.Unchanged++ // it happens anyway
@@ -142,8 +142,8 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.Previewed, before map[c
 		t.out.Out.Add(draft.Out)
 	}
 	t.out.records[key] = sum
-	for i := range draft.Deeds {
-		d := &draft.Deeds[i]
+	for i := range draft.Actions {
+		d := &draft.Actions[i]
 		side, example := &t.out.Here, Example{Key: key, To: d.Value}
 		if d.Outgoing {
 			side = &t.out.There

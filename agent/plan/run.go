@@ -130,7 +130,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	var draft, now core.Previewed
+	var draft, now core.PreviewResult
 	var before map[crdt.Field]*value.Value
 	err = r.Store.View(func(tx store.Tx) (err error) {
 		at, ahead := r.Clock().UnixMilli(), poller.ClockOffset(r.Connector)
@@ -143,7 +143,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 		now, err = core.Preview(tx, r.Now, at, r.System, &rec, ahead)
 		return err
 	})
-	if err == nil && digest(draft.Deeds) != digest(now.Deeds) {
+	if err == nil && digest(draft.Actions) != digest(now.Actions) {
 		err = r.dryRun(ctx, t, &draft)
 	}
 	if err == nil && t.out.Past != nil {
@@ -157,7 +157,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 func (r *Request) coming(ctx context.Context, t *Tally) error {
 	var ids []crdt.RecordID
 	if err := r.Store.View(func(tx store.Tx) (err error) {
-		ids, err = core.Coming(tx, r.System)
+		ids, err = core.QueuedRecords(tx, r.System)
 		return err
 	}); err != nil {
 		return err
@@ -166,7 +166,7 @@ func (r *Request) coming(ctx context.Context, t *Tally) error {
 		if t.met[id] {
 			continue
 		}
-		var draft core.Previewed
+		var draft core.PreviewResult
 		err := r.Store.View(func(tx store.Tx) (err error) {
 			draft, err = core.PreviewCreate(tx, r.Draft, r.Clock().UnixMilli(), r.System, id)
 			return err
@@ -177,14 +177,14 @@ func (r *Request) coming(ctx context.Context, t *Tally) error {
 		if err != nil {
 			return err
 		}
-		t.Add(connectors.Key(id.String()), &draft, &core.Previewed{}, nil)
+		t.Add(connectors.Key(id.String()), &draft, &core.PreviewResult{}, nil)
 	}
 	return nil
 }
 
 // dryRun asks a system that can tell whether it would take the writes of p, and adds
 // its refusals to the deeds.
-func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error {
+func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.PreviewResult) error {
 	system, can := r.Connector.(connectors.DryRunner)
 	for _, w := range p.Writes {
 		if !can || w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate {
@@ -203,7 +203,7 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error
 					d.Field = f
 				}
 			}
-			p.Deeds = append(p.Deeds, d)
+			p.Actions = append(p.Actions, d)
 		default:
 			return err
 		}
@@ -212,9 +212,9 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.Previewed) error
 }
 
 // before returns the values that stand in the registers which p would edit.
-func (r *Request) before(tx store.Tx, p *core.Previewed) (map[crdt.Field]*value.Value, error) {
+func (r *Request) before(tx store.Tx, p *core.PreviewResult) (map[crdt.Field]*value.Value, error) {
 	out, of := map[crdt.Field]*value.Value{}, r.pact()
-	for _, d := range p.Deeds {
+	for _, d := range p.Actions {
 		if d.Kind != journal.Edited {
 			continue
 		}

@@ -80,7 +80,7 @@ func (f *final) tie(p place, id crdt.RecordID, apart bool) (doubted bool) {
 	d := p.desk
 	for range 2 {
 		doubted = d.holds(id, "counter.doubt")
-		d.agent.step(core.Tied{NowMillis: d.agent.clock(), System: d.name, Record: id, Key: p.key, Apart: apart})
+		d.agent.step(core.LinkCommand{NowMillis: d.agent.clock(), System: d.name, Record: id, Key: p.key, Unlink: apart})
 		linked := false
 		d.agent.view(func(tx store.Tx) (err error) { _, linked, err = shadow.ByKey(tx, d.name, p.key); return err })
 		if linked != apart {

@@ -247,7 +247,7 @@ func (f *final) join(apart bool) {
 	for range 2 {
 		was := a.desired(f.follower, crdt.FieldMergedInto)
 		saw := []crdt.Register{a.desired(f.leader, "title"), a.desired(f.leader, "description")}
-		a.step(core.Merged{NowMillis: a.clock(), Pact: pactName, One: f.leader, Two: f.follower, Apart: apart})
+		a.step(core.MergeCommand{NowMillis: a.clock(), Pact: pactName, First: f.leader, Second: f.follower, Unmerge: apart})
 		for i := range saw {
 			op := &saw[i].Op
 			if v, err := crdt.OpenPlain(op.Value); err == nil && a.desired(f.follower, op.Key.Field).Op.Stamp > op.Stamp {

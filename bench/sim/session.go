@@ -118,21 +118,21 @@ func (a *agent) bring() bool {
 	if a.session == nil {
 		return false
 	}
-	var part core.OfferPart
+	var part core.ReseedPart
 	open := false
 	a.view(func(tx store.Tx) (err error) {
-		part, open, err = core.NextOffer(tx, pactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
+		part, open, err = core.NextReseedPart(tx, pactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
 		return err
 	})
 	if !open {
 		return false
 	}
-	o := wire.Offer{Pact: pactName, Epoch: a.session.epoch, Lineage: part.Older}
+	o := wire.Offer{Pact: pactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
 	for i := range part.Registers {
 		o.Registers = append(o.Registers, wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin})
 	}
 	if part.End {
-		o.End = &wire.OfferEnd{After: part.After, Held: part.Held}
+		o.End = &wire.OfferEnd{After: part.After, Held: part.Covered}
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
 		result := a.w.hub.offer(a.site(), o)
@@ -165,7 +165,7 @@ func (a *agent) bring() bool {
 
 // offering reports whether the hub is to be brought something first.
 func (a *agent) offering() (open bool) {
-	a.view(func(tx store.Tx) (err error) { open, err = core.Offering(tx, pactName); return err })
+	a.view(func(tx store.Tx) (err error) { open, err = core.ReseedOpen(tx, pactName); return err })
 	return open
 }
 

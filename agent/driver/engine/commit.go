@@ -31,7 +31,7 @@ func (e *Engine) commit() {
 			n, refused, err = e.together(n / 2)
 		}
 		if c := e.taken[0]; errors.Is(err, store.ErrTooBig) && !c.reading {
-			if lighter := core.Lighter(c.event); lighter != nil {
+			if lighter := core.OversizeFallback(c.event); lighter != nil {
 				c.event = lighter
 				continue
 			}

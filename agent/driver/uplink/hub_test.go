@@ -184,7 +184,7 @@ type agent struct {
 	events []core.Event
 	step   time.Duration // how long a Fed takes
 	asks   int           // for ops of helpdesk
-	offers map[crdt.Pact][]core.OfferPart
+	offers map[crdt.Pact][]core.ReseedPart
 }
 
 // place names an op in all outboxes.
@@ -268,12 +268,12 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 	return after, ops, next, nil
 }
 
-func (a *agent) NextReseed(pact crdt.Pact) (core.OfferPart, bool, error) {
+func (a *agent) NextReseed(pact crdt.Pact) (core.ReseedPart, bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	parts := a.offers[pact]
 	if len(parts) == 0 {
-		return core.OfferPart{}, false, nil
+		return core.ReseedPart{}, false, nil
 	}
 	return parts[0], true, nil
 }

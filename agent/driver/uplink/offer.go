@@ -91,19 +91,19 @@ func ask(stream *wire.OfferClient, part wire.Offer) (wire.BatchResult, error) {
 	return result, err
 }
 
-func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.OfferPart) wire.Offer {
-	o := wire.Offer{ID: id, Pact: pact, Epoch: epoch, Lineage: part.Older, Registers: make([]wire.Offered, len(part.Registers))}
+func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.Offer {
+	o := wire.Offer{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.Offered, len(part.Registers))}
 	for i := range part.Registers {
 		o.Registers[i] = wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin}
 	}
 	if part.End {
-		o.End = &wire.OfferEnd{After: part.After, Held: part.Held}
+		o.End = &wire.OfferEnd{After: part.After, Held: part.Covered}
 	}
 	return o
 }
 
 // answered hands an answer to the core; false if the part must be sent again.
-func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.OfferPart, result *wire.BatchResult) (bool, time.Duration, error) {
+func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
 	ev := core.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)

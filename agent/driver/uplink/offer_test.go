@@ -17,9 +17,9 @@ import (
 )
 
 // partsOf cuts an offer of n registers of helpdesk into parts of two, with an end.
-func partsOf(n int) (parts []core.OfferPart) {
+func partsOf(n int) (parts []core.ReseedPart) {
 	for from := 0; from < n; from += 2 {
-		part := core.OfferPart{Next: []byte{byte(from + 2)}}
+		part := core.ReseedPart{Next: []byte{byte(from + 2)}}
 		for i := from; i < min(from+2, n); i++ {
 			op := crdttest.Op(crdt.StampOf(1000, uint16(i)), "acme", crdt.Seq(i+1), "held")
 			op.Key.Pact = helpdesk
@@ -27,15 +27,15 @@ func partsOf(n int) (parts []core.OfferPart) {
 		}
 		parts = append(parts, part)
 	}
-	parts[0].Older = crdt.Lineage{{Child: 7, Parent: 6, At: 3}}
+	parts[0].OldLineage = crdt.Lineage{{Child: 7, Parent: 6, At: 3}}
 	last := &parts[len(parts)-1]
-	last.End, last.Held = true, []crdt.Position{{Epoch: 7, Offset: crdt.Offset(n)}}
+	last.End, last.Covered = true, []crdt.Position{{Epoch: 7, Offset: crdt.Offset(n)}}
 	return parts
 }
 
 // offering prepares an agent that has n registers to bring.
 func offering(n int) func(*config, *agent) {
-	return func(_ *config, a *agent) { a.offers = map[crdt.Pact][]core.OfferPart{helpdesk: partsOf(n)} }
+	return func(_ *config, a *agent) { a.offers = map[crdt.Pact][]core.ReseedPart{helpdesk: partsOf(n)} }
 }
 
 // received is every part that a scripted hub was sent, in order.
@@ -271,7 +271,7 @@ func TestOfferTooLarge(t *testing.T) {
 	prepare := func(_ *config, a *agent) {
 		part := partsOf(1)[0]
 		part.Registers[0].Op.Value = make([]byte, crdt.ValueBytesMax+1)
-		a.offers = map[crdt.Pact][]core.OfferPart{helpdesk: {part}}
+		a.offers = map[crdt.Pact][]core.ReseedPart{helpdesk: {part}}
 	}
 	inWorld(t, h, prepare, func(t *testing.T, w *world) {
 		if s := w.loop.Status(); !strings.Contains(s.Problem, string(wire.ReasonOpOversize)) || len(r.parts()) != 0 {

@@ -41,7 +41,7 @@ type Store interface {
 	// NextReseed returns the next part of what a hub of a new epoch must be brought;
 	// open is false if there is nothing to bring. Pending returns nothing while it
 	// is open.
-	NextReseed(pact crdt.Pact) (part core.OfferPart, open bool, err error)
+	NextReseed(pact crdt.Pact) (part core.ReseedPart, open bool, err error)
 }
 
 // Dialer connects to one node of the hub. The loop closes the connection.
