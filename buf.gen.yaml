@@ -1,4 +1,4 @@
-# Local plugins only: their versions are pinned in .ci/tools.
+# Local plugins only: their versions are pinned in .ci/tool.
 version: v2
 clean: false
 plugins:
@@ -8,3 +8,8 @@ plugins:
   - local: protoc-gen-go-grpc
     out: proto
     opt: paths=source_relative
+    types: [entente.sync.v1]
+  - local: protoc-gen-connect-go
+    out: proto
+    opt: [paths=source_relative, package_suffix=, simple]
+    types: [entente.admin.v1]

@@ -1,4 +1,4 @@
-# The protocol (entente.sync.v1) and the bytes at rest (entente.storage.v1).
+# The sync protocol (entente.sync.v1), the admin API (entente.admin.v1) and the storage formats.
 version: v2
 modules:
   - path: proto

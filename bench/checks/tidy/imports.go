@@ -54,7 +54,7 @@ type Home struct {
 // names end in "test", are bound only by the first two rows.
 func Homes() []Home {
 	return []Home{
-		{Module + "/proto/entente", []string{"proto/entente", "proto/wire"}},
+		{Module + "/proto/entente/sync", []string{"proto/entente", "proto/wire"}},
 		{Module + "/bench", []string{"bench"}},
 		{"github.com/hashicorp/raft", []string{"hub/replica"}},
 		{"github.com/hashicorp/raft-wal", []string{"hub/replica"}},
@@ -70,7 +70,8 @@ func Homes() []Home {
 		{"github.com/wneessen/go-mail", []string{"agent/notify"}},
 		{"golang.org/x/oauth2", []string{"connectors/kit/auth"}},
 		{"github.com/spf13/cobra", []string{"cmd"}},
-		{"google.golang.org/protobuf", []string{"proto/wire", "proto/entente", "connectors/salesforce/pubsub"}},
+		{"google.golang.org/protobuf", []string{"proto/wire", "proto/entente", "proto/adminrpc", "agent", "hub", "cmd", "bench", "connectors/salesforce/pubsub"}},
+		{"connectrpc.com/connect", []string{"proto/adminrpc", "proto/entente", "agent", "hub", "cmd", "bench"}},
 		{"google.golang.org/grpc", []string{"proto/wire", "proto/entente", "hub", "agent", "cmd", "bench", "connectors/salesforce"}},
 		{"github.com/linkedin/goavro/v2", []string{"connectors/salesforce"}},
 		{"pgregory.net/rapid", []string{"bench"}},

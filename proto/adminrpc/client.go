@@ -1,0 +1,45 @@
+package adminrpc
+
+import (
+	"context"
+	"errors"
+	"net"
+	"net/http"
+	"os"
+	"syscall"
+
+	"connectrpc.com/connect"
+)
+
+// Client is the HTTP client for one process. Each call opens its own connection, so
+// a Client does not need to be closed.
+type Client struct{ http *http.Client }
+
+// NewClient returns a client for the socket at path. The process argument, such as
+// "agent" or "hub node", appears in errors.
+func NewClient(path, process string) *Client {
+	return NewClientWithDialer(func(ctx context.Context) (net.Conn, error) {
+		var d net.Dialer
+		conn, err := d.DialContext(ctx, "unix", path)
+		if errors.Is(err, os.ErrNotExist) || errors.Is(err, syscall.ECONNREFUSED) {
+			return nil, Errorf(Unavailable, CodeNotRunning, "no %s is listening on %s", process, path).
+				WithHint("start the %s, or select one that is running", process)
+		}
+		return conn, err
+	})
+}
+
+// NewClientWithDialer returns a client that opens its connections with dial.
+func NewClientWithDialer(dial func(context.Context) (net.Conn, error)) *Client {
+	return &Client{&http.Client{Transport: &http.Transport{
+		DialContext:       func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx) },
+		DisableKeepAlives: true,
+	}}}
+}
+
+// Bind returns the client of one service, given its generated constructor. Errors
+// that the server sends are returned as *Error.
+func Bind[T any](c *Client, newClient func(connect.HTTPClient, string, ...connect.ClientOption) T) T {
+	// The dialer ignores the host name. Compression is not worth its cost on a socket.
+	return newClient(c.http, "http://entente", connect.WithInterceptors(errorDecoder{}), connect.WithAcceptCompression("gzip", nil, nil))
+}

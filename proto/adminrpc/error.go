@@ -1,0 +1,177 @@
+package adminrpc
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"connectrpc.com/connect"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Status is the class of an Error. The CLI derives its exit code from it.
+type Status = connect.Code
+
+// The classes of errors that handlers return.
+const (
+	Invalid     = connect.CodeInvalidArgument    // the request is malformed
+	NotFound    = connect.CodeNotFound           // the request names something that does not exist
+	Refused     = connect.CodeFailedPrecondition // the request is not allowed in the current state
+	Denied      = connect.CodePermissionDenied   // the caller is not authorized
+	Unavailable = connect.CodeUnavailable        // a retry may succeed
+	Internal    = connect.CodeInternal           // the process failed
+)
+
+// Error codes that this package assigns.
+const (
+	CodeInvalid       = "admin.invalid"        // the request is malformed
+	CodeFailed        = "admin.failed"         // the handler returned an error that is not an *Error
+	CodeUnknownMethod = "admin.unknown_method" // the process runs a different version
+	CodeNotRunning    = "admin.not_running"    // no process is listening on the socket
+)
+
+// ErrNotRunning matches, with errors.Is, the error of a call to a socket on which
+// no process is listening.
+var ErrNotRunning = errors.New("not running")
+
+// Error is the failure of an admin call. It is equal on the server and the client.
+type Error struct {
+	Status  Status `json:"-"`
+	Code    string `json:"code"`           // stable and dotted, such as "hold.not_found"
+	Message string `json:"message"`        // what failed
+	Hint    string `json:"hint,omitempty"` // what the caller can do next
+}
+
+// Errorf returns an Error with a formatted message.
+func Errorf(status Status, code, format string, args ...any) *Error {
+	return &Error{Status: status, Code: code, Message: fmt.Sprintf(format, args...)}
+}
+
+// Invalidf returns the Error for a malformed request.
+func Invalidf(format string, args ...any) *Error {
+	return Errorf(Invalid, CodeInvalid, format, args...)
+}
+
+// WithHint returns a copy of e with a formatted hint.
+func (e *Error) WithHint(format string, args ...any) *Error {
+	c := *e
+	c.Hint = fmt.Sprintf(format, args...)
+	return &c
+}
+
+func (e *Error) Error() string {
+	if e.Hint == "" {
+		return e.Code + ": " + e.Message
+	}
+	return e.Code + ": " + e.Message + "; " + e.Hint
+}
+
+// Is reports whether target is ErrNotRunning and e has CodeNotRunning.
+func (e *Error) Is(target error) bool { return target == ErrNotRunning && e.Code == CodeNotRunning }
+
+// CodeOf returns the code of the first *Error in err's chain, or "" if there is none.
+func CodeOf(err error) string {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Code
+	}
+	return ""
+}
+
+func unknownMethod(procedure string) *Error {
+	return Errorf(connect.CodeUnimplemented, CodeUnknownMethod, "the process does not serve %s", procedure).
+		WithHint("check that the socket is the right one, and that both sides run the same version of entente")
+}
+
+// encodeError converts a handler's error to a Connect error with an ErrorDetail.
+func encodeError(err error) error {
+	if err == nil {
+		return nil
+	}
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
+		e = &Error{Status: Internal, Code: CodeFailed, Message: err.Error()}
+		if errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled) {
+			e.Status = Unavailable
+		}
+	}
+	encoded := connect.NewError(e.Status, errors.New(e.Message))
+	if detail, err := connect.NewErrorDetail(&adminv1.ErrorDetail{Code: e.Code, Message: e.Message, Hint: e.Hint}); err == nil {
+		encoded.AddDetail(detail)
+	}
+	return encoded
+}
+
+// decodeError converts an error that the server sent to an *Error. It returns
+// transport errors and io.EOF unchanged.
+func decodeError(procedure string, err error) error {
+	if e, ok := errors.AsType[*Error](err); ok { // from the dialer
+		return e
+	}
+	received, ok := errors.AsType[*connect.Error](err)
+	if !ok {
+		return err
+	}
+	for _, d := range received.Details() {
+		value, _ := d.Value() // nil for a detail of an unknown type
+		if detail, ok := value.(*adminv1.ErrorDetail); ok {
+			return &Error{Status: received.Code(), Code: detail.GetCode(), Message: detail.GetMessage(), Hint: detail.GetHint()}
+		}
+	}
+	// Connect itself rejected the request before it reached a handler.
+	switch code := received.Code(); {
+	case code == connect.CodeUnimplemented:
+		return unknownMethod(procedure)
+	case connect.IsWireError(received) && (code == Invalid || code == connect.CodeResourceExhausted):
+		return Invalidf("%s", received.Message())
+	}
+	return err
+}
+
+// errorEncoder is the interceptor that applies encodeError on the server.
+type errorEncoder struct{}
+
+func (errorEncoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+		resp, err := next(ctx, req)
+		return resp, encodeError(err)
+	}
+}
+
+func (errorEncoder) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+	return func(ctx context.Context, conn connect.StreamingHandlerConn) error { return encodeError(next(ctx, conn)) }
+}
+
+func (errorEncoder) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+	return next
+}
+
+// errorDecoder is the interceptor that applies decodeError on the client.
+type errorDecoder struct{}
+
+func (errorDecoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
+	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+		resp, err := next(ctx, req)
+		return resp, decodeError(req.Spec().Procedure, err)
+	}
+}
+
+func (errorDecoder) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
+	return next
+}
+
+func (errorDecoder) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {
+	return func(ctx context.Context, spec connect.Spec) connect.StreamingClientConn {
+		return decodingConn{next(ctx, spec)}
+	}
+}
+
+type decodingConn struct{ connect.StreamingClientConn }
+
+func (c decodingConn) Send(msg any) error {
+	return decodeError(c.Spec().Procedure, c.StreamingClientConn.Send(msg))
+}
+
+func (c decodingConn) Receive(msg any) error {
+	return decodeError(c.Spec().Procedure, c.StreamingClientConn.Receive(msg))
+}

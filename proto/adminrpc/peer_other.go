@@ -1,0 +1,7 @@
+//go:build !linux
+
+package adminrpc
+
+import "net"
+
+func peerUID(*net.UnixConn) (uid uint32, ok bool) { return 0, false }
