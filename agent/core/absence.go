@@ -73,7 +73,7 @@ func (s *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll 
 			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
 		}
 	}
-	if err := s.hold(h); err != nil {
+	if err := s.openHold(h); err != nil {
 		return false, err
 	}
 	return a.survivor.IsZero(), s.reportAbsent(system, sh.ID, a)
@@ -106,11 +106,11 @@ func (s *step) emitAbsence(system string, id crdt.RecordID, val value.Value) err
 	if current, _ := crdt.OpenPlain(r.Op.Value); current.Equal(val) { // null if unwritten
 		return nil
 	}
-	version, err := s.versionOf(&r)
+	version, err := s.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{key: key, value: val, system: system, base: version.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll}})
+	_, _, err = s.emitOp(opSpec{key: key, value: val, system: system, base: version.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll}})
 	return err
 }
 
@@ -155,7 +155,7 @@ func (s *step) closeAbsenceHolds(system string, id crdt.RecordID) error {
 		return err
 	})
 	for _, f := range fields {
-		err = errors.Join(err, s.free(system, id, f))
+		err = errors.Join(err, s.closeHold(system, id, f))
 	}
 	return err
 }
@@ -185,7 +185,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 	}
 	a, absent := decodeAbsence(&r)
 	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
-		return s.free(system, id, f)
+		return s.closeHold(system, id, f)
 	}
 	h := Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: codeMergedElsewhere, Version: r.Op.ID()}
 	where := fmt.Sprintf("at %s (system %s) the record", site, theirs)
@@ -206,7 +206,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		}
 		h.Message = where + " was merged into the counterpart of " + name + "; new comments and files are added there, but field edits are not"
 	}
-	return s.hold(h)
+	return s.openHold(h)
 }
 
 // isSynced reports whether sh, which may be nil, is a link over which edits travel.
@@ -219,12 +219,12 @@ func (s *step) holdWriteNotFound(e Written, in *intent) error {
 		return err
 	}
 	if sh == nil {
-		err = s.hold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeNotFound, Outgoing: true, Message: e.Fault.Message})
+		err = s.openHold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeNotFound, Outgoing: true, Message: e.Fault.Message})
 	} else {
 		_, err = s.holdAbsent(e.System, sh, e.Fault)
 	}
 	if err != nil {
 		return err
 	}
-	return s.backOffMissing(e.System, s.itemOf(in), workState{}, s.cfg.backoffMax())
+	return s.backOffMissing(e.System, s.itemOfIntent(in), workState{}, s.cfg.backoffMax())
 }

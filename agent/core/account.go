@@ -6,26 +6,26 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// unassigned reports whether a person was written, and the system shows nobody or whom
+// personWasDropped reports whether a person was written, and the system shows nobody or whom
 // it showed before: so do some that have no such account.
-func (v *recordCtx) unassigned(f crdt.Field, w intentField, shown, want tuple) bool {
+func (v *recordCtx) personWasDropped(f crdt.Field, w intentField, observed, want tuple) bool {
 	field, ok := v.pact.FieldForRegister(f)
-	if !ok || field.Type != pact.TypePerson || equalTuple(shown, want) {
+	if !ok || field.Type != pact.TypePerson || equalTuple(observed, want) {
 		return false
 	}
 	written, _ := v.sys.Binding.Get(f, want)
-	val, problem := v.sys.Binding.Get(f, shown)
-	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || equalTuple(shown, w.Before))
+	val, problem := v.sys.Binding.Get(f, observed)
+	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || equalTuple(observed, w.Before))
 }
 
-// noAccount holds such a write as if it had been refused. As an edit it would take the
+// holdDroppedPerson holds such a write as if it had been refused. As an edit it would take the
 // person off the record everywhere. What a create dropped is tried as an update first.
-func (s *step) noAccount(v *recordCtx, in *intent, f crdt.Field, shown tuple) error {
-	s.image(v, f, shown, v.versionBefore(f, in.Fields[f]))
+func (s *step) holdDroppedPerson(v *recordCtx, in *intent, f crdt.Field, observed tuple) error {
+	s.setShadowField(v, f, observed, v.versionBefore(f, in.Fields[f]))
 	if in.Kind == connectors.WriteCreate {
 		return nil
 	}
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: "system.invalid", Version: in.Fields[f].Version.ID,
 		Message: "the system took the write and does not show this person: it may have no such account",
 	})

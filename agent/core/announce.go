@@ -27,15 +27,15 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 	leases, err := inbox.OfRecord(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord()})
 	for i := range leases {
 		op := &leases[i].Op
-		all, unreadable := crdt.OpenPlain(op.Value)
+		bySystem, unreadable := crdt.OpenPlain(op.Value)
 		if _, _, lease := op.Key.Field.LinkOf(); !lease || unreadable != nil {
 			continue
 		}
-		for _, system := range all.Keys() {
-			one, _ := all.Get(system)
-			since, _ := one.Get("since")
-			until, _ := one.Get("until")
-			notice, _ := one.Get("notice")
+		for _, system := range bySystem.Keys() {
+			pause, _ := bySystem.Get(system)
+			since, _ := pause.Get("since")
+			until, _ := pause.Get("until")
+			notice, _ := pause.Get("notice")
 			if notice.AsText() != "" && (until.AsInt() == 0 || until.AsInt() > nowMillis) {
 				out = append(out, AnnouncedPause{op.Author, system, Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
 			}
@@ -44,9 +44,9 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 	return out, err
 }
 
-// notices is what the lease of a pact shall hold.
-func (s *step) notices(name crdt.Pact) (value.Value, error) {
-	all := tuple{}
+// buildLeaseValue is what the lease of a pact shall hold.
+func (s *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
+	bySystem := tuple{}
 	for _, system := range s.systemsOf(name) {
 		p, _, err := PauseOf(s.tx, system)
 		if err != nil {
@@ -57,18 +57,18 @@ func (s *step) notices(name crdt.Pact) (value.Value, error) {
 			parts = tuple{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
 		}
 		if maps.Copy(parts, notifier.leaseParts()); len(parts) > 0 {
-			all[system] = value.Map(parts)
+			bySystem[system] = value.Map(parts)
 		}
 	}
-	if len(all) == 0 {
+	if len(bySystem) == 0 {
 		return value.Null(), nil
 	}
-	return value.Map(all), nil
+	return value.Map(bySystem), nil
 }
 
-// announce says the lease again if the notices of a system's pact have changed. A copy
+// announcePauses says the lease again if the notices of a system's pact have changed. A copy
 // that has not said yet that it works tells of them when it does.
-func (s *step) announce(system string) error {
+func (s *step) announcePauses(system string) error {
 	p := s.pactOf(system)
 	if p == nil {
 		return nil
@@ -77,7 +77,7 @@ func (s *step) announce(system string) error {
 	if err != nil || !s.ownsLease(&r) {
 		return err
 	}
-	notices, err := s.notices(p.Name)
+	notices, err := s.buildLeaseValue(p.Name)
 	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(notices)) {
 		return err
 	}

@@ -9,10 +9,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// away reports whether nothing travels between a record and its local one, which is
+// updateScope reports whether nothing travels between a record and its local one, which is
 // there: it left the binding's match, or was deleted elsewhere and dealt with. It
 // notes when that begins and when it is over.
-func (s *step) away(v *recordCtx, in *intent) (bool, error) {
+func (s *step) updateScope(v *recordCtx, in *intent) (bool, error) {
 	matches, problem := v.sys.Binding.InScope(v.rec.Fields)
 	switch v.shadow.Scope {
 	case shadow.DeletedElsewhere:
@@ -21,17 +21,17 @@ func (s *step) away(v *recordCtx, in *intent) (bool, error) {
 			return true, err
 		}
 		if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-			return true, s.looked(v)
+			return true, s.saveRevisionOnly(v)
 		}
-		return false, s.comeBack(v)
+		return false, s.resumeRecordSync(v)
 	case shadow.OutOfScope:
 		if problem != nil || !matches {
-			return true, s.looked(v)
+			return true, s.saveRevisionOnly(v)
 		}
 		v.reentered = true
-		return false, errors.Join(s.comeBack(v), s.sayLink(v.system, v.shadow.ID, v.rec.Key))
+		return false, errors.Join(s.resumeRecordSync(v), s.emitLink(v.system, v.shadow.ID, v.rec.Key))
 	}
-	if err := s.enteredBefore(v); err != nil {
+	if err := s.recoverWasInScope(v); err != nil {
 		return true, err
 	}
 	switch {
@@ -45,12 +45,12 @@ func (s *step) away(v *recordCtx, in *intent) (bool, error) {
 		return true, nil // its write is settled first, and nothing is said meanwhile
 	}
 	v.shadow.Matched = false
-	return true, errors.Join(s.leave(v, shadow.OutOfScope, nil), s.untie(v))
+	return true, errors.Join(s.suspendRecordSync(v, shadow.OutOfScope, nil), s.emitNullLink(v))
 }
 
-// enteredBefore tells a link that a lost store left that its record matched once: one that
+// recoverWasInScope tells a link that a lost store left that its record matched once: one that
 // people made here was born by that.
-func (s *step) enteredBefore(v *recordCtx) error {
+func (s *step) recoverWasInScope(v *recordCtx) error {
 	if v.shadow.Generation != 0 || v.rec.CreatedBy.Self {
 		return nil
 	}
@@ -59,88 +59,88 @@ func (s *step) enteredBefore(v *recordCtx) error {
 	return err
 }
 
-// looked notes that a record was looked at from which nothing is taken.
-func (s *step) looked(v *recordCtx) error {
+// saveRevisionOnly notes that a record was looked at from which nothing is taken.
+func (s *step) saveRevisionOnly(v *recordCtx) error {
 	v.shadow.Revision = s.reliableRevision(v)
 	s.markShadowDirty(v.system, v.shadow)
 	return nil
 }
 
-// leave ends what travels between a record and its local one. What stands here is
+// suspendRecordSync ends what travels between a record and its local one. What stands here is
 // remembered, so that a return is an edit of either side or none. set are local
 // fields that we have just written, and nobody edited.
-func (s *step) leave(v *recordCtx, why shadow.Scope, set tuple) error {
-	v.shadow.Scope, v.shadow.Revision = why, s.reliableRevision(v)
+func (s *step) suspendRecordSync(v *recordCtx, reason shadow.Scope, written tuple) error {
+	v.shadow.Scope, v.shadow.Revision = reason, s.reliableRevision(v)
 	for _, f := range v.sys.Binding.Fields() {
 		for _, name := range v.sys.Binding.Locals(f) {
-			if _, wrote := set[name]; !wrote {
+			if _, wrote := written[name]; !wrote {
 				continue
 			}
-			if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
-				v.shadow.Fields[f] = shadow.Field{Observed: shown} // of nothing: a return writes what the pact has
+			if observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); complete {
+				v.shadow.Fields[f] = shadow.Field{Observed: observed} // of nothing: a return writes what the pact has
 			}
 		}
 	}
 	s.markShadowDirty(v.system, v.shadow)
-	what := journal.LeftScope
-	if why == shadow.DeletedElsewhere {
-		what = journal.DeletedElsewhere
+	kind := journal.LeftScope
+	if reason == shadow.DeletedElsewhere {
+		kind = journal.DeletedElsewhere
 	}
-	v.line(s, "", what, crdt.OpID{}, "")
-	return s.freeAway(v)
+	v.journalField(s, "", kind, crdt.OpID{}, "")
+	return s.closeHoldsOfSuspended(v)
 }
 
-// freeAway ends the holds of a record that is away. A return finds them again by what is
+// closeHoldsOfSuspended ends the holds of a record that is away. A return finds them again by what is
 // shown then, all but that of a number in doubt, whose difference would be a movement.
-func (s *step) freeAway(v *recordCtx) error {
-	err := s.eachHoldOf(v, func(h *Hold) error {
-		if h.Code == codeCounted {
+func (s *step) closeHoldsOfSuspended(v *recordCtx) error {
+	err := s.forEachRecordHold(v, func(h *Hold) error {
+		if h.Code == codeCounterAmbiguous {
 			if v.shadow.Scope == shadow.OutOfScope {
 				return nil
 			}
 			delete(v.shadow.Fields, h.Field) // should it live again, two numbers meet
 		}
-		return s.free(h.System, h.Record, h.Field)
+		return s.closeHold(h.System, h.Record, h.Field)
 	})
-	return errors.Join(err, s.passedBy(v.system, v.shadow.ID, ""), s.stopSyncing(v.system, v.shadow.ID))
+	return errors.Join(err, s.dropBrakePass(v.system, v.shadow.ID, ""), s.stopSyncing(v.system, v.shadow.ID))
 }
 
-// comeBack makes everything travel again, as if the record had only been unread.
-func (s *step) comeBack(v *recordCtx) error {
+// resumeRecordSync makes everything travel again, as if the record had only been unread.
+func (s *step) resumeRecordSync(v *recordCtx) error {
 	v.shadow.Scope, v.shadow.Matched = shadow.InScope, true
 	s.markShadowDirty(v.system, v.shadow)
-	v.line(s, "", journal.ReenteredScope, crdt.OpID{}, "")
+	v.journalField(s, "", journal.ReenteredScope, crdt.OpID{}, "")
 	return s.openAbsenceHolds(v.system, v.shadow.ID)
 }
 
-// untie tells the members that a record stands for nothing here any more: its link is
+// emitNullLink tells the members that a record stands for nothing here any more: its link is
 // null, for everybody to read. The local key stays this agent's own.
-func (s *step) untie(v *recordCtx) error {
-	at := v.key(crdt.LinkField(s.cfg.Site, v.system))
-	r, err := s.desiredRegister(at)
+func (s *step) emitNullLink(v *recordCtx) error {
+	key := v.key(crdt.LinkField(s.cfg.Site, v.system))
+	r, err := s.desiredRegister(key)
 	if err != nil {
 		return err
 	}
-	base, err := s.versionOf(&r)
+	base, err := s.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{
-		key: at, value: value.Null(), system: v.system, base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
+	_, _, err = s.emitOp(opSpec{
+		key: key, value: value.Null(), system: v.system, base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
 }
 
-// untied reports whether a link register says that its record left.
-func untied(r *crdt.Register) bool {
+// isNullLink reports whether a link register says that its record left.
+func isNullLink(r *crdt.Register) bool {
 	v, err := crdt.OpenPlain(r.Op.Value)
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// knownLeaver reports whether the link register r is of a record that left, and that a store
+// isRecognizableOutOfScope reports whether the link register r is of a record that left, and that a store
 // without its link knows when it returns: by its correlation key, or as one that was born here.
-func (s *step) knownLeaver(system string, r *crdt.Register) (bool, error) {
-	if !untied(r) {
+func (s *step) isRecognizableOutOfScope(system string, r *crdt.Register) (bool, error) {
+	if !isNullLink(r) {
 		return false, nil
 	}
 	life, err := s.desiredRegister(r.Op.Key.Sibling(crdt.FieldLifecycle))

@@ -12,18 +12,18 @@ import (
 const (
 	// backlogMin is how much work a system has before there is a backlog.
 	backlogMin = 32
-	// overtakenMax is how many items go first before the backlog has a turn: linked
+	// maxBacklogSkips is how many items go first before the backlog has a turn: linked
 	// records may be waiting for what stands in it.
-	overtakenMax = 3
-	// headStart is how long a fresh item counts as having waited in the backlog: longer
+	maxBacklogSkips = 3
+	// freshHeadStart is how long a fresh item counts as having waited in the backlog: longer
 	// than any load takes.
-	headStart = 365 * 24 * time.Hour
-	// freshMax is the age up to which a record of the feed is fresh.
-	freshMax = time.Hour
+	freshHeadStart = 365 * 24 * time.Hour
+	// maxFreshAge is the age up to which a record of the feed is fresh.
+	maxFreshAge = time.Hour
 )
 
-// behind reports whether an item that is put on the list now belongs in the backlog.
-func (s *step) behind(system string, it workItem) (bool, error) {
+// belongsInBacklog reports whether an item that is put on the list now belongs in the backlog.
+func (s *step) belongsInBacklog(system string, it workItem) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.Items <= backlogMin {
 		return false, err
@@ -35,34 +35,34 @@ func (s *step) behind(system string, it workItem) (bool, error) {
 	return !linked, err
 }
 
-// nextInTurn returns the item that is to be started now, or else the one that is due
+// pickNextItem returns the item that is to be started now, or else the one that is due
 // first.
-func (s *step) nextInTurn(system string, st *systemState) (workItem, int64, bool, error) {
-	live, liveDue, isLive, err := s.nextWorkItem(tableDue, system)
+func (s *step) pickNextItem(system string, st *systemState) (workItem, int64, bool, error) {
+	live, liveDue, hasLive, err := s.nextWorkItem(tableDue, system)
 	if err != nil {
 		return workItem{}, 0, false, err
 	}
-	load, loadDue, isLoad, err := s.nextWorkItem(tableBacklog, system)
-	if err == nil && isLoad && load.kind == itemRecord {
-		isLoad, err = s.roomToCreate(system)
+	backlog, backlogDue, hasBacklog, err := s.nextWorkItem(tableBacklog, system)
+	if err == nil && hasBacklog && backlog.kind == itemRecord {
+		hasBacklog, err = s.canStartCreate(system)
 	}
 	switch {
-	case err != nil || !isLoad || isLive && s.isNotYetDue(loadDue) && (liveDue < loadDue || !s.isNotYetDue(liveDue)):
-		return live, liveDue, isLive, err
-	case !isLive || s.isNotYetDue(liveDue):
-		return load, loadDue, true, nil
-	case st.Overtaken < overtakenMax:
+	case err != nil || !hasBacklog || hasLive && s.isNotYetDue(backlogDue) && (liveDue < backlogDue || !s.isNotYetDue(liveDue)):
+		return live, liveDue, hasLive, err
+	case !hasLive || s.isNotYetDue(liveDue):
+		return backlog, backlogDue, true, nil
+	case st.Overtaken < maxBacklogSkips:
 		return live, liveDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken++ })
 	}
-	return load, loadDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
+	return backlog, backlogDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
 }
 
-// roomToCreate reports false while a system that takes one create at a time is asked for
+// canStartCreate reports false while a system that takes one create at a time is asked for
 // one. The backlog keeps its order meanwhile, and the answer brings its next turn.
-func (s *step) roomToCreate(system string) (bool, error) {
+func (s *step) canStartCreate(system string) (bool, error) {
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		return true, nil
 	}
-	open, err := s.intents(system)
-	return !slices.ContainsFunc(open, func(in *intent) bool { return in.Kind == connectors.WriteCreate && in.busy() }), err
+	open, err := s.listIntents(system)
+	return !slices.ContainsFunc(open, func(in *intent) bool { return in.Kind == connectors.WriteCreate && in.awaitsDriver() }), err
 }

@@ -17,12 +17,12 @@ func (s *step) resetBackoff(system string, it workItem) error {
 	if !queued || k.Attempts == 0 {
 		return nil
 	}
-	had := k
+	old := k
 	k.Attempts, k.Missing = 0, false
 	if !k.Issued {
 		k.DueMillis = s.now
 	}
-	return s.putWork(system, it, &had, &k)
+	return s.putWork(system, it, &old, &k)
 }
 
 // resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
@@ -43,7 +43,7 @@ func (s *step) resetBackoffOfHold(h *Hold) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.resetBackoff(h.System, keyItem(key)), s.resetBackoff(filesOf(h.System), collectItem(parent, h.Record)))
+	return errors.Join(s.resetBackoff(h.System, keyItem(key)), s.resetBackoff(transferQueue(h.System), fetchFileItem(parent, h.Record)))
 }
 
 // backOffMissing schedules the next read of a record that the system did not show.
@@ -73,9 +73,9 @@ func (s *step) wakeMissing(system string, key connectors.Key) error {
 	if !k.Missing || k.Issued {
 		return nil
 	}
-	had := k
+	old := k
 	k.Missing, k.DueMillis = false, s.now
-	return s.putWork(system, keyItem(key), &had, &k)
+	return s.putWork(system, keyItem(key), &old, &k)
 }
 
 // readBackWithBackoff reads a record after an ambiguous write. That read repeats an update
@@ -105,11 +105,11 @@ func (s *step) retryNow(system string, it workItem) error {
 	if err := s.enqueueNow(system, it); err != nil {
 		return err
 	}
-	had, _, err := s.loadWork(system, it)
+	old, _, err := s.loadWork(system, it)
 	if err != nil {
 		return err
 	}
-	k := had
+	k := old
 	k.Attempts = max(k.Attempts, 1)
-	return s.putWork(system, it, &had, &k)
+	return s.putWork(system, it, &old, &k)
 }

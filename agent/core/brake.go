@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	tableBrake = 'z' // system, kind -> brakeState
-	tablePass  = 'P' // system, record, field -> pass
+	tableBrake     = 'z' // system, kind -> brakeState
+	tableBrakePass = 'P' // system, record, field -> pass
 )
 
 const brakeVersion = 1
@@ -48,19 +48,19 @@ const brakePrefix = "brake."
 // Code is that of the holds that a brake opens.
 func (k BrakeKind) Code() string { return brakePrefix + string(k) }
 
-// kindOf returns the brake that opened a hold; ok is false for other holds.
-func kindOf(h *Hold) (BrakeKind, bool) {
+// brakeKindOf returns the brake that opened a hold; ok is false for other holds.
+func brakeKindOf(h *Hold) (BrakeKind, bool) {
 	kind, ok := strings.CutPrefix(h.Code, brakePrefix)
 	return BrakeKind(kind), ok
 }
 
 // Limits of brakes in an hour, where System.Brakes says nothing. Of deletes it is
-// also one in deletesShare of the linked records, though never under deletesMin.
+// also one in deleteLimitDivisor of the linked records, though never under minDeleteLimit.
 const (
-	deletesMax   = 50
-	deletesMin   = 10
-	deletesShare = 20
-	othersMax    = 10_000
+	maxDeleteLimit     = 50
+	minDeleteLimit     = 10
+	deleteLimitDivisor = 20
+	defaultBrakeLimit  = 10_000
 )
 
 // hourMillis is the window of the brakes.
@@ -70,17 +70,17 @@ const hourMillis = int64(60 * 60 * 1000)
 type brakeState struct {
 	Engaged     bool
 	SinceMillis int64 // when it engaged
-	// Count is how much passed since HourMillis; Limit is what may where that depends
+	// Count is how much passed since WindowStartMillis; Limit is what may where that depends
 	// on the number of records, 0 while they were not counted.
-	HourMillis   int64
-	Count, Limit uint64
+	WindowStartMillis int64
+	Count, Limit      uint64
 }
 
 func encodeBrake(b brakeState) []byte {
 	w := pack.NewWriter(brakeVersion)
 	w.Bool(b.Engaged)
 	w.Int(b.SinceMillis)
-	w.Int(b.HourMillis)
+	w.Int(b.WindowStartMillis)
 	w.Uint(b.Count)
 	w.Uint(b.Limit)
 	return w.Bytes()
@@ -88,7 +88,7 @@ func encodeBrake(b brakeState) []byte {
 
 func decodeBrake(b []byte) (brakeState, error) {
 	r := pack.NewReader(b, brakeVersion)
-	st := brakeState{Engaged: r.Bool(), SinceMillis: r.Int(), HourMillis: r.Int(), Count: r.Uint(), Limit: r.Uint()}
+	st := brakeState{Engaged: r.Bool(), SinceMillis: r.Int(), WindowStartMillis: r.Int(), Count: r.Uint(), Limit: r.Uint()}
 	return st, r.Close("brake")
 }
 
@@ -104,38 +104,38 @@ func brakeOf(tx store.Tx, system string, kind BrakeKind) (brakeState, error) {
 	return decodeBrake(b)
 }
 
-// braked reports whether a brake stops what h describes, and then holds it. What
+// applyBrake reports whether a brake stops what h describes, and then holds it. What
 // is held stays held until a person says a word: a brake that let go of it by itself
 // would only spread the disaster over the day.
-func (s *step) braked(kind BrakeKind, h Hold) (bool, error) {
+func (s *step) applyBrake(kind BrakeKind, h Hold) (bool, error) {
 	h.Code = kind.Code()
-	if passed, err := s.passes(kind, &h); err != nil || passed {
+	if passed, err := s.useBrakePass(kind, &h); err != nil || passed {
 		return false, err
 	}
-	if old, ok, err := s.holdOf(h.System, h.Record, h.Field); err != nil {
+	if old, ok, err := s.loadHold(h.System, h.Record, h.Field); err != nil {
 		return false, err
 	} else if ok && old.Code == h.Code && old.Version == h.Version {
-		return true, s.hold(h)
+		return true, s.openHold(h)
 	}
 	st, err := brakeOf(s.tx, h.System, kind)
 	if err != nil {
 		return false, err
 	}
-	if stops, err := s.counted(h.System, kind, &st); err != nil || !stops {
+	if exceeded, err := s.countAgainstBrake(h.System, kind, &st); err != nil || !exceeded {
 		return false, err
 	}
-	return true, errors.Join(s.hold(h), s.engage(h.System, kind, &st))
+	return true, errors.Join(s.openHold(h), s.engageBrake(h.System, kind, &st))
 }
 
-// counted counts one more, unless that is beyond the limit: then it stops.
-func (s *step) counted(system string, kind BrakeKind, st *brakeState) (stops bool, err error) {
+// countAgainstBrake counts one more, unless that is beyond the limit: then it stops.
+func (s *step) countAgainstBrake(system string, kind BrakeKind, st *brakeState) (exceeded bool, err error) {
 	if st.Engaged || kind == BrakeRestored {
 		return true, nil
 	}
-	if s.now-st.HourMillis >= hourMillis || s.now < st.HourMillis {
-		st.HourMillis, st.Count, st.Limit = s.now, 0, 0
+	if s.now-st.WindowStartMillis >= hourMillis || s.now < st.WindowStartMillis {
+		st.WindowStartMillis, st.Count, st.Limit = s.now, 0, 0
 	}
-	limit, err := s.limit(system, kind, st)
+	limit, err := s.brakeLimit(system, kind, st)
 	if err != nil || st.Count >= limit {
 		return true, err
 	}
@@ -143,24 +143,24 @@ func (s *step) counted(system string, kind BrakeKind, st *brakeState) (stops boo
 	return false, s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
-// limit is how much of a kind may pass in an hour. Where that depends on the number of
+// brakeLimit is how much of a kind may pass in an hour. Where that depends on the number of
 // records, it is fixed for the hour.
-func (s *step) limit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
-	switch set := s.cfg.Systems[system].Brakes[kind]; {
-	case set < 0:
+func (s *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
+	switch configured := s.cfg.Systems[system].Brakes[kind]; {
+	case configured < 0:
 		return math.MaxUint64, nil
-	case set > 0:
-		return uint64(set), nil
+	case configured > 0:
+		return uint64(configured), nil
 	case kind != BrakeDeleteOut && kind != BrakeDeleteIn:
-		return othersMax, nil
-	case st.Count < deletesMin:
-		return deletesMin, nil
+		return defaultBrakeLimit, nil
+	case st.Count < minDeleteLimit:
+		return minDeleteLimit, nil
 	case st.Limit == 0:
 		linked, _, err := shadow.Count(s.tx, system)
 		if err != nil {
 			return 0, err
 		}
-		st.Limit = min(deletesMax, max(deletesMin, uint64(linked)/deletesShare))
+		st.Limit = min(maxDeleteLimit, max(minDeleteLimit, uint64(linked)/deleteLimitDivisor))
 	}
 	return st.Limit, nil
 }
@@ -172,15 +172,15 @@ func RemainingCreates(tx store.Tx, cfg *Config, system string, nowMillis int64) 
 	if err != nil || st.Engaged {
 		return 0, err
 	}
-	if nowMillis-st.HourMillis >= hourMillis || nowMillis < st.HourMillis {
+	if nowMillis-st.WindowStartMillis >= hourMillis || nowMillis < st.WindowStartMillis {
 		st.Count = 0
 	}
-	limit, err := (&step{tx: tx, cfg: cfg}).limit(system, BrakeCreateOut, &st)
+	limit, err := (&step{tx: tx, cfg: cfg}).brakeLimit(system, BrakeCreateOut, &st)
 	return limit - min(limit, st.Count), err
 }
 
-// engage stops everything of a kind.
-func (s *step) engage(system string, kind BrakeKind, st *brakeState) error {
+// engageBrake stops everything of a kind.
+func (s *step) engageBrake(system string, kind BrakeKind, st *brakeState) error {
 	if st.Engaged {
 		return nil
 	}
@@ -189,43 +189,43 @@ func (s *step) engage(system string, kind BrakeKind, st *brakeState) error {
 	return s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
-// pass is what a person released: it does not count, and no brake stops it.
-type pass struct {
+// brakePass is what a person released: it does not count, and no brake stops it.
+type brakePass struct {
 	kind    BrakeKind
 	version crdt.OpID // as of the hold
 }
 
-func encodePass(p pass) []byte {
+func encodeBrakePass(p brakePass) []byte {
 	w := pack.NewWriter(brakeVersion)
 	w.String(string(p.kind))
 	w.OpID(p.version)
 	return w.Bytes()
 }
 
-func decodePass(b []byte) (pass, error) {
+func decodeBrakePass(b []byte) (brakePass, error) {
 	r := pack.NewReader(b, brakeVersion)
-	p := pass{BrakeKind(r.String()), r.OpID()}
+	p := brakePass{BrakeKind(r.String()), r.OpID()}
 	return p, r.Close("pass")
 }
 
-func passKey(system string, record crdt.RecordID, field crdt.Field) []byte {
-	return pack.Key(tablePass, system, string(record[:]), string(field))
+func brakePassKey(system string, record crdt.RecordID, field crdt.Field) []byte {
+	return pack.Key(tableBrakePass, system, string(record[:]), string(field))
 }
 
-// pass lets one thing by that a brake holds, or would: what a person released. Of
+// grantBrakePass lets one thing by that a brake holds, or would: what a person released. Of
 // an inbound version it stays until that version arrived, since a write may fail.
-func (s *step) pass(kind BrakeKind, h *Hold) error {
-	return s.tx.Set(passKey(h.System, h.Record, h.Field), encodePass(pass{kind, h.Version}))
+func (s *step) grantBrakePass(kind BrakeKind, h *Hold) error {
+	return s.tx.Set(brakePassKey(h.System, h.Record, h.Field), encodeBrakePass(brakePass{kind, h.Version}))
 }
 
-// passes reports whether a person let by what h describes.
-func (s *step) passes(kind BrakeKind, h *Hold) (bool, error) {
-	key := passKey(h.System, h.Record, h.Field)
+// useBrakePass reports whether a person let by what h describes.
+func (s *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
+	key := brakePassKey(h.System, h.Record, h.Field)
 	b, ok, err := s.tx.Get(key)
 	if err != nil || !ok {
 		return false, err
 	}
-	if p, err := decodePass(b); err != nil || p != (pass{kind, h.Version}) {
+	if p, err := decodeBrakePass(b); err != nil || p != (brakePass{kind, h.Version}) {
 		return false, err
 	}
 	if !h.Outgoing {
@@ -234,9 +234,9 @@ func (s *step) passes(kind BrakeKind, h *Hold) (bool, error) {
 	return true, s.tx.Delete(key)
 }
 
-// passedBy forgets that something was let by: it arrived.
-func (s *step) passedBy(system string, record crdt.RecordID, field crdt.Field) error {
-	key := passKey(system, record, field)
+// dropBrakePass forgets that something was let by: it arrived.
+func (s *step) dropBrakePass(system string, record crdt.RecordID, field crdt.Field) error {
+	key := brakePassKey(system, record, field)
 	if _, ok, err := s.tx.Get(key); err != nil || !ok {
 		return err
 	}

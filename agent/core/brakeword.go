@@ -8,9 +8,9 @@ import (
 	"github.com/entente-sync/entente/agent/store/pack"
 )
 
-// brakeToldMax bounds the holds that one ResolveBrakeCommand handles: a store's transaction
+// resolveBrakeBatch bounds the holds that one ResolveBrakeCommand handles: a store's transaction
 // is small.
-const brakeToldMax = 64
+const resolveBrakeBatch = 64
 
 // Brake is how one brake of a system stands.
 type Brake struct {
@@ -27,7 +27,7 @@ type Brake struct {
 // Brakes returns the brakes that are engaged, or that hold something, of some
 // systems. It reads every hold.
 func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
-	causes, err := HoldGroups(tx)
+	groups, err := HoldGroups(tx)
 	if err != nil {
 		return nil, err
 	}
@@ -39,8 +39,8 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 				return nil, err
 			}
 			b := Brake{System: system, Kind: kind, Engaged: st.Engaged, SinceMillis: st.SinceMillis}
-			for i := range causes {
-				c := &causes[i]
+			for i := range groups {
+				c := &groups[i]
 				if c.System != system || c.Code != kind.Code() {
 					continue
 				}
@@ -86,7 +86,7 @@ func BrakeContentsOf(tx store.Tx, system string, kind BrakeKind, sample int) (ou
 		if h.Code != kind.Code() {
 			return nil
 		}
-		if gone, err := skipped(tx, &h); err != nil || gone {
+		if discarded, err := isHoldSkipped(tx, &h); err != nil || discarded {
 			return err
 		}
 		if out.Count++; out.Count <= sample {
@@ -128,13 +128,13 @@ type ResolveBrakeResult struct {
 
 func (ResolveBrakeResult) effect() {}
 
-func (s *step) brakeTold(e ResolveBrakeCommand) error {
+func (s *step) handleResolveBrake(e ResolveBrakeCommand) error {
 	var holds []Hold
 	err := EachHold(s.tx, e.System, e.After, func(h Hold) error {
 		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
 			return nil
 		}
-		if holds = append(holds, h); len(holds) == brakeToldMax {
+		if holds = append(holds, h); len(holds) == resolveBrakeBatch {
 			return store.ErrStop
 		}
 		return nil
@@ -142,17 +142,17 @@ func (s *step) brakeTold(e ResolveBrakeCommand) error {
 	if err != nil {
 		return err
 	}
-	answer := ResolveBrakeResult{}
+	result := ResolveBrakeResult{}
 	for i := range holds {
 		h := &holds[i]
-		if gone, err := skipped(s.tx, h); err != nil {
+		if discarded, err := isHoldSkipped(s.tx, h); err != nil {
 			return err
-		} else if gone {
+		} else if discarded {
 			continue
 		}
-		answer.Done++
+		result.Done++
 		if e.Discard {
-			err = s.skip(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
+			err = s.resolveHold(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
 		} else {
 			err = s.handleReleased(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
 		}
@@ -160,11 +160,11 @@ func (s *step) brakeTold(e ResolveBrakeCommand) error {
 			return err
 		}
 	}
-	if len(holds) == brakeToldMax {
-		answer.Next = holds[len(holds)-1].Cursor()
+	if len(holds) == resolveBrakeBatch {
+		result.Next = holds[len(holds)-1].Cursor()
 	} else if err := s.tx.Delete(brakeKey(e.System, e.Kind)); err != nil {
 		return err
 	}
-	s.addEffect(answer)
+	s.addEffect(result)
 	return nil
 }

@@ -61,17 +61,17 @@ func shortHash(s string) string {
 // copyHash identifies the pair of a local comment and the child record that it is a copy of.
 func copyHash(key string, child crdt.RecordID) string { return shortHash(string(child[:]) + key) }
 
-func newCheckpointField(shown tuple, id crdt.OpID, stamp crdt.Stamp) checkpointField {
-	return checkpointField{shown: shortHash(digest(shown)), version: shortHash(id.String()), stamp: stamp}
+func newCheckpointField(observed tuple, id crdt.OpID, stamp crdt.Stamp) checkpointField {
+	return checkpointField{shown: shortHash(digest(observed)), version: shortHash(id.String()), stamp: stamp}
 }
 
 func (c *checkpoint) field(f crdt.Field) (checkpointField, bool) {
-	was, ok := c.fields[shortHash(string(f))]
-	return was, ok
+	old, ok := c.fields[shortHash(string(f))]
+	return old, ok
 }
 
-// isImageOf reports whether the field showed the value of op.
-func (f checkpointField) isImageOf(op *crdt.Op) bool {
+// isReadBackOf reports whether the field showed the value of op.
+func (f checkpointField) isReadBackOf(op *crdt.Op) bool {
 	return f.version == shortHash(op.ID().String())
 }
 
@@ -140,7 +140,7 @@ func (s *step) loadCheckpoint(v *recordCtx) (crdt.Register, *checkpoint, error) 
 		return r, nil, err
 	}
 	link, unreadable := seal.Open(s.linkKey(), &r.Op)
-	if key, apart := parseLinkValue(link); unreadable == nil && !apart && key == v.shadow.Key {
+	if key, unlinked := parseLinkValue(link); unreadable == nil && !unlinked && key == v.shadow.Key {
 		return r, decodeCheckpoint(link), nil
 	}
 	return r, nil, nil
@@ -155,7 +155,7 @@ func (s *step) currentCheckpoint(v *recordCtx) (*checkpoint, error) {
 		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.fields) >= maxCheckpointFields {
 			continue
 		}
-		h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+		h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 		if err != nil {
 			return nil, err
 		}
@@ -179,14 +179,14 @@ func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, 
 	}
 	needed := force
 	for _, f := range v.sys.Binding.Fields() {
-		was, _ := saved.field(f)
-		now, ok := current.field(f)
+		old, _ := saved.field(f)
+		fresh, ok := current.field(f)
 		sh := v.shadow.Fields[f]
 		changed := sh.Version.ID != before[f].Version.ID || !equalTuple(sh.Observed, before[f].Observed)
-		if before[f].Observed == nil && now.shown == was.shown {
+		if before[f].Observed == nil && fresh.shown == old.shown {
 			changed = false // the shadow was only rebuilt
 		}
-		if needed || !ok || now == was || !changed && saved.fields != nil {
+		if needed || !ok || fresh == old || !changed && saved.fields != nil {
 			continue
 		}
 		explained, err := s.historyExplains(v, f, changed)
@@ -198,31 +198,31 @@ func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, 
 	if !needed {
 		return nil
 	}
-	current.respelled = respellings(v)
+	current.respelled = listRespellings(v)
 	if current.copies, err = s.keylessCopies(v); err != nil {
 		return err
 	}
-	base, err := s.versionOf(&link)
+	base, err := s.shadowVersionOf(&link)
 	if err != nil {
 		return err
 	}
 	// The stamp stays in the same millisecond, because it tells when the record was linked.
-	_, _, err = s.say(draft{
+	_, _, err = s.emitOp(opSpec{
 		key: link.Op.Key, value: current.linkValue(v.shadow.Key), sealed: true, system: v.system, base: base.Base(), above: link.Op.Stamp,
-		when: moment{at: time.UnixMilli(link.Op.Stamp.Millis()), class: crdt.EvidenceCommit},
+		when: editTime{at: time.UnixMilli(link.Op.Stamp.Millis()), class: crdt.EvidenceCommit},
 	})
 	return err
 }
 
-// respellings returns the value of checkpoint.respelled.
-func respellings(v *recordCtx) []respelling {
+// listRespellings returns the value of checkpoint.respelled.
+func listRespellings(v *recordCtx) []respelling {
 	var all []respelling
 	size := 0
 	for _, f := range v.sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, images := imagesOf(v.shadow.Fields[f].Observed[string(f)])
-		for _, image := range images {
-			if r := (respelling{local: shortHash(string(set) + "/" + image), text: text}); element && image != text {
+		text, spellings := decodeElementValue(v.shadow.Fields[f].Observed[string(f)])
+		for _, local := range spellings {
+			if r := (respelling{local: shortHash(string(set) + "/" + local), text: text}); element && local != text {
 				if size += len(r.local) + len(r.text); size > maxRespelledBytes {
 					return all
 				}
@@ -235,14 +235,14 @@ func respellings(v *recordCtx) []respelling {
 
 // keylessCopies returns the value of checkpoint.copies.
 func (s *step) keylessCopies(v *recordCtx) ([]string, error) {
-	ties, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
+	links, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
 	}
 	var copies []string
 	for _, c := range v.rec.Comments() {
-		if tie, tied := ties[c.Key]; tied && keyless(connectors.Comments, &c) {
-			copies = append(copies, copyHash(c.Key, tie.Child))
+		if link, linked := links[c.Key]; linked && isKeylessOwnComment(connectors.Comments, &c) {
+			copies = append(copies, copyHash(c.Key, link.Child))
 		}
 	}
 	return copies[max(0, len(copies)-maxCheckpointCopies):], nil
@@ -257,18 +257,18 @@ func needsCheckpoint(v *recordCtx, in *intent) bool {
 	if in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry {
 		return true
 	}
-	return in.Kind == connectors.WriteAddEntry && in.Log == connectors.Comments &&
-		slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool { return keyless(in.Log, &c) })
+	return in.Kind == connectors.WriteAddEntry && in.Collection == connectors.Comments &&
+		slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool { return isKeylessOwnComment(in.Collection, &c) })
 }
 
 // historyExplains reports whether a rebuilt store can recover the shadow of f from the
 // system's history alone: the value is the agent's own write, and reads back as it was written.
 func (s *step) historyExplains(v *recordCtx, f crdt.Field, changed bool) (bool, error) {
 	locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
-	if !recorded(&v.sys.Capabilities, locals) {
+	if !historyCovers(&v.sys.Capabilities, locals) {
 		return false, nil
 	}
-	if counts(v.pact, f) {
+	if isCounter(v.pact, f) {
 		return true, nil // counters are recovered from their sum
 	}
 	if h := s.historySince(v, locals, ""); !h.wrote || h.edited {

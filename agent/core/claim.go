@@ -10,191 +10,191 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const tableClaim = 'C' // system, record, field -> claim
+const tableDefendedEdit = 'C' // system, record, field -> claim
 
-const claimVersion = 1
+const defendedEditVersion = 1
 
-// claim is the newest edit that a system's people made of a field whose conflicts
+// defendedEdit is the newest edit that a system's people made of a field whose conflicts
 // the pact does not leave to time, or what was said for it since. A policy speaks
 // for it and for nothing else: what a system no longer stands for stays lost.
-type claim struct {
+type defendedEdit struct {
 	Op crdt.OpID
 	// Merges were made for it in a row.
 	Merges uint64
 	// Restates names the version that Op says again; zero for one that says something
 	// of its own. Whoever had seen that version loses nothing with Op.
 	Restates crdt.Base
-	// Seen are the texts that Op rests on, each on the one before; only of fields
+	// Ancestors are the texts that Op rests on, each on the one before; only of fields
 	// whose texts are merged.
-	Seen []seenText
+	Ancestors []ancestorText
 }
 
-// seenText is a version that Op rests on. Birth is known only of one that was seen
+// ancestorText is a version that Op rests on. Birth is known only of one that was seen
 // to stand in the feed.
-type seenText struct {
-	ID    crdt.OpID
-	Birth crdt.Position
-	Text  string
+type ancestorText struct {
+	ID     crdt.OpID
+	Origin crdt.Position
+	Text   string
 }
 
 // Bounds of what a claim remembers.
 const (
-	seenMax      = 8
-	seenBytesMax = 192 << 10
+	maxAncestors     = 8
+	maxAncestorBytes = 192 << 10
 )
 
-func claimKey(system string, record crdt.RecordID, f crdt.Field) []byte {
-	return pack.Key(tableClaim, system, string(record[:]), string(f))
+func defendedEditKey(system string, record crdt.RecordID, f crdt.Field) []byte {
+	return pack.Key(tableDefendedEdit, system, string(record[:]), string(f))
 }
 
-func encodeClaim(c *claim) []byte {
-	w := pack.NewWriter(claimVersion)
+func encodeDefendedEdit(c *defendedEdit) []byte {
+	w := pack.NewWriter(defendedEditVersion)
 	w.OpID(c.Op)
 	w.Uint(c.Merges)
 	w.Base(c.Restates)
-	w.Uint(uint64(len(c.Seen)))
-	for _, seen := range c.Seen {
-		w.OpID(seen.ID)
-		w.Position(seen.Birth)
-		w.String(seen.Text)
+	w.Uint(uint64(len(c.Ancestors)))
+	for _, ancestor := range c.Ancestors {
+		w.OpID(ancestor.ID)
+		w.Position(ancestor.Origin)
+		w.String(ancestor.Text)
 	}
 	return w.Bytes()
 }
 
-func decodeClaim(b []byte) (*claim, error) {
-	r := pack.NewReader(b, claimVersion)
-	c := &claim{Op: r.OpID(), Merges: r.Uint(), Restates: r.Base()}
+func decodeDefendedEdit(b []byte) (*defendedEdit, error) {
+	r := pack.NewReader(b, defendedEditVersion)
+	c := &defendedEdit{Op: r.OpID(), Merges: r.Uint(), Restates: r.Base()}
 	for range r.Count() {
-		c.Seen = append(c.Seen, seenText{ID: r.OpID(), Birth: r.Position(), Text: r.String()})
+		c.Ancestors = append(c.Ancestors, ancestorText{ID: r.OpID(), Origin: r.Position(), Text: r.String()})
 	}
 	return c, r.Close("claim")
 }
 
-// claim returns what a system's people claim of a field; zero if nothing.
-func (s *step) claim(system string, record crdt.RecordID, f crdt.Field) (*claim, error) {
-	b, ok, err := s.tx.Get(claimKey(system, record, f))
+// loadDefendedEdit returns what a system's people claim of a field; zero if nothing.
+func (s *step) loadDefendedEdit(system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
+	b, ok, err := s.tx.Get(defendedEditKey(system, record, f))
 	if err != nil || !ok {
-		return &claim{}, err
+		return &defendedEdit{}, err
 	}
-	return decodeClaim(b)
+	return decodeDefendedEdit(b)
 }
 
-func (s *step) putClaim(system string, record crdt.RecordID, f crdt.Field, c *claim) error {
-	return s.tx.Set(claimKey(system, record, f), encodeClaim(c))
+func (s *step) putDefendedEdit(system string, record crdt.RecordID, f crdt.Field, c *defendedEdit) error {
+	return s.tx.Set(defendedEditKey(system, record, f), encodeDefendedEdit(c))
 }
 
-func (s *step) dropClaim(system string, record crdt.RecordID, f crdt.Field) error {
-	return s.tx.Delete(claimKey(system, record, f))
+func (s *step) dropDefendedEdit(system string, record crdt.RecordID, f crdt.Field) error {
+	return s.tx.Delete(defendedEditKey(system, record, f))
 }
 
-// claimed notes an edit that was just said, made on a version.
-func (s *step) claimed(v *recordCtx, field *pact.Field, op crdt.OpID, on shadow.Version) error {
+// recordDefendedEdit notes an edit that was just said, made on a version.
+func (s *step) recordDefendedEdit(v *recordCtx, field *pact.Field, op crdt.OpID, base shadow.Version) error {
 	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
 		return nil
 	}
-	next := &claim{Op: op}
-	if merges(field) && !on.ID.IsZero() {
-		old, err := s.claim(v.system, v.shadow.ID, field.Name)
+	next := &defendedEdit{Op: op}
+	if mergesText(field) && !base.ID.IsZero() {
+		old, err := s.loadDefendedEdit(v.system, v.shadow.ID, field.Name)
 		if err != nil {
 			return err
 		}
-		if old.Op == on.ID {
-			next.Seen = old.Seen
+		if old.Op == base.ID {
+			next.Ancestors = old.Ancestors
 		}
-		seen, err := s.seenText(v, field.Name, on.ID)
+		ancestor, err := s.loadAncestorText(v, field.Name, base.ID)
 		if err != nil {
 			return err
 		}
-		next.sees(seen)
+		next.addAncestor(ancestor)
 	}
-	return s.putClaim(v.system, v.shadow.ID, field.Name, next)
+	return s.putDefendedEdit(v.system, v.shadow.ID, field.Name, next)
 }
 
-// merges reports whether conflicts of a field are merged.
-func merges(f *pact.Field) bool {
+// mergesText reports whether conflicts of a field are merged.
+func mergesText(f *pact.Field) bool {
 	return f.Conflict == pact.PolicyMerge && (f.Type == pact.TypeText || f.Type == pact.TypeRichText)
 }
 
-// sees adds what the claim rests on now. The oldest version stays as long as any: it
+// addAncestor adds what the claim rests on now. The oldest version stays as long as any: it
 // is the one that somebody who was away for long has seen, too.
-func (c *claim) sees(seen seenText) {
-	c.Seen = append(c.Seen, seen)
+func (c *defendedEdit) addAncestor(ancestor ancestorText) {
+	c.Ancestors = append(c.Ancestors, ancestor)
 	size := func() (n int) {
-		for i := range c.Seen {
-			n += len(c.Seen[i].Text)
+		for i := range c.Ancestors {
+			n += len(c.Ancestors[i].Text)
 		}
 		return n
 	}
-	for len(c.Seen) > seenMax || len(c.Seen) > 1 && size() > seenBytesMax {
-		at := min(1, len(c.Seen)-2)
-		c.Seen = slices.Delete(c.Seen, at, at+1)
+	for len(c.Ancestors) > maxAncestors || len(c.Ancestors) > 1 && size() > maxAncestorBytes {
+		at := min(1, len(c.Ancestors)-2)
+		c.Ancestors = slices.Delete(c.Ancestors, at, at+1)
 	}
 }
 
-// seenText is the text of a version that a system shows, before an edit made on it
+// loadAncestorText is the text of a version that a system shows, before an edit made on it
 // becomes its image.
-func (s *step) seenText(v *recordCtx, f crdt.Field, id crdt.OpID) (seenText, error) {
-	out := seenText{ID: id}
+func (s *step) loadAncestorText(v *recordCtx, f crdt.Field, id crdt.OpID) (ancestorText, error) {
+	out := ancestorText{ID: id}
 	r, err := inbox.Register(s.tx, v.key(f))
 	if err != nil {
 		return out, err
 	}
 	if r.Op.ID() == id {
-		if val, ok := readable(v.pact, &r); ok {
-			out.Birth, out.Text = r.Origin, val.AsText()
+		if val, ok := readableValue(v.pact, &r); ok {
+			out.Origin, out.Text = r.Origin, val.AsText()
 			return out, nil
 		}
 	}
-	if shown := v.shadow.Fields[f].Observed; shown != nil {
-		if val, problem := v.sys.Binding.Get(f, shown); problem == nil {
+	if observed := v.shadow.Fields[f].Observed; observed != nil {
+		if val, problem := v.sys.Binding.Get(f, observed); problem == nil {
 			out.Text = val.AsText()
 		}
 	}
 	return out, nil
 }
 
-// common returns the newest text that both a claim and the version r rest on; ok is
+// findCommonAncestor returns the newest text that both a claim and the version r rest on; ok is
 // false if none is known for sure. A version rests on the one that it names. On an
 // older one it rests only if none was beaten unseen in between: the text of the one
 // that was beaten is not in what came after.
-func (s *step) common(c *claim, r *crdt.Register) (text string, ok bool, err error) {
+func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text string, ok bool, err error) {
 	feed, err := inbox.GetFeed(s.tx, r.Op.Key.Pact)
 	if err != nil {
 		return "", false, err
 	}
-	for _, seen := range slices.Backward(c.Seen) {
-		if seen.ID == r.Op.Base.Pred {
-			return seen.Text, true, nil
+	for _, ancestor := range slices.Backward(c.Ancestors) {
+		if ancestor.ID == r.Op.Base.Pred {
+			return ancestor.Text, true, nil
 		}
-		if !feed.Lineage.Covers(r.Op.Base.Origin, seen.Birth) {
+		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
 			continue
 		}
-		beaten, err := s.beatenSince(&seen, r)
-		return seen.Text, !beaten, err
+		conflicted, err := s.hasConflictSince(&ancestor, r)
+		return ancestor.Text, !conflicted, err
 	}
 	return "", false, nil
 }
 
-// beatenSince reports whether a version of r's register may have been beaten unseen
+// hasConflictSince reports whether a version of r's register may have been beaten unseen
 // between seen and r.
-func (s *step) beatenSince(seen *seenText, r *crdt.Register) (bool, error) {
+func (s *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool, error) {
 	all, err := ConflictsOf(s.tx, r.Op.Key)
 	for i := range all {
 		c := &all[i]
-		if c.Winner.ID == r.Op.ID() || c.Winner.ID == seen.ID {
+		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
 			continue
 		}
 		record, err := inbox.Register(s.tx, r.Op.Key.Sibling(crdt.ConflictField(r.Op.Key.Field, c.Loser.Digest())))
-		if err != nil || record.Origin.Epoch != seen.Birth.Epoch || record.Origin.Offset > seen.Birth.Offset {
+		if err != nil || record.Origin.Epoch != ancestor.Origin.Epoch || record.Origin.Offset > ancestor.Origin.Offset {
 			return true, err
 		}
 	}
 	return false, err
 }
 
-// renameClaim follows an op that was said again under another name.
-func (s *step) renameClaim(system string, key crdt.Key, from, to crdt.OpID) error {
-	c, err := s.claim(system, key.Record, key.Field)
+// replaceDefendedOp follows an op that was said again under another name.
+func (s *step) replaceDefendedOp(system string, key crdt.Key, from, to crdt.OpID) error {
+	c, err := s.loadDefendedEdit(system, key.Record, key.Field)
 	if err != nil || from.IsZero() {
 		return err
 	}
@@ -202,13 +202,13 @@ func (s *step) renameClaim(system string, key crdt.Key, from, to crdt.OpID) erro
 	if changed {
 		c.Op = to
 	}
-	for i := range c.Seen {
-		if c.Seen[i].ID == from {
-			c.Seen[i].ID, changed = to, true
+	for i := range c.Ancestors {
+		if c.Ancestors[i].ID == from {
+			c.Ancestors[i].ID, changed = to, true
 		}
 	}
 	if !changed {
 		return nil
 	}
-	return s.putClaim(system, key.Record, key.Field, c)
+	return s.putDefendedEdit(system, key.Record, key.Field, c)
 }

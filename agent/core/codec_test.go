@@ -31,7 +31,7 @@ type codec struct {
 // ofFields is an intent as version 1 had it.
 func ofFields(id crdt.OpID) *intent {
 	return &intent{
-		ID: 4, Kind: connectors.WriteUpdate, State: stateDoubt, Record: crdt.RecordID{1, 2, 3}, Key: "12", Revision: "r1", Mark: "7",
+		ID: 4, Kind: connectors.WriteUpdate, State: stateInDoubt, Record: crdt.RecordID{1, 2, 3}, Key: "12", Revision: "r1", Mark: "7",
 		CalledMillis: 10, SinceMillis: 20, Attempts: 1, Receipt: connectors.Receipt{Key: "12", Revision: "r2"}, Entry: connectors.EntryInput{Body: "b"},
 		Fields: map[crdt.Field]intentField{"title": {
 			Before:  tuple{"subject": value.Text("a")},
@@ -43,14 +43,14 @@ func ofFields(id crdt.OpID) *intent {
 
 func ofLog(id crdt.OpID) *intent {
 	return &intent{
-		ID: 4, Kind: connectors.WriteUpdateEntry, State: stateDone, Child: crdt.RecordID{1, 2, 3}, Log: connectors.Worklogs, Means: "m", Standing: id,
+		ID: 4, Kind: connectors.WriteUpdateEntry, State: stateDone, Child: crdt.RecordID{1, 2, 3}, Collection: connectors.Worklogs, ContentDigest: "m", EntryVersion: id,
 		Entry: connectors.EntryInput{Key: "7", At: time.UnixMilli(99).UTC(), Body: "b", Internal: true, Seconds: 60},
 	}
 }
 
 func ofFile(id crdt.OpID) *intent {
 	return &intent{
-		ID: 4, Kind: connectors.WriteAddEntry, State: stateDone, Child: crdt.RecordID{1, 2, 3}, Log: connectors.Attachments, Means: "m", Standing: id,
+		ID: 4, Kind: connectors.WriteAddEntry, State: stateDone, Child: crdt.RecordID{1, 2, 3}, Collection: connectors.Attachments, ContentDigest: "m", EntryVersion: id,
 		Entry: connectors.EntryInput{Name: "plan.txt", Bytes: 7},
 	}
 }
@@ -66,8 +66,8 @@ func repointingAgain(b []byte) ([]byte, error) {
 }
 
 func queuedAgain(b []byte) ([]byte, error) {
-	v, err := decodeQueued(b)
-	return encodeQueued(v), err
+	v, err := decodeJobItem(b)
+	return encodeJobItem(v), err
 }
 
 func pauseAgain(b []byte) ([]byte, error) {
@@ -96,10 +96,10 @@ func codecs() []codec {
 		{"system-3", encodeSystem(systemState{InitialScanDone: true, LinksUnreadable: true}), systemAgain},
 		{"system-4", encodeSystem(systemState{ProcessedMillis: 1, CheckedMillis: 2, Items: 3, Overtaken: 4}), systemAgain},
 		{"work-2", encodeWork(workState{InBacklog: true}), workAgain},
-		{"job-2", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, listed: true}), jobAgain},
+		{"job-2", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, listingDone: true}), jobAgain},
 		{"job-3", encodeJob(&Job{Kind: JobBackfill, State: JobPaused, RebindPending: true}), jobAgain},
-		{"queued-2", encodeQueued(queued{issued: true}), queuedAgain},
-		{"queued-3", encodeQueued(queued{failures: 1, failedMillis: 2}), queuedAgain},
+		{"queued-2", encodeJobItem(jobItem{issued: true}), queuedAgain},
+		{"queued-3", encodeJobItem(jobItem{failures: 1, failedMillis: 2}), queuedAgain},
 		{"sweep-2", encodeSweep(sweepState{Scanning: true, Cursor: []byte("c"), Pending: []connectors.Key{"a", "b"}}), sweepAgain},
 		{
 			"flips", encodeMismatchCount(mismatchCount{SinceMillis: 1, Count: 2}),
@@ -136,13 +136,13 @@ func firstCodecs() []codec {
 			func(b []byte) ([]byte, error) { v, err := decodeHold(b); return encodeHold(v), err },
 		},
 		{
-			"word", encodeWord(Resolution{Skip: true, AtMillis: 1, By: "ana", Reason: "r", code: "c", version: id}),
-			func(b []byte) ([]byte, error) { v, err := decodeWord(b); return encodeWord(v), err },
+			"word", encodeResolution(Resolution{Skip: true, AtMillis: 1, By: "ana", Reason: "r", code: "c", version: id}),
+			func(b []byte) ([]byte, error) { v, err := decodeResolution(b); return encodeResolution(v), err },
 		},
 		{
 			"job", encodeJob(&Job{
 				Kind: JobBackfill, State: JobPaused, DryRun: true, SinceMillis: -1, Filter: "f", Rate: 2, By: "ana", StartedMillis: 3,
-				ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, TotalFinal: true, Total: 7, WaitReason: "rate", WaitUntilMillis: 8, cursor: []byte("c"), asked: true,
+				ActiveMillis: 4, RunMillis: 5, EndedMillis: 6, TotalFinal: true, Total: 7, WaitReason: "rate", WaitUntilMillis: 8, cursor: []byte("c"), listing: true,
 				Count: JobCount{Entered: 1, Connected: 2, Changed: 3, Held: 4, Unchanged: 5, Left: 6, Failed: 7},
 			}),
 			jobAgain,
@@ -150,21 +150,21 @@ func firstCodecs() []codec {
 		{"sweep", encodeSweep(sweepState{DueMillis: 1, After: "k"}), sweepAgain},
 		{"repointing", encodeRefRewrite(refRewrite{Pact: "p", Record: crdt.RecordID{1}, From: "k"}), repointingAgain},
 		{"pause", encodePause(Pause{SinceMillis: 1, UntilMillis: 2, By: "ana", Reason: "r"}), pauseAgain},
-		{"queued", encodeQueued(queued{issued: true, own: true, dry: true}), queuedAgain},
+		{"queued", encodeJobItem(jobItem{issued: true, jobOnly: true, dryRun: true}), queuedAgain},
 		{
-			"brake", encodeBrake(brakeState{Engaged: true, SinceMillis: 1, HourMillis: -2, Count: 3, Limit: 4}),
+			"brake", encodeBrake(brakeState{Engaged: true, SinceMillis: 1, WindowStartMillis: -2, Count: 3, Limit: 4}),
 			func(b []byte) ([]byte, error) { v, err := decodeBrake(b); return encodeBrake(v), err },
 		},
 		{
-			"pass", encodePass(pass{BrakeChangeIn, id}),
-			func(b []byte) ([]byte, error) { v, err := decodePass(b); return encodePass(v), err },
+			"pass", encodeBrakePass(brakePass{BrakeChangeIn, id}),
+			func(b []byte) ([]byte, error) { v, err := decodeBrakePass(b); return encodeBrakePass(v), err },
 		},
 		{
-			"claim", encodeClaim(&claim{
+			"claim", encodeDefendedEdit(&defendedEdit{
 				Op: id, Merges: 1, Restates: crdt.Base{Pred: id, Origin: crdt.Position{Epoch: 1, Offset: 2}},
-				Seen: []seenText{{ID: id, Birth: crdt.Position{Epoch: 3, Offset: 4}, Text: "t"}},
+				Ancestors: []ancestorText{{ID: id, Origin: crdt.Position{Epoch: 3, Offset: 4}, Text: "t"}},
 			}),
-			func(b []byte) ([]byte, error) { v, err := decodeClaim(b); return encodeClaim(v), err },
+			func(b []byte) ([]byte, error) { v, err := decodeDefendedEdit(b); return encodeDefendedEdit(v), err },
 		},
 		{
 			"intent", encodeIntent(ofFields(id)),

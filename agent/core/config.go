@@ -137,7 +137,7 @@ type Binding interface {
 type Merger interface {
 	// Merge reads an edit of f: had is the pact's value that the system showed as
 	// before, after what it shows now.
-	Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem)
+	Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem)
 }
 
 // CollectionRule says which entries of a log travel and how they are shown.
@@ -162,22 +162,24 @@ type CollectionRule interface {
 func (c *Config) inFlightMax() int          { return orInt(c.InFlightMax, 8) }
 func (c *Config) backoffMin() time.Duration { return orDuration(c.BackoffMin, time.Second) }
 func (c *Config) backoffMax() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
-func (c *Config) doubtMin() time.Duration   { return orDuration(c.MinAmbiguousWait, 5*time.Second) }
-func (c *Config) echoMax() time.Duration    { return orDuration(c.EchoWindow, 10*time.Minute) }
-func (c *Config) journalKeep() time.Duration {
+func (c *Config) minAmbiguousWait() time.Duration {
+	return orDuration(c.MinAmbiguousWait, 5*time.Second)
+}
+func (c *Config) echoWindow() time.Duration { return orDuration(c.EchoWindow, 10*time.Minute) }
+func (c *Config) journalRetention() time.Duration {
 	return orDuration(c.JournalRetention, 30*24*time.Hour)
 }
 
-func orInt(n, otherwise int) int {
+func orInt(n, fallback int) int {
 	if n > 0 {
 		return n
 	}
-	return otherwise
+	return fallback
 }
 
-func orDuration(d, otherwise time.Duration) time.Duration {
+func orDuration(d, fallback time.Duration) time.Duration {
 	if d > 0 {
 		return d
 	}
-	return otherwise
+	return fallback
 }

@@ -58,7 +58,7 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 	all, err := inbox.OfRecord(tx, key)
 	var out []Conflict
 	for i := 0; err == nil && i < len(all); i++ {
-		if of, lost := all[i].Op.Key.Field.ConflictOf(); !lost || key.Field != "" && of != key.Field {
+		if field, loser := all[i].Op.Key.Field.ConflictOf(); !loser || key.Field != "" && field != key.Field {
 			continue
 		}
 		var c Conflict
@@ -124,22 +124,22 @@ type Refusal struct {
 // Codes of refusals, besides the pact's own reasons.
 const (
 	refusedUnknown  = "conflict.unknown"
-	refusedAnswered = "conflict.answered"
+	refusedResolved = "conflict.answered"
 	refusedKind     = "conflict.kind"
 	refusedBusy     = "conflict.busy"
 	refusedDeleted  = "conflict.deleted"
 	refusedValue    = "conflict.unreadable"
 )
 
-func (s *step) restored(e RestoreCommand) error {
-	answer, err := s.restore(e)
+func (s *step) handleRestore(e RestoreCommand) error {
+	result, err := s.restoreLosingEdit(e)
 	if err == nil {
-		s.addEffect(answer)
+		s.addEffect(result)
 	}
 	return err
 }
 
-func (s *step) restore(e RestoreCommand) (CommandResult, error) {
+func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	refuse := func(code, message string) (CommandResult, error) {
 		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
@@ -149,7 +149,7 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 		return refuse(refusedUnknown, "this agent does not serve the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
-	c, found, err := s.lostTo(key, e.Op)
+	c, found, err := s.findConflictByLoser(key, e.Op)
 	switch {
 	case err != nil:
 		return CommandResult{}, err
@@ -158,14 +158,14 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 	case c.State == crdt.ConflictResolved && c.Current.Op.ID() == c.Resolver.ID && bytes.Equal(c.Current.Op.Value, c.Loser.Value):
 		return CommandResult{AlreadyDone: true, Op: c.Resolver.ID}, nil
 	case c.State == crdt.ConflictResolved:
-		return refuse(refusedAnswered, "somebody who had seen the lost value has written since: "+c.Resolver.ID.String())
+		return refuse(refusedResolved, "somebody who had seen the lost value has written since: "+c.Resolver.ID.String())
 	}
-	val, refusal, err := s.mayPut(p, c.Loser.Key, c.Loser.Value)
+	val, refusal, err := s.validateRestoredValue(p, c.Loser.Key, c.Loser.Value)
 	if err != nil || refusal.Code != "" {
 		return CommandResult{Refusal: refusal}, err
 	}
 	if c.Restoring {
-		return s.underWay(key, e.Op)
+		return s.pendingRestoreResult(key, e.Op)
 	}
 	feed, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil {
@@ -176,8 +176,8 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
-	op, ok, err := s.say(draft{
-		key: key, value: val, system: systems[0], when: moment{class: crdt.EvidenceCommit},
+	op, ok, err := s.emitOp(opSpec{
+		key: key, value: val, system: systems[0], when: editTime{class: crdt.EvidenceCommit},
 		base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil {
@@ -187,11 +187,11 @@ func (s *step) restore(e RestoreCommand) (CommandResult, error) {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
 	s.addEffect(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
-	return CommandResult{Op: op.ID}, s.spread("", e.Pact, e.Record)
+	return CommandResult{Op: op.ID}, s.enqueueInOtherSystems("", e.Pact, e.Record)
 }
 
-// lostTo finds the conflict record that keeps op.
-func (s *step) lostTo(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
+// findConflictByLoser finds the conflict record that keeps op.
+func (s *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 	all, err := ConflictsOf(s.tx, key)
 	for i := range all {
 		if all[i].Loser.ID() == op {
@@ -201,21 +201,21 @@ func (s *step) lostTo(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 	return Conflict{}, false, err
 }
 
-// underWay names the own op that restores already.
-func (s *step) underWay(key crdt.Key, lost crdt.OpID) (CommandResult, error) {
+// pendingRestoreResult names the own op that restores already.
+func (s *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResult, error) {
 	pending, err := outbox.Pending(s.tx, key)
 	a := CommandResult{AlreadyDone: true}
 	for i := range pending {
-		if pending[i].Op.Base.Pred == lost {
+		if pending[i].Op.Base.Pred == loser {
 			a.Op = pending[i].Op.ID()
 		}
 	}
 	return a, err
 }
 
-// mayPut opens a value that a person wants back in a field, if this site may write
+// validateRestoredValue opens a value that a person wants back in a field, if this site may write
 // it there now.
-func (s *step) mayPut(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r Refusal, err error) {
+func (s *step) validateRestoredValue(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r Refusal, err error) {
 	refuse := func(code, message string) (value.Value, Refusal, error) {
 		return value.Value{}, Refusal{Code: code, Message: message}, nil
 	}

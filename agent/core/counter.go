@@ -23,17 +23,17 @@ import (
 // them, else they are the difference to what stood there for sure. Where neither is
 // known a person decides, and a release is a stocktake.
 
-const codeCounted = "counter.doubt"
+const codeCounterAmbiguous = "counter.doubt"
 
-// counts reports whether f is a counter.
-func counts(p *pact.Pact, f crdt.Field) bool {
+// isCounter reports whether f is a counter.
+func isCounter(p *pact.Pact, f crdt.Field) bool {
 	field, ok := p.Field(f)
 	return ok && field.Type == pact.TypeCounter
 }
 
-// partsOf returns the registers of a record that are parts of fields, as they shall
+// partRegisters returns the registers of a record that are parts of fields, as they shall
 // be, in order.
-func (s *step) partsOf(key crdt.Key) ([]crdt.Register, error) {
+func (s *step) partRegisters(key crdt.Key) ([]crdt.Register, error) {
 	known, err := inbox.PartsOf(s.tx, key)
 	if err != nil {
 		return nil, err
@@ -55,30 +55,30 @@ func (s *step) partsOf(key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// count is a counter as the pact has it.
-type count struct {
+// counterState is a counter as the pact has it.
+type counterState struct {
 	crdt.Counter
 	start  crdt.Register // the stocktake
 	newest crdt.Register // of all its registers; zero: nobody ever counted
 	total  int64
 }
 
-// count reads the counter f of a record. The problem is one that makes the sum
+// loadCounter reads the counter f of a record. The problem is one that makes the sum
 // unknown.
-func (s *step) count(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c count, problem *Problem, err error) {
+func (s *step) loadCounter(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c counterState, problem *Problem, err error) {
 	c.Shares = map[crdt.Author]int64{}
-	parts, err := s.partsOf(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	parts, err := s.partRegisters(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
 	for i := range parts {
 		r := &parts[i]
 		if !strings.HasPrefix(string(r.Op.Key.Field), string(f)+"/") {
 			continue
 		}
-		val, code, message := check(p, r)
+		val, code, message := checkRegister(p, r)
 		if code != "" {
 			return c, &Problem{Code: code, Message: message}, nil
 		}
-		if _, whose, share := r.Op.Key.Field.ShareOf(); share {
-			c.Shares[whose] = val.AsInt()
+		if _, author, share := r.Op.Key.Field.ShareOf(); share {
+			c.Shares[author] = val.AsInt()
 		} else if c.Baseline, err = crdt.DecodeBaseline(val); err == nil {
 			c.start = *r
 		}
@@ -94,58 +94,58 @@ func (s *step) count(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c count, pro
 	return c, problem, err
 }
 
-// captureCount says what people moved since a number was taken in last.
-func (s *step) captureCount(v *recordCtx, f crdt.Field) error {
+// captureCounter says what people moved since a number was taken in last.
+func (s *step) captureCounter(v *recordCtx, f crdt.Field) error {
 	b := v.sys.Binding
-	shown, ok := tupleOf(v.rec.Fields, b.Locals(f))
+	observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
 	if !ok {
 		return nil
 	}
-	val, problem := b.Get(f, shown)
+	val, problem := b.Get(f, observed)
 	if problem != nil {
-		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
+		return s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep)
 	}
 	if val.IsNull() {
 		return nil // nobody counted here: no movement, and reconcile writes the sum
 	}
-	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
-	if err != nil || held && h.Code == codeCounted {
+	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
+	if err != nil || held && h.Code == codeCounterAmbiguous {
 		return err
 	}
-	sh, accounted := v.shadow.Fields[f]
-	unmoved := accounted && v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
-	doubt := v.shadow.Generation < s.self.Generation && !unmoved
-	if sh.Observed == nil || doubt {
-		return s.meetCount(v, f, shown, val.AsInt(), doubt)
+	sh, hasShadow := v.shadow.Fields[f]
+	unchanged := hasShadow && v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
+	stale := v.shadow.Generation < s.self.Generation && !unchanged
+	if sh.Observed == nil || stale {
+		return s.initialSyncCounter(v, f, observed, val.AsInt(), stale)
 	}
-	was, _ := b.Get(f, sh.Observed)
-	by, told := movements(v, f, was.AsInt(), val.AsInt())
-	if !told {
-		by = val.AsInt() - was.AsInt()
+	prev, _ := b.Get(f, sh.Observed)
+	delta, inHistory := deltaFromHistory(v, f, prev.AsInt(), val.AsInt())
+	if !inHistory {
+		delta = val.AsInt() - prev.AsInt()
 	}
-	if by == 0 || !b.Sends(f) {
-		if !equalTuple(shown, sh.Observed) {
-			s.image(v, f, shown, sh.Version)
+	if delta == 0 || !b.Sends(f) {
+		if !equalTuple(observed, sh.Observed) {
+			s.setShadowField(v, f, observed, sh.Version)
 		}
-		return s.crossed(v, f, false)
+		return s.closeCaptureHold(v, f, false)
 	}
-	if !told && v.mayBeLateDelta(f, by) {
-		return s.doubtCount(v, f, crdt.OpID{})
+	if !inHistory && v.mayBeLateDelta(f, delta) {
+		return s.holdAmbiguousCounter(v, f, crdt.OpID{})
 	}
-	if stopped, err := s.braked(BrakeChangeOut, Hold{
+	if stopped, err := s.applyBrake(BrakeChangeOut, Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Outgoing: true,
 		Message: "more fields were changed here within an hour than the brake lets travel",
 	}); err != nil || stopped {
 		return err
 	}
-	return s.move(v, f, shown, by)
+	return s.emitCounterDelta(v, f, observed, delta)
 }
 
-// movements sums what others than our own account moved since the record was taken
+// deltaFromHistory sums what others than our own account moved since the record was taken
 // in last. told is false where the history does not lead from was to now without a gap.
-func movements(v *recordCtx, f crdt.Field, was, now int64) (by int64, told bool) {
+func deltaFromHistory(v *recordCtx, f crdt.Field, prev, now int64) (delta int64, inHistory bool) {
 	locals := v.sys.Binding.Locals(f)
-	if !recorded(&v.sys.Capabilities, locals) {
+	if !historyCovers(&v.sys.Capabilities, locals) {
 		return 0, false
 	}
 	start := 0
@@ -159,129 +159,129 @@ func movements(v *recordCtx, f crdt.Field, was, now int64) (by int64, told bool)
 		if !slices.Contains(locals, h.Field) {
 			continue
 		}
-		if h.Old.AsInt() != was {
+		if h.Old.AsInt() != prev {
 			return 0, false
 		}
-		if was = h.New.AsInt(); !h.Actor.Self {
-			by += was - h.Old.AsInt()
+		if prev = h.New.AsInt(); !h.Actor.Self {
+			delta += prev - h.Old.AsInt()
 		}
 	}
-	return by, was == now
+	return delta, prev == now
 }
 
-// move adds a movement to this agent's share and takes the shown number in.
-func (s *step) move(v *recordCtx, f crdt.Field, shown tuple, by int64) error {
+// emitCounterDelta adds a movement to this agent's share and takes the shown number in.
+func (s *step) emitCounterDelta(v *recordCtx, f crdt.Field, observed tuple, delta int64) error {
 	share := crdt.ShareField(f, s.author())
 	r, err := s.desiredRegister(v.key(share))
 	if err != nil {
 		return err
 	}
-	val, _ := readable(v.pact, &r)
+	val, _ := readableValue(v.pact, &r)
 	own := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): val.AsInt()}}
-	sum, overflow := own.ShareAfter(s.author(), by)
+	sum, overflow := own.ShareAfter(s.author(), delta)
 	if overflow != nil {
-		return s.holdOut(v, f, "counter.overflow", overflow.Error(), false)
+		return s.holdLocalEdit(v, f, "counter.overflow", overflow.Error(), false)
 	}
-	return s.sayCount(v, f, share, value.Int(sum), shown, &r)
+	return s.emitCounterRegister(v, f, share, value.Int(sum), observed, &r)
 }
 
-// sayCount says a register of a counter, and makes what is shown accounted for.
-func (s *step) sayCount(v *recordCtx, f, register crdt.Field, val value.Value, shown tuple, on *crdt.Register) error {
+// emitCounterRegister says a register of a counter, and makes what is shown accounted for.
+func (s *step) emitCounterRegister(v *recordCtx, f, register crdt.Field, val value.Value, observed tuple, base *crdt.Register) error {
 	if field, ok := v.pact.Field(f); !ok || !field.MayWrite(s.cfg.Site) {
-		return s.holdOut(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
+		return s.holdLocalEdit(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
 	}
-	version, err := s.versionOf(on)
+	version, err := s.shadowVersionOf(base)
 	if err != nil {
 		return err
 	}
-	when := editMoment(&v.sys.Capabilities, v.rec, v.sys.Binding.Locals(f), shown, v.shadow.Updated)
-	said, ok, err := s.sayEdit(v, register, val, editOn{version: version}, when)
+	when := estimateEditTime(&v.sys.Capabilities, v.rec, v.sys.Binding.Locals(f), observed, v.shadow.Updated)
+	emitted, ok, err := s.emitEdit(v, register, val, editBase{version: version}, when)
 	if err != nil || !ok {
 		return err
 	}
-	v.shadow.Fields[register] = shadow.Field{Version: said}
-	s.image(v, f, shown, said)
+	v.shadow.Fields[register] = shadow.Field{Version: emitted}
+	s.setShadowField(v, f, observed, emitted)
 	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID, Field: f})
-	return errors.Join(s.crossed(v, f, true), s.spread(v.system, v.pact.Name, v.shadow.ID))
+	return errors.Join(s.closeCaptureHold(v, f, true), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// meetCount settles a number of which nobody knows what it accounts for: at a first
+// initialSyncCounter settles a number of which nobody knows what it accounts for: at a first
 // meeting, after a release, and in an older copy of this store (doubt). Two numbers
 // that differ are never guessed about.
-func (s *step) meetCount(v *recordCtx, f crdt.Field, shown tuple, n int64, doubt bool) error {
-	c, problem, err := s.count(v.pact, v.shadow.ID, f)
+func (s *step) initialSyncCounter(v *recordCtx, f crdt.Field, observed tuple, n int64, stale bool) error {
+	c, problem, err := s.loadCounter(v.pact, v.shadow.ID, f)
 	if err != nil {
 		return err
 	}
-	released := !doubt && !v.shadow.Fields[f].Version.ID.IsZero()
-	counted := !c.newest.IsZero()
+	released := !stale && !v.shadow.Fields[f].Version.ID.IsZero()
+	hasValue := !c.newest.IsZero()
 	// In an older copy of this store an equal number may still hide two movements, one
 	// that nobody said and one that did not arrive.
-	agrees := counted && c.total == n && (!doubt || v.shadow.Fields[f].Observed == nil && !s.lags(v, f, &c, shown))
+	agrees := hasValue && c.total == n && (!stale || v.shadow.Fields[f].Observed == nil && !s.counterLags(v, f, &c, observed))
 	switch {
 	case problem != nil:
-		return s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
-	case agrees, !v.sys.Binding.Sends(f), counted && !doubt && !released && v.sys.OnInitialSync == InitialSyncPact:
-		version, err := s.versionOf(&c.newest)
-		s.image(v, f, shown, version)
-		return errors.Join(err, s.crossed(v, f, false))
-	case !counted, released, !doubt && v.sys.OnInitialSync == InitialSyncLocal:
-		return s.sayCount(v, f, crdt.BaselineField(f), c.NewBaseline(n).Value(), shown, &c.start)
+		return s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep)
+	case agrees, !v.sys.Binding.Sends(f), hasValue && !stale && !released && v.sys.OnInitialSync == InitialSyncPact:
+		version, err := s.shadowVersionOf(&c.newest)
+		s.setShadowField(v, f, observed, version)
+		return errors.Join(err, s.closeCaptureHold(v, f, false))
+	case !hasValue, released, !stale && v.sys.OnInitialSync == InitialSyncLocal:
+		return s.emitCounterRegister(v, f, crdt.BaselineField(f), c.NewBaseline(n).Value(), observed, &c.start)
 	}
-	return s.doubtCount(v, f, c.newest.Op.ID())
+	return s.holdAmbiguousCounter(v, f, c.newest.Op.ID())
 }
 
-// lags reports whether others moved a counter, and the history tells that our own account
+// counterLags reports whether others moved a counter, and the history tells that our own account
 // wrote another amount here than they said.
-func (s *step) lags(v *recordCtx, f crdt.Field, c *count, shown tuple) bool {
+func (s *step) counterLags(v *recordCtx, f crdt.Field, c *counterState, observed tuple) bool {
 	locals := v.sys.Binding.Locals(f)
-	owed, moved := int64(0), false
-	for whose, by := range c.Shares { // a sum, in any order
-		if !s.isOwnAuthor(whose) {
-			owed, moved = owed+by, true
+	unwritten, moved := int64(0), false
+	for author, delta := range c.Shares { // a sum, in any order
+		if !s.isOwnAuthor(author) {
+			unwritten, moved = unwritten+delta, true
 		}
 	}
-	if !moved || !recorded(&v.sys.Capabilities, locals) {
+	if !moved || !historyCovers(&v.sys.Capabilities, locals) {
 		return false
 	}
 	if !s.isOwnAuthor(c.start.Op.Author) {
-		owed += c.Baseline.Total
+		unwritten += c.Baseline.Total
 	}
 	if v.rec.CreatedBy.Self {
-		owed -= original(v.rec.History, locals, shown)[locals[0]].AsInt()
+		unwritten -= initialValues(v.rec.History, locals, observed)[locals[0]].AsInt()
 	}
 	for _, h := range v.rec.History {
 		if h.Actor.Self && h.Field == locals[0] {
-			owed -= h.New.AsInt() - h.Old.AsInt()
+			unwritten -= h.New.AsInt() - h.Old.AsInt()
 		}
 	}
-	return owed != 0
+	return unwritten != 0
 }
 
-// doubtCount holds a number until a person says what it is.
-func (s *step) doubtCount(v *recordCtx, f crdt.Field, version crdt.OpID) error {
+// holdAmbiguousCounter holds a number until a person says what it is.
+func (s *step) holdAmbiguousCounter(v *recordCtx, f crdt.Field, version crdt.OpID) error {
 	sh := v.shadow.Fields[f]
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
 	v.shadow.Fields[f] = sh
 	s.markShadowDirty(v.system, v.shadow)
-	return s.holdOut(v, f, codeCounted,
+	return s.holdLocalEdit(v, f, codeCounterAmbiguous,
 		"nobody knows which movements this number has; release it once it is right, and it counts as a stocktake", false)
 }
 
-// wantedCount says what to write so that the system shows the sum.
-func (s *step) wantedCount(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
+// planCounterUpdate says what to write so that the system shows the sum.
+func (s *step) planCounterUpdate(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
 	b := v.sys.Binding
 	locals := b.Locals(f)
-	shown, whole := tupleOf(v.rec.Fields, locals)
+	observed, complete := tupleOf(v.rec.Fields, locals)
 	c := &v.sys.Capabilities
-	if !b.Receives(f) || !whole || !c.Conditional && !slices.Contains(c.Deltas, locals[0]) && !recorded(c, locals) {
+	if !b.Receives(f) || !complete || !c.Conditional && !slices.Contains(c.Deltas, locals[0]) && !historyCovers(c, locals) {
 		return w, false, nil
 	}
-	sum, problem, err := s.count(v.pact, v.shadow.ID, f)
+	sum, problem, err := s.loadCounter(v.pact, v.shadow.ID, f)
 	if err != nil || sum.newest.IsZero() {
 		return w, false, err
 	}
-	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || held && (h.Outgoing || h.Version == sum.newest.Op.ID()) {
 		return w, false, err
 	}
@@ -290,7 +290,7 @@ func (s *step) wantedCount(v *recordCtx, f crdt.Field) (w intentField, ok bool, 
 		writes, problem = b.Put(f, value.Int(sum.total), v.rec.Fields)
 	}
 	if problem != nil {
-		return w, false, s.hold(Hold{
+		return w, false, s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key,
 			Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: sum.newest.Op.ID(),
 		})
@@ -299,82 +299,82 @@ func (s *step) wantedCount(v *recordCtx, f crdt.Field) (w intentField, ok bool, 
 	if len(changed) == 0 {
 		return w, false, s.closeIncomingHold(v, f)
 	}
-	if stopped, err := s.braked(BrakeChangeIn, Hold{
+	if stopped, err := s.applyBrake(BrakeChangeIn, Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Version: sum.newest.Op.ID(),
 		Message: "more fields were to be changed here within an hour than the brake allows",
 	}); err != nil || stopped {
 		return w, false, err
 	}
-	version, err := s.versionOf(&sum.newest)
-	return intentField{Before: shown, Writes: changed, Version: version}, err == nil, err
+	version, err := s.shadowVersionOf(&sum.newest)
+	return intentField{Before: observed, Writes: changed, Version: version}, err == nil, err
 }
 
-// planCount adds the sum to a create, if there is one.
-func (s *step) planCount(v *recordCtx, id crdt.RecordID, f crdt.Field, in *intent) error {
-	sum, problem, err := s.count(v.pact, id, f)
+// planCounterCreate adds the sum to a create, if there is one.
+func (s *step) planCounterCreate(v *recordCtx, id crdt.RecordID, f crdt.Field, in *intent) error {
+	sum, problem, err := s.loadCounter(v.pact, id, f)
 	if err != nil || problem != nil || sum.newest.IsZero() {
 		return err // once the record is there, reconcile tells what is wrong
 	}
 	writes, problem := v.sys.Binding.Put(f, value.Int(sum.total), nil)
-	version, err := s.versionOf(&sum.newest)
+	version, err := s.shadowVersionOf(&sum.newest)
 	if problem == nil && len(writes) > 0 {
 		in.Fields[f] = intentField{Writes: writes, Version: version}
 	}
 	return err
 }
 
-// settleCount judges the write of a number. Where the history tells the movements,
+// confirmCounterWrite judges the write of a number. Where the history tells the movements,
 // capture reads them from there, ours left out. Else the write is what people went on
 // from, if it is known that it happened.
-func (s *step) settleCount(v *recordCtx, in *intent, f crdt.Field) error {
+func (s *step) confirmCounterWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	w := in.Fields[f]
-	shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
-	if !whole {
+	observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+	if !complete {
 		return nil
 	}
 	before, _ := v.sys.Binding.Get(f, w.Before)
-	now, _ := v.sys.Binding.Get(f, shown)
-	_, told := movements(v, f, before.AsInt(), now.AsInt())
+	now, _ := v.sys.Binding.Get(f, observed)
+	_, inHistory := deltaFromHistory(v, f, before.AsInt(), now.AsInt())
 	switch {
 	case in.Kind == connectors.WriteCreate:
-		s.image(v, f, overlay(shown, w.Writes), w.Version)
-	case told:
+		s.setShadowField(v, f, overlay(observed, w.Writes), w.Version)
+	case inHistory:
 		if v.shadow.Fields[f].Observed == nil {
-			s.image(v, f, w.Before, w.Version)
+			s.setShadowField(v, f, w.Before, w.Version)
 		}
 	case in.State == stateDone:
-		s.image(v, f, overlay(w.Before, w.Writes), w.Version)
-	case in.Revision != "" && in.Revision == v.rec.Revision && equalTuple(shown, w.Before):
+		s.setShadowField(v, f, overlay(w.Before, w.Writes), w.Version)
+	case in.Revision != "" && in.Revision == v.rec.Revision && equalTuple(observed, w.Before):
 		return nil // not written; a coarse revision alone may have stayed
 	default:
-		return s.doubtCount(v, f, w.Version.ID)
+		return s.holdAmbiguousCounter(v, f, w.Version.ID)
 	}
 	return s.closeIncomingHold(v, f)
 }
 
-// seenCount names the registers of a counter that a deleted record showed: all, if
+// addSeenCounterParts names the registers of a counter that a deleted record showed: all, if
 // it showed their sum.
-func (s *step) seenCount(v *recordCtx, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
-	c, problem, err := s.count(v.pact, v.shadow.ID, f)
-	shown, _ := v.sys.Binding.Get(f, v.shadow.Fields[f].Observed)
-	if err != nil || problem != nil || shown.AsInt() != c.total {
+func (s *step) addSeenCounterParts(v *recordCtx, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
+	c, problem, err := s.loadCounter(v.pact, v.shadow.ID, f)
+	observed, _ := v.sys.Binding.Get(f, v.shadow.Fields[f].Observed)
+	if err != nil || problem != nil || observed.AsInt() != c.total {
 		return err
 	}
-	parts, err := s.partsOf(v.key(f))
+	parts, err := s.partRegisters(v.key(f))
 	for i := 0; err == nil && i < len(parts); i++ {
 		if !strings.HasPrefix(string(parts[i].Op.Key.Field), string(f)+"/") {
 			continue
 		}
 		var version shadow.Version
-		version, err = s.versionOf(&parts[i])
+		version, err = s.shadowVersionOf(&parts[i])
 		seen[parts[i].Op.Key.Field] = version.Base()
 	}
 	return err
 }
 
-// wholeOf is the field that people know a register by: of a counter's registers the
+// visibleField is the field that people know a register by: of a counter's registers the
 // counter, else itself.
-func wholeOf(register crdt.Field) crdt.Field {
+func visibleField(register crdt.Field) crdt.Field {
 	if f, _, ok := register.ShareOf(); ok {
 		return f
 	}
@@ -384,13 +384,13 @@ func wholeOf(register crdt.Field) crdt.Field {
 	return register
 }
 
-// reshare says a movement again whose op was refused, by an author that is no more:
+// moveToOwnShare says a movement again whose op was refused, by an author that is no more:
 // it joins the share of this one.
-func (s *step) reshare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, err error) {
+func (s *step) moveToOwnShare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, err error) {
 	var before, own value.Value
-	standing, err := s.desiredRegister(old.Key)
-	if err == nil && !standing.IsZero() {
-		before, err = crdt.OpenPlain(standing.Op.Value)
+	current, err := s.desiredRegister(old.Key)
+	if err == nil && !current.IsZero() {
+		before, err = crdt.OpenPlain(current.Op.Value)
 	}
 	if err != nil {
 		return old, err
@@ -401,22 +401,22 @@ func (s *step) reshare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op cr
 	}
 	op = old
 	op.Key.Field = crdt.ShareField(counter, s.author())
-	mine, err := s.desiredRegister(op.Key)
-	if err == nil && !mine.IsZero() {
-		own, err = crdt.OpenPlain(mine.Op.Value)
+	ownShare, err := s.desiredRegister(op.Key)
+	if err == nil && !ownShare.IsZero() {
+		own, err = crdt.OpenPlain(ownShare.Op.Value)
 	}
 	if err != nil {
 		return old, err
 	}
-	version, err := s.versionOf(&mine)
-	op.Base, op.Stamp = version.Base(), max(stamp, mine.Op.Stamp+1)
+	version, err := s.shadowVersionOf(&ownShare)
+	op.Base, op.Stamp = version.Base(), max(stamp, ownShare.Op.Stamp+1)
 	op.Value = crdt.Plain(value.Int(own.AsInt() + refused.AsInt() - before.AsInt()))
 	return op, err
 }
 
-// recount forgets what the systems' numbers account for: they are compared as at a
+// resetCounterShadows forgets what the systems' numbers account for: they are compared as at a
 // first meeting.
-func (s *step) recount(key crdt.Key, f crdt.Field) error {
+func (s *step) resetCounterShadows(key crdt.Key, f crdt.Field) error {
 	for _, system := range s.systemsOf(key.Pact) {
 		sh, err := s.loadShadow(system, key.Record)
 		if err != nil {
@@ -434,21 +434,21 @@ func (s *step) recount(key crdt.Key, f crdt.Field) error {
 	return nil
 }
 
-// unsure forgets which numbers open creates wrote: an older copy of this store does
+// dropCountersFromCreates forgets which numbers open creates wrote: an older copy of this store does
 // not know what was said of them since.
-func (s *step) unsure(name crdt.Pact) error {
+func (s *step) dropCountersFromCreates(name crdt.Pact) error {
 	for _, system := range s.systemsOf(name) {
-		open, err := s.intents(system)
+		open, err := s.listIntents(system)
 		if err != nil || s.pactOf(system) == nil {
 			return err
 		}
 		for _, in := range open {
 			for _, f := range sortedFields(in.Fields) {
-				if in.Kind == connectors.WriteCreate && counts(s.pactOf(system), f) {
+				if in.Kind == connectors.WriteCreate && isCounter(s.pactOf(system), f) {
 					delete(in.Fields, f)
 				}
 			}
-			if err := s.keep(system, in); err != nil {
+			if err := s.saveIntent(system, in); err != nil {
 				return err
 			}
 		}
@@ -456,26 +456,26 @@ func (s *step) unsure(name crdt.Pact) error {
 	return nil
 }
 
-// byDelta turns the numbers of an update into movements where the system takes them.
+// convertToDeltas turns the numbers of an update into movements where the system takes them.
 // replaces says that a number is written that only its revision guards.
-func byDelta(v *recordCtx, w *connectors.Write) (replaces bool) {
+func convertToDeltas(v *recordCtx, w *connectors.Write) (replaces bool) {
 	for _, f := range v.sys.Binding.Fields() {
-		if !counts(v.pact, f) {
+		if !isCounter(v.pact, f) {
 			continue
 		}
 		local := v.sys.Binding.Locals(f)[0]
 		total, written := w.Fields[local]
-		shown := v.rec.Fields[local]
+		observed := v.rec.Fields[local]
 		switch {
 		case !written:
 		case slices.Contains(v.sys.Capabilities.Deltas, local):
 			if w.Deltas == nil {
 				w.Deltas = map[string]connectors.Delta{}
 			}
-			w.Deltas[local] = connectors.Delta{By: total.AsInt() - shown.AsInt()}
+			w.Deltas[local] = connectors.Delta{By: total.AsInt() - observed.AsInt()}
 			delete(w.Fields, local)
 		default:
-			replaces = replaces || !recorded(&v.sys.Capabilities, []string{local})
+			replaces = replaces || !historyCovers(&v.sys.Capabilities, []string{local})
 		}
 	}
 	return replaces

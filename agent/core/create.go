@@ -14,10 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// bring looks at a record of the feed that has no local key here: it is created
+// syncRemoteRecord looks at a record of the feed that has no local key here: it is created
 // once it is live and whole. attempts is how often that failed before; absent is the
 // create of it that has just been proven not to have happened, or nil.
-func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
+func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
 	sh, err := s.loadShadow(system, id)
 	if err = errors.Join(err, s.resumeMergeCopy(s.pactOf(system), id)); err != nil {
 		return err
@@ -28,18 +28,18 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	if waits, err := s.deferCreateAfterRestart(system, id); err != nil || waits {
 		return err
 	}
-	in, err := s.intent(system, id)
+	in, err := s.loadIntent(system, id)
 	if err != nil {
 		return err
 	}
 	if in != nil {
-		return s.doubtfulCreate(system, in, attempts)
+		return s.resolveAmbiguousCreate(system, in, attempts)
 	}
 	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
-	if leader, _, err := s.mergeTargetOf(v.pact, id); err != nil || !leader.IsZero() {
+	if target, _, err := s.mergeTargetOf(v.pact, id); err != nil || !target.IsZero() {
 		return err // it is another one
 	}
-	if busy, err := s.creating(system); err != nil {
+	if busy, err := s.hasOpenKeylessCreate(system); err != nil {
 		return err
 	} else if busy {
 		return s.enqueueAt(system, recordItem(id), s.now+s.cfg.backoffMin().Milliseconds())
@@ -49,30 +49,30 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 		return err
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-		return s.unheld(system, id, BrakeCreateIn.Code())
+		return s.closeHoldWithCode(system, id, BrakeCreateIn.Code())
 	}
-	if tied, err := s.tiedBefore(v, id, &life); err != nil || tied {
+	if blocked, err := s.checkEarlierLink(v, id, &life); err != nil || blocked {
 		return err
 	}
 	if known, err := s.deferCreateOnKeyMatch(v, id, life.Op.ID(), attempts); err != nil || known {
 		return err
 	}
-	in, err = s.plan(v, id)
+	in, err = s.planCreate(v, id)
 	if err != nil || in == nil {
 		return err
 	}
-	if absent == nil || !absent.Forgotten { // else the brake let it by before the look-up
-		if stopped, err := s.braked(BrakeCreateIn, Hold{
+	if absent == nil || !absent.MayExist { // else the brake let it by before the look-up
+		if stopped, err := s.applyBrake(BrakeCreateIn, Hold{
 			System: system, Record: id, Version: life.Op.ID(),
 			Message: "more records were to be created here within an hour than the brake allows",
 		}); err != nil || stopped {
 			return err
 		}
 	}
-	if h, ok, err := s.holdOf(system, id, ""); err != nil {
+	if h, ok, err := s.loadHold(system, id, ""); err != nil {
 		return err
 	} else if ok && h.Code != codeCreateRefused {
-		err = s.free(system, id, "")
+		err = s.closeHold(system, id, "")
 		if err != nil {
 			return err
 		}
@@ -81,41 +81,41 @@ func (s *step) bring(system string, id crdt.RecordID, attempts uint64, absent *i
 	}
 	s.attempts = attempts
 	if absent != nil {
-		return s.create(v, in)
+		return s.startCreate(v, in)
 	}
-	return s.createOnce(v, in, &life)
+	return s.createOrLookUp(v, in, &life)
 }
 
-// createOnce creates a record, or first looks for it if this store may have forgotten that
+// createOrLookUp creates a record, or first looks for it if this store may have forgotten that
 // it did.
-func (s *step) createOnce(v *recordCtx, in *intent, life *crdt.Register) error {
-	if lost, err := s.mayExist(life); err != nil {
+func (s *step) createOrLookUp(v *recordCtx, in *intent, life *crdt.Register) error {
+	if mayExist, err := s.mayPredateRestore(life); err != nil {
 		return err
-	} else if lost {
-		in.Forgotten = true
-		return errors.Join(s.intend(v.system, in), s.doubt(v.system, in), s.enqueueNow(v.system, recordItem(in.Record)))
+	} else if mayExist {
+		in.MayExist = true
+		return errors.Join(s.addIntent(v.system, in), s.markInDoubt(v.system, in), s.enqueueNow(v.system, recordItem(in.Record)))
 	}
 	if older, err := s.predatesStart(v, life); err != nil {
 		return err
 	} else if older {
 		return s.lookUpBeforeCreate(v.system, in)
 	}
-	return s.create(v, in)
+	return s.startCreate(v, in)
 }
 
-// tiedBefore reports whether a record without a link in this store must not be
+// checkEarlierLink reports whether a record without a link in this store must not be
 // created: it left the match here, a person told it apart, or it is tied to a local one
 // that this store does not know. A link to a key that is free names a record that was
 // deleted here.
-func (s *step) tiedBefore(v *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
+func (s *step) checkEarlierLink(v *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
 	r, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
-	if err != nil || r.IsZero() || untied(&r) {
+	if err != nil || r.IsZero() || isNullLink(&r) {
 		return !r.IsZero(), err
 	}
 	message := "the record is tied to a local one by a link that this store cannot read"
 	switch s.linkStateOf(&r) {
 	case linkStateUnlinked:
-		return true, s.unheld(v.system, id, codeLinkUnreadable)
+		return true, s.closeHoldWithCode(v.system, id, codeLinkUnreadable)
 	case linkStateLinked:
 		key, err := seal.Open(s.linkKey(), &r.Op)
 		if err != nil {
@@ -126,14 +126,14 @@ func (s *step) tiedBefore(v *recordCtx, id crdt.RecordID, life *crdt.Register) (
 		}
 		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente link if it exists under another key"
 	}
-	return true, s.hold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
+	return true, s.openHold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }
 
-// creating reports whether a create is open in a system whose creates carry no
+// hasOpenKeylessCreate reports whether a create is open in a system whose creates carry no
 // key. One at a time: what our own account made and nobody knows is then that one,
 // whatever the system or its people made of it meanwhile. An ambiguous create stops
 // counting once a listing would have shown it, so that no other record shares its wait.
-func (s *step) creating(system string) (bool, error) {
+func (s *step) hasOpenKeylessCreate(system string) (bool, error) {
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		return false, nil
 	}
@@ -141,16 +141,16 @@ func (s *step) creating(system string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	open, err := s.intents(system)
+	open, err := s.listIntents(system)
 	return slices.ContainsFunc(open, func(in *intent) bool {
 		visible := s.cfg.visibleBy(system, in)
-		overdue := in.ambiguous() && visible <= st.ListedMillis && visible < s.doubtUntil(system, in)
-		return in.Kind == connectors.WriteCreate && in.Key == "" && !in.Forgotten && !overdue
+		overdue := in.ambiguous() && visible <= st.ListedMillis && visible < s.ambiguityDeadline(system, in)
+		return in.Kind == connectors.WriteCreate && in.Key == "" && !in.MayExist && !overdue
 	}), err
 }
 
-// create opens the write of a planned create.
-func (s *step) create(v *recordCtx, in *intent) error {
+// startCreate opens the write of a planned create.
+func (s *step) startCreate(v *recordCtx, in *intent) error {
 	writes := tuple{}
 	maps.Copy(writes, v.sys.Binding.OnCreate())
 	for _, f := range sortedFields(in.Fields) {
@@ -161,12 +161,12 @@ func (s *step) create(v *recordCtx, in *intent) error {
 	if v.sys.Capabilities.Correlation {
 		w.Correlation = in.Record.String()
 	}
-	return s.open(v.system, in, w)
+	return s.startWrite(v.system, in, w)
 }
 
-// mayExist reports whether a record may have been created already in a time that
+// mayPredateRestore reports whether a record may have been created already in a time that
 // this store forgot; life is its lifecycle register.
-func (s *step) mayExist(life *crdt.Register) (bool, error) {
+func (s *step) mayPredateRestore(life *crdt.Register) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, life.Op.Key.Pact)
 	if f.RestoreHead == 0 {
 		return false, err
@@ -174,8 +174,8 @@ func (s *step) mayExist(life *crdt.Register) (bool, error) {
 	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.RestoreHead, err // other epochs are older
 }
 
-// plan decides the fields of a create; nil if it has to wait.
-func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
+// planCreate decides the fields of a create; nil if it has to wait.
+func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 	if err := s.expandSets(v, id); err != nil {
 		return nil, err
 	}
@@ -187,8 +187,8 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			continue
 		}
 		receives = true
-		if counts(v.pact, f) {
-			if err := s.planCount(v, id, f, in); err != nil {
+		if isCounter(v.pact, f) {
+			if err := s.planCounterCreate(v, id, f, in); err != nil {
 				return nil, err
 			}
 			continue
@@ -201,7 +201,7 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 		if err != nil {
 			return nil, err
 		}
-		deferred, err := s.deferred(v.system, id, f)
+		deferred, err := s.isFieldDeferred(v.system, id, f)
 		if err != nil {
 			return nil, err
 		}
@@ -209,7 +209,7 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			continue
 		}
 		required := field.Required && !field.Type.IsRef() // a record never waits for another one
-		val, code, message := check(v.pact, &r)
+		val, code, message := checkRegister(v.pact, &r)
 		if code == "register.empty" && !required {
 			continue
 		}
@@ -221,7 +221,7 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 				code, message, quiet = problem.Code, problem.Message, problem.Keep
 			}
 		}
-		if h, refused, err := s.refusedBefore(v.system, &r); err != nil {
+		if h, refused, err := s.rejectionHold(v.system, &r); err != nil {
 			return nil, err
 		} else if refused && code == "" {
 			code, message, quiet = h.Code, h.Message, h.Quiet
@@ -230,7 +230,7 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			if code == "register.empty" {
 				return nil, nil // a required field has not arrived yet
 			}
-			if err := s.hold(Hold{
+			if err := s.openHold(Hold{
 				System: v.system, Record: id, Field: f, Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
 			}); err != nil || required {
 				return nil, err
@@ -240,7 +240,7 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // a status walks from where the system begins
 			continue
 		}
-		version, err := s.versionOf(&r)
+		version, err := s.shadowVersionOf(&r)
 		if err != nil {
 			return nil, err
 		}
@@ -252,9 +252,9 @@ func (s *step) plan(v *recordCtx, id crdt.RecordID) (*intent, error) {
 	return in, nil
 }
 
-// refusedBefore returns the hold of a version that the system refused.
-func (s *step) refusedBefore(system string, r *crdt.Register) (h Hold, refused bool, err error) {
-	h, ok, err := s.holdOf(system, r.Op.Key.Record, r.Op.Key.Field)
+// rejectionHold returns the hold of a version that the system refused.
+func (s *step) rejectionHold(system string, r *crdt.Register) (h Hold, refused bool, err error) {
+	h, ok, err := s.loadHold(system, r.Op.Key.Record, r.Op.Key.Field)
 	if err != nil || !ok || r.IsZero() || h.Version != r.Op.ID() {
 		return h, false, err
 	}
@@ -262,59 +262,59 @@ func (s *step) refusedBefore(system string, r *crdt.Register) (h Hold, refused b
 	return h, refused, err
 }
 
-// doubtfulCreate looks for a record that may have been created, and believes
+// resolveAmbiguousCreate looks for a record that may have been created, and believes
 // its absence only after the system's staleness bound.
-func (s *step) doubtfulCreate(system string, in *intent, attempts uint64) error {
-	if in.busy() {
+func (s *step) resolveAmbiguousCreate(system string, in *intent, attempts uint64) error {
+	if in.awaitsDriver() {
 		return nil // its answer comes
 	}
 	if in.State == stateDone {
 		return s.enqueueNow(system, keyItem(in.Key))
 	}
-	if err := s.steppedBack(system, in); err != nil {
+	if err := s.clampIntentTime(system, in); err != nil {
 		return err
 	}
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		in.Attempts = attempts
-		return s.find(system, in)
+		return s.startLookUp(system, in)
 	}
-	if absent, err := s.unlisted(system, in); err != nil || !absent {
-		wait := max(s.doubtUntil(system, in)-s.now, s.cfg.backoffMin().Milliseconds())
+	if absent, err := s.listingProvesAbsence(system, in); err != nil || !absent {
+		wait := max(s.ambiguityDeadline(system, in)-s.now, s.cfg.backoffMin().Milliseconds())
 		return errors.Join(err, s.enqueueAt(system, recordItem(in.Record), s.now+wait))
 	}
-	return s.createAgain(system, in)
+	return s.retryCreate(system, in)
 }
 
-// find looks a create up by its correlation key.
-func (s *step) find(system string, in *intent) error {
-	in.State, in.CalledMillis = stateFinding, s.now
+// startLookUp looks a create up by its correlation key.
+func (s *step) startLookUp(system string, in *intent) error {
+	in.State, in.CalledMillis = stateLookingUp, s.now
 	s.addEffect(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
-	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callFind)), s.keep(system, in))
+	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callFind)), s.saveIntent(system, in))
 }
 
-// createAgain forgets a create whose absence is proven, and begins anew.
-func (s *step) createAgain(system string, in *intent) error {
+// retryCreate forgets a create whose absence is proven, and begins anew.
+func (s *step) retryCreate(system string, in *intent) error {
 	if err := s.abandonIntent(system, in); err != nil {
 		return err
 	}
-	return s.bring(system, in.Record, in.Attempts, in)
+	return s.syncRemoteRecord(system, in.Record, in.Attempts, in)
 }
 
-// unlisted reports whether a create without a key to find it by is proven absent:
+// listingProvesAbsence reports whether a create without a key to find it by is proven absent:
 // a listing read to its end after the staleness bound, and every unknown record
-// in it looked at (see sameShape).
-func (s *step) unlisted(system string, in *intent) (bool, error) {
+// in it looked at (see matchesCreate).
+func (s *step) listingProvesAbsence(system string, in *intent) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
-	if err != nil || st.ListedMillis < s.doubtUntil(system, in) || st.ListedMillis > s.now {
+	if err != nil || st.ListedMillis < s.ambiguityDeadline(system, in) || st.ListedMillis > s.now {
 		return false, err // or the clock stepped back since
 	}
-	unread, err := s.unread(system)
+	unread, err := s.hasUnreadUnlinked(system)
 	return !unread, err
 }
 
-// unread reports whether a local record that is linked to nothing waits to be looked
+// hasUnreadUnlinked reports whether a local record that is linked to nothing waits to be looked
 // at.
-func (s *step) unread(system string) (waits bool, err error) {
+func (s *step) hasUnreadUnlinked(system string) (waits bool, err error) {
 	return waits, s.tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 2)
 		if err != nil {
@@ -332,36 +332,36 @@ func (s *step) unread(system string) (waits bool, err error) {
 	})
 }
 
-// listedBounds is how many staleness bounds a create without a key is waited for:
+// keylessStalenessFactor is how many staleness bounds a create without a key is waited for:
 // a listing shows a record at its newest change only, so that whoever edits it
 // hides it for one more.
-const listedBounds = 3
+const keylessStalenessFactor = 3
 
-// storedBytesMin is the least that a system stores in a second of a file that it got
+// minStoredBytesPerSecond is the least that a system stores in a second of a file that it got
 // whole. It goes on with that after whoever sent the file has died or given up.
-const storedBytesMin = 1 << 20
+const minStoredBytesPerSecond = 1 << 20
 
-// doubtUntil is when absence becomes proof.
-func (s *step) doubtUntil(system string, in *intent) int64 { return s.cfg.retryAt(system, in) }
+// ambiguityDeadline is when absence becomes proof.
+func (s *step) ambiguityDeadline(system string, in *intent) int64 { return s.cfg.retryAt(system, in) }
 
 // visibleBy returns the time by which a write is visible if it took effect at once.
 func (c *Config) visibleBy(system string, in *intent) int64 {
 	caps := c.Systems[system].Capabilities
-	stale := max(caps.MaxStaleness, c.doubtMin())
+	stale := max(caps.MaxStaleness, c.minAmbiguousWait())
 	if in.Kind == connectors.WriteCreate && !caps.Correlation {
-		stale *= listedBounds
+		stale *= keylessStalenessFactor
 	}
-	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/storedBytesMin
+	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
 }
 
-// found takes the answer of a look-up in.
-func (s *step) found(e Found) error {
-	system, in, err := s.intentByID(e.Intent)
-	if err != nil || in == nil || in.State != stateFinding || system != e.System {
+// handleFound takes the answer of a look-up in.
+func (s *step) handleFound(e Found) error {
+	system, in, err := s.loadIntentByID(e.Intent)
+	if err != nil || in == nil || in.State != stateLookingUp || system != e.System {
 		return err
 	}
-	in.State = stateDoubt
-	if err := errors.Join(s.addInFlight(system, -s.cfg.cost(system, callFind)), s.keep(system, in)); err != nil {
+	in.State = stateInDoubt
+	if err := errors.Join(s.addInFlight(system, -s.cfg.cost(system, callFind)), s.saveIntent(system, in)); err != nil {
 		return err
 	}
 	it := recordItem(in.Record)
@@ -380,31 +380,31 @@ func (s *step) found(e Found) error {
 		} else if taken {
 			continue // a copy that a person made carries the key, too
 		}
-		if err := s.created(system, in, key); err != nil {
+		if err := s.linkCreatedRecord(system, in, key); err != nil {
 			return err
 		}
 		in.State, in.SinceMillis = stateDone, s.now
-		return errors.Join(s.keep(system, in), s.enqueueNow(system, keyItem(key)))
+		return errors.Join(s.saveIntent(system, in), s.enqueueNow(system, keyItem(key)))
 	}
 	// What counts is when the look-up began: its answer may be old.
 	if in.CalledMillis > s.now {
 		return s.enqueueAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // by a clock that stepped back since
 	}
-	if wait := s.doubtUntil(system, in) - in.CalledMillis; wait > 0 {
+	if wait := s.ambiguityDeadline(system, in) - in.CalledMillis; wait > 0 {
 		return s.enqueueAt(system, it, s.now+min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4)))
 	}
-	return s.createAgain(system, in)
+	return s.retryCreate(system, in)
 }
 
-// created ties a record to the local key that our own create made.
-func (s *step) created(system string, in *intent, key connectors.Key) error {
+// linkCreatedRecord ties a record to the local key that our own create made.
+func (s *step) linkCreatedRecord(system string, in *intent, key connectors.Key) error {
 	if key == "" {
-		in.State = stateDoubt
+		in.State = stateInDoubt
 		return nil
 	}
 	in.Key = key
 	generation := s.self.Generation
-	if in.Forgotten {
+	if in.MayExist {
 		generation = 0 // nobody knows what was said of it: see forgotten
 	}
 	if err := s.unlinkReusedKey(system, key, in.Record); err != nil {
@@ -414,37 +414,37 @@ func (s *step) created(system string, in *intent, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.passedBy(system, in.Record, ""), s.enqueueIfMerged(system, in.Record)); err != nil {
+	if err := errors.Join(s.dropBrakePass(system, in.Record, ""), s.enqueueIfMerged(system, in.Record)); err != nil {
 		return err
 	}
-	return s.sayLink(system, sh.ID, key)
+	return s.emitLink(system, sh.ID, key)
 }
 
-// sayLink tells the pact, sealed, which local key a record has here.
-func (s *step) sayLink(system string, id crdt.RecordID, key connectors.Key) error {
-	return s.sayTie(system, id, value.Text(string(key)))
+// emitLink tells the pact, sealed, which local key a record has here.
+func (s *step) emitLink(system string, id crdt.RecordID, key connectors.Key) error {
+	return s.emitLinkValue(system, id, value.Text(string(key)))
 }
 
-// sayTie says what the link register of a record shall hold: see linkState.
-func (s *step) sayTie(system string, id crdt.RecordID, tie value.Value) error {
+// emitLinkValue says what the link register of a record shall hold: see linkState.
+func (s *step) emitLinkValue(system string, id crdt.RecordID, link value.Value) error {
 	p := s.pactOf(system)
-	at := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)}
-	r, err := s.desiredRegister(at)
+	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)}
+	r, err := s.desiredRegister(key)
 	if err != nil {
 		return err
 	}
-	if old, err := seal.Open(s.linkKey(), &r.Op); err == nil && withoutCheckpoint(old).Equal(withoutCheckpoint(tie)) {
+	if old, err := seal.Open(s.linkKey(), &r.Op); err == nil && withoutCheckpoint(old).Equal(withoutCheckpoint(link)) {
 		return nil
 	} else if err := s.preserveUnlink(system, old); err != nil {
 		return err
 	}
-	base, err := s.versionOf(&r)
+	base, err := s.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{
-		key: at, value: tie, sealed: true, system: system,
-		base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
+	_, _, err = s.emitOp(opSpec{
+		key: key, value: link, sealed: true, system: system,
+		base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
 }

@@ -26,24 +26,24 @@ type PlannedAction struct {
 	Internal bool
 }
 
-// deeds reads what a rehearsal did.
-func (s *step) deeds(system string, out *PreviewResult) error {
+// collectPlannedActions reads what a rehearsal did.
+func (s *step) collectPlannedActions(system string, out *PreviewResult) error {
 	p := s.pactOf(system)
 	for i := range s.emitted {
-		out.Actions = append(out.Actions, saidDeed(p, &s.emitted[i]))
+		out.Actions = append(out.Actions, actionOfOp(p, &s.emitted[i]))
 	}
-	for _, at := range s.lines {
-		for i := range at.lines {
-			l := &at.lines[i]
+	for _, rec := range s.lines {
+		for i := range rec.lines {
+			l := &rec.lines[i]
 			d := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
 			switch l.Kind {
 			case journal.Shared, journal.LeftScope, journal.ReenteredScope:
 			case journal.Held:
-				h, stands, err := s.holdOf(system, at.record, l.Field)
+				h, open, err := s.loadHold(system, rec.record, l.Field)
 				if err != nil {
 					return err
 				}
-				d.Outgoing, d.Internal = h.Outgoing, !stands
+				d.Outgoing, d.Internal = h.Outgoing, !open
 			default:
 				continue
 			}
@@ -52,17 +52,17 @@ func (s *step) deeds(system string, out *PreviewResult) error {
 	}
 	for _, e := range s.effects {
 		if w, ok := e.(Write); ok {
-			_, in, err := s.intentByID(w.Intent)
+			_, in, err := s.loadIntentByID(w.Intent)
 			if err != nil {
 				return err
 			}
-			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, s.writeDeeds(&w, in)...)
+			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, s.actionsOfWrite(&w, in)...)
 		}
 	}
 	return nil
 }
 
-func saidDeed(p *pact.Pact, op *crdt.Op) PlannedAction {
+func actionOfOp(p *pact.Pact, op *crdt.Op) PlannedAction {
 	d := PlannedAction{Kind: journal.Edited, Field: p.FieldOf(op.Key), Register: op.Key.Field, Outgoing: true, Internal: op.Key.Field.Reserved()}
 	v, err := crdt.OpenPlain(op.Value)
 	switch {
@@ -86,14 +86,14 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
-func (s *step) writeDeeds(w *Write, in *intent) (out []PlannedAction) {
+func (s *step) actionsOfWrite(w *Write, in *intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}
 	if in.isEntryWrite() {
 		d := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
 		for _, rule := range s.cfg.Systems[w.System].Binding.Collections() {
-			if rule.Collection() == in.Log {
+			if rule.Collection() == in.Collection {
 				d.Field = rule.Field()
 			}
 		}
@@ -103,7 +103,7 @@ func (s *step) writeDeeds(w *Write, in *intent) (out []PlannedAction) {
 		v := value.Map(in.Fields[f].Writes)
 		if f.IsPart() {
 			v = in.Fields[f].Writes[string(f)]
-		} else if in.ends() {
+		} else if in.appliesDelete() {
 			v = value.Map(w.Write.Fields)
 		}
 		out = append(out, PlannedAction{Kind: journal.Writing, Field: s.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})

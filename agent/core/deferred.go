@@ -13,8 +13,8 @@ import (
 // codeDeferred is the code of the quiet hold that keeps such a field out of the create.
 const codeDeferred = "create.deferred"
 
-// deferrable reports whether a rejected write is a create that can be repeated without f.
-func (s *step) deferrable(system string, in *intent, f crdt.Field) bool {
+// canDeferField reports whether a rejected write is a create that can be repeated without f.
+func (s *step) canDeferField(system string, in *intent, f crdt.Field) bool {
 	field, ok := s.pactOf(system).Field(f)
 	return ok && field.Type == pact.TypeEnum && in.Kind == connectors.WriteCreate && len(in.Fields) > 1
 }
@@ -22,18 +22,18 @@ func (s *step) deferrable(system string, in *intent, f crdt.Field) bool {
 // deferFields repeats a rejected create without the given fields.
 func (s *step) deferFields(e Written, in *intent, fields ...crdt.Field) error {
 	for _, f := range fields {
-		if err := s.hold(Hold{
+		if err := s.openHold(Hold{
 			System: e.System, Record: in.Record, Field: f, Code: codeDeferred, Quiet: true, Version: in.Fields[f].Version.ID,
 			Message: "the field is set after the create, because the system rejected it there: " + e.Fault.Message,
 		}); err != nil {
 			return err
 		}
 	}
-	return s.enqueueNow(e.System, s.itemOf(in))
+	return s.enqueueNow(e.System, s.itemOfIntent(in))
 }
 
-// deferred reports whether f is left out of the create of a record.
-func (s *step) deferred(system string, id crdt.RecordID, f crdt.Field) (bool, error) {
-	h, _, err := s.holdOf(system, id, f)
+// isFieldDeferred reports whether f is left out of the create of a record.
+func (s *step) isFieldDeferred(system string, id crdt.RecordID, f crdt.Field) (bool, error) {
+	h, _, err := s.loadHold(system, id, f)
 	return h.Code == codeDeferred, err
 }

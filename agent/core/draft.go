@@ -11,24 +11,24 @@ import (
 // is neither said nor written over, and the field's shadow stays, so that the op has the
 // base and the time that it would have had at once.
 
-// drafting reports whether shown, which differs from the shadow of f, is still a draft;
+// debounceEdit reports whether shown, which differs from the shadow of f, is still a draft;
 // the record is read again when that ends. A first meeting and a recovery do not wait:
 // what they know of a difference is gone by the next read.
-func (s *step) drafting(v *recordCtx, f crdt.Field, shown tuple) (bool, error) {
-	settle, sh := v.sys.Binding.Debounce(f), v.shadow.Fields[f]
-	if settle == 0 || sh.Observed == nil || s.consequence(v, f, sh, shown) {
+func (s *step) debounceEdit(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
+	debounce, sh := v.sys.Binding.Debounce(f), v.shadow.Fields[f]
+	if debounce == 0 || sh.Observed == nil || s.isEchoOfOwnWrite(v, f, sh, observed) {
 		return false, nil
 	}
-	if d := sh.Debounce; d == nil || d.Digest != digest(shown) || d.SeenMillis > s.now {
-		sh.Debounce = &shadow.Debounce{Digest: digest(shown), SeenMillis: s.now, BeforeMillis: v.shadow.Updated, UpdatedMillis: millis(v.rec.Updated)}
+	if d := sh.Debounce; d == nil || d.Digest != digest(observed) || d.SeenMillis > s.now {
+		sh.Debounce = &shadow.Debounce{Digest: digest(observed), SeenMillis: s.now, BeforeMillis: v.shadow.Updated, UpdatedMillis: millis(v.rec.Updated)}
 		v.shadow.Fields[f] = sh
 		s.markShadowDirty(v.system, v.shadow)
 	}
 	since := sh.Debounce.SeenMillis
-	if at := v.edited(f, shown).at; !at.IsZero() {
+	if at := v.editTimeOf(f, observed).at; !at.IsZero() {
 		since = min(since, at.Add(-v.clockAhead).UnixMilli())
 	}
-	due := since + settle.Milliseconds()
+	due := since + debounce.Milliseconds()
 	if due <= s.now {
 		return false, nil
 	}
@@ -36,30 +36,30 @@ func (s *step) drafting(v *recordCtx, f crdt.Field, shown tuple) (bool, error) {
 	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), due)
 }
 
-// edited is when the shown values of f came about. Changes of other fields while they
+// editTimeOf is when the shown values of f came about. Changes of other fields while they
 // were a draft do not make them newer.
-func (v *recordCtx) edited(f crdt.Field, shown tuple) moment {
+func (v *recordCtx) editTimeOf(f crdt.Field, observed tuple) editTime {
 	rec, before := v.rec, v.shadow.Updated
-	if d := v.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(shown) {
+	if d := v.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(observed) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis
 	}
-	return editMoment(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), shown, before)
+	return estimateEditTime(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), observed, before)
 }
 
-// ripe returns when some fields of an unlinked record will have stood for their settle
+// debounceDeadline returns when some fields of an unlinked record will have stood for their settle
 // times, by what its system tells. A time that lies further ahead than that tells nothing.
-func (s *step) ripe(v *recordCtx, fields []crdt.Field) (dueMillis int64) {
+func (s *step) debounceDeadline(v *recordCtx, fields []crdt.Field) (dueMillis int64) {
 	b := v.sys.Binding
 	for _, f := range fields {
-		settle := b.Debounce(f).Milliseconds()
-		if settle == 0 {
+		debounce := b.Debounce(f).Milliseconds()
+		if debounce == 0 {
 			continue
 		}
-		at := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), v.rec.Fields, 0).at
-		if since := at.Add(-v.clockAhead).UnixMilli(); !at.IsZero() && since <= s.now+settle {
-			dueMillis = max(dueMillis, since+settle)
+		at := estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), v.rec.Fields, 0).at
+		if since := at.Add(-v.clockAhead).UnixMilli(); !at.IsZero() && since <= s.now+debounce {
+			dueMillis = max(dueMillis, since+debounce)
 		}
 	}
 	return dueMillis

@@ -11,67 +11,67 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// unfolded is a binding in which each element of a set has a field of its own.
-type unfolded struct {
+// expandedBinding is a binding in which each element of a set has a field of its own.
+type expandedBinding struct {
 	Binding
 	sys      System             // as it was
 	rec      *connectors.Record // as it was read
 	fields   []crdt.Field
-	elements map[crdt.Field]*element
-	sets     map[crdt.Field]*set
+	elements map[crdt.Field]*setElement
+	sets     map[crdt.Field]*boundSet
 }
 
-// set is one bound set, as the system shows it.
-type set struct {
-	name    crdt.Field
-	local   string
-	shown   []string
-	whole   bool // the system showed it
-	takes   bool // elements can be written without running over others
-	present bool // the pact has an element
-	links   bool // its elements name records
-	met     bool // it was compared before: a new element is an edit, and no first meeting
+// boundSet is one bound set, as the system shows it.
+type boundSet struct {
+	name     crdt.Field
+	local    string
+	items    []string
+	observed bool // the system showed it
+	writable bool // elements can be written without running over others
+	present  bool // the pact has an element
+	refs     bool // its elements name records
+	synced   bool // it was compared before: a new element is an edit, and no first meeting
 	// owner is the register that a shown element names by itself. Private ones name none.
 	owner map[string]crdt.Field
 }
 
-// element is one register of a set.
-type element struct {
-	set     *set
-	locals  []string // the one field that it has here
-	text    string   // in the pact's words
-	present bool     // it shall be shown
-	written bool     // by a write that happened, and was not judged yet
-	form    string   // how it is written here, if it is present or being written
-	was     []string // its images when it was compared last
-	images  []string // now
-	problem *Problem // it cannot cross
+// setElement is one register of a set.
+type setElement struct {
+	set       *boundSet
+	locals    []string // the one field that it has here
+	text      string   // in the pact's words
+	present   bool     // it shall be shown
+	written   bool     // by a write that happened, and was not judged yet
+	localForm string   // how it is written here, if it is present or being written
+	oldItems  []string // its images when it was compared last
+	items     []string // now
+	problem   *Problem // it cannot cross
 }
 
-func (u *unfolded) Fields() []crdt.Field { return u.fields }
+func (u *expandedBinding) Fields() []crdt.Field { return u.fields }
 
-func (u *unfolded) Locals(f crdt.Field) []string {
+func (u *expandedBinding) Locals(f crdt.Field) []string {
 	if e := u.elements[f]; e != nil {
 		return e.locals
 	}
 	return u.Binding.Locals(f)
 }
 
-func (u *unfolded) Sends(f crdt.Field) bool {
+func (u *expandedBinding) Sends(f crdt.Field) bool {
 	if e := u.elements[f]; e != nil {
 		f = e.set.name
 	}
 	return u.Binding.Sends(f)
 }
 
-func (u *unfolded) Receives(f crdt.Field) bool {
+func (u *expandedBinding) Receives(f crdt.Field) bool {
 	if e := u.elements[f]; e != nil {
-		return e.set.takes && u.Binding.Receives(e.set.name)
+		return e.set.writable && u.Binding.Receives(e.set.name)
 	}
 	return u.Binding.Receives(f)
 }
 
-func (u *unfolded) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
+func (u *expandedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem) {
 	e := u.elements[f]
 	switch {
 	case e == nil:
@@ -81,11 +81,11 @@ func (u *unfolded) Get(f crdt.Field, local map[string]value.Value) (value.Value,
 	case e.problem != nil:
 		return value.Null(), e.problem
 	}
-	text, _ := imagesOf(local[string(f)])
+	text, _ := decodeElementValue(local[string(f)])
 	return crdt.Present(text), nil
 }
 
-func (u *unfolded) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
+func (u *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem) {
 	e := u.elements[f]
 	if e == nil {
 		return u.Binding.Put(f, v, local)
@@ -93,23 +93,23 @@ func (u *unfolded) Put(f crdt.Field, v value.Value, local map[string]value.Value
 	if v.IsNull() {
 		return tuple{string(f): v}, nil
 	}
-	form, problem := u.formOf(e.set, v.AsText())
+	form, problem := u.localFormOf(e.set, v.AsText())
 	if problem != nil || form == "" { // a private one is left alone
 		return nil, problem
 	}
-	return tuple{string(f): shownAs(v.AsText(), []string{form})}, nil
+	return tuple{string(f): encodeElementValue(v.AsText(), []string{form})}, nil
 }
 
 // Merge implements Merger, for the fields of a binding that does.
-func (u *unfolded) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
+func (u *expandedBinding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	if m, ok := u.Binding.(Merger); ok && u.elements[f] == nil {
-		return m.Merge(f, had, before, after)
+		return m.Merge(f, base, before, after)
 	}
 	return u.Get(f, after)
 }
 
-// formOf is how the system is given an element, "" for one that stays away.
-func (u *unfolded) formOf(s *set, text string) (string, *Problem) {
+// localFormOf is how the system is given an element, "" for one that stays away.
+func (u *expandedBinding) localFormOf(s *boundSet, text string) (string, *Problem) {
 	writes, problem := u.Binding.Put(s.name, value.List(value.Text(text)), nil)
 	forms := textsOf(writes[s.local])
 	if problem != nil || len(forms) == 0 {
@@ -118,47 +118,47 @@ func (u *unfolded) formOf(s *set, text string) (string, *Problem) {
 	return forms[0], nil
 }
 
-func (u *unfolded) element(f crdt.Field) *element {
+func (u *expandedBinding) ensureElement(f crdt.Field) *setElement {
 	name, ok := f.ElementOf()
-	of := u.sets[name]
-	if !ok || of == nil {
+	set := u.sets[name]
+	if !ok || set == nil {
 		return nil
 	}
 	e := u.elements[f]
 	if e == nil {
-		e = &element{set: of, locals: []string{string(f)}}
+		e = &setElement{set: set, locals: []string{string(f)}}
 		u.elements[f] = e
 	}
 	return e
 }
 
-// remembered adds the elements that the system showed.
-func (u *unfolded) remembered(v *recordCtx) {
+// addShadowElements adds the elements that the system showed.
+func (u *expandedBinding) addShadowElements(v *recordCtx) {
 	if v.shadow == nil {
 		return
 	}
 	for _, f := range slices.Sorted(maps.Keys(v.shadow.Fields)) {
-		if e := u.element(f); e != nil {
-			e.set.met = e.set.met || !v.recreated
-			text, images := imagesOf(v.shadow.Fields[f].Observed[string(f)])
-			if e.was = append(e.was, images...); e.text == "" {
+		if e := u.ensureElement(f); e != nil {
+			e.set.synced = e.set.synced || !v.recreated
+			text, items := decodeElementValue(v.shadow.Fields[f].Observed[string(f)])
+			if e.oldItems = append(e.oldItems, items...); e.text == "" {
 				e.text = text
 			}
 		}
 	}
 }
 
-// read adds the elements that the system shows now, and notes their owners.
-func (u *unfolded) read(v *recordCtx) {
+// addObservedElements adds the elements that the system shows now, and notes their owners.
+func (u *expandedBinding) addObservedElements(v *recordCtx) {
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		of := u.sets[name]
-		if len(of.shown) > maxSetElements {
-			of.shown, of.whole = nil, false
+		set := u.sets[name]
+		if len(set.items) > maxSetElements {
+			set.items, set.observed = nil, false
 			continue
 		}
-		for _, shown := range of.shown {
-			val, problem := u.Binding.Get(name, tuple{of.local: value.List(value.Text(shown))})
-			text := shown
+		for _, item := range set.items {
+			val, problem := u.Binding.Get(name, tuple{set.local: value.List(value.Text(item))})
+			text := item
 			if problem == nil {
 				read := textsOf(val)
 				if len(read) == 0 {
@@ -167,91 +167,93 @@ func (u *unfolded) read(v *recordCtx) {
 				text = read[0]
 			}
 			f := crdt.ElementField(v.pact.Name, name, text)
-			e := u.element(f)
+			e := u.ensureElement(f)
 			e.text, e.problem = text, problem
-			of.owner[shown] = f
+			set.owner[item] = f
 		}
 	}
 }
 
-// match says which shown elements are images of which registers. One that is to be
+// matchItems says which shown elements are images of which registers. One that is to be
 // shown has those that name it, that were its images, and that are what is written
 // for it; without any, those that only spell it differently, if we wrote it or the
 // system is known to respell. What nothing else explains belongs to the
 // rest: to those that it was an image of, or else to the one that it names.
-func (u *unfolded) match(normalises []string) {
-	taken, loose := map[string]bool{}, map[string]bool{}
-	each := func(present bool, is func(f crdt.Field, e *element, shown string) bool, mark map[string]bool) {
+func (u *expandedBinding) matchItems(normalizes []string) {
+	assigned, loose := map[string]bool{}, map[string]bool{}
+	assign := func(present bool, matches func(f crdt.Field, e *setElement, item string) bool, mark map[string]bool) {
 		for _, f := range u.fields {
 			e := u.elements[f]
-			if e == nil || e.present != present || len(e.images) > 0 {
+			if e == nil || e.present != present || len(e.items) > 0 {
 				continue
 			}
-			for _, shown := range e.set.shown {
-				if is(f, e, shown) {
-					e.images = append(e.images, shown)
-					mark[e.set.local+"\x00"+shown] = true
+			for _, item := range e.set.items {
+				if matches(f, e, item) {
+					e.items = append(e.items, item)
+					mark[e.set.local+"\x00"+item] = true
 				}
 			}
 		}
 	}
-	free := func(e *element, shown string) bool { return !taken[e.set.local+"\x00"+shown] }
-	was := func(_ crdt.Field, e *element, shown string) bool { return slices.Contains(e.was, shown) }
-	each(true, func(f crdt.Field, e *element, shown string) bool {
-		return e.own(f, shown) || was(f, e, shown) && !u.parted(e, shown)
-	}, taken)
-	respelled := func(_ crdt.Field, e *element, shown string) bool {
-		known := e.written || slices.Contains(normalises, e.set.local) && free(e, shown)
-		return known && alike(shown, e.form)
+	unassigned := func(e *setElement, item string) bool { return !assigned[e.set.local+"\x00"+item] }
+	hadItem := func(_ crdt.Field, e *setElement, item string) bool { return slices.Contains(e.oldItems, item) }
+	assign(true, func(f crdt.Field, e *setElement, item string) bool {
+		return e.isOwnItem(f, item) || hadItem(f, e, item) && !u.isReassigned(e, item)
+	}, assigned)
+	respelled := func(_ crdt.Field, e *setElement, item string) bool {
+		known := e.written || slices.Contains(normalizes, e.set.local) && unassigned(e, item)
+		return known && sameIgnoringCaseAndSpace(item, e.localForm)
 	}
-	each(true, respelled, loose)
-	maps.Copy(taken, loose)
-	each(false, func(f crdt.Field, e *element, shown string) bool {
-		return (was(f, e, shown) || respelled(f, e, shown)) && free(e, shown)
+	assign(true, respelled, loose)
+	maps.Copy(assigned, loose)
+	assign(false, func(f crdt.Field, e *setElement, item string) bool {
+		return (hadItem(f, e, item) || respelled(f, e, item)) && unassigned(e, item)
 	}, loose)
-	maps.Copy(taken, loose)
-	each(false, func(f crdt.Field, e *element, shown string) bool { return e.set.owner[shown] == f && free(e, shown) }, loose)
+	maps.Copy(assigned, loose)
+	assign(false, func(f crdt.Field, e *setElement, item string) bool {
+		return e.set.owner[item] == f && unassigned(e, item)
+	}, loose)
 }
 
-// own reports whether a shown element names the register f of e, or is what is written for it.
-func (e *element) own(f crdt.Field, shown string) bool {
-	return e.set.owner[shown] == f || shown == e.form
+// isOwnItem reports whether a shown element names the register f of e, or is what is written for it.
+func (e *setElement) isOwnItem(f crdt.Field, item string) bool {
+	return e.set.owner[item] == f || item == e.localForm
 }
 
-// parted reports whether an image that a link had is another's alone, since it has its own.
-func (u *unfolded) parted(e *element, shown string) bool {
-	return e.set.links && slices.Contains(e.set.shown, e.form) && u.needed(e.set, shown)
+// isReassigned reports whether an image that a link had is another's alone, since it has its own.
+func (u *expandedBinding) isReassigned(e *setElement, item string) bool {
+	return e.set.refs && slices.Contains(e.set.items, e.localForm) && u.isItemNeeded(e.set, item)
 }
 
-// needed reports whether a shown element is the own one of any that is to be shown.
-func (u *unfolded) needed(of *set, shown string) bool {
-	if e := u.elements[of.owner[shown]]; e != nil && e.present {
+// isItemNeeded reports whether a shown element is the own one of any that is to be shown.
+func (u *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
+	if e := u.elements[set.owner[item]]; e != nil && e.present {
 		return true
 	}
 	return slices.ContainsFunc(u.fields, func(f crdt.Field) bool {
 		e := u.elements[f]
-		return e != nil && e.set == of && e.present && e.form == shown
+		return e != nil && e.set == set && e.present && e.localForm == item
 	})
 }
 
-// astray returns the images of an element of a set<link> that name another record: one
+// outdatedRefItems returns the images of an element of a set<link> that name another record: one
 // that was the same when they were written.
-func astray(b Binding, f crdt.Field) []string {
-	u, ok := b.(*unfolded)
+func outdatedRefItems(b Binding, f crdt.Field) []string {
+	u, ok := b.(*expandedBinding)
 	if !ok {
 		return nil
 	}
 	e := u.elements[f]
-	if e == nil || !e.set.links || !e.present {
+	if e == nil || !e.set.refs || !e.present {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(e.images), func(shown string) bool { return e.own(f, shown) })
+	return slices.DeleteFunc(slices.Clone(e.items), func(item string) bool { return e.isOwnItem(f, item) })
 }
 
-// alike reports whether two elements differ only in what systems commonly change:
+// sameIgnoringCaseAndSpace reports whether two elements differ only in what systems commonly change:
 // case, space, and what they put in its place.
-func alike(a, b string) bool {
-	says := func(s string) string {
+func sameIgnoringCaseAndSpace(a, b string) bool {
+	normalize := func(s string) string {
 		return strings.Map(func(r rune) rune {
 			if unicode.IsSpace(r) || r == '-' || r == '_' {
 				return -1
@@ -259,11 +261,11 @@ func alike(a, b string) bool {
 			return unicode.ToLower(r)
 		}, s)
 	}
-	return b != "" && says(a) == says(b)
+	return b != "" && normalize(a) == normalize(b)
 }
 
-// show returns the record and the system with a field for each element.
-func (u *unfolded) show(c connectors.Capabilities) (*connectors.Record, System) {
+// expandRecord returns the record and the system with a field for each element.
+func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.Record, System) {
 	rec, sys := *u.rec, u.sys
 	rec.Fields = maps.Clone(rec.Fields)
 	if rec.Fields == nil {
@@ -276,8 +278,8 @@ func (u *unfolded) show(c connectors.Capabilities) (*connectors.Record, System) 
 		if e == nil {
 			continue
 		}
-		if e.set.whole {
-			rec.Fields[string(f)] = shownAs(e.text, e.images)
+		if e.set.observed {
+			rec.Fields[string(f)] = encodeElementValue(e.text, e.items)
 		}
 		recorded[e.set.local] = append(recorded[e.set.local], f)
 		if slices.Contains(c.HistoryFields, e.set.local) {
@@ -288,11 +290,11 @@ func (u *unfolded) show(c connectors.Capabilities) (*connectors.Record, System) 
 	for _, h := range u.rec.History {
 		for _, f := range recorded[h.Field] {
 			e := u.elements[f]
-			one := h
-			one.ID, one.Field = "", string(f) // the change of the whole set, which comes next, has the name
-			one.Old, one.New = e.in(h.Old), e.in(h.New)
-			if !one.Old.Equal(one.New) {
-				rec.History = append(rec.History, one)
+			change := h
+			change.ID, change.Field = "", string(f) // the change of the whole set, which comes next, has the name
+			change.Old, change.New = e.valueIn(h.Old), e.valueIn(h.New)
+			if !change.Old.Equal(change.New) {
+				rec.History = append(rec.History, change)
 			}
 		}
 		rec.History = append(rec.History, h)
@@ -301,36 +303,36 @@ func (u *unfolded) show(c connectors.Capabilities) (*connectors.Record, System) 
 	return &rec, sys
 }
 
-// in is what e showed when its set was list.
-func (e *element) in(list value.Value) value.Value {
-	var images []string
-	for _, shown := range textsOf(list) {
-		bare := strings.TrimSpace(shown) // a lost store remembers no images
-		named := shown == e.text || bare != "" && (bare == e.text || bare == e.form)
-		if named || slices.Contains(e.was, shown) || slices.Contains(e.images, shown) || e.written && alike(shown, e.form) {
-			images = append(images, shown)
+// valueIn is what e showed when its set was list.
+func (e *setElement) valueIn(list value.Value) value.Value {
+	var items []string
+	for _, item := range textsOf(list) {
+		bare := strings.TrimSpace(item) // a lost store remembers no images
+		named := item == e.text || bare != "" && (bare == e.text || bare == e.localForm)
+		if named || slices.Contains(e.oldItems, item) || slices.Contains(e.items, item) || e.written && sameIgnoringCaseAndSpace(item, e.localForm) {
+			items = append(items, item)
 		}
 	}
-	return shownAs(e.text, images)
+	return encodeElementValue(e.text, items)
 }
 
-// shownAs is what an element's field shows.
-func shownAs(text string, images []string) value.Value {
+// encodeElementValue is what an element's field shows.
+func encodeElementValue(text string, items []string) value.Value {
 	switch {
-	case len(images) == 0:
+	case len(items) == 0:
 		return value.Null()
-	case len(images) == 1 && images[0] == text:
+	case len(items) == 1 && items[0] == text:
 		return value.Text(text)
 	}
 	list := []value.Value{value.Text(text)}
-	for _, shown := range images {
-		list = append(list, value.Text(shown))
+	for _, item := range items {
+		list = append(list, value.Text(item))
 	}
 	return value.List(list...)
 }
 
-// imagesOf reads what shownAs made.
-func imagesOf(v value.Value) (text string, images []string) {
+// decodeElementValue reads what encodeElementValue made.
+func decodeElementValue(v value.Value) (text string, items []string) {
 	if v.Kind() == value.KindText {
 		return v.AsText(), []string{v.AsText()}
 	}

@@ -18,35 +18,35 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// moment is when an edit was made, on the system's clock.
-type moment struct {
+// editTime is when an edit was made, on the system's clock.
+type editTime struct {
 	at    time.Time
 	class crdt.EvidenceClass
-	// uncertain is how much earlier it may have been.
-	uncertain time.Duration
-	by        string // who, as the system names him; "" if it does not tell
+	// uncertainty is how much earlier it may have been.
+	uncertainty time.Duration
+	by          string // who, as the system names him; "" if it does not tell
 }
 
-// draft is an op that is not numbered yet.
-type draft struct {
+// opSpec is an op that is not numbered yet.
+type opSpec struct {
 	key    crdt.Key
 	value  value.Value
 	sealed bool // with the link key
 	base   crdt.Base
 	above  crdt.Stamp // the stamp must be greater
-	when   moment
+	when   editTime
 	ahead  time.Duration // of the system's clock before ours
 	system string
-	why    string // code for the journal, "" for an edit by somebody
+	code   string // code for the journal, "" for an edit by somebody
 }
 
-// clampedMin is how far in the future an edit must be dated to be reported as
+// clampReportThreshold is how far in the future an edit must be dated to be reported as
 // clamped; less is the error of any clock.
-const clampedMin = 5 * time.Second
+const clampReportThreshold = 5 * time.Second
 
-// say numbers a draft and puts it into the outbox. ok is false if it cannot be
+// emitOp numbers a draft and puts it into the outbox. ok is false if it cannot be
 // said at all; the reason is a hold.
-func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
+func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
 	now := s.now - s.self.AheadMillis
 	at := now
 	if !d.when.at.IsZero() {
@@ -54,7 +54,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 	}
 	stamp, err := hlc.Next(at, now, d.above)
 	if err != nil {
-		return v, false, s.hold(Hold{
+		return v, false, s.openHold(Hold{
 			System: d.system, Record: d.key.Record, Field: d.key.Field, Code: "stamp.exhausted",
 			Message: "no stamp is left above the version that was edited", Outgoing: true,
 		})
@@ -63,7 +63,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 		Key: d.key, Stamp: stamp, Author: s.author(), Base: d.base,
 		PactVersion: s.cfg.Pacts[d.key.Pact].Version,
 		Binding:     s.cfg.Systems[d.system].Binding.Revision(),
-		Evidence:    crdt.Evidence{Class: d.when.class, UncertaintyMillis: uint32(min(max(d.when.uncertain.Milliseconds(), 0), 1<<32-1))},
+		Evidence:    crdt.Evidence{Class: d.when.class, UncertaintyMillis: uint32(min(max(d.when.uncertainty.Milliseconds(), 0), 1<<32-1))},
 	}
 	finish := func(op *crdt.Op) (err error) {
 		if d.sealed {
@@ -75,7 +75,7 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 		op.Value = seal.Plain(d.value)
 	}
 	if len(op.Value) > crdt.ValueBytesMax {
-		return v, false, s.hold(Hold{
+		return v, false, s.openHold(Hold{
 			System: d.system, Record: d.key.Record, Field: d.key.Field, Code: "op.oversize",
 			Message: fmt.Sprintf("the value has %d bytes, limit %d", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
@@ -93,20 +93,20 @@ func (s *step) say(d draft) (v shadow.Version, ok bool, err error) {
 		s.emitted = append(s.emitted, op)
 	}
 	note := ""
-	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampedMin {
-		d.why = cmp.Or(d.why, "stamp.clamped")
+	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampReportThreshold {
+		d.code = cmp.Or(d.code, "stamp.clamped")
 		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
 		s.addEffect(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
 	}
-	s.line(d.key.Pact, d.key.Record, journal.Line{
+	s.addJournalLine(d.key.Pact, d.key.Record, journal.Line{
 		Kind: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
-		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.why, Note: note,
+		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.code, Note: note,
 	})
 	return version, true, nil
 }
 
-// spread makes the systems of this agent look at a record again, all but from.
-func (s *step) spread(from string, name crdt.Pact, record crdt.RecordID) error {
+// enqueueInOtherSystems makes the systems of this agent look at a record again, all but from.
+func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.RecordID) error {
 	for _, system := range s.systemsOf(name) {
 		if system == from {
 			continue
@@ -126,8 +126,8 @@ func (s *step) spread(from string, name crdt.Pact, record crdt.RecordID) error {
 	return nil
 }
 
-// settleVersion fills in the birth of a version, if the feed told it since.
-func (s *step) settleVersion(key crdt.Key, v shadow.Version) (shadow.Version, error) {
+// fillVersionOrigin fills in the birth of a version, if the feed told it since.
+func (s *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
 	if v.ID.IsZero() {
 		return v, nil
 	}
@@ -138,20 +138,20 @@ func (s *step) settleVersion(key crdt.Key, v shadow.Version) (shadow.Version, er
 	return v, err
 }
 
-// versionOf is the version of r as a shadow keeps it.
-func (s *step) versionOf(r *crdt.Register) (shadow.Version, error) {
+// shadowVersionOf is the version of r as a shadow keeps it.
+func (s *step) shadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
 	if !v.Origin.IsZero() {
 		return v, nil
 	}
 	v.Origin = r.Op.Base.Origin // an own op of unknown position inherits
-	return s.settleVersion(r.Op.Key, v)
+	return s.fillVersionOrigin(r.Op.Key, v)
 }
 
-// calibrate forgets how far our clock was ahead of the hub's once it no longer is:
+// calibrateClock forgets how far our clock was ahead of the hub's once it no longer is:
 // edits would be taken for older ones for ever. hubMillis is the hub's clock, 0 if
 // unknown.
-func (s *step) calibrate(hubMillis int64) error {
+func (s *step) calibrateClock(hubMillis int64) error {
 	if ahead := max(s.now-hubMillis, 0); hubMillis > 0 && ahead < s.self.AheadMillis {
 		s.self.AheadMillis = ahead
 		return s.saveIdentity()
@@ -159,13 +159,13 @@ func (s *step) calibrate(hubMillis int64) error {
 	return nil
 }
 
-// acked takes the hub's answers in.
-func (s *step) acked(e Acked) error {
+// handleAcked takes the hub's answers in.
+func (s *step) handleAcked(e Acked) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch {
 		return err
 	}
-	if err := s.calibrate(e.HubMillis); err != nil {
+	if err := s.calibrateClock(e.HubMillis); err != nil {
 		return err
 	}
 	for _, result := range e.Results {
@@ -179,11 +179,11 @@ func (s *step) acked(e Acked) error {
 		switch result.Outcome {
 		case OutcomeApplied:
 			if !entry.Acked && !isCheckpoint(&entry.Op) {
-				s.line(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
+				s.addJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
 			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.wakeAwaitingRecord(&entry))
 		case OutcomeRefused:
-			err = s.refused(entry, result.Reason, e.HubMillis)
+			err = s.handleRefusedOp(entry, result.Reason, e.HubMillis)
 		default:
 			s.requestPublish(e.Pact, true)
 		}
@@ -191,13 +191,13 @@ func (s *step) acked(e Acked) error {
 			return err
 		}
 	}
-	return s.passed(&f, e.Pact)
+	return s.trimOutbox(&f, e.Pact)
 }
 
-// passed lets ops leave the outbox whose effect the feed has shown. Only a feed
+// trimOutbox lets ops leave the outbox whose effect the feed has shown. Only a feed
 // that was read to its head shows all of it: before that, the version that replaced
 // an op may lie ahead, and a hub that is lost now takes both with it.
-func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
+func (s *step) trimOutbox(f *inbox.Feed, name crdt.Pact) error {
 	if f.Offset < f.Head {
 		return nil
 	}
@@ -208,12 +208,12 @@ func (s *step) passed(f *inbox.Feed, name crdt.Pact) error {
 	return err
 }
 
-// passOn goes on with what was too much for one call of passed.
-func (s *step) passOn() error {
+// trimOutboxes goes on with what was too much for one call of passed.
+func (s *step) trimOutboxes() error {
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
 		f, err := inbox.GetFeed(s.tx, name)
 		if err == nil && f.CaughtUp {
-			err = s.passed(&f, name)
+			err = s.trimOutbox(&f, name)
 		}
 		if err != nil {
 			return err
@@ -222,19 +222,19 @@ func (s *step) passOn() error {
 	return nil
 }
 
-// refused drops an op that the hub refused for good. What it said is said
+// handleRefusedOp drops an op that the hub refused for good. What it said is said
 // again with a better stamp, or waits for a person; an op made on it moves to what
 // it was made on itself (SEMANTICS rule 3).
-func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
-	const taken = "author.superseded"
-	if reason == taken && e.Op.Author == s.author() {
+func (s *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) error {
+	const superseded = "author.superseded"
+	if reason == superseded && e.Op.Author == s.author() {
 		return s.markSuperseded(s.self.Incarnation + 1)
 	}
 	if e.Op.Key.Record == crdt.LeaseRecord() {
 		return s.dropRefusedLease(e, reason)
 	}
 	s.addEffect(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
-	s.line(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
+	s.addJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
 	pending, err := outbox.Pending(s.tx, e.Op.Key)
 	if err != nil {
 		return err
@@ -253,16 +253,16 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		if later.Base().Pred == e.Op.ID() {
 			return errors.Join(
 				outbox.Rebase(s.tx, later, base),
-				s.rename(e.Op.Key, e.Op.ID(), onBase))
+				s.replaceVersion(e.Op.Key, e.Op.ID(), onBase))
 		}
 	}
-	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == taken {
-		again, ok, err := s.restamp(e, reason, hubMillis)
+	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded {
+		reissued, ok, err := s.restampOp(e, reason, hubMillis)
 		if err != nil {
 			return err
 		}
 		if ok {
-			return s.rename(e.Op.Key, e.Op.ID(), again)
+			return s.replaceVersion(e.Op.Key, e.Op.ID(), reissued)
 		}
 	}
 	for _, system := range s.systemsOf(e.Op.Key.Pact) {
@@ -273,26 +273,26 @@ func (s *step) refused(e outbox.Entry, reason string, hubMillis int64) error {
 		if sh != nil && sh.Fields[e.Op.Key.Field].Version.ID != e.Op.ID() && !e.Op.Key.Field.Reserved() {
 			continue // another system made the edit
 		}
-		if err := s.hold(Hold{
-			System: system, Record: e.Op.Key.Record, Field: wholeOf(e.Op.Key.Field), Code: reason,
+		if err := s.openHold(Hold{
+			System: system, Record: e.Op.Key.Record, Field: visibleField(e.Op.Key.Field), Code: reason,
 			Message: "the hub refused this change", Outgoing: true, Version: e.Op.ID(),
 		}); err != nil {
 			return err
 		}
 	}
-	return s.rename(e.Op.Key, e.Op.ID(), onBase)
+	return s.replaceVersion(e.Op.Key, e.Op.ID(), onBase)
 }
 
-// restamp says a refused op again, no later than the hub's clock and above what it
+// restampOp says a refused op again, no later than the hub's clock and above what it
 // was made on.
-func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
+func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
 	if ahead := s.now - hubMillis; hubMillis > 0 && ahead > s.self.AheadMillis {
 		s.self.AheadMillis = ahead
 		if err := s.saveIdentity(); err != nil {
 			return shadow.Version{}, false, err
 		}
 	}
-	above, err := s.stampUnder(&e)
+	above, err := s.baseStampBound(&e)
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
@@ -304,23 +304,23 @@ func (s *step) restamp(e outbox.Entry, reason string, hubMillis int64) (shadow.V
 	if stamp == e.Op.Stamp && reason != "seq.reused" && reason != "author.superseded" {
 		// It was made on an op of ours whose own refusal is still under way: by the
 		// time this one is refused again, that one has been moved.
-		if waits, err := outbox.Pending(s.tx, e.Op.Key); err != nil || len(waits) == 0 {
+		if pending, err := outbox.Pending(s.tx, e.Op.Key); err != nil || len(pending) == 0 {
 			return shadow.Version{}, false, err
 		}
 	}
-	again, err := s.resay(e.Op, e.Base(), stamp)
-	return again, err == nil, err
+	reissued, err := s.reissueOp(e.Op, e.Base(), stamp)
+	return reissued, err == nil, err
 }
 
-// stampUnder returns a stamp that is no less than that of any version which the author
+// baseStampBound returns a stamp that is no less than that of any version which the author
 // of an op had seen.
-func (s *step) stampUnder(e *outbox.Entry) (crdt.Stamp, error) {
+func (s *step) baseStampBound(e *outbox.Entry) (crdt.Stamp, error) {
 	base := e.Base()
 	cur, err := s.desiredRegister(e.Op.Key)
 	if err != nil {
 		return 0, err
 	}
-	if saw, err := s.saw(base, &cur); err != nil || saw {
+	if saw, err := s.baseCovers(base, &cur); err != nil || saw {
 		return cur.Op.Stamp, err
 	}
 	if base.Pred.IsZero() {
@@ -330,18 +330,18 @@ func (s *step) stampUnder(e *outbox.Entry) (crdt.Stamp, error) {
 		return own.Op.Stamp, err
 	}
 	// Its stamp is not kept: it lies under the op's, and not above what replaced it.
-	fed, err := inbox.Register(s.tx, e.Op.Key)
-	return min(fed.Op.Stamp, e.Op.Stamp-1), err
+	received, err := inbox.Register(s.tx, e.Op.Key)
+	return min(received.Op.Stamp, e.Op.Stamp-1), err
 }
 
-// resay puts a copy of an op, which leaves or has left the outbox, at its end
+// reissueOp puts a copy of an op, which leaves or has left the outbox, at its end
 // under the present incarnation.
-func (s *step) resay(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
+func (s *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
 	op := old
 	op.Stamp, op.Base = stamp, base
-	if counter, whose, share := old.Key.Field.ShareOf(); share && whose != s.author() {
+	if counter, author, share := old.Key.Field.ShareOf(); share && author != s.author() {
 		var err error
-		if op, err = s.reshare(old, counter, stamp); err != nil {
+		if op, err = s.moveToOwnShare(old, counter, stamp); err != nil {
 			return shadow.Version{}, err
 		}
 		base = op.Base
@@ -365,8 +365,8 @@ func (s *step) resay(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Vers
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
 }
 
-// rename replaces the version that shadows and writes under way name.
-func (s *step) rename(key crdt.Key, from crdt.OpID, to shadow.Version) error {
+// replaceVersion replaces the version that shadows and writes under way name.
+func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 	for _, system := range s.systemsOf(key.Pact) {
 		sh, err := s.loadShadow(system, key.Record)
 		if err != nil {
@@ -378,10 +378,10 @@ func (s *step) rename(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 			sh.Fields[key.Field] = f
 			s.markShadowDirty(system, sh)
 		}
-		if err := s.renameClaim(system, key, from, to.ID); err != nil {
+		if err := s.replaceDefendedOp(system, key, from, to.ID); err != nil {
 			return err
 		}
-		in, err := s.intent(system, key.Record)
+		in, err := s.loadIntent(system, key.Record)
 		if err != nil {
 			return err
 		}
@@ -391,15 +391,15 @@ func (s *step) rename(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 		f := in.Fields[key.Field]
 		f.Version = to
 		in.Fields[key.Field] = f
-		if err := s.keep(system, in); err != nil {
+		if err := s.saveIntent(system, in); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// saw reports whether an edit on base was made by somebody who had seen r.
-func (s *step) saw(base crdt.Base, r *crdt.Register) (bool, error) {
+// baseCovers reports whether an edit on base was made by somebody who had seen r.
+func (s *step) baseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if r.IsZero() {
 		return false, nil
 	}

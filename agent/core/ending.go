@@ -23,68 +23,68 @@ type DeletePolicy struct {
 	Delete  bool                   // it is deleted here, too
 }
 
-func (e *DeletePolicy) asks() bool {
+func (e *DeletePolicy) needsOperator() bool {
 	return !e.Ignore && e.Comment == "" && len(e.Set) == 0 && !e.Delete
 }
 
-// end deals with a linked record that the pact has as deleted.
-func (s *step) end(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) error {
+// applyRemoteDelete deals with a linked record that the pact has as deleted.
+func (s *step) applyRemoteDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) error {
 	if v.shadow.Detached && !v.restored {
 		return nil
 	}
 	v.shadow.Detached = false
 	s.markShadowDirty(v.system, v.shadow)
 	if v.restored && s.isOwnAuthor(life.Op.Author) {
-		return s.relive(v, life)
+		return s.emitUndelete(v, life)
 	}
 	if life.Origin.IsZero() {
 		return nil // of another system here; the hub has not judged it
 	}
 	h := Hold{System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeDeletedElsewhere, Version: life.Op.ID()}
-	if old, held, err := s.holdOf(v.system, v.shadow.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
+	if old, held, err := s.loadHold(v.system, v.shadow.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
 		return err // a person was asked
 	}
 	var err error
 	switch policy := &v.sys.OnDelete; {
-	case policy.asks():
+	case policy.needsOperator():
 		h.Message = "the other side deleted this record; nothing is deleted here"
 	case policy.Delete && !v.sys.Capabilities.Deletes:
 		h.Message = "the other side deleted this record, and this system cannot delete"
 	default:
-		h.Message, err = s.spared(v, life, l)
+		h.Message, err = s.reasonToHoldDelete(v, life, l)
 	}
 	if err != nil || h.Message != "" {
-		return errors.Join(err, s.hold(h))
+		return errors.Join(err, s.openHold(h))
 	}
-	return s.carryOut(v, life)
+	return s.applyDeletePolicy(v, life)
 }
 
-// spared says why a person has to decide on a record that was deleted elsewhere:
+// reasonToHoldDelete says why a person has to decide on a record that was deleted elsewhere:
 // something was done here that whoever deleted it had not seen. "" if nothing was.
-func (s *step) spared(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
+func (s *step) reasonToHoldDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
 	if v.restored || v.reentered {
 		return "the other side deleted this record, and it came back here since", nil
 	}
-	unseen, err := s.unseen(v, life, l)
+	unseen, err := s.hasEditUnseenByDelete(v, life, l)
 	if err != nil || unseen {
 		return "the other side deleted this record without having seen an edit that was made since", err
 	}
-	if beaten, err := s.beaten(v); err != nil || beaten {
+	if losing, err := s.hasLosingLocalEdit(v); err != nil || losing {
 		return "the other side deleted this record without having seen an edit made here, which lost to a newer one", err
 	}
 	held := false
-	if err := s.eachHoldOf(v, func(h *Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
+	if err := s.forEachRecordHold(v, func(h *Hold) error { held = held || h.Outgoing; return nil }); err != nil || held {
 		return "the other side deleted this record, and an edit that was made here waits for a person", err
 	}
-	if v.sys.OnDelete.Delete && s.touchedSince(v, life) {
+	if v.sys.OnDelete.Delete && s.changedSinceDelete(v, life) {
 		return "the other side deleted this record, and it was changed here since", nil
 	}
 	return "", nil
 }
 
-// unseen reports whether the pact has a value or a comment of the record that the
+// hasEditUnseenByDelete reports whether the pact has a value or a comment of the record that the
 // author of its delete had not seen.
-func (s *step) unseen(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
+func (s *step) hasEditUnseenByDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
 	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
 	if err != nil {
 		return false, err
@@ -119,9 +119,9 @@ func (s *step) unseen(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (boo
 	return false, err
 }
 
-// beaten reports whether an edit that was made here has lost and nobody answered that,
+// hasLosingLocalEdit reports whether an edit that was made here has lost and nobody answered that,
 // or waits in the outbox under another version.
-func (s *step) beaten(v *recordCtx) (bool, error) {
+func (s *step) hasLosingLocalEdit(v *recordCtx) (bool, error) {
 	ops, err := s.pendingOpsOf(v.key(""))
 	if err != nil {
 		return false, err
@@ -138,9 +138,9 @@ func (s *step) beaten(v *recordCtx) (bool, error) {
 	}), err
 }
 
-// touchedSince reports whether somebody else than us changed a local record after it
+// changedSinceDelete reports whether somebody else than us changed a local record after it
 // was deleted elsewhere, in whatever field.
-func (s *step) touchedSince(v *recordCtx, life *crdt.Register) bool {
+func (s *step) changedSinceDelete(v *recordCtx, life *crdt.Register) bool {
 	own := int64(0)
 	for _, f := range v.shadow.Fields { // the newest, in any order
 		own = max(own, f.WroteMillis)
@@ -154,18 +154,18 @@ func (s *step) touchedSince(v *recordCtx, life *crdt.Register) bool {
 	return at > own && at-v.clockAhead.Milliseconds()-s.self.AheadMillis > life.Op.Stamp.Millis()
 }
 
-// carryOut does what the binding says about deletes elsewhere: it comments, then sets
+// applyDeletePolicy does what the binding says about deletes elsewhere: it comments, then sets
 // fields or deletes, one write after the other.
-func (s *step) carryOut(v *recordCtx, life *crdt.Register) error {
+func (s *step) applyDeletePolicy(v *recordCtx, life *crdt.Register) error {
 	policy := &v.sys.OnDelete
 	note := s.entryID(v.system, v.shadow.Key, connectors.Comments, "deleted "+life.Op.ID().String())
-	_, said, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, note)
+	_, commented, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, note)
 	if err != nil {
 		return err
 	}
-	said = said || s.showsNote(v, life)
-	if !said {
-		if stopped, err := s.braked(BrakeDeleteIn, Hold{
+	commented = commented || s.hasDeleteComment(v, life)
+	if !commented {
+		if stopped, err := s.applyBrake(BrakeDeleteIn, Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Version: life.Op.ID(),
 			Message: "more records were deleted elsewhere within an hour than the brake allows",
 		}); err != nil || stopped {
@@ -173,17 +173,17 @@ func (s *step) carryOut(v *recordCtx, life *crdt.Register) error {
 		}
 	}
 	in := &intent{Record: v.shadow.ID, Key: v.rec.Key, Revision: v.rec.Revision, Mark: lastMark(v.rec.History)}
-	if policy.Comment != "" && !said && v.sys.Capabilities.Collections[connectors.Comments].Add {
-		in.Kind, in.Child, in.Mark, in.Standing = connectors.WriteAddEntry, note, lastEntryKey(v.rec.Comments()), life.Op.ID()
-		in.Log = connectors.Comments
+	if policy.Comment != "" && !commented && v.sys.Capabilities.Collections[connectors.Comments].Add {
+		in.Kind, in.Child, in.Mark, in.EntryVersion = connectors.WriteAddEntry, note, lastEntryKey(v.rec.Comments()), life.Op.ID()
+		in.Collection = connectors.Comments
 		in.Entry = connectors.EntryInput{Body: policy.Comment, Internal: v.sys.Capabilities.Collections[connectors.Comments].Internal}
-		return s.open(v.system, in, connectors.Write{Kind: in.Kind, Key: in.Key, Correlation: note.String(), Collection: in.Log, Entry: in.Entry})
+		return s.startWrite(v.system, in, connectors.Write{Kind: in.Kind, Key: in.Key, Correlation: note.String(), Collection: in.Collection, Entry: in.Entry})
 	}
 	writes := changedValues(policy.Set, v.rec.Fields)
 	if !policy.Delete && len(writes) == 0 {
-		return s.leave(v, shadow.DeletedElsewhere, policy.Set)
+		return s.suspendRecordSync(v, shadow.DeletedElsewhere, policy.Set)
 	}
-	version, err := s.versionOf(life)
+	version, err := s.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
@@ -195,84 +195,84 @@ func (s *step) carryOut(v *recordCtx, life *crdt.Register) error {
 	if v.sys.Capabilities.Conditional {
 		w.IfRevision = v.rec.Revision
 	}
-	return s.open(v.system, in, w)
+	return s.startWrite(v.system, in, w)
 }
 
-// isNote reports whether an entry is our comment on a delete, which is for nobody else.
-func (v *recordCtx) isNote(log connectors.Collection, c *connectors.Entry) bool {
+// isDeleteComment reports whether an entry is our comment on a delete, which is for nobody else.
+func (v *recordCtx) isDeleteComment(collection connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: v.sys.OnDelete.Comment}
-	return note.Body != "" && log == connectors.Comments && c.Author.Self && v.shows(log, c, &note)
+	return note.Body != "" && collection == connectors.Comments && c.Author.Self && v.entryMatches(collection, c, &note)
 }
 
-// showsNote reports whether a record has our comment on this delete, of which a store that
+// hasDeleteComment reports whether a record has our comment on this delete, of which a store that
 // was lost or set back has no tie.
-func (s *step) showsNote(v *recordCtx, life *crdt.Register) bool {
+func (s *step) hasDeleteComment(v *recordCtx, life *crdt.Register) bool {
 	return s.self.Generation > 1 && slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool {
 		at := c.At.Add(maxOrphanTimeDiff-v.clockAhead).UnixMilli() - s.self.AheadMillis
-		return v.isNote(connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
+		return v.isDeleteComment(connectors.Comments, &c) && at >= life.Op.Stamp.Millis()
 	})
 }
 
-// ends reports whether a write carries out that a record was deleted elsewhere.
-func (in *intent) ends() bool {
+// appliesDelete reports whether a write carries out that a record was deleted elsewhere.
+func (in *intent) appliesDelete() bool {
 	_, ends := in.Fields[crdt.FieldLifecycle]
 	return ends
 }
 
-// settleEnd decides what became of such a write, by the record that is shown still.
+// confirmDeleteWrite decides what became of such a write, by the record that is shown still.
 // What did not happen is done again.
-func (s *step) settleEnd(v *recordCtx, in *intent) (*intent, error) {
+func (s *step) confirmDeleteWrite(v *recordCtx, in *intent) (*intent, error) {
 	writes := in.Fields[crdt.FieldLifecycle].Writes
 	if in.Kind == connectors.WriteUpdate {
-		err := s.settled(v.system, in)
+		err := s.deleteIntent(v.system, in)
 		if in.State == stateDone || len(changedValues(writes, v.rec.Fields)) == 0 {
-			err = errors.Join(err, s.leave(v, shadow.DeletedElsewhere, writes))
+			err = errors.Join(err, s.suspendRecordSync(v, shadow.DeletedElsewhere, writes))
 		}
 		return nil, err
 	}
-	if err := s.steppedBack(v.system, in); err != nil {
+	if err := s.clampIntentTime(v.system, in); err != nil {
 		return nil, err
 	}
-	if wait := s.doubtUntil(v.system, in) - s.now; wait > 0 { // a stale answer may show it for a while
+	if wait := s.ambiguityDeadline(v.system, in) - s.now; wait > 0 { // a stale answer may show it for a while
 		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+min(wait, s.cfg.backoffMax().Milliseconds()))
 	}
 	return nil, s.abandonIntent(v.system, in)
 }
 
-// endedBy notes that a record is gone which we were deleting; false if it was not us.
-func (s *step) endedBy(system string, id crdt.RecordID) (bool, error) {
-	in, err := s.intent(system, id)
+// confirmOwnDelete notes that a record is gone which we were deleting; false if it was not us.
+func (s *step) confirmOwnDelete(system string, id crdt.RecordID) (bool, error) {
+	in, err := s.loadIntent(system, id)
 	if err != nil || in == nil || in.Kind != connectors.WriteDelete {
 		return false, err
 	}
 	sh, err := s.loadShadow(system, id)
-	if err != nil || sh == nil || in.busy() {
+	if err != nil || sh == nil || in.awaitsDriver() {
 		return true, err
 	}
 	sh.Detached = true
 	s.markShadowDirty(system, sh)
-	s.line(s.cfg.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
-	return true, errors.Join(s.settled(system, in), s.free(system, id, ""), s.passedBy(system, id, ""))
+	s.addJournalLine(s.cfg.Systems[system].Binding.Pact(), id, journal.Line{Kind: journal.DeletedElsewhere, System: system, Op: in.Fields[crdt.FieldLifecycle].Version.ID})
+	return true, errors.Join(s.deleteIntent(system, in), s.closeHold(system, id, ""), s.dropBrakePass(system, id, ""))
 }
 
-// relive says that a record lives which people here deleted, and have restored.
-func (s *step) relive(v *recordCtx, life *crdt.Register) error {
-	version, err := s.versionOf(life)
+// emitUndelete says that a record lives which people here deleted, and have restored.
+func (s *step) emitUndelete(v *recordCtx, life *crdt.Register) error {
+	version, err := s.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
-	_, ok, err := s.say(draft{
+	_, ok, err := s.emitOp(opSpec{
 		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
-		base: version.Base(), above: life.Op.Stamp, when: moment{at: v.rec.Updated, class: crdt.EvidenceCommit},
+		base: version.Base(), above: life.Op.Stamp, when: editTime{at: v.rec.Updated, class: crdt.EvidenceCommit},
 	})
 	if err != nil || !ok {
 		return err
 	}
-	return errors.Join(s.spread(v.system, v.pact.Name, v.shadow.ID), s.enqueueNow(v.system, keyItem(v.rec.Key)))
+	return errors.Join(s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID), s.enqueueNow(v.system, keyItem(v.rec.Key)))
 }
 
-// keepHere lets a record live on here alone that was deleted elsewhere.
-func (s *step) keepHere(h *Hold) error {
+// keepLocalRecord lets a record live on here alone that was deleted elsewhere.
+func (s *step) keepLocalRecord(h *Hold) error {
 	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err
@@ -280,16 +280,16 @@ func (s *step) keepHere(h *Hold) error {
 	sh.Scope = shadow.DeletedElsewhere
 	s.markShadowDirty(h.System, sh)
 	v := &recordCtx{system: h.System, sys: s.cfg.Systems[h.System], pact: s.pactOf(h.System), shadow: sh}
-	return s.freeAway(v)
+	return s.closeHoldsOfSuspended(v)
 }
 
-// eachHoldOf calls fn for each hold of a record.
-func (s *step) eachHoldOf(v *recordCtx, fn func(*Hold) error) error {
+// forEachRecordHold calls fn for each hold of a record.
+func (s *step) forEachRecordHold(v *recordCtx, fn func(*Hold) error) error {
 	names := slices.AppendSeq([]crdt.Field{""}, maps.Keys(v.shadow.Fields))
 	names = append(names, v.sys.Binding.Fields()...)
 	slices.Sort(names)
 	for _, f := range slices.Compact(names) {
-		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 		if err == nil && ok {
 			err = fn(&h)
 		}

@@ -12,27 +12,27 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// enter looks at a local record that is linked to nothing: it may be one that we
+// syncUnlinkedRecord looks at a local record that is linked to nothing: it may be one that we
 // created or knew, or else it is born when the binding lets it in.
-func (s *step) enter(v *recordCtx) error {
-	if err := s.unheld(v.system, s.recordID(v.system, v.rec.Key), codeRecordOversize); err != nil {
+func (s *step) syncUnlinkedRecord(v *recordCtx) error {
+	if err := s.closeHoldWithCode(v.system, s.recordID(v.system, v.rec.Key), codeRecordOversize); err != nil {
 		return err
 	}
 	if err := s.closeRestrictedUnlinked(v); err != nil {
 		return err
 	}
-	if duplicate, err := s.enterDuplicate(v); err != nil || duplicate {
+	if duplicate, err := s.handleKnownDuplicate(v); err != nil || duplicate {
 		return err
 	}
 	if v.rec.Deleted {
-		if ours, err := s.sought(v); err != nil || !ours {
+		if ours, err := s.isDeletedForgottenCreate(v); err != nil || !ours {
 			return errors.Join(err, s.indexUnlinked(v, true))
 		}
 	}
-	if apart, err := s.isMarkedUnlinked(v.system, v.rec.Key); err != nil || apart {
+	if unlinked, err := s.isMarkedUnlinked(v.system, v.rec.Key); err != nil || unlinked {
 		return err
 	}
-	own, waits, err := s.ownCreate(v)
+	own, waits, err := s.findOwnCreate(v)
 	if err != nil {
 		return err
 	}
@@ -45,46 +45,46 @@ func (s *step) enter(v *recordCtx) error {
 	// After a newer copy of this store was lost, the feed tells whether the record was
 	// born before: a number that is counted twice is nobody's conflict.
 	if own == nil && (v.rec.CreatedBy.Self || s.self.Generation > 1) {
-		abreast, err := s.abreast(v.pact.Name)
+		caughtUp, err := s.feedCaughtUp(v.pact.Name)
 		if err != nil {
 			return err
 		}
-		waits = waits || !abreast
+		waits = waits || !caughtUp
 	}
 	if waits {
 		return s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 	}
 	if own != nil {
-		if err := s.created(v.system, own, v.rec.Key); err != nil {
+		if err := s.linkCreatedRecord(v.system, own, v.rec.Key); err != nil {
 			return err
 		}
 		own.State = stateDone
-		if err := s.keep(v.system, own); err != nil {
+		if err := s.saveIntent(v.system, own); err != nil {
 			return err
 		}
 		return s.ingestRecord(v.system, v.rec, v.clockAhead)
 	}
-	return s.admit(v)
+	return s.admitRecord(v)
 }
 
-// sought reports whether a deleted record is what a forgotten create made, which no look-up
+// isDeletedForgottenCreate reports whether a deleted record is what a forgotten create made, which no look-up
 // finds. Of a record that was ever tied here it may be an earlier copy instead.
-func (s *step) sought(v *recordCtx) (bool, error) {
+func (s *step) isDeletedForgottenCreate(v *recordCtx) (bool, error) {
 	id, _ := crdt.ParseRecordID(v.rec.Correlation) // anything else names no record
 	if !v.sys.Capabilities.Correlation || !v.rec.CreatedBy.Self || id.String() != v.rec.Correlation {
 		return false, nil
 	}
-	in, err := s.intent(v.system, id)
-	if err != nil || in == nil || !in.Forgotten || in.Key != "" {
+	in, err := s.loadIntent(v.system, id)
+	if err != nil || in == nil || !in.MayExist || in.Key != "" {
 		return false, err
 	}
-	tie, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
-	return tie.IsZero(), err
+	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	return link.IsZero(), err
 }
 
-// admit links an unlinked record that no open create of ours made, or lets it be born.
-func (s *step) admit(v *recordCtx) error {
-	id, known, err := s.which(v)
+// admitRecord links an unlinked record that no open create of ours made, or lets it be born.
+func (s *step) admitRecord(v *recordCtx) error {
+	id, known, err := s.identifyRecord(v)
 	if err != nil {
 		return err
 	}
@@ -96,17 +96,17 @@ func (s *step) admit(v *recordCtx) error {
 	if unrequested {
 		in, problem = false, nil
 	}
-	withheld := in && v.isRestricted()
-	in = in && !withheld
-	unripe := func(fields []crdt.Field) (bool, error) {
-		due := s.ripe(v, fields)
+	restricted := in && v.isRestricted()
+	in = in && !restricted
+	debounce := func(fields []crdt.Field) (bool, error) {
+		due := s.debounceDeadline(v, fields)
 		if !in || due <= s.now || v.rec.CreatedBy.Self {
 			return false, nil
 		}
 		return true, errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), due))
 	}
 	if known && in && problem == nil {
-		if waits, err := unripe(v.pact.Key); waits { // half a key may name another thing
+		if waits, err := debounce(v.pact.Key); waits { // half a key may name another thing
 			return err
 		}
 		return s.linkByNaturalKey(v, id)
@@ -115,57 +115,57 @@ func (s *step) admit(v *recordCtx) error {
 	if err != nil {
 		return err
 	}
-	tied, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
+	link, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil {
 		return err
 	}
-	if !known && !life.IsZero() && (in || !untied(&tied)) {
+	if !known && !life.IsZero() && (in || !isNullLink(&link)) {
 		if other, err := s.hasLiveLink(v.system, id); err != nil {
 			return err
 		} else if other { // the link register keeps only the newest word of a person
-			s.line(v.pact.Name, id, journal.Line{Kind: journal.Unlinked, System: v.system, Note: "told apart from " + string(v.rec.Key)})
+			s.addJournalLine(v.pact.Name, id, journal.Line{Kind: journal.Unlinked, System: v.system, Note: "told apart from " + string(v.rec.Key)})
 			return s.markUnlinked(v.system, id, v.rec.Key)
 		}
-		return s.rejoin(v, id)
+		return s.linkExistingRecord(v, id)
 	}
-	if waits, err := unripe(v.sys.Binding.Fields()); waits {
+	if waits, err := debounce(v.sys.Binding.Fields()); waits {
 		return err
 	}
 	if err := s.indexUnlinked(v, !in || problem != nil); err != nil {
 		return err
 	}
-	waiting := s.recordID(v.system, v.rec.Key) // holds are this record's, whatever it will be
+	holdID := s.recordID(v.system, v.rec.Key) // holds are this record's, whatever it will be
 	if problem != nil {
-		return s.hold(Hold{
-			System: v.system, Record: waiting, Key: v.rec.Key, Code: problem.Code, Message: problem.Message, Outgoing: true,
+		return s.openHold(Hold{
+			System: v.system, Record: holdID, Key: v.rec.Key, Code: problem.Code, Message: problem.Message, Outgoing: true,
 			Number: v.rec.Number, Quiet: problem.Keep,
 		})
 	}
-	if withheld && !s.silent(v) {
+	if restricted && !s.sendsNoFields(v) {
 		return s.holdRestrictedUnlinked(v)
 	}
-	if !in || s.silent(v) {
+	if !in || s.sendsNoFields(v) {
 		return nil
 	}
-	if held, err := s.keptOut(v, waiting); err != nil || held {
+	if held, err := s.gateNewRecord(v, holdID); err != nil || held {
 		return err
 	}
-	return s.birth(v, id)
+	return s.shareNewRecord(v, id)
 }
 
-// keptOut reports whether a record may not enter now; unless it is of the past, it is held.
-func (s *step) keptOut(v *recordCtx, waiting crdt.RecordID) (bool, error) {
+// gateNewRecord reports whether a record may not enter now; unless it is of the past, it is held.
+func (s *step) gateNewRecord(v *recordCtx, holdID crdt.RecordID) (bool, error) {
 	if waits, err := s.awaitsBackfill(v); err != nil || waits {
 		return true, err
 	}
-	if held, err := s.holdPossibleDuplicate(v, waiting); err != nil || held {
+	if held, err := s.holdPossibleDuplicate(v, holdID); err != nil || held {
 		return true, err
 	}
-	if held, err := s.sealed(v, waiting); err != nil || held {
+	if held, err := s.holdIfLinksUnreadable(v, holdID); err != nil || held {
 		return true, err
 	}
-	if stopped, err := s.braked(BrakeCreateOut, Hold{
-		System: v.system, Record: waiting, Key: v.rec.Key, Number: v.rec.Number, Outgoing: true,
+	if stopped, err := s.applyBrake(BrakeCreateOut, Hold{
+		System: v.system, Record: holdID, Key: v.rec.Key, Number: v.rec.Number, Outgoing: true,
 		Message: "more records were to enter the pact within an hour than the brake allows",
 	}); err != nil || stopped {
 		return true, err
@@ -173,29 +173,29 @@ func (s *step) keptOut(v *recordCtx, waiting crdt.RecordID) (bool, error) {
 	return false, nil
 }
 
-// passLink lets a record by that a person knows to be new.
-const passLink BrakeKind = "link"
+// passKindLink lets a record by that a person knows to be new.
+const passKindLink BrakeKind = "link"
 
-// sealed holds a record that may be one of those that the pact has: their links were
+// holdIfLinksUnreadable holds a record that may be one of those that the pact has: their links were
 // sealed by a store that is lost, and so is the key.
-func (s *step) sealed(v *recordCtx, waiting crdt.RecordID) (bool, error) {
+func (s *step) holdIfLinksUnreadable(v *recordCtx, holdID crdt.RecordID) (bool, error) {
 	st, err := loadSystemState(s.tx, v.system)
 	if err != nil || !st.LinksUnreadable {
 		return false, err
 	}
 	h := Hold{
-		System: v.system, Record: waiting, Key: v.rec.Key, Number: v.rec.Number, Code: codeLinkUnreadable, Outgoing: true,
+		System: v.system, Record: holdID, Key: v.rec.Key, Number: v.rec.Number, Code: codeLinkUnreadable, Outgoing: true,
 		Message: "the record may be one that the pact has: the links of a lost store cannot be read without its recovery key",
 	}
-	if passed, err := s.passes(passLink, &h); err != nil || passed {
+	if passed, err := s.useBrakePass(passKindLink, &h); err != nil || passed {
 		return false, err
 	}
-	return true, s.hold(h)
+	return true, s.openHold(h)
 }
 
-// which returns the record of the pact that an unlinked local one is, or is to
+// identifyRecord returns the record of the pact that an unlinked local one is, or is to
 // become; known says that the pact has one with its natural key.
-func (s *step) which(v *recordCtx) (id crdt.RecordID, known bool, err error) {
+func (s *step) identifyRecord(v *recordCtx) (id crdt.RecordID, known bool, err error) {
 	own := s.recordID(v.system, v.rec.Key)
 	if named, err := crdt.ParseRecordID(v.rec.Correlation); err == nil && !named.IsZero() && v.rec.CreatedBy.Self {
 		if sh, err := s.loadShadow(v.system, named); err != nil {
@@ -207,8 +207,8 @@ func (s *step) which(v *recordCtx) (id crdt.RecordID, known bool, err error) {
 	return s.matchByKey(v, own)
 }
 
-// silent reports whether nothing of this system leaves it but the names of its copies.
-func (s *step) silent(v *recordCtx) bool {
+// sendsNoFields reports whether nothing of this system leaves it but the names of its copies.
+func (s *step) sendsNoFields(v *recordCtx) bool {
 	for _, f := range v.sys.Binding.Fields() {
 		if v.sys.Binding.Sends(f) && !v.sys.Binding.UsesNumberOrURL(f) {
 			return false
@@ -217,10 +217,10 @@ func (s *step) silent(v *recordCtx) bool {
 	return true
 }
 
-// ownCreate finds the create of ours that may have made an unlinked record. waits
+// findOwnCreate finds the create of ours that may have made an unlinked record. waits
 // is true while that create's own answer is to come.
-func (s *step) ownCreate(v *recordCtx) (own *intent, waits bool, err error) {
-	open, err := s.intents(v.system)
+func (s *step) findOwnCreate(v *recordCtx) (own *intent, waits bool, err error) {
+	open, err := s.listIntents(v.system)
 	if err != nil {
 		return nil, false, err
 	}
@@ -233,10 +233,10 @@ func (s *step) ownCreate(v *recordCtx) (own *intent, waits bool, err error) {
 			if v.rec.Correlation != in.Record.String() {
 				continue
 			}
-		} else if !v.rec.CreatedBy.Self || in.Forgotten && !sameShape(v, in) {
+		} else if !v.rec.CreatedBy.Self || in.MayExist && !matchesCreate(v, in) {
 			continue // else the only one that is open: see creating
 		}
-		if in.busy() {
+		if in.awaitsDriver() {
 			return nil, true, nil
 		}
 		candidates = append(candidates, in)
@@ -248,20 +248,20 @@ func (s *step) ownCreate(v *recordCtx) (own *intent, waits bool, err error) {
 	return own, false, nil
 }
 
-// sameShape reports whether a record, as it was created, looks like what a
+// matchesCreate reports whether a record, as it was created, looks like what a
 // create wrote, in a system whose creates carry no key.
-func sameShape(v *recordCtx, in *intent) bool {
+func matchesCreate(v *recordCtx, in *intent) bool {
 	for _, f := range sortedFields(in.Fields) {
 		if f.IsPart() {
 			continue // which systems spell in their own way
 		}
 		w := in.Fields[f]
-		shown, whole := tupleOf(v.rec.Fields, slices.Collect(maps.Keys(w.Writes)))
-		if !whole {
+		observed, complete := tupleOf(v.rec.Fields, slices.Collect(maps.Keys(w.Writes)))
+		if !complete {
 			return false
 		}
-		for name, first := range original(v.rec.History, slices.Collect(maps.Keys(w.Writes)), shown) {
-			if !plainText(first).Equal(plainText(w.Writes[name])) {
+		for name, first := range initialValues(v.rec.History, slices.Collect(maps.Keys(w.Writes)), observed) {
+			if !trimTextValue(first).Equal(trimTextValue(w.Writes[name])) {
 				return false
 			}
 		}
@@ -269,29 +269,29 @@ func sameShape(v *recordCtx, in *intent) bool {
 	return true
 }
 
-// rejoin links a record that the pact knows to the local one that it was, or is,
+// linkExistingRecord links a record that the pact knows to the local one that it was, or is,
 // here. Every field is compared as at a first meeting.
-func (s *step) rejoin(v *recordCtx, id crdt.RecordID) (err error) {
-	tie, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+func (s *step) linkExistingRecord(v *recordCtx, id crdt.RecordID) (err error) {
+	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	if err != nil {
 		return err
 	}
 	generation := s.self.Generation
-	if v.rec.CreatedBy.Self && tie.IsZero() {
+	if v.rec.CreatedBy.Self && link.IsZero() {
 		generation = 0 // made by a store that was lost before it could say so: see forgotten
 	}
 	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, generation); err != nil {
 		return err
 	}
-	if err := s.sayLink(v.system, id, v.rec.Key); err != nil {
+	if err := s.emitLink(v.system, id, v.rec.Key); err != nil {
 		return err
 	}
 	return s.syncRecord(v)
 }
 
-// birth brings a local record into the pact: its fields, its link, and last that
+// shareNewRecord brings a local record into the pact: its fields, its link, and last that
 // it is live, so that nobody creates half of it.
-func (s *step) birth(v *recordCtx, id crdt.RecordID) (err error) {
+func (s *step) shareNewRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, s.self.Generation); err != nil {
 		return err
 	}
@@ -300,40 +300,40 @@ func (s *step) birth(v *recordCtx, id crdt.RecordID) (err error) {
 	}
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
-		shown, ok := tupleOf(v.rec.Fields, b.Locals(f))
+		observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
 		if !ok {
 			continue
 		}
 		if !b.Sends(f) {
-			s.image(v, f, shown, shadow.Version{})
+			s.setShadowField(v, f, observed, shadow.Version{})
 			continue
 		}
-		if counts(v.pact, f) {
-			if err := s.captureCount(v, f); err != nil {
+		if isCounter(v.pact, f) {
+			if err := s.captureCounter(v, f); err != nil {
 				return err
 			}
 			continue
 		}
-		val, problem := v.outgoingValue(f, shown)
-		had, err := s.desiredRegister(v.key(f))
+		val, problem := v.outgoingValue(f, observed)
+		existing, err := s.desiredRegister(v.key(f))
 		if err != nil {
 			return err
 		}
-		when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), shown, 0)
-		said, _ := readable(v.pact, &had)
-		unsaid := s.isOwnAuthor(had.Op.Author) && !said.Equal(val) && s.forgotten(v, f, val, when)
+		when := estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), observed, 0)
+		published, _ := readableValue(v.pact, &existing)
+		unpublished := s.isOwnAuthor(existing.Op.Author) && !published.Equal(val) && s.mayBeUnpublishedEdit(v, f, val, when)
 		switch {
-		case !had.IsZero() && !unsaid:
+		case !existing.IsZero() && !unpublished:
 			continue // half born once by a newer copy of this store: capture compares
 		case problem != nil:
-			if err := s.emitClipped(v, f, shown, when); err != nil {
+			if err := s.emitClipped(v, f, observed, when); err != nil {
 				return err
 			}
-			err = s.holdOut(v, f, problem.Code, problem.Message, problem.Keep)
-		case val.IsNull() && !v.hasUnmappedPerson(f, shown): // else a partner's default assignee would replace that person
-			s.image(v, f, shown, shadow.Version{})
+			err = s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep)
+		case val.IsNull() && !v.hasUnmappedPerson(f, observed): // else a partner's default assignee would replace that person
+			s.setShadowField(v, f, observed, shadow.Version{})
 		default:
-			err = s.bear(v, f, shown, editOn{}, when)
+			err = s.emitInitialField(v, f, observed, editBase{}, when)
 		}
 		if err != nil {
 			return err
@@ -343,39 +343,39 @@ func (s *step) birth(v *recordCtx, id crdt.RecordID) (err error) {
 	if err != nil {
 		return err
 	}
-	if err := s.sayTie(v.system, id, first.linkValue(v.rec.Key)); err != nil {
+	if err := s.emitLinkValue(v.system, id, first.linkValue(v.rec.Key)); err != nil {
 		return err
 	}
 	if err := s.markBackfill(v); err != nil {
 		return err
 	}
-	born := moment{at: v.rec.Created, class: crdt.EvidenceHistory}
-	if _, _, err := s.say(draft{
-		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: born, ahead: v.clockAhead,
+	created := editTime{at: v.rec.Created, class: crdt.EvidenceHistory}
+	if _, _, err := s.emitOp(opSpec{
+		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: created, ahead: v.clockAhead,
 	}); err != nil {
 		return err
 	}
 	s.addEffect(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
-	v.line(s, "", journal.Shared, crdt.OpID{}, "")
-	if err := s.spread(v.system, v.pact.Name, id); err != nil {
+	v.journalField(s, "", journal.Shared, crdt.OpID{}, "")
+	if err := s.enqueueInOtherSystems(v.system, v.pact.Name, id); err != nil {
 		return err
 	}
 	return s.syncRecord(v)
 }
 
-// bear says one field of a new record.
-func (s *step) bear(v *recordCtx, f crdt.Field, shown tuple, on editOn, when moment) error {
-	val, _ := v.outgoingValue(f, shown)
+// emitInitialField says one field of a new record.
+func (s *step) emitInitialField(v *recordCtx, f crdt.Field, observed tuple, base editBase, when editTime) error {
+	val, _ := v.outgoingValue(f, observed)
 	if field, ok := v.pact.FieldForRegister(f); ok && !field.MayWrite(s.cfg.Site) {
-		s.image(v, f, shown, shadow.Version{}) // not ours to say: no edit, no hold
+		s.setShadowField(v, f, observed, shadow.Version{}) // not ours to say: no edit, no hold
 		return nil
 	} else if !ok {
-		return s.holdOut(v, f, pact.ReasonField, "the pact has no such field", false)
+		return s.holdLocalEdit(v, f, pact.ReasonField, "the pact has no such field", false)
 	}
-	version, ok, err := s.sayEdit(v, f, val, on, when)
+	version, ok, err := s.emitEdit(v, f, val, base, when)
 	if err != nil || !ok {
 		return err
 	}
-	s.image(v, f, shown, version)
+	s.setShadowField(v, f, observed, version)
 	return nil
 }

@@ -15,28 +15,28 @@ import (
 
 // entry is an entry of a log as the pact has it: a child record.
 type entry struct {
-	child    crdt.RecordID
-	author   string
-	site     crdt.Site // that wrote it
-	atMillis int64
-	content  map[string]value.Value // see contentOf
-	deleted  bool
-	classed  bool // the pact makes every copy internal
-	// standing is the version that says how it stands: of its life if it is deleted,
+	child         crdt.RecordID
+	author        string
+	site          crdt.Site // that wrote it
+	atMillis      int64
+	content       map[string]value.Value // see entryContent
+	deleted       bool
+	forceInternal bool // the pact makes every copy internal
+	// version is the version that says how it stands: of its life if it is deleted,
 	// else of its content.
-	standing crdt.OpID
+	version crdt.OpID
 }
 
 func (e *entry) text(part string) string { return e.content[part].AsText() }
-func (e *entry) internal() bool          { return e.classed || e.content["internal"].AsBool() }
+func (e *entry) internal() bool          { return e.forceInternal || e.content["internal"].AsBool() }
 
-// contentOf is what an edit of an entry can change, by the names that the pact has
+// entryContent is what an edit of an entry can change, by the names that the pact has
 // for it. Who wrote it, when, and to which record is told once.
-func contentOf(log connectors.Collection, e *connectors.Entry) map[string]value.Value {
-	switch log {
+func entryContent(collection connectors.Collection, e *connectors.Entry) map[string]value.Value {
+	switch collection {
 	case connectors.Attachments:
 		return map[string]value.Value{
-			"name": value.Text(fileName(e.Name)), "media": value.Text(e.Media), "bytes": value.Int(e.Bytes),
+			"name": value.Text(sanitizeFileName(e.Name)), "media": value.Text(e.Media), "bytes": value.Int(e.Bytes),
 			"sha256": value.Bytes(e.Sum[:]), "internal": value.Bool(e.Internal),
 		}
 	case connectors.Worklogs:
@@ -45,18 +45,18 @@ func contentOf(log connectors.Collection, e *connectors.Entry) map[string]value.
 	return map[string]value.Value{"body": value.Text(e.Body), "internal": value.Bool(e.Internal)}
 }
 
-// saidOf is contentOf as the pact gets it.
-func saidOf(rule CollectionRule, e *connectors.Entry) map[string]value.Value {
-	said := *e
-	said.Body = rule.Text(e.Body, e.Format)
-	return contentOf(rule.Collection(), &said)
+// sharedEntryContent is entryContent as the pact gets it.
+func sharedEntryContent(rule CollectionRule, e *connectors.Entry) map[string]value.Value {
+	shared := *e
+	shared.Body = rule.Text(e.Body, e.Format)
+	return entryContent(rule.Collection(), &shared)
 }
 
-// framed names the parts of an entry that are told once.
-func framed(part string) bool { return part == "parent" || part == "author" || part == "at" }
+// isImmutablePart names the parts of an entry that are told once.
+func isImmutablePart(part string) bool { return part == "parent" || part == "author" || part == "at" }
 
-// draftOf is what an entry becomes in a local log.
-func draftOf(rule CollectionRule, e *entry) connectors.EntryInput {
+// entryInputOf is what an entry becomes in a local log.
+func entryInputOf(rule CollectionRule, e *entry) connectors.EntryInput {
 	if rule.Collection() == connectors.Attachments {
 		d := connectors.EntryInput{
 			At: time.UnixMilli(e.atMillis).UTC(), Internal: e.internal(), Name: e.text("name"), Media: e.text("media"), Bytes: e.content["bytes"].AsInt(),
@@ -70,28 +70,28 @@ func draftOf(rule CollectionRule, e *entry) connectors.EntryInput {
 	}
 }
 
-// secondsGrain is how far two systems may be apart in what they make of a time that
+// secondsTolerance is how far two systems may be apart in what they make of a time that
 // was spent: some keep minutes, or hundredths of an hour.
-const secondsGrain = 60
+const secondsTolerance = 60
 
-// shows reports whether a local entry is what d was to leave, whatever the system
+// entryMatches reports whether a local entry is what d was to leave, whatever the system
 // did to spaces, line ends and the spelling of a markup that the binding names.
-func (v *recordCtx) shows(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	apart := c.Seconds - d.Seconds
-	same := trimmed(c.Body) == trimmed(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
-		return rule.Collection() == log && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
+func (v *recordCtx) entryMatches(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
+	diff := c.Seconds - d.Seconds
+	same := trimText(c.Body) == trimText(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
+		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
 	})
-	return same && -secondsGrain < apart && apart < secondsGrain &&
-		c.Bytes == d.Bytes && spelling(value.Text(c.Name)).Equal(spelling(value.Text(d.Name)))
+	return same && -secondsTolerance < diff && diff < secondsTolerance &&
+		c.Bytes == d.Bytes && normalizeText(value.Text(c.Name)).Equal(normalizeText(value.Text(d.Name)))
 }
 
 func (v *recordCtx) childKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
 	return crdt.Key{Pact: v.pact.Name, Type: v.pact.EntriesType(field), Record: child, Field: register}
 }
 
-// entries returns the entries of one log of a record that the pact knows, deleted
+// loadEntries returns the entries of one log of a record that the pact knows, deleted
 // ones too, in the order in which they were made.
-func (s *step) entries(v *recordCtx, rule CollectionRule) ([]entry, error) {
+func (s *step) loadEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
 	if err != nil {
 		return nil, err
@@ -102,7 +102,7 @@ func (s *step) entries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 	}
 	out = slices.Grow(out, len(children))
 	for _, child := range children {
-		e, ok, err := s.entry(v, rule, child)
+		e, ok, err := s.loadEntry(v, rule, child)
 		if err != nil {
 			return nil, err
 		}
@@ -119,9 +119,9 @@ func (s *step) entries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 	return out, nil
 }
 
-// entry reads one entry; ok is false for one that is not whole, that the pact does
+// loadEntry reads one entry; ok is false for one that is not whole, that the pact does
 // not allow, or that is of another log.
-func (s *step) entry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
+func (s *step) loadEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok {
 		return e, false, nil
@@ -135,33 +135,33 @@ func (s *step) entry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e 
 	if err != nil || life.IsZero() {
 		return e, false, err
 	}
-	val, readable := readable(v.pact, &r)
+	val, isReadable := readableValue(v.pact, &r)
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	if !readable || lifeErr != nil || v.pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
+	if !isReadable || lifeErr != nil || v.pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
 		return e, false, nil
 	}
 	parent, _ := val.Get("parent")
 	if owned, err := s.ownsEntry(v, parent.AsBytes()); err != nil || !owned {
 		return e, false, err
 	}
-	e = entryOf(child, &r, val)
-	e.classed = field.Visibility == pact.VisibilityInternal
+	e = decodeEntry(child, &r, val)
+	e.forceInternal = field.Visibility == pact.VisibilityInternal
 	if l.Deleted {
-		e.deleted, e.standing = true, life.Op.ID()
+		e.deleted, e.version = true, life.Op.ID()
 	}
 	return e, true, nil
 }
 
-func entryOf(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
+func decodeEntry(child crdt.RecordID, r *crdt.Register, val value.Value) entry {
 	author, _ := val.Get("author")
 	name, _ := author.Get("name")
 	at, _ := val.Get("at")
 	e := entry{
 		child: child, author: name.AsText(), site: r.Op.Author.Site, atMillis: at.AsTime().UnixMilli(),
-		content: map[string]value.Value{}, standing: r.Op.ID(),
+		content: map[string]value.Value{}, version: r.Op.ID(),
 	}
 	for _, part := range val.Keys() {
-		if !framed(part) {
+		if !isImmutablePart(part) {
 			e.content[part], _ = val.Get(part)
 		}
 	}

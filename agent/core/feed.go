@@ -21,16 +21,16 @@ func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 	return f.Cursor(), err
 }
 
-// abreast reports whether everything is known that the hub knew when it last
+// feedCaughtUp reports whether everything is known that the hub knew when it last
 // spoke. What our own account made is strange only then: a store may be an older
 // copy of itself without any sign of it.
-func (s *step) abreast(name crdt.Pact) (bool, error) {
+func (s *step) feedCaughtUp(name crdt.Pact) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, name)
 	return f.Offset >= f.Head, err
 }
 
-// opened begins a life of the agent: what was under way is in doubt.
-func (s *step) opened(e Opened) error {
+// handleOpened begins a life of the agent: what was under way is in doubt.
+func (s *step) handleOpened(e Opened) error {
 	restartMillis := s.now
 	if s.self.Incarnation == 0 {
 		restartMillis = 0
@@ -42,10 +42,10 @@ func (s *step) opened(e Opened) error {
 	if s.self.Superseded != 0 && !e.TakeOver {
 		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, s.self.Superseded)
 	}
-	over := s.self.Superseded
-	s.self.Claimed, s.self.Superseded = 0, 0
-	chance := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := errors.Join(s.incarnate(over, chance), s.recountAsking()); err != nil {
+	supersededBy := s.self.Superseded
+	s.self.Leased, s.self.Superseded = 0, 0
+	nonce := binary.BigEndian.Uint16(e.Entropy[:])
+	if err := errors.Join(s.startIncarnation(supersededBy, nonce), s.rebuildAlertCounts()); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
@@ -66,24 +66,24 @@ func (s *step) opened(e Opened) error {
 		if err := s.noteConnected(system, restartMillis == 0 && s.self.Generation > 1); err != nil {
 			return err
 		}
-		if err := s.jobReopened(system); err != nil {
+		if err := s.requeueJobReads(system); err != nil {
 			return err
 		}
-		if err := errors.Join(s.requeueIssued(system), s.requeueIssued(filesOf(system)), shadow.InitCount(s.tx, system)); err != nil {
+		if err := errors.Join(s.requeueIssued(system), s.requeueIssued(transferQueue(system)), shadow.InitCount(s.tx, system)); err != nil {
 			return err
 		}
-		open, err := s.intents(system)
+		open, err := s.listIntents(system)
 		if err != nil {
 			return err
 		}
 		for _, in := range open {
 			if in.deletesDuplicate() {
-				err = s.settled(system, in) // the next read deletes it again if it is still there
-			} else if in.busy() {
-				err = s.doubt(system, in)
+				err = s.deleteIntent(system, in) // the next read deletes it again if it is still there
+			} else if in.awaitsDriver() {
+				err = s.markInDoubt(system, in)
 			}
 			if err == nil {
-				err = s.enqueueNow(system, s.itemOf(in))
+				err = s.enqueueNow(system, s.itemOfIntent(in))
 			}
 			if err != nil {
 				return err
@@ -93,16 +93,16 @@ func (s *step) opened(e Opened) error {
 	return nil
 }
 
-// itemOf is what to look at to learn what became of a write.
-func (s *step) itemOf(in *intent) workItem {
+// itemOfIntent is what to look at to learn what became of a write.
+func (s *step) itemOfIntent(in *intent) workItem {
 	if in.Key == "" {
 		return recordItem(in.Record)
 	}
 	return keyItem(in.Key)
 }
 
-func (s *step) greeted(e Handshake) error {
-	if err := s.calibrate(e.HubMillis); err != nil {
+func (s *step) handleHandshake(e Handshake) error {
+	if err := s.calibrateClock(e.HubMillis); err != nil {
 		return err
 	}
 	f, err := inbox.GetFeed(s.tx, e.Pact)
@@ -113,15 +113,15 @@ func (s *step) greeted(e Handshake) error {
 	for _, a := range e.Authors {
 		known = max(known, a.Author.Incarnation)
 	}
-	forgot, err := s.hubHasUnknownOps(e, f.HandledIncarnation)
+	stale, err := s.hubHasUnknownOps(e, f.HandledIncarnation)
 	if err != nil {
 		return err
 	}
-	if forgot && s.isSupersededBy(known, &f) {
+	if stale && s.isSupersededBy(known, &f) {
 		return s.markSuperseded(known)
 	}
 	first := !f.HeadKnown()
-	renewed, newEpoch := forgot, f.Epoch != e.Epoch
+	renewed, newEpoch := stale, f.Epoch != e.Epoch
 	switch {
 	case newEpoch:
 		if f.Epoch != 0 {
@@ -131,25 +131,25 @@ func (s *step) greeted(e Handshake) error {
 		if f = feedForNewEpoch(&f, &e); !renewed && s.self.Generation > 1 {
 			f.RestoreHead = max(e.Head, 1) // a lost store may have created records before the hub heard of it
 		}
-	case forgot:
+	case stale:
 		// Read the feed from its beginning: nothing may be captured on a memory that
 		// is older than what this agent has already said.
 		f.Offset, f.CaughtUp = 0, false
 	}
-	if forgot {
-		s.self.Claimed = 0 // said on an old memory: it claims again
+	if stale {
+		s.self.Leased = 0 // said on an old memory: it claims again
 		f.HandledIncarnation = known
 		if err := s.markStoreStale(e.Pact, &f, e.Head); err != nil {
 			return err
 		}
 	}
-	if renewed || forgot {
-		if err := s.renew(known); err != nil {
+	if renewed || stale {
+		if err := s.renewIncarnation(known); err != nil {
 			return err
 		}
 	}
 	if newEpoch {
-		if err := s.reopen(e); err != nil {
+		if err := s.reopenOutbox(e); err != nil {
 			return err
 		}
 	}
@@ -162,11 +162,11 @@ func (s *step) greeted(e Handshake) error {
 	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.acquireLease(e.Pact, &f))
 }
 
-// reopen prepares the outbox for a hub of another epoch. What waits is published
+// reopenOutbox prepares the outbox for a hub of another epoch. What waits is published
 // again byte for byte; its seqs go on behind what the end of the offer names. Only
 // behind an op that was refused, and is unknown to this hub, everything is said
 // again by the new incarnation: nobody could close that gap.
-func (s *step) reopen(e Handshake) error {
+func (s *step) reopenOutbox(e Handshake) error {
 	all, err := outbox.List(s.tx, e.Pact)
 	if err != nil {
 		return err
@@ -175,16 +175,16 @@ func (s *step) reopen(e Handshake) error {
 	for _, a := range e.Authors {
 		seen[a.Author] = a.Seen
 	}
-	hole := len(all)
+	gap := len(all)
 	for i := 1; i < len(all); i++ {
 		before := all[i].After
 		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
-			hole = i
+			gap = i
 			break
 		}
 	}
 	renamed := map[crdt.OpID]crdt.OpID{}
-	for _, entry := range all[hole:] {
+	for _, entry := range all[gap:] {
 		op, base := entry.Op, entry.Base()
 		if to, ok := renamed[base.Pred]; ok {
 			base.Pred = to
@@ -194,24 +194,24 @@ func (s *step) reopen(e Handshake) error {
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
 			// Another member may bring it, so that it must not be said twice.
-			if err := s.recount(op.Key, counter); err != nil {
+			if err := s.resetCounterShadows(op.Key, counter); err != nil {
 				return err
 			}
 			continue
 		}
-		again, err := s.resay(op, base, op.Stamp)
+		reissued, err := s.reissueOp(op, base, op.Stamp)
 		if err != nil {
 			return err
 		}
-		renamed[op.ID()] = again.ID
-		if err := s.rename(op.Key, op.ID(), again); err != nil {
+		renamed[op.ID()] = reissued.ID
+		if err := s.replaceVersion(op.Key, op.ID(), reissued); err != nil {
 			return err
 		}
 	}
 	return outbox.ResetAcks(s.tx, e.Pact)
 }
 
-func (s *step) fed(e FeedBatch) error {
+func (s *step) handleFeedBatch(e FeedBatch) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
 		return err // a slice of another life, one that is known, or one too early
@@ -229,7 +229,7 @@ func (s *step) fed(e FeedBatch) error {
 		if r.Op.Key.Pact != e.Pact {
 			continue // no hub of ours feeds this
 		}
-		if err := s.receive(r, f.CaughtUp); err != nil {
+		if err := s.receiveRegister(r, f.CaughtUp); err != nil {
 			return err
 		}
 	}
@@ -244,20 +244,20 @@ func (s *step) fed(e FeedBatch) error {
 	if err := inbox.PutFeed(s.tx, e.Pact, f); err != nil {
 		return err
 	}
-	return errors.Join(s.passed(&f, e.Pact), s.acquireLease(e.Pact, &f))
+	return errors.Join(s.trimOutbox(&f, e.Pact), s.acquireLease(e.Pact, &f))
 }
 
-// receive takes one register in and marks what it may change. met: the feed was
+// receiveRegister takes one register in and marks what it may change. met: the feed was
 // read to its head before.
-func (s *step) receive(r *crdt.Register, met bool) error {
+func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 	key := r.Op.Key
-	revived, err := s.revives(r)
+	undeleted, err := s.isUndelete(r)
 	if err != nil {
 		return err
 	}
-	var was crdt.Register // an own word was carried out when it was said
+	var old crdt.Register // an own word was carried out when it was said
 	if key.Field == crdt.FieldMergedInto {
-		if was, err = s.desiredRegister(key); err != nil {
+		if old, err = s.desiredRegister(key); err != nil {
 			return err
 		}
 	}
@@ -265,8 +265,8 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	if err != nil {
 		return err
 	}
-	if changed && met {
-		s.receivedLine(r)
+	if changed && caughtUp {
+		s.journalReceived(r)
 	}
 	p := s.cfg.Pacts[key.Pact]
 	if key.Field.IsConflict() && changed {
@@ -278,7 +278,7 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 	if key.Type != p.Record {
 		return s.receiveChild(p, r)
 	}
-	if changed || !met {
+	if changed || !caughtUp {
 		if err := s.indexNaturalKey(p, r); err != nil {
 			return err
 		}
@@ -299,37 +299,37 @@ func (s *step) receive(r *crdt.Register, met bool) error {
 		return nil // numbers, cutoffs and reports of holds change nothing in a system
 	}
 	if key.Field == crdt.FieldMergedInto {
-		return s.syncMergeState(p, key.Record, changed && was.Op.ID() != r.Op.ID())
+		return s.syncMergeState(p, key.Record, changed && old.Op.ID() != r.Op.ID())
 	}
-	if leader, _, err := s.mergeTargetOf(p, key.Record); err != nil {
+	if target, _, err := s.mergeTargetOf(p, key.Record); err != nil {
 		return err
-	} else if !leader.IsZero() { // said by somebody who had not heard of it
-		return s.copyToMergeTarget(p, key.Record, leader, false)
+	} else if !target.IsZero() { // said by somebody who had not heard of it
+		return s.copyToMergeTarget(p, key.Record, target, false)
 	}
 	for _, system := range s.systemsOf(key.Pact) {
-		if revived && changed {
-			if err := s.returns(system, key.Record); err != nil {
+		if undeleted && changed {
+			if err := s.unlinkIfDetached(system, key.Record); err != nil {
 				return err
 			}
 		}
-		if err := s.dirty(system, r, changed); err != nil {
+		if err := s.enqueueIfOutdated(system, r, changed); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// revives reports whether r brings a record back that was deleted, as far as the
+// isUndelete reports whether r brings a record back that was deleted, as far as the
 // feed was read.
-func (s *step) revives(r *crdt.Register) (bool, error) {
+func (s *step) isUndelete(r *crdt.Register) (bool, error) {
 	if r.Op.Key.Field != crdt.FieldLifecycle {
 		return false, nil
 	}
-	was, err := inbox.Register(s.tx, r.Op.Key)
-	if err != nil || was.IsZero() {
+	old, err := inbox.Register(s.tx, r.Op.Key)
+	if err != nil || old.IsZero() {
 		return false, err
 	}
-	before, err := crdt.DecodeLifecycle(was.Op.Value)
+	before, err := crdt.DecodeLifecycle(old.Op.Value)
 	if err != nil || !before.Deleted {
 		return false, nil
 	}
@@ -337,9 +337,9 @@ func (s *step) revives(r *crdt.Register) (bool, error) {
 	return err == nil && !now.Deleted, nil
 }
 
-// returns forgets the local record of one that lives again, if that was deleted
+// unlinkIfDetached forgets the local record of one that lives again, if that was deleted
 // here: it is made anew.
-func (s *step) returns(system string, id crdt.RecordID) error {
+func (s *step) unlinkIfDetached(system string, id crdt.RecordID) error {
 	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil || !sh.Detached {
 		return err
@@ -354,7 +354,7 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 	if err != nil {
 		return err
 	}
-	parent, ok := parentOf(p, &content)
+	parent, ok := entryParent(p, &content)
 	if !ok {
 		return nil
 	}
@@ -390,9 +390,9 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 	return nil
 }
 
-// parentOf reads the parent of a child's entry; ok is false for one that was
+// entryParent reads the parent of a child's entry; ok is false for one that was
 // never written or that the pact does not allow.
-func parentOf(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
+func entryParent(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 	if r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
 		return crdt.RecordID{}, false
 	}
@@ -407,9 +407,9 @@ func parentOf(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 	return crdt.RecordID(b.AsBytes()), true
 }
 
-// dirty puts a record on a system's list, unless r is what it shows already.
+// enqueueIfOutdated puts a record on a system's list, unless r is what it shows already.
 // A changed register ends the hold of a create that the system refused.
-func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
+func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) error {
 	key := r.Op.Key
 	sh, err := s.loadShadow(system, key.Record)
 	if err != nil {
@@ -420,18 +420,18 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 		if err != nil || life.IsZero() {
 			return err // it is not whole yet
 		}
-		if h, ok, err := s.holdOf(system, key.Record, ""); err != nil {
+		if h, ok, err := s.loadHold(system, key.Record, ""); err != nil {
 			return err
 		} else if ok && changed && h.Code == codeCreateRefused {
-			if err := s.free(system, key.Record, ""); err != nil {
+			if err := s.closeHold(system, key.Record, ""); err != nil {
 				return err
 			}
 		}
 		ageMillis := s.now - s.self.AheadMillis - life.Op.Stamp.Millis()
-		return s.enqueueItem(system, recordItem(key.Record), s.now, ageMillis < freshMax.Milliseconds(), causeOther)
+		return s.enqueueItem(system, recordItem(key.Record), s.now, ageMillis < maxFreshAge.Milliseconds(), causeOther)
 	}
-	f, shown := sh.Fields[key.Field]
-	if shown && f.Version.ID == r.Op.ID() {
+	f, observed := sh.Fields[key.Field]
+	if observed && f.Version.ID == r.Op.ID() {
 		if f.Version.Origin == r.Origin {
 			return nil
 		}
@@ -441,7 +441,7 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 		return s.enqueueIfConflicted(system, sh, key)
 	}
 	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
-		if held, err := s.lifeMatters(system, r); err != nil || !held {
+		if held, err := s.lifecycleNeedsRead(system, r); err != nil || !held {
 			return err
 		}
 	}
@@ -451,13 +451,13 @@ func (s *step) dirty(system string, r *crdt.Register, changed bool) error {
 	return s.enqueueNow(system, keyItem(sh.Key))
 }
 
-// lifeMatters reports whether a lifecycle register asks something of a linked
+// lifecycleNeedsRead reports whether a lifecycle register asks something of a linked
 // record: a delete, or a revival after one.
-func (s *step) lifeMatters(system string, r *crdt.Register) (bool, error) {
+func (s *step) lifecycleNeedsRead(system string, r *crdt.Register) (bool, error) {
 	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
 		return true, nil
 	}
-	_, held, err := s.holdOf(system, r.Op.Key.Record, "")
+	_, held, err := s.loadHold(system, r.Op.Key.Record, "")
 	return held, err
 }
 
@@ -470,8 +470,8 @@ func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	}
 	pending, err := outbox.Pending(tx, key)
 	for i := range pending {
-		said := crdt.NewRegister(pending[i].Op, crdt.Position{})
-		r = *crdt.Join(&r, &said)
+		local := crdt.NewRegister(pending[i].Op, crdt.Position{})
+		r = *crdt.Join(&r, &local)
 	}
 	return r, len(pending) > 0, err
 }

@@ -20,19 +20,19 @@ import (
 // not there yet waits alone.
 
 const (
-	tableSum     = 'S' // system, local key, attachment -> SHA-256 and size
-	tableArrived = 'G' // system, child -> nothing: its content is here, to be written
+	tableFileSum     = 'S' // system, local key, attachment -> SHA-256 and size
+	tableFetchedFile = 'G' // system, child -> nothing: its content is here, to be written
 )
 
-const sumVersion = 1
+const fileSumVersion = 1
 
-// filesInFlightMax bounds the contents under way per system.
-const filesInFlightMax = 2
+// maxTransfersInFlight bounds the contents under way per system.
+const maxTransfersInFlight = 2
 
 // Codes of holds of attachments.
 const (
-	codeFileAway = "attachment.away" // its content cannot be fetched yet
-	codeFileSize = "attachment.size" // larger than the binding or the spool lets through
+	codeFileUnavailable = "attachment.away" // its content cannot be fetched yet
+	codeFileSize        = "attachment.size" // larger than the binding or the spool lets through
 )
 
 // ReadAttachment asks to read a local attachment whole; answered by Taken.
@@ -79,32 +79,32 @@ type AttachmentFetched struct {
 func (e AttachmentRead) now() int64    { return e.NowMillis }
 func (e AttachmentFetched) now() int64 { return e.NowMillis }
 
-// filesOf names the list of the contents that a system waits for. It has the shape of
+// transferQueue names the list of the contents that a system waits for. It has the shape of
 // a system's work, and a limit of its own.
-func filesOf(system string) string { return system + "\x00files" }
+func transferQueue(system string) string { return system + "\x00files" }
 
-func takeItem(key connectors.Key, attachment string) workItem {
+func readFileItem(key connectors.Key, attachment string) workItem {
 	return workItem{itemHashFile, string(pack.Key(0, string(key), attachment))}
 }
 
-func collectItem(parent, child crdt.RecordID) workItem {
+func fetchFileItem(parent, child crdt.RecordID) workItem {
 	return workItem{itemFetchFile, string(parent[:]) + string(child[:])}
 }
 
-// sums gives local attachments the SHA-256 that is known of them, and the size that
+// fillFileSums gives local attachments the SHA-256 that is known of them, and the size that
 // they really have.
-func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry) error {
-	for i := range shown {
-		b, ok, err := s.tx.Get(pack.Key(tableSum, system, string(key), shown[i].Key))
+func (s *step) fillFileSums(system string, key connectors.Key, observed []connectors.Entry) error {
+	for i := range observed {
+		b, ok, err := s.tx.Get(pack.Key(tableFileSum, system, string(key), observed[i].Key))
 		if err != nil {
 			return err
 		}
 		if !ok {
 			continue
 		}
-		r := pack.NewReader(b, sumVersion)
-		copy(shown[i].Sum[:], r.String())
-		shown[i].Bytes = r.Int()
+		r := pack.NewReader(b, fileSumVersion)
+		copy(observed[i].Sum[:], r.String())
+		observed[i].Bytes = r.Int()
 		if err := r.Close("sum of an attachment"); err != nil {
 			return err
 		}
@@ -112,19 +112,19 @@ func (s *step) sums(system string, key connectors.Key, shown []connectors.Entry)
 	return nil
 }
 
-// moveSums keeps what is known of the attachments that came along to a record's new key,
+// copyFileSums keeps what is known of the attachments that came along to a record's new key,
 // until the step is full. The old rows stay: until the link moves, ties are compared by them.
-func (s *step) moveSums(v *recordCtx) error {
-	return s.eachEntryLink(v, func(_ *collectionCtx, tie *shadow.EntryLink, c *connectors.Entry) error {
-		if c == nil || tie.Collection != connectors.Attachments || s.budgetExhausted() {
+func (s *step) copyFileSums(v *recordCtx) error {
+	return s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+		if c == nil || link.Collection != connectors.Attachments || s.budgetExhausted() {
 			return nil
 		}
-		b, ok, err := s.tx.Get(pack.Key(tableSum, v.system, string(v.shadow.Key), tie.Key))
+		b, ok, err := s.tx.Get(pack.Key(tableFileSum, v.system, string(v.shadow.Key), link.Key))
 		if err != nil || !ok {
 			return err
 		}
-		row := pack.Key(tableSum, v.system, string(v.rec.Key), tie.Key)
-		if had, _, err := s.tx.Get(row); err != nil || bytes.Equal(had, b) {
+		row := pack.Key(tableFileSum, v.system, string(v.rec.Key), link.Key)
+		if old, _, err := s.tx.Get(row); err != nil || bytes.Equal(old, b) {
 			return err
 		}
 		s.usedBytes += opOverheadBytes
@@ -132,9 +132,9 @@ func (s *step) moveSums(v *recordCtx) error {
 	})
 }
 
-// untaken reports whether a local attachment must be read before it can be said, and
+// requestFileSum reports whether a local attachment must be read before it can be said, and
 // has that done.
-func (s *step) untaken(v *recordCtx, rule CollectionRule, c *connectors.Entry) (bool, error) {
+func (s *step) requestFileSum(v *recordCtx, rule CollectionRule, c *connectors.Entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false, nil
 	}
@@ -142,55 +142,55 @@ func (s *step) untaken(v *recordCtx, rule CollectionRule, c *connectors.Entry) (
 	if c.Bytes > rule.BytesMax() {
 		return true, s.holdEntry(v, rule, child, codeFileSize, "the file is larger than the binding lets leave", true)
 	}
-	if h, held, err := s.holdOf(v.system, child, rule.Field()); err != nil || held && h.Code == codeFileSize {
+	if h, held, err := s.loadHold(v.system, child, rule.Field()); err != nil || held && h.Code == codeFileSize {
 		return true, err
 	}
-	return true, s.fetch(v.system, takeItem(v.shadow.Key, c.Key))
+	return true, s.enqueueTransfer(v.system, readFileItem(v.shadow.Key, c.Key))
 }
 
-// fetch puts a content on the list, unless it is there.
-func (s *step) fetch(system string, it workItem) error {
-	_, listed, err := s.loadWork(filesOf(system), it)
-	if err != nil || listed {
+// enqueueTransfer puts a content on the list, unless it is there.
+func (s *step) enqueueTransfer(system string, it workItem) error {
+	_, queued, err := s.loadWork(transferQueue(system), it)
+	if err != nil || queued {
 		return err
 	}
 	s.usedBytes += opOverheadBytes
-	return s.enqueueNow(filesOf(system), it)
+	return s.enqueueNow(transferQueue(system), it)
 }
 
-// fetched reports whether what an entry names can be written, and otherwise has it
+// ensureFileFetched reports whether what an entry names can be written, and otherwise has it
 // fetched.
-func (s *step) fetched(v *recordCtx, rule CollectionRule, e *entry) (bool, error) {
+func (s *step) ensureFileFetched(v *recordCtx, rule CollectionRule, e *entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments {
 		return true, nil
 	}
 	if e.content["bytes"].AsInt() > rule.BytesMax() {
-		return false, s.hold(Hold{
-			System: v.system, Record: e.child, Key: v.shadow.Key, Code: codeFileSize, Version: e.standing, Quiet: true,
+		return false, s.openHold(Hold{
+			System: v.system, Record: e.child, Key: v.shadow.Key, Code: codeFileSize, Version: e.version, Quiet: true,
 			Message: "the file is larger than the binding lets in",
 		})
 	}
 	if waits, err := s.mayBeUnreadLocalFile(v, e); err != nil || waits {
 		return false, err
 	}
-	_, here, err := s.tx.Get(pack.Key(tableArrived, v.system, string(e.child[:])))
+	_, here, err := s.tx.Get(pack.Key(tableFetchedFile, v.system, string(e.child[:])))
 	if err != nil || here {
 		return here, err
 	}
-	return false, s.fetch(v.system, collectItem(v.shadow.ID, e.child))
+	return false, s.enqueueTransfer(v.system, fetchFileItem(v.shadow.ID, e.child))
 }
 
-// spent forgets that the content of a write is here: it was written, or is to be
+// clearFetchedFile forgets that the content of a write is here: it was written, or is to be
 // looked for again.
-func (s *step) spent(system string, in *intent) error {
-	if in.Log != connectors.Attachments {
+func (s *step) clearFetchedFile(system string, in *intent) error {
+	if in.Collection != connectors.Attachments {
 		return nil
 	}
-	return s.tx.Delete(pack.Key(tableArrived, system, string(in.Child[:])))
+	return s.tx.Delete(pack.Key(tableFetchedFile, system, string(in.Child[:])))
 }
 
-// fileRule returns the rule for attachments of a system; nil if there is none.
-func (s *step) fileRule(system string) CollectionRule {
+// attachmentRule returns the rule for attachments of a system; nil if there is none.
+func (s *step) attachmentRule(system string) CollectionRule {
 	for _, rule := range s.cfg.Systems[system].Binding.Collections() {
 		if rule.Collection() == connectors.Attachments {
 			return rule
@@ -199,9 +199,9 @@ func (s *step) fileRule(system string) CollectionRule {
 	return nil
 }
 
-// scheduleFiles starts what is due of a system's contents.
-func (s *step) scheduleFiles(system string) error {
-	rule, list := s.fileRule(system), filesOf(system)
+// scheduleTransfers starts what is due of a system's contents.
+func (s *step) scheduleTransfers(system string) error {
+	rule, queue := s.attachmentRule(system), transferQueue(system)
 	if rule == nil || s.pactOf(system) == nil {
 		return nil
 	}
@@ -209,11 +209,11 @@ func (s *step) scheduleFiles(system string) error {
 		return err
 	}
 	for range maxStartsPerStep {
-		st, err := loadSystemState(s.tx, list)
-		if err != nil || st.InFlight >= filesInFlightMax {
+		st, err := loadSystemState(s.tx, queue)
+		if err != nil || st.InFlight >= maxTransfersInFlight {
 			return err
 		}
-		it, due, ok, err := s.nextWorkItem(tableDue, list)
+		it, due, ok, err := s.nextWorkItem(tableDue, queue)
 		if err != nil || !ok {
 			return err
 		}
@@ -221,7 +221,7 @@ func (s *step) scheduleFiles(system string) error {
 			s.addEffect(Wake{AtMillis: due})
 			return nil
 		}
-		if err := s.startFile(system, rule, it); err != nil {
+		if err := s.startTransfer(system, rule, it); err != nil {
 			return err
 		}
 	}
@@ -229,24 +229,24 @@ func (s *step) scheduleFiles(system string) error {
 	return nil
 }
 
-func (s *step) startFile(system string, rule CollectionRule, it workItem) error {
-	list := filesOf(system)
-	k, _, err := s.loadWork(list, it)
+func (s *step) startTransfer(system string, rule CollectionRule, it workItem) error {
+	queue := transferQueue(system)
+	k, _, err := s.loadWork(queue, it)
 	if err != nil {
 		return err
 	}
-	had := k
-	effect, err := s.fileEffect(system, rule, it)
+	old := k
+	effect, err := s.transferEffect(system, rule, it)
 	if err != nil || effect == nil {
-		return errors.Join(err, s.putWork(list, it, &had, nil))
+		return errors.Join(err, s.putWork(queue, it, &old, nil))
 	}
 	k.Issued, k.Requeue, k.Stale, k.DueMillis = true, false, false, s.now
 	s.addEffect(effect)
-	return errors.Join(s.addInFlight(list, 1), s.putWork(list, it, &had, &k))
+	return errors.Join(s.addInFlight(queue, 1), s.putWork(queue, it, &old, &k))
 }
 
-// fileEffect is what an item of the list asks for; nil if nobody needs it any more.
-func (s *step) fileEffect(system string, rule CollectionRule, it workItem) (Effect, error) {
+// transferEffect is what an item of the list asks for; nil if nobody needs it any more.
+func (s *step) transferEffect(system string, rule CollectionRule, it workItem) (Effect, error) {
 	if it.kind == itemHashFile {
 		parts, err := pack.Parts([]byte(it.name), 2)
 		if err != nil {
@@ -256,7 +256,7 @@ func (s *step) fileEffect(system string, rule CollectionRule, it workItem) (Effe
 	}
 	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), shadow: &shadow.Record{ID: crdt.RecordID([]byte(it.name[:16]))}}
 	child := crdt.RecordID([]byte(it.name[16:]))
-	e, ok, err := s.entry(v, rule, child)
+	e, ok, err := s.loadEntry(v, rule, child)
 	if err != nil || !ok || e.deleted {
 		return nil, err
 	}
@@ -266,48 +266,48 @@ func (s *step) fileEffect(system string, rule CollectionRule, it workItem) (Effe
 	}, nil
 }
 
-// taken takes in what a local attachment holds, and has its record read again, so that
+// handleAttachmentRead takes in what a local attachment holds, and has its record read again, so that
 // it is said.
-func (s *step) taken(e AttachmentRead) error {
+func (s *step) handleAttachmentRead(e AttachmentRead) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
-	it, list := takeItem(e.Key, e.Attachment), filesOf(e.System)
-	k, err := s.finishRead(list, it)
+	it, queue := readFileItem(e.Key, e.Attachment), transferQueue(e.System)
+	k, err := s.finishRead(queue, it)
 	if err != nil {
 		return err
 	}
 	if e.Fault == nil {
-		w := pack.NewWriter(sumVersion)
+		w := pack.NewWriter(fileSumVersion)
 		w.String(string(e.Sum[:]))
 		w.Int(e.Bytes)
 		return errors.Join(
-			s.tx.Set(pack.Key(tableSum, e.System, string(e.Key), e.Attachment), w.Bytes()),
+			s.tx.Set(pack.Key(tableFileSum, e.System, string(e.Key), e.Attachment), w.Bytes()),
 			s.enqueueNow(e.System, keyItem(e.Key)))
 	}
-	rule := s.fileRule(e.System)
+	rule := s.attachmentRule(e.System)
 	switch {
 	case rule == nil:
 		return nil
 	case e.Fault.Class == connectors.ClassNotFound: // it was deleted meanwhile
 		return s.enqueueNow(e.System, keyItem(e.Key))
 	case e.Fault.Class == connectors.ClassInvalid:
-		return s.hold(Hold{
+		return s.openHold(Hold{
 			System: e.System, Record: s.entryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
 			Code: codeFileSize, Message: e.Fault.Message, Outgoing: true, Quiet: true,
 		})
 	}
-	return s.retryLater(list, it, k.Attempts, e.Fault.RetryAfter)
+	return s.retryLater(queue, it, k.Attempts, e.Fault.RetryAfter)
 }
 
-// collected takes in that a content is here, or says what its entry waits for.
-func (s *step) collected(e AttachmentFetched) error {
+// handleAttachmentFetched takes in that a content is here, or says what its entry waits for.
+func (s *step) handleAttachmentFetched(e AttachmentFetched) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
 	child := e.Entry.Record
-	it, list := collectItem(e.Parent, child), filesOf(e.System)
-	k, err := s.finishRead(list, it)
+	it, queue := fetchFileItem(e.Parent, child), transferQueue(e.System)
+	k, err := s.finishRead(queue, it)
 	if err != nil {
 		return err
 	}
@@ -317,8 +317,8 @@ func (s *step) collected(e AttachmentFetched) error {
 	}
 	if e.Fault == nil {
 		return errors.Join(
-			s.tx.Set(pack.Key(tableArrived, e.System, string(child[:])), []byte{sumVersion}),
-			s.unheld(e.System, child, codeFileAway),
+			s.tx.Set(pack.Key(tableFetchedFile, e.System, string(child[:])), []byte{fileSumVersion}),
+			s.closeHoldWithCode(e.System, child, codeFileUnavailable),
 			s.enqueueNow(e.System, keyItem(sh.Key)))
 	}
 	if k.Attempts == 0 { // a comment may be waiting for this file
@@ -331,14 +331,14 @@ func (s *step) collected(e AttachmentFetched) error {
 		return err
 	}
 	return errors.Join(
-		s.hold(Hold{
-			System: e.System, Record: child, Key: sh.Key, Code: codeFileAway, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
+		s.openHold(Hold{
+			System: e.System, Record: child, Key: sh.Key, Code: codeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
 		}),
-		s.retryLater(list, it, k.Attempts, e.Fault.RetryAfter))
+		s.retryLater(queue, it, k.Attempts, e.Fault.RetryAfter))
 }
 
-// fileName is a name that leads out of no directory and breaks no line.
-func fileName(name string) string {
+// sanitizeFileName is a name that leads out of no directory and breaks no line.
+func sanitizeFileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if r < ' ' || r == '/' || r == '\\' || r == 0x7f {
 			return '_'
@@ -375,31 +375,31 @@ func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, si
 	if err != nil || r.IsZero() {
 		return at, false, err
 	}
-	val, readable := readable(p, &r)
+	val, isReadable := readableValue(p, &r)
 	parent, _ := val.Get("parent")
-	if !readable || len(parent.AsBytes()) != len(crdt.RecordID{}) {
+	if !isReadable || len(parent.AsBytes()) != len(crdt.RecordID{}) {
 		return at, false, nil
 	}
 	id := crdt.RecordID(parent.AsBytes())
 	for _, system := range s.systemsOf(entry.Pact) {
-		rule := s.fileRule(system)
+		rule := s.attachmentRule(system)
 		if rule == nil || p.EntriesType(rule.Field()) != entry.Type {
 			continue
 		}
 		v := &recordCtx{system: system, sys: cfg.Systems[system], pact: p, shadow: &shadow.Record{ID: id}}
-		e, whole, err := s.entry(v, rule, entry.Record)
-		if err != nil || !whole || e.deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
+		e, complete, err := s.loadEntry(v, rule, entry.Record)
+		if err != nil || !complete || e.deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
 			return at, false, err
 		}
-		tie, tied, err := shadow.EntryLinkOf(tx, system, id, entry.Record)
+		link, hasLink, err := shadow.EntryLinkOf(tx, system, id, entry.Record)
 		if err != nil {
 			return at, false, err
 		}
 		if sh, linked, err := shadow.Get(tx, system, id); err != nil {
 			return at, false, err
-		} else if tied && linked && tie.Key != "" && sh.Scope != shadow.Restricted {
+		} else if hasLink && linked && link.Key != "" && sh.Scope != shadow.Restricted {
 			key, err := s.currentKey(system, sh)
-			return AttachmentLocation{system, key, tie.Key, rule.BytesMax()}, err == nil, err
+			return AttachmentLocation{system, key, link.Key, rule.BytesMax()}, err == nil, err
 		}
 	}
 	return at, false, nil

@@ -11,41 +11,41 @@ import (
 // Some systems put a header or a footer on every comment. Where comments carry no key
 // either, a copy is known only by the words inside it.
 
-// keyless reports whether c is a comment of our account that does not say whose copy it is.
-func keyless(log connectors.Collection, c *connectors.Entry) bool {
-	return log == connectors.Comments && c.Author.Self && c.Correlation == ""
+// isKeylessOwnComment reports whether c is a comment of our account that does not say whose copy it is.
+func isKeylessOwnComment(collection connectors.Collection, c *connectors.Entry) bool {
+	return collection == connectors.Comments && c.Author.Self && c.Correlation == ""
 }
 
-// wordsOf is what a comment says, whatever a system makes of its case, space and markup.
-func wordsOf(body string) string { return spelling(value.Text(body)).AsText() }
+// normalizedBody is what a comment says, whatever a system makes of its case, space and markup.
+func normalizedBody(body string) string { return normalizeText(value.Text(body)).AsText() }
 
-// encloses reports whether c may be a copy of d with more around it.
-func encloses(log connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	words := wordsOf(d.Body)
-	return keyless(log, c) && words != "" && strings.Contains(wordsOf(c.Body), words)
+// enclosesEntry reports whether c may be a copy of d with more around it.
+func enclosesEntry(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
+	words := normalizedBody(d.Body)
+	return isKeylessOwnComment(collection, c) && words != "" && strings.Contains(normalizedBody(c.Body), words)
 }
 
-// enclosed returns the entry of another site whose words are the most of c, among those that
+// findEnclosedEntry returns the entry of another site whose words are the most of c, among those that
 // a lost store may have copied; nil if c has none of them inside.
-func (s *step) enclosed(l *collectionCtx, c *connectors.Entry, untied []*entry) (most *entry) {
-	if s.self.Generation == 1 || !keyless(l.rule.Collection(), c) {
+func (s *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+	if s.self.Generation == 1 || !isKeylessOwnComment(l.rule.Collection(), c) {
 		return nil
 	}
-	around, longest := wordsOf(c.Body), 0
-	for _, e := range untied {
-		draft := draftOf(l.rule, e)
-		if e.site != s.cfg.Site && most == nil && isTruncatedCopy(l.rule.Collection(), c, &draft) {
-			most = e
+	body, longest := normalizedBody(c.Body), 0
+	for _, e := range unlinked {
+		input := entryInputOf(l.rule, e)
+		if e.site != s.cfg.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
+			best = e
 		}
-		if words := wordsOf(draft.Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(around, words) {
-			most, longest = e, len(words)
+		if words := normalizedBody(input.Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(body, words) {
+			best, longest = e, len(words)
 		}
 	}
-	return most
+	return best
 }
 
-// afterWithdrawal reports whether c was made after e was taken back: as its copy it would be deleted.
-func (s *step) afterWithdrawal(v *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
+// addedAfterDeletion reports whether c was made after e was taken back: as its copy it would be deleted.
+func (s *step) addedAfterDeletion(v *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
 	if !e.deleted {
 		return false, nil
 	}

@@ -11,43 +11,43 @@ import (
 // codeReplaced is the code of a hold of a record whose key names another record now.
 const codeReplaced = "record.replaced"
 
-// goneBack holds a record that shows an older state than was read before, as one
+// detectRestore holds a record that shows an older state than was read before, as one
 // does in a system that was restored from a backup: its old values are nobody's
 // edits, and a write would rest on what is not there any more. What came forward
 // again is let go if it shows what it did; a stale answer of a replica does that.
-func (s *step) goneBack(v *recordCtx) (bool, error) {
-	h, held, err := s.holdOf(v.system, v.shadow.ID, "")
+func (s *step) detectRestore(v *recordCtx) (bool, error) {
+	h, held, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil {
 		return false, err
 	}
 	held = held && (h.Code == BrakeRestored.Code() || h.Code == codeReplaced)
-	if another(v) {
-		return true, s.hold(Hold{
+	if isReplacedRecord(v) {
+		return true, s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeReplaced, Outgoing: true,
 			Message: "another record stands under this key now; nothing travels from it or to it",
 		})
 	}
-	if !held && !stepsBack(v) {
-		if released, err := s.wasReleased(v); err != nil || !released {
+	if !held && !isOlderThanShadow(v) {
+		if released, err := s.hasRestorePass(v); err != nil || !released {
 			return false, err
 		}
 	}
 	if differ, err := s.collectionsDiffer(v); err != nil {
 		return false, err
-	} else if !differ && !v.rec.Deleted && !s.differs(v) {
-		return false, s.unchangedAfterAll(v, held)
+	} else if !differ && !v.rec.Deleted && !s.differsFromShadow(v) {
+		return false, s.clearRestoreState(v, held)
 	}
-	if word, ok, err := ResolutionOf(s.tx, &h); err != nil {
+	if res, ok, err := ResolutionOf(s.tx, &h); err != nil {
 		return false, err
-	} else if held && ok && word.Skip {
-		return s.overrule(v)
+	} else if held && ok && res.Skip {
+		return s.discardRestoredState(v)
 	}
-	row := passKey(v.system, v.shadow.ID, "")
+	row := brakePassKey(v.system, v.shadow.ID, "")
 	release, released, err := s.tx.Get(row)
 	if err != nil {
 		return false, err
 	}
-	stopped, err := s.braked(BrakeRestored, Hold{
+	stopped, err := s.applyBrake(BrakeRestored, Hold{
 		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Outgoing: true,
 		Message: "the system shows an older state of this record than before, as after a restored backup",
 	})
@@ -70,36 +70,36 @@ func (s *step) goneBack(v *recordCtx) (bool, error) {
 	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+stale.Milliseconds())
 }
 
-// wasReleased reports whether a person released a record that went back. An edit since then
+// hasRestorePass reports whether a person released a record that went back. An edit since then
 // hides that it did.
-func (s *step) wasReleased(v *recordCtx) (bool, error) {
-	b, ok, err := s.tx.Get(passKey(v.system, v.shadow.ID, ""))
+func (s *step) hasRestorePass(v *recordCtx) (bool, error) {
+	b, ok, err := s.tx.Get(brakePassKey(v.system, v.shadow.ID, ""))
 	if err != nil || !ok {
 		return false, err
 	}
-	p, err := decodePass(b)
+	p, err := decodeBrakePass(b)
 	return p.kind == BrakeRestored, err
 }
 
-// unchangedAfterAll lets go of a record that went back, and shows what it did.
-func (s *step) unchangedAfterAll(v *recordCtx, held bool) error {
+// clearRestoreState lets go of a record that went back, and shows what it did.
+func (s *step) clearRestoreState(v *recordCtx, held bool) error {
 	if held {
-		return s.free(v.system, v.shadow.ID, "")
+		return s.closeHold(v.system, v.shadow.ID, "")
 	}
-	_, err := s.passes(BrakeRestored, &Hold{System: v.system, Record: v.shadow.ID, Outgoing: true})
+	_, err := s.useBrakePass(BrakeRestored, &Hold{System: v.system, Record: v.shadow.ID, Outgoing: true})
 	return err
 }
 
-// another reports whether a record was created at another time than the one that
+// isReplacedRecord reports whether a record was created at another time than the one that
 // its key named before.
-func another(v *recordCtx) bool {
+func isReplacedRecord(v *recordCtx) bool {
 	created := millis(v.rec.Created)
 	return created != 0 && v.shadow.Created != 0 && created != v.shadow.Created
 }
 
-// stepsBack reports whether a record was changed last before it was read last, or
+// isOlderThanShadow reports whether a record was changed last before it was read last, or
 // forgot what its history told then.
-func stepsBack(v *recordCtx) bool {
+func isOlderThanShadow(v *recordCtx) bool {
 	if at := millis(v.rec.Updated); at != 0 && at < v.shadow.Updated {
 		return true
 	}
@@ -110,31 +110,31 @@ func stepsBack(v *recordCtx) bool {
 		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.shadow.HistoryID })
 }
 
-// differs reports whether a bound field shows something else than it did.
-func (s *step) differs(v *recordCtx) bool {
-	for f, was := range v.shadow.Fields { // any of them
-		if was.Observed == nil {
+// differsFromShadow reports whether a bound field shows something else than it did.
+func (s *step) differsFromShadow(v *recordCtx) bool {
+	for f, old := range v.shadow.Fields { // any of them
+		if old.Observed == nil {
 			continue
 		}
-		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole && !equalTuple(shown, was.Observed) {
+		if observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); complete && !equalTuple(observed, old.Observed) {
 			return true
 		}
 	}
 	return false
 }
 
-// overrule makes what a record shows an image of nothing, so that what the pact has
+// discardRestoredState makes what a record shows an image of nothing, so that what the pact has
 // is written over it. more is that of retie.
-func (s *step) overrule(v *recordCtx) (more bool, err error) {
-	in, err := s.intent(v.system, v.shadow.ID)
+func (s *step) discardRestoredState(v *recordCtx) (more bool, err error) {
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err != nil {
 		return false, err
 	}
 	if in != nil {
-		if in.busy() {
+		if in.awaitsDriver() {
 			return false, nil // its answer comes
 		}
-		if err := s.settled(v.system, in); err != nil {
+		if err := s.deleteIntent(v.system, in); err != nil {
 			return false, err
 		}
 	}
@@ -142,33 +142,33 @@ func (s *step) overrule(v *recordCtx) (more bool, err error) {
 		return more, err
 	}
 	for _, f := range v.sys.Binding.Fields() {
-		if shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); whole {
-			if err := s.overruleField(v, f, shown); err != nil {
+		if observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); complete {
+			if err := s.discardRestoredField(v, f, observed); err != nil {
 				return false, err
 			}
 		}
 	}
 	v.shadow.HistoryID = lastMark(v.rec.History)
-	return false, s.free(v.system, v.shadow.ID, "")
+	return false, s.closeHold(v.system, v.shadow.ID, "")
 }
 
-// overruleField gives up what one field shows. Where the pact never had a value, nothing can be
+// discardRestoredField gives up what one field shows. Where the pact never had a value, nothing can be
 // written over it and nothing be lost: it is an edit. But an element is taken out, since it may
 // be the system's spelling of one that was.
-func (s *step) overruleField(v *recordCtx, f crdt.Field, shown tuple) error {
+func (s *step) discardRestoredField(v *recordCtx, f crdt.Field, observed tuple) error {
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
 		return err
 	}
-	if want.IsZero() && !counts(v.pact, f) {
+	if want.IsZero() && !isCounter(v.pact, f) {
 		_, element := f.ElementOf()
-		val, problem := v.sys.Binding.Get(f, shown)
+		val, problem := v.sys.Binding.Get(f, observed)
 		if !element || problem != nil || val.IsNull() || !v.sys.Binding.Sends(f) {
 			return nil
 		}
-		if _, _, err := s.sayEdit(v, f, crdt.Absent(), editOn{}, moment{class: crdt.EvidencePoll}); err != nil {
+		if _, _, err := s.emitEdit(v, f, crdt.Absent(), editBase{}, editTime{class: crdt.EvidencePoll}); err != nil {
 			return err
 		}
 	}
-	return s.giveBack(v, f, shown)
+	return s.revertToPactValue(v, f, observed)
 }

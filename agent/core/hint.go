@@ -11,7 +11,7 @@ import (
 // it in scope. So an unlinked key that is queued only for causeHint is dropped at the
 // first read that does not find it. Any other reason to read it restores the retries.
 
-func (s *step) hinted(e Hinted) error {
+func (s *step) handleHinted(e Hinted) error {
 	if _, ok := s.cfg.Systems[e.System]; !ok {
 		return nil
 	}

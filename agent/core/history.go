@@ -16,10 +16,10 @@ type tuple = map[string]value.Value
 
 // tupleOf picks the local fields of one shared field; ok is false if one of
 // them was not shown.
-func tupleOf(shown tuple, locals []string) (t tuple, ok bool) {
+func tupleOf(observed tuple, locals []string) (t tuple, ok bool) {
 	t = make(tuple, len(locals))
 	for _, name := range locals {
-		v, ok := shown[name]
+		v, ok := observed[name]
 		if !ok {
 			return nil, false
 		}
@@ -53,8 +53,8 @@ func overlay(base, over tuple) tuple {
 	return out
 }
 
-// sameShown compares two tuples as a system does that normalises some fields.
-func sameShown(a, b tuple, normalises []string) bool {
+// equalNormalized compares two tuples as a system does that normalises some fields.
+func equalNormalized(a, b tuple, normalizes []string) bool {
 	if len(a) != len(b) {
 		return false
 	}
@@ -63,8 +63,8 @@ func sameShown(a, b tuple, normalises []string) bool {
 		if !ok {
 			return false
 		}
-		if slices.Contains(normalises, name) {
-			v, w = spelling(v), spelling(w)
+		if slices.Contains(normalizes, name) {
+			v, w = normalizeText(v), normalizeText(w)
 		}
 		if !v.Equal(w) {
 			return false
@@ -73,38 +73,38 @@ func sameShown(a, b tuple, normalises []string) bool {
 	return true
 }
 
-// plainText removes what systems commonly change in text: line ends, trailing
+// trimTextValue removes what systems commonly change in text: line ends, trailing
 // and surrounding space. An empty text is null.
-func plainText(v value.Value) value.Value {
+func trimTextValue(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
 	}
-	s := trimmed(v.AsText())
+	s := trimText(v.AsText())
 	if s == "" {
 		return value.Null()
 	}
 	return value.Text(s)
 }
 
-// spelling is what a text says whatever a system that normalises it makes of
+// normalizeText is what a text says whatever a system that normalises it makes of
 // case, space, line ends and markup: its letters and digits.
-func spelling(v value.Value) value.Value {
+func normalizeText(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
 	}
-	says := strings.Map(func(r rune) rune {
+	letters := strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsNumber(r) {
 			return unicode.ToLower(r)
 		}
 		return -1
 	}, v.AsText())
-	if says == "" {
-		return plainText(v)
+	if letters == "" {
+		return trimTextValue(v)
 	}
-	return value.Text(says)
+	return value.Text(letters)
 }
 
-func trimmed(s string) string {
+func trimText(s string) string {
 	lines := strings.Split(strings.ReplaceAll(s, "\r\n", "\n"), "\n")
 	for i := range lines {
 		lines[i] = strings.TrimRight(lines[i], " \t\r\u00a0")
@@ -112,8 +112,8 @@ func trimmed(s string) string {
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
-// recorded reports whether the system's history tells every change of locals.
-func recorded(c *connectors.Capabilities, locals []string) bool {
+// historyCovers reports whether the system's history tells every change of locals.
+func historyCovers(c *connectors.Capabilities, locals []string) bool {
 	if !c.History {
 		return false
 	}
@@ -143,32 +143,32 @@ func lastMark(history []connectors.Change) string {
 	return history[len(history)-1].ID
 }
 
-// trace is what a system's history tells of one field since a write was decided.
-type trace struct {
-	known bool // the history reaches back to the read before the write
-	wrote bool // it shows our write
-	at    time.Time
-	// ran is what our write ran over, if somebody else had changed it meanwhile.
-	ran     tuple
-	ranWhen moment
-	foreign bool // somebody changed it, before our write if that shows
-	after   bool // somebody changed it after our write
+// writeTrace is what a system's history tells of one field since a write was decided.
+type writeTrace struct {
+	complete bool // the history reaches back to the read before the write
+	wrote    bool // it shows our write
+	at       time.Time
+	// overwritten is what our write ran over, if somebody else had changed it meanwhile.
+	overwritten   tuple
+	overwrittenAt editTime
+	editedBefore  bool // somebody changed it, before our write if that shows
+	editedAfter   bool // somebody changed it after our write
 }
 
-// traceOf reads the history behind entry mark; before is what was shown then.
-func traceOf(c *connectors.Capabilities, history []connectors.Change, mark string, locals []string, before tuple) trace {
-	t := trace{known: recorded(c, locals)}
+// traceWrite reads the history behind entry mark; before is what was shown then.
+func traceWrite(c *connectors.Capabilities, history []connectors.Change, mark string, locals []string, before tuple) writeTrace {
+	t := writeTrace{complete: historyCovers(c, locals)}
 	start := 0
 	if mark != "" {
 		i := slices.IndexFunc(history, func(h connectors.Change) bool { return h.ID == mark })
-		t.known = t.known && i >= 0
+		t.complete = t.complete && i >= 0
 		start = i + 1
 	}
-	if !t.known {
+	if !t.complete {
 		return t
 	}
-	shown := overlay(before, nil) // as it was when our write came
-	var last moment
+	observed := overlay(before, nil) // as it was when our write came
+	var last editTime
 	var written []string
 	automated := false
 	for _, h := range history[start:] {
@@ -178,31 +178,31 @@ func traceOf(c *connectors.Capabilities, history []connectors.Change, mark strin
 		switch {
 		case h.Actor.Self:
 			if (!t.wrote || h.At.Equal(t.at)) && !slices.Contains(written, h.Field) { // a rule may change it again
-				shown[h.Field], written = h.Old, append(written, h.Field)
+				observed[h.Field], written = h.Old, append(written, h.Field)
 			}
-			t.wrote, t.at, t.after = true, h.At, false
+			t.wrote, t.at, t.editedAfter = true, h.At, false
 		case h.Actor.Automation:
 			automated = automated || !t.wrote // a consequence of our write, or of nobody's
 		case t.wrote:
-			t.after = true
+			t.editedAfter = true
 		default:
-			shown[h.Field] = h.New
-			t.foreign, last = true, moment{at: h.At, class: crdt.EvidenceHistory}
+			observed[h.Field] = h.New
+			t.editedBefore, last = true, editTime{at: h.At, class: crdt.EvidenceHistory}
 		}
 	}
-	respelled := automated && !t.foreign && sameShown(shown, before, locals)
-	if t.wrote && before != nil && !respelled && !equalTuple(shown, before) {
-		t.ran, t.ranWhen = shown, last
+	respelled := automated && !t.editedBefore && equalNormalized(observed, before, locals)
+	if t.wrote && before != nil && !respelled && !equalTuple(observed, before) {
+		t.overwritten, t.overwrittenAt = observed, last
 		if last.at.IsZero() {
-			t.ranWhen = moment{at: t.at, class: crdt.EvidenceHistory}
+			t.overwrittenAt = editTime{at: t.at, class: crdt.EvidenceHistory}
 		}
 	}
 	return t
 }
 
-// original is what locals held before the first change that history tells.
-func original(history []connectors.Change, locals []string, shown tuple) tuple {
-	out := overlay(shown, nil)
+// initialValues is what locals held before the first change that history tells.
+func initialValues(history []connectors.Change, locals []string, observed tuple) tuple {
+	out := overlay(observed, nil)
 	for _, h := range slices.Backward(history) {
 		if slices.Contains(locals, h.Field) {
 			out[h.Field] = h.Old
@@ -211,27 +211,27 @@ func original(history []connectors.Change, locals []string, shown tuple) tuple {
 	return out
 }
 
-// nameOf is how the journal names somebody.
-func nameOf(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
+// actorName is how the journal names somebody.
+func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 
-// editMoment is when the shown values of locals came about, as well as the
+// estimateEditTime is when the shown values of locals came about, as well as the
 // system tells.
-func editMoment(c *connectors.Capabilities, r *connectors.Record, locals []string, shown tuple, lastUpdated int64) moment {
-	if recorded(c, locals) {
+func estimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals []string, observed tuple, lastUpdated int64) editTime {
+	if historyCovers(c, locals) {
 		last, ok := lastChange(r.History, locals)
-		if ok && last.New.Equal(shown[last.Field]) && !last.At.IsZero() {
-			return moment{at: last.At, class: crdt.EvidenceHistory, by: nameOf(last.Actor)}
+		if ok && last.New.Equal(observed[last.Field]) && !last.At.IsZero() {
+			return editTime{at: last.At, class: crdt.EvidenceHistory, by: actorName(last.Actor)}
 		}
 		if !ok && lastUpdated == 0 && !r.Created.IsZero() {
-			return moment{at: r.Created, class: crdt.EvidenceHistory, by: nameOf(r.CreatedBy)} // as it was created
+			return editTime{at: r.Created, class: crdt.EvidenceHistory, by: actorName(r.CreatedBy)} // as it was created
 		}
 	}
 	if !r.Updated.IsZero() {
-		m := moment{at: r.Updated, class: crdt.EvidenceCommit}
+		m := editTime{at: r.Updated, class: crdt.EvidenceCommit}
 		if lastUpdated > 0 {
-			m.uncertain = r.Updated.Sub(time.UnixMilli(lastUpdated))
+			m.uncertainty = r.Updated.Sub(time.UnixMilli(lastUpdated))
 		}
 		return m
 	}
-	return moment{class: crdt.EvidencePoll}
+	return editTime{class: crdt.EvidencePoll}
 }

@@ -82,7 +82,7 @@ func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
 	return pack.Key(tableHold, system, string(record[:]), string(field))
 }
 
-func (s *step) holdOf(system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
+func (s *step) loadHold(system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
 	return HoldOf(s.tx, system, record, field)
 }
 
@@ -96,16 +96,16 @@ func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) 
 	return h, err == nil, err
 }
 
-// hold opens a hold or replaces the one of the same place, whose age it keeps
+// openHold opens a hold or replaces the one of the same place, whose age it keeps
 // while the code is the same.
-func (s *step) hold(h Hold) error {
-	old, ok, err := s.holdOf(h.System, h.Record, h.Field)
+func (s *step) openHold(h Hold) error {
+	old, ok, err := s.loadHold(h.System, h.Record, h.Field)
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // each read finds it again, and a record may have thousands
 	}
 	s.usedBytes += opOverheadBytes
 	if ok {
-		err = s.countAsking(&old, -1)
+		err = s.adjustAlertCount(&old, -1)
 	}
 	if err != nil {
 		return err
@@ -113,7 +113,7 @@ func (s *step) hold(h Hold) error {
 	h.SinceMillis = s.now
 	var reopened bool
 	if ok && (old.Code != h.Code || old.Version != h.Version) {
-		if reopened, err = s.forget(h.System, h.Record, h.Field); err != nil {
+		if reopened, err = s.dropResolution(h.System, h.Record, h.Field); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (s *step) hold(h Hold) error {
 		h.SinceMillis = old.SinceMillis
 	}
 	if !same || reopened {
-		s.holdLine(journal.Held, &h)
+		s.journalHold(journal.Held, &h)
 	}
 	if (!same || reopened || old.Quiet) && !h.Quiet {
 		s.addEffect(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
@@ -133,36 +133,36 @@ func (s *step) hold(h Hold) error {
 	if !same && h.Outgoing && h.Code == codeFileSize {
 		s.addEffect(Notice{Kind: NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
-	return errors.Join(s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), s.countAsking(&h, 1))
+	return errors.Join(s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), s.adjustAlertCount(&h, 1))
 }
 
-// free closes a hold, if there is one.
-func (s *step) free(system string, record crdt.RecordID, field crdt.Field) error {
-	h, ok, err := s.holdOf(system, record, field)
+// closeHold closes a hold, if there is one.
+func (s *step) closeHold(system string, record crdt.RecordID, field crdt.Field) error {
+	h, ok, err := s.loadHold(system, record, field)
 	if err != nil || !ok {
 		return err
 	}
-	if err := s.countAsking(&h, -1); err != nil {
+	if err := s.adjustAlertCount(&h, -1); err != nil {
 		return err
 	}
 	s.usedBytes += opOverheadBytes
-	s.holdLine(journal.HoldClosed, &h)
+	s.journalHold(journal.HoldClosed, &h)
 	if !h.Quiet {
 		s.addEffect(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
-	if _, err := s.forget(system, record, field); err != nil {
+	if _, err := s.dropResolution(system, record, field); err != nil {
 		return err
 	}
 	return s.tx.Delete(holdKey(system, record, field))
 }
 
-// unheld closes a hold, if it has the code.
-func (s *step) unheld(system string, record crdt.RecordID, code string) error {
-	h, ok, err := s.holdOf(system, record, "")
+// closeHoldWithCode closes a hold, if it has the code.
+func (s *step) closeHoldWithCode(system string, record crdt.RecordID, code string) error {
+	h, ok, err := s.loadHold(system, record, "")
 	if err != nil || !ok || h.Code != code {
 		return err
 	}
-	return s.free(system, record, "")
+	return s.closeHold(system, record, "")
 }
 
 func encodeHold(h Hold) []byte {

@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-const tableWord = 'y' // system, record, field -> Word
+const tableResolution = 'y' // system, record, field -> Word
 
-const wordVersion = 1
+const resolutionVersion = 1
 
 // Resolution is what a person said of a hold. It counts for what was held then: a hold
 // with another code or version is a new one.
@@ -27,31 +27,31 @@ type Resolution struct {
 	version crdt.OpID
 }
 
-func (w *Resolution) about(h *Hold) bool { return w.code == h.Code && w.version == h.Version }
+func (w *Resolution) appliesTo(h *Hold) bool { return w.code == h.Code && w.version == h.Version }
 
 // ResolutionOf returns what a person said of a hold; ok is false for a hold that still
 // asks for one.
 func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
-	b, ok, err := tx.Get(wordKey(h.System, h.Record, h.Field))
+	b, ok, err := tx.Get(resolutionKey(h.System, h.Record, h.Field))
 	if err != nil || !ok {
 		return Resolution{}, false, err
 	}
-	w, err = decodeWord(b)
-	return w, err == nil && w.about(h), err
+	w, err = decodeResolution(b)
+	return w, err == nil && w.appliesTo(h), err
 }
 
-// skipped reports whether a person gave up what a hold stops.
-func skipped(tx store.Tx, h *Hold) (bool, error) {
+// isHoldSkipped reports whether a person gave up what a hold stops.
+func isHoldSkipped(tx store.Tx, h *Hold) (bool, error) {
 	w, ok, err := ResolutionOf(tx, h)
 	return ok && w.Skip, err
 }
 
-func wordKey(system string, record crdt.RecordID, field crdt.Field) []byte {
-	return pack.Key(tableWord, system, string(record[:]), string(field))
+func resolutionKey(system string, record crdt.RecordID, field crdt.Field) []byte {
+	return pack.Key(tableResolution, system, string(record[:]), string(field))
 }
 
-func encodeWord(v Resolution) []byte {
-	w := pack.NewWriter(wordVersion)
+func encodeResolution(v Resolution) []byte {
+	w := pack.NewWriter(resolutionVersion)
 	w.Bool(v.Skip)
 	w.Int(v.AtMillis)
 	w.String(v.By)
@@ -61,8 +61,8 @@ func encodeWord(v Resolution) []byte {
 	return w.Bytes()
 }
 
-func decodeWord(b []byte) (Resolution, error) {
-	r := pack.NewReader(b, wordVersion)
+func decodeResolution(b []byte) (Resolution, error) {
+	r := pack.NewReader(b, resolutionVersion)
 	w := Resolution{Skip: r.Bool(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), code: r.String(), version: r.OpID()}
 	return w, r.Close("word on a hold")
 }
@@ -85,12 +85,12 @@ func (e ResolveHoldCommand) now() int64 { return e.NowMillis }
 
 // Codes of refusals of a word on a hold.
 const (
-	refusedNoHold = "hold.unknown"
-	refusedWhole  = "hold.whole"
+	refusedNoHold      = "hold.unknown"
+	refusedWholeRecord = "hold.whole"
 )
 
-func (s *step) handled(e ResolveHoldCommand) error {
-	h, ok, err := s.holdOf(e.System, e.Record, e.Field)
+func (s *step) handleResolveHold(e ResolveHoldCommand) error {
+	h, ok, err := s.loadHold(e.System, e.Record, e.Field)
 	switch {
 	case err != nil:
 		return err
@@ -98,45 +98,45 @@ func (s *step) handled(e ResolveHoldCommand) error {
 		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
 		return nil
 	}
-	if gone, err := skipped(s.tx, &h); err != nil {
+	if skipped, err := isHoldSkipped(s.tx, &h); err != nil {
 		return err
-	} else if gone && !e.Skip { // to know of it takes no decision back
+	} else if skipped && !e.Skip { // to know of it takes no decision back
 		s.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	}
-	if _, braked := kindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedElsewhere {
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedWhole, Message: "a whole record is held, which cannot be skipped"}})
+	if _, braked := brakeKindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedElsewhere {
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedWholeRecord, Message: "a whole record is held, which cannot be skipped"}})
 		return nil
 	}
 	if e.Skip && isConflictHold(&h) {
 		busy, err := s.concedeConflict(&h)
-		answer := CommandResult{}
+		result := CommandResult{}
 		if busy {
-			answer.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
+			result.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
 		}
-		s.addEffect(answer)
+		s.addEffect(result)
 		return err
 	}
 	s.addEffect(CommandResult{})
-	return s.skip(&h, e)
+	return s.resolveHold(&h, e)
 }
 
-// skip follows a person's word on a hold: with Skip it is given up, else it is known.
-func (s *step) skip(h *Hold, e ResolveHoldCommand) error {
-	kind, _ := kindOf(h)
-	entry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // of a log: only its hold keeps that delete at home
+// resolveHold follows a person's word on a hold: with Skip it is given up, else it is known.
+func (s *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
+	kind, _ := brakeKindOf(h)
+	ofEntry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // of a log: only its hold keeps that delete at home
 	switch {
-	case e.Skip && kind == BrakeDeleteOut && !entry:
-		return s.detach(h)
+	case e.Skip && kind == BrakeDeleteOut && !ofEntry:
+		return s.detachRecord(h)
 	case e.Skip && (kind == BrakeDeleteIn || h.Code == codeDeletedElsewhere):
-		return s.keepHere(h)
+		return s.keepLocalRecord(h)
 	}
-	if !e.Skip || !h.Outgoing || h.Version.IsZero() || entry {
+	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
 		w := Resolution{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
-		if err := errors.Join(s.countAsking(h, -1), s.tx.Set(wordKey(h.System, h.Record, h.Field), encodeWord(w))); err != nil {
+		if err := errors.Join(s.adjustAlertCount(h, -1), s.tx.Set(resolutionKey(h.System, h.Record, h.Field), encodeResolution(w))); err != nil {
 			return err
 		}
-	} else if err := s.free(h.System, h.Record, h.Field); err != nil { // what the hub refused is an image already
+	} else if err := s.closeHold(h.System, h.Record, h.Field); err != nil { // what the hub refused is an image already
 		return err
 	}
 	if !e.Skip || !h.Outgoing {
@@ -149,28 +149,28 @@ func (s *step) skip(h *Hold, e ResolveHoldCommand) error {
 	return s.enqueueNow(h.System, keyItem(sh.Key))
 }
 
-// forget drops the word on a hold that is gone, and reports whether there was one.
-func (s *step) forget(system string, record crdt.RecordID, field crdt.Field) (bool, error) {
-	key := wordKey(system, record, field)
+// dropResolution drops the word on a hold that is gone, and reports whether there was one.
+func (s *step) dropResolution(system string, record crdt.RecordID, field crdt.Field) (bool, error) {
+	key := resolutionKey(system, record, field)
 	if _, ok, err := s.tx.Get(key); err != nil || !ok {
 		return false, err
 	}
 	return true, s.tx.Delete(key)
 }
 
-// giveUp makes what is shown of skipped local edits an image of what was shown
+// discardSkippedEdits makes what is shown of skipped local edits an image of what was shown
 // before, so that nothing is said of them and inbound writes go on. It comes after
 // capture, which has just held them again: an edit that can cross did.
-func (s *step) giveUp(v *recordCtx, in *intent) error {
-	var words []Resolution
+func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
+	var resolutions []Resolution
 	var fields []crdt.Field
-	err := s.tx.Scan(pack.Key(tableWord, v.system, string(v.shadow.ID[:])), nil, func(key, b []byte) error {
+	err := s.tx.Scan(pack.Key(tableResolution, v.system, string(v.shadow.ID[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
 		}
-		w, err := decodeWord(b)
-		words, fields = append(words, w), append(fields, crdt.Field(parts[2]))
+		w, err := decodeResolution(b)
+		resolutions, fields = append(resolutions, w), append(fields, crdt.Field(parts[2]))
 		return err
 	})
 	if err != nil {
@@ -182,42 +182,42 @@ func (s *step) giveUp(v *recordCtx, in *intent) error {
 				continue // its write is settled first
 			}
 		}
-		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 		if err != nil {
 			return err
 		}
-		shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
-		if !ok || !h.Outgoing || !words[i].Skip || !words[i].about(&h) || !whole {
+		observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+		if !ok || !h.Outgoing || !resolutions[i].Skip || !resolutions[i].appliesTo(&h) || !complete {
 			continue
 		}
-		if kind, _ := kindOf(&h); kind == BrakeChangeOut || h.Code == codeUnrecognized {
-			err = s.giveBack(v, f, shown)
+		if kind, _ := brakeKindOf(&h); kind == BrakeChangeOut || h.Code == codeUnrecognized {
+			err = s.revertToPactValue(v, f, observed)
 		} else {
-			v.shadow.Fields[f] = shadow.Field{Observed: shown, Version: v.shadow.Fields[f].Version}
+			v.shadow.Fields[f] = shadow.Field{Observed: observed, Version: v.shadow.Fields[f].Version}
 			s.markShadowDirty(v.system, v.shadow)
 		}
-		if err := errors.Join(err, s.free(v.system, v.shadow.ID, f)); err != nil {
+		if err := errors.Join(err, s.closeHold(v.system, v.shadow.ID, f)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// giveBack makes what one field shows an image of nothing, and lets by what the
+// revertToPactValue makes what one field shows an image of nothing, and lets by what the
 // pact has, so that it is written over what a person discarded.
-func (s *step) giveBack(v *recordCtx, f crdt.Field, shown tuple) error {
-	v.shadow.Fields[f] = shadow.Field{Observed: shown}
+func (s *step) revertToPactValue(v *recordCtx, f crdt.Field, observed tuple) error {
+	v.shadow.Fields[f] = shadow.Field{Observed: observed}
 	s.markShadowDirty(v.system, v.shadow)
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil || want.IsZero() {
 		return err
 	}
-	return s.pass(BrakeChangeIn, &Hold{System: v.system, Record: v.shadow.ID, Field: f, Version: want.Op.ID()})
+	return s.grantBrakePass(BrakeChangeIn, &Hold{System: v.system, Record: v.shadow.ID, Field: f, Version: want.Op.ID()})
 }
 
-// detach keeps a local deletion at home: the record lives on in the pact, and is
+// detachRecord keeps a local deletion at home: the record lives on in the pact, and is
 // shown no more here.
-func (s *step) detach(h *Hold) error {
+func (s *step) detachRecord(h *Hold) error {
 	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil {
 		return err
@@ -229,7 +229,7 @@ func (s *step) detach(h *Hold) error {
 			return err
 		}
 	}
-	return s.free(h.System, h.Record, h.Field)
+	return s.closeHold(h.System, h.Record, h.Field)
 }
 
 // HoldGroup is all holds of one system that have the same code on the same field and
@@ -257,18 +257,18 @@ func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 		code     string
 		outgoing bool
 	}
-	at := map[group]int{}
+	index := map[group]int{}
 	var out []HoldGroup
 	err := EachHold(tx, "", nil, func(h Hold) error {
-		word, handled, err := ResolutionOf(tx, &h)
+		res, resolved, err := ResolutionOf(tx, &h)
 		if err != nil {
 			return err
 		}
 		g := group{h.System, h.Field, h.Code, h.Outgoing}
-		i, ok := at[g]
+		i, ok := index[g]
 		if !ok {
 			i = len(out)
-			at[g] = i
+			index[g] = i
 			out = append(out, HoldGroup{System: h.System, Field: h.Field, Code: h.Code, Outgoing: h.Outgoing})
 		}
 		c := &out[i]
@@ -278,19 +278,19 @@ func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 		c.Holds++
 		if h.Quiet {
 			c.Quiet++
-		} else if handled {
+		} else if resolved {
 			c.Resolved++
-			if word.Skip {
+			if res.Skip {
 				c.Skipped++
 			}
 		}
 		return nil
 	})
-	sortCauses(out)
+	sortHoldGroups(out)
 	return out, err
 }
 
-func sortCauses(all []HoldGroup) {
+func sortHoldGroups(all []HoldGroup) {
 	slices.SortFunc(all, func(a, b HoldGroup) int {
 		outgoing := 0
 		switch {

@@ -27,13 +27,13 @@ type identity struct {
 	AheadMillis int64
 	NextIntent  IntentID
 
-	// Claimed is the incarnation under which this copy has said that it is the one that
+	// Leased is the incarnation under which this copy has said that it is the one that
 	// works; 0: not since it was opened, or found to be old.
-	Claimed uint64
+	Leased uint64
 	// Superseded is the incarnation of the copy that has taken over; 0 for none.
 	Superseded uint64
-	// Unleased is the incarnation whose claim the hub refused: it claims no more.
-	Unleased uint64
+	// LeaseRefused is the incarnation whose claim the hub refused: it claims no more.
+	LeaseRefused uint64
 }
 
 func (s *step) loadIdentity() (known bool, err error) {
@@ -56,9 +56,9 @@ func encodeIdentity(id *identity) []byte {
 	w.Uint(id.Generation)
 	w.Int(id.AheadMillis)
 	w.Uint(uint64(id.NextIntent))
-	w.Uint(id.Claimed)
+	w.Uint(id.Leased)
 	w.Uint(id.Superseded)
-	w.Uint(id.Unleased)
+	w.Uint(id.LeaseRefused)
 	return w.Bytes()
 }
 
@@ -71,7 +71,7 @@ func decodeIdentity(b []byte) (identity, error) {
 	id.AheadMillis = r.Int()
 	id.NextIntent = IntentID(r.Uint())
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
-		id.Claimed, id.Superseded, id.Unleased = r.Uint(), r.Uint(), r.Uint()
+		id.Leased, id.Superseded, id.LeaseRefused = r.Uint(), r.Uint(), r.Uint()
 	}
 	return id, r.Close("agent identity")
 }
@@ -91,20 +91,22 @@ func (s *step) author() crdt.Author {
 	return crdt.Author{Site: s.cfg.Site, Agent: s.cfg.Agent, Incarnation: s.self.Incarnation}
 }
 
-// chanceBits of an incarnation, its lowest, are drawn when the store is opened.
-const chanceBits = 16
+// nonceBits of an incarnation, its lowest, are drawn when the store is opened.
+const nonceBits = 16
 
-// incarnate takes the least incarnation that ends in chance and is above this one, above
+// startIncarnation takes the least incarnation that ends in chance and is above this one, above
 // known, and at least the time in seconds. So copies of one store that drew differently
 // never take the same, whatever their clocks say and whatever they hear of.
-func (s *step) incarnate(known uint64, chance uint16) error {
-	least := max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<chanceBits)
-	s.self.Incarnation = least + uint64(chance-uint16(least))
+func (s *step) startIncarnation(known uint64, nonce uint16) error {
+	least := max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<nonceBits)
+	s.self.Incarnation = least + uint64(nonce-uint16(least))
 	return s.saveIdentity()
 }
 
-// renew takes a new incarnation above known, with the chance of this life.
-func (s *step) renew(known uint64) error { return s.incarnate(known, uint16(s.self.Incarnation)) }
+// renewIncarnation takes a new incarnation above known, with the chance of this life.
+func (s *step) renewIncarnation(known uint64) error {
+	return s.startIncarnation(known, uint16(s.self.Incarnation))
+}
 
 // RecoveryKey returns the secret from which a lost store is rebuilt: given to a new
 // agent as Opened.Recovery, it reads the links that this one has told the hub. ok is
@@ -118,7 +120,7 @@ func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	return id.Seed, err == nil, err
 }
 
-func (s *step) derive(purpose string, parts ...string) []byte {
+func (s *step) deriveFromSeed(purpose string, parts ...string) []byte {
 	mac := hmac.New(sha256.New, s.self.Seed[:])
 	mac.Write(pack.Key(0, append([]string{purpose}, parts...)...))
 	return mac.Sum(nil)
@@ -127,19 +129,19 @@ func (s *step) derive(purpose string, parts ...string) []byte {
 // recordID names the record that a local key becomes, the same after every
 // restart and on every copy of this store.
 func (s *step) recordID(system string, key connectors.Key) crdt.RecordID {
-	return crdt.RecordID(s.derive("record", system, string(key))[:16])
+	return crdt.RecordID(s.deriveFromSeed("record", system, string(key))[:16])
 }
 
 // entryID names the child record that an entry of a local log becomes.
-func (s *step) entryID(system string, key connectors.Key, log connectors.Collection, entry string) crdt.RecordID {
-	purpose := string(log)
-	if log == connectors.Comments {
+func (s *step) entryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
+	purpose := string(collection)
+	if collection == connectors.Comments {
 		purpose = "comment"
 	}
-	return crdt.RecordID(s.derive(purpose, system, string(key), entry)[:16])
+	return crdt.RecordID(s.deriveFromSeed(purpose, system, string(key), entry)[:16])
 }
 
 // linkKey seals the registers that tie records to local keys.
 func (s *step) linkKey() seal.Key {
-	return seal.Key{ID: "link", Secret: [32]byte(s.derive("link"))}
+	return seal.Key{ID: "link", Secret: [32]byte(s.deriveFromSeed("link"))}
 }

@@ -27,9 +27,9 @@ type ImageRule interface {
 	DiffersOnlyInURLs(a, b string) bool
 }
 
-// meansUnlinked replaces the digest in the tie of a comment that lacks the URL of an image.
+// digestMissingImages replaces the digest in the tie of a comment that lacks the URL of an image.
 // It equals no digest, so the comment is updated.
-const meansUnlinked = "unlinked"
+const digestMissingImages = "unlinked"
 
 // recordBinding returns a system's binding for rec, which may be nil, without the
 // wrappers for sets and links.
@@ -53,45 +53,45 @@ func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 	return ok && images.DiffersOnlyInURLs(a, b)
 }
 
-// wantedImages returns the write that adds URLs to the images of a field that already
+// planImageLinks returns the write that adds URLs to the images of a field that already
 // shows the register r. Like a revert, it keeps the version and counts toward maxReverts,
 // which ends the attempts if the system rejects or ignores it.
-func (s *step) wantedImages(v *recordCtx, f crdt.Field, shown tuple, r *crdt.Register) (w intentField, ok bool, err error) {
+func (s *step) planImageLinks(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
 	sh := v.shadow.Fields[f]
 	field, known := v.pact.Field(f)
-	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(shown, sh.Observed) {
+	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(observed, sh.Observed) {
 		return w, false, nil
 	}
 	images, ok := s.recordBinding(v.system, v.rec).(ImageBinding)
 	if !ok || len(v.rec.Attachments()) == 0 {
 		return w, false, nil
 	}
-	val, _ := readable(v.pact, r) // null if it is unreadable, which has no images
+	val, _ := readableValue(v.pact, r) // null if it is unreadable, which has no images
 	writes := images.LinkImages(f, val, v.rec.Fields)
 	if len(writes) == 0 {
 		return w, false, nil
 	}
-	if _, held, err := s.holdOf(v.system, v.shadow.ID, f); err != nil || held {
+	if _, held, err := s.loadHold(v.system, v.shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
 	sh.Reverts++
 	v.shadow.Fields[f] = sh
 	s.markShadowDirty(v.system, v.shadow)
-	return intentField{Before: shown, Writes: writes, Version: sh.Version}, true, nil
+	return intentField{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
 // writeImagesFirst starts to sync the attachments that a new comment displays, and reports
 // whether the comment must wait for that. It does not wait for a file that is unknown or
 // held, or after a failed attempt.
 func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *entry) (wait bool, err error) {
-	names, rule := imageNames(comments, comment), s.fileRule(v.system)
+	names, rule := imageNames(comments, comment), s.attachmentRule(v.system)
 	if len(names) == 0 || rule == nil || !rule.Receives() || !v.sys.Capabilities.Collections[connectors.Attachments].Add {
 		return false, nil
 	}
 	if s.attempts > 0 || v.entryFailed || s.collectOps { // a dry run downloads nothing
 		return false, nil
 	}
-	files, err := s.entries(v, rule)
+	files, err := s.loadEntries(v, rule)
 	if err != nil {
 		return false, err
 	}
@@ -103,7 +103,7 @@ func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *
 		if opened, err := s.reconcileEntry(v, rule, file); err != nil || opened {
 			return opened, err
 		}
-		download, queued, err := s.loadWork(filesOf(v.system), collectItem(v.shadow.ID, file.child))
+		download, queued, err := s.loadWork(transferQueue(v.system), fetchFileItem(v.shadow.ID, file.child))
 		if err != nil {
 			return false, err
 		}
@@ -112,10 +112,10 @@ func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *
 	return wait, nil
 }
 
-// markUnlinkedComments schedules an update of the copied comments that were written before
+// markCommentsMissingImages schedules an update of the copied comments that were written before
 // the attachment that the write in has just added, and that display it.
-func (s *step) markUnlinkedComments(v *recordCtx, in *intent) error {
-	if in.Log != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
+func (s *step) markCommentsMissingImages(v *recordCtx, in *intent) error {
+	if in.Collection != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}
 	logs := v.sys.Binding.Collections()
@@ -124,16 +124,16 @@ func (s *step) markUnlinkedComments(v *recordCtx, in *intent) error {
 		return nil
 	}
 	rule := logs[at]
-	ties, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
+	links, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
 	if err != nil {
 		return err
 	}
 	for _, c := range v.rec.Comments() {
-		tie, tied := ties[c.Key]
-		if !tied || tie.Duplicate || s.isLocalOriginal(v, &tie) {
+		link, linked := links[c.Key]
+		if !linked || link.Duplicate || s.isLocalOriginal(v, &link) {
 			continue
 		}
-		e, ok, err := s.entry(v, rule, tie.Child)
+		e, ok, err := s.loadEntry(v, rule, link.Child)
 		if err != nil {
 			return err
 		}
@@ -141,9 +141,9 @@ func (s *step) markUnlinkedComments(v *recordCtx, in *intent) error {
 			continue
 		}
 		// A comment that displays an older file of that name keeps it.
-		if namesakes(v.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, draftOf(rule, &e).Body) {
-			tie.SharedDigest = meansUnlinked
-			if err := s.putEntryLink(v, &tie); err != nil {
+		if countAttachmentsNamed(v.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, &e).Body) {
+			link.SharedDigest = digestMissingImages
+			if err := s.putEntryLink(v, &link); err != nil {
 				return err
 			}
 		}
@@ -151,8 +151,8 @@ func (s *step) markUnlinkedComments(v *recordCtx, in *intent) error {
 	return nil
 }
 
-// namesakes counts the attachments with a name.
-func namesakes(attachments []connectors.Entry, name string) (n int) {
+// countAttachmentsNamed counts the attachments with a name.
+func countAttachmentsNamed(attachments []connectors.Entry, name string) (n int) {
 	for i := range attachments {
 		if attachments[i].Name == name {
 			n++

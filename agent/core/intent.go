@@ -27,10 +27,10 @@ const intentVersion = 3
 type intentState uint64
 
 const (
-	stateFlying  intentState = 1 // the driver will answer; it may have happened
-	stateDone    intentState = 2 // it happened; what came of it was not read yet
-	stateDoubt   intentState = 3 // it may have happened
-	stateFinding intentState = 4 // as doubt, with a look-up under way
+	stateInFlight  intentState = 1 // the driver will answer; it may have happened
+	stateDone      intentState = 2 // it happened; what came of it was not read yet
+	stateInDoubt   intentState = 3 // it may have happened
+	stateLookingUp intentState = 4 // as doubt, with a look-up under way
 )
 
 // intent is one write that is not settled. It is stored before the write
@@ -52,16 +52,16 @@ type intent struct {
 	// Attempts counts the tries before this one that failed for a time.
 	Attempts uint64
 	Receipt  connectors.Receipt
-	// Forgotten: not this write but an older one, which this store does not
+	// MayExist: not this write but an older one, which this store does not
 	// remember, may have happened; what it left is compared as at a first meeting.
-	Forgotten bool
-	Fields    map[crdt.Field]intentField
+	MayExist bool
+	Fields   map[crdt.Field]intentField
 	// Of a write to a log: what the entry becomes there, a digest of the pact's
 	// content that it is an image of, and the version that asked for it.
-	Log      connectors.Collection
-	Entry    connectors.EntryInput
-	Means    string
-	Standing crdt.OpID
+	Collection    connectors.Collection
+	Entry         connectors.EntryInput
+	ContentDigest string
+	EntryVersion  crdt.OpID
 }
 
 // intentField is one field of a write.
@@ -71,10 +71,10 @@ type intentField struct {
 	Version shadow.Version // that the write is to show
 }
 
-// busy reports whether the driver owes an answer.
-func (in *intent) busy() bool { return in.State == stateFlying || in.State == stateFinding }
+// awaitsDriver reports whether the driver owes an answer.
+func (in *intent) awaitsDriver() bool { return in.State == stateInFlight || in.State == stateLookingUp }
 
-func (s *step) intent(system string, record crdt.RecordID) (*intent, error) {
+func (s *step) loadIntent(system string, record crdt.RecordID) (*intent, error) {
 	b, ok, err := s.tx.Get(pack.Key(tableIntent, system, string(record[:])))
 	if err != nil || !ok {
 		return nil, err
@@ -82,7 +82,7 @@ func (s *step) intent(system string, record crdt.RecordID) (*intent, error) {
 	return decodeIntent(b)
 }
 
-func (s *step) intentByID(id IntentID) (system string, in *intent, err error) {
+func (s *step) loadIntentByID(id IntentID) (system string, in *intent, err error) {
 	b, ok, err := s.tx.Get(pack.Key(tableIntentID, pack.Ordered(uint64(id))))
 	if err != nil || !ok {
 		return "", nil, err
@@ -92,18 +92,18 @@ func (s *step) intentByID(id IntentID) (system string, in *intent, err error) {
 	if err := r.Close("intent index"); err != nil {
 		return "", nil, err
 	}
-	in, err = s.intent(system, record)
+	in, err = s.loadIntent(system, record)
 	return system, in, err
 }
 
-// open stores a new intent and emits its write.
-func (s *step) open(system string, in *intent, w connectors.Write) error {
-	return s.openUnguarded(system, in, w, nil)
+// startWrite stores a new intent and emits its write.
+func (s *step) startWrite(system string, in *intent, w connectors.Write) error {
+	return s.startUnguardedWrite(system, in, w, nil)
 }
 
-// openUnguarded is open for a write that may have unguarded fields.
-func (s *step) openUnguarded(system string, in *intent, w connectors.Write, u *Unguarded) error {
-	if err := s.intend(system, in); err != nil {
+// startUnguardedWrite is open for a write that may have unguarded fields.
+func (s *step) startUnguardedWrite(system string, in *intent, w connectors.Write, u *Unguarded) error {
+	if err := s.addIntent(system, in); err != nil {
 		return err
 	}
 	var err error
@@ -111,54 +111,54 @@ func (s *step) openUnguarded(system string, in *intent, w connectors.Write, u *U
 		return err
 	}
 	s.addEffect(Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
-	s.writeLine(system, in, journal.Writing, nil)
+	s.journalWrite(system, in, journal.Writing, nil)
 	return s.addInFlight(system, s.cfg.cost(system, callWrite))
 }
 
-// intend stores a new intent.
-func (s *step) intend(system string, in *intent) error {
+// addIntent stores a new intent.
+func (s *step) addIntent(system string, in *intent) error {
 	s.self.NextIntent++
-	in.ID, in.State, in.CalledMillis, in.Attempts = s.self.NextIntent, stateFlying, s.now, s.attempts
+	in.ID, in.State, in.CalledMillis, in.Attempts = s.self.NextIntent, stateInFlight, s.now, s.attempts
 	idx := pack.NewWriter(intentVersion)
 	idx.String(system)
 	idx.Record(in.Record)
 	return errors.Join(
 		s.saveIdentity(),
 		s.tx.Set(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID))), idx.Bytes()),
-		s.keep(system, in))
+		s.saveIntent(system, in))
 }
 
-func (s *step) keep(system string, in *intent) error {
+func (s *step) saveIntent(system string, in *intent) error {
 	return s.tx.Set(pack.Key(tableIntent, system, string(in.Record[:])), encodeIntent(in))
 }
 
-// settled forgets an intent.
-func (s *step) settled(system string, in *intent) error {
+// deleteIntent forgets an intent.
+func (s *step) deleteIntent(system string, in *intent) error {
 	return errors.Join(
 		s.tx.Delete(pack.Key(tableIntent, system, string(in.Record[:]))),
 		s.tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
 }
 
-// doubt notes that a write may have happened.
-func (s *step) doubt(system string, in *intent) error {
-	in.State, in.SinceMillis = stateDoubt, s.now
+// markInDoubt notes that a write may have happened.
+func (s *step) markInDoubt(system string, in *intent) error {
+	in.State, in.SinceMillis = stateInDoubt, s.now
 	s.addEffect(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
-	s.writeLine(system, in, journal.InDoubt, nil)
-	return s.keep(system, in)
+	s.journalWrite(system, in, journal.InDoubt, nil)
+	return s.saveIntent(system, in)
 }
 
-// steppedBack begins a doubt again that began later than now: the clock stepped
+// clampIntentTime begins a doubt again that began later than now: the clock stepped
 // back, and nobody knows how long it is.
-func (s *step) steppedBack(system string, in *intent) error {
+func (s *step) clampIntentTime(system string, in *intent) error {
 	if in.SinceMillis <= s.now {
 		return nil
 	}
 	in.SinceMillis = s.now
-	return s.keep(system, in)
+	return s.saveIntent(system, in)
 }
 
-// intents returns all intents of a system, in order of their records.
-func (s *step) intents(system string) ([]*intent, error) {
+// listIntents returns all intents of a system, in order of their records.
+func (s *step) listIntents(system string) ([]*intent, error) {
 	return scanIntents(s.tx, pack.Key(tableIntent, system))
 }
 
@@ -188,7 +188,7 @@ func encodeIntent(in *intent) []byte {
 	w.String(string(in.Receipt.Key))
 	w.String(in.Receipt.Revision)
 	w.String(in.Receipt.Entry)
-	w.Bool(in.Forgotten)
+	w.Bool(in.MayExist)
 	w.String(in.Entry.Body)
 	names := sortedFields(in.Fields)
 	w.Uint(uint64(len(names)))
@@ -201,13 +201,13 @@ func encodeIntent(in *intent) []byte {
 		w.Uint(uint64(f.Version.Stamp))
 		w.Position(f.Version.Origin)
 	}
-	w.String(string(in.Log))
+	w.String(string(in.Collection))
 	w.String(in.Entry.Key)
 	w.Int(millis(in.Entry.At))
 	w.Bool(in.Entry.Internal)
 	w.Int(in.Entry.Seconds)
-	w.String(in.Means)
-	w.OpID(in.Standing)
+	w.String(in.ContentDigest)
+	w.OpID(in.EntryVersion)
 	w.String(in.Entry.Name)
 	w.Int(in.Entry.Bytes)
 	return w.Bytes()
@@ -228,7 +228,7 @@ func decodeIntent(b []byte) (*intent, error) {
 	in.Attempts = r.Uint()
 	in.Receipt.Key = connectors.Key(r.String())
 	in.Receipt.Revision, in.Receipt.Entry = r.String(), r.String()
-	in.Forgotten = r.Bool()
+	in.MayExist = r.Bool()
 	in.Entry.Body = r.String()
 	in.Fields = map[crdt.Field]intentField{}
 	for range r.Count() {
@@ -240,18 +240,18 @@ func decodeIntent(b []byte) (*intent, error) {
 		in.Fields[name] = f
 	}
 	if len(b) > 0 && b[0] > 1 { // version 1 did not know
-		in.Log, in.Entry.Key = connectors.Collection(r.String()), r.String()
+		in.Collection, in.Entry.Key = connectors.Collection(r.String()), r.String()
 		if at := r.Int(); at != 0 {
 			in.Entry.At = time.UnixMilli(at).UTC()
 		}
 		in.Entry.Internal, in.Entry.Seconds = r.Bool(), r.Int()
-		in.Means, in.Standing = r.String(), r.OpID()
+		in.ContentDigest, in.EntryVersion = r.String(), r.OpID()
 	}
 	if len(b) > 0 && b[0] > 2 {
 		in.Entry.Name, in.Entry.Bytes = r.String(), r.Int()
 	}
 	err := r.Close("intent")
-	if err == nil && (in.State < stateFlying || in.State > stateFinding) {
+	if err == nil && (in.State < stateInFlight || in.State > stateLookingUp) {
 		err = fmt.Errorf("intent: %w: state %d", pack.ErrCorrupt, in.State)
 	}
 	return in, err

@@ -10,8 +10,8 @@ import (
 )
 
 const (
-	tableJob   = 'b' // system -> Job
-	tableQueue = 'B' // system, local key -> queued
+	tableJob      = 'b' // system -> Job
+	tableJobQueue = 'B' // system, local key -> queued
 )
 
 // jobVersion 2 knows rebinds, 3 one that follows and reads that failed, 4 counts writes.
@@ -67,9 +67,9 @@ type Job struct {
 	// RebindPending: the binding changed meanwhile, and a rebind begins when this has ended.
 	RebindPending bool
 
-	cursor []byte // of the listing, or the last key
-	asked  bool   // a page of the listing is under way
-	listed bool   // a rebind has listed everything
+	cursor      []byte // of the listing, or the last key
+	listing     bool   // a page of the listing is under way
+	listingDone bool   // a rebind has listed everything
 }
 
 // Open reports whether the job runs, or is paused.
@@ -94,8 +94,8 @@ func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
 	return max(j.WaitUntilMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
 }
 
-// ran counts the time until now as work.
-func (j *Job) ran(nowMillis int64) {
+// addActiveTime counts the time until now as work.
+func (j *Job) addActiveTime(nowMillis int64) {
 	if j.State == JobRunning {
 		j.ActiveMillis += max(nowMillis-j.RunMillis, 0)
 	}
@@ -160,7 +160,7 @@ func JobOf(tx store.Tx, system string) (j Job, ok bool, err error) {
 	return j, err == nil, err
 }
 
-func (s *step) keepJob(system string, j *Job) error {
+func (s *step) saveJob(system string, j *Job) error {
 	return s.tx.Set(pack.Key(tableJob, system), encodeJob(j))
 }
 
@@ -184,8 +184,8 @@ func encodeJob(j *Job) []byte {
 	w.String(j.WaitReason)
 	w.Int(j.WaitUntilMillis)
 	w.String(string(j.cursor))
-	w.Bool(j.asked)
-	w.Bool(j.listed)
+	w.Bool(j.listing)
+	w.Bool(j.listingDone)
 	w.Bool(j.RebindPending)
 	for _, n := range []uint64{j.Writes.Records, j.Writes.Comments, j.Writes.Worklogs, j.Writes.Attachments} {
 		w.Uint(n)
@@ -205,9 +205,9 @@ func decodeJob(b []byte) (Job, error) {
 		*n = r.Uint()
 	}
 	j.WaitReason, j.WaitUntilMillis = r.String(), r.Int()
-	j.cursor, j.asked = []byte(r.String()), r.Bool()
+	j.cursor, j.listing = []byte(r.String()), r.Bool()
 	if len(b) > 0 && b[0] > 1 { // version 1 had no rebind
-		j.listed = r.Bool()
+		j.listingDone = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
 		j.RebindPending = r.Bool()
@@ -218,46 +218,46 @@ func decodeJob(b []byte) (Job, error) {
 	return j, r.Close("job")
 }
 
-// queued is one record of a job that was not looked at.
-type queued struct {
+// jobItem is one record of a job that was not looked at.
+type jobItem struct {
 	issued bool // a Read is under way, or on the work list
-	// own: the Read is the job's own, and nobody else asked for one.
-	own bool
-	dry bool // of the job that asked: what an own Read shows is not taken in
+	// jobOnly: the Read is the job's own, and nobody else asked for one.
+	jobOnly bool
+	dryRun  bool // of the job that asked: what an own Read shows is not taken in
 	// failures counts its reads that failed; the first was at failedMillis.
 	failures     uint64
 	failedMillis int64
 }
 
-func encodeQueued(q queued) []byte {
+func encodeJobItem(q jobItem) []byte {
 	w := pack.NewWriter(jobVersion)
 	w.Bool(q.issued)
-	w.Bool(q.own)
-	w.Bool(q.dry)
+	w.Bool(q.jobOnly)
+	w.Bool(q.dryRun)
 	w.Uint(q.failures)
 	w.Int(q.failedMillis)
 	return w.Bytes()
 }
 
-func decodeQueued(b []byte) (queued, error) {
+func decodeJobItem(b []byte) (jobItem, error) {
 	r := pack.NewReader(b, jobVersion)
-	q := queued{issued: r.Bool(), own: r.Bool(), dry: r.Bool()}
+	q := jobItem{issued: r.Bool(), jobOnly: r.Bool(), dryRun: r.Bool()}
 	if len(b) > 0 && b[0] > 2 {
 		q.failures, q.failedMillis = r.Uint(), r.Int()
 	}
 	return q, r.Close("queued record")
 }
 
-func queueKey(system string, key connectors.Key) []byte {
-	return pack.Key(tableQueue, system, string(key))
+func jobItemKey(system string, key connectors.Key) []byte {
+	return pack.Key(tableJobQueue, system, string(key))
 }
 
-func (s *step) queuedAt(system string, key connectors.Key) (q queued, ok bool, err error) {
-	b, ok, err := s.tx.Get(queueKey(system, key))
+func (s *step) loadJobItem(system string, key connectors.Key) (q jobItem, ok bool, err error) {
+	b, ok, err := s.tx.Get(jobItemKey(system, key))
 	if err != nil || !ok {
 		return q, false, err
 	}
-	q, err = decodeQueued(b)
+	q, err = decodeJobItem(b)
 	return q, err == nil, err
 }
 
@@ -318,18 +318,18 @@ func (List) effect()                    {}
 
 // Codes of refusals of a word on jobs.
 const (
-	refusedSystem = "job.system"
-	refusedJob    = "job.running"
-	refusedNoJob  = "job.unknown"
-	refusedEnded  = "job.ended"
+	refusedSystem     = "job.system"
+	refusedJobRunning = "job.running"
+	refusedNoJob      = "job.unknown"
+	refusedJobEnded   = "job.ended"
 )
 
 // JobRunningRefusal refuses a job in a system that has an open one.
 func JobRunningRefusal() Refusal {
-	return Refusal{Code: refusedJob, Message: "the system has a job that did not end"}
+	return Refusal{Code: refusedJobRunning, Message: "the system has a job that did not end"}
 }
 
-func (s *step) jobStarted(e StartJobCommand) error {
+func (s *step) handleStartJob(e StartJobCommand) error {
 	if s.pactOf(e.System) == nil {
 		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
@@ -338,36 +338,36 @@ func (s *step) jobStarted(e StartJobCommand) error {
 	if err != nil {
 		return err
 	}
-	left, waiting, err := s.queueLeft(e.System)
+	inFlight, waiting, err := s.countJobItems(e.System)
 	switch {
 	case err != nil:
 		return err
 	case e.Kind == JobRebind && (old.Open() || waiting):
 		s.addEffect(CommandResult{})
 		old.RebindPending = true
-		return s.keepJob(e.System, &old)
+		return s.saveJob(e.System, &old)
 	case old.Open():
 		s.addEffect(CommandResult{Refusal: JobRunningRefusal()})
 		return nil
 	case waiting:
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJob, Message: "what the last job left is being cleared", Temporary: true}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobRunning, Message: "what the last job left is being cleared", Temporary: true}})
 		return nil
 	}
 	s.addEffect(CommandResult{})
 	j := &Job{
 		Kind: e.Kind, State: JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: s.now, RunMillis: s.now, Total: left, RebindPending: old.RebindPending && e.Kind != JobRebind,
+		StartedMillis: s.now, RunMillis: s.now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != JobRebind,
 	}
 	if e.Key != "" {
 		j.TotalFinal = true
-		if err := s.enqueue(e.System, j, e.Key); err != nil {
+		if err := s.addJobItem(e.System, j, e.Key); err != nil {
 			return err
 		}
 	}
-	return s.keepJob(e.System, j)
+	return s.saveJob(e.System, j)
 }
 
-func (s *step) reread(e RereadFeed) error {
+func (s *step) handleRereadFeed(e RereadFeed) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch == 0 || f.Reseed.Active {
 		return err // it begins at the beginning anyway
@@ -376,22 +376,22 @@ func (s *step) reread(e RereadFeed) error {
 	return inbox.PutFeed(s.tx, e.Pact, f)
 }
 
-// queueLeft counts the reads of an older job that are under way, and reports
+// countJobItems counts the reads of an older job that are under way, and reports
 // whether any of its records was not asked for yet.
-func (s *step) queueLeft(system string) (left uint64, waiting bool, err error) {
-	err = s.tx.Scan(pack.Key(tableQueue, system), nil, func(_, b []byte) error {
-		q, err := decodeQueued(b)
+func (s *step) countJobItems(system string) (inFlight uint64, waiting bool, err error) {
+	err = s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(_, b []byte) error {
+		q, err := decodeJobItem(b)
 		if err == nil && !q.issued {
 			waiting = true
 			return store.ErrStop
 		}
-		left++
+		inFlight++
 		return err
 	})
-	return left, waiting, err
+	return inFlight, waiting, err
 }
 
-func (s *step) jobTold(e SetJobStateCommand) error {
+func (s *step) handleSetJobState(e SetJobStateCommand) error {
 	j, ok, err := JobOf(s.tx, e.System)
 	if err != nil {
 		return err
@@ -404,7 +404,7 @@ func (s *step) jobTold(e SetJobStateCommand) error {
 		s.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	case !j.Open():
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedEnded, Message: "the job has ended"}})
+		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobEnded, Message: "the job has ended"}})
 		return nil
 	}
 	s.addEffect(CommandResult{})
@@ -412,5 +412,5 @@ func (s *step) jobTold(e SetJobStateCommand) error {
 	if e.State == JobCanceled {
 		j.EndedMillis = s.now
 	}
-	return s.keepJob(e.System, &j)
+	return s.saveJob(e.System, &j)
 }

@@ -11,16 +11,16 @@ import (
 // journalPruneMax bounds the lines' rows that one Woken forgets.
 const journalPruneMax = 2048
 
-// journaled is lines of one record, in the order in which they happened.
-type journaled struct {
+// recordLines is lines of one record, in the order in which they happened.
+type recordLines struct {
 	pact   crdt.Pact
 	record crdt.RecordID
 	lines  []journal.Line
 }
 
-// line notes what happens to a record. flush stores it; a step that fails or is a
+// addJournalLine notes what happens to a record. flush stores it; a step that fails or is a
 // preview leaves nothing.
-func (s *step) line(name crdt.Pact, record crdt.RecordID, l journal.Line) {
+func (s *step) addJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 	if name == "" || record.IsZero() {
 		return
 	}
@@ -30,45 +30,45 @@ func (s *step) line(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 			return
 		}
 	}
-	s.lines = append(s.lines, journaled{name, record, []journal.Line{l}})
+	s.lines = append(s.lines, recordLines{name, record, []journal.Line{l}})
 }
 
-// line notes what one field of a record shows.
-func (v *recordCtx) line(s *step, f crdt.Field, what journal.Kind, op crdt.OpID, code string) {
-	s.line(v.pact.Name, v.shadow.ID, journal.Line{
-		Kind: what, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
+// journalField notes what one field of a record shows.
+func (v *recordCtx) journalField(s *step, f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
+	s.addJournalLine(v.pact.Name, v.shadow.ID, journal.Line{
+		Kind: kind, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
 	})
 }
 
-// writeLine notes what becomes of a write.
-func (s *step) writeLine(system string, in *intent, what journal.Kind, fault *Fault) {
+// journalWrite notes what becomes of a write.
+func (s *step) journalWrite(system string, in *intent, kind journal.Kind, fault *Fault) {
 	sys, ok := s.cfg.Systems[system]
 	if !ok {
 		return
 	}
-	l := journal.Line{Kind: what, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
+	l := journal.Line{Kind: kind, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
 	if fault != nil {
 		l.Code, l.Note = "system."+string(fault.Class), fault.Message
-		l.Field = s.fieldAt(in, fault.Field)
+		l.Field = s.pactFieldOfLocal(in, fault.Field)
 	}
 	name := sys.Binding.Pact()
 	if in.isEntryWrite() {
-		s.line(name, in.Child, l)
+		s.addJournalLine(name, in.Child, l)
 		return
 	}
-	if what != journal.Writing || len(in.Fields) == 0 {
-		s.line(name, in.Record, l)
+	if kind != journal.Writing || len(in.Fields) == 0 {
+		s.addJournalLine(name, in.Record, l)
 		return
 	}
 	for _, f := range sortedFields(in.Fields) {
 		at := l
 		at.Field, at.Op, at.Stamp = f, in.Fields[f].Version.ID, in.Fields[f].Version.Stamp
-		s.line(name, in.Record, at)
+		s.addJournalLine(name, in.Record, at)
 	}
 }
 
-// calledLine notes the requests of a write, where the driver knows them.
-func (s *step) calledLine(e *Written, in *intent) {
+// journalCalls notes the requests of a write, where the driver knows them.
+func (s *step) journalCalls(e *Written, in *intent) {
 	if e.Calls == "" {
 		return
 	}
@@ -76,12 +76,12 @@ func (s *step) calledLine(e *Written, in *intent) {
 	if in.isEntryWrite() {
 		record = in.Child
 	}
-	s.line(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
+	s.addJournalLine(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
 }
 
-// fieldAt returns the pact's field of a write that writes a local field; "" if
+// pactFieldOfLocal returns the pact's field of a write that writes a local field; "" if
 // none does.
-func (s *step) fieldAt(in *intent, local string) crdt.Field {
+func (s *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
 	for _, f := range sortedFields(in.Fields) {
 		if _, ok := in.Fields[f].Writes[local]; ok && local != "" {
 			return f
@@ -90,9 +90,9 @@ func (s *step) fieldAt(in *intent, local string) crdt.Field {
 	return ""
 }
 
-// receivedLine notes a version that the feed shows for the first time. What it
+// journalReceived notes a version that the feed shows for the first time. What it
 // shows before it was read to its head is the past, which the hub's history tells.
-func (s *step) receivedLine(r *crdt.Register) {
+func (s *step) journalReceived(r *crdt.Register) {
 	key, system := r.Op.Key, ""
 	if _, of, ok := key.Field.LinkOf(); ok {
 		system = of
@@ -106,14 +106,14 @@ func (s *step) receivedLine(r *crdt.Register) {
 		if l.State == crdt.ConflictResolved {
 			line.Kind, line.Base = journal.Resolved, l.Resolver.ID
 		}
-		s.line(key.Pact, key.Record, line)
+		s.addJournalLine(key.Pact, key.Record, line)
 		return
 	}
 	if r.Op.Author.Site == s.cfg.Site && r.Op.Author.Agent == s.cfg.Agent {
 		return // it was noted when it was said
 	}
-	if site, of, link := key.Field.LinkOf(); link && untied(r) {
-		s.line(key.Pact, key.Record, journal.Line{
+	if site, of, link := key.Field.LinkOf(); link && isNullLink(r) {
+		s.addJournalLine(key.Pact, key.Record, journal.Line{
 			Kind: journal.LeftScope, Code: "record.left", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
 		})
 		return
@@ -121,27 +121,27 @@ func (s *step) receivedLine(r *crdt.Register) {
 	if isCheckpoint(&r.Op) {
 		return
 	}
-	s.line(key.Pact, key.Record, journal.Line{
+	s.addJournalLine(key.Pact, key.Record, journal.Line{
 		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
 		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
 	})
 }
 
-// holdLine notes that a hold opens or closes.
-func (s *step) holdLine(what journal.Kind, h *Hold) {
+// journalHold notes that a hold opens or closes.
+func (s *step) journalHold(kind journal.Kind, h *Hold) {
 	sys, ok := s.cfg.Systems[h.System]
 	if !ok {
 		return
 	}
-	l := journal.Line{Kind: what, System: h.System, Field: h.Field, Op: h.Version, Code: h.Code, Binding: sys.Binding.Revision()}
-	if what == journal.Held {
+	l := journal.Line{Kind: kind, System: h.System, Field: h.Field, Op: h.Version, Code: h.Code, Binding: sys.Binding.Revision()}
+	if kind == journal.Held {
 		l.Note = h.Message
 	}
-	s.line(sys.Binding.Pact(), h.Record, l)
+	s.addJournalLine(sys.Binding.Pact(), h.Record, l)
 }
 
-// keepJournal stores the lines of this step.
-func (s *step) keepJournal() error {
+// flushJournal stores the lines of this step.
+func (s *step) flushJournal() error {
 	for i := range s.lines {
 		at := &s.lines[i]
 		if err := journal.Add(s.tx, at.pact, at.record, s.now, at.lines); err != nil {
@@ -151,18 +151,18 @@ func (s *step) keepJournal() error {
 	return nil
 }
 
-// woken does what only time asks for.
-func (s *step) woken() error {
+// handleWoken does what only time asks for.
+func (s *step) handleWoken() error {
 	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
 		if err := s.advanceSweep(system); err != nil {
 			return err
 		}
 	}
-	if err := s.passOn(); err != nil {
+	if err := s.trimOutboxes(); err != nil {
 		return err
 	}
 	if err := s.advanceRefRewrite(); err != nil {
 		return err
 	}
-	return journal.Prune(s.tx, s.now-s.cfg.journalKeep().Milliseconds(), journalPruneMax)
+	return journal.Prune(s.tx, s.now-s.cfg.journalRetention().Milliseconds(), journalPruneMax)
 }

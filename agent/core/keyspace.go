@@ -17,7 +17,7 @@ const codeKeyReused = "record.key_reused"
 // its natural key or all its bound fields are unchanged. It reports whether the record
 // is held.
 func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
-	h, _, err := s.holdOf(v.system, v.shadow.ID, "")
+	h, _, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil {
 		return false, err
 	}
@@ -26,8 +26,8 @@ func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
 		return held, nil // the deleted record may be the other one
 	}
 	changed := v.shadow.KeySpace != "" && v.rec.KeySpace != "" && v.shadow.KeySpace != v.rec.KeySpace
-	if changed && !sameNaturalKey(v) && s.differs(v) {
-		return true, s.hold(Hold{
+	if changed && !sameNaturalKey(v) && s.differsFromShadow(v) {
+		return true, s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeKeyReused, Outgoing: true,
 			Message: "the table was truncated or rebuilt, and this key has other values now; " +
 				"run entente holds retry if it is the same record, or else entente unlink",
@@ -38,7 +38,7 @@ func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
 		s.markShadowDirty(v.system, v.shadow)
 	}
 	if held {
-		return false, s.free(v.system, v.shadow.ID, "")
+		return false, s.closeHold(v.system, v.shadow.ID, "")
 	}
 	return false, nil
 }
@@ -47,8 +47,8 @@ func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
 // same one as its shadow.
 func sameNaturalKey(v *recordCtx) bool {
 	return len(v.pact.Key) > 0 && !slices.ContainsFunc(v.pact.Key, func(f crdt.Field) bool {
-		shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
-		return !whole || !equalTuple(shown, v.shadow.Fields[f].Observed)
+		observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+		return !complete || !equalTuple(observed, v.shadow.Fields[f].Observed)
 	})
 }
 

@@ -26,7 +26,7 @@ type duplicate struct {
 	Deleted bool
 }
 
-func (s *step) duplicateAt(system string, key connectors.Key) (*duplicate, error) {
+func (s *step) loadDuplicate(system string, key connectors.Key) (*duplicate, error) {
 	b, ok, err := s.tx.Get(pack.Key(tableDuplicate, system, string(key)))
 	if err != nil || !ok {
 		return nil, err
@@ -57,8 +57,8 @@ func (v *recordCtx) mismatches(create *intent) (n int) {
 			continue // systems spell the elements of sets in their own way
 		}
 		locals := slices.Collect(maps.Keys(w.Writes))
-		shown, whole := tupleOf(v.rec.Fields, locals)
-		if !whole || !v.equivalent(f, original(v.rec.History, locals, shown), w.Writes) {
+		observed, complete := tupleOf(v.rec.Fields, locals)
+		if !complete || !v.equivalent(f, initialValues(v.rec.History, locals, observed), w.Writes) {
 			n++
 		}
 	}
@@ -112,12 +112,12 @@ func (s *step) matchLateCreate(v *recordCtx, open *intent) (own *intent, done bo
 	if err != nil {
 		return nil, false, err
 	}
-	retry, err := s.intent(v.system, late.Record)
+	retry, err := s.loadIntent(v.system, late.Record)
 	if err != nil {
 		return nil, false, err
 	}
 	switch {
-	case sh == nil && retry != nil && retry.busy():
+	case sh == nil && retry != nil && retry.awaitsDriver():
 		return nil, true, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 	case sh == nil && retry != nil:
 		return retry, false, nil
@@ -128,13 +128,13 @@ func (s *step) matchLateCreate(v *recordCtx, open *intent) (own *intent, done bo
 		return nil, false, err
 	}
 	if sh == nil && link.IsZero() { // no retry has succeeded
-		return late, false, s.intend(v.system, late)
+		return late, false, s.addIntent(v.system, late)
 	}
 	d := &duplicate{Create: late, CreatedMillis: millis(v.rec.Created)}
 	if err := s.saveDuplicate(v.system, v.rec.Key, d); err != nil {
 		return nil, false, err
 	}
-	s.reportLate(v, late.Record, "", "a late create made the duplicate "+string(v.rec.Key))
+	s.reportLateWrite(v, late.Record, "", "a late create made the duplicate "+string(v.rec.Key))
 	return nil, true, s.removeDuplicate(v, d)
 }
 
@@ -149,39 +149,39 @@ func (s *step) swapLateCreate(v *recordCtx, in *intent) error {
 	return s.saveUnconfirmed(v.system, late)
 }
 
-// enterDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
-func (s *step) enterDuplicate(v *recordCtx) (bool, error) {
-	d, err := s.duplicateAt(v.system, v.rec.Key)
+// handleKnownDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
+func (s *step) handleKnownDuplicate(v *recordCtx) (bool, error) {
+	d, err := s.loadDuplicate(v.system, v.rec.Key)
 	switch {
 	case err != nil:
 		return false, err
 	case d == nil:
 		return false, nil
 	case v.rec.Deleted:
-		return true, s.free(v.system, s.recordID(v.system, v.rec.Key), "")
+		return true, s.closeHold(v.system, s.recordID(v.system, v.rec.Key), "")
 	case d.CreatedMillis != millis(v.rec.Created):
 		return false, s.tx.Delete(pack.Key(tableDuplicate, v.system, string(v.rec.Key)))
 	}
 	return true, s.removeDuplicate(v, d)
 }
 
-// missingDuplicate closes the hold of a duplicate that a read did not find, and reports whether key is one.
-func (s *step) missingDuplicate(system string, key connectors.Key) (bool, error) {
-	d, err := s.duplicateAt(system, key)
+// closeDuplicateHold closes the hold of a duplicate that a read did not find, and reports whether key is one.
+func (s *step) closeDuplicateHold(system string, key connectors.Key) (bool, error) {
+	d, err := s.loadDuplicate(system, key)
 	if err != nil || d == nil {
 		return false, err
 	}
-	return true, s.free(system, s.recordID(system, key), "")
+	return true, s.closeHold(system, s.recordID(system, key), "")
 }
 
 // removeDuplicate deletes a duplicate record, or opens a hold if that is impossible or could
 // destroy a user's work.
 func (s *step) removeDuplicate(v *recordCtx, d *duplicate) error {
 	id := s.recordID(v.system, v.rec.Key)
-	if in, err := s.intent(v.system, id); err != nil || in != nil {
+	if in, err := s.loadIntent(v.system, id); err != nil || in != nil {
 		return err
 	}
-	if _, held, err := s.holdOf(v.system, id, ""); err != nil || held {
+	if _, held, err := s.loadHold(v.system, id, ""); err != nil || held {
 		return err
 	}
 	sh, err := s.loadShadow(v.system, d.Create.Record)
@@ -206,7 +206,7 @@ func (s *step) removeDuplicate(v *recordCtx, d *duplicate) error {
 	if v.sys.Capabilities.Conditional {
 		w.IfRevision = v.rec.Revision
 	}
-	return s.open(v.system, &intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: v.rec.Revision}, w)
+	return s.startWrite(v.system, &intent{Kind: w.Kind, Record: id, Key: w.Key, Revision: v.rec.Revision}, w)
 }
 
 // editedByUser reports whether a record has content that neither create nor an automation put there.
@@ -228,7 +228,7 @@ func (v *recordCtx) editedByUser(create *intent) bool {
 
 // holdDuplicate opens the hold of a duplicate record or entry. what names it for the operator.
 func (s *step) holdDuplicate(system string, id crdt.RecordID, key connectors.Key, what, reason string) error {
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: system, Record: id, Key: key, Code: codeDuplicate,
 		Message: "a write that had timed out took effect after its retry and left a duplicate " + what +
 			", which is not synced; delete it by hand (" + reason + ")",
@@ -236,15 +236,17 @@ func (s *step) holdDuplicate(system string, id crdt.RecordID, key connectors.Key
 }
 
 // deletesDuplicate reports whether in was opened by removeDuplicate.
-func (in *intent) deletesDuplicate() bool { return in.Kind == connectors.WriteDelete && !in.ends() }
+func (in *intent) deletesDuplicate() bool {
+	return in.Kind == connectors.WriteDelete && !in.appliesDelete()
+}
 
-// duplicateDeleted takes in the result of a write that removeDuplicate opened.
-func (s *step) duplicateDeleted(e Written, in *intent) error {
-	if err := errors.Join(s.settled(e.System, in), s.invalidateRead(e.System, in.Key)); err != nil {
+// handleDuplicateDeleted takes in the result of a write that removeDuplicate opened.
+func (s *step) handleDuplicateDeleted(e Written, in *intent) error {
+	if err := errors.Join(s.deleteIntent(e.System, in), s.invalidateRead(e.System, in.Key)); err != nil {
 		return err
 	}
 	if e.Fault == nil {
-		d, err := s.duplicateAt(e.System, in.Key)
+		d, err := s.loadDuplicate(e.System, in.Key)
 		if err != nil || d == nil {
 			return err
 		}
@@ -269,7 +271,7 @@ func (s *step) holdPossibleDuplicate(v *recordCtx, id crdt.RecordID) (held bool,
 	}
 	suspect := slices.ContainsFunc(creates, func(in *intent) bool { return !s.unconfirmedExpired(v, in) })
 	if !v.sys.Capabilities.Correlation {
-		open, err := s.intents(v.system)
+		open, err := s.listIntents(v.system)
 		if err != nil {
 			return false, err
 		}
@@ -287,8 +289,8 @@ func (s *step) holdPossibleDuplicate(v *recordCtx, id crdt.RecordID) (held bool,
 	}, suspect)
 }
 
-// reportLate logs that an unconfirmed write took effect.
-func (s *step) reportLate(v *recordCtx, record crdt.RecordID, f crdt.Field, note string) {
+// reportLateWrite logs that an unconfirmed write took effect.
+func (s *step) reportLateWrite(v *recordCtx, record crdt.RecordID, f crdt.Field, note string) {
 	s.addEffect(Notice{Kind: NoticeLateWrite, System: v.system, Pact: v.pact.Name, Record: record, Field: f})
-	s.line(v.pact.Name, record, journal.Line{Kind: journal.Late, System: v.system, Field: f, Note: note})
+	s.addJournalLine(v.pact.Name, record, journal.Line{Kind: journal.Late, System: v.system, Field: f, Note: note})
 }

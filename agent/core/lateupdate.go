@@ -15,21 +15,21 @@ import (
 
 // equivalent reports whether two local values of f differ at most by a system's normalization.
 func (v *recordCtx) equivalent(f crdt.Field, a, b tuple) bool {
-	return sameShown(a, b, slices.Collect(maps.Keys(a))) || v.sameRichText(f, a, b)
+	return equalNormalized(a, b, slices.Collect(maps.Keys(a))) || v.sameRichText(f, a, b)
 }
 
 // writerOf returns the update among writes that sets f to shown, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
-func (v *recordCtx) writerOf(f crdt.Field, shown tuple, writes ...*intent) (match *intent) {
+func (v *recordCtx) writerOf(f crdt.Field, observed tuple, writes ...*intent) (match *intent) {
 	for _, in := range writes {
 		if !in.updates(f) {
 			continue
 		}
-		want := overlay(shown, in.Fields[f].Writes)
-		if equalTuple(shown, want) {
+		want := overlay(observed, in.Fields[f].Writes)
+		if equalTuple(observed, want) {
 			return in
 		}
-		if match == nil && v.equivalent(f, shown, want) {
+		if match == nil && v.equivalent(f, observed, want) {
 			match = in
 		}
 	}
@@ -69,7 +69,7 @@ func (v *recordCtx) newChanges(locals []string) (changes []connectors.Change, ok
 	if v.shadow.HistoryID != "" {
 		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.shadow.HistoryID })
 	}
-	return v.rec.History[at+1:], recorded(&v.sys.Capabilities, locals) && (at >= 0 || v.shadow.HistoryID == "")
+	return v.rec.History[at+1:], historyCovers(&v.sys.Capabilities, locals) && (at >= 0 || v.shadow.HistoryID == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
@@ -82,11 +82,11 @@ func (s *step) saveUnconfirmedUpdate(v *recordCtx, in *intent, except []crdt.Fie
 		if slices.Contains(except, f) {
 			return false
 		}
-		if t := traceOf(&v.sys.Capabilities, v.rec.History, in.Mark, locals, w.Before); t.known {
+		if t := traceWrite(&v.sys.Capabilities, v.rec.History, in.Mark, locals, w.Before); t.complete {
 			return t.wrote
 		}
-		shown, whole := tupleOf(v.rec.Fields, locals)
-		return whole && !equalTuple(shown, w.Before) && v.writerOf(f, shown, in) != nil
+		observed, complete := tupleOf(v.rec.Fields, locals)
+		return complete && !equalTuple(observed, w.Before) && v.writerOf(f, observed, in) != nil
 	})
 	if len(late.Fields) == 0 {
 		return nil
@@ -97,17 +97,17 @@ func (s *step) saveUnconfirmedUpdate(v *recordCtx, in *intent, except []crdt.Fie
 // detectLateUpdates looks for the effects of unconfirmed updates. It runs before the open
 // write in, which may be nil, is settled, and removes the fields that it decides from in.
 func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
-	if in != nil && in.busy() {
+	if in != nil && in.awaitsDriver() {
 		return nil
 	}
 	var overwritten []crdt.Field
 	for _, f := range v.sys.Binding.Fields() {
-		if v.unconfirmedUpdate(f) == nil || counts(v.pact, f) || v.shadow.Fields[f].Observed == nil {
+		if v.unconfirmedUpdate(f) == nil || isCounter(v.pact, f) || v.shadow.Fields[f].Observed == nil {
 			continue
 		}
-		detect := s.detectByValue
+		detect := s.captureLateByValue
 		if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok {
-			detect = s.detectByHistory
+			detect = s.captureLateByHistory
 		}
 		found, err := detect(v, in, f)
 		if err != nil {
@@ -117,7 +117,7 @@ func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
 			overwritten = append(overwritten, f)
 		}
 	}
-	if in == nil || in.Kind != connectors.WriteUpdate || in.ends() {
+	if in == nil || in.Kind != connectors.WriteUpdate || in.appliesDelete() {
 		return nil
 	}
 	if in.ambiguous() {
@@ -161,10 +161,10 @@ func afterChanges(before tuple, changes []connectors.Change) tuple {
 	return out
 }
 
-// detectByHistory reports whether the history has a change of f by the agent's account that
+// captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
-func (s *step) detectByHistory(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
-	locals, shown := v.sys.Binding.Locals(f), v.shadow.Fields[f].Observed
+func (s *step) captureLateByHistory(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
+	locals, observed := v.sys.Binding.Locals(f), v.shadow.Fields[f].Observed
 	changes, _ := v.newChanges(locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
@@ -172,46 +172,46 @@ func (s *step) detectByHistory(v *recordCtx, in *intent, f crdt.Field) (bool, er
 	}
 	writes := append([]*intent{in}, v.unconfirmed...)
 	if len(runs) == 1 && in.updates(f) {
-		if writer := v.writerOf(f, afterChanges(shown, runs[0]), writes...); writer == nil || writer == in {
+		if writer := v.writerOf(f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
 			return false, nil
 		}
 	}
 	late := v.unconfirmedUpdate(f)
 	for _, run := range runs {
-		t := traceOf(&v.sys.Capabilities, run, "", locals, shown)
-		if t.ran != nil {
+		t := traceWrite(&v.sys.Capabilities, run, "", locals, observed)
+		if t.overwritten != nil {
 			if err := s.captureOverwritten(v, f, t); err != nil {
 				return false, err
 			}
 		}
-		shown = afterChanges(shown, run)
+		observed = afterChanges(observed, run)
 		var w intentField // without a version, reconcile writes the register again
-		if writer := v.writerOf(f, shown, writes...); writer != nil {
+		if writer := v.writerOf(f, observed, writes...); writer != nil {
 			w = writer.Fields[f]
 			if writer != in {
 				late = writer
 			}
 		}
-		if err := s.recordReadBack(v, f, w, shown, millis(t.at)); err != nil {
+		if err := s.recordReadBack(v, f, w, observed, millis(t.at)); err != nil {
 			return false, err
 		}
 	}
-	return true, s.confirmField(v, late, f)
+	return true, s.confirmLateField(v, late, f)
 }
 
-// detectByValue reports whether f has the value of an unconfirmed update instead of the one
+// captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
 // that the open write sets. captureLateValue then decides the field.
-func (s *step) detectByValue(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
-	shown, whole := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
-	if !whole || !in.updates(f) {
+func (s *step) captureLateByValue(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
+	observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+	if !complete || !in.updates(f) {
 		return false, nil
 	}
-	if writer := v.writerOf(f, shown, append([]*intent{in}, v.unconfirmed...)...); writer == nil || writer == in {
+	if writer := v.writerOf(f, observed, append([]*intent{in}, v.unconfirmed...)...); writer == nil || writer == in {
 		return false, nil
 	}
 	w := in.Fields[f]
 	if in.State != stateDone {
-		return !equalTuple(shown, w.Before), nil
+		return !equalTuple(observed, w.Before), nil
 	}
 	return true, s.recordReadBack(v, f, w, overlay(w.Before, w.Writes), s.systemNow(v.clockAhead))
 }
@@ -219,11 +219,11 @@ func (s *step) detectByValue(v *recordCtx, in *intent, f crdt.Field) (bool, erro
 // captureLateValue handles a changed field without a history that has the value of an
 // unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
 // Any other value could also be a user's choice, and is held.
-func (s *step) captureLateValue(v *recordCtx, f crdt.Field, shown tuple) (bool, error) {
+func (s *step) captureLateValue(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
 	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.shadow.Fields[f].Observed == nil {
 		return false, nil // Shown is nil after the hold was released
 	}
-	late := v.writerOf(f, shown, v.unconfirmed...)
+	late := v.writerOf(f, observed, v.unconfirmed...)
 	if late == nil {
 		return false, nil
 	}
@@ -234,18 +234,18 @@ func (s *step) captureLateValue(v *recordCtx, f crdt.Field, shown tuple) (bool, 
 		if err := s.saveUnconfirmed(v.system, late); err != nil {
 			return false, err
 		}
-		return true, s.holdOut(v, f, codeUnrecognized,
+		return true, s.holdLocalEdit(v, f, codeUnrecognized,
 			"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
 	}
-	if err := s.recordReadBack(v, f, late.Fields[f], shown, s.systemNow(v.clockAhead)); err != nil {
+	if err := s.recordReadBack(v, f, late.Fields[f], observed, s.systemNow(v.clockAhead)); err != nil {
 		return false, err
 	}
-	return true, s.confirmField(v, late, f)
+	return true, s.confirmLateField(v, late, f)
 }
 
-// confirmField removes a field that took effect from an unconfirmed update.
-func (s *step) confirmField(v *recordCtx, late *intent, f crdt.Field) error {
-	s.reportLate(v, v.shadow.ID, f, "a write that had timed out took effect")
+// confirmLateField removes a field that took effect from an unconfirmed update.
+func (s *step) confirmLateField(v *recordCtx, late *intent, f crdt.Field) error {
+	s.reportLateWrite(v, v.shadow.ID, f, "a write that had timed out took effect")
 	if delete(late.Fields, f); len(late.Fields) == 0 {
 		return s.dropUnconfirmed(v, late)
 	}
@@ -266,13 +266,13 @@ func (s *step) holdLateDelete(v *recordCtx) (held bool, err error) {
 }
 
 // mayBeLateDelta reports whether an unconfirmed update moves the counter f by the given amount.
-func (v *recordCtx) mayBeLateDelta(f crdt.Field, by int64) bool {
+func (v *recordCtx) mayBeLateDelta(f crdt.Field, delta int64) bool {
 	return slices.ContainsFunc(v.unconfirmed, func(late *intent) bool {
 		if !late.updates(f) {
 			return false
 		}
 		before, _ := v.sys.Binding.Get(f, late.Fields[f].Before)
 		after, _ := v.sys.Binding.Get(f, late.Fields[f].Writes)
-		return after.AsInt()-before.AsInt() == by
+		return after.AsInt()-before.AsInt() == delta
 	})
 }

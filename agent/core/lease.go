@@ -35,39 +35,39 @@ func (s *step) leaseKey(name crdt.Pact) crdt.Key {
 // acquireLease says that this copy works, unless it did.
 func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 	systems := s.systemsOf(name)
-	if !f.CaughtUp || f.Reseed.Active || s.self.Superseded != 0 || s.self.Unleased == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
+	if !f.CaughtUp || f.Reseed.Active || s.self.Superseded != 0 || s.self.LeaseRefused == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
 		return nil
 	}
 	r, err := s.desiredRegister(s.leaseKey(name))
 	if err != nil || s.ownsLease(&r) {
 		return err
 	}
-	notices, err := s.notices(name)
+	notices, err := s.buildLeaseValue(name)
 	if err != nil {
 		return err
 	}
-	if err := s.emitLease(name, &r, notices); err != nil || s.self.Claimed == s.self.Incarnation {
+	if err := s.emitLease(name, &r, notices); err != nil || s.self.Leased == s.self.Incarnation {
 		return err
 	}
-	s.self.Claimed = s.self.Incarnation
+	s.self.Leased = s.self.Incarnation
 	return s.saveIdentity()
 }
 
 // ownsLease reports whether this copy has said r.
 func (s *step) ownsLease(r *crdt.Register) bool {
 	by := r.Op.Author
-	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Claimed || by == s.author()
+	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Leased || by == s.author()
 }
 
 // emitLease says the lease on the version r.
 func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
-	base, err := s.versionOf(r)
+	base, err := s.shadowVersionOf(r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{
+	_, _, err = s.emitOp(opSpec{
 		key: s.leaseKey(name), value: notices, system: s.systemsOf(name)[0],
-		base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
+		base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
 }
@@ -78,17 +78,17 @@ func (s *step) receiveLease(r *crdt.Register) error {
 	if by.Site != s.cfg.Site || by.Agent != s.cfg.Agent || by.Incarnation <= s.self.Incarnation {
 		return nil
 	}
-	if s.self.Claimed != 0 {
+	if s.self.Leased != 0 {
 		return s.markSuperseded(by.Incarnation)
 	}
-	return s.renew(by.Incarnation) // an older copy of the store, or an older life's clock
+	return s.renewIncarnation(by.Incarnation) // an older copy of the store, or an older life's clock
 }
 
 // isSupersededBy reports whether ops that this copy never said, the newest by the incarnation
 // known, show that another one has taken over. At the first greeting of a life in a pact
 // they show an old store instead, though this copy may hold the lease of another pact.
 func (s *step) isSupersededBy(known uint64, f *inbox.Feed) bool {
-	return s.self.Claimed != 0 && f.HeadKnown() && known >= s.self.Incarnation
+	return s.self.Leased != 0 && f.HeadKnown() && known >= s.self.Incarnation
 }
 
 // hasClonedOps reports whether a slice has an op of this very incarnation that its outbox never
@@ -120,7 +120,7 @@ func (s *step) dropRefusedLease(e outbox.Entry, reason string) error {
 	if reason == "seq.reused" && e.Op.Author == s.author() {
 		return s.markSuperseded(s.self.Incarnation)
 	}
-	s.self.Unleased = e.Op.Author.Incarnation
+	s.self.LeaseRefused = e.Op.Author.Incarnation
 	if err := s.saveIdentity(); err != nil {
 		return err
 	}

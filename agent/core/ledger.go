@@ -29,10 +29,10 @@ type CounterLedger struct {
 // was read to its head. Errors are the store's.
 func LoadCounterLedger(tx store.Tx, cfg *Config, share crdt.Key) (*CounterLedger, error) {
 	l := &CounterLedger{cfg: cfg, emitted: map[crdt.OpID]bool{}, undone: map[crdt.OpID]bool{}, reversals: map[crdt.OpID]bool{}}
-	counter := wholeOf(share.Field)
+	counter := visibleField(share.Field)
 	if err := journal.Scan(tx, share.Pact, share.Record, 0, func(line journal.Line) error {
 		switch {
-		case wholeOf(line.Field) != counter:
+		case visibleField(line.Field) != counter:
 		case line.Kind == journal.Edited:
 			l.emitted[line.Op] = true
 		case line.Kind == journal.Undone:

@@ -54,7 +54,7 @@ func (s *step) captureCollections(v *recordCtx, in *intent) error {
 			return err
 		}
 		if rule.Collection() == connectors.Attachments {
-			if err := s.sums(v.system, v.shadow.Key, v.rec.Attachments()); err != nil {
+			if err := s.fillFileSums(v.system, v.shadow.Key, v.rec.Attachments()); err != nil {
 				return err
 			}
 		}
@@ -92,13 +92,13 @@ func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 		return err
 	}
 	if c.Author.Self {
-		if in != nil && in.Kind == connectors.WriteAddEntry && in.Log == l.rule.Collection() && v.mayBeAddedBy(in, c) {
+		if in != nil && in.Kind == connectors.WriteAddEntry && in.Collection == l.rule.Collection() && v.mayBeAddedBy(in, c) {
 			return nil // it may be that write's, which its answer tells
 		}
 		if late, err := s.captureLateEntry(v, l, in, c); err != nil || late {
 			return err
 		}
-		if matched, err := s.matchOwnEntry(v, l, c); err != nil || matched || v.isNote(l.rule.Collection(), c) {
+		if matched, err := s.matchOwnEntry(v, l, c); err != nil || matched || v.isDeleteComment(l.rule.Collection(), c) {
 			return err
 		}
 	}
@@ -110,14 +110,14 @@ func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 		return s.captureLocalOnlyEntry(v, l, c)
 	}
 	if c.Author.Self {
-		if caughtUp, err := s.abreast(v.pact.Name); err != nil {
+		if caughtUp, err := s.feedCaughtUp(v.pact.Name); err != nil {
 			return err
 		} else if !caughtUp {
 			return s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds())
 		}
 	}
 	if problem == nil {
-		if waits, err := s.untaken(v, l.rule, c); err != nil || waits {
+		if waits, err := s.requestFileSum(v, l.rule, c); err != nil || waits {
 			return err
 		}
 	}
@@ -131,8 +131,8 @@ func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 // said it while it was.
 func (s *step) captureLocalOnlyEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) error {
 	link := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: s.childIDOf(v, l, c), AtMillis: millis(c.At), CreatedHere: true}
-	if _, emitted, err := s.entry(v, l.rule, link.Child); err != nil || !emitted {
-		return errors.Join(err, s.free(v.system, link.Child, l.rule.Field()))
+	if _, emitted, err := s.loadEntry(v, l.rule, link.Child); err != nil || !emitted {
+		return errors.Join(err, s.closeHold(v.system, link.Child, l.rule.Field()))
 	}
 	return errors.Join(s.putEntryLink(v, link), s.compareEntry(v, l, nil, c, link))
 }
@@ -165,15 +165,15 @@ func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry
 		if err != nil {
 			return false, err
 		}
-		switch input := draftOf(l.rule, e); {
+		switch input := entryInputOf(l.rule, e); {
 		case linked && link.Key != "" && link.Key != c.Key:
 			continue
-		case !e.deleted && v.shows(l.rule.Collection(), c, &input):
+		case !e.deleted && v.entryMatches(l.rule.Collection(), c, &input):
 			sourceDigest = digest(e.content)
 		case c.Correlation == e.child.String(), linked && link.Key == c.Key && !link.Gone, // changed or taken back since
 			slices.Contains(saved.copies, copyHash(c.Key, e.child)):
 		default:
-			if after, err := s.afterWithdrawal(v, l, c, e); err != nil {
+			if after, err := s.addedAfterDeletion(v, l, c, e); err != nil {
 				return false, err
 			} else if !after {
 				unlinked = append(unlinked, e)
@@ -182,7 +182,7 @@ func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry
 		}
 		return true, s.linkEntry(v, l, c, e.child, sourceDigest)
 	}
-	if e := s.enclosed(l, c, unlinked); e != nil {
+	if e := s.findEnclosedEntry(l, c, unlinked); e != nil {
 		return true, s.linkEntry(v, l, c, e.child, digest(e.content))
 	}
 	return false, nil
@@ -190,7 +190,7 @@ func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry
 
 // candidateEntries returns the pact's entries without those that stand firmly under a local key.
 func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error) {
-	known, err := s.entries(v, l.rule)
+	known, err := s.loadEntries(v, l.rule)
 	if err != nil {
 		return nil, err
 	}
@@ -212,7 +212,7 @@ func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error)
 // linkEntry notes that a local entry is a child record, and an image of what means.
 func (s *step) linkEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, child crdt.RecordID, sourceDigest string) error {
 	return s.putEntryLink(v, &shadow.EntryLink{
-		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(contentOf(l.rule.Collection(), c)), SharedDigest: sourceDigest,
+		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(entryContent(l.rule.Collection(), c)), SharedDigest: sourceDigest,
 		AtMillis: millis(c.At), CreatedHere: child == s.childIDOf(v, l, c),
 	})
 }
@@ -230,7 +230,7 @@ func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry,
 	if err != nil {
 		return err
 	}
-	content := saidOf(rule, c)
+	content := sharedEntryContent(rule, c)
 	created, err := s.entryTime(v, l, c)
 	if err != nil {
 		return err
@@ -242,13 +242,13 @@ func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry,
 			return err
 		}
 	}
-	when := moment{at: c.At, class: crdt.EvidenceHistory}
-	live := draft{key: key.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.clockAhead}
+	when := editTime{at: c.At, class: crdt.EvidenceHistory}
+	live := opSpec{key: key.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.clockAhead}
 	if !existing.IsZero() { // said before by a newer copy of this store, perhaps half
 		if life, err := s.desiredRegister(live.key); err != nil {
 			return err
 		} else if life.IsZero() {
-			if _, _, err := s.say(live); err != nil {
+			if _, _, err := s.emitOp(live); err != nil {
 				return err
 			}
 		}
@@ -260,21 +260,21 @@ func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry,
 	if invalid != nil {
 		return s.holdEntry(v, rule, child, pact.ReasonValue, invalid.Error(), false)
 	}
-	if _, ok, err := s.say(draft{key: key, value: val, system: v.system, when: when, ahead: v.clockAhead}); err != nil || !ok {
+	if _, ok, err := s.emitOp(opSpec{key: key, value: val, system: v.system, when: when, ahead: v.clockAhead}); err != nil || !ok {
 		return err
 	}
-	if _, _, err := s.say(live); err != nil {
+	if _, _, err := s.emitOp(live); err != nil {
 		return err
 	}
 	if err := inbox.AddChild(s.tx, v.pact.Name, v.shadow.ID, child); err != nil {
 		return err
 	}
-	if err := s.free(v.system, child, rule.Field()); err != nil {
+	if err := s.closeHold(v.system, child, rule.Field()); err != nil {
 		return err
 	}
 	s.usedBytes += len(c.Body)
 	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: child, Field: rule.Field()})
-	return errors.Join(s.linkEntry(v, l, c, child, digest(content)), s.spread(v.system, v.pact.Name, v.shadow.ID))
+	return errors.Join(s.linkEntry(v, l, c, child, digest(content)), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
 // entryValue is the pact's value of a local entry.
@@ -290,7 +290,7 @@ func entryValue(v *recordCtx, field *pact.Field, c *connectors.Entry, content tu
 
 // holdEntry parks one local entry; the others flow.
 func (s *step) holdEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.shadow.Key,
 		Code: code, Message: message, Outgoing: true, Quiet: quiet,
 	})

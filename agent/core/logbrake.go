@@ -29,16 +29,16 @@ func (s *step) brakeNewEntry(v *recordCtx, rule CollectionRule, c *connectors.En
 	if fresh {
 		return s.brakeOutgoingEntry(v, rule, child)
 	}
-	h, _, err := s.holdOf(v.system, child, rule.Field())
+	h, _, err := s.loadHold(v.system, child, rule.Field())
 	return h.Code == BrakeChangeOut.Code(), err
 }
 
 // brakeOutgoingEntry reports whether the brake holds a local entry that is new or changed.
 func (s *step) brakeOutgoingEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (bool, error) {
-	if h, _, err := s.holdOf(v.system, child, rule.Field()); err != nil || h.Code == BrakeChangeOut.Code() {
+	if h, _, err := s.loadHold(v.system, child, rule.Field()); err != nil || h.Code == BrakeChangeOut.Code() {
 		return true, err // it takes no room in this step, so that those behind it have their turn
 	}
-	return s.braked(BrakeChangeOut, Hold{
+	return s.applyBrake(BrakeChangeOut, Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.shadow.Key, Outgoing: true,
 		Message: "more was written or changed here within an hour than the brake lets travel",
 	})
@@ -54,8 +54,8 @@ func (s *step) brakeIncomingEntry(v *recordCtx, e *entry, kind connectors.WriteK
 			return false, err
 		}
 	}
-	return s.braked(BrakeChangeIn, Hold{
-		System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.standing,
+	return s.applyBrake(BrakeChangeIn, Hold{
+		System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.version,
 		Message: "more was to be written or changed here within an hour than the brake allows",
 	})
 }
@@ -86,7 +86,7 @@ func (s *step) moveEntryHolds(v *recordCtx) error {
 // moveUnsentEntryHolds is moveEntryHolds for entries that the pact lacks: their ids change with the key.
 func (s *step) moveUnsentEntryHolds(v *recordCtx, rule CollectionRule) error {
 	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
-	if err != nil || another(v) { // its keys name other entries
+	if err != nil || isReplacedRecord(v) { // its keys name other entries
 		return err
 	}
 	l := &collectionCtx{rule: rule, observed: v.rec.Children[rule.Collection()], entryLinks: entryLinks}
@@ -103,17 +103,17 @@ func (s *step) moveUnsentEntryHolds(v *recordCtx, rule CollectionRule) error {
 
 // moveHold moves one hold, if it is there, with what a person said of it.
 func (s *step) moveHold(v *recordCtx, f crdt.Field, from, to crdt.RecordID) error {
-	h, held, err := s.holdOf(v.system, from, f)
+	h, held, err := s.loadHold(v.system, from, f)
 	if err != nil || !held || h.Key == v.rec.Key || s.budgetExhausted() {
 		return err
 	}
 	resolution, resolved, err := ResolutionOf(s.tx, &h)
 	if from != to {
-		err = errors.Join(err, s.free(v.system, from, f))
+		err = errors.Join(err, s.closeHold(v.system, from, f))
 		if resolved {
-			err = errors.Join(err, s.tx.Set(wordKey(v.system, to, f), encodeWord(resolution)))
+			err = errors.Join(err, s.tx.Set(resolutionKey(v.system, to, f), encodeResolution(resolution)))
 		}
 	}
 	h.Record, h.Key = to, v.rec.Key
-	return errors.Join(err, s.hold(h))
+	return errors.Join(err, s.openHold(h))
 }

@@ -36,7 +36,7 @@ func (s *step) isLocalOriginal(v *recordCtx, link *shadow.EntryLink) bool {
 
 // compareEntry looks at an entry that is tied already.
 func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry, link *shadow.EntryLink) error {
-	observed := digest(contentOf(link.Collection, c))
+	observed := digest(entryContent(link.Collection, c))
 	original, stale := s.isLocalOriginal(v, link), v.shadow.Generation == 0
 	if link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone && (!stale || !original) || in != nil && in.Child == link.Child {
 		return nil // or its open write settles it
@@ -44,7 +44,7 @@ func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	if link.Gone && !original {
 		return nil // an old look at what we took back
 	}
-	e, ok, err := s.entry(v, l.rule, link.Child)
+	e, ok, err := s.loadEntry(v, l.rule, link.Child)
 	if err != nil || !ok {
 		return err
 	}
@@ -52,8 +52,8 @@ func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	if link.CreatedHere = original; original {
 		return s.captureEntryChange(v, l.rule, c, &e, link)
 	}
-	input := draftOf(l.rule, &e)
-	if link.ObservedDigest != "" && !v.shows(link.Collection, c, &input) {
+	input := entryInputOf(l.rule, &e)
+	if link.ObservedDigest != "" && !v.entryMatches(link.Collection, c, &input) {
 		if stale { // it may be our own update
 			return s.linkEntry(v, l, c, link.Child, "")
 		}
@@ -62,18 +62,18 @@ func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 		}
 		return s.holdEntry(v, l.rule, link.Child, codeEntryCopyChanged, "somebody changed the copy of an entry from elsewhere; that stays here", true)
 	}
-	if link.SharedDigest == "" || v.shows(link.Collection, c, &input) {
+	if link.SharedDigest == "" || v.entryMatches(link.Collection, c, &input) {
 		link.SharedDigest = digest(e.content)
 	}
 	link.ObservedDigest = observed
-	return errors.Join(s.putEntryLink(v, link), s.free(v.system, link.Child, l.rule.Field()))
+	return errors.Join(s.putEntryLink(v, link), s.closeHold(v.system, link.Child, l.rule.Field()))
 }
 
 // captureEntryChange says what became of an entry that was written here; e is what the pact
 // has of it.
 func (s *step) captureEntryChange(v *recordCtx, rule CollectionRule, c *connectors.Entry, e *entry, link *shadow.EntryLink) error {
 	sends, problem := rule.Sends(*c)
-	content := saidOf(rule, c)
+	content := sharedEntryContent(rule, c)
 	changed := digest(content) != digest(e.content)
 	switch {
 	case problem != nil:
@@ -88,8 +88,8 @@ func (s *step) captureEntryChange(v *recordCtx, rule CollectionRule, c *connecto
 		}
 	}
 	s.usedBytes += len(c.Body)
-	link.ObservedDigest, link.SharedDigest = digest(contentOf(link.Collection, c)), digest(content)
-	return errors.Join(s.putEntryLink(v, link), s.free(v.system, e.child, rule.Field()))
+	link.ObservedDigest, link.SharedDigest = digest(entryContent(link.Collection, c)), digest(content)
+	return errors.Join(s.putEntryLink(v, link), s.closeHold(v.system, e.child, rule.Field()))
 }
 
 // emitEntryUpdate says the new content of an entry, and that it lives if it was taken back.
@@ -104,10 +104,10 @@ func (s *step) emitEntryUpdate(v *recordCtx, rule CollectionRule, c *connectors.
 		if err != nil {
 			return false, err
 		}
-		whole, _ := readable(v.pact, &previous)
+		whole, _ := readableValue(v.pact, &previous)
 		parts := maps.Clone(content)
 		for _, part := range whole.Keys() {
-			if framed(part) {
+			if isImmutablePart(part) {
 				parts[part], _ = whole.Get(part)
 			}
 		}
@@ -132,20 +132,20 @@ func (s *step) emitEntryUpdate(v *recordCtx, rule CollectionRule, c *connectors.
 		}
 	}
 	s.addEffect(Notice{Kind: NoticeEdit, System: v.system, Pact: v.pact.Name, Record: e.child, Field: rule.Field()})
-	return true, s.spread(v.system, v.pact.Name, v.shadow.ID)
+	return true, s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID)
 }
 
 // emitEntryRegister says a register of an entry that was written here, on the version was.
 // What another site put there nobody here had seen.
-func (s *step) emitEntryRegister(v *recordCtx, previous *crdt.Register, val value.Value, when moment) (bool, error) {
-	version, err := s.versionOf(previous)
+func (s *step) emitEntryRegister(v *recordCtx, previous *crdt.Register, val value.Value, when editTime) (bool, error) {
+	version, err := s.shadowVersionOf(previous)
 	if err != nil {
 		return false, err
 	}
 	if previous.Op.Author.Site != s.cfg.Site {
 		version = shadow.Version{}
 	}
-	_, ok, err := s.say(draft{
+	_, ok, err := s.emitOp(opSpec{
 		key: previous.Op.Key, value: val, system: v.system, base: version.Base(), above: previous.Op.Stamp, when: when, ahead: v.clockAhead,
 	})
 	return ok, err
@@ -153,14 +153,14 @@ func (s *step) emitEntryRegister(v *recordCtx, previous *crdt.Register, val valu
 
 // entryEditTime is when an entry was changed or deleted: as the system tells, or since
 // the record was read before.
-func entryEditTime(v *recordCtx, edited time.Time) moment {
+func entryEditTime(v *recordCtx, edited time.Time) editTime {
 	switch updated := millis(v.rec.Updated); {
 	case !edited.IsZero():
-		return moment{at: edited, class: crdt.EvidenceHistory}
+		return editTime{at: edited, class: crdt.EvidenceHistory}
 	case updated > v.shadow.Updated && v.shadow.Updated > 0:
-		return moment{at: v.rec.Updated, class: crdt.EvidenceCommit, uncertain: time.Duration(updated-v.shadow.Updated) * time.Millisecond}
+		return editTime{at: v.rec.Updated, class: crdt.EvidenceCommit, uncertainty: time.Duration(updated-v.shadow.Updated) * time.Millisecond}
 	}
-	return moment{class: crdt.EvidencePoll}
+	return editTime{class: crdt.EvidencePoll}
 }
 
 // emitEntryDelete tells the pact that an entry is no more, or is for nobody outside any
@@ -174,13 +174,13 @@ func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brak
 		}
 		return false, s.holdEntry(v, rule, e.child, codeEntryDeleteDenied, message, !hidden)
 	}
-	if h, _, err := s.holdOf(v.system, e.child, rule.Field()); err != nil {
+	if h, _, err := s.loadHold(v.system, e.child, rule.Field()); err != nil {
 		return false, err
 	} else if h.Code == BrakeRestored.Code() && !hidden {
 		brake = BrakeRestored // only a person lets go of it
 	}
-	if stopped, err := s.braked(brake, Hold{
-		System: v.system, Record: e.child, Field: rule.Field(), Key: v.shadow.Key, Outgoing: true, Version: e.standing,
+	if stopped, err := s.applyBrake(brake, Hold{
+		System: v.system, Record: e.child, Field: rule.Field(), Key: v.shadow.Key, Outgoing: true, Version: e.version,
 		Message: "more was deleted here at once than the brake lets travel",
 	}); err != nil || stopped {
 		return false, err
@@ -190,7 +190,7 @@ func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brak
 	if err != nil {
 		return false, err
 	}
-	seen, err := s.versionOf(&content)
+	seen, err := s.shadowVersionOf(&content)
 	if err != nil {
 		return false, err
 	}
@@ -202,7 +202,7 @@ func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brak
 	if ok, err := s.emitEntryRegister(v, &life, deleted.Value(), entryEditTime(v, time.Time{})); err != nil || !ok {
 		return false, err
 	}
-	return true, s.spread(v.system, v.pact.Name, v.shadow.ID)
+	return true, s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID)
 }
 
 // captureMissingEntries looks at what a log showed before and does not show any more.
@@ -253,18 +253,18 @@ func (s *step) captureMissingEntry(v *recordCtx, l *collectionCtx, link *shadow.
 	if s.readStart > 0 {
 		readStart = min(readStart, s.readStart)
 	}
-	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.doubtMin()).Milliseconds()
+	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.minAmbiguousWait()).Milliseconds()
 	if confirmAt := link.MissingMillis + stale; readStart < confirmAt {
 		return s.enqueueAt(v.system, keyItem(v.rec.Key), confirmAt)
 	}
-	e, ok, err := s.entry(v, l.rule, link.Child)
+	e, ok, err := s.loadEntry(v, l.rule, link.Child)
 	if err != nil {
 		return err
 	}
 	link.Gone = true
 	switch {
 	case link.Duplicate:
-		err = s.free(v.system, link.Child, "")
+		err = s.closeHold(v.system, link.Child, "")
 	case !ok:
 	case s.isLocalOriginal(v, link):
 		if !e.deleted {
@@ -272,10 +272,10 @@ func (s *step) captureMissingEntry(v *recordCtx, l *collectionCtx, link *shadow.
 				return err
 			}
 		}
-		err = s.free(v.system, link.Child, l.rule.Field())
+		err = s.closeHold(v.system, link.Child, l.rule.Field())
 	case e.deleted: // a person did what the system does not let us do
 		s.usedBytes += opOverheadBytes
-		return errors.Join(shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, link), s.free(v.system, link.Child, ""))
+		return errors.Join(shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, link), s.closeHold(v.system, link.Child, ""))
 	default:
 		err = s.holdEntry(v, l.rule, link.Child, codeEntryCopyChanged, "somebody deleted the copy of an entry from elsewhere; that stays here", true)
 	}

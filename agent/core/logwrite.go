@@ -19,7 +19,7 @@ func (s *step) reconcileCollections(v *recordCtx) error {
 		if !rule.Receives() || !v.sys.Capabilities.Collections[rule.Collection()].Add {
 			continue
 		}
-		known, err := s.entries(v, rule)
+		known, err := s.loadEntries(v, rule)
 		if err != nil {
 			return err
 		}
@@ -42,7 +42,7 @@ func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last
 	if err != nil {
 		return false, err
 	}
-	w := connectors.Write{Key: v.rec.Key, Collection: rule.Collection(), Entry: draftOf(rule, e)}
+	w := connectors.Write{Key: v.rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e)}
 	if !linked {
 		if e.deleted {
 			return false, nil
@@ -71,7 +71,7 @@ func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last
 		return false, err
 	}
 	if w.Kind == connectors.WriteAddEntry {
-		if available, err := s.fetched(v, rule, e); err != nil || !available {
+		if available, err := s.ensureFileFetched(v, rule, e); err != nil || !available {
 			return false, err
 		}
 		if wait, err := s.writeImagesFirst(v, rule, e); err != nil || wait {
@@ -83,21 +83,21 @@ func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last
 	}
 	in := &intent{
 		Kind: w.Kind, Record: v.shadow.ID, Child: e.child, Key: v.rec.Key, Revision: v.rec.Revision,
-		Mark: lastEntryKey(v.rec.Children[rule.Collection()]), Log: rule.Collection(), Entry: w.Entry, Means: digest(e.content), Standing: e.standing,
+		Mark: lastEntryKey(v.rec.Children[rule.Collection()]), Collection: rule.Collection(), Entry: w.Entry, ContentDigest: digest(e.content), EntryVersion: e.version,
 	}
-	return true, s.open(v.system, in, w)
+	return true, s.startWrite(v.system, in, w)
 }
 
 // holdUnwritableEntry holds a write to a log that the system cannot do, and reports whether
 // it waits. What came of a newer version is asked again.
 func (s *step) holdUnwritableEntry(v *recordCtx, rule CollectionRule, e *entry, w *connectors.Write) (bool, error) {
-	if h, held, err := s.holdOf(v.system, e.child, ""); err != nil || held && h.Version == e.standing {
+	if h, held, err := s.loadHold(v.system, e.child, ""); err != nil || held && h.Version == e.version {
 		return held, err
 	}
-	if _, held, err := s.holdOf(v.system, e.child, rule.Field()); err != nil || held && w.Kind == connectors.WriteUpdateEntry {
+	if _, held, err := s.loadHold(v.system, e.child, rule.Field()); err != nil || held && w.Kind == connectors.WriteUpdateEntry {
 		return held, err // somebody changed our copy: nothing runs over that
 	}
-	h := Hold{System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.standing}
+	h := Hold{System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.version}
 	c := v.sys.Capabilities.Collections[w.Collection]
 	switch {
 	case w.Kind == connectors.WriteDeleteEntry && !c.Delete:
@@ -111,7 +111,7 @@ func (s *step) holdUnwritableEntry(v *recordCtx, rule CollectionRule, e *entry, 
 	default:
 		return false, nil
 	}
-	return true, s.hold(h)
+	return true, s.openHold(h)
 }
 
 func lastEntryKey(observed []connectors.Entry) string {
@@ -127,8 +127,8 @@ func (v *recordCtx) mayBeAddedBy(in *intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
 		return true
 	}
-	return c.Author.Self && isAfterMark(v.rec.Children[in.Log], in.Mark, c.Key) &&
-		(v.shows(in.Log, c, &in.Entry) || encloses(in.Log, c, &in.Entry) || isTruncatedCopy(in.Log, c, &in.Entry))
+	return c.Author.Self && isAfterMark(v.rec.Children[in.Collection], in.Mark, c.Key) &&
+		(v.entryMatches(in.Collection, c, &in.Entry) || enclosesEntry(in.Collection, c, &in.Entry) || isTruncatedCopy(in.Collection, c, &in.Entry))
 }
 
 // isAfterMark reports whether an entry stands behind mark; if mark is gone, every entry
@@ -149,15 +149,15 @@ func (s *step) confirmEntryWrite(v *recordCtx, in *intent) (*intent, error) {
 	}
 	link, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, in.Child)
 	if err != nil || !linked {
-		return nil, errors.Join(err, s.settled(v.system, in))
+		return nil, errors.Join(err, s.deleteIntent(v.system, in))
 	}
-	observed := v.rec.Children[in.Log]
+	observed := v.rec.Children[in.Collection]
 	at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
 	switch {
 	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == stateDone):
 		err = shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &link)
-	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == stateDone || v.shows(in.Log, &observed[at], &in.Entry)):
-		link.ObservedDigest, link.SharedDigest = digest(contentOf(in.Log, &observed[at])), in.Means
+	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == stateDone || v.entryMatches(in.Collection, &observed[at], &in.Entry)):
+		link.ObservedDigest, link.SharedDigest = digest(entryContent(in.Collection, &observed[at])), in.ContentDigest
 		err = shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link)
 	default:
 		return nil, s.abandonIntent(v.system, in) // it did not happen: doing it again is harmless
@@ -170,13 +170,13 @@ func (s *step) finishEntryWrite(v *recordCtx, in *intent) error {
 	v.entryFailed = false
 	v.resetReverts()
 	s.addEffect(Notice{Kind: NoticeEntryWritten, System: v.system, Pact: v.pact.Name, Record: in.Child})
-	return errors.Join(s.free(v.system, in.Child, ""), s.passedBy(v.system, in.Child, ""), s.spent(v.system, in), s.settled(v.system, in))
+	return errors.Join(s.closeHold(v.system, in.Child, ""), s.dropBrakePass(v.system, in.Child, ""), s.clearFetchedFile(v.system, in), s.deleteIntent(v.system, in))
 }
 
 // confirmEntryAdd looks for the entry that a write was to append.
 func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
-	key, observed := in.Receipt.Entry, v.rec.Children[in.Log]
-	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, in.Log)
+	key, observed := in.Receipt.Entry, v.rec.Children[in.Collection]
+	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, in.Collection)
 	if err != nil {
 		return nil, err
 	}
@@ -198,27 +198,27 @@ func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
 	if key == "" && in.State == stateDone && len(unrecognized) == 1 {
 		key = unrecognized[0] // the system rewrote it beyond recognition
 	}
-	if err := s.steppedBack(v.system, in); err != nil {
+	if err := s.clampIntentTime(v.system, in); err != nil {
 		return nil, err
 	}
-	wait := s.doubtUntil(v.system, in) - s.now
+	wait := s.ambiguityDeadline(v.system, in) - s.now
 	if s.readStart > 0 && s.readStart <= s.now {
-		wait = s.doubtUntil(v.system, in) - s.readStart // what was read may be as old as that
+		wait = s.ambiguityDeadline(v.system, in) - s.readStart // what was read may be as old as that
 	}
 	switch {
 	case key == "" && wait > 0:
 		at := s.now + min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4))
 		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), at)
-	case key == "" && in.State == stateDoubt:
+	case key == "" && in.State == stateInDoubt:
 		v.unconfirmed = append(v.unconfirmed, in)
 		return nil, s.abandonIntent(v.system, in) // reconcile appends again
 	}
 	// A write that happened, though the system never showed it, is not repeated.
-	link := shadow.EntryLink{Collection: in.Log, Key: key, Child: in.Child, SharedDigest: in.Means}
+	link := shadow.EntryLink{Collection: in.Collection, Key: key, Child: in.Child, SharedDigest: in.ContentDigest}
 	if at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
-		link.ObservedDigest, link.AtMillis = digest(contentOf(in.Log, &observed[at])), millis(observed[at].At)
+		link.ObservedDigest, link.AtMillis = digest(entryContent(in.Collection, &observed[at])), millis(observed[at].At)
 	}
-	if err := s.markUnlinkedComments(v, in); err != nil {
+	if err := s.markCommentsMissingImages(v, in); err != nil {
 		return nil, err
 	}
 	return nil, errors.Join(shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link), s.finishEntryWrite(v, in))
@@ -231,15 +231,15 @@ func (s *step) holdRejectedEntry(e Written, in *intent) error {
 	if err != nil {
 		return err
 	}
-	if err := s.enqueueNow(e.System, s.itemOf(in)); err != nil {
+	if err := s.enqueueNow(e.System, s.itemOfIntent(in)); err != nil {
 		return err
 	}
 	if link.Duplicate {
 		return s.holdDuplicateEntry(e.System, in.Key, &link, "the system refused the delete: "+e.Fault.Message)
 	}
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: e.System, Record: in.Child, Key: in.Key, Code: "system." + string(e.Fault.Class), Message: e.Fault.Message,
-		Version: in.Standing,
+		Version: in.EntryVersion,
 	})
 }
 
@@ -262,6 +262,6 @@ func (s *step) childNeedsSync(system string, parent crdt.RecordID, content *crdt
 	if err != nil || link.SharedDigest == "" {
 		return false, nil
 	}
-	e := entryOf(content.Op.Key.Record, content, val)
+	e := decodeEntry(content.Op.Key.Record, content, val)
 	return link.Gone || link.SharedDigest != digest(e.content), nil
 }

@@ -94,12 +94,12 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	if err != nil {
 		return r, false, err
 	}
-	base, err := s.versionOf(&was)
+	base, err := s.shadowVersionOf(&was)
 	if err != nil {
 		return r, false, err
 	}
-	if _, _, err := s.say(draft{
-		key: at, value: val, system: systems[0], base: base.Base(), above: was.Op.Stamp, when: moment{class: crdt.EvidenceCommit},
+	if _, _, err := s.emitOp(opSpec{
+		key: at, value: val, system: systems[0], base: base.Base(), above: was.Op.Stamp, when: editTime{class: crdt.EvidenceCommit},
 	}); err != nil {
 		return r, false, err
 	}
@@ -107,7 +107,7 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	if e.Unmerge {
 		line = journal.Line{Kind: journal.Unlinked, Note: "told apart from " + target.String()}
 	}
-	s.line(p.Name, source, line)
+	s.addJournalLine(p.Name, source, line)
 	if !e.Unmerge {
 		err = s.copyToMergeTarget(p, source, target, true)
 	}
@@ -125,7 +125,7 @@ func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.Recor
 			return Refusal{Code: refusedNoRecord, Message: "the pact has no record " + id.String() + ", or it is deleted"}, nil
 		}
 		for _, system := range systems {
-			if in, err := s.intent(system, id); err != nil {
+			if in, err := s.loadIntent(system, id); err != nil {
 				return r, err
 			} else if in != nil {
 				return Refusal{Code: refusedWriteOpen, Message: "a write of the record is under way", Temporary: true}, nil
@@ -187,7 +187,7 @@ func (s *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, see
 	if ours, err := s.mergedByThisAgent(p, source); err != nil || !ours {
 		return err
 	}
-	return errors.Join(s.copyMergedFields(p, source, target, seen), s.spread("", p.Name, target))
+	return errors.Join(s.copyMergedFields(p, source, target, seen), s.enqueueInOtherSystems("", p.Name, target))
 }
 
 // resumeMergeCopy goes on with what copyMergedFields left of a record, if it is a follower.
@@ -203,7 +203,7 @@ func (s *step) resumeMergeCopy(p *pact.Pact, id crdt.RecordID) error {
 	if err := s.copyMergedFields(p, id, target, false); err != nil || s.usedBytes == before {
 		return err
 	}
-	return s.spread("", p.Name, target)
+	return s.enqueueInOtherSystems("", p.Name, target)
 }
 
 func (s *step) mergedByThisAgent(p *pact.Pact, source crdt.RecordID) (bool, error) {
@@ -234,8 +234,8 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 		if err != nil {
 			return err
 		}
-		val, ok := readable(p, &theirs)
-		current, known := readable(p, &ours)
+		val, ok := readableValue(p, &theirs)
+		current, known := readableValue(p, &ours)
 		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is said too: an older edit may be on its way
 			continue
 		}
@@ -243,16 +243,16 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 			return s.enqueueAt(system, recordItem(source), s.now+s.cfg.backoffMin().Milliseconds())
 		}
 		s.usedBytes += opOverheadBytes + len(theirs.Op.Value)
-		base, err := s.versionOf(&ours)
+		base, err := s.shadowVersionOf(&ours)
 		if err != nil {
 			return err
 		}
 		if !seen && (!known || !current.Equal(val)) {
 			base = shadow.Version{}
 		}
-		if _, _, err := s.say(draft{
+		if _, _, err := s.emitOp(opSpec{
 			key: at, value: val, system: system, base: base.Base(), above: max(ours.Op.Stamp, theirs.Op.Stamp),
-			when: moment{at: time.UnixMilli(theirs.Op.Stamp.Millis() + s.self.AheadMillis), class: theirs.Op.Evidence.Class},
+			when: editTime{at: time.UnixMilli(theirs.Op.Stamp.Millis() + s.self.AheadMillis), class: theirs.Op.Evidence.Class},
 		}); err != nil {
 			return err
 		}
@@ -267,12 +267,12 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 	if err != nil {
 		return err
 	}
-	if h, held, err := s.holdOf(system, source, ""); err != nil || sh == nil && held && h.Code == codeMerged {
+	if h, held, err := s.loadHold(system, source, ""); err != nil || sh == nil && held && h.Code == codeMerged {
 		return err
 	} else if sh == nil { // whatever kept it from being created is over
-		return s.free(system, source, "")
+		return s.closeHold(system, source, "")
 	}
-	in, err := s.intent(system, source)
+	in, err := s.loadIntent(system, source)
 	if err != nil {
 		return err
 	}
@@ -280,22 +280,22 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 	if err != nil {
 		return err
 	}
-	create, err := s.intent(system, target) // one, if the leader has no local record
+	create, err := s.loadIntent(system, target) // one, if the leader has no local record
 	if err != nil {
 		return err
 	}
-	if in != nil && in.busy() || targetShadow == nil && create != nil {
+	if in != nil && in.awaitsDriver() || targetShadow == nil && create != nil {
 		return s.enqueueAt(system, recordItem(source), s.now+s.cfg.backoffMin().Milliseconds())
 	}
 	key := sh.Key
 	if targetShadow != nil {
-		return errors.Join(s.suspendLink(system, sh), s.emitUnlink(system, source, key), s.hold(Hold{
+		return errors.Join(s.suspendLink(system, sh), s.emitUnlink(system, source, key), s.openHold(Hold{
 			System: system, Record: source, Key: key, Code: codeMerged, Outgoing: true,
 			Message: "this record and " + string(targetShadow.Key) + " are one thing; nothing travels from this one: close or delete it by hand",
 		}))
 	}
 	if in != nil {
-		err = s.settled(system, in)
+		err = s.deleteIntent(system, in)
 	}
 	if err := errors.Join(err, s.unlinkRecord(system, sh), s.emitUnlink(system, source, key)); err != nil {
 		return err
@@ -305,7 +305,7 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 		return err
 	}
 	current.Matched = matchedOnce(sh)
-	return errors.Join(s.sayLink(system, target, key), s.enqueueNow(system, keyItem(key)))
+	return errors.Join(s.emitLink(system, target, key), s.enqueueNow(system, keyItem(key)))
 }
 
 // matchedOnce reports whether a local record is shared only while it matches. That goes with
@@ -357,7 +357,7 @@ func (s *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID
 		}
 		in = matchedOnce(sh)
 		if err := errors.Join(
-			s.unlinkRecord(system, sh), s.sayTie(system, other, value.Text("")), s.enqueueNow(system, recordItem(other)), s.startRefRewrite(p, other),
+			s.unlinkRecord(system, sh), s.emitLinkValue(system, other, value.Text("")), s.enqueueNow(system, recordItem(other)), s.startRefRewrite(p, other),
 		); err != nil {
 			return err
 		}
@@ -367,5 +367,5 @@ func (s *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID
 		return err
 	}
 	current.Matched = current.Matched || in
-	return errors.Join(s.tx.Delete(unlinkedKey(system, key)), s.sayLink(system, id, key), s.enqueueNow(system, keyItem(key)))
+	return errors.Join(s.tx.Delete(unlinkedKey(system, key)), s.emitLink(system, id, key), s.enqueueNow(system, keyItem(key)))
 }

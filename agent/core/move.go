@@ -22,13 +22,13 @@ func (s *step) deferDeleteIfMoving(v *recordCtx) (bool, error) {
 	if len(v.pact.Key) == 0 {
 		return false, nil
 	}
-	h, _, err := s.holdOf(v.system, v.shadow.ID, "")
+	h, _, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil || h.Code == BrakeDeleteOut.Code() { // it has waited
 		return false, err
 	}
-	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.doubtMin())
+	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.minAmbiguousWait())
 	if h.Code != codeMaybeMoved || h.SinceMillis > s.now { // or the clock stepped back
-		return true, errors.Join(s.unheld(v.system, v.shadow.ID, codeMaybeMoved), s.hold(Hold{
+		return true, errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeMaybeMoved, Outgoing: true, Quiet: true,
 			Message: "the record was deleted here; that travels unless the next listing shows it under another key",
 		}), s.retryLater(v.system, keyItem(v.shadow.Key), 0, stale))
@@ -36,7 +36,7 @@ func (s *step) deferDeleteIfMoving(v *recordCtx) (bool, error) {
 	if done, err := s.pollListingProcessed(v.system, h.SinceMillis+stale.Milliseconds()); err != nil || !done {
 		return true, errors.Join(err, s.retryLater(v.system, keyItem(v.shadow.Key), s.attempts, 0))
 	}
-	return false, s.free(v.system, v.shadow.ID, "")
+	return false, s.closeHold(v.system, v.shadow.ID, "")
 }
 
 // pollListingProcessed reports whether a listing that began at sinceMillis or later was read to its end,
@@ -53,7 +53,7 @@ func (s *step) pollListingProcessed(system string, sinceMillis int64) (bool, err
 	case since(s.now-s.cfg.backoffMin().Milliseconds(), st.CheckedMillis):
 		return false, nil
 	}
-	unread, err := s.unread(system)
+	unread, err := s.hasUnreadUnlinked(system)
 	return !unread, errors.Join(err, s.updateSystemState(system, func(st *systemState) {
 		if st.CheckedMillis = s.now; !unread {
 			st.ProcessedMillis = st.ListedMillis

@@ -46,7 +46,7 @@ func (s *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.Re
 		if err != nil {
 			return natural, false, err
 		}
-		val, ok := readable(p, &r)
+		val, ok := readableValue(p, &r)
 		if !ok || val.IsNull() {
 			return natural, false, nil
 		}
@@ -148,17 +148,17 @@ func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, kn
 
 // isLocalRecordGone reports whether the local record of a link is known to be gone.
 func (s *step) isLocalRecordGone(system string, sh *shadow.Record) (bool, error) {
-	h, ok, err := s.holdOf(system, sh.ID, "")
+	h, ok, err := s.loadHold(system, sh.ID, "")
 	return sh.Detached || ok && (h.Code == codeNotFound || h.Code == codeMaybeMoved), err
 }
 
 // linkByNaturalKey ties a local record to the record of the pact that has its natural key.
 func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
-	in, err := s.intent(v.system, id)
+	in, err := s.loadIntent(v.system, id)
 	if err != nil {
 		return err
 	}
-	if in != nil && (in.busy() || in.Kind == connectors.WriteCreate) { // it may be making another one
+	if in != nil && (in.awaitsDriver() || in.Kind == connectors.WriteCreate) { // it may be making another one
 		return errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds()))
 	}
 	sh, err := s.loadShadow(v.system, id)
@@ -169,7 +169,7 @@ func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
 		if gone, err := s.isLocalRecordGone(v.system, sh); err != nil {
 			return err
 		} else if !gone {
-			return errors.Join(s.indexUnlinked(v, false), s.enqueueNow(v.system, keyItem(sh.Key)), s.hold(Hold{
+			return errors.Join(s.indexUnlinked(v, false), s.enqueueNow(v.system, keyItem(sh.Key)), s.openHold(Hold{
 				System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number, Code: codeDuplicateKey, Outgoing: true,
 				Message: "another record here, " + string(sh.Key) + ", has the same key; nothing travels from this one",
 			}))
@@ -201,7 +201,7 @@ func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Rec
 	case revived:
 		v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, s.self.Generation)
 	default:
-		return s.rejoin(v, id)
+		return s.linkExistingRecord(v, id)
 	}
 	switch {
 	case err != nil:
@@ -209,9 +209,9 @@ func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Rec
 	case revived && !moved:
 		return s.reviveRecord(v, &life)
 	case revived:
-		err = s.relive(v, &life)
+		err = s.emitUndelete(v, &life)
 	}
-	return errors.Join(err, s.sayLink(v.system, id, v.rec.Key), s.syncRecord(v))
+	return errors.Join(err, s.emitLink(v.system, id, v.rec.Key), s.syncRecord(v))
 }
 
 // createdAfter reports whether a local record was created after a version was made. If
@@ -233,9 +233,9 @@ func (s *step) cleanUpAfterUnlink(system string, sh *shadow.Record) error {
 	}
 	err := s.tx.Delete(suspendedIntentKey(system, sh.ID))
 	for f := range sh.Fields { // in any order: each hold has a row of its own
-		err = errors.Join(err, s.free(system, sh.ID, f))
+		err = errors.Join(err, s.closeHold(system, sh.ID, f))
 	}
-	return errors.Join(err, s.free(system, sh.ID, ""), s.stopSyncing(system, sh.ID))
+	return errors.Join(err, s.closeHold(system, sh.ID, ""), s.stopSyncing(system, sh.ID))
 }
 
 // reviveRecord brings a deleted record back whose natural key names a new local one: it
@@ -243,20 +243,20 @@ func (s *step) cleanUpAfterUnlink(system string, sh *shadow.Record) error {
 // they were (SEMANTICS rule 10).
 func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 	id := v.shadow.ID
-	deleteVersion, err := s.versionOf(life)
+	deleteVersion, err := s.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.say(draft{ // first, since the hub records what is edited in a deleted record
+	if _, _, err := s.emitOp(opSpec{ // first, since the hub records what is edited in a deleted record
 		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
-		base: deleteVersion.Base(), above: life.Op.Stamp, when: moment{at: v.rec.Created, class: crdt.EvidenceHistory},
+		base: deleteVersion.Base(), above: life.Op.Stamp, when: editTime{at: v.rec.Created, class: crdt.EvidenceHistory},
 	}); err != nil {
 		return err
 	}
 	if err := s.expandSets(v, id); err != nil {
 		return err
 	}
-	if in, err := s.intent(v.system, id); err != nil {
+	if in, err := s.loadIntent(v.system, id); err != nil {
 		return err
 	} else if in != nil {
 		if _, err := s.confirmWrite(v, in); err != nil {
@@ -266,11 +266,11 @@ func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
 		observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
-		if !ok || !b.Sends(f) || counts(v.pact, f) { // a number meets the sum as at a first meeting
+		if !ok || !b.Sends(f) || isCounter(v.pact, f) { // a number meets the sum as at a first meeting
 			continue
 		}
 		if _, problem := b.Get(f, observed); problem != nil {
-			if err := s.holdOut(v, f, problem.Code, problem.Message, problem.Keep); err != nil {
+			if err := s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep); err != nil {
 				return err
 			}
 			continue
@@ -279,23 +279,23 @@ func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 		if err != nil {
 			return err
 		}
-		version, err := s.versionOf(&was)
+		version, err := s.shadowVersionOf(&was)
 		if err != nil {
 			return err
 		}
 		if before := v.shadow.Fields[f]; before.Observed != nil { // what came since, nobody here has seen
 			version = before.Version
 		}
-		if err := s.bear(v, f, observed, editOn{version: version, above: was.Op.Stamp}, editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), observed, 0)); err != nil {
+		if err := s.emitInitialField(v, f, observed, editBase{version: version, above: was.Op.Stamp}, estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), observed, 0)); err != nil {
 			return err
 		}
 	}
-	if err := s.sayLink(v.system, id, v.rec.Key); err != nil {
+	if err := s.emitLink(v.system, id, v.rec.Key); err != nil {
 		return err
 	}
 	s.addEffect(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
-	v.line(s, "", journal.Shared, crdt.OpID{}, "")
-	return errors.Join(s.spread(v.system, v.pact.Name, id), s.syncRecord(v))
+	v.journalField(s, "", journal.Shared, crdt.OpID{}, "")
+	return errors.Join(s.enqueueInOtherSystems(v.system, v.pact.Name, id), s.syncRecord(v))
 }
 
 // indexUnlinked notes by its natural key a local record that stays unlinked, and looks
@@ -374,7 +374,7 @@ func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.O
 		return true, errors.Join(err, s.awaitInitialScan(v.system, id))
 	}
 	held := func(code, message string) (bool, error) {
-		return true, s.hold(Hold{System: v.system, Record: id, Code: code, Message: message, Version: life})
+		return true, s.openHold(Hold{System: v.system, Record: id, Code: code, Message: message, Version: life})
 	}
 	unlinked, err := shadow.ListUnlinked(s.tx, v.system, natural)
 	if err != nil {
@@ -405,7 +405,7 @@ func (s *step) pollInitialScan(system string) (bool, error) {
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
 		return st.InitialScanDone, err
 	}
-	if all, err := s.unread(system); err != nil || all {
+	if all, err := s.hasUnreadUnlinked(system); err != nil || all {
 		return false, err
 	}
 	return true, s.updateSystemState(system, func(st *systemState) { st.InitialScanDone = true })

@@ -56,7 +56,7 @@ func outgoingWrites(b Binding, rec *connectors.Record) WriteCount {
 func (s *step) incomingWrites(v *recordCtx) (WriteCount, error) {
 	count := WriteCount{Records: 1}
 	for _, rule := range v.sys.Binding.Collections() {
-		entries, err := s.entries(v, rule)
+		entries, err := s.loadEntries(v, rule)
 		if err != nil {
 			return count, err
 		}

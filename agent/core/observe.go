@@ -144,13 +144,13 @@ func (s *step) handleObserved(e Observed) error {
 		return err
 	}
 	if k.Stale {
-		return s.disown(e.System, e.Record.Key)
+		return s.shareJobRead(e.System, e.Record.Key)
 	}
 	if busy, err := s.writeInFlight(e.System, e.Record.Key); err != nil {
 		return err
 	} else if busy {
 		return errors.Join(
-			s.disown(e.System, e.Record.Key),
+			s.shareJobRead(e.System, e.Record.Key),
 			s.enqueueAt(e.System, it, s.now+s.cfg.backoffMin().Milliseconds()))
 	}
 	// With Again set, the tombstone may be newer than this read.
@@ -160,7 +160,7 @@ func (s *step) handleObserved(e Observed) error {
 		}
 	}
 	s.attempts, s.readStart = k.Attempts, k.DueMillis
-	if handled, err := s.jobObserved(&e); err != nil || handled {
+	if handled, err := s.finishJobRead(&e); err != nil || handled {
 		return err
 	}
 	return s.ingestRecord(e.System, &e.Record, e.ClockAhead)
@@ -177,7 +177,7 @@ func (s *step) ingestRecord(system string, rec *connectors.Record, clockAhead ti
 		return err
 	}
 	if !ok {
-		return s.enter(v)
+		return s.syncUnlinkedRecord(v)
 	}
 	if v.shadow, err = s.loadShadow(system, id); err != nil {
 		return err
@@ -204,7 +204,7 @@ func (s *step) syncRecord(v *recordCtx) error {
 		return err
 	}
 	if v.shadow.Scope == shadow.InScope {
-		if restored, err := s.goneBack(v); err != nil || restored {
+		if restored, err := s.detectRestore(v); err != nil || restored {
 			return err
 		}
 	}
@@ -220,7 +220,7 @@ func (s *step) syncRecord(v *recordCtx) error {
 	if err := s.wakeReferrers(v); err != nil {
 		return err
 	}
-	in, err := s.intent(v.system, v.shadow.ID)
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err != nil {
 		return err
 	}
@@ -234,12 +234,12 @@ func (s *step) syncRecord(v *recordCtx) error {
 	if err := s.replayForgottenWrites(v, in); err != nil {
 		return err
 	}
-	if in != nil && !in.busy() {
+	if in != nil && !in.awaitsDriver() {
 		if in, err = s.confirmWrite(v, in); err != nil {
 			return err
 		}
 	}
-	if outOfScope, err := s.away(v, in); err != nil || outOfScope {
+	if outOfScope, err := s.updateScope(v, in); err != nil || outOfScope {
 		return err
 	}
 	if err := s.rebindRecord(v, in); err != nil {
@@ -251,7 +251,7 @@ func (s *step) syncRecord(v *recordCtx) error {
 	if err := s.captureFields(v, in); err != nil {
 		return err
 	}
-	if err := s.giveUp(v, in); err != nil {
+	if err := s.discardSkippedEdits(v, in); err != nil {
 		return err
 	}
 	if err := s.captureCollections(v, in); err != nil {
@@ -300,7 +300,7 @@ func (s *step) markPresent(v *recordCtx) error {
 			return err
 		}
 	}
-	h, ok, err := s.holdOf(v.system, v.shadow.ID, "")
+	h, ok, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil || !ok && !v.shadow.Detached {
 		return err
 	}
@@ -315,10 +315,10 @@ func (s *step) markPresent(v *recordCtx) error {
 		}
 	}
 	if h.Code == codeMaybeMoved { // restored, or an answer from before, after which no listing tells the delete again
-		return errors.Join(s.free(v.system, v.shadow.ID, ""), s.retryLater(v.system, keyItem(v.shadow.Key), 0, v.sys.Capabilities.MaxStaleness))
+		return errors.Join(s.closeHold(v.system, v.shadow.ID, ""), s.retryLater(v.system, keyItem(v.shadow.Key), 0, v.sys.Capabilities.MaxStaleness))
 	}
 	if slices.Contains([]string{codeNotFound, codeMergedHere, codeDenied, codeDeletedHere, codeRecordOversize, codeUnrecognized, BrakeDeleteOut.Code()}, h.Code) {
-		return s.free(v.system, v.shadow.ID, "")
+		return s.closeHold(v.system, v.shadow.ID, "")
 	}
 	return nil
 }
@@ -353,11 +353,11 @@ func (s *step) captureDelete(v *recordCtx) error {
 		return err
 	} else if ok { // the thing lives on under another local key
 		v.shadow.Detached = true
-		return errors.Join(s.unheld(v.system, v.shadow.ID, codeMaybeMoved), s.enqueueNow(v.system, keyItem(key)))
+		return errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.enqueueNow(v.system, keyItem(key)))
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		v.shadow.Detached = true
-		return errors.Join(s.unheld(v.system, v.shadow.ID, BrakeDeleteOut.Code()), s.unheld(v.system, v.shadow.ID, codeMaybeMoved), s.passedBy(v.system, v.shadow.ID, ""))
+		return errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, BrakeDeleteOut.Code()), s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.dropBrakePass(v.system, v.shadow.ID, ""))
 	}
 	if held, err := s.holdLateDelete(v); err != nil || held {
 		return err
@@ -367,7 +367,7 @@ func (s *step) captureDelete(v *recordCtx) error {
 		if waits, err := s.deferDeleteIfMoving(v); err != nil || waits {
 			return err
 		}
-		if stopped, err := s.braked(BrakeDeleteOut, Hold{
+		if stopped, err := s.applyBrake(BrakeDeleteOut, Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Outgoing: true, Version: life.Op.ID(),
 			Message: "more records were deleted here within an hour than the brake lets travel",
 		}); err != nil || stopped {
@@ -379,7 +379,7 @@ func (s *step) captureDelete(v *recordCtx) error {
 		if err := s.reportAbsent(v.system, v.shadow.ID, absence{}); err != nil {
 			return err
 		}
-		return s.hold(Hold{
+		return s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeDeletedHere, Outgoing: true,
 			Message: "the record was deleted here; the pact does not let that travel",
 		})
@@ -394,13 +394,13 @@ func (s *step) emitDelete(v *recordCtx, life *crdt.Register) error {
 		if f.Version.ID.IsZero() {
 			continue
 		}
-		if counts(v.pact, name) {
-			if err := s.seenCount(v, name, seen); err != nil {
+		if isCounter(v.pact, name) {
+			if err := s.addSeenCounterParts(v, name, seen); err != nil {
 				return err
 			}
 			continue
 		}
-		version, err := s.settleVersion(v.key(name), f.Version)
+		version, err := s.fillVersionOrigin(v.key(name), f.Version)
 		if err != nil {
 			return err
 		}
@@ -409,14 +409,14 @@ func (s *step) emitDelete(v *recordCtx, life *crdt.Register) error {
 	if err := s.recoverSeen(v, seen); err != nil {
 		return err
 	}
-	version, err := s.versionOf(life)
+	version, err := s.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{
+	_, _, err = s.emitOp(opSpec{
 		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{Deleted: true, Seen: seen}.Value(), system: v.system,
 		base: version.Base(), above: life.Op.Stamp, ahead: v.clockAhead,
-		when: moment{at: v.rec.Updated, class: crdt.EvidenceCommit},
+		when: editTime{at: v.rec.Updated, class: crdt.EvidenceCommit},
 	})
 	return err
 }
@@ -427,22 +427,22 @@ func (s *step) cleanUpAfterDelete(v *recordCtx) error {
 	if err := s.stopSyncing(v.system, v.shadow.ID); err != nil {
 		return err
 	}
-	in, err := s.intent(v.system, v.shadow.ID)
-	if err == nil && in != nil && !in.busy() {
+	in, err := s.loadIntent(v.system, v.shadow.ID)
+	if err == nil && in != nil && !in.awaitsDriver() {
 		if len(v.pact.Key) > 0 { // it may have moved
 			err = s.suspendIntent(v.system, in)
 		} else {
-			err = s.settled(v.system, in)
+			err = s.deleteIntent(v.system, in)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	h, ok, err := s.holdOf(v.system, v.shadow.ID, "")
+	h, ok, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil || !ok || h.Code != codeNotFound && h.Code != codeDenied && h.Code != codeRecordOversize {
 		return err
 	}
-	return s.free(v.system, v.shadow.ID, "")
+	return s.closeHold(v.system, v.shadow.ID, "")
 }
 
 // maxUnlinkedReads bounds the reads of a record that was listed, and that the system
@@ -469,9 +469,9 @@ func (s *step) handleMissing(e ReadFailed) error {
 		return err
 	}
 	if before.Stale {
-		return s.disown(e.System, e.Key)
+		return s.shareJobRead(e.System, e.Key)
 	}
-	if own, err := s.jobMissing(&e); err != nil || own {
+	if own, err := s.failJobRead(&e); err != nil || own {
 		return err
 	}
 	id, linked, err := s.recordByKey(e.System, e.Key)
@@ -479,7 +479,7 @@ func (s *step) handleMissing(e ReadFailed) error {
 		return err
 	}
 	if !linked && e.Fault.Class == connectors.ClassNotFound {
-		if duplicate, err := s.missingDuplicate(e.System, e.Key); err != nil || duplicate {
+		if duplicate, err := s.closeDuplicateHold(e.System, e.Key); err != nil || duplicate {
 			return err
 		}
 	}
@@ -507,10 +507,10 @@ func (s *step) handleMissing(e ReadFailed) error {
 			}
 			return retry(0)
 		}
-		if ours, err := s.endedBy(e.System, id); err != nil || ours {
+		if ours, err := s.confirmOwnDelete(e.System, id); err != nil || ours {
 			return err
 		}
-		if h, _, err := s.holdOf(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
+		if h, _, err := s.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
 			return errors.Join(err, retry(s.cfg.backoffMax())) // that hold stays, with a person's word on it
 		}
 		poll, err := s.holdAbsent(e.System, sh, &e.Fault)
@@ -532,28 +532,28 @@ func (s *step) handleMissing(e ReadFailed) error {
 
 // handleReleased lets go of a hold: what it named is tried again.
 func (s *step) handleReleased(e ReleaseHoldCommand) error {
-	h, ok, err := s.holdOf(e.System, e.Record, e.Field)
+	h, ok, err := s.loadHold(e.System, e.Record, e.Field)
 	if err != nil || !ok {
 		return err
 	}
 	if isAbsence(h.Field) { // only the other site can end it
 		return s.updateAbsenceHold(e.System, e.Record, e.Field)
 	}
-	if err := s.free(e.System, e.Record, e.Field); err != nil {
+	if err := s.closeHold(e.System, e.Record, e.Field); err != nil {
 		return err
 	}
 	if err := s.resetBackoffOfHold(&h); err != nil {
 		return err
 	}
-	kind, braked := kindOf(&h)
+	kind, braked := brakeKindOf(&h)
 	if (h.Code == codeLinkUnreadable || h.Code == codeUnrecognized) && h.Outgoing {
-		kind, braked = passLink, true
+		kind, braked = passKindLink, true
 	}
 	if kind == BrakeSyncLoop {
 		return s.resetLoopDetection(e.System, e.Record, e.Field, h.Key)
 	}
 	if braked {
-		if err := s.pass(kind, &h); err != nil {
+		if err := s.grantBrakePass(kind, &h); err != nil {
 			return err
 		}
 	}

@@ -34,7 +34,7 @@ func (s *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
 	case UndoCommand:
 		p = s.cfg.Pacts[e.Pact]
 	case ResolveHoldCommand:
-		if h, _, err := s.holdOf(e.System, e.Record, e.Field); err != nil || !e.Skip || !isConflictHold(&h) {
+		if h, _, err := s.loadHold(e.System, e.Record, e.Field); err != nil || !e.Skip || !isConflictHold(&h) {
 			return false, err
 		}
 		p = s.pactOf(e.System)
@@ -76,7 +76,7 @@ func (s *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) e
 	s.addEffect(Notice{Kind: NoticeStaleStore, Pact: name})
 	s.self.Generation++
 	f.RestoreHead = head
-	return errors.Join(s.unsure(name), s.saveIdentity())
+	return errors.Join(s.dropCountersFromCreates(name), s.saveIdentity())
 }
 
 // detectForgottenOps looks in a slice that is yet to be taken in for ops of a forgotten life which
@@ -90,7 +90,7 @@ func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 		}
 		forgotten, err := s.isForgottenOp(e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
-			err = s.recount(r.Op.Key, counter)
+			err = s.resetCounterShadows(r.Op.Key, counter)
 		}
 		if err != nil {
 			return err

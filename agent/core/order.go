@@ -28,7 +28,7 @@ func (s *step) entryTime(v *recordCtx, l *collectionCtx, c *connectors.Entry) (t
 		if link, linked := l.entryLinks[before.Key]; linked && !entryKeyReused(&link, before) {
 			child = link.Child
 		}
-		e, sent, err := s.entry(v, l.rule, child)
+		e, sent, err := s.loadEntry(v, l.rule, child)
 		if err != nil {
 			return at, err
 		}

@@ -32,7 +32,7 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 	if err != nil || len(unsent) == 0 {
 		return err
 	}
-	known, err := s.entries(v, l.rule)
+	known, err := s.loadEntries(v, l.rule)
 	if err != nil {
 		return err
 	}
@@ -87,12 +87,12 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 			continue
 		}
 		child := s.childIDOf(v, l, c)
-		if _, named[child], err = s.entry(v, l.rule, child); err != nil {
+		if _, named[child], err = s.loadEntry(v, l.rule, child); err != nil {
 			return nil, nil, err
 		} else if named[child] {
 			continue
 		}
-		content := digest(saidOf(l.rule, c))
+		content := digest(sharedEntryContent(l.rule, c))
 		if unsent[content] = append(unsent[content], c); c.Internal {
 			internal = append(internal, c)
 		}
@@ -100,7 +100,7 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 	for _, c := range internal {
 		public := *c
 		public.Internal = false
-		content := digest(saidOf(l.rule, &public))
+		content := digest(sharedEntryContent(l.rule, &public))
 		unsent[content] = append(unsent[content], c)
 	}
 	return unsent, named, nil
@@ -109,8 +109,8 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 // mayBeUnreadLocalFile reports whether a file of this site may be a local one that is yet to be read.
 func (s *step) mayBeUnreadLocalFile(v *recordCtx, e *entry) (bool, error) {
 	for i := range v.rec.Attachments() {
-		if c := &v.rec.Attachments()[i]; e.site == s.cfg.Site && fileName(c.Name) == e.text("name") {
-			if _, listed, err := s.loadWork(filesOf(v.system), takeItem(v.shadow.Key, c.Key)); err != nil || listed {
+		if c := &v.rec.Attachments()[i]; e.site == s.cfg.Site && sanitizeFileName(c.Name) == e.text("name") {
+			if _, listed, err := s.loadWork(transferQueue(v.system), readFileItem(v.shadow.Key, c.Key)); err != nil || listed {
 				return listed, err
 			}
 		}

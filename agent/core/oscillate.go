@@ -66,7 +66,7 @@ func (s *step) countReadBackMismatch(v *recordCtx, f crdt.Field, w intentField) 
 	if err := s.tx.Set(at, encodeMismatchCount(n)); err != nil || n.Count <= maxMismatches {
 		return false, err
 	}
-	return true, s.hold(Hold{
+	return true, s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: BrakeSyncLoop.Code(), Outgoing: true, Version: w.Version.ID,
 		Message: "the system answers each write of this field with another value; it is left as it is until a person edits or releases it",
 	})

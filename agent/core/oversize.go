@@ -30,10 +30,10 @@ func (s *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error 
 	if !linked {
 		id = s.recordID(e.System, e.Key)
 	}
-	if h, _, err := s.holdOf(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
+	if h, _, err := s.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
 		return err // that hold stays, with a person's word on it
 	}
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: e.System, Record: id, Key: e.Key, Code: codeRecordOversize, Outgoing: true,
 		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
 	})

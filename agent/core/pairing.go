@@ -83,7 +83,7 @@ func (s *step) cutoffValue(v *recordCtx, e PairCommand) (value.Value, error) {
 		for _, c := range e.Entries[rule.Collection()] {
 			add(s.entryID(v.system, e.Key, rule.Collection(), c.Key), millis(c.At)-e.ClockAhead.Milliseconds())
 		}
-		shared, err := s.entries(v, rule)
+		shared, err := s.loadEntries(v, rule)
 		if err != nil {
 			return value.Value{}, err
 		}
@@ -129,7 +129,7 @@ func (s *step) handleExclude(e ExcludeCommand) error {
 	if err != nil {
 		return err
 	}
-	in, err := s.intent(e.System, e.Record)
+	in, err := s.loadIntent(e.System, e.Record)
 	if err != nil {
 		return err
 	}
@@ -158,12 +158,12 @@ func (s *step) setRegister(v *recordCtx, f crdt.Field, val value.Value) error {
 	if old, err := crdt.OpenPlain(r.Op.Value); err == nil && old.Equal(val) {
 		return nil
 	}
-	base, err := s.versionOf(&r)
+	base, err := s.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.say(draft{
-		key: v.key(f), value: val, system: v.system, base: base.Base(), above: r.Op.Stamp, when: moment{class: crdt.EvidencePoll},
+	_, _, err = s.emitOp(opSpec{
+		key: v.key(f), value: val, system: v.system, base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
 }

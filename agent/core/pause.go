@@ -81,7 +81,7 @@ func (s *step) handlePause(e PauseCommand) error {
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
 	s.addEffect(CommandResult{AlreadyDone: wasPaused})
-	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announce(e.System))
+	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announcePauses(e.System))
 }
 
 // applyInitialPauses takes in Opened.Pauses.
@@ -104,7 +104,7 @@ func (s *step) handleResume(e ResumeCommand) error {
 		return err
 	}
 	s.addEffect(CommandResult{AlreadyDone: !wasPaused})
-	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.jobGoesOn(e.System), s.announce(e.System))
+	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.restartJobClock(e.System), s.announcePauses(e.System))
 }
 
 // refreshPause reports whether a system is paused now, and ends a pause whose time is up.
@@ -118,7 +118,7 @@ func (s *step) refreshPause(system string) (bool, error) {
 		return true, nil
 	}
 	s.addEffect(Notice{Kind: NoticeResumed, System: system})
-	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.jobGoesOn(system))
+	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.restartJobClock(system))
 }
 
 // deferIfPaused is what an answer tells that comes back to a paused system: calls that

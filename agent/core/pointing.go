@@ -252,7 +252,7 @@ func (s *step) wakeReferrers(v *recordCtx) error {
 // replaces one that the other sites still have, or a newer version would wait behind it.
 func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error {
 	if p.Code != codeRefUnresolved || !v.sys.Binding.Receives(f) {
-		return s.holdOut(v, f, p.Code, p.Message, p.Keep)
+		return s.holdLocalEdit(v, f, p.Code, p.Message, p.Keep)
 	}
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil {
@@ -260,12 +260,12 @@ func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error 
 	}
 	seen := v.shadow.Fields[f].Version
 	if want.IsZero() || want.Op.ID() == seen.ID || isOlderThan(&want, seen.Stamp, seen.ID.Author) {
-		if previous, ok := readable(v.pact, &want); ok && !previous.IsNull() && !f.IsPart() {
-			return s.holdOut(v, f, p.Code, p.Message+", so the other sites still have the previous link", false)
+		if previous, ok := readableValue(v.pact, &want); ok && !previous.IsNull() && !f.IsPart() {
+			return s.holdLocalEdit(v, f, p.Code, p.Message+", so the other sites still have the previous link", false)
 		}
-		return s.holdOut(v, f, p.Code, p.Message, p.Keep)
+		return s.holdLocalEdit(v, f, p.Code, p.Message, p.Keep)
 	}
-	return s.holdOut(v, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
+	return s.holdLocalEdit(v, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
 }
 
 // holdBlocksVersion reports whether a version that a field holds back is not tried again. A link

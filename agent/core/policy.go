@@ -103,9 +103,9 @@ func (s *step) applyConflictPolicies(v *recordCtx) error {
 		if field, ok := v.pact.Field(f); !ok || newestWins(field) {
 			continue
 		}
-		h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 		if err == nil && ok && isConflictHold(&h) && !waiting[h.Version] { // somebody has decided
-			err = s.free(v.system, v.shadow.ID, f)
+			err = s.closeHold(v.system, v.shadow.ID, f)
 		}
 		if err != nil {
 			return err
@@ -120,15 +120,15 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	if c.Winner.Field != c.Loser.Key.Field || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
 		return nil // buried by a delete; or what stands is still on its way
 	}
-	mine, refusal, err := s.mayPut(v.pact, c.Loser.Key, c.Loser.Value)
+	mine, refusal, err := s.validateRestoredValue(v.pact, c.Loser.Key, c.Loser.Value)
 	if err != nil || refusal.Code != "" {
 		return err
 	}
-	theirs, ok := readable(v.pact, cur)
+	theirs, ok := readableValue(v.pact, cur)
 	if !ok {
 		return nil
 	}
-	defended, err := s.claim(v.system, v.shadow.ID, c.Loser.Key.Field)
+	defended, err := s.loadDefendedEdit(v.system, v.shadow.ID, c.Loser.Key.Field)
 	if err != nil {
 		return err
 	}
@@ -136,7 +136,7 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	if mine.Equal(theirs) || isDefended && restates && defended.seenByWinner(c) {
 		return s.restateWinner(v, c, defended) // rule 11
 	}
-	h, held, err := s.holdOf(v.system, v.shadow.ID, c.Loser.Key.Field)
+	h, held, err := s.loadHold(v.system, v.shadow.ID, c.Loser.Key.Field)
 	if err != nil || held && h.Outgoing && !isConflictHold(&h) {
 		return err
 	}
@@ -155,7 +155,7 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 		return s.emitPreferred(v, c, mine, c.Loser.Base.Origin)
 	case field.Conflict == pact.PolicyAsk:
 		return s.holdConflict(v, c, codeConflictAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
-	case merges(field):
+	case mergesText(field):
 		return s.mergeText(v, c, defended, mine.AsText(), theirs.AsText())
 	case field.Conflict == pact.PolicyMerge:
 		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the field, and only texts can be merged")
@@ -166,7 +166,7 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 // holdConflict holds a field that shows an edit which lost. Nothing is written over it
 // until somebody decides.
 func (s *step) holdConflict(v *recordCtx, c *Conflict, code, message string) error {
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: c.Loser.Key.Field, Key: v.shadow.Key, Code: code, Message: message,
 		Outgoing: true, Version: c.Loser.ID(),
 	})
@@ -175,26 +175,26 @@ func (s *step) holdConflict(v *recordCtx, c *Conflict, code, message string) err
 // emitPreferred says an edit of the preferred site again, as newer than what beat it. Unless
 // seen covers that, the other side's edit is kept as a conflict, and not gone.
 func (s *step) emitPreferred(v *recordCtx, c *Conflict, mine value.Value, seen crdt.Position) error {
-	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: mine, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: reasonPreferred,
+	op, ok, err := s.emitOp(opSpec{
+		key: c.Loser.Key, value: mine, system: v.system, when: editTime{class: crdt.EvidenceCommit}, code: reasonPreferred,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
 	if sh := v.shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
-		s.image(v, c.Loser.Key.Field, sh.Observed, op)
+		s.setShadowField(v, c.Loser.Key.Field, sh.Observed, op)
 	}
-	return s.finishConflict(v, c, &claim{Op: op.ID})
+	return s.finishConflict(v, c, &defendedEdit{Op: op.ID})
 }
 
 // mergeText joins a text that lost with the one that stands, for which both must rest
 // on a text that is known here.
-func (s *step) mergeText(v *recordCtx, c *Conflict, defended *claim, mine, theirs string) error {
+func (s *step) mergeText(v *recordCtx, c *Conflict, defended *defendedEdit, mine, theirs string) error {
 	if defended.Merges >= maxTextMerges {
 		return s.holdConflict(v, c, codeConflictMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", defended.Merges))
 	}
-	base, ok, err := s.common(defended, &c.Current)
+	base, ok, err := s.findCommonAncestor(defended, &c.Current)
 	if err != nil {
 		return err
 	}
@@ -203,7 +203,7 @@ func (s *step) mergeText(v *recordCtx, c *Conflict, defended *claim, mine, their
 	}
 	merged, overlaps := threeway.Merge(base, mine, theirs)
 	if len(overlaps) > 0 { // a system may have changed line ends and space everywhere
-		merged, overlaps = threeway.Merge(trimmed(base), trimmed(mine), trimmed(theirs))
+		merged, overlaps = threeway.Merge(trimText(base), trimText(mine), trimText(theirs))
 	}
 	if len(overlaps) > 0 {
 		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the same words, at "+formatLines(overlaps))
@@ -216,15 +216,15 @@ func (s *step) mergeText(v *recordCtx, c *Conflict, defended *claim, mine, their
 	if err := pact.CheckValue(field, val); err != nil {
 		return s.holdConflict(v, c, codeConflictMerge, "the merged text does not fit: "+err.Error())
 	}
-	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: val, system: v.system, when: moment{class: crdt.EvidenceCommit}, why: reasonMerged,
+	op, ok, err := s.emitOp(opSpec{
+		key: c.Loser.Key, value: val, system: v.system, when: editTime{class: crdt.EvidenceCommit}, code: reasonMerged,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
 	if err != nil || !ok {
 		return err
 	}
-	next := &claim{Op: op.ID, Merges: defended.Merges + 1, Seen: defended.Seen}
-	next.sees(seenText{ID: c.Current.Op.ID(), Birth: c.Current.Origin, Text: theirs})
+	next := &defendedEdit{Op: op.ID, Merges: defended.Merges + 1, Ancestors: defended.Ancestors}
+	next.addAncestor(ancestorText{ID: c.Current.Op.ID(), Origin: c.Current.Origin, Text: theirs})
 	return s.finishConflict(v, c, next)
 }
 
@@ -244,22 +244,22 @@ func formatLines(lines []int) string {
 // restateWinner closes the record of an edit that said nothing else, or that nobody
 // stands for any more: what stands is said again by somebody who has seen both. It is
 // no newer than what it repeats, so that it never beats an edit.
-func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *claim) error {
-	val, ok := readable(v.pact, &c.Current)
+func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *defendedEdit) error {
+	val, ok := readableValue(v.pact, &c.Current)
 	if !ok || c.Current.Origin.IsZero() {
 		return nil
 	}
-	op, ok, err := s.say(draft{
-		key: c.Loser.Key, value: val, system: v.system, when: moment{at: time.UnixMilli(0), class: crdt.EvidenceCommit}, why: reasonSame,
+	op, ok, err := s.emitOp(opSpec{
+		key: c.Loser.Key, value: val, system: v.system, when: editTime{at: time.UnixMilli(0), class: crdt.EvidenceCommit}, code: reasonSame,
 		base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, above: c.Current.Op.Stamp,
 	})
 	if err != nil || !ok {
 		return err
 	}
 	if sh := v.shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
-		s.image(v, c.Loser.Key.Field, sh.Observed, op)
+		s.setShadowField(v, c.Loser.Key.Field, sh.Observed, op)
 	}
-	next := &claim{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
+	next := &defendedEdit{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
 	if defended.Op == c.Current.Op.ID() { // what stands is what people here said
 		next = defended
 		next.Op = op.ID
@@ -269,20 +269,20 @@ func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *claim) error {
 
 // seenByWinner reports whether the op that beat a restatement was made by somebody who had
 // seen what it restates.
-func (c *claim) seenByWinner(conflict *Conflict) bool {
+func (c *defendedEdit) seenByWinner(conflict *Conflict) bool {
 	base := conflict.Current.Op.Base
 	return base.Pred == c.Restates.Pred ||
 		conflict.Current.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
 }
 
 // finishConflict notes what speaks for an edit now, and ends its hold.
-func (s *step) finishConflict(v *recordCtx, c *Conflict, next *claim) error {
+func (s *step) finishConflict(v *recordCtx, c *Conflict, next *defendedEdit) error {
 	f := c.Loser.Key.Field
-	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err == nil && held && isConflictHold(&h) {
-		err = s.free(v.system, v.shadow.ID, f)
+		err = s.closeHold(v.system, v.shadow.ID, f)
 	}
-	return errors.Join(err, s.putClaim(v.system, v.shadow.ID, f, next), s.spread(v.system, v.pact.Name, v.shadow.ID))
+	return errors.Join(err, s.putDefendedEdit(v.system, v.shadow.ID, f, next), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
 // concedeConflict gives up the edit that a disputed field shows: what stands elsewhere is
@@ -295,30 +295,30 @@ func (s *step) concedeConflict(h *Hold) (busy bool, err error) {
 		return false, err
 	}
 	v := &recordCtx{system: h.System, sys: s.cfg.Systems[h.System], pact: p, shadow: sh}
-	c, found, err := s.lostTo(v.key(h.Field), h.Version)
+	c, found, err := s.findConflictByLoser(v.key(h.Field), h.Version)
 	switch {
 	case err != nil:
 		return false, err
 	case found && c.State == crdt.ConflictOpen && c.Current.Origin.IsZero():
 		return true, nil
 	case found && c.State == crdt.ConflictOpen:
-		err = s.restateWinner(v, &c, &claim{})
+		err = s.restateWinner(v, &c, &defendedEdit{})
 	default:
-		err = s.dropClaim(h.System, h.Record, h.Field)
+		err = s.dropDefendedEdit(h.System, h.Record, h.Field)
 	}
-	return false, errors.Join(err, s.free(h.System, h.Record, h.Field), s.enqueueNow(h.System, keyItem(sh.Key)))
+	return false, errors.Join(err, s.closeHold(h.System, h.Record, h.Field), s.enqueueNow(h.System, keyItem(sh.Key)))
 }
 
 // closeAgreedConflict closes the conflict of a field in which a person has just entered what
 // stands elsewhere.
 func (s *step) closeAgreedConflict(v *recordCtx, f crdt.Field) error {
-	h, held, err := s.holdOf(v.system, v.shadow.ID, f)
+	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !held || !isConflictHold(&h) {
 		return err
 	}
 	busy, err := s.concedeConflict(&h)
 	if busy {
-		err = s.dropClaim(v.system, v.shadow.ID, f)
+		err = s.dropDefendedEdit(v.system, v.shadow.ID, f)
 	}
 	return err
 }

@@ -78,16 +78,16 @@ func PreviewCreate(tx store.Tx, cfg *Config, nowMillis int64, system string, id 
 	if needed, err := s.needsCreate(v, id); err != nil || !needed {
 		return out, err
 	}
-	in, err := s.plan(v, id)
+	in, err := s.planCreate(v, id)
 	if err == nil && in != nil {
-		err = s.create(v, in)
+		err = s.startCreate(v, in)
 	}
 	if err == nil && in != nil {
 		v.shadow = &shadow.Record{ID: id}
 		out.In, err = s.incomingWrites(v)
 	}
 	out.Record = id
-	err = errors.Join(err, s.refErr, s.deeds(system, &out))
+	err = errors.Join(err, s.refErr, s.collectPlannedActions(system, &out))
 	return out, err
 }
 
@@ -103,7 +103,7 @@ func (s *step) needsCreate(v *recordCtx, id crdt.RecordID) (bool, error) {
 	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
 		return false, err
 	}
-	linked, err := s.tiedBefore(v, id, &life)
+	linked, err := s.checkEarlierLink(v, id, &life)
 	return !linked, err
 }
 
@@ -125,7 +125,7 @@ func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) 
 
 // RecordOfIntent returns the record of an open write; zero if it is not open.
 func RecordOfIntent(tx store.Tx, id IntentID) (crdt.RecordID, error) {
-	_, in, err := (&step{tx: tx}).intentByID(id)
+	_, in, err := (&step{tx: tx}).loadIntentByID(id)
 	if in == nil {
 		return crdt.RecordID{}, err
 	}
@@ -152,7 +152,7 @@ func (s *step) previewRecord(system string, rec *connectors.Record, clockAhead t
 	out.add(f)
 	out.Out = f.writes
 	out.Record, _, err = s.recordByKey(system, rec.Key)
-	err = errors.Join(err, s.deeds(system, &out))
+	err = errors.Join(err, s.collectPlannedActions(system, &out))
 	return out, err
 }
 

@@ -100,7 +100,7 @@ func (s *step) markBackfill(v *recordCtx) error {
 	if !r.IsZero() {
 		return nil
 	}
-	_, _, err = s.say(draft{key: key, value: value.Bool(true), system: v.system, when: moment{class: crdt.EvidencePoll}})
+	_, _, err = s.emitOp(opSpec{key: key, value: value.Bool(true), system: v.system, when: editTime{class: crdt.EvidencePoll}})
 	return err
 }
 

@@ -59,7 +59,7 @@ func decodeSyncLoop(b []byte) (syncLoop, error) {
 
 // detectSyncLoop counts an edit if it answers a write of ours, and holds it if that has gone on for
 // too long. It stays held until the field shows something else, or a person says a word.
-func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val value.Value, when moment) (held bool, err error) {
+func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val value.Value, when editTime) (held bool, err error) {
 	sh, at := v.shadow.Fields[f], syncLoopKey(v.system, v.shadow.ID, f)
 	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // a read-back: see oscillates
 		return false, nil
@@ -71,7 +71,7 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 	}
 	hasHold := false
 	if known && err == nil {
-		_, hasHold, err = s.holdOf(v.system, v.shadow.ID, f)
+		_, hasHold, err = s.loadHold(v.system, v.shadow.ID, f)
 	}
 	switch {
 	case err != nil:
@@ -92,12 +92,12 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 	if r.HeldDigest != digest(observed) {
 		return false, err
 	}
-	return true, errors.Join(err, s.holdOut(v, f, BrakeSyncLoop.Code(),
+	return true, errors.Join(err, s.holdLocalEdit(v, f, BrakeSyncLoop.Code(),
 		"each write of this field is answered at once by an edit, round after round; this one waits until a person edits or releases it", false))
 }
 
 // isQuickReaction reports whether an edit came soon after our write of its field.
-func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when moment) bool {
+func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bool {
 	at := millis(when.at)
 	if at == 0 {
 		at = s.systemNow(v.clockAhead)
@@ -125,7 +125,7 @@ func (r syncLoop) advance(written crdt.Stamp, val value.Value, text bool) (next 
 // do not move the sum, and an addition moves it alike wherever it is put.
 func letterChecksum(text value.Value) (sum uint64) {
 	var count [256]uint64
-	for _, b := range []byte(spelling(text).AsText()) {
+	for _, b := range []byte(normalizeText(text).AsText()) {
 		count[b]++
 	}
 	for b, n := range count {

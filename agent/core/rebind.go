@@ -41,14 +41,14 @@ func (s *step) rebindRecord(v *recordCtx, in *intent) error {
 // closeMappingHold lets go of what another rule held: it may cross now, or is held again.
 // What a brake holds waits for a person's word.
 func (s *step) closeMappingHold(v *recordCtx, f crdt.Field) error {
-	h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+	h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
 		return err
 	}
-	if _, braked := kindOf(&h); braked {
+	if _, braked := brakeKindOf(&h); braked {
 		return nil
 	}
-	return s.free(v.system, v.shadow.ID, f)
+	return s.closeHold(v.system, v.shadow.ID, f)
 }
 
 // remapField compares what one field showed with the version that it is an image of.
@@ -61,14 +61,14 @@ func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 		}
 		return nil
 	}
-	if counts(v.pact, f) {
+	if isCounter(v.pact, f) {
 		return nil // a number is bound as it is
 	}
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil || want.IsZero() && (!b.Sends(f) || v.isSystemDefault(f)) {
 		return err
 	}
-	wanted, ok := readable(v.pact, &want)
+	wanted, ok := readableValue(v.pact, &want)
 	if want.Op.ID() != sh.Version.ID || !ok && !want.IsZero() {
 		return nil // another version comes in anyway, or none that may be acted on
 	}
@@ -80,7 +80,7 @@ func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 		return nil // which no rule says
 	}
 	if problem != nil {
-		return s.hold(Hold{ // it names the version: nothing was edited that could be taken back
+		return s.openHold(Hold{ // it names the version: nothing was edited that could be taken back
 			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: problem.Code, Message: problem.Message,
 			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID,
 		})
@@ -92,17 +92,17 @@ func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 		return nil // it is how wanted is written
 	}
 	if !b.Sends(f) {
-		s.image(v, f, observed, shadow.Version{}) // and reconcile writes it
+		s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
 		return nil
 	}
-	return s.edit(v, f, observed, val, editOn{version: sh.Version}, moment{class: crdt.EvidencePoll})
+	return s.captureEdit(v, f, observed, val, editBase{version: sh.Version}, editTime{class: crdt.EvidencePoll})
 }
 
 // isSystemDefault reports whether the history proves that no person ever set a field of a record
 // that we created.
 func (v *recordCtx) isSystemDefault(f crdt.Field) bool {
 	locals := v.sys.Binding.Locals(f)
-	return v.rec.CreatedBy.Self && !v.sys.Binding.UsesNumberOrURL(f) && recorded(&v.sys.Capabilities, locals) &&
+	return v.rec.CreatedBy.Self && !v.sys.Binding.UsesNumberOrURL(f) && historyCovers(&v.sys.Capabilities, locals) &&
 		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool {
 			return slices.Contains(locals, c.Field) && !c.Actor.Self && !c.Actor.Automation
 		})

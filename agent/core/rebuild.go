@@ -25,7 +25,7 @@ func (s *step) discardStaleShadow(v *recordCtx) error {
 	unchanged := v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
 	for f, sh := range v.shadow.Fields { // in any order
 		switch {
-		case !counts(v.pact, wholeOf(f)):
+		case !isCounter(v.pact, visibleField(f)):
 			delete(v.shadow.Fields, f)
 		case !unchanged:
 			v.shadow.Fields[f] = shadow.Field{Version: sh.Version} // which the release of a hold needs
@@ -33,12 +33,12 @@ func (s *step) discardStaleShadow(v *recordCtx) error {
 	}
 	v.shadow.Generation = 0
 	s.markShadowDirty(v.system, v.shadow)
-	in, err := s.intent(v.system, v.shadow.ID)
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err != nil {
 		return err
 	}
-	if in != nil && !in.busy() && !in.isEntryWrite() && !in.ends() {
-		if err := s.settled(v.system, in); err != nil {
+	if in != nil && !in.awaitsDriver() && !in.isEntryWrite() && !in.appliesDelete() {
+		if err := s.deleteIntent(v.system, in); err != nil {
 			return err
 		}
 	}
@@ -79,7 +79,7 @@ func (s *step) unlinkMissingCopies(v *recordCtx) error {
 
 // recoverField decides whether a field without a shadow is outdated or was edited, and
 // captures the edit. It returns false if neither the checkpoint nor the history has evidence.
-func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when moment) (decided bool, err error) {
+func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) (decided bool, err error) {
 	saved, err := s.savedCheckpoint(v)
 	if err != nil {
 		return false, err
@@ -89,8 +89,8 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 		return false, nil // the hub refused or lost that version
 	}
 	edited := known && was.shown != shortHash(digest(observed))
-	sawWant := known && was.isImageOf(&want.Op)
-	if locals := v.sys.Binding.Locals(f); recorded(&v.sys.Capabilities, locals) {
+	sawWant := known && was.isReadBackOf(&want.Op)
+	if locals := v.sys.Binding.Locals(f); historyCovers(&v.sys.Capabilities, locals) {
 		mark := ""
 		if known {
 			mark = saved.mark
@@ -104,7 +104,7 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
 			if i > 0 || h.wrote || !known {
-				sawWant = sawWant || v.mapsTo(f, original(h.later[i:], locals, observed), want)
+				sawWant = sawWant || v.mapsTo(f, initialValues(h.later[i:], locals, observed), want)
 			}
 		}
 		if !known && sawWant {
@@ -119,11 +119,11 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 	}
 	var base shadow.Version
 	if sawWant && !want.IsZero() {
-		if base, err = s.versionOf(want); err != nil {
+		if base, err = s.shadowVersionOf(want); err != nil {
 			return false, err
 		}
 	}
-	return true, s.edit(v, f, observed, val, editOn{version: base}, when)
+	return true, s.captureEdit(v, f, observed, val, editBase{version: base}, when)
 }
 
 // restoreShadowField rebuilds the shadow of a field that nobody edited. Unless the field shows want,
@@ -131,33 +131,33 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 // the pact's conflict policy applies to that edit again.
 func (s *step) restoreShadowField(v *recordCtx, f crdt.Field, observed tuple, was checkpointField, want *crdt.Register) error {
 	if was.shown != shortHash(digest(observed)) {
-		s.image(v, f, observed, shadow.Version{})
-		return s.crossed(v, f, false)
+		s.setShadowField(v, f, observed, shadow.Version{})
+		return s.closeCaptureHold(v, f, false)
 	}
-	if was.isImageOf(&want.Op) {
-		if err := s.adopt(v, f, observed, want); err != nil {
+	if was.isReadBackOf(&want.Op) {
+		if err := s.adoptRegister(v, f, observed, want); err != nil {
 			return err
 		}
-		return s.crossed(v, f, false)
+		return s.closeCaptureHold(v, f, false)
 	}
 	conflicts, err := ConflictsOf(s.tx, v.key(f))
 	if err != nil {
 		return err
 	}
-	s.image(v, f, observed, shadow.Version{})
+	s.setShadowField(v, f, observed, shadow.Version{})
 	field, ok := v.pact.Field(f)
 	for i := range conflicts {
-		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.isOwnAuthor(loser.Author) && was.isImageOf(loser) {
-			s.image(v, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
-			return s.claimed(v, field, loser.ID(), shadow.Version{})
+		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.isOwnAuthor(loser.Author) && was.isReadBackOf(loser) {
+			s.setShadowField(v, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
+			return s.recordDefendedEdit(v, field, loser.ID(), shadow.Version{})
 		}
 	}
-	return s.crossed(v, f, false)
+	return s.closeCaptureHold(v, f, false)
 }
 
 // recoverRespellings tells a rebuilt record which local set elements are images of elements that
 // the pact spells differently. Otherwise one that was removed elsewhere would look like a new one.
-func (s *step) recoverRespellings(u *unfolded, v *recordCtx) error {
+func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
 	if v.shadow == nil || v.shadow.Generation != 0 {
 		return nil
 	}
@@ -166,12 +166,12 @@ func (s *step) recoverRespellings(u *unfolded, v *recordCtx) error {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		for _, observed := range u.sets[name].shown {
+		for _, observed := range u.sets[name].items {
 			local := shortHash(string(name) + "/" + observed)
 			for _, r := range saved.respelled {
 				if r.local == local {
-					e := u.element(crdt.ElementField(v.pact.Name, name, r.text))
-					e.text, e.was = r.text, append(e.was, observed)
+					e := u.ensureElement(crdt.ElementField(v.pact.Name, name, r.text))
+					e.text, e.oldItems = r.text, append(e.oldItems, observed)
 				}
 			}
 		}
@@ -212,8 +212,8 @@ func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
 		r := &registers[i]
 		f := r.Op.Key.Field
 		was, _ := saved.field(f)
-		ownCount := wholeOf(f) != f && s.isOwnAuthor(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
-		if was.isImageOf(&r.Op) || ownCount {
+		ownCount := visibleField(f) != f && s.isOwnAuthor(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
+		if was.isReadBackOf(&r.Op) || ownCount {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
 	}
@@ -230,7 +230,7 @@ func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
 		locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
 		observed, complete := tupleOf(v.rec.Fields, locals)
-		if sh.Observed == nil || !complete || counts(v.pact, f) || !recorded(&v.sys.Capabilities, locals) {
+		if sh.Observed == nil || !complete || isCounter(v.pact, f) || !historyCovers(&v.sys.Capabilities, locals) {
 			continue
 		}
 		if open != nil {
@@ -239,7 +239,7 @@ func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
 			}
 		}
 		h := s.historySince(v, locals, v.shadow.HistoryID)
-		written := original(h.later, locals, observed)
+		written := initialValues(h.later, locals, observed)
 		if !h.wrote || h.created || len(h.later) == 0 || equalTuple(written, sh.Observed) {
 			continue
 		}
@@ -248,7 +248,7 @@ func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
 			return err
 		}
 		if v.mapsTo(f, written, &want) {
-			if sh.Version, err = s.versionOf(&want); err != nil {
+			if sh.Version, err = s.shadowVersionOf(&want); err != nil {
 				return err
 			}
 		}
@@ -286,8 +286,8 @@ func (s *step) historySince(v *recordCtx, locals []string, mark string) fieldHis
 		case c.Actor.Self:
 			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
-			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= s.cfg.echoMax() &&
-				(spelling(c.Old).Equal(spelling(c.New)) || followsOwnWrite(v.rec, start+i))
+			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= s.cfg.echoWindow() &&
+				(normalizeText(c.Old).Equal(normalizeText(c.New)) || followsOwnWrite(v.rec, start+i))
 			h.later, h.edited = append(h.later, c), h.edited || !reaction
 		}
 	}
@@ -296,7 +296,7 @@ func (s *step) historySince(v *recordCtx, locals []string, mark string) fieldHis
 
 // mapsTo reports whether local values of f map to the value of r.
 func (v *recordCtx) mapsTo(f crdt.Field, local tuple, r *crdt.Register) bool {
-	wanted, ok := readable(v.pact, r)
+	wanted, ok := readableValue(v.pact, r)
 	if !ok {
 		return false
 	}

@@ -18,9 +18,9 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 		return err
 	}
 	if life.IsZero() { // half born by a copy of this store whose outbox was lost
-		_, _, err := s.say(draft{
+		_, _, err := s.emitOp(opSpec{
 			key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
-			when: moment{at: v.rec.Created, class: crdt.EvidenceHistory},
+			when: editTime{at: v.rec.Created, class: crdt.EvidenceHistory},
 		})
 		return errors.Join(err, s.enqueueNow(v.system, keyItem(v.rec.Key)))
 	}
@@ -28,16 +28,16 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 		if v.pact.CheckFeedOp(&life.Op) != "" || len(v.debounced) > 0 { // a draft is said first
 			return nil
 		}
-		return s.end(v, &life, &l)
+		return s.applyRemoteDelete(v, &life, &l)
 	}
 	if v.restored {
 		v.shadow.Detached = false
 		s.markShadowDirty(v.system, v.shadow)
 	}
-	if h, ok, err := s.holdOf(v.system, v.shadow.ID, ""); err != nil {
+	if h, ok, err := s.loadHold(v.system, v.shadow.ID, ""); err != nil {
 		return err
 	} else if ok && h.Code == codeDeletedElsewhere { // revived
-		if err := s.free(v.system, v.shadow.ID, ""); err != nil {
+		if err := s.closeHold(v.system, v.shadow.ID, ""); err != nil {
 			return err
 		}
 	}
@@ -74,18 +74,18 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 	if v.sys.Capabilities.Conditional {
 		w.IfRevision = v.rec.Revision
 	}
-	sets, numbers := collapseSets(v, &w), byDelta(v, &w)
+	sets, numbers := collapseSets(v, &w), convertToDeltas(v, &w)
 	if (sets || numbers) && w.IfRevision == "" { // it shows none now: nothing would guard what is replaced
 		return s.retryLater(v.system, keyItem(v.rec.Key), s.attempts, 0)
 	}
-	return s.openUnguarded(v.system, in, w, v.unguardedFields(&w))
+	return s.startUnguardedWrite(v.system, in, w, v.unguardedFields(&w))
 }
 
 // planFieldWrite says what to write so that one field shows its register; ok is false
 // if there is nothing to write.
 func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
-	if counts(v.pact, f) {
-		return s.wantedCount(v, f)
+	if isCounter(v.pact, f) {
+		return s.planCounterUpdate(v, f)
 	}
 	b := v.sys.Binding
 	if !b.Receives(f) || slices.Contains(v.debounced, f) {
@@ -101,12 +101,12 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 		return s.planRevert(v, f, observed, &r)
 	}
 	if r.Op.ID() == sh.Version.ID && complete {
-		return s.wantedImages(v, f, observed, &r)
+		return s.planImageLinks(v, f, observed, &r)
 	}
 	if !complete || isOlderThan(&r, sh.Version.Stamp, sh.Version.ID.Author) {
 		return w, false, nil
 	}
-	if h, held, err := s.holdOf(v.system, v.shadow.ID, f); err != nil {
+	if h, held, err := s.loadHold(v.system, v.shadow.ID, f); err != nil {
 		return w, false, err
 	} else if held && h.Code != codeDeferred {
 		if waits, err := s.holdBlocksVersion(&h, r.Op.ID()); err != nil || waits {
@@ -114,7 +114,7 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 		}
 	}
 	hold := func(code, message string, quiet bool) error {
-		return s.hold(Hold{
+		return s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key,
 			Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
 		})
@@ -122,12 +122,12 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 	if awaits, err := s.awaitHubDecision(v, f, &r); err != nil || awaits {
 		return w, false, err
 	}
-	val, code, message := check(v.pact, &r)
+	val, code, message := checkRegister(v.pact, &r)
 	if code != "" {
 		return w, false, hold(code, message, false)
 	}
-	if current, problem := b.Get(f, observed); problem == nil && current.Equal(val) && len(astray(b, f)) == 0 {
-		return w, false, errors.Join(s.adopt(v, f, observed, &r), s.closeIncomingHold(v, f)) // keep if equivalent
+	if current, problem := b.Get(f, observed); problem == nil && current.Equal(val) && len(outdatedRefItems(b, f)) == 0 {
+		return w, false, errors.Join(s.adoptRegister(v, f, observed, &r), s.closeIncomingHold(v, f)) // keep if equivalent
 	}
 	writes, problem := b.Put(f, val, v.rec.Fields)
 	if problem != nil {
@@ -135,9 +135,9 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 	}
 	changed := changedValues(writes, v.rec.Fields)
 	if len(changed) == 0 {
-		return w, false, errors.Join(s.adopt(v, f, observed, &r), s.closeIncomingHold(v, f))
+		return w, false, errors.Join(s.adoptRegister(v, f, observed, &r), s.closeIncomingHold(v, f))
 	}
-	if stopped, err := s.braked(BrakeChangeIn, Hold{
+	if stopped, err := s.applyBrake(BrakeChangeIn, Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Version: r.Op.ID(),
 		Message: "more fields were to be changed here within an hour than the brake allows",
 	}); err != nil || stopped {
@@ -146,7 +146,7 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 	if changed, problem = s.nextTransition(v, f, r.Op.ID(), changed); problem != nil {
 		return w, false, hold(problem.Code, problem.Message, problem.Keep)
 	}
-	version, err := s.versionOf(&r)
+	version, err := s.shadowVersionOf(&r)
 	return intentField{Before: observed, Writes: changed, Version: version}, err == nil, err
 }
 

@@ -14,7 +14,7 @@ import (
 // its logs.
 func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
 	s, record := &step{tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
-	out, err := s.partsOf(record)
+	out, err := s.partRegisters(record)
 	if err != nil {
 		return nil, err
 	}
@@ -46,6 +46,6 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 
 // CounterTotal returns the number of a counter; ok is false where it is not known.
 func CounterTotal(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
-	c, problem, err := (&step{tx: tx}).count(p, id, f)
+	c, problem, err := (&step{tx: tx}).loadCounter(p, id, f)
 	return c.total, problem == nil && !c.newest.IsZero(), err
 }

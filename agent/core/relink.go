@@ -22,7 +22,7 @@ func (s *step) restoreLink(system string, at crdt.Key) error {
 	}
 	v, err := seal.Open(s.linkKey(), &r.Op)
 	if err != nil { // of a leaver, or by a store that was lost, and its key with it: see bring and enter
-		if known, err := s.knownLeaver(system, &r); err != nil || known || sh != nil {
+		if known, err := s.isRecognizableOutOfScope(system, &r); err != nil || known || sh != nil {
 			return err
 		}
 		return s.updateSystemState(system, func(st *systemState) { st.LinksUnreadable = true })
@@ -73,12 +73,12 @@ func (s *step) vacateKey(system string, key connectors.Key, r *crdt.Register) (b
 
 // endStaleLink ends a link that ended in a time which this store forgot, unless its write is under way.
 func (s *step) endStaleLink(system string, sh *shadow.Record) (bool, error) {
-	in, err := s.intent(system, sh.ID)
-	if err != nil || in != nil && in.busy() { // an old store writes nothing before it has read the feed
+	in, err := s.loadIntent(system, sh.ID)
+	if err != nil || in != nil && in.awaitsDriver() { // an old store writes nothing before it has read the feed
 		return false, err
 	}
 	if in != nil {
-		err = s.settled(system, in)
+		err = s.deleteIntent(system, in)
 	}
 	return true, errors.Join(err, s.unlinkKeepingEntries(system, sh))
 }

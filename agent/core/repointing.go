@@ -79,7 +79,7 @@ func (s *step) advanceRefRewrite() error {
 	s.addEffect(Wake{AtMillis: s.now})
 	refs, next, err := s.nextRefsTo(p, scan)
 	for i := 0; err == nil && i < len(refs); i++ { // what is shown becomes an image of nothing
-		err = errors.Join(s.rename(refs[i].Key, refs[i].ID(), shadow.Version{}), s.enqueueInAllSystems(refs[i].Key))
+		err = errors.Join(s.replaceVersion(refs[i].Key, refs[i].ID(), shadow.Version{}), s.enqueueInAllSystems(refs[i].Key))
 	}
 	if scan.From = next; next == "" {
 		return errors.Join(err, s.tx.Delete(scan.key()))
@@ -100,7 +100,7 @@ func (s *step) nextRefsTo(p *pact.Pact, scan refRewrite) (refs []crdt.Op, next s
 			return store.ErrStop
 		}
 		if f, ok := p.FieldForRegister(r.Op.Key.Field); ok && f.Type.IsRef() {
-			if v, ok := readable(p, &r); ok && (v.Equal(single) || v.Equal(element)) {
+			if v, ok := readableValue(p, &r); ok && (v.Equal(single) || v.Equal(element)) {
 				refs = append(refs, r.Op)
 			}
 		}

@@ -52,17 +52,17 @@ func (s *step) deferCreateAfterRestart(system string, id crdt.RecordID) (bool, e
 
 // lookUpBeforeCreate looks a planned create up as a precaution.
 func (s *step) lookUpBeforeCreate(system string, in *intent) error {
-	in.Forgotten = true
-	return errors.Join(s.intend(system, in), s.find(system, in))
+	in.MayExist = true
+	return errors.Join(s.addIntent(system, in), s.startLookUp(system, in))
 }
 
 // isPrecaution reports whether no doubt ever began: the first answer of a look-up is proof.
-func (in *intent) isPrecaution() bool { return in.Forgotten && in.SinceMillis == 0 }
+func (in *intent) isPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
 
 // failPrecautionLookup ends a precaution whose look-up failed as if its create had: the record is
 // held or tried again, and a system that is down gathers no intents.
 func (s *step) failPrecautionLookup(e Found, in *intent) error {
-	it, err := recordItem(in.Record), s.settled(e.System, in)
+	it, err := recordItem(in.Record), s.deleteIntent(e.System, in)
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return errors.Join(err, s.handleWriteRejected(Written{System: e.System, Fault: e.Fault}, in, it))
 	}

@@ -18,7 +18,7 @@ func (v *recordCtx) isRestricted() bool { return v.sys.Binding.IsRestricted(v.re
 
 // holdRestrictedUnlinked notes why a record that matches the binding is not shared.
 func (s *step) holdRestrictedUnlinked(v *recordCtx) error {
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number, Code: codeRestricted, Outgoing: true, Quiet: true,
 		Message: "the record is restricted in its system, so it is not shared",
 	})
@@ -31,7 +31,7 @@ func (s *step) closeRestrictedUnlinked(v *recordCtx) error {
 			return nil
 		}
 	}
-	return s.unheld(v.system, s.recordID(v.system, v.rec.Key), codeRestricted)
+	return s.closeHoldWithCode(v.system, s.recordID(v.system, v.rec.Key), codeRestricted)
 }
 
 // applyRestriction pauses or resumes a linked record, and reports whether it is paused.
@@ -40,10 +40,10 @@ func (s *step) applyRestriction(v *recordCtx) (paused bool, err error) {
 	switch {
 	case v.rec.Deleted && (wasPaused || v.isRestricted() && v.shadow.Scope == shadow.InScope):
 		v.shadow.Scope = shadow.Restricted // the deletion stays here too
-		if err := s.looked(v); err != nil {
+		if err := s.saveRevisionOnly(v); err != nil {
 			return true, err
 		}
-		return true, s.unheld(v.system, v.shadow.ID, codeRestricted)
+		return true, s.closeHoldWithCode(v.system, v.shadow.ID, codeRestricted)
 	case v.rec.Deleted:
 		return false, nil
 	case v.isRestricted():
@@ -55,23 +55,23 @@ func (s *step) applyRestriction(v *recordCtx) (paused bool, err error) {
 }
 
 func (s *step) pauseRestricted(v *recordCtx) error {
-	if err := s.looked(v); err != nil {
+	if err := s.saveRevisionOnly(v); err != nil {
 		return err
 	}
 	if v.shadow.Scope != shadow.InScope && v.shadow.Scope != shadow.Restricted {
 		return nil // it is not synced anyway, and cannot return while it is restricted
 	}
 	v.shadow.Scope = shadow.Restricted
-	in, err := s.intent(v.system, v.shadow.ID)
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err != nil {
 		return err
 	}
-	if in != nil && !in.busy() { // settling a write can emit what the record shows now
+	if in != nil && !in.awaitsDriver() { // settling a write can emit what the record shows now
 		if err := s.suspendIntent(v.system, in); err != nil {
 			return err
 		}
 	}
-	old, _, err := s.holdOf(v.system, v.shadow.ID, "")
+	old, _, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil {
 		return err
 	}
@@ -80,7 +80,7 @@ func (s *step) pauseRestricted(v *recordCtx) error {
 	}
 	// Unlike the hold of a record that was never shared, this one asks for attention: the
 	// partners' edits wait, and a default security level would stop every copy unnoticed.
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeRestricted, Outgoing: true,
 		Message: "the record is restricted in its system; nothing is sent or received " +
 			"until the restriction is lifted or the binding sets share_restricted",
@@ -93,7 +93,7 @@ func (s *step) resumeRestricted(v *recordCtx) error {
 	if err := s.resumeIntent(v.system, v.shadow); err != nil {
 		return err
 	}
-	return s.unheld(v.system, v.shadow.ID, codeRestricted)
+	return s.closeHoldWithCode(v.system, v.shadow.ID, codeRestricted)
 }
 
 // pausedAsRestricted reports whether a local record is linked and paused.

@@ -36,7 +36,7 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
 		observed := slices.Clone(v.rec.Children[rule.Collection()]) // a sum may be of the file that had the key before
 		if err == nil && rule.Collection() == connectors.Attachments {
-			err = s.sums(v.system, v.shadow.Key, observed)
+			err = s.fillFileSums(v.system, v.shadow.Key, observed)
 		}
 		if err != nil {
 			return err
@@ -63,7 +63,7 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 // collectionsDiffer reports whether an entry that was known is missing, changed or back.
 func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
 	err = s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
-		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != digest(contentOf(link.Collection, c))
+		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != digest(entryContent(link.Collection, c))
 		return nil
 	})
 	return differ, err
@@ -85,7 +85,7 @@ func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) 
 			changed++
 			return s.relinkByContent(v, l, *link)
 		}
-		observed := digest(contentOf(link.Collection, c))
+		observed := digest(entryContent(link.Collection, c))
 		switch sends, _ := l.rule.Sends(*c); {
 		case link.ObservedDigest == observed && !link.Gone:
 		case !link.CreatedHere:
@@ -97,7 +97,7 @@ func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) 
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
 		case discard && sends:
 			link.ObservedDigest, link.Gone, link.MissingMillis = observed, false, 0
-			if err := s.free(v.system, link.Child, l.rule.Field()); err != nil {
+			if err := s.closeHold(v.system, link.Child, l.rule.Field()); err != nil {
 				return err
 			}
 		}
@@ -119,7 +119,7 @@ func (s *step) moveCollections(v *recordCtx) (more bool, err error) {
 	if more, err := s.relinkEntries(v, false); err != nil || more {
 		return more, err
 	}
-	if err := errors.Join(s.moveSums(v), s.moveEntryHolds(v)); err != nil || !s.budgetExhausted() {
+	if err := errors.Join(s.copyFileSums(v), s.moveEntryHolds(v)); err != nil || !s.budgetExhausted() {
 		return false, err
 	}
 	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
@@ -132,15 +132,15 @@ func (s *step) relinkByContent(v *recordCtx, l *collectionCtx, link shadow.Entry
 		old.AtMillis = -1 // whatever has its key from now on is another entry
 	}
 	err := errors.Join(
-		shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &old), s.free(v.system, link.Child, ""), s.free(v.system, link.Child, l.rule.Field()))
+		shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &old), s.closeHold(v.system, link.Child, ""), s.closeHold(v.system, link.Child, l.rule.Field()))
 	if link.Collection == connectors.Attachments { // the next file under its key is another
-		err = errors.Join(err, s.tx.Delete(pack.Key(tableSum, v.system, string(v.shadow.Key), link.Key)))
+		err = errors.Join(err, s.tx.Delete(pack.Key(tableFileSum, v.system, string(v.shadow.Key), link.Key)))
 	}
 	delete(l.entryLinks, link.Key)
 	if l.byContent == nil {
 		l.byContent = map[string][]*connectors.Entry{}
 		for i := range l.observed {
-			content := digest(contentOf(link.Collection, &l.observed[i]))
+			content := digest(entryContent(link.Collection, &l.observed[i]))
 			l.byContent[content] = append(l.byContent[content], &l.observed[i])
 		}
 	}

@@ -14,7 +14,7 @@ func mergeLossyEdit(v *recordCtx, f crdt.Field, sh shadow.Field, observed tuple,
 	if !ok || v.hasUnmappedPerson(f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
-	had, ok := readable(v.pact, want)
+	had, ok := readableValue(v.pact, want)
 	if !ok {
 		return val, nil
 	}

@@ -12,7 +12,7 @@ import (
 // elsewhere. Both were made on nothing, and were there when the record was tied here: neither
 // can be an edit by somebody who had seen the other.
 func (s *step) isConcurrentCreate(v *recordCtx, mine, theirs *crdt.Op) (bool, error) {
-	if len(v.pact.Key) == 0 || v.sys.OnInitialSync == "" || v.sys.OnInitialSync == InitialSyncNewest || mine.Key.Field.IsPart() || counts(v.pact, mine.Key.Field) ||
+	if len(v.pact.Key) == 0 || v.sys.OnInitialSync == "" || v.sys.OnInitialSync == InitialSyncNewest || mine.Key.Field.IsPart() || isCounter(v.pact, mine.Key.Field) ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
 		return false, nil
 	}
@@ -28,16 +28,16 @@ func (s *step) resolveConcurrentCreate(v *recordCtx, c *Conflict, mine value.Val
 	case InitialSyncHold:
 		return s.holdConflict(v, c, codeConflictAsk, "both sides had a value when they first met; a person decides which one stands")
 	default:
-		return s.restateWinner(v, c, &claim{})
+		return s.restateWinner(v, c, &defendedEdit{})
 	}
 }
 
 // closeConflictHolds ends the holds of a rival whose conflict record was closed.
 func (s *step) closeConflictHolds(loser *crdt.Op) error {
 	for _, system := range s.systemsOf(loser.Key.Pact) {
-		h, _, err := s.holdOf(system, loser.Key.Record, loser.Key.Field)
+		h, _, err := s.loadHold(system, loser.Key.Record, loser.Key.Field)
 		if err == nil && isConflictHold(&h) && h.Version == loser.ID() {
-			err = s.free(system, h.Record, h.Field)
+			err = s.closeHold(system, h.Record, h.Field)
 		}
 		if err != nil {
 			return err

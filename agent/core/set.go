@@ -30,11 +30,11 @@ const codeSetOversize = "set.oversize"
 // expandSets makes v show the elements of record id one by one, if the binding has sets.
 // It may be done again after the shadow changed.
 func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
-	if u, expanded := v.sys.Binding.(*unfolded); expanded {
+	if u, expanded := v.sys.Binding.(*expandedBinding); expanded {
 		v.sys, v.rec = u.sys, u.rec
 	}
 	s.wrapRefBinding(v, id)
-	u := &unfolded{Binding: v.sys.Binding, sys: v.sys, rec: v.rec, elements: map[crdt.Field]*element{}, sets: map[crdt.Field]*set{}}
+	u := &expandedBinding{Binding: v.sys.Binding, sys: v.sys, rec: v.rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
 	for _, f := range v.sys.Binding.Fields() {
 		field, ok := v.pact.Field(f)
 		if !ok || !field.Type.IsSet() {
@@ -43,10 +43,10 @@ func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
 		}
 		local := u.Binding.Locals(f)[0]
 		observed, complete := v.rec.Fields[local]
-		u.sets[f] = &set{
-			name: f, local: local, shown: textsOf(observed), whole: complete, links: field.Type.IsRef(), owner: map[string]crdt.Field{},
-			takes: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
-			met:   v.syncedBefore(),
+		u.sets[f] = &boundSet{
+			name: f, local: local, items: textsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
+			writable: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
+			synced:   v.syncedBefore(),
 		}
 	}
 	if len(u.sets) == 0 {
@@ -58,12 +58,12 @@ func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
 	if err := s.recoverRespellings(u, v); err != nil {
 		return err
 	}
-	u.remembered(v)
-	u.read(v)
+	u.addShadowElements(v)
+	u.addObservedElements(v)
 	u.fields = append(u.fields, slices.Sorted(maps.Keys(u.elements))...)
-	u.match(v.sys.Capabilities.Normalizes)
+	u.matchItems(v.sys.Capabilities.Normalizes)
 	slices.Sort(u.fields)
-	v.rec, v.sys = u.show(v.sys.Capabilities)
+	v.rec, v.sys = u.expandRecord(v.sys.Capabilities)
 	return nil
 }
 
@@ -74,35 +74,35 @@ func (v *recordCtx) syncedBefore() bool {
 }
 
 // addSharedElements adds the elements that the pact has, or had.
-func (s *step) addSharedElements(u *unfolded, v *recordCtx, id crdt.RecordID) error {
-	parts, err := s.partsOf(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id})
+func (s *step) addSharedElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
+	parts, err := s.partRegisters(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id})
 	for i := range parts {
-		e := u.element(parts[i].Op.Key.Field)
+		e := u.ensureElement(parts[i].Op.Key.Field)
 		if e == nil {
 			continue
 		}
-		if val, ok := readable(v.pact, &parts[i]); ok && !val.IsNull() {
+		if val, ok := readableValue(v.pact, &parts[i]); ok && !val.IsNull() {
 			e.text, e.present, e.set.present = val.AsText(), true, true
-			e.form, _ = u.formOf(e.set, e.text)
+			e.localForm, _ = u.localFormOf(e.set, e.text)
 		}
 	}
 	return err
 }
 
 // addIntentElements adds the elements of an open write.
-func (s *step) addIntentElements(u *unfolded, v *recordCtx, id crdt.RecordID) error {
-	in, err := s.intent(v.system, id)
+func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
+	in, err := s.loadIntent(v.system, id)
 	if err != nil || in == nil {
 		return err
 	}
 	for _, f := range sortedFields(in.Fields) {
-		if e := u.element(f); e != nil {
-			e.set.met = e.set.met || in.Kind == connectors.WriteCreate
+		if e := u.ensureElement(f); e != nil {
+			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == stateDone || in.Kind == connectors.WriteCreate
-			if text, forms := imagesOf(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
-				e.text, e.form = text, forms[0]
-			} else if e.set.links { // its record may have another key by now
-				e.was = forms
+			if text, forms := decodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
+				e.text, e.localForm = text, forms[0]
+			} else if e.set.refs { // its record may have another key by now
+				e.oldItems = forms
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func (s *step) addIntentElements(u *unfolded, v *recordCtx, id crdt.RecordID) er
 // one, else as the whole set. replaces says that there is such a one, which may be
 // written only on the condition that it is still what was read.
 func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
-	u, ok := v.sys.Binding.(*unfolded)
+	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok {
 		return false
 	}
@@ -128,15 +128,15 @@ func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 			d = &connectors.Delta{}
 			changed[e.set.local] = d
 		}
-		if _, forms := imagesOf(w.Fields[name]); len(forms) > 0 {
+		if _, forms := decodeElementValue(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
-			for _, observed := range astray(u, crdt.Field(name)) {
-				if !u.needed(e.set, observed) {
+			for _, observed := range outdatedRefItems(u, crdt.Field(name)) {
+				if !u.isItemNeeded(e.set, observed) {
 					d.Remove = append(d.Remove, observed)
 				}
 			}
 		} else {
-			d.Remove = append(d.Remove, e.images...)
+			d.Remove = append(d.Remove, e.items...)
 		}
 		delete(w.Fields, name)
 	}
@@ -156,19 +156,19 @@ func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 
 // updateOversizeSetHolds holds a set that is too large, and frees one that was.
 func (s *step) updateOversizeSetHolds(v *recordCtx) error {
-	u, ok := v.sys.Binding.(*unfolded)
+	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		h, held, err := s.holdOf(v.system, v.shadow.ID, name)
+		h, held, err := s.loadHold(v.system, v.shadow.ID, name)
 		switch tooLarge := len(textsOf(u.rec.Fields[u.sets[name].local])) > maxSetElements; {
 		case err != nil:
 			return err
 		case tooLarge:
-			err = s.holdOut(v, name, codeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
+			err = s.holdLocalEdit(v, name, codeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
 		case held && h.Code == codeSetOversize:
-			err = s.free(v.system, v.shadow.ID, name)
+			err = s.closeHold(v.system, v.shadow.ID, name)
 		}
 		if err != nil {
 			return err
@@ -179,22 +179,22 @@ func (s *step) updateOversizeSetHolds(v *recordCtx) error {
 
 // initialSyncElement settles an element that was never compared. Sets are united, unless
 // on_meet names a side and that one has a set at all.
-func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when moment) error {
-	u, ok := v.sys.Binding.(*unfolded)
+func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) error {
+	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok || val.IsNull() && want.IsZero() {
-		s.image(v, f, observed, shadow.Version{})
-		return s.crossed(v, f, false)
+		s.setShadowField(v, f, observed, shadow.Version{})
+		return s.closeCaptureHold(v, f, false)
 	}
 	parent := u.elements[f].set
-	both := parent.present && len(parent.shown) > 0
+	both := parent.present && len(parent.items) > 0
 	local := !val.IsNull() && want.IsZero()
 	policy := v.sys.OnInitialSync
-	if _, seen := v.shadow.Fields[f]; parent.met && !seen || v.shadow.Generation == 0 && policy != InitialSyncHold {
+	if _, seen := v.shadow.Fields[f]; parent.synced && !seen || v.shadow.Generation == 0 && policy != InitialSyncHold {
 		policy = InitialSyncNewest // this store or a lost one had met the set: what differs is an edit of either side
 	}
 	switch {
 	case both && policy == InitialSyncHold:
-		return s.holdOut(v, f, "meet.differs", "both sides had a set when they first met, and one lacks this element", false)
+		return s.holdLocalEdit(v, f, "meet.differs", "both sides had a set when they first met, and one lacks this element", false)
 	case both && policy == InitialSyncLocal:
 		local = true
 	case both && policy == InitialSyncPact && want.IsZero():
@@ -206,19 +206,19 @@ func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, va
 		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
 	}
 	if !local {
-		s.image(v, f, observed, shadow.Version{}) // reconcile writes what the pact has
+		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes what the pact has
 		return nil
 	}
-	version, err := s.versionOf(want)
+	version, err := s.shadowVersionOf(want)
 	if err != nil {
 		return err
 	}
 	if !val.IsNull() || !want.IsZero() {
-		return s.edit(v, f, observed, val, editOn{version: version}, when)
+		return s.captureEdit(v, f, observed, val, editBase{version: version}, when)
 	}
-	if _, _, err := s.sayEdit(v, f, val, editOn{}, when); err != nil {
+	if _, _, err := s.emitEdit(v, f, val, editBase{}, when); err != nil {
 		return err
 	}
-	s.image(v, f, observed, shadow.Version{})
+	s.setShadowField(v, f, observed, shadow.Version{})
 	return nil
 }

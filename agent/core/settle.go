@@ -15,30 +15,30 @@ import (
 
 // handleWritten takes the outcome of a write in.
 func (s *step) handleWritten(e Written) error {
-	system, in, err := s.intentByID(e.Intent)
-	if err != nil || in == nil || in.State != stateFlying || system != e.System {
+	system, in, err := s.loadIntentByID(e.Intent)
+	if err != nil || in == nil || in.State != stateInFlight || system != e.System {
 		return err
 	}
 	if err := s.addInFlight(system, -s.cfg.cost(system, callWrite)); err != nil {
 		return err
 	}
 	if in.deletesDuplicate() {
-		return s.duplicateDeleted(e, in)
+		return s.handleDuplicateDeleted(e, in)
 	}
 	if s.pactOf(system) == nil { // the binding left while the write was under way
-		return s.doubt(system, in)
+		return s.markInDoubt(system, in)
 	}
-	s.calledLine(&e, in)
+	s.journalCalls(&e, in)
 	if e.Fault != nil {
 		return s.handleWriteFailure(e, in)
 	}
 	in.State, in.SinceMillis, in.Receipt = stateDone, s.now, e.Receipt
 	if in.Kind == connectors.WriteCreate {
-		if err := s.created(system, in, e.Receipt.Key); err != nil {
+		if err := s.linkCreatedRecord(system, in, e.Receipt.Key); err != nil {
 			return err
 		}
 	}
-	if err := s.keep(system, in); err != nil {
+	if err := s.saveIntent(system, in); err != nil {
 		return err
 	}
 	return s.readBackWrite(e, in)
@@ -50,7 +50,7 @@ func (s *step) readBackWrite(e Written, in *intent) error {
 		return err
 	}
 	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || s.pactOf(e.System) == nil {
-		return s.enqueueNow(e.System, s.itemOf(in))
+		return s.enqueueNow(e.System, s.itemOfIntent(in))
 	}
 	return s.ingestRecord(e.System, e.Record, e.ClockAhead)
 }
@@ -61,11 +61,11 @@ func (s *step) confirmWrite(v *recordCtx, in *intent) (*intent, error) {
 	if in.isEntryWrite() {
 		return s.confirmEntryWrite(v, in)
 	}
-	if in.ends() {
-		return s.settleEnd(v, in)
+	if in.appliesDelete() {
+		return s.confirmDeleteWrite(v, in)
 	}
-	if in.Forgotten {
-		return nil, s.settled(v.system, in)
+	if in.MayExist {
+		return nil, s.deleteIntent(v.system, in)
 	}
 	if in.Kind == connectors.WriteCreate {
 		if err := s.swapLateCreate(v, in); err != nil {
@@ -82,19 +82,19 @@ func (s *step) confirmWrite(v *recordCtx, in *intent) (*intent, error) {
 			return nil, err
 		}
 		s.addEffect(Notice{Kind: NoticeCreated, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID})
-		v.line(s, "", journal.Created, crdt.OpID{}, "")
+		v.journalField(s, "", journal.Created, crdt.OpID{}, "")
 	} else {
 		s.addEffect(Notice{Kind: NoticeUpdated, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID})
 	}
-	return nil, s.settled(v.system, in)
+	return nil, s.deleteIntent(v.system, in)
 }
 
 // confirmFieldWrite decides one field of a write: image, run over, not written, or
 // edited since (SEMANTICS rules 5 to 7). What it leaves to capture differs from the
 // shadow.
 func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
-	if counts(v.pact, f) {
-		return s.settleCount(v, in, f)
+	if isCounter(v.pact, f) {
+		return s.confirmCounterWrite(v, in, f)
 	}
 	w := in.Fields[f]
 	locals := v.sys.Binding.Locals(f)
@@ -107,20 +107,20 @@ func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 		want = overlay(w.Before, w.Writes)
 	}
 	c := &v.sys.Capabilities
-	t := traceOf(c, v.rec.History, in.Mark, locals, w.Before)
+	t := traceWrite(c, v.rec.History, in.Mark, locals, w.Before)
 	done := in.State == stateDone || in.Kind == connectors.WriteCreate
 	if done && v.transitionReverted(f, observed, t) {
 		return s.holdStuckTransition(v, f, w, observed)
 	}
-	if done && !t.foreign && !t.after && v.unassigned(f, w, observed, want) {
-		return s.noAccount(v, in, f, observed)
+	if done && !t.editedBefore && !t.editedAfter && v.personWasDropped(f, w, observed, want) {
+		return s.holdDroppedPerson(v, in, f, observed)
 	}
-	if t.known {
-		if in.Kind == connectors.WriteCreate && (t.foreign || t.after) {
+	if t.complete {
+		if in.Kind == connectors.WriteCreate && (t.editedBefore || t.editedAfter) {
 			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), s.systemNow(v.clockAhead)) // capture finds the edit
 		}
 		if in.Kind == connectors.WriteCreate && !t.wrote && s.valueIgnored(v, f, observed, want) {
-			s.image(v, f, observed, shadow.Version{}) // and reconcile writes it
+			s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
 			return nil
 		}
 		return s.confirmByHistory(v, f, w, t, observed, want, done)
@@ -130,9 +130,9 @@ func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	case !done && equalTuple(observed, w.Before) && !equalTuple(observed, want):
 		return nil // not written: reconcile writes it again
 	case proof && in.Kind == connectors.WriteCreate && s.valueIgnored(v, f, observed, want):
-		s.image(v, f, observed, shadow.Version{}) // and reconcile writes it
+		s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
 		return nil
-	case proof || sameShown(observed, want, c.Normalizes):
+	case proof || equalNormalized(observed, want, c.Normalizes):
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	case v.sameRichText(f, observed, want), s.truncatedBySystem(v, f, want, observed):
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
@@ -172,23 +172,23 @@ func (s *step) valueIgnored(v *recordCtx, f crdt.Field, observed, want tuple) bo
 	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
 }
 
-func (s *step) confirmByHistory(v *recordCtx, f crdt.Field, w intentField, t trace, observed, want tuple, done bool) error {
-	same := sameShown(observed, want, v.sys.Capabilities.Normalizes)
+func (s *step) confirmByHistory(v *recordCtx, f crdt.Field, w intentField, t writeTrace, observed, want tuple, done bool) error {
+	same := equalNormalized(observed, want, v.sys.Capabilities.Normalizes)
 	if !done && equalTuple(observed, w.Before) { // unchanged is no spelling of something new
 		same = equalTuple(observed, want)
 	}
 	switch {
 	case t.wrote:
-		if t.ran != nil {
+		if t.overwritten != nil {
 			if err := s.captureOverwritten(v, f, t); err != nil {
 				return err
 			}
 		}
-		if t.after && !same {
+		if t.editedAfter && !same {
 			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), millis(t.at)) // and capture finds the edit
 		}
 		return s.recordReadBack(v, f, w, observed, millis(t.at))
-	case t.foreign && done && !same: // our write changed nothing when it came
+	case t.editedBefore && done && !same: // our write changed nothing when it came
 		return s.captureAmbiguousEdit(v, f, w, observed)
 	case done || same:
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
@@ -206,13 +206,13 @@ func (s *step) recordReadBack(v *recordCtx, f crdt.Field, w intentField, observe
 	if s.replacedOnWrite(v, f, w, stored) {
 		return s.holdReplaced(v, f, w, observed)
 	}
-	version, err := s.settleVersion(v.key(f), w.Version)
+	version, err := s.fillVersionOrigin(v.key(f), w.Version)
 	if err != nil {
 		return err
 	}
 	v.countWrite(f, w)
-	s.image(v, f, stored, version)
-	v.line(s, f, journal.Confirmed, version.ID, "")
+	s.setShadowField(v, f, stored, version)
+	v.journalField(s, f, journal.Confirmed, version.ID, "")
 	sh := v.shadow.Fields[f]
 	sh.WroteMillis = atMillis
 	v.shadow.Fields[f] = sh
@@ -220,12 +220,12 @@ func (s *step) recordReadBack(v *recordCtx, f crdt.Field, w intentField, observe
 }
 
 // captureOverwritten captures the value that our write ran over, on what its author saw.
-func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t trace) error {
+func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t writeTrace) error {
 	b := v.sys.Binding
-	val, problem := v.outgoingValue(f, t.ran)
+	val, problem := v.outgoingValue(f, t.overwritten)
 	old := v.shadow.Fields[f]
 	if problem != nil && problem.Code == codeRefUnresolved && b.Sends(f) {
-		return s.hold(Hold{
+		return s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeRefOverwritten,
 			Message: "somebody set a link here to a record that is not shared (yet), and a write from elsewhere replaced it: set it again if it is to stand",
 		})
@@ -236,11 +236,11 @@ func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t trace) error {
 	if before, problem := b.Get(f, old.Observed); old.Observed != nil && problem == nil && before.Equal(val) {
 		return nil
 	}
-	val, err := s.restoreTruncatedEnd(v, f, t.ran, val)
+	val, err := s.restoreTruncatedEnd(v, f, t.overwritten, val)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.sayEdit(v, f, val, editOn{version: old.Version}, t.ranWhen)
+	_, _, err = s.emitEdit(v, f, val, editBase{version: old.Version}, t.overwrittenAt)
 	return err
 }
 
@@ -257,12 +257,12 @@ func (s *step) captureAmbiguousEdit(v *recordCtx, f crdt.Field, w intentField, o
 	}
 	if want, err := s.desiredRegister(v.key(f)); err != nil {
 		return err
-	} else if wanted, ok := readable(v.pact, &want); ok && wanted.Equal(val) {
-		return s.adopt(v, f, observed, &want)
+	} else if wanted, ok := readableValue(v.pact, &want); ok && wanted.Equal(val) {
+		return s.adoptRegister(v, f, observed, &want)
 	}
 	old := v.shadow.Fields[f].Version
-	when := editMoment(&v.sys.Capabilities, v.rec, b.Locals(f), observed, v.shadow.Updated)
-	return s.edit(v, f, observed, val, editOn{version: old, doubt: true, above: w.Version.Stamp}, when)
+	when := estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), observed, v.shadow.Updated)
+	return s.captureEdit(v, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
 // confirmUnexplained judges a read-back that differs from what was written, with nothing
@@ -272,7 +272,7 @@ func (s *step) confirmUnexplained(v *recordCtx, f crdt.Field, w intentField, obs
 	wrote, readBack := digest(want), digest(observed)
 	sh := v.shadow.Fields[f]
 	if sh.EchoWritten == wrote && sh.EchoObserved == readBack {
-		v.line(s, f, journal.Echo, w.Version.ID, "echo.repeated")
+		v.journalField(s, f, journal.Echo, w.Version.ID, "echo.repeated")
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	}
 	if held, err := s.countReadBackMismatch(v, f, w); err != nil {
@@ -313,7 +313,7 @@ func digest(t tuple) string {
 // filled in by itself is no edit, but for its number and URL, which capture says.
 func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
-		if _, set := in.Fields[f]; set || counts(v.pact, f) || v.sys.Binding.UsesNumberOrURL(f) {
+		if _, set := in.Fields[f]; set || isCounter(v.pact, f) || v.sys.Binding.UsesNumberOrURL(f) {
 			continue
 		}
 		locals := v.sys.Binding.Locals(f)
@@ -321,21 +321,21 @@ func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 		if !ok || v.shadow.Fields[f].Observed != nil {
 			continue
 		}
-		t := traceOf(&v.sys.Capabilities, v.rec.History, "", locals, nil)
-		deferred, err := s.deferred(v.system, v.shadow.ID, f)
+		t := traceWrite(&v.sys.Capabilities, v.rec.History, "", locals, nil)
+		deferred, err := s.isFieldDeferred(v.system, v.shadow.ID, f)
 		if err != nil {
 			return err
 		}
 		switch proof := in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision; {
-		case t.known && (t.foreign || t.after):
-			observed = original(v.rec.History, locals, observed) // capture finds the edit
-		case (t.known || proof) && v.setBySystem(f):
-			s.image(v, f, observed, shadow.Version{})
+		case t.complete && (t.editedBefore || t.editedAfter):
+			observed = initialValues(v.rec.History, locals, observed) // capture finds the edit
+		case (t.complete || proof) && v.setBySystem(f):
+			s.setShadowField(v, f, observed, shadow.Version{})
 			if err := s.shareIfUnset(v, f, observed); err != nil {
 				return err
 			}
 			continue
-		case !t.known && !proof && !v.isInitialStatus(f, observed) && !deferred:
+		case !t.complete && !proof && !v.isInitialStatus(f, observed) && !deferred:
 			val, problem := v.sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == codeRefUnresolved {
 				continue // no system fills in a link by itself: capture holds the edit
@@ -343,32 +343,32 @@ func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 			if problem == nil && !val.IsNull() && v.sys.Binding.Sends(f) {
 				// Somebody's edit or the system's own default: nothing tells, and an edit
 				// must not be lost.
-				when := editMoment(&v.sys.Capabilities, v.rec, locals, observed, 0)
-				if err := s.edit(v, f, observed, val, editOn{}, when); err != nil {
+				when := estimateEditTime(&v.sys.Capabilities, v.rec, locals, observed, 0)
+				if err := s.captureEdit(v, f, observed, val, editBase{}, when); err != nil {
 					return err
 				}
 				continue
 			}
 		}
-		s.image(v, f, observed, shadow.Version{})
+		s.setShadowField(v, f, observed, shadow.Version{})
 	}
 	return nil
 }
 
 // handleWriteFailure acts on a write that did not happen, or may not have.
 func (s *step) handleWriteFailure(e Written, in *intent) error {
-	s.writeLine(e.System, in, journal.Failed, e.Fault)
+	s.journalWrite(e.System, in, journal.Failed, e.Fault)
 	switch e.Fault.Class {
 	case connectors.ClassAmbiguous, connectors.ClassMalformed:
-		if err := s.doubt(e.System, in); err != nil {
+		if err := s.markInDoubt(e.System, in); err != nil {
 			return err
 		}
 		return s.readBackWithBackoff(e, in)
 	}
-	if err := errors.Join(s.settled(e.System, in), s.spent(e.System, in)); err != nil {
+	if err := errors.Join(s.deleteIntent(e.System, in), s.clearFetchedFile(e.System, in)); err != nil {
 		return err
 	}
-	it := s.itemOf(in)
+	it := s.itemOfIntent(in)
 	switch e.Fault.Class {
 	case connectors.ClassConflict:
 		return s.enqueueNow(e.System, it)
@@ -400,8 +400,8 @@ func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 	if !bound {
 		return nil
 	}
-	if in.ends() {
-		return s.hold(Hold{
+	if in.appliesDelete() {
+		return s.openHold(Hold{
 			System: e.System, Record: in.Record, Key: in.Key, Code: codeDeletedElsewhere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
 			Message: "the other side deleted this record, and the system refuses what the binding does then: " + e.Fault.Message,
 		})
@@ -413,11 +413,11 @@ func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 	for _, f := range fields {
 		w := in.Fields[f]
 		_, writes := w.Writes[e.Fault.Field]
-		if writes && s.deferrable(e.System, in, f) {
+		if writes && s.canDeferField(e.System, in, f) {
 			return s.deferFields(e, in, f)
 		}
 		if len(fields) == 1 && in.Kind == connectors.WriteUpdate || writes {
-			return errors.Join(s.hold(Hold{
+			return errors.Join(s.openHold(Hold{
 				System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message,
 				Version: w.Version.ID,
 			}), s.enqueueNow(e.System, it))
@@ -440,7 +440,7 @@ func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 		}
 		// Nothing is left to create the record with, so the holds must not be quiet.
 		for _, f := range elements {
-			err := s.hold(Hold{
+			err := s.openHold(Hold{
 				System: e.System, Record: in.Record, Field: f, Code: code, Message: e.Fault.Message, Version: in.Fields[f].Version.ID,
 			})
 			if err != nil {
@@ -455,7 +455,7 @@ func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 		return err
 	}
 	h.Version = life.Op.ID()
-	return s.hold(h)
+	return s.openHold(h)
 }
 
 // elementsWrittenTo returns those of fields that are elements of the set that is
@@ -470,14 +470,14 @@ func (s *step) elementsWrittenTo(system string, fields []crdt.Field, local strin
 // closeIncomingHold ends the hold of an inbound version that did not get in. That a link was run
 // over stays to be told.
 func (s *step) closeIncomingHold(v *recordCtx, f crdt.Field) error {
-	if err := s.passedBy(v.system, v.shadow.ID, f); err != nil {
+	if err := s.dropBrakePass(v.system, v.shadow.ID, f); err != nil {
 		return err
 	}
-	h, ok, err := s.holdOf(v.system, v.shadow.ID, f)
+	h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !ok || h.Outgoing || h.Code == codeRefOverwritten {
 		return err
 	}
-	return s.free(v.system, v.shadow.ID, f)
+	return s.closeHold(v.system, v.shadow.ID, f)
 }
 
 func sortedFields(m map[crdt.Field]intentField) []crdt.Field {

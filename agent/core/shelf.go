@@ -18,7 +18,7 @@ const tableSuspendedIntent = 'I' // system, record -> intent
 
 // suspendLink ends a link whose write, if it has one, is not under way.
 func (s *step) suspendLink(system string, sh *shadow.Record) error {
-	in, err := s.intent(system, sh.ID)
+	in, err := s.loadIntent(system, sh.ID)
 	if err == nil && in != nil {
 		err = s.suspendIntent(system, in)
 	}
@@ -26,18 +26,18 @@ func (s *step) suspendLink(system string, sh *shadow.Record) error {
 		return err
 	}
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
-		h, _, err := s.holdOf(system, sh.ID, f)
-		if err = errors.Join(err, s.free(system, sh.ID, f)); err != nil {
+		h, _, err := s.loadHold(system, sh.ID, f)
+		if err = errors.Join(err, s.closeHold(system, sh.ID, f)); err != nil {
 			return err
 		}
-		if h.Code == codeCounted { // the one hold that no read would find again
+		if h.Code == codeCounterAmbiguous { // the one hold that no read would find again
 			sh.Fields[f] = shadow.Field{Version: sh.Fields[f].Version}
 		}
 	}
 	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
-	return errors.Join(shadow.Suspend(s.tx, system, sh), s.free(system, sh.ID, ""))
+	return errors.Join(shadow.Suspend(s.tx, system, sh), s.closeHold(system, sh.ID, ""))
 }
 
 func suspendedIntentKey(system string, id crdt.RecordID) []byte {
@@ -45,7 +45,7 @@ func suspendedIntentKey(system string, id crdt.RecordID) []byte {
 }
 
 func (s *step) suspendIntent(system string, in *intent) error {
-	return errors.Join(s.tx.Set(suspendedIntentKey(system, in.Record), encodeIntent(in)), s.settled(system, in))
+	return errors.Join(s.tx.Set(suspendedIntentKey(system, in.Record), encodeIntent(in)), s.deleteIntent(system, in))
 }
 
 // resumeLink links a record to a local one, with what the shelf has of it.
@@ -61,8 +61,8 @@ func (s *step) resumeLink(system string, id crdt.RecordID, key connectors.Key) (
 	sh.Key, sh.Revision = key, ""
 	s.markShadowDirty(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
-		if counts(s.pactOf(system), f) && sh.Fields[f].Observed == nil {
-			err = errors.Join(err, s.doubtCount(&recordCtx{system: system, shadow: sh}, f, crdt.OpID{}))
+		if isCounter(s.pactOf(system), f) && sh.Fields[f].Observed == nil {
+			err = errors.Join(err, s.holdAmbiguousCounter(&recordCtx{system: system, shadow: sh}, f, crdt.OpID{}))
 		}
 	}
 	return sh, errors.Join(err, s.resumeIntent(system, sh))
@@ -81,7 +81,7 @@ func (s *step) resumeIntent(system string, sh *shadow.Record) error {
 	if in.Key != sh.Key { // revisions of one record prove nothing of another
 		in.Key, in.Revision, in.Receipt = sh.Key, "", connectors.Receipt{}
 	}
-	return errors.Join(s.tx.Delete(row), s.keep(system, in))
+	return errors.Join(s.tx.Delete(row), s.saveIntent(system, in))
 }
 
 // unknownMark is in no history: what a write left cannot be read from it.
@@ -90,7 +90,7 @@ const unknownMark = "\x00"
 // inheritLink gives a local record the link of the one that is gone, and whose natural key it
 // has. moved: it is that one under another key, with its past; else it was made again.
 func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err error) {
-	moved = old.Created != 0 && !another(v) && !stepsBack(v)
+	moved = old.Created != 0 && !isReplacedRecord(v) && !isOlderThanShadow(v)
 	if err := s.suspendLink(v.system, old); err != nil {
 		return false, err
 	}
@@ -102,18 +102,18 @@ func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err er
 		return true, nil
 	}
 	v.shadow.HistoryID, v.shadow.Updated, v.shadow.Created = "", 0, 0
-	in, err := s.intent(v.system, old.ID)
+	in, err := s.loadIntent(v.system, old.ID)
 	if err != nil || in == nil {
 		return false, err
 	}
 	in.Mark = unknownMark
 	switch {
-	case in.ends():
-		return false, s.settled(v.system, in)
+	case in.appliesDelete():
+		return false, s.deleteIntent(v.system, in)
 	case in.isEntryWrite():
-		in.State = stateDoubt // it happened to the other record
+		in.State = stateInDoubt // it happened to the other record
 	}
-	return false, s.keep(v.system, in)
+	return false, s.saveIntent(v.system, in)
 }
 
 // resetRecreatedShadow keeps of an inherited shadow what holds of a record that was made again. A field
@@ -121,7 +121,7 @@ func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err er
 // on_meet that names a side or a person has its way.
 func (s *step) resetRecreatedShadow(v *recordCtx, revived bool) error {
 	v.recreated = true
-	in, err := s.intent(v.system, v.shadow.ID)
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err = errors.Join(err, s.expandSets(v, v.shadow.ID)); err != nil {
 		return err
 	}
@@ -133,15 +133,15 @@ func (s *step) resetRecreatedShadow(v *recordCtx, revived bool) error {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {
-		case revived && !counts(v.pact, f): // revive says it
+		case revived && !isCounter(v.pact, f): // revive says it
 		case problem == nil && val.IsNull(), v.sys.OnInitialSync != "" && v.sys.OnInitialSync != InitialSyncNewest:
 			delete(v.shadow.Fields, f)
 			if written {
 				delete(in.Fields, f)
-				err = errors.Join(err, s.keep(v.system, in))
+				err = errors.Join(err, s.saveIntent(v.system, in))
 			}
-		case counts(v.pact, f):
-			err = errors.Join(err, s.doubtCount(v, f, crdt.OpID{}))
+		case isCounter(v.pact, f):
+			err = errors.Join(err, s.holdAmbiguousCounter(v, f, crdt.OpID{}))
 		}
 	}
 	return err

@@ -59,7 +59,7 @@ func followsOwnWrite(rec *connectors.Record, i int) bool {
 // text, or there are none, it returns v.rec.
 func (v *recordCtx) withoutSideEffects(f crdt.Field, observed, stop tuple) *connectors.Record {
 	locals := v.sys.Binding.Locals(f)
-	if !recorded(&v.sys.Capabilities, locals) {
+	if !historyCovers(&v.sys.Capabilities, locals) {
 		return v.rec
 	}
 	before, undone := maps.Clone(observed), []int{}
@@ -85,7 +85,7 @@ func (v *recordCtx) withoutSideEffects(f crdt.Field, observed, stop tuple) *conn
 
 // normalized reports whether two local values of f differ at most in case, spacing or markup.
 func (v *recordCtx) normalized(f crdt.Field, a, b tuple) bool {
-	return sameShown(a, b, v.sys.Binding.Locals(f)) || v.sameRichText(f, a, b)
+	return equalNormalized(a, b, v.sys.Binding.Locals(f)) || v.sameRichText(f, a, b)
 }
 
 // withFields returns a copy of the record in which some fields have other values.
@@ -99,11 +99,11 @@ func (v *recordCtx) withFields(fields tuple) *connectors.Record {
 // effect has changed it since.
 func (v *recordCtx) beforeSideEffects(f crdt.Field, observed tuple) *connectors.Record {
 	sh, locals := v.shadow.Fields[f], v.sys.Binding.Locals(f)
-	if v.released || !v.sys.Binding.Receives(f) || !recorded(&v.sys.Capabilities, locals) {
+	if v.released || !v.sys.Binding.Receives(f) || !historyCovers(&v.sys.Capabilities, locals) {
 		return v.rec
 	}
 	stop := sh.Observed
-	if person(v, locals) { // the side effect may have undone an edit that was never read
+	if changedByUser(v, locals) { // the side effect may have undone an edit that was never read
 		stop = nil
 	}
 	if equalTuple(observed, stop) {
@@ -131,7 +131,7 @@ func (s *step) captureSideEffect(v *recordCtx, f crdt.Field, observed tuple) (fo
 	if err != nil {
 		return false, err
 	}
-	if wanted, ok := readable(v.pact, &want); ok && want.Op.ID() != v.shadow.Fields[f].Version.ID {
+	if wanted, ok := readableValue(v.pact, &want); ok && want.Op.ID() != v.shadow.Fields[f].Version.ID {
 		if val, problem := v.sys.Binding.Get(f, observed); problem == nil && val.Equal(wanted) {
 			return false, nil // the pact has a newer version with this very value
 		}
@@ -167,7 +167,7 @@ func (s *step) shareIfUnset(v *recordCtx, f crdt.Field, observed tuple) error {
 		return s.holdUnmappableEdit(v, f, problem)
 	}
 	if val.IsNull() {
-		s.image(v, f, observed, shadow.Version{})
+		s.setShadowField(v, f, observed, shadow.Version{})
 		return nil
 	}
 	life, err := s.desiredRegister(v.key(crdt.FieldLifecycle))
@@ -175,7 +175,7 @@ func (s *step) shareIfUnset(v *recordCtx, f crdt.Field, observed tuple) error {
 		return err
 	}
 	delete(v.reverts, f)
-	return s.edit(v, f, observed, val, editOn{}, moment{at: life.Op.Stamp.Time().Add(v.clockAhead), class: crdt.EvidenceHistory})
+	return s.captureEdit(v, f, observed, val, editBase{}, editTime{at: life.Op.Stamp.Time().Add(v.clockAhead), class: crdt.EvidenceHistory})
 }
 
 // setBySystem reports whether a field that a create left out was then set by a rule, or
@@ -190,7 +190,7 @@ func (v *recordCtx) setBySystem(f crdt.Field) bool {
 // none. r is the register that the field showed before.
 func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
 	sh, b := v.shadow.Fields[f], v.sys.Binding
-	if _, held, err := s.holdOf(v.system, v.shadow.ID, f); err != nil || held {
+	if _, held, err := s.loadHold(v.system, v.shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
 	hold := Hold{System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Version: r.Op.ID()}
@@ -198,12 +198,12 @@ func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Re
 		sh.Reverts = maxReverts - 1 // a retry writes once more
 		v.shadow.Fields[f] = sh
 		hold.Code, hold.Message = codeOverridden, "a rule of the system changes this field again each time the agent writes it back"
-		return w, false, s.hold(hold)
+		return w, false, s.openHold(hold)
 	}
 	// Put supplies the fields that go along with a status. The field itself gets its previous
 	// local value, because several of them can map to one value of the pact.
 	writes := tuple{}
-	if val, ok := readable(v.pact, r); ok {
+	if val, ok := readableValue(v.pact, r); ok {
 		extras, _ := b.Put(f, val, v.rec.Fields)
 		maps.Copy(writes, extras)
 	}
@@ -211,9 +211,9 @@ func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Re
 	writes, problem := s.nextTransition(v, f, r.Op.ID(), changedValues(writes, v.rec.Fields))
 	if problem != nil {
 		hold.Code, hold.Message = problem.Code, problem.Message
-		return w, false, s.hold(hold)
+		return w, false, s.openHold(hold)
 	}
-	v.line(s, f, journal.Echo, r.Op.ID(), "echo.reverted")
+	v.journalField(s, f, journal.Echo, r.Op.ID(), "echo.reverted")
 	return intentField{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
@@ -249,7 +249,7 @@ func (s *step) closeRevertHold(v *recordCtx, h *Hold) error {
 	}
 	sh.Transition = nil
 	v.shadow.Fields[h.Field] = sh
-	return s.free(v.system, v.shadow.ID, h.Field)
+	return s.closeHold(v.system, v.shadow.ID, h.Field)
 }
 
 // storedValue returns the local values that a write of f left, before any side effects.
@@ -273,8 +273,8 @@ func (s *step) replacedOnWrite(v *recordCtx, f crdt.Field, w intentField, stored
 // holdReplaced holds a field for which the system stored another value. Writing it again
 // would have the same result.
 func (s *step) holdReplaced(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
-	s.image(v, f, observed, v.versionBefore(f, w))
-	return s.hold(Hold{
+	s.setShadowField(v, f, observed, v.versionBefore(f, w))
+	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeOverridden, Version: w.Version.ID,
 		Message: "the system accepted the write but stored another value",
 	})
@@ -313,6 +313,6 @@ func (s *step) writeEntriesFirst(v *recordCtx) (opened bool, err error) {
 	if err := s.reconcileCollections(v); err != nil {
 		return false, err
 	}
-	in, err := s.intent(v.system, v.shadow.ID)
+	in, err := s.loadIntent(v.system, v.shadow.ID)
 	return in != nil, err
 }

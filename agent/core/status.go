@@ -30,7 +30,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	files, err := loadSystemState(tx, filesOf(system))
+	files, err := loadSystemState(tx, transferQueue(system))
 	if err != nil {
 		return st, err
 	}
@@ -45,7 +45,7 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 			return err
 		}
 		st.Intents++
-		if in.State == stateDoubt || in.State == stateFinding {
+		if in.State == stateInDoubt || in.State == stateLookingUp {
 			st.InDoubt++
 		}
 		return nil

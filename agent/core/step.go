@@ -46,8 +46,8 @@ type step struct {
 	shadowOrder []shadowKey            // of shadows, as first touched
 	pendingOps  map[crdt.Key][]crdt.Op // by record, once asked for: see pendingOpsOf
 	publish     map[crdt.Pact]bool
-	lines       []journaled // for the journal
-	collectOps  bool        // keep what is said
+	lines       []recordLines // for the journal
+	collectOps  bool          // keep what is said
 	emitted     []crdt.Op
 
 	// refErr is what the store answered while a link was looked up: see pointing.
@@ -77,7 +77,7 @@ func (s *step) runEvent(ev Event) error {
 		return err
 	}
 	if opened, ok := ev.(Opened); ok {
-		err = errors.Join(s.opened(opened), s.applyInitialPauses(opened.Pauses))
+		err = errors.Join(s.handleOpened(opened), s.applyInitialPauses(opened.Pauses))
 	} else if !known {
 		return ErrUnopened
 	} else if s.self.Superseded != 0 {
@@ -90,16 +90,16 @@ func (s *step) runEvent(ev Event) error {
 	}
 	if s.self.Superseded != 0 { // nothing that this step wanted is done any more
 		s.effects = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: s.now}}
-		return errors.Join(s.flushShadows(), s.keepJournal())
+		return errors.Join(s.flushShadows(), s.flushJournal())
 	}
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
 		paused, err := s.refreshPause(name)
 		switch {
 		case err != nil:
 		case paused:
-			err = s.clearCancelled(name)
+			err = s.clearCanceledJob(name)
 		default:
-			err = errors.Join(s.scheduleWork(name), s.scheduleFiles(name))
+			err = errors.Join(s.scheduleWork(name), s.scheduleTransfers(name))
 		}
 		if err != nil {
 			return err
@@ -108,7 +108,7 @@ func (s *step) runEvent(ev Event) error {
 	for _, name := range slices.Sorted(maps.Keys(s.publish)) {
 		s.addEffect(Publish{Pact: name, Rewind: s.publish[name]})
 	}
-	return errors.Join(s.flushShadows(), s.keepJournal())
+	return errors.Join(s.flushShadows(), s.flushJournal())
 }
 
 func (s *step) dispatchEvent(ev Event) error {
@@ -121,17 +121,17 @@ func (s *step) dispatchEvent(ev Event) error {
 	}
 	switch e := ev.(type) {
 	case Handshake:
-		return s.greeted(e)
+		return s.handleHandshake(e)
 	case FeedBatch:
-		return s.fed(e)
+		return s.handleFeedBatch(e)
 	case ReseedAcked:
 		return s.handleReseedAck(e)
 	case Acked:
-		return s.acked(e)
+		return s.handleAcked(e)
 	case Listed:
 		return s.handleListed(e)
 	case Hinted:
-		return s.hinted(e)
+		return s.handleHinted(e)
 	case SyncRequested:
 		return s.handleSyncRequested(e)
 	case Observed:
@@ -141,27 +141,27 @@ func (s *step) dispatchEvent(ev Event) error {
 	case Written:
 		return s.handleWritten(e)
 	case Found:
-		return s.found(e)
+		return s.handleFound(e)
 	case AttachmentRead:
-		return s.taken(e)
+		return s.handleAttachmentRead(e)
 	case AttachmentFetched:
-		return s.collected(e)
+		return s.handleAttachmentFetched(e)
 	case ReleaseHoldCommand:
 		return s.handleReleased(e)
 	case StartJobCommand:
-		return s.jobStarted(e)
+		return s.handleStartJob(e)
 	case SetJobStateCommand:
-		return s.jobTold(e)
+		return s.handleSetJobState(e)
 	case RereadFeed:
-		return s.reread(e)
+		return s.handleRereadFeed(e)
 	case JobListed:
-		return s.jobListed(e)
+		return s.handleJobListed(e)
 	case ResolveHoldCommand:
-		return s.handled(e)
+		return s.handleResolveHold(e)
 	case ResolveBrakeCommand:
-		return s.brakeTold(e)
+		return s.handleResolveBrake(e)
 	case RestoreCommand:
-		return s.restored(e)
+		return s.handleRestore(e)
 	case UndoCommand:
 		return s.handleUndo(e)
 	case LinkCommand:
@@ -177,7 +177,7 @@ func (s *step) dispatchEvent(ev Event) error {
 	case ResumeCommand:
 		return s.handleResume(e)
 	case Woken:
-		return s.woken()
+		return s.handleWoken()
 	}
 	return fmt.Errorf("%w: %T", ErrUnknownEvent, ev)
 }
@@ -244,7 +244,7 @@ func (s *step) linkRecord(system string, id crdt.RecordID, key connectors.Key, g
 	}
 	s.markShadowDirty(system, r)
 	_, _, err := shadow.DropUnlinked(s.tx, system, key)
-	return r, errors.Join(err, s.free(system, id, ""), s.free(system, s.recordID(system, key), ""), shadow.Put(s.tx, system, r),
+	return r, errors.Join(err, s.closeHold(system, id, ""), s.closeHold(system, s.recordID(system, key), ""), shadow.Put(s.tx, system, r),
 		s.openAbsenceHolds(system, id))
 }
 

@@ -39,20 +39,20 @@ func (s *step) recordMerge(system string, merged *shadow.Record, into connectors
 	if err != nil {
 		return none, err
 	}
-	h, _, err := s.holdOf(system, id, "")
+	h, _, err := s.loadHold(system, id, "")
 	if err != nil {
 		return none, err
 	}
 	if !isSynced(survivor) || id == merged.ID || h.Code == codeNotFound || h.Code == codeDenied {
 		return none, nil
 	}
-	in, err := s.intent(system, merged.ID)
+	in, err := s.loadIntent(system, merged.ID)
 	if err != nil {
 		return none, err
 	}
 	// No read can settle this write. If it added an entry, matchOwnEntry finds that in the survivor.
-	if in != nil && !in.busy() {
-		if err := s.settled(system, in); err != nil {
+	if in != nil && !in.awaitsDriver() {
+		if err := s.deleteIntent(system, in); err != nil {
 			return none, err
 		}
 	}
@@ -195,7 +195,7 @@ func (s *step) mergedEntries(v *recordCtx, rule CollectionRule) ([]entry, error)
 			return nil, err
 		}
 		for _, child := range children {
-			e, ok, err := s.entry(from, rule, child)
+			e, ok, err := s.loadEntry(from, rule, child)
 			if err != nil {
 				return nil, err
 			}
@@ -246,7 +246,7 @@ func (s *step) skipCarriedEntry(v *recordCtx, l *collectionCtx, c *connectors.En
 	if err != nil {
 		return false, err
 	}
-	parent, exported := parentOf(v.pact, &r)
+	parent, exported := entryParent(v.pact, &r)
 	if !exported || parent == v.shadow.ID {
 		return false, nil
 	}

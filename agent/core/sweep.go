@@ -251,7 +251,7 @@ func (s *step) readOutstanding(system string, key connectors.Key) (bool, error) 
 	if err != nil {
 		return false, err
 	}
-	_, held, err := s.holdOf(system, id, "")
+	_, held, err := s.loadHold(system, id, "")
 	return !held, err
 }
 

@@ -60,7 +60,7 @@ func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
 	if err != nil {
 		return r, false, err
 	}
-	in, err := s.intent(e.System, e.Record)
+	in, err := s.loadIntent(e.System, e.Record)
 	if err != nil {
 		return r, false, err
 	}
@@ -94,9 +94,9 @@ func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
 	if sh, err = s.linkRecord(e.System, e.Record, e.Key, s.self.Generation); err != nil {
 		return r, false, err
 	}
-	s.line(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "tied to " + string(e.Key)})
+	s.addJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "tied to " + string(e.Key)})
 	return r, false, errors.Join(
-		shadow.ReattachEntries(s.tx, e.System, sh), s.clearUnlink(e.System, e.Key), s.sayLink(e.System, e.Record, e.Key), s.enqueueNow(e.System, keyItem(e.Key)))
+		shadow.ReattachEntries(s.tx, e.System, sh), s.clearUnlink(e.System, e.Key), s.emitLink(e.System, e.Record, e.Key), s.enqueueNow(e.System, keyItem(e.Key)))
 }
 
 // applyUnlink tells a record and its local one apart.
@@ -105,7 +105,7 @@ func (s *step) applyUnlink(e LinkCommand, sh *shadow.Record) (r Refusal, already
 		return Refusal{Code: refusedNotLinked, Message: "the two are not tied"}, false, nil
 	}
 	key := sh.Key
-	s.line(s.pactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "told apart from " + string(key)})
+	s.addJournalLine(s.pactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "told apart from " + string(key)})
 	return r, false, errors.Join(s.unlinkKeepingEntries(e.System, sh), s.emitUnlink(e.System, e.Record, key))
 }
 
@@ -118,14 +118,14 @@ func (s *step) unlinkKeepingEntries(system string, sh *shadow.Record) error {
 // emitUnlink tells the pact, sealed, that a record is not that local one, and keeps
 // both from meeting again by themselves.
 func (s *step) emitUnlink(system string, id crdt.RecordID, key connectors.Key) error {
-	return errors.Join(s.markUnlinked(system, id, key), s.sayTie(system, id, value.List(value.Text(string(key)))),
+	return errors.Join(s.markUnlinked(system, id, key), s.emitLinkValue(system, id, value.List(value.Text(string(key)))),
 		s.stopSyncing(system, id), s.emitAbsence(system, id, value.Null()))
 }
 
 // unlinkMarkerID names a record that is none. Its link register keeps a local key apart once that
 // of the key's record says something else.
 func (s *step) unlinkMarkerID(system string, key connectors.Key) crdt.RecordID {
-	return crdt.RecordID(s.derive("apart", system, string(key))[:16])
+	return crdt.RecordID(s.deriveFromSeed("apart", system, string(key))[:16])
 }
 
 // preserveUnlink says under unlinkMarkerID what the word old, which is being replaced, tells apart.
@@ -140,7 +140,7 @@ func (s *step) preserveUnlink(system string, old value.Value) error {
 	if _, taken, err := s.recordByKey(system, key); err != nil || taken {
 		return err
 	}
-	return s.sayTie(system, s.unlinkMarkerID(system, key), old)
+	return s.emitLinkValue(system, s.unlinkMarkerID(system, key), old)
 }
 
 // clearUnlink takes back all that keeps a local record apart.
@@ -152,7 +152,7 @@ func (s *step) clearUnlink(system string, key connectors.Key) error {
 	if _, kept, err := s.unlinkedKeyOf(s.pactOf(system), system, id); err != nil || !kept {
 		return err
 	}
-	return s.sayTie(system, id, value.Text(""))
+	return s.emitLinkValue(system, id, value.Text(""))
 }
 
 // parseLinkValue reads an opened link register: the local key, "" for none, and whether it is told apart.

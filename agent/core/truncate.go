@@ -54,7 +54,7 @@ func (s *step) truncatedBySystem(v *recordCtx, f crdt.Field, written, observed t
 // truncated text if the history shows one, and otherwise written.
 func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple {
 	locals := v.sys.Binding.Locals(f)
-	stored := original(v.rec.History, locals, written)
+	stored := initialValues(v.rec.History, locals, written)
 	for _, c := range v.rec.History {
 		if c.Actor.Self && slices.Contains(locals, c.Field) {
 			stored[c.Field] = c.New
@@ -78,7 +78,7 @@ func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, v
 	if err != nil {
 		return val, err
 	}
-	full, ok := readable(v.pact, &current)
+	full, ok := readableValue(v.pact, &current)
 	if sh := v.shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
 		return val, nil // richer has the exact base
 	}
@@ -98,7 +98,7 @@ func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, v
 
 // emitClipped sends the start of a required text that exceeds the pact's max, so that
 // other sites can create the record. The field itself stays held.
-func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when moment) error {
+func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when editTime) error {
 	t, ok := s.truncaterOf(v)
 	if field, known := v.pact.Field(f); !ok || !known || !field.Required || slices.Contains(v.pact.Key, f) {
 		return nil
@@ -107,7 +107,7 @@ func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when mome
 	if !ok {
 		return nil
 	}
-	version, sent, err := s.sayEdit(v, f, val, editOn{}, when)
+	version, sent, err := s.emitEdit(v, f, val, editBase{}, when)
 	if sent {
 		v.shadow.Fields[f] = shadow.Field{Version: version} // the local text is no image of it
 		s.markShadowDirty(v.system, v.shadow)
@@ -117,6 +117,6 @@ func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when mome
 
 // isTruncatedCopy reports whether c may be a copy of d that the system truncated.
 func isTruncatedCopy(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
-	words := wordsOf(c.Body)
-	return keyless(collection, c) && len(words) >= minTruncatedBytes && strings.HasPrefix(wordsOf(d.Body), words)
+	words := normalizedBody(c.Body)
+	return isKeylessOwnComment(collection, c) && len(words) >= minTruncatedBytes && strings.HasPrefix(normalizedBody(d.Body), words)
 }

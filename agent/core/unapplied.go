@@ -34,7 +34,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 			return err
 		}
 		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
-		if _, known := p.Field(h.Field); known && h.isUnapplied() && !counts(p, h.Field) && sh.Fields[h.Field].Version.ID != h.Version {
+		if _, known := p.Field(h.Field); known && h.isUnapplied() && !isCounter(p, h.Field) && sh.Fields[h.Field].Version.ID != h.Version {
 			holds = append(holds, h)
 		}
 		return nil

@@ -41,7 +41,7 @@ func (in *intent) waitsBeforeRetry(c *connectors.Capabilities) bool {
 
 // ambiguous reports whether in was sent and has no known result.
 func (in *intent) ambiguous() bool {
-	return !in.Forgotten && (in.State == stateDoubt || in.State == stateFinding)
+	return !in.MayExist && (in.State == stateInDoubt || in.State == stateLookingUp)
 }
 
 // retryAt returns the time from which a write that is not visible counts as failed.
@@ -75,7 +75,7 @@ func WaitingWrites(tx store.Tx, cfg *Config, system string) ([]WaitingWrite, err
 	var out []WaitingWrite
 	for _, in := range open {
 		if in.waitsBeforeRetry(&caps) {
-			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Collection: in.Log, RetryMillis: cfg.retryAt(system, in)})
+			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Collection: in.Collection, RetryMillis: cfg.retryAt(system, in)})
 		}
 	}
 	return out, nil
@@ -109,7 +109,7 @@ func (s *step) abandonIntent(system string, in *intent) error {
 			return err
 		}
 	}
-	return s.settled(system, in)
+	return s.deleteIntent(system, in)
 }
 
 // unconfirmedExpired reports whether an unconfirmed write is too old to take effect.
@@ -133,15 +133,15 @@ func (s *step) expireUnconfirmed(v *recordCtx) error {
 // is set or the hold is open already. It reports false once an operator has released the hold.
 func (s *step) holdUnrecognized(h Hold, suspect bool) (held bool, err error) {
 	h.Code, h.Outgoing = codeUnrecognized, true
-	old, _, err := s.holdOf(h.System, h.Record, h.Field)
+	old, _, err := s.loadHold(h.System, h.Record, h.Field)
 	if err != nil {
 		return false, err
 	}
 	if !suspect && old.Code != codeUnrecognized {
 		return false, nil
 	}
-	if released, err := s.passes(passLink, &h); err != nil || released {
+	if released, err := s.useBrakePass(passKindLink, &h); err != nil || released {
 		return false, err
 	}
-	return true, s.hold(h)
+	return true, s.openHold(h)
 }

@@ -58,13 +58,13 @@ func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	case err != nil:
 		return CommandResult{}, err
 	case share:
-		had, _ := readable(p, &r)
+		had, _ := readableValue(p, &r)
 		c := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): had.AsInt()}}
 		sum, overflow := c.ShareAfter(s.author(), -e.Delta)
 		if overflow != nil {
 			return refuse("counter.overflow", overflow.Error())
 		}
-		on, err := s.versionOf(&r)
+		on, err := s.shadowVersionOf(&r)
 		if err != nil {
 			return CommandResult{}, err
 		}
@@ -74,12 +74,12 @@ func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	case own || r.Origin.IsZero():
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
-	val, refusal, err := s.mayPut(p, key, e.Value)
+	val, refusal, err := s.validateRestoredValue(p, key, e.Value)
 	if err != nil || refusal.Code != "" {
 		return CommandResult{Refusal: refusal}, err
 	}
-	version, ok, err := s.say(draft{
-		key: key, value: val, system: systems[0], when: moment{class: crdt.EvidenceCommit},
+	version, ok, err := s.emitOp(opSpec{
+		key: key, value: val, system: systems[0], when: editTime{class: crdt.EvidenceCommit},
 		base: base, above: r.Op.Stamp,
 	})
 	if err != nil {
@@ -88,6 +88,6 @@ func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
-	s.line(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
-	return CommandResult{Op: version.ID}, s.spread("", e.Pact, e.Record)
+	s.addJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	return CommandResult{Op: version.ID}, s.enqueueInOtherSystems("", e.Pact, e.Record)
 }

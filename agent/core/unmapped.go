@@ -25,7 +25,7 @@ func (v *recordCtx) hasUnmappedPerson(f crdt.Field, local tuple) bool {
 	}
 	val, problem := v.outgoingValue(f, local)
 	return problem == nil && val.IsNull() && slices.ContainsFunc(v.sys.Binding.Locals(f), func(name string) bool {
-		return !plainText(local[name]).IsNull()
+		return !trimTextValue(local[name]).IsNull()
 	})
 }
 
@@ -33,7 +33,7 @@ func (v *recordCtx) hasUnmappedPerson(f crdt.Field, local tuple) bool {
 // system has stopped showing: the value differs, but the history has no new change.
 func (s *step) addressHidden(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
 	sh, locals := v.shadow.Fields[f], v.sys.Binding.Locals(f)
-	if sh.Observed == nil || sh.Debounce != nil || v.released || !recorded(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, observed) {
+	if sh.Observed == nil || sh.Debounce != nil || v.released || !historyCovers(&v.sys.Capabilities, locals) || !v.hasUnmappedPerson(f, observed) {
 		return false, nil
 	}
 	marked := v.shadow.HistoryID == ""
@@ -50,6 +50,6 @@ func (s *step) addressHidden(v *recordCtx, f crdt.Field, observed tuple) (bool, 
 	if last, ok := lastChange(v.rec.History, locals); !marked || ok && !last.New.Equal(observed[last.Field]) {
 		return false, nil
 	}
-	_, held, err := s.holdOf(v.system, v.shadow.ID, f) // a held edit is older than the mark
+	_, held, err := s.loadHold(v.system, v.shadow.ID, f) // a held edit is older than the mark
 	return !held, err
 }

@@ -37,7 +37,7 @@ func (s *step) awaitHubDecision(v *recordCtx, f crdt.Field, r *crdt.Register) (b
 // claim, or else what it shows, if that stands in the outbox and r does not rest on it.
 func (s *step) editAtRisk(v *recordCtx, f crdt.Field, r *crdt.Register) (edit crdt.OpID, defended bool, err error) {
 	if field, ok := v.pact.Field(f); ok && !newestWins(field) {
-		c, err := s.claim(v.system, v.shadow.ID, f)
+		c, err := s.loadDefendedEdit(v.system, v.shadow.ID, f)
 		if err != nil || c.Op == r.Op.ID() {
 			return edit, false, err
 		}

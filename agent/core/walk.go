@@ -71,14 +71,14 @@ func (s *step) recordIntermediateStatus(v *recordCtx, f crdt.Field, observed tup
 	sh.WroteMillis = atMillis
 	v.shadow.Fields[f] = sh
 	s.markShadowDirty(v.system, v.shadow)
-	v.line(s, f, journal.Echo, sh.Transition.Target, "echo.transition")
+	v.journalField(s, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
 // transitionReverted reports whether a walk stands where it was before, by no person's doing as
 // far as the history tells.
-func (v *recordCtx) transitionReverted(f crdt.Field, observed tuple, t trace) bool {
+func (v *recordCtx) transitionReverted(f crdt.Field, observed tuple, t writeTrace) bool {
 	path := v.shadow.Fields[f].Transition
-	return path != nil && !t.foreign && !t.after && slices.ContainsFunc(path.Visited, v.statusValue(f, observed).Equal)
+	return path != nil && !t.editedBefore && !t.editedAfter && slices.ContainsFunc(path.Visited, v.statusValue(f, observed).Equal)
 }
 
 // holdStuckTransition holds a walk that was thrown back, and forgets where it was: a retry may take the same way.
@@ -87,7 +87,7 @@ func (s *step) holdStuckTransition(v *recordCtx, f crdt.Field, w intentField, ob
 	sh := v.shadow.Fields[f]
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
 	v.shadow.Fields[f] = sh
-	return s.hold(Hold{
+	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeStuck, Version: w.Version.ID,
 		Message: "the system took a transition, and shows an earlier status of the way again",
 	})

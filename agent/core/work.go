@@ -229,9 +229,9 @@ func (s *step) putWork(system string, it workItem, old *workState, k *workState)
 	}
 	if !k.Issued {
 		var err error
-		k.InBacklog, err = s.behind(system, it)
+		k.InBacklog, err = s.belongsInBacklog(system, it)
 		if k.InBacklog && k.fresh {
-			k.DueMillis = min(k.DueMillis, s.now-headStart.Milliseconds())
+			k.DueMillis = min(k.DueMillis, s.now-freshHeadStart.Milliseconds())
 		}
 		errs = append(errs, err, s.tx.Set(dueKey(system, k, it), []byte{workVersion}))
 	}
@@ -337,7 +337,7 @@ func (s *step) scheduleWork(system string) error {
 		if err != nil || st.InFlight >= s.cfg.capacity(system) {
 			return err // an answer will come, and with it the next turn
 		}
-		it, due, ok, err := s.nextInTurn(system, &st)
+		it, due, ok, err := s.pickNextItem(system, &st)
 		if err != nil {
 			return err
 		}
@@ -346,7 +346,7 @@ func (s *step) scheduleWork(system string) error {
 			s.addEffect(Wake{AtMillis: due})
 		}
 		if !ok || notDue {
-			return s.turn(system)
+			return s.advanceJob(system)
 		}
 		if err := s.startWorkItem(system, it); err != nil {
 			return err
@@ -407,7 +407,7 @@ func (s *step) startWorkItem(system string, it workItem) error {
 			return err
 		}
 		before := len(s.effects)
-		if err := s.bring(system, crdt.RecordID([]byte(it.name)), k.Attempts, nil); err != nil {
+		if err := s.syncRemoteRecord(system, crdt.RecordID([]byte(it.name)), k.Attempts, nil); err != nil {
 			return err
 		}
 		for i, effect := range s.effects[before:] {
@@ -442,7 +442,7 @@ func (k *workState) priority(nowMillis int64) connectors.Priority {
 	switch {
 	case k.Cause == causeSweep:
 		return connectors.PrioritySweep
-	case k.InBacklog && k.DueMillis > nowMillis-headStart.Milliseconds():
+	case k.InBacklog && k.DueMillis > nowMillis-freshHeadStart.Milliseconds():
 		return connectors.PriorityBackfill
 	}
 	return connectors.PriorityLive
@@ -454,8 +454,8 @@ func (s *step) writeInFlight(system string, key connectors.Key) (bool, error) {
 	if err != nil || !linked {
 		return false, err
 	}
-	in, err := s.intent(system, id)
-	return in != nil && in.busy(), err
+	in, err := s.loadIntent(system, id)
+	return in != nil && in.awaitsDriver(), err
 }
 
 // requeueIssued puts everything that was under way back on the list, and counts the list.
