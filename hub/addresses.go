@@ -32,8 +32,8 @@ func (h *Hub) nodeAddress(node string) (string, error) {
 	if n, ok := h.roster().Node(node); ok && n.Told() {
 		at = append(at, n.Nodes)
 	}
-	if p, ok := h.peer(node); ok && (len(at) == 0 || at[0] != p.Nodes) {
-		at = append(at, p.Nodes)
+	if p, ok := h.peer(node); ok && (len(at) == 0 || at[0] != p.NodeAddress) {
+		at = append(at, p.NodeAddress)
 	}
 	if len(at) == 0 {
 		return "", fmt.Errorf("no address of node %s is known", node)
@@ -47,7 +47,7 @@ func (h *Hub) agentAddress(node string) string {
 		return n.Agents
 	}
 	p, _ := h.peer(node)
-	return p.Agents
+	return p.AgentAddress
 }
 
 // removed reports whether a node has left for good.

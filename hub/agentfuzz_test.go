@@ -107,7 +107,7 @@ func honest(f *testing.F, epoch crdt.Epoch) (out [][]byte) {
 
 // call sends two messages to a method and counts the answers.
 func call(ctx context.Context, conn *grpc.ClientConn, method string, messages ...[]byte) (answers int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, hubtest.WaitMax)
+	ctx, cancel := context.WithTimeout(ctx, hubtest.Timeout)
 	defer cancel()
 	desc := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
 	stream, err := conn.NewStream(ctx, desc, "/entente.sync.v1."+method, grpc.ForceCodec(frames{}))
@@ -137,7 +137,7 @@ func call(ctx context.Context, conn *grpc.ClientConn, method string, messages ..
 // Whatever bytes an agent sends as messages of whatever method: the node lives, an
 // agent beside it is served, each call ends, and what is refused moves nothing.
 func FuzzAgentPort(f *testing.F) {
-	c := hubtest.Start(f, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedBeat = 10 * time.Millisecond })
+	c := hubtest.Start(f, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedHeartbeat = 10 * time.Millisecond })
 	leader, epoch := c.Leader(), epochOf(c)
 	hubtest.Eventually(f, "readiness", func() bool { return leader.Hub().Readyz() == nil })
 	conn := c.Dial(leader, acme)
@@ -179,7 +179,7 @@ func FuzzAgentPort(f *testing.F) {
 			t.Errorf("%s, %d answers, %v: the state was %+v and is %+v", methods[i], answers, err, before, after)
 		}
 		serves(t)
-		if err := leader.Exited(); err != nil {
+		if err := leader.FatalError(); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -97,7 +97,7 @@ func (r *raw) open(method string, more ...string) (uint32, error) {
 // until reads frames up to one that fits; the connection must not end before.
 func (r *raw) until(what string, fits func(http2.Frame) bool) {
 	r.t.Helper()
-	if err := r.conn.SetReadDeadline(time.Now().Add(hubtest.WaitMax)); err != nil {
+	if err := r.conn.SetReadDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
 		r.t.Fatal(err)
 	}
 	for {
@@ -292,7 +292,7 @@ func TestSilentCallers(t *testing.T) {
 		}
 		hubtest.Eventually(t, "ten refusals", func() bool { return p.refused("crowded.unproven") == "10" })
 		for i, conn := range silent[:10] {
-			if err := conn.SetReadDeadline(time.Now().Add(hubtest.WaitMax)); err != nil {
+			if err := conn.SetReadDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
 				t.Fatal(err)
 			}
 			if _, err := conn.Read(make([]byte, 1)); err == nil || errors.Is(err, net.ErrClosed) || isTimeout(err) {
@@ -318,7 +318,7 @@ func TestConnectionsOfOneAgent(t *testing.T) {
 			dialRaw(t, p.c, p.leader, acme).until("settings", func(f http2.Frame) bool { return f.Header().Type == http2.FrameSettings })
 		}
 		hubtest.Eventually(t, "the refusal", func() bool { return p.refused("crowded.agent") == "1" })
-		if err := first.conn.SetReadDeadline(time.Now().Add(hubtest.WaitMax)); err != nil {
+		if err := first.conn.SetReadDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
 			t.Fatal(err)
 		}
 		var err error

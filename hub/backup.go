@@ -43,7 +43,7 @@ func (h *Hub) snapshot() (backup.Header, io.ReadCloser, error) {
 	}
 	return backup.Header{
 		Hub: export.Meta.Hub, Epoch: export.Meta.Epoch, Index: export.Meta.Index, Term: export.Term,
-		Node: h.self.Name, Software: h.cfg.Software, Created: h.cfg.Now().UTC(), Voters: export.Voters,
+		Node: h.self.Name, Software: h.cfg.SoftwareVersion, Created: h.cfg.Now().UTC(), Voters: export.Voters,
 	}, readCloser{export.Body, export}, nil
 }
 
@@ -86,16 +86,16 @@ func (b *backups) looked(newest *backup.Taken, err error) (changed bool) {
 // told and tried again, ever more slowly; it holds up nothing else.
 func (h *Hub) keepBackups(ctx context.Context) {
 	keeper := &backup.Keeper{Plan: *h.cfg.Backup, Source: h.snapshot}
-	pause := h.cfg.Timing.Backups
+	pause := h.cfg.Timing.BackupCheckInterval
 	for {
 		if keeper.Hub, _ = h.State().Hub(); !keeper.Hub.IsZero() && h.replica.Leading() {
 			newest, err := h.lookAtBackups(ctx, keeper)
 			if ctx.Err() != nil {
 				return
 			}
-			pause = min(2*pause, max(keeper.Every/4, h.cfg.Timing.Backups))
+			pause = min(2*pause, max(keeper.Every/4, h.cfg.Timing.BackupCheckInterval))
 			if err == nil {
-				pause = h.cfg.Timing.Backups
+				pause = h.cfg.Timing.BackupCheckInterval
 			}
 			if changed := h.backups.looked(newest, err); err != nil {
 				h.cfg.Log.Error("the scheduled backup failed; the hub goes on", "error", err, "again_in", pause)
@@ -121,7 +121,7 @@ func (h *Hub) lookAtBackups(ctx context.Context, keeper *backup.Keeper) (*backup
 	watched := make(chan struct{})
 	go func() { // ends with ctx
 		defer close(watched)
-		tick := time.NewTicker(h.cfg.Timing.Govern)
+		tick := time.NewTicker(h.cfg.Timing.ReconcileInterval)
 		defer tick.Stop()
 		for h.replica.Leading() {
 			select {
@@ -159,9 +159,9 @@ func (u untilDone) Read(p []byte) (int, error) {
 	return u.r.Read(p)
 }
 
-// Target is what a backup is restored into to become this node; the caller says
+// RestoreTarget is what a backup is restored into to become this node; the caller says
 // what else it needs. The node of cfg must not run.
-func Target(cfg Config) (backup.Target, error) {
+func RestoreTarget(cfg Config) (backup.Target, error) {
 	cfg = cfg.WithDefaults()
 	self, err := cfg.identity()
 	if err != nil {

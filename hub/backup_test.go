@@ -40,9 +40,9 @@ func (c *clock) add(d time.Duration) {
 func TestScheduledBackups(t *testing.T) {
 	to := backuptest.NewMemory()
 	wall := &clock{now: time.Now().Truncate(24 * time.Hour)}
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
 		cfg.Backup = &backup.Plan{Every: 24 * time.Hour, Keep: backup.Keep{Count: 2}, To: to}
-		cfg.Timing.Backups = 5 * time.Millisecond
+		cfg.Timing.BackupCheckInterval = 5 * time.Millisecond
 		cfg.Now = wall.Now
 	})
 	made := func(n int) []string {
@@ -88,7 +88,7 @@ func TestFailingDestination(t *testing.T) {
 	writeFile(t, blocked)
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Backup = &backup.Plan{Every: time.Hour, To: backup.NewDirectory(blocked)}
-		cfg.Timing.Backups = time.Millisecond
+		cfg.Timing.BackupCheckInterval = time.Millisecond
 	})
 	h := c.Leader().Hub()
 	hubtest.Eventually(t, "failures", func() bool { return gauge(t, h, "entente_hub_snapshot_failures_total") >= 2 })
@@ -104,7 +104,7 @@ func TestFailingDestination(t *testing.T) {
 
 // What any node writes is a backup of what it has applied.
 func TestBackupOfAnyNode(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Software = "entente/test" })
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.SoftwareVersion = "entente/test" })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 30); err != nil {
 		t.Fatal(err)
@@ -127,7 +127,7 @@ func TestBackupOfAnyNode(t *testing.T) {
 }
 
 func TestBackupOfNothing(t *testing.T) {
-	c := hubtest.Steady(t, 2, tickets(), nil)
+	c := hubtest.StartStable(t, 2, tickets(), nil)
 	equalDigests(t, c)
 	n := c.Nodes()[0]
 	n.Kill()
@@ -136,7 +136,7 @@ func TestBackupOfNothing(t *testing.T) {
 		t.Errorf("a node without a majority: %v", err)
 	}
 	c.Nodes()[1].Kill()
-	unfounded := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.Heartbeat = time.Hour })
+	unfounded := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
 	if err := unfounded.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Fault{Code: backup.CodeUnfounded}) {
 		t.Errorf("a hub that was not founded: %v", err)
 	}

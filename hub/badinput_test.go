@@ -154,7 +154,7 @@ func TestMalformedOps(t *testing.T) {
 			t.Errorf("%s: sent again: %+v, %v; at first %+v", name, again.Results, err, result.Results[1])
 		}
 	}
-	if err := leader.Exited(); err != nil {
+	if err := leader.FatalError(); err != nil {
 		t.Error(err)
 	}
 }

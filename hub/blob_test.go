@@ -168,7 +168,7 @@ func TestContentBreaksOff(t *testing.T) {
 		if wire.ReasonOf(err) != wire.ReasonBlobBroken {
 			t.Errorf("the sender hears %v", err)
 		}
-	case <-time.After(hubtest.WaitMax):
+	case <-time.After(hubtest.Timeout):
 		t.Error("the sender goes on without a receiver")
 	}
 }
@@ -193,7 +193,7 @@ func (f *full) Write(p []byte) (int, error) {
 
 // Agents at any nodes meet at the leader.
 func TestContentMeetsAtTheLeader(t *testing.T) {
-	c := hubtest.Steady(t, 3, withFiles(), nil)
+	c := hubtest.StartStable(t, 3, withFiles(), nil)
 	leader := c.Leader()
 	for _, n := range c.Nodes() {
 		if n == leader {

@@ -21,7 +21,7 @@ func newClusterMetrics(h *Hub) []clusterMetric {
 	}
 	return []clusterMetric{
 		{
-			desc("build_info", "1; its labels say which program runs.", prometheus.Labels{"role": "hub", "software": h.cfg.Software}),
+			desc("build_info", "1; its labels say which program runs.", prometheus.Labels{"role": "hub", "software": h.cfg.SoftwareVersion}),
 			func(*Hub) (float64, bool) { return 1, true },
 		},
 		{

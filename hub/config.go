@@ -31,9 +31,9 @@ type Config struct {
 	// ClientCAs that the hub's agents and nodes chain to. Both ports use it.
 	// GetCertificate, if set, is asked with nil for a renewed one, which has its Leaf.
 	TLS *tls.Config
-	// Agents accepts agents, Nodes the hub's other nodes; the hub closes both.
+	// AgentListener accepts agents, Nodes the hub's other nodes; the hub closes both.
 	// Nodes may be nil in a hub of one.
-	Agents, Nodes net.Listener
+	AgentListener, NodeListener net.Listener
 	// Peers are all nodes that found the hub, this one included; every one of them
 	// is given the same list. Nil founds a hub of one. Once the hub exists its
 	// membership is in its state, and Peers only says where nodes are reached.
@@ -44,15 +44,15 @@ type Config struct {
 	// ClusterFile is a path outside Dir, or "". A node that founded its hub alone writes
 	// the file when the hub gets a second node, and then refuses to start on an empty Dir.
 	ClusterFile string
-	// Reached is where this node is reached; nil takes it from Peers.
-	Reached *Peer
-	// Software names this program's version, for people.
-	Software string
+	// Advertise is where this node is reached; nil takes it from Peers.
+	Advertise *Peer
+	// SoftwareVersion names this program's version, for people.
+	SoftwareVersion string
 	// Sign, if set, makes a node's certificate for a key: this node holds the hub's
 	// authority and enrols those who have a token.
 	Sign func(public crypto.PublicKey, id identity.Identity, hosts ...string) ([]byte, error)
-	// Admin is the path of the admin socket; "" means none.
-	Admin string
+	// AdminSocket is the path of the admin socket; "" means none.
+	AdminSocket string
 	// Pacts are put in force when they are newer than what the hub holds.
 	Pacts []*pact.Pact
 
@@ -63,18 +63,18 @@ type Config struct {
 	// given the same one.
 	Backup *backup.Plan
 
-	// DriftMax is how far a stamp may be ahead of the leader's clock.
-	DriftMax time.Duration
+	// MaxClockDrift is how far a stamp may be ahead of the leader's clock.
+	MaxClockDrift time.Duration
 
 	Now    func() time.Time
 	Random io.Reader
 	Log    *slog.Logger
 	// Metrics receives the hub's metrics and serves them at /metrics.
 	Metrics *prometheus.Registry
-	// Exit is called once when the node has stopped itself for good: a failed
+	// OnFatal is called once when the node has stopped itself for good: a failed
 	// sync, damage, or a state that differs from its peers'. The process must end;
 	// Exit must not wait for Close.
-	Exit func(error)
+	OnFatal func(error)
 
 	Limits Limits
 	Timing Timing
@@ -94,8 +94,8 @@ type Limits struct {
 	// QueueBytes bounds what waits for the log, PactQueueBytes what of it is one
 	// pact's.
 	QueueBytes, PactQueueBytes int
-	// FileBytesPerSecond bounds the attachments that the agents of one site receive.
-	FileBytesPerSecond int
+	// AttachmentBytesPerSecond bounds the attachments that the agents of one site receive.
+	AttachmentBytesPerSecond int
 	// FloodPercent is for how much of the time the log may be busy with pacts that send
 	// far more than another one; 100 lets them go at full speed.
 	FloodPercent int
@@ -108,45 +108,45 @@ func (l Limits) withDefaults() Limits {
 	set(&l.PactBytesPerSecond, 4*l.BytesPerSecond)
 	set(&l.QueueBytes, 64<<20)
 	set(&l.PactQueueBytes, l.QueueBytes/4)
-	set(&l.FileBytesPerSecond, 32<<20)
+	set(&l.AttachmentBytesPerSecond, 32<<20)
 	set(&l.FloodPercent, 20)
 	return l
 }
 
 func (l Limits) negative() bool {
-	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.FileBytesPerSecond, l.FloodPercent) < 0
+	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.AttachmentBytesPerSecond, l.FloodPercent) < 0
 }
 
 // Peer is one node of the hub and where it is reached now.
 type Peer struct {
-	Node   string
-	Nodes  string // host:port for other nodes
-	Agents string // host:port for agents
+	Name         string
+	NodeAddress  string // host:port for other nodes
+	AgentAddress string // host:port for agents
 }
 
 // Timing of a node; tests shorten it.
 type Timing struct {
-	Heartbeat  time.Duration // without a leader for this long, nodes elect one; shorter by default in a hub of one
-	Message    time.Duration // one message between nodes takes at most so long; then its connection is given up
-	Commit     time.Duration // how soon followers hear of a commit
-	Audit      time.Duration // between comparisons of the nodes' digests
-	Scrub      time.Duration // between looks at everything on this node's disk
-	Checkpoint time.Duration // at most this long between checkpoints
-	FeedBeat   time.Duration // a feed is never silent for longer
-	BehindMax  time.Duration // a subscriber ahead of this node waits so long for it
-	StallMax   time.Duration // a leader that commits nothing for so long is unhealthy
-	Drain      time.Duration // for streams to end when the node stops
-	Backups    time.Duration // between looks at whether a backup is due; by default a part of the plan's period
-	DiskStall  time.Duration // one write may take so long before a leader hands over; six times that long and the node stops
-	Govern     time.Duration // between looks at whether the leader owes the hub something
+	HeartbeatTimeout    time.Duration // without a leader for this long, nodes elect one; shorter by default in a hub of one
+	RPCTimeout          time.Duration // one message between nodes takes at most so long; then its connection is given up
+	CommitTimeout       time.Duration // how soon followers hear of a commit
+	AuditInterval       time.Duration // between comparisons of the nodes' digests
+	ScrubInterval       time.Duration // between looks at everything on this node's disk
+	CheckpointInterval  time.Duration // at most this long between checkpoints
+	FeedHeartbeat       time.Duration // a feed is never silent for longer
+	CatchUpTimeout      time.Duration // a subscriber ahead of this node waits so long for it
+	CommitStallTimeout  time.Duration // a leader that commits nothing for so long is unhealthy
+	DrainTimeout        time.Duration // for streams to end when the node stops
+	BackupCheckInterval time.Duration // between looks at whether a backup is due; by default a part of the plan's period
+	DiskStallTimeout    time.Duration // one write may take so long before a leader hands over; six times that long and the node stops
+	ReconcileInterval   time.Duration // between looks at whether the leader owes the hub something
 }
 
 // Sizes of a node, in bytes; tests shrink them.
 type Sizes struct {
-	Checkpoint int64 // of commands applied between checkpoints
-	Trailing   int64 // of log kept below a checkpoint for slow nodes
-	Segment    int   // of one file of the log, preallocated
-	MemTable   int64 // of the store
+	Checkpoint  int64 // of commands applied between checkpoints
+	TrailingLog int64 // of log kept below a checkpoint for slow nodes
+	Segment     int   // of one file of the log, preallocated
+	MemTable    int64 // of the store
 	// Reserve must be free on the volume for ops to be admitted, half of it for
 	// anything to be stored; 0 means a tenth of the volume, within reason, negative
 	// none. Ballast is a file that is given up when the volume is full all the same.
@@ -158,27 +158,27 @@ func (c Config) WithDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
 	set(&c.speaks, command.KindNewest)
 	set(&c.askMax, askMax)
-	set(&c.DriftMax, time.Minute)
-	if c.Nodes == nil {
-		set(&c.Timing.Heartbeat, 200*time.Millisecond) // nobody to wait for
+	set(&c.MaxClockDrift, time.Minute)
+	if c.NodeListener == nil {
+		set(&c.Timing.HeartbeatTimeout, 200*time.Millisecond) // nobody to wait for
 	}
-	set(&c.Timing.Heartbeat, 3*time.Second)
-	set(&c.Timing.Message, 10*time.Second)
-	set(&c.Timing.Commit, 3*time.Millisecond)
-	set(&c.Timing.Audit, time.Minute)
-	set(&c.Timing.Scrub, time.Hour)
-	set(&c.Timing.Checkpoint, 30*time.Second)
-	set(&c.Timing.FeedBeat, 10*time.Second)
-	set(&c.Timing.BehindMax, 5*time.Second)
-	set(&c.Timing.StallMax, 10*time.Second)
-	set(&c.Timing.Drain, 5*time.Second)
+	set(&c.Timing.HeartbeatTimeout, 3*time.Second)
+	set(&c.Timing.RPCTimeout, 10*time.Second)
+	set(&c.Timing.CommitTimeout, 3*time.Millisecond)
+	set(&c.Timing.AuditInterval, time.Minute)
+	set(&c.Timing.ScrubInterval, time.Hour)
+	set(&c.Timing.CheckpointInterval, 30*time.Second)
+	set(&c.Timing.FeedHeartbeat, 10*time.Second)
+	set(&c.Timing.CatchUpTimeout, 5*time.Second)
+	set(&c.Timing.CommitStallTimeout, 10*time.Second)
+	set(&c.Timing.DrainTimeout, 5*time.Second)
 	if c.Backup != nil {
-		set(&c.Timing.Backups, min(max(c.Backup.Every/20, time.Second), time.Minute))
+		set(&c.Timing.BackupCheckInterval, min(max(c.Backup.Every/20, time.Second), time.Minute))
 	}
-	set(&c.Timing.DiskStall, 5*time.Second)
-	set(&c.Timing.Govern, 200*time.Millisecond)
+	set(&c.Timing.DiskStallTimeout, 5*time.Second)
+	set(&c.Timing.ReconcileInterval, 200*time.Millisecond)
 	set(&c.Sizes.Checkpoint, 64<<20)
-	set(&c.Sizes.Trailing, 64<<20)
+	set(&c.Sizes.TrailingLog, 64<<20)
 	set(&c.Sizes.Segment, 64<<20)
 	set(&c.Sizes.Ballast, 256<<20)
 	if c.Now == nil {
@@ -211,13 +211,13 @@ func (c *Config) Validate() error {
 		return err
 	case c.Dir == "":
 		return errors.New("hub config: no directory")
-	case c.Agents == nil:
+	case c.AgentListener == nil:
 		return errors.New("hub config: no listener for agents")
 	case c.WebhookRelay != nil && (c.WebhookRelay.Listener == nil || c.WebhookRelay.PublicURL == ""):
 		return errors.New("hub config: the webhook relay needs a listener and a public URL")
-	case c.Exit == nil:
+	case c.OnFatal == nil:
 		return errors.New("hub config: no Exit")
-	case c.DriftMax < 0 || c.Limits.negative():
+	case c.MaxClockDrift < 0 || c.Limits.negative():
 		return errors.New("hub config: negative limit")
 	}
 	if err := c.validatePeers(self); err != nil {
@@ -238,11 +238,11 @@ func (c *Config) Validate() error {
 
 // reached is where this node says it is.
 func (c *Config) reached(self string) Peer {
-	if c.Reached != nil {
-		return *c.Reached
+	if c.Advertise != nil {
+		return *c.Advertise
 	}
 	for _, p := range c.Peers {
-		if p.Node == self {
+		if p.Name == self {
 			return p
 		}
 	}
@@ -253,9 +253,9 @@ func (c *Config) validatePeers(self identity.Node) error {
 	switch {
 	case len(c.Peers) > 0 && len(c.Join) > 0:
 		return errors.New("hub config: peers found a hub together, and join joins one: give one of them")
-	case len(c.Join) > 0 && c.Reached == nil:
+	case len(c.Join) > 0 && c.Advertise == nil:
 		return errors.New("hub config: a node that joins must say where it is reached")
-	case len(c.Peers)+len(c.Join) > 0 && c.Nodes == nil:
+	case len(c.Peers)+len(c.Join) > 0 && c.NodeListener == nil:
 		return errors.New("hub config: other nodes, but no listener for nodes")
 	}
 	for _, address := range c.Join {
@@ -263,8 +263,8 @@ func (c *Config) validatePeers(self identity.Node) error {
 			return fmt.Errorf("hub config: join: %w", err)
 		}
 	}
-	if c.Reached != nil {
-		if err := errors.Join(command.CheckAddress(c.Reached.Nodes), command.CheckAddress(c.Reached.Agents)); err != nil {
+	if c.Advertise != nil {
+		if err := errors.Join(command.CheckAddress(c.Advertise.NodeAddress), command.CheckAddress(c.Advertise.AgentAddress)); err != nil {
 			return fmt.Errorf("hub config: reached: %w", err)
 		}
 	}
@@ -273,13 +273,13 @@ func (c *Config) validatePeers(self identity.Node) error {
 	}
 	seen := map[string]bool{}
 	for _, p := range c.Peers {
-		if seen[p.Node] {
-			return fmt.Errorf("hub config: node %s is given twice", p.Node)
+		if seen[p.Name] {
+			return fmt.Errorf("hub config: node %s is given twice", p.Name)
 		}
-		seen[p.Node] = true
-		for _, address := range []string{p.Nodes, p.Agents} {
+		seen[p.Name] = true
+		for _, address := range []string{p.NodeAddress, p.AgentAddress} {
 			if err := command.CheckAddress(address); err != nil {
-				return fmt.Errorf("hub config: node %s: %w", p.Node, err)
+				return fmt.Errorf("hub config: node %s: %w", p.Name, err)
 			}
 		}
 	}

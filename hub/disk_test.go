@@ -119,8 +119,8 @@ func TestDiskFillsUp(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
 		cfg.Sizes.Reserve, cfg.Sizes.Ballast = 12<<20, 12<<20
-		cfg.Sizes.Checkpoint, cfg.Sizes.Trailing = 2<<20, 4<<20
-		cfg.Timing.Checkpoint = time.Second
+		cfg.Sizes.Checkpoint, cfg.Sizes.TrailingLog = 2<<20, 4<<20
+		cfg.Timing.CheckpointInterval = time.Second
 	})
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
@@ -155,7 +155,7 @@ func TestDiskFillsUp(t *testing.T) {
 		t.Errorf("a checkpoint on a full disk: %v", err)
 	}
 	b.holdsAll()
-	if err := node.Exited(); err != nil {
+	if err := node.FatalError(); err != nil {
 		t.Fatalf("the node gave up: %v", err)
 	}
 	if got := gauge(t, node.Hub(), "entente_hub_disk_room"); got != 2 {
@@ -188,13 +188,13 @@ func TestLogWithoutRoom(t *testing.T) {
 	dir := smallVolume(t, 24<<20)
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
-		cfg.Sizes.Checkpoint, cfg.Timing.Checkpoint = 1<<30, time.Hour // the store would die of it
+		cfg.Sizes.Checkpoint, cfg.Timing.CheckpointInterval = 1<<30, time.Hour // the store would die of it
 	})
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	b := &bulk{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
-	hubtest.Eventually(t, "the node's end", func() bool { b.publish(); return node.Exited() != nil })
-	if err := node.Exited(); !errors.Is(err, replica.ErrStopped) {
+	hubtest.Eventually(t, "the node's end", func() bool { b.publish(); return node.FatalError() != nil })
+	if err := node.FatalError(); !errors.Is(err, replica.ErrStopped) {
 		t.Errorf("the node ended with %v", err)
 	}
 	if b.acked == 0 {

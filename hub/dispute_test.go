@@ -42,7 +42,7 @@ func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 // A node is away and the other two differ. Whoever is asked whom to believe can
 // say so: the orders that end the dispute are taken during it.
 func TestDisputeIsEndedByOrders(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Audit = 50 * time.Millisecond })
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.AuditInterval = 50 * time.Millisecond })
 	ctx := t.Context()
 	p := newPublisher(c, acme)
 	if err := p.publish(ctx, 1, 10); err != nil {

@@ -94,7 +94,7 @@ func goesOn(t *testing.T, c *hubtest.Cluster) {
 	}
 	equalDigests(t, c)
 	for _, n := range c.Nodes() {
-		if err := n.Exited(); err != nil {
+		if err := n.FatalError(); err != nil {
 			t.Errorf("%s stopped itself: %v", n.Name, err)
 		}
 		got, err := n.Hub().State().Pact("tickets")

@@ -100,7 +100,7 @@ func (h *Hub) enrol(ctx context.Context, e admin.Enrol) (admin.Enrolled, error) 
 		}
 	}
 	h.cfg.Log.Info("node enrolled", "node", e.Node, "token", e.ID, "address", e.Nodes)
-	return admin.Enrolled{Certificate: string(cert), Nodes: append(h.others(), h.cfg.reached(h.self.Name).Nodes)}, nil
+	return admin.Enrolled{Certificate: string(cert), Nodes: append(h.others(), h.cfg.reached(h.self.Name).NodeAddress)}, nil
 }
 
 // checkToken compares the secret in constant time. Whether the token is still

@@ -34,7 +34,7 @@ func enrollingAt(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster
 	if err != nil {
 		tb.Fatal(err)
 	}
-	return hubtest.Steady(tb, size, tickets(), func(cfg *hub.Config) { cfg.Sign, cfg.Now = signer.Sign, now })
+	return hubtest.StartStable(tb, size, tickets(), func(cfg *hub.Config) { cfg.Sign, cfg.Now = signer.Sign, now })
 }
 
 // token issues one at the leader.
@@ -137,7 +137,7 @@ func TestLostAnswerOfEnrol(t *testing.T) {
 // Where no node holds the authority any more, who brings a copy of it and a token
 // gets in; with another authority nothing is spent.
 func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
-	c := hubtest.Steady(t, 2, tickets(), nil)
+	c := hubtest.StartStable(t, 2, tickets(), nil)
 	one := token(t, c, "n4", time.Now().Add(time.Hour))
 	try := func(own *authority.Authority) (enroll.Granted, error) {
 		key, err := enroll.NewKey()

@@ -17,7 +17,7 @@ import (
 func TestLeaderKilledMidStream(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
-	ctx, cancel := context.WithTimeout(context.Background(), hubtest.WaitMax)
+	ctx, cancel := context.WithTimeout(context.Background(), hubtest.Timeout)
 	defer cancel()
 	const batches, ops = 60, 8
 	publishers := []*publisher{newPublisher(c, acme), newPublisher(c, globex)}
@@ -68,7 +68,7 @@ func TestLeaderKilledMidStream(t *testing.T) {
 				}
 			}
 		}
-		if err := n.Exited(); err != nil {
+		if err := n.FatalError(); err != nil {
 			t.Fatalf("%s stopped itself: %v", n.Name, err)
 		}
 	}

@@ -70,7 +70,7 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 
 // publishOnce sends one batch over a stream of its own.
 func publishOnce(ctx context.Context, client *wire.Client, b wire.Batch) (wire.BatchResult, error) {
-	ctx, cancel := context.WithTimeout(ctx, hubtest.WaitMax)
+	ctx, cancel := context.WithTimeout(ctx, hubtest.Timeout)
 	defer cancel()
 	stream, err := client.Publish(ctx)
 	if err != nil {
@@ -139,7 +139,7 @@ func (p *publisher) publish(ctx context.Context, from crdt.Seq, n int) error {
 // it is ordered and unique.
 func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Offset) map[crdt.OpID]crdt.Offset {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), hubtest.WaitMax)
+	ctx, cancel := context.WithTimeout(context.Background(), hubtest.Timeout)
 	defer cancel()
 	feed, err := client.Subscribe(ctx, "tickets", from)
 	if err != nil {

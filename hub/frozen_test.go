@@ -48,7 +48,7 @@ func frozen(t *testing.T, c *hubtest.Cluster) (address string) {
 func TestFrozenNodeHoldsUpNobody(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { hub.Hurry(cfg, 50*time.Millisecond) })
 	h, address := c.Leader().Hub(), frozen(t, c)
-	ctx, cancel := context.WithTimeout(t.Context(), hubtest.WaitMax)
+	ctx, cancel := context.WithTimeout(t.Context(), hubtest.Timeout)
 	defer cancel()
 	client := hub.Ask(h, address)
 	if err := client.Tell(ctx, admin.Tell{Node: "n1"}); err == nil || ctx.Err() != nil {

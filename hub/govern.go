@@ -19,7 +19,7 @@ import (
 // pacts in force. It looks again and again, because leadership may come at any
 // time and a proposal may get lost; doing it twice changes nothing.
 func (h *Hub) govern(ctx context.Context) {
-	tick := time.NewTicker(h.cfg.Timing.Govern)
+	tick := time.NewTicker(h.cfg.Timing.ReconcileInterval)
 	defer tick.Stop()
 	said := configured{refused: map[crdt.Pact]uint32{}, late: map[crdt.Pact]bool{}}
 	clusterFileDone := false

@@ -18,7 +18,7 @@ func (h *Hub) Healthz() error {
 	if s.Stopped != nil {
 		return s.Stopped
 	}
-	if s.Leading && s.Stalled > h.cfg.Timing.StallMax {
+	if s.Leading && s.Stalled > h.cfg.Timing.CommitStallTimeout {
 		return fmt.Errorf("this node leads, and has committed nothing for %s though entries wait", s.Stalled)
 	}
 	if s.Unaudited >= replica.AuditMissesMax {

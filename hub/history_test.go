@@ -52,7 +52,7 @@ func TestHistoryOverTheWire(t *testing.T) {
 	kept := *tickets()[0]
 	kept.Name, kept.Limits = "kept", pact.Limits{HistoryDays: 30}
 	plain := tickets()[0]
-	c := hubtest.Steady(t, 3, []*pact.Pact{plain, &kept}, nil)
+	c := hubtest.StartStable(t, 3, []*pact.Pact{plain, &kept}, nil)
 	ctx := t.Context()
 	hubtest.Eventually(t, "the pact to be in force", func() bool {
 		_, err := c.Leader().Hub().State().Pact("kept")

@@ -346,7 +346,7 @@ func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Ide
 // Who shows a wrong certificate gets nothing from either port, and moves nothing:
 // no state, no term, no leader.
 func TestWrongCertificates(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), nil) // terms change for no other reason
+	c := hubtest.StartStable(t, 3, tickets(), nil) // terms change for no other reason
 	leader := c.Leader()
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 5); err != nil {
 		t.Fatal(err)
@@ -397,7 +397,7 @@ func knock(address string, cert tls.Certificate, protocols []string) error {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(hubtest.WaitMax)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
 		return err
 	}
 	if _, err := conn.Write([]byte{0xff}); err != nil {

@@ -98,7 +98,7 @@ func Open(ctx context.Context, cfg Config) (*Hub, error) {
 	h.cancel = cancel
 	h.serve(running)
 	h.loops.Go(func() { h.govern(running) })
-	if cfg.Nodes != nil {
+	if cfg.NodeListener != nil {
 		h.serveNodes(running)
 		h.loops.Go(func() { h.tell(running) })
 	}
@@ -121,8 +121,8 @@ func (h *Hub) open() (err error) {
 	if err := h.checkNotRefounding(); err != nil {
 		return err
 	}
-	if h.cfg.Admin != "" {
-		if h.admin, err = adminhttp.Listen(h.cfg.Admin, admin.Who); err != nil {
+	if h.cfg.AdminSocket != "" {
+		if h.admin, err = adminhttp.Listen(h.cfg.AdminSocket, admin.Who); err != nil {
 			return err
 		}
 	}
@@ -135,7 +135,7 @@ func (h *Hub) open() (err error) {
 
 // release undoes what open did of itself.
 func (h *Hub) release() error {
-	err := h.cfg.Agents.Close()
+	err := h.cfg.AgentListener.Close()
 	if h.cfg.WebhookRelay != nil {
 		err = errors.Join(err, h.cfg.WebhookRelay.Listener.Close())
 	}
@@ -145,8 +145,8 @@ func (h *Hub) release() error {
 	switch {
 	case h.replica != nil:
 		err = errors.Join(err, h.replica.Close())
-	case h.cfg.Nodes != nil:
-		_ = h.cfg.Nodes.Close() // a replica that did not open has closed it already
+	case h.cfg.NodeListener != nil:
+		_ = h.cfg.NodeListener.Close() // a replica that did not open has closed it already
 	}
 	return err
 }
@@ -157,7 +157,7 @@ func (h *Hub) advanced(pacts []crdt.Pact) { h.fanout.Advanced(pacts) }
 func (h *Hub) replicaConfig() replica.Config {
 	cfg := &h.cfg
 	h.fanout = fanout.New(fanout.Config{
-		State: feedState{h}, Heartbeat: cfg.Timing.FeedBeat, BehindMax: cfg.Timing.BehindMax,
+		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, BehindMax: cfg.Timing.CatchUpTimeout,
 		Newest: func() bool { return h.replica.Newest() },
 	})
 	voters := []string{h.self.Name}
@@ -167,10 +167,10 @@ func (h *Hub) replicaConfig() replica.Config {
 	if len(cfg.Peers) > 0 {
 		voters = nil
 		for _, p := range cfg.Peers {
-			voters = append(voters, p.Node)
+			voters = append(voters, p.Name)
 		}
 	}
-	nodes := cfg.Nodes
+	nodes := cfg.NodeListener
 	if nodes == nil {
 		nodes = newNobody()
 	}
@@ -182,12 +182,12 @@ func (h *Hub) replicaConfig() replica.Config {
 			Certificate: func() (*tls.Certificate, error) { return cfg.certificate(), nil },
 			Roots:       cfg.TLS.RootCAs,
 		},
-		Now: cfg.Now, DriftMax: cfg.DriftMax, Log: cfg.Log, Exit: cfg.Exit, Committed: h.metrics.committed, Synced: h.metrics.synced,
-		HeartbeatTimeout: cfg.Timing.Heartbeat, RPCTimeout: cfg.Timing.Message, CommitTimeout: cfg.Timing.Commit, AuditInterval: cfg.Timing.Audit, ScrubInterval: cfg.Timing.Scrub,
-		CheckpointInterval: cfg.Timing.Checkpoint, CheckpointBytes: cfg.Sizes.Checkpoint,
+		Now: cfg.Now, DriftMax: cfg.MaxClockDrift, Log: cfg.Log, Exit: cfg.OnFatal, Committed: h.metrics.committed, Synced: h.metrics.synced,
+		HeartbeatTimeout: cfg.Timing.HeartbeatTimeout, RPCTimeout: cfg.Timing.RPCTimeout, CommitTimeout: cfg.Timing.CommitTimeout, AuditInterval: cfg.Timing.AuditInterval, ScrubInterval: cfg.Timing.ScrubInterval,
+		CheckpointInterval: cfg.Timing.CheckpointInterval, CheckpointBytes: cfg.Sizes.Checkpoint,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
-		TrailingBytes: cfg.Sizes.Trailing, SegmentBytes: cfg.Sizes.Segment, MemTableBytes: cfg.Sizes.MemTable,
-		DiskStall: cfg.Timing.DiskStall, ReserveBytes: cfg.Sizes.Reserve, BallastBytes: cfg.Sizes.Ballast,
+		TrailingBytes: cfg.Sizes.TrailingLog, SegmentBytes: cfg.Sizes.Segment, MemTableBytes: cfg.Sizes.MemTable,
+		DiskStall: cfg.Timing.DiskStallTimeout, ReserveBytes: cfg.Sizes.Reserve, BallastBytes: cfg.Sizes.Ballast,
 	}
 }
 
@@ -208,9 +208,9 @@ func (h *Hub) serve(ctx context.Context) {
 	h.server = rpc.New(rpc.Config{
 		Admission: gate, Feeds: h.fanout, State: h.replica.State(), Ready: h.ready,
 		Blobs: relay.New(relay.Config{
-			State: h.replica.State(), Elsewhere: h.elsewhere, BytesPerSecond: h.cfg.Limits.FileBytesPerSecond, Passed: h.metrics.passed,
+			State: h.replica.State(), Elsewhere: h.elsewhere, BytesPerSecond: h.cfg.Limits.AttachmentBytesPerSecond, Passed: h.metrics.passed,
 		}),
-		Now: h.cfg.Now, DriftMax: h.cfg.DriftMax,
+		Now: h.cfg.Now, DriftMax: h.cfg.MaxClockDrift,
 	})
 	secure := h.cfg.TLS.Clone()
 	secure.Certificates = nil // or who dials an IP address would be shown the first one for ever
@@ -218,7 +218,7 @@ func (h *Hub) serve(ctx context.Context) {
 	secure.MinVersion = tls.VersionTLS13
 	secure.ClientAuth = tls.RequireAndVerifyClientCert
 	secure.SessionTicketsDisabled = true // a resumed session would outlive a revoked certificate
-	port := newAgentPort(h.cfg.Agents, credentials.NewTLS(secure), h.cfg.Log, h.metrics.crowded)
+	port := newAgentPort(h.cfg.AgentListener, credentials.NewTLS(secure), h.cfg.Log, h.metrics.crowded)
 	h.grpc = grpc.NewServer(append(wire.ServerOptions(), grpc.Creds(port))...)
 	wire.RegisterServer(h.grpc, h.server)
 	wire.RegisterBlobServer(h.grpc, h.server)
@@ -249,12 +249,12 @@ func (h *Hub) Checkpoint() error { return h.replica.Checkpoint() }
 // TransferLeadership hands over to another node, if this one leads.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }
 
-// Stand makes a node that has never heard of a leader stand for election now. For
+// StartElection makes a node that has never heard of a leader stand for election now. For
 // tests, which so can have long timeouts and a quick start.
-func (h *Hub) Stand() error { return h.replica.Stand() }
+func (h *Hub) StartElection() error { return h.replica.Stand() }
 
 // Close stops the node: it hands over leadership, answers what was admitted,
-// tells agents to go elsewhere, and waits at most Timing.Drain for them.
+// tells agents to go elsewhere, and waits at most Timing.DrainTimeout for them.
 func (h *Hub) Close() error {
 	h.closeOnce.Do(func() {
 		h.draining.Store(true)
@@ -286,13 +286,13 @@ func (h *Hub) stop(graceful bool) {
 		go func() { defer close(drained); h.grpc.GracefulStop() }()
 		select {
 		case <-drained:
-		case <-time.After(h.cfg.Timing.Drain):
+		case <-time.After(h.cfg.Timing.DrainTimeout):
 		}
 	}
 	h.grpc.Stop()
 	select {
 	case <-h.keeping:
-	case <-time.After(h.cfg.Timing.Drain): // a file system that hangs holds up no stop
+	case <-time.After(h.cfg.Timing.DrainTimeout): // a file system that hangs holds up no stop
 	}
 	h.closeErr = h.replica.Close()
 	h.loops.Wait()
@@ -301,7 +301,7 @@ func (h *Hub) stop(graceful bool) {
 
 func (h *Hub) peer(node string) (Peer, bool) {
 	for _, p := range h.cfg.Peers {
-		if p.Node == node {
+		if p.Name == node {
 			return p, true
 		}
 	}

@@ -71,7 +71,7 @@ func headOf(t testing.TB, c *hubtest.Cluster) crdt.Offset {
 
 // A follower sends publishers to the leader, and serves the feed as it grows.
 func TestFollower(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), nil)
+	c := hubtest.StartStable(t, 3, tickets(), nil)
 	leader := c.Leader()
 	follower := c.Nodes()[0]
 	if follower == leader {
@@ -210,7 +210,7 @@ func TestQuota(t *testing.T) {
 
 // Open streams do not keep a node from stopping, and are told where things stand.
 func TestDrain(t *testing.T) {
-	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.Drain = hubtest.WaitMax })
+	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.DrainTimeout = hubtest.Timeout })
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	feed, err := c.Client(node, acme).Subscribe(t.Context(), "tickets", crdt.Position{})
@@ -247,7 +247,7 @@ func TestDrain(t *testing.T) {
 // A subscriber that reads nothing costs no more than what it granted, and slows
 // nobody; when it reads again it finds the newest versions.
 func TestLaggard(t *testing.T) {
-	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedBeat = 20 * time.Millisecond })
+	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedHeartbeat = 20 * time.Millisecond })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 1); err != nil {
 		t.Fatal(err)
@@ -307,7 +307,7 @@ func TestConfigRefused(t *testing.T) {
 	c := hubtest.Start(t, 1, nil, nil)
 	good := func() hub.Config {
 		return hub.Config{
-			Dir: t.TempDir(), TLS: c.TLS(identity.Node{Hub: c.ID(), Name: "n1"}), Agents: nopListener{}, Exit: func(error) {},
+			Dir: t.TempDir(), TLS: c.TLS(identity.Node{Hub: c.ID(), Name: "n1"}), AgentListener: nopListener{}, OnFatal: func(error) {},
 		}
 	}
 	cfg := good()
@@ -318,16 +318,16 @@ func TestConfigRefused(t *testing.T) {
 		"agent's certificate": func(cfg *hub.Config) { cfg.TLS = c.TLS(acme) },
 		"no certificate":      func(cfg *hub.Config) { cfg.TLS = nil },
 		"no directory":        func(cfg *hub.Config) { cfg.Dir = "" },
-		"no listener":         func(cfg *hub.Config) { cfg.Agents = nil },
-		"no exit":             func(cfg *hub.Config) { cfg.Exit = nil },
+		"no listener":         func(cfg *hub.Config) { cfg.AgentListener = nil },
+		"no exit":             func(cfg *hub.Config) { cfg.OnFatal = nil },
 		"peers without node port": func(cfg *hub.Config) {
-			cfg.Peers = []hub.Peer{{Node: "n1", Nodes: "a:1", Agents: "a:2"}}
+			cfg.Peers = []hub.Peer{{Name: "n1", NodeAddress: "a:1", AgentAddress: "a:2"}}
 		},
 		"stranger among peers": func(cfg *hub.Config) {
-			cfg.Nodes, cfg.Peers = nopListener{}, []hub.Peer{{Node: "n2", Nodes: "a:1", Agents: "a:2"}}
+			cfg.NodeListener, cfg.Peers = nopListener{}, []hub.Peer{{Name: "n2", NodeAddress: "a:1", AgentAddress: "a:2"}}
 		},
 		"peer without port": func(cfg *hub.Config) {
-			cfg.Nodes, cfg.Peers = nopListener{}, []hub.Peer{{Node: "n1", Nodes: "a", Agents: "a:2"}}
+			cfg.NodeListener, cfg.Peers = nopListener{}, []hub.Peer{{Name: "n1", NodeAddress: "a", AgentAddress: "a:2"}}
 		},
 		"pact twice":   func(cfg *hub.Config) { cfg.Pacts = append(tickets(), tickets()...) },
 		"invalid pact": func(cfg *hub.Config) { cfg.Pacts = tickets(); cfg.Pacts[0].Members = nil },

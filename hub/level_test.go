@@ -44,7 +44,7 @@ func offerOnce(ctx context.Context, client *wire.Client, o wire.Offer) (wire.Bat
 // of format 2. When it is upgraded they are taken.
 func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 	var upgraded atomic.Bool
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
 		cfg.Pacts = append(cfg.Pacts, limited("configured"))
 		if filepath.Base(cfg.Dir) == "n3" && !upgraded.Load() {
 			hub.Speak(cfg, command.KindTally)

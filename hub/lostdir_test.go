@@ -44,9 +44,9 @@ func awaitRefusal(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) {
 		if n.Hub().Readyz() == nil {
 			t.Fatalf("%s is ready", n.Name)
 		}
-		return n.Exited() != nil
+		return n.FatalError() != nil
 	})
-	if err := n.Exited(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "entente hub replace "+n.Name+" --by NEW") {
+	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "entente hub replace "+n.Name+" --by NEW") {
 		t.Fatalf("%s stopped with: %v", n.Name, err)
 	}
 	members(t, c, n.Name+" shown as down", func(m admin.Members) bool { return m.Tolerance() == 0 })
@@ -118,6 +118,6 @@ func TestFirstNodeDoesNotFoundItsHubAgain(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Restart(first)
-	hubtest.Eventually(t, "refusal by a peer", func() bool { return errors.Is(first.Exited(), replica.ErrDirectoryLost) })
+	hubtest.Eventually(t, "refusal by a peer", func() bool { return errors.Is(first.FatalError(), replica.ErrDirectoryLost) })
 	members(t, c, "n1 shown as down", func(m admin.Members) bool { return len(m.Members) == 3 && m.Tolerance() == 0 })
 }

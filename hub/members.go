@@ -16,7 +16,7 @@ const membersMax = 2 * time.Second
 // does not answer, as this node does.
 func (h *Hub) MembersAnywhere(ctx context.Context) (admin.Members, error) {
 	leader := h.replica.Leader()
-	if !h.replica.Leading() && leader != "" && leader != h.self.Name && h.cfg.Nodes != nil {
+	if !h.replica.Leading() && leader != "" && leader != h.self.Name && h.cfg.NodeListener != nil {
 		ctx, cancel := context.WithTimeout(ctx, membersMax)
 		defer cancel()
 		if m, err := h.ask(leader, "").Members(ctx); err == nil && m.Leader == leader {

@@ -64,7 +64,7 @@ func codeOf(err error) string {
 
 func TestMembersOfFounders(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Steady(t, 3, tickets(), nil)
+	c := hubtest.StartStable(t, 3, tickets(), nil)
 	c.Leader()
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "members at "+n.Name, func() bool {
@@ -110,7 +110,7 @@ func TestJoinAndReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Restart(victim)
-	hubtest.Eventually(t, "the end of the removed node", func() bool { return errors.Is(victim.Exited(), hub.ErrRemoved) })
+	hubtest.Eventually(t, "the end of the removed node", func() bool { return errors.Is(victim.FatalError(), hub.ErrRemoved) })
 	victim.Kill()
 	equalDigests(t, c)
 	hubtest.Eventually(t, "refusal of the removed name", func() bool {
@@ -122,7 +122,7 @@ func TestJoinAndReplace(t *testing.T) {
 // insists must say why; and what ends the hub cannot be forced.
 func TestUnsafeOrders(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.Heartbeat = 5 * time.Second })
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 5 * time.Second })
 	ctx := t.Context()
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
 	leader := c.Leader()
@@ -167,7 +167,7 @@ func TestUnsafeOrders(t *testing.T) {
 
 func TestTransfer(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Steady(t, 3, tickets(), nil)
+	c := hubtest.StartStable(t, 3, tickets(), nil)
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 })
 	for range 2 {
 		var done admin.Transferred

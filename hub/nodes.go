@@ -231,7 +231,7 @@ func (h *Hub) atLeader(v adminhttp.Verb) adminhttp.Verb {
 		switch {
 		case h.replica.Leading():
 			return v.Serve(w, r)
-		case leader == "" || leader == h.self.Name || h.cfg.Nodes == nil:
+		case leader == "" || leader == h.self.Name || h.cfg.NodeListener == nil:
 			return noLeader(h.self.Name)
 		}
 		return h.forward(leader, "", w, r)

@@ -18,7 +18,7 @@ import (
 // A successor is a node that comes in addition, and is one node's only. A voter in
 // its place would be an order to remove that nobody sees and no check has passed.
 func TestSuccessorComesInAddition(t *testing.T) {
-	c := hubtest.Steady(t, 3, tickets(), nil)
+	c := hubtest.StartStable(t, 3, tickets(), nil)
 	ctx := t.Context()
 	members(t, c, "three nodes that answer", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" && told(m) })
 	replace := func(r admin.Replace) (plan admin.Plan, err error) {
@@ -56,7 +56,7 @@ func TestSuccessorComesInAddition(t *testing.T) {
 
 // Of four voters one may leave. Two orders at once are two orders, one after the other.
 func TestOrdersAtOnce(t *testing.T) {
-	c := hubtest.Steady(t, 4, tickets(), nil)
+	c := hubtest.StartStable(t, 4, tickets(), nil)
 	ctx := t.Context()
 	members(t, c, "four nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && len(m.Members) == 4 && told(m) })
 	leader := c.Leader()

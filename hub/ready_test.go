@@ -79,8 +79,8 @@ func TestReadyCutOff(t *testing.T) {
 // snapshot, and is ready then.
 func TestReadyAfterSnapshot(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Steady(t, 3, tickets(), func(cfg *hub.Config) {
-		cfg.Sizes.Trailing, cfg.Sizes.Segment = 1, 8<<10 // the log serves what its files still hold
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
+		cfg.Sizes.TrailingLog, cfg.Sizes.Segment = 1, 8<<10 // the log serves what its files still hold
 	})
 	p := newPublisher(c, acme)
 	leader := c.Leader()

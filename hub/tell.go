@@ -71,22 +71,22 @@ func (h *Hub) level() error {
 func (h *Hub) wanted() (admin.Tell, bool) {
 	at := h.cfg.reached(h.self.Name)
 	return admin.Tell{
-		Node: h.self.Name, Nodes: at.Nodes, Agents: at.Agents, Software: h.cfg.Software,
+		Node: h.self.Name, Nodes: at.NodeAddress, Agents: at.AgentAddress, Software: h.cfg.SoftwareVersion,
 		Speaks: uint8(h.cfg.speaks), ExpiresMillis: h.cfg.certificate().Leaf.NotAfter.UnixMilli(),
-	}, at.Nodes != "" && h.cfg.Nodes != nil
+	}, at.NodeAddress != "" && h.cfg.NodeListener != nil
 }
 
 // tell keeps the hub informed of this node until ctx ends: after a start under
 // another address, with another certificate or version, and when it wants to join.
 func (h *Hub) tell(ctx context.Context) {
 	const waitMax = 5 * time.Second
-	wait := h.cfg.Timing.Govern
+	wait := h.cfg.Timing.ReconcileInterval
 	var said string // what went wrong last: said once
 	for ctx.Err() == nil {
 		err := h.tellOnce(ctx)
 		switch {
 		case err == nil:
-			wait, said = h.cfg.Timing.Govern, ""
+			wait, said = h.cfg.Timing.ReconcileInterval, ""
 		case errors.Is(err, ErrRemoved):
 			h.cfg.Log.Error("the hub has removed this node", "node", h.self.Name)
 			h.replica.Stop(ErrRemoved)
@@ -155,14 +155,14 @@ func (h *Hub) others() []string {
 		}
 	}
 	for _, p := range h.cfg.Peers {
-		if p.Node != h.self.Name {
-			all[p.Nodes] = true
+		if p.Name != h.self.Name {
+			all[p.NodeAddress] = true
 		}
 	}
 	for _, address := range h.cfg.Join {
 		all[address] = true
 	}
-	delete(all, h.cfg.reached(h.self.Name).Nodes)
+	delete(all, h.cfg.reached(h.self.Name).NodeAddress)
 	return slices.Sorted(maps.Keys(all))
 }
 

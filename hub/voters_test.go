@@ -47,7 +47,7 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 // learner votes soon, so it may take more than one to find one in time.
 func TestLearnerServesTheFeed(t *testing.T) {
 	t.Parallel()
-	c := hubtest.Steady(t, 3, tickets(), nil) // a learner stays one for a third of the heartbeat timeout at least
+	c := hubtest.StartStable(t, 3, tickets(), nil) // a learner stays one for a third of the heartbeat timeout at least
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)

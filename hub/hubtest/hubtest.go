@@ -26,8 +26,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// WaitMax bounds every wait of this package.
-const WaitMax = 2 * time.Minute
+// Timeout bounds every wait of this package.
+const Timeout = 2 * time.Minute
 
 // Cluster is a hub of a few nodes, named n1, n2, ... Each can be stopped, killed
 // and started again on its own directory and addresses.
@@ -36,7 +36,7 @@ type Cluster struct {
 	authority *authority.Authority
 	id        string
 	pacts     []*pact.Pact
-	tune      func(*hub.Config)
+	configure func(*hub.Config)
 	nodes     []*Node
 	root      string
 	log       *testLog
@@ -44,29 +44,29 @@ type Cluster struct {
 
 // Node is one node, running or not.
 type Node struct {
-	Name   string
-	Dir    string
-	peer   hub.Peer
-	tls    *tls.Config
-	joins  bool         // it was not among those that founded the hub
-	open   bool         // it has a node port although it founded the hub alone
-	nodes  net.Listener // taken before the others start; nil afterwards
-	agents net.Listener
+	Name            string
+	Dir             string
+	peer            hub.Peer
+	tls             *tls.Config
+	joins           bool         // it was not among those that founded the hub
+	listensForNodes bool         // it has a node port although it founded the hub alone
+	nodeListener    net.Listener // taken before the others start; nil afterwards
+	agentListener   net.Listener
 
-	mu   sync.Mutex
-	hub  *hub.Hub // nil while it is stopped
-	exit error
+	mu    sync.Mutex
+	hub   *hub.Hub // nil while it is stopped
+	fatal error
 }
 
 // Start runs a hub of size nodes until the test ends. tune may change what each
 // node is opened with, or be nil.
-func Start(tb testing.TB, size int, pacts []*pact.Pact, tune func(*hub.Config)) *Cluster {
+func Start(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Config)) *Cluster {
 	tb.Helper()
 	ca, err := authority.New("hubtest", time.Now)
 	check(tb, err)
 	id, err := hub.NewID(rand.Reader)
 	check(tb, err)
-	c := &Cluster{tb: tb, authority: ca, id: id.String(), pacts: pacts, tune: tune, log: newTestLog(tb)}
+	c := &Cluster{tb: tb, authority: ca, id: id.String(), pacts: pacts, configure: configure, log: newTestLog(tb)}
 	c.root = tb.TempDir()
 	for i := range size {
 		c.add(fmt.Sprintf("n%d", i+1))
@@ -82,23 +82,23 @@ func Start(tb testing.TB, size int, pacts []*pact.Pact, tune func(*hub.Config)) 
 	return c
 }
 
-// Steady is Start for tests that count on who leads: n1 is elected at once and stays
+// StartStable is Start for tests that count on who leads: n1 is elected at once and stays
 // in office on a busy machine too. A node that dies is missed after ten seconds only.
-func Steady(tb testing.TB, size int, pacts []*pact.Pact, tune func(*hub.Config)) *Cluster {
+func StartStable(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Config)) *Cluster {
 	tb.Helper()
 	c := Start(tb, size, pacts, func(cfg *hub.Config) {
-		cfg.Timing.Heartbeat = 10 * time.Second
-		if tune != nil {
-			tune(cfg)
+		cfg.Timing.HeartbeatTimeout = 10 * time.Second
+		if configure != nil {
+			configure(cfg)
 		}
 	})
-	check(tb, c.nodes[0].Hub().Stand())
+	check(tb, c.nodes[0].Hub().StartElection())
 	return c
 }
 
 func (c *Cluster) add(name string) *Node {
-	n := &Node{Name: name, Dir: filepath.Join(c.root, name), nodes: listen(c.tb, ""), agents: listen(c.tb, "")}
-	n.peer = hub.Peer{Node: name, Nodes: n.nodes.Addr().String(), Agents: n.agents.Addr().String()}
+	n := &Node{Name: name, Dir: filepath.Join(c.root, name), nodeListener: listen(c.tb, ""), agentListener: listen(c.tb, "")}
+	n.peer = hub.Peer{Name: name, NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
 	n.tls = c.TLS(identity.Node{Hub: c.id, Name: name})
 	c.nodes = append(c.nodes, n)
 	return n
@@ -131,8 +131,8 @@ func (c *Cluster) Rejoin(n *Node) {
 // Move gives a node that is not running other addresses.
 func (c *Cluster) Move(n *Node) {
 	c.tb.Helper()
-	n.nodes, n.agents = listen(c.tb, ""), listen(c.tb, "")
-	n.peer.Nodes, n.peer.Agents = n.nodes.Addr().String(), n.agents.Addr().String()
+	n.nodeListener, n.agentListener = listen(c.tb, ""), listen(c.tb, "")
+	n.peer.NodeAddress, n.peer.AgentAddress = n.nodeListener.Addr().String(), n.agentListener.Addr().String()
 }
 
 // TLS returns settings with a new certificate of the cluster's authority, valid
@@ -150,7 +150,7 @@ func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 func (c *Cluster) Authority() *authority.Authority { return c.authority }
 
 // NodeAddress returns where other nodes reach the node.
-func (n *Node) NodeAddress() string { return n.peer.Nodes }
+func (n *Node) NodeAddress() string { return n.peer.NodeAddress }
 
 // Nodes returns all nodes.
 func (c *Cluster) Nodes() []*Node { return c.nodes }
@@ -159,7 +159,7 @@ func (c *Cluster) Nodes() []*Node { return c.nodes }
 func (c *Cluster) Addresses() []string {
 	var out []string
 	for _, n := range c.nodes {
-		out = append(out, n.peer.Agents)
+		out = append(out, n.peer.AgentAddress)
 	}
 	return out
 }
@@ -177,7 +177,7 @@ func (c *Cluster) Restart(n *Node) {
 // node made by "entente hub init", it has no other node in its configuration.
 func (c *Cluster) OpenNodePort(n *Node) {
 	c.tb.Helper()
-	n.open = true
+	n.listensForNodes = true
 	c.Restart(n)
 }
 
@@ -185,38 +185,38 @@ func (c *Cluster) OpenNodePort(n *Node) {
 func (c *Cluster) TryRestart(n *Node) error {
 	c.tb.Helper()
 	cfg := hub.Config{
-		Dir: n.Dir, TLS: n.tls, Agents: n.take(c.tb, &n.agents, n.peer.Agents), Pacts: c.pacts,
-		Log:  slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.Name),
-		Exit: n.exited,
+		Dir: n.Dir, TLS: n.tls, AgentListener: n.takeListener(c.tb, &n.agentListener, n.peer.AgentAddress), Pacts: c.pacts,
+		Log:     slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.Name),
+		OnFatal: n.recordFatal,
 		Timing: hub.Timing{
-			Govern: 5 * time.Millisecond, Drain: 2 * time.Second,
-			BehindMax: 2 * time.Second, DiskStall: WaitMax,
+			ReconcileInterval: 5 * time.Millisecond, DrainTimeout: 2 * time.Second,
+			CatchUpTimeout: 2 * time.Second, DiskStallTimeout: Timeout,
 		},
 		Sizes: hub.Sizes{Segment: 1 << 20, MemTable: 2 << 20, Reserve: -1, Ballast: -1}, // whatever disk the test runs on
 	}
-	nodes := n.take(c.tb, &n.nodes, n.peer.Nodes)
-	if len(c.nodes) > 1 || n.joins || n.open {
-		cfg.Nodes = nodes
+	nodes := n.takeListener(c.tb, &n.nodeListener, n.peer.NodeAddress)
+	if len(c.nodes) > 1 || n.joins || n.listensForNodes {
+		cfg.NodeListener = nodes
 		for _, m := range c.nodes {
 			switch {
 			case n.joins && m != n:
-				cfg.Join = append(cfg.Join, m.peer.Nodes)
+				cfg.Join = append(cfg.Join, m.peer.NodeAddress)
 			case !n.joins && !m.joins:
 				cfg.Peers = append(cfg.Peers, m.peer)
 			}
 		}
-		if reached := n.peer; n.joins {
-			cfg.Reached = &reached
+		if advertised := n.peer; n.joins {
+			cfg.Advertise = &advertised
 		}
 		// A leader steps down after half of this without contact. With less, leaders on a
 		// busy machine are deposed faster than they can commit.
-		cfg.Timing.Heartbeat = 1500 * time.Millisecond
+		cfg.Timing.HeartbeatTimeout = 1500 * time.Millisecond
 	} else {
-		cfg.Timing.Heartbeat = 20 * time.Millisecond // alone, it cannot lose its office
+		cfg.Timing.HeartbeatTimeout = 20 * time.Millisecond // alone, it cannot lose its office
 		check(c.tb, nodes.Close())
 	}
-	if c.tune != nil {
-		c.tune(&cfg)
+	if c.configure != nil {
+		c.configure(&cfg)
 	}
 	h, err := hub.Open(context.Background(), cfg)
 	if err != nil {
@@ -228,10 +228,10 @@ func (c *Cluster) TryRestart(n *Node) error {
 	return nil
 }
 
-func (n *Node) take(tb testing.TB, held *net.Listener, address string) net.Listener {
+func (n *Node) takeListener(tb testing.TB, reserved *net.Listener, address string) net.Listener {
 	tb.Helper()
-	if l := *held; l != nil {
-		*held = nil
+	if l := *reserved; l != nil {
+		*reserved = nil
 		return l
 	}
 	return listen(tb, address)
@@ -257,24 +257,24 @@ func (n *Node) Hub() *hub.Hub {
 }
 
 // Address returns where agents reach the node.
-func (n *Node) Address() string { return n.peer.Agents }
+func (n *Node) Address() string { return n.peer.AgentAddress }
 
-// Exited returns why the node stopped itself, nil if it did not.
-func (n *Node) Exited() error {
+// FatalError returns why the node stopped itself, nil if it did not.
+func (n *Node) FatalError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.exit
+	return n.fatal
 }
 
-func (n *Node) exited(err error) {
+func (n *Node) recordFatal(err error) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	n.exit = err
+	n.fatal = err
 }
 
 // Stop ends the node as an operator does.
 func (n *Node) Stop() error {
-	if h := n.drop(); h != nil {
+	if h := n.detach(); h != nil {
 		return h.Close()
 	}
 	return nil
@@ -282,12 +282,12 @@ func (n *Node) Stop() error {
 
 // Kill ends the node as nearly like a crash as one process allows.
 func (n *Node) Kill() {
-	if h := n.drop(); h != nil {
+	if h := n.detach(); h != nil {
 		h.Kill()
 	}
 }
 
-func (n *Node) drop() *hub.Hub {
+func (n *Node) detach() *hub.Hub {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	h := n.hub
@@ -316,7 +316,7 @@ func (c *Cluster) Leader() *Node {
 func (c *Cluster) Dial(n *Node, id identity.Identity) *grpc.ClientConn {
 	c.tb.Helper()
 	options := append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(c.TLS(id))))
-	conn, err := grpc.NewClient(n.peer.Agents, options...)
+	conn, err := grpc.NewClient(n.peer.AgentAddress, options...)
 	check(c.tb, err)
 	c.tb.Cleanup(func() { conn.Close() })
 	return conn
@@ -328,13 +328,13 @@ func (c *Cluster) Client(n *Node, agent identity.Agent) *wire.Client {
 	return wire.NewClient(c.Dial(n, agent))
 }
 
-// Eventually polls until ok, and fails the test after WaitMax.
+// Eventually polls until ok, and fails the test after Timeout.
 func Eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
-	deadline := time.Now().Add(WaitMax)
+	deadline := time.Now().Add(Timeout)
 	for !ok() {
 		if time.Now().After(deadline) {
-			tb.Fatalf("no %s within %s", what, WaitMax)
+			tb.Fatalf("no %s within %s", what, Timeout)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -98,8 +98,8 @@ func (n *Node) configure() error {
 		say("  %s: {agents: %q, nodes: %q}", other.Name, other.agents.Address(), nodes)
 	}
 	say("pacts: [%s]", strings.Join(n.cluster.pacts, ", "))
-	say("timing: {heartbeat: %s, message: 1s, audit: 400ms, checkpoint: 700ms, feed_beat: 400ms, drain: 500ms}", Heartbeat)
-	say("storage: {checkpoint_bytes: 98304, trailing_bytes: 196608, segment_bytes: 65536, memtable_bytes: 2097152}")
+	say("timing: {heartbeat_timeout: %s, rpc_timeout: 1s, audit_interval: 400ms, checkpoint_interval: 700ms, feed_heartbeat: 400ms, drain_timeout: 500ms}", Heartbeat)
+	say("storage: {checkpoint_bytes: 98304, trailing_log_bytes: 196608, segment_bytes: 65536, memtable_bytes: 2097152}")
 	return os.WriteFile(filepath.Join(n.cluster.dir, n.Name+".yaml"), []byte(b.String()), 0o600)
 }
 

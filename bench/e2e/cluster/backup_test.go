@@ -58,7 +58,7 @@ func typeBackup(ctx context.Context, t *testing.T, work string) string {
 	t.Helper()
 	script := "set -eu\ntrap 'kill -9 $(jobs -p) 2>/dev/null || true' EXIT\n" + strings.Join(shellBlocks(backupPage(t)), "\n")
 	script = strings.Replace(script, "every: 1h", "every: 1m", 1)
-	script = quick.ReplaceAllString(script, "$0\necho 'timing: {heartbeat: 1s}' >> $1/hub.yaml")
+	script = quick.ReplaceAllString(script, "$0\necho 'timing: {heartbeat_timeout: 1s}' >> $1/hub.yaml")
 	base := hundred(t)
 	script = strings.NewReplacer("localhost:74", fmt.Sprint("localhost:", base), "localhost:75", fmt.Sprint("localhost:", base+1)).Replace(script)
 	cmd := exec.CommandContext(ctx, "bash", "-c", script)

@@ -50,7 +50,7 @@ func TestWalkThrough(t *testing.T) {
 	script := "set -eu\ntrap 'kill -9 $(jobs -p) 2>/dev/null || true' EXIT\n" + strings.Join(blocks, "\n")
 	// A command that must fail does not end a script by itself when it succeeds.
 	script = regexp.MustCompile(`(?m)^! .*$`).ReplaceAllString(script, "$0 || exit 1")
-	script = quick.ReplaceAllString(script, "$0\necho 'timing: {heartbeat: 1s}' >> $1/hub.yaml")
+	script = quick.ReplaceAllString(script, "$0\necho 'timing: {heartbeat_timeout: 1s}' >> $1/hub.yaml")
 	written := []string{
 		"7401", "7402", "7403", "7404", "7409", "7501", "7502", "7503", "7504", "7509", "7601", "7602",
 	}

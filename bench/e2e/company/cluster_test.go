@@ -18,7 +18,7 @@ import (
 // An agent that knows one node, a follower, reaches the leader by what that node
 // tells it; and the next leader when that one dies.
 func TestAgentKnowsOneFollower(t *testing.T) {
-	c := hubtest.Steady(t, 3, nil, func(cfg *hub.Config) { cfg.Timing.Heartbeat = 2 * time.Second })
+	c := hubtest.StartStable(t, 3, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 2 * time.Second })
 	leader := c.Leader()
 	known := c.Nodes()[0]
 	if known == leader {

@@ -154,10 +154,10 @@ func (w *world) startHub(pacts []*pact.Pact) {
 	w.check(err)
 	w.hub = listener.Addr().String()
 	h, err := hub.Open(w.ctx, hub.Config{
-		Dir: filepath.Join(w.dir, "hub"), TLS: peer, Agents: listener, Pacts: pacts,
-		Exit:   func(err error) { w.Errorf("the hub stopped: %v", err) },
-		Timing: hub.Timing{Heartbeat: 300 * time.Millisecond, Drain: time.Second},
-		Sizes:  hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
+		Dir: filepath.Join(w.dir, "hub"), TLS: peer, AgentListener: listener, Pacts: pacts,
+		OnFatal: func(err error) { w.Errorf("the hub stopped: %v", err) },
+		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
+		Sizes:   hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
 	})
 	w.check(err)
 	w.Cleanup(func() {

@@ -85,10 +85,10 @@ func (r *Rig) openHub(ctx context.Context) error {
 	r.address = listener.Addr().String()
 	log := r.log.With("part", "hub")
 	r.hub, err = hub.Open(ctx, hub.Config{
-		Dir: filepath.Join(r.dir, "hub"), TLS: peer, Agents: listener, Pacts: []*pact.Pact{r.pact}, Log: log,
-		Exit:   func(err error) { log.Error("the hub stopped", "error", err) },
-		Timing: hub.Timing{Heartbeat: 300 * time.Millisecond, Drain: time.Second},
-		Sizes:  hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
+		Dir: filepath.Join(r.dir, "hub"), TLS: peer, AgentListener: listener, Pacts: []*pact.Pact{r.pact}, Log: log,
+		OnFatal: func(err error) { log.Error("the hub stopped", "error", err) },
+		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
+		Sizes:   hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
 	})
 	return err
 }

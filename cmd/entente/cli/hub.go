@@ -45,14 +45,14 @@ func newHubRun() *cobra.Command {
 				return err
 			}
 			failed := make(chan error, 1)
-			loaded.Config.Software = software()
-			loaded.Config.Exit = func(err error) { failed <- err }
+			loaded.Config.SoftwareVersion = software()
+			loaded.Config.OnFatal = func(err error) { failed <- err }
 			h, err := hub.Open(c.Context(), loaded.Config)
 			if err != nil {
 				return err
 			}
-			log.Info("hub node runs", "agents", loaded.Config.Agents.Addr().String(), "nodes", loaded.Nodes,
-				"admin", loaded.Config.Admin)
+			log.Info("hub node runs", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes,
+				"admin", loaded.Config.AdminSocket)
 			return serveBeside(c.Context(), beside, h.Handler(), func(ctx context.Context) error {
 				return runHub(ctx, h, failed)
 			})

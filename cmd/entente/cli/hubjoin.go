@@ -204,7 +204,7 @@ func newHubTokenCreate() *cobra.Command {
 			if file == "" {
 				file = hubFile
 			}
-			ca, err := config.HubTrust(file)
+			ca, err := config.HubCA(file)
 			if err != nil {
 				return err
 			}
@@ -273,7 +273,7 @@ func newHubJoin() *cobra.Command {
 			for _, n := range granted.Nodes {
 				nodes = append(nodes, fmt.Sprintf("%q", n))
 			}
-			file, err := f.write(granted.Pair.CertPEM, granted.CA, fmt.Sprintf("join: [%s]\nreached: {nodes: %q, agents: %q}\n",
+			file, err := f.write(granted.Pair.CertPEM, granted.CA, fmt.Sprintf("join: [%s]\nadvertise: {nodes: %q, agents: %q}\n",
 				strings.Join(nodes, ", "), f.nodes, f.agents))
 			if err != nil {
 				return err

@@ -52,7 +52,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	if err != nil {
 		return err
 	}
-	target, err := hub.Target(loaded.Config)
+	target, err := hub.RestoreTarget(loaded.Config)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 		return &usageError{errors.New("--reason is missing: why are the other nodes lost?")}
 	}
 	runs := func(node, address string) error {
-		return nobodyRuns(c.Context(), []hub.Peer{{Node: node, Nodes: address}})
+		return nobodyRuns(c.Context(), []hub.Peer{{Name: node, NodeAddress: address}})
 	}
 	if f.dry { // it harms nobody who runs
 		runs = nil
@@ -84,7 +84,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 // directory says.
 func nobodyElseRuns(ctx context.Context, peers []hub.Peer, self string) error {
 	for _, p := range peers {
-		if p.Node == self {
+		if p.Name == self {
 			continue
 		}
 		if err := nobodyRuns(ctx, []hub.Peer{p}); err != nil {

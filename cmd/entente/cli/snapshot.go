@@ -191,7 +191,7 @@ func newSnapshotRestore() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			target, err := hub.Target(loaded.Config)
+			target, err := hub.RestoreTarget(loaded.Config)
 			if err != nil {
 				return err
 			}
@@ -212,7 +212,7 @@ func newSnapshotRestore() *cobra.Command {
 			defer from.Close()
 			target.NewCluster = newCluster
 			target.Runs = func(node, address string) error {
-				return nobodyRuns(c.Context(), []hub.Peer{{Node: node, Nodes: address}})
+				return nobodyRuns(c.Context(), []hub.Peer{{Name: node, NodeAddress: address}})
 			}
 			restored, err := backup.Restore(from, target)
 			if err != nil {
@@ -235,12 +235,12 @@ func nobodyRuns(ctx context.Context, peers []hub.Peer) error {
 	const dialMax = time.Second
 	for _, p := range peers {
 		dialer := net.Dialer{Timeout: dialMax}
-		conn, err := dialer.DialContext(ctx, "tcp", p.Nodes)
+		conn, err := dialer.DialContext(ctx, "tcp", p.NodeAddress)
 		if err != nil {
 			continue
 		}
 		return errors.Join(&backup.Fault{
-			Code: backup.CodePeerRuns, Err: fmt.Errorf("node %s answers at %s", p.Node, p.Nodes),
+			Code: backup.CodePeerRuns, Err: fmt.Errorf("node %s answers at %s", p.Name, p.NodeAddress),
 		}, conn.Close())
 	}
 	return nil

@@ -202,12 +202,12 @@ func TestLoadHub(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := h.Config
-	if c.Dir != "store" || len(c.Peers) != 2 || c.Peers[1].Node != "n2" || c.Peers[1].Nodes != "b:2" || c.Limits.OpsPerSecond != 100 || c.TLS == nil {
+	if c.Dir != "store" || len(c.Peers) != 2 || c.Peers[1].Name != "n2" || c.Peers[1].NodeAddress != "b:2" || c.Limits.OpsPerSecond != 100 || c.TLS == nil {
 		t.Errorf("loaded %+v", c)
 	}
-	if c.Timing.Heartbeat != time.Second || c.Timing.Message != 5*time.Second || c.Timing.Audit != 30*time.Second || c.Timing.Scrub != 6*time.Hour ||
-		c.Timing.Checkpoint != 10*time.Second || c.Timing.FeedBeat != 5*time.Second || c.Timing.Drain != 2*time.Second ||
-		c.Sizes.Checkpoint != 1<<20 || c.Sizes.Trailing != 2<<20 || c.Sizes.Segment != 4<<20 || c.Sizes.MemTable != 8<<20 {
+	if c.Timing.HeartbeatTimeout != time.Second || c.Timing.RPCTimeout != 5*time.Second || c.Timing.AuditInterval != 30*time.Second || c.Timing.ScrubInterval != 6*time.Hour ||
+		c.Timing.CheckpointInterval != 10*time.Second || c.Timing.FeedHeartbeat != 5*time.Second || c.Timing.DrainTimeout != 2*time.Second ||
+		c.Sizes.Checkpoint != 1<<20 || c.Sizes.TrailingLog != 2<<20 || c.Sizes.Segment != 4<<20 || c.Sizes.MemTable != 8<<20 {
 		t.Errorf("loaded %+v, %+v", c.Timing, c.Sizes)
 	}
 	if want := (hub.Limits{
@@ -219,15 +219,15 @@ func TestLoadHub(t *testing.T) {
 		t.Fatal(err)
 	}
 	taken := *h
-	taken.Agents = h.Config.Agents.Addr().String()
+	taken.Agents = h.Config.AgentListener.Addr().String()
 	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for agents") {
 		t.Errorf("a taken address: %v", err)
 	}
-	taken.Agents, taken.Nodes = "127.0.0.1:0", h.Config.Nodes.Addr().String()
+	taken.Agents, taken.Nodes = "127.0.0.1:0", h.Config.NodeListener.Addr().String()
 	if err := taken.Listen(); err == nil || !strings.Contains(err.Error(), "listen for nodes") {
 		t.Errorf("a taken address: %v", err)
 	}
-	if err := errors.Join(h.Config.Agents.Close(), h.Config.Nodes.Close()); err != nil {
+	if err := errors.Join(h.Config.AgentListener.Close(), h.Config.NodeListener.Close()); err != nil {
 		t.Error(err)
 	}
 }

@@ -67,7 +67,7 @@ func (in *agentFile) fill() {
 func (in *hubFile) fill(r *reader) {
 	c := hub.Config{Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r)}
 	if in.Listen.Nodes != "" {
-		c.Nodes = &net.TCPListener{} // a hub of several nodes is more patient
+		c.NodeListener = &net.TCPListener{} // a hub of several nodes is more patient
 	}
 	c = c.WithDefaults()
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
@@ -75,15 +75,15 @@ func (in *hubFile) fill(r *reader) {
 	in.Limits = limitsFile{
 		OpsPerSecond: int64(l.OpsPerSecond), BytesPerSecond: int64(l.BytesPerSecond), PactOpsPerSecond: int64(l.PactOpsPerSecond),
 		PactBytesPerSecond: int64(l.PactBytesPerSecond), QueueBytes: int64(l.QueueBytes), PactQueueBytes: int64(l.PactQueueBytes),
-		FileBytesPerSecond: int64(l.FileBytesPerSecond), FloodPercent: int64(l.FloodPercent),
+		AttachmentBytesPerSecond: int64(l.AttachmentBytesPerSecond), FloodPercent: int64(l.FloodPercent),
 	}
 	in.Timing = timingFile{
-		Heartbeat: t.Heartbeat, Message: t.Message, Audit: t.Audit, Scrub: t.Scrub,
-		Checkpoint: t.Checkpoint, FeedBeat: t.FeedBeat, Drain: t.Drain, DiskStall: t.DiskStall,
+		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval,
+		CheckpointInterval: t.CheckpointInterval, FeedHeartbeat: t.FeedHeartbeat, DrainTimeout: t.DrainTimeout, DiskStallTimeout: t.DiskStallTimeout,
 	}
 	ballast := max(s.Ballast, 0)
 	in.Storage = storageFile{
-		CheckpointBytes: s.Checkpoint, TrailingBytes: s.Trailing, SegmentBytes: int64(s.Segment), MemTableBytes: s.MemTable,
+		CheckpointBytes: s.Checkpoint, TrailingLogBytes: s.TrailingLog, SegmentBytes: int64(s.Segment), MemTableBytes: s.MemTable,
 		ReserveBytes: s.Reserve, BallastBytes: &ballast,
 	}
 }

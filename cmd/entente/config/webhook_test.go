@@ -51,7 +51,7 @@ func TestHubListensForWebhooks(t *testing.T) {
 	if relay := c.WebhookRelay; relay.Listener == nil || relay.PublicURL != "https://hub.example" || relay.TLS != nil {
 		t.Fatalf("relay = %+v", relay)
 	}
-	if err := errors.Join(c.Agents.Close(), c.Nodes.Close(), c.WebhookRelay.Listener.Close()); err != nil {
+	if err := errors.Join(c.AgentListener.Close(), c.NodeListener.Close(), c.WebhookRelay.Listener.Close()); err != nil {
 		t.Error(err)
 	}
 }

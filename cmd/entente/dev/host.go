@@ -199,11 +199,11 @@ func (h *host) openHub(ctx context.Context) error {
 	}
 	h.HubAt = listener.Addr().String()
 	h.Hub, err = hub.Open(ctx, hub.Config{
-		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, Agents: listener, Pacts: []*pact.Pact{h.pact},
+		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, Pacts: []*pact.Pact{h.pact},
 		Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
-		Exit:   func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
-		Timing: hub.Timing{Heartbeat: 300 * time.Millisecond, Drain: time.Second},
-		Sizes:  hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
+		OnFatal: func(err error) { h.fail(fmt.Errorf("hub: %w", err)) },
+		Timing:  hub.Timing{HeartbeatTimeout: 300 * time.Millisecond, DrainTimeout: time.Second},
+		Sizes:   hub.Sizes{Segment: 4 << 20, MemTable: 4 << 20, Reserve: 64 << 20, Ballast: -1},
 	})
 	if err != nil {
 		return fmt.Errorf("hub: %w", err)

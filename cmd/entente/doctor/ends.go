@@ -151,19 +151,19 @@ func (d *doctor) node(ctx context.Context, h *config.Hub) {
 		d.add("tls", "this node", Failed, hubSide, "issue another: entente cert node", "%v", err)
 	}
 	for _, p := range h.Config.Peers {
-		if node, ok := self.(identity.Node); ok && node.Name == p.Node {
+		if node, ok := self.(identity.Node); ok && node.Name == p.Name {
 			continue
 		}
-		d.look(ctx, &end{what: "node " + p.Node, address: p.Nodes, who: hubSide, trust: h.Config.TLS.RootCAs})
+		d.look(ctx, &end{what: "node " + p.Name, address: p.NodeAddress, who: hubSide, trust: h.Config.TLS.RootCAs})
 	}
 	for _, address := range h.Config.Join {
 		d.look(ctx, &end{what: "hub " + address, address: address, who: hubSide, trust: h.Config.TLS.RootCAs})
 	}
-	members, err := hubadmin.NewClient(h.Config.Admin).Members(ctx)
+	members, err := hubadmin.NewClient(h.Config.AdminSocket).Members(ctx)
 	if d.wants("store") {
 		d.space(h.Config.Dir)
 		if err != nil {
-			d.add("store", h.Config.Dir, OK, "", "", "nobody answers at %s: the node does not run; entente hub recover --dry-run says what it holds", h.Config.Admin)
+			d.add("store", h.Config.Dir, OK, "", "", "nobody answers at %s: the node does not run; entente hub recover --dry-run says what it holds", h.Config.AdminSocket)
 		} else {
 			d.add("store", h.Config.Dir, OK, "", "", "is open in the node, which runs")
 		}

@@ -26,11 +26,11 @@ func ceilingConfig(loaded *config.Hub) (replica.Config, error) {
 	addresses := map[string]string{}
 	var voters []string
 	for _, p := range cfg.Peers {
-		addresses[p.Node] = p.Nodes
-		voters = append(voters, p.Node)
+		addresses[p.Name] = p.NodeAddress
+		voters = append(voters, p.Name)
 	}
 	return replica.Config{
-		Hub: self.Hub, Node: self.Name, Dir: cfg.Dir, Listener: cfg.Nodes, Voters: voters, Log: cfg.Log,
+		Hub: self.Hub, Node: self.Name, Dir: cfg.Dir, Listener: cfg.NodeListener, Voters: voters, Log: cfg.Log,
 		AddressOf: func(node string) (string, error) {
 			if a, ok := addresses[node]; ok {
 				return a, nil

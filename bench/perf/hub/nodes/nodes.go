@@ -132,7 +132,7 @@ func (c *Cluster) writeNode(n *Node) error {
 		fmt.Fprintf(&b, "  %s: {agents: %q, nodes: %q}\n", p.Name, p.Agents, p.nodes)
 	}
 	if c.checkpoint > 0 {
-		fmt.Fprintf(&b, "timing: {checkpoint: %s}\n", c.checkpoint)
+		fmt.Fprintf(&b, "timing: {checkpoint_interval: %s}\n", c.checkpoint)
 	}
 	if err := os.MkdirAll(n.Dir(), 0o700); err != nil {
 		return err

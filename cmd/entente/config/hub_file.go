@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// KindHub is what a hub node's file states as its kind.
+// KindHub is the kind of a hub node's config file.
 const KindHub = "Hub"
 
 type hubFile struct {
@@ -24,17 +24,17 @@ type hubFile struct {
 		Agents string `yaml:"agents,required"`
 		Nodes  string `yaml:"nodes"`
 	} `yaml:"listen,required"`
-	Peers   map[string]peerFile `yaml:"peers"`
-	Join    []string            `yaml:"join"`
-	Reached *peerFile           `yaml:"reached"`
-	Sign    *signFile           `yaml:"authority"`
-	Admin   string              `yaml:"admin"`
-	Metrics string              `yaml:"metrics"`
-	Pacts   []string            `yaml:"pacts,required"`
-	Limits  limitsFile          `yaml:"limits"`
-	Timing  timingFile          `yaml:"timing"`
-	Storage storageFile         `yaml:"storage"`
-	Backup  backupFile          `yaml:"backup"`
+	Peers     map[string]peerFile `yaml:"peers"`
+	Join      []string            `yaml:"join"`
+	Advertise *peerFile           `yaml:"advertise"`
+	Authority *authorityFile      `yaml:"authority"`
+	Admin     string              `yaml:"admin"`
+	Metrics   string              `yaml:"metrics"`
+	Pacts     []string            `yaml:"pacts,required"`
+	Limits    limitsFile          `yaml:"limits"`
+	Timing    timingFile          `yaml:"timing"`
+	Storage   storageFile         `yaml:"storage"`
+	Backup    backupFile          `yaml:"backup"`
 
 	WebhookRelay *webhookRelayFile `yaml:"webhook_relay"`
 }
@@ -44,14 +44,14 @@ type peerFile struct {
 	Nodes  string `yaml:"nodes,required"`
 }
 
-// signFile names the hub's authority, on a node that lets others enrol.
-type signFile struct {
+// authorityFile names the hub's certificate authority, on a node that enrolls new nodes.
+type authorityFile struct {
 	Cert string `yaml:"cert,required"`
 	Key  string `yaml:"key,required"`
 }
 
-// load returns what makes certificates.
-func (f *signFile) load(r *reader) (*authority.Authority, error) {
+// load reads the authority's certificate and key.
+func (f *authorityFile) load(r *reader) (*authority.Authority, error) {
 	cert, _ := r.read("/authority/cert", f.Cert)
 	key, _ := r.read("/authority/key", f.Key)
 	if err := r.err(); err != nil {
@@ -65,10 +65,10 @@ func (f *signFile) load(r *reader) (*authority.Authority, error) {
 	return ca, nil
 }
 
-// Hub is a loaded hub node's file.
+// Hub is the loaded config file of a hub node.
 type Hub struct {
 	Config hub.Config
-	// Metrics is where /metrics, /healthz and /readyz listen; "" means nowhere.
+	// Metrics is the address for /metrics, /healthz and /readyz, or "" to disable them.
 	Metrics string
 	// Agents and Nodes are the addresses to listen on; Nodes may be "".
 	Agents, Nodes string
@@ -76,8 +76,8 @@ type Hub struct {
 	WebhookRelay string
 }
 
-// LoadHub reads a hub node's file and everything that it names. Nothing listens
-// before Listen.
+// LoadHub reads a hub node's config file and the files that it names. Call Listen to open the
+// ports.
 func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub, error) {
 	var in hubFile
 	r, err := open(path, KindHub, &in)
@@ -89,7 +89,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	r.address("/metrics", in.Metrics)
 	pair, ca := in.TLS.load(r, "/tls")
 	out := &Hub{Metrics: in.Metrics, Agents: in.Listen.Agents, Nodes: in.Listen.Nodes, Config: hub.Config{
-		Dir: r.path(in.Dir), Admin: in.socket(r), Pacts: r.pacts("/pacts", in.Pacts),
+		Dir: r.path(in.Dir), AdminSocket: in.socket(r), Pacts: r.pacts("/pacts", in.Pacts),
 		Log: log, Metrics: metrics, ClusterFile: path + ".cluster",
 		Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r), Backup: in.Backup.load(r),
 	}}
@@ -97,25 +97,25 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 		p := in.Peers[name]
 		r.address("/peers/"+name+"/agents", p.Agents)
 		r.address("/peers/"+name+"/nodes", p.Nodes)
-		out.Config.Peers = append(out.Config.Peers, hub.Peer{Node: name, Nodes: p.Nodes, Agents: p.Agents})
+		out.Config.Peers = append(out.Config.Peers, hub.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
 	}
 	out.WebhookRelay, out.Config.WebhookRelay = in.WebhookRelay.load(r)
 	out.Config.Join = in.Join
 	for i, address := range in.Join {
 		r.address(fmt.Sprintf("/join/%d", i), address)
 	}
-	if in.Reached != nil {
-		out.Config.Reached = &hub.Peer{Nodes: in.Reached.Nodes, Agents: in.Reached.Agents}
+	if in.Advertise != nil {
+		out.Config.Advertise = &hub.Peer{NodeAddress: in.Advertise.Nodes, AgentAddress: in.Advertise.Agents}
 	}
-	if in.Sign != nil {
-		ca, err := in.Sign.load(r)
+	if in.Authority != nil {
+		ca, err := in.Authority.load(r)
 		if err != nil {
 			return nil, err
 		}
 		out.Config.Sign = ca.Sign
 	}
 	if len(in.Peers)+len(in.Join) > 0 && in.Listen.Nodes == "" {
-		r.doc.Fail("config.listen", "/listen", "", "a hub of several nodes needs an address for nodes")
+		r.doc.Fail("config.listen", "/listen", "", "a hub of several nodes needs listen.nodes")
 	}
 	if err := r.err(); err != nil {
 		return nil, err
@@ -123,7 +123,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	if who, err := named(pair); err != nil {
 		r.doc.Fail("config.tls", "/tls/cert", "", "%v", err)
 	} else if _, node := who.(identity.Node); !node {
-		r.doc.Fail("config.tls", "/tls/cert", "", "is for %s, which is no node", who)
+		r.doc.Fail("config.tls", "/tls/cert", "", "is for %s, which is not a node", who)
 	}
 	if err := r.err(); err != nil {
 		return nil, err
@@ -136,8 +136,8 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	return out, nil
 }
 
-// HubTrust reads the certificate of the authority that a hub's file names.
-func HubTrust(path string) ([]byte, error) {
+// HubCA returns the CA certificate that a hub config file names, as PEM.
+func HubCA(path string) ([]byte, error) {
 	var in hubFile
 	r, err := open(path, KindHub, &in)
 	if err != nil {
@@ -147,8 +147,7 @@ func HubTrust(path string) ([]byte, error) {
 	return ca, r.err()
 }
 
-// HubSocket reads where the node of a hub's file is administered, and nothing
-// that the file names.
+// HubSocket returns the admin socket path of a hub config file. It reads no other file.
 func HubSocket(path string) (string, error) {
 	var in hubFile
 	r, err := open(path, KindHub, &in)
@@ -165,15 +164,15 @@ func (in *hubFile) socket(r *reader) string {
 	return r.path(in.Admin)
 }
 
-// Listen takes the addresses; the hub closes them.
+// Listen opens the listeners and stores them in h.Config. The hub closes them.
 func (h *Hub) Listen() error {
 	agents, err := net.Listen("tcp", h.Agents)
 	if err != nil {
 		return fmt.Errorf("listen for agents: %w", err)
 	}
-	h.Config.Agents = agents
+	h.Config.AgentListener = agents
 	if h.Nodes != "" {
-		if h.Config.Nodes, err = net.Listen("tcp", h.Nodes); err != nil {
+		if h.Config.NodeListener, err = net.Listen("tcp", h.Nodes); err != nil {
 			return errors.Join(fmt.Errorf("listen for nodes: %w", err), agents.Close())
 		}
 	}
@@ -181,8 +180,8 @@ func (h *Hub) Listen() error {
 		return nil
 	}
 	if h.Config.WebhookRelay.Listener, err = net.Listen("tcp", h.WebhookRelay); err != nil {
-		if h.Config.Nodes != nil {
-			err = errors.Join(err, h.Config.Nodes.Close())
+		if h.Config.NodeListener != nil {
+			err = errors.Join(err, h.Config.NodeListener.Close())
 		}
 		return errors.Join(fmt.Errorf("listen for webhooks: %w", err), agents.Close())
 	}

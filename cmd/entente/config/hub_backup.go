@@ -13,10 +13,10 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
-// backupFile says whom backups are sealed for, and when and where the hub makes
-// them by itself.
+// backupFile is the backup section: the encryption of backups, and the schedule and destination of
+// automatic ones.
 type backupFile struct {
-	// Recipients are age public keys. To have none must be said.
+	// Recipients are age public keys. Unencrypted backups need an explicit Plain.
 	Recipients []string      `yaml:"recipients"`
 	Plain      bool          `yaml:"plain"`
 	Every      time.Duration `yaml:"every"`
@@ -38,16 +38,16 @@ type s3File struct {
 	CA        string     `yaml:"ca"`
 }
 
-// Limits of a schedule.
+// Limits of a backup schedule.
 const (
-	backupEveryMin = time.Minute
-	backupEveryMax = 31 * 24 * time.Hour
-	backupsMax     = 10_000
+	minBackupInterval = time.Minute
+	maxBackupInterval = 31 * 24 * time.Hour
+	maxKeptBackups    = 10_000
 )
 
 const schemeS3 = "s3://"
 
-// load returns nil if the file has no schedule.
+// load validates the section and returns the schedule, or nil if there is none.
 func (f *backupFile) load(r *reader) *backup.Plan {
 	const at = "/backup"
 	recipients, err := backup.ParseRecipients([]byte(strings.Join(f.Recipients, "\n")))
@@ -55,30 +55,30 @@ func (f *backupFile) load(r *reader) *backup.Plan {
 		r.doc.Fail("config.backup", at+"/recipients", "", "%v", err)
 	}
 	if f.Plain && len(f.Recipients) > 0 {
-		r.doc.Fail("config.backup", at+"/plain", "remove one of the two", "backups are either plain or sealed for recipients")
+		r.doc.Fail("config.backup", at+"/plain", "remove one of the two", "plain and recipients are mutually exclusive")
 	}
 	if f.To == "" && f.Every == 0 {
 		if f.Keep.Count != 0 || f.Keep.Age != 0 || f.S3 != nil {
-			r.doc.Fail("config.backup", at, "add every and to", "says how backups are kept, but not that any are made")
+			r.doc.Fail("config.backup", at, "add every and to", "keep and s3 need a schedule")
 		}
 		return nil
 	}
 	switch {
 	case f.To == "":
-		r.doc.Fail("config.backup", at, "add to: DIRECTORY or to: s3://BUCKET/PREFIX", "has every, but not where to")
+		r.doc.Fail("config.backup", at, "add to: DIRECTORY or to: s3://BUCKET/PREFIX", "the schedule has no destination")
 	case f.Every == 0:
-		r.doc.Fail("config.backup", at, "add every: 24h", "has to, but not how often")
-	case f.Every < backupEveryMin || f.Every > backupEveryMax:
-		r.doc.Fail("config.range", at+"/every", "", "is %s, want %s to %s", f.Every, backupEveryMin, backupEveryMax)
+		r.doc.Fail("config.backup", at, "add every: 24h", "the schedule has no interval")
+	case f.Every < minBackupInterval || f.Every > maxBackupInterval:
+		r.doc.Fail("config.range", at+"/every", "", "is %s, want %s to %s", f.Every, minBackupInterval, maxBackupInterval)
 	}
-	if f.Keep.Count < 0 || f.Keep.Count > backupsMax {
-		r.doc.Fail("config.range", at+"/keep/count", "", "is %d, want 0 to %d", f.Keep.Count, backupsMax)
+	if f.Keep.Count < 0 || f.Keep.Count > maxKeptBackups {
+		r.doc.Fail("config.range", at+"/keep/count", "", "is %d, want 0 to %d", f.Keep.Count, maxKeptBackups)
 	}
 	if f.Keep.Age < 0 {
 		r.doc.Fail("config.range", at+"/keep/age", "", "is %s, want 0 or more", f.Keep.Age)
 	}
 	if !f.Plain && len(f.Recipients) == 0 {
-		r.doc.Fail("config.backup", at, "add recipients: [age1...], or plain: true", "whoever reads a backup reads the hub: for whom are they sealed?")
+		r.doc.Fail("config.backup", at, "add recipients: [age1...], or plain: true", "backups contain all of the hub's data, so choose whether to encrypt them")
 	}
 	return &backup.Plan{
 		Every: f.Every, Keep: backup.Keep{Count: f.Keep.Count, Age: f.Keep.Age}, Recipients: recipients, To: f.destination(r, at),
@@ -93,11 +93,11 @@ func (f *backupFile) destination(r *reader, at string) backup.Destination {
 	case !bucket:
 		return backup.NewDirectory(r.path(f.To))
 	case f.S3 == nil:
-		r.doc.Fail("config.backup", at, "add s3: {region: ..., access_key: {file: ...}, secret_key: {file: ...}}", "names a bucket, but not how it is reached")
+		r.doc.Fail("config.backup", at, "add s3: {region: ..., access_key: {file: ...}, secret_key: {file: ...}}", "the S3 destination has no region and credentials")
 	default:
 		name, prefix, _ := strings.Cut(rest, "/")
 		if name == "" {
-			r.doc.Fail("config.backup", at+"/to", "write s3://BUCKET/PREFIX", "names no bucket")
+			r.doc.Fail("config.backup", at+"/to", "write s3://BUCKET/PREFIX", "the bucket name is missing")
 		}
 		return f.S3.load(r, at+"/s3", name, strings.Trim(prefix, "/"))
 	}
@@ -110,10 +110,10 @@ func (f *s3File) load(r *reader, at, bucket, prefix string) backup.Destination {
 	}
 	if f.Endpoint != "" {
 		if u, err := url.Parse(f.Endpoint); err != nil || u.Host == "" || u.Scheme != "https" && u.Scheme != "http" {
-			r.doc.Fail("config.address", at+"/endpoint", "write https://HOST:PORT", "%q is no address", f.Endpoint)
+			r.doc.Fail("config.address", at+"/endpoint", "write https://HOST:PORT", "%q is not an HTTP or HTTPS URL", f.Endpoint)
 		}
 	}
-	f.AccessKey.load(r, at+"/access_key") // for its findings
+	f.AccessKey.load(r, at+"/access_key") // only to report unreadable files
 	f.SecretKey.load(r, at+"/secret_key")
 	access, secret := r.path(f.AccessKey.File), r.path(f.SecretKey.File)
 	cfg.Credentials = func() (string, string, error) {
@@ -125,7 +125,7 @@ func (f *s3File) load(r *reader, at, bucket, prefix string) backup.Destination {
 		pem, ok := r.read(at+"/ca", f.CA)
 		roots := x509.NewCertPool()
 		if ok && !roots.AppendCertsFromPEM(pem) {
-			r.doc.Fail("config.tls", at+"/ca", "", "%s holds no certificate", filepath.Base(f.CA))
+			r.doc.Fail("config.tls", at+"/ca", "", "%s contains no certificate", filepath.Base(f.CA))
 		}
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		transport.TLSClientConfig = &tls.Config{RootCAs: roots, MinVersion: tls.VersionTLS12}
@@ -134,8 +134,8 @@ func (f *s3File) load(r *reader, at, bucket, prefix string) backup.Destination {
 	return backup.NewS3(cfg)
 }
 
-// HubRecipients reads whom the backups of a hub's file are sealed for, one a line,
-// or that they are plain, and nothing that the file names.
+// HubRecipients returns the backup recipients of a hub config file, one per line, and whether the
+// file asks for unencrypted backups. It reads no other file.
 func HubRecipients(path string) (keys []byte, plain bool, err error) {
 	var in hubFile
 	if _, err := open(path, KindHub, &in); err != nil {

@@ -1,0 +1,88 @@
+package config
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/hub"
+)
+
+// timingFile is the timing section. The defaults suit ordinary disks and networks.
+type timingFile struct {
+	HeartbeatTimeout   time.Duration `yaml:"heartbeat_timeout"`
+	RPCTimeout         time.Duration `yaml:"rpc_timeout"`
+	AuditInterval      time.Duration `yaml:"audit_interval"`
+	ScrubInterval      time.Duration `yaml:"scrub_interval"`
+	CheckpointInterval time.Duration `yaml:"checkpoint_interval"`
+	FeedHeartbeat      time.Duration `yaml:"feed_heartbeat"`
+	DrainTimeout       time.Duration `yaml:"drain_timeout"`
+	DiskStallTimeout   time.Duration `yaml:"disk_stall_timeout"`
+}
+
+// storageFile is the storage section.
+type storageFile struct {
+	CheckpointBytes  int64  `yaml:"checkpoint_bytes"`
+	TrailingLogBytes int64  `yaml:"trailing_log_bytes"`
+	SegmentBytes     int64  `yaml:"segment_bytes"`
+	MemTableBytes    int64  `yaml:"memtable_bytes"`
+	ReserveBytes     int64  `yaml:"reserve_bytes"`
+	BallastBytes     *int64 `yaml:"ballast_bytes"` // 0 means none
+}
+
+// load validates the ranges and converts the section. Heartbeats queue behind disk writes, so a
+// heartbeat timeout below the disk's worst fsync time causes needless elections.
+func (f *timingFile) load(r *reader) hub.Timing {
+	for _, s := range []struct {
+		at       string
+		got      time.Duration
+		min, max time.Duration
+	}{
+		{"/timing/heartbeat_timeout", f.HeartbeatTimeout, 100 * time.Millisecond, time.Minute},
+		{"/timing/rpc_timeout", f.RPCTimeout, 200 * time.Millisecond, 5 * time.Minute},
+		{"/timing/audit_interval", f.AuditInterval, 100 * time.Millisecond, time.Hour},
+		{"/timing/scrub_interval", f.ScrubInterval, time.Minute, 30 * 24 * time.Hour},
+		{"/timing/checkpoint_interval", f.CheckpointInterval, 100 * time.Millisecond, time.Hour},
+		{"/timing/feed_heartbeat", f.FeedHeartbeat, 100 * time.Millisecond, 20 * time.Second},
+		{"/timing/drain_timeout", f.DrainTimeout, 100 * time.Millisecond, time.Minute},
+		{"/timing/disk_stall_timeout", f.DiskStallTimeout, 500 * time.Millisecond, 5 * time.Minute},
+	} {
+		if s.got != 0 && (s.got < s.min || s.got > s.max) {
+			r.doc.Fail("config.range", s.at, "", "is %s, want %s to %s", s.got, s.min, s.max)
+		}
+	}
+	return hub.Timing{
+		HeartbeatTimeout: f.HeartbeatTimeout, RPCTimeout: f.RPCTimeout, AuditInterval: f.AuditInterval, ScrubInterval: f.ScrubInterval,
+		CheckpointInterval: f.CheckpointInterval, FeedHeartbeat: f.FeedHeartbeat, DrainTimeout: f.DrainTimeout, DiskStallTimeout: f.DiskStallTimeout,
+	}
+}
+
+// load validates the ranges and converts the section.
+func (f *storageFile) load(r *reader) hub.Sizes {
+	const kib, mib, gib = 1 << 10, 1 << 20, 1 << 30
+	var ballast int64 // 0 selects the default
+	if f.BallastBytes != nil {
+		ballast = *f.BallastBytes
+	}
+	for _, s := range []struct {
+		at            string
+		got, min, max int64
+	}{
+		{"/storage/checkpoint_bytes", f.CheckpointBytes, 16 * kib, 16 * gib},
+		{"/storage/trailing_log_bytes", f.TrailingLogBytes, 16 * kib, 64 * gib},
+		{"/storage/segment_bytes", f.SegmentBytes, 64 * kib, gib},
+		{"/storage/memtable_bytes", f.MemTableBytes, 2 * mib, gib},
+		{"/storage/reserve_bytes", f.ReserveBytes, 16 * mib, 1024 * gib},
+		{"/storage/ballast_bytes", ballast, mib, 64 * gib},
+	} {
+		if s.got != 0 && (s.got < s.min || s.got > s.max) {
+			r.doc.Fail("config.range", s.at, "", "is %d, want %d to %d", s.got, s.min, s.max)
+		}
+	}
+	if f.BallastBytes != nil && ballast == 0 {
+		ballast = -1
+	}
+	return hub.Sizes{
+		Checkpoint: f.CheckpointBytes, TrailingLog: f.TrailingLogBytes,
+		Segment: int(f.SegmentBytes), MemTable: f.MemTableBytes,
+		Reserve: f.ReserveBytes, Ballast: ballast,
+	}
+}
