@@ -104,8 +104,8 @@ func (h *hub) behind(offset crdt.Offset) (out []wire.Entry, head crdt.Offset) {
 // in is the hub's epoch.
 func (h *hub) in() crdt.Epoch { return crdt.Epoch(1 + h.epoch.Load()) }
 
-func (h *hub) Greet(_ context.Context, hello wire.Hello) (wire.Welcome, error) {
-	w := wire.Welcome{Protocol: wire.Protocol, Hub: strings.Repeat("a", 32), Epoch: h.in()}
+func (h *hub) Handshake(_ context.Context, hello wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+	w := wire.HandshakeResponse{Protocol: wire.Protocol, Hub: strings.Repeat("a", 32), Epoch: h.in()}
 	for _, p := range hello.Pacts {
 		w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Document: h.document, Head: crdt.Offset(h.head.Load())})
 	}
@@ -132,7 +132,7 @@ func (h *hub) Publish(_ context.Context, s wire.PublishStream) error {
 	}
 }
 
-func (h *hub) Offer(_ context.Context, s wire.OfferStream) error {
+func (h *hub) Reseed(_ context.Context, s wire.ReseedStream) error {
 	for {
 		o, err := s.Recv()
 		if err != nil {
@@ -140,7 +140,7 @@ func (h *hub) Offer(_ context.Context, s wire.OfferStream) error {
 		}
 		one := wire.OpResult{Outcome: wire.OutcomeApplied, Offset: 1}
 		if h.later.Load() {
-			one = wire.OpResult{Outcome: wire.OutcomeRetry, Reason: wire.ReasonMemberOlder}
+			one = wire.OpResult{Outcome: wire.OutcomeRetry, Reason: wire.ReasonMemberOutdated}
 		}
 		r := wire.BatchResult{Batch: o.ID, Results: slices.Repeat([]wire.OpResult{one}, len(o.Registers))}
 		if o.End != nil {
@@ -152,7 +152,7 @@ func (h *hub) Offer(_ context.Context, s wire.OfferStream) error {
 	}
 }
 
-func (h *hub) OfferPact(context.Context, []byte) (wire.Acceptance, error) {
+func (h *hub) AcceptPact(context.Context, []byte) (wire.Acceptance, error) {
 	return wire.Acceptance{}, wire.Errorf(wire.ReasonPactVersion, "another document is in force here")
 }
 
@@ -168,7 +168,7 @@ func (h *hub) Subscribe(ctx context.Context, _ crdt.Pact, from crdt.Position, s 
 		}
 		said, head := h.behind(at)
 		entries, at = append(entries, said...), head
-		if err := s.Send(wire.Slice{Entries: entries, Cursor: crdt.Position{Epoch: began, Offset: head}, Head: head}); err != nil {
+		if err := s.Send(wire.FeedBatch{Entries: entries, Cursor: crdt.Position{Epoch: began, Offset: head}, Head: head}); err != nil {
 			return err
 		}
 		select {
@@ -415,10 +415,10 @@ func TestNoRandomness(t *testing.T) {
 	}
 }
 
-func (*hub) History(context.Context, wire.Span) (wire.Timeline, error) {
-	return wire.Timeline{}, wire.Errorf(wire.ReasonHistoryNone, "nothing is kept here")
+func (*hub) History(context.Context, wire.HistoryQuery) (wire.HistoryPage, error) {
+	return wire.HistoryPage{}, wire.Errorf(wire.ReasonHistoryDisabled, "nothing is kept here")
 }
 
-func (*hub) AsOf(context.Context, wire.Moment) (wire.Past, error) {
-	return wire.Past{}, wire.Errorf(wire.ReasonHistoryNone, "nothing is kept here")
+func (*hub) AsOf(context.Context, wire.AsOfQuery) (wire.AsOfPage, error) {
+	return wire.AsOfPage{}, wire.Errorf(wire.ReasonHistoryDisabled, "nothing is kept here")
 }

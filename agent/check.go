@@ -194,11 +194,11 @@ func checkNode(ctx context.Context, c *Config, address string) Checked {
 		return out
 	}
 	defer conn.Close()
-	hello := wire.Hello{Software: c.Software}
+	hello := wire.HandshakeRequest{Software: c.Software}
 	for _, p := range c.Pacts {
 		hello.Pacts = append(hello.Pacts, p.Name)
 	}
-	welcome, err := wire.NewClient(conn).Greet(ctx, hello)
+	welcome, err := wire.NewClient(conn).Handshake(ctx, hello)
 	if err != nil {
 		out.Message, out.Next = err.Error(), "look at the network, and whether the node runs; ask its operator whether your certificate is of his hub"
 		return out
@@ -212,7 +212,7 @@ func checkNode(ctx context.Context, c *Config, address string) Checked {
 	var problems []string
 	for _, p := range welcome.Pacts {
 		if p.Refused != "" {
-			problems = append(problems, fmt.Sprintf("pact %s: %s (%s)", p.Pact, wire.Describe(p.Refused).Sentence, p.Refused))
+			problems = append(problems, fmt.Sprintf("pact %s: %s (%s)", p.Pact, wire.Describe(p.Refused).Text, p.Refused))
 		} else if err := c.checkDocument(p); err != nil {
 			problems = append(problems, err.Error())
 		}

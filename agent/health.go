@@ -60,13 +60,13 @@ func (a *Agent) notReady() []string {
 		case up.Connected && at.Reseeding:
 			why := ""
 			if at.Delayed != "" {
-				why = fmt.Sprintf("; it puts that off: %s: %s", at.Delayed, wire.Describe(at.Delayed).Sentence)
+				why = fmt.Sprintf("; it puts that off: %s: %s", at.Delayed, wire.Describe(at.Delayed).Text)
 			}
 			problems = append(problems, fmt.Sprintf(
 				"pact %s: the hub was restored or lost what it had, and is brought what this agent holds; edits wait until it has all of it%s", p.Name, why))
 		case up.Connected && at.Delayed != "":
 			problems = append(problems, fmt.Sprintf("pact %s: the hub does not take our ops now, they wait: %s: %s",
-				p.Name, at.Delayed, wire.Describe(at.Delayed).Sentence))
+				p.Name, at.Delayed, wire.Describe(at.Delayed).Text))
 		case up.Connected && at.Cursor < at.Head:
 			problems = append(problems, fmt.Sprintf("pact %s: reading the feed, at %d of %d", p.Name, at.Cursor, at.Head))
 		}

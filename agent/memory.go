@@ -11,7 +11,7 @@ import (
 )
 
 // The hub tells of as many incarnations as the core counts on.
-var _ = [1]struct{}{}[core.MaxHandshakeAuthors-wire.AuthorsTold]
+var _ = [1]struct{}{}[core.MaxHandshakeAuthors-wire.MaxReportedAuthors]
 
 // memory reads from the store what the loops need.
 type memory struct{ store store.Store }
@@ -66,7 +66,7 @@ func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (afte
 // NextReseed implements uplink.Store.
 func (m memory) NextReseed(pact crdt.Pact) (part core.ReseedPart, open bool, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		part, open, err = core.NextReseedPart(tx, pact, wire.BatchOpsMax, wire.BatchBytesMax, wire.OpBytes)
+		part, open, err = core.NextReseedPart(tx, pact, wire.MaxBatchOps, wire.MaxBatchBytes, wire.OpBytes)
 		return err
 	})
 	return part, open, err

@@ -30,11 +30,11 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 	}); err != nil {
 		return nil, err
 	}
-	starts, err := a.versionsOf(ctx, wire.Span{Key: share.key.Sibling(crdt.BaselineField(sel.pact.FieldOf(share.key)))})
+	starts, err := a.versionsOf(ctx, wire.HistoryQuery{Key: share.key.Sibling(crdt.BaselineField(sel.pact.FieldOf(share.key)))})
 	if err != nil {
 		return nil, err
 	}
-	versions, err := a.versionsOf(ctx, wire.Span{Key: share.key})
+	versions, err := a.versionsOf(ctx, wire.HistoryQuery{Key: share.key})
 	var before int64
 	for i := range versions {
 		v, b := &versions[i], share

@@ -215,7 +215,7 @@ func (a *Agent) request(run *planRun) (r plan.Request, limits []string, err erro
 func (a *Agent) opsOf(ctx context.Context, key crdt.Key) (ops []crdt.Op, err error) {
 	ctx, cancel := context.WithTimeout(ctx, askMax)
 	defer cancel()
-	versions, err := a.versionsOf(ctx, wire.Span{Key: key})
+	versions, err := a.versionsOf(ctx, wire.HistoryQuery{Key: key})
 	for i := range versions {
 		ops = append(ops, versions[i].Register.Op)
 	}

@@ -179,7 +179,7 @@ func (a *Agent) past(s *story, key crdt.Key, at time.Time) (out []admin.PastFiel
 // pastOf asks for the registers of one record or entry.
 func (a *Agent) pastOf(ctx context.Context, s *story, record crdt.Key, at time.Time) (out []admin.PastField, err error) {
 	for after := crdt.Field(""); ; {
-		page, err := a.uplink.AsOf(ctx, wire.Moment{Key: record, Millis: at.UnixMilli(), After: after})
+		page, err := a.uplink.AsOf(ctx, wire.AsOfQuery{Key: record, Millis: at.UnixMilli(), After: after})
 		if err != nil {
 			return nil, err
 		}
@@ -225,7 +225,7 @@ func (a *Agent) addHistory(s *story, key crdt.Key, sinceMillis int64) (limit str
 		keys = append(keys, key)
 	}
 	for _, key := range keys {
-		versions, err := a.versionsOf(ctx, wire.Span{Key: key, FromMillis: sinceMillis})
+		versions, err := a.versionsOf(ctx, wire.HistoryQuery{Key: key, FromMillis: sinceMillis})
 		if err != nil {
 			limit = "the hub's history is not shown: " + err.Error()
 			break
@@ -248,10 +248,10 @@ func (a *Agent) historyError(err error, key crdt.Key) error {
 		Impact: adminhttp.Impact{Scope: "pact", Who: "nobody needs to", Retried: "no", Lost: "no"},
 	}
 	switch wire.ReasonOf(err) {
-	case wire.ReasonHistoryNone:
+	case wire.ReasonHistoryDisabled:
 		out.Status, out.Who = http.StatusConflict, "you"
 		out.Next = fmt.Sprintf("state limits.history_days in a new version of pact %s; it begins to remember then", key.Pact)
-	case wire.ReasonHistoryBefore:
+	case wire.ReasonHistoryOutOfRange:
 		out.Status, out.Who, out.Next = http.StatusConflict, "you", "ask about a later time"
 	case "":
 		if errors.Is(err, context.DeadlineExceeded) {

@@ -244,7 +244,7 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 		b.code = "undo.stocktake"
 		return nil
 	}
-	versions, err := a.versionsOf(ctx, wire.Span{Key: b.key})
+	versions, err := a.versionsOf(ctx, wire.HistoryQuery{Key: b.key})
 	if err != nil {
 		return err
 	}
@@ -269,7 +269,7 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 	return nil
 }
 
-func (a *Agent) versionsOf(ctx context.Context, span wire.Span) (all []wire.Version, err error) {
+func (a *Agent) versionsOf(ctx context.Context, span wire.HistoryQuery) (all []wire.Version, err error) {
 	for {
 		page, err := a.uplink.History(ctx, span)
 		if err != nil {

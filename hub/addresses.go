@@ -29,8 +29,8 @@ func (d *dials) next(node string) int {
 // again. Whoever answers must show that node's certificate.
 func (h *Hub) nodeAddress(node string) (string, error) {
 	var at []string
-	if n, ok := h.roster().Node(node); ok && n.Told() {
-		at = append(at, n.Nodes)
+	if n, ok := h.roster().Node(node); ok && n.Announced() {
+		at = append(at, n.NodeAddress)
 	}
 	if p, ok := h.peer(node); ok && (len(at) == 0 || at[0] != p.NodeAddress) {
 		at = append(at, p.NodeAddress)
@@ -43,8 +43,8 @@ func (h *Hub) nodeAddress(node string) (string, error) {
 
 // agentAddress says where agents reach a node, "" if that is not known.
 func (h *Hub) agentAddress(node string) string {
-	if n, ok := h.State().Roster().Node(node); ok && n.Told() {
-		return n.Agents
+	if n, ok := h.State().Membership().Node(node); ok && n.Announced() {
+		return n.AgentAddress
 	}
 	p, _ := h.peer(node)
 	return p.AgentAddress
@@ -54,11 +54,11 @@ func (h *Hub) agentAddress(node string) string {
 func (h *Hub) removed(node string) bool { return h.roster().IsRemoved(node) }
 
 // roster is what is known of nodes, nothing while this one opens.
-func (h *Hub) roster() *state.Roster {
+func (h *Hub) roster() *state.Membership {
 	select {
 	case <-h.opened:
-		return h.State().Roster()
+		return h.State().Membership()
 	default:
-		return &state.Roster{}
+		return &state.Membership{}
 	}
 }

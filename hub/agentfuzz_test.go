@@ -76,32 +76,32 @@ func honest(f *testing.F, epoch crdt.Epoch) (out [][]byte) {
 		return errors.Join(err, s.Send(batch(acme, epoch, 1, 2)))
 	})
 	said(func(c *wire.Client) error {
-		s, err := c.Offer(ctx)
+		s, err := c.Reseed(ctx)
 		o := op(acme, 9, "title")
 		at := crdt.Position{Epoch: epoch, Offset: 1}
-		return errors.Join(err, s.Send(wire.Offer{ID: 1, Pact: "tickets", Epoch: epoch, Registers: []wire.Offered{{Op: o, Birth: at, Place: at}}}))
+		return errors.Join(err, s.Send(wire.ReseedBatch{ID: 1, Pact: "tickets", Epoch: epoch, Registers: []wire.ReseedRegister{{Op: o, Origin: at, ReadAt: at}}}))
 	})
 	said(func(c *wire.Client) error {
-		_, err := c.OfferPact(ctx, []byte("pact: tickets\nversion: 2\n"))
+		_, err := c.AcceptPact(ctx, []byte("pact: tickets\nversion: 2\n"))
 		return err
 	})
 	said(func(c *wire.Client) error {
-		_, err := c.Greet(ctx, wire.Hello{Pacts: []crdt.Pact{"tickets", "others"}})
+		_, err := c.Handshake(ctx, wire.HandshakeRequest{Pacts: []crdt.Pact{"tickets", "others"}})
 		return err
 	})
 	said(func(c *wire.Client) error {
 		_, err := c.Subscribe(ctx, "tickets", crdt.Position{Epoch: epoch})
 		return err
 	})
-	said(func(c *wire.Client) error { _, err := c.History(ctx, wire.Span{Key: known}); return err })
+	said(func(c *wire.Client) error { _, err := c.History(ctx, wire.HistoryQuery{Key: known}); return err })
 	said(func(c *wire.Client) error {
-		_, err := c.AsOf(ctx, wire.Moment{Key: known, Millis: time.Now().UnixMilli()})
+		_, err := c.AsOf(ctx, wire.AsOfQuery{Key: known, Millis: time.Now().UnixMilli()})
 		return err
 	})
 	var put, get []byte
 	blobs := func(said *[]byte) *wire.BlobClient { return wire.NewBlobClient(keeper{said: said}) }
 	_ = blobs(&put).Refuse(ctx, 1, wire.ReasonBlobGone) // what was said is kept
-	_ = blobs(&get).Get(ctx, wire.Content{Pact: "tickets", Type: "ticket.files"}, 1, io.Discard)
+	_ = blobs(&get).Get(ctx, wire.BlobRef{Pact: "tickets", Type: "ticket.files"}, 1, io.Discard)
 	return append(out, put, get)
 }
 

@@ -329,7 +329,7 @@ func TestConnectionsOfOneAgent(t *testing.T) {
 			t.Errorf("the oldest connection is open: %v", err)
 		}
 		p.serves()
-		if _, err := p.c.Client(p.leader, acme).Greet(t.Context(), wire.Hello{}); err != nil {
+		if _, err := p.c.Client(p.leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
 			t.Errorf("the agent itself: %v", err)
 		}
 	})

@@ -86,7 +86,7 @@ func TestBadFrames(t *testing.T) {
 		{"oversize op", publishFrame(epoch, opFrame(16, crdt.ValueBytesMax+1)), "value of 65537 bytes, limit 65536"},
 		{"oversize batch", publishFrame(epoch, bytesOf(17, opFrame(16, crdt.ValueBytesMax))...), "bytes, limit 1048576"},
 		{"too many ops", publishFrame(epoch, bytesOf(1025, opFrame(16, 1))...), "1025 ops, limit 1024"},
-		{"oversize frame", make(frame, wire.MessageBytesMax+1), "(4194305 vs. 4194304)"},
+		{"oversize frame", make(frame, wire.MaxMessageBytes+1), "(4194305 vs. 4194304)"},
 		{"short record id", publishFrame(epoch, opFrame(15, 1)), "record id of 15 bytes, want 16"},
 		{"no ops", publishFrame(epoch), "a batch without ops"},
 		{"garbage", frame("\xff\xff\xff\xff"), "unmarshal"},

@@ -27,7 +27,7 @@ func withFiles() []*pact.Pact {
 
 // entry publishes the entry of an attachment of globex, and returns its content's
 // name.
-func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.Content {
+func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.BlobRef {
 	t.Helper()
 	b := wire.Batch{ID: 1, Pact: "tickets", Epoch: epochOf(c)}
 	if seq > 1 {
@@ -45,7 +45,7 @@ func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.Co
 	if err != nil || result.Results[1].Outcome != wire.OutcomeApplied {
 		t.Fatalf("%+v, %v", result, err)
 	}
-	return wire.Content{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1, byte(seq)}, Sum: [32]byte{7}}
+	return wire.BlobRef{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1, byte(seq)}, Sum: [32]byte{7}}
 }
 
 func blobs(c *hubtest.Cluster, n *hubtest.Node, who identity.Agent) *wire.BlobClient {
@@ -54,13 +54,13 @@ func blobs(c *hubtest.Cluster, n *hubtest.Node, who identity.Agent) *wire.BlobCl
 
 // serve answers wants of an agent until the test ends; it returns once the hub has
 // heard of the agent.
-func serve(t *testing.T, client *wire.BlobClient, answer func(context.Context, wire.Want) error) {
+func serve(t *testing.T, client *wire.BlobClient, answer func(context.Context, wire.BlobRequest) error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
 	heard := make(chan struct{}, 100)
 	go func() {
-		_ = client.Wants(ctx, func(w wire.Want) {
+		_ = client.WatchRequests(ctx, func(w wire.BlobRequest) {
 			if heard <- struct{}{}; w.ID != 0 {
 				go func() { _ = answer(ctx, w) }()
 			}
@@ -77,8 +77,8 @@ func TestContentPasses(t *testing.T) {
 	live, dead := entry(t, c, 1, false), entry(t, c, 3, true)
 	large := bytes.Repeat([]byte("0123456789"), 300_000)
 	source := blobs(c, n, globex)
-	serve(t, source, func(ctx context.Context, w wire.Want) error {
-		if w.Content != live || w.Site != "acme" {
+	serve(t, source, func(ctx context.Context, w wire.BlobRequest) error {
+		if w.Blob != live || w.Site != "acme" {
 			t.Errorf("asked for %+v", w)
 		}
 		return source.Put(ctx, w.ID, bytes.NewReader(large[w.From:]))
@@ -97,7 +97,7 @@ func TestContentPasses(t *testing.T) {
 	other1.Record[5], other2.Type, other3.Pact = 9, "ticket", "secrets"
 	for name, ask := range map[string]struct {
 		who  identity.Agent
-		what wire.Content
+		what wire.BlobRef
 		want wire.Reason
 	}{
 		"no member":     {other, live, wire.ReasonPactNotMember},
@@ -105,7 +105,7 @@ func TestContentPasses(t *testing.T) {
 		"no entry":      {acme, other1, wire.ReasonBlobUnknown},
 		"no log":        {acme, other2, wire.ReasonBlobUnknown},
 		"no pact":       {acme, other3, wire.ReasonPactUnknown},
-		"itself":        {globex, live, wire.ReasonBlobAway},
+		"itself":        {globex, live, wire.ReasonBlobUnavailable},
 	} {
 		if err := blobs(c, n, ask.who).Get(t.Context(), ask.what, 0, io.Discard); wire.ReasonOf(err) != ask.want {
 			t.Errorf("%s: %v, want %s", name, err, ask.want)
@@ -120,7 +120,7 @@ func TestContentBreaksOff(t *testing.T) {
 	n := c.Leader()
 	live := entry(t, c, 1, false)
 	client := blobs(c, n, acme)
-	if err := client.Get(t.Context(), live, 0, io.Discard); wire.ReasonOf(err) != wire.ReasonBlobAway {
+	if err := client.Get(t.Context(), live, 0, io.Discard); wire.ReasonOf(err) != wire.ReasonBlobUnavailable {
 		t.Errorf("nobody is connected: %v", err)
 	}
 	source, thief := blobs(c, n, globex), blobs(c, n, acme)
@@ -131,22 +131,22 @@ func TestContentBreaksOff(t *testing.T) {
 	}
 	answers := []struct {
 		name   string
-		answer func(context.Context, wire.Want) error
+		answer func(context.Context, wire.BlobRequest) error
 		want   wire.Reason
 	}{
-		{"the source breaks off", func(ctx context.Context, w wire.Want) error { return source.Put(ctx, w.ID, half()) }, wire.ReasonBlobBroken},
-		{"the system has it no more", func(ctx context.Context, w wire.Want) error {
+		{"the source breaks off", func(ctx context.Context, w wire.BlobRequest) error { return source.Put(ctx, w.ID, half()) }, wire.ReasonBlobInterrupted},
+		{"the system has it no more", func(ctx context.Context, w wire.BlobRequest) error {
 			return source.Refuse(ctx, w.ID, wire.ReasonBlobGone)
 		}, wire.ReasonBlobGone},
-		{"somebody else answers first", func(ctx context.Context, w wire.Want) error {
+		{"somebody else answers first", func(ctx context.Context, w wire.BlobRequest) error {
 			if err := thief.Put(ctx, w.ID, strings.NewReader("forged")); wire.ReasonOf(err) != wire.ReasonBlobUnknown {
 				t.Errorf("a want of another agent: %v", err)
 			}
 			return source.Refuse(ctx, w.ID, wire.ReasonBlobUnknown)
 		}, wire.ReasonBlobUnknown},
 	}
-	turn := make(chan func(context.Context, wire.Want) error, 1)
-	serve(t, source, func(ctx context.Context, w wire.Want) error { return (<-turn)(ctx, w) })
+	turn := make(chan func(context.Context, wire.BlobRequest) error, 1)
+	serve(t, source, func(ctx context.Context, w wire.BlobRequest) error { return (<-turn)(ctx, w) })
 	for _, a := range answers {
 		turn <- a.answer
 		if err := client.Get(t.Context(), live, 0, breaker{cut}); wire.ReasonOf(err) != a.want {
@@ -155,7 +155,7 @@ func TestContentBreaksOff(t *testing.T) {
 	}
 	// A receiver that goes away stops the sender.
 	ended := make(chan error, 1)
-	turn <- func(ctx context.Context, w wire.Want) error {
+	turn <- func(ctx context.Context, w wire.BlobRequest) error {
 		err := source.Put(ctx, w.ID, zeros{})
 		ended <- err
 		return err
@@ -165,7 +165,7 @@ func TestContentBreaksOff(t *testing.T) {
 	}
 	select {
 	case err := <-ended:
-		if wire.ReasonOf(err) != wire.ReasonBlobBroken {
+		if wire.ReasonOf(err) != wire.ReasonBlobInterrupted {
 			t.Errorf("the sender hears %v", err)
 		}
 	case <-time.After(hubtest.Timeout):
@@ -200,7 +200,7 @@ func TestContentMeetsAtTheLeader(t *testing.T) {
 			continue
 		}
 		hubtest.Eventually(t, "a follower that knows who leads", func() bool {
-			err := blobs(c, n, acme).Wants(t.Context(), func(wire.Want) {})
+			err := blobs(c, n, acme).WatchRequests(t.Context(), func(wire.BlobRequest) {})
 			var e *wire.Error
 			return errors.As(err, &e) && e.Reason == wire.ReasonLeaderMoved && e.Leader == leader.Address()
 		})

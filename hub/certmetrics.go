@@ -34,7 +34,7 @@ func (m certMetric) Collect(out chan<- prometheus.Metric) {
 	if end, known := m.hub.authorityEnd(); known {
 		tell(end, "authority", "")
 	}
-	ends := m.hub.server.CertificatesEnd()
+	ends := m.hub.server.CertificateExpiry()
 	var other time.Time
 	for i, site := range m.hub.sites() {
 		end, known := ends[site]

@@ -35,7 +35,7 @@ func (h *Hub) view() (*replica.View, error) {
 		return nil, err
 	}
 	v := &replica.View{Leader: h.self.Name, Members: members, Successors: map[string]string{}}
-	for _, n := range h.State().Roster().Nodes {
+	for _, n := range h.State().Membership().Nodes {
 		if n.Replaces != "" && !n.Removed {
 			v.Successors[n.Replaces] = n.Name
 		}
@@ -46,7 +46,7 @@ func (h *Hub) view() (*replica.View, error) {
 // Admit lets a node with a certificate of this hub join, as leader, without a
 // token.
 func (h *Hub) Admit(ctx context.Context, node, replaces string) error {
-	return h.agree(ctx, &command.Node{Act: command.NodeAdmit, Name: node, Replaces: replaces})
+	return h.agree(ctx, &command.Node{Action: command.NodeAdmit, Name: node, Replaces: replaces})
 }
 
 // RemoveMember takes a node out of the hub for good, if that is safe. The log
@@ -59,18 +59,18 @@ func (h *Hub) RemoveMember(ctx context.Context, r admin.Remove) error {
 	if err != nil {
 		return err
 	}
-	if _, member := member(v, r.Node); h.State().Roster().IsRemoved(r.Node) {
+	if _, member := member(v, r.Node); h.State().Membership().IsRemoved(r.Node) {
 		if !member {
 			return refusal(state.ReasonNodeRemoved, r.Node)
 		}
 		return h.expel(r.Node) // ordered before, and not carried out yet
 	}
-	if err := unfinished(v, h.State().Roster()); err != nil {
+	if err := unfinished(v, h.State().Membership()); err != nil {
 		return err
 	}
 	// Nothing is lost with a node that was admitted and has not joined: its certificate is revoked.
 	_, joined := member(v, r.Node)
-	_, admitted := h.State().Roster().Node(r.Node)
+	_, admitted := h.State().Membership().Node(r.Node)
 	if refused := v.CheckRemove(r.Node); refused != nil && (joined || !admitted) {
 		if err := insist(refused, r.Insist); err != nil {
 			return err
@@ -78,10 +78,10 @@ func (h *Hub) RemoveMember(ctx context.Context, r admin.Remove) error {
 		h.cfg.Log.Warn("an unsafe order is carried out", "order", "remove", "node", r.Node, "refusal", refused.Code, "reason", r.Reason)
 	}
 	why := r.Reason
-	if len(why) > command.WhyBytesMax {
-		return fmt.Errorf("%w: a reason of %d bytes, limit %d", adminhttp.ErrInvalid, len(why), command.WhyBytesMax)
+	if len(why) > command.MaxRemovalReasonBytes {
+		return fmt.Errorf("%w: a reason of %d bytes, limit %d", adminhttp.ErrInvalid, len(why), command.MaxRemovalReasonBytes)
 	}
-	err = h.agree(ctx, &command.Node{Act: command.NodeRemove, Name: r.Node, Why: why})
+	err = h.agree(ctx, &command.Node{Action: command.NodeRemove, Name: r.Node, RemovalReason: why})
 	if isOlder(err) { // maybe the dead one: then it could never be removed
 		h.cfg.Log.Warn("a member of an older version keeps the hub from remembering who was removed", "node", r.Node)
 		err = nil
@@ -107,7 +107,7 @@ func (h *Hub) ReplaceMember(ctx context.Context, r admin.Replace) (admin.Plan, e
 	}
 	dead, found := member(v, r.Node)
 	by, joined := member(v, r.By)
-	plan, roster := admin.Plan{Joined: joined}, h.State().Roster()
+	plan, roster := admin.Plan{Joined: joined}, h.State().Membership()
 	switch {
 	case !found:
 		return plan, refusedAs(v.CheckRemove(r.Node))
@@ -137,13 +137,13 @@ func (h *Hub) ReplaceMember(ctx context.Context, r admin.Replace) (admin.Plan, e
 	if r.DryRun || !joined {
 		return plan, nil // the token carries the rest
 	}
-	return plan, h.agree(ctx, &command.Node{Act: command.NodeReplace, Name: r.By, Replaces: r.Node})
+	return plan, h.agree(ctx, &command.Node{Action: command.NodeReplace, Name: r.By, Replaces: r.Node})
 }
 
 // stay lets nobody take the place of a node, whoever was to.
 func (h *Hub) stay(ctx context.Context, r admin.Replace) (admin.Plan, error) {
 	plan := admin.Plan{Joined: true}
-	for _, n := range h.State().Roster().Nodes {
+	for _, n := range h.State().Membership().Nodes {
 		if n.Replaces != r.Node || n.Removed {
 			continue
 		}
@@ -151,7 +151,7 @@ func (h *Hub) stay(ctx context.Context, r admin.Replace) (admin.Plan, error) {
 		if r.DryRun {
 			continue
 		}
-		if err := h.agree(ctx, &command.Node{Act: command.NodeReplace, Name: n.Name}); err != nil {
+		if err := h.agree(ctx, &command.Node{Action: command.NodeReplace, Name: n.Name}); err != nil {
 			return plan, err
 		}
 	}
@@ -163,7 +163,7 @@ func (h *Hub) stay(ctx context.Context, r admin.Replace) (admin.Plan, error) {
 
 // unfinished refuses an order while a removed node is still a member: the next one
 // would be decided on a membership that is about to change.
-func unfinished(v *replica.View, roster *state.Roster) error {
+func unfinished(v *replica.View, roster *state.Membership) error {
 	for _, m := range v.Members {
 		if roster.IsRemoved(m.Node) {
 			return change(fmt.Errorf("%w: %s is removed and is a member yet", replica.ErrChanging, m.Node))
@@ -237,7 +237,7 @@ func (h *Hub) reconcile(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	roster := h.State().Roster()
+	roster := h.State().Membership()
 	for _, m := range v.Members {
 		if roster.IsRemoved(m.Node) {
 			return h.expel(m.Node) // the view is old now: the rest waits for the next look
@@ -254,7 +254,7 @@ func (h *Hub) reconcile(ctx context.Context) error {
 			return h.replica.TransferTo(by)
 		}
 		h.cfg.Log.Info("node has a successor and is removed", "node", old, "successor", by)
-		if err := h.agree(ctx, &command.Node{Act: command.NodeRemove, Name: old, Why: "replaced by " + by}); err != nil {
+		if err := h.agree(ctx, &command.Node{Action: command.NodeRemove, Name: old, RemovalReason: "replaced by " + by}); err != nil {
 			return err
 		}
 		return h.expel(old)
@@ -294,7 +294,7 @@ func refusedAs(r *replica.Refusal) error {
 
 // refusal is what Apply refused.
 func refusal(reason state.Reason, node string) error {
-	text := wire.Describe(wire.Reason(reason)).Sentence
+	text := wire.Describe(wire.Reason(reason)).Text
 	if node != "" {
 		text = "node " + node + ": " + text
 	}

@@ -24,7 +24,7 @@ func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 	wrong := op(rogue, 1, "title")
 	wrong.Value = crdt.Plain(value.Text("not what it was"))
 	entry := command.Entry{
-		TimeMillis: time.Now().UnixMilli(), DriftMaxMillis: 1000, Commands: []command.Command{&command.Publish{
+		TimeMillis: time.Now().UnixMilli(), MaxDriftMillis: 1000, Commands: []command.Command{&command.Publish{
 			Site: rogue.Site, Agent: rogue.Name, Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{wrong},
 		}},
 	}

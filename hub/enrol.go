@@ -23,8 +23,8 @@ const enrolsMax = 4
 
 // issue makes a join token valid.
 func (h *Hub) issue(ctx context.Context, t admin.TokenRequest) error {
-	c := &command.Token{Act: command.TokenIssue, Node: t.Node, Replaces: t.Replaces, ExpiresMillis: t.ExpiresMillis}
-	if err := errors.Join(fromHex(c.ID[:], t.ID), fromHex(c.Secret[:], t.Secret)); err != nil {
+	c := &command.Token{Action: command.TokenIssue, Node: t.Node, Replaces: t.Replaces, ExpiresMillis: t.ExpiresMillis}
+	if err := errors.Join(fromHex(c.ID[:], t.ID), fromHex(c.SecretHash[:], t.Secret)); err != nil {
 		return err
 	}
 	if t.Replaces != "" && !h.isMember(t.Replaces) {
@@ -39,8 +39,8 @@ func (h *Hub) issue(ctx context.Context, t admin.TokenRequest) error {
 
 // spend uses a token up, as leader, for the node that enrols somebody.
 func (h *Hub) spend(ctx context.Context, s admin.Spend) error {
-	c := &command.Token{Act: command.TokenSpend}
-	if err := errors.Join(fromHex(c.ID[:], s.ID), fromHex(c.Key[:], s.Key)); err != nil {
+	c := &command.Token{Action: command.TokenRedeem}
+	if err := errors.Join(fromHex(c.ID[:], s.ID), fromHex(c.KeyHash[:], s.Key)); err != nil {
 		return err
 	}
 	return h.agree(ctx, c)
@@ -109,12 +109,12 @@ func (h *Hub) checkToken(e admin.Enrol) error {
 	var id command.TokenID
 	secret, err := hex.DecodeString(e.Secret)
 	if err != nil || fromHex(id[:], e.ID) != nil {
-		return refusal(state.ReasonToken, "")
+		return refusal(state.ReasonTokenInvalid, "")
 	}
-	token, found := h.State().Roster().Token(id)
+	token, found := h.State().Membership().Token(id)
 	got := sha256.Sum256(secret)
-	if subtle.ConstantTimeCompare(got[:], token.Secret[:]) != 1 || !found || token.Node != e.Node {
-		return refusal(state.ReasonToken, "")
+	if subtle.ConstantTimeCompare(got[:], token.SecretHash[:]) != 1 || !found || token.Node != e.Node {
+		return refusal(state.ReasonTokenInvalid, "")
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func TestTokensThatOpenNothing(t *testing.T) {
 	}
 	everybodyTold(t, at)
 	wall.add(2 * time.Second)
-	before := at.Hub().State().Roster()
+	before := at.Hub().State().Membership()
 	for name, change := range map[string]func(*enroll.Token){
 		"expired":        func(t *enroll.Token) { *t = late },
 		"another name":   func(t *enroll.Token) { t.Node = "n6" },
@@ -76,7 +76,7 @@ func TestTokensThatOpenNothing(t *testing.T) {
 			t.Errorf("%s: %q", name, code)
 		}
 	}
-	if after := at.Hub().State().Roster(); !reflect.DeepEqual(before.Nodes, after.Nodes) {
+	if after := at.Hub().State().Membership(); !reflect.DeepEqual(before.Nodes, after.Nodes) {
 		t.Errorf("the nodes were %+v and are %+v", before.Nodes, after.Nodes)
 	}
 	if code := try(good); code != "" {
@@ -95,7 +95,7 @@ func TestTokenRace(t *testing.T) {
 	leader := c.Leader().Hub()
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "the token at "+n.Name, func() bool {
-			return len(n.Hub().State().Roster().Tokens) == 1 && n.Hub().Status().Leader == leader.Node().Name
+			return len(n.Hub().State().Membership().Tokens) == 1 && n.Hub().Status().Leader == leader.Node().Name
 		})
 	}
 	var mu sync.Mutex
@@ -188,7 +188,7 @@ func TestWhoHasNotJoinedIsRemoved(t *testing.T) {
 		return false
 	})
 	for _, n := range c.Nodes() {
-		hubtest.Eventually(t, "word of it at "+n.Name, func() bool { return n.Hub().State().Roster().IsRemoved("n4") })
+		hubtest.Eventually(t, "word of it at "+n.Name, func() bool { return n.Hub().State().Membership().IsRemoved("n4") })
 	}
 	members(t, c, "the three", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
 	if err := c.Leader().Hub().RemoveMember(t.Context(), admin.Remove{Node: "n5"}); codeOf(err) != replica.RefusedUnknown {
@@ -240,14 +240,14 @@ func FuzzEnrol(f *testing.F) {
 		if json.Unmarshal(body, &e) != nil {
 			return
 		}
-		before := at.State().Roster()
+		before := at.State().Membership()
 		for _, secret := range []string{e.Secret, good.Secret} { // a thief may know one, and no more
 			e.Secret = secret
 			if got, err := hub.EnrolRaw(t.Context(), at, e); err == nil {
 				t.Fatalf("%s enrolled: %+v", body, got)
 			}
 		}
-		if !reflect.DeepEqual(before, at.State().Roster()) {
+		if !reflect.DeepEqual(before, at.State().Membership()) {
 			t.Fatalf("%s changed the roster", body)
 		}
 	})

@@ -113,11 +113,11 @@ func (h *Hub) found(ctx context.Context, id command.HubID) error {
 		}
 	}
 	epoch := crdt.Epoch(binary.LittleEndian.Uint64(raw[:]))
-	result, err := h.replica.Propose(ctx, &command.Found{Hub: id, Epoch: epoch})
+	result, err := h.replica.Propose(ctx, &command.Bootstrap{Hub: id, Epoch: epoch})
 	if err != nil {
 		return err
 	}
-	if result.Reason != "" && result.Reason != state.ReasonFounded {
+	if result.Reason != "" && result.Reason != state.ReasonBootstrapped {
 		return fmt.Errorf("the hub is not founded: %s", result.Reason)
 	}
 	return nil

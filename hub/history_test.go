@@ -63,11 +63,11 @@ func TestHistoryOverTheWire(t *testing.T) {
 	for _, n := range c.Nodes() {
 		client := c.Client(n, globex)
 		hubtest.Eventually(t, n.Name+" to have all", func() bool {
-			got, err := client.History(ctx, wire.Span{Key: key})
+			got, err := client.History(ctx, wire.HistoryQuery{Key: key})
 			return err == nil && len(got.Versions) == 5
 		})
 		var all []wire.Version
-		span := wire.Span{Key: key, Limit: 2}
+		span := wire.HistoryQuery{Key: key, Limit: 2}
 		for {
 			page, err := client.History(ctx, span)
 			if err != nil {
@@ -82,7 +82,7 @@ func TestHistoryOverTheWire(t *testing.T) {
 			if v.Register.Op.ID() != ops[i].ID() {
 				t.Fatalf("%s: version %d is op %s", n.Name, i, v.Register.Op.ID())
 			}
-			was, err := client.AsOf(ctx, wire.Moment{Key: crdt.Key{Pact: key.Pact, Type: key.Type, Record: key.Record}, Millis: v.Millis})
+			was, err := client.AsOf(ctx, wire.AsOfQuery{Key: crdt.Key{Pact: key.Pact, Type: key.Type, Record: key.Record}, Millis: v.Millis})
 			if err != nil || len(was.Versions) != 1 || was.Versions[0].Offset < v.Offset || was.Versions[0].Millis != v.Millis {
 				t.Fatalf("%s: as of version %d: %+v, %v", n.Name, i, was, err)
 			}
@@ -97,21 +97,21 @@ func refusesHistory(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key crdt.
 	ctx, client := t.Context(), c.Client(n, globex)
 	none := key
 	none.Pact = "tickets"
-	before := wire.Moment{Key: key, Millis: 1}
-	if _, err := client.AsOf(ctx, before); wire.ReasonOf(err) != wire.ReasonHistoryBefore {
+	before := wire.AsOfQuery{Key: key, Millis: 1}
+	if _, err := client.AsOf(ctx, before); wire.ReasonOf(err) != wire.ReasonHistoryOutOfRange {
 		t.Errorf("before the history: %v", err)
 	}
-	if _, err := client.History(ctx, wire.Span{Key: none}); wire.ReasonOf(err) != wire.ReasonHistoryNone {
+	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonHistoryDisabled {
 		t.Errorf("a pact without history: %v", err)
 	}
-	if _, err := c.Client(n, other).History(ctx, wire.Span{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
+	if _, err := c.Client(n, other).History(ctx, wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
 		t.Errorf("a site that is no member: %v", err)
 	}
-	if _, err := c.Client(n, other).AsOf(ctx, wire.Moment{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
+	if _, err := c.Client(n, other).AsOf(ctx, wire.AsOfQuery{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
 		t.Errorf("a site that is no member: %v", err)
 	}
 	none.Pact = "nothing"
-	if _, err := client.History(ctx, wire.Span{Key: none}); wire.ReasonOf(err) != wire.ReasonPactUnknown {
+	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonPactUnknown {
 		t.Errorf("an unknown pact: %v", err)
 	}
 }

@@ -171,7 +171,7 @@ func TestReplayedAndReorderedBatches(t *testing.T) {
 
 // Names that somebody makes up leave nothing behind: no memory, no metric.
 func TestHundredThousandPactNames(t *testing.T) {
-	const names, perGreeting, published = 100_000, wire.PactsMax, 2000
+	const names, perGreeting, published = 100_000, wire.MaxPacts, 2000
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
 	hubtest.Eventually(t, "readiness", func() bool { return leader.Hub().Readyz() == nil })
@@ -180,11 +180,11 @@ func TestHundredThousandPactNames(t *testing.T) {
 		t.Fatal(err)
 	}
 	greet := func(from int) {
-		var hello wire.Hello
+		var hello wire.HandshakeRequest
 		for i := range perGreeting {
 			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("made-up-%06d", from+i)))
 		}
-		welcome, err := client.Greet(t.Context(), hello)
+		welcome, err := client.Handshake(t.Context(), hello)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -361,7 +361,7 @@ func TestWrongCertificates(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := wire.NewClient(conn).Greet(t.Context(), wire.Hello{}); err == nil {
+			if _, err := wire.NewClient(conn).Handshake(t.Context(), wire.HandshakeRequest{}); err == nil {
 				t.Errorf("the port for agents takes %s", name)
 			}
 			conn.Close()
@@ -381,7 +381,7 @@ func TestWrongCertificates(t *testing.T) {
 	if err := knock(leader.NodeAddress(), honest, nil); err != nil {
 		t.Errorf("the port for nodes refuses a node: %v", err)
 	}
-	if _, err := c.Client(leader, acme).Greet(t.Context(), wire.Hello{}); err != nil {
+	if _, err := c.Client(leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
 		t.Errorf("the port for agents refuses an agent: %v", err)
 	}
 }

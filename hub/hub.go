@@ -152,13 +152,13 @@ func (h *Hub) release() error {
 }
 
 // advanced is called by the replica, maybe before Open has returned.
-func (h *Hub) advanced(pacts []crdt.Pact) { h.fanout.Advanced(pacts) }
+func (h *Hub) advanced(pacts []crdt.Pact) { h.fanout.Notify(pacts) }
 
 func (h *Hub) replicaConfig() replica.Config {
 	cfg := &h.cfg
 	h.fanout = fanout.New(fanout.Config{
-		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, BehindMax: cfg.Timing.CatchUpTimeout,
-		Newest: func() bool { return h.replica.Newest() },
+		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, CatchUpTimeout: cfg.Timing.CatchUpTimeout,
+		UpToDate: func() bool { return h.replica.Newest() },
 	})
 	voters := []string{h.self.Name}
 	if len(cfg.Join) > 0 {
@@ -194,23 +194,23 @@ func (h *Hub) replicaConfig() replica.Config {
 // feedState lets fanout be made before the replica that wakes it.
 type feedState struct{ hub *Hub }
 
-func (f feedState) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.Slice, error) {
+func (f feedState) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.FeedBatch, error) {
 	return f.hub.replica.State().Feed(name, after, entriesMax, bytesMax)
 }
 
 func (h *Hub) serve(ctx context.Context) {
 	gate := admission.New(admission.Config{
 		Log: h.replica, State: h.replica.State(), Now: h.cfg.Now, Self: h.self.Name,
-		AgentAddress: h.agentAddress, Answered: h.metrics.answered, Offered: h.metrics.offered, FloodPercent: h.cfg.Limits.FloodPercent,
-		Site: admission.Rate{Ops: h.cfg.Limits.OpsPerSecond, Bytes: h.cfg.Limits.BytesPerSecond},
-		Pact: admission.Rate{Ops: h.cfg.Limits.PactOpsPerSecond, Bytes: h.cfg.Limits.PactBytesPerSecond},
+		AgentAddress: h.agentAddress, OnPublishResult: h.metrics.answered, OnReseedResult: h.metrics.offered, FloodPercent: h.cfg.Limits.FloodPercent,
+		SiteRate: admission.Rate{Ops: h.cfg.Limits.OpsPerSecond, Bytes: h.cfg.Limits.BytesPerSecond},
+		PactRate: admission.Rate{Ops: h.cfg.Limits.PactOpsPerSecond, Bytes: h.cfg.Limits.PactBytesPerSecond},
 	})
 	h.server = rpc.New(rpc.Config{
 		Admission: gate, Feeds: h.fanout, State: h.replica.State(), Ready: h.ready,
 		Blobs: relay.New(relay.Config{
-			State: h.replica.State(), Elsewhere: h.elsewhere, BytesPerSecond: h.cfg.Limits.AttachmentBytesPerSecond, Passed: h.metrics.passed,
+			State: h.replica.State(), CheckLeader: h.elsewhere, BytesPerSecond: h.cfg.Limits.AttachmentBytesPerSecond, OnChunk: h.metrics.passed,
 		}),
-		Now: h.cfg.Now, DriftMax: h.cfg.MaxClockDrift,
+		Now: h.cfg.Now, MaxDrift: h.cfg.MaxClockDrift,
 	})
 	secure := h.cfg.TLS.Clone()
 	secure.Certificates = nil // or who dials an IP address would be shown the first one for ever

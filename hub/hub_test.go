@@ -22,7 +22,7 @@ func TestOneNode(t *testing.T) {
 	ctx := context.Background()
 	client := c.Client(node, acme)
 	hubtest.Eventually(t, "greeting", func() bool {
-		w, err := client.Greet(ctx, wire.Hello{Incarnation: 1, Pacts: []crdt.Pact{"tickets", "nothing"}})
+		w, err := client.Handshake(ctx, wire.HandshakeRequest{Incarnation: 1, Pacts: []crdt.Pact{"tickets", "nothing"}})
 		return err == nil && w.Hub == c.ID() && w.Pacts[0].Version == 1 && w.Pacts[1].Refused == wire.ReasonPactUnknown
 	})
 	p := newPublisher(c, acme)
@@ -153,11 +153,11 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: %s %q, want %s %q", tc.name, r.Outcome, r.Reason, tc.outcome, tc.reason)
 		}
 	}
-	if _, err := c.Client(leader, other).Greet(ctx, wire.Hello{}); err != nil {
+	if _, err := c.Client(leader, other).Handshake(ctx, wire.HandshakeRequest{}); err != nil {
 		t.Errorf("greeting without pacts: %v", err)
 	}
 	node := wire.NewClient(c.Dial(leader, identity.Node{Hub: c.ID(), Name: "n9"}))
-	if _, err := node.Greet(ctx, wire.Hello{}); wire.ReasonOf(err) != wire.ReasonAuthorUnknown {
+	if _, err := node.Handshake(ctx, wire.HandshakeRequest{}); wire.ReasonOf(err) != wire.ReasonAuthorUnknown {
 		t.Errorf("a node's certificate on the agents' port: %v", err)
 	}
 }
@@ -174,7 +174,7 @@ func TestRefusedFeeds(t *testing.T) {
 	}{
 		{"not a member", other, crdt.Position{}, wire.ReasonPactNotMember},
 		{"another epoch", acme, crdt.Position{Epoch: epoch + 1, Offset: 1}, wire.ReasonEpochChanged},
-		{"beyond the head", acme, crdt.Position{Epoch: epoch, Offset: 99}, wire.ReasonCursorBeyond},
+		{"beyond the head", acme, crdt.Position{Epoch: epoch, Offset: 99}, wire.ReasonCursorOutOfRange},
 	} {
 		feed, err := c.Client(leader, tc.who).Subscribe(t.Context(), "tickets", tc.cursor)
 		if err == nil {

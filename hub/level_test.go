@@ -26,10 +26,10 @@ func limited(name crdt.Pact) *pact.Pact {
 }
 
 // offerOnce sends one part of an offer and returns its answer.
-func offerOnce(ctx context.Context, client *wire.Client, o wire.Offer) (wire.BatchResult, error) {
+func offerOnce(ctx context.Context, client *wire.Client, o wire.ReseedBatch) (wire.BatchResult, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := client.Offer(ctx)
+	stream, err := client.Reseed(ctx)
 	if err != nil {
 		return wire.BatchResult{}, err
 	}
@@ -52,20 +52,20 @@ func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 	})
 	ctx := t.Context()
 	members(t, c, "what every member says of itself", told)
-	offer := wire.Offer{
+	offer := wire.ReseedBatch{
 		ID: 1, Pact: "tickets", Epoch: epochOf(c),
-		Registers: []wire.Offered{{Op: op(acme, 1, "title"), Birth: crdt.Position{Epoch: 77, Offset: 5}}},
+		Registers: []wire.ReseedRegister{{Op: op(acme, 1, "title"), Origin: crdt.Position{Epoch: 77, Offset: 5}}},
 	}
 	client := c.Client(c.Leader(), acme)
 	result, err := offerOnce(ctx, client, offer)
-	if err != nil || result.Results[0].Outcome != wire.OutcomeRetry || result.Results[0].Reason != wire.ReasonMemberOlder || result.RetryAfter == 0 {
+	if err != nil || result.Results[0].Outcome != wire.OutcomeRetry || result.Results[0].Reason != wire.ReasonMemberOutdated || result.RetryAfter == 0 {
 		t.Fatalf("an offer beside an older member: %+v, %v", result, err)
 	}
 	agreed := limited("agreed").Encode()
 	for _, who := range []identity.Agent{acme, globex} {
-		_, err = c.Client(c.Leader(), who).OfferPact(ctx, agreed)
+		_, err = c.Client(c.Leader(), who).AcceptPact(ctx, agreed)
 	}
-	if wire.ReasonOf(err) != wire.ReasonMemberOlder {
+	if wire.ReasonOf(err) != wire.ReasonMemberOutdated {
 		t.Fatalf("a pact that all accept, beside an older member: %v", err)
 	}
 	if err := newPublisher(c, acme).publish(ctx, 1, 50); err != nil { // the rest of the hub goes on
@@ -91,7 +91,7 @@ func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 	})
 	hubtest.Eventually(t, "both pacts to be in force", func() bool {
 		for _, who := range []identity.Agent{acme, globex} {
-			_, err = c.Client(c.Leader(), who).OfferPact(ctx, agreed)
+			_, err = c.Client(c.Leader(), who).AcceptPact(ctx, agreed)
 		}
 		_, missing := c.Leader().Hub().State().Pact("configured")
 		return err == nil && missing == nil

@@ -32,7 +32,7 @@ func awaitEntry(t *testing.T, c *hubtest.Cluster, name string) {
 	t.Helper()
 	hubtest.Eventually(t, "an entry", func() bool { return c.Leader().Hub().Admit(t.Context(), name, "") == nil })
 	for _, n := range c.Nodes() {
-		hubtest.Eventually(t, "the entry at "+n.Name, func() bool { _, ok := n.Hub().State().Roster().Node(name); return ok })
+		hubtest.Eventually(t, "the entry at "+n.Name, func() bool { _, ok := n.Hub().State().Membership().Node(name); return ok })
 	}
 }
 

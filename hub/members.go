@@ -33,7 +33,7 @@ func (h *Hub) Members(context.Context) (admin.Members, error) {
 		return admin.Members{}, err
 	}
 	out := admin.Members{Hub: h.self.Hub, Node: h.self.Name, Leader: h.replica.Leader()}
-	leading, roster := h.replica.Leading(), h.State().Roster()
+	leading, roster := h.replica.Leading(), h.State().Membership()
 	view := replica.View{Members: members}
 	for _, m := range members {
 		one := admin.Member{Node: m.Node, Role: admin.RoleLearner}
@@ -47,7 +47,7 @@ func (h *Hub) Members(context.Context) (admin.Members, error) {
 			one.Alive, one.Lag = &m.Alive, &m.Behind
 		}
 		if n, ok := roster.Node(m.Node); ok {
-			one.Nodes, one.Agents, one.Software, one.Replaces = n.Nodes, n.Agents, n.Software, n.Replaces
+			one.Nodes, one.Agents, one.Software, one.Replaces = n.NodeAddress, n.AgentAddress, n.Software, n.Replaces
 			if n.ExpiresMillis > 0 {
 				at := time.UnixMilli(n.ExpiresMillis).UTC()
 				one.CertificateExpires = &at

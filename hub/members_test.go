@@ -159,8 +159,8 @@ func TestUnsafeOrders(t *testing.T) {
 	if got.Tolerance() != 0 {
 		t.Errorf("two nodes survive %d failures", got.Tolerance())
 	}
-	n, _ := c.Leader().Hub().State().Roster().Node(others[1].Name)
-	if !n.Removed || n.Why != "a test" {
+	n, _ := c.Leader().Hub().State().Membership().Node(others[1].Name)
+	if !n.Removed || n.RemovalReason != "a test" {
 		t.Errorf("the hub remembers %+v", n)
 	}
 }

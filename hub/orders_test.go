@@ -40,7 +40,7 @@ func TestSuccessorComesInAddition(t *testing.T) {
 			t.Errorf("taking it back: %+v, %v", plan, err)
 		}
 	}
-	if n, ok := c.Leader().Hub().State().Roster().Node("n4"); !ok || n.Replaces != "" {
+	if n, ok := c.Leader().Hub().State().Membership().Node("n4"); !ok || n.Replaces != "" {
 		t.Errorf("the hub remembers %+v", n)
 	}
 	if plan, err := replace(admin.Replace{Node: "n1", Cancel: true}); err != nil || plan.Steps[0] != "nobody takes the place of n1" {
@@ -69,7 +69,7 @@ func TestOrdersAtOnce(t *testing.T) {
 	}
 	orders.Wait()
 	var removed []string
-	for _, n := range leader.Hub().State().Roster().Nodes {
+	for _, n := range leader.Hub().State().Membership().Nodes {
 		if n.Removed {
 			removed = append(removed, n.Name)
 		}
@@ -81,7 +81,7 @@ func TestOrdersAtOnce(t *testing.T) {
 
 func TestOrdersWaitForARemoval(t *testing.T) {
 	v := &replica.View{Leader: "n1", Members: []replica.Member{{Node: "n1", Voter: true}, {Node: "n2", Voter: true}}}
-	roster := &state.Roster{Nodes: []state.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}}
+	roster := &state.Membership{Nodes: []state.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}}
 	if err := hub.Unfinished(v, roster); codeOf(err) != "member.changing" || !strings.Contains(err.Error(), "n2 is removed") {
 		t.Errorf("n2 is to leave and another may too: %v", err)
 	}

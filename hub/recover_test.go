@@ -96,8 +96,8 @@ func everybodyTold(t *testing.T, left *hubtest.Node) {
 	t.Helper()
 	hubtest.Eventually(t, "word of all nodes", func() bool {
 		told := 0
-		for _, n := range left.Hub().State().Roster().Nodes {
-			if n.Told() {
+		for _, n := range left.Hub().State().Membership().Nodes {
+			if n.Announced() {
 				told++
 			}
 		}

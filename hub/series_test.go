@@ -28,12 +28,12 @@ func TestSeriesAreBounded(t *testing.T) {
 	}
 	const names, publishes, sites = 100_000, 300, 20
 	client := c.Client(node, acme)
-	for from := 0; from < names; from += wire.PactsMax {
-		hello := wire.Hello{Incarnation: 1}
-		for i := range min(wire.PactsMax, names-from) {
+	for from := 0; from < names; from += wire.MaxPacts {
+		hello := wire.HandshakeRequest{Incarnation: 1}
+		for i := range min(wire.MaxPacts, names-from) {
 			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("hostile-%d", from+i)))
 		}
-		if w, err := client.Greet(t.Context(), hello); err != nil || len(w.Pacts) != len(hello.Pacts) {
+		if w, err := client.Handshake(t.Context(), hello); err != nil || len(w.Pacts) != len(hello.Pacts) {
 			t.Fatalf("greeting at %d: %d answers, %v", from, len(w.Pacts), err)
 		}
 	}

@@ -52,14 +52,14 @@ func (h *Hub) level() error {
 	if err != nil {
 		return err
 	}
-	roster, level := h.State().Roster(), h.cfg.speaks
+	roster, level := h.State().Membership(), h.cfg.speaks
 	for _, m := range members {
 		if m.Node == h.self.Name {
 			continue
 		}
 		said := h.spoken.of(m.Node)
-		if known, ok := roster.Node(m.Node); ok && known.Told() {
-			said = max(said, known.Speaks)
+		if known, ok := roster.Node(m.Node); ok && known.Announced() {
+			said = max(said, known.FeatureVersion)
 		}
 		level = min(level, max(said, command.KindFirst))
 	}
@@ -110,10 +110,10 @@ func (h *Hub) tellOnce(ctx context.Context) error {
 	if !ok {
 		return nil
 	}
-	known, _ := h.State().Roster().Node(h.self.Name)
+	known, _ := h.State().Membership().Node(h.self.Name)
 	have := admin.Tell{
-		Node: h.self.Name, Nodes: known.Nodes, Agents: known.Agents, Software: known.Software,
-		Speaks: uint8(known.Speaks), ExpiresMillis: known.ExpiresMillis,
+		Node: h.self.Name, Nodes: known.NodeAddress, Agents: known.AgentAddress, Software: known.Software,
+		Speaks: uint8(known.FeatureVersion), ExpiresMillis: known.ExpiresMillis,
 	}
 	leader := h.replica.Leader()
 	switch {
@@ -149,9 +149,9 @@ func told(err error) error {
 // configuration say.
 func (h *Hub) others() []string {
 	all := map[string]bool{}
-	for _, n := range h.State().Roster().Nodes {
-		if n.Told() && !n.Removed && n.Name != h.self.Name {
-			all[n.Nodes] = true
+	for _, n := range h.State().Membership().Nodes {
+		if n.Announced() && !n.Removed && n.Name != h.self.Name {
+			all[n.NodeAddress] = true
 		}
 	}
 	for _, p := range h.cfg.Peers {
@@ -175,7 +175,7 @@ func (h *Hub) hear(ctx context.Context, t admin.Tell) error {
 		return notMember(from)
 	case h.replica.Leading():
 		return h.hearOf(ctx, t)
-	case h.State().Roster().IsRemoved(t.Node):
+	case h.State().Membership().IsRemoved(t.Node):
 		return refusal(state.ReasonNodeRemoved, t.Node)
 	case leader != "" && leader != h.self.Name && from == t.Node:
 		return h.ask(leader, "").Tell(ctx, t)
@@ -186,7 +186,7 @@ func (h *Hub) hear(ctx context.Context, t admin.Tell) error {
 // hearOf puts into the log what a node says of itself, as leader, and lets it
 // have the log if it was admitted.
 func (h *Hub) hearOf(ctx context.Context, t admin.Tell) error {
-	known, admitted := h.State().Roster().Node(t.Node)
+	known, admitted := h.State().Membership().Node(t.Node)
 	member := h.isMember(t.Node)
 	switch newest := command.Kind(t.Speaks); {
 	case admitted && known.Removed:
@@ -205,8 +205,8 @@ func (h *Hub) hearOf(ctx context.Context, t admin.Tell) error {
 		return err
 	}
 	err := h.agree(ctx, &command.Node{
-		Act: command.NodeTell, Name: t.Node, Nodes: t.Nodes, Agents: t.Agents, Software: t.Software,
-		Speaks: command.Kind(t.Speaks), ExpiresMillis: t.ExpiresMillis,
+		Action: command.NodeAnnounce, Name: t.Node, NodeAddress: t.Nodes, AgentAddress: t.Agents, Software: t.Software,
+		FeatureVersion: command.Kind(t.Speaks), ExpiresMillis: t.ExpiresMillis,
 	})
 	if err != nil || member {
 		return err
@@ -222,15 +222,15 @@ func (h *Hub) placed(t admin.Tell) error {
 			return fmt.Errorf("%w: node %s: %w", adminhttp.ErrInvalid, t.Node, err)
 		}
 	}
-	for _, n := range h.State().Roster().Nodes {
-		if n.Name == t.Node || n.Removed || !n.Told() {
+	for _, n := range h.State().Membership().Nodes {
+		if n.Name == t.Node || n.Removed || !n.Announced() {
 			continue
 		}
-		if command.Loopback(n.Nodes) != command.Loopback(t.Nodes) {
+		if command.IsLoopback(n.NodeAddress) != command.IsLoopback(t.Nodes) {
 			return fmt.Errorf("%w: node %s is at %s and node %s at %s: either all nodes of a hub have loopback addresses or none",
-				adminhttp.ErrInvalid, t.Node, t.Nodes, n.Name, n.Nodes)
+				adminhttp.ErrInvalid, t.Node, t.Nodes, n.Name, n.NodeAddress)
 		}
-		if n.Nodes == t.Nodes {
+		if n.NodeAddress == t.Nodes {
 			return fmt.Errorf("%w: %s is the address of node %s already", adminhttp.ErrInvalid, t.Nodes, n.Name)
 		}
 	}

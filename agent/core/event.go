@@ -36,10 +36,10 @@ type Opened struct {
 
 // AuthorState is what a hub knows of one author in one pact.
 type AuthorState struct {
-	Author  crdt.Author
-	Seen    crdt.Seq // the last seq that consumed a place, applied or refused
-	Applied crdt.Seq
-	Heard   crdt.Seq // the last seq among the ops that members offered
+	Author   crdt.Author
+	Seen     crdt.Seq // the last seq that consumed a place, applied or refused
+	Applied  crdt.Seq
+	Reseeded crdt.Seq // the last seq among the ops that members offered
 }
 
 // Handshake says that a hub welcomed the agent to one pact. A new epoch resets the

@@ -58,7 +58,7 @@ func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
 	}
 	for _, a := range e.Authors {
 		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
-		known := max(a.Seen, a.Heard)
+		known := max(a.Seen, a.Reseeded)
 		if !own || known == 0 || a.Author.Incarnation <= handled {
 			continue
 		}

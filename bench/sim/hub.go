@@ -35,7 +35,7 @@ type hub struct {
 func newHub(w *world) *hub {
 	h := &hub{w: w, epochs: 1, ops: map[crdt.OpID]crdt.Digest{}, stamps: map[crdt.OpID]crdt.Stamp{}}
 	h.boot(state.New())
-	h.commit(&command.Found{Hub: command.HubID{1}, Epoch: 1}, &command.PutPact{Document: w.agreed.document})
+	h.commit(&command.Bootstrap{Hub: command.HubID{1}, Epoch: 1}, &command.PutPact{Document: w.agreed.document})
 	if w.plan.worse.second {
 		h.commit(&command.PutPact{Document: w.agreed.second})
 		w.second = newSecond(w)
@@ -48,8 +48,8 @@ func (h *hub) boot(m *state.Machine) {
 	h.machine = m
 	h.admission = admission.New(admission.Config{
 		Log: h, State: m, Now: func() time.Time { return time.UnixMilli(h.w.nowMillis) }, Self: "n1",
-		AgentAddress: func(string) string { return "" }, Site: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, Pact: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, Answered: func(wire.BatchResult) {},
-		Offered: func(wire.BatchResult, bool) {},
+		AgentAddress: func(string) string { return "" }, SiteRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, PactRate: admission.Rate{Ops: 1 << 20, Bytes: 1 << 30}, OnPublishResult: func(wire.BatchResult) {},
+		OnReseedResult: func(wire.BatchResult, bool) {},
 	})
 }
 
@@ -168,12 +168,12 @@ func (h *hub) publish(site crdt.Site, b wire.Batch) wire.BatchResult {
 }
 
 // offer answers a part of an offer.
-func (h *hub) offer(site crdt.Site, o wire.Offer) wire.BatchResult {
-	return h.admission.AdmitOffer(context.Background(), identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
+func (h *hub) offer(site crdt.Site, o wire.ReseedBatch) wire.BatchResult {
+	return h.admission.AdmitReseed(context.Background(), identity.Agent{Site: site, Name: agentName}, o).Wait(context.Background())
 }
 
 // feed reads a slice and holds it against the laws of feeds.
-func (h *hub) feed(cursor crdt.Position, entriesMax int) (state.Slice, []*state.Stored, error) {
+func (h *hub) feed(cursor crdt.Position, entriesMax int) (state.FeedBatch, []*state.StoredRegister, error) {
 	slice, err := h.machine.Feed(pactName, cursor, entriesMax, 1<<20)
 	if err != nil {
 		return slice, nil, err

@@ -67,7 +67,7 @@ func (s *second) write() {
 }
 
 // check asks whether the second pact holds what was written there, and only that.
-func (s *second) check(registers []*state.Stored) {
+func (s *second) check(registers []*state.StoredRegister) {
 	n := 0
 	for _, r := range registers {
 		if r.Register.Op.Key.Pact != secondName {

@@ -127,12 +127,12 @@ func (a *agent) bring() bool {
 	if !open {
 		return false
 	}
-	o := wire.Offer{Pact: pactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
+	o := wire.ReseedBatch{Pact: pactName, Epoch: a.session.epoch, Lineage: part.OldLineage}
 	for i := range part.Registers {
-		o.Registers = append(o.Registers, wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin})
+		o.Registers = append(o.Registers, wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin})
 	}
 	if part.End {
-		o.End = &wire.OfferEnd{After: part.After, Held: part.Covered}
+		o.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
 		result := a.w.hub.offer(a.site(), o)

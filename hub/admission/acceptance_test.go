@@ -45,7 +45,7 @@ func TestWordsForPactInForce(t *testing.T) {
 // Words that no longer count make room for others, of their site alone.
 func TestWordsExpire(t *testing.T) {
 	a, now := newAcceptances(), time.Unix(1000, 0)
-	for i := range wire.PactsMax {
+	for i := range wire.MaxPacts {
 		if !a.add(crdt.Pact(fmt.Sprint("p", i)), "acme", nil, now) {
 			t.Fatalf("pact %d is refused", i)
 		}

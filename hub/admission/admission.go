@@ -55,17 +55,17 @@ type Config struct {
 	// if that is not known.
 	Self         string
 	AgentAddress func(node string) string
-	// Site is the limit of one site in one pact that sets none itself, Pact that of
+	// SiteRate is the limit of one site in one pact that sets none itself, Pact that of
 	// each pact as a whole.
-	Site, Pact Rate
+	SiteRate, PactRate Rate
 	// FloodPercent is for how much of the time the log may be busy with floods beside
 	// a quiet pact, from 1 on; 100: they are not paced.
 	FloodPercent int
-	// Answered is told each answer as it is given; it must not wait.
-	Answered func(wire.BatchResult)
-	// Offered is told each answer to an offer, without the result for its end, and
+	// OnPublishResult is told each answer as it is given; it must not wait.
+	OnPublishResult func(wire.BatchResult)
+	// OnReseedResult is told each answer to an offer, without the result for its end, and
 	// whether that was taken. It must not wait.
-	Offered func(answer wire.BatchResult, completed bool)
+	OnReseedResult func(answer wire.BatchResult, completed bool)
 }
 
 // Admission of one node. Safe for concurrent use.
@@ -191,14 +191,14 @@ func (a *Admission) mayTake(who identity.Agent, pact crdt.Pact, in crdt.Epoch, o
 	if reason != "" {
 		return reason, retryEpoch
 	}
-	site := a.cfg.Site
+	site := a.cfg.SiteRate
 	if n := info.Pact.Limits.OpsPerSecond; n > 0 {
 		site.Ops = n
 	}
 	if n := info.Pact.Limits.BytesPerSecond; n > 0 {
 		site.Bytes = n
 	}
-	return a.quotas.take(a.cfg.Now(), quotaKey{pact, who.Site}, site, a.cfg.Pact, ops, bytes)
+	return a.quotas.take(a.cfg.Now(), quotaKey{pact, who.Site}, site, a.cfg.PactRate, ops, bytes)
 }
 
 // member finds a pact that the caller takes part in, in an epoch.
@@ -234,7 +234,7 @@ func (p *Pending) failed(from int, err error) {
 	case errors.Is(err, replica.ErrBusy):
 		p.turnAway(from, wire.ReasonHubBusy, retryBusy)
 	case errors.Is(err, replica.ErrNotYet):
-		p.turnAway(from, wire.ReasonMemberOlder, retryUpgrade)
+		p.turnAway(from, wire.ReasonMemberOutdated, retryUpgrade)
 	case errors.Is(err, replica.ErrDiskLow):
 		p.turnAway(from, wire.ReasonHubDiskLow, retryDisk)
 	case errors.Is(err, replica.ErrNotLeader):
@@ -291,7 +291,7 @@ func (p *Pending) Wait(ctx context.Context) wire.BatchResult {
 	if p.offer {
 		p.tellOffered(answer)
 	} else {
-		p.admission.cfg.Answered(answer)
+		p.admission.cfg.OnPublishResult(answer)
 	}
 	return answer
 }

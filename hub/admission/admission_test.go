@@ -60,14 +60,14 @@ func (s fakeState) Pact(name crdt.Pact) (state.PactInfo, error) {
 func testConfig(log *fakeLog) Config {
 	return Config{
 		Log: log, State: fakeState{&pact.Pact{Name: "tickets", Members: []crdt.Site{"acme"}}}, Self: "n1",
-		Now: func() time.Time { return time.Unix(1000, 0) }, Site: Rate{100, 1 << 21}, Pact: Rate{1000, 1 << 24}, FloodPercent: 25,
+		Now: func() time.Time { return time.Unix(1000, 0) }, SiteRate: Rate{100, 1 << 21}, PactRate: Rate{1000, 1 << 24}, FloodPercent: 25,
 		AgentAddress: func(node string) string {
 			if node == "" {
 				return ""
 			}
 			return node + ":1"
 		},
-		Answered: func(wire.BatchResult) {}, Offered: func(wire.BatchResult, bool) {},
+		OnPublishResult: func(wire.BatchResult) {}, OnReseedResult: func(wire.BatchResult, bool) {},
 	}
 }
 
@@ -124,7 +124,7 @@ func TestWhatTheLogDoesNotTake(t *testing.T) {
 		{"election", &fakeLog{err: replica.ErrNotLeader}, wire.ReasonLeaderNone, ""},
 		{"elected, not yet caught up", &fakeLog{err: replica.ErrNotLeader, leader: "n1"}, wire.ReasonLeaderNone, ""},
 		{"full", &fakeLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
-		{"amid an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOlder, ""},
+		{"amid an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOutdated, ""},
 		{"lost", &fakeLog{takeMax: 9, waitErr: fmt.Errorf("%w: x", replica.ErrUnknown)}, wire.ReasonLeaderLost, ""},
 		{"stopped", &fakeLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
 	} {

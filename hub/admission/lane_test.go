@@ -54,7 +54,7 @@ func sharedHub(sync time.Duration) (*Admission, *slowLog) {
 	log := &slowLog{sync: sync, ops: map[crdt.Pact]int{}}
 	cfg := testConfig(nil)
 	cfg.Log, cfg.State, cfg.Now = log, anyPact{}, time.Now
-	cfg.Site, cfg.Pact = Rate{1e9, 1e9}, Rate{1e9, 1e9}
+	cfg.SiteRate, cfg.PactRate = Rate{1e9, 1e9}, Rate{1e9, 1e9}
 	return New(cfg), log
 }
 
@@ -91,7 +91,7 @@ func TestFloodsLeaveTheLogToAQuietPact(t *testing.T) {
 		var floods sync.WaitGroup
 		for _, in := range []crdt.Pact{"many", "many", "many", "single"} {
 			floods.Go(func() {
-				for b := smallOps(in, wire.BatchOpsMax); time.Since(began) < lasts; {
+				for b := smallOps(in, wire.MaxBatchOps); time.Since(began) < lasts; {
 					send(t, a, b)
 				}
 			})
@@ -160,7 +160,7 @@ func TestLaneIsLeftInTime(t *testing.T) {
 		if got := a.Admit(gone, who, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
 			t.Errorf("who hung up behind it: %+v", got)
 		}
-		if took := send(t, a, smallOps("loud", wire.BatchOpsMax)); took > 3*laneMax {
+		if took := send(t, a, smallOps("loud", wire.MaxBatchOps)); took > 3*laneMax {
 			t.Errorf("behind it, answered after %s", took)
 		}
 		if took := <-took; took > 2*laneMax {
@@ -182,8 +182,8 @@ func TestWhoIsTurnedAwayIsReadSlowly(t *testing.T) {
 			a, b, began := New(testConfig(&fakeLog{takeMax: 100})), batchOf(17), time.Now()
 			spoil(&b)
 			for i := range 100 {
-				a.Listen(t.Context(), who)
-				if i <= wire.InFlightMax && time.Since(began) > 0 {
+				a.Throttle(t.Context(), who)
+				if i <= wire.MaxInFlight && time.Since(began) > 0 {
 					t.Errorf("%s: batch %d waited", name, i)
 				}
 				a.Admit(t.Context(), who, b)

@@ -16,11 +16,11 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// AdmitOffer starts what of o may go into the log, as Admit does. The end of
+// AdmitReseed starts what of o may go into the log, as Admit does. The end of
 // one that is cut waits for what is before it: see Pending.Wait. Parts
 // of one offer must be admitted in the order sent, by one goroutine. That only
 // ops of members come, and only what a member may write, Apply decides.
-func (a *Admission) AdmitOffer(ctx context.Context, who identity.Agent, o wire.Offer) *Pending {
+func (a *Admission) AdmitReseed(ctx context.Context, who identity.Agent, o wire.ReseedBatch) *Pending {
 	results := len(o.Registers)
 	if o.End != nil {
 		results++
@@ -28,17 +28,17 @@ func (a *Admission) AdmitOffer(ctx context.Context, who identity.Agent, o wire.O
 	p := &Pending{
 		admission: a, batch: o.ID, results: make([]wire.OpResult, results), offer: true, offered: len(o.Registers),
 	}
-	whole := command.Offer{
+	whole := command.Reseed{
 		Site: who.Site, Agent: who.Name, Pact: o.Pact, Epoch: o.Epoch, Lineage: o.Lineage,
-		Registers: make([]command.Offered, len(o.Registers)),
+		Registers: make([]command.ReseedRegister, len(o.Registers)),
 	}
 	bytes := 0
 	for i := range o.Registers {
-		whole.Registers[i] = command.Offered(o.Registers[i])
+		whole.Registers[i] = command.ReseedRegister(o.Registers[i])
 		bytes += wire.OpBytes(&o.Registers[i].Op)
 	}
 	if o.End != nil {
-		whole.End = &command.OfferEnd{After: o.End.After, Held: o.End.Held}
+		whole.End = &command.ReseedEnd{After: o.End.After, Cursors: o.End.Cursors}
 	}
 	defer p.countWaste(who, bytes)
 	if reason, wait := a.mayTake(who, o.Pact, o.Epoch, len(o.Registers), bytes); reason != "" {
@@ -69,7 +69,7 @@ func (a *Admission) AdmitOffer(ctx context.Context, who identity.Agent, o wire.O
 func (p *Pending) tellOffered(answer wire.BatchResult) {
 	end := answer.Results[p.offered:]
 	answer.Results = answer.Results[:p.offered]
-	p.admission.cfg.Offered(answer, len(end) > 0 && end[0].Outcome == wire.OutcomeApplied)
+	p.admission.cfg.OnReseedResult(answer, len(end) > 0 && end[0].Outcome == wire.OutcomeApplied)
 }
 
 // acceptedFor is how long a site's word about a pact counts. Its agent repeats it
@@ -100,7 +100,7 @@ func (a *acceptances) add(name crdt.Pact, site crdt.Site, document []byte, now t
 	defer a.mu.Unlock()
 	of := a.pacts[name]
 	if _, known := of[site]; !known {
-		if a.sites[site] >= wire.PactsMax && !a.expire(site, now) {
+		if a.sites[site] >= wire.MaxPacts && !a.expire(site, now) {
 			return false
 		}
 		of = a.pacts[name] // expire may have dropped it
@@ -200,12 +200,12 @@ func (a *Admission) AcceptPact(ctx context.Context, who identity.Agent, document
 	slices.Sort(members)
 	members = slices.Compact(members)
 	if !a.accepted.add(next.Name, who.Site, document, a.cfg.Now()) {
-		return wire.Acceptance{}, wire.Errorf(wire.ReasonQuotaPacts, "site %s waits for %d pacts already", who.Site, wire.PactsMax)
+		return wire.Acceptance{}, wire.Errorf(wire.ReasonQuotaPacts, "site %s waits for %d pacts already", who.Site, wire.MaxPacts)
 	}
 	if missing := a.accepted.missing(next.Name, document, members, a.cfg.Now()); len(missing) > 0 {
 		return wire.Acceptance{Version: a.inForce(next.Name), Missing: missing}, nil
 	}
-	return a.enforce(ctx, next, &command.OfferPact{Sites: members, Document: document})
+	return a.enforce(ctx, next, &command.AcceptPact{Sites: members, Document: document})
 }
 
 func (a *Admission) inForce(name crdt.Pact) uint32 {
@@ -216,11 +216,11 @@ func (a *Admission) inForce(name crdt.Pact) uint32 {
 }
 
 // enforce puts a document into the log that everybody accepted.
-func (a *Admission) enforce(ctx context.Context, p *pact.Pact, c *command.OfferPact) (wire.Acceptance, error) {
+func (a *Admission) enforce(ctx context.Context, p *pact.Pact, c *command.AcceptPact) (wire.Acceptance, error) {
 	wait, err := a.cfg.Log.Start(c)
 	switch {
 	case errors.Is(err, replica.ErrNotYet):
-		older := wire.Errorf(wire.ReasonMemberOlder, "pact %s version %d: %w", p.Name, p.Version, err)
+		older := wire.Errorf(wire.ReasonMemberOutdated, "pact %s version %d: %w", p.Name, p.Version, err)
 		older.RetryAfter = retryUpgrade
 		return wire.Acceptance{}, older
 	case err != nil:

@@ -39,7 +39,7 @@ func (l *offerLog) Start(c command.Command) (func(context.Context) (state.Comman
 
 // takenWhole answers as Apply does where everything may stand.
 func takenWhole(c command.Command) (out state.CommandResult) {
-	o, ok := c.(*command.Offer)
+	o, ok := c.(*command.Reseed)
 	if !ok {
 		return state.CommandResult{Version: 2}
 	}
@@ -52,11 +52,11 @@ func takenWhole(c command.Command) (out state.CommandResult) {
 }
 
 // offerOf has n registers with values of that size, and an end.
-func offerOf(n, valueBytes int) wire.Offer {
-	o := wire.Offer{ID: 9, Pact: "tickets", Epoch: 7, End: &wire.OfferEnd{Held: []crdt.Position{{Epoch: 6, Offset: 5}}}}
+func offerOf(n, valueBytes int) wire.ReseedBatch {
+	o := wire.ReseedBatch{ID: 9, Pact: "tickets", Epoch: 7, End: &wire.ReseedEnd{Cursors: []crdt.Position{{Epoch: 6, Offset: 5}}}}
 	for _, op := range batchOf(n).Ops {
 		op.Author.Site, op.Value = "globex", op.Value[:valueBytes] // whoever wrote it
-		o.Registers = append(o.Registers, wire.Offered{Op: op, Birth: crdt.Position{Epoch: 6, Offset: crdt.Offset(op.Seq)}})
+		o.Registers = append(o.Registers, wire.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: 6, Offset: crdt.Offset(op.Seq)}})
 	}
 	return o
 }
@@ -66,7 +66,7 @@ func offerTo(log Log) (a *Admission, told *[]bool) {
 	told = new([]bool)
 	cfg := testConfig(&fakeLog{})
 	cfg.Log = log
-	cfg.Offered = func(_ wire.BatchResult, completed bool) { *told = append(*told, completed) }
+	cfg.OnReseedResult = func(_ wire.BatchResult, completed bool) { *told = append(*told, completed) }
 	return New(cfg), told
 }
 
@@ -75,10 +75,10 @@ func offerTo(log Log) (a *Admission, told *[]bool) {
 func TestLargeOfferIsCut(t *testing.T) {
 	log := &offerLog{result: takenWhole}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitReseed(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
 	next, held := crdt.Seq(1), 0
 	for i, c := range log.taken {
-		o := c.(*command.Offer)
+		o := c.(*command.Reseed)
 		if !command.NewBuilder(0, 0).Add(o) || o.Site != "acme" || o.Registers[0].Op.Seq != next {
 			t.Fatalf("command %d begins at %d, want %d, and fits an entry", i, o.Registers[0].Op.Seq, next)
 		}
@@ -120,9 +120,9 @@ func (l *waitLog) Start(c command.Command) (func(context.Context) (state.Command
 func TestEndOfOfferWaits(t *testing.T) {
 	log := &waitLog{offerLog: offerLog{result: takenWhole}, fail: 2, err: replica.ErrBusy}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
+	result := a.AdmitReseed(context.Background(), who, offerOf(17, 60_000)).Wait(t.Context())
 	for i, c := range log.taken {
-		if c.(*command.Offer).End != nil {
+		if c.(*command.Reseed).End != nil {
 			t.Errorf("command %d has the end", i)
 		}
 	}
@@ -139,26 +139,26 @@ func TestOfferTurnedAway(t *testing.T) {
 	stranger := identity.Agent{Site: "initech", Name: "main"}
 	for name, tc := range map[string]struct {
 		who    identity.Agent
-		change func(*wire.Offer)
+		change func(*wire.ReseedBatch)
 		log    *offerLog
 		want   wire.Reason
 		leader string
 	}{
-		"no member":         {stranger, func(*wire.Offer) {}, &offerLog{}, wire.ReasonPactNotMember, ""},
-		"another epoch":     {who, func(o *wire.Offer) { o.Epoch = 6 }, &offerLog{}, wire.ReasonEpochChanged, ""},
-		"unknown pact":      {who, func(o *wire.Offer) { o.Pact = "bugs" }, &offerLog{}, wire.ReasonPactUnknown, ""},
-		"follower":          {who, func(*wire.Offer) {}, &offerLog{err: replica.ErrNotLeader, leader: "n2"}, wire.ReasonLeaderMoved, "n2:1"},
-		"full":              {who, func(*wire.Offer) {}, &offerLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
-		"full disk":         {who, func(*wire.Offer) {}, &offerLog{err: replica.ErrDiskLow}, wire.ReasonHubDiskLow, ""},
-		"disputed":          {who, func(*wire.Offer) {}, &offerLog{err: replica.ErrDisputed}, wire.ReasonHubReadonly, ""},
-		"amid an upgrade":   {who, func(*wire.Offer) {}, &offerLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOlder, ""},
-		"of unknown effect": {who, func(*wire.Offer) {}, &offerLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
+		"no member":         {stranger, func(*wire.ReseedBatch) {}, &offerLog{}, wire.ReasonPactNotMember, ""},
+		"another epoch":     {who, func(o *wire.ReseedBatch) { o.Epoch = 6 }, &offerLog{}, wire.ReasonEpochChanged, ""},
+		"unknown pact":      {who, func(o *wire.ReseedBatch) { o.Pact = "bugs" }, &offerLog{}, wire.ReasonPactUnknown, ""},
+		"follower":          {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrNotLeader, leader: "n2"}, wire.ReasonLeaderMoved, "n2:1"},
+		"full":              {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
+		"full disk":         {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrDiskLow}, wire.ReasonHubDiskLow, ""},
+		"disputed":          {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrDisputed}, wire.ReasonHubReadonly, ""},
+		"amid an upgrade":   {who, func(*wire.ReseedBatch) {}, &offerLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOutdated, ""},
+		"of unknown effect": {who, func(*wire.ReseedBatch) {}, &offerLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, told := offerTo(tc.log)
 			o := offerOf(3, 10)
 			tc.change(&o)
-			result := a.AdmitOffer(context.Background(), tc.who, o).Wait(t.Context())
+			result := a.AdmitReseed(context.Background(), tc.who, o).Wait(t.Context())
 			if len(tc.log.taken) != 0 || len(result.Results) != 4 || result.Leader != tc.leader || !slices.Equal(*told, []bool{false}) {
 				t.Fatalf("%d commands, answer %+v, told %v", len(tc.log.taken), result, *told)
 			}
@@ -176,7 +176,7 @@ func TestOfferTakesQuota(t *testing.T) {
 	log := &offerLog{result: takenWhole}
 	a, _ := offerTo(log)
 	for i := 0; ; i++ {
-		result := a.AdmitOffer(context.Background(), who, offerOf(1000, 10)).Wait(t.Context())
+		result := a.AdmitReseed(context.Background(), who, offerOf(1000, 10)).Wait(t.Context())
 		if r := result.Results[0]; r.Outcome == wire.OutcomeRetry {
 			if r.Reason != wire.ReasonQuotaOps || result.RetryAfter <= 0 || i == 0 {
 				t.Errorf("put off at part %d: %+v, wait %s", i, r, result.RetryAfter)
@@ -206,7 +206,7 @@ func TestOfferRefusedByApply(t *testing.T) {
 		return out
 	}}
 	a, told := offerTo(log)
-	result := a.AdmitOffer(context.Background(), who, offerOf(3, 10)).Wait(t.Context())
+	result := a.AdmitReseed(context.Background(), who, offerOf(3, 10)).Wait(t.Context())
 	var got []wire.Reason
 	for _, r := range result.Results {
 		got = append(got, r.Reason)
@@ -264,13 +264,13 @@ func TestAcceptPact(t *testing.T) {
 	if got, reason := accept("acme", next); reason != "" || got.Version != 2 || len(log.taken) != 1 {
 		t.Fatalf("%d commands, %+v, %s", len(log.taken), got, reason)
 	}
-	c := log.taken[0].(*command.OfferPact)
+	c := log.taken[0].(*command.AcceptPact)
 	if !slices.Equal(c.Sites, []crdt.Site{"acme", "globex"}) || string(c.Document) != string(next) {
 		t.Errorf("put into the log: %+v", c)
 	}
 	log.err = fmt.Errorf("%w: x", replica.ErrNotYet)
 	accept("acme", next)
-	if _, reason := accept("globex", next); reason != wire.ReasonMemberOlder {
+	if _, reason := accept("globex", next); reason != wire.ReasonMemberOutdated {
 		t.Errorf("amid an upgrade: %s", reason)
 	}
 	log.leader = "n2"

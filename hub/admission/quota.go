@@ -49,12 +49,12 @@ func (q *quotas) take(now time.Time, key quotaKey, site, pact Rate, ops, bytes i
 	}
 	one, all := q.entry(key), q.entry(quotaKey{pact: key.pact})
 	opsWait := max(
-		one.ops.wait(now, site.Ops, wire.BatchOpsMax, ops),
-		all.ops.wait(now, pact.Ops, pactBatches*wire.BatchOpsMax, ops),
+		one.ops.wait(now, site.Ops, wire.MaxBatchOps, ops),
+		all.ops.wait(now, pact.Ops, pactBatches*wire.MaxBatchOps, ops),
 	)
 	bytesWait := max(
-		one.bytes.wait(now, site.Bytes, wire.BatchBytesMax, bytes),
-		all.bytes.wait(now, pact.Bytes, pactBatches*wire.BatchBytesMax, bytes),
+		one.bytes.wait(now, site.Bytes, wire.MaxBatchBytes, bytes),
+		all.bytes.wait(now, pact.Bytes, pactBatches*wire.MaxBatchBytes, bytes),
 	)
 	switch {
 	case opsWait > 0 && opsWait >= bytesWait:

@@ -74,7 +74,7 @@ func TestQuotaProperties(t *testing.T) {
 		now, ops, bytes := start, 0, 0
 		for range rapid.IntRange(1, 50).Draw(t, "batches") {
 			now = now.Add(time.Duration(rapid.IntRange(-100, 2000).Draw(t, "pause")) * time.Millisecond)
-			n, size := rapid.IntRange(1, wire.BatchOpsMax).Draw(t, "n"), rapid.IntRange(1, wire.BatchBytesMax).Draw(t, "size")
+			n, size := rapid.IntRange(1, wire.MaxBatchOps).Draw(t, "n"), rapid.IntRange(1, wire.MaxBatchBytes).Draw(t, "size")
 			reason, wait := q.take(now, acme, site, much, n, size)
 			if reason != "" && rapid.Bool().Draw(t, "patient") {
 				now = now.Add(wait + time.Microsecond) // float rounding
@@ -86,10 +86,10 @@ func TestQuotaProperties(t *testing.T) {
 				ops, bytes = ops+n, bytes+size
 			}
 			passed := max(0, now.Sub(start).Seconds()) + 5.1 // steps back of the clock give nothing, but nothing is lost either
-			if limit := float64(max(wire.BatchOpsMax, 2*site.Ops)) + passed*float64(site.Ops); float64(ops) > limit {
+			if limit := float64(max(wire.MaxBatchOps, 2*site.Ops)) + passed*float64(site.Ops); float64(ops) > limit {
 				t.Fatalf("%d ops in %.1f s, limit %.0f", ops, passed, limit)
 			}
-			if limit := float64(max(wire.BatchBytesMax, 2*site.Bytes)) + passed*float64(site.Bytes); float64(bytes) > limit {
+			if limit := float64(max(wire.MaxBatchBytes, 2*site.Bytes)) + passed*float64(site.Bytes); float64(bytes) > limit {
 				t.Fatalf("%d bytes in %.1f s, limit %.0f", bytes, passed, limit)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 // What an agent may make this node read in vain, in wire.OpBytes: all that it can
 // have under way before it hears the first answer, and then a trickle.
 const (
-	wasteBurstBytes     = wire.InFlightMax * (wire.BatchBytesMax + wasteBatchBytes)
+	wasteBurstBytes     = wire.MaxInFlight * (wire.MaxBatchBytes + wasteBatchBytes)
 	wasteBytesPerSecond = 2 << 20
 	wasteBatchBytes     = 2 << 10 // what a message and its answer count, besides the ops
 )
@@ -45,10 +45,10 @@ func (w *waste) wait(now time.Time, who identity.Agent) time.Duration {
 	return b.wait(now, wasteBytesPerSecond, wasteBurstBytes, 0)
 }
 
-// Listen returns when the next message of an agent may be read, or ctx has ended:
+// Throttle returns when the next message of an agent may be read, or ctx has ended:
 // at once, unless it goes on sending what is turned away. Flow control then stops
 // it, at no cost to this node.
-func (a *Admission) Listen(ctx context.Context, who identity.Agent) {
+func (a *Admission) Throttle(ctx context.Context, who identity.Agent) {
 	if wait := a.waste.wait(time.Now(), who); wait > 0 {
 		select {
 		case <-time.After(wait):

@@ -33,7 +33,7 @@ func machine(t testing.TB, n int) *state.Machine {
 	m := state.New()
 	apply := func(cs ...command.Command) {
 		t.Helper()
-		res := m.Apply(m.Index()+1, command.Entry{TimeMillis: now, DriftMaxMillis: 1000, Commands: cs})
+		res := m.Apply(m.Index()+1, command.Entry{TimeMillis: now, MaxDriftMillis: 1000, Commands: cs})
 		for _, c := range res.Commands {
 			if c.Reason != "" {
 				t.Fatalf("fixture: %s", c.Reason)
@@ -45,7 +45,7 @@ func machine(t testing.TB, n int) *state.Machine {
 			}
 		}
 	}
-	apply(&command.Found{Hub: hubID, Epoch: epoch})
+	apply(&command.Bootstrap{Hub: hubID, Epoch: epoch})
 	for _, name := range []crdt.Pact{"parts", "tickets"} {
 		p := &pact.Pact{
 			Name: name, Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",

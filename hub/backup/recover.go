@@ -104,7 +104,7 @@ func (r *Rescue) recover(s *replica.Survivor) (Rescued, error) {
 	if err := r.replay(s, m, begun, &out); err != nil {
 		return out, fmt.Errorf("recover: %w", err)
 	}
-	if err := r.mayEnd(m.Roster(), s.Members); err != nil {
+	if err := r.mayEnd(m.Membership(), s.Members); err != nil {
 		return out, err
 	}
 	r.forget(m, s.Members)
@@ -191,7 +191,7 @@ func carried(commands []command.Command, from, to crdt.Epoch) []command.Command 
 			if c.Epoch == from {
 				c.Epoch = to
 			}
-		case *command.Offer:
+		case *command.Reseed:
 			if c.Epoch == from {
 				c.Epoch = to
 			}
@@ -202,16 +202,16 @@ func carried(commands []command.Command, from, to crdt.Epoch) []command.Command 
 }
 
 // mayEnd asks whether the others are gone.
-func (r *Rescue) mayEnd(roster *state.Roster, members []replica.Member) error {
+func (r *Rescue) mayEnd(roster *state.Membership, members []replica.Member) error {
 	if r.Runs == nil {
 		return nil
 	}
 	for _, m := range members {
 		n, known := roster.Node(m.Node)
-		if m.Node == r.Node || !known || !n.Told() {
+		if m.Node == r.Node || !known || !n.Announced() {
 			continue
 		}
-		if err := r.Runs(m.Node, n.Nodes); err != nil {
+		if err := r.Runs(m.Node, n.NodeAddress); err != nil {
 			return err
 		}
 	}
@@ -224,7 +224,7 @@ func (r *Rescue) forget(m *state.Machine, members []replica.Member) {
 	e := command.Entry{TimeMillis: r.Now().UnixMilli()}
 	for _, other := range members {
 		if other.Node != r.Node {
-			e.Commands = append(e.Commands, &command.Node{Act: command.NodeRemove, Name: other.Node, Why: r.Why})
+			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: r.Why})
 		}
 	}
 	m.Apply(m.Index()+1, e)

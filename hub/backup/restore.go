@@ -68,7 +68,7 @@ func Restore(r io.Reader, to Target) (Restored, error) {
 	if err := to.accepts(&h); err != nil {
 		return Restored{}, err
 	}
-	if err := to.alone(m.Roster()); err != nil {
+	if err := to.alone(m.Membership()); err != nil {
 		return Restored{}, err
 	}
 	child, err := newEpoch(to.Random, h.Epoch)
@@ -84,7 +84,7 @@ func Restore(r io.Reader, to Target) (Restored, error) {
 	img.Meta.Hub = to.Hub
 	// Names of nodes and their tokens belong to the cluster that was: in this one
 	// nobody but this node has been anybody, and all may join under their old names.
-	img.Roster, img.Meta.Roster = nil, [sha256.Size]byte{}
+	img.Membership, img.Meta.MembershipDigest = nil, [sha256.Size]byte{}
 	err = replica.Seed(replica.Planted{
 		Dir: to.Dir, Node: to.Node, State: img, Term: h.Term + termStep, MemTableBytes: to.MemTableBytes,
 	})
@@ -114,15 +114,15 @@ func (to *Target) accepts(h *Header) error {
 
 // alone asks whether the nodes that the backup knows are gone. A copy of another hub
 // does not ask: that one goes on.
-func (to *Target) alone(known *state.Roster) error {
+func (to *Target) alone(known *state.Membership) error {
 	if to.Runs == nil || to.NewCluster {
 		return nil
 	}
 	for _, n := range known.Nodes {
-		if n.Name == to.Node || !n.Told() {
+		if n.Name == to.Node || !n.Announced() {
 			continue
 		}
-		if err := to.Runs(n.Name, n.Nodes); err != nil {
+		if err := to.Runs(n.Name, n.NodeAddress); err != nil {
 			return err
 		}
 	}

@@ -148,9 +148,9 @@ func TestRestoreHistory(t *testing.T) {
 		Fields: []pact.Field{{Name: "title", Type: pact.TypeText}}, Limits: pact.Limits{HistoryDays: 3},
 	}
 	apply := func(millis int64, cs ...command.Command) {
-		m.Apply(m.Index()+1, command.Entry{TimeMillis: millis, DriftMaxMillis: 1000, Commands: cs})
+		m.Apply(m.Index()+1, command.Entry{TimeMillis: millis, MaxDriftMillis: 1000, Commands: cs})
 	}
-	apply(now, &command.Found{Hub: hubID, Epoch: epoch}, &command.PutPact{Document: p.Encode()})
+	apply(now, &command.Bootstrap{Hub: hubID, Epoch: epoch}, &command.PutPact{Document: p.Encode()})
 	first := op("tickets", 1)
 	second := op("tickets", 2)
 	second.Key, second.Base.Pred = first.Key, first.ID()
@@ -174,7 +174,7 @@ func TestRestoreHistory(t *testing.T) {
 	if err := s.LoadInto(back, s); err != nil {
 		t.Fatal(err)
 	}
-	at := state.Moment{Pact: "tickets", Type: "ticket", Record: first.Key.Record, Millis: now + 4000, Limit: 9, BytesMax: 1 << 20}
+	at := state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: first.Key.Record, Millis: now + 4000, Limit: 9, MaxBytes: 1 << 20}
 	got, err := back.AsOf(at)
 	if err != nil || len(got.Versions) != 1 || got.Versions[0].Register.Op.ID() != first.ID() || got.Versions[0].Millis != now {
 		t.Fatalf("restored history answers %+v, %v", got, err)

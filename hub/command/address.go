@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// AddressBytesMax bounds an address: a DNS name, a colon and a port.
-const AddressBytesMax = 253 + 1 + 5
+// MaxAddressBytes bounds an address: a DNS name, a colon and a port.
+const MaxAddressBytes = 253 + 1 + 5
 
 // ErrAddress is wrapped by every error of CheckAddress.
 var ErrAddress = errors.New("malformed address")
@@ -21,7 +21,7 @@ var ErrAddress = errors.New("malformed address")
 // another machine can mistake them for a place to go to.
 func CheckAddress(address string) error {
 	colon := strings.LastIndexByte(address, ':')
-	if len(address) > AddressBytesMax || colon < 0 {
+	if len(address) > MaxAddressBytes || colon < 0 {
 		return fmt.Errorf("%w: %.60q, want NAME:PORT", ErrAddress, address)
 	}
 	host, port := address[:colon], address[colon+1:]
@@ -41,8 +41,8 @@ func CheckAddress(address string) error {
 	return checkName(host)
 }
 
-// Loopback reports whether a checked address can be reached from its own machine only.
-func Loopback(address string) bool {
+// IsLoopback reports whether a checked address can be reached from its own machine only.
+func IsLoopback(address string) bool {
 	host := address[:strings.LastIndexByte(address, ':')]
 	ip, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"))
 	return host == "localhost" || err == nil && ip.IsLoopback()

@@ -16,7 +16,7 @@ func TestAddresses(t *testing.T) {
 	} {
 		if err := command.CheckAddress(address); err != nil {
 			t.Errorf("%s is refused: %v", address, err)
-		} else if command.Loopback(address) != loopback {
+		} else if command.IsLoopback(address) != loopback {
 			t.Errorf("%s: loopback is %v", address, !loopback)
 		}
 	}

@@ -33,7 +33,7 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 	var c Command
 	var err error
 	switch kind {
-	case KindFound:
+	case KindBootstrap:
 		c = readFound(body)
 	case KindFork:
 		c = &Fork{Parent: crdt.Epoch(body.Fixed64()), Child: crdt.Epoch(body.Fixed64())}
@@ -49,9 +49,9 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 		c, err = readToken(body)
 	case KindTally:
 		c, err = readTally(body)
-	case KindOffer:
+	case KindReseed:
 		c, err = readOffer(body)
-	case KindOfferPact:
+	case KindAcceptPact:
 		c = readOfferPact(body)
 	default:
 		return nil, fmt.Errorf("%w: %s", ErrKind, kind)
@@ -76,12 +76,12 @@ func bodyFormat(r *codec.Reader, kind Kind, known byte) error {
 	return nil
 }
 
-func (c *Found) appendBody(b []byte) []byte {
+func (c *Bootstrap) appendBody(b []byte) []byte {
 	return codec.AppendFixed64(append(b, c.Hub[:]...), uint64(c.Epoch))
 }
 
-func readFound(r *codec.Reader) *Found {
-	c := new(Found)
+func readFound(r *codec.Reader) *Bootstrap {
+	c := new(Bootstrap)
 	copy(c.Hub[:], r.Take(len(c.Hub)))
 	c.Epoch = crdt.Epoch(r.Fixed64())
 	return c

@@ -15,18 +15,18 @@ type Kind uint8
 
 // Kinds.
 const (
-	KindFound     Kind = 1
-	KindFork      Kind = 2
-	KindPutPact   Kind = 3
-	KindPublish   Kind = 4
-	KindAudit     Kind = 5
-	KindOffer     Kind = 6
-	KindOfferPact Kind = 7
-	KindNode      Kind = 8
-	KindToken     Kind = 9
-	KindTally     Kind = 10
+	KindBootstrap  Kind = 1
+	KindFork       Kind = 2
+	KindPutPact    Kind = 3
+	KindPublish    Kind = 4
+	KindAudit      Kind = 5
+	KindReseed     Kind = 6
+	KindAcceptPact Kind = 7
+	KindNode       Kind = 8
+	KindToken      Kind = 9
+	KindTally      Kind = 10
 
-	// KindLevel is no command, and no log has it. Who says in Node.Speaks that it
+	// KindLevel is no command, and no log has it. Who says in Node.FeatureVersion that it
 	// knows kind 11 knows offers and pacts of every format up to LevelPactFormat; a
 	// program that says 10 may know neither.
 	KindLevel Kind = 11
@@ -45,7 +45,7 @@ const (
 
 	// KindNewest is the newest kind that this program knows. What a command Needs
 	// is proposed only once every member of the hub says that it knows it: see
-	// Node.Speaks.
+	// Node.FeatureVersion.
 	KindNewest = KindClasses
 	// KindFirst is what every program knows that ever was a hub's.
 	KindFirst = KindAudit
@@ -62,7 +62,7 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", uint8(k))
 }
 
-// Command is one of *Found, *Fork, *PutPact, *Publish, *Audit, *Offer, *OfferPact,
+// Command is one of *Found, *Fork, *PutPact, *Publish, *Audit, *Offer, *AcceptPact,
 // *Node, *Token, *Tally. Commands are immutable once built.
 type Command interface {
 	Kind() Kind
@@ -76,15 +76,15 @@ const LevelPactFormat = 2
 // vocabularyPactFormat is the same of KindVocabulary.
 const vocabularyPactFormat = 3
 
-// Needs returns the kind that every member must speak for c to be proposed. A
+// RequiredVersion returns the kind that every member must speak for c to be proposed. A
 // member that does not know a kind stops at it; one that does not know a pact's
 // format refuses what the others take, so that its state differs from then on.
-func Needs(c Command) Kind {
+func RequiredVersion(c Command) Kind {
 	var document []byte
 	switch c := c.(type) {
-	case *Offer:
+	case *Reseed:
 		return KindLevel
-	case *OfferPact:
+	case *AcceptPact:
 		return max(KindLevel, needsOf(c.Document))
 	case *PutPact:
 		document = c.Document
@@ -118,9 +118,9 @@ func (id HubID) String() string { return hex.EncodeToString(id[:]) }
 // IsZero reports whether id names no hub.
 func (id HubID) IsZero() bool { return id == HubID{} }
 
-// Found is the first command of a new hub. It brings the randomness that Apply
+// Bootstrap is the first command of a new hub. It brings the randomness that Apply
 // may not make; the first one in the log counts, later ones are refused.
-type Found struct {
+type Bootstrap struct {
 	Hub   HubID
 	Epoch crdt.Epoch
 }
@@ -184,41 +184,41 @@ type AuthorSum struct {
 	Count, Seen, Refused uint64
 }
 
-// Offer brings registers as one agent holds them, whoever wrote them, to a hub
+// Reseed brings registers as one agent holds them, whoever wrote them, to a hub
 // that may have lost them. Admission has authenticated Site and Agent.
-type Offer struct {
+type Reseed struct {
 	Site      crdt.Site
 	Agent     crdt.AgentName
 	Pact      crdt.Pact
 	Epoch     crdt.Epoch // of the hub that the agent talks to
-	Registers []Offered
+	Registers []ReseedRegister
 	// Lineage is the ancestry of the epochs that they were read in, as their hubs
 	// told it; with the first part.
 	Lineage crdt.Lineage
-	End     *OfferEnd // with the last part of an offer, else nil
+	End     *ReseedEnd // with the last part of an offer, else nil
 }
 
-// Offered is one register as its bearer read it from an older hub's feed. The
+// ReseedRegister is one register as its bearer read it from an older hub's feed. The
 // op of a conflict record has no seq.
-type Offered struct {
-	Op    crdt.Op
-	Birth crdt.Position
-	Place crdt.Position // where its bearer read it; zero: where it was born
+type ReseedRegister struct {
+	Op     crdt.Op
+	Origin crdt.Position
+	ReadAt crdt.Position // where its bearer read it; zero: where it was born
 }
 
-// OfferEnd completes an offer.
-type OfferEnd struct {
+// ReseedEnd completes an offer.
+type ReseedEnd struct {
 	// After is the op before the first that the agent has yet to publish: it and
 	// what came before it in the agent's outbox was answered by an older hub. Zero:
 	// nothing was.
 	After crdt.OpID
-	// Held lists, for each epoch that the agent had read, how far it had read:
+	// Cursors lists, for each epoch that the agent had read, how far it had read:
 	// together with the hub's own state what it offered is all of that.
-	Held []crdt.Position
+	Cursors []crdt.Position
 }
 
-// OfferPact puts a version of a pact in force that all of its members hold.
-type OfferPact struct {
+// AcceptPact puts a version of a pact in force that all of its members hold.
+type AcceptPact struct {
 	// Sites whose agents offered the document, sorted; admission has authenticated
 	// each of them.
 	Sites    []crdt.Site
@@ -226,14 +226,14 @@ type OfferPact struct {
 }
 
 // Kind implements Command.
-func (*Found) Kind() Kind   { return KindFound }
-func (*Fork) Kind() Kind    { return KindFork }    // Kind implements Command.
-func (*PutPact) Kind() Kind { return KindPutPact } // Kind implements Command.
-func (*Audit) Kind() Kind   { return KindAudit }   // Kind implements Command.
-func (*Offer) Kind() Kind   { return KindOffer }   // Kind implements Command.
+func (*Bootstrap) Kind() Kind { return KindBootstrap }
+func (*Fork) Kind() Kind      { return KindFork }    // Kind implements Command.
+func (*PutPact) Kind() Kind   { return KindPutPact } // Kind implements Command.
+func (*Audit) Kind() Kind     { return KindAudit }   // Kind implements Command.
+func (*Reseed) Kind() Kind    { return KindReseed }  // Kind implements Command.
 
 // Kind implements Command.
-func (*OfferPact) Kind() Kind { return KindOfferPact }
+func (*AcceptPact) Kind() Kind { return KindAcceptPact }
 
 // Kind implements Command.
 func (c *Publish) Kind() Kind {

@@ -39,9 +39,9 @@ func entry() command.Entry {
 	sum.Add(crdt.Digest{1, 2, 3})
 	after := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: 41}
 	return command.Entry{
-		TimeMillis: 1_800_000_000_123, DriftMaxMillis: 60_000,
+		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
 		Commands: []command.Command{
-			&command.Found{Hub: command.HubID{1, 2, 3}, Epoch: 0xe1},
+			&command.Bootstrap{Hub: command.HubID{1, 2, 3}, Epoch: 0xe1},
 			&command.Fork{Parent: 0xe1, Child: 0xe2},
 			&command.PutPact{Document: []byte("document")},
 			&command.Publish{
@@ -59,20 +59,20 @@ func entry() command.Entry {
 // nodeEntry holds the commands about nodes, in every act.
 func nodeEntry() command.Entry {
 	return command.Entry{
-		TimeMillis: 1_800_000_000_123, DriftMaxMillis: 60_000,
+		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
 		Commands: []command.Command{
 			&command.Token{
-				Act: command.TokenIssue, ID: command.TokenID{1, 2}, Node: "n4", Replaces: "n2",
-				Secret: [32]byte{3}, ExpiresMillis: 1_800_000_900_000,
+				Action: command.TokenIssue, ID: command.TokenID{1, 2}, Node: "n4", Replaces: "n2",
+				SecretHash: [32]byte{3}, ExpiresMillis: 1_800_000_900_000,
 			},
-			&command.Token{Act: command.TokenSpend, ID: command.TokenID{1, 2}, Key: [32]byte{4}},
-			&command.Node{Act: command.NodeAdmit, Name: "n5"},
+			&command.Token{Action: command.TokenRedeem, ID: command.TokenID{1, 2}, KeyHash: [32]byte{4}},
+			&command.Node{Action: command.NodeAdmit, Name: "n5"},
 			&command.Node{
-				Act: command.NodeTell, Name: "n4", Nodes: "n4.hub.example:7444", Agents: "n4.hub.example:7443",
-				Software: "v1.2.3", Speaks: command.KindToken, ExpiresMillis: 1_830_000_000_000,
+				Action: command.NodeAnnounce, Name: "n4", NodeAddress: "n4.hub.example:7444", AgentAddress: "n4.hub.example:7443",
+				Software: "v1.2.3", FeatureVersion: command.KindToken, ExpiresMillis: 1_830_000_000_000,
 			},
-			&command.Node{Act: command.NodeReplace, Name: "n5", Replaces: "n3"},
-			&command.Node{Act: command.NodeRemove, Name: "n2", Why: "its disk died"},
+			&command.Node{Action: command.NodeReplace, Name: "n5", Replaces: "n3"},
+			&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},
 		},
 	}
 }
@@ -81,20 +81,20 @@ func nodeEntry() command.Entry {
 func offers() command.Entry {
 	birth, last := crdt.Position{Epoch: 0xe1, Offset: 300}, op(9, 1)
 	return command.Entry{
-		TimeMillis: 1_800_000_000_123, DriftMaxMillis: 60_000,
+		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
 		Commands: []command.Command{
-			&command.Offer{
+			&command.Reseed{
 				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2,
 				Lineage:   crdt.Lineage{{Child: 0xe1, Parent: 0xe0, At: 7, From: 200}},
-				Registers: []command.Offered{{Op: op(2, 3), Birth: birth}, {Op: op(3, 40), Birth: birth, Place: crdt.Position{Epoch: 0xe3, Offset: 5}}},
+				Registers: []command.ReseedRegister{{Op: op(2, 3), Origin: birth}, {Op: op(3, 40), Origin: birth, ReadAt: crdt.Position{Epoch: 0xe3, Offset: 5}}},
 			},
-			&command.Offer{
-				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2, Registers: []command.Offered{},
-				End: &command.OfferEnd{
-					After: last.ID(), Held: []crdt.Position{birth, {Epoch: 0xe0, Offset: 7}},
+			&command.Reseed{
+				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2, Registers: []command.ReseedRegister{},
+				End: &command.ReseedEnd{
+					After: last.ID(), Cursors: []crdt.Position{birth, {Epoch: 0xe0, Offset: 7}},
 				},
 			},
-			&command.OfferPact{Sites: []crdt.Site{"acme", "globex"}, Document: []byte("document")},
+			&command.AcceptPact{Sites: []crdt.Site{"acme", "globex"}, Document: []byte("document")},
 		},
 	}
 }
@@ -187,7 +187,7 @@ func refused(t *testing.T, e command.Entry) {
 		want error
 	}{
 		{"empty", nil, command.ErrMalformed},
-		{"oversize", make([]byte, command.EntryBytesMax+1), command.ErrMalformed},
+		{"oversize", make([]byte, command.MaxEntryBytes+1), command.ErrMalformed},
 		{"newer format", edited(func(b []byte) []byte { b[0] = command.Format + 1; return b }), command.ErrNewer},
 		{"format zero", edited(func(b []byte) []byte { b[0] = 0; return b }), command.ErrMalformed},
 		{"unknown command", edited(func(b []byte) []byte { b[first] = 99; return b }), command.ErrKind},
@@ -231,18 +231,18 @@ func TestNeeds(t *testing.T) {
 		{&command.PutPact{}, command.KindPutPact},
 		{&command.PutPact{Document: []byte{1, 2}}, command.KindPutPact},
 		{&command.PutPact{Document: []byte{2, 1}}, command.KindLevel},
-		{&command.OfferPact{Document: []byte{1}}, command.KindLevel},
+		{&command.AcceptPact{Document: []byte{1}}, command.KindLevel},
 		{&command.PutPact{Document: keeping(30)}, command.KindHistory},
-		{&command.OfferPact{Document: keeping(30)}, command.KindHistory},
+		{&command.AcceptPact{Document: keeping(30)}, command.KindHistory},
 		{&command.PutPact{Document: keeping(pact.HistoryNone)}, command.KindLevel},
-		{&command.Offer{}, command.KindLevel},
-		{&command.OfferPact{}, command.KindLevel},
+		{&command.Reseed{}, command.KindLevel},
+		{&command.AcceptPact{}, command.KindLevel},
 		{&command.PutPact{Document: []byte{3}}, command.KindVocabulary},
-		{&command.OfferPact{Document: []byte{3}}, command.KindVocabulary},
+		{&command.AcceptPact{Document: []byte{3}}, command.KindVocabulary},
 		{&command.PutPact{Document: []byte{4}}, command.KindClasses},
-		{&command.OfferPact{Document: []byte{4}}, command.KindClasses},
+		{&command.AcceptPact{Document: []byte{4}}, command.KindClasses},
 	} {
-		if got := command.Needs(tc.c); got != tc.want {
+		if got := command.RequiredVersion(tc.c); got != tc.want {
 			t.Errorf("%s needs %s, want %s", tc.c.Kind(), got, tc.want)
 		}
 	}
@@ -287,7 +287,7 @@ func TestBuilderFillsAnEntry(t *testing.T) {
 	if err != nil || len(e.Commands) != n || n != b.Count() || n < 200 {
 		t.Fatalf("%d commands in %d bytes: %v", n, len(raw), err)
 	}
-	if len(raw) > command.EntryBytesMax || len(raw) < command.EntryBytesMax-1200 {
+	if len(raw) > command.MaxEntryBytes || len(raw) < command.MaxEntryBytes-1200 {
 		t.Fatalf("an entry of %d bytes", len(raw))
 	}
 }
@@ -330,18 +330,18 @@ func TestSplit(t *testing.T) {
 // The same of an offer, whose end comes with the last part alone.
 func TestSplitOffer(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		o := &command.Offer{
+		o := &command.Reseed{
 			Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1,
 			Lineage: crdt.Lineage{{Child: 9, Parent: 8, At: 1}},
-			End:     &command.OfferEnd{Held: []crdt.Position{{Epoch: 9, Offset: 1}}},
+			End:     &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: 9, Offset: 1}}},
 		}
 		for i := range rapid.IntRange(0, 40).Draw(t, "registers") {
-			o.Registers = append(o.Registers, command.Offered{
-				Op: op(crdt.Seq(i+2), rapid.IntRange(1, 3000).Draw(t, "bytes")), Birth: crdt.Position{Epoch: 9, Offset: 1},
+			o.Registers = append(o.Registers, command.ReseedRegister{
+				Op: op(crdt.Seq(i+2), rapid.IntRange(1, 3000).Draw(t, "bytes")), Origin: crdt.Position{Epoch: 9, Offset: 1},
 			})
 		}
 		limit := rapid.IntRange(500, 9000).Draw(t, "limit")
-		var all []command.Offered
+		var all []command.ReseedRegister
 		parts := o.Split(limit)
 		for i, part := range parts {
 			e := command.Entry{Commands: []command.Command{part}}
@@ -391,7 +391,7 @@ func TestDecoderIsReused(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var d command.Decoder
 		for range rapid.IntRange(1, 6).Draw(t, "entries") {
-			e := command.Entry{DriftMaxMillis: 1}
+			e := command.Entry{MaxDriftMillis: 1}
 			for range rapid.IntRange(0, 4).Draw(t, "commands") {
 				p := &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1}
 				for range rapid.IntRange(0, 5).Draw(t, "ops") {

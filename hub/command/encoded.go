@@ -22,14 +22,14 @@ func FlowOf(c Command) Flow {
 func (c *Publish) Flow() Flow { return Flow{c.Pact, c.Site} }
 
 // Flow makes an offer the work of the site that sent it.
-func (c *Offer) Flow() Flow { return Flow{c.Pact, c.Site} }
+func (c *Reseed) Flow() Flow { return Flow{c.Pact, c.Site} }
 
 // Encoded is a command as it stands in an entry. Its length is what it takes of
-// EntryBytesMax.
+// MaxEntryBytes.
 type Encoded []byte
 
-// EncodedBytesMax is the largest Encoded that fits into an entry, alone.
-const EncodedBytesMax = EntryBytesMax - headerBytes - trailerBytes
+// MaxEncodedBytes is the largest Encoded that fits into an entry, alone.
+const MaxEncodedBytes = MaxEntryBytes - headerBytes - trailerBytes
 
 // EncodeCommand encodes c by itself, so that it can wait in known space and go
 // into an entry without being looked at again.
@@ -55,7 +55,7 @@ func (e Encoded) Kind() Kind {
 
 // AddEncoded is Add for a command that is encoded already.
 func (b *Builder) AddEncoded(e Encoded) bool {
-	if len(b.buf)+len(e)+trailerBytes > EntryBytesMax {
+	if len(b.buf)+len(e)+trailerBytes > MaxEntryBytes {
 		return false
 	}
 	b.buf = append(b.buf, e...)
@@ -63,5 +63,5 @@ func (b *Builder) AddEncoded(e Encoded) bool {
 	return true
 }
 
-// Room returns how many bytes of commands still fit.
-func (b *Builder) Room() int { return EntryBytesMax - trailerBytes - len(b.buf) }
+// Available returns how many bytes of commands still fit.
+func (b *Builder) Available() int { return MaxEntryBytes - trailerBytes - len(b.buf) }

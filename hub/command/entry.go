@@ -14,8 +14,8 @@ import (
 // every version end with the CRC32C (big-endian) of all bytes before it.
 const Format = 1
 
-// EntryBytesMax bounds an encoded entry: larger ones delay heartbeats.
-const EntryBytesMax = 256 << 10
+// MaxEntryBytes bounds an encoded entry: larger ones delay heartbeats.
+const MaxEntryBytes = 256 << 10
 
 const (
 	headerBytes  = 1 + 8 + binary.MaxVarintLen64 // at most
@@ -40,15 +40,15 @@ var (
 type Entry struct {
 	// TimeMillis is the leader's clock when it made the entry, Unix milliseconds.
 	TimeMillis int64
-	// DriftMaxMillis is how far a stamp may be ahead of TimeMillis.
-	DriftMaxMillis uint64
+	// MaxDriftMillis is how far a stamp may be ahead of TimeMillis.
+	MaxDriftMillis uint64
 	Commands       []Command
 }
 
 // Encode returns the bytes of e. It does not ask whether they fit into
-// EntryBytesMax: a Builder does.
+// MaxEntryBytes: a Builder does.
 func (e *Entry) Encode() []byte {
-	b := appendHeader(nil, e.TimeMillis, e.DriftMaxMillis)
+	b := appendHeader(nil, e.TimeMillis, e.MaxDriftMillis)
 	for _, c := range e.Commands {
 		b = appendCommand(b, c)
 	}
@@ -82,7 +82,7 @@ func (d *Decoder) publish() *Publish {
 // (which are strings) and what aliases b for ever.
 func (d *Decoder) Decode(b []byte) (Entry, error) {
 	d.commands, d.used, d.ops = d.commands[:0], 0, d.ops[:0]
-	if len(b) < entryBytes || len(b) > EntryBytesMax {
+	if len(b) < entryBytes || len(b) > MaxEntryBytes {
 		return Entry{}, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
 	}
 	body, trailer := b[:len(b)-trailerBytes], b[len(b)-trailerBytes:]
@@ -96,7 +96,7 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	case format == 0:
 		return Entry{}, fmt.Errorf("%w: format 0", ErrMalformed)
 	}
-	e := Entry{TimeMillis: int64(r.Fixed64()), DriftMaxMillis: r.Uvarint(1<<63 - 1)}
+	e := Entry{TimeMillis: int64(r.Fixed64()), MaxDriftMillis: r.Uvarint(1<<63 - 1)}
 	for r.Ok() && r.Len() > 0 {
 		c, err := d.readCommand(r)
 		if err != nil {
@@ -111,7 +111,7 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// Builder joins commands into one entry of at most EntryBytesMax, and encodes
+// Builder joins commands into one entry of at most MaxEntryBytes, and encodes
 // each of them once. It is for one goroutine.
 type Builder struct {
 	buf   []byte
@@ -126,7 +126,7 @@ func NewBuilder(timeMillis int64, driftMaxMillis uint64) *Builder {
 // Grow makes room for commands of so many bytes at once, as far as an entry takes
 // them.
 func (b *Builder) Grow(bytes int) {
-	b.buf = slices.Grow(b.buf, min(bytes, b.Room())+trailerBytes)
+	b.buf = slices.Grow(b.buf, min(bytes, b.Available())+trailerBytes)
 }
 
 // Add appends c, or reports false if c does not fit any more. A Publish that
@@ -134,7 +134,7 @@ func (b *Builder) Grow(bytes int) {
 func (b *Builder) Add(c Command) bool {
 	was := len(b.buf)
 	b.buf = appendCommand(b.buf, c)
-	if len(b.buf)+trailerBytes > EntryBytesMax {
+	if len(b.buf)+trailerBytes > MaxEntryBytes {
 		b.buf = b.buf[:was]
 		return false
 	}

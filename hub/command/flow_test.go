@@ -10,11 +10,11 @@ import (
 // bounds it takes in the queue.
 func TestFlows(t *testing.T) {
 	hubs := map[command.Kind]string{
-		command.KindFound:      "once",
+		command.KindBootstrap:  "once",
 		command.KindFork:       "after a restore",
 		command.KindPutPact:    "from an operator",
 		command.KindAudit:      "each minute",
-		command.KindOfferPact:  "once every member has sent it",
+		command.KindAcceptPact: "once every member has sent it",
 		command.KindNode:       "from an operator",
 		command.KindToken:      "from an operator",
 		command.KindTally:      "from the leader",
@@ -26,10 +26,10 @@ func TestFlows(t *testing.T) {
 	of := command.Flow{Pact: "tickets", Site: "acme"}
 	members := map[command.Kind]command.Command{
 		command.KindPublish: &command.Publish{Pact: of.Pact, Site: of.Site},
-		command.KindOffer:   &command.Offer{Pact: of.Pact, Site: of.Site},
+		command.KindReseed:  &command.Reseed{Pact: of.Pact, Site: of.Site},
 		command.KindSole:    &command.Publish{Pact: of.Pact, Site: of.Site, Sole: true},
 	}
-	for kind := command.KindFound; kind <= command.KindNewest; kind++ {
+	for kind := command.KindBootstrap; kind <= command.KindNewest; kind++ {
 		c := members[kind]
 		if (c == nil) == (hubs[kind] == "") {
 			t.Errorf("%s is neither the hub's own nor a member's, or both", kind)

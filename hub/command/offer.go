@@ -13,7 +13,7 @@ const (
 	forkBytesMin    = 8 + 8 + 1 + 1
 )
 
-func (c *Offer) appendBody(b []byte) []byte {
+func (c *Reseed) appendBody(b []byte) []byte {
 	b = codec.AppendBytes(b, c.Site)
 	b = codec.AppendBytes(b, c.Agent)
 	b = codec.AppendBytes(b, c.Pact)
@@ -26,8 +26,8 @@ func (c *Offer) appendBody(b []byte) []byte {
 	return b
 }
 
-func readOffer(r *codec.Reader) (*Offer, error) {
-	c := &Offer{
+func readOffer(r *codec.Reader) (*Reseed, error) {
+	c := &Reseed{
 		Site:    crdt.Site(r.String(crdt.NameBytesMax)),
 		Agent:   crdt.AgentName(r.String(crdt.NameBytesMax)),
 		Pact:    crdt.Pact(r.String(crdt.NameBytesMax + 1)),
@@ -35,9 +35,9 @@ func readOffer(r *codec.Reader) (*Offer, error) {
 		Lineage: readLineage(r),
 		End:     readOfferEnd(r),
 	}
-	c.Registers = make([]Offered, 0, r.Len()/offeredBytesMin)
+	c.Registers = make([]ReseedRegister, 0, r.Len()/offeredBytesMin)
 	for r.Ok() && r.Len() > 0 {
-		o := Offered{Birth: readPosition(r), Place: readPlace(r)}
+		o := ReseedRegister{Origin: readPosition(r), ReadAt: readPlace(r)}
 		var err error
 		if o.Op, err = readOp(r); err != nil {
 			return nil, fmt.Errorf("%w: offer command: %w", ErrMalformed, err)
@@ -47,12 +47,12 @@ func readOffer(r *codec.Reader) (*Offer, error) {
 	return c, nil
 }
 
-func (o *Offered) append(b []byte) []byte {
-	b = appendPosition(b, o.Birth)
-	if o.Place.IsZero() {
+func (o *ReseedRegister) append(b []byte) []byte {
+	b = appendPosition(b, o.Origin)
+	if o.ReadAt.IsZero() {
 		b = append(b, 0)
 	} else {
-		b = appendPosition(append(b, 1), o.Place)
+		b = appendPosition(append(b, 1), o.ReadAt)
 	}
 	return appendOp(b, &o.Op)
 }
@@ -71,13 +71,13 @@ func readPlace(r *codec.Reader) (p crdt.Position) {
 }
 
 // append writes a byte that says whether there is an end, then the end.
-func (e *OfferEnd) append(b []byte) []byte {
+func (e *ReseedEnd) append(b []byte) []byte {
 	if e == nil {
 		return append(b, 0)
 	}
 	b = appendOpID(append(b, 1), e.After)
-	b = codec.AppendUvarint(b, uint64(len(e.Held)))
-	for _, p := range e.Held {
+	b = codec.AppendUvarint(b, uint64(len(e.Cursors)))
+	for _, p := range e.Cursors {
 		b = appendPosition(b, p)
 	}
 	return b
@@ -106,7 +106,7 @@ func readLineage(r *codec.Reader) (l crdt.Lineage) {
 	return l
 }
 
-func readOfferEnd(r *codec.Reader) *OfferEnd {
+func readOfferEnd(r *codec.Reader) *ReseedEnd {
 	switch r.Byte() {
 	case 0:
 		return nil
@@ -115,17 +115,17 @@ func readOfferEnd(r *codec.Reader) *OfferEnd {
 		r.Fail()
 		return nil
 	}
-	e := &OfferEnd{After: readOpID(r)}
+	e := &ReseedEnd{After: readOpID(r)}
 	for range r.Uvarint(uint64(r.Len() / heldBytesMin)) {
-		e.Held = append(e.Held, readPosition(r))
+		e.Cursors = append(e.Cursors, readPosition(r))
 	}
 	return e
 }
 
 // Split cuts c into commands of at most bytesMax each (at least one register
 // each), in order; the first one brings the lineage, the last one the end.
-func (c *Offer) Split(bytesMax int) []*Offer {
-	var out []*Offer
+func (c *Reseed) Split(bytesMax int) []*Reseed {
+	var out []*Reseed
 	part := *c
 	part.Registers = nil
 	bare := len(part.appendBody(nil)) + 64 // the entry around it
@@ -147,7 +147,7 @@ func (c *Offer) Split(bytesMax int) []*Offer {
 	return append(out, &part)
 }
 
-func (c *OfferPact) appendBody(b []byte) []byte {
+func (c *AcceptPact) appendBody(b []byte) []byte {
 	b = codec.AppendUvarint(b, uint64(len(c.Sites)))
 	for _, site := range c.Sites {
 		b = codec.AppendBytes(b, site)
@@ -155,8 +155,8 @@ func (c *OfferPact) appendBody(b []byte) []byte {
 	return append(b, c.Document...)
 }
 
-func readOfferPact(r *codec.Reader) *OfferPact {
-	c := new(OfferPact)
+func readOfferPact(r *codec.Reader) *AcceptPact {
+	c := new(AcceptPact)
 	for range r.Uvarint(uint64(r.Len())) {
 		c.Sites = append(c.Sites, crdt.Site(r.String(crdt.NameBytesMax)))
 		if !r.Ok() {

@@ -133,7 +133,7 @@ func readTally(r *codec.Reader) (*Tally, error) {
 	}
 	c := &Tally{Index: r.Uvarint(uint64Max)}
 	for r.Ok() && r.Len() > 0 {
-		v := Vote{Node: r.String(NodeBytesMax)}
+		v := Vote{Node: r.String(MaxNodeNameBytes)}
 		flags := r.Byte()
 		if flags > voteVoter|voteAnswered {
 			r.Fail()
@@ -147,5 +147,5 @@ func readTally(r *codec.Reader) (*Tally, error) {
 	return c, nil
 }
 
-// NodeBytesMax bounds a node's name in a Tally.
-const NodeBytesMax = 255
+// MaxNodeNameBytes bounds a node's name in a Tally.
+const MaxNodeNameBytes = 255

@@ -14,7 +14,7 @@ import (
 )
 
 func tallyEntry() command.Entry {
-	return command.Entry{TimeMillis: 1_800_000_000_123, DriftMaxMillis: 60_000, Commands: []command.Command{
+	return command.Entry{TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000, Commands: []command.Command{
 		&command.Tally{Index: 77, Votes: []command.Vote{
 			{Node: "n1", Voter: true, Answered: true, Digest: command.AuditDigest{1}},
 			{Node: "n2", Voter: true},

@@ -18,7 +18,7 @@ import (
 )
 
 // Bounds of one slice: with the longest names and the envelope of a message they
-// stay within wire.SliceBytesMax.
+// stay within wire.MaxFeedBytes.
 const (
 	sliceEntriesMax = 512
 	sliceBytesMax   = 512 << 10 // of ops
@@ -26,7 +26,7 @@ const (
 
 // State is what fanout reads.
 type State interface {
-	Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.Slice, error)
+	Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.FeedBatch, error)
 }
 
 // Config of a Fanout. All fields are needed.
@@ -34,12 +34,12 @@ type Config struct {
 	State State
 	// Heartbeat is how long a stream may be silent.
 	Heartbeat time.Duration
-	// BehindMax is how long a subscriber whose cursor is ahead of this node waits
+	// CatchUpTimeout is how long a subscriber whose cursor is ahead of this node waits
 	// for the node to catch up.
-	BehindMax time.Duration
-	// Newest reports whether this node surely holds everything that any node has
+	CatchUpTimeout time.Duration
+	// UpToDate reports whether this node surely holds everything that any node has
 	// served. It may wait.
-	Newest func() bool
+	UpToDate func() bool
 }
 
 // Fanout wakes and serves subscribers. Safe for concurrent use.
@@ -57,8 +57,8 @@ func New(cfg Config) *Fanout {
 	return &Fanout{cfg: cfg, wake: map[crdt.Pact]chan struct{}{}, serving: map[Member]*readers{}}
 }
 
-// Advanced wakes the subscribers of these pacts. It does not wait for them.
-func (f *Fanout) Advanced(pacts []crdt.Pact) {
+// Notify wakes the subscribers of these pacts. It does not wait for them.
+func (f *Fanout) Notify(pacts []crdt.Pact) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	for _, pact := range pacts {
@@ -89,7 +89,7 @@ func (f *Fanout) grown(pact crdt.Pact) <-chan struct{} {
 // allowed does, which is asked before each slice. An error is that of ctx, send or
 // allowed, or a *wire.Error.
 func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position,
-	allowed func() error, send func(wire.Slice) error,
+	allowed func() error, send func(wire.FeedBatch) error,
 ) error {
 	if err := f.admit(cursor, allowed); err != nil { // first: a refused name leaves no trace
 		return err
@@ -151,7 +151,7 @@ func (f *Fanout) admit(cursor crdt.Position, allowed func() error) error {
 	if err := allowed(); wire.ReasonOf(err) != wire.ReasonPactUnknown || cursor.Offset == 0 {
 		return err
 	}
-	if !f.cfg.Newest() {
+	if !f.cfg.UpToDate() {
 		return behind(cursor)
 	}
 	return allowed()
@@ -163,7 +163,7 @@ func behind(cursor crdt.Position) error {
 }
 
 // read reads once, or waits while this node is behind the cursor.
-func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (state.Slice, error) {
+func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (state.FeedBatch, error) {
 	var patience <-chan time.Time
 	newest := false // known before the read
 	for {
@@ -179,13 +179,13 @@ func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position)
 		case !errors.Is(err, state.ErrCursor):
 			return slice, wire.Errorf(wire.ReasonHubBusy, "this node cannot read its feed: %w", err)
 		case newest:
-			return slice, wire.Errorf(wire.ReasonCursorBeyond, "cursor %s is beyond the head", cursor)
-		case f.cfg.Newest():
+			return slice, wire.Errorf(wire.ReasonCursorOutOfRange, "cursor %s is beyond the head", cursor)
+		case f.cfg.UpToDate():
 			newest = true
 			continue
 		}
 		if patience == nil {
-			timer := time.NewTimer(f.cfg.BehindMax)
+			timer := time.NewTimer(f.cfg.CatchUpTimeout)
 			defer timer.Stop()
 			patience = timer.C
 		}

@@ -25,30 +25,30 @@ func (g *growing) grow(f *Fanout, n int) {
 	g.mu.Lock()
 	g.head += crdt.Offset(n)
 	g.mu.Unlock()
-	f.Advanced([]crdt.Pact{"p"})
+	f.Notify([]crdt.Pact{"p"})
 }
 
-func (g *growing) Feed(_ crdt.Pact, after crdt.Position, entriesMax, _ int) (state.Slice, error) {
+func (g *growing) Feed(_ crdt.Pact, after crdt.Position, entriesMax, _ int) (state.FeedBatch, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reads++
 	switch {
 	case after.Offset > 0 && after.Epoch != 1:
-		return state.Slice{}, state.ErrEpoch
+		return state.FeedBatch{}, state.ErrEpoch
 	case after.Offset > g.head:
-		return state.Slice{}, state.ErrCursor
+		return state.FeedBatch{}, state.ErrCursor
 	}
-	s := state.Slice{Cursor: after, Head: g.head}
+	s := state.FeedBatch{Cursor: after, Head: g.head}
 	s.Cursor.Epoch = 1
 	for s.Cursor.Offset < g.head && len(s.Versions) < entriesMax {
 		s.Cursor.Offset++
-		s.Versions = append(s.Versions, state.Version{Op: new(crdt.Op).AppendCanonical(nil), Offset: s.Cursor.Offset})
+		s.Versions = append(s.Versions, state.EncodedRegister{Op: new(crdt.Op).AppendCanonical(nil), Offset: s.Cursor.Offset})
 	}
 	return s, nil
 }
 
 func newFanout(g *growing, newest bool) *Fanout {
-	return New(Config{State: g, Heartbeat: 10 * time.Second, BehindMax: 5 * time.Second, Newest: func() bool { return newest }})
+	return New(Config{State: g, Heartbeat: 10 * time.Second, CatchUpTimeout: 5 * time.Second, UpToDate: func() bool { return newest }})
 }
 
 func always() error { return nil }
@@ -64,8 +64,8 @@ func TestCoalescing(t *testing.T) {
 		last := crdt.Offset(0)
 		ended := make(chan error, 1)
 		serve := func() error {
-			return f.Serve(ctx, "p", "acme", crdt.Position{}, always, func(s wire.Slice) error {
-				if first, end := s.Packed.Span(); s.Packed.Len() > 0 {
+			return f.Serve(ctx, "p", "acme", crdt.Position{}, always, func(s wire.FeedBatch) error {
+				if first, end := s.Packed.Offsets(); s.Packed.Len() > 0 {
 					if first != last+1 || end-last != crdt.Offset(s.Packed.Len()) {
 						t.Errorf("%d offsets %d to %d after %d", s.Packed.Len(), first, end, last)
 					}
@@ -102,7 +102,7 @@ func TestHeartbeat(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
 		defer cancel()
 		beats := 0
-		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, always, func(s wire.Slice) error {
+		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, always, func(s wire.FeedBatch) error {
 			if s.Packed.Len() != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
@@ -120,11 +120,11 @@ func TestHeartbeat(t *testing.T) {
 func TestCursorAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cursor := crdt.Position{Epoch: 1, Offset: 5}
-		nothing := func(wire.Slice) error { return nil }
+		nothing := func(wire.FeedBatch) error { return nil }
 		serve := func(newest bool) error {
 			return newFanout(&growing{head: 3}, newest).Serve(t.Context(), "p", "acme", cursor, always, nothing)
 		}
-		if err := serve(true); wire.ReasonOf(err) != wire.ReasonCursorBeyond {
+		if err := serve(true); wire.ReasonOf(err) != wire.ReasonCursorOutOfRange {
 			t.Errorf("the leader: %v", err)
 		}
 		began := time.Now()
@@ -137,8 +137,8 @@ func TestCursorAhead(t *testing.T) {
 		stop := errors.New("enough")
 		ended := make(chan error, 1)
 		go func() {
-			ended <- f.Serve(t.Context(), "p", "acme", cursor, always, func(s wire.Slice) error {
-				first, _ := s.Packed.Span()
+			ended <- f.Serve(t.Context(), "p", "acme", cursor, always, func(s wire.FeedBatch) error {
+				first, _ := s.Packed.Offsets()
 				got <- first
 				return stop
 			})
@@ -165,7 +165,7 @@ func TestAllowedEachTime(t *testing.T) {
 		ended := make(chan error, 1)
 		go func() {
 			ended <- f.Serve(t.Context(), "p", "acme", crdt.Position{}, func() error { mu.Lock(); defer mu.Unlock(); return verdict },
-				func(s wire.Slice) error {
+				func(s wire.FeedBatch) error {
 					if s.Packed.Len() > 0 {
 						t.Error("an entry was sent")
 					}
@@ -189,7 +189,7 @@ func TestRefusedNamesAreForgotten(t *testing.T) {
 	refused := wire.Errorf(wire.ReasonPactUnknown, "no")
 	for i := range 100_000 {
 		err := f.Serve(t.Context(), crdt.Pact(strconv.Itoa(i)), "acme", crdt.Position{}, func() error { return refused },
-			func(wire.Slice) error { return nil })
+			func(wire.FeedBatch) error { return nil })
 		if err != refused {
 			t.Fatalf("ended with %v", err)
 		}
@@ -203,7 +203,7 @@ func TestRefusedNamesAreForgotten(t *testing.T) {
 func TestCursorAheadOfALeaderThatApplies(t *testing.T) {
 	g := &growing{head: 3}
 	f := newFanout(g, true)
-	f.cfg.Newest = func() bool { g.grow(f, 2); return true }
+	f.cfg.UpToDate = func() bool { g.grow(f, 2); return true }
 	if s, err := f.read(t.Context(), "p", crdt.Position{Epoch: 1, Offset: 5}); err != nil || s.Head != 5 {
 		t.Errorf("head %d, %v", s.Head, err)
 	}
@@ -232,9 +232,9 @@ func TestPactThatANodeHasNotReached(t *testing.T) {
 func TestPactThatALeaderReachesMeanwhile(t *testing.T) {
 	f := newFanout(&growing{head: 3}, true)
 	refusal, served := error(wire.Errorf(wire.ReasonPactUnknown, "pact p")), errors.New("served")
-	f.cfg.Newest = func() bool { refusal = nil; return true }
+	f.cfg.UpToDate = func() bool { refusal = nil; return true }
 	err := f.Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: 2},
-		func() error { return refusal }, func(wire.Slice) error { return served })
+		func() error { return refusal }, func(wire.FeedBatch) error { return served })
 	if !errors.Is(err, served) {
 		t.Error(err)
 	}

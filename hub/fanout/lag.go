@@ -89,7 +89,7 @@ func (f *Fanout) enter(member Member, cursor crdt.Position) (r *reader, leave fu
 }
 
 // read notes what the head was when s was read, if no older head is to be reached.
-func (r *reader) read(s *state.Slice, at time.Time) {
+func (r *reader) read(s *state.FeedBatch, at time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.markAt.IsZero() {

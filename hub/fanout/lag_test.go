@@ -19,7 +19,7 @@ func TestLag(t *testing.T) {
 		f, member := newFanout(g, true), Member{"p", "acme"}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended, gate := make(chan error, 2), make(chan struct{}, 1000)
-		serve := func(ctx context.Context, send func(wire.Slice) error) {
+		serve := func(ctx context.Context, send func(wire.FeedBatch) error) {
 			ended <- f.Serve(ctx, "p", "acme", crdt.Position{}, always, send)
 		}
 		want := func(when string, want Lag) {
@@ -30,13 +30,13 @@ func TestLag(t *testing.T) {
 			}
 		}
 		slow, leave := context.WithCancel(t.Context())
-		go serve(ctx, func(wire.Slice) error { return nil })
+		go serve(ctx, func(wire.FeedBatch) error { return nil })
 		want("at the head", Lag{Sent: 3})
 		time.Sleep(time.Hour + time.Second) // between two heartbeats
 		g.grow(f, 2)
 		want("after an idle hour", Lag{Sent: 5})
 
-		go serve(slow, func(wire.Slice) error {
+		go serve(slow, func(wire.FeedBatch) error {
 			select {
 			case <-gate:
 				return nil

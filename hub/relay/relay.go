@@ -39,19 +39,19 @@ const (
 // State is what tells whether a content may be asked for.
 type State interface {
 	Pact(name crdt.Pact) (state.PactInfo, error)
-	Get(key crdt.Key) (*state.Stored, error)
+	Get(key crdt.Key) (*state.StoredRegister, error)
 }
 
 // Config of a Relay. All fields are needed.
 type Config struct {
 	State State
-	// Elsewhere says who leads, nil while this node does: only there do all agents
+	// CheckLeader says who leads, nil while this node does: only there do all agents
 	// meet.
-	Elsewhere func() *wire.Error
+	CheckLeader func() *wire.Error
 	// BytesPerSecond bounds what the agents of one site receive, all together.
 	BytesPerSecond int
-	// Passed is told the size of each chunk that was handed on.
-	Passed func(bytes int)
+	// OnChunk is told the size of each chunk that was handed on.
+	OnChunk func(bytes int)
 }
 
 // Relay of one node. Safe for concurrent use.
@@ -67,7 +67,7 @@ type Relay struct {
 
 // source is an agent that listens for wants.
 type source struct {
-	wants chan wire.Want // closed when a newer call of the agent takes over
+	wants chan wire.BlobRequest // closed when a newer call of the agent takes over
 }
 
 // transfer is one content on its way.
@@ -84,22 +84,22 @@ func New(c Config) *Relay {
 	return &Relay{cfg: c, sources: map[identity.Agent]*source{}, transfers: map[uint64]*transfer{}, paces: map[crdt.Site]*rate.Limiter{}}
 }
 
-// Wants sends what is asked of an agent. The newest call of an agent gets all of
+// WatchRequests sends what is asked of an agent. The newest call of an agent gets all of
 // it and ends older ones, which may be half open.
-func (r *Relay) Wants(ctx context.Context, who identity.Agent, send func(wire.Want) error) error {
-	if err := r.cfg.Elsewhere(); err != nil {
+func (r *Relay) WatchRequests(ctx context.Context, who identity.Agent, send func(wire.BlobRequest) error) error {
+	if err := r.cfg.CheckLeader(); err != nil {
 		return err
 	}
-	s := &source{make(chan wire.Want, waitingMax)}
+	s := &source{make(chan wire.BlobRequest, waitingMax)}
 	r.enter(who, s)
 	defer r.leave(who, s)
 	alive := time.NewTicker(lifeEvery)
 	defer alive.Stop()
-	if err := send(wire.Want{}); err != nil { // it is heard from now on
+	if err := send(wire.BlobRequest{}); err != nil { // it is heard from now on
 		return err
 	}
 	for {
-		var want wire.Want
+		var want wire.BlobRequest
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -109,7 +109,7 @@ func (r *Relay) Wants(ctx context.Context, who identity.Agent, send func(wire.Wa
 			}
 			want = next
 		case <-alive.C:
-			if err := r.cfg.Elsewhere(); err != nil {
+			if err := r.cfg.CheckLeader(); err != nil {
 				return err
 			}
 		}
@@ -141,15 +141,15 @@ func (r *Relay) leave(who identity.Agent, s *source) {
 }
 
 // Get sends a content to an agent, as it comes from the one that has it.
-func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.Content, from int64, send func([]byte) error) error {
-	if err := r.cfg.Elsewhere(); err != nil {
+func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error {
+	if err := r.cfg.CheckLeader(); err != nil {
 		return err
 	}
 	author, err := r.author(who, c)
 	if err != nil {
 		return err
 	}
-	id, t, err := r.ask(who, author, wire.Want{Content: c, From: from, Site: who.Site})
+	id, t, err := r.ask(who, author, wire.BlobRequest{Blob: c, From: from, Site: who.Site})
 	if err != nil {
 		return err
 	}
@@ -162,7 +162,7 @@ func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.Content, fro
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		case <-patience.C:
-			return wire.Errorf(wire.ReasonBlobBroken, "nothing came for %s", beginMax)
+			return wire.Errorf(wire.ReasonBlobInterrupted, "nothing came for %s", beginMax)
 		case err := <-t.ended:
 			return err
 		case chunk := <-t.chunks:
@@ -178,7 +178,7 @@ func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.Content, fro
 			if err := send(chunk); err != nil {
 				return err
 			}
-			r.cfg.Passed(len(chunk))
+			r.cfg.OnChunk(len(chunk))
 			patience.Reset(beginMax)
 		}
 	}
@@ -186,7 +186,7 @@ func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.Content, fro
 
 // author returns who wrote the live entry that names a content, if the caller may
 // know. Which content it names the hub cannot read: that is for the author to say.
-func (r *Relay) author(who identity.Agent, c wire.Content) (crdt.Author, error) {
+func (r *Relay) author(who identity.Agent, c wire.BlobRef) (crdt.Author, error) {
 	unknown := func(why string) (crdt.Author, error) {
 		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", c.Record, c.Pact, why)
 	}
@@ -219,7 +219,7 @@ func (r *Relay) author(who identity.Agent, c wire.Content) (crdt.Author, error) 
 
 // ask tells an agent what is wanted of it: the one that wrote the entry, or
 // another one of its site.
-func (r *Relay) ask(who identity.Agent, author crdt.Author, w wire.Want) (uint64, *transfer, error) {
+func (r *Relay) ask(who identity.Agent, author crdt.Author, w wire.BlobRequest) (uint64, *transfer, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	writer := identity.Agent{Site: author.Site, Name: author.Agent}
@@ -232,7 +232,7 @@ func (r *Relay) ask(who identity.Agent, author crdt.Author, w wire.Want) (uint64
 		}
 	}
 	if s == nil || from == who {
-		return 0, nil, wire.Errorf(wire.ReasonBlobAway, "no agent of site %s is connected for attachments", author.Site)
+		return 0, nil, wire.Errorf(wire.ReasonBlobUnavailable, "no agent of site %s is connected for attachments", author.Site)
 	}
 	r.last++
 	w.ID = r.last
@@ -259,7 +259,7 @@ func (r *Relay) pace(site crdt.Site) *rate.Limiter {
 	defer r.mu.Unlock()
 	l := r.paces[site]
 	if l == nil {
-		l = rate.NewLimiter(rate.Limit(r.cfg.BytesPerSecond), max(r.cfg.BytesPerSecond, wire.ChunkBytesMax))
+		l = rate.NewLimiter(rate.Limit(r.cfg.BytesPerSecond), max(r.cfg.BytesPerSecond, wire.MaxChunkBytes))
 		r.paces[site] = l
 	}
 	return l
@@ -301,11 +301,11 @@ func (r *Relay) Put(ctx context.Context, who identity.Agent, want uint64, recv f
 			patience.Reset(beginMax)
 			go receive() // one chunk at a time is in memory
 		case <-patience.C:
-			err := wire.Errorf(wire.ReasonBlobBroken, "nothing moved for %s", beginMax)
+			err := wire.Errorf(wire.ReasonBlobInterrupted, "nothing moved for %s", beginMax)
 			t.end(err)
 			return err
 		case <-t.left:
-			return wire.Errorf(wire.ReasonBlobBroken, "the receiver is gone")
+			return wire.Errorf(wire.ReasonBlobInterrupted, "the receiver is gone")
 		case <-ctx.Done():
 			t.end(context.Cause(ctx))
 			return context.Cause(ctx)
@@ -334,9 +334,9 @@ func (t *transfer) end(err error) {
 	case errors.Is(err, io.EOF):
 		err = nil
 	case !reason.Known() || !strings.HasPrefix(string(reason), "blob."):
-		err = wire.Errorf(wire.ReasonBlobBroken, "the sender broke off")
+		err = wire.Errorf(wire.ReasonBlobInterrupted, "the sender broke off")
 	case reason == wire.ReasonBlobUnknown && !t.wrote:
-		err = wire.Errorf(wire.ReasonBlobAway, "the agent that wrote the entry is not connected, and agent %s does not have it", t.from)
+		err = wire.Errorf(wire.ReasonBlobUnavailable, "the agent that wrote the entry is not connected, and agent %s does not have it", t.from)
 	}
 	t.ended <- err // has room: a want is claimed once, and its answer ends once
 }

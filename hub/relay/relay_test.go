@@ -19,7 +19,7 @@ var (
 	acme    = identity.Agent{Site: "acme", Name: "main"}
 	globex  = identity.Agent{Site: "globex", Name: "main"}
 	globex2 = identity.Agent{Site: "globex", Name: "second"}
-	file    = wire.Content{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1}}
+	file    = wire.BlobRef{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1}}
 )
 
 // members of a pact with one live entry, which globex wrote.
@@ -35,23 +35,23 @@ func (m *members) Pact(crdt.Pact) (state.PactInfo, error) {
 	}}, nil
 }
 
-func (m *members) Get(crdt.Key) (*state.Stored, error) {
-	s := &state.Stored{}
+func (m *members) Get(crdt.Key) (*state.StoredRegister, error) {
+	s := &state.StoredRegister{}
 	s.Register.Op.Author = crdt.Author{Site: globex.Site, Agent: globex.Name}
 	s.Register.Op.Value = crdt.Lifecycle{}.Envelope()
 	return s, nil
 }
 
 func relay(m *members) *Relay {
-	return New(Config{State: m, Elsewhere: func() *wire.Error { return nil }, BytesPerSecond: 1 << 20, Passed: func(int) {}})
+	return New(Config{State: m, CheckLeader: func() *wire.Error { return nil }, BytesPerSecond: 1 << 20, OnChunk: func(int) {}})
 }
 
 // wants opens a call of an agent, and returns what it is told and how it ended.
-func wants(t *testing.T, r *Relay, who identity.Agent) (told chan wire.Want, ended chan error) {
+func wants(t *testing.T, r *Relay, who identity.Agent) (told chan wire.BlobRequest, ended chan error) {
 	t.Helper()
-	told, ended = make(chan wire.Want, 100), make(chan error, 1)
+	told, ended = make(chan wire.BlobRequest, 100), make(chan error, 1)
 	go func() {
-		ended <- r.Wants(t.Context(), who, func(w wire.Want) error {
+		ended <- r.WatchRequests(t.Context(), who, func(w wire.BlobRequest) error {
 			if w.ID != 0 {
 				told <- w
 			}
@@ -69,7 +69,7 @@ func get(ctx context.Context, r *Relay, send func([]byte) error) chan error {
 	return ended
 }
 
-func put(ctx context.Context, r *Relay, who identity.Agent, w wire.Want, recv func() ([]byte, error)) chan error {
+func put(ctx context.Context, r *Relay, who identity.Agent, w wire.BlobRequest, recv func() ([]byte, error)) chan error {
 	ended := make(chan error, 1)
 	go func() { ended <- r.Put(ctx, who, w.ID, recv) }()
 	synctest.Wait()
@@ -92,7 +92,7 @@ func ends(t *testing.T, name string, call chan error, want wire.Reason) {
 
 func taken([]byte) error { return nil }
 
-func endless() ([]byte, error) { return make([]byte, wire.ChunkBytesMax), nil }
+func endless() ([]byte, error) { return make([]byte, wire.MaxChunkBytes), nil }
 
 // in runs a test whose calls all end with it.
 func in(t *testing.T, test func(t *testing.T)) {
@@ -108,7 +108,7 @@ func TestStalledReceiverLetsItsSourceGo(t *testing.T) {
 		received := get(t.Context(), r, func([]byte) error { <-t.Context().Done(); return t.Context().Err() })
 		sent := put(t.Context(), r, globex, <-told, endless)
 		time.Sleep(beginMax + time.Second)
-		ends(t, "the sender", sent, wire.ReasonBlobBroken)
+		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
 		if len(received) != 0 {
 			t.Error("the receiver's call ended before it read")
 		}
@@ -124,7 +124,7 @@ func TestPutEndsWithItsReceiver(t *testing.T) {
 		get(ctx, r, taken)
 		sent := put(t.Context(), r, globex, <-told, func() ([]byte, error) { <-t.Context().Done(); return nil, t.Context().Err() })
 		leave()
-		ends(t, "the sender", sent, wire.ReasonBlobBroken)
+		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
 	})
 }
 
@@ -134,7 +134,7 @@ func TestNewestCallTakesOver(t *testing.T) {
 		r := relay(&members{})
 		halfOpen, older := make(chan struct{}), make(chan error, 1)
 		go func() {
-			older <- r.Wants(t.Context(), globex, func(wire.Want) error { <-halfOpen; return nil })
+			older <- r.WatchRequests(t.Context(), globex, func(wire.BlobRequest) error { <-halfOpen; return nil })
 		}()
 		synctest.Wait()
 		get(t.Context(), r, taken)
@@ -162,10 +162,10 @@ func TestSenderSaysOnlyWhatIsItsOwn(t *testing.T) {
 	}{
 		{"gone", globex, wire.ReasonBlobGone, wire.ReasonBlobGone},
 		{"unknown", globex, wire.ReasonBlobUnknown, wire.ReasonBlobUnknown},
-		{"unknown to another agent", globex2, wire.ReasonBlobUnknown, wire.ReasonBlobAway},
+		{"unknown to another agent", globex2, wire.ReasonBlobUnknown, wire.ReasonBlobUnavailable},
 		{"gone, of another agent", globex2, wire.ReasonBlobGone, wire.ReasonBlobGone},
-		{"a word of the hub", globex, wire.ReasonLeaderMoved, wire.ReasonBlobBroken},
-		{"a newer word", globex, "blob.newer", wire.ReasonBlobBroken},
+		{"a word of the hub", globex, wire.ReasonLeaderMoved, wire.ReasonBlobInterrupted},
+		{"a newer word", globex, "blob.newer", wire.ReasonBlobInterrupted},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			in(t, func(t *testing.T) {
@@ -199,7 +199,7 @@ func TestRemovedSiteStopsReceiving(t *testing.T) {
 		m.acmeLeft.Store(true)
 		time.Sleep(allowedFor + 2*time.Second)
 		ends(t, "the receiver", received, wire.ReasonPactNotMember)
-		ends(t, "the sender", sent, wire.ReasonBlobBroken)
+		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
 	})
 }
 

@@ -31,7 +31,7 @@ func advise(node string, err error) error {
 				"at another node: entente hub replace %s --by NEW -f FILE", err, node, node)
 		}
 	}
-	if errors.Is(err, state.ErrTorn) {
+	if errors.Is(err, state.ErrPartialApply) {
 		return fmt.Errorf("%w\n  lost: nothing: the entry is in the log, and its effects were not stored\n"+
 			"  next: start %s again, which applies the entry anew; if it stops there again, keep this directory, report this text, "+
 			"and at another node: entente hub replace %s --by NEW -f FILE", err, node, node)

@@ -114,12 +114,12 @@ func (r *Replica) start(c command.Command) error {
 // tallied reports whether every member knows the command, as far as they have
 // said so: no hub was ever released that does not.
 func (r *Replica) tallied() bool {
-	roster := r.state.Roster()
+	roster := r.state.Membership()
 	if roster == nil {
 		return true
 	}
 	return !slices.ContainsFunc(roster.Nodes, func(n state.NodeState) bool {
-		return !n.Removed && n.Told() && n.Speaks < command.KindTally
+		return !n.Removed && n.Announced() && n.FeatureVersion < command.KindTally
 	})
 }
 

@@ -22,7 +22,7 @@ func corrupt(t *testing.T, r *Replica) {
 	op.Author, op.Value = rogue, crdt.Plain(value.Text("not what it was"))
 	op.Stamp++
 	entry := command.Entry{
-		TimeMillis: time.Now().UnixMilli(), DriftMaxMillis: 1000, Commands: []command.Command{&command.Publish{
+		TimeMillis: time.Now().UnixMilli(), MaxDriftMillis: 1000, Commands: []command.Command{&command.Publish{
 			Site: rogue.Site, Agent: rogue.Agent, Pact: "tickets", Epoch: testEpoch, Ops: []crdt.Op{op},
 		}},
 	}

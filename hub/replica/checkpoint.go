@@ -40,7 +40,7 @@ func (r *Replica) checkpoint() {
 func (r *Replica) Checkpoint() error {
 	r.checkpoints.Lock()
 	defer r.checkpoints.Unlock()
-	if err := r.volume.fits(r.volume.checkpointBytes(r.machine.applied.Load(), r.machine.state.ThinBytes())); err != nil {
+	if err := r.volume.fits(r.volume.checkpointBytes(r.machine.applied.Load(), r.machine.state.CompactionBytes())); err != nil {
 		return err
 	}
 	// Decided before the log grows any further: a checkpoint that is not verified

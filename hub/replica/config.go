@@ -31,7 +31,7 @@ type Config struct {
 	// protocol than raft: ProtocolNode from a node with a certificate of this hub, and
 	// ProtocolEnrol from anybody. It must not wait, and owns the connection.
 	Aside func(protocol string, conn *tls.Conn)
-	// Newest is the newest kind that a command may need (command.Needs) to be
+	// Newest is the newest kind that a command may need (command.RequiredVersion) to be
 	// proposed until Allow says otherwise; 0 means every kind.
 	Newest command.Kind
 	// Removed, if set, says which nodes have left for good: they may not speak raft.

@@ -30,7 +30,7 @@ func founding() []command.Command {
 		Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
 		Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
 	}
-	return []command.Command{&command.Found{Hub: command.HubID{1}, Epoch: testEpoch}, &command.PutPact{Document: p.Encode()}}
+	return []command.Command{&command.Bootstrap{Hub: command.HubID{1}, Epoch: testEpoch}, &command.PutPact{Document: p.Encode()}}
 }
 
 // publish is a batch of n ops from seq on, each on a record of its own.
@@ -263,7 +263,7 @@ func (c *cluster) propose(cmd command.Command) state.CommandResult {
 func (c *cluster) found() {
 	c.t.Helper()
 	for _, cmd := range founding() {
-		if res := c.propose(cmd); res.Reason != "" && res.Reason != state.ReasonFounded {
+		if res := c.propose(cmd); res.Reason != "" && res.Reason != state.ReasonBootstrapped {
 			c.t.Fatalf("founding: %s", res.Reason)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 // room for whatever a length says, and its main loop takes whatever was decoded.
 const (
 	appendEntriesMax = 64 // entries of one message, see raftConfig
-	frameBytesMax    = appendEntriesMax*(command.EntryBytesMax+entryOverhead) + 64<<10
+	frameBytesMax    = appendEntriesMax*(command.MaxEntryBytes+entryOverhead) + 64<<10
 	entryOverhead    = 512 // of an entry in MessagePack, names of its fields included
 	frameMapMax      = 32  // fields of one object
 	frameDepthMax    = 4   // message, entries, entry, field

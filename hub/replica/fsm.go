@@ -109,7 +109,7 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 	if err := m.latch.err(); err != nil {
 		return nil, err
 	}
-	image := m.state.TakeDirty()
+	image := m.state.TakeChanges()
 	m.applied.Store(0)
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -201,7 +201,7 @@ type pages struct {
 	latch *latch
 }
 
-func (p pages) Page(name state.PageName, index uint64) ([]byte, error) {
+func (p pages) Page(name state.PageKey, index uint64) ([]byte, error) {
 	data, err := p.Store.Page(name, index)
 	if err != nil && !errors.Is(err, state.ErrPageGone) && !errors.Is(err, store.ErrClosed) {
 		p.latch.trip(err)
@@ -209,12 +209,12 @@ func (p pages) Page(name state.PageName, index uint64) ([]byte, error) {
 	return data, err
 }
 
-func (p pages) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func([]byte) (bool, error)) error {
-	return p.watched(p.Store.Kept(key, from, index, visit))
+func (p pages) ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func([]byte) (bool, error)) error {
+	return p.watched(p.Store.ScanHistory(key, from, index, visit))
 }
 
-func (p pages) AllKept(index uint64, visit func([]byte) error) error {
-	return p.watched(p.Store.AllKept(index, visit))
+func (p pages) ScanAllHistory(index uint64, visit func([]byte) error) error {
+	return p.watched(p.Store.ScanAllHistory(index, visit))
 }
 
 // watched trips the latch over damage.
@@ -251,7 +251,7 @@ func (m *machine) persist(index uint64) error {
 		if err := m.store.Checkpoint(image); err != nil {
 			return m.latch.poison(fmt.Errorf("write checkpoint at entry %d: %w", image.Meta.Index, err))
 		}
-		m.state.Persisted(image)
+		m.state.MarkPersisted(image)
 		m.mu.Lock()
 		if len(m.pending) > 0 && m.pending[0] == image {
 			m.pending = slices.Delete(m.pending, 0, 1) // and its pages, which the store has

@@ -78,7 +78,7 @@ func hostileFrames() []hostileFrame {
 		{"an entry of a type that nobody writes", refusedEntries, appending(1, entryOf(raft.LogAddPeerDeprecated, []byte("n9")))},
 		{"a torn command", refusedEntries, appending(1, entryOf(raft.LogCommand, torn))},
 		{"a command of nothing", refusedEntries, appending(1, entryOf(raft.LogCommand, nil))},
-		{"a command that is too large", refusedEntries, appending(1, entryOf(raft.LogCommand, make([]byte, command.EntryBytesMax+1)))},
+		{"a command that is too large", refusedEntries, appending(1, entryOf(raft.LogCommand, make([]byte, command.MaxEntryBytes+1)))},
 		{"a gap before the first entry", refusedEntries, appending(1, &raft.Log{Index: 7, Term: 1, Type: raft.LogNoop})},
 		{"an entry of a term to come", refusedEntries, appending(1, &raft.Log{Index: 1, Term: 2, Type: raft.LogNoop})},
 		{"a membership that is noise", refusedMembership, appending(1, entryOf(raft.LogConfiguration, []byte{0xc1, 0xff}))},

@@ -45,7 +45,7 @@ func TestLeaderCannotReadWhatAnOpMeets(t *testing.T) {
 	}
 	c.equal(ops)
 	for _, r := range c.running() {
-		r.State().KeepPages(0)
+		r.State().SetPageCacheSize(0)
 		if err := r.Checkpoint(); err != nil {
 			t.Fatal(err)
 		}
@@ -101,15 +101,15 @@ func TestTornEntryStopsTheNode(t *testing.T) {
 	c.found()
 	c.publish(1, 2)
 	r := c.leader()
-	r.State().KeepPages(0)
+	r.State().SetPageCacheSize(0)
 	if err := r.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	if err := advise("n1", state.ErrTorn); !strings.Contains(err.Error(), "start n1 again") {
+	if err := advise("n1", state.ErrPartialApply); !strings.Contains(err.Error(), "start n1 again") {
 		t.Errorf("%v", err)
 	}
 	m := &machine{state: r.State(), latch: newLatch(func(error) {}), advanced: func([]crdt.Pact) {}, counted: r.counted}
-	m.latch.trip(state.ErrTorn)
+	m.latch.trip(state.ErrPartialApply)
 	entry := command.NewBuilder(1_700_000_100_000, 60_000)
 	if !entry.Add(publish(3, 1)) {
 		t.Fatal("does not fit")

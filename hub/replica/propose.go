@@ -30,7 +30,7 @@ var (
 )
 
 // CommandBytesMax bounds one command, so that it fits an entry alone.
-const CommandBytesMax = command.EntryBytesMax - 1024
+const CommandBytesMax = command.MaxEntryBytes - 1024
 
 type answer struct {
 	result state.CommandResult
@@ -95,12 +95,12 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 	if err := r.volume.stores(); err != nil {
 		return nil, err
 	}
-	if needs := command.Needs(c); uint32(needs) > r.newest.Load() {
+	if needs := command.RequiredVersion(c); uint32(needs) > r.newest.Load() {
 		return nil, fmt.Errorf("%w: %s, known to who speaks %d", ErrNotYet, c.Kind(), needs)
 	}
 	encoded := command.EncodeCommand(c)
-	if len(encoded) > command.EncodedBytesMax {
-		return nil, fmt.Errorf("%s command has %d bytes, an entry takes %d", c.Kind(), len(encoded), command.EncodedBytesMax)
+	if len(encoded) > command.MaxEncodedBytes {
+		return nil, fmt.Errorf("%s command has %d bytes, an entry takes %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
 	}
 	done := make(chan answer, 1)
 	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, order: order, done: done}); err != nil {
@@ -123,8 +123,8 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 	}, nil
 }
 
-// Allow says up to which kind a proposed command may need (command.Needs): what
-// every member is known to understand. Until it is called Config.Newest counts.
+// Allow says up to which kind a proposed command may need (command.RequiredVersion): what
+// every member is known to understand. Until it is called Config.UpToDate counts.
 func (r *Replica) Allow(newest command.Kind) { r.newest.Store(uint32(max(newest, command.KindFirst))) }
 
 // Allowed returns what Allow said last.
@@ -165,7 +165,7 @@ func (r *Replica) propose() {
 // join fills the entry with what waits; more tells whether it left something.
 func (r *Replica) join(builder *command.Builder) (joined []proposal, more bool) {
 	for {
-		p, ok, more := r.queue.pop(builder.Room())
+		p, ok, more := r.queue.pop(builder.Available())
 		if !ok {
 			return joined, more
 		}

@@ -68,7 +68,7 @@ type pipeline struct {
 func (l *pipeline) fill(pact crdt.Pact) (others int, came bool) {
 	for len(l.entries) < l.slots {
 		var entry []proposal
-		room := command.EntryBytesMax
+		room := command.MaxEntryBytes
 		for {
 			p, ok, _ := l.q.pop(room)
 			if !ok {
@@ -141,7 +141,7 @@ func TestQueueBoundsWhatGoesAhead(t *testing.T) {
 			}
 			limit := spammers * (flight + large + proposalBytes + quantumBytes + large + proposalBytes)
 			if quiet == 0 {
-				limit = slots*(command.EntryBytesMax+command.EntryBytesMax/300*proposalBytes) + limit
+				limit = slots*(command.MaxEntryBytes+command.MaxEntryBytes/300*proposalBytes) + limit
 			}
 			if ahead > limit {
 				t.Fatalf("%d spammers, command %d: %d bytes go ahead of it, limit %d", spammers, quiet, ahead, limit)
@@ -169,7 +169,7 @@ func TestQueueAloneFillsThePipeline(t *testing.T) {
 		return l.flying()
 	}
 	full := fill()
-	if full < 7*command.EntryBytesMax {
+	if full < 7*command.MaxEntryBytes {
 		t.Fatalf("%d bytes are under way", full)
 	}
 	p, _ := waiting("quiet", "globex", 300)

@@ -164,7 +164,7 @@ func (v *vetter) entries(req *raft.AppendEntriesRequest) error {
 
 func (v *vetter) content(e *raft.Log) error {
 	switch {
-	case len(e.Data) > command.EntryBytesMax || len(e.Extensions) > sealBytes:
+	case len(e.Data) > command.MaxEntryBytes || len(e.Extensions) > sealBytes:
 		return refuse(refusedEntries, "entry %d has %d bytes and %d beside", e.Index, len(e.Data), len(e.Extensions))
 	case e.Type == raft.LogCommand && v.entry != nil:
 		if err := v.entry(e.Data); err != nil {

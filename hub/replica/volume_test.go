@@ -305,7 +305,7 @@ func TestOrdersOnLowDisks(t *testing.T) {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
 		_, err := c.leader().Order(ctx, &command.Token{
-			Act: command.TokenIssue, ID: command.TokenID{id}, Node: "n4", Secret: [32]byte{1}, ExpiresMillis: time.Now().Add(time.Hour).UnixMilli(),
+			Action: command.TokenIssue, ID: command.TokenID{id}, Node: "n4", SecretHash: [32]byte{1}, ExpiresMillis: time.Now().Add(time.Hour).UnixMilli(),
 		})
 		return err
 	}

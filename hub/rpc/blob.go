@@ -8,8 +8,8 @@ import (
 
 var _ wire.BlobServer = (*Server)(nil)
 
-// Wants implements wire.BlobServer.
-func (s *Server) Wants(ctx context.Context, send func(wire.Want) error) error {
+// WatchRequests implements wire.BlobServer.
+func (s *Server) WatchRequests(ctx context.Context, send func(wire.BlobRequest) error) error {
 	who, leave, err := s.enter(ctx, s.wanters)
 	if err != nil {
 		return err
@@ -17,7 +17,7 @@ func (s *Server) Wants(ctx context.Context, send func(wire.Want) error) error {
 	defer leave()
 	ctx, cancel := s.untilDraining(ctx)
 	defer cancel()
-	return s.cfg.Blobs.Wants(ctx, who, send)
+	return s.cfg.Blobs.WatchRequests(ctx, who, send)
 }
 
 // Put implements wire.BlobServer.
@@ -33,7 +33,7 @@ func (s *Server) Put(ctx context.Context, want uint64, recv func() ([]byte, erro
 }
 
 // Get implements wire.BlobServer.
-func (s *Server) Get(ctx context.Context, c wire.Content, from int64, send func([]byte) error) error {
+func (s *Server) Get(ctx context.Context, c wire.BlobRef, from int64, send func([]byte) error) error {
 	who, leave, err := s.enter(ctx, s.getters)
 	if err != nil {
 		return err

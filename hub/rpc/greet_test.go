@@ -27,19 +27,19 @@ func (n lives) Authors(_ crdt.Pact, site crdt.Site, agent crdt.AgentName) (out [
 	return out
 }
 
-func (lives) History(state.Span) (state.Versions, error) {
-	return state.Versions{}, state.ErrHistoryNone
+func (lives) History(state.HistoryQuery) (state.HistoryPage, error) {
+	return state.HistoryPage{}, state.ErrNoHistory
 }
 
-func (lives) AsOf(state.Moment) (state.Registers, error) {
-	return state.Registers{}, state.ErrHistoryNone
+func (lives) AsOf(state.AsOfQuery) (state.AsOfPage, error) {
+	return state.AsOfPage{}, state.ErrNoHistory
 }
 
 // A greeting stays small however often an agent was opened.
 func TestGreetTellsOfTheNewestIncarnations(t *testing.T) {
-	for n, oldest := range map[lives]uint64{3: 1, wire.AuthorsTold: 1, wire.AuthorsTold + 5: 6} {
+	for n, oldest := range map[lives]uint64{3: 1, wire.MaxReportedAuthors: 1, wire.MaxReportedAuthors + 5: 6} {
 		got := New(Config{State: n}).pactState(identity.Agent{Site: "acme", Name: "main"}, "tickets").Authors
-		if len(got) != min(int(n), wire.AuthorsTold) || got[0].Author.Incarnation != oldest || got[len(got)-1].Author.Incarnation != uint64(n) {
+		if len(got) != min(int(n), wire.MaxReportedAuthors) || got[0].Author.Incarnation != oldest || got[len(got)-1].Author.Incarnation != uint64(n) {
 			t.Errorf("of %d: %d, the oldest %d", n, len(got), got[0].Author.Incarnation)
 		}
 	}

@@ -12,37 +12,37 @@ import (
 
 // History implements wire.Server. Whoever may read a pact's feed may read its
 // history.
-func (s *Server) History(ctx context.Context, span wire.Span) (wire.Timeline, error) {
+func (s *Server) History(ctx context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
 	leave, err := s.reader(ctx, span.Key.Pact)
 	if err != nil {
-		return wire.Timeline{}, err
+		return wire.HistoryPage{}, err
 	}
 	defer leave()
-	v, err := s.cfg.State.History(state.Span{
+	v, err := s.cfg.State.History(state.HistoryQuery{
 		Key: span.Key, From: span.FromMillis, To: span.ToMillis, After: span.After,
-		Limit: span.Limit, BytesMax: wire.SliceBytesMax,
+		Limit: span.Limit, MaxBytes: wire.MaxFeedBytes,
 	})
 	if err != nil {
-		return wire.Timeline{}, pastError(span.Key.Pact, err)
+		return wire.HistoryPage{}, pastError(span.Key.Pact, err)
 	}
-	return wire.Timeline{Versions: versions(v.Versions), Next: v.Next, Reach: reach(v.Reach)}, nil
+	return wire.HistoryPage{Versions: versions(v.Versions), Next: v.Next, Bounds: reach(v.HistoryBounds)}, nil
 }
 
 // AsOf implements wire.Server.
-func (s *Server) AsOf(ctx context.Context, at wire.Moment) (wire.Past, error) {
+func (s *Server) AsOf(ctx context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) {
 	leave, err := s.reader(ctx, at.Key.Pact)
 	if err != nil {
-		return wire.Past{}, err
+		return wire.AsOfPage{}, err
 	}
 	defer leave()
-	r, err := s.cfg.State.AsOf(state.Moment{
+	r, err := s.cfg.State.AsOf(state.AsOfQuery{
 		Pact: at.Key.Pact, Type: at.Key.Type, Record: at.Key.Record, Field: at.Key.Field,
-		Millis: at.Millis, After: at.After, Limit: at.Limit, BytesMax: wire.SliceBytesMax,
+		Millis: at.Millis, After: at.After, Limit: at.Limit, MaxBytes: wire.MaxFeedBytes,
 	})
 	if err != nil {
-		return wire.Past{}, pastError(at.Key.Pact, err)
+		return wire.AsOfPage{}, pastError(at.Key.Pact, err)
 	}
-	return wire.Past{Versions: versions(r.Versions), Unknown: r.Unknown, Next: r.Next, Reach: reach(r.Reach)}, nil
+	return wire.AsOfPage{Versions: versions(r.Versions), Unknown: r.Unknown, Next: r.Next, Bounds: reach(r.HistoryBounds)}, nil
 }
 
 // reader admits a caller who is a member of the pact to one more read of history.
@@ -63,15 +63,15 @@ func pastError(pact crdt.Pact, err error) error {
 	switch {
 	case errors.Is(err, state.ErrPactUnknown):
 		return wire.Errorf(wire.ReasonPactUnknown, "pact %s", pact)
-	case errors.Is(err, state.ErrHistoryNone):
-		return wire.Errorf(wire.ReasonHistoryNone, "pact %s: %w", pact, err)
-	case errors.Is(err, state.ErrHistoryBefore):
-		return wire.Errorf(wire.ReasonHistoryBefore, "pact %s: %w", pact, err)
+	case errors.Is(err, state.ErrNoHistory):
+		return wire.Errorf(wire.ReasonHistoryDisabled, "pact %s: %w", pact, err)
+	case errors.Is(err, state.ErrBeforeHistory):
+		return wire.Errorf(wire.ReasonHistoryOutOfRange, "pact %s: %w", pact, err)
 	}
 	return fmt.Errorf("read the history of pact %s: %w", pact, err)
 }
 
-func versions(in []state.Dated) []wire.Version {
+func versions(in []state.TimedVersion) []wire.Version {
 	out := make([]wire.Version, len(in))
 	for i := range in {
 		v := &in[i]
@@ -80,6 +80,6 @@ func versions(in []state.Dated) []wire.Version {
 	return out
 }
 
-func reach(r state.Reach) wire.Reach {
-	return wire.Reach{HorizonMillis: r.Horizon, ClockMillis: r.Clock, Head: r.Head}
+func reach(r state.HistoryBounds) wire.HistoryBounds {
+	return wire.HistoryBounds{HorizonMillis: r.Horizon, ClockMillis: r.Clock, Head: r.Head}
 }

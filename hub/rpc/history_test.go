@@ -13,8 +13,8 @@ import (
 func TestPastErrors(t *testing.T) {
 	for err, want := range map[error]wire.Reason{
 		state.ErrPactUnknown:                        wire.ReasonPactUnknown,
-		state.ErrHistoryNone:                        wire.ReasonHistoryNone,
-		fmt.Errorf("%w: 7", state.ErrHistoryBefore): wire.ReasonHistoryBefore,
+		state.ErrNoHistory:                          wire.ReasonHistoryDisabled,
+		fmt.Errorf("%w: 7", state.ErrBeforeHistory): wire.ReasonHistoryOutOfRange,
 	} {
 		if got := pastError("tickets", err); wire.ReasonOf(got) != want {
 			t.Errorf("%v: %v", err, got)

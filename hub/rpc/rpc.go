@@ -24,22 +24,22 @@ import (
 
 // Admission takes batches, offers and pact documents.
 type Admission interface {
-	Listen(ctx context.Context, who identity.Agent)
+	Throttle(ctx context.Context, who identity.Agent)
 	Admit(ctx context.Context, who identity.Agent, b wire.Batch) *admission.Pending
-	AdmitOffer(ctx context.Context, who identity.Agent, o wire.Offer) *admission.Pending
+	AdmitReseed(ctx context.Context, who identity.Agent, o wire.ReseedBatch) *admission.Pending
 	AcceptPact(ctx context.Context, who identity.Agent, document []byte) (wire.Acceptance, error)
 }
 
 // Feeds serves subscribers.
 type Feeds interface {
-	Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position, allowed func() error, send func(wire.Slice) error) error
+	Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position, allowed func() error, send func(wire.FeedBatch) error) error
 }
 
 // Blobs hands attachments through.
 type Blobs interface {
-	Wants(ctx context.Context, who identity.Agent, send func(wire.Want) error) error
+	WatchRequests(ctx context.Context, who identity.Agent, send func(wire.BlobRequest) error) error
 	Put(ctx context.Context, who identity.Agent, want uint64, recv func() ([]byte, error)) error
-	Get(ctx context.Context, who identity.Agent, c wire.Content, from int64, send func([]byte) error) error
+	Get(ctx context.Context, who identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error
 }
 
 // State is what a greeting tells of, and what is known of the past.
@@ -49,8 +49,8 @@ type State interface {
 	// Authors of one agent, the oldest incarnation first.
 	Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) []state.AuthorState
 	// Versions of a register, and registers as they were.
-	History(span state.Span) (state.Versions, error)
-	AsOf(at state.Moment) (state.Registers, error)
+	History(span state.HistoryQuery) (state.HistoryPage, error)
+	AsOf(at state.AsOfQuery) (state.AsOfPage, error)
 }
 
 // Config of a Server. All fields are needed.
@@ -62,7 +62,7 @@ type Config struct {
 	// Ready says why this node cannot serve now, or nil.
 	Ready    func() *wire.Error
 	Now      func() time.Time
-	DriftMax time.Duration
+	MaxDrift time.Duration
 }
 
 // Server implements wire.Server. Safe for concurrent use.
@@ -89,28 +89,28 @@ func New(cfg Config) *Server {
 // Connected counts, for each site, the agents that read a feed from this node.
 func (s *Server) Connected() map[crdt.Site]int { return s.subscribers.sites() }
 
-// CertificatesEnd tells, for each site with agents that read a feed from this
+// CertificateExpiry tells, for each site with agents that read a feed from this
 // node, when the first of their certificates ends.
-func (s *Server) CertificatesEnd() map[crdt.Site]time.Time { return s.subscribers.soonest() }
+func (s *Server) CertificateExpiry() map[crdt.Site]time.Time { return s.subscribers.soonest() }
 
 // Drain ends every stream after answering what was admitted, with a reason that
 // sends agents to another node. gRPC's own graceful stop waits for streams that
 // would never end.
 func (s *Server) Drain() { s.drain.Do(func() { close(s.draining) }) }
 
-// Greet implements wire.Server.
-func (s *Server) Greet(ctx context.Context, h wire.Hello) (wire.Welcome, error) {
+// Handshake implements wire.Server.
+func (s *Server) Handshake(ctx context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 	who, err := s.caller(ctx)
 	if err != nil {
-		return wire.Welcome{}, err
+		return wire.HandshakeResponse{}, err
 	}
 	if h.Protocol > wire.Protocol {
-		return wire.Welcome{}, wire.Errorf(wire.ReasonVersionNewer, "protocol %d, this hub speaks %d", h.Protocol, wire.Protocol)
+		return wire.HandshakeResponse{}, wire.Errorf(wire.ReasonVersionNewer, "protocol %d, this hub speaks %d", h.Protocol, wire.Protocol)
 	}
 	hub, epoch := s.cfg.State.Hub()
-	welcome := wire.Welcome{
+	welcome := wire.HandshakeResponse{
 		Protocol: wire.Protocol, Hub: hub.String(), Epoch: epoch,
-		TimeMillis: s.cfg.Now().UnixMilli(), DriftMax: s.cfg.DriftMax,
+		TimeMillis: s.cfg.Now().UnixMilli(), MaxDrift: s.cfg.MaxDrift,
 		Pacts: make([]wire.PactState, len(h.Pacts)),
 	}
 	for i, name := range h.Pacts {
@@ -128,8 +128,8 @@ func (s *Server) pactState(who identity.Agent, name crdt.Pact) wire.PactState {
 		Pact: name, Document: info.Document, Version: info.Pact.Version, Head: info.Head, Lineage: info.Lineage,
 	}
 	authors := s.cfg.State.Authors(name, who.Site, who.Name)
-	for _, a := range authors[max(0, len(authors)-wire.AuthorsTold):] {
-		out.Authors = append(out.Authors, wire.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Heard: a.Heard})
+	for _, a := range authors[max(0, len(authors)-wire.MaxReportedAuthors):] {
+		out.Authors = append(out.Authors, wire.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded})
 	}
 	return out
 }
@@ -144,18 +144,18 @@ func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
 	return pipe(ctx, s, who, stream, s.cfg.Admission.Admit)
 }
 
-// Offer implements wire.Server. An offer is a publisher among the others.
-func (s *Server) Offer(ctx context.Context, stream wire.OfferStream) error {
+// Reseed implements wire.Server. An offer is a publisher among the others.
+func (s *Server) Reseed(ctx context.Context, stream wire.ReseedStream) error {
 	who, leave, err := s.enter(ctx, s.publishers)
 	if err != nil {
 		return err
 	}
 	defer leave()
-	return pipe(ctx, s, who, stream, s.cfg.Admission.AdmitOffer)
+	return pipe(ctx, s, who, stream, s.cfg.Admission.AdmitReseed)
 }
 
-// OfferPact implements wire.Server.
-func (s *Server) OfferPact(ctx context.Context, document []byte) (wire.Acceptance, error) {
+// AcceptPact implements wire.Server.
+func (s *Server) AcceptPact(ctx context.Context, document []byte) (wire.Acceptance, error) {
 	who, err := s.caller(ctx)
 	if err != nil {
 		return wire.Acceptance{}, err
@@ -184,12 +184,12 @@ type asked[M any] interface {
 func pipe[M any](ctx context.Context, s *Server, who identity.Agent, stream asked[M],
 	admit func(context.Context, identity.Agent, M) *admission.Pending,
 ) error {
-	admitted := make(chan *admission.Pending, wire.InFlightMax)
+	admitted := make(chan *admission.Pending, wire.MaxInFlight)
 	ended := make(chan error, 1)
 	go func() { // ends with the stream, which ends when this call returns
 		defer close(admitted)
 		for {
-			s.cfg.Admission.Listen(ctx, who)
+			s.cfg.Admission.Throttle(ctx, who)
 			message, err := stream.Recv()
 			if err != nil {
 				ended <- err

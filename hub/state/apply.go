@@ -31,7 +31,7 @@ func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
 			if !ok {
 				panic(r)
 			}
-			m.torn = fmt.Errorf("%w: %w", ErrTorn, u.err)
+			m.torn = fmt.Errorf("%w: %w", ErrPartialApply, u.err)
 			res = Result{Err: m.torn}
 		}
 	}()
@@ -49,7 +49,7 @@ func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
 
 func (m *Machine) command(c command.Command, e *command.Entry, res *Result) CommandResult {
 	switch c := c.(type) {
-	case *command.Found:
+	case *command.Bootstrap:
 		return CommandResult{Reason: m.found(c)}
 	case *command.Fork:
 		return CommandResult{Reason: m.fork(c, res)}
@@ -65,12 +65,12 @@ func (m *Machine) command(c command.Command, e *command.Entry, res *Result) Comm
 		return CommandResult{Reason: m.node(c, e.TimeMillis)}
 	case *command.Token:
 		return CommandResult{Reason: m.token(c, e.TimeMillis)}
-	case *command.Offer:
+	case *command.Reseed:
 		return m.offer(c, e, res)
-	case *command.OfferPact:
+	case *command.AcceptPact:
 		return m.offerPact(c, res)
 	}
-	return CommandResult{Reason: ReasonUnfounded} // unreachable: the codec knows no other
+	return CommandResult{Reason: ReasonNotBootstrapped} // unreachable: the codec knows no other
 }
 
 // advance notes that the pact's row changes, and that its readers should look.
@@ -79,10 +79,10 @@ func (m *Machine) advance(name crdt.Pact, res *Result) {
 	res.Advanced = append(res.Advanced, name)
 }
 
-func (m *Machine) found(c *command.Found) Reason {
+func (m *Machine) found(c *command.Bootstrap) Reason {
 	switch {
 	case !m.hub.IsZero():
-		return ReasonFounded
+		return ReasonBootstrapped
 	case c.Hub.IsZero() || c.Epoch == 0:
 		return ReasonMalformed
 	}
@@ -94,7 +94,7 @@ func (m *Machine) found(c *command.Found) Reason {
 func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 	switch {
 	case m.hub.IsZero():
-		return ReasonUnfounded
+		return ReasonNotBootstrapped
 	case c.Parent != m.epoch:
 		return ReasonEpoch
 	case c.Child == 0 || c.Child == m.epoch:
@@ -127,7 +127,7 @@ func (m *Machine) putPact(c *command.PutPact, res *Result) CommandResult {
 
 // offerPact puts a version in force that all its members hold. It may skip
 // versions that this hub has lost, and never goes back.
-func (m *Machine) offerPact(c *command.OfferPact, res *Result) CommandResult {
+func (m *Machine) offerPact(c *command.AcceptPact, res *Result) CommandResult {
 	next, reason := m.readPact(c.Document)
 	if reason != "" {
 		return CommandResult{Reason: reason}
@@ -152,13 +152,13 @@ func (m *Machine) readPact(document []byte) (*pact.Pact, Reason) {
 	next, err := pact.Decode(document)
 	switch {
 	case m.hub.IsZero():
-		return nil, ReasonUnfounded
+		return nil, ReasonNotBootstrapped
 	case errors.Is(err, pact.ErrNewer):
 		return nil, ReasonPactNewer
 	case err != nil:
 		return nil, ReasonPactInvalid
-	case m.pacts[next.Name] == nil && len(m.pacts) >= PactsMax:
-		return nil, ReasonPacts
+	case m.pacts[next.Name] == nil && len(m.pacts) >= MaxPacts:
+		return nil, ReasonQuotaPacts
 	}
 	return next, ""
 }

@@ -13,9 +13,9 @@ import (
 // kept reads the history of all of a state: what each message says, sorted.
 func kept(t *testing.T, m *state.Machine) (out []string) {
 	t.Helper()
-	f := m.Freeze()
+	f := m.Snapshot()
 	defer f.Close()
-	check(t, f.History(func(message []byte) error { out = append(out, fmt.Sprintf("%x", message)); return nil }))
+	check(t, f.ScanHistory(func(message []byte) error { out = append(out, fmt.Sprintf("%x", message)); return nil }))
 	slices.Sort(out)
 	return out
 }
@@ -38,7 +38,7 @@ func TestHistoryOfAnImageIsThereOnce(t *testing.T) {
 	if len(want) != 3 {
 		t.Fatalf("%d versions", len(want))
 	}
-	f := l.m.Freeze()
+	f := l.m.Snapshot()
 	img, err := f.Image()
 	f.Close()
 	check(t, err)
@@ -51,7 +51,7 @@ func TestHistoryOfAnImageIsThereOnce(t *testing.T) {
 		}
 	}
 	same("restored")
-	if c := l.m.TakeDirty(); c.Archive != nil {
+	if c := l.m.TakeChanges(); c.Archive != nil {
 		t.Error("Changes to nothing took the history")
 	}
 	l.apply(&command.PutPact{Document: agreed.Encode()})

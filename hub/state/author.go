@@ -17,19 +17,19 @@ type author struct {
 	seen    crdt.Seq
 	applied crdt.Seq
 	heard   crdt.Seq // newest among offered ops; what is above seen is not answered for
-	refused []RefusedRun
+	refused []RefusedRange
 	// past: a newer incarnation of the same agent was answered.
 	past  bool
 	dirty bool // is in the Machine's dirty list
 }
 
 func (a *author) state() AuthorState {
-	return AuthorState{Author: a.name, Seen: a.seen, Applied: a.applied, Heard: a.heard}
+	return AuthorState{Author: a.name, Seen: a.seen, Applied: a.applied, Reseeded: a.heard}
 }
 
 // refusal returns why seq was refused, "" if it was applied.
 func (a *author) refusal(seq crdt.Seq) Reason {
-	i, _ := slices.BinarySearchFunc(a.refused, seq, func(r RefusedRun, seq crdt.Seq) int {
+	i, _ := slices.BinarySearchFunc(a.refused, seq, func(r RefusedRange, seq crdt.Seq) int {
 		if r.To < seq {
 			return -1
 		}
@@ -58,7 +58,7 @@ func (a *author) refuse(reason Reason) uint64 {
 		a.refused[1].From = a.refused[0].From
 		a.refused = slices.Delete(a.refused, 0, 1)
 	}
-	a.refused = append(a.refused, RefusedRun{From: a.seen, To: a.seen, Reason: reason})
+	a.refused = append(a.refused, RefusedRange{From: a.seen, To: a.seen, Reason: reason})
 	return grown
 }
 

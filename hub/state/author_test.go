@@ -40,11 +40,11 @@ func TestIncarnationsAreBounded(t *testing.T) {
 	for _, l := range []*log{l, again} { // nothing is consumed, and restored states have the same bound
 		for range 2 {
 			r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", authorsMax+1), 1, key(1, "title"), 2, "x"))[0]
-			if r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonAuthors {
+			if r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
 				t.Fatalf("one too many: %s %s", r.Outcome, r.Reason)
 			}
-			end := &command.OfferEnd{After: crdt.OpID{Author: author("acme", authorsMax+1), Seq: 7}}
-			if r := l.offer("acme", nil, end).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonAuthors {
+			end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", authorsMax+1), Seq: 7}}
+			if r := l.offer("acme", nil, end).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
 				t.Fatalf("one too many, of an offer: %s %s", r.Outcome, r.Reason)
 			}
 		}
@@ -63,7 +63,7 @@ func TestIncarnationsAreBounded(t *testing.T) {
 // What a member tells of others is bounded apart from what they may do themselves.
 func TestHeardAuthorsAreBounded(t *testing.T) {
 	l := newLog(t)
-	told := func(incarnation uint64) command.Offered {
+	told := func(incarnation uint64) command.ReseedRegister {
 		op := edit(author("acme", incarnation), 1, key(1, "title"), 2, "x")
 		if incarnation > 1 {
 			op.Stamp = crdt.StampOf(1, 0) // lost to the first, in one history
@@ -71,7 +71,7 @@ func TestHeardAuthorsAreBounded(t *testing.T) {
 		return offeredAt(op, crdt.Offset(incarnation))
 	}
 	for from := uint64(0); from < heardMax; from += atOnce {
-		var registers []command.Offered
+		var registers []command.ReseedRegister
 		for i := range uint64(atOnce) {
 			registers = append(registers, told(from+i+1))
 		}
@@ -81,7 +81,7 @@ func TestHeardAuthorsAreBounded(t *testing.T) {
 			}
 		}
 	}
-	if r := l.offer("globex", nil, nil, told(heardMax+1)).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonAuthors {
+	if r := l.offer("globex", nil, nil, told(heardMax+1)).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
 		t.Fatalf("one too many: %s %s", r.Outcome, r.Reason)
 	}
 	if info, _ := l.m.Pact(tickets); info.Digest.Authors.Count != heardMax {
@@ -106,7 +106,7 @@ func TestHeardSeqsAreBounded(t *testing.T) {
 	if r := l.offer("globex", nil, nil, far).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Errorf("a register: %s %s", r.Outcome, r.Reason)
 	}
-	end := &command.OfferEnd{After: crdt.OpID{Author: author("acme", 1), Seq: seqMax + 1}}
+	end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", 1), Seq: seqMax + 1}}
 	if r := l.offer("acme", nil, end).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Errorf("an end: %s %s", r.Outcome, r.Reason)
 	}

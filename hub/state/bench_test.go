@@ -45,7 +45,7 @@ func (g *batches) next() command.Entry {
 		g.last[n] = g.seq
 		c.Ops[i] = op
 	}
-	return command.Entry{TimeMillis: now, DriftMaxMillis: driftMax, Commands: []command.Command{c}}
+	return command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{c}}
 }
 
 // BenchmarkApply measures the merge of decoded entries; BenchmarkDecodeApply
@@ -69,7 +69,7 @@ func bench(b *testing.B, decode bool) {
 	for i := range (b.N + benchOps - 1) / benchOps {
 		if i%ahead == 0 {
 			b.StopTimer()
-			l.m.TakeDirty()
+			l.m.TakeChanges()
 			for j := range entries {
 				entries[j] = g.next()
 				raw[j] = entries[j].Encode()

@@ -20,9 +20,9 @@ func TestFounding(t *testing.T) {
 		&command.Publish{Site: "acme", Agent: "main", Pact: tickets, Ops: []crdt.Op{edit(a, 1, key(1, "title"), 0, "x")}},
 		&command.PutPact{Document: agreement(1).Encode()},
 		&command.Fork{Parent: 0, Child: 1},
-		&command.Found{},
+		&command.Bootstrap{},
 	)
-	for i, want := range []state.Reason{state.ReasonUnfounded, state.ReasonUnfounded, state.ReasonUnfounded, state.ReasonMalformed} {
+	for i, want := range []state.Reason{state.ReasonNotBootstrapped, state.ReasonNotBootstrapped, state.ReasonNotBootstrapped, state.ReasonMalformed} {
 		if got := early.Commands[i].Reason; got != want {
 			t.Errorf("command %d before founding: %q, want %q", i, got, want)
 		}
@@ -30,8 +30,8 @@ func TestFounding(t *testing.T) {
 	if r := early.Commands[0].Ops[0]; r.Outcome != state.OutcomeRetry {
 		t.Errorf("an op before founding: %s", r.Outcome)
 	}
-	res := l.apply(&command.Found{Hub: hubID, Epoch: epochOne}, &command.Found{Hub: command.HubID{9}, Epoch: 9})
-	if res.Commands[0].Reason != "" || res.Commands[1].Reason != state.ReasonFounded {
+	res := l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.Bootstrap{Hub: command.HubID{9}, Epoch: 9})
+	if res.Commands[0].Reason != "" || res.Commands[1].Reason != state.ReasonBootstrapped {
 		t.Errorf("founded twice: %+v", res.Commands)
 	}
 	if hub, epoch := l.m.Hub(); hub != hubID || epoch != epochOne {
@@ -83,11 +83,11 @@ func TestPacts(t *testing.T) {
 func TestPactsAreBounded(t *testing.T) {
 	l := newLog(t)
 	var reason state.Reason
-	for i := range state.PactsMax {
+	for i := range state.MaxPacts {
 		p := agreement(1)
 		p.Name = crdt.Pact("p" + string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
 		reason = l.apply(&command.PutPact{Document: p.Encode()}).Commands[0].Reason
-		if want := i == state.PactsMax-1; want != (reason == state.ReasonPacts) {
+		if want := i == state.MaxPacts-1; want != (reason == state.ReasonQuotaPacts) {
 			t.Fatalf("pact %d: %q", i+1, reason)
 		}
 	}
@@ -172,12 +172,12 @@ func TestAdvanced(t *testing.T) {
 func TestLineageIsBounded(t *testing.T) {
 	l := newLog(t)
 	at := epochOne
-	for range wire.LineageMax + 2 {
+	for range wire.MaxLineage + 2 {
 		l.apply(&command.Fork{Parent: at, Child: at + 1})
 		at++
 	}
 	info, err := l.m.Pact(tickets)
-	if err != nil || len(info.Lineage) != wire.LineageMax || info.Lineage[wire.LineageMax-1].Child != at {
+	if err != nil || len(info.Lineage) != wire.MaxLineage || info.Lineage[wire.MaxLineage-1].Child != at {
 		t.Errorf("%d forks, %v", len(info.Lineage), err)
 	}
 }
@@ -237,9 +237,9 @@ func FuzzApply(f *testing.F) {
 		f.Fatal("no conflict record to offer")
 	}
 	at := crdt.Position{Epoch: 9, Offset: 4}
-	l.offer("globex", crdt.Lineage{{Child: 9, Parent: 8, At: 2}}, &command.OfferEnd{After: crdt.OpID{Author: b, Seq: 7}, Held: []crdt.Position{at}},
-		command.Offered{Op: del, Birth: at}, command.Offered{Op: lost.Register.Op, Birth: at}, command.Offered{Op: edit(a, 9, key(1, "title"), 9, "late"), Birth: at})
-	l.apply(&command.OfferPact{Sites: []crdt.Site{"acme", "globex", "initech"}, Document: agreement(4).Encode()})
+	l.offer("globex", crdt.Lineage{{Child: 9, Parent: 8, At: 2}}, &command.ReseedEnd{After: crdt.OpID{Author: b, Seq: 7}, Cursors: []crdt.Position{at}},
+		command.ReseedRegister{Op: del, Origin: at}, command.ReseedRegister{Op: lost.Register.Op, Origin: at}, command.ReseedRegister{Op: edit(a, 9, key(1, "title"), 9, "late"), Origin: at})
+	l.apply(&command.AcceptPact{Sites: []crdt.Site{"acme", "globex", "initech"}, Document: agreement(4).Encode()})
 	start := l.m.Image()
 	for _, e := range l.entries {
 		raw := e.Encode()
@@ -271,20 +271,20 @@ func FuzzApply(f *testing.F) {
 // What an op may be answered with is in the protocol's table, and what the table
 // says becomes of the op fits the outcome.
 func TestReasonsAreTheProtocols(t *testing.T) {
-	for reason, fates := range map[state.Reason][]wire.Fate{
-		state.ReasonMalformed:   {wire.FateHold},
-		state.ReasonStampFuture: {wire.FateRestamp},
-		state.ReasonStampBase:   {wire.FateRestamp},
-		state.ReasonForged:      {wire.FateHold},
-		state.ReasonSeqReused:   {wire.FateRestamp, wire.FateHold},
-		state.ReasonGap:         {wire.FateRewind},
-		state.ReasonEpoch:       {wire.FateResend},
-		state.ReasonPactUnknown: {wire.FateResend},
-		state.ReasonNotMember:   {wire.FateResend},
-		state.ReasonUnfounded:   {wire.FateResend},
+	for reason, fates := range map[state.Reason][]wire.Disposition{
+		state.ReasonMalformed:       {wire.DispositionHold},
+		state.ReasonStampFuture:     {wire.DispositionReissue},
+		state.ReasonStampBase:       {wire.DispositionReissue},
+		state.ReasonForged:          {wire.DispositionHold},
+		state.ReasonSeqReused:       {wire.DispositionReissue, wire.DispositionHold},
+		state.ReasonGap:             {wire.DispositionRewind},
+		state.ReasonEpoch:           {wire.DispositionResend},
+		state.ReasonPactUnknown:     {wire.DispositionResend},
+		state.ReasonNotMember:       {wire.DispositionResend},
+		state.ReasonNotBootstrapped: {wire.DispositionResend},
 	} {
-		if d := wire.Describe(wire.Reason(reason)); !d.Reason.Known() || !slices.Contains(fates, d.Fate) {
-			t.Errorf("%s: known %v, fate %s, want one of %v", reason, d.Reason.Known(), d.Fate, fates)
+		if d := wire.Describe(wire.Reason(reason)); !d.Reason.Known() || !slices.Contains(fates, d.Disposition) {
+			t.Errorf("%s: known %v, fate %s, want one of %v", reason, d.Reason.Known(), d.Disposition, fates)
 		}
 	}
 	for ours, theirs := range map[state.Outcome]wire.Outcome{

@@ -17,7 +17,7 @@ func TestReadersWhileApplying(t *testing.T) {
 	l.disk.shared = true
 	var wg sync.WaitGroup
 	stop := make(chan struct{})
-	seen := map[crdt.Key]*state.Stored{}
+	seen := map[crdt.Key]*state.StoredRegister{}
 	wg.Go(func() {
 		var cursor crdt.Position
 		for last := false; ; {
@@ -54,7 +54,7 @@ func TestReadersWhileApplying(t *testing.T) {
 	wg.Go(func() {
 		for img := range images {
 			l.disk.write(t, img)
-			l.m.Persisted(img)
+			l.m.MarkPersisted(img)
 			l.m.Digests()
 			l.m.Authors(tickets, "acme", "main")
 		}
@@ -63,7 +63,7 @@ func TestReadersWhileApplying(t *testing.T) {
 		site := []crdt.Site{"acme", "globex"}[i%2]
 		l.publish(epochOne, crdt.OpID{}, edit(author(site, 1), crdt.Seq(i/2+1), key(byte(i%7+1), "title"), int64(i), "x"))
 		if i%100 == 99 {
-			images <- l.m.TakeDirty()
+			images <- l.m.TakeChanges()
 		}
 	}
 	close(images)
@@ -107,20 +107,20 @@ func TestDiesWhilePageIsRewritten(t *testing.T) {
 	for record := range byte(40) { // ends the page of those
 		write(record + 41)
 	}
-	room := l.m.ThinBytes()
-	c := l.m.TakeDirty()
-	if len(c.Thinned) == 0 {
+	room := l.m.CompactionBytes()
+	c := l.m.TakeChanges()
+	if len(c.Compactions) == 0 {
 		t.Fatal("no page is thin: the test tests nothing")
 	}
 	write(6)
 	l.disk.write(t, c)
-	for _, p := range c.Thinned {
-		room -= int64(len(l.disk.at(p.PageName, c.Meta.Index)))
+	for _, p := range c.Compactions {
+		room -= int64(len(l.disk.at(p.PageKey, c.Meta.Index)))
 	}
 	if room < 0 {
 		t.Errorf("thin pages took %d bytes more than they were said to", -room)
 	}
-	l.m.Persisted(c)
+	l.m.MarkPersisted(c)
 	if !reflect.DeepEqual(l.m.Image(), twin.m.Image()) {
 		t.Fatal("the state differs from that of a machine in memory")
 	}

@@ -37,31 +37,31 @@ func (d *dirty) author(p *pactState, a *author) {
 // must do to what it has. No page is in two of the lists. It shares only immutable
 // parts with the Machine, so it may be read while Apply goes on.
 type Changes struct {
-	Meta    Meta
-	Roster  *Roster     // nil: as it was
-	Pacts   []PactRow   // sorted
-	Authors []AuthorRow // sorted
-	Pages   []Page      // that are new, or have grown
-	Thinned []*Thinned  // that lose their dead versions
-	Emptied []PageName  // that are no more, if they ever were
-	Kept    []Kept      // versions that join the history
-	Cuts    []Cut       // sorted: what may leave it; of pacts that are not here, all may
-	Archive Archive     // history that came with an image; nil is none
+	Meta         Meta
+	Membership   *Membership    // nil: as it was
+	Pacts        []PactRow      // sorted
+	Authors      []AuthorRow    // sorted
+	Pages        []Page         // that are new, or have grown
+	Compactions  []*Compaction  // that lose their dead versions
+	RemovedPages []PageKey      // that are no more, if they ever were
+	History      []HistoryBatch // versions that join the history
+	PruneBounds  []PruneBound   // sorted: what may leave it; of pacts that are not here, all may
+	Archive      Archive        // history that came with an image; nil is none
 
 	generation uint64 // of the Machine's state
 }
 
 // Page is a page that is new, or has grown.
 type Page struct {
-	PageName
+	PageKey
 	Data []byte // message RegisterPage of storage.proto
 
 	page *page
 }
 
-// Thinned is an old page whose dead versions shall go.
-type Thinned struct {
-	PageName
+// Compaction is an old page whose dead versions shall go.
+type Compaction struct {
+	PageKey
 
 	page *page
 	dead []uint32 // as of the Changes' index
@@ -70,21 +70,21 @@ type Thinned struct {
 
 // Rewrite returns the page's new bytes for those that it has in the store. It
 // must have been called before Persisted.
-func (t *Thinned) Rewrite(data []byte) ([]byte, error) {
+func (t *Compaction) Rewrite(data []byte) ([]byte, error) {
 	var err error
 	t.thin, err = thin(data, t.First, t.dead)
 	return t.thin.data, err
 }
 
-// TakeDirty returns what changed since the last TakeDirty, Load or New, as of
+// TakeChanges returns what changed since the last TakeChanges, Load or New, as of
 // the applied index, and begins anew. Changes that cannot be made durable are
 // lost: the caller must stop. Those that were are told to Persisted, in order.
-func (m *Machine) TakeDirty() *Changes {
+func (m *Machine) TakeChanges() *Changes {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := &Changes{Meta: m.meta(), generation: m.generation}
 	if m.dirty.roster {
-		c.Roster = m.roster
+		c.Membership = m.roster
 	}
 	for name := range m.dirty.pacts {
 		c.Pacts = append(c.Pacts, m.pacts[name].row())
@@ -104,8 +104,8 @@ func (m *Machine) TakeDirty() *Changes {
 	return c
 }
 
-// ThinBytes bounds the bytes of old pages that the next Changes have rewritten.
-func (m *Machine) ThinBytes() int64 {
+// CompactionBytes bounds the bytes of old pages that the next Changes have rewritten.
+func (m *Machine) CompactionBytes() int64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	pages := 0
@@ -120,7 +120,7 @@ func (f *feed) take(pact crdt.Pact, c *Changes) {
 	for _, n := range f.fresh {
 		if g := f.pages[n]; g != nil {
 			g.fresh, g.taken = false, true
-			c.Pages = append(c.Pages, Page{PageName{pact, g.first}, slices.Clip(g.data), g})
+			c.Pages = append(c.Pages, Page{PageKey{pact, g.first}, slices.Clip(g.data), g})
 		}
 	}
 	var later []uint32
@@ -129,20 +129,20 @@ func (f *feed) take(pact crdt.Pact, c *Changes) {
 		switch {
 		case g == nil:
 		case g.stored:
-			c.Thinned = append(c.Thinned, &Thinned{PageName: PageName{pact, g.first}, page: g, dead: slices.Clone(g.dead)})
+			c.Compactions = append(c.Compactions, &Compaction{PageKey: PageKey{pact, g.first}, page: g, dead: slices.Clone(g.dead)})
 		default:
 			later = append(later, n)
 		}
 	}
 	for _, first := range f.emptied {
-		c.Emptied = append(c.Emptied, PageName{pact, first})
+		c.RemovedPages = append(c.RemovedPages, PageKey{pact, first})
 	}
 	f.fresh, f.thin, f.emptied = nil, later, nil
 }
 
-// Persisted tells that c is durable in the Machine's Source, which has its pages
+// MarkPersisted tells that c is durable in the Machine's Source, which has its pages
 // from now on: beyond what may be kept in memory they are given away.
-func (m *Machine) Persisted(c *Changes) {
+func (m *Machine) MarkPersisted(c *Changes) {
 	m.steady.Lock()
 	defer m.steady.Unlock()
 	m.mu.Lock()
@@ -156,7 +156,7 @@ func (m *Machine) Persisted(c *Changes) {
 	for _, p := range m.pacts {
 		p.history.persisted(c.Meta.Index)
 	}
-	for _, t := range c.Thinned {
+	for _, t := range c.Compactions {
 		m.keptBytes -= len(t.page.data)
 		t.page.adopt(&t.thin)
 		t.page.thin = false
@@ -171,9 +171,9 @@ func (m *Machine) Persisted(c *Changes) {
 	m.saved = c.Meta.Index
 }
 
-// KeepPages sets how many bytes of pages stay in memory though the Source has
+// SetPageCacheSize sets how many bytes of pages stay in memory though the Source has
 // them, from the next Persisted on.
-func (m *Machine) KeepPages(bytesMax int) {
+func (m *Machine) SetPageCacheSize(bytesMax int) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.keptMax = bytesMax
@@ -195,7 +195,7 @@ func (m *Machine) keep(g *page) {
 func (m *Machine) meta() Meta {
 	return Meta{
 		Index: m.index, Hub: m.hub, Epoch: m.epoch, Pacts: m.sums(),
-		AuditIndex: m.auditIndex, AuditPacts: m.auditPacts, Roster: m.roster.sum(), ClockMillis: m.clock,
+		AuditIndex: m.auditIndex, AuditPacts: m.auditPacts, MembershipDigest: m.roster.sum(), ClockMillis: m.clock,
 	}
 }
 

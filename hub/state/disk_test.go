@@ -17,7 +17,7 @@ type disk struct {
 	meta    state.Meta
 	pacts   map[crdt.Pact]state.PactRow
 	authors map[crdt.Author]state.AuthorRow
-	pages   map[state.PageName][]written
+	pages   map[state.PageKey][]written
 	history []written        // messages, never removed
 	taken   []*state.Changes // not yet written
 	reads   int              // of pages
@@ -31,7 +31,7 @@ type written struct {
 func newDisk() *disk {
 	return &disk{
 		pacts: map[crdt.Pact]state.PactRow{}, authors: map[crdt.Author]state.AuthorRow{},
-		pages: map[state.PageName][]written{},
+		pages: map[state.PageKey][]written{},
 	}
 }
 
@@ -59,14 +59,14 @@ func (d *disk) checkpoint(t tb, m *state.Machine) {
 }
 
 // take takes what is dirty; the Machine goes on.
-func (d *disk) take(m *state.Machine) { d.taken = append(d.taken, m.TakeDirty()) }
+func (d *disk) take(m *state.Machine) { d.taken = append(d.taken, m.TakeChanges()) }
 
 // settle gives away what was taken.
 func (d *disk) settle(t tb, m *state.Machine) {
 	t.Helper()
 	for _, c := range d.taken {
 		d.write(t, c)
-		m.Persisted(c)
+		m.MarkPersisted(c)
 	}
 	d.taken = nil
 }
@@ -82,20 +82,20 @@ func (d *disk) write(t tb, c *state.Changes) {
 	for _, r := range c.Authors {
 		d.authors[r.State.Author] = r
 	}
-	put := func(name state.PageName, data []byte) {
+	put := func(name state.PageKey, data []byte) {
 		d.pages[name] = append(d.pages[name], written{c.Meta.Index, slices.Clone(data)})
 	}
 	for _, p := range c.Pages {
-		put(p.PageName, p.Data)
+		put(p.PageKey, p.Data)
 	}
-	for _, p := range c.Thinned {
-		data, err := p.Rewrite(d.at(p.PageName, c.Meta.Index-1))
+	for _, p := range c.Compactions {
+		data, err := p.Rewrite(d.at(p.PageKey, c.Meta.Index-1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		put(p.PageName, data)
+		put(p.PageKey, data)
 	}
-	for _, name := range c.Emptied {
+	for _, name := range c.RemovedPages {
 		put(name, nil)
 	}
 	keep := func(message []byte) error {
@@ -105,13 +105,13 @@ func (d *disk) write(t tb, c *state.Changes) {
 	if c.Archive != nil {
 		check(t, c.Archive.Each(keep))
 	}
-	for i := range c.Kept {
-		check(t, c.Kept[i].Each(keep))
+	for i := range c.History {
+		check(t, c.History[i].Each(keep))
 	}
 }
 
 // at returns a page as it was at a checkpoint.
-func (d *disk) at(name state.PageName, index uint64) (data []byte) {
+func (d *disk) at(name state.PageKey, index uint64) (data []byte) {
 	for _, w := range d.pages[name] {
 		if w.index <= index {
 			data = w.data
@@ -120,7 +120,7 @@ func (d *disk) at(name state.PageName, index uint64) (data []byte) {
 	return data
 }
 
-func (d *disk) Page(name state.PageName, index uint64) ([]byte, error) {
+func (d *disk) Page(name state.PageKey, index uint64) ([]byte, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.reads++
@@ -134,15 +134,15 @@ func (d *disk) Page(name state.PageName, index uint64) ([]byte, error) {
 	return data, nil
 }
 
-func (*disk) Hold(uint64) func() { return func() {} }
+func (*disk) Pin(uint64) func() { return func() {} }
 
-func (d *disk) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func([]byte) (bool, error)) error {
+func (d *disk) ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func([]byte) (bool, error)) error {
 	var op crdt.Op
 	more := true
-	return d.AllKept(index, func(message []byte) error {
-		v, err := state.ReadKept(message)
+	return d.ScanAllHistory(index, func(message []byte) error {
+		v, err := state.DecodeHistoryVersion(message)
 		if err == nil {
-			err = v.Op(&op, new(crdt.Interner))
+			err = v.DecodeOp(&op, new(crdt.Interner))
 		}
 		if err == nil && more && v.Offset >= from && op.Key == *key {
 			more, err = visit(message)
@@ -151,7 +151,7 @@ func (d *disk) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func([]
 	})
 }
 
-func (d *disk) AllKept(index uint64, visit func([]byte) error) error {
+func (d *disk) ScanAllHistory(index uint64, visit func([]byte) error) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	for _, w := range d.history {
@@ -169,21 +169,21 @@ func (d *disk) load(t tb) *state.Machine {
 	t.Helper()
 	l := state.NewLoader(d.meta)
 	for _, r := range d.pacts {
-		check(t, l.Pact(&r))
+		check(t, l.AddPact(&r))
 	}
 	for _, r := range d.authors {
-		check(t, l.Author(&r))
+		check(t, l.AddAuthor(&r))
 	}
-	var names []state.PageName
+	var names []state.PageKey
 	for name := range d.pages {
 		names = append(names, name)
 	}
-	slices.SortFunc(names, func(a, b state.PageName) int { return cmp.Compare(a.First, b.First) })
+	slices.SortFunc(names, func(a, b state.PageKey) int { return cmp.Compare(a.First, b.First) })
 	for _, name := range names {
 		if data := d.at(name, d.meta.Index); data != nil {
-			var page state.Contents
-			check(t, page.Read(data))
-			check(t, l.Page(name, &page))
+			var page state.DecodedPage
+			check(t, page.Decode(data))
+			check(t, l.AddPage(name, &page))
 		}
 	}
 	m := state.New()

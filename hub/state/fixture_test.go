@@ -56,7 +56,7 @@ type log struct {
 func newLog(t tb) *log {
 	t.Helper()
 	l := &log{m: state.New()}
-	res := l.apply(&command.Found{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: agreement(1).Encode()})
+	res := l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: agreement(1).Encode()})
 	for _, c := range res.Commands {
 		if c.Reason != "" {
 			t.Fatalf("founding: %s", c.Reason)
@@ -67,7 +67,7 @@ func newLog(t tb) *log {
 
 // apply sends commands through the codec, as raft does.
 func (l *log) apply(cs ...command.Command) state.Result {
-	e := command.Entry{TimeMillis: now, DriftMaxMillis: driftMax, Commands: cs}
+	e := command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: cs}
 	decoded, err := command.Decode(e.Encode())
 	if err != nil {
 		panic(err)
@@ -87,9 +87,9 @@ func (l *log) apply(cs ...command.Command) state.Result {
 }
 
 // get reads one register.
-func (l *log) get(k crdt.Key) *state.Stored { return get(l.m, k) }
+func (l *log) get(k crdt.Key) *state.StoredRegister { return get(l.m, k) }
 
-func get(m *state.Machine, k crdt.Key) *state.Stored {
+func get(m *state.Machine, k crdt.Key) *state.StoredRegister {
 	s, err := m.Get(k)
 	if err != nil {
 		panic(err)
@@ -131,9 +131,9 @@ func on(op crdt.Op, pred crdt.OpID, birth crdt.Offset) crdt.Op {
 }
 
 // feedAll reads the whole feed in pages of n.
-func feedAll(t tb, m *state.Machine, after crdt.Position, n int) []*state.Stored {
+func feedAll(t tb, m *state.Machine, after crdt.Position, n int) []*state.StoredRegister {
 	t.Helper()
-	var out []*state.Stored
+	var out []*state.StoredRegister
 	for {
 		s, err := m.Feed(tickets, after, n, 1<<20)
 		if err != nil {

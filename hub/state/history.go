@@ -22,17 +22,17 @@ type Archive interface {
 type messages [][]byte
 
 // unsourced is the history of a state that has no source; nil if there is none.
-func (f *Frozen) unsourced() Archive {
+func (f *Snapshot) unsourced() Archive {
 	if f.Meta.ClockMillis == 0 || f.archive == nil && len(f.history) == 0 {
 		return nil
 	}
 	return unsourced{f}
 }
 
-type unsourced struct{ *Frozen }
+type unsourced struct{ *Snapshot }
 
 // Each implements Archive.
-func (u unsourced) Each(visit func(message []byte) error) error { return u.History(visit) }
+func (u unsourced) Each(visit func(message []byte) error) error { return u.ScanHistory(visit) }
 
 // Each implements Archive.
 func (m messages) Each(visit func(message []byte) error) error {
@@ -44,10 +44,10 @@ func (m messages) Each(visit func(message []byte) error) error {
 	return nil
 }
 
-// Cut says what of a pact's history may go: versions whose successor is older
+// PruneBound says what of a pact's history may go: versions whose successor is older
 // than Millis, and those at or below Head. The horizon of a pact never goes back, so
 // replicas that prune at different moments answer alike.
-type Cut struct {
+type PruneBound struct {
 	Pact   crdt.Pact
 	Millis int64
 	Head   crdt.Offset
@@ -131,13 +131,13 @@ func (h *history) keep(row uint32, v kept) int {
 }
 
 // unsaved returns what no checkpoint has; h may be nil.
-func (h *history) unsaved(pact crdt.Pact) (out []Kept) {
+func (h *history) unsaved(pact crdt.Pact) (out []HistoryBatch) {
 	if h == nil {
 		return nil
 	}
 	for _, s := range append(slices.Clip(h.taken), h.fresh) {
 		if len(s.versions) > 0 {
-			out = append(out, Kept{pact, slices.Clip(s.versions)})
+			out = append(out, HistoryBatch{pact, slices.Clip(s.versions)})
 		}
 	}
 	return out
@@ -160,11 +160,11 @@ func (m *Machine) takeHistory(c *Changes) {
 		if h == nil {
 			continue
 		}
-		c.Cuts = append(c.Cuts, Cut{name, h.horizon(m.clock), h.head})
+		c.PruneBounds = append(c.PruneBounds, PruneBound{name, h.horizon(m.clock), h.head})
 		if len(h.fresh.versions) == 0 {
 			continue
 		}
-		c.Kept = append(c.Kept, Kept{name, h.fresh.versions})
+		c.History = append(c.History, HistoryBatch{name, h.fresh.versions})
 		if m.source != nil { // else nobody tells when it is durable, nor reads it back
 			h.fresh.index = m.index
 			h.taken = append(h.taken, h.fresh)
@@ -173,24 +173,24 @@ func (m *Machine) takeHistory(c *Changes) {
 	}
 }
 
-// Cut returns what may go of a pact's history; ok is false if all may.
-func (c *Changes) Cut(pact crdt.Pact) (cut Cut, ok bool) {
-	i, ok := slices.BinarySearchFunc(c.Cuts, pact, func(c Cut, pact crdt.Pact) int { return cmp.Compare(c.Pact, pact) })
+// PruneBound returns what may go of a pact's history; ok is false if all may.
+func (c *Changes) PruneBound(pact crdt.Pact) (cut PruneBound, ok bool) {
+	i, ok := slices.BinarySearchFunc(c.PruneBounds, pact, func(c PruneBound, pact crdt.Pact) int { return cmp.Compare(c.Pact, pact) })
 	if !ok {
-		return Cut{}, false
+		return PruneBound{}, false
 	}
-	return c.Cuts[i], true
+	return c.PruneBounds[i], true
 }
 
-// Kept is versions of one pact that join its history.
-type Kept struct {
+// HistoryBatch is versions of one pact that join its history.
+type HistoryBatch struct {
 	Pact     crdt.Pact
 	versions []kept
 }
 
 // Each calls visit with each version's message (HistoryVersion of storage.proto),
 // in the order of offsets. The message is valid until visit returns.
-func (k *Kept) Each(visit func(message []byte) error) error {
+func (k *HistoryBatch) Each(visit func(message []byte) error) error {
 	var buf []byte
 	for i := range k.versions {
 		buf = k.versions[i].append(buf[:0])
@@ -218,8 +218,8 @@ func (k *kept) append(b []byte) []byte {
 	return b
 }
 
-// KeptVersion is a message of history, read.
-type KeptVersion struct {
+// HistoryVersion is a message of history, read.
+type HistoryVersion struct {
 	Millis   int64
 	Offset   crdt.Offset
 	Replaced crdt.Offset // 0: it was the register's first
@@ -227,28 +227,28 @@ type KeptVersion struct {
 	birth    crdt.Position
 }
 
-// ReadKept reads a message HistoryVersion but for its op. It refuses, as damage,
+// DecodeHistoryVersion reads a message HistoryVersion but for its op. It refuses, as damage,
 // every form that is not written here. The result aliases message.
-func ReadKept(message []byte) (KeptVersion, error) {
+func DecodeHistoryVersion(message []byte) (HistoryVersion, error) {
 	e, rest, err := nextEntry(message)
 	if err != nil {
-		return KeptVersion{}, err
+		return HistoryVersion{}, err
 	}
-	v := KeptVersion{Offset: e.offset, op: e.op, birth: e.birth}
+	v := HistoryVersion{Offset: e.offset, op: e.op, birth: e.birth}
 	var at uint64
 	var ok bool
 	if len(rest) > 0 && rest[0] == tagKeptAt {
 		if at, rest, ok = number[uint64](rest, tagKeptAt); !ok || at == 0 || int64(at) < 0 {
-			return KeptVersion{}, errKept
+			return HistoryVersion{}, errKept
 		}
 	}
 	if len(rest) > 0 {
 		if v.Replaced, rest, ok = number[crdt.Offset](rest, tagKeptReplaced); !ok || v.Replaced == 0 {
-			return KeptVersion{}, errKept
+			return HistoryVersion{}, errKept
 		}
 	}
 	if len(rest) > 0 || v.Replaced >= v.Offset {
-		return KeptVersion{}, errKept
+		return HistoryVersion{}, errKept
 	}
 	v.Millis = int64(at)
 	return v, nil
@@ -256,17 +256,17 @@ func ReadKept(message []byte) (KeptVersion, error) {
 
 var errKept = fmt.Errorf("%w: a version of the history is malformed", ErrDamaged)
 
-// Op decodes the version's op, with names that several share.
-func (v *KeptVersion) Op(op *crdt.Op, names *crdt.Interner) error {
+// DecodeOp decodes the version's op, with names that several share.
+func (v *HistoryVersion) DecodeOp(op *crdt.Op, names *crdt.Interner) error {
 	if err := names.DecodeOp(op, v.op); err != nil {
 		return fmt.Errorf("%w: version %d of the history: %w", ErrDamaged, v.Offset, err)
 	}
 	return nil
 }
 
-// History calls visit with every message of history, in any order. The message is
+// ScanHistory calls visit with every message of history, in any order. The message is
 // valid until visit returns.
-func (f *Frozen) History(visit func(message []byte) error) error {
+func (f *Snapshot) ScanHistory(visit func(message []byte) error) error {
 	if f.Meta.ClockMillis == 0 {
 		return nil // no pact keeps any
 	}
@@ -276,7 +276,7 @@ func (f *Frozen) History(visit func(message []byte) error) error {
 		}
 	}
 	if f.source != nil {
-		if err := f.source.AllKept(f.saved, visit); err != nil {
+		if err := f.source.ScanAllHistory(f.saved, visit); err != nil {
 			return err
 		}
 	}

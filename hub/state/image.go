@@ -13,14 +13,14 @@ import (
 
 // AuthorState is how far one author of one pact is known.
 type AuthorState struct {
-	Author  crdt.Author
-	Seen    crdt.Seq // newest that was answered for good
-	Applied crdt.Seq // newest that was applied
-	Heard   crdt.Seq // newest among the ops that members offered
+	Author   crdt.Author
+	Seen     crdt.Seq // newest that was answered for good
+	Applied  crdt.Seq // newest that was applied
+	Reseeded crdt.Seq // newest among the ops that members offered
 }
 
-// RefusedRun is a run of seqs that were refused for one reason.
-type RefusedRun struct {
+// RefusedRange is a run of seqs that were refused for one reason.
+type RefusedRange struct {
 	From, To crdt.Seq // inclusive
 	Reason   Reason
 }
@@ -29,7 +29,7 @@ type RefusedRun struct {
 type AuthorRow struct {
 	Pact    crdt.Pact
 	State   AuthorState
-	Refused []RefusedRun // ascending
+	Refused []RefusedRange // ascending
 }
 
 // PactRow is a pact without its registers and authors.
@@ -54,8 +54,8 @@ type Meta struct {
 	// AuditIndex and AuditPacts are what the newest Audit made us remember.
 	AuditIndex uint64
 	AuditPacts []command.PactDigest
-	// Roster is the digest of the roster; zero while that is empty.
-	Roster [sha256.Size]byte
+	// MembershipDigest is the digest of the roster; zero while that is empty.
+	MembershipDigest [sha256.Size]byte
 	// ClockMillis is the greatest clock of a leader in the log since some pact keeps
 	// history; 0 while none does.
 	ClockMillis int64
@@ -64,13 +64,13 @@ type Meta struct {
 // Image is a whole state, decoded: for states of moderate size. Treat it as
 // read-only.
 type Image struct {
-	Meta    Meta
-	Roster  *Roster // nil where it is empty
-	Pacts   []PactRow
-	Authors []AuthorRow
+	Meta       Meta
+	Membership *Membership // nil where it is empty
+	Pacts      []PactRow
+	Authors    []AuthorRow
 	// Registers, each once. A Machine gives them in ascending order of offset
 	// within a pact; Restore takes them in any order.
-	Registers []*Stored
+	Registers []*StoredRegister
 	// History is what pacts keep of old versions; nil is nothing.
 	History Archive
 }
@@ -78,7 +78,7 @@ type Image struct {
 // Image returns the whole state, of a Machine that has all of it in memory. Where
 // a Source has pages, use Freeze: Image panics if one cannot be read.
 func (m *Machine) Image() *Image {
-	f := m.Freeze()
+	f := m.Snapshot()
 	defer f.Close()
 	img, err := f.Image()
 	if err != nil {
@@ -87,20 +87,20 @@ func (m *Machine) Image() *Image {
 	return img
 }
 
-// Frozen is a state as it was at one index. It holds what it needs of the
+// Snapshot is a state as it was at one index. It holds what it needs of the
 // Machine, which goes on, and reads the pages that were given away as they then
 // were. It is for one goroutine, which must Close it.
-type Frozen struct {
-	Meta    Meta
-	Roster  *Roster     // nil where it is empty
-	Pacts   []PactRow   // sorted
-	Authors []AuthorRow // sorted
-	feeds   []frozenFeed
-	history []Kept // that the source lacks
-	archive Archive
-	source  Source // nil: none
-	saved   uint64 // index of the checkpoint that the source shall read
-	release func()
+type Snapshot struct {
+	Meta       Meta
+	Membership *Membership // nil where it is empty
+	Pacts      []PactRow   // sorted
+	Authors    []AuthorRow // sorted
+	feeds      []frozenFeed
+	history    []HistoryBatch // that the source lacks
+	archive    Archive
+	source     Source // nil: none
+	saved      uint64 // index of the checkpoint that the source shall read
+	release    func()
 }
 
 type frozenFeed struct {
@@ -108,16 +108,16 @@ type frozenFeed struct {
 	views  []view
 }
 
-// Freeze returns the state as it is. Apply waits meanwhile, some 100 ns a page.
-func (m *Machine) Freeze() *Frozen {
+// Snapshot returns the state as it is. Apply waits meanwhile, some 100 ns a page.
+func (m *Machine) Snapshot() *Snapshot {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	f := &Frozen{Meta: m.meta(), release: func() {}}
+	f := &Snapshot{Meta: m.meta(), release: func() {}}
 	if !m.roster.isEmpty() {
-		f.Roster = m.roster
+		f.Membership = m.roster
 	}
 	if m.source != nil {
-		f.source, f.saved, f.release = m.source, m.saved, m.source.Hold(m.saved)
+		f.source, f.saved, f.release = m.source, m.saved, m.source.Pin(m.saved)
 	}
 	f.archive = m.archive
 	for _, name := range m.names() {
@@ -136,22 +136,22 @@ func (m *Machine) Freeze() *Frozen {
 }
 
 // Close releases the pages.
-func (f *Frozen) Close() { f.release() }
+func (f *Snapshot) Close() { f.release() }
 
-// Piece is some registers of one pact.
-type Piece struct {
+// Chunk is some registers of one pact.
+type Chunk struct {
 	reader *reader
 	view   *view
 }
 
-// Pieces returns all registers, pact by pact in ascending order of offset. Several
+// Chunks returns all registers, pact by pact in ascending order of offset. Several
 // pieces may be read at once.
-func (f *Frozen) Pieces() iter.Seq[Piece] {
-	return func(yield func(Piece) bool) {
+func (f *Snapshot) Chunks() iter.Seq[Chunk] {
+	return func(yield func(Chunk) bool) {
 		for i := range f.feeds {
 			of := &f.feeds[i]
 			for j := range of.views {
-				if !yield(Piece{&of.reader, &of.views[j]}) {
+				if !yield(Chunk{&of.reader, &of.views[j]}) {
 					return
 				}
 			}
@@ -161,7 +161,7 @@ func (f *Frozen) Pieces() iter.Seq[Piece] {
 
 // Each calls visit with each register's message (StoredRegister of storage.proto), which
 // is valid until visit returns.
-func (p *Piece) Each(visit func(message []byte)) error {
+func (p *Chunk) Each(visit func(message []byte)) error {
 	_, err := p.reader.each(p.view, 0, func(e *entry) (bool, error) {
 		visit(e.message)
 		return true, nil
@@ -180,12 +180,12 @@ func (f *frozenFeed) each(visit func(e *entry) error) error {
 }
 
 // Image decodes f.
-func (f *Frozen) Image() (*Image, error) {
-	img := &Image{Meta: f.Meta, Roster: f.Roster, Pacts: f.Pacts, Authors: f.Authors}
+func (f *Snapshot) Image() (*Image, error) {
+	img := &Image{Meta: f.Meta, Membership: f.Membership, Pacts: f.Pacts, Authors: f.Authors}
 	var names crdt.Interner
 	for i := range f.feeds {
 		err := f.feeds[i].each(func(e *entry) error {
-			v := Version{Op: e.op, Offset: e.offset, Birth: e.birth}
+			v := EncodedRegister{Op: e.op, Offset: e.offset, Origin: e.birth}
 			s, err := v.Decode(&names)
 			img.Registers = append(img.Registers, s)
 			return err
@@ -199,7 +199,7 @@ func (f *Frozen) Image() (*Image, error) {
 		return img, nil
 	}
 	var history messages
-	err := f.History(func(message []byte) error {
+	err := f.ScanHistory(func(message []byte) error {
 		history = append(history, slices.Clone(message))
 		return nil
 	})

@@ -4,9 +4,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// RegistersMax bounds the registers of a pact that sets no limit itself. It is
+// DefaultMaxRegisters bounds the registers of a pact that sets no limit itself. It is
 // part of what an entry means: every replica must have the same.
-const RegistersMax = 1 << 24
+const DefaultMaxRegisters = 1 << 24
 
 // offeredRoom is how many registers offers may bring beyond registersMax. A pact
 // that was full is rebuilt in any order, while its members go on writing: what one
@@ -22,7 +22,7 @@ func (p *pactState) registersMax() uint64 {
 	if n := p.agreed.Limits.Registers; n > 0 {
 		return uint64(n)
 	}
-	return RegistersMax
+	return DefaultMaxRegisters
 }
 
 // room says why op may not make the record or register that it is on, "" if it
@@ -36,9 +36,9 @@ func (p *pactState) room(op *crdt.Op, registersMax uint64) Reason {
 	rec := p.find(op.Key.Type, op.Key.Record)
 	switch {
 	case rec == 0 && recordsMax > 0 && p.records.rows.len() >= recordsMax:
-		return ReasonRecords
+		return ReasonQuotaRecords
 	case full && p.at(rec, p.fields.id(string(op.Key.Field))) == 0:
-		return ReasonRegisters
+		return ReasonQuotaRegisters
 	}
 	return ""
 }
@@ -54,7 +54,7 @@ func (p *pactState) roomOffered(o *offered) Reason {
 	}
 	at := p.at(p.find(o.Op.Key.Type, o.Op.Key.Record), p.fields.id(string(o.Op.Key.Field)))
 	if p.rows.at(at).digest != o.Op.Digest() { // it is there: room says so
-		return ReasonRegisters
+		return ReasonQuotaRegisters
 	}
 	return ""
 }

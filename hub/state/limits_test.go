@@ -16,7 +16,7 @@ func limited(t *testing.T, limits pact.Limits) *log {
 	p := agreement(1)
 	p.Limits = limits
 	l := &log{m: state.New()}
-	for _, c := range l.apply(&command.Found{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: p.Encode()}).Commands {
+	for _, c := range l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: p.Encode()}).Commands {
 		if c.Reason != "" {
 			t.Fatalf("founding: %s", c.Reason)
 		}
@@ -65,10 +65,10 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 	alive := acme.send(t, life(2, crdt.Lifecycle{}, 1), "")
 
 	// Full: nothing new, neither a record, a register, nor a conflict record.
-	acme.send(t, write(3, "title", 2), state.ReasonRegisters)
-	acme.send(t, write(1, "notes", 2), state.ReasonRegisters)
-	globex.send(t, write(1, "title", 2), state.ReasonRegisters) // would win unseen
-	globex.send(t, write(1, "title", 0), state.ReasonRegisters) // would lose
+	acme.send(t, write(3, "title", 2), state.ReasonQuotaRegisters)
+	acme.send(t, write(1, "notes", 2), state.ReasonQuotaRegisters)
+	globex.send(t, write(1, "title", 2), state.ReasonQuotaRegisters) // would win unseen
+	globex.send(t, write(1, "title", 0), state.ReasonQuotaRegisters) // would lose
 	if got := l.get(key(1, "title")); got.Register.Op.ID() != first {
 		t.Fatalf("a refused op has become current: %s", got.Register.Op.ID())
 	}
@@ -79,11 +79,11 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 		t.Fatal(err)
 	}
 	l, acme.l, globex.l = again, again, again
-	acme.send(t, write(3, "title", 3), state.ReasonRegisters)
+	acme.send(t, write(3, "title", 3), state.ReasonQuotaRegisters)
 	second := globex.send(t, on(write(1, "title", 4), first, 0), "")
-	acme.send(t, on(life(1, shown(first), 5), live, 0), state.ReasonRegisters) // has not seen the second
+	acme.send(t, on(life(1, shown(first), 5), live, 0), state.ReasonQuotaRegisters) // has not seen the second
 	deleted := acme.send(t, on(life(2, shown(other), 5), alive, 0), "")
-	globex.send(t, on(write(2, "title", 6), other, 0), state.ReasonRegisters) // an edit in a deleted record
+	globex.send(t, on(write(2, "title", 6), other, 0), state.ReasonQuotaRegisters) // an edit in a deleted record
 	acme.send(t, on(life(2, crdt.Lifecycle{}, 7), deleted, 0), "")
 	info, err := l.m.Pact(tickets)
 	if err != nil || info.Digest.Registers.Count() != 4 {
@@ -101,7 +101,7 @@ func TestPactIsFullOfRegisters(t *testing.T) {
 		t.Fatalf("the edit %s that the delete had not seen is not recorded", second)
 	}
 	acme.send(t, write(3, "title", 8), "")
-	acme.send(t, write(4, "title", 8), state.ReasonRegisters)
+	acme.send(t, write(4, "title", 8), state.ReasonQuotaRegisters)
 }
 
 // A pact that is full, and holds a conflict record of the last op besides, is
@@ -131,7 +131,7 @@ func TestFullPactIsRebuilt(t *testing.T) {
 		}
 		for _, s := range held {
 			birth := crdt.Position{Epoch: epochOld, Offset: s.Register.Origin.Offset}
-			if r := l.offer("globex", nil, nil, command.Offered{Op: s.Register.Op, Birth: birth}).Ops[0]; r.Outcome != state.OutcomeApplied {
+			if r := l.offer("globex", nil, nil, command.ReseedRegister{Op: s.Register.Op, Origin: birth}).Ops[0]; r.Outcome != state.OutcomeApplied {
 				t.Errorf("%s, backward %v: %s %s", s.Register.Op.Key, backward, r.Outcome, r.Reason)
 			}
 		}
@@ -139,7 +139,7 @@ func TestFullPactIsRebuilt(t *testing.T) {
 			t.Errorf("backward %v: %d registers, want those 5", backward, got.Digest.Registers.Count())
 		}
 		other := &sender{l: l, name: author("acme", 2)}
-		other.send(t, edit(crdt.Author{}, 0, key(9, "title"), 3, "x"), state.ReasonRegisters) // only offers may
+		other.send(t, edit(crdt.Author{}, 0, key(9, "title"), 3, "x"), state.ReasonQuotaRegisters) // only offers may
 	}
 }
 
@@ -147,14 +147,14 @@ func TestFullPactIsRebuilt(t *testing.T) {
 func TestOffersFillPact(t *testing.T) {
 	const limit, room, atOnce = 1 << 10, 1 << 16, 1 << 10
 	l := limited(t, pact.Limits{Registers: limit})
-	told := func(n int) command.Offered { // every version of another life of the hub
+	told := func(n int) command.ReseedRegister { // every version of another life of the hub
 		k := key(1, "title")
 		k.Record[0], k.Record[1] = byte(n%limit), byte(n%limit>>8)
 		op := edit(author("acme", 1), crdt.Seq(n+1), k, int64(n/limit+1), "x")
-		return command.Offered{Op: op, Birth: crdt.Position{Epoch: crdt.Epoch(0x1000 + n/limit), Offset: crdt.Offset(n + 1)}}
+		return command.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: crdt.Epoch(0x1000 + n/limit), Offset: crdt.Offset(n + 1)}}
 	}
 	for from := 0; from < limit+room; from += atOnce {
-		var registers []command.Offered
+		var registers []command.ReseedRegister
 		for n := range atOnce {
 			registers = append(registers, told(from+n))
 		}
@@ -171,7 +171,7 @@ func TestOffersFillPact(t *testing.T) {
 	more := told(limit + room)
 	more.Op.Author = author("acme", 2) // of whom nothing must be heard
 	for _, r := range l.offer("globex", nil, nil, more, told(limit+room+1)).Ops {
-		if r.Outcome != state.OutcomeRefused || r.Reason != state.ReasonRegisters {
+		if r.Outcome != state.OutcomeRefused || r.Reason != state.ReasonQuotaRegisters {
 			t.Fatalf("one too many: %s %s", r.Outcome, r.Reason)
 		}
 	}
@@ -189,7 +189,7 @@ func TestPactIsFullOfRecords(t *testing.T) {
 	acme := &sender{l: l, name: author("acme", 1)}
 	acme.send(t, edit(crdt.Author{}, 0, key(1, "title"), 1, "x"), "")
 	acme.send(t, edit(crdt.Author{}, 0, key(2, "title"), 1, "x"), "")
-	acme.send(t, edit(crdt.Author{}, 0, key(3, "title"), 1, "x"), state.ReasonRecords)
+	acme.send(t, edit(crdt.Author{}, 0, key(3, "title"), 1, "x"), state.ReasonQuotaRecords)
 	acme.send(t, edit(crdt.Author{}, 0, key(2, "notes"), 1, "x"), "")
-	acme.send(t, edit(crdt.Author{}, 0, key(3, "notes"), 1, "x"), state.ReasonRecords)
+	acme.send(t, edit(crdt.Author{}, 0, key(3, "notes"), 1, "x"), state.ReasonQuotaRecords)
 }

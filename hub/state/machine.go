@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// PactsMax bounds how many pacts one hub holds, so that an Audit fits an entry.
-const PactsMax = 1024
+// MaxPacts bounds how many pacts one hub holds, so that an Audit fits an entry.
+const MaxPacts = 1024
 
 // Errors of reading, to be matched with errors.Is.
 var (
@@ -25,7 +25,7 @@ var (
 	ErrCursor      = errors.New("cursor is beyond the head")
 )
 
-// Machine is the state. One goroutine calls Apply, TakeDirty and Restore; every
+// Machine is the state. One goroutine calls Apply, TakeChanges and Restore; every
 // other method may be called by any goroutine at any time and waits at most for
 // the entry that is being applied. The zero Machine is not usable: call New.
 type Machine struct {
@@ -35,7 +35,7 @@ type Machine struct {
 	epoch crdt.Epoch
 	pacts map[crdt.Pact]*pactState
 
-	roster *Roster // never nil
+	roster *Membership // never nil
 
 	auditIndex uint64
 	auditPacts []command.PactDigest
@@ -69,7 +69,7 @@ type Machine struct {
 }
 
 // New returns the empty state, at index 0.
-func New() *Machine { return &Machine{pacts: map[crdt.Pact]*pactState{}, roster: &Roster{}} }
+func New() *Machine { return &Machine{pacts: map[crdt.Pact]*pactState{}, roster: &Membership{}} }
 
 // Index returns the index of the newest applied entry; 0 before the first.
 func (m *Machine) Index() uint64 {
@@ -139,7 +139,7 @@ func (m *Machine) Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) 
 
 // Get returns the newest version of one register, nil if it was never written.
 // An error says that its page could not be read.
-func (m *Machine) Get(key crdt.Key) (*Stored, error) {
+func (m *Machine) Get(key crdt.Key) (*StoredRegister, error) {
 	for try := 0; ; try++ {
 		s, err := m.get(key)
 		if !errors.Is(err, ErrPageGone) || try == triesMax {
@@ -152,7 +152,7 @@ func (m *Machine) Get(key crdt.Key) (*Stored, error) {
 // meanwhile: once or twice, unless the source has lost them.
 const triesMax = 10
 
-func (m *Machine) get(key crdt.Key) (*Stored, error) {
+func (m *Machine) get(key crdt.Key) (*StoredRegister, error) {
 	m.mu.RLock()
 	p, ok := m.pacts[key.Pact]
 	var at uint32
@@ -175,7 +175,7 @@ func (m *Machine) get(key crdt.Key) (*Stored, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := Version{Op: e.op, Offset: e.offset, Birth: e.birth}
+	v := EncodedRegister{Op: e.op, Offset: e.offset, Origin: e.birth}
 	return v.Decode(nil)
 }
 

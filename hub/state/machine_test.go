@@ -76,7 +76,7 @@ func agree(t *rapid.T, w *twin, s *sim, i int) {
 		return
 	}
 	feed := feedAll(t, s.m, crdt.Position{}, 100)
-	if !slices.EqualFunc(feed, w.feed(), func(a *state.Stored, b version) bool {
+	if !slices.EqualFunc(feed, w.feed(), func(a *state.StoredRegister, b version) bool {
 		return a.Offset == b.offset && a.Register.Digest == b.reg.Digest && a.Register.Origin == b.reg.Origin
 	}) {
 		t.Fatalf("feeds differ: machine %d, twin %d entries", len(feed), len(w.feed()))
@@ -94,7 +94,7 @@ func feedLaws(t *rapid.T, s *sim, w *twin) {
 			want = append(want, v.offset)
 		}
 	}
-	if !slices.EqualFunc(got, want, func(a *state.Stored, b crdt.Offset) bool { return a.Offset == b }) {
+	if !slices.EqualFunc(got, want, func(a *state.StoredRegister, b crdt.Offset) bool { return a.Offset == b }) {
 		t.Fatalf("feed behind %s: %d entries, want %d", cursor, len(got), len(want))
 	}
 	cursor.Offset = w.head + 1

@@ -51,7 +51,7 @@ func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, on spot) (c
 		return 0, ReasonStampBase
 	}
 	if p.crowded(rec, v, life, verdict) {
-		return 0, ReasonRegisters
+		return 0, ReasonQuotaRegisters
 	}
 	head := p.head
 	m.resolve(p, rec, field, &cur, v, verdict)

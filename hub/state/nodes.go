@@ -8,17 +8,17 @@ import (
 
 // node changes r by one act; a reason means that r is as it was, or to be
 // thrown away.
-func (r *Roster) node(c *command.Node, nowMillis int64) Reason {
+func (r *Membership) node(c *command.Node, nowMillis int64) Reason {
 	if !validNode(c.Name) || c.Replaces != "" && (!validNode(c.Replaces) || c.Replaces == c.Name) {
 		return ReasonNodeMalformed
 	}
 	if r.IsRemoved(c.Name) {
 		return ReasonNodeRemoved
 	}
-	switch c.Act {
+	switch c.Action {
 	case command.NodeAdmit:
 		return r.admit(c.Name, c.Replaces, nowMillis)
-	case command.NodeTell:
+	case command.NodeAnnounce:
 		return r.tell(c)
 	case command.NodeReplace:
 		return r.replace(c, nowMillis)
@@ -30,9 +30,9 @@ func (r *Roster) node(c *command.Node, nowMillis int64) Reason {
 
 // admit lets a node of that name join. One that has joined already is not
 // admitted again: that would be a second node of one name.
-func (r *Roster) admit(name, replaces string, nowMillis int64) Reason {
-	if n, ok := r.Node(name); ok && n.Told() {
-		return ReasonNodeKnown
+func (r *Membership) admit(name, replaces string, nowMillis int64) Reason {
+	if n, ok := r.Node(name); ok && n.Announced() {
+		return ReasonNodeExists
 	}
 	if reason := r.mayReplace(replaces); reason != "" {
 		return reason
@@ -41,26 +41,26 @@ func (r *Roster) admit(name, replaces string, nowMillis int64) Reason {
 	if reason != "" {
 		return reason
 	}
-	n.Replaces, n.ActedMillis = replaces, nowMillis
+	n.Replaces, n.UpdatedMillis = replaces, nowMillis
 	return ""
 }
 
 // tell takes what a node says of itself. Founders are members before anybody
 // admits them, so this may be the first that is heard of a node: the leader lets
 // only members speak.
-func (r *Roster) tell(c *command.Node) Reason {
-	if command.CheckAddress(c.Nodes) != nil || command.CheckAddress(c.Agents) != nil || c.Speaks < command.KindNode {
+func (r *Membership) tell(c *command.Node) Reason {
+	if command.CheckAddress(c.NodeAddress) != nil || command.CheckAddress(c.AgentAddress) != nil || c.FeatureVersion < command.KindNode {
 		return ReasonNodeMalformed
 	}
 	n, reason := r.entry(c.Name)
 	if reason != "" {
 		return reason
 	}
-	n.Nodes, n.Agents, n.Software, n.Speaks, n.ExpiresMillis = c.Nodes, c.Agents, c.Software, c.Speaks, c.ExpiresMillis
+	n.NodeAddress, n.AgentAddress, n.Software, n.FeatureVersion, n.ExpiresMillis = c.NodeAddress, c.AgentAddress, c.Software, c.FeatureVersion, c.ExpiresMillis
 	return ""
 }
 
-func (r *Roster) replace(c *command.Node, nowMillis int64) Reason {
+func (r *Membership) replace(c *command.Node, nowMillis int64) Reason {
 	i, ok := r.find(c.Name)
 	if !ok {
 		return ReasonNodeUnknown
@@ -68,12 +68,12 @@ func (r *Roster) replace(c *command.Node, nowMillis int64) Reason {
 	if reason := r.mayReplace(c.Replaces); reason != "" {
 		return reason
 	}
-	r.Nodes[i].Replaces, r.Nodes[i].ActedMillis = c.Replaces, nowMillis
+	r.Nodes[i].Replaces, r.Nodes[i].UpdatedMillis = c.Replaces, nowMillis
 	return ""
 }
 
 // mayReplace: nobody takes the place of one who is gone.
-func (r *Roster) mayReplace(name string) Reason {
+func (r *Membership) mayReplace(name string) Reason {
 	if name != "" && r.IsRemoved(name) {
 		return ReasonNodeRemoved
 	}
@@ -82,12 +82,12 @@ func (r *Roster) mayReplace(name string) Reason {
 
 // remove marks a node as gone for good, and forgets the one that has been gone
 // longest when there are too many.
-func (r *Roster) remove(c *command.Node, nowMillis int64) Reason {
+func (r *Membership) remove(c *command.Node, nowMillis int64) Reason {
 	n, reason := r.entry(c.Name)
 	if reason != "" {
 		return reason
 	}
-	*n = NodeState{Name: n.Name, Software: n.Software, Removed: true, Why: c.Why, ActedMillis: nowMillis}
+	*n = NodeState{Name: n.Name, Software: n.Software, Removed: true, RemovalReason: c.RemovalReason, UpdatedMillis: nowMillis}
 	for i := range r.Nodes {
 		if r.Nodes[i].Replaces == c.Name {
 			r.Nodes[i].Replaces = "" // done
@@ -100,7 +100,7 @@ func (r *Roster) remove(c *command.Node, nowMillis int64) Reason {
 			continue
 		}
 		removed++
-		if oldest < 0 || r.Nodes[i].ActedMillis < r.Nodes[oldest].ActedMillis {
+		if oldest < 0 || r.Nodes[i].UpdatedMillis < r.Nodes[oldest].UpdatedMillis {
 			oldest = i
 		}
 	}
@@ -112,7 +112,7 @@ func (r *Roster) remove(c *command.Node, nowMillis int64) Reason {
 
 // entry returns the node of that name, a new one if need be; it is valid until
 // the next call.
-func (r *Roster) entry(name string) (*NodeState, Reason) {
+func (r *Membership) entry(name string) (*NodeState, Reason) {
 	i, ok := r.find(name)
 	if ok {
 		return &r.Nodes[i], ""
@@ -123,58 +123,58 @@ func (r *Roster) entry(name string) (*NodeState, Reason) {
 			live++
 		}
 	}
-	if live >= NodesMax {
-		return nil, ReasonNodes
+	if live >= MaxNodes {
+		return nil, ReasonQuotaNodes
 	}
 	r.Nodes = slices.Insert(r.Nodes, i, NodeState{Name: name})
 	return &r.Nodes[i], ""
 }
 
 // issue makes a token valid, in the place of an older one for the same node.
-func (r *Roster) issue(c *command.Token, nowMillis int64) Reason {
+func (r *Membership) issue(c *command.Token, nowMillis int64) Reason {
 	switch {
 	case !validNode(c.Node) || c.Replaces != "" && (!validNode(c.Replaces) || c.Replaces == c.Node):
 		return ReasonNodeMalformed
 	case c.ExpiresMillis <= nowMillis:
-		return ReasonToken
+		return ReasonTokenInvalid
 	case r.IsRemoved(c.Node):
 		return ReasonNodeRemoved
 	}
-	if n, ok := r.Node(c.Node); ok && n.Told() {
-		return ReasonNodeKnown
+	if n, ok := r.Node(c.Node); ok && n.Announced() {
+		return ReasonNodeExists
 	}
 	if reason := r.mayReplace(c.Replaces); reason != "" {
 		return reason
 	}
 	r.Tokens = slices.DeleteFunc(r.Tokens, func(t TokenState) bool { return t.Node == c.Node })
-	if len(r.Tokens) >= TokensMax {
-		return ReasonTokens
+	if len(r.Tokens) >= MaxTokens {
+		return ReasonQuotaTokens
 	}
 	i, taken := r.findToken(c.ID)
 	if taken {
-		return ReasonToken
+		return ReasonTokenInvalid
 	}
 	r.Tokens = slices.Insert(r.Tokens, i, TokenState{
-		ID: c.ID, Node: c.Node, Replaces: c.Replaces, Secret: c.Secret, ExpiresMillis: c.ExpiresMillis,
+		ID: c.ID, Node: c.Node, Replaces: c.Replaces, SecretHash: c.SecretHash, ExpiresMillis: c.ExpiresMillis,
 	})
 	return ""
 }
 
 // spend uses a token up for one key, and admits its node.
-func (r *Roster) spend(c *command.Token, nowMillis int64) Reason {
+func (r *Membership) spend(c *command.Token, nowMillis int64) Reason {
 	i, ok := r.findToken(c.ID)
-	if !ok || c.Key == [32]byte{} {
-		return ReasonToken
+	if !ok || c.KeyHash == [32]byte{} {
+		return ReasonTokenInvalid
 	}
 	t := &r.Tokens[i]
-	switch t.Key {
-	case c.Key:
+	switch t.KeyHash {
+	case c.KeyHash:
 		return "" // again
 	case [32]byte{}:
 	default:
-		return ReasonToken
+		return ReasonTokenInvalid
 	}
-	t.Key = c.Key
+	t.KeyHash = c.KeyHash
 	if r.IsRemoved(t.Node) {
 		return ReasonNodeRemoved
 	}

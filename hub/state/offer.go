@@ -18,13 +18,13 @@ const (
 
 // offered is one register of an offer, decoded as far as the rules need it.
 type offered struct {
-	*command.Offered
+	*command.ReseedRegister
 	said *crdt.Op        // the op that somebody wrote: of a conflict record, its loser
 	lost *crdt.Conflict  // of a conflict record
 	life *crdt.Lifecycle // of a ~life register
 }
 
-func (m *Machine) offer(c *command.Offer, e *command.Entry, res *Result) CommandResult {
+func (m *Machine) offer(c *command.Reseed, e *command.Entry, res *Result) CommandResult {
 	n := len(c.Registers)
 	out := CommandResult{Ops: make([]OpResult, n, n+1)}
 	if c.End != nil {
@@ -48,13 +48,13 @@ func (m *Machine) offer(c *command.Offer, e *command.Entry, res *Result) Command
 	return out
 }
 
-func (m *Machine) offerOne(p *pactState, r *command.Offered, e *command.Entry) OpResult {
-	o := offered{Offered: r}
+func (m *Machine) offerOne(p *pactState, r *command.ReseedRegister, e *command.Entry) OpResult {
+	o := offered{ReseedRegister: r}
 	if reason := m.checkOffered(p, &o, e); reason != "" {
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
 	if p.heard >= heardMax && p.author(o.said.Author) == nil {
-		return OpResult{Outcome: OutcomeRetry, Reason: ReasonAuthors}
+		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 	}
 	return OpResult{Outcome: OutcomeApplied, Offset: m.join(p, &o)}
 }
@@ -63,7 +63,7 @@ func (m *Machine) offerOne(p *pactState, r *command.Offered, e *command.Entry) O
 // by a refusal.
 func (m *Machine) checkOffered(p *pactState, o *offered, e *command.Entry) Reason {
 	op := &o.Op
-	if op.Key.Pact != p.agreed.Name || o.Birth.Epoch == 0 || o.Birth.Offset == 0 {
+	if op.Key.Pact != p.agreed.Name || o.Origin.Epoch == 0 || o.Origin.Offset == 0 {
 		return ReasonMalformed
 	}
 	if reason := o.decode(); reason != "" {
@@ -78,7 +78,7 @@ func (m *Machine) checkOffered(p *pactState, o *offered, e *command.Entry) Reaso
 	if future(op.Stamp, e) {
 		return ReasonStampFuture
 	}
-	if o.Birth.Epoch == m.epoch && !p.bornHere(o) {
+	if o.Origin.Epoch == m.epoch && !p.bornHere(o) {
 		return ReasonStampBase
 	}
 	return p.roomOffered(o)
@@ -114,11 +114,11 @@ func unreadable(err error) Reason {
 // nothing is lost: as what stands here, or as what that hides.
 func (p *pactState) bornHere(o *offered) bool {
 	at := p.at(p.find(o.Op.Key.Type, o.Op.Key.Record), p.fields.id(string(o.Op.Key.Field)))
-	if o.Birth.Offset > p.head || at == 0 {
+	if o.Origin.Offset > p.head || at == 0 {
 		return false
 	}
 	cur := p.header(at, o.Op.Key.Field)
-	r := crdt.NewRegister(o.Op, o.Birth)
+	r := crdt.NewRegister(o.Op, o.Origin)
 	return r.Compare(&cur) <= 0
 }
 
@@ -132,8 +132,8 @@ func (m *Machine) join(p *pactState, o *offered) crdt.Offset {
 	field := p.fields.intern(string(op.Key.Field))
 	at := p.at(rec, field)
 	v := derived(*op)
-	v.Origin = o.Birth
-	came := sighting{&v.Register, o.Place}
+	v.Origin = o.Origin
+	came := sighting{&v.Register, o.ReadAt}
 	if at != 0 {
 		offset := p.offset(at)
 		cur := p.header(at, op.Key.Field)
@@ -247,7 +247,7 @@ func (p *pactState) recorded(rec, at uint32, lost *crdt.Conflict) {
 
 // offerEnd completes an agent's offer: its outbox goes on behind After, and what
 // it had read of older epochs is now in this state.
-func (m *Machine) offerEnd(p *pactState, c *command.Offer) OpResult {
+func (m *Machine) offerEnd(p *pactState, c *command.Reseed) OpResult {
 	if after := c.End.After; !after.IsZero() {
 		if after.Author.Site != c.Site || after.Author.Agent != c.Agent {
 			return OpResult{Outcome: OutcomeRefused, Reason: ReasonForged}
@@ -256,7 +256,7 @@ func (m *Machine) offerEnd(p *pactState, c *command.Offer) OpResult {
 			return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed}
 		}
 		if !p.mayAnswer(p.author(after.Author), after.Author) {
-			return OpResult{Outcome: OutcomeRetry, Reason: ReasonAuthors}
+			return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 		}
 		a := m.hear(p, after)
 		if after.Seq > a.seen {
@@ -266,7 +266,7 @@ func (m *Machine) offerEnd(p *pactState, c *command.Offer) OpResult {
 			m.dirty.author(p, a)
 		}
 	}
-	m.knows(p, c.End.Held)
+	m.knows(p, c.End.Cursors)
 	return OpResult{Outcome: OutcomeApplied, Offset: p.head}
 }
 

@@ -11,8 +11,8 @@ import (
 
 const epochOld crdt.Epoch = 0xd0
 
-func offeredAt(op crdt.Op, offset crdt.Offset) command.Offered {
-	return command.Offered{Op: op, Birth: crdt.Position{Epoch: epochOld, Offset: offset}}
+func offeredAt(op crdt.Op, offset crdt.Offset) command.ReseedRegister {
+	return command.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: epochOld, Offset: offset}}
 }
 
 // What may not stand is refused, each register alone, and nothing is touched.
@@ -23,7 +23,7 @@ func TestRefusedOffers(t *testing.T) {
 	lost := crdt.NewConflict(&loser, &winner)
 	foreign := lost
 	foreign.Loser.Author.Site = "umbrella"
-	with := func(change func(*crdt.Op)) command.Offered {
+	with := func(change func(*crdt.Op)) command.ReseedRegister {
 		op := good
 		change(&op)
 		return offeredAt(op, 7)
@@ -31,7 +31,7 @@ func TestRefusedOffers(t *testing.T) {
 	spoiled := lost.Op()
 	spoiled.Stamp++
 	for name, c := range map[string]struct {
-		register command.Offered
+		register command.ReseedRegister
 		reason   state.Reason
 	}{
 		"an author outside the pact":  {with(func(o *crdt.Op) { o.Author.Site = "umbrella" }), state.ReasonNotMember},
@@ -49,9 +49,9 @@ func TestRefusedOffers(t *testing.T) {
 		"no seq":                         {with(func(o *crdt.Op) { o.Seq = 0 }), state.ReasonMalformed},
 		"no name":                        {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
 		"no value":                       {with(func(o *crdt.Op) { o.Value = nil }), state.ReasonMalformed},
-		"no birth":                       {command.Offered{Op: good}, state.ReasonMalformed},
-		"a birth that is to come":        {command.Offered{Op: good, Birth: crdt.Position{Epoch: epochOne, Offset: 99}}, state.ReasonStampBase},
-		"a birth that this hub has made": {command.Offered{Op: good, Birth: crdt.Position{Epoch: epochOne, Offset: 1}}, state.ReasonStampBase},
+		"no birth":                       {command.ReseedRegister{Op: good}, state.ReasonMalformed},
+		"a birth that is to come":        {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 99}}, state.ReasonStampBase},
+		"a birth that this hub has made": {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 1}}, state.ReasonStampBase},
 		"a record of a foreign loser":    {offeredAt(foreign.Op(), 7), state.ReasonNotMember},
 		"a record that is made up":       {offeredAt(spoiled, 7), state.ReasonMalformed},
 	} {
@@ -86,12 +86,12 @@ func TestRefusedOffers(t *testing.T) {
 func TestOffersElsewhere(t *testing.T) {
 	l := newLog(t)
 	register := offeredAt(edit(author("acme", 1), 1, key(1, "title"), 1, "x"), 7)
-	for reason, c := range map[state.Reason]*command.Offer{
-		state.ReasonEpoch:       {Site: "acme", Agent: "main", Pact: tickets, Epoch: 5, Registers: []command.Offered{register}},
-		state.ReasonPactUnknown: {Site: "acme", Agent: "main", Pact: "other", Epoch: epochOne, Registers: []command.Offered{register}},
-		state.ReasonNotMember:   {Site: "umbrella", Agent: "main", Pact: tickets, Epoch: epochOne, Registers: []command.Offered{register}},
+	for reason, c := range map[state.Reason]*command.Reseed{
+		state.ReasonEpoch:       {Site: "acme", Agent: "main", Pact: tickets, Epoch: 5, Registers: []command.ReseedRegister{register}},
+		state.ReasonPactUnknown: {Site: "acme", Agent: "main", Pact: "other", Epoch: epochOne, Registers: []command.ReseedRegister{register}},
+		state.ReasonNotMember:   {Site: "umbrella", Agent: "main", Pact: tickets, Epoch: epochOne, Registers: []command.ReseedRegister{register}},
 	} {
-		c.End = &command.OfferEnd{}
+		c.End = &command.ReseedEnd{}
 		res := l.apply(c).Commands[0]
 		if len(res.Ops) != 2 || res.Ops[0].Outcome != state.OutcomeRetry || res.Ops[1].Reason != reason {
 			t.Errorf("%s: %+v", reason, res)
@@ -111,14 +111,14 @@ func TestOfferEnd(t *testing.T) {
 	if r := l.publish(epochOne, after, next)[0]; r.Outcome != state.OutcomeGap {
 		t.Fatalf("before the offer: %+v", r)
 	}
-	if r := l.offer("globex", nil, &command.OfferEnd{After: after}).Ops[0]; r.Reason != state.ReasonForged {
+	if r := l.offer("globex", nil, &command.ReseedEnd{After: after}).Ops[0]; r.Reason != state.ReasonForged {
 		t.Fatalf("somebody else's word: %+v", r)
 	}
-	if r := l.offer("acme", nil, &command.OfferEnd{After: crdt.OpID{Author: a}}).Ops[0]; r.Reason != state.ReasonMalformed {
+	if r := l.offer("acme", nil, &command.ReseedEnd{After: crdt.OpID{Author: a}}).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Fatalf("no seq: %+v", r)
 	}
 	held := []crdt.Position{{Epoch: epochOld, Offset: 40}, {}, {Epoch: epochOne, Offset: 1}}
-	if r := l.offer("acme", crdt.Lineage{{Child: epochOld, Parent: 0xc0, At: 5}, {Child: epochOne, Parent: 0xc0, At: 5}}, &command.OfferEnd{After: after, Held: held}).Ops[0]; r.Outcome != state.OutcomeApplied {
+	if r := l.offer("acme", crdt.Lineage{{Child: epochOld, Parent: 0xc0, At: 5}, {Child: epochOne, Parent: 0xc0, At: 5}}, &command.ReseedEnd{After: after, Cursors: held}).Ops[0]; r.Outcome != state.OutcomeApplied {
 		t.Fatalf("the end: %+v", r)
 	}
 	if r := l.publish(epochOne, after, next)[0]; r.Outcome != state.OutcomeApplied {
@@ -131,7 +131,7 @@ func TestOfferEnd(t *testing.T) {
 	}
 	for i := range crdt.Offset(50) { // what agents tell is bounded
 		l.publish(epochOne, crdt.OpID{}, edit(author("globex", uint64(i+1)), 1, key(byte(i), "notes"), 1, "y"))
-		l.offer("acme", nil, &command.OfferEnd{Held: []crdt.Position{{Epoch: epochOld, Offset: 41 + i}}})
+		l.offer("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: 41 + i}}})
 	}
 	info, _ = l.m.Pact(tickets)
 	if n := len(info.Lineage); n > 10 || !info.Lineage.Covers(crdt.Position{Epoch: epochOne, Offset: info.Head + 1}, crdt.Position{Epoch: epochOld, Offset: 90}) {
@@ -145,7 +145,7 @@ func TestHeardSeqs(t *testing.T) {
 	a := author("acme", 1)
 	op := edit(a, 1, key(1, "title"), 1, "x")
 	l.offer("globex", nil, nil, offeredAt(op, 7))
-	if got := l.m.Authors(tickets, "acme", "main"); len(got) != 1 || got[0].Heard != 1 || got[0].Seen != 0 {
+	if got := l.m.Authors(tickets, "acme", "main"); len(got) != 1 || got[0].Reseeded != 1 || got[0].Seen != 0 {
 		t.Fatalf("authors %+v", got)
 	}
 	other := edit(a, 1, key(1, "title"), 1, "another")
@@ -167,12 +167,12 @@ func TestOfferPact(t *testing.T) {
 	all := []crdt.Site{"acme", "globex", "initech"}
 	l := &log{m: state.New()}
 	offer := func(version uint32, sites ...crdt.Site) state.CommandResult {
-		return l.apply(&command.OfferPact{Sites: sites, Document: agreement(version).Encode()}).Commands[0]
+		return l.apply(&command.AcceptPact{Sites: sites, Document: agreement(version).Encode()}).Commands[0]
 	}
-	if r := offer(3, all...); r.Reason != state.ReasonUnfounded {
+	if r := offer(3, all...); r.Reason != state.ReasonNotBootstrapped {
 		t.Fatalf("before founding: %+v", r)
 	}
-	l.apply(&command.Found{Hub: hubID, Epoch: epochOne})
+	l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne})
 	for _, c := range []struct {
 		version uint32
 		sites   []crdt.Site
@@ -191,11 +191,11 @@ func TestOfferPact(t *testing.T) {
 	}
 	smaller := agreement(8)
 	smaller.Members, smaller.Deletes = all[:2], nil
-	r := l.apply(&command.OfferPact{Sites: all[:2], Document: smaller.Encode()}).Commands[0]
+	r := l.apply(&command.AcceptPact{Sites: all[:2], Document: smaller.Encode()}).Commands[0]
 	if r.Reason != state.ReasonUnaccepted {
 		t.Errorf("a member is put out without its word: %+v", r)
 	}
-	if r := l.apply(&command.OfferPact{Sites: all, Document: []byte{1, 2}}).Commands[0]; r.Reason != state.ReasonPactInvalid {
+	if r := l.apply(&command.AcceptPact{Sites: all, Document: []byte{1, 2}}).Commands[0]; r.Reason != state.ReasonPactInvalid {
 		t.Errorf("garbage: %+v", r)
 	}
 }
@@ -219,10 +219,10 @@ func TestOffersKeepWhatHistoryDecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var back []command.Offered // what is newer than the backup, the newest version first
+	var back []command.ReseedRegister // what is newer than the backup, the newest version first
 	for _, s := range feedAll(t, l.m, crdt.Position{Epoch: epochOne, Offset: 1}, 100) {
-		o := command.Offered{Op: s.Register.Op, Birth: s.Register.Origin}
-		back = append([]command.Offered{o}, back...)
+		o := command.ReseedRegister{Op: s.Register.Op, Origin: s.Register.Origin}
+		back = append([]command.ReseedRegister{o}, back...)
 	}
 	if len(back) != 2 || back[0].Op.ID() != next.ID() {
 		t.Fatalf("the record and the newest version were to come back, not %+v", back)
@@ -231,7 +231,7 @@ func TestOffersKeepWhatHistoryDecided(t *testing.T) {
 	l = newLog(t)
 	l.publish(epochOne, crdt.OpID{}, first)
 	l.apply(&command.Fork{Parent: epochOne, Child: 0xe2})
-	res := l.apply(&command.Offer{Site: "acme", Agent: "main", Pact: tickets, Epoch: 0xe2, Registers: back}).Commands[0]
+	res := l.apply(&command.Reseed{Site: "acme", Agent: "main", Pact: tickets, Epoch: 0xe2, Registers: back}).Commands[0]
 	for i, r := range res.Ops {
 		if r.Outcome != state.OutcomeApplied {
 			t.Fatalf("register %d: %+v", i, r)

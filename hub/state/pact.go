@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// lineageMax bounds the forks that a pact remembers; wire.LineageMax is the same.
+// lineageMax bounds the forks that a pact remembers; wire.MaxLineage is the same.
 const lineageMax = 1024
 
 // pactState is one pact: independent of every other.

@@ -13,27 +13,27 @@ import (
 // offsets: they are whole, but cannot be cut into pages as they come.
 var ErrUnordered = errors.New("the versions are not in the order of their offsets")
 
-// Paging cuts versions that come one by one into pages, as Loader.Page takes them
+// PageBuilder cuts versions that come one by one into pages, as Loader.AddPage takes them
 // and a store keeps them. The zero Paging is ready for use.
-type Paging struct {
+type PageBuilder struct {
 	// Spare is memory for the next page that is begun; it may be nil or too small.
 	Spare []byte
 
-	name PageName
+	name PageKey
 	last crdt.Offset
 	data []byte
 	done map[crdt.Pact]bool
 }
 
-// Filled is a page that is full, or the last of its pact.
-type Filled struct {
-	PageName
+// EncodedPage is a page that is full, or the last of its pact.
+type EncodedPage struct {
+	PageKey
 	Data []byte // message RegisterPage of storage.proto
 }
 
 // Add takes one version, message StoredRegister of storage.proto, which is copied. It
 // returns the page before it, if that is full or of another pact.
-func (p *Paging) Add(message []byte) (before *Filled, err error) {
+func (p *PageBuilder) Add(message []byte) (before *EncodedPage, err error) {
 	e, err := readEntry(message)
 	if err != nil {
 		return nil, err
@@ -47,26 +47,26 @@ func (p *Paging) Add(message []byte) (before *Filled, err error) {
 		return nil, ErrUnordered
 	}
 	if !same || len(p.data) >= pageFull || e.offset-p.name.First > math.MaxUint32 { // as in feed.appendable
-		before = p.End()
+		before = p.Finish()
 		if !same && p.name.Pact != "" {
 			if p.done == nil {
 				p.done = map[crdt.Pact]bool{}
 			}
 			p.done[p.name.Pact] = true
 		}
-		p.name = PageName{Pact: crdt.Pact(pact), First: e.offset}
+		p.name = PageKey{Pact: crdt.Pact(pact), First: e.offset}
 		p.data, p.Spare = slices.Grow(p.Spare[:0], pageBytes), nil
 	}
 	p.last, p.data = e.offset, appendEntry(p.data, &e)
 	return before, nil
 }
 
-// End returns the last page, nil if there is none. Nothing may be added afterwards.
-func (p *Paging) End() *Filled {
+// Finish returns the last page, nil if there is none. Nothing may be added afterwards.
+func (p *PageBuilder) Finish() *EncodedPage {
 	if len(p.data) == 0 {
 		return nil
 	}
-	return &Filled{p.name, p.data}
+	return &EncodedPage{p.name, p.data}
 }
 
 // readEntry reads one version by itself.

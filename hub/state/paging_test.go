@@ -10,7 +10,7 @@ import (
 // A page holds what its offsets can be told apart in, however little that is: an
 // old register may stand beside one that was written years later.
 func TestPagingOfDistantVersions(t *testing.T) {
-	var p Paging
+	var p PageBuilder
 	pages := 0
 	for i, offset := range []crdt.Offset{1, 2, 1 << 33, 1<<33 + 1} {
 		op := crdttest.Op(1<<20, "acme", crdt.Seq(i+1), "x")
@@ -26,7 +26,7 @@ func TestPagingOfDistantVersions(t *testing.T) {
 			pages++
 		}
 	}
-	if pages != 1 || p.End().First != 1<<33 {
-		t.Errorf("%d pages before the last, which begins at %d", pages, p.End().First)
+	if pages != 1 || p.Finish().First != 1<<33 {
+		t.Errorf("%d pages before the last, which begins at %d", pages, p.Finish().First)
 	}
 }

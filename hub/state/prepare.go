@@ -28,7 +28,7 @@ func (m *Machine) Prepare(e command.Entry) (done func(), err error) {
 	for _, c := range e.Commands {
 		m.prepareCommand(c, w, learned)
 		switch c.(type) {
-		case *command.Offer, *command.Fork:
+		case *command.Reseed, *command.Fork:
 			learned = true
 		}
 	}
@@ -47,12 +47,12 @@ func (m *Machine) cool() {
 }
 
 // wanted is the versions that an entry may meet, by the page that the source has.
-type wanted map[PageName][]crdt.Offset
+type wanted map[PageKey][]crdt.Offset
 
 // add asks for the version in a row.
 func (w wanted) add(p *pactState, at uint32) {
 	if g := p.feed.pages[p.rows.at(at).page]; g.data == nil {
-		name := PageName{p.agreed.Name, g.first}
+		name := PageKey{p.agreed.Name, g.first}
 		w[name] = append(w[name], p.offset(at))
 	}
 }
@@ -76,7 +76,7 @@ func (m *Machine) prepareCommand(c command.Command, w wanted, learned bool) {
 			}
 			w.prepare(p, op, at, crdt.Digest{}, learned)
 		}
-	case *command.Offer:
+	case *command.Reseed:
 		p, ok := m.pacts[c.Pact]
 		for i := 0; ok && i < len(c.Registers); i++ {
 			op := &c.Registers[i].Op
@@ -85,10 +85,10 @@ func (m *Machine) prepareCommand(c command.Command, w wanted, learned bool) {
 	}
 }
 
-// ErrTorn means that an entry was applied in part, because a version that it meets
+// ErrPartialApply means that an entry was applied in part, because a version that it meets
 // was not read beforehand: a fault of this program, not of the data. The state on
 // disk is whole; the one in memory must not be used any more.
-var ErrTorn = errors.New("an entry met a version that is not in memory")
+var ErrPartialApply = errors.New("an entry met a version that is not in memory")
 
 // unread is what whole panics with, and Apply recovers.
 type unread struct{ err error }
@@ -147,7 +147,7 @@ type versionName struct {
 
 // read brings the versions into memory, until done.
 func (m *Machine) read(w wanted) error {
-	byPlace := func(a, b PageName) int { return cmp.Or(cmp.Compare(a.Pact, b.Pact), cmp.Compare(a.First, b.First)) }
+	byPlace := func(a, b PageKey) int { return cmp.Or(cmp.Compare(a.Pact, b.Pact), cmp.Compare(a.First, b.First)) }
 	for _, name := range slices.SortedFunc(maps.Keys(w), byPlace) {
 		data, err := m.source.Page(name, m.saved)
 		if errors.Is(err, ErrPageGone) { // the page is in the state's newest checkpoint

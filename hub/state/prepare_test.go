@@ -20,7 +20,7 @@ func given(t *testing.T) (*log, command.Entry) {
 	l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), 2, key(2, "title"), 0, "another page"))
 	l.disk.checkpoint(t, l.m)
 	op := edit(author("globex", 1), 1, key(1, "title"), 5, "globex's")
-	return l, command.Entry{TimeMillis: now, DriftMaxMillis: driftMax, Commands: []command.Command{
+	return l, command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{
 		&command.Publish{Site: "globex", Agent: op.Author.Agent, Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}},
 	}}
 }
@@ -32,7 +32,7 @@ func TestTornEntry(t *testing.T) {
 	l, e := given(t)
 	for range 2 {
 		res := l.m.Apply(l.index+1, e)
-		if !errors.Is(res.Err, state.ErrTorn) || res.Commands != nil || res.Advanced != nil {
+		if !errors.Is(res.Err, state.ErrPartialApply) || res.Commands != nil || res.Advanced != nil {
 			t.Fatalf("%+v", res)
 		}
 	}
@@ -117,7 +117,7 @@ func TestPrepareAfterAnOffer(t *testing.T) {
 	l := newDiskLog(t)
 	for at := range crdt.Offset(8) { // as many as are kept
 		l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), crdt.Seq(at+1), key(2, "title"), 0, "the head moves"))
-		l.offer("acme", nil, &command.OfferEnd{Held: []crdt.Position{{Epoch: epochOld, Offset: at + 1}}})
+		l.offer("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: at + 1}}})
 	}
 	l.offer("acme", nil, nil, offeredAt(edit(author("initech", 1), 1, key(1, "title"), 0, "of the old epoch"), 8))
 	l.disk.checkpoint(t, l.m)
@@ -129,8 +129,8 @@ func TestPrepareAfterAnOffer(t *testing.T) {
 		t.Fatalf("lineage %v: the delete has seen nothing", lineage)
 	}
 	res := l.apply(
-		&command.Offer{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, End: &command.OfferEnd{
-			Held: []crdt.Position{{Epoch: epochOld, Offset: 9}},
+		&command.Reseed{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, End: &command.ReseedEnd{
+			Cursors: []crdt.Position{{Epoch: epochOld, Offset: 9}},
 		}},
 		&command.Publish{Site: "globex", Agent: "main", Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}},
 	)

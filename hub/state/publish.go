@@ -48,7 +48,7 @@ func (m *Machine) admit(name crdt.Pact, epoch crdt.Epoch, site crdt.Site) (*pact
 	p, ok := m.pacts[name]
 	switch {
 	case m.hub.IsZero():
-		return nil, ReasonUnfounded
+		return nil, ReasonNotBootstrapped
 	case epoch != m.epoch:
 		return nil, ReasonEpoch
 	case !ok:
@@ -84,7 +84,7 @@ func (m *Machine) op(
 	case op.Seq != seen+1, !before.IsZero() && !p.knows(before):
 		return OpResult{Outcome: OutcomeGap, Reason: ReasonGap}
 	case !p.mayAnswer(a, op.Author):
-		return OpResult{Outcome: OutcomeRetry, Reason: ReasonAuthors}
+		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 	}
 	if a == nil {
 		a = p.newAuthor(op.Author)
@@ -158,7 +158,7 @@ func (p *pactState) check(c *command.Publish, a *author, op *crdt.Op, e *command
 // future reports whether a stamp is further ahead of the leader than is allowed.
 func future(stamp crdt.Stamp, e *command.Entry) bool {
 	ahead := stamp.Millis() - e.TimeMillis
-	return stamp.Millis() > e.TimeMillis && (ahead < 0 || uint64(ahead) > e.DriftMaxMillis)
+	return stamp.Millis() > e.TimeMillis && (ahead < 0 || uint64(ahead) > e.MaxDriftMillis)
 }
 
 // standsOn reports whether the name of op stands on other content.

@@ -18,20 +18,20 @@ var ErrPageGone = errors.New("page is gone")
 type Source interface {
 	// Page returns the bytes of a page as they were at the checkpoint of that
 	// index, or ErrPageGone. They must not change afterwards.
-	Page(name PageName, index uint64) ([]byte, error)
-	// Hold keeps the pages of that checkpoint readable until it is released.
-	Hold(index uint64) (release func())
-	// Kept calls visit with messages (HistoryVersion of storage.proto) of a register's
+	Page(name PageKey, index uint64) ([]byte, error)
+	// Pin keeps the pages of that checkpoint readable until it is released.
+	Pin(index uint64) (release func())
+	// ScanHistory calls visit with messages (HistoryVersion of storage.proto) of a register's
 	// versions from an offset on, ascending, as of the checkpoint of that index, until
 	// visit says that it is enough; or it answers ErrPageGone. A message is valid
 	// until visit returns.
-	Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func(message []byte) (more bool, err error)) error
-	// AllKept is Kept for every register.
-	AllKept(index uint64, visit func(message []byte) error) error
+	ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func(message []byte) (more bool, err error)) error
+	// ScanAllHistory is Kept for every register.
+	ScanAllHistory(index uint64, visit func(message []byte) error) error
 }
 
-// PageName names one page of a hub.
-type PageName struct {
+// PageKey names one page of a hub.
+type PageKey struct {
 	Pact  crdt.Pact
 	First crdt.Offset // that the page began with
 }
@@ -81,7 +81,7 @@ func (r *reader) bytes(first crdt.Offset, data []byte) ([]byte, error) {
 	if r.source == nil {
 		return nil, fmt.Errorf("%w: page %d of pact %s has no source", ErrDamaged, first, r.pact)
 	}
-	return r.source.Page(PageName{r.pact, first}, r.index)
+	return r.source.Page(PageKey{r.pact, first}, r.index)
 }
 
 // each calls visit with every version of v that lives and stands behind after,
@@ -110,12 +110,12 @@ func (r *reader) each(v *view, after crdt.Offset, visit func(e *entry) (more boo
 
 // read returns what stands in views behind after, within the limits, and where
 // the reader then is: at head, if that was all.
-func (r *reader) read(views []view, after, head crdt.Offset, entriesMax, bytesMax int) ([]Version, crdt.Offset, error) {
+func (r *reader) read(views []view, after, head crdt.Offset, entriesMax, bytesMax int) ([]EncodedRegister, crdt.Offset, error) {
 	room := 0
 	for i := range views {
 		room += views[i].live
 	}
-	out := make([]Version, 0, max(min(entriesMax, room), 1))
+	out := make([]EncodedRegister, 0, max(min(entriesMax, room), 1))
 	bytes, cursor := 0, head
 	visit := func(e *entry) (bool, error) {
 		bytes += len(e.op)
@@ -123,7 +123,7 @@ func (r *reader) read(views []view, after, head crdt.Offset, entriesMax, bytesMa
 			cursor = out[len(out)-1].Offset
 			return false, nil
 		}
-		out = append(out, Version{Op: e.op, Offset: e.offset, Birth: e.birth})
+		out = append(out, EncodedRegister{Op: e.op, Offset: e.offset, Origin: e.birth})
 		return true, nil
 	}
 	for i := range views {

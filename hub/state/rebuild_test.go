@@ -15,7 +15,7 @@ import (
 // offering is what an agent brings to a hub of another epoch: fixed at the
 // greeting, sent in parts.
 type offering struct {
-	registers []command.Offered
+	registers []command.ReseedRegister
 	older     crdt.Lineage // of the epochs that it had read; nil once it is told
 }
 
@@ -89,7 +89,7 @@ func TestOffersBringBackTheSame(t *testing.T) {
 		if err := state.New().Restore(s.m.Image()); err != nil {
 			t.Fatal(err)
 		}
-		if other := replay(t, s.entries); !slices.EqualFunc(other.Image().Registers, s.m.Image().Registers, func(a, b *state.Stored) bool {
+		if other := replay(t, s.entries); !slices.EqualFunc(other.Image().Registers, s.m.Image().Registers, func(a, b *state.StoredRegister) bool {
 			return a.Register.Digest == b.Register.Digest && a.Offset == b.Offset && a.Register.Origin == b.Register.Origin
 		}) {
 			t.Fatal("a second machine differs after the same log")
@@ -102,7 +102,7 @@ func TestOffersJoin(t *testing.T) {
 	defer state.SetPageFull(1)()
 	rapid.Check(t, func(t *rapid.T) {
 		l := newDiskLog(t)
-		var all []command.Offered
+		var all []command.ReseedRegister
 		want := map[crdt.Key]crdt.Register{}
 		for i := range rapid.IntRange(1, 12).Draw(t, "registers") {
 			a := author(rapid.SampledFrom([]crdt.Site{"acme", "globex"}).Draw(t, "site"), 1)
@@ -112,7 +112,7 @@ func TestOffersJoin(t *testing.T) {
 			r := crdt.NewRegister(op, birth)
 			known := want[k]
 			want[k] = *crdt.Join(&known, &r)
-			all = append(all, command.Offered{Op: op, Birth: birth})
+			all = append(all, command.ReseedRegister{Op: op, Origin: birth})
 		}
 		for _, i := range rapid.Permutation(append(indexes(len(all)), indexes(len(all))...)).Draw(t, "order") {
 			for _, r := range l.offer("initech", nil, nil, all[i]).Ops {
@@ -142,9 +142,9 @@ func indexes(n int) (out []int) {
 }
 
 // offer sends one part of an offer by the agent of a site.
-func (l *log) offer(site crdt.Site, older crdt.Lineage, end *command.OfferEnd, registers ...command.Offered) state.CommandResult {
+func (l *log) offer(site crdt.Site, older crdt.Lineage, end *command.ReseedEnd, registers ...command.ReseedRegister) state.CommandResult {
 	_, epoch := l.m.Hub()
-	return l.apply(&command.Offer{
+	return l.apply(&command.Reseed{
 		Site: site, Agent: "main", Pact: tickets, Epoch: epoch, Registers: registers, Lineage: older, End: end,
 	}).Commands[0]
 }
@@ -176,7 +176,7 @@ func (s *sim) lose() {
 	s.epoch++
 	var res state.Result
 	if _, parent := l.m.Hub(); parent == 0 {
-		res = l.apply(&command.Found{Hub: hubID, Epoch: s.epoch}, &command.OfferPact{
+		res = l.apply(&command.Bootstrap{Hub: hubID, Epoch: s.epoch}, &command.AcceptPact{
 			Sites: []crdt.Site{"acme", "globex", "initech"}, Document: agreement(1).Encode(),
 		})
 	} else {
@@ -240,7 +240,7 @@ func (s *sim) greet(a *agent) {
 		r := a.inbox[k]
 		now := crdt.Position{Epoch: s.epoch, Offset: info.Head}
 		if all || !info.Lineage.Covers(now, r.Origin) && !info.Lineage.Covers(now, r.place) {
-			a.offers.registers = append(a.offers.registers, command.Offered{Op: r.Op, Birth: r.Origin, Place: r.place})
+			a.offers.registers = append(a.offers.registers, command.ReseedRegister{Op: r.Op, Origin: r.Origin, ReadAt: r.place})
 		}
 	}
 	a.cursor = crdt.Position{Epoch: s.epoch}
@@ -253,9 +253,9 @@ func (s *sim) greet(a *agent) {
 func (s *sim) bring(a *agent) {
 	rest := a.offers.registers
 	n := rapid.IntRange(0, len(rest)).Draw(s.t, "part")
-	var end *command.OfferEnd
+	var end *command.ReseedEnd
 	if n == len(rest) {
-		end = &command.OfferEnd{Held: a.held}
+		end = &command.ReseedEnd{Cursors: a.held}
 		if a.passed > 0 {
 			end.After = a.outbox[a.passed-1].ID()
 		}

@@ -27,7 +27,7 @@ func BenchmarkReplica(b *testing.B) {
 	for i := range (b.N + benchOps - 1) / benchOps {
 		if i%ahead == 0 {
 			b.StopTimer()
-			r.log.m.TakeDirty()
+			r.log.m.TakeChanges()
 			for j := range raw {
 				raw[j] = r.next()
 			}
@@ -67,7 +67,7 @@ func newReplicaBench(b *testing.B) *replicaBench {
 	for _, f := range replicaFields {
 		p.Fields = append(p.Fields, pact.Field{Name: f, Type: pact.TypeText})
 	}
-	r.log.apply(&command.Found{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: p.Encode()})
+	r.log.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: p.Encode()})
 	r.log.toDisk(b) // so that Prepare has something to do; what comes after stays in memory
 	return r
 }
@@ -97,7 +97,7 @@ func (r *replicaBench) next() []byte {
 		w.last[n] = w.seq
 		c.Ops[j] = op
 	}
-	e := command.Entry{TimeMillis: now, DriftMaxMillis: driftMax, Commands: []command.Command{c}}
+	e := command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{c}}
 	return e.Encode()
 }
 

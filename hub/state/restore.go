@@ -34,11 +34,11 @@ func (m *Machine) RestoreFrom(img *Image, source Source, keptMax int) error {
 }
 
 func (m *Machine) restore(img *Image, source Source, keptMax int) error {
-	l, err := Begin(img)
+	l, err := NewImageLoader(img)
 	if err != nil {
 		return err
 	}
-	byOffset := func(a, b *Stored) int { return cmp.Compare(a.Offset, b.Offset) }
+	byOffset := func(a, b *StoredRegister) int { return cmp.Compare(a.Offset, b.Offset) }
 	registers := img.Registers
 	if !slices.IsSortedFunc(registers, byOffset) { // of several pacts, or as version 1 kept them
 		registers = slices.Clone(registers)
@@ -58,8 +58,8 @@ func FullChanges(img *Image) (*Changes, error) {
 	if err := m.Restore(img); err != nil {
 		return nil, err
 	}
-	c := m.TakeDirty()
-	c.Roster, c.Pacts, c.Authors = img.Roster, slices.Clone(img.Pacts), slices.Clone(img.Authors)
+	c := m.TakeChanges()
+	c.Membership, c.Pacts, c.Authors = img.Membership, slices.Clone(img.Pacts), slices.Clone(img.Authors)
 	sortRows(c.Pacts, c.Authors)
 	return c, nil
 }
@@ -68,37 +68,37 @@ func FullChanges(img *Image) (*Changes, error) {
 // authors, then pages, ascending within a pact. It is for one goroutine.
 type Loader struct {
 	meta   Meta
-	roster *Roster
+	roster *Membership
 	pacts  map[crdt.Pact]*pactState
 }
 
 // NewLoader begins to load the state that meta sums up.
 func NewLoader(meta Meta) *Loader {
-	return &Loader{meta: meta, roster: &Roster{}, pacts: make(map[crdt.Pact]*pactState, len(meta.Pacts))}
+	return &Loader{meta: meta, roster: &Membership{}, pacts: make(map[crdt.Pact]*pactState, len(meta.Pacts))}
 }
 
-// Begin begins to load an image, from its roster, pacts and authors.
-func Begin(img *Image) (*Loader, error) {
+// NewImageLoader begins to load an image, from its roster, pacts and authors.
+func NewImageLoader(img *Image) (*Loader, error) {
 	l := NewLoader(img.Meta)
-	l.Roster(img.Roster)
+	l.SetMembership(img.Membership)
 	for i := range img.Pacts {
-		if err := l.Pact(&img.Pacts[i]); err != nil {
+		if err := l.AddPact(&img.Pacts[i]); err != nil {
 			return nil, err
 		}
 	}
 	for i := range img.Authors {
-		if err := l.Author(&img.Authors[i]); err != nil {
+		if err := l.AddAuthor(&img.Authors[i]); err != nil {
 			return nil, err
 		}
 	}
 	return l, nil
 }
 
-// Roster adds the roster; nil is an empty one.
-func (l *Loader) Roster(r *Roster) { l.roster = cmp.Or(r, l.roster) }
+// SetMembership adds the roster; nil is an empty one.
+func (l *Loader) SetMembership(r *Membership) { l.roster = cmp.Or(r, l.roster) }
 
-// Pact adds a pact.
-func (l *Loader) Pact(row *PactRow) error {
+// AddPact adds a pact.
+func (l *Loader) AddPact(row *PactRow) error {
 	agreed, err := pact.Decode(row.Document)
 	if err != nil {
 		return fmt.Errorf("pact %s: %w", row.Pact, err)
@@ -128,8 +128,8 @@ const (
 	reserveMax   = 1 << 20
 )
 
-// Author adds an author.
-func (l *Loader) Author(row *AuthorRow) error {
+// AddAuthor adds an author.
+func (l *Loader) AddAuthor(row *AuthorRow) error {
 	p, ok := l.pacts[row.Pact]
 	if !ok || p.byName[row.State.Author] != nil {
 		return fmt.Errorf("%w: author %s of pact %s is there twice, or without the pact", ErrDamaged, row.State.Author, row.Pact)
@@ -138,7 +138,7 @@ func (l *Loader) Author(row *AuthorRow) error {
 	if row.State.Seen > 0 {
 		p.answered(a)
 	}
-	a.seen, a.applied, a.heard = row.State.Seen, row.State.Applied, row.State.Heard
+	a.seen, a.applied, a.heard = row.State.Seen, row.State.Applied, row.State.Reseeded
 	a.refused = slices.Clone(row.Refused)
 	p.sumSeen += uint64(a.seen) + uint64(a.heard)
 	p.sumRefused += a.refusals()
@@ -146,7 +146,7 @@ func (l *Loader) Author(row *AuthorRow) error {
 }
 
 // register adds a register, which is behind every other of its pact.
-func (l *Loader) register(s *Stored) error {
+func (l *Loader) register(s *StoredRegister) error {
 	p, ok := l.pacts[s.Register.Op.Key.Pact]
 	if !ok {
 		return fmt.Errorf("%w: register %s without a pact", ErrDamaged, s.Register.Op.Key)
@@ -163,9 +163,9 @@ func (l *Loader) register(s *Stored) error {
 	return p.load(&s.Register, s.Offset, n)
 }
 
-// Contents is what Loader.Page asks of a page: the dear part of loading, which may be
+// DecodedPage is what Loader.AddPage asks of a page: the dear part of loading, which may be
 // done for many pages at once. It uses its memory again.
-type Contents struct {
+type DecodedPage struct {
 	versions []contained
 	names    crdt.Interner
 }
@@ -175,8 +175,8 @@ type contained struct {
 	offset        crdt.Offset
 }
 
-// Read decodes and hashes a page, which must not change until the last use of c.
-func (c *Contents) Read(data []byte) error {
+// Decode decodes and hashes a page, which must not change until the last use of c.
+func (c *DecodedPage) Decode(data []byte) error {
 	c.versions = c.versions[:0]
 	for len(data) > 0 {
 		e, rest, err := nextEntry(data)
@@ -194,8 +194,8 @@ func (c *Contents) Read(data []byte) error {
 	return nil
 }
 
-// Page adds a page. It keeps none of what is in it: that stays with the store.
-func (l *Loader) Page(name PageName, c *Contents) error {
+// AddPage adds a page. It keeps none of what is in it: that stays with the store.
+func (l *Loader) AddPage(name PageKey, c *DecodedPage) error {
 	p, ok := l.pacts[name.Pact]
 	if !ok {
 		return fmt.Errorf("%w: page %d without pact %s", ErrDamaged, name.First, name.Pact)
@@ -267,7 +267,7 @@ func (l *Loader) Check() error {
 			return fmt.Errorf("%w: pact %s keeps history since a time that was not yet", ErrDamaged, p.agreed.Name)
 		}
 	}
-	if l.roster.sum() != l.meta.Roster || !l.roster.check() {
+	if l.roster.sum() != l.meta.MembershipDigest || !l.roster.check() {
 		return fmt.Errorf("%w: the roster does not have the digest that was recorded for it", ErrDamaged)
 	}
 	return nil

@@ -30,35 +30,35 @@ type Reason string
 
 // Reasons of Apply itself.
 const (
-	ReasonMalformed   Reason = "op.malformed"      // consumes the seq
-	ReasonStampFuture Reason = "stamp.future"      // consumes the seq
-	ReasonStampBase   Reason = "stamp.base"        // consumes the seq
-	ReasonForged      Reason = "author.forged"     // refused; consumes nothing of anybody
-	ReasonSeqReused   Reason = "seq.reused"        // refused; the seq belongs to another op
-	ReasonSuperseded  Reason = "author.superseded" // consumes the seq: see command.Publish.Sole
-	ReasonGap         Reason = "seq.gap"
-	ReasonEpoch       Reason = "epoch.changed" // retry
-	ReasonPactUnknown Reason = "pact.unknown"  // retry
-	ReasonNotMember   Reason = "pact.not_member"
-	ReasonPactVersion Reason = "pact.version" // of a document: not the next version
-	ReasonPactInvalid Reason = "pact.invalid" // of a document: unreadable
-	ReasonPactNewer   Reason = "version.newer"
-	ReasonUnaccepted  Reason = "pact.unaccepted" // of an OfferPact: a member is missing
-	ReasonPacts       Reason = "quota.pacts"     // of a document: PactsMax reached
-	ReasonRecords     Reason = "quota.records"
-	ReasonAuthors     Reason = "quota.authors" // answered with retry: authorsMax or heardMax reached
-	ReasonRegisters   Reason = "quota.registers"
-	ReasonUnfounded   Reason = "hub.readonly" // no Found was applied yet
-	ReasonFounded     Reason = "hub.founded"  // of a Found: the hub has an identity
+	ReasonMalformed       Reason = "op.malformed"      // consumes the seq
+	ReasonStampFuture     Reason = "stamp.future"      // consumes the seq
+	ReasonStampBase       Reason = "stamp.base"        // consumes the seq
+	ReasonForged          Reason = "author.forged"     // refused; consumes nothing of anybody
+	ReasonSeqReused       Reason = "seq.reused"        // refused; the seq belongs to another op
+	ReasonSuperseded      Reason = "author.superseded" // consumes the seq: see command.Publish.Sole
+	ReasonGap             Reason = "seq.gap"
+	ReasonEpoch           Reason = "epoch.changed" // retry
+	ReasonPactUnknown     Reason = "pact.unknown"  // retry
+	ReasonNotMember       Reason = "pact.not_member"
+	ReasonPactVersion     Reason = "pact.version" // of a document: not the next version
+	ReasonPactInvalid     Reason = "pact.invalid" // of a document: unreadable
+	ReasonPactNewer       Reason = "version.newer"
+	ReasonUnaccepted      Reason = "pact.unaccepted" // of an OfferPact: a member is missing
+	ReasonQuotaPacts      Reason = "quota.pacts"     // of a document: MaxPacts reached
+	ReasonQuotaRecords    Reason = "quota.records"
+	ReasonQuotaAuthors    Reason = "quota.authors" // answered with retry: authorsMax or heardMax reached
+	ReasonQuotaRegisters  Reason = "quota.registers"
+	ReasonNotBootstrapped Reason = "hub.readonly" // no Found was applied yet
+	ReasonBootstrapped    Reason = "hub.founded"  // of a Found: the hub has an identity
 
 	// Of commands about nodes.
 	ReasonNodeMalformed Reason = "node.malformed"
 	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeKnown     Reason = "node.known"   // a node of that name has joined
+	ReasonNodeExists    Reason = "node.known"   // a node of that name has joined
 	ReasonNodeRemoved   Reason = "node.removed" // a name is not used again
-	ReasonNodes         Reason = "quota.nodes"  // NodesMax reached
-	ReasonToken         Reason = "token.invalid"
-	ReasonTokens        Reason = "quota.tokens" // TokensMax reached
+	ReasonQuotaNodes    Reason = "quota.nodes"  // MaxNodes reached
+	ReasonTokenInvalid  Reason = "token.invalid"
+	ReasonQuotaTokens   Reason = "quota.tokens" // MaxTokens reached
 )
 
 // OpResult answers one op.

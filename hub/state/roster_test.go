@@ -12,32 +12,32 @@ import (
 )
 
 func admit(name, replaces string) *command.Node {
-	return &command.Node{Act: command.NodeAdmit, Name: name, Replaces: replaces}
+	return &command.Node{Action: command.NodeAdmit, Name: name, Replaces: replaces}
 }
 
 func tell(name string) *command.Node {
 	return &command.Node{
-		Act: command.NodeTell, Name: name, Nodes: name + ".hub.example:7444", Agents: name + ".hub.example:7443",
-		Software: "v1", Speaks: command.KindToken, ExpiresMillis: now + 1,
+		Action: command.NodeAnnounce, Name: name, NodeAddress: name + ".hub.example:7444", AgentAddress: name + ".hub.example:7443",
+		Software: "v1", FeatureVersion: command.KindToken, ExpiresMillis: now + 1,
 	}
 }
 
 func replace(name, replaces string) *command.Node {
-	return &command.Node{Act: command.NodeReplace, Name: name, Replaces: replaces}
+	return &command.Node{Action: command.NodeReplace, Name: name, Replaces: replaces}
 }
 
 func remove(name string) *command.Node {
-	return &command.Node{Act: command.NodeRemove, Name: name, Why: "dead"}
+	return &command.Node{Action: command.NodeRemove, Name: name, RemovalReason: "dead"}
 }
 
 func issue(id byte, node, replaces string, expires int64) *command.Token {
 	return &command.Token{
-		Act: command.TokenIssue, ID: command.TokenID{id}, Node: node, Replaces: replaces, Secret: [32]byte{id}, ExpiresMillis: expires,
+		Action: command.TokenIssue, ID: command.TokenID{id}, Node: node, Replaces: replaces, SecretHash: [32]byte{id}, ExpiresMillis: expires,
 	}
 }
 
 func spend(id, key byte) *command.Token {
-	return &command.Token{Act: command.TokenSpend, ID: command.TokenID{id}, Key: [32]byte{key}}
+	return &command.Token{Action: command.TokenRedeem, ID: command.TokenID{id}, KeyHash: [32]byte{key}}
 }
 
 // Each step's answer, in order, on one hub.
@@ -54,17 +54,17 @@ func TestRoster(t *testing.T) {
 		want state.Reason
 	}{
 		{tell("n1"), ""}, // a founder
-		{admit("n1", ""), state.ReasonNodeKnown},
+		{admit("n1", ""), state.ReasonNodeExists},
 		{admit("n2", ""), ""},
 		{admit("n2", "n1"), ""}, // not joined yet: the newer act counts
 		{admit("", ""), state.ReasonNodeMalformed},
 		{admit("N 2", ""), state.ReasonNodeMalformed},
 		{admit("n2", "n2"), state.ReasonNodeMalformed},
 		{admit("n2", "N 1"), state.ReasonNodeMalformed},
-		{&command.Node{Act: 9, Name: "n1"}, state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.Nodes = "10.0.0.1:7444" }), state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.Agents = "" }), state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.Speaks = command.KindAudit }), state.ReasonNodeMalformed},
+		{&command.Node{Action: 9, Name: "n1"}, state.ReasonNodeMalformed},
+		{badTell(func(c *command.Node) { c.NodeAddress = "10.0.0.1:7444" }), state.ReasonNodeMalformed},
+		{badTell(func(c *command.Node) { c.AgentAddress = "" }), state.ReasonNodeMalformed},
+		{badTell(func(c *command.Node) { c.FeatureVersion = command.KindAudit }), state.ReasonNodeMalformed},
 		{replace("n9", "n1"), state.ReasonNodeUnknown},
 		{replace("n2", ""), ""},
 		{replace("n2", "n1"), ""},
@@ -76,35 +76,35 @@ func TestRoster(t *testing.T) {
 		{replace("n2", "n1"), state.ReasonNodeRemoved},
 		{issue(1, "n1", "", later), state.ReasonNodeRemoved},
 		{issue(1, "n3", "n1", later), state.ReasonNodeRemoved},
-		{issue(1, "n3", "", now), state.ReasonToken}, // expires as it is made
+		{issue(1, "n3", "", now), state.ReasonTokenInvalid}, // expires as it is made
 		{issue(1, "", "", later), state.ReasonNodeMalformed},
 		{issue(1, "n3", "n2", later), ""},
-		{issue(1, "n4", "", later), state.ReasonToken}, // the id is taken
-		{spend(7, 1), state.ReasonToken},
-		{spend(1, 0), state.ReasonToken},
+		{issue(1, "n4", "", later), state.ReasonTokenInvalid}, // the id is taken
+		{spend(7, 1), state.ReasonTokenInvalid},
+		{spend(1, 0), state.ReasonTokenInvalid},
 		{spend(1, 1), ""},
 		{spend(1, 1), ""}, // the answer got lost
-		{spend(1, 2), state.ReasonToken},
+		{spend(1, 2), state.ReasonTokenInvalid},
 		{issue(2, "n3", "", later), ""}, // it has not joined: another token
-		{spend(1, 1), state.ReasonToken},
+		{spend(1, 1), state.ReasonTokenInvalid},
 		{tell("n3"), ""},
-		{issue(3, "n3", "", later), state.ReasonNodeKnown},
-		{spend(2, 3), state.ReasonNodeKnown},
-		{&command.Token{Act: 9}, state.ReasonMalformed},
+		{issue(3, "n3", "", later), state.ReasonNodeExists},
+		{spend(2, 3), state.ReasonNodeExists},
+		{&command.Token{Action: 9}, state.ReasonMalformed},
 	} {
-		before := l.m.Roster()
+		before := l.m.Membership()
 		got := l.apply(c.c).Commands[0].Reason
 		if got != c.want {
 			t.Errorf("step %d, %+v: %q, want %q", i, c.c, got, c.want)
 		}
-		if got != "" && !reflect.DeepEqual(before, l.m.Roster()) {
+		if got != "" && !reflect.DeepEqual(before, l.m.Membership()) {
 			t.Errorf("step %d was refused and changed the roster", i)
 		}
 	}
-	n3, _ := l.m.Roster().Node("n3")
-	n2, _ := l.m.Roster().Node("n2")
-	if n3.Replaces != "n2" || !n3.Told() || n2.Replaces != "" || !l.m.Roster().IsRemoved("n1") || l.m.Roster().IsRemoved("n2") {
-		t.Errorf("roster %+v", l.m.Roster())
+	n3, _ := l.m.Membership().Node("n3")
+	n2, _ := l.m.Membership().Node("n2")
+	if n3.Replaces != "n2" || !n3.Announced() || n2.Replaces != "" || !l.m.Membership().IsRemoved("n1") || l.m.Membership().IsRemoved("n2") {
+		t.Errorf("roster %+v", l.m.Membership())
 	}
 }
 
@@ -119,22 +119,22 @@ func TestTokensExpire(t *testing.T) {
 	if got := at(now, issue(1, "n3", "", now+1000)); got != "" {
 		t.Fatal(got)
 	}
-	if got := at(now+1000, spend(1, 1)); got != state.ReasonToken {
+	if got := at(now+1000, spend(1, 1)); got != state.ReasonTokenInvalid {
 		t.Errorf("spent when it had expired: %q", got)
 	}
 	if got := at(now+999, spend(1, 1)); got != "" {
 		t.Errorf("the leader's clock went back: %q", got)
 	}
-	for i := range state.TokensMax {
+	for i := range state.MaxTokens {
 		if got := at(now+2000, issue(byte(i), fmt.Sprintf("m%d", i), "", now+9000)); got != "" {
 			t.Fatalf("token %d: %s", i, got)
 		}
 	}
-	if got := at(now+2000, issue(200, "last", "", now+9000)); got != state.ReasonTokens {
+	if got := at(now+2000, issue(200, "last", "", now+9000)); got != state.ReasonQuotaTokens {
 		t.Errorf("one token too many: %q", got)
 	}
-	if got := at(now+9000, issue(200, "last", "", now+9001)); got != "" || len(l.m.Roster().Tokens) != 1 {
-		t.Errorf("expired tokens stay: %q, %d", got, len(l.m.Roster().Tokens))
+	if got := at(now+9000, issue(200, "last", "", now+9001)); got != "" || len(l.m.Membership().Tokens) != 1 {
+		t.Errorf("expired tokens stay: %q, %d", got, len(l.m.Membership().Tokens))
 	}
 }
 
@@ -150,16 +150,16 @@ func TestRosterIsBounded(t *testing.T) {
 			}
 		}
 	}
-	r := l.m.Roster()
+	r := l.m.Membership()
 	if len(r.Nodes) != 1024 || r.IsRemoved("gone175") || !r.IsRemoved("gone176") || !r.IsRemoved("gone1199") {
 		t.Errorf("%d nodes", len(r.Nodes))
 	}
-	for i := range state.NodesMax {
+	for i := range state.MaxNodes {
 		if got := l.apply(admit(fmt.Sprintf("n%d", i), "")).Commands[0].Reason; got != "" {
 			t.Fatal(got)
 		}
 	}
-	if got := l.apply(tell("last")).Commands[0].Reason; got != state.ReasonNodes {
+	if got := l.apply(tell("last")).Commands[0].Reason; got != state.ReasonQuotaNodes {
 		t.Errorf("one node too many: %q", got)
 	}
 }
@@ -179,7 +179,7 @@ func TestRosterLaws(t *testing.T) {
 			res := l.apply(c).Commands[0]
 			if node, ok := c.(*command.Node); ok && removed[node.Name] && res.Reason == "" {
 				t.Fatalf("a removed node changed: %+v", c)
-			} else if ok && node.Act == command.NodeRemove && res.Reason == "" {
+			} else if ok && node.Action == command.NodeRemove && res.Reason == "" {
 				removed[node.Name] = true
 			}
 		}
@@ -188,25 +188,25 @@ func TestRosterLaws(t *testing.T) {
 		if err := again.Restore(img); err != nil {
 			t.Fatal(err)
 		}
-		if !reflect.DeepEqual(again.Roster(), l.m.Roster()) {
+		if !reflect.DeepEqual(again.Membership(), l.m.Membership()) {
 			t.Fatal("the roster was not restored")
 		}
 		for n := range removed {
-			if !again.Roster().IsRemoved(n) {
+			if !again.Membership().IsRemoved(n) {
 				t.Fatalf("%s came back", n)
 			}
 		}
-		if img.Roster == nil || len(img.Roster.Nodes) == 0 {
+		if img.Membership == nil || len(img.Membership.Nodes) == 0 {
 			return
 		}
-		changed := *img.Roster
+		changed := *img.Membership
 		changed.Nodes = append([]state.NodeState(nil), changed.Nodes...)
-		changed.Nodes[0].Agents += "x"
-		img.Roster = &changed
+		changed.Nodes[0].AgentAddress += "x"
+		img.Membership = &changed
 		if state.New().Restore(img) == nil {
 			t.Fatal("a changed roster was restored")
 		}
-		img.Roster = nil
+		img.Membership = nil
 		if state.New().Restore(img) == nil {
 			t.Fatal("a missing roster was restored")
 		}

@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Slice is one piece of a feed.
-type Slice struct {
-	Versions []Version // ascending by offset
+// FeedBatch is one piece of a feed.
+type FeedBatch struct {
+	Versions []EncodedRegister // ascending by offset
 	// Cursor is where to resume: everything up to here has been read.
 	Cursor      crdt.Position
 	Head        crdt.Offset
@@ -18,9 +18,9 @@ type Slice struct {
 }
 
 // Decode decodes what is in s.
-func (s *Slice) Decode() ([]*Stored, error) {
+func (s *FeedBatch) Decode() ([]*StoredRegister, error) {
 	var names crdt.Interner
-	out := make([]*Stored, len(s.Versions))
+	out := make([]*StoredRegister, len(s.Versions))
 	for i := range s.Versions {
 		var err error
 		if out[i], err = s.Versions[i].Decode(&names); err != nil {
@@ -37,7 +37,7 @@ func (s *Slice) Decode() ([]*Stored, error) {
 // read: no current version is skipped, and the cost is what is returned. It
 // neither decodes nor hashes an op. Any other error says that a page could not be
 // read.
-func (m *Machine) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (Slice, error) {
+func (m *Machine) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (FeedBatch, error) {
 	for try := 0; ; try++ {
 		slice, err := m.feed(name, after, entriesMax, bytesMax)
 		if !errors.Is(err, ErrPageGone) || try == triesMax {
@@ -46,32 +46,32 @@ func (m *Machine) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax
 	}
 }
 
-func (m *Machine) feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (Slice, error) {
+func (m *Machine) feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (FeedBatch, error) {
 	slice, views, r, err := m.look(name, after, entriesMax)
 	if err != nil {
-		return Slice{}, err
+		return FeedBatch{}, err
 	}
 	slice.Versions, slice.Cursor.Offset, err = r.read(views, after.Offset, slice.Head, entriesMax, bytesMax)
 	if err != nil {
-		return Slice{}, err
+		return FeedBatch{}, err
 	}
 	return slice, nil
 }
 
 // look takes what can be read of a feed from the state as it is now.
-func (m *Machine) look(name crdt.Pact, after crdt.Position, entriesMax int) (Slice, []view, reader, error) {
+func (m *Machine) look(name crdt.Pact, after crdt.Position, entriesMax int) (FeedBatch, []view, reader, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	p, ok := m.pacts[name]
 	switch {
 	case !ok:
-		return Slice{}, nil, reader{}, ErrPactUnknown
+		return FeedBatch{}, nil, reader{}, ErrPactUnknown
 	case after.Offset != 0 && after.Epoch != m.epoch:
-		return Slice{}, nil, reader{}, ErrEpoch
+		return FeedBatch{}, nil, reader{}, ErrEpoch
 	case after.Offset > p.head:
-		return Slice{}, nil, reader{}, ErrCursor
+		return FeedBatch{}, nil, reader{}, ErrCursor
 	}
-	slice := Slice{
+	slice := FeedBatch{
 		Cursor: crdt.Position{Epoch: m.epoch}, Head: p.head, PactVersion: p.agreed.Version,
 		Lineage: slices.Clip(p.lineage),
 	}

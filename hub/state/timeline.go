@@ -11,23 +11,23 @@ import (
 
 // Errors of reading history, to be matched with errors.Is.
 var (
-	// ErrHistoryNone: the pact keeps no history.
-	ErrHistoryNone = errors.New("the pact keeps no history")
-	// ErrHistoryBefore: the time is before what the pact's history reaches back to.
-	ErrHistoryBefore = errors.New("the time is before the pact's history")
+	// ErrNoHistory: the pact keeps no history.
+	ErrNoHistory = errors.New("the pact keeps no history")
+	// ErrBeforeHistory: the time is before what the pact's history reaches back to.
+	ErrBeforeHistory = errors.New("the time is before the pact's history")
 )
 
-// Dated is a version of a register that is or was current.
-type Dated struct {
-	Stored
+// TimedVersion is a version of a register that is or was current.
+type TimedVersion struct {
+	StoredRegister
 	// Millis is when it became current by the leader's clock of the log, which never
 	// goes back; 0: before the pact's history began.
 	Millis   int64
 	Replaced crdt.Offset // of the version before; 0: it was the first, or Millis is 0
 }
 
-// Reach is what a pact's history knows about at one moment.
-type Reach struct {
+// HistoryBounds is what a pact's history knows about at one moment.
+type HistoryBounds struct {
 	// Horizon is the oldest time that may be asked about, Clock the newest that the
 	// log has; Unix milliseconds. Answers about times before Clock stay the same on
 	// every replica for as long as the horizon has not passed them.
@@ -35,30 +35,30 @@ type Reach struct {
 	Head           crdt.Offset
 }
 
-// Span asks for versions of one register.
-type Span struct {
+// HistoryQuery asks for versions of one register.
+type HistoryQuery struct {
 	Key crdt.Key
 	// From and To bound, in Unix milliseconds, when a version was current; the upper
 	// bound is included. 0 is as far back as is known, or up to now.
 	From, To int64
 	After    crdt.Offset // a cursor: versions behind it; 0 is none
-	// At most Limit versions, at least 1, and BytesMax bytes of ops, which one alone
+	// At most Limit versions, at least 1, and MaxBytes bytes of ops, which one alone
 	// may exceed.
-	Limit, BytesMax int
+	Limit, MaxBytes int
 }
 
-// Versions is one page of a register's versions.
-type Versions struct {
-	Reach
-	Versions []Dated     // ascending by offset
-	Next     crdt.Offset // cursor for the next page; 0: there is none
+// HistoryPage is one page of a register's versions.
+type HistoryPage struct {
+	HistoryBounds
+	Versions []TimedVersion // ascending by offset
+	Next     crdt.Offset    // cursor for the next page; 0: there is none
 }
 
 // History reads the versions of a register that were current between two times,
 // in the order in which they became current. One that has not changed since the
 // history began has the current version alone. Errors are ErrPactUnknown,
-// ErrHistoryNone, ErrHistoryBefore, or say that a version could not be read.
-func (m *Machine) History(span Span) (Versions, error) {
+// ErrNoHistory, ErrBeforeHistory, or say that a version could not be read.
+func (m *Machine) History(span HistoryQuery) (HistoryPage, error) {
 	for try := 0; ; try++ {
 		v, err := m.history(&span)
 		if !errors.Is(err, ErrPageGone) || try == triesMax {
@@ -67,30 +67,30 @@ func (m *Machine) History(span Span) (Versions, error) {
 	}
 }
 
-func (m *Machine) history(span *Span) (Versions, error) {
+func (m *Machine) history(span *HistoryQuery) (HistoryPage, error) {
 	key := span.Key
 	lines, err := m.lines(key.Pact, span.From, func(p *pactState) []crdt.Key { return []crdt.Key{key} })
 	if err != nil {
-		return Versions{}, err
+		return HistoryPage{}, err
 	}
-	out := Versions{Reach: lines.Reach}
+	out := HistoryPage{HistoryBounds: lines.HistoryBounds}
 	if len(lines.of) == 0 {
 		return out, nil
 	}
 	line := &lines.of[0]
 	first, ok, err := line.last(&lines.reader, max(span.From, lines.Horizon))
 	if err != nil {
-		return Versions{}, err
+		return HistoryPage{}, err
 	}
 	from := max(span.After+1, first.Offset)
 	if !ok && span.After == 0 {
 		untouched, err := line.untouched(&lines.reader)
 		if err != nil {
-			return Versions{}, err
+			return HistoryPage{}, err
 		}
 		if untouched {
 			v, err := line.now(&lines.reader)
-			out.Versions = []Dated{v}
+			out.Versions = []TimedVersion{v}
 			return out, err
 		}
 	}
@@ -98,14 +98,14 @@ func (m *Machine) history(span *Span) (Versions, error) {
 }
 
 // page reads versions from an offset on into out.
-func (l *line) page(r *reader, span *Span, from crdt.Offset, out *Versions) error {
+func (l *line) page(r *reader, span *HistoryQuery, from crdt.Offset, out *HistoryPage) error {
 	bytes := 0
-	return l.each(r, from, func(k *KeptVersion) (bool, error) {
+	return l.each(r, from, func(k *HistoryVersion) (bool, error) {
 		if span.To > 0 && k.Millis > span.To {
 			return false, nil
 		}
 		n := len(out.Versions)
-		if n > 0 && (n >= span.Limit || bytes+len(k.op) > span.BytesMax) {
+		if n > 0 && (n >= span.Limit || bytes+len(k.op) > span.MaxBytes) {
 			out.Next = out.Versions[n-1].Offset
 			return false, nil
 		}
@@ -119,23 +119,23 @@ func (l *line) page(r *reader, span *Span, from crdt.Offset, out *Versions) erro
 	})
 }
 
-// Moment asks for a record, or one register of it, as it was.
-type Moment struct {
+// AsOfQuery asks for a record, or one register of it, as it was.
+type AsOfQuery struct {
 	Pact   crdt.Pact
 	Type   crdt.Type
 	Record crdt.RecordID
 	Field  crdt.Field // empty: all of the record's registers
 	Millis int64
 	After  crdt.Field // a cursor: registers behind it, by name; empty is none
-	// At most Limit registers, at least 1, and BytesMax bytes of values, which one
+	// At most Limit registers, at least 1, and MaxBytes bytes of values, which one
 	// alone may exceed.
-	Limit, BytesMax int
+	Limit, MaxBytes int
 }
 
-// Registers is one page of a record's registers as they were.
-type Registers struct {
-	Reach
-	Versions []Dated // by the names of their fields
+// AsOfPage is one page of a record's registers as they were.
+type AsOfPage struct {
+	HistoryBounds
+	Versions []TimedVersion // by the names of their fields
 	// Unknown names registers of which it is not known what was current: it came
 	// before the history began and was replaced since.
 	Unknown []crdt.Field
@@ -146,7 +146,7 @@ type Registers struct {
 // too that were last changed long before. A register that was not there yet is
 // not in the answer. At a time from Clock on the answer is what is current now.
 // Errors are those of History.
-func (m *Machine) AsOf(at Moment) (Registers, error) {
+func (m *Machine) AsOf(at AsOfQuery) (AsOfPage, error) {
 	for try := 0; ; try++ {
 		r, err := m.asOf(&at)
 		if !errors.Is(err, ErrPageGone) || try == triesMax {
@@ -155,16 +155,16 @@ func (m *Machine) AsOf(at Moment) (Registers, error) {
 	}
 }
 
-func (m *Machine) asOf(at *Moment) (Registers, error) {
+func (m *Machine) asOf(at *AsOfQuery) (AsOfPage, error) {
 	var more bool
 	lines, err := m.lines(at.Pact, max(at.Millis, 1), func(p *pactState) (keys []crdt.Key) {
 		keys, more = p.fieldsOf(at)
 		return keys
 	})
 	if err != nil {
-		return Registers{}, err
+		return AsOfPage{}, err
 	}
-	out := Registers{Reach: lines.Reach}
+	out := AsOfPage{HistoryBounds: lines.HistoryBounds}
 	bytes := 0
 	for i := range lines.of {
 		line := &lines.of[i]
@@ -173,9 +173,9 @@ func (m *Machine) asOf(at *Moment) (Registers, error) {
 		case errors.Is(err, errUnknown):
 			out.Unknown = append(out.Unknown, line.key.Field)
 		case err != nil:
-			return Registers{}, err
+			return AsOfPage{}, err
 		case found:
-			if bytes += len(v.Register.Op.Value); i > 0 && bytes > at.BytesMax {
+			if bytes += len(v.Register.Op.Value); i > 0 && bytes > at.MaxBytes {
 				out.Next = lines.of[i-1].key.Field
 				return out, nil
 			}
@@ -189,7 +189,7 @@ func (m *Machine) asOf(at *Moment) (Registers, error) {
 }
 
 // fieldsOf returns the registers that a page of at is about, by name.
-func (p *pactState) fieldsOf(at *Moment) (keys []crdt.Key, more bool) {
+func (p *pactState) fieldsOf(at *AsOfQuery) (keys []crdt.Key, more bool) {
 	if at.Field != "" {
 		return []crdt.Key{{Pact: at.Pact, Type: at.Type, Record: at.Record, Field: at.Field}}, false
 	}
@@ -210,7 +210,7 @@ func (p *pactState) fieldsOf(at *Moment) (keys []crdt.Key, more bool) {
 // lines is the history of some registers of one pact as of one index, to be read
 // outside of the lock.
 type lines struct {
-	Reach
+	HistoryBounds
 	reader
 	of []line
 }
@@ -234,13 +234,13 @@ func (m *Machine) lines(pact crdt.Pact, from int64, pick func(p *pactState) []cr
 	case !ok:
 		return nil, ErrPactUnknown
 	case p.history == nil:
-		return nil, ErrHistoryNone
+		return nil, ErrNoHistory
 	}
-	reach := Reach{Horizon: p.history.horizon(m.clock), Clock: m.clock, Head: p.head}
+	reach := HistoryBounds{Horizon: p.history.horizon(m.clock), Clock: m.clock, Head: p.head}
 	if from != 0 && from < reach.Horizon {
-		return nil, fmt.Errorf("%w, which reaches back to %d", ErrHistoryBefore, reach.Horizon)
+		return nil, fmt.Errorf("%w, which reaches back to %d", ErrBeforeHistory, reach.Horizon)
 	}
-	out := &lines{Reach: reach, reader: m.reader(pact)}
+	out := &lines{HistoryBounds: reach, reader: m.reader(pact)}
 	for _, key := range pick(p) {
 		at := p.at(p.find(key.Type, key.Record), p.fields.id(string(key.Field)))
 		if at == 0 {
@@ -271,12 +271,12 @@ func (h *history) pending(row uint32) (out []kept) {
 
 // each calls visit with the versions from an offset on, ascending, until visit
 // says that it is enough.
-func (l *line) each(r *reader, from crdt.Offset, visit func(k *KeptVersion) (bool, error)) error {
+func (l *line) each(r *reader, from crdt.Offset, visit func(k *HistoryVersion) (bool, error)) error {
 	enough := false
 	from = max(from, l.begins)
 	if r.source != nil && (len(l.pending) == 0 || from < l.pending[0].offset) {
-		err := r.source.Kept(&l.key, from, r.index, func(message []byte) (bool, error) {
-			k, err := ReadKept(message)
+		err := r.source.ScanHistory(&l.key, from, r.index, func(message []byte) (bool, error) {
+			k, err := DecodeHistoryVersion(message)
 			if err != nil {
 				return false, err
 			}
@@ -292,7 +292,7 @@ func (l *line) each(r *reader, from crdt.Offset, visit func(k *KeptVersion) (boo
 		if l.pending[i].offset < from {
 			continue
 		}
-		k, err := ReadKept(l.pending[i].append(nil))
+		k, err := DecodeHistoryVersion(l.pending[i].append(nil))
 		if err != nil {
 			return err
 		}
@@ -305,8 +305,8 @@ func (l *line) each(r *reader, from crdt.Offset, visit func(k *KeptVersion) (boo
 }
 
 // from returns the first version from an offset on.
-func (l *line) from(r *reader, offset crdt.Offset) (found KeptVersion, ok bool, err error) {
-	err = l.each(r, offset, func(k *KeptVersion) (bool, error) {
+func (l *line) from(r *reader, offset crdt.Offset) (found HistoryVersion, ok bool, err error) {
+	err = l.each(r, offset, func(k *HistoryVersion) (bool, error) {
 		found, ok = *k, true
 		found.op = slices.Clone(k.op)
 		return false, nil
@@ -316,9 +316,9 @@ func (l *line) from(r *reader, offset crdt.Offset) (found KeptVersion, ok bool, 
 
 // last returns the newest version that was current at a time: clocks ascend with
 // offsets, so that halving finds it.
-func (l *line) last(r *reader, millis int64) (best KeptVersion, ok bool, err error) {
+func (l *line) last(r *reader, millis int64) (best HistoryVersion, ok bool, err error) {
 	if n := len(l.pending); n > 0 && l.pending[n-1].at <= millis {
-		best, err := ReadKept(l.pending[n-1].append(nil))
+		best, err := DecodeHistoryVersion(l.pending[n-1].append(nil))
 		return best, true, err
 	}
 	lo, hi := l.begins, l.offset+1
@@ -341,7 +341,7 @@ func (l *line) last(r *reader, millis int64) (best KeptVersion, ok bool, err err
 var errUnknown = errors.New("not known")
 
 // asOf returns the version at a time that is not before the horizon.
-func (l *line) asOf(r *reader, millis int64) (v Dated, found bool, err error) {
+func (l *line) asOf(r *reader, millis int64) (v TimedVersion, found bool, err error) {
 	k, ok, err := l.last(r, millis)
 	if err != nil {
 		return v, false, err
@@ -371,7 +371,7 @@ func (l *line) untouched(r *reader) (bool, error) {
 }
 
 // now reads the current version, which is older than the history.
-func (l *line) now(r *reader) (v Dated, err error) {
+func (l *line) now(r *reader) (v TimedVersion, err error) {
 	data, err := r.bytes(l.current.first, l.current.data)
 	if err != nil {
 		return v, err
@@ -380,17 +380,17 @@ func (l *line) now(r *reader) (v Dated, err error) {
 	if err != nil {
 		return v, err
 	}
-	current := Version{Op: e.op, Offset: e.offset, Birth: e.birth}
+	current := EncodedRegister{Op: e.op, Offset: e.offset, Origin: e.birth}
 	stored, err := current.Decode(nil)
 	if err == nil {
-		v.Stored = *stored
+		v.StoredRegister = *stored
 	}
 	return v, err
 }
 
 // version decodes k.
-func (l *line) version(r *reader, k *KeptVersion) (v Dated, err error) {
-	if err := k.Op(&v.Register.Op, nil); err != nil {
+func (l *line) version(r *reader, k *HistoryVersion) (v TimedVersion, err error) {
+	if err := k.DecodeOp(&v.Register.Op, nil); err != nil {
 		return v, err
 	}
 	if v.Register.Op.Key != l.key {

@@ -161,7 +161,7 @@ func (r *tracer) news(t *testing.T, head crdt.Offset) {
 	}
 }
 
-func describe(t *testing.T, s *state.Stored) string {
+func describe(t *testing.T, s *state.StoredRegister) string {
 	op := &s.Register.Op
 	if op.Key.Field.IsConflict() {
 		l, err := crdt.DecodeConflict(op)

@@ -43,7 +43,7 @@ func newAnnals(t testing.TB, days int) *annals {
 		next: map[crdt.Author]crdt.Seq{}, twin: map[crdt.Key][]listed{}, since: now,
 	}
 	a.open()
-	a.entry(now, &command.Found{Hub: command.HubID{1}, Epoch: epoch})
+	a.entry(now, &command.Bootstrap{Hub: command.HubID{1}, Epoch: epoch})
 	a.agree(now, 1, days)
 	return a
 }
@@ -59,7 +59,7 @@ func (a *annals) open() {
 	if err := s.LoadInto(a.Machine, s); err != nil {
 		a.t.Fatal(err)
 	}
-	a.KeepPages(0)
+	a.SetPageCacheSize(0)
 	for i := a.Index(); i < uint64(len(a.log)); i++ {
 		a.replay(i+1, a.log[i])
 	}
@@ -78,7 +78,7 @@ func (a *annals) replay(index uint64, e command.Entry) state.Result {
 // entry applies commands at a leader's clock, and lists what became current.
 func (a *annals) entry(millis int64, cs ...command.Command) state.Result {
 	a.t.Helper()
-	e := command.Entry{TimeMillis: millis, DriftMaxMillis: 1 << 50, Commands: cs}
+	e := command.Entry{TimeMillis: millis, MaxDriftMillis: 1 << 50, Commands: cs}
 	a.log = append(a.log, e)
 	a.clock = max(a.clock, millis)
 	res := a.replay(uint64(len(a.log)), e)
@@ -173,11 +173,11 @@ func (a *annals) edit(millis int64, site crdt.Site, n int, blind bool) {
 
 func (a *annals) checkpoint() {
 	a.t.Helper()
-	c := a.TakeDirty()
+	c := a.TakeChanges()
 	if err := a.store.Checkpoint(c); err != nil {
 		a.t.Fatal(err)
 	}
-	a.Persisted(c)
+	a.MarkPersisted(c)
 	if len(a.log)%2 == 0 {
 		if err := a.store.Verify(); err != nil {
 			a.t.Fatal(err)
@@ -192,7 +192,7 @@ func (a *annals) checkpoint() {
 // write: everything but its meta row is there. It goes on with what that leaves.
 func (a *annals) crash() {
 	a.t.Helper()
-	s, c := a.store, a.TakeDirty()
+	s, c := a.store, a.TakeChanges()
 	if c.Meta.Index > s.Index() {
 		if err := s.look(); err != nil {
 			a.t.Fatal(err)
@@ -216,7 +216,7 @@ func (a *annals) crash() {
 func (a *annals) move() {
 	a.t.Helper()
 	var b bytes.Buffer
-	f := a.Freeze()
+	f := a.Snapshot()
 	err := WriteFrozen(&b, f)
 	f.Close()
 	if err != nil {
@@ -250,7 +250,7 @@ func (a *annals) compare(millis int64) {
 	a.t.Helper()
 	records := map[crdt.RecordID]int{}
 	for key := range a.twin {
-		at := state.Moment{Pact: key.Pact, Type: key.Type, Record: key.Record, Field: key.Field, Millis: millis, Limit: 1, BytesMax: 1}
+		at := state.AsOfQuery{Pact: key.Pact, Type: key.Type, Record: key.Record, Field: key.Field, Millis: millis, Limit: 1, MaxBytes: 1}
 		got, err := a.AsOf(at)
 		if err != nil {
 			a.t.Fatalf("as of %d: %v", millis-now, err)
@@ -272,7 +272,7 @@ func (a *annals) compare(millis int64) {
 		}
 	}
 	for record, want := range records {
-		at, n := state.Moment{Pact: "tickets", Type: "ticket", Record: record, Millis: millis, Limit: 2, BytesMax: 1 << 20}, 0
+		at, n := state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record, Millis: millis, Limit: 2, MaxBytes: 1 << 20}, 0
 		for {
 			page, err := a.AsOf(at)
 			if err != nil {
@@ -300,7 +300,7 @@ func (a *annals) timelines(from int64) {
 			}
 		}
 		var got []listed
-		span := state.Span{Key: key, From: from, Limit: 3, BytesMax: 1 << 20}
+		span := state.HistoryQuery{Key: key, From: from, Limit: 3, MaxBytes: 1 << 20}
 		for {
 			page, err := a.History(span)
 			if err != nil {

@@ -30,7 +30,7 @@ func perRegister(b *testing.B) {
 }
 
 func BenchmarkCheckpoint(b *testing.B) {
-	img := benchHub(b).TakeDirty()
+	img := benchHub(b).TakeChanges()
 	b.ResetTimer()
 	for range b.N {
 		b.StopTimer()
@@ -55,7 +55,7 @@ func BenchmarkLoadRestore(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer s.Close()
-	if err := s.Checkpoint(benchHub(b).TakeDirty()); err != nil {
+	if err := s.Checkpoint(benchHub(b).TakeChanges()); err != nil {
 		b.Fatal(err)
 	}
 	before := heap()
@@ -82,7 +82,7 @@ func BenchmarkFeed(b *testing.B) {
 		b.Fatal(err)
 	}
 	defer s.Close()
-	if err := s.Checkpoint(benchHub(b).TakeDirty()); err != nil {
+	if err := s.Checkpoint(benchHub(b).TakeChanges()); err != nil {
 		b.Fatal(err)
 	}
 	m := state.New()
@@ -126,11 +126,11 @@ func BenchmarkMillion(b *testing.B) {
 			h.edit(b, "acme", i, benchTitle)
 			if (i+1)%checkpoint == 0 {
 				clear(h.last) // of the test, not of the state
-				c := h.TakeDirty()
+				c := h.TakeChanges()
 				if err := s.Checkpoint(c); err != nil {
 					b.Fatal(err)
 				}
-				h.Persisted(c)
+				h.MarkPersisted(c)
 			}
 		}
 		h.last = nil

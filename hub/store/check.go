@@ -90,7 +90,7 @@ func (t *tally) image(img *state.Image) error {
 		}
 		t.Authors++
 		sum.Authors.Count++
-		sum.Authors.Seen += uint64(row.State.Seen) + uint64(row.State.Heard)
+		sum.Authors.Seen += uint64(row.State.Seen) + uint64(row.State.Reseeded)
 		for _, run := range row.Refused {
 			sum.Authors.Refused += uint64(run.To-run.From) + 1
 		}

@@ -143,8 +143,8 @@ func (w *writer) begin() {
 // rows writes everything but the meta row, in as many transactions as it takes,
 // each of them synced.
 func (w *writer) rows(c *state.Changes) error {
-	if c.Roster != nil {
-		if err := w.set([]byte{kindRoster}, appendRoster(header(1024), c.Roster)); err != nil {
+	if c.Membership != nil {
+		if err := w.set([]byte{kindRoster}, appendRoster(header(1024), c.Membership)); err != nil {
 			return err
 		}
 	}
@@ -161,23 +161,23 @@ func (w *writer) rows(c *state.Changes) error {
 		}
 	}
 	for i := range c.Pages {
-		if err := w.page(c.Pages[i].PageName, c.Pages[i].Data); err != nil {
+		if err := w.page(c.Pages[i].PageKey, c.Pages[i].Data); err != nil {
 			return err
 		}
 	}
-	for _, t := range c.Thinned {
-		data, err := readPage(w.db, w.files, t.PageName, w.from)
+	for _, t := range c.Compactions {
+		data, err := readPage(w.db, w.files, t.PageKey, w.from)
 		if err == nil {
 			data, err = t.Rewrite(data)
 		}
 		if err == nil {
-			err = w.page(t.PageName, data)
+			err = w.page(t.PageKey, data)
 		}
 		if err != nil {
 			return fmt.Errorf("page %d of pact %s: %w", t.First, t.Pact, err)
 		}
 	}
-	for _, name := range c.Emptied {
+	for _, name := range c.RemovedPages {
 		w.pages.remove(name)
 		if err := w.remove(pageKey(name)); err != nil {
 			return err
@@ -186,7 +186,7 @@ func (w *writer) rows(c *state.Changes) error {
 	return w.history(c)
 }
 
-func (w *writer) page(name state.PageName, data []byte) error {
+func (w *writer) page(name state.PageKey, data []byte) error {
 	key := pageKey(name)
 	at, err := w.files.add(key, data)
 	if err != nil {

@@ -36,7 +36,7 @@ func found(t testing.TB, m *state.Machine) *hub {
 		Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
 		Deletes: []crdt.Site{"acme"}, Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
 	}
-	res := h.apply(&command.Found{Hub: command.HubID{1}, Epoch: epoch}, &command.PutPact{Document: p.Encode()})
+	res := h.apply(&command.Bootstrap{Hub: command.HubID{1}, Epoch: epoch}, &command.PutPact{Document: p.Encode()})
 	for _, c := range res.Commands {
 		if c.Reason != "" {
 			t.Fatalf("founding: %s", c.Reason)
@@ -46,7 +46,7 @@ func found(t testing.TB, m *state.Machine) *hub {
 }
 
 func (h *hub) apply(cs ...command.Command) state.Result {
-	e := command.Entry{TimeMillis: now, DriftMaxMillis: 1000, Commands: cs}
+	e := command.Entry{TimeMillis: now, MaxDriftMillis: 1000, Commands: cs}
 	done, err := h.Prepare(e)
 	if err != nil {
 		panic(err)
@@ -82,16 +82,16 @@ func (h *hub) edit(t testing.TB, site crdt.Site, record int, title string) {
 func (h *hub) tell(t testing.TB) {
 	t.Helper()
 	res := h.apply(
-		&command.Node{Act: command.NodeAdmit, Name: "n1"},
+		&command.Node{Action: command.NodeAdmit, Name: "n1"},
 		&command.Node{
-			Act: command.NodeTell, Name: "n1", Nodes: "n1.hub.example:7444", Agents: "n1.hub.example:7443",
-			Software: "v1", Speaks: command.KindToken, ExpiresMillis: now + 1e10,
+			Action: command.NodeAnnounce, Name: "n1", NodeAddress: "n1.hub.example:7444", AgentAddress: "n1.hub.example:7443",
+			Software: "v1", FeatureVersion: command.KindToken, ExpiresMillis: now + 1e10,
 		},
-		&command.Node{Act: command.NodeReplace, Name: "n1", Replaces: "n0"},
-		&command.Node{Act: command.NodeRemove, Name: "n2", Why: "its disk died"},
-		&command.Token{Act: command.TokenIssue, ID: command.TokenID{1}, Node: "n3", Replaces: "n9", Secret: [32]byte{2}, ExpiresMillis: now + 1000},
-		&command.Token{Act: command.TokenIssue, ID: command.TokenID{2}, Node: "n4", Secret: [32]byte{3}, ExpiresMillis: now + 1000},
-		&command.Token{Act: command.TokenSpend, ID: command.TokenID{2}, Key: [32]byte{4}},
+		&command.Node{Action: command.NodeReplace, Name: "n1", Replaces: "n0"},
+		&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},
+		&command.Token{Action: command.TokenIssue, ID: command.TokenID{1}, Node: "n3", Replaces: "n9", SecretHash: [32]byte{2}, ExpiresMillis: now + 1000},
+		&command.Token{Action: command.TokenIssue, ID: command.TokenID{2}, Node: "n4", SecretHash: [32]byte{3}, ExpiresMillis: now + 1000},
+		&command.Token{Action: command.TokenRedeem, ID: command.TokenID{2}, KeyHash: [32]byte{4}},
 	)
 	for i, c := range res.Commands {
 		if c.Reason != "" {

@@ -45,12 +45,12 @@ func keptPact(key []byte) (crdt.Pact, bool) {
 }
 
 // readKept checks a message of history, all of it, and returns its key.
-func readKept(message []byte, names *crdt.Interner) (v state.KeptVersion, key []byte, err error) {
-	if v, err = state.ReadKept(message); err != nil {
+func readKept(message []byte, names *crdt.Interner) (v state.HistoryVersion, key []byte, err error) {
+	if v, err = state.DecodeHistoryVersion(message); err != nil {
 		return v, nil, err
 	}
 	var op crdt.Op
-	err = v.Op(&op, names)
+	err = v.DecodeOp(&op, names)
 	if errors.Is(err, crdt.ErrNewer) {
 		err = fmt.Errorf("%w: %w", ErrNewer, err)
 	}
@@ -90,8 +90,8 @@ func (w *writer) history(c *state.Changes) error {
 		}
 		added = 0
 	}
-	for i := range c.Kept {
-		if err := c.Kept[i].Each(keep); err != nil {
+	for i := range c.History {
+		if err := c.History[i].Each(keep); err != nil {
 			return err
 		}
 	}
@@ -125,7 +125,7 @@ func (w *writer) prune(c *state.Changes, rowsMax int) error {
 			return err
 		}
 		pact, _ := keptPact(row.key)
-		cut, kept := c.Cut(pact)
+		cut, kept := c.PruneBound(pact)
 		stays := row
 		switch {
 		case !kept, row.Offset <= cut.Head:
@@ -144,7 +144,7 @@ func (w *writer) prune(c *state.Changes, rowsMax int) error {
 
 // keptRow is a row of history.
 type keptRow struct {
-	state.KeptVersion
+	state.HistoryVersion
 	key  []byte
 	term uint64
 	ts   uint64
@@ -158,7 +158,7 @@ func readKeptRow(item *badger.Item) (r keptRow, err error) {
 			return err
 		}
 		r.term = pageTerm(r.key, row)
-		r.KeptVersion, err = state.ReadKept(message)
+		r.HistoryVersion, err = state.DecodeHistoryVersion(message)
 		return err
 	})
 	if _, ok := keptPact(r.key); err == nil && !ok {
@@ -181,8 +181,8 @@ func (w *writer) drop(r *keptRow) error {
 	return w.remove(r.key)
 }
 
-// Kept implements state.Source.
-func (s *Store) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func(message []byte) (bool, error)) error {
+// ScanHistory implements state.Source.
+func (s *Store) ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func(message []byte) (bool, error)) error {
 	start := codec.AppendFixed64(nil, uint64(from))
 	return s.readKept(index, keptPrefix(key), start, func(key, row []byte) (bool, error) {
 		message, err := open(key, row)
@@ -193,9 +193,9 @@ func (s *Store) Kept(key *crdt.Key, from crdt.Offset, index uint64, visit func(m
 	}, nil)
 }
 
-// AllKept implements state.Source. It reads what Hold keeps of a checkpoint, or
+// ScanAllHistory implements state.Source. It reads what Hold keeps of a checkpoint, or
 // answers ErrPageGone.
-func (s *Store) AllKept(index uint64, visit func(message []byte) error) error {
+func (s *Store) ScanAllHistory(index uint64, visit func(message []byte) error) error {
 	var want metaRow
 	var found pageSum
 	err := s.readKept(index, []byte{kindKept}, nil, func(key, row []byte) (bool, error) {

@@ -28,7 +28,7 @@ func historyBatches(n int) (out []command.Entry) {
 			last[op.Key] = op.ID()
 			p.Ops = append(p.Ops, op)
 		}
-		out = append(out, command.Entry{TimeMillis: now + int64(seq), DriftMaxMillis: 1 << 40, Commands: []command.Command{p}})
+		out = append(out, command.Entry{TimeMillis: now + int64(seq), MaxDriftMillis: 1 << 40, Commands: []command.Command{p}})
 	}
 	return out
 }
@@ -58,7 +58,7 @@ func BenchmarkHistory(b *testing.B) {
 				b.StopTimer()
 				a := newAnnals(b, days)
 				a.run(entries)
-				c := a.TakeDirty()
+				c := a.TakeChanges()
 				b.StartTimer()
 				if err := a.store.Checkpoint(c); err != nil {
 					b.Fatal(err)
@@ -77,9 +77,9 @@ func BenchmarkHistory(b *testing.B) {
 		a.checkpoint()
 		b.ResetTimer()
 		for i := range b.N {
-			at := state.Moment{
+			at := state.AsOfQuery{
 				Pact: "tickets", Type: "ticket", Record: record(i % 50), Field: "title",
-				Millis: now + 10_000 + int64(i%40_000), Limit: 1, BytesMax: 1 << 20,
+				Millis: now + 10_000 + int64(i%40_000), Limit: 1, MaxBytes: 1 << 20,
 			}
 			if got, err := a.AsOf(at); err != nil || len(got.Versions) != 1 {
 				b.Fatalf("%+v, %v", got, err)

@@ -154,8 +154,8 @@ func TestHistoryRetention(t *testing.T) {
 		t.Fatalf("%d rows, want the newest of each of 5 registers and 21 of the last", n)
 	}
 	a.compare(later - 2*state.DayMillis)
-	_, err := a.AsOf(state.Moment{Pact: "tickets", Type: "ticket", Record: record(1), Millis: later - 2*state.DayMillis - 1})
-	if !errors.Is(err, state.ErrHistoryBefore) {
+	_, err := a.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(1), Millis: later - 2*state.DayMillis - 1})
+	if !errors.Is(err, state.ErrBeforeHistory) {
 		t.Fatalf("before the retention: %v", err)
 	}
 }
@@ -176,7 +176,7 @@ func TestHistoryNone(t *testing.T) {
 		if b := snapshot(t, &hub{Machine: a.Machine}); b[len(snapshotMagic)] != 1 {
 			t.Fatalf("snapshot of format %d", b[len(snapshotMagic)])
 		}
-		if _, err := a.History(state.Span{Key: titleOf(0)}); !errors.Is(err, state.ErrHistoryNone) {
+		if _, err := a.History(state.HistoryQuery{Key: titleOf(0)}); !errors.Is(err, state.ErrNoHistory) {
 			t.Fatalf("history that is not kept: %v", err)
 		}
 	}
@@ -193,10 +193,10 @@ func TestHistoryBeginsAndEnds(t *testing.T) {
 	a.agree(now+10, 2, 5)
 	a.edit(now+20, "acme", 1, false)
 	a.checkpoint()
-	ask := func(n int, millis int64) (state.Registers, error) {
-		return a.AsOf(state.Moment{Pact: "tickets", Type: "ticket", Record: record(n), Millis: millis, Limit: 10, BytesMax: 1 << 20})
+	ask := func(n int, millis int64) (state.AsOfPage, error) {
+		return a.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(n), Millis: millis, Limit: 10, MaxBytes: 1 << 20})
 	}
-	if _, err := ask(0, now+9); !errors.Is(err, state.ErrHistoryBefore) {
+	if _, err := ask(0, now+9); !errors.Is(err, state.ErrBeforeHistory) {
 		t.Fatalf("before the history: %v", err)
 	}
 	if got, err := ask(0, now+15); err != nil || len(got.Versions) != 1 || got.Versions[0].Offset != 1 || got.Versions[0].Millis != 0 {
@@ -210,7 +210,7 @@ func TestHistoryBeginsAndEnds(t *testing.T) {
 	}
 	a.agree(now+30, 3, 0)
 	a.agree(now+40, 4, 5)
-	got, err := a.History(state.Span{Key: titleOf(1), Limit: 10, BytesMax: 1 << 20})
+	got, err := a.History(state.HistoryQuery{Key: titleOf(1), Limit: 10, MaxBytes: 1 << 20})
 	if err != nil || len(got.Versions) != 1 || got.Versions[0].Millis != 0 {
 		t.Fatalf("a history that ended shows: %+v, %v", got, err)
 	}
@@ -233,11 +233,11 @@ func TestHistoryRetentionGrows(t *testing.T) {
 	}
 	last := now + 9*state.DayMillis
 	a.agree(last, 2, 30)
-	_, err := a.History(state.Span{Key: titleOf(0), From: last - state.DayMillis - 1})
-	if !errors.Is(err, state.ErrHistoryBefore) {
+	_, err := a.History(state.HistoryQuery{Key: titleOf(0), From: last - state.DayMillis - 1})
+	if !errors.Is(err, state.ErrBeforeHistory) {
 		t.Fatalf("before what was kept: %v", err)
 	}
-	got, err := a.History(state.Span{Key: titleOf(0), Limit: 10, BytesMax: 1 << 20})
+	got, err := a.History(state.HistoryQuery{Key: titleOf(0), Limit: 10, MaxBytes: 1 << 20})
 	if err != nil || len(got.Versions) != 2 {
 		t.Fatalf("%d versions, %v, want the one at the horizon and the newest", len(got.Versions), err)
 	}
@@ -259,7 +259,7 @@ func TestHistoryOfReplicas(t *testing.T) {
 		t.Fatalf("nothing was pruned: %d rows", a.rows())
 	}
 	for key := range a.twin {
-		span := state.Span{Key: key, Limit: 100, BytesMax: 1 << 20}
+		span := state.HistoryQuery{Key: key, Limit: 100, MaxBytes: 1 << 20}
 		x, errA := a.History(span)
 		y, errB := b.History(span)
 		if errA != nil || errB != nil || fmt.Sprint(x) != fmt.Sprint(y) {
@@ -284,11 +284,11 @@ func TestHistoryDamage(t *testing.T) {
 		for i := range 10 {
 			a.edit(now+int64(i), "acme", 0, false)
 		}
-		c := a.TakeDirty()
+		c := a.TakeChanges()
 		if err := a.store.Checkpoint(c); err != nil {
 			t.Fatal(err)
 		}
-		a.Persisted(c)
+		a.MarkPersisted(c)
 		key := keptKey(&crdt.Key{Pact: "tickets", Type: "ticket", Record: record(0), Field: "title"}, 4)
 		txn := a.store.db.NewTransactionAt(a.store.ts, true)
 		item, err := txn.Get(key)
@@ -324,9 +324,9 @@ func FuzzKept(f *testing.F) {
 	for i := range 3 {
 		a.edit(now+int64(i), "acme", 0, false)
 	}
-	c := a.TakeDirty()
-	for i := range c.Kept {
-		_ = c.Kept[i].Each(func(message []byte) error { f.Add(bytes.Clone(message)); return nil })
+	c := a.TakeChanges()
+	for i := range c.History {
+		_ = c.History[i].Each(func(message []byte) error { f.Add(bytes.Clone(message)); return nil })
 	}
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -46,7 +46,7 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	if meta.old {
 		return m.RestoreFrom(img, source, keptMax)
 	}
-	l, err := state.Begin(img)
+	l, err := state.NewImageLoader(img)
 	if err != nil {
 		return err
 	}
@@ -87,11 +87,11 @@ func loadRows(db *badger.DB, ts uint64, meta *state.Meta) (*state.Image, error) 
 type loading struct {
 	key, row []byte
 	ts       uint64 // of the row
-	name     state.PageName
+	name     state.PageKey
 	at       place
 	data     []byte
-	memory   []byte         // for data, unless that is in the row
-	contents state.Contents // of data
+	memory   []byte            // for data, unless that is in the row
+	contents state.DecodedPage // of data
 	err      error
 }
 
@@ -101,7 +101,7 @@ func (p *loading) read(files *pageFiles) {
 		return
 	}
 	if p.fetch(files); p.err == nil {
-		p.err = p.contents.Read(p.data)
+		p.err = p.contents.Decode(p.data)
 	}
 }
 
@@ -141,7 +141,7 @@ func (p *loading) into(l *state.Loader, found *pages) error {
 		return fmt.Errorf("%w: a page's key is malformed", ErrDamaged)
 	}
 	found.set(name, pageTerm(p.key, p.row), p.at)
-	return l.Page(name, &p.contents)
+	return l.AddPage(name, &p.contents)
 }
 
 // Load reads the newest complete checkpoint as an image, checked like LoadInto;
@@ -171,7 +171,7 @@ func (s *Store) Stream(w io.Writer) error {
 
 // freeze loads the newest checkpoint, but for its pages, which stay until the
 // state is closed.
-func (s *Store) freeze() (*state.Frozen, error) {
+func (s *Store) freeze() (*state.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {
@@ -181,7 +181,7 @@ func (s *Store) freeze() (*state.Frozen, error) {
 	if err := s.loadInto(m, s); err != nil {
 		return nil, fmt.Errorf("hub store: load: %w", err)
 	}
-	return m.Freeze(), nil
+	return m.Snapshot(), nil
 }
 
 // Verify reads the newest checkpoint back from disk and reports what Load would
@@ -267,7 +267,7 @@ func add(img *state.Image, kind byte, value []byte, names *interner) error {
 		return err
 	case kindRoster:
 		roster, err := readRoster(value)
-		img.Roster = roster
+		img.Membership = roster
 		return err
 	case kindPact:
 		row, err := readPact(value)

@@ -15,9 +15,9 @@ func TestOfferedIsNoDamage(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 20)
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 2}
-	res := h.apply(&command.Offer{
+	res := h.apply(&command.Reseed{
 		Site: "acme", Agent: "main", Pact: "tickets", Epoch: epoch,
-		End: &command.OfferEnd{After: crdt.OpID{Author: author, Seq: 7}},
+		End: &command.ReseedEnd{After: crdt.OpID{Author: author, Seq: 7}},
 	})
 	if r := res.Commands[0].Ops[0]; r.Outcome != state.OutcomeApplied {
 		t.Fatalf("offer: %s %s", r.Outcome, r.Reason)
@@ -26,7 +26,7 @@ func TestOfferedIsNoDamage(t *testing.T) {
 		t.Error(err)
 	}
 	s := mustOpen(t, t.TempDir())
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := scrubAll(s, func() {}); err != nil {

@@ -107,7 +107,7 @@ func TestHistorySnapshotDamage(t *testing.T) {
 	a := newAnnals(t, 2)
 	a.edit(now, "acme", 0, false)
 	var b bytes.Buffer
-	f := a.Freeze()
+	f := a.Snapshot()
 	defer f.Close()
 	if err := WriteFrozen(&b, f); err != nil {
 		t.Fatal(err)

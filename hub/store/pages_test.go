@@ -21,11 +21,11 @@ import (
 // checkpoint does what a replica does.
 func checkpoint(t testing.TB, s *Store, h *hub) {
 	t.Helper()
-	c := h.TakeDirty()
+	c := h.TakeChanges()
 	if err := errors.Join(s.Checkpoint(c), s.Verify()); err != nil {
 		t.Fatal(err)
 	}
-	h.Persisted(c)
+	h.MarkPersisted(c)
 }
 
 // A Machine whose pages are in the store, with none kept in memory, goes on as one
@@ -34,13 +34,13 @@ func TestPagesAreReadBack(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h, twin := newHub(t), newHub(t)
 	twin.Machine, h.Machine = h.Machine, state.New()
-	if err := s.Checkpoint(twin.TakeDirty()); err != nil {
+	if err := s.Checkpoint(twin.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.LoadInto(h.Machine, s); err != nil {
 		t.Fatal(err)
 	}
-	h.KeepPages(0)
+	h.SetPageCacheSize(0)
 	const records = 400
 	for round := range 12 {
 		for i := range 300 {
@@ -53,7 +53,7 @@ func TestPagesAreReadBack(t *testing.T) {
 				twin.edit(t, "globex", (n+199)%records, title)
 			}
 		}
-		frozen := h.Freeze()
+		frozen := h.Snapshot()
 		was := twin.Image()
 		checkpoint(t, s, h)
 		if got := h.Image(); !reflect.DeepEqual(got, was) {
@@ -77,13 +77,13 @@ func TestPageOfAnOldCheckpoint(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
 	h.fill(t, 0, 20)
-	c := h.TakeDirty()
+	c := h.TakeChanges()
 	if err := s.Checkpoint(c); err != nil {
 		t.Fatal(err)
 	}
-	old, name := s.Index(), c.Pages[0].PageName
+	old, name := s.Index(), c.Pages[0].PageKey
 	was := must(s.Page(name, old))
-	release := s.Hold(old)
+	release := s.Pin(old)
 	for i := range 4 {
 		h.fill(t, 20+i, 5)
 		checkpoint(t, s, h)
@@ -167,9 +167,9 @@ func writeFormat1(t *testing.T, s *Store, img *state.Image) {
 func TestPagesAreMessages(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 70)
-	c := h.TakeDirty()
+	c := h.TakeChanges()
 	img := h.Image()
-	want := map[crdt.Offset]*state.Stored{}
+	want := map[crdt.Offset]*state.StoredRegister{}
 	for _, r := range img.Registers {
 		want[r.Offset] = r
 	}
@@ -181,7 +181,7 @@ func TestPagesAreMessages(t *testing.T) {
 			again = append(protowire.AppendTag(again, 1, protowire.BytesType), protowire.AppendBytes(nil, message)...)
 			if w, ok := want[r.Offset]; ok {
 				found++
-				if !reflect.DeepEqual(state.Stored(r), *w) {
+				if !reflect.DeepEqual(state.StoredRegister(r), *w) {
 					t.Fatalf("offset %d: %+v, want %+v", r.Offset, r, *w)
 				}
 			}

@@ -47,7 +47,7 @@ func (s *Store) receive(r io.Reader) (*state.Loader, error) {
 			return err
 		}
 		return fmt.Errorf("%w: %w", ErrSnapshot, err)
-	}, func(p *loading) { p.err = p.contents.Read(p.data) }, in.take)
+	}, func(p *loading) { p.err = p.contents.Decode(p.data) }, in.take)
 	if err == nil {
 		err = in.end()
 	}
@@ -67,7 +67,7 @@ type receiving struct {
 	begun   bool
 	head    state.Image // everything but registers; the reader's until the first page
 	history spooler
-	paging  state.Paging
+	paging  state.PageBuilder
 
 	loader *state.Loader
 	to     *beside
@@ -75,13 +75,13 @@ type receiving struct {
 
 // read reads all of a snapshot.
 func (in *receiving) read(r io.Reader, hand func(func(*loading)) error) error {
-	page := func(full *state.Filled) error {
+	page := func(full *state.EncodedPage) error {
 		if full == nil {
 			return nil
 		}
 		return hand(func(p *loading) {
 			in.paging.Spare = p.data
-			p.name, p.data = full.PageName, full.Data
+			p.name, p.data = full.PageKey, full.Data
 		})
 	}
 	names := newInterner()
@@ -105,7 +105,7 @@ func (in *receiving) read(r io.Reader, hand func(func(*loading)) error) error {
 	if err != nil {
 		return err
 	}
-	return page(in.paging.End())
+	return page(in.paging.Finish())
 }
 
 // take writes a page, and adds it to the state.
@@ -117,7 +117,7 @@ func (in *receiving) take(p *loading) error {
 	}
 	err := p.err
 	if err == nil {
-		err = in.loader.Page(p.name, &p.contents)
+		err = in.loader.AddPage(p.name, &p.contents)
 	}
 	if err != nil {
 		return fmt.Errorf("%w: %w", ErrSnapshot, typed(err))
@@ -130,7 +130,7 @@ func (in *receiving) start() (err error) {
 	if in.head.Meta.Index == 0 {
 		return fmt.Errorf("%w: %w: image of index 0", ErrSnapshot, ErrDamaged)
 	}
-	if in.loader, err = state.Begin(&in.head); err != nil {
+	if in.loader, err = state.NewImageLoader(&in.head); err != nil {
 		return fmt.Errorf("%w: %w", ErrSnapshot, err)
 	}
 	if in.to, err = in.store.beside(in.head.Meta.Index); err == nil {
@@ -153,6 +153,6 @@ func (in *receiving) end() error {
 	if err != nil {
 		return err
 	}
-	c := &state.Changes{Meta: in.head.Meta, Roster: in.head.Roster, Pacts: in.head.Pacts, Authors: in.head.Authors, Archive: archive}
+	c := &state.Changes{Meta: in.head.Meta, Membership: in.head.Membership, Pacts: in.head.Pacts, Authors: in.head.Authors, Archive: archive}
 	return in.to.write(in.to.dir, c, false)
 }

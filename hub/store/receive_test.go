@@ -167,7 +167,7 @@ func TestRestoreFromIntoNothing(t *testing.T) {
 	if err := to.RestoreFrom(&b, state.New(), to); err == nil || errors.Is(err, ErrSnapshot) {
 		t.Errorf("got %v", err)
 	}
-	if err := to.Checkpoint(h.TakeDirty()); err == nil && h.Index() > to.Index() {
+	if err := to.Checkpoint(h.TakeChanges()); err == nil && h.Index() > to.Index() {
 		t.Error("it writes on")
 	}
 }

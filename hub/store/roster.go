@@ -6,37 +6,37 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func appendRoster(b []byte, r *state.Roster) []byte {
-	out := &wire.Roster{}
+func appendRoster(b []byte, r *state.Membership) []byte {
+	out := &wire.Membership{}
 	for _, n := range r.Nodes {
-		out.Nodes = append(out.Nodes, wire.RosterNode{
-			Name: n.Name, Nodes: n.Nodes, Agents: n.Agents, Software: n.Software, Speaks: uint8(n.Speaks),
-			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, Why: n.Why, ActedMillis: n.ActedMillis,
+		out.Nodes = append(out.Nodes, wire.MembershipNode{
+			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: uint8(n.FeatureVersion),
+			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMillis,
 		})
 	}
 	for _, t := range r.Tokens {
-		out.Tokens = append(out.Tokens, wire.RosterToken{
-			ID: t.ID, Node: t.Node, Replaces: t.Replaces, Secret: t.Secret, ExpiresMillis: t.ExpiresMillis, Key: t.Key,
+		out.Tokens = append(out.Tokens, wire.MembershipToken{
+			ID: t.ID, Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash, ExpiresMillis: t.ExpiresMillis, KeyHash: t.KeyHash,
 		})
 	}
-	return wire.AppendRoster(b, out)
+	return wire.AppendMembership(b, out)
 }
 
-func readRoster(b []byte) (*state.Roster, error) {
-	in, err := wire.ReadRoster(b)
+func readRoster(b []byte) (*state.Membership, error) {
+	in, err := wire.ReadMembership(b)
 	if err != nil {
 		return nil, typed(err)
 	}
-	out := &state.Roster{}
+	out := &state.Membership{}
 	for _, n := range in.Nodes {
 		out.Nodes = append(out.Nodes, state.NodeState{
-			Name: n.Name, Nodes: n.Nodes, Agents: n.Agents, Software: n.Software, Speaks: command.Kind(n.Speaks),
-			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, Why: n.Why, ActedMillis: n.ActedMillis,
+			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: command.Kind(n.FeatureVersion),
+			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMillis,
 		})
 	}
 	for _, t := range in.Tokens {
 		out.Tokens = append(out.Tokens, state.TokenState{
-			ID: t.ID, Node: t.Node, Replaces: t.Replaces, Secret: t.Secret, ExpiresMillis: t.ExpiresMillis, Key: t.Key,
+			ID: t.ID, Node: t.Node, Replaces: t.Replaces, SecretHash: t.SecretHash, ExpiresMillis: t.ExpiresMillis, KeyHash: t.KeyHash,
 		})
 	}
 	return out, nil

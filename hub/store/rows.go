@@ -36,17 +36,17 @@ func authorKey(row *state.AuthorRow) []byte {
 }
 
 // pageKey keeps the pages of a pact in the order of their offsets.
-func pageKey(name state.PageName) []byte {
+func pageKey(name state.PageKey) []byte {
 	b := append(append([]byte{kindPage}, name.Pact...), 0)
 	return codec.AppendFixed64(b, uint64(name.First))
 }
 
-func pageName(key []byte) (state.PageName, bool) {
+func pageName(key []byte) (state.PageKey, bool) {
 	n := len(key) - 9
 	if n < 1 || key[0] != kindPage || key[n] != 0 {
-		return state.PageName{}, false
+		return state.PageKey{}, false
 	}
-	return state.PageName{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
+	return state.PageKey{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
 }
 
 // registerKey keeps the registers of one record together.
@@ -70,7 +70,7 @@ func readPact(b []byte) (state.PactRow, error) {
 func appendAuthor(b []byte, row *state.AuthorRow) []byte {
 	a := &wire.StoredAuthor{Pact: row.Pact, State: wire.AuthorState(row.State)}
 	for _, r := range row.Refused {
-		a.Refused = append(a.Refused, wire.RefusedRun{From: r.From, To: r.To, Reason: wire.Reason(r.Reason)})
+		a.Refused = append(a.Refused, wire.RefusedRange{From: r.From, To: r.To, Reason: wire.Reason(r.Reason)})
 	}
 	return wire.AppendAuthor(b, a)
 }
@@ -79,16 +79,16 @@ func readAuthor(b []byte) (state.AuthorRow, error) {
 	a, err := wire.ReadAuthor(b)
 	row := state.AuthorRow{Pact: a.Pact, State: state.AuthorState(a.State)}
 	for _, r := range a.Refused {
-		row.Refused = append(row.Refused, state.RefusedRun{From: r.From, To: r.To, Reason: state.Reason(r.Reason)})
+		row.Refused = append(row.Refused, state.RefusedRange{From: r.From, To: r.To, Reason: state.Reason(r.Reason)})
 	}
 	return row, typed(err)
 }
 
-func appendRegister(b []byte, s *state.Stored) []byte {
+func appendRegister(b []byte, s *state.StoredRegister) []byte {
 	return wire.AppendRegister(b, (*wire.StoredRegister)(s))
 }
 
-func readRegister(b []byte, names *interner) (*state.Stored, error) {
+func readRegister(b []byte, names *interner) (*state.StoredRegister, error) {
 	stored, err := wire.ReadRegister(b)
 	if err != nil {
 		return nil, typed(err)
@@ -96,7 +96,7 @@ func readRegister(b []byte, names *interner) (*state.Stored, error) {
 	op := &stored.Register.Op
 	op.Value = bytes.Clone(op.Value) // it aliases the whole op
 	names.share(op)
-	return (*state.Stored)(&stored), nil
+	return (*state.StoredRegister)(&stored), nil
 }
 
 // appendMeta is the meta record of a snapshot; the meta row of a checkpoint says
@@ -106,7 +106,7 @@ func appendMeta(b []byte, m *state.Meta) []byte { return appendMetaRow(b, m, pag
 func appendMetaRow(b []byte, m *state.Meta, pages, kept pageSum) []byte {
 	return wire.AppendMeta(b, &wire.StateMeta{
 		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsOut(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsOut(m.AuditPacts), Roster: m.Roster,
+		AuditIndex: m.AuditIndex, AuditPacts: digestsOut(m.AuditPacts), MembershipDigest: m.MembershipDigest,
 		Pages: pages.count, PagesSum: pages.sum, History: kept.count, HistorySum: kept.sum, ClockMillis: m.ClockMillis,
 	})
 }
@@ -120,7 +120,7 @@ func readMetaRow(b []byte) (meta state.Meta, pages, kept pageSum, err error) {
 	m, err := wire.ReadMeta(b)
 	return state.Meta{
 		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsIn(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsIn(m.AuditPacts), Roster: m.Roster,
+		AuditIndex: m.AuditIndex, AuditPacts: digestsIn(m.AuditPacts), MembershipDigest: m.MembershipDigest,
 		ClockMillis: m.ClockMillis,
 	}, pageSum{m.Pages, m.PagesSum}, pageSum{m.History, m.HistorySum}, typed(err)
 }

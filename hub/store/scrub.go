@@ -51,7 +51,7 @@ func (s *Store) BeginScrub() (c *Scrub, err error) {
 	}
 	return &Scrub{
 		store: s, number: s.number, meta: meta, names: newInterner(), sums: map[crdt.Pact]*command.PactDigest{},
-		end: s.Hold(meta.Index),
+		end: s.Pin(meta.Index),
 	}, nil
 }
 
@@ -142,7 +142,7 @@ func (c *Scrub) fold(img *state.Image) error {
 		row := &img.Authors[i]
 		sum := &c.sum(row.Pact).Authors
 		sum.Count++
-		sum.Seen += uint64(row.State.Seen) + uint64(row.State.Heard)
+		sum.Seen += uint64(row.State.Seen) + uint64(row.State.Reseeded)
 		for _, r := range row.Refused {
 			sum.Refused += uint64(r.To-r.From) + 1
 		}

@@ -37,14 +37,14 @@ func TestScrub(t *testing.T) {
 	for i := range 300 { // several pages
 		h.edit(t, "acme", i, strings.Repeat("x", 400))
 	}
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	steps := 0
 	rows, err := scrubAll(s, func() {
 		steps++
 		h.fill(t, steps, 3) // overwrites what is yet to be read, and what was
-		if err := s.Checkpoint(h.TakeDirty()); err != nil {
+		if err := s.Checkpoint(h.TakeChanges()); err != nil {
 			t.Fatal(err)
 		}
 	})
@@ -71,11 +71,11 @@ func TestScrubFindsMissingRows(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
 	h.fill(t, 0, 30)
-	c := h.TakeDirty()
+	c := h.TakeChanges()
 	if err := s.Checkpoint(c); err != nil {
 		t.Fatal(err)
 	}
-	erase(t, s, pageKey(c.Pages[0].PageName))
+	erase(t, s, pageKey(c.Pages[0].PageKey))
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("a register is gone: %v", err)
 	}
@@ -90,7 +90,7 @@ func TestScrubFindsAFlippedBit(t *testing.T) {
 	for i := range 400 {
 		h.edit(t, "acme", i, long)
 	}
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := scrubAll(s, func() {}); err != nil {

@@ -43,19 +43,19 @@ func WriteSnapshot(w io.Writer, img *state.Image) error {
 }
 
 // WriteFrozen is WriteSnapshot for a state that need not fit into memory.
-func WriteFrozen(w io.Writer, f *state.Frozen) error {
-	head := &state.Image{Meta: f.Meta, Roster: f.Roster, Pacts: f.Pacts, Authors: f.Authors}
+func WriteFrozen(w io.Writer, f *state.Snapshot) error {
+	head := &state.Image{Meta: f.Meta, Membership: f.Membership, Pacts: f.Pacts, Authors: f.Authors}
 	return writeSnapshot(w, head, func(out *recordWriter) error {
 		if err := writePieces(out, f); err != nil {
 			return err
 		}
-		return f.History(out.kept)
+		return f.ScanHistory(out.kept)
 	})
 }
 
 // piece is some registers on their way into a snapshot.
 type piece struct {
-	state.Piece
+	state.Chunk
 	records []byte
 	count   uint64
 	err     error
@@ -70,10 +70,10 @@ func (p *piece) make() {
 	})
 }
 
-func writePieces(out *recordWriter, f *state.Frozen) error {
+func writePieces(out *recordWriter, f *state.Snapshot) error {
 	return inOrder(func(hand func(func(*piece)) error) error {
-		for of := range f.Pieces() {
-			if err := hand(func(p *piece) { p.Piece = of }); err != nil {
+		for of := range f.Chunks() {
+			if err := hand(func(p *piece) { p.Chunk = of }); err != nil {
 				return err
 			}
 		}
@@ -102,8 +102,8 @@ func writeSnapshot(w io.Writer, img *state.Image, versions func(*recordWriter) e
 	}
 	out.raw(append([]byte(snapshotMagic), format))
 	out.record(kindMeta, func(b []byte) []byte { return appendMeta(b, &img.Meta) })
-	if img.Roster != nil {
-		out.record(kindRoster, func(b []byte) []byte { return appendRoster(b, img.Roster) })
+	if img.Membership != nil {
+		out.record(kindRoster, func(b []byte) []byte { return appendRoster(b, img.Membership) })
 	}
 	for i := range img.Pacts {
 		out.record(kindPact, func(b []byte) []byte { return appendPact(b, &img.Pacts[i]) })

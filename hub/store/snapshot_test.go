@@ -155,8 +155,8 @@ func oldRows(t *testing.T, img *state.Image, file string) {
 			set(w, []byte{kindMeta}, appendMeta(header(0), &img.Meta)),
 			set(w, pactKey(img.Pacts[0].Pact), appendPact(header(0), &img.Pacts[0])),
 		}
-		if img.Roster != nil {
-			rows = append(rows, set(w, []byte{kindRoster}, appendRoster(header(0), img.Roster)))
+		if img.Membership != nil {
+			rows = append(rows, set(w, []byte{kindRoster}, appendRoster(header(0), img.Membership)))
 		}
 		for i := range img.Authors {
 			rows = append(rows, set(w, authorKey(&img.Authors[i]), appendAuthor(header(0), &img.Authors[i])))
@@ -206,7 +206,7 @@ func FuzzRow(f *testing.F) {
 	h.fill(f, 0, 2)
 	h.tell(f)
 	img := h.Image()
-	f.Add(byte(kindRoster), appendRoster(nil, img.Roster))
+	f.Add(byte(kindRoster), appendRoster(nil, img.Membership))
 	f.Add(byte(kindMeta), appendMeta(nil, &img.Meta))
 	f.Add(byte(kindPact), appendPact(nil, &img.Pacts[0]))
 	f.Add(byte(kindAuthor), appendAuthor(nil, &img.Authors[1]))

@@ -6,8 +6,8 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Hold implements state.Source: versions at that index stay until release.
-func (s *Store) Hold(index uint64) (release func()) {
+// Pin implements state.Source: versions at that index stay until release.
+func (s *Store) Pin(index uint64) (release func()) {
 	s.holding.Lock()
 	defer s.holding.Unlock()
 	s.held[index]++

@@ -61,7 +61,7 @@ func TestCheckpointsAreTheState(t *testing.T) {
 		if round == 1 {
 			h.tell(t) // the rounds after it do not change the roster
 		}
-		if err := s.Checkpoint(h.TakeDirty()); err != nil {
+		if err := s.Checkpoint(h.TakeChanges()); err != nil {
 			t.Fatal(err)
 		}
 		mustEqual(t, s, h.Image())
@@ -92,15 +92,15 @@ func TestCrashBetweenBatches(t *testing.T) {
 		h.step(t, i)
 		ahead.step(t, i)
 	}
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
-	ahead.TakeDirty()
+	ahead.TakeChanges()
 	for i := 60; i < 120; i++ {
 		ahead.step(t, i)
 	}
 	w := &writer{db: s.db, files: s.files, from: s.ts, at: ahead.Index(), pages: s.pages, batch: s.db.NewWriteBatchAt(ahead.Index())}
-	if err := errors.Join(w.rows(ahead.TakeDirty()), w.batch.Flush()); err != nil { // and no meta row
+	if err := errors.Join(w.rows(ahead.TakeChanges()), w.batch.Flush()); err != nil { // and no meta row
 		t.Fatal(err)
 	}
 	mustEqual(t, s, h.Image())
@@ -167,7 +167,7 @@ func TestBitFlips(t *testing.T) {
 	s := mustOpen(t, dir)
 	h := newHub(t)
 	h.fill(t, 0, 100)
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	want := h.Image()
@@ -231,15 +231,15 @@ func flipped(t *testing.T, from, file string, at int, want *state.Image) error {
 func TestMissingAndStaleRows(t *testing.T) {
 	for name, damage := range map[string]func(*testing.T, *Store, *state.Image){
 		"missing page": func(t *testing.T, s *Store, img *state.Image) {
-			erase(t, s, pageKey(state.PageName{Pact: "tickets", First: img.Registers[0].Offset - 1}))
+			erase(t, s, pageKey(state.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
 		},
 		"page of another time": func(t *testing.T, s *Store, img *state.Image) {
-			name := state.PageName{Pact: "tickets", First: img.Registers[0].Offset - 1}
+			name := state.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
 			data := must(readPage(s.db, s.files, name, s.ts))
 			put(t, s, pageKey(name), append(header(0), data[:len(data)/2]...))
 		},
 		"page left over": func(t *testing.T, s *Store, img *state.Image) {
-			put(t, s, pageKey(state.PageName{Pact: "tickets", First: 1 << 40}), header(0))
+			put(t, s, pageKey(state.PageKey{Pact: "tickets", First: 1 << 40}), header(0))
 		},
 		"missing author": func(t *testing.T, s *Store, img *state.Image) { erase(t, s, authorKey(&img.Authors[0])) },
 		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { erase(t, s, pactKey(img.Pacts[0].Pact)) },
@@ -254,7 +254,7 @@ func TestMissingAndStaleRows(t *testing.T) {
 			s := mustOpen(t, t.TempDir())
 			h := newHub(t)
 			h.fill(t, 0, 10)
-			if err := s.Checkpoint(h.TakeDirty()); err != nil {
+			if err := s.Checkpoint(h.TakeChanges()); err != nil {
 				t.Fatal(err)
 			}
 			damage(t, s, h.Image())
@@ -287,7 +287,7 @@ func erase(t *testing.T, s *Store, key []byte) {
 func TestNewerRow(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
@@ -307,7 +307,7 @@ func TestRestore(t *testing.T) {
 	s := mustOpen(t, dir)
 	h := newHub(t)
 	h.fill(t, 0, 30)
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	other := newHub(t)
@@ -320,7 +320,7 @@ func TestRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	other.fill(t, 200, 5)
-	if err := s.Checkpoint(other.TakeDirty()); err != nil {
+	if err := s.Checkpoint(other.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -378,7 +378,7 @@ func filled(t *testing.T) string {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	h := newHub(t)
-	if err := errors.Join(s.Checkpoint(h.TakeDirty()), s.Close()); err != nil {
+	if err := errors.Join(s.Checkpoint(h.TakeChanges()), s.Close()); err != nil {
 		t.Fatal(err)
 	}
 	return dir
@@ -392,7 +392,7 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 30)
 	want := h.Image()
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	other := newHub(t)
@@ -424,7 +424,7 @@ func TestPoison(t *testing.T) {
 	if err := s.db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	first := s.Checkpoint(h.TakeDirty())
+	first := s.Checkpoint(h.TakeChanges())
 	if !errors.Is(first, badger.ErrBlockedWrites) && !errors.Is(first, badger.ErrDBClosed) {
 		t.Fatalf("a closed database takes a checkpoint: %v", first)
 	}
@@ -444,7 +444,7 @@ func TestLargeCheckpoints(t *testing.T) {
 	if err := s.LoadInto(h.Machine, s); err != nil {
 		t.Fatal(err)
 	}
-	h.KeepPages(0)
+	h.SetPageCacheSize(0)
 	for range rounds {
 		for i := range records {
 			h.edit(t, "acme", i, strings.Repeat("x", valueBytes))

@@ -111,18 +111,18 @@ func TestPagesOfAHeldCheckpointStay(t *testing.T) {
 	pageFileBytes = 1 // a file for each page
 	s, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 60)
-	c := h.TakeDirty()
+	c := h.TakeChanges()
 	if err := s.Checkpoint(c); err != nil {
 		t.Fatal(err)
 	}
 	old := c.Meta.Index
-	release := s.Hold(old)
+	release := s.Pin(old)
 	first := must(pageNumbers(stateDir(s.dir, s.number)))
 	for range 20 {
 		h.fill(t, 0, 60)
 		checkpoint(t, s, h)
 		for i := range c.Pages {
-			data, err := s.Page(c.Pages[i].PageName, old)
+			data, err := s.Page(c.Pages[i].PageKey, old)
 			if err != nil || string(data) != string(c.Pages[i].Data) {
 				t.Fatalf("page %d of a checkpoint that is held: %v", c.Pages[i].First, err)
 			}
@@ -140,7 +140,7 @@ func TestPagesOfAHeldCheckpointStay(t *testing.T) {
 			}
 		}
 	}
-	if _, err := s.Page(c.Pages[0].PageName, old); !errors.Is(err, state.ErrPageGone) {
+	if _, err := s.Page(c.Pages[0].PageKey, old); !errors.Is(err, state.ErrPageGone) {
 		t.Errorf("a page of it: %v", err)
 	}
 	mustEqual(t, s, h.Image())
@@ -158,7 +158,7 @@ func TestLostPageFile(t *testing.T) {
 			dir := t.TempDir()
 			s, h := mustOpen(t, dir), newHub(t)
 			h.fill(t, 0, 60)
-			c := h.TakeDirty()
+			c := h.TakeChanges()
 			if err := s.Checkpoint(c); err != nil {
 				t.Fatal(err)
 			}
@@ -172,7 +172,7 @@ func TestLostPageFile(t *testing.T) {
 			if _, err := loaded(s); !errors.Is(err, ErrDamaged) {
 				t.Errorf("a start: %v", err)
 			}
-			last := c.Pages[len(c.Pages)-1].PageName
+			last := c.Pages[len(c.Pages)-1].PageKey
 			if _, err := s.Page(last, c.Meta.Index); !errors.Is(err, ErrDamaged) {
 				t.Errorf("a read: %v", err)
 			}
@@ -190,7 +190,7 @@ func TestVerifyReadsNewPagesBack(t *testing.T) {
 	h.fill(t, 0, 60)
 	checkpoint(t, s, h)
 	h.fill(t, 0, 60)
-	if err := s.Checkpoint(h.TakeDirty()); err != nil {
+	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	size := must(os.Stat(s.files.path(1))).Size()

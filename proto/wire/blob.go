@@ -11,35 +11,35 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// ChunkBytesMax bounds one part of a content.
-const ChunkBytesMax = 64 << 10
+// MaxChunkBytes bounds one part of a content.
+const MaxChunkBytes = 64 << 10
 
-// Content is what an attachment holds: the entry that names it, and its SHA-256.
-type Content struct {
+// BlobRef is what an attachment holds: the entry that names it, and its SHA-256.
+type BlobRef struct {
 	Pact   crdt.Pact
 	Type   crdt.Type
 	Record crdt.RecordID
 	Sum    [32]byte
 }
 
-// Want says that somebody asks for a content. The zero Want is a sign of life.
-type Want struct {
-	ID      uint64
-	Content Content
-	From    int64 // bytes that the asker has already
-	Site    crdt.Site
+// BlobRequest says that somebody asks for a content. The zero Want is a sign of life.
+type BlobRequest struct {
+	ID   uint64
+	Blob BlobRef
+	From int64 // bytes that the asker has already
+	Site crdt.Site
 }
 
 // BlobServer is what a hub implements to pass contents on; as Server.
 type BlobServer interface {
-	// Wants sends what is asked of the caller, until ctx ends.
-	Wants(ctx context.Context, send func(Want) error) error
+	// WatchRequests sends what is asked of the caller, until ctx ends.
+	WatchRequests(ctx context.Context, send func(BlobRequest) error) error
 	// Put takes the answer to a want: recv gives chunks, then io.EOF, or an *Error if
 	// the caller cannot serve it, whose reason is any that the caller chose. recv may
 	// still be waiting when Put returns; it ends soon after.
 	Put(ctx context.Context, want uint64, recv func() ([]byte, error)) error
 	// Get sends a content from a place on.
-	Get(ctx context.Context, c Content, from int64, send func([]byte) error) error
+	Get(ctx context.Context, c BlobRef, from int64, send func([]byte) error) error
 }
 
 // RegisterBlobServer serves s on r.
@@ -53,10 +53,10 @@ type blobAdapter struct {
 }
 
 func (a *blobAdapter) Wants(_ *syncv1.WantsRequest, stream syncv1.BlobService_WantsServer) error {
-	return toStreamStatus(a.server.Wants(stream.Context(), func(w Want) error {
+	return toStreamStatus(a.server.WatchRequests(stream.Context(), func(w BlobRequest) error {
 		m := &syncv1.WantsResponse{Id: w.ID}
 		if w.ID != 0 {
-			m.Content, m.Site = encodeContent(w.Content, w.From), string(w.Site)
+			m.Content, m.Site = encodeContent(w.Blob, w.From), string(w.Site)
 		}
 		return fromStatus(stream.Send(m))
 	}))
@@ -98,17 +98,17 @@ func (a *blobAdapter) Get(m *syncv1.GetRequest, stream syncv1.BlobService_GetSer
 }
 
 func checkChunk(chunk []byte) error {
-	if len(chunk) > ChunkBytesMax {
-		return Errorf(ReasonMalformed, "a chunk of %d bytes, limit %d", len(chunk), ChunkBytesMax)
+	if len(chunk) > MaxChunkBytes {
+		return Errorf(ReasonMalformed, "a chunk of %d bytes, limit %d", len(chunk), MaxChunkBytes)
 	}
 	return nil
 }
 
-func encodeContent(c Content, from int64) *syncv1.GetRequest {
+func encodeContent(c BlobRef, from int64) *syncv1.GetRequest {
 	return &syncv1.GetRequest{Pact: string(c.Pact), Type: string(c.Type), Record: c.Record[:], Sha256: c.Sum[:], From: uint64(from)}
 }
 
-func decodeContent(m *syncv1.GetRequest) (c Content, from int64, err error) {
+func decodeContent(m *syncv1.GetRequest) (c BlobRef, from int64, err error) {
 	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), string(crdt.FieldLifecycle))
 	if err != nil {
 		return c, 0, err
@@ -116,7 +116,7 @@ func decodeContent(m *syncv1.GetRequest) (c Content, from int64, err error) {
 	if from = int64(m.GetFrom()); len(m.GetSha256()) != len(c.Sum) || from < 0 {
 		return c, 0, Errorf(ReasonMalformed, "a content with a SHA-256 of %d bytes, from byte %d", len(m.GetSha256()), from)
 	}
-	return Content{Pact: key.Pact, Type: key.Type, Record: key.Record, Sum: [32]byte(m.GetSha256())}, from, nil
+	return BlobRef{Pact: key.Pact, Type: key.Type, Record: key.Record, Sum: [32]byte(m.GetSha256())}, from, nil
 }
 
 // BlobClient is an agent's end of a connection for contents. Safe for concurrent
@@ -130,9 +130,9 @@ func NewBlobClient(c grpc.ClientConnInterface) *BlobClient {
 	return &BlobClient{rpc: syncv1.NewBlobServiceClient(c)}
 }
 
-// Wants calls serve with what is asked of this agent, and with signs of life,
+// WatchRequests calls serve with what is asked of this agent, and with signs of life,
 // until ctx ends or something breaks; it never returns nil.
-func (c *BlobClient) Wants(ctx context.Context, serve func(Want)) error {
+func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest)) error {
 	stream, err := c.rpc.Wants(ctx, &syncv1.WantsRequest{})
 	if err != nil {
 		return fromStatus(err)
@@ -142,9 +142,9 @@ func (c *BlobClient) Wants(ctx context.Context, serve func(Want)) error {
 		if err != nil {
 			return fromStatus(err)
 		}
-		w := Want{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
+		w := BlobRequest{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
 		if w.ID != 0 {
-			if w.Content, w.From, err = decodeContent(m.GetContent()); err != nil {
+			if w.Blob, w.From, err = decodeContent(m.GetContent()); err != nil {
 				return err
 			}
 		}
@@ -162,7 +162,7 @@ func (c *BlobClient) Put(ctx context.Context, want uint64, from io.Reader) error
 	}
 	m := &syncv1.PutRequest{Want: want}
 	for {
-		chunk := make([]byte, ChunkBytesMax) // grpc may keep it
+		chunk := make([]byte, MaxChunkBytes) // grpc may keep it
 		n, ended, err := fill(from, chunk)
 		if err != nil {
 			return err
@@ -209,7 +209,7 @@ func (c *BlobClient) Refuse(ctx context.Context, want uint64, reason Reason) err
 
 // Get writes a content to to, from a place on. nil says that the hub sent all that
 // it got; whether that is the content only its SHA-256 tells.
-func (c *BlobClient) Get(ctx context.Context, content Content, from int64, to io.Writer) error {
+func (c *BlobClient) Get(ctx context.Context, content BlobRef, from int64, to io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	stream, err := c.rpc.Get(ctx, encodeContent(content, from))

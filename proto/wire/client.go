@@ -22,22 +22,22 @@ func NewClient(c grpc.ClientConnInterface) *Client {
 	return &Client{rpc: syncv1.NewSyncServiceClient(c)}
 }
 
-// Greet opens a session. The answer has one PactState per pact of h, in order.
-func (c *Client) Greet(ctx context.Context, h Hello) (Welcome, error) {
+// Handshake opens a session. The answer has one PactState per pact of h, in order.
+func (c *Client) Handshake(ctx context.Context, h HandshakeRequest) (HandshakeResponse, error) {
 	m, err := c.rpc.Greet(ctx, encodeHello(h))
 	if err != nil {
-		return Welcome{}, fromStatus(err)
+		return HandshakeResponse{}, fromStatus(err)
 	}
 	w, err := decodeWelcome(m)
 	if err != nil {
-		return Welcome{}, err
+		return HandshakeResponse{}, err
 	}
 	if len(w.Pacts) != len(h.Pacts) {
-		return Welcome{}, Errorf(ReasonMalformed, "%d pacts in the answer to %d", len(w.Pacts), len(h.Pacts))
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts in the answer to %d", len(w.Pacts), len(h.Pacts))
 	}
 	for i, p := range w.Pacts {
 		if p.Pact != h.Pacts[i] {
-			return Welcome{}, Errorf(ReasonMalformed, "pact %s in the place of %s", p.Pact, h.Pacts[i])
+			return HandshakeResponse{}, Errorf(ReasonMalformed, "pact %s in the place of %s", p.Pact, h.Pacts[i])
 		}
 	}
 	return w, nil
@@ -60,7 +60,7 @@ type PublishClient struct {
 }
 
 // Send sends b, or refuses it with the reason that the hub would give. It does
-// not keep b. Keep at most InFlightMax batches unanswered: the hub reads no
+// not keep b. Keep at most MaxInFlight batches unanswered: the hub reads no
 // further, so that later ones wait in buffers. A broken stream gives io.EOF; Recv
 // then says why.
 func (p *PublishClient) Send(b Batch) error {
@@ -83,25 +83,25 @@ func (p *PublishClient) Recv() (BatchResult, error) {
 // CloseSend says that no batch follows.
 func (p *PublishClient) CloseSend() error { return fromStatus(p.stream.CloseSend()) }
 
-// Offer opens a stream of offers. Cancel ctx to end it at once; or CloseSend and
+// Reseed opens a stream of offers. Cancel ctx to end it at once; or CloseSend and
 // Recv until io.EOF.
-func (c *Client) Offer(ctx context.Context) (*OfferClient, error) {
+func (c *Client) Reseed(ctx context.Context) (*ReseedClient, error) {
 	stream, err := c.rpc.Offer(ctx)
 	if err != nil {
 		return nil, fromStatus(err)
 	}
-	return &OfferClient{stream: stream}, nil
+	return &ReseedClient{stream: stream}, nil
 }
 
-// OfferClient sends offers and receives their results, in order. One goroutine
+// ReseedClient sends offers and receives their results, in order. One goroutine
 // may send while another receives.
-type OfferClient struct {
+type ReseedClient struct {
 	stream syncv1.SyncService_OfferClient
 }
 
 // Send sends o, or refuses it with the reason that the hub would give. A broken
 // stream gives io.EOF; Recv then says why.
-func (o *OfferClient) Send(part Offer) error {
+func (o *ReseedClient) Send(part ReseedBatch) error {
 	m, err := encodeOffer(part)
 	if err != nil {
 		return err
@@ -110,7 +110,7 @@ func (o *OfferClient) Send(part Offer) error {
 }
 
 // Recv returns the next result; io.EOF after CloseSend and the last one.
-func (o *OfferClient) Recv() (BatchResult, error) {
+func (o *ReseedClient) Recv() (BatchResult, error) {
 	m, err := o.stream.Recv()
 	if err != nil {
 		return BatchResult{}, fromStatus(err)
@@ -119,10 +119,10 @@ func (o *OfferClient) Recv() (BatchResult, error) {
 }
 
 // CloseSend says that nothing more is offered.
-func (o *OfferClient) CloseSend() error { return fromStatus(o.stream.CloseSend()) }
+func (o *ReseedClient) CloseSend() error { return fromStatus(o.stream.CloseSend()) }
 
-// OfferPact says that the calling site has accepted a pact document.
-func (c *Client) OfferPact(ctx context.Context, document []byte) (Acceptance, error) {
+// AcceptPact says that the calling site has accepted a pact document.
+func (c *Client) AcceptPact(ctx context.Context, document []byte) (Acceptance, error) {
 	if err := checkDocument(document); err != nil {
 		return Acceptance{}, err
 	}
@@ -134,19 +134,19 @@ func (c *Client) OfferPact(ctx context.Context, document []byte) (Acceptance, er
 }
 
 // History reads a page of versions of one register.
-func (c *Client) History(ctx context.Context, span Span) (Timeline, error) {
+func (c *Client) History(ctx context.Context, span HistoryQuery) (HistoryPage, error) {
 	m, err := c.rpc.History(ctx, encodeSpan(&span))
 	if err != nil {
-		return Timeline{}, fromStatus(err)
+		return HistoryPage{}, fromStatus(err)
 	}
 	return decodeTimeline(span.Key, m)
 }
 
 // AsOf reads a page of a record's registers as they were.
-func (c *Client) AsOf(ctx context.Context, at Moment) (Past, error) {
+func (c *Client) AsOf(ctx context.Context, at AsOfQuery) (AsOfPage, error) {
 	m, err := c.rpc.AsOf(ctx, encodeMoment(&at))
 	if err != nil {
-		return Past{}, fromStatus(err)
+		return AsOfPage{}, fromStatus(err)
 	}
 	return decodePast(at.Key, m)
 }
@@ -181,17 +181,17 @@ type FeedClient struct {
 // Recv waits for the next slice; one without entries is a heartbeat. Calling it
 // says that the previous slice has been dealt with: a subscriber that stops
 // calling stops the hub after FeedWindow messages.
-func (f *FeedClient) Recv() (Slice, error) {
+func (f *FeedClient) Recv() (FeedBatch, error) {
 	if f.used >= FeedWindow/2 {
 		err := f.stream.Send(&syncv1.SubscribeRequest{Credits: f.used})
 		if err != nil && !errors.Is(err, io.EOF) { // at EOF, Recv knows why
-			return Slice{}, fromStatus(err)
+			return FeedBatch{}, fromStatus(err)
 		}
 		f.used = 0
 	}
 	var m frame
 	if err := f.stream.RecvMsg(&m); err != nil {
-		return Slice{}, fromStatus(err)
+		return FeedBatch{}, fromStatus(err)
 	}
 	f.used++
 	return decodeSlice(f.pact, m, &f.names)

@@ -101,7 +101,7 @@ func TestGreetAndResultsRoundTrip(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(gotResult, r) {
 			t.Fatalf("got %+v, %v, want %+v", gotResult, err, r)
 		}
-		h := Hello{Protocol: Protocol, Software: "x", Incarnation: 7, Pacts: []crdt.Pact{"a", "~b"}}
+		h := HandshakeRequest{Protocol: Protocol, Software: "x", Incarnation: 7, Pacts: []crdt.Pact{"a", "~b"}}
 		gotHello, err := decodeHello(over(t, encodeHello(h), &syncv1.GreetRequest{}))
 		if err != nil || !reflect.DeepEqual(gotHello, h) {
 			t.Fatalf("got %+v, %v, want %+v", gotHello, err, h)
@@ -160,11 +160,11 @@ func TestMalformedBatches(t *testing.T) {
 		"evidence below":  {func(m *syncv1.PublishRequest) { m.Ops[0].Evidence = -1 }, ReasonOpMalformed},
 		"value limit":     {func(m *syncv1.PublishRequest) { m.Ops[0].Value = make([]byte, crdt.ValueBytesMax) }, ""},
 		"value limit + 1": {func(m *syncv1.PublishRequest) { m.Ops[0].Value = make([]byte, crdt.ValueBytesMax+1) }, ReasonOpOversize},
-		"ops limit":       {func(m *syncv1.PublishRequest) { repeat(m, BatchOpsMax) }, ""},
-		"ops limit + 1":   {func(m *syncv1.PublishRequest) { repeat(m, BatchOpsMax+1) }, ReasonBatchOversize},
+		"ops limit":       {func(m *syncv1.PublishRequest) { repeat(m, MaxBatchOps) }, ""},
+		"ops limit + 1":   {func(m *syncv1.PublishRequest) { repeat(m, MaxBatchOps+1) }, ReasonBatchOversize},
 		"bytes": {func(m *syncv1.PublishRequest) {
 			m.Ops[0].Value = make([]byte, crdt.ValueBytesMax)
-			repeat(m, BatchBytesMax/crdt.ValueBytesMax)
+			repeat(m, MaxBatchBytes/crdt.ValueBytesMax)
 		}, ReasonBatchOversize},
 	}
 	for name, c := range cases {
@@ -199,7 +199,7 @@ func TestSenderRefusesTheSame(t *testing.T) {
 		reason Reason
 	}{
 		"none":    {nil, ReasonMalformed},
-		"many":    {slices.Repeat([]crdt.Op{op}, BatchOpsMax+1), ReasonBatchOversize},
+		"many":    {slices.Repeat([]crdt.Op{op}, MaxBatchOps+1), ReasonBatchOversize},
 		"big":     {[]crdt.Op{big}, ReasonOpOversize},
 		"foreign": {[]crdt.Op{foreign}, ReasonOpMalformed},
 	} {
@@ -211,7 +211,7 @@ func TestSenderRefusesTheSame(t *testing.T) {
 		t.Errorf("a result without outcome: %v", err)
 	}
 	entry := Entry{Offset: 1, Register: crdt.NewRegister(op, crdt.Position{})}
-	if _, err := encodeSlice(Slice{Entries: slices.Repeat([]Entry{entry}, SliceEntriesMax+1)}); ReasonOf(err) != ReasonOversize {
+	if _, err := encodeSlice(FeedBatch{Entries: slices.Repeat([]Entry{entry}, MaxFeedEntries+1)}); ReasonOf(err) != ReasonOversize {
 		t.Errorf("a slice of too many: %v", err)
 	}
 }
@@ -222,7 +222,7 @@ func TestMalformedSlices(t *testing.T) {
 	entry := func(offset crdt.Offset) Entry {
 		return Entry{Offset: offset, Register: crdt.NewRegister(op, crdt.Position{})}
 	}
-	for name, s := range map[string]Slice{
+	for name, s := range map[string]FeedBatch{
 		"offset zero":   {Entries: []Entry{entry(0)}, Cursor: crdt.Position{Epoch: 1, Offset: 5}},
 		"descending":    {Entries: []Entry{entry(3), entry(2)}, Cursor: crdt.Position{Epoch: 1, Offset: 5}},
 		"twice":         {Entries: []Entry{entry(3), entry(3)}, Cursor: crdt.Position{Epoch: 1, Offset: 5}},
@@ -242,7 +242,7 @@ func TestPactStateIsBounded(t *testing.T) {
 	for _, c := range []struct {
 		forks, authors int
 		ok             bool
-	}{{LineageMax, AuthorsTold, true}, {LineageMax + 1, 0, false}, {0, AuthorsTold + 1, false}} {
+	}{{MaxLineage, MaxReportedAuthors, true}, {MaxLineage + 1, 0, false}, {0, MaxReportedAuthors + 1, false}} {
 		p := &PactState{Pact: testPact, Lineage: make(crdt.Lineage, c.forks)}
 		for i := range c.authors {
 			p.Authors = append(p.Authors, AuthorState{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: uint64(i + 1)}})
@@ -295,7 +295,7 @@ func FuzzDecodeBatch(f *testing.F) {
 
 func FuzzDecodeSlice(f *testing.F) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
-	m, err := encodeSlice(Slice{
+	m, err := encodeSlice(FeedBatch{
 		Entries: []Entry{{Offset: 4, Register: crdt.NewRegister(op, crdt.Position{})}},
 		Cursor:  crdt.Position{Epoch: 1, Offset: 5}, Head: 9, PactVersion: 1,
 	})

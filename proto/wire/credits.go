@@ -15,11 +15,11 @@ type credits struct {
 
 func newCredits() *credits { return &credits{more: make(chan struct{}, 1)} }
 
-// grant adds n, or nothing and false if that would exceed CreditsMax.
+// grant adds n, or nothing and false if that would exceed MaxCredits.
 func (c *credits) grant(n int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.left+n > CreditsMax {
+	if c.left+n > MaxCredits {
 		return false
 	}
 	c.left += n

@@ -32,7 +32,7 @@ func Errorf(r Reason, format string, args ...any) *Error {
 
 func (e *Error) Error() string {
 	if e.Message == "" {
-		return string(e.Reason) + ": " + Describe(e.Reason).Sentence
+		return string(e.Reason) + ": " + Describe(e.Reason).Text
 	}
 	return string(e.Reason) + ": " + e.Message
 }
@@ -77,7 +77,7 @@ func toStatus(err error) error {
 	}
 	message := e.Message
 	if message == "" {
-		message = Describe(e.Reason).Sentence
+		message = Describe(e.Reason).Text
 	}
 	s := status.New(Describe(e.Reason).Code, message)
 	detailed, err := s.WithDetails(&syncv1.ErrorDetail{

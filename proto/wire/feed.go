@@ -5,9 +5,9 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeSlice(s Slice) (*syncv1.SubscribeResponse, error) {
-	if n := len(s.Entries); n > SliceEntriesMax {
-		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, SliceEntriesMax)
+func encodeSlice(s FeedBatch) (*syncv1.SubscribeResponse, error) {
+	if n := len(s.Entries); n > MaxFeedEntries {
+		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, MaxFeedEntries)
 	}
 	m := &syncv1.SubscribeResponse{
 		Cursor: encodePosition(s.Cursor), Head: uint64(s.Head), PactVersion: s.PactVersion,
@@ -25,8 +25,8 @@ func encodeSlice(s Slice) (*syncv1.SubscribeResponse, error) {
 			Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Origin), Op: encodeOp(&e.Register.Op),
 		}
 	}
-	if size > SliceBytesMax && len(s.Entries) > 1 {
-		return nil, Errorf(ReasonOversize, "a slice of %d bytes, limit %d", size, SliceBytesMax)
+	if size > MaxFeedBytes && len(s.Entries) > 1 {
+		return nil, Errorf(ReasonOversize, "a slice of %d bytes, limit %d", size, MaxFeedBytes)
 	}
 	return m, nil
 }
@@ -36,19 +36,19 @@ const entriesField = 1
 
 // decodeSlice reads a SubscribeResponse, whose bytes it does not keep. It hashes
 // each op once: Register.Digest is computed here, not trusted.
-func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (Slice, error) {
+func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (FeedBatch, error) {
 	var m syncv1.SubscribeResponse
-	entries, err := apart(message, entriesField, &m, SliceEntriesMax)
+	entries, err := apart(message, entriesField, &m, MaxFeedEntries)
 	if err != nil {
-		return Slice{}, err
+		return FeedBatch{}, err
 	}
-	if n := len(entries); n > SliceEntriesMax {
-		return Slice{}, Errorf(ReasonMalformed, "%d entries, limit %d", n, SliceEntriesMax)
+	if n := len(entries); n > MaxFeedEntries {
+		return FeedBatch{}, Errorf(ReasonMalformed, "%d entries, limit %d", n, MaxFeedEntries)
 	}
-	if n := len(m.GetLineage()); n > LineageMax {
-		return Slice{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, LineageMax)
+	if n := len(m.GetLineage()); n > MaxLineage {
+		return FeedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
-	out := Slice{
+	out := FeedBatch{
 		Lineage: decodeLineage(m.GetLineage()),
 		Cursor:  decodePosition(m.GetCursor()), Head: crdt.Offset(m.GetHead()), PactVersion: m.GetPactVersion(),
 		Entries: make([]Entry, len(entries)),
@@ -58,22 +58,22 @@ func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (Slice, er
 	for i := range entries {
 		e := &out.Entries[i]
 		if err := s.entry(entries[i], e); err != nil {
-			return Slice{}, Errorf(ReasonOf(err), "entry %d at offset %d: %w", i, e.Offset, err)
+			return FeedBatch{}, Errorf(ReasonOf(err), "entry %d at offset %d: %w", i, e.Offset, err)
 		}
 		if e.Offset <= last {
-			return Slice{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", i, e.Offset, last)
+			return FeedBatch{}, Errorf(ReasonMalformed, "entry %d: offset %d after %d", i, e.Offset, last)
 		}
 		last = e.Offset
 	}
 	if last > out.Cursor.Offset {
-		return Slice{}, Errorf(ReasonMalformed, "entry at offset %d beyond the cursor %d", last, out.Cursor.Offset)
+		return FeedBatch{}, Errorf(ReasonMalformed, "entry at offset %d beyond the cursor %d", last, out.Cursor.Offset)
 	}
 	return out, nil
 }
 
 func decodeCredits(m *syncv1.SubscribeRequest) (int, error) {
-	if n := m.GetCredits(); n == 0 || n > CreditsMax {
-		return 0, Errorf(ReasonCreditExcess, "a grant of %d credits, want 1 to %d", n, CreditsMax)
+	if n := m.GetCredits(); n == 0 || n > MaxCredits {
+		return 0, Errorf(ReasonCreditExcess, "a grant of %d credits, want 1 to %d", n, MaxCredits)
 	}
 	return int(m.GetCredits()), nil
 }

@@ -8,7 +8,7 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeHello(h Hello) *syncv1.GreetRequest {
+func encodeHello(h HandshakeRequest) *syncv1.GreetRequest {
 	m := &syncv1.GreetRequest{
 		Protocol: protocolOr(h.Protocol), Software: h.Software, Incarnation: h.Incarnation,
 		Pacts: make([]string, len(h.Pacts)),
@@ -19,31 +19,31 @@ func encodeHello(h Hello) *syncv1.GreetRequest {
 	return m
 }
 
-func decodeHello(m *syncv1.GreetRequest) (Hello, error) {
+func decodeHello(m *syncv1.GreetRequest) (HandshakeRequest, error) {
 	if err := checkProtocol(m.GetProtocol()); err != nil {
-		return Hello{}, err
+		return HandshakeRequest{}, err
 	}
 	if n := len(m.GetSoftware()); n > softwareBytesMax {
-		return Hello{}, Errorf(ReasonMalformed, "software of %d bytes, limit %d", n, softwareBytesMax)
+		return HandshakeRequest{}, Errorf(ReasonMalformed, "software of %d bytes, limit %d", n, softwareBytesMax)
 	}
-	if n := len(m.GetPacts()); n > PactsMax {
-		return Hello{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, PactsMax)
+	if n := len(m.GetPacts()); n > MaxPacts {
+		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	h := Hello{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
+	h := HandshakeRequest{Protocol: m.GetProtocol(), Software: m.GetSoftware(), Incarnation: m.GetIncarnation()}
 	for _, p := range m.GetPacts() {
 		pact, err := decodePact(p)
 		if err != nil {
-			return Hello{}, err
+			return HandshakeRequest{}, err
 		}
 		h.Pacts = append(h.Pacts, pact)
 	}
 	return h, nil
 }
 
-func encodeWelcome(w Welcome) *syncv1.GreetResponse {
+func encodeWelcome(w HandshakeResponse) *syncv1.GreetResponse {
 	m := &syncv1.GreetResponse{
 		Protocol: protocolOr(w.Protocol), Hub: w.Hub, Epoch: uint64(w.Epoch),
-		TimeMs: w.TimeMillis, DriftMaxMs: w.DriftMax.Milliseconds(),
+		TimeMs: w.TimeMillis, DriftMaxMs: w.MaxDrift.Milliseconds(),
 		Pacts: make([]*syncv1.PactState, len(w.Pacts)),
 	}
 	for i := range w.Pacts {
@@ -52,27 +52,27 @@ func encodeWelcome(w Welcome) *syncv1.GreetResponse {
 	return m
 }
 
-func decodeWelcome(m *syncv1.GreetResponse) (Welcome, error) {
+func decodeWelcome(m *syncv1.GreetResponse) (HandshakeResponse, error) {
 	if err := checkProtocol(m.GetProtocol()); err != nil {
-		return Welcome{}, err
+		return HandshakeResponse{}, err
 	}
 	if raw, err := hex.DecodeString(m.GetHub()); err != nil || len(raw) != 16 {
-		return Welcome{}, Errorf(ReasonMalformed, "hub id of %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id of %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
 	}
-	if n := len(m.GetPacts()); n > PactsMax {
-		return Welcome{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, PactsMax)
+	if n := len(m.GetPacts()); n > MaxPacts {
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
 	if ms := m.GetDriftMaxMs(); ms < 0 || ms > driftMillisMax {
-		return Welcome{}, Errorf(ReasonMalformed, "drift of %d ms", ms)
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "drift of %d ms", ms)
 	}
-	w := Welcome{
+	w := HandshakeResponse{
 		Protocol: m.GetProtocol(), Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()),
-		TimeMillis: m.GetTimeMs(), DriftMax: time.Duration(m.GetDriftMaxMs()) * time.Millisecond,
+		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetDriftMaxMs()) * time.Millisecond,
 	}
 	for _, p := range m.GetPacts() {
 		state, err := decodePactState(p)
 		if err != nil {
-			return Welcome{}, err
+			return HandshakeResponse{}, err
 		}
 		w.Pacts = append(w.Pacts, state)
 	}
@@ -87,7 +87,7 @@ func encodePactState(p *PactState) *syncv1.PactState {
 	m.Lineage = encodeLineage(p.Lineage)
 	for _, a := range p.Authors {
 		m.Authors = append(m.Authors, &syncv1.AuthorState{
-			Author: encodeAuthor(a.Author), Seen: uint64(a.Seen), Applied: uint64(a.Applied), Heard: uint64(a.Heard),
+			Author: encodeAuthor(a.Author), Seen: uint64(a.Seen), Applied: uint64(a.Applied), Heard: uint64(a.Reseeded),
 		})
 	}
 	return m
@@ -98,7 +98,7 @@ func decodePactState(m *syncv1.PactState) (PactState, error) {
 	if err != nil {
 		return PactState{}, err
 	}
-	if len(m.GetDocument()) > documentBytesMax || len(m.GetLineage()) > LineageMax ||
+	if len(m.GetDocument()) > documentBytesMax || len(m.GetLineage()) > MaxLineage ||
 		len(m.GetAuthors()) > authorsMax || len(m.GetRefused()) > reasonBytesMax {
 		return PactState{}, Errorf(ReasonMalformed, "state of pact %s: document of %d bytes, %d forks, %d authors",
 			pact, len(m.GetDocument()), len(m.GetLineage()), len(m.GetAuthors()))
@@ -114,7 +114,7 @@ func decodePactState(m *syncv1.PactState) (PactState, error) {
 			return PactState{}, err
 		}
 		p.Authors = append(p.Authors, AuthorState{
-			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Heard: crdt.Seq(a.GetHeard()),
+			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Reseeded: crdt.Seq(a.GetHeard()),
 		})
 	}
 	return p, nil

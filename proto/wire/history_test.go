@@ -29,20 +29,20 @@ func versionsOf(t *testing.T, key crdt.Key, n int) (out []wire.Version) {
 // What a hub knows of the past arrives as it was said.
 func TestHistoryCalls(t *testing.T) {
 	key := registerKey()
-	timeline := wire.Timeline{Versions: versionsOf(t, key, 3), Next: 6, Reach: wire.Reach{HorizonMillis: 1, ClockMillis: 9, Head: 7}}
-	past := wire.Past{Versions: timeline.Versions[:1], Unknown: []crdt.Field{"notes"}, Next: "title", Reach: timeline.Reach}
-	var span wire.Span
-	var at wire.Moment
+	timeline := wire.HistoryPage{Versions: versionsOf(t, key, 3), Next: 6, Bounds: wire.HistoryBounds{HorizonMillis: 1, ClockMillis: 9, Head: 7}}
+	past := wire.AsOfPage{Versions: timeline.Versions[:1], Unknown: []crdt.Field{"notes"}, Next: "title", Bounds: timeline.Bounds}
+	var span wire.HistoryQuery
+	var at wire.AsOfQuery
 	c := wire.NewClient(dial(t, hub{
-		history: func(s wire.Span) (wire.Timeline, error) { span = s; return timeline, nil },
-		asOf:    func(m wire.Moment) (wire.Past, error) { at = m; return past, nil },
+		history: func(s wire.HistoryQuery) (wire.HistoryPage, error) { span = s; return timeline, nil },
+		asOf:    func(m wire.AsOfQuery) (wire.AsOfPage, error) { at = m; return past, nil },
 	}))
-	wantSpan := wire.Span{Key: key, FromMillis: 3, ToMillis: 5, After: 4, Limit: 7}
+	wantSpan := wire.HistoryQuery{Key: key, FromMillis: 3, ToMillis: 5, After: 4, Limit: 7}
 	got, err := c.History(t.Context(), wantSpan)
 	if err != nil || span != wantSpan {
 		t.Fatalf("asked %+v: %v", span, err)
 	}
-	if len(got.Versions) != 3 || got.Next != 6 || got.Reach != timeline.Reach {
+	if len(got.Versions) != 3 || got.Next != 6 || got.Bounds != timeline.Bounds {
 		t.Fatalf("got %+v", got)
 	}
 	for i, v := range got.Versions {
@@ -53,12 +53,12 @@ func TestHistoryCalls(t *testing.T) {
 	}
 	record := key
 	record.Field = ""
-	wantAt := wire.Moment{Key: record, Millis: 8, After: "labels", Limit: wire.SliceEntriesMax}
-	was, err := c.AsOf(t.Context(), wire.Moment{Key: record, Millis: 8, After: "labels"})
+	wantAt := wire.AsOfQuery{Key: record, Millis: 8, After: "labels", Limit: wire.MaxFeedEntries}
+	was, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: record, Millis: 8, After: "labels"})
 	if err != nil || at != wantAt {
 		t.Fatalf("asked %+v: %v", at, err)
 	}
-	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Reach != past.Reach {
+	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Bounds != past.Bounds {
 		t.Fatalf("got %+v", was)
 	}
 }
@@ -68,38 +68,41 @@ func TestHistoryCalls(t *testing.T) {
 func TestHistoryCallsAreChecked(t *testing.T) {
 	key := registerKey()
 	asked := false
-	answer := wire.Timeline{}
+	answer := wire.HistoryPage{}
 	c := wire.NewClient(dial(t, hub{
-		history: func(wire.Span) (wire.Timeline, error) { asked = true; return answer, nil },
-		asOf:    func(wire.Moment) (wire.Past, error) { asked = true; return wire.Past{Versions: answer.Versions}, nil },
+		history: func(wire.HistoryQuery) (wire.HistoryPage, error) { asked = true; return answer, nil },
+		asOf: func(wire.AsOfQuery) (wire.AsOfPage, error) {
+			asked = true
+			return wire.AsOfPage{Versions: answer.Versions}, nil
+		},
 	}))
 	other := key
 	other.Field = "no field"
-	for name, span := range map[string]wire.Span{
+	for name, span := range map[string]wire.HistoryQuery{
 		"field":     {Key: other},
 		"backwards": {Key: key, FromMillis: 5, ToMillis: 4},
 		"early":     {Key: key, FromMillis: -1},
-		"many":      {Key: key, Limit: wire.SliceEntriesMax + 1},
+		"many":      {Key: key, Limit: wire.MaxFeedEntries + 1},
 	} {
 		if _, err := c.History(t.Context(), span); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
 			t.Errorf("%s: %v, asked: %t", name, err, asked)
 		}
 	}
-	if _, err := c.AsOf(t.Context(), wire.Moment{Key: key, Millis: -1}); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
+	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key, Millis: -1}); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
 		t.Errorf("a time before all: %v", err)
 	}
 	foreign := key
 	foreign.Record[0] = 9
 	answer.Versions = versionsOf(t, foreign, 1)
-	if _, err := c.History(t.Context(), wire.Span{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
+	if _, err := c.History(t.Context(), wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("another record's version: %v", err)
 	}
-	if _, err := c.AsOf(t.Context(), wire.Moment{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
+	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("another record's version: %v", err)
 	}
 	answer.Versions = versionsOf(t, key, 2)
 	answer.Versions[1].Offset, answer.Versions[1].Replaced = 2, 0
-	if _, err := c.History(t.Context(), wire.Span{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
+	if _, err := c.History(t.Context(), wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("versions out of order: %v", err)
 	}
 }

@@ -26,7 +26,7 @@ func TestIdleStreamLives(t *testing.T) {
 			h := hub{subscribe: func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 				select {
 				case <-time.After(10 * time.Minute):
-					return s.Send(wire.Slice{Head: 7})
+					return s.Send(wire.FeedBatch{Head: 7})
 				case <-ctx.Done():
 					return ctx.Err()
 				}

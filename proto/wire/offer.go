@@ -5,7 +5,7 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeOffer(o Offer) (*syncv1.OfferRequest, error) {
+func encodeOffer(o ReseedBatch) (*syncv1.OfferRequest, error) {
 	if err := checkOffer(&o); err != nil {
 		return nil, err
 	}
@@ -19,50 +19,50 @@ func encodeOffer(o Offer) (*syncv1.OfferRequest, error) {
 			return nil, Errorf(ReasonOpMalformed, "register %d of an offer to pact %s is of pact %s", i, o.Pact, r.Op.Key.Pact)
 		}
 		m.Registers[i] = &syncv1.OfferedRegister{
-			Op: encodeOp(&r.Op), Birth: encodePosition(r.Birth), Place: encodePosition(r.Place),
+			Op: encodeOp(&r.Op), Birth: encodePosition(r.Origin), Place: encodePosition(r.ReadAt),
 		}
 	}
 	return m, nil
 }
 
-func decodeOffer(m *syncv1.OfferRequest) (Offer, error) {
-	if n := len(m.GetRegisters()); n > BatchOpsMax {
-		return Offer{}, Errorf(ReasonBatchOversize, "%d registers, limit %d", n, BatchOpsMax)
+func decodeOffer(m *syncv1.OfferRequest) (ReseedBatch, error) {
+	if n := len(m.GetRegisters()); n > MaxBatchOps {
+		return ReseedBatch{}, Errorf(ReasonBatchOversize, "%d registers, limit %d", n, MaxBatchOps)
 	}
-	if n := len(m.GetLineage()); n > LineageMax {
-		return Offer{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, LineageMax)
+	if n := len(m.GetLineage()); n > MaxLineage {
+		return ReseedBatch{}, Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
 	pact, err := decodePact(m.GetPact())
 	if err != nil {
-		return Offer{}, err
+		return ReseedBatch{}, err
 	}
-	o := Offer{
+	o := ReseedBatch{
 		ID: m.GetBatch(), Pact: pact, Epoch: crdt.Epoch(m.GetEpoch()),
-		Registers: make([]Offered, len(m.GetRegisters())), Lineage: decodeLineage(m.GetLineage()),
+		Registers: make([]ReseedRegister, len(m.GetRegisters())), Lineage: decodeLineage(m.GetLineage()),
 	}
 	for i, r := range m.GetRegisters() {
 		op, err := decodeOp(pact, r.GetOp())
 		if err != nil {
-			return Offer{}, Errorf(ReasonOf(err), "register %d of offer %d: %w", i, o.ID, err)
+			return ReseedBatch{}, Errorf(ReasonOf(err), "register %d of offer %d: %w", i, o.ID, err)
 		}
-		o.Registers[i] = Offered{
-			Op: op, Birth: decodePosition(r.GetBirth()), Place: decodePosition(r.GetPlace()),
+		o.Registers[i] = ReseedRegister{
+			Op: op, Origin: decodePosition(r.GetBirth()), ReadAt: decodePosition(r.GetPlace()),
 		}
 	}
 	if o.End, err = decodeOfferEnd(m.GetEnd()); err != nil {
-		return Offer{}, err
+		return ReseedBatch{}, err
 	}
 	return o, checkOffer(&o)
 }
 
 // checkOffer asks the same on both sides: sizes, and births, which nothing that
 // was read from a feed lacks.
-func checkOffer(o *Offer) error {
+func checkOffer(o *ReseedBatch) error {
 	if len(o.Registers) == 0 && o.End == nil {
 		return Errorf(ReasonMalformed, "an offer of nothing")
 	}
-	if n := len(o.Registers); n > BatchOpsMax {
-		return Errorf(ReasonBatchOversize, "%d registers, limit %d", n, BatchOpsMax)
+	if n := len(o.Registers); n > MaxBatchOps {
+		return Errorf(ReasonBatchOversize, "%d registers, limit %d", n, MaxBatchOps)
 	}
 	size := 0
 	for i := range o.Registers {
@@ -70,48 +70,48 @@ func checkOffer(o *Offer) error {
 		if n, limit := len(r.Op.Value), r.Op.Key.Field.ValueBytesMax(); n > limit {
 			return Errorf(ReasonOpOversize, "register %d: value of %d bytes, limit %d", i, n, limit)
 		}
-		if r.Birth.Epoch == 0 || r.Birth.Offset == 0 {
-			return Errorf(ReasonOpMalformed, "register %d was born at %s", i, r.Birth)
+		if r.Origin.Epoch == 0 || r.Origin.Offset == 0 {
+			return Errorf(ReasonOpMalformed, "register %d was born at %s", i, r.Origin)
 		}
 		size += OpBytes(&r.Op)
 	}
-	if size > BatchBytesMax {
-		return Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, BatchBytesMax)
+	if size > MaxBatchBytes {
+		return Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, MaxBatchBytes)
 	}
-	if n := len(o.Lineage); n > LineageMax {
-		return Errorf(ReasonMalformed, "%d forks, limit %d", n, LineageMax)
+	if n := len(o.Lineage); n > MaxLineage {
+		return Errorf(ReasonMalformed, "%d forks, limit %d", n, MaxLineage)
 	}
-	if e := o.End; e != nil && len(e.Held) > HeldMax {
-		return Errorf(ReasonMalformed, "an end of %d positions, limit %d", len(e.Held), HeldMax)
+	if e := o.End; e != nil && len(e.Cursors) > MaxReseedCursors {
+		return Errorf(ReasonMalformed, "an end of %d positions, limit %d", len(e.Cursors), MaxReseedCursors)
 	}
 	return nil
 }
 
-func encodeOfferEnd(e *OfferEnd) *syncv1.OfferEnd {
+func encodeOfferEnd(e *ReseedEnd) *syncv1.OfferEnd {
 	if e == nil {
 		return nil
 	}
 	m := &syncv1.OfferEnd{After: encodeID(e.After)}
-	for _, p := range e.Held {
+	for _, p := range e.Cursors {
 		m.Held = append(m.Held, &syncv1.Position{Epoch: uint64(p.Epoch), Offset: uint64(p.Offset)})
 	}
 	return m
 }
 
-func decodeOfferEnd(m *syncv1.OfferEnd) (*OfferEnd, error) {
+func decodeOfferEnd(m *syncv1.OfferEnd) (*ReseedEnd, error) {
 	if m == nil {
 		return nil, nil
 	}
-	if n := len(m.GetHeld()); n > HeldMax {
-		return nil, Errorf(ReasonMalformed, "an end of %d positions, limit %d", n, HeldMax)
+	if n := len(m.GetHeld()); n > MaxReseedCursors {
+		return nil, Errorf(ReasonMalformed, "an end of %d positions, limit %d", n, MaxReseedCursors)
 	}
 	after, err := decodeID(m.GetAfter())
 	if err != nil {
 		return nil, err
 	}
-	e := &OfferEnd{After: after}
+	e := &ReseedEnd{After: after}
 	for _, p := range m.GetHeld() {
-		e.Held = append(e.Held, decodePosition(p))
+		e.Cursors = append(e.Cursors, decodePosition(p))
 	}
 	return e, nil
 }
@@ -135,8 +135,8 @@ func decodeOfferResult(m *syncv1.OfferResponse) (BatchResult, error) {
 }
 
 func checkDocument(document []byte) error {
-	if n := len(document); n > OfferedDocumentMax {
-		return Errorf(ReasonOversize, "a document of %d bytes, limit %d", n, OfferedDocumentMax)
+	if n := len(document); n > MaxAcceptedDocumentBytes {
+		return Errorf(ReasonOversize, "a document of %d bytes, limit %d", n, MaxAcceptedDocumentBytes)
 	}
 	return nil
 }
@@ -150,8 +150,8 @@ func encodeAcceptance(a Acceptance) *syncv1.OfferPactResponse {
 }
 
 func decodeAcceptance(m *syncv1.OfferPactResponse) (Acceptance, error) {
-	if n := len(m.GetMissing()); n > MissingMax {
-		return Acceptance{}, Errorf(ReasonMalformed, "%d members are missing, limit %d", n, MissingMax)
+	if n := len(m.GetMissing()); n > MaxMissingMembers {
+		return Acceptance{}, Errorf(ReasonMalformed, "%d members are missing, limit %d", n, MaxMissingMembers)
 	}
 	a := Acceptance{Version: m.GetVersion()}
 	for _, name := range m.GetMissing() {

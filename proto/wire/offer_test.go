@@ -15,19 +15,19 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func offers() *rapid.Generator[Offer] {
-	return rapid.Custom(func(t *rapid.T) Offer {
-		o := Offer{
+func offers() *rapid.Generator[ReseedBatch] {
+	return rapid.Custom(func(t *rapid.T) ReseedBatch {
+		o := ReseedBatch{
 			ID: rapid.Uint64().Draw(t, "id"), Pact: testPact, Epoch: crdt.Epoch(rapid.Uint64().Draw(t, "epoch")),
-			Registers: []Offered{}, Lineage: lineages().Draw(t, "lineage"),
+			Registers: []ReseedRegister{}, Lineage: lineages().Draw(t, "lineage"),
 		}
 		for range rapid.IntRange(0, 6).Draw(t, "registers") {
-			o.Registers = append(o.Registers, Offered{Op: ops().Draw(t, "op"), Birth: births().Draw(t, "birth"), Place: crdttest.Positions().Draw(t, "place")})
+			o.Registers = append(o.Registers, ReseedRegister{Op: ops().Draw(t, "op"), Origin: births().Draw(t, "birth"), ReadAt: crdttest.Positions().Draw(t, "place")})
 		}
 		if len(o.Registers) == 0 || rapid.Bool().Draw(t, "ends") {
-			o.End = &OfferEnd{After: ids().Draw(t, "after")}
+			o.End = &ReseedEnd{After: ids().Draw(t, "after")}
 			for range rapid.IntRange(0, 3).Draw(t, "held") {
-				o.End.Held = append(o.End.Held, births().Draw(t, "held"))
+				o.End.Cursors = append(o.End.Cursors, births().Draw(t, "held"))
 			}
 		}
 		return o
@@ -43,8 +43,8 @@ func births() *rapid.Generator[crdt.Position] {
 	})
 }
 
-func sameOffered(a, b Offered) bool {
-	return a.Birth == b.Birth && a.Place == b.Place && sameOp(a.Op, b.Op)
+func sameOffered(a, b ReseedRegister) bool {
+	return a.Origin == b.Origin && a.ReadAt == b.ReadAt && sameOp(a.Op, b.Op)
 }
 
 func TestOfferRoundTrip(t *testing.T) {
@@ -82,7 +82,7 @@ func TestAcceptanceRoundTrip(t *testing.T) {
 		}
 	}
 	for name, m := range map[string]*syncv1.OfferPactResponse{
-		"no name": {Missing: []string{"No Name"}}, "too many": {Missing: slices.Repeat([]string{"acme"}, MissingMax+1)},
+		"no name": {Missing: []string{"No Name"}}, "too many": {Missing: slices.Repeat([]string{"acme"}, MaxMissingMembers+1)},
 	} {
 		if _, err := decodeAcceptance(m); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("%s: %v", name, err)
@@ -94,10 +94,10 @@ func validOffer() *syncv1.OfferRequest {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
 	at := crdt.Position{Epoch: 8, Offset: 5}
-	m, err := encodeOffer(Offer{
-		ID: 1, Pact: testPact, Epoch: 9, Registers: []Offered{{Op: op, Birth: at}},
+	m, err := encodeOffer(ReseedBatch{
+		ID: 1, Pact: testPact, Epoch: 9, Registers: []ReseedRegister{{Op: op, Origin: at}},
 		Lineage: crdt.Lineage{{Child: 8, Parent: 7, At: 3, From: 2}},
-		End:     &OfferEnd{After: op.ID(), Held: []crdt.Position{at}},
+		End:     &ReseedEnd{After: op.ID(), Cursors: []crdt.Position{at}},
 	})
 	if err != nil {
 		panic(err)
@@ -132,16 +132,16 @@ func TestMalformedOffers(t *testing.T) {
 			register(m).Op.Field = "~lost/title/0123456789abcdef0123456789abcdef"
 			register(m).Op.Value = make([]byte, crdt.ConflictBytesMax)
 		}, ""},
-		"registers limit":     {func(m *syncv1.OfferRequest) { more(m, BatchOpsMax) }, ""},
-		"registers limit + 1": {func(m *syncv1.OfferRequest) { more(m, BatchOpsMax+1) }, ReasonBatchOversize},
+		"registers limit":     {func(m *syncv1.OfferRequest) { more(m, MaxBatchOps) }, ""},
+		"registers limit + 1": {func(m *syncv1.OfferRequest) { more(m, MaxBatchOps+1) }, ReasonBatchOversize},
 		"bytes": {func(m *syncv1.OfferRequest) {
 			register(m).Op.Value = make([]byte, crdt.ValueBytesMax)
-			more(m, BatchBytesMax/crdt.ValueBytesMax)
+			more(m, MaxBatchBytes/crdt.ValueBytesMax)
 		}, ReasonBatchOversize},
-		"held limit":        {func(m *syncv1.OfferRequest) { m.End.Held = slices.Repeat(m.End.Held, HeldMax) }, ""},
-		"held limit + 1":    {func(m *syncv1.OfferRequest) { m.End.Held = slices.Repeat(m.End.Held, HeldMax+1) }, ReasonMalformed},
-		"lineage limit":     {func(m *syncv1.OfferRequest) { m.Lineage = slices.Repeat(m.Lineage, LineageMax) }, ""},
-		"lineage limit + 1": {func(m *syncv1.OfferRequest) { m.Lineage = slices.Repeat(m.Lineage, LineageMax+1) }, ReasonMalformed},
+		"held limit":        {func(m *syncv1.OfferRequest) { m.End.Held = slices.Repeat(m.End.Held, MaxReseedCursors) }, ""},
+		"held limit + 1":    {func(m *syncv1.OfferRequest) { m.End.Held = slices.Repeat(m.End.Held, MaxReseedCursors+1) }, ReasonMalformed},
+		"lineage limit":     {func(m *syncv1.OfferRequest) { m.Lineage = slices.Repeat(m.Lineage, MaxLineage) }, ""},
+		"lineage limit + 1": {func(m *syncv1.OfferRequest) { m.Lineage = slices.Repeat(m.Lineage, MaxLineage+1) }, ReasonMalformed},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 func TestOlderSubscribersGetMessages(t *testing.T) {
 	o := op(1)
 	conn := dial(t, hub{subscribe: func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
-		var p wire.Packed
+		var p wire.PackedEntries
 		p.Add(1, crdt.Position{}, o.AppendCanonical(nil))
-		return errors.Join(s.Send(wire.Slice{Packed: &p, Cursor: crdt.Position{Epoch: 7, Offset: 1}, Head: 1}), ctx.Err())
+		return errors.Join(s.Send(wire.FeedBatch{Packed: &p, Cursor: crdt.Position{Epoch: 7, Offset: 1}, Head: 1}), ctx.Err())
 	}})
 	for _, reads := range []uint32{0, crdt.OpFormat, crdt.OpFormat + 1} {
 		stream, err := syncv1.NewSyncServiceClient(conn).Subscribe(testContext(t))

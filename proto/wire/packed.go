@@ -7,11 +7,11 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Packed is entries of a slice as they are on the wire: Add writes each as field
+// PackedEntries is entries of a slice as they are on the wire: Add writes each as field
 // entries of SubscribeResponse, so that a hub makes no message in memory of what
 // it passes on by the million, and does not even read it. The zero Packed is empty. It
 // is for one goroutine.
-type Packed struct {
+type PackedEntries struct {
 	bytes       []byte
 	count       int
 	size        int // of the ops
@@ -20,26 +20,26 @@ type Packed struct {
 
 // Reset empties p and keeps its memory, which a message that was sent shares no
 // more.
-func (p *Packed) Reset() { *p = Packed{bytes: p.bytes[:0]} }
+func (p *PackedEntries) Reset() { *p = PackedEntries{bytes: p.bytes[:0]} }
 
 // Len returns how many entries there are; a nil Packed has none.
-func (p *Packed) Len() int {
+func (p *PackedEntries) Len() int {
 	if p == nil {
 		return 0
 	}
 	return p.count
 }
 
-// Span returns the offsets of the first entry and of the last.
-func (p *Packed) Span() (first, last crdt.Offset) { return p.first, p.last }
+// Offsets returns the offsets of the first entry and of the last.
+func (p *PackedEntries) Offsets() (first, last crdt.Offset) { return p.first, p.last }
 
 // Add adds an entry behind the others, at a higher offset, whose op has these
 // canonical bytes. It keeps none of them.
-func (p *Packed) Add(offset crdt.Offset, birth crdt.Position, canonical []byte) {
+func (p *PackedEntries) Add(offset crdt.Offset, birth crdt.Position, canonical []byte) {
 	p.add(offset, birth, len(canonical), func(b []byte) []byte { return appendBytes(b, 4, canonical) })
 }
 
-func (p *Packed) add(offset crdt.Offset, birth crdt.Position, size int, appendOp func(b []byte) []byte) {
+func (p *PackedEntries) add(offset crdt.Offset, birth crdt.Position, size int, appendOp func(b []byte) []byte) {
 	if p.count == 0 {
 		p.first = offset
 	}
@@ -53,12 +53,12 @@ func (p *Packed) add(offset crdt.Offset, birth crdt.Position, size int, appendOp
 }
 
 // plain returns p for a subscriber that reads no canonical bytes.
-func (p *Packed) plain(pact crdt.Pact, names *crdt.Interner) (*Packed, error) {
-	entries, err := apart(p.bytes, entriesField, &syncv1.SubscribeResponse{}, SliceEntriesMax)
+func (p *PackedEntries) plain(pact crdt.Pact, names *crdt.Interner) (*PackedEntries, error) {
+	entries, err := apart(p.bytes, entriesField, &syncv1.SubscribeResponse{}, MaxFeedEntries)
 	if err != nil {
 		return nil, err
 	}
-	out := &Packed{bytes: make([]byte, 0, len(p.bytes))}
+	out := &PackedEntries{bytes: make([]byte, 0, len(p.bytes))}
 	s := scanner{pact: pact, names: names}
 	for _, b := range entries {
 		var e Entry
@@ -75,12 +75,12 @@ func (p *Packed) plain(pact crdt.Pact, names *crdt.Interner) (*Packed, error) {
 }
 
 // into puts the entries into m, which is to be sent before the next Reset.
-func (p *Packed) into(m *syncv1.SubscribeResponse) error {
-	if p.count > SliceEntriesMax {
-		return Errorf(ReasonOversize, "%d entries, limit %d", p.count, SliceEntriesMax)
+func (p *PackedEntries) into(m *syncv1.SubscribeResponse) error {
+	if p.count > MaxFeedEntries {
+		return Errorf(ReasonOversize, "%d entries, limit %d", p.count, MaxFeedEntries)
 	}
-	if p.size > SliceBytesMax && p.count > 1 {
-		return Errorf(ReasonOversize, "a slice of %d bytes, limit %d", p.size, SliceBytesMax)
+	if p.size > MaxFeedBytes && p.count > 1 {
+		return Errorf(ReasonOversize, "a slice of %d bytes, limit %d", p.size, MaxFeedBytes)
 	}
 	m.ProtoReflect().SetUnknown(p.bytes) // what is unknown is written as it is
 	return nil

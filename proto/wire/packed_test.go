@@ -12,8 +12,8 @@ import (
 )
 
 // pack is s with its entries packed.
-func pack(s Slice) Slice {
-	p := &Packed{}
+func pack(s FeedBatch) FeedBatch {
+	p := &PackedEntries{}
 	for i := range s.Entries {
 		e := &s.Entries[i]
 		p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
@@ -23,7 +23,7 @@ func pack(s Slice) Slice {
 }
 
 // sent reads what s is on the wire.
-func sent(t *rapid.T, s Slice, into *syncv1.SubscribeResponse) {
+func sent(t *rapid.T, s FeedBatch, into *syncv1.SubscribeResponse) {
 	m, err := encodeSlice(s)
 	if err != nil {
 		t.Fatal(err)
@@ -75,9 +75,9 @@ func TestCanonicalIsChecked(t *testing.T) {
 	} {
 		op := good
 		spoil(&op)
-		var p Packed
+		var p PackedEntries
 		p.Add(1, crdt.Position{}, op.AppendCanonical(nil))
-		m, err := encodeSlice(Slice{Packed: &p, Cursor: crdt.Position{Offset: 1}})
+		m, err := encodeSlice(FeedBatch{Packed: &p, Cursor: crdt.Position{Offset: 1}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,11 +96,11 @@ func TestCanonicalIsChecked(t *testing.T) {
 // Limits hold for packed entries too, and a Packed can be used again.
 func TestPackedLimits(t *testing.T) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
-	var p Packed
-	for i := range SliceEntriesMax + 1 {
+	var p PackedEntries
+	for i := range MaxFeedEntries + 1 {
 		p.Add(crdt.Offset(i+1), crdt.Position{}, op.AppendCanonical(nil))
 	}
-	if _, err := encodeSlice(Slice{Packed: &p}); ReasonOf(err) != ReasonOversize {
+	if _, err := encodeSlice(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
 		t.Errorf("%d entries: %v", p.Len(), err)
 	}
 	p.Reset()
@@ -108,17 +108,17 @@ func TestPackedLimits(t *testing.T) {
 	for i := range 18 {
 		p.Add(crdt.Offset(i+5), crdt.Position{}, op.AppendCanonical(nil))
 	}
-	if _, err := encodeSlice(Slice{Packed: &p}); ReasonOf(err) != ReasonOversize {
+	if _, err := encodeSlice(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
 		t.Errorf("%d bytes: %v", p.size, err)
 	}
-	if first, last := p.Span(); first != 5 || last != 22 {
+	if first, last := p.Offsets(); first != 5 || last != 22 {
 		t.Errorf("offsets %d to %d", first, last)
 	}
 }
 
 // One entry of a slice of 512 to the bytes of its message.
 func BenchmarkSlice(b *testing.B) {
-	var slice Slice
+	var slice FeedBatch
 	for i := range 512 {
 		op := crdttest.Op(crdt.StampOf(1000, uint16(i)), "acme", crdt.Seq(i+1), "a value of about a hundred bytes, as a title or a short description in a ticket system might be")
 		slice.Entries = append(slice.Entries, Entry{
@@ -128,7 +128,7 @@ func BenchmarkSlice(b *testing.B) {
 	for _, packed := range []bool{false, true} {
 		name := map[bool]string{false: "entries", true: "packed"}[packed]
 		b.Run(name, func(b *testing.B) {
-			var p Packed
+			var p PackedEntries
 			var canonical [][]byte
 			for i := range slice.Entries {
 				canonical = append(canonical, slice.Entries[i].Register.Op.AppendCanonical(nil))
@@ -143,7 +143,7 @@ func BenchmarkSlice(b *testing.B) {
 						e := &slice.Entries[i]
 						p.Add(e.Offset, e.Register.Origin, canonical[i])
 					}
-					s = Slice{Packed: &p}
+					s = FeedBatch{Packed: &p}
 				}
 				m, err := encodeSlice(s)
 				if err != nil {

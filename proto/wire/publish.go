@@ -40,7 +40,7 @@ const batchHeadBytes = 256
 // decodeBatch reads a PublishRequest; the ops' values alias it.
 func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 	var m syncv1.PublishRequest
-	ops, err := apart(message, opsField, &m, BatchOpsMax)
+	ops, err := apart(message, opsField, &m, MaxBatchOps)
 	if err != nil {
 		return Batch{}, err
 	}
@@ -70,8 +70,8 @@ func checkBatchCount(n int) error {
 	if n == 0 {
 		return Errorf(ReasonMalformed, "a batch without ops")
 	}
-	if n > BatchOpsMax {
-		return Errorf(ReasonBatchOversize, "%d ops, limit %d", n, BatchOpsMax)
+	if n > MaxBatchOps {
+		return Errorf(ReasonBatchOversize, "%d ops, limit %d", n, MaxBatchOps)
 	}
 	return nil
 }
@@ -87,8 +87,8 @@ func checkBatch(ops []crdt.Op) (size int, err error) {
 		}
 		size += OpBytes(&ops[i])
 	}
-	if size > BatchBytesMax {
-		return 0, Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, BatchBytesMax)
+	if size > MaxBatchBytes {
+		return 0, Errorf(ReasonBatchOversize, "%d bytes, limit %d", size, MaxBatchBytes)
 	}
 	return size, nil
 }
@@ -110,8 +110,8 @@ func encodeResult(r BatchResult) (*syncv1.PublishResponse, error) {
 }
 
 func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
-	if n := len(m.GetResults()); n > BatchOpsMax+1 { // one more for the end of an offer
-		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", n, BatchOpsMax+1)
+	if n := len(m.GetResults()); n > MaxBatchOps+1 { // one more for the end of an offer
+		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", n, MaxBatchOps+1)
 	}
 	if n := len(m.GetLeader()); n > hostPortBytesMax {
 		return BatchResult{}, Errorf(ReasonMalformed, "leader of %d bytes, limit %d", n, hostPortBytesMax)

@@ -52,53 +52,53 @@ const (
 	ReasonLeaderMoved Reason = "leader.moved"
 	ReasonLeaderLost  Reason = "leader.lost"
 
-	ReasonEpochChanged Reason = "epoch.changed"
-	ReasonCursorBeyond Reason = "cursor.beyond"
-	ReasonCreditExcess Reason = "credit.excess"
+	ReasonEpochChanged     Reason = "epoch.changed"
+	ReasonCursorOutOfRange Reason = "cursor.beyond"
+	ReasonCreditExcess     Reason = "credit.excess"
 
-	ReasonHistoryNone   Reason = "history.none"
-	ReasonHistoryBefore Reason = "history.before"
+	ReasonHistoryDisabled   Reason = "history.none"
+	ReasonHistoryOutOfRange Reason = "history.before"
 
-	ReasonBlobUnknown Reason = "blob.unknown"
-	ReasonBlobAway    Reason = "blob.away"
-	ReasonBlobGone    Reason = "blob.gone"
-	ReasonBlobBroken  Reason = "blob.broken"
+	ReasonBlobUnknown     Reason = "blob.unknown"
+	ReasonBlobUnavailable Reason = "blob.away"
+	ReasonBlobGone        Reason = "blob.gone"
+	ReasonBlobInterrupted Reason = "blob.broken"
 
 	ReasonVersionNewer Reason = "version.newer"
 	ReasonVersionOlder Reason = "version.older"
 
 	ReasonNodeMalformed Reason = "node.malformed"
 	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeKnown     Reason = "node.known"
+	ReasonNodeExists    Reason = "node.known"
 	ReasonNodeRemoved   Reason = "node.removed"
 	ReasonQuotaNodes    Reason = "quota.nodes"
 	ReasonTokenInvalid  Reason = "token.invalid"
 	ReasonQuotaTokens   Reason = "quota.tokens"
 
-	ReasonMemberOlder Reason = "member.older"
+	ReasonMemberOutdated Reason = "member.older"
 
-	ReasonHubFounded     Reason = "hub.founded"
-	ReasonHubReadonly    Reason = "hub.readonly"
-	ReasonHubDiskLow     Reason = "hub.disk_low"
-	ReasonHubDraining    Reason = "hub.draining"
-	ReasonHubBusy        Reason = "hub.busy"
-	ReasonHubInternal    Reason = "hub.internal"
-	ReasonHubUnreachable Reason = "hub.unreachable"
+	ReasonHubBootstrapped Reason = "hub.founded"
+	ReasonHubReadonly     Reason = "hub.readonly"
+	ReasonHubDiskLow      Reason = "hub.disk_low"
+	ReasonHubDraining     Reason = "hub.draining"
+	ReasonHubBusy         Reason = "hub.busy"
+	ReasonHubInternal     Reason = "hub.internal"
+	ReasonHubUnreachable  Reason = "hub.unreachable"
 )
 
-// Fate is what becomes of an op that was answered with a reason.
-type Fate uint8
+// Disposition is what becomes of an op that was answered with a reason.
+type Disposition uint8
 
 // Fates.
 const (
-	FateNone    Fate = iota // the reason is not about an op; the call fails
-	FateResend              // stays in the outbox; the same bytes again, later
-	FateRewind              // stays in the outbox, with its predecessors: start from the oldest
-	FateRestamp             // this op is spent; the change goes out again as a new op
-	FateHold                // this op is spent; the change waits for a person or a new pact
+	DispositionNone    Disposition = iota // the reason is not about an op; the call fails
+	DispositionResend                     // stays in the outbox; the same bytes again, later
+	DispositionRewind                     // stays in the outbox, with its predecessors: start from the oldest
+	DispositionReissue                    // this op is spent; the change goes out again as a new op
+	DispositionHold                       // this op is spent; the change waits for a person or a new pact
 )
 
-func (f Fate) String() string {
+func (f Disposition) String() string {
 	names := [...]string{"none", "resend", "rewind", "restamp", "hold"}
 	if int(f) < len(names) {
 		return names[f]
@@ -106,14 +106,14 @@ func (f Fate) String() string {
 	return "unknown"
 }
 
-// Sentence says for people what happens to an op with that fate; "" for FateNone.
-func (f Fate) Sentence() string {
+// Text says for people what happens to an op with that fate; "" for DispositionNone.
+func (f Disposition) Text() string {
 	sentences := [...]string{
-		FateNone:    "",
-		FateResend:  "The op stays in the outbox and is sent again as it is; nothing is lost.",
-		FateRewind:  "The op stays in the outbox and is sent again behind its predecessors; nothing is lost.",
-		FateRestamp: "The op is spent; its change goes out again as a new op; nothing is lost.",
-		FateHold:    "The op is spent; its change is held, with this reason, until a person or a new version of the pact settles it.",
+		DispositionNone:    "",
+		DispositionResend:  "The op stays in the outbox and is sent again as it is; nothing is lost.",
+		DispositionRewind:  "The op stays in the outbox and is sent again behind its predecessors; nothing is lost.",
+		DispositionReissue: "The op is spent; its change goes out again as a new op; nothing is lost.",
+		DispositionHold:    "The op is spent; its change is held, with this reason, until a person or a new version of the pact settles it.",
 	}
 	if int(f) < len(sentences) {
 		return sentences[f]
@@ -123,11 +123,11 @@ func (f Fate) Sentence() string {
 
 // Description is one row of the table of reasons.
 type Description struct {
-	Reason    Reason
-	Sentence  string     // for people
-	Retryable bool       // the same call may succeed later without anybody acting
-	Fate      Fate       // of the op, where the reason answers one
-	Code      codes.Code // of the status, where the reason ends a call
+	Reason      Reason
+	Text        string      // for people
+	Retryable   bool        // the same call may succeed later without anybody acting
+	Disposition Disposition // of the op, where the reason answers one
+	Code        codes.Code  // of the status, where the reason ends a call
 }
 
 // Describe returns the row of r. A code that is not in the table is final, and
@@ -137,8 +137,8 @@ func Describe(r Reason) Description {
 		return reasons[i]
 	}
 	return Description{
-		Reason: r, Sentence: "The peer answered with a code that this program does not know.",
-		Fate: FateHold, Code: codes.Unknown,
+		Reason: r, Text: "The peer answered with a code that this program does not know.",
+		Disposition: DispositionHold, Code: codes.Unknown,
 	}
 }
 
@@ -152,73 +152,73 @@ func (r Reason) Known() bool {
 
 // reasons is the one table; it is never written.
 var reasons = []Description{
-	{ReasonPactUnknown, "The hub has no such pact.", false, FateResend, codes.NotFound},
-	{ReasonPactNotMember, "This site is not a member of the pact.", false, FateResend, codes.PermissionDenied},
-	{ReasonPactVersion, "The field has changed since the pact version that the op was made under, or that version is not known here.", false, FateRestamp, codes.FailedPrecondition},
-	{ReasonPactType, "The pact has no such record type.", false, FateHold, codes.FailedPrecondition},
-	{ReasonPactField, "The pact has no such field.", false, FateHold, codes.FailedPrecondition},
-	{ReasonPactWriter, "This site may not write the field.", false, FateHold, codes.PermissionDenied},
-	{ReasonPactDelete, "This site may not delete records of the pact.", false, FateHold, codes.PermissionDenied},
-	{ReasonPactValue, "The value does not fit the field's type or limits.", false, FateHold, codes.InvalidArgument},
-	{ReasonPactInvalid, "The pact's document cannot be read or breaks a rule.", false, FateNone, codes.InvalidArgument},
-	{ReasonPactUnaccepted, "Not every member has accepted this version of the pact.", true, FateNone, codes.FailedPrecondition},
+	{ReasonPactUnknown, "The hub has no such pact.", false, DispositionResend, codes.NotFound},
+	{ReasonPactNotMember, "This site is not a member of the pact.", false, DispositionResend, codes.PermissionDenied},
+	{ReasonPactVersion, "The field has changed since the pact version that the op was made under, or that version is not known here.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonPactType, "The pact has no such record type.", false, DispositionHold, codes.FailedPrecondition},
+	{ReasonPactField, "The pact has no such field.", false, DispositionHold, codes.FailedPrecondition},
+	{ReasonPactWriter, "This site may not write the field.", false, DispositionHold, codes.PermissionDenied},
+	{ReasonPactDelete, "This site may not delete records of the pact.", false, DispositionHold, codes.PermissionDenied},
+	{ReasonPactValue, "The value does not fit the field's type or limits.", false, DispositionHold, codes.InvalidArgument},
+	{ReasonPactInvalid, "The pact's document cannot be read or breaks a rule.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonPactUnaccepted, "Not every member has accepted this version of the pact.", true, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonAuthorUnknown, "The caller showed no certificate of an agent.", false, FateResend, codes.Unauthenticated},
-	{ReasonAuthorForged, "The op names another author than the caller.", false, FateHold, codes.PermissionDenied},
-	{ReasonAuthorSuperseded, "A newer incarnation of this agent has taken over: another copy of it runs.", false, FateRestamp, codes.FailedPrecondition},
+	{ReasonAuthorUnknown, "The caller showed no certificate of an agent.", false, DispositionResend, codes.Unauthenticated},
+	{ReasonAuthorForged, "The op names another author than the caller.", false, DispositionHold, codes.PermissionDenied},
+	{ReasonAuthorSuperseded, "A newer incarnation of this agent has taken over: another copy of it runs.", false, DispositionReissue, codes.FailedPrecondition},
 
-	{ReasonOpMalformed, "The op is not well formed.", false, FateHold, codes.InvalidArgument},
-	{ReasonOpOversize, "The op's value is larger than 64 KiB.", false, FateHold, codes.InvalidArgument},
-	{ReasonBatchOversize, "The batch has more than 1024 ops or 1 MiB.", false, FateResend, codes.InvalidArgument},
-	{ReasonMalformed, "The message is not well formed.", false, FateNone, codes.InvalidArgument},
-	{ReasonOversize, "The message is larger than 4 MiB.", false, FateNone, codes.ResourceExhausted},
+	{ReasonOpMalformed, "The op is not well formed.", false, DispositionHold, codes.InvalidArgument},
+	{ReasonOpOversize, "The op's value is larger than 64 KiB.", false, DispositionHold, codes.InvalidArgument},
+	{ReasonBatchOversize, "The batch has more than 1024 ops or 1 MiB.", false, DispositionResend, codes.InvalidArgument},
+	{ReasonMalformed, "The message is not well formed.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonOversize, "The message is larger than 4 MiB.", false, DispositionNone, codes.ResourceExhausted},
 
-	{ReasonStampFuture, "The stamp is further ahead of the leader's clock than the hub allows.", false, FateRestamp, codes.FailedPrecondition},
-	{ReasonStampBase, "The stamp is not greater than that of the version that the op was made on.", false, FateRestamp, codes.FailedPrecondition},
-	{ReasonSeqGap, "The op's predecessor has not been answered.", true, FateRewind, codes.FailedPrecondition},
-	{ReasonSeqReused, "The author used this seq for another op.", false, FateRestamp, codes.FailedPrecondition},
+	{ReasonStampFuture, "The stamp is further ahead of the leader's clock than the hub allows.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonStampBase, "The stamp is not greater than that of the version that the op was made on.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonSeqGap, "The op's predecessor has not been answered.", true, DispositionRewind, codes.FailedPrecondition},
+	{ReasonSeqReused, "The author used this seq for another op.", false, DispositionReissue, codes.FailedPrecondition},
 
-	{ReasonQuotaOps, "The ops per second of the site, or of its pact, are used up.", true, FateResend, codes.ResourceExhausted},
-	{ReasonQuotaBytes, "The bytes per second of the site, or of its pact, are used up.", true, FateResend, codes.ResourceExhausted},
-	{ReasonQuotaRecords, "The pact holds as many records as it may.", false, FateHold, codes.ResourceExhausted},
-	{ReasonQuotaRegisters, "The pact holds as many registers as it may.", false, FateHold, codes.ResourceExhausted},
-	{ReasonQuotaPacts, "The hub holds as many pacts as it may.", false, FateNone, codes.ResourceExhausted},
-	{ReasonQuotaAuthors, "The pact remembers as many incarnations of the site's agents as it may.", false, FateResend, codes.ResourceExhausted},
+	{ReasonQuotaOps, "The ops per second of the site, or of its pact, are used up.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonQuotaBytes, "The bytes per second of the site, or of its pact, are used up.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonQuotaRecords, "The pact holds as many records as it may.", false, DispositionHold, codes.ResourceExhausted},
+	{ReasonQuotaRegisters, "The pact holds as many registers as it may.", false, DispositionHold, codes.ResourceExhausted},
+	{ReasonQuotaPacts, "The hub holds as many pacts as it may.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonQuotaAuthors, "The pact remembers as many incarnations of the site's agents as it may.", false, DispositionResend, codes.ResourceExhausted},
 
-	{ReasonLeaderNone, "The hub has no leader at the moment.", true, FateResend, codes.Unavailable},
-	{ReasonLeaderMoved, "Another node leads the hub.", true, FateResend, codes.Unavailable},
-	{ReasonLeaderLost, "The leader changed while the ops were under way; whether they were taken is unknown.", true, FateResend, codes.Unavailable},
+	{ReasonLeaderNone, "The hub has no leader at the moment.", true, DispositionResend, codes.Unavailable},
+	{ReasonLeaderMoved, "Another node leads the hub.", true, DispositionResend, codes.Unavailable},
+	{ReasonLeaderLost, "The leader changed while the ops were under way; whether they were taken is unknown.", true, DispositionResend, codes.Unavailable},
 
-	{ReasonEpochChanged, "The hub was restored or rebuilt: its epoch is another one.", false, FateResend, codes.FailedPrecondition},
-	{ReasonCursorBeyond, "The cursor lies beyond the head of the feed.", false, FateNone, codes.FailedPrecondition},
-	{ReasonCreditExcess, "The subscriber granted more credits than the protocol allows.", false, FateNone, codes.InvalidArgument},
+	{ReasonEpochChanged, "The hub was restored or rebuilt: its epoch is another one.", false, DispositionResend, codes.FailedPrecondition},
+	{ReasonCursorOutOfRange, "The cursor lies beyond the head of the feed.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonCreditExcess, "The subscriber granted more credits than the protocol allows.", false, DispositionNone, codes.InvalidArgument},
 
-	{ReasonHistoryNone, "The pact keeps no history: its document states no history_days.", false, FateNone, codes.FailedPrecondition},
-	{ReasonHistoryBefore, "The time is before what the pact's history reaches back to.", false, FateNone, codes.FailedPrecondition},
+	{ReasonHistoryDisabled, "The pact keeps no history: its document states no history_days.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonHistoryOutOfRange, "The time is before what the pact's history reaches back to.", false, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonBlobUnknown, "No live entry of the pact names the content, or the one that has it does not serve it.", false, FateNone, codes.NotFound},
-	{ReasonBlobAway, "No agent that has the content is connected.", true, FateNone, codes.Unavailable},
-	{ReasonBlobGone, "The system that had the content has it no more.", true, FateNone, codes.NotFound},
-	{ReasonBlobBroken, "The content broke off on its way.", true, FateNone, codes.Unavailable},
+	{ReasonBlobUnknown, "No live entry of the pact names the content, or the one that has it does not serve it.", false, DispositionNone, codes.NotFound},
+	{ReasonBlobUnavailable, "No agent that has the content is connected.", true, DispositionNone, codes.Unavailable},
+	{ReasonBlobGone, "The system that had the content has it no more.", true, DispositionNone, codes.NotFound},
+	{ReasonBlobInterrupted, "The content broke off on its way.", true, DispositionNone, codes.Unavailable},
 
-	{ReasonVersionNewer, "What the caller speaks or sent is in a newer format than this program knows.", false, FateHold, codes.FailedPrecondition},
-	{ReasonVersionOlder, "The caller's protocol is older than any that this program speaks.", false, FateNone, codes.FailedPrecondition},
+	{ReasonVersionNewer, "What the caller speaks or sent is in a newer format than this program knows.", false, DispositionHold, codes.FailedPrecondition},
+	{ReasonVersionOlder, "The caller's protocol is older than any that this program speaks.", false, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonNodeMalformed, "What is said of the node is not well formed.", false, FateNone, codes.InvalidArgument},
-	{ReasonNodeUnknown, "The hub knows no node of that name.", false, FateNone, codes.NotFound},
-	{ReasonNodeKnown, "A node of that name has joined the hub already.", false, FateNone, codes.AlreadyExists},
-	{ReasonNodeRemoved, "The node was removed from the hub; its name is not used again.", false, FateNone, codes.FailedPrecondition},
-	{ReasonQuotaNodes, "The hub has as many nodes as it may.", false, FateNone, codes.ResourceExhausted},
-	{ReasonTokenInvalid, "The token is unknown, has expired, or was used.", false, FateNone, codes.PermissionDenied},
-	{ReasonQuotaTokens, "As many join tokens are valid as may be.", false, FateNone, codes.ResourceExhausted},
+	{ReasonNodeMalformed, "What is said of the node is not well formed.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonNodeUnknown, "The hub knows no node of that name.", false, DispositionNone, codes.NotFound},
+	{ReasonNodeExists, "A node of that name has joined the hub already.", false, DispositionNone, codes.AlreadyExists},
+	{ReasonNodeRemoved, "The node was removed from the hub; its name is not used again.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonQuotaNodes, "The hub has as many nodes as it may.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonTokenInvalid, "The token is unknown, has expired, or was used.", false, DispositionNone, codes.PermissionDenied},
+	{ReasonQuotaTokens, "As many join tokens are valid as may be.", false, DispositionNone, codes.ResourceExhausted},
 
-	{ReasonMemberOlder, "A node of the hub is of an older version that does not know this yet.", true, FateResend, codes.Unavailable},
+	{ReasonMemberOutdated, "A node of the hub is of an older version that does not know this yet.", true, DispositionResend, codes.Unavailable},
 
-	{ReasonHubFounded, "The hub has an identity already.", false, FateNone, codes.FailedPrecondition},
-	{ReasonHubReadonly, "The hub takes no writes at the moment.", true, FateResend, codes.Unavailable},
-	{ReasonHubDiskLow, "The hub's disk is almost full; it takes no writes until there is room.", true, FateResend, codes.Unavailable},
-	{ReasonHubDraining, "This node is about to stop; another one serves.", true, FateResend, codes.Unavailable},
-	{ReasonHubBusy, "The hub is at its limit of work under way.", true, FateResend, codes.ResourceExhausted},
-	{ReasonHubInternal, "The hub failed; its log says why.", true, FateResend, codes.Internal},
-	{ReasonHubUnreachable, "The hub cannot be reached.", true, FateResend, codes.Unavailable},
+	{ReasonHubBootstrapped, "The hub has an identity already.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonHubReadonly, "The hub takes no writes at the moment.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubDiskLow, "The hub's disk is almost full; it takes no writes until there is room.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubDraining, "This node is about to stop; another one serves.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubBusy, "The hub is at its limit of work under way.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonHubInternal, "The hub failed; its log says why.", true, DispositionResend, codes.Internal},
+	{ReasonHubUnreachable, "The hub cannot be reached.", true, DispositionResend, codes.Unavailable},
 }

@@ -7,80 +7,80 @@ import (
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
-// Roster is what a hub knows of its nodes, at rest.
-type Roster struct {
-	Nodes  []RosterNode
-	Tokens []RosterToken
+// Membership is what a hub knows of its nodes, at rest.
+type Membership struct {
+	Nodes  []MembershipNode
+	Tokens []MembershipToken
 }
 
-// RosterNode is one node.
-type RosterNode struct {
-	Name          string
-	Nodes, Agents string
-	Software      string
-	Speaks        uint8
-	ExpiresMillis int64
-	Replaces      string
-	Removed       bool
-	Why           string
-	ActedMillis   int64
+// MembershipNode is one node.
+type MembershipNode struct {
+	Name                      string
+	NodeAddress, AgentAddress string
+	Software                  string
+	FeatureVersion            uint8
+	ExpiresMillis             int64
+	Replaces                  string
+	Removed                   bool
+	RemovalReason             string
+	UpdatedMillis             int64
 }
 
-// RosterToken is one join token.
-type RosterToken struct {
+// MembershipToken is one join token.
+type MembershipToken struct {
 	ID            [8]byte
 	Node          string
 	Replaces      string
-	Secret        [32]byte
+	SecretHash    [32]byte
 	ExpiresMillis int64
-	Key           [32]byte // zero while it is not spent
+	KeyHash       [32]byte // zero while it is not spent
 }
 
-// AppendRoster appends r.
-func AppendRoster(b []byte, r *Roster) []byte {
+// AppendMembership appends r.
+func AppendMembership(b []byte, r *Membership) []byte {
 	m := &storagev1.Roster{}
 	for _, n := range r.Nodes {
 		m.Nodes = append(m.Nodes, &storagev1.RosterNode{
-			Name: n.Name, Nodes: n.Nodes, Agents: n.Agents, Software: n.Software, Speaks: uint32(n.Speaks),
-			ExpiresMs: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, Why: n.Why, ActedMs: n.ActedMillis,
+			Name: n.Name, Nodes: n.NodeAddress, Agents: n.AgentAddress, Software: n.Software, Speaks: uint32(n.FeatureVersion),
+			ExpiresMs: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, Why: n.RemovalReason, ActedMs: n.UpdatedMillis,
 		})
 	}
 	for _, t := range r.Tokens {
 		one := &storagev1.RosterToken{
-			Id: t.ID[:], Node: t.Node, Replaces: t.Replaces, Secret: t.Secret[:], ExpiresMs: t.ExpiresMillis,
+			Id: t.ID[:], Node: t.Node, Replaces: t.Replaces, Secret: t.SecretHash[:], ExpiresMs: t.ExpiresMillis,
 		}
-		if t.Key != [32]byte{} {
-			one.Key = t.Key[:]
+		if t.KeyHash != [32]byte{} {
+			one.Key = t.KeyHash[:]
 		}
 		m.Tokens = append(m.Tokens, one)
 	}
 	return marshal(b, m)
 }
 
-// ReadRoster reads what AppendRoster wrote.
-func ReadRoster(b []byte) (Roster, error) {
+// ReadMembership reads what AppendMembership wrote.
+func ReadMembership(b []byte) (Membership, error) {
 	var m storagev1.Roster
 	if err := unmarshal(b, &m); err != nil {
-		return Roster{}, err
+		return Membership{}, err
 	}
-	var r Roster
+	var r Membership
 	for _, n := range m.GetNodes() {
 		if n.GetSpeaks() > 255 {
-			return Roster{}, fmt.Errorf("roster: %w: node %.64q speaks %d", crdt.ErrMalformed, n.GetName(), n.GetSpeaks())
+			return Membership{}, fmt.Errorf("roster: %w: node %.64q speaks %d", crdt.ErrMalformed, n.GetName(), n.GetSpeaks())
 		}
-		r.Nodes = append(r.Nodes, RosterNode{
-			Name: n.GetName(), Nodes: n.GetNodes(), Agents: n.GetAgents(), Software: n.GetSoftware(), Speaks: uint8(n.GetSpeaks()),
-			ExpiresMillis: n.GetExpiresMs(), Replaces: n.GetReplaces(), Removed: n.GetRemoved(), Why: n.GetWhy(), ActedMillis: n.GetActedMs(),
+		r.Nodes = append(r.Nodes, MembershipNode{
+			Name: n.GetName(), NodeAddress: n.GetNodes(), AgentAddress: n.GetAgents(), Software: n.GetSoftware(), FeatureVersion: uint8(n.GetSpeaks()),
+			ExpiresMillis: n.GetExpiresMs(), Replaces: n.GetReplaces(), Removed: n.GetRemoved(), RemovalReason: n.GetWhy(), UpdatedMillis: n.GetActedMs(),
 		})
 	}
 	for _, t := range m.GetTokens() {
-		one := RosterToken{Node: t.GetNode(), Replaces: t.GetReplaces(), ExpiresMillis: t.GetExpiresMs()}
-		if len(t.GetId()) != len(one.ID) || len(t.GetSecret()) != len(one.Secret) || len(t.GetKey()) != 0 && len(t.GetKey()) != len(one.Key) {
-			return Roster{}, fmt.Errorf("roster: %w: token of %d, %d and %d bytes", crdt.ErrMalformed, len(t.GetId()), len(t.GetSecret()), len(t.GetKey()))
+		one := MembershipToken{Node: t.GetNode(), Replaces: t.GetReplaces(), ExpiresMillis: t.GetExpiresMs()}
+		if len(t.GetId()) != len(one.ID) || len(t.GetSecret()) != len(one.SecretHash) || len(t.GetKey()) != 0 && len(t.GetKey()) != len(one.KeyHash) {
+			return Membership{}, fmt.Errorf("roster: %w: token of %d, %d and %d bytes", crdt.ErrMalformed, len(t.GetId()), len(t.GetSecret()), len(t.GetKey()))
 		}
 		copy(one.ID[:], t.GetId())
-		copy(one.Secret[:], t.GetSecret())
-		copy(one.Key[:], t.GetKey())
+		copy(one.SecretHash[:], t.GetSecret())
+		copy(one.KeyHash[:], t.GetKey())
 		r.Tokens = append(r.Tokens, one)
 	}
 	return r, nil

@@ -17,36 +17,36 @@ import (
 // An *Error reaches the agent as it is. Any other error reaches it as
 // ReasonHubInternal without its text: log it before returning it.
 type Server interface {
-	// Greet answers with one PactState per pact of h, in order.
-	Greet(ctx context.Context, h Hello) (Welcome, error)
+	// Handshake answers with one PactState per pact of h, in order.
+	Handshake(ctx context.Context, h HandshakeRequest) (HandshakeResponse, error)
 	// Publish answers each batch of s in order, until Recv gives io.EOF.
 	Publish(ctx context.Context, s PublishStream) error
-	// Offer answers each part of s in order, until Recv gives io.EOF.
-	Offer(ctx context.Context, s OfferStream) error
-	// OfferPact takes in that the caller's site accepted document.
-	OfferPact(ctx context.Context, document []byte) (Acceptance, error)
+	// Reseed answers each part of s in order, until Recv gives io.EOF.
+	Reseed(ctx context.Context, s ReseedStream) error
+	// AcceptPact takes in that the caller's site accepted document.
+	AcceptPact(ctx context.Context, document []byte) (Acceptance, error)
 	// Subscribe sends the feed after cursor until ctx ends.
 	Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Position, s FeedStream) error
 	// History reads versions of a register.
-	History(ctx context.Context, span Span) (Timeline, error)
+	History(ctx context.Context, span HistoryQuery) (HistoryPage, error)
 	// AsOf reads a record as it was.
-	AsOf(ctx context.Context, at Moment) (Past, error)
+	AsOf(ctx context.Context, at AsOfQuery) (AsOfPage, error)
 }
 
 // PublishStream is one agent's stream of batches. Recv and Send may each be
 // used by one goroutine at a time, side by side.
 type PublishStream interface {
 	// Recv returns the next batch, within all limits; io.EOF when the agent is
-	// done. It waits while InFlightMax batches are unanswered. The ops alias
+	// done. It waits while MaxInFlight batches are unanswered. The ops alias
 	// memory that belongs to the caller.
 	Recv() (Batch, error)
 	// Send answers the oldest unanswered batch.
 	Send(BatchResult) error
 }
 
-// OfferStream is one agent's stream of offers; as PublishStream.
-type OfferStream interface {
-	Recv() (Offer, error)
+// ReseedStream is one agent's stream of offers; as PublishStream.
+type ReseedStream interface {
+	Recv() (ReseedBatch, error)
 	Send(BatchResult) error
 }
 
@@ -54,7 +54,7 @@ type OfferStream interface {
 type FeedStream interface {
 	// Send waits for a credit of the subscriber, then sends s; it returns the
 	// context's error if that ends first. The slice is not kept.
-	Send(Slice) error
+	Send(FeedBatch) error
 }
 
 // RegisterServer serves s on r.
@@ -72,7 +72,7 @@ func (a *adapter) Greet(ctx context.Context, m *syncv1.GreetRequest) (*syncv1.Gr
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	w, err := a.server.Greet(ctx, h)
+	w, err := a.server.Handshake(ctx, h)
 	if err != nil {
 		return nil, toStatus(err)
 	}
@@ -87,7 +87,7 @@ func (a *adapter) Publish(stream syncv1.SyncService_PublishServer) error {
 // slots holds one token per unanswered message of a stream.
 type slots chan struct{}
 
-func newSlots() slots { return make(slots, InFlightMax) }
+func newSlots() slots { return make(slots, MaxInFlight) }
 
 // take waits until a message may be read.
 func (s slots) take(ctx context.Context) error {
@@ -138,7 +138,7 @@ func (s *publishStream) Send(r BatchResult) error {
 
 func (a *adapter) Offer(stream syncv1.SyncService_OfferServer) error {
 	s := &offerStream{stream: stream, slots: newSlots()}
-	return toStreamStatus(a.server.Offer(stream.Context(), s))
+	return toStreamStatus(a.server.Reseed(stream.Context(), s))
 }
 
 type offerStream struct {
@@ -146,13 +146,13 @@ type offerStream struct {
 	slots  slots
 }
 
-func (s *offerStream) Recv() (Offer, error) {
+func (s *offerStream) Recv() (ReseedBatch, error) {
 	if err := s.slots.take(s.stream.Context()); err != nil {
-		return Offer{}, err
+		return ReseedBatch{}, err
 	}
 	m, err := s.stream.Recv()
 	if err != nil {
-		return Offer{}, fromStatus(err)
+		return ReseedBatch{}, fromStatus(err)
 	}
 	return decodeOffer(m)
 }
@@ -173,7 +173,7 @@ func (a *adapter) OfferPact(ctx context.Context, m *syncv1.OfferPactRequest) (*s
 	if err := checkDocument(m.GetDocument()); err != nil {
 		return nil, toStatus(err)
 	}
-	accepted, err := a.server.OfferPact(ctx, m.GetDocument())
+	accepted, err := a.server.AcceptPact(ctx, m.GetDocument())
 	if err != nil {
 		return nil, toStatus(err)
 	}
@@ -253,7 +253,7 @@ func (s *feedStream) grants(cancel context.CancelCauseFunc) {
 		}
 		n, err := decodeCredits(m)
 		if err == nil && !s.credits.grant(n) {
-			err = Errorf(ReasonCreditExcess, "more than %d credits granted and not used", CreditsMax)
+			err = Errorf(ReasonCreditExcess, "more than %d credits granted and not used", MaxCredits)
 		}
 		if err != nil {
 			cancel(err)
@@ -262,7 +262,7 @@ func (s *feedStream) grants(cancel context.CancelCauseFunc) {
 	}
 }
 
-func (s *feedStream) Send(slice Slice) error {
+func (s *feedStream) Send(slice FeedBatch) error {
 	if slice.Packed != nil && !s.canonical {
 		var err error
 		if slice.Packed, err = slice.Packed.plain(s.pact, &s.names); err != nil {

@@ -31,28 +31,30 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // hub is a wire.Server made of functions.
 type hub struct {
-	greet     func(context.Context, wire.Hello) (wire.Welcome, error)
+	greet     func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error)
 	publish   func(context.Context, wire.PublishStream) error
 	subscribe func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
-	offer     func(context.Context, wire.OfferStream) error
+	offer     func(context.Context, wire.ReseedStream) error
 	offerPact func([]byte) (wire.Acceptance, error)
-	history   func(wire.Span) (wire.Timeline, error)
-	asOf      func(wire.Moment) (wire.Past, error)
+	history   func(wire.HistoryQuery) (wire.HistoryPage, error)
+	asOf      func(wire.AsOfQuery) (wire.AsOfPage, error)
 }
 
-func (h hub) History(_ context.Context, span wire.Span) (wire.Timeline, error) {
+func (h hub) History(_ context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
 	return h.history(span)
 }
 
-func (h hub) AsOf(_ context.Context, at wire.Moment) (wire.Past, error) { return h.asOf(at) }
+func (h hub) AsOf(_ context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) { return h.asOf(at) }
 
-func (h hub) Greet(ctx context.Context, m wire.Hello) (wire.Welcome, error) { return h.greet(ctx, m) }
+func (h hub) Handshake(ctx context.Context, m wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+	return h.greet(ctx, m)
+}
 
 func (h hub) Publish(ctx context.Context, s wire.PublishStream) error { return h.publish(ctx, s) }
 
-func (h hub) Offer(ctx context.Context, s wire.OfferStream) error { return h.offer(ctx, s) }
+func (h hub) Reseed(ctx context.Context, s wire.ReseedStream) error { return h.offer(ctx, s) }
 
-func (h hub) OfferPact(_ context.Context, document []byte) (wire.Acceptance, error) {
+func (h hub) AcceptPact(_ context.Context, document []byte) (wire.Acceptance, error) {
 	return h.offerPact(document)
 }
 
@@ -104,8 +106,8 @@ func batch(id uint64) wire.Batch {
 }
 
 func TestGreet(t *testing.T) {
-	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.Hello) (wire.Welcome, error) {
-		w := wire.Welcome{Hub: strings.Repeat("a", 32), Epoch: 7, DriftMax: time.Minute}
+	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+		w := wire.HandshakeResponse{Hub: strings.Repeat("a", 32), Epoch: 7, MaxDrift: time.Minute}
 		for _, p := range h.Pacts {
 			w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Head: 4})
 		}
@@ -115,14 +117,14 @@ func TestGreet(t *testing.T) {
 		return w, nil
 	}}))
 	ctx := testContext(t)
-	w, err := c.Greet(ctx, wire.Hello{Software: "test", Pacts: []crdt.Pact{"a", "b"}})
-	if err != nil || w.Epoch != 7 || w.DriftMax != time.Minute || len(w.Pacts) != 2 || w.Pacts[1].Pact != "b" {
+	w, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "test", Pacts: []crdt.Pact{"a", "b"}})
+	if err != nil || w.Epoch != 7 || w.MaxDrift != time.Minute || len(w.Pacts) != 2 || w.Pacts[1].Pact != "b" {
 		t.Fatalf("got %+v, %v", w, err)
 	}
-	if _, err := c.Greet(ctx, wire.Hello{Software: "odd", Pacts: []crdt.Pact{"a", "b"}}); wire.ReasonOf(err) != wire.ReasonMalformed {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "odd", Pacts: []crdt.Pact{"a", "b"}}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Fatalf("an answer in another order: %v", err)
 	}
-	if _, err := c.Greet(ctx, wire.Hello{Protocol: wire.Protocol + 1}); wire.ReasonOf(err) != wire.ReasonVersionNewer {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Protocol: wire.Protocol + 1}); wire.ReasonOf(err) != wire.ReasonVersionNewer {
 		t.Fatalf("a newer agent: %v", err)
 	}
 }
@@ -164,9 +166,9 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// The hub reads no further while InFlightMax batches are unanswered.
+// The hub reads no further while MaxInFlight batches are unanswered.
 func TestBatchesInFlight(t *testing.T) {
-	received := make(chan uint64, 2*wire.InFlightMax)
+	received := make(chan uint64, 2*wire.MaxInFlight)
 	answer := make(chan struct{})
 	c := wire.NewClient(dial(t, hub{publish: func(ctx context.Context, s wire.PublishStream) error {
 		failed := make(chan error, 1)
@@ -195,12 +197,12 @@ func TestBatchesInFlight(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for id := uint64(1); id <= wire.InFlightMax+1; id++ {
+	for id := uint64(1); id <= wire.MaxInFlight+1; id++ {
 		if err := p.Send(batch(id)); err != nil {
 			t.Fatal(err)
 		}
 	}
-	for range wire.InFlightMax {
+	for range wire.MaxInFlight {
 		<-received
 	}
 	select {
@@ -209,7 +211,7 @@ func TestBatchesInFlight(t *testing.T) {
 	case <-time.After(50 * time.Millisecond):
 	}
 	answer <- struct{}{}
-	if id := <-received; id != wire.InFlightMax+1 {
+	if id := <-received; id != wire.MaxInFlight+1 {
 		t.Fatalf("after an answer: batch %d", id)
 	}
 }
@@ -229,7 +231,7 @@ func TestPublishRefusesOversize(t *testing.T) {
 	}{
 		{nil, wire.ReasonMalformed, "a batch without ops"},
 		{[]*syncv1.Op{op(crdt.ValueBytesMax + 1)}, wire.ReasonOpOversize, "value of 65537 bytes, limit 65536"},
-		{slices.Repeat([]*syncv1.Op{op(1)}, wire.BatchOpsMax+1), wire.ReasonBatchOversize, "1025 ops, limit 1024"},
+		{slices.Repeat([]*syncv1.Op{op(1)}, wire.MaxBatchOps+1), wire.ReasonBatchOversize, "1025 ops, limit 1024"},
 		{slices.Repeat([]*syncv1.Op{op(crdt.ValueBytesMax)}, 16), wire.ReasonBatchOversize, "bytes, limit 1048576"},
 	} {
 		raw, err := syncv1.NewSyncServiceClient(conn).Publish(testContext(t)) // which checks nothing
@@ -252,18 +254,18 @@ func TestPublishRefusesOversize(t *testing.T) {
 
 // One byte beyond the message limit is refused, with a reason.
 func TestMessageLimit(t *testing.T) {
-	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.Hello) (wire.Welcome, error) {
-		w := wire.Welcome{Hub: strings.Repeat("a", 32)}
+	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+		w := wire.HandshakeResponse{Hub: strings.Repeat("a", 32)}
 		for _, p := range h.Pacts {
 			w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Document: make([]byte, 1<<20)})
 		}
 		return w, nil
 	}}))
 	ctx := testContext(t)
-	if _, err := c.Greet(ctx, wire.Hello{Pacts: []crdt.Pact{"a", "b", "c"}}); err != nil {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Pacts: []crdt.Pact{"a", "b", "c"}}); err != nil {
 		t.Fatalf("below the limit: %v", err)
 	}
-	if _, err := c.Greet(ctx, wire.Hello{Pacts: []crdt.Pact{"a", "b", "c", "d"}}); wire.ReasonOf(err) != wire.ReasonOversize {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Pacts: []crdt.Pact{"a", "b", "c", "d"}}); wire.ReasonOf(err) != wire.ReasonOversize {
 		t.Fatalf("above the limit: %v", err)
 	}
 }
@@ -273,7 +275,7 @@ func endless(sent chan<- crdt.Offset) func(context.Context, crdt.Pact, crdt.Posi
 	return func(ctx context.Context, _ crdt.Pact, from crdt.Position, s wire.FeedStream) error {
 		for offset := from.Offset + 1; ; offset++ {
 			o := op(crdt.Seq(offset))
-			err := s.Send(wire.Slice{
+			err := s.Send(wire.FeedBatch{
 				Entries: []wire.Entry{{Offset: offset, Register: crdt.NewRegister(o, crdt.Position{Epoch: 7, Offset: offset})}},
 				Cursor:  crdt.Position{Epoch: 7, Offset: offset}, Head: offset,
 			})
@@ -333,7 +335,7 @@ func TestExcessCreditsEndTheStream(t *testing.T) {
 		return ctx.Err()
 	}})
 	for name, grants := range map[string][]uint32{
-		"at once": {wire.CreditsMax + 1}, "none": {0}, "in sum": {wire.CreditsMax, 1}, "none later": {1, 0},
+		"at once": {wire.MaxCredits + 1}, "none": {0}, "in sum": {wire.MaxCredits, 1}, "none later": {1, 0},
 	} {
 		stream, err := syncv1.NewSyncServiceClient(conn).Subscribe(testContext(t))
 		if err != nil {
@@ -379,7 +381,9 @@ func TestClosingTheSenderEndsTheSubscription(t *testing.T) {
 func TestErrorsCrossTheWire(t *testing.T) {
 	var fail error
 	c := wire.NewClient(dial(t, hub{
-		greet: func(context.Context, wire.Hello) (wire.Welcome, error) { return wire.Welcome{}, fail },
+		greet: func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+			return wire.HandshakeResponse{}, fail
+		},
 		subscribe: func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
 			return fail
 		},
@@ -388,7 +392,7 @@ func TestErrorsCrossTheWire(t *testing.T) {
 	for _, d := range wire.Reasons() {
 		want := &wire.Error{Reason: d.Reason, Message: "why", RetryAfter: 1500 * time.Millisecond, Leader: "10.0.0.1:7430"}
 		fail = fmt.Errorf("wrapped: %w", want)
-		_, err := c.Greet(ctx, wire.Hello{})
+		_, err := c.Handshake(ctx, wire.HandshakeRequest{})
 		var got *wire.Error
 		if !errors.As(err, &got) || got.Reason != want.Reason || got.Message != "why" ||
 			got.RetryAfter != want.RetryAfter || got.Leader != want.Leader || !errors.Is(err, want) ||
@@ -404,7 +408,7 @@ func TestErrorsCrossTheWire(t *testing.T) {
 		}
 	}
 	fail = errors.New("secret detail")
-	_, err := c.Greet(ctx, wire.Hello{})
+	_, err := c.Handshake(ctx, wire.HandshakeRequest{})
 	if wire.ReasonOf(err) != wire.ReasonHubInternal || strings.Contains(err.Error(), "secret") {
 		t.Errorf("an error without reason: %v", err)
 	}
@@ -413,12 +417,12 @@ func TestErrorsCrossTheWire(t *testing.T) {
 		if want == "" {
 			want = wire.ReasonHubInternal
 		}
-		if _, err := c.Greet(ctx, wire.Hello{}); wire.ReasonOf(err) != want {
+		if _, err := c.Handshake(ctx, wire.HandshakeRequest{}); wire.ReasonOf(err) != want {
 			t.Errorf("%v came as %v", fail, err)
 		}
 	}
 	fail = context.DeadlineExceeded
-	if _, err := c.Greet(ctx, wire.Hello{}); !errors.Is(err, context.DeadlineExceeded) {
+	if _, err := c.Handshake(ctx, wire.HandshakeRequest{}); !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("a deadline: %v", err)
 	}
 }
@@ -431,7 +435,7 @@ func TestUnreachable(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	_, err = wire.NewClient(conn).Greet(testContext(t), wire.Hello{})
+	_, err = wire.NewClient(conn).Handshake(testContext(t), wire.HandshakeRequest{})
 	var e *wire.Error
 	if !errors.As(err, &e) || e.Reason != wire.ReasonHubUnreachable || !e.Retryable() {
 		t.Fatalf("got %v", err)
@@ -451,15 +455,15 @@ func TestReservedServiceIsUnserved(t *testing.T) {
 func TestReasonTable(t *testing.T) {
 	seen := map[wire.Reason]bool{}
 	for _, d := range wire.Reasons() {
-		if seen[d.Reason] || d.Sentence == "" || !strings.Contains(string(d.Reason), ".") || d.Code == 0 {
+		if seen[d.Reason] || d.Text == "" || !strings.Contains(string(d.Reason), ".") || d.Code == 0 {
 			t.Errorf("bad row %+v", d)
 		}
 		seen[d.Reason] = true
-		if fate := d.Fate.Sentence(); (fate == "") != (d.Fate == wire.FateNone) || d.Fate.String() == "unknown" {
+		if fate := d.Disposition.Text(); (fate == "") != (d.Disposition == wire.DispositionNone) || d.Disposition.String() == "unknown" {
 			t.Errorf("%s does not say what happens to an op", d.Reason)
 		}
-		if d.Fate == wire.FateRewind && !d.Retryable || (d.Fate == wire.FateHold || d.Fate == wire.FateRestamp) && d.Retryable {
-			t.Errorf("%s: %s, and retryable is %v", d.Reason, d.Fate, d.Retryable)
+		if d.Disposition == wire.DispositionRewind && !d.Retryable || (d.Disposition == wire.DispositionHold || d.Disposition == wire.DispositionReissue) && d.Retryable {
+			t.Errorf("%s: %s, and retryable is %v", d.Reason, d.Disposition, d.Retryable)
 		}
 	}
 	for _, r := range []string{
@@ -470,7 +474,7 @@ func TestReasonTable(t *testing.T) {
 			t.Errorf("package pact answers %q, which is not in the table", r)
 		}
 	}
-	if d := wire.Describe("future.reason"); d.Retryable || d.Fate != wire.FateHold || wire.Reason("future.reason").Known() {
+	if d := wire.Describe("future.reason"); d.Retryable || d.Disposition != wire.DispositionHold || wire.Reason("future.reason").Known() {
 		t.Errorf("an unknown code is %+v", d)
 	}
 }

@@ -22,8 +22,8 @@ type StoredRegister struct {
 	Offset   crdt.Offset
 }
 
-// RefusedRun is a run of seqs that were refused for one reason; To is inclusive.
-type RefusedRun struct {
+// RefusedRange is a run of seqs that were refused for one reason; To is inclusive.
+type RefusedRange struct {
 	From, To crdt.Seq
 	Reason   Reason
 }
@@ -32,7 +32,7 @@ type RefusedRun struct {
 type StoredAuthor struct {
 	Pact    crdt.Pact
 	State   AuthorState
-	Refused []RefusedRun // ascending
+	Refused []RefusedRange // ascending
 }
 
 // StoredPact is a pact without its registers and authors.
@@ -47,13 +47,13 @@ type StoredPact struct {
 
 // StateMeta sums up a state at Index.
 type StateMeta struct {
-	Index      uint64
-	Hub        [16]byte // zero before the hub was founded
-	Epoch      crdt.Epoch
-	Pacts      []PactDigest // sorted
-	AuditIndex uint64
-	AuditPacts []PactDigest
-	Roster     [sha256.Size]byte // zero while the roster is empty
+	Index            uint64
+	Hub              [16]byte // zero before the hub was founded
+	Epoch            crdt.Epoch
+	Pacts            []PactDigest // sorted
+	AuditIndex       uint64
+	AuditPacts       []PactDigest
+	MembershipDigest [sha256.Size]byte // zero while the roster is empty
 	// Pages and PagesSum say which pages a checkpoint has.
 	Pages, PagesSum uint64
 	// History and HistorySum say which old versions a checkpoint has.
@@ -155,7 +155,7 @@ func AppendAuthor(b []byte, a *StoredAuthor) []byte {
 	m := &storagev1.AuthorState{
 		Pact: string(a.Pact), Site: string(a.State.Author.Site), Agent: string(a.State.Author.Agent),
 		Incarnation: a.State.Author.Incarnation, Seen: uint64(a.State.Seen), Applied: uint64(a.State.Applied),
-		Heard: uint64(a.State.Heard),
+		Heard: uint64(a.State.Reseeded),
 	}
 	for _, r := range a.Refused {
 		m.Refused = append(m.Refused, &storagev1.RefusedRun{From: uint64(r.From), To: uint64(r.To), Reason: string(r.Reason)})
@@ -175,12 +175,12 @@ func ReadAuthor(b []byte) (StoredAuthor, error) {
 			Author: crdt.Author{
 				Site: crdt.Site(m.GetSite()), Agent: crdt.AgentName(m.GetAgent()), Incarnation: m.GetIncarnation(),
 			},
-			Seen: crdt.Seq(m.GetSeen()), Applied: crdt.Seq(m.GetApplied()), Heard: crdt.Seq(m.GetHeard()),
+			Seen: crdt.Seq(m.GetSeen()), Applied: crdt.Seq(m.GetApplied()), Reseeded: crdt.Seq(m.GetHeard()),
 		},
 	}
 	last := crdt.Seq(0)
 	for _, r := range m.GetRefused() {
-		run := RefusedRun{From: crdt.Seq(r.GetFrom()), To: crdt.Seq(r.GetTo()), Reason: Reason(r.GetReason())}
+		run := RefusedRange{From: crdt.Seq(r.GetFrom()), To: crdt.Seq(r.GetTo()), Reason: Reason(r.GetReason())}
 		if run.From <= last || run.To < run.From || run.To > a.State.Seen {
 			return StoredAuthor{}, fmt.Errorf("stored author: %w: refused seqs %d to %d", crdt.ErrMalformed, run.From, run.To)
 		}
@@ -236,8 +236,8 @@ func AppendMeta(b []byte, s *StateMeta) []byte {
 	if s.Hub != [16]byte{} {
 		m.Hub = s.Hub[:]
 	}
-	if s.Roster != [sha256.Size]byte{} {
-		m.Roster = s.Roster[:]
+	if s.MembershipDigest != [sha256.Size]byte{} {
+		m.Roster = s.MembershipDigest[:]
 	}
 	return marshal(b, m)
 }
@@ -260,10 +260,10 @@ func ReadMeta(b []byte) (StateMeta, error) {
 		return StateMeta{}, fmt.Errorf("state meta: %w: hub id of %d bytes", crdt.ErrMalformed, n)
 	}
 	copy(s.Hub[:], m.GetHub())
-	if n := len(m.GetRoster()); n != 0 && n != len(s.Roster) {
+	if n := len(m.GetRoster()); n != 0 && n != len(s.MembershipDigest) {
 		return StateMeta{}, fmt.Errorf("state meta: %w: digest of the roster of %d bytes", crdt.ErrMalformed, n)
 	}
-	copy(s.Roster[:], m.GetRoster())
+	copy(s.MembershipDigest[:], m.GetRoster())
 	var err error
 	if s.Pacts, err = decodeDigests(m.GetPacts()); err != nil {
 		return StateMeta{}, err

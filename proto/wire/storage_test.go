@@ -44,7 +44,7 @@ func TestRegisterHasTheBytesOfItsSchema(t *testing.T) {
 func storedExamples() (StoredAuthor, StoredPact, StateMeta, SnapshotTrailer) {
 	author := StoredAuthor{
 		Pact: testPact, State: AuthorState{Author: crdt.Author{Site: "acme", Agent: "desk", Incarnation: 2}, Seen: 9, Applied: 7},
-		Refused: []RefusedRun{{From: 3, To: 3, Reason: ReasonPactWriter}, {From: 8, To: 9, Reason: ReasonStampFuture}},
+		Refused: []RefusedRange{{From: 3, To: 3, Reason: ReasonPactWriter}, {From: 8, To: 9, Reason: ReasonStampFuture}},
 	}
 	pact := StoredPact{Pact: testPact, Document: []byte{1, 2, 3}, Lineage: crdt.Lineage{{Child: 5, Parent: 4, At: 77}}}
 	var sum crdt.Multiset
@@ -60,14 +60,14 @@ func storedExamples() (StoredAuthor, StoredPact, StateMeta, SnapshotTrailer) {
 	return author, pact, meta, SnapshotTrailer{Records: 4, SHA256: [32]byte{0xcd}}
 }
 
-func rosterExample() Roster {
-	return Roster{
-		Nodes: []RosterNode{{
-			Name: "n1", Nodes: "n1:1", Agents: "n1:2", Software: "v1", Speaks: 9, ExpiresMillis: 5, Replaces: "n0", ActedMillis: 6,
-		}, {Name: "n2", Removed: true, Why: "dead", ActedMillis: 7}},
-		Tokens: []RosterToken{
-			{ID: [8]byte{1}, Node: "n3", Replaces: "n1", Secret: [32]byte{2}, ExpiresMillis: 8},
-			{ID: [8]byte{2}, Node: "n4", Secret: [32]byte{3}, ExpiresMillis: 9, Key: [32]byte{4}},
+func rosterExample() Membership {
+	return Membership{
+		Nodes: []MembershipNode{{
+			Name: "n1", NodeAddress: "n1:1", AgentAddress: "n1:2", Software: "v1", FeatureVersion: 9, ExpiresMillis: 5, Replaces: "n0", UpdatedMillis: 6,
+		}, {Name: "n2", Removed: true, RemovalReason: "dead", UpdatedMillis: 7}},
+		Tokens: []MembershipToken{
+			{ID: [8]byte{1}, Node: "n3", Replaces: "n1", SecretHash: [32]byte{2}, ExpiresMillis: 8},
+			{ID: [8]byte{2}, Node: "n4", SecretHash: [32]byte{3}, ExpiresMillis: 9, KeyHash: [32]byte{4}},
 		},
 	}
 }
@@ -81,9 +81,9 @@ func TestStoredRowsRoundTrip(t *testing.T) {
 	gotMeta, err := ReadMeta(AppendMeta(nil, &meta))
 	check(t, gotMeta, meta, err)
 	roster := rosterExample()
-	gotRoster, err := ReadRoster(AppendRoster(nil, &roster))
+	gotRoster, err := ReadMembership(AppendMembership(nil, &roster))
 	check(t, gotRoster, roster, err)
-	meta.Roster = [32]byte{1}
+	meta.MembershipDigest = [32]byte{1}
 	gotMeta, err = ReadMeta(AppendMeta(nil, &meta))
 	check(t, gotMeta, meta, err)
 	gotMeta, err = ReadMeta(AppendMeta(nil, &StateMeta{}))
@@ -114,7 +114,7 @@ func TestStoredBytesAreFixed(t *testing.T) {
 	}
 	roster := rosterExample()
 	for name, got := range map[string][]byte{
-		"roster":   AppendRoster(nil, &roster),
+		"roster":   AppendMembership(nil, &roster),
 		"register": AppendRegister(nil, &register), "author": AppendAuthor(nil, &author), "pact": AppendPact(nil, &pact),
 		"meta": AppendMeta(nil, &meta), "trailer": AppendTrailer(nil, &trailer),
 	} {
@@ -156,10 +156,10 @@ func TestDamagedRows(t *testing.T) {
 		"no digest":       {second(ReadTrailer(nil)), crdt.ErrMalformed},
 		"roster's digest": {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Roster: []byte{1}}))), crdt.ErrMalformed},
 		"node speaks 256": {
-			second(ReadRoster(marshal(nil, &storagev1.Roster{Nodes: []*storagev1.RosterNode{{Speaks: 256}}}))), crdt.ErrMalformed,
+			second(ReadMembership(marshal(nil, &storagev1.Roster{Nodes: []*storagev1.RosterNode{{Speaks: 256}}}))), crdt.ErrMalformed,
 		},
 		"token without id": {
-			second(ReadRoster(marshal(nil, &storagev1.Roster{Tokens: []*storagev1.RosterToken{{Secret: make([]byte, 32)}}}))), crdt.ErrMalformed,
+			second(ReadMembership(marshal(nil, &storagev1.Roster{Tokens: []*storagev1.RosterToken{{Secret: make([]byte, 32)}}}))), crdt.ErrMalformed,
 		},
 		"cut document": {second(ReadPact([]byte{0x12, 9, 1})), crdt.ErrMalformed},
 	}

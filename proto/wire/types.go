@@ -11,35 +11,35 @@ const Protocol = 1
 
 // Limits of the protocol; both sides enforce them.
 const (
-	BatchOpsMax     = 1024
-	BatchBytesMax   = 1 << 20 // sum of OpBytes
-	InFlightMax     = 8       // batches without an answer
-	MessageBytesMax = 4 << 20
-	SliceEntriesMax = 1024
-	SliceBytesMax   = 1 << 20 // sum of OpBytes; one larger entry may stand alone
-	CreditsMax      = 64      // granted and not used
-	PactsMax        = 256     // of one Hello
-	LineageMax      = 1024    // forks of one pact: one each time a hub is restored
-	// AuthorsTold is how many incarnations of the calling agent, the newest, a
+	MaxBatchOps     = 1024
+	MaxBatchBytes   = 1 << 20 // sum of OpBytes
+	MaxInFlight     = 8       // batches without an answer
+	MaxMessageBytes = 4 << 20
+	MaxFeedEntries  = 1024
+	MaxFeedBytes    = 1 << 20 // sum of OpBytes; one larger entry may stand alone
+	MaxCredits      = 64      // granted and not used
+	MaxPacts        = 256     // of one Hello
+	MaxLineage      = 1024    // forks of one pact: one each time a hub is restored
+	// MaxReportedAuthors is how many incarnations of the calling agent, the newest, a
 	// PactState tells of. Where it tells so many, the hub has taken in what older
 	// ones said before.
-	AuthorsTold = 64
-	HeldMax     = 64 // positions of one OfferEnd
-	// OfferedDocumentMax bounds a document of OfferPact, which must fit a log entry.
-	OfferedDocumentMax = 240 << 10
-	// MissingMax bounds the members of an Acceptance.
-	MissingMax = 128
+	MaxReportedAuthors = 64
+	MaxReseedCursors   = 64 // positions of one ReseedEnd
+	// MaxAcceptedDocumentBytes bounds a document of AcceptPact, which must fit a log entry.
+	MaxAcceptedDocumentBytes = 240 << 10
+	// MaxMissingMembers bounds the members of an Acceptance.
+	MaxMissingMembers = 128
 
 	softwareBytesMax = 255
 	documentBytesMax = 1 << 20
-	authorsMax       = AuthorsTold
+	authorsMax       = MaxReportedAuthors
 	hostPortBytesMax = 255
 	reasonBytesMax   = 63
 	driftMillisMax   = 1 << 40
 	opOverheadBytes  = 192
 )
 
-// OpBytes is what op counts against BatchBytesMax and SliceBytesMax: its names
+// OpBytes is what op counts against MaxBatchBytes and MaxFeedBytes: its names
 // and value, and 192 for everything else. It is never less than op's size in a
 // message.
 func OpBytes(op *crdt.Op) int {
@@ -48,21 +48,21 @@ func OpBytes(op *crdt.Op) int {
 		len(author.Site) + len(author.Agent) + len(pred.Site) + len(pred.Agent)
 }
 
-// Hello opens a session.
-type Hello struct {
+// HandshakeRequest opens a session.
+type HandshakeRequest struct {
 	Protocol    uint32 // 0 means Protocol
 	Software    string // for people, at most 255 bytes
 	Incarnation uint64
-	Pacts       []crdt.Pact // at most PactsMax
+	Pacts       []crdt.Pact // at most MaxPacts
 }
 
-// Welcome is the hub's answer to Hello.
-type Welcome struct {
+// HandshakeResponse is the hub's answer to Hello.
+type HandshakeResponse struct {
 	Protocol   uint32 // 0 means Protocol
 	Hub        string // 32 hexadecimal digits
 	Epoch      crdt.Epoch
 	TimeMillis int64         // the hub's clock
-	DriftMax   time.Duration // how far a stamp may be ahead of it; whole milliseconds
+	MaxDrift   time.Duration // how far a stamp may be ahead of it; whole milliseconds
 	Pacts      []PactState   // as in Hello, in that order
 }
 
@@ -79,10 +79,10 @@ type PactState struct {
 
 // AuthorState is how far the hub knows one author of one pact.
 type AuthorState struct {
-	Author  crdt.Author
-	Seen    crdt.Seq // newest that was answered for good
-	Applied crdt.Seq // newest that was applied
-	Heard   crdt.Seq // newest among the ops that members offered
+	Author   crdt.Author
+	Seen     crdt.Seq // newest that was answered for good
+	Applied  crdt.Seq // newest that was applied
+	Reseeded crdt.Seq // newest among the ops that members offered
 }
 
 // Batch is a run of ops in outbox order.
@@ -91,7 +91,7 @@ type Batch struct {
 	Pact  crdt.Pact
 	Epoch crdt.Epoch
 	After crdt.OpID // the op before Ops[0] in the outbox; zero for the very first
-	Ops   []crdt.Op // 1 to BatchOpsMax, all of Pact
+	Ops   []crdt.Op // 1 to MaxBatchOps, all of Pact
 }
 
 // Outcome is what became of one op.
@@ -130,27 +130,27 @@ type BatchResult struct {
 	Leader     string        // with ReasonLeaderMoved: host:port
 }
 
-// Offer is one part of an offer.
-type Offer struct {
+// ReseedBatch is one part of an offer.
+type ReseedBatch struct {
 	ID        uint64 // chosen by the agent, echoed in the answer
 	Pact      crdt.Pact
 	Epoch     crdt.Epoch
-	Registers []Offered    // at most BatchOpsMax, all of Pact
-	Lineage   crdt.Lineage // with the first part: of the epochs that they were read in
-	End       *OfferEnd    // with the last part; other parts have registers
+	Registers []ReseedRegister // at most MaxBatchOps, all of Pact
+	Lineage   crdt.Lineage     // with the first part: of the epochs that they were read in
+	End       *ReseedEnd       // with the last part; other parts have registers
 }
 
-// Offered is one register as its bearer read it from a feed.
-type Offered struct {
-	Op    crdt.Op
-	Birth crdt.Position
-	Place crdt.Position // where it was read; zero: where it was born
+// ReseedRegister is one register as its bearer read it from a feed.
+type ReseedRegister struct {
+	Op     crdt.Op
+	Origin crdt.Position
+	ReadAt crdt.Position // where it was read; zero: where it was born
 }
 
-// OfferEnd completes an offer.
-type OfferEnd struct {
-	After crdt.OpID       // the op before the first that is yet to be published
-	Held  []crdt.Position // how far each older epoch was read; at most HeldMax
+// ReseedEnd completes an offer.
+type ReseedEnd struct {
+	After   crdt.OpID       // the op before the first that is yet to be published
+	Cursors []crdt.Position // how far each older epoch was read; at most MaxReseedCursors
 }
 
 // Acceptance says whether a pact document is in force.
@@ -165,11 +165,11 @@ type Entry struct {
 	Register crdt.Register
 }
 
-// Slice is one piece of a feed; without entries it is a heartbeat.
-type Slice struct {
-	Entries     []Entry       // ascending in offset, all of the subscribed pact
-	Packed      *Packed       // entries to send, in place of Entries; nil in what was received
-	Cursor      crdt.Position // resume here
+// FeedBatch is one piece of a feed; without entries it is a heartbeat.
+type FeedBatch struct {
+	Entries     []Entry        // ascending in offset, all of the subscribed pact
+	Packed      *PackedEntries // entries to send, in place of Entries; nil in what was received
+	Cursor      crdt.Position  // resume here
 	Head        crdt.Offset
 	PactVersion uint32
 	Lineage     crdt.Lineage // with the first slice, and when it changed

@@ -101,7 +101,7 @@ func (c *Service) listen(ctx context.Context, address string) (heard bool, err e
 	defer conn.Close() // nothing depends on how it closes
 	client := wire.NewBlobClient(conn)
 	defer c.client.Store(nil)
-	return heard, client.Wants(ctx, func(w wire.Want) {
+	return heard, client.WatchRequests(ctx, func(w wire.BlobRequest) {
 		if heard = true; w.ID == 0 {
 			c.client.Store(client)
 			return
@@ -111,7 +111,7 @@ func (c *Service) listen(ctx context.Context, address string) (heard bool, err e
 }
 
 // serve answers one want.
-func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.Want) {
+func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.BlobRequest) {
 	select {
 	case c.serving <- struct{}{}:
 		defer func() { <-c.serving }()
@@ -127,39 +127,39 @@ func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.Wan
 	}
 	defer content.Close()
 	if err := client.Put(ctx, w.ID, content); err != nil && ctx.Err() == nil {
-		c.config.Log.Info("sending an attachment broke off; it is asked for again", "record", w.Content.Record, "site", w.Site, "error", err)
+		c.config.Log.Info("sending an attachment broke off; it is asked for again", "record", w.Blob.Record, "site", w.Site, "error", err)
 	}
 }
 
 // content opens what a want names, from the place on that it names, or says why not.
 // What the spool has forgotten is read from its system again.
-func (c *Service) content(ctx context.Context, w wire.Want) (io.ReadCloser, wire.Reason) {
-	entry := crdt.Key{Pact: w.Content.Pact, Type: w.Content.Type, Record: w.Content.Record, Field: pact.FieldEntry}
-	at, ok, err := c.config.Store.LookupAttachment(entry, w.Content.Sum, w.Site)
+func (c *Service) content(ctx context.Context, w wire.BlobRequest) (io.ReadCloser, wire.Reason) {
+	entry := crdt.Key{Pact: w.Blob.Pact, Type: w.Blob.Type, Record: w.Blob.Record, Field: pact.FieldEntry}
+	at, ok, err := c.config.Store.LookupAttachment(entry, w.Blob.Sum, w.Site)
 	switch {
 	case err != nil:
 		c.config.Log.Error("cannot tell which attachment is asked for", "error", err)
-		return nil, wire.ReasonBlobBroken
+		return nil, wire.ReasonBlobInterrupted
 	case !ok:
 		return nil, wire.ReasonBlobUnknown
 	}
-	sum := spool.Sum(w.Content.Sum)
+	sum := spool.Sum(w.Blob.Sum)
 	file, err := c.config.Spool.Open(sum)
 	if err != nil {
 		again, _, fault := c.take(ctx, at.System, at.Key, at.Attachment, at.BytesMax)
 		switch {
 		case fault != nil && fault.Class != connectors.ClassNotFound:
-			return nil, wire.ReasonBlobBroken
+			return nil, wire.ReasonBlobInterrupted
 		case fault != nil || again != sum:
 			return nil, wire.ReasonBlobGone
 		}
 		if file, err = c.config.Spool.Open(sum); err != nil {
-			return nil, wire.ReasonBlobBroken
+			return nil, wire.ReasonBlobInterrupted
 		}
 	}
 	if _, err := file.Seek(w.From, io.SeekStart); err != nil {
 		_ = file.Close() // it was only read
-		return nil, wire.ReasonBlobBroken
+		return nil, wire.ReasonBlobInterrupted
 	}
 	return file, ""
 }
@@ -219,7 +219,7 @@ func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 		if client == nil {
 			return wire.Errorf(wire.ReasonHubUnreachable, "no connection for attachments")
 		}
-		return client.Get(ctx, wire.Content{Pact: e.Entry.Pact, Type: e.Entry.Type, Record: e.Entry.Record, Sum: e.Sum}, from, to)
+		return client.Get(ctx, wire.BlobRef{Pact: e.Entry.Pact, Type: e.Entry.Type, Record: e.Entry.Record, Sum: e.Sum}, from, to)
 	})
 	if ctx.Err() != nil {
 		return nil // asked for again when the agent is opened
@@ -227,7 +227,7 @@ func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 	c.logFull(err)
 	fault := faultOf(err)
 	if reason := wire.ReasonOf(err); reason != "" && fault != nil {
-		fault.Message = string(reason) + ": " + wire.Describe(reason).Sentence
+		fault.Message = string(reason) + ": " + wire.Describe(reason).Text
 	}
 	return c.config.Engine.Step(func(now int64) core.Event {
 		return core.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}

@@ -24,7 +24,7 @@ func (e *fedEngine) Step(build func(int64) core.Event) error {
 func TestLargeSlicesAreFedInPortions(t *testing.T) {
 	engine := &fedEngine{}
 	l := New(Config{Engine: engine, Now: time.Now})
-	slice := wire.Slice{Cursor: crdt.Position{Epoch: 7, Offset: 2000}, Head: 3000}
+	slice := wire.FeedBatch{Cursor: crdt.Position{Epoch: 7, Offset: 2000}, Head: 3000}
 	for i := range 600 {
 		value := make([]byte, 10)
 		if i%100 == 0 {
@@ -56,7 +56,7 @@ func TestLargeSlicesAreFedInPortions(t *testing.T) {
 		t.Errorf("%d entries in %d portions", total, len(engine.fed))
 	}
 	engine.fed = nil
-	if err := l.feed("p", &wire.Slice{Cursor: slice.Cursor, Head: 3001}); err != nil || len(engine.fed) != 1 {
+	if err := l.feed("p", &wire.FeedBatch{Cursor: slice.Cursor, Head: 3001}); err != nil || len(engine.fed) != 1 {
 		t.Errorf("a heartbeat was fed %d times, %v", len(engine.fed), err)
 	}
 }

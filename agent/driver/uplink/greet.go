@@ -16,7 +16,7 @@ import (
 const greetMax = 10 * time.Second
 
 // greet opens a session and tells the core of each pact that may run.
-func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (wire.Welcome, error) {
+func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (wire.HandshakeResponse, error) {
 	w, why, err := l.ask(ctx, client)
 	if err != nil {
 		return w, fmt.Errorf("greet %s: %w", address, err)
@@ -48,18 +48,18 @@ func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (
 
 // ask greets without consequences. A pact whose document is not the one that
 // this site accepted counts as refused; why says so for people.
-func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.Welcome, why map[crdt.Pact]string, err error) {
+func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.HandshakeResponse, why map[crdt.Pact]string, err error) {
 	incarnation, err := l.config.Store.Incarnation()
 	if err != nil {
 		return w, nil, local(err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, greetMax)
 	defer cancel()
-	hello := wire.Hello{
+	hello := wire.HandshakeRequest{
 		Protocol: wire.Protocol, Software: l.config.Software,
 		Incarnation: incarnation, Pacts: l.config.Pacts,
 	}
-	if w, err = client.Greet(ctx, hello); err != nil {
+	if w, err = client.Handshake(ctx, hello); err != nil {
 		return w, nil, err
 	}
 	l.heard()
@@ -72,7 +72,7 @@ func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.Welcome, wh
 		waits[w.Pacts[i].Pact], again = missing, again || inForce
 	}
 	if again {
-		if w, err = client.Greet(ctx, hello); err != nil {
+		if w, err = client.Handshake(ctx, hello); err != nil {
 			return w, nil, err
 		}
 	}
@@ -83,7 +83,7 @@ func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.Welcome, wh
 			p.Refused = wire.ReasonPactUnaccepted
 			why[p.Pact] = string(p.Refused) + ": " + missing
 		} else if p.Refused != "" {
-			why[p.Pact] = string(p.Refused) + ": " + wire.Describe(p.Refused).Sentence
+			why[p.Pact] = string(p.Refused) + ": " + wire.Describe(p.Refused).Text
 		} else if err := l.config.CheckDocument(*p); err != nil {
 			p.Refused = wire.ReasonPactVersion
 			why[p.Pact] = string(p.Refused) + ": " + err.Error()
@@ -104,7 +104,7 @@ func (l *Loop) askAgain(ctx context.Context, client *wire.Client, running int) e
 }
 
 // open lists the pacts that may run.
-func open(w *wire.Welcome) (pacts []crdt.Pact) {
+func open(w *wire.HandshakeResponse) (pacts []crdt.Pact) {
 	for i := range w.Pacts {
 		if w.Pacts[i].Refused == "" {
 			pacts = append(pacts, w.Pacts[i].Pact)
@@ -123,10 +123,10 @@ func (l *Loop) refusals() string {
 	return strings.Join(all, "; ")
 }
 
-func greeted(w *wire.Welcome, p *wire.PactState) func(int64) core.Event {
+func greeted(w *wire.HandshakeResponse, p *wire.PactState) func(int64) core.Event {
 	authors := make([]core.AuthorState, len(p.Authors))
 	for i, a := range p.Authors {
-		authors[i] = core.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Heard: a.Heard}
+		authors[i] = core.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded}
 	}
 	return func(now int64) core.Event {
 		return core.Handshake{

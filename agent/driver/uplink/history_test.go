@@ -13,11 +13,11 @@ import (
 func TestHistoryGoesOverTheSession(t *testing.T) {
 	key := crdt.Key{Pact: helpdesk, Type: "ticket", Record: crdt.RecordID{15: 1}, Field: "title"}
 	inWorld(t, &hub{}, nil, func(t *testing.T, w *world) {
-		got, err := w.loop.History(t.Context(), wire.Span{Key: key, After: 4})
+		got, err := w.loop.History(t.Context(), wire.HistoryQuery{Key: key, After: 4})
 		if err != nil || got.Next != 5 {
 			t.Errorf("%+v, %v", got, err)
 		}
-		if _, err := w.loop.AsOf(t.Context(), wire.Moment{Key: key, Millis: 1}); wire.ReasonOf(err) != wire.ReasonHistoryBefore {
+		if _, err := w.loop.AsOf(t.Context(), wire.AsOfQuery{Key: key, Millis: 1}); wire.ReasonOf(err) != wire.ReasonHistoryOutOfRange {
 			t.Errorf("refused: %v", err)
 		}
 	})
@@ -25,10 +25,10 @@ func TestHistoryGoesOverTheSession(t *testing.T) {
 
 func TestHistoryWithoutSession(t *testing.T) {
 	l := uplink.New(uplink.Config{})
-	if _, err := l.History(t.Context(), wire.Span{}); wire.ReasonOf(err) != wire.ReasonHubUnreachable {
+	if _, err := l.History(t.Context(), wire.HistoryQuery{}); wire.ReasonOf(err) != wire.ReasonHubUnreachable {
 		t.Errorf("versions: %v", err)
 	}
-	if _, err := l.AsOf(t.Context(), wire.Moment{}); wire.ReasonOf(err) != wire.ReasonHubUnreachable {
+	if _, err := l.AsOf(t.Context(), wire.AsOfQuery{}); wire.ReasonOf(err) != wire.ReasonHubUnreachable {
 		t.Errorf("a record: %v", err)
 	}
 }

@@ -35,10 +35,10 @@ const (
 // hub is a scripted wire.Server. It welcomes everybody, answers every batch
 // with applied, and keeps feeds alive with heartbeats, unless told otherwise.
 type hub struct {
-	greet     func(*wire.Welcome) error
+	greet     func(*wire.HandshakeResponse) error
 	publish   func(context.Context, wire.PublishStream) error
 	subscribe func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
-	offer     func(context.Context, wire.OfferStream) error
+	offer     func(context.Context, wire.ReseedStream) error
 	offerPact func([]byte) (wire.Acceptance, error)
 
 	mu      sync.Mutex
@@ -47,11 +47,11 @@ type hub struct {
 	at      []time.Time // when each batch came
 }
 
-func (h *hub) Greet(_ context.Context, hello wire.Hello) (wire.Welcome, error) {
+func (h *hub) Handshake(_ context.Context, hello wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.greets = append(h.greets, time.Now())
-	w := wire.Welcome{Protocol: wire.Protocol, Hub: strings.Repeat("a", 32), Epoch: 1, TimeMillis: 1000}
+	w := wire.HandshakeResponse{Protocol: wire.Protocol, Hub: strings.Repeat("a", 32), Epoch: 1, TimeMillis: 1000}
 	for _, p := range hello.Pacts {
 		w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Document: []byte("as accepted")})
 	}
@@ -91,22 +91,22 @@ func (h *hub) receive(s wire.PublishStream) (wire.Batch, error) {
 	return b, err
 }
 
-func (h *hub) Offer(ctx context.Context, s wire.OfferStream) error {
+func (h *hub) Reseed(ctx context.Context, s wire.ReseedStream) error {
 	if h.offer != nil {
 		return h.offer(ctx, s)
 	}
 	return wire.Errorf(wire.ReasonHubReadonly, "nothing was lost here")
 }
 
-func (h *hub) History(_ context.Context, span wire.Span) (wire.Timeline, error) {
-	return wire.Timeline{Next: span.After + 1}, nil
+func (h *hub) History(_ context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
+	return wire.HistoryPage{Next: span.After + 1}, nil
 }
 
-func (h *hub) AsOf(_ context.Context, at wire.Moment) (wire.Past, error) {
-	return wire.Past{}, wire.Errorf(wire.ReasonHistoryBefore, "at %d", at.Millis)
+func (h *hub) AsOf(_ context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) {
+	return wire.AsOfPage{}, wire.Errorf(wire.ReasonHistoryOutOfRange, "at %d", at.Millis)
 }
 
-func (h *hub) OfferPact(_ context.Context, document []byte) (wire.Acceptance, error) {
+func (h *hub) AcceptPact(_ context.Context, document []byte) (wire.Acceptance, error) {
 	if h.offerPact != nil {
 		return h.offerPact(document)
 	}
@@ -117,11 +117,11 @@ func (h *hub) Subscribe(ctx context.Context, p crdt.Pact, from crdt.Position, s 
 	if h.subscribe != nil {
 		return h.subscribe(ctx, p, from, s)
 	}
-	return beat(ctx, s, wire.Slice{Cursor: crdt.Position{Epoch: 1}})
+	return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 }
 
 // beat sends slice every 10 s.
-func beat(ctx context.Context, s wire.FeedStream, slice wire.Slice) error {
+func beat(ctx context.Context, s wire.FeedStream, slice wire.FeedBatch) error {
 	for {
 		if err := s.Send(slice); err != nil {
 			return err

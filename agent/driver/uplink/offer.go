@@ -26,7 +26,7 @@ func (l *Loop) offer(ctx context.Context, client *wire.Client, epoch crdt.Epoch,
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stream, err := client.Offer(ctx)
+	stream, err := client.Reseed(ctx)
 	if err != nil {
 		return fmt.Errorf("offer to %s: %w", pact, err)
 	}
@@ -72,7 +72,7 @@ func (l *Loop) updatePact(pact crdt.Pact, change func(*PactStatus)) {
 	})
 }
 
-func ask(stream *wire.OfferClient, part wire.Offer) (wire.BatchResult, error) {
+func ask(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.BatchResult, error) {
 	if err := stream.Send(part); err != nil && !errors.Is(err, io.EOF) { // at EOF, Recv knows why
 		return wire.BatchResult{}, err
 	}
@@ -91,13 +91,13 @@ func ask(stream *wire.OfferClient, part wire.Offer) (wire.BatchResult, error) {
 	return result, err
 }
 
-func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.Offer {
-	o := wire.Offer{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.Offered, len(part.Registers))}
+func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.ReseedBatch {
+	o := wire.ReseedBatch{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.ReseedRegister, len(part.Registers))}
 	for i := range part.Registers {
-		o.Registers[i] = wire.Offered{Op: part.Registers[i].Op, Birth: part.Registers[i].Origin}
+		o.Registers[i] = wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin}
 	}
 	if part.End {
-		o.End = &wire.OfferEnd{After: part.After, Held: part.Covered}
+		o.End = &wire.ReseedEnd{After: part.After, Cursors: part.Covered}
 	}
 	return o
 }
@@ -144,7 +144,7 @@ func (l *Loop) accept(ctx context.Context, client *wire.Client, p *wire.PactStat
 	if document == nil || p.Refused != wire.ReasonPactUnknown && (p.Refused != "" || p.Version >= version) {
 		return false, "", nil
 	}
-	got, err := client.OfferPact(ctx, document)
+	got, err := client.AcceptPact(ctx, document)
 	switch {
 	case wire.ReasonOf(err) == wire.ReasonPactVersion:
 		return false, "", nil // another text is in force: that is for people to settle

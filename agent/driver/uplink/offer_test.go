@@ -41,17 +41,17 @@ func offering(n int) func(*config, *agent) {
 // received is every part that a scripted hub was sent, in order.
 type received struct {
 	mu  sync.Mutex
-	all []wire.Offer
+	all []wire.ReseedBatch
 }
 
-func (r *received) parts() []wire.Offer {
+func (r *received) parts() []wire.ReseedBatch {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	return slices.Clone(r.all)
 }
 
 // add returns how many parts there are with o.
-func (r *received) add(o wire.Offer) int {
+func (r *received) add(o wire.ReseedBatch) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.all = append(r.all, o)
@@ -59,8 +59,8 @@ func (r *received) add(o wire.Offer) int {
 }
 
 // take answers each part with what answer makes of it.
-func (r *received) take(answer func(o wire.Offer, turn int) wire.BatchResult) func(context.Context, wire.OfferStream) error {
-	return func(_ context.Context, s wire.OfferStream) error {
+func (r *received) take(answer func(o wire.ReseedBatch, turn int) wire.BatchResult) func(context.Context, wire.ReseedStream) error {
+	return func(_ context.Context, s wire.ReseedStream) error {
 		for {
 			o, err := s.Recv()
 			if err != nil {
@@ -74,7 +74,7 @@ func (r *received) take(answer func(o wire.Offer, turn int) wire.BatchResult) fu
 }
 
 // answer gives every register, and the end, one result.
-func answer(o wire.Offer, one wire.OpResult) wire.BatchResult {
+func answer(o wire.ReseedBatch, one wire.OpResult) wire.BatchResult {
 	out := wire.BatchResult{Batch: o.ID, TimeMillis: 1000}
 	n := len(o.Registers)
 	if o.End != nil {
@@ -95,13 +95,13 @@ func putOff(reason wire.Reason) wire.OpResult {
 func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
 	var r received
 	h := &hub{}
-	h.offer = r.take(func(o wire.Offer, _ int) wire.BatchResult { return answer(o, taken) })
+	h.offer = r.take(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, taken) })
 	var early atomic.Bool
 	h.subscribe = func(ctx context.Context, pact crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 		if pact == helpdesk && len(r.parts()) < 3 {
 			early.Store(true)
 		}
-		return beat(ctx, s, wire.Slice{Cursor: crdt.Position{Epoch: 1}})
+		return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 	}
 	inWorld(t, h, offering(5), func(t *testing.T, w *world) {
 		if len(r.parts()) != 3 || early.Load() {
@@ -111,11 +111,11 @@ func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
 			if o.Pact != helpdesk || o.Epoch != 1 || (len(o.Lineage) > 0) != (i == 0) || (o.End != nil) != (i == 2) {
 				t.Errorf("part %d: %+v", i, o)
 			}
-			if first := o.Registers[0]; first.Birth != (crdt.Position{Epoch: 7, Offset: crdt.Offset(2*i + 1)}) || !first.Place.IsZero() {
-				t.Errorf("part %d begins with a register born at %s", i, first.Birth)
+			if first := o.Registers[0]; first.Origin != (crdt.Position{Epoch: 7, Offset: crdt.Offset(2*i + 1)}) || !first.ReadAt.IsZero() {
+				t.Errorf("part %d begins with a register born at %s", i, first.Origin)
 			}
 		}
-		if held := r.parts()[2].End.Held; len(held) != 1 || held[0] != (crdt.Position{Epoch: 7, Offset: 5}) {
+		if held := r.parts()[2].End.Cursors; len(held) != 1 || held[0] != (crdt.Position{Epoch: 7, Offset: 5}) {
 			t.Errorf("the end says %v was read", held)
 		}
 		var count int
@@ -132,10 +132,10 @@ func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
 // What the hub puts off comes again as the same bytes, no sooner than asked, and
 // the status says why meanwhile.
 func TestOfferPutOff(t *testing.T) {
-	for _, reason := range []wire.Reason{wire.ReasonMemberOlder, wire.ReasonHubDiskLow, wire.ReasonQuotaBytes, "of.tomorrow"} {
+	for _, reason := range []wire.Reason{wire.ReasonMemberOutdated, wire.ReasonHubDiskLow, wire.ReasonQuotaBytes, "of.tomorrow"} {
 		t.Run(string(reason), func(t *testing.T) {
 			var r received
-			h := &hub{offer: r.take(func(o wire.Offer, turn int) wire.BatchResult {
+			h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
 				if turn > 1 {
 					return answer(o, taken)
 				}
@@ -169,7 +169,7 @@ func TestOfferPutOff(t *testing.T) {
 // and costs no other one; what is refused stays with this agent.
 func TestOfferRefused(t *testing.T) {
 	var r received
-	h := &hub{offer: r.take(func(o wire.Offer, turn int) wire.BatchResult {
+	h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
 		out := answer(o, taken)
 		if turn == 1 {
 			out.Results[1] = wire.OpResult{Outcome: wire.OutcomeRefused, Reason: wire.ReasonAuthorForged}
@@ -187,29 +187,29 @@ func TestOfferRefused(t *testing.T) {
 // Answers that end the session: nothing is noted as taken, the agent greets anew
 // and says what the matter is.
 func TestOfferEndsTheSession(t *testing.T) {
-	refusedEnd := func(o wire.Offer) wire.BatchResult {
+	refusedEnd := func(o wire.ReseedBatch) wire.BatchResult {
 		out := answer(o, taken)
 		out.Results[len(out.Results)-1] = wire.OpResult{Outcome: wire.OutcomeRefused, Reason: wire.ReasonAuthorForged}
 		return out
 	}
-	moved := func(o wire.Offer) wire.BatchResult {
+	moved := func(o wire.ReseedBatch) wire.BatchResult {
 		out := answer(o, putOff(wire.ReasonLeaderMoved))
 		out.Leader = "three"
 		return out
 	}
 	for name, tc := range map[string]struct {
-		answer func(wire.Offer) wire.BatchResult
+		answer func(wire.ReseedBatch) wire.BatchResult
 		want   string // in the status
 		dialed string // next
 	}{
-		"another epoch":  {func(o wire.Offer) wire.BatchResult { return answer(o, putOff(wire.ReasonEpochChanged)) }, "changed", "two"},
+		"another epoch":  {func(o wire.ReseedBatch) wire.BatchResult { return answer(o, putOff(wire.ReasonEpochChanged)) }, "changed", "two"},
 		"another leader": {moved, "another node leads", "three"},
 		"a forged end":   {refusedEnd, "the end is refused: author.forged", "two"},
-		"of another part": {func(o wire.Offer) wire.BatchResult {
+		"of another part": {func(o wire.ReseedBatch) wire.BatchResult {
 			o.ID += 7
 			return answer(o, taken)
 		}, "answered part 8 with", "two"},
-		"too few results": {func(o wire.Offer) wire.BatchResult {
+		"too few results": {func(o wire.ReseedBatch) wire.BatchResult {
 			out := answer(o, taken)
 			out.Results = out.Results[1:]
 			return out
@@ -217,7 +217,7 @@ func TestOfferEndsTheSession(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r received
-			h := &hub{offer: r.take(func(o wire.Offer, turn int) wire.BatchResult {
+			h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
 				if turn > 1 {
 					return answer(o, taken)
 				}
@@ -242,7 +242,7 @@ func TestOfferEndsTheSession(t *testing.T) {
 
 // A hub that takes a part and never answers is left.
 func TestOfferUnanswered(t *testing.T) {
-	h := &hub{offer: func(ctx context.Context, s wire.OfferStream) error {
+	h := &hub{offer: func(ctx context.Context, s wire.ReseedStream) error {
 		if _, err := s.Recv(); err != nil {
 			return err
 		}
@@ -267,7 +267,7 @@ func TestOfferUnanswered(t *testing.T) {
 // agent goes on.
 func TestOfferTooLarge(t *testing.T) {
 	var r received
-	h := &hub{offer: r.take(func(o wire.Offer, _ int) wire.BatchResult { return answer(o, taken) })}
+	h := &hub{offer: r.take(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, taken) })}
 	prepare := func(_ *config, a *agent) {
 		part := partsOf(1)[0]
 		part.Registers[0].Op.Value = make([]byte, crdt.ValueBytesMax+1)
@@ -284,7 +284,7 @@ func TestOfferTooLarge(t *testing.T) {
 // would otherwise never be heard.
 func TestAcceptanceGoesToTheLeader(t *testing.T) {
 	h := &hub{}
-	h.greet = func(w *wire.Welcome) error {
+	h.greet = func(w *wire.HandshakeResponse) error {
 		for i := range w.Pacts {
 			w.Pacts[i] = wire.PactState{Pact: w.Pacts[i].Pact, Refused: wire.ReasonPactUnknown}
 		}

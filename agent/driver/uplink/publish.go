@@ -66,7 +66,7 @@ func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoc
 	}
 	p := &publisher{
 		loop: l, epoch: epoch, pacts: pacts, stream: stream,
-		flight:  make(chan sent, wire.InFlightMax),
+		flight:  make(chan sent, wire.MaxInFlight),
 		silence: time.AfterFunc(l.config.IdleTimeout, func() { cancel(errUnanswered) }),
 		lanes:   make(map[crdt.Pact]*lane, len(pacts)),
 	}
@@ -113,7 +113,7 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 	if !ok {
 		return false, nil
 	}
-	after, ops, next, err := p.loop.config.Store.Pending(pact, from, wire.BatchOpsMax, wire.BatchBytesMax)
+	after, ops, next, err := p.loop.config.Store.Pending(pact, from, wire.MaxBatchOps, wire.MaxBatchBytes)
 	if err != nil {
 		return false, local(err)
 	}
@@ -284,7 +284,7 @@ func (p *publisher) pace(pact crdt.Pact, progress bool, delayed wire.Reason, ret
 // regreet marks errors after which the session must greet again.
 func regreet(err error) error {
 	var e *wire.Error
-	if errors.As(err, &e) && (e.Reason == wire.ReasonEpochChanged || e.Reason == wire.ReasonCursorBeyond) {
+	if errors.As(err, &e) && (e.Reason == wire.ReasonEpochChanged || e.Reason == wire.ReasonCursorOutOfRange) {
 		return fmt.Errorf("%w: %w", errRegreet, err)
 	}
 	return err

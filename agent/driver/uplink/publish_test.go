@@ -65,10 +65,10 @@ func TestWindow(t *testing.T) {
 	}
 	prepare := func(_ *config, a *agent) {
 		answer = make(chan struct{})
-		a.fill(helpdesk, run*(wire.InFlightMax+3))
+		a.fill(helpdesk, run*(wire.MaxInFlight+3))
 	}
 	inWorld(t, h, prepare, func(t *testing.T, w *world) {
-		if got, want := w.asked(), wire.InFlightMax+1; got != want {
+		if got, want := w.asked(), wire.MaxInFlight+1; got != want {
 			t.Errorf("asked for %d runs, want %d: the window, and one that waits for it", got, want)
 		}
 		close(answer)
@@ -221,7 +221,7 @@ func TestLeaderMoved(t *testing.T) {
 			}
 		},
 		"the greeting": func(h *hub) {
-			h.greet = func(*wire.Welcome) error {
+			h.greet = func(*wire.HandshakeResponse) error {
 				if len(h.greets) > 1 {
 					return nil
 				}

@@ -20,7 +20,7 @@ import (
 
 func TestGreetingReachesTheCore(t *testing.T) {
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}
-	h := &hub{greet: func(w *wire.Welcome) error {
+	h := &hub{greet: func(w *wire.HandshakeResponse) error {
 		w.Pacts[0].Head = 9
 		w.Pacts[0].Authors = []wire.AuthorState{{Author: author, Seen: 5, Applied: 4}}
 		return nil
@@ -42,7 +42,7 @@ func TestGreetingReachesTheCore(t *testing.T) {
 // to say sends no slice for a while.
 func TestStatusAfterGreeting(t *testing.T) {
 	h := &hub{
-		greet: func(w *wire.Welcome) error { w.Pacts[0].Head = 9; return nil },
+		greet: func(w *wire.HandshakeResponse) error { w.Pacts[0].Head = 9; return nil },
 		subscribe: func(ctx context.Context, _ crdt.Pact, _ crdt.Position, _ wire.FeedStream) error {
 			<-ctx.Done()
 			return ctx.Err()
@@ -67,7 +67,7 @@ func TestFeedReachesTheCore(t *testing.T) {
 		}
 		op := crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "hello")
 		op.Key.Pact = pact
-		slice := wire.Slice{Cursor: crdt.Position{Epoch: 1, Offset: 8}, Head: 10}
+		slice := wire.FeedBatch{Cursor: crdt.Position{Epoch: 1, Offset: 8}, Head: 10}
 		slice.Entries = []wire.Entry{{Offset: 8, Register: crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: 8})}}
 		return beat(ctx, s, slice)
 	}
@@ -86,13 +86,13 @@ func TestFeedReachesTheCore(t *testing.T) {
 func TestEpochChange(t *testing.T) {
 	for _, where := range []string{"the feed", "an answer"} {
 		t.Run(where, func(t *testing.T) {
-			h := &hub{greet: func(w *wire.Welcome) error { w.Epoch = 2; return nil }}
+			h := &hub{greet: func(w *wire.HandshakeResponse) error { w.Epoch = 2; return nil }}
 			changed := &wire.Error{Reason: wire.ReasonEpochChanged}
 			h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 				if where == "the feed" && h.greeted() == 1 {
 					return changed
 				}
-				return beat(ctx, s, wire.Slice{Cursor: crdt.Position{Epoch: 2}})
+				return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 2}})
 			}
 			h.publish = func(_ context.Context, s wire.PublishStream) error {
 				return eof(h.take(s, func(b wire.Batch) wire.BatchResult {
@@ -119,7 +119,7 @@ func TestEpochChange(t *testing.T) {
 // A hub that refuses the cursor for ever is not hammered.
 func TestRegreetBacksOff(t *testing.T) {
 	h := &hub{subscribe: func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
-		return &wire.Error{Reason: wire.ReasonCursorBeyond}
+		return &wire.Error{Reason: wire.ReasonCursorOutOfRange}
 	}}
 	inWorld(t, h, nil, func(t *testing.T, w *world) {
 		time.Sleep(5 * time.Minute)
@@ -133,7 +133,7 @@ func TestRegreetBacksOff(t *testing.T) {
 }
 
 func TestHubNamesTheWait(t *testing.T) {
-	h := &hub{greet: func(*wire.Welcome) error {
+	h := &hub{greet: func(*wire.HandshakeResponse) error {
 		return &wire.Error{Reason: wire.ReasonHubDraining, RetryAfter: 20 * time.Second}
 	}}
 	inWorld(t, h, nil, func(t *testing.T, w *world) {
@@ -159,7 +159,7 @@ func TestSentOnIsNoFailure(t *testing.T) {
 		t.Run(string(reason), func(t *testing.T) {
 			const dead, served = 6, 20 * time.Second
 			h := &hub{}
-			h.greet = func(*wire.Welcome) error {
+			h.greet = func(*wire.HandshakeResponse) error {
 				if n := len(h.greets); n <= dead || n == dead+2 {
 					return errors.New("nobody is there")
 				}
@@ -167,7 +167,7 @@ func TestSentOnIsNoFailure(t *testing.T) {
 			}
 			h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 				if h.greeted() > dead+1 {
-					return beat(ctx, s, wire.Slice{Cursor: crdt.Position{Epoch: 1}})
+					return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 				}
 				time.Sleep(served)
 				return &wire.Error{Reason: reason}
@@ -191,9 +191,9 @@ func TestSilentFeed(t *testing.T) {
 	h := &hub{}
 	h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 		if h.greeted() > 1 {
-			return beat(ctx, s, wire.Slice{Cursor: crdt.Position{Epoch: 1}})
+			return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 		}
-		if err := s.Send(wire.Slice{Cursor: crdt.Position{Epoch: 1}}); err != nil {
+		if err := s.Send(wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}}); err != nil {
 			return err
 		}
 		<-ctx.Done()
@@ -268,7 +268,7 @@ func TestForeignDocument(t *testing.T) {
 
 func TestAllPactsRefused(t *testing.T) {
 	var member atomic.Bool
-	h := &hub{greet: func(w *wire.Welcome) error {
+	h := &hub{greet: func(w *wire.HandshakeResponse) error {
 		for i := range w.Pacts {
 			if !member.Load() {
 				w.Pacts[i].Refused = wire.ReasonPactNotMember

@@ -54,7 +54,7 @@ const (
 )
 
 // feed hands one slice on, in portions; heartbeats only move the head.
-func (l *Loop) feed(pact crdt.Pact, slice *wire.Slice) error {
+func (l *Loop) feed(pact crdt.Pact, slice *wire.FeedBatch) error {
 	rest := slice.Entries
 	for {
 		n, bytes := 0, 0

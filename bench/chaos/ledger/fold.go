@@ -34,7 +34,7 @@ func (f *Fold) Clone() *Fold {
 
 // Take folds a slice in, which is the first of its stream or not, and says what
 // is wrong with it.
-func (f *Fold) Take(s *wire.Slice, first bool) (problems []string) {
+func (f *Fold) Take(s *wire.FeedBatch, first bool) (problems []string) {
 	bad := func(format string, args ...any) { problems = append(problems, fmt.Sprintf(format, args...)) }
 	if s.Cursor.Offset < f.Cursor.Offset {
 		bad("the cursor goes back from %d to %d", f.Cursor.Offset, s.Cursor.Offset)

@@ -68,7 +68,7 @@ func at(o crdt.Op, offset crdt.Offset) *wire.Entry {
 
 // show lets a subscriber see entries up to a head.
 func (w *world) show(head crdt.Offset, entries ...*wire.Entry) {
-	slice := wire.Slice{Cursor: crdt.Position{Epoch: epoch, Offset: head}, Head: head}
+	slice := wire.FeedBatch{Cursor: crdt.Position{Epoch: epoch, Offset: head}, Head: head}
 	for _, e := range entries {
 		w.book.See(pact, epoch, e)
 		slice.Entries = append(slice.Entries, *e)

@@ -64,15 +64,15 @@ func temporary(err error) bool {
 }
 
 // greet asks one node where a pact stands for an agent.
-func greet(ctx context.Context, settings *tls.Config, address string, pact crdt.Pact) (wire.Welcome, error) {
+func greet(ctx context.Context, settings *tls.Config, address string, pact crdt.Pact) (wire.HandshakeResponse, error) {
 	conn, err := dial(settings, address)
 	if err != nil {
-		return wire.Welcome{}, err
+		return wire.HandshakeResponse{}, err
 	}
 	defer conn.Close()
 	ctx, cancel := context.WithTimeout(ctx, silenceMax)
 	defer cancel()
-	return wire.NewClient(conn).Greet(ctx, wire.Hello{Software: "crash", Incarnation: 1, Pacts: []crdt.Pact{pact}})
+	return wire.NewClient(conn).Handshake(ctx, wire.HandshakeRequest{Software: "crash", Incarnation: 1, Pacts: []crdt.Pact{pact}})
 }
 
 // Author names an agent's incarnation.

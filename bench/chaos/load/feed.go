@@ -107,7 +107,7 @@ func (s *Subscriber) follow(ctx context.Context, peer Peer) error {
 	}
 }
 
-func (s *Subscriber) take(peer Peer, slice *wire.Slice, first bool) {
+func (s *Subscriber) take(peer Peer, slice *wire.FeedBatch, first bool) {
 	for i := range slice.Entries {
 		s.ledger.See(s.pact, slice.Cursor.Epoch, &slice.Entries[i])
 	}
@@ -121,7 +121,7 @@ func (s *Subscriber) take(peer Peer, slice *wire.Slice, first bool) {
 // judge tells what may happen to a subscriber from what may not.
 func (s *Subscriber) judge(peer Peer, err error) {
 	switch reason := wire.ReasonOf(err); reason {
-	case wire.ReasonCursorBeyond, wire.ReasonEpochChanged, wire.ReasonPactUnknown, wire.ReasonPactNotMember,
+	case wire.ReasonCursorOutOfRange, wire.ReasonEpochChanged, wire.ReasonPactUnknown, wire.ReasonPactNotMember,
 		wire.ReasonMalformed, wire.ReasonOpMalformed:
 		if s.Cursor() > 0 {
 			s.ledger.Violate(ledger.Lost, "feed of %s at node %s (%s) from %d: %v", s.pact, peer.Name, s.name, s.Cursor(), err)

@@ -265,7 +265,7 @@ func (p *Publisher) CheckAuthors(ctx context.Context, peer Peer) error {
 	return p.knownTo(peer, welcome)
 }
 
-func (p *Publisher) knownTo(peer Peer, welcome wire.Welcome) error {
+func (p *Publisher) knownTo(peer Peer, welcome wire.HandshakeResponse) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	want := author(p.who, p.incarnation)

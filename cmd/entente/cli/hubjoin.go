@@ -52,7 +52,7 @@ func (f *placeFlags) check() error {
 // listens is the place to listen for those who dial address: the loopback address
 // itself, otherwise its port on every interface.
 func listens(address string) string {
-	if command.Loopback(address) {
+	if command.IsLoopback(address) {
 		return address
 	}
 	_, port, _ := net.SplitHostPort(address) // checked before

@@ -69,16 +69,16 @@ func parse(text string) ([]Entry, error) {
 // answer says of a hub's reason what its table says.
 func answer(d wire.Description) Entry {
 	e := Entry{
-		Code: string(d.Reason), Meaning: d.Sentence, Who: "you, or the hub's operator", Retried: "not tried again",
+		Code: string(d.Reason), Meaning: d.Text, Who: "you, or the hub's operator", Retried: "not tried again",
 		Data: "nothing changed", Next: "entente status",
 	}
 	if d.Retryable {
 		e.Who, e.Retried, e.Next = "us", "tried again by itself", "Nothing, unless it lasts: entente status"
 	}
-	if fate := d.Fate.Sentence(); fate != "" {
+	if fate := d.Disposition.Text(); fate != "" {
 		e.Data = fate
 	}
-	if d.Fate == wire.FateHold {
+	if d.Disposition == wire.DispositionHold {
 		e.Who, e.Next = "you and your partner", "entente holds show --code "+e.Code
 	}
 	return e

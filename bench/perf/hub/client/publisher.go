@@ -70,7 +70,7 @@ type flight struct {
 // nil if no latency is wanted.
 func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, number int, clock *Clock) (*Publisher, error) {
 	author := workload.Author(number)
-	w, err := greet(ctx, c, wire.Hello{Software: "bench", Incarnation: author.Incarnation, Pacts: []crdt.Pact{workload.Pact}})
+	w, err := greet(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: author.Incarnation, Pacts: []crdt.Pact{workload.Pact}})
 	if err != nil {
 		return nil, err
 	}
@@ -80,9 +80,9 @@ func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, num
 	}
 	p := &Publisher{
 		writer: shape.Writer(number), shape: shape, author: author, number: number, epoch: w.Epoch, clock: clock,
-		stream: stream, ops: make([]crdt.Op, 0, wire.BatchOpsMax),
+		stream: stream, ops: make([]crdt.Op, 0, wire.MaxBatchOps),
 		births: make([]atomic.Uint64, shape.Registers/shape.Writers+1),
-		slots:  make(chan struct{}, wire.InFlightMax), flying: make(chan flight, wire.InFlightMax),
+		slots:  make(chan struct{}, wire.MaxInFlight), flying: make(chan flight, wire.MaxInFlight),
 		failed: make(chan struct{}),
 	}
 	go p.receive()
@@ -91,10 +91,10 @@ func NewPublisher(ctx context.Context, c *wire.Client, shape workload.Shape, num
 
 // greet waits for the pact, which a hub's first leader puts in force a moment after it is
 // ready.
-func greet(ctx context.Context, c *wire.Client, hello wire.Hello) (wire.Welcome, error) {
+func greet(ctx context.Context, c *wire.Client, hello wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 	const triesMax, every = 1000, 10 * time.Millisecond
 	for try := 1; ; try++ {
-		w, err := c.Greet(ctx, hello)
+		w, err := c.Handshake(ctx, hello)
 		if err != nil {
 			return w, fmt.Errorf("greet: %w", disturbed(err))
 		}

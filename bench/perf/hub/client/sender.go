@@ -31,7 +31,7 @@ type Sender struct {
 // NewSender greets the hub as a writer that has sent nothing in that pact.
 func NewSender(ctx context.Context, c *wire.Client, pact crdt.Pact, writer int) (*Sender, error) {
 	s := &Sender{client: c, pact: pact, author: workload.Author(writer), shape: workload.Shape{Registers: senderRegisters, Writers: 1}}
-	w, err := greet(ctx, c, wire.Hello{Software: "bench", Incarnation: s.author.Incarnation, Pacts: []crdt.Pact{pact}})
+	w, err := greet(ctx, c, wire.HandshakeRequest{Software: "bench", Incarnation: s.author.Incarnation, Pacts: []crdt.Pact{pact}})
 	s.epoch, s.first = w.Epoch, s.shape.Writer(0).Next()
 	return s, err
 }
@@ -91,11 +91,11 @@ func (s *Sender) Flood(ctx context.Context, more func() bool) error {
 	if err != nil {
 		return err
 	}
-	flying := make(chan struct{}, wire.InFlightMax-1) // and the one whose answer is awaited
+	flying := make(chan struct{}, wire.MaxInFlight-1) // and the one whose answer is awaited
 	var again atomic.Bool
 	group.Go(func() error {
 		defer close(flying)
-		for after := s.Applied(); more(); after += wire.BatchOpsMax {
+		for after := s.Applied(); more(); after += wire.MaxBatchOps {
 			select {
 			case flying <- struct{}{}:
 			case <-ctx.Done():
@@ -104,7 +104,7 @@ func (s *Sender) Flood(ctx context.Context, more func() bool) error {
 			if again.Swap(false) {
 				after = s.Applied()
 			}
-			_ = stream.Send(s.batch(after, wire.BatchOpsMax)) // Recv knows why
+			_ = stream.Send(s.batch(after, wire.MaxBatchOps)) // Recv knows why
 		}
 		return nil
 	})
@@ -114,11 +114,11 @@ func (s *Sender) Flood(ctx context.Context, more func() bool) error {
 			if err != nil {
 				return fmt.Errorf("%w: %w", ErrDisturbed, err)
 			}
-			switch last := answer.Results[wire.BatchOpsMax-1]; {
+			switch last := answer.Results[wire.MaxBatchOps-1]; {
 			case last.Outcome == wire.OutcomeRefused:
 				return fmt.Errorf("the flood is refused: %s", last.Reason)
 			case last.Outcome == wire.OutcomeApplied:
-				s.applied.Store(max(s.Applied(), answer.Batch+wire.BatchOpsMax))
+				s.applied.Store(max(s.Applied(), answer.Batch+wire.MaxBatchOps))
 			case answer.Batch == s.Applied(): // those behind it fail for its sake
 				again.Store(true)
 			}

@@ -125,7 +125,7 @@ func (c *Cluster) writeNode(n *Node) error {
 		b.WriteString("pacts: [../pact.yaml, ../other.yaml]\n")
 	} else {
 		fmt.Fprintf(&b, "pacts: [../pact.yaml]\nlimits: {ops_per_second: %[1]d, bytes_per_second: %[2]d, pact_ops_per_second: %[1]d, pact_bytes_per_second: %[2]d}\n",
-			opsPerSecond, opsPerSecond*wire.BatchBytesMax/wire.BatchOpsMax)
+			opsPerSecond, opsPerSecond*wire.MaxBatchBytes/wire.MaxBatchOps)
 	}
 	b.WriteString("peers:\n")
 	for _, p := range c.Nodes {
