@@ -21,51 +21,51 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// methods of the agents' port; what changes the state comes first.
+// methods are the gRPC methods of the agent port. Those that can change the state come first.
 var methods = []string{
 	"SyncService/Publish", "SyncService/Offer", "SyncService/OfferPact", "SyncService/Greet",
 	"SyncService/Subscribe", "SyncService/History", "SyncService/AsOf", "BlobService/Put", "BlobService/Get",
 }
 
 const (
-	writing    = 3 // of methods
-	answersMax = 4 // read of a call, before it is left: a feed never ends
+	mutatingMethods = 3 // number of methods that can change the state
+	maxResponses    = 4 // responses read per call; a feed never ends on its own
 )
 
-// errKept is what a keeper ends each call with.
-var errKept = errors.New("kept")
+// errRecorded ends every call on a recorder.
+var errRecorded = errors.New("kept")
 
-// keeper is a connection that sends nothing and keeps what wire's client said.
-type keeper struct {
+// recorder is a gRPC connection that records the client's request instead of sending it.
+type recorder struct {
 	grpc.ClientStream
-	said *[]byte
+	request *[]byte
 }
 
-func (k keeper) keep(m any) error {
-	if v := reflect.ValueOf(m); v.Kind() == reflect.Slice { // bytes already
-		*k.said = v.Bytes()
-		return errKept
+func (k recorder) record(m any) error {
+	if v := reflect.ValueOf(m); v.Kind() == reflect.Slice { // already encoded
+		*k.request = v.Bytes()
+		return errRecorded
 	}
 	raw, err := proto.Marshal(m.(proto.Message))
-	*k.said = raw
-	return errors.Join(err, errKept)
+	*k.request = raw
+	return errors.Join(err, errRecorded)
 }
 
-func (k keeper) Invoke(_ context.Context, _ string, m, _ any, _ ...grpc.CallOption) error {
-	return k.keep(m)
+func (k recorder) Invoke(_ context.Context, _ string, m, _ any, _ ...grpc.CallOption) error {
+	return k.record(m)
 }
 
-func (k keeper) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
+func (k recorder) NewStream(context.Context, *grpc.StreamDesc, string, ...grpc.CallOption) (grpc.ClientStream, error) {
 	return k, nil
 }
-func (k keeper) SendMsg(m any) error { return k.keep(m) }
-func (k keeper) CloseSend() error    { return nil }
+func (k recorder) SendMsg(m any) error { return k.record(m) }
+func (k recorder) CloseSend() error    { return nil }
 
-// honest are messages of methods, in their order, as an agent of acme says them.
-func honest(f *testing.F, epoch crdt.Epoch) (out [][]byte) {
-	said := func(say func(*wire.Client) error) {
+// validRequests returns one well-formed request for each of methods, as an agent of acme sends it.
+func validRequests(f *testing.F, epoch crdt.Epoch) (out [][]byte) {
+	said := func(send func(*wire.Client) error) {
 		var raw []byte
-		if err := say(wire.NewClient(keeper{said: &raw})); err == nil || raw == nil {
+		if err := send(wire.NewClient(recorder{request: &raw})); err == nil || raw == nil {
 			f.Fatalf("nothing was said: %v", err)
 		}
 		out = append(out, raw)
@@ -99,64 +99,64 @@ func honest(f *testing.F, epoch crdt.Epoch) (out [][]byte) {
 		return err
 	})
 	var put, get []byte
-	blobs := func(said *[]byte) *wire.BlobClient { return wire.NewBlobClient(keeper{said: said}) }
-	_ = blobs(&put).Refuse(ctx, 1, wire.ReasonBlobGone) // what was said is kept
+	blobs := func(said *[]byte) *wire.BlobClient { return wire.NewBlobClient(recorder{request: said}) }
+	_ = blobs(&put).Refuse(ctx, 1, wire.ReasonBlobGone) // fails after recording the request
 	_ = blobs(&get).Get(ctx, wire.BlobRef{Pact: "tickets", Type: "ticket.files"}, 1, io.Discard)
 	return append(out, put, get)
 }
 
-// call sends two messages to a method and counts the answers.
-func call(ctx context.Context, conn *grpc.ClientConn, method string, messages ...[]byte) (answers int, err error) {
+// call sends raw messages to a method and counts the responses.
+func call(ctx context.Context, conn *grpc.ClientConn, method string, messages ...[]byte) (responses int, err error) {
 	ctx, cancel := context.WithTimeout(ctx, hubtest.Timeout)
 	defer cancel()
 	desc := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
-	stream, err := conn.NewStream(ctx, desc, "/entente.sync.v1."+method, grpc.ForceCodec(frames{}))
+	stream, err := conn.NewStream(ctx, desc, "/entente.sync.v1."+method, grpc.ForceCodec(rawCodec{}))
 	if err != nil {
 		return 0, err
 	}
 	for _, m := range messages {
 		f := frame(m)
 		if err := stream.SendMsg(&f); err != nil {
-			break // the answer says why
+			break // RecvMsg returns the cause
 		}
 	}
-	for feed := strings.HasSuffix(method, "Subscribe"); answers < answersMax; answers++ {
-		if !feed || answers > 0 { // closing ends a feed: not before it was answered
+	for feed := strings.HasSuffix(method, "Subscribe"); responses < maxResponses; responses++ {
+		if !feed || responses > 0 { // closing ends a feed, so wait for its first response
 			if err := stream.CloseSend(); err != nil {
-				return answers, err
+				return responses, err
 			}
 		}
-		var answer frame
-		if err := stream.RecvMsg(&answer); err != nil {
-			return answers, err
+		var response frame
+		if err := stream.RecvMsg(&response); err != nil {
+			return responses, err
 		}
 	}
-	return answers, nil
+	return responses, nil
 }
 
-// Whatever bytes an agent sends as messages of whatever method: the node lives, an
-// agent beside it is served, each call ends, and what is refused moves nothing.
+// FuzzAgentPort sends arbitrary bytes to every method. The node must keep running and serving
+// another agent, every call must end, and rejected requests must not change the state.
 func FuzzAgentPort(f *testing.F) {
 	c := hubtest.Start(f, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedHeartbeat = 10 * time.Millisecond })
 	leader, epoch := c.Leader(), epochOf(c)
 	hubtest.Eventually(f, "readiness", func() bool { return leader.Hub().Readyz() == nil })
 	conn := c.Dial(leader, acme)
-	beside, err := c.Client(leader, globex).Publish(f.Context())
+	bystander, err := c.Client(leader, globex).Publish(f.Context())
 	if err != nil {
 		f.Fatal(err)
 	}
-	serves := func(t testing.TB) {
-		if err := beside.Send(batch(globex, epoch, 1, 1)); err != nil {
+	checkServing := func(t testing.TB) {
+		if err := bystander.Send(batch(globex, epoch, 1, 1)); err != nil {
 			t.Fatal(err)
 		}
-		if r, err := beside.Recv(); err != nil || r.Results[0].Outcome != wire.OutcomeApplied {
+		if r, err := bystander.Recv(); err != nil || r.Results[0].Outcome != wire.OutcomeApplied {
 			t.Fatalf("the agent beside is answered %+v, %v", r.Results, err)
 		}
 	}
-	serves(f)
-	for i, m := range honest(f, epoch) {
-		answers, err := call(f.Context(), conn, methods[i], m)
-		if answered := []int{0, 1, 3, 4}; slices.Contains(answered, i) && answers == 0 {
+	checkServing(f)
+	for i, m := range validRequests(f, epoch) {
+		responses, err := call(f.Context(), conn, methods[i], m)
+		if answered := []int{0, 1, 3, 4}; slices.Contains(answered, i) && responses == 0 {
 			f.Fatalf("%s does not answer what an agent says: %v", methods[i], err)
 		}
 		f.Add(byte(i), m, []byte{})
@@ -167,7 +167,7 @@ func FuzzAgentPort(f *testing.F) {
 	f.Fuzz(func(t *testing.T, which byte, first, second []byte) {
 		i := int(which) % len(methods)
 		_, before := leader.Hub().State().Digests()
-		answers, err := call(t.Context(), conn, methods[i], first, second)
+		responses, err := call(t.Context(), conn, methods[i], first, second)
 		if errors.Is(err, context.DeadlineExceeded) || err != nil && strings.Contains(err.Error(), "DeadlineExceeded") {
 			t.Fatalf("%s does not end: %v", methods[i], err)
 		}
@@ -175,10 +175,10 @@ func FuzzAgentPort(f *testing.F) {
 			t.Fatalf("%s broke the connection: %v", methods[i], err)
 		}
 		_, after := leader.Hub().State().Digests()
-		if (i >= writing || answers == 0) && !reflect.DeepEqual(before, after) {
-			t.Errorf("%s, %d answers, %v: the state was %+v and is %+v", methods[i], answers, err, before, after)
+		if (i >= mutatingMethods || responses == 0) && !reflect.DeepEqual(before, after) {
+			t.Errorf("%s, %d answers, %v: the state was %+v and is %+v", methods[i], responses, err, before, after)
 		}
-		serves(t)
+		checkServing(t)
 		if err := leader.FatalError(); err != nil {
 			t.Fatal(err)
 		}

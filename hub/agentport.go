@@ -128,7 +128,7 @@ func (p *agentPort) ServerHandshake(raw net.Conn) (net.Conn, credentials.AuthInf
 // Clone implements credentials.TransportCredentials; the bounds stay common.
 func (p *agentPort) Clone() credentials.TransportCredentials { return p }
 
-func (p *agentPort) prove(c *agentConn, who identity.Agent) {
+func (p *agentPort) prove(c *agentConn, agent identity.Agent) {
 	p.mu.Lock()
 	if c.gone {
 		p.mu.Unlock()
@@ -136,12 +136,12 @@ func (p *agentPort) prove(c *agentConn, who identity.Agent) {
 	}
 	p.drop(c)
 	var oldest *agentConn
-	if of := p.proven[who]; len(of) >= agentConnsMax {
+	if of := p.proven[agent]; len(of) >= agentConnsMax {
 		oldest = of[0]
 		p.forget(oldest)
 	}
-	c.who = &who
-	p.proven[who] = append(p.proven[who], c)
+	c.who = &agent
+	p.proven[agent] = append(p.proven[agent], c)
 	p.mu.Unlock()
 	p.end(oldest, crowdedAgent)
 }

@@ -27,19 +27,19 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Callers of the port for agents that break HTTP/2's manners, not the protocol's.
+// These tests abuse the agent port at the HTTP/2 level.
 
-// raw is a connection of an agent that says what grpc's client would not.
-type raw struct {
+// rawConn is an agent connection that sends arbitrary HTTP/2 frames.
+type rawConn struct {
 	t    *testing.T
 	conn net.Conn
 	*http2.Framer
-	next uint32 // stream
+	next uint32 // next stream ID
 }
 
-func dialRaw(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, who identity.Agent) *raw {
+func dialRaw(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, agent identity.Agent) *rawConn {
 	t.Helper()
-	secure := c.TLS(who).Clone()
+	secure := c.TLS(agent).Clone()
 	secure.NextProtos, secure.ServerName = []string{"h2"}, "127.0.0.1"
 	conn, err := tls.Dial("tcp", n.Address(), secure)
 	if err != nil {
@@ -49,15 +49,15 @@ func dialRaw(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, who identity.Age
 	if _, err := io.WriteString(conn, http2.ClientPreface); err != nil {
 		t.Fatal(err)
 	}
-	r := &raw{t: t, conn: conn, Framer: http2.NewFramer(conn, conn), next: 1}
+	r := &rawConn{t: t, conn: conn, Framer: http2.NewFramer(conn, conn), next: 1}
 	if err := r.WriteSettings(); err != nil {
 		t.Fatal(err)
 	}
 	return r
 }
 
-// block is the header block of a call, with more headers.
-func (r *raw) block(method string, more ...string) []byte {
+// headerBlock encodes the headers of a call, plus one extra header for each value in more.
+func (r *rawConn) headerBlock(method string, more ...string) []byte {
 	var b bytes.Buffer
 	enc := hpack.NewEncoder(&b)
 	headers := [][2]string{
@@ -79,11 +79,11 @@ func (r *raw) block(method string, more ...string) []byte {
 	return b.Bytes()
 }
 
-// open begins a call and returns its stream; the error is the connection's.
-func (r *raw) open(method string, more ...string) (uint32, error) {
+// open starts a call and returns its stream ID. An error means that the connection failed.
+func (r *rawConn) open(method string, more ...string) (uint32, error) {
 	id := r.next
 	r.next += 2
-	block := r.block(method, more...)
+	block := r.headerBlock(method, more...)
 	first := block[:min(len(block), 16<<10)]
 	err := r.WriteHeaders(http2.HeadersFrameParam{StreamID: id, BlockFragment: first, EndHeaders: len(first) == len(block)})
 	for rest := block[len(first):]; err == nil && len(rest) > 0; {
@@ -94,8 +94,8 @@ func (r *raw) open(method string, more ...string) (uint32, error) {
 	return id, err
 }
 
-// until reads frames up to one that fits; the connection must not end before.
-func (r *raw) until(what string, fits func(http2.Frame) bool) {
+// readUntil reads frames until one matches. The test fails if the connection ends first.
+func (r *rawConn) readUntil(what string, matches func(http2.Frame) bool) {
 	r.t.Helper()
 	if err := r.conn.SetReadDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
 		r.t.Fatal(err)
@@ -105,14 +105,14 @@ func (r *raw) until(what string, fits func(http2.Frame) bool) {
 		if err != nil {
 			r.t.Fatalf("no %s: %v", what, err)
 		}
-		if fits(f) {
+		if matches(f) {
 			return
 		}
 	}
 }
 
-// discard reads until the connection ends.
-func (r *raw) discard() {
+// discard reads frames until the connection ends.
+func (r *rawConn) discard() {
 	for {
 		if _, err := r.ReadFrame(); err != nil {
 			return
@@ -127,29 +127,30 @@ func isReset(code http2.ErrCode) func(http2.Frame) bool {
 	}
 }
 
-// port is a node whose port for agents is misused, and an agent beside.
-type port struct {
-	t      *testing.T
-	c      *hubtest.Cluster
-	leader *hubtest.Node
-	beside *wire.Client
-	epoch  crdt.Epoch
+// portFixture is a node whose agent port is under attack, and a well-behaved agent that is
+// connected to it.
+type portFixture struct {
+	t         *testing.T
+	c         *hubtest.Cluster
+	leader    *hubtest.Node
+	bystander *wire.Client
+	epoch     crdt.Epoch
 }
 
-func newPort(t *testing.T) *port {
+func newPortFixture(t *testing.T) *portFixture {
 	t.Helper()
 	c := hubtest.Start(t, 1, tickets(), nil)
-	p := &port{t: t, c: c, leader: c.Leader(), epoch: epochOf(c)}
+	p := &portFixture{t: t, c: c, leader: c.Leader(), epoch: epochOf(c)}
 	hubtest.Eventually(t, "readiness", func() bool { return p.leader.Hub().Readyz() == nil })
-	p.beside = c.Client(p.leader, globex)
-	p.serves()
+	p.bystander = c.Client(p.leader, globex)
+	p.checkServing()
 	return p
 }
 
-// serves fails unless the agent beside is served, and one that comes anew.
-func (p *port) serves() {
+// checkServing checks that the node serves both the connected agent and a new connection.
+func (p *portFixture) checkServing() {
 	p.t.Helper()
-	for _, client := range []*wire.Client{p.beside, p.c.Client(p.leader, globex)} {
+	for _, client := range []*wire.Client{p.bystander, p.c.Client(p.leader, globex)} {
 		r, err := publishOnce(p.t.Context(), client, batch(globex, p.epoch, 1, 1))
 		if err != nil || r.Results[0].Outcome != wire.OutcomeApplied {
 			p.t.Errorf("the agent beside is answered %+v, %v", r.Results, err)
@@ -157,8 +158,8 @@ func (p *port) serves() {
 	}
 }
 
-// refused is how many connections were closed with the code.
-func (p *port) refused(code string) (n string) {
+// refused returns the number of connections that the node closed with the given code.
+func (p *portFixture) refused(code string) (n string) {
 	w := httptest.NewRecorder()
 	p.leader.Hub().Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	for line := range strings.Lines(w.Body.String()) {
@@ -169,11 +170,10 @@ func (p *port) refused(code string) (n string) {
 	return "0"
 }
 
-// Thousands of calls that are opened and taken back at once: no more of them are
-// under way than one connection may have.
+// Thousands of calls that are opened and reset immediately must not pile up goroutines.
 func TestRapidReset(t *testing.T) {
-	p := newPort(t)
-	untouched(t, p.c, func() {
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
 		go r.discard()
 		before := runtime.NumGoroutine()
@@ -184,54 +184,55 @@ func TestRapidReset(t *testing.T) {
 				break
 			}
 			if i%1000 == 0 {
-				p.serves()
+				p.checkServing()
 				if now := runtime.NumGoroutine(); now > before+1000 {
 					t.Errorf("%d goroutines became %d", before, now)
 				}
 			}
 		}
-		p.serves()
+		p.checkServing()
 	})
 }
 
 func TestMoreStreamsThanAllowed(t *testing.T) {
-	p := newPort(t)
-	untouched(t, p.c, func() {
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
-		for range 65 { // nothing is asked yet: each stays open
+		for range 65 { // without a request, each stream stays open
 			if _, err := r.open("Subscribe"); err != nil {
 				t.Fatal(err)
 			}
 		}
-		r.until("refusal of the 65th", func(f http2.Frame) bool {
+		r.readUntil("refusal of the 65th", func(f http2.Frame) bool {
 			return isReset(http2.ErrCodeRefusedStream)(f) && f.Header().StreamID == 2*64+1
 		})
-		p.serves()
+		p.checkServing()
 	})
 }
 
 func TestPingFlood(t *testing.T) {
-	p := newPort(t)
-	untouched(t, p.c, func() {
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
 		for range 100 {
 			if err := r.WritePing(false, [8]byte{1}); err != nil {
-				break // closed already
+				break // the server closed the connection
 			}
 		}
-		r.until("end for the pings", func(f http2.Frame) bool {
+		r.readUntil("end for the pings", func(f http2.Frame) bool {
 			away, ok := f.(*http2.GoAwayFrame)
 			return ok && away.ErrCode == http2.ErrCodeEnhanceYourCalm
 		})
-		p.serves()
+		p.checkServing()
 	})
 }
 
-// Each SETTINGS frame asks for an answer. Who reads none is read no further.
+// Every SETTINGS frame needs an acknowledgment. The server must stop reading from a client that
+// does not read them.
 func TestSettingsFlood(t *testing.T) {
-	p := newPort(t)
+	p := newPortFixture(t)
 	heap := heapBytes()
-	untouched(t, p.c, func() {
+	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
 		wrote := make(chan struct{})
 		go func() {
@@ -243,7 +244,7 @@ func TestSettingsFlood(t *testing.T) {
 			}
 		}()
 		for range 20 {
-			p.serves()
+			p.checkServing()
 		}
 		if now := heapBytes(); now > heap+16<<20 {
 			t.Errorf("the heap grew from %d to %d bytes", heap, now)
@@ -253,36 +254,36 @@ func TestSettingsFlood(t *testing.T) {
 	})
 }
 
-// Headers beyond the limit end the call; a block without an end, the connection.
+// Headers over the size limit end the call. An endless header block ends the connection.
 func TestHeaderBombs(t *testing.T) {
-	p := newPort(t)
-	untouched(t, p.c, func() {
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		r := dialRaw(t, p.c, p.leader, acme)
 		if _, err := r.open("Publish", slices.Repeat([]string{strings.Repeat("a", 1<<10)}, 20)...); err != nil {
 			t.Fatal(err)
 		}
-		r.until("refusal", isReset(http2.ErrCodeFrameSize))
-		p.serves()
+		r.readUntil("refusal", isReset(http2.ErrCodeFrameSize))
+		p.checkServing()
 
 		endless := dialRaw(t, p.c, p.leader, acme)
-		err := endless.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: endless.block("Publish")})
-		part := bytes.Repeat([]byte{0x82}, 16<<10) // ":method: GET", from one byte each
+		err := endless.WriteHeaders(http2.HeadersFrameParam{StreamID: 1, BlockFragment: endless.headerBlock("Publish")})
+		part := bytes.Repeat([]byte{0x82}, 16<<10) // each byte expands to ":method: GET"
 		for sent := 0; err == nil; sent += len(part) {
 			if err = endless.WriteContinuation(1, false, part); sent > 256<<20 {
 				t.Fatalf("%d bytes of headers were taken", sent)
 			}
 		}
-		p.serves()
+		p.checkServing()
 	})
 }
 
-// Callers that say nothing at all make room, the oldest first.
-func TestSilentCallers(t *testing.T) {
-	const most = 64
-	p := newPort(t)
-	untouched(t, p.c, func() {
+// Connections that never start the TLS handshake are evicted, oldest first.
+func TestSilentConnectionsAreEvicted(t *testing.T) {
+	const limit = 64
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		var silent []net.Conn
-		for range most + 10 {
+		for range limit + 10 {
 			conn, err := net.Dial("tcp", p.leader.Address())
 			if err != nil {
 				t.Fatal(err)
@@ -299,7 +300,7 @@ func TestSilentCallers(t *testing.T) {
 				t.Errorf("connection %d is open: %v", i, err)
 			}
 		}
-		p.serves()
+		p.checkServing()
 	})
 }
 
@@ -308,14 +309,14 @@ func isTimeout(err error) bool {
 	return errors.As(err, &n) && n.Timeout()
 }
 
-// One agent has 32 connections; its newest counts.
-func TestConnectionsOfOneAgent(t *testing.T) {
-	p := newPort(t)
-	untouched(t, p.c, func() {
+// An agent may have 32 connections. A new one evicts its oldest.
+func TestConnectionLimitPerAgent(t *testing.T) {
+	p := newPortFixture(t)
+	checkStateUnchanged(t, p.c, func() {
 		first := dialRaw(t, p.c, p.leader, acme)
-		first.until("settings", func(f http2.Frame) bool { return f.Header().Type == http2.FrameSettings })
+		first.readUntil("settings", func(f http2.Frame) bool { return f.Header().Type == http2.FrameSettings })
 		for range 32 {
-			dialRaw(t, p.c, p.leader, acme).until("settings", func(f http2.Frame) bool { return f.Header().Type == http2.FrameSettings })
+			dialRaw(t, p.c, p.leader, acme).readUntil("settings", func(f http2.Frame) bool { return f.Header().Type == http2.FrameSettings })
 		}
 		hubtest.Eventually(t, "the refusal", func() bool { return p.refused("crowded.agent") == "1" })
 		if err := first.conn.SetReadDeadline(time.Now().Add(hubtest.Timeout)); err != nil {
@@ -328,33 +329,33 @@ func TestConnectionsOfOneAgent(t *testing.T) {
 		if isTimeout(err) {
 			t.Errorf("the oldest connection is open: %v", err)
 		}
-		p.serves()
+		p.checkServing()
 		if _, err := p.c.Client(p.leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
 			t.Errorf("the agent itself: %v", err)
 		}
 	})
 }
 
-// A feed that nobody reads holds what fits a window and a slice, however much
-// comes; others get all of it meanwhile.
-func TestFeedThatIsNotRead(t *testing.T) {
+// An unread feed buffers at most one flow control window and one slice, and does not delay other
+// subscribers.
+func TestUnreadFeedUsesBoundedMemory(t *testing.T) {
 	const batches, size = 32, 256
-	p := newPort(t)
-	var asked []byte
-	_, err := wire.NewClient(keeper{said: &asked}).Subscribe(t.Context(), "tickets", crdt.Position{Epoch: p.epoch})
+	p := newPortFixture(t)
+	var request []byte
+	_, err := wire.NewClient(recorder{request: &request}).Subscribe(t.Context(), "tickets", crdt.Position{Epoch: p.epoch})
 	if err == nil {
 		t.Fatal("nothing was asked")
 	}
-	message := append([]byte{0}, binary.BigEndian.AppendUint32(nil, uint32(len(asked)))...)
+	message := append([]byte{0}, binary.BigEndian.AppendUint32(nil, uint32(len(request)))...)
 	const slow = 30
 	for range slow {
 		r := dialRaw(t, p.c, p.leader, acme)
 		id, err := r.open("Subscribe")
-		if err = errors.Join(err, r.WriteData(id, false, append(message, asked...))); err != nil {
+		if err = errors.Join(err, r.WriteData(id, false, append(message, request...))); err != nil {
 			t.Fatal(err)
 		}
 	}
-	feed, err := p.beside.Subscribe(t.Context(), "tickets", crdt.Position{Epoch: p.epoch})
+	feed, err := p.bystander.Subscribe(t.Context(), "tickets", crdt.Position{Epoch: p.epoch})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -364,7 +365,7 @@ func TestFeedThatIsNotRead(t *testing.T) {
 		for j := range b.Ops {
 			b.Ops[j].Value = crdt.Plain(value.Text(strings.Repeat("x", 2<<10)))
 		}
-		result, err := publishOnce(t.Context(), p.beside, b)
+		result, err := publishOnce(t.Context(), p.bystander, b)
 		if err != nil || result.Results[size-1].Outcome != wire.OutcomeApplied {
 			t.Fatalf("batch %d: %+v, %v", i, result.Results, err)
 		}
@@ -376,11 +377,11 @@ func TestFeedThatIsNotRead(t *testing.T) {
 		}
 		head = s.Head
 	}
-	// The state itself is 16 MiB; of each feed, a slice and its frames.
+	// The state takes 16 MiB. Each stalled feed adds one slice and its frames.
 	if now := heapBytes(); now > heap+(64+3*slow)<<20 {
 		t.Errorf("the heap grew from %d to %d bytes", heap, now)
 	} else {
 		t.Logf("the heap grew by %d KiB", (int64(now)-int64(heap))>>10)
 	}
-	p.serves()
+	p.checkServing()
 }

@@ -8,9 +8,9 @@ import (
 	"testing"
 )
 
-// When no node is scraped every series of theirs is gone, and an expression of them
-// alone rings for nothing: these alerts ask for that, too.
-func TestAlertsRingWhenNoNodeIsScraped(t *testing.T) {
+// If no node can be scraped, all series disappear and an ordinary expression never fires. These
+// alerts must also test for absence.
+func TestAlertsFireWhenNoNodeIsScraped(t *testing.T) {
 	rules, err := os.ReadFile(filepath.Join("..", "deploy", "prometheus", "entente-hub.rules.yaml"))
 	if err != nil {
 		t.Fatal(err)
@@ -23,8 +23,9 @@ func TestAlertsRingWhenNoNodeIsScraped(t *testing.T) {
 	}
 }
 
-// A node that has stopped itself is not there to say so: no alert may wait for it.
-func TestNoAlertAsksTheDead(t *testing.T) {
+// A node that stops itself exits before it is scraped again, so no alert may depend on
+// entente_hub_stopped.
+func TestNoAlertDependsOnAStoppedNode(t *testing.T) {
 	rules, err := os.ReadFile(filepath.Join("..", "deploy", "prometheus", "entente-hub.rules.yaml"))
 	if err != nil {
 		t.Fatal(err)

@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// clock is the hub's, set by a test.
+// clock is a fake clock for the hub.
 type clock struct {
 	mu  sync.Mutex
 	now time.Time
@@ -35,8 +35,7 @@ func (c *clock) add(d time.Duration) {
 	c.now = c.now.Add(d)
 }
 
-// Whoever leads makes one backup a period, and a new leader knows what the one
-// before it made.
+// The leader writes one backup per interval, and a new leader finds the backups of its predecessor.
 func TestScheduledBackups(t *testing.T) {
 	to := backuptest.NewMemory()
 	wall := &clock{now: time.Now().Truncate(24 * time.Hour)}
@@ -45,7 +44,7 @@ func TestScheduledBackups(t *testing.T) {
 		cfg.Timing.BackupCheckInterval = 5 * time.Millisecond
 		cfg.Now = wall.Now
 	})
-	made := func(n int) []string {
+	awaitBackups := func(n int) []string {
 		t.Helper()
 		var names []string
 		hubtest.Eventually(t, "backup", func() bool {
@@ -55,7 +54,7 @@ func TestScheduledBackups(t *testing.T) {
 		})
 		return names
 	}
-	first := made(1)
+	first := awaitBackups(1)
 	leader := c.Leader()
 	if err := leader.Stop(); err != nil {
 		t.Fatal(err)
@@ -64,14 +63,14 @@ func TestScheduledBackups(t *testing.T) {
 	hubtest.Eventually(t, "the next leader to know", func() bool {
 		return gauge(t, next.Hub(), "entente_hub_snapshot_last_success_timestamp_seconds") == float64(wall.Now().Unix())
 	})
-	if again := made(1); again[0] != first[0] {
+	if again := awaitBackups(1); again[0] != first[0] {
 		t.Errorf("the next leader made %q, where %q was", again, first)
 	}
 	wall.add(24 * time.Hour)
-	made(2)
+	awaitBackups(2)
 	wall.add(24 * time.Hour)
-	hubtest.Eventually(t, "the oldest to go", func() bool { return made(2)[0] != first[0] })
-	r, err := to.Get(t.Context(), made(2)[2])
+	hubtest.Eventually(t, "the oldest to go", func() bool { return awaitBackups(2)[0] != first[0] })
+	r, err := to.Get(t.Context(), awaitBackups(2)[2])
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -82,8 +81,8 @@ func TestScheduledBackups(t *testing.T) {
 	}
 }
 
-// A destination that fails costs backups and nothing else.
-func TestFailingDestination(t *testing.T) {
+// A failing backup destination affects nothing but backups.
+func TestFailingBackupDestination(t *testing.T) {
 	blocked := filepath.Join(t.TempDir(), "file")
 	writeFile(t, blocked)
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
@@ -102,14 +101,14 @@ func TestFailingDestination(t *testing.T) {
 	}
 }
 
-// What any node writes is a backup of what it has applied.
+// Any node, leader or not, can write a backup of the state that it has applied.
 func TestBackupOfAnyNode(t *testing.T) {
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.SoftwareVersion = "entente/test" })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 30); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	want, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil {
 		t.Fatal(err)
@@ -126,9 +125,9 @@ func TestBackupOfAnyNode(t *testing.T) {
 	}
 }
 
-func TestBackupOfNothing(t *testing.T) {
+func TestBackupNeedsInitializedHubButNoMajority(t *testing.T) {
 	c := hubtest.StartStable(t, 2, tickets(), nil)
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	n := c.Nodes()[0]
 	n.Kill()
 	var b bytes.Buffer
@@ -136,8 +135,8 @@ func TestBackupOfNothing(t *testing.T) {
 		t.Errorf("a node without a majority: %v", err)
 	}
 	c.Nodes()[1].Kill()
-	unfounded := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
-	if err := unfounded.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Fault{Code: backup.CodeUnfounded}) {
+	uninitialized := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
+	if err := uninitialized.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Fault{Code: backup.CodeUnfounded}) {
 		t.Errorf("a hub that was not founded: %v", err)
 	}
 }

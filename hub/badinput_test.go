@@ -17,24 +17,24 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// frame is a message as it travels: wire's own client would refuse to send it.
+// frame is an encoded message. Tests use it for requests that wire.Client refuses to send.
 type frame []byte
 
-// frames is a codec that sends frames as they are.
-type frames struct{}
+// rawCodec is a gRPC codec that passes frames through unchanged.
+type rawCodec struct{}
 
-func (frames) Name() string                  { return "proto" }
-func (frames) Marshal(v any) ([]byte, error) { return *v.(*frame), nil }
-func (frames) Unmarshal(b []byte, v any) error {
+func (rawCodec) Name() string                  { return "proto" }
+func (rawCodec) Marshal(v any) ([]byte, error) { return *v.(*frame), nil }
+func (rawCodec) Unmarshal(b []byte, v any) error {
 	*v.(*frame) = bytes.Clone(b)
 	return nil
 }
 
-// sendFrame publishes one frame and returns how the stream ends.
+// sendFrame sends one frame to Publish and returns the error that ends the stream.
 func sendFrame(t *testing.T, conn *grpc.ClientConn, f frame) error {
 	t.Helper()
 	desc := &grpc.StreamDesc{ClientStreams: true, ServerStreams: true}
-	stream, err := conn.NewStream(t.Context(), desc, "/entente.sync.v1.SyncService/Publish", grpc.ForceCodec(frames{}))
+	stream, err := conn.NewStream(t.Context(), desc, "/entente.sync.v1.SyncService/Publish", grpc.ForceCodec(rawCodec{}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +46,7 @@ func sendFrame(t *testing.T, conn *grpc.ClientConn, f frame) error {
 	return errors.Join(err, errors.New("the frame was answered"))
 }
 
-// publishFrame is a batch of pact "tickets" with these ops, in the protocol's bytes.
+// publishFrame encodes a batch for the pact "tickets" from encoded ops.
 func publishFrame(epoch crdt.Epoch, ops ...[]byte) frame {
 	b := protowire.AppendTag(nil, 2, protowire.BytesType)
 	b = protowire.AppendString(b, "tickets")
@@ -59,7 +59,7 @@ func publishFrame(epoch crdt.Epoch, ops ...[]byte) frame {
 	return b
 }
 
-// opFrame is an op whose record id and value have these sizes.
+// opFrame encodes an op with a record ID and a value of the given sizes.
 func opFrame(recordBytes, valueBytes int) []byte {
 	var b []byte
 	for number, content := range map[protowire.Number][]byte{
@@ -71,8 +71,8 @@ func opFrame(recordBytes, valueBytes int) []byte {
 	return b
 }
 
-// A frame that breaks a rule ends its stream with a reason, and what the limit
-// is; nothing of it gets into the log, and the hub serves on.
+// An invalid frame ends its stream with an error that names the limit. Nothing reaches the log, and
+// the hub keeps serving.
 func TestBadFrames(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
@@ -84,8 +84,8 @@ func TestBadFrames(t *testing.T) {
 		want  string
 	}{
 		{"oversize op", publishFrame(epoch, opFrame(16, crdt.ValueBytesMax+1)), "value of 65537 bytes, limit 65536"},
-		{"oversize batch", publishFrame(epoch, bytesOf(17, opFrame(16, crdt.ValueBytesMax))...), "bytes, limit 1048576"},
-		{"too many ops", publishFrame(epoch, bytesOf(1025, opFrame(16, 1))...), "1025 ops, limit 1024"},
+		{"oversize batch", publishFrame(epoch, repeatOp(17, opFrame(16, crdt.ValueBytesMax))...), "bytes, limit 1048576"},
+		{"too many ops", publishFrame(epoch, repeatOp(1025, opFrame(16, 1))...), "1025 ops, limit 1024"},
 		{"oversize frame", make(frame, wire.MaxMessageBytes+1), "(4194305 vs. 4194304)"},
 		{"short record id", publishFrame(epoch, opFrame(15, 1)), "record id of 15 bytes, want 16"},
 		{"no ops", publishFrame(epoch), "a batch without ops"},
@@ -104,7 +104,7 @@ func TestBadFrames(t *testing.T) {
 	}
 }
 
-func bytesOf(n int, b []byte) [][]byte {
+func repeatOp(n int, b []byte) [][]byte {
 	out := make([][]byte, n)
 	for i := range out {
 		out[i] = b
@@ -112,13 +112,13 @@ func bytesOf(n int, b []byte) [][]byte {
 	return out
 }
 
-// A malformed op that any frame can carry is refused for good and takes its seq;
-// its neighbours are applied.
+// A malformed op in a valid frame is refused permanently and consumes its sequence number. The
+// other ops of the batch are applied.
 func TestMalformedOps(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
 	hubtest.Eventually(t, "readiness", func() bool { return leader.Hub().Readyz() == nil })
-	spoils := map[string]func(*crdt.Op){
+	corruptions := map[string]func(*crdt.Op){
 		"no stamp":        func(o *crdt.Op) { o.Stamp = 0 },
 		"last stamp":      func(o *crdt.Op) { o.Stamp = crdt.StampMax },
 		"no value":        func(o *crdt.Op) { o.Value = nil },
@@ -131,14 +131,14 @@ func TestMalformedOps(t *testing.T) {
 		"nobody's birth":  func(o *crdt.Op) { o.Base.Origin = crdt.Position{Epoch: epoch, Offset: 1 << 60} },
 	}
 	agent := 0
-	for name, spoil := range spoils {
+	for name, corruptOp := range corruptions {
 		agent++
 		who := identity.Agent{Site: "acme", Name: crdt.AgentName("agent-" + string(rune('a'+agent)))}
 		b := batch(who, epoch, 1, 3)
 		for i := range b.Ops {
 			b.Ops[i].Key.Record[1] = byte(agent)
 		}
-		spoil(&b.Ops[1])
+		corruptOp(&b.Ops[1])
 		result, err := publishOnce(t.Context(), c.Client(leader, who), b)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)

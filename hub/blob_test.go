@@ -25,9 +25,9 @@ func withFiles() []*pact.Pact {
 	return p
 }
 
-// entry publishes the entry of an attachment of globex, and returns its content's
-// name.
-func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.BlobRef {
+// publishAttachment publishes an attachment entry as globex and returns the reference to its
+// content.
+func publishAttachment(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.BlobRef {
 	t.Helper()
 	b := wire.Batch{ID: 1, Pact: "tickets", Epoch: epochOf(c)}
 	if seq > 1 {
@@ -48,36 +48,35 @@ func entry(t *testing.T, c *hubtest.Cluster, seq crdt.Seq, deleted bool) wire.Bl
 	return wire.BlobRef{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1, byte(seq)}, Sum: [32]byte{7}}
 }
 
-func blobs(c *hubtest.Cluster, n *hubtest.Node, who identity.Agent) *wire.BlobClient {
-	return wire.NewBlobClient(c.Dial(n, who))
+func blobs(c *hubtest.Cluster, n *hubtest.Node, agent identity.Agent) *wire.BlobClient {
+	return wire.NewBlobClient(c.Dial(n, agent))
 }
 
-// serve answers wants of an agent until the test ends; it returns once the hub has
-// heard of the agent.
-func serve(t *testing.T, client *wire.BlobClient, answer func(context.Context, wire.BlobRequest) error) {
+// serveContent calls answer for each content request to an agent until the test ends. It returns
+// once the hub has registered the agent.
+func serveContent(t *testing.T, client *wire.BlobClient, answer func(context.Context, wire.BlobRequest) error) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(t.Context())
 	t.Cleanup(cancel)
-	heard := make(chan struct{}, 100)
+	registered := make(chan struct{}, 100)
 	go func() {
 		_ = client.WatchRequests(ctx, func(w wire.BlobRequest) {
-			if heard <- struct{}{}; w.ID != 0 {
+			if registered <- struct{}{}; w.ID != 0 {
 				go func() { _ = answer(ctx, w) }()
 			}
 		})
 	}()
-	<-heard
+	<-registered
 }
 
-// A content goes from the agent that has it to a member that asks, whole and from
-// any place on, through a hub that keeps nothing of it.
-func TestContentPasses(t *testing.T) {
+// The hub relays content from the agent that has it to another member, from any byte offset.
+func TestContentIsRelayed(t *testing.T) {
 	c := hubtest.Start(t, 1, withFiles(), nil)
 	n := c.Leader()
-	live, dead := entry(t, c, 1, false), entry(t, c, 3, true)
+	live, deleted := publishAttachment(t, c, 1, false), publishAttachment(t, c, 3, true)
 	large := bytes.Repeat([]byte("0123456789"), 300_000)
 	source := blobs(c, n, globex)
-	serve(t, source, func(ctx context.Context, w wire.BlobRequest) error {
+	serveContent(t, source, func(ctx context.Context, w wire.BlobRequest) error {
 		if w.Blob != live || w.Site != "acme" {
 			t.Errorf("asked for %+v", w)
 		}
@@ -100,8 +99,8 @@ func TestContentPasses(t *testing.T) {
 		what wire.BlobRef
 		want wire.Reason
 	}{
-		"no member":     {other, live, wire.ReasonPactNotMember},
-		"deleted entry": {acme, dead, wire.ReasonBlobUnknown},
+		"no member":     {outsider, live, wire.ReasonPactNotMember},
+		"deleted entry": {acme, deleted, wire.ReasonBlobUnknown},
 		"no entry":      {acme, other1, wire.ReasonBlobUnknown},
 		"no log":        {acme, other2, wire.ReasonBlobUnknown},
 		"no pact":       {acme, other3, wire.ReasonPactUnknown},
@@ -113,18 +112,19 @@ func TestContentPasses(t *testing.T) {
 	}
 }
 
-// Whatever goes wrong at the sender's end, the receiver hears of it, and never
-// takes a part for the whole.
-func TestContentBreaksOff(t *testing.T) {
+// Every failure on the sending side reaches the receiver, which never mistakes partial content for
+// the whole.
+func TestInterruptedContentTransfer(t *testing.T) {
 	c := hubtest.Start(t, 1, withFiles(), nil)
 	n := c.Leader()
-	live := entry(t, c, 1, false)
+	live := publishAttachment(t, c, 1, false)
 	client := blobs(c, n, acme)
 	if err := client.Get(t.Context(), live, 0, io.Discard); wire.ReasonOf(err) != wire.ReasonBlobUnavailable {
 		t.Errorf("nobody is connected: %v", err)
 	}
-	source, thief := blobs(c, n, globex), blobs(c, n, acme)
-	// The source breaks off once something has arrived: sooner, the hub might never hear of it.
+	source, impostor := blobs(c, n, globex), blobs(c, n, acme)
+	// The source fails only after some bytes have arrived. If it failed earlier, the hub might
+	// never see the transfer.
 	rest, cut := io.Pipe()
 	half := func() io.Reader {
 		return io.MultiReader(strings.NewReader(strings.Repeat("x", 100_000)), rest)
@@ -139,28 +139,28 @@ func TestContentBreaksOff(t *testing.T) {
 			return source.Refuse(ctx, w.ID, wire.ReasonBlobGone)
 		}, wire.ReasonBlobGone},
 		{"somebody else answers first", func(ctx context.Context, w wire.BlobRequest) error {
-			if err := thief.Put(ctx, w.ID, strings.NewReader("forged")); wire.ReasonOf(err) != wire.ReasonBlobUnknown {
+			if err := impostor.Put(ctx, w.ID, strings.NewReader("forged")); wire.ReasonOf(err) != wire.ReasonBlobUnknown {
 				t.Errorf("a want of another agent: %v", err)
 			}
 			return source.Refuse(ctx, w.ID, wire.ReasonBlobUnknown)
 		}, wire.ReasonBlobUnknown},
 	}
 	turn := make(chan func(context.Context, wire.BlobRequest) error, 1)
-	serve(t, source, func(ctx context.Context, w wire.BlobRequest) error { return (<-turn)(ctx, w) })
+	serveContent(t, source, func(ctx context.Context, w wire.BlobRequest) error { return (<-turn)(ctx, w) })
 	for _, a := range answers {
 		turn <- a.answer
-		if err := client.Get(t.Context(), live, 0, breaker{cut}); wire.ReasonOf(err) != a.want {
+		if err := client.Get(t.Context(), live, 0, pipeBreaker{cut}); wire.ReasonOf(err) != a.want {
 			t.Errorf("%s: %v, want %s", a.name, err, a.want)
 		}
 	}
-	// A receiver that goes away stops the sender.
+	// A receiver that disconnects stops the sender.
 	ended := make(chan error, 1)
 	turn <- func(ctx context.Context, w wire.BlobRequest) error {
 		err := source.Put(ctx, w.ID, zeros{})
 		ended <- err
 		return err
 	}
-	if err := client.Get(t.Context(), live, 0, &full{left: 1 << 20}); !errors.Is(err, errFull) {
+	if err := client.Get(t.Context(), live, 0, &limitedWriter{left: 1 << 20}); !errors.Is(err, errFull) {
 		t.Errorf("a receiver without room: %v", err)
 	}
 	select {
@@ -173,26 +173,26 @@ func TestContentBreaksOff(t *testing.T) {
 	}
 }
 
-// breaker breaks a pipe when it is written to.
-type breaker struct{ pipe *io.PipeWriter }
+// pipeBreaker closes a pipe with an error on the first write.
+type pipeBreaker struct{ pipe *io.PipeWriter }
 
-func (b breaker) Write(p []byte) (int, error) {
+func (b pipeBreaker) Write(p []byte) (int, error) {
 	return len(p), b.pipe.CloseWithError(io.ErrUnexpectedEOF)
 }
 
 var errFull = errors.New("full")
 
-type full struct{ left int }
+type limitedWriter struct{ left int }
 
-func (f *full) Write(p []byte) (int, error) {
+func (f *limitedWriter) Write(p []byte) (int, error) {
 	if f.left -= len(p); f.left < 0 {
 		return 0, errFull
 	}
 	return len(p), nil
 }
 
-// Agents at any nodes meet at the leader.
-func TestContentMeetsAtTheLeader(t *testing.T) {
+// Followers redirect content requests to the leader, so that sender and receiver use the same node.
+func TestFollowersRedirectContentRequests(t *testing.T) {
 	c := hubtest.StartStable(t, 3, withFiles(), nil)
 	leader := c.Leader()
 	for _, n := range c.Nodes() {

@@ -23,8 +23,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// smallVolume mounts one of that size, which takes root. Where it cannot, the
-// test counts as skipped, and with CI=true as failed.
+// smallVolume mounts a tmpfs of the given size, which requires root. If that fails, the test is
+// skipped; CI treats the skip as a failure.
 func smallVolume(t *testing.T, bytes int) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -40,8 +40,8 @@ func smallVolume(t *testing.T, bytes int) string {
 	return dir
 }
 
-// bulk publishes ops with large values, and remembers how far they were acked.
-type bulk struct {
+// bulkPublisher publishes ops with large values and tracks the last acknowledged one.
+type bulkPublisher struct {
 	t      *testing.T
 	c      *hubtest.Cluster
 	acked  crdt.Seq
@@ -54,8 +54,9 @@ const (
 	bulkValueBytes = 60 << 10
 )
 
-// publish sends the next batch and returns why it was not taken, "" if it was.
-func (b *bulk) publish() wire.Reason {
+// publish sends the next batch. It returns the reason for a rejection, or "" if the batch was
+// applied.
+func (b *bulkPublisher) publish() wire.Reason {
 	b.t.Helper()
 	next := batch(acme, b.epoch, b.acked+1, bulkOps)
 	for i := range next.Ops {
@@ -74,8 +75,8 @@ func (b *bulk) publish() wire.Reason {
 	return ""
 }
 
-// holdsAll fails unless every op that was acked is in the state.
-func (b *bulk) holdsAll() {
+// checkNothingLost checks that every acknowledged op is in the state.
+func (b *bulkPublisher) checkNothingLost() {
 	b.t.Helper()
 	authors := b.c.Leader().Hub().State().Authors("tickets", "acme", "main")
 	if len(authors) != 1 || authors[0].Applied < b.acked {
@@ -88,8 +89,9 @@ func (b *bulk) holdsAll() {
 	}
 }
 
-// stuff takes so much of the volume for somebody else's file, or all that is free.
-func stuff(t *testing.T, dir string, bytes int64) {
+// fillVolume appends to an unrelated file on the volume until it has written the given size or the
+// volume is full.
+func fillVolume(t *testing.T, dir string, bytes int64) {
 	t.Helper()
 	file, err := os.OpenFile(filepath.Join(dir, "somebody-elses"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -101,20 +103,20 @@ func stuff(t *testing.T, dir string, bytes int64) {
 	}
 }
 
-func unstuff(t *testing.T, dir string) {
+func freeVolume(t *testing.T, dir string) {
 	t.Helper()
 	if err := os.Remove(filepath.Join(dir, "somebody-elses")); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// A disk that fills up: ops are refused in time, with a code; when somebody else
-// takes the rest, the ballast keeps the database alive; feeds are served all the
-// while; with room again everything goes on, and nothing that was acked is lost,
-// not even over a stop on the full disk.
+// As the disk fills up, ops are refused with a code. When another program takes the remaining
+// space, releasing the ballast keeps the database usable. Feeds are served throughout, writes
+// resume once there is space, and no acknowledged op is lost, even across a restart on the full
+// disk.
 func TestDiskFillsUp(t *testing.T) {
 	dir := smallVolume(t, 80<<20)
-	stuff(t, dir, 16<<20)
+	fillVolume(t, dir, 16<<20)
 	ballast := filepath.Join(dir, "hub", "ballast")
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
@@ -127,7 +129,7 @@ func TestDiskFillsUp(t *testing.T) {
 	if info, err := os.Stat(ballast); err != nil || info.Sys().(*syscall.Stat_t).Blocks*512 < 12<<20 {
 		t.Fatalf("the ballast is not there, or is an empty promise: %v, %v", info, err)
 	}
-	b := &bulk{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
+	b := &bulkPublisher{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
 	fillUp := func() {
 		t.Helper()
 		hubtest.Eventually(t, "refusal", func() bool { return b.publish() == wire.ReasonHubDiskLow })
@@ -136,25 +138,26 @@ func TestDiskFillsUp(t *testing.T) {
 	if b.acked < 10*bulkOps {
 		t.Errorf("refused after %d ops of 60 KiB with 40 MiB to take", b.acked)
 	}
-	b.holdsAll()
+	b.checkNothingLost()
 
-	// Waits for one that found room before: this test leaves it none, not even the ballast's.
+	// Wait for a checkpoint that started earlier, because the next step takes all space, including
+	// the ballast's.
 	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, replica.ErrDiskLow) {
 		t.Fatal(err)
 	}
 	hubtest.Eventually(t, "full disk", func() bool {
-		stuff(t, dir, math.MaxInt64)
+		fillVolume(t, dir, math.MaxInt64)
 		info, err := os.Stat(ballast)
 		return err == nil && info.Size() < 12<<20 && node.Hub().Status().Room == replica.RoomReadOnly
 	})
-	stuff(t, dir, math.MaxInt64) // what the ballast had held, too
+	fillVolume(t, dir, math.MaxInt64) // take the space that the ballast released
 	if reason := b.publish(); reason != wire.ReasonHubDiskLow {
 		t.Errorf("on a full disk a batch is answered with %q", reason)
 	}
 	if err := node.Hub().Checkpoint(); !errors.Is(err, replica.ErrDiskLow) {
 		t.Errorf("a checkpoint on a full disk: %v", err)
 	}
-	b.holdsAll()
+	b.checkNothingLost()
 	if err := node.FatalError(); err != nil {
 		t.Fatalf("the node gave up: %v", err)
 	}
@@ -165,34 +168,33 @@ func TestDiskFillsUp(t *testing.T) {
 	if err := node.Stop(); err != nil {
 		t.Fatalf("stopping on a full disk: %v", err)
 	}
-	unstuff(t, dir)
+	freeVolume(t, dir)
 	c.Restart(node)
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
-	b.holdsAll()
+	b.checkNothingLost()
 	before := b.acked
 	hubtest.Eventually(t, "ops being taken again", func() bool { return b.publish() == "" })
 	hubtest.Eventually(t, "a new ballast", func() bool {
 		info, err := os.Stat(ballast)
 		return err == nil && info.Size() == 12<<20
 	})
-	b.holdsAll()
+	b.checkNothingLost()
 	if b.acked <= before {
 		t.Error("nothing was acked")
 	}
 }
 
-// A full disk that nobody watches: where the log cannot make its next file the
-// node stops itself, with nothing lost that was acked, and starts again when
-// there is room.
-func TestLogWithoutRoom(t *testing.T) {
+// Without a space reserve, the node stops itself when the log cannot create its next segment. No
+// acknowledged op is lost, and the node starts again once there is space.
+func TestNodeStopsWhenLogHasNoSpace(t *testing.T) {
 	dir := smallVolume(t, 24<<20)
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
 		cfg.Dir = filepath.Join(dir, "hub")
-		cfg.Sizes.Checkpoint, cfg.Timing.CheckpointInterval = 1<<30, time.Hour // the store would die of it
+		cfg.Sizes.Checkpoint, cfg.Timing.CheckpointInterval = 1<<30, time.Hour // a checkpoint would make the store fail first
 	})
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
-	b := &bulk{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
+	b := &bulkPublisher{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
 	hubtest.Eventually(t, "the node's end", func() bool { b.publish(); return node.FatalError() != nil })
 	if err := node.FatalError(); !errors.Is(err, replica.ErrStopped) {
 		t.Errorf("the node ended with %v", err)
@@ -207,6 +209,6 @@ func TestLogWithoutRoom(t *testing.T) {
 	}
 	c.Restart(node)
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
-	b.holdsAll()
+	b.checkNothingLost()
 	hubtest.Eventually(t, "ops being taken again", func() bool { return b.publish() == "" })
 }

@@ -16,10 +16,10 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// corrupt changes one register in one node's memory, which no checksum sees.
+// corrupt changes one register in a node's memory, where no checksum detects it.
 func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 	t.Helper()
-	rogue := other
+	rogue := outsider
 	rogue.Site = globex.Site
 	wrong := op(rogue, 1, "title")
 	wrong.Value = crdt.Plain(value.Text("not what it was"))
@@ -28,7 +28,7 @@ func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 			Site: rogue.Site, Agent: rogue.Name, Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{wrong},
 		}},
 	}
-	done, err := h.State().Prepare(entry) // keeps the node's own entries away
+	done, err := h.State().Prepare(entry) // blocks the node from applying log entries meanwhile
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -39,17 +39,17 @@ func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
 	}
 }
 
-// A node is away and the other two differ. Whoever is asked whom to believe can
-// say so: the orders that end the dispute are taken during it.
-func TestDisputeIsEndedByOrders(t *testing.T) {
+// With one node down and the other two diverged, the hub rejects writes. It must still accept the
+// membership changes with which an operator resolves the divergence.
+func TestRemovingNodesResolvesDivergence(t *testing.T) {
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.AuditInterval = 50 * time.Millisecond })
 	ctx := t.Context()
 	p := newPublisher(c, acme)
 	if err := p.publish(ctx, 1, 10); err != nil {
 		t.Fatal(err)
 	}
-	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
-	equalDigests(t, c)
+	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
+	awaitEqualDigests(t, c)
 	right := c.Leader()
 	var wrong, missing *hubtest.Node
 	for _, n := range c.Nodes() {

@@ -18,9 +18,9 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// The drill: a hub of three writes, is saved, and loses every disk. One node is
-// restored, the others join it under their old names with empty directories; all
-// hold what was saved, in a new epoch, and the hub goes on.
+// A three-node hub is backed up and then loses every disk. One node is restored, and the others
+// rejoin under their old names with empty directories. All of them have the backed-up state in a
+// new epoch, and the hub accepts writes.
 func TestRestoreDrill(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
@@ -28,8 +28,8 @@ func TestRestoreDrill(t *testing.T) {
 	if err := p.publish(t.Context(), 1, 200); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
-	members(t, c, "three voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
+	awaitEqualDigests(t, c)
+	awaitMembers(t, c, "three voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)
@@ -70,8 +70,8 @@ func TestRestoreDrill(t *testing.T) {
 			c.Rejoin(n)
 		}
 	}
-	members(t, c, "three voters again", func(m admin.Members) bool { return len(m.Members) == 3 && m.Tolerance() == 1 })
-	equalDigests(t, c)
+	awaitMembers(t, c, "three voters again", func(m admin.Members) bool { return len(m.Members) == 3 && m.Tolerance() == 1 })
+	awaitEqualDigests(t, c)
 	info, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil || info.Digest != saved.Meta.Pacts[0] || info.Epoch != restored.NewEpoch || info.Epoch == saved.Epoch {
 		t.Fatalf("restored %+v, %v, saved %+v", info, err, saved.Meta.Pacts)
@@ -79,20 +79,21 @@ func TestRestoreDrill(t *testing.T) {
 	if fork := (crdt.Fork{Child: restored.NewEpoch, Parent: saved.Epoch, At: info.Head}); len(info.Lineage) != 1 || info.Lineage[0] != fork {
 		t.Errorf("lineage %+v, want %+v", info.Lineage, fork)
 	}
-	goesOn(t, c)
+	checkAcceptsMissingOps(t, c)
 	if _, err := backup.Restore(from, backup.Target{Dir: first.Dir}); err == nil || errors.Is(err, os.ErrNotExist) {
 		t.Errorf("restored over a running node: %v", err)
 	}
 }
 
-// goesOn says again what the backup lacked, and finds it on every node.
-func goesOn(t *testing.T, c *hubtest.Cluster) {
+// checkAcceptsMissingOps republishes the ops that the backup lacks and checks that every node has
+// them.
+func checkAcceptsMissingOps(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 201, 50); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	for _, n := range c.Nodes() {
 		if err := n.FatalError(); err != nil {
 			t.Errorf("%s stopped itself: %v", n.Name, err)

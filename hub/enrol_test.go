@@ -22,13 +22,13 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// enrolling is a hub of size nodes, all of which sign.
-func enrolling(tb testing.TB, size int) *hubtest.Cluster {
+// startWithAuthority starts a hub in which every node can sign certificates.
+func startWithAuthority(tb testing.TB, size int) *hubtest.Cluster {
 	tb.Helper()
-	return enrollingAt(tb, size, time.Now)
+	return startWithAuthorityAndClock(tb, size, time.Now)
 }
 
-func enrollingAt(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster {
+func startWithAuthorityAndClock(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster {
 	tb.Helper()
 	signer, err := authority.New("signer", time.Now)
 	if err != nil {
@@ -37,8 +37,8 @@ func enrollingAt(tb testing.TB, size int, now func() time.Time) *hubtest.Cluster
 	return hubtest.StartStable(tb, size, tickets(), func(cfg *hub.Config) { cfg.Sign, cfg.Now = signer.Sign, now })
 }
 
-// token issues one at the leader.
-func token(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enroll.Token {
+// createToken creates a join token on the leader.
+func createToken(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enroll.Token {
 	tb.Helper()
 	t, request, err := enroll.New(c.ID(), node, "", string(c.Authority().CertPEM()), until)
 	if err != nil {
@@ -48,19 +48,19 @@ func token(tb testing.TB, c *hubtest.Cluster, node string, until time.Time) enro
 	return t
 }
 
-// Whatever is wrong with a token reads alike and spends nothing: afterwards the
-// right one still works, once.
-func TestTokensThatOpenNothing(t *testing.T) {
+// All invalid tokens get the same error and consume nothing: the valid token still works
+// afterwards, once.
+func TestInvalidTokensAreRejectedAlike(t *testing.T) {
 	wall := &clock{now: time.Now()}
-	c := enrollingAt(t, 3, wall.Now)
-	good := token(t, c, "n4", time.Now().Add(time.Hour))
-	late := token(t, c, "n5", wall.Now().Add(time.Second))
+	c := startWithAuthorityAndClock(t, 3, wall.Now)
+	good := createToken(t, c, "n4", time.Now().Add(time.Hour))
+	late := createToken(t, c, "n5", wall.Now().Add(time.Second))
 	at := c.Leader()
 	try := func(with enroll.Token) string {
 		_, err := enroll.Enrol(t.Context(), at.NodeAddress(), with, "localhost:7001", "localhost:7002")
 		return codeOf(err)
 	}
-	everybodyTold(t, at)
+	awaitAnnouncements(t, at)
 	wall.add(2 * time.Second)
 	before := at.Hub().State().Membership()
 	for name, change := range map[string]func(*enroll.Token){
@@ -82,16 +82,16 @@ func TestTokensThatOpenNothing(t *testing.T) {
 	if code := try(good); code != "" {
 		t.Errorf("the right token: %q", code)
 	}
-	if code := try(good); code != "token.invalid" { // by another key
+	if code := try(good); code != "token.invalid" { // with a different key
 		t.Errorf("a spent token: %q", code)
 	}
 	hubtest.Eventually(t, "a bound on tries", func() bool { return try(late) == "enrol.rate" })
 }
 
-// Of several that hold one token, at different nodes, exactly one gets in.
+// If several callers use one token at different nodes, exactly one succeeds.
 func TestTokenRace(t *testing.T) {
-	c := enrolling(t, 3)
-	one := token(t, c, "n4", time.Now().Add(time.Hour))
+	c := startWithAuthority(t, 3)
+	one := createToken(t, c, "n4", time.Now().Add(time.Hour))
 	leader := c.Leader().Hub()
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "the token at "+n.Name, func() bool {
@@ -115,10 +115,10 @@ func TestTokenRace(t *testing.T) {
 	}
 }
 
-// An answer that is lost costs no token: the same key may ask again, and no other one.
-func TestLostAnswerOfEnrol(t *testing.T) {
-	c := enrolling(t, 3)
-	one := token(t, c, "n4", time.Now().Add(time.Hour))
+// A lost response does not waste the token: the same key may retry, but no other key.
+func TestEnrollCanBeRetriedWithSameKey(t *testing.T) {
+	c := startWithAuthority(t, 3)
+	one := createToken(t, c, "n4", time.Now().Add(time.Hour))
 	key, err := enroll.NewKey()
 	if err != nil {
 		t.Fatal(err)
@@ -134,11 +134,11 @@ func TestLostAnswerOfEnrol(t *testing.T) {
 	}
 }
 
-// Where no node holds the authority any more, who brings a copy of it and a token
-// gets in; with another authority nothing is spent.
-func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
+// If no node has the CA key, a caller with a copy of it and a token can enroll. A different CA does
+// not consume the token.
+func TestEnrollWithCopyOfAuthority(t *testing.T) {
 	c := hubtest.StartStable(t, 2, tickets(), nil)
-	one := token(t, c, "n4", time.Now().Add(time.Hour))
+	one := createToken(t, c, "n4", time.Now().Add(time.Hour))
 	try := func(own *authority.Authority) (enroll.Granted, error) {
 		key, err := enroll.NewKey()
 		if err != nil {
@@ -168,11 +168,11 @@ func TestEnrolWithACopyOfTheAuthority(t *testing.T) {
 	}
 }
 
-// Who enrolled and has not joined can be removed: a thief's certificate opens nothing
-// from then on, and the name is gone.
-func TestWhoHasNotJoinedIsRemoved(t *testing.T) {
-	c := enrolling(t, 3)
-	stolen := token(t, c, "n4", time.Now().Add(time.Hour))
+// A node that has enrolled but not joined can be removed, which revokes a certificate obtained with
+// a stolen token.
+func TestRemoveNodeThatHasNotJoined(t *testing.T) {
+	c := startWithAuthority(t, 3)
+	stolen := createToken(t, c, "n4", time.Now().Add(time.Hour))
 	if _, err := enroll.Enrol(t.Context(), c.Leader().NodeAddress(), stolen, "localhost:7001", "localhost:7002"); err != nil {
 		t.Fatal(err)
 	}
@@ -190,16 +190,16 @@ func TestWhoHasNotJoinedIsRemoved(t *testing.T) {
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "word of it at "+n.Name, func() bool { return n.Hub().State().Membership().IsRemoved("n4") })
 	}
-	members(t, c, "the three", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
+	awaitMembers(t, c, "the three", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
 	if err := c.Leader().Hub().RemoveMember(t.Context(), admin.Remove{Node: "n5"}); codeOf(err) != replica.RefusedUnknown {
 		t.Errorf("a name that nobody ever had: %v", err)
 	}
 }
 
-// Every request of a stranger counts as a try, one for what there is not too, and has a
-// connection of its own.
-func TestStrangersAskOnceAConnection(t *testing.T) {
-	c := enrolling(t, 3)
+// Every anonymous request counts against the rate limit, even for an unknown path, and needs its
+// own connection.
+func TestAnonymousRequestsAreRateLimited(t *testing.T) {
+	c := startWithAuthority(t, 3)
 	at := c.Leader().NodeAddress()
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(c.Authority().CertPEM())
@@ -230,10 +230,10 @@ func TestStrangersAskOnceAConnection(t *testing.T) {
 	hubtest.Eventually(t, "a bound on requests", func() bool { return ask().StatusCode == http.StatusTooManyRequests })
 }
 
-// FuzzEnrol sends what a stranger may send. No token is spent, nobody is admitted.
-func FuzzEnrol(f *testing.F) {
-	c := enrolling(f, 1)
-	good := token(f, c, "n4", time.Now().Add(time.Hour))
+// FuzzEnroll sends arbitrary enrollment requests. None may consume a token or admit a node.
+func FuzzEnroll(f *testing.F) {
+	c := startWithAuthority(f, 1)
+	good := createToken(f, c, "n4", time.Now().Add(time.Hour))
 	at := c.Leader().Hub()
 	f.Fuzz(func(t *testing.T, body []byte) {
 		var e admin.Enrol
@@ -241,7 +241,7 @@ func FuzzEnrol(f *testing.F) {
 			return
 		}
 		before := at.State().Membership()
-		for _, secret := range []string{e.Secret, good.Secret} { // a thief may know one, and no more
+		for _, secret := range []string{e.Secret, good.Secret} { // the secret alone must not be enough
 			e.Secret = secret
 			if got, err := hub.EnrolRaw(t.Context(), at, e); err == nil {
 				t.Fatalf("%s enrolled: %+v", body, got)

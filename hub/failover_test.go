@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The leader dies again and again while two agents publish. Nothing that was
-// acked is lost, each op counts once, and every node holds the same and serves it.
+// The leader fails twice while two agents publish. No acknowledged op is lost or applied twice, and
+// every node serves the same feed.
 func TestLeaderKilledMidStream(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
@@ -53,7 +53,7 @@ func TestLeaderKilledMidStream(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	head := headOf(t, c)
 	if head != 2*batches*ops {
 		t.Fatalf("head is %d after %d ops on registers of their own: something was applied twice or not at all", head, 2*batches*ops)
@@ -74,8 +74,8 @@ func TestLeaderKilledMidStream(t *testing.T) {
 	}
 }
 
-// With its peers gone a leader steps down: it is not ready, and not unhealthy.
-func TestMinority(t *testing.T) {
+// A leader that loses its majority steps down. It is then not ready, but still healthy.
+func TestLeaderWithoutMajorityStepsDown(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
 	leader := c.Leader()

@@ -22,9 +22,9 @@ import (
 )
 
 var (
-	acme   = identity.Agent{Site: "acme", Name: "main"}
-	globex = identity.Agent{Site: "globex", Name: "main"}
-	other  = identity.Agent{Site: "initech", Name: "main"}
+	acme     = identity.Agent{Site: "acme", Name: "main"}
+	globex   = identity.Agent{Site: "globex", Name: "main"}
+	outsider = identity.Agent{Site: "initech", Name: "main"}
 )
 
 func tickets() []*pact.Pact {
@@ -36,29 +36,29 @@ func tickets() []*pact.Pact {
 	}}
 }
 
-// op is always the same for the same seq: what is sent again are the same bytes.
-func op(who identity.Agent, seq crdt.Seq, field crdt.Field) crdt.Op {
+// op returns the same op for the same arguments, so that a retry sends identical bytes.
+func op(agent identity.Agent, seq crdt.Seq, field crdt.Field) crdt.Op {
 	return crdt.Op{
 		Key: crdt.Key{
 			Pact: "tickets", Type: "ticket", Field: field,
-			Record: crdt.RecordID{0: who.Site[0], 13: byte(seq >> 16), 14: byte(seq >> 8), 15: byte(seq)},
+			Record: crdt.RecordID{0: agent.Site[0], 13: byte(seq >> 16), 14: byte(seq >> 8), 15: byte(seq)},
 		},
-		Stamp: crdt.StampOf(1_700_000_000_000+int64(seq), 0), Author: author(who), Seq: seq, PactVersion: 1, Binding: 1,
+		Stamp: crdt.StampOf(1_700_000_000_000+int64(seq), 0), Author: author(agent), Seq: seq, PactVersion: 1, Binding: 1,
 		Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text(fmt.Sprintf("%s %d", field, seq))),
 	}
 }
 
-func author(who identity.Agent) crdt.Author {
-	return crdt.Author{Site: who.Site, Agent: who.Name, Incarnation: 1}
+func author(agent identity.Agent) crdt.Author {
+	return crdt.Author{Site: agent.Site, Agent: agent.Name, Incarnation: 1}
 }
 
-func batch(who identity.Agent, epoch crdt.Epoch, from crdt.Seq, n int) wire.Batch {
+func batch(agent identity.Agent, epoch crdt.Epoch, from crdt.Seq, n int) wire.Batch {
 	b := wire.Batch{ID: uint64(from), Pact: "tickets", Epoch: epoch}
 	if from > 1 {
-		b.After = crdt.OpID{Author: author(who), Seq: from - 1}
+		b.After = crdt.OpID{Author: author(agent), Seq: from - 1}
 	}
 	for i := range n {
-		b.Ops = append(b.Ops, op(who, from+crdt.Seq(i), "title"))
+		b.Ops = append(b.Ops, op(agent, from+crdt.Seq(i), "title"))
 	}
 	return b
 }
@@ -68,7 +68,7 @@ func epochOf(c *hubtest.Cluster) crdt.Epoch {
 	return epoch
 }
 
-// publishOnce sends one batch over a stream of its own.
+// publishOnce sends one batch on a new stream.
 func publishOnce(ctx context.Context, client *wire.Client, b wire.Batch) (wire.BatchResult, error) {
 	ctx, cancel := context.WithTimeout(ctx, hubtest.Timeout)
 	defer cancel()
@@ -83,8 +83,8 @@ func publishOnce(ctx context.Context, client *wire.Client, b wire.Batch) (wire.B
 	return stream.Recv()
 }
 
-// publisher sends an agent's ops to whichever node takes them, again and again
-// until they are acked, and keeps the acks.
+// publisher sends an agent's ops to each node in turn until they are acknowledged, and records
+// their offsets.
 type publisher struct {
 	c       *hubtest.Cluster
 	who     identity.Agent
@@ -95,16 +95,16 @@ type publisher struct {
 	acked map[crdt.Seq]crdt.Offset
 }
 
-func newPublisher(c *hubtest.Cluster, who identity.Agent) *publisher {
-	p := &publisher{c: c, who: who, epoch: epochOf(c), acked: map[crdt.Seq]crdt.Offset{}}
+func newPublisher(c *hubtest.Cluster, agent identity.Agent) *publisher {
+	p := &publisher{c: c, who: agent, epoch: epochOf(c), acked: map[crdt.Seq]crdt.Offset{}}
 	for _, n := range c.Nodes() {
-		p.clients = append(p.clients, c.Client(n, who))
+		p.clients = append(p.clients, c.Client(n, agent))
 	}
 	return p
 }
 
-// publish returns when ops from..from+n-1 are acked, or an error when something
-// is answered that sending the same bytes again does not cure.
+// publish retries until ops from..from+n-1 are acknowledged. It fails if an op is refused
+// permanently.
 func (p *publisher) publish(ctx context.Context, from crdt.Seq, n int) error {
 	b := batch(p.who, p.epoch, from, n)
 	for turn := 0; ; turn++ {
@@ -135,8 +135,7 @@ func (p *publisher) publish(ctx context.Context, from crdt.Seq, n int) error {
 	}
 }
 
-// collect reads a feed from a node until the cursor reaches head, checking that
-// it is ordered and unique.
+// collect reads a feed until the cursor reaches head, and checks that offsets strictly increase.
 func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Offset) map[crdt.OpID]crdt.Offset {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), hubtest.Timeout)
@@ -150,7 +149,7 @@ func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Of
 	for {
 		slice, err := feed.Recv()
 		if reason := wire.ReasonOf(err); len(seen) == 0 && (reason == wire.ReasonLeaderNone || reason == wire.ReasonHubBusy) {
-			time.Sleep(5 * time.Millisecond) // an election is under way
+			time.Sleep(5 * time.Millisecond) // an election is in progress
 			if feed, err = client.Subscribe(ctx, "tickets", from); err == nil {
 				continue
 			}
@@ -171,8 +170,8 @@ func collect(t testing.TB, client *wire.Client, from crdt.Position, head crdt.Of
 	}
 }
 
-// equalDigests waits until all running nodes stand at one head, and compares.
-func equalDigests(t testing.TB, c *hubtest.Cluster) {
+// awaitEqualDigests waits until all running nodes have the same digest of the pact "tickets".
+func awaitEqualDigests(t testing.TB, c *hubtest.Cluster) {
 	t.Helper()
 	hubtest.Eventually(t, "equal digests on all nodes", func() bool {
 		var digests []string

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// frozen takes connections as a node of the hub, and never answers.
+// frozen listens like a node of the hub, accepts connections and never responds.
 func frozen(t *testing.T, c *hubtest.Cluster) (address string) {
 	t.Helper()
 	settings := c.TLS(identity.Node{Hub: c.ID(), Name: "n9"})
@@ -36,16 +36,16 @@ func frozen(t *testing.T, c *hubtest.Cluster) (address string) {
 			}
 			go func() {
 				defer conn.Close()
-				_, _ = io.Copy(io.Discard, conn) // until the caller goes
+				_, _ = io.Copy(io.Discard, conn) // until the caller disconnects
 			}()
 		}
 	}()
 	return listener.Addr().String()
 }
 
-// A node that takes a call and falls silent, as a frozen process does, holds up
-// neither what a node says of itself, nor a token, nor an order that is handed on.
-func TestFrozenNodeHoldsUpNobody(t *testing.T) {
+// Calls to a node that accepts the connection and then stops responding, like a frozen process,
+// time out.
+func TestCallsToFrozenNodeTimeOut(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { hub.Hurry(cfg, 50*time.Millisecond) })
 	h, address := c.Leader().Hub(), frozen(t, c)
 	ctx, cancel := context.WithTimeout(t.Context(), hubtest.Timeout)

@@ -9,9 +9,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// rewrites writes one title of pact kept so often. Some of it is in a checkpoint,
-// some is not.
-func rewrites(t *testing.T, c *hubtest.Cluster, n int) (ops []crdt.Op) {
+// rewriteTitle writes one title in the pact "kept" n times, with a checkpoint halfway.
+func rewriteTitle(t *testing.T, c *hubtest.Cluster, n int) (ops []crdt.Op) {
 	t.Helper()
 	client := c.Client(c.Leader(), acme)
 	stream, err := client.Publish(t.Context())
@@ -46,8 +45,8 @@ func rewrites(t *testing.T, c *hubtest.Cluster, n int) (ops []crdt.Op) {
 	return ops
 }
 
-// Every node answers alike about what a register was, members only, with a code
-// where nothing is kept.
+// Every node serves the same history, only to members of the pact, and returns a reason code if
+// there is none.
 func TestHistoryOverTheWire(t *testing.T) {
 	kept := *tickets()[0]
 	kept.Name, kept.Limits = "kept", pact.Limits{HistoryDays: 30}
@@ -58,7 +57,7 @@ func TestHistoryOverTheWire(t *testing.T) {
 		_, err := c.Leader().Hub().State().Pact("kept")
 		return err == nil
 	})
-	ops := rewrites(t, c, 5)
+	ops := rewriteTitle(t, c, 5)
 	key := ops[0].Key
 	for _, n := range c.Nodes() {
 		client := c.Client(n, globex)
@@ -87,12 +86,12 @@ func TestHistoryOverTheWire(t *testing.T) {
 				t.Fatalf("%s: as of version %d: %+v, %v", n.Name, i, was, err)
 			}
 		}
-		refusesHistory(t, c, n, key, all[4].Millis)
+		checkHistoryRefusals(t, c, n, key, all[4].Millis)
 	}
 }
 
-// refusesHistory asks a node what it must not answer.
-func refusesHistory(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key crdt.Key, now int64) {
+// checkHistoryRefusals sends history requests that the node must refuse.
+func checkHistoryRefusals(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key crdt.Key, now int64) {
 	t.Helper()
 	ctx, client := t.Context(), c.Client(n, globex)
 	none := key
@@ -104,10 +103,10 @@ func refusesHistory(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key crdt.
 	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonHistoryDisabled {
 		t.Errorf("a pact without history: %v", err)
 	}
-	if _, err := c.Client(n, other).History(ctx, wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
+	if _, err := c.Client(n, outsider).History(ctx, wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
 		t.Errorf("a site that is no member: %v", err)
 	}
-	if _, err := c.Client(n, other).AsOf(ctx, wire.AsOfQuery{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
+	if _, err := c.Client(n, outsider).AsOf(ctx, wire.AsOfQuery{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
 		t.Errorf("a site that is no member: %v", err)
 	}
 	none.Pact = "nothing"

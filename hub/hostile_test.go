@@ -36,25 +36,24 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Bad input, and that nothing else is touched by it. Frames that break a rule and
-// ops that are malformed: badinput_test.go. The node port's own certificates: package
-// replica.
+// These tests check that hostile input does not change the state. See badinput_test.go for invalid
+// frames and malformed ops.
 
-// untouched fails unless every node's pacts are the same after do: registers,
-// heads, and what the authors have spent.
-func untouched(t *testing.T, c *hubtest.Cluster, do func()) {
+// checkStateUnchanged checks that do changes no register, feed head or author sequence number on
+// any node.
+func checkStateUnchanged(t *testing.T, c *hubtest.Cluster, do func()) {
 	t.Helper()
-	unchanged(t, c, func(*command.PactDigest) {}, do)
+	checkUnchanged(t, c, func(*command.PactDigest) {}, do)
 }
 
-// registersUntouched is untouched where an author spends seqs of its own on what
-// is refused for good.
-func registersUntouched(t *testing.T, c *hubtest.Cluster, do func()) {
+// checkRegistersUnchanged is like checkStateUnchanged but ignores author sequence numbers, which
+// permanently refused ops consume.
+func checkRegistersUnchanged(t *testing.T, c *hubtest.Cluster, do func()) {
 	t.Helper()
-	unchanged(t, c, func(d *command.PactDigest) { d.Authors = command.PactDigest{}.Authors }, do)
+	checkUnchanged(t, c, func(d *command.PactDigest) { d.Authors = command.PactDigest{}.Authors }, do)
 }
 
-func unchanged(t *testing.T, c *hubtest.Cluster, without func(*command.PactDigest), do func()) {
+func checkUnchanged(t *testing.T, c *hubtest.Cluster, without func(*command.PactDigest), do func()) {
 	t.Helper()
 	digests := func() (out [][]command.PactDigest) {
 		for _, n := range c.Nodes() {
@@ -74,8 +73,8 @@ func unchanged(t *testing.T, c *hubtest.Cluster, without func(*command.PactDiges
 	}
 }
 
-// Ops of forged authors, outside the pact and from the future are refused for
-// good; the state stays as it was, and honest ops go on winning.
+// Ops with forged authors, outside the pact or with future stamps are refused permanently. The
+// state is unchanged, and later valid ops are applied.
 func TestHostileOps(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
@@ -104,16 +103,16 @@ func TestHostileOps(t *testing.T) {
 		{"before the last stamp", stamp(crdt.StampMax - 1), future},
 		{"the last stamp", stamp(crdt.StampMax), future},
 	} {
-		who := identity.Agent{Site: "acme", Name: crdt.AgentName(fmt.Sprintf("hostile-%d", i))}
-		b := batch(who, epoch, 1, 1)
-		b.Ops[0].Key.Record = op(acme, 1, "title").Key.Record // one that is there
+		agent := identity.Agent{Site: "acme", Name: crdt.AgentName(fmt.Sprintf("hostile-%d", i))}
+		b := batch(agent, epoch, 1, 1)
+		b.Ops[0].Key.Record = op(acme, 1, "title").Key.Record // an existing record
 		tc.spoil(&b.Ops[0])
-		check := registersUntouched
-		if tc.reasons[0] == wire.ReasonAuthorForged { // nobody's seq is spent
-			check = untouched
+		check := checkRegistersUnchanged
+		if tc.reasons[0] == wire.ReasonAuthorForged { // consumes no sequence number
+			check = checkStateUnchanged
 		}
 		check(t, c, func() {
-			result, err := publishOnce(t.Context(), c.Client(leader, who), b)
+			result, err := publishOnce(t.Context(), c.Client(leader, agent), b)
 			if err != nil {
 				t.Errorf("%s: %v", tc.name, err)
 				return
@@ -123,17 +122,17 @@ func TestHostileOps(t *testing.T) {
 			}
 		})
 	}
-	honest := batch(globex, epoch, 1, 1)
-	honest.Ops[0].Key.Record = op(acme, 1, "title").Key.Record
-	honest.Ops[0].Stamp = crdt.StampAt(time.Now())
-	result, err := publishOnce(t.Context(), c.Client(leader, globex), honest)
+	legitimate := batch(globex, epoch, 1, 1)
+	legitimate.Ops[0].Key.Record = op(acme, 1, "title").Key.Record
+	legitimate.Ops[0].Stamp = crdt.StampAt(time.Now())
+	result, err := publishOnce(t.Context(), c.Client(leader, globex), legitimate)
 	if err != nil || result.Results[0].Outcome != wire.OutcomeApplied {
 		t.Fatalf("an honest op: %+v, %v", result.Results, err)
 	}
 }
 
-// What was sent before is answered as before, in whatever order it comes again;
-// what would leave a gap is turned away. The state does not move.
+// Replayed batches are acknowledged again in any order, and a batch that would leave a gap is
+// rejected. The state is unchanged.
 func TestReplayedAndReorderedBatches(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
@@ -146,7 +145,7 @@ func TestReplayedAndReorderedBatches(t *testing.T) {
 			t.Fatalf("batch %d: %+v, %v", i, result.Results, err)
 		}
 	}
-	untouched(t, c, func() {
+	checkStateUnchanged(t, c, func() {
 		for _, i := range []int{9, 0, 5, 5, 1, 9, 4, 3, 2, 8, 7, 6, 0} {
 			result, err := publishOnce(t.Context(), client, sent[i])
 			if err != nil {
@@ -162,16 +161,16 @@ func TestReplayedAndReorderedBatches(t *testing.T) {
 		if err != nil || late.Results[0].Outcome != wire.OutcomeGap || late.Results[9].Outcome != wire.OutcomeGap {
 			t.Errorf("a batch before its predecessor: %+v, %v", late.Results, err)
 		}
-		stranger, err := publishOnce(t.Context(), c.Client(leader, globex), sent[0])
-		if err != nil || stranger.Results[0].Reason != wire.ReasonAuthorForged {
-			t.Errorf("replayed by another site: %+v, %v", stranger.Results, err)
+		foreign, err := publishOnce(t.Context(), c.Client(leader, globex), sent[0])
+		if err != nil || foreign.Results[0].Reason != wire.ReasonAuthorForged {
+			t.Errorf("replayed by another site: %+v, %v", foreign.Results, err)
 		}
 	})
 }
 
-// Names that somebody makes up leave nothing behind: no memory, no metric.
-func TestHundredThousandPactNames(t *testing.T) {
-	const names, perGreeting, published = 100_000, wire.MaxPacts, 2000
+// Unknown pact names leave no memory or metric series behind.
+func TestUnknownPactNamesLeaveNoTrace(t *testing.T) {
+	const names, perHandshake, published = 100_000, wire.MaxPacts, 2000
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
 	hubtest.Eventually(t, "readiness", func() bool { return leader.Hub().Readyz() == nil })
@@ -179,9 +178,9 @@ func TestHundredThousandPactNames(t *testing.T) {
 	if _, err := publishOnce(t.Context(), client, batch(acme, epoch, 1, 1)); err != nil {
 		t.Fatal(err)
 	}
-	greet := func(from int) {
+	handshake := func(from int) {
 		var hello wire.HandshakeRequest
-		for i := range perGreeting {
+		for i := range perHandshake {
 			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("made-up-%06d", from+i)))
 		}
 		welcome, err := client.Handshake(t.Context(), hello)
@@ -209,12 +208,12 @@ func TestHundredThousandPactNames(t *testing.T) {
 			t.Fatalf("%+v, %v", result.Results, err)
 		}
 	}
-	greet(0)
+	handshake(0)
 	publish(0)
 	heap, series := heapBytes(), seriesOf(leader)
-	untouched(t, c, func() {
-		for from := 0; from < names; from += perGreeting {
-			greet(from)
+	checkStateUnchanged(t, c, func() {
+		for from := 0; from < names; from += perHandshake {
+			handshake(from)
 		}
 		for i := range published {
 			publish(i)
@@ -246,7 +245,7 @@ func seriesOf(n *hubtest.Node) (series int) {
 	return series
 }
 
-// A message of 100 MB is refused by its length, with the limit.
+// A 100 MB message is rejected by its length, with an error that names the limit.
 func TestHugeMessage(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader := c.Leader()
@@ -258,7 +257,7 @@ func TestHugeMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	untouched(t, c, func() {
+	checkStateUnchanged(t, c, func() {
 		err := sendFrame(t, conn, make(frame, 100<<20))
 		if status.Code(err) != codes.ResourceExhausted || !strings.Contains(err.Error(), "vs. 4194304") {
 			t.Errorf("100 MB: %v", err)
@@ -269,7 +268,7 @@ func TestHugeMessage(t *testing.T) {
 	}
 }
 
-// forger makes certificates of a hub's own authority that no honest one makes.
+// forger signs invalid certificates with a given CA.
 type forger struct {
 	t    *testing.T
 	root *x509.Certificate
@@ -294,9 +293,9 @@ func newForger(t *testing.T, a *authority.Authority) *forger {
 	return f
 }
 
-// issue signs a certificate with these URIs that ends then; self signs it with
-// its own key.
-func (f *forger) issue(ends time.Time, self bool, ids ...identity.Identity) tls.Certificate {
+// issue returns a certificate with the given identities and expiry. If selfSigned is set, it is
+// signed with its own key.
+func (f *forger) issue(expires time.Time, selfSigned bool, ids ...identity.Identity) tls.Certificate {
 	f.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -307,11 +306,11 @@ func (f *forger) issue(ends time.Time, self bool, ids ...identity.Identity) tls.
 		uris = append(uris, id.URI())
 	}
 	template := &x509.Certificate{
-		SerialNumber: big.NewInt(1), URIs: uris, NotBefore: ends.Add(-48 * time.Hour), NotAfter: ends,
+		SerialNumber: big.NewInt(1), URIs: uris, NotBefore: expires.Add(-48 * time.Hour), NotAfter: expires,
 		KeyUsage: x509.KeyUsageDigitalSignature, ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth, x509.ExtKeyUsageServerAuth},
 	}
 	parent, signer := f.root, f.key
-	if self {
+	if selfSigned {
 		parent, signer = template, key
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, parent, key.Public(), signer)
@@ -321,15 +320,15 @@ func (f *forger) issue(ends time.Time, self bool, ids ...identity.Identity) tls.
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// wrongCertificates are none that a port for the role may take; other is the
+// wrongCertificates returns certificates that the port for own's role must reject. other is an
 // identity of the other role.
 func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Identity) map[string]tls.Certificate {
 	t.Helper()
-	stranger, err := authority.New("stranger", time.Now)
+	foreign, err := authority.New("stranger", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ours, theirs := newForger(t, c.Authority()), newForger(t, stranger)
+	ours, theirs := newForger(t, c.Authority()), newForger(t, foreign)
 	valid := time.Now().Add(time.Hour)
 	return map[string]tls.Certificate{
 		"the other role":       ours.issue(valid, false, other),
@@ -343,18 +342,18 @@ func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Ide
 	}
 }
 
-// Who shows a wrong certificate gets nothing from either port, and moves nothing:
-// no state, no term, no leader.
+// Both ports reject invalid certificates, and the attempts change neither the state nor the term or
+// leader.
 func TestWrongCertificates(t *testing.T) {
-	c := hubtest.StartStable(t, 3, tickets(), nil) // terms change for no other reason
+	c := hubtest.StartStable(t, 3, tickets(), nil) // rules out unrelated elections
 	leader := c.Leader()
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 5); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	node := identity.Node{Hub: c.ID(), Name: "n2"}
 	term := leader.Hub().Status().Term
-	untouched(t, c, func() {
+	checkStateUnchanged(t, c, func() {
 		for name, cert := range wrongCertificates(t, c, acme, node) {
 			secure := &tls.Config{Certificates: []tls.Certificate{cert}, RootCAs: c.Authority().Pool(), MinVersion: tls.VersionTLS13}
 			conn, err := grpc.NewClient(leader.Address(), append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(secure)))...)
@@ -368,7 +367,7 @@ func TestWrongCertificates(t *testing.T) {
 		}
 		for name, cert := range wrongCertificates(t, c, node, acme) {
 			for _, protocols := range [][]string{nil, {"entente-node/1"}} {
-				if err := knock(leader.NodeAddress(), cert, protocols); err == nil {
+				if err := probeNodePort(leader.NodeAddress(), cert, protocols); err == nil {
 					t.Errorf("the port for nodes takes %s, protocols %q", name, protocols)
 				}
 			}
@@ -377,8 +376,8 @@ func TestWrongCertificates(t *testing.T) {
 	if s := leader.Hub().Status(); !s.Leading || s.Term != term {
 		t.Errorf("the leader leads: %v, in term %d, before %d", s.Leading, s.Term, term)
 	}
-	honest := newForger(t, c.Authority()).issue(time.Now().Add(time.Hour), false, node)
-	if err := knock(leader.NodeAddress(), honest, nil); err != nil {
+	legitimate := newForger(t, c.Authority()).issue(time.Now().Add(time.Hour), false, node)
+	if err := probeNodePort(leader.NodeAddress(), legitimate, nil); err != nil {
 		t.Errorf("the port for nodes refuses a node: %v", err)
 	}
 	if _, err := c.Client(leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
@@ -386,9 +385,9 @@ func TestWrongCertificates(t *testing.T) {
 	}
 }
 
-// knock shakes hands and says something that raft does not know, to which only
-// who was let in gets an orderly end of the connection.
-func knock(address string, cert tls.Certificate, protocols []string) error {
+// probeNodePort completes a TLS handshake and sends an invalid Raft message. Only an authenticated
+// caller sees the connection close cleanly.
+func probeNodePort(address string, cert tls.Certificate, protocols []string) error {
 	dialer := tls.Dialer{Config: &tls.Config{
 		Certificates: []tls.Certificate{cert}, InsecureSkipVerify: true, MinVersion: tls.VersionTLS13, NextProtos: protocols,
 	}}
@@ -404,7 +403,7 @@ func knock(address string, cert tls.Certificate, protocols []string) error {
 		return err
 	}
 	_, err = conn.Read(make([]byte, 1))
-	if err == nil || errors.Is(err, io.EOF) { // let in, and then not understood
+	if err == nil || errors.Is(err, io.EOF) { // authenticated, then rejected by Raft
 		return nil
 	}
 	return err

@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func TestOneNode(t *testing.T) {
+func TestSingleNodeKeepsOpsAcrossRestarts(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	node := c.Leader()
 	ctx := context.Background()
@@ -57,7 +57,7 @@ func TestOneNode(t *testing.T) {
 	}
 }
 
-// nopListener is a listener by name only.
+// nopListener is a non-nil listener that must not be used.
 type nopListener struct{ net.Listener }
 
 func headOf(t testing.TB, c *hubtest.Cluster) crdt.Offset {
@@ -69,8 +69,8 @@ func headOf(t testing.TB, c *hubtest.Cluster) crdt.Offset {
 	return info.Head
 }
 
-// A follower sends publishers to the leader, and serves the feed as it grows.
-func TestFollower(t *testing.T) {
+// A follower redirects publishers to the leader and serves the feed itself.
+func TestFollowerRedirectsWritesAndServesFeed(t *testing.T) {
 	c := hubtest.StartStable(t, 3, tickets(), nil)
 	leader := c.Leader()
 	follower := c.Nodes()[0]
@@ -79,7 +79,7 @@ func TestFollower(t *testing.T) {
 	}
 	ctx := t.Context()
 	hubtest.Eventually(t, "ready follower", func() bool { return follower.Hub().Readyz() == nil })
-	equalDigests(t, c) // it has the pact
+	awaitEqualDigests(t, c) // the follower has the pact now
 	epoch := epochOf(c)
 	result, err := publishOnce(ctx, c.Client(follower, acme), batch(acme, epoch, 1, 3))
 	if err != nil {
@@ -107,7 +107,7 @@ func TestFollower(t *testing.T) {
 	}
 }
 
-func TestRefusals(t *testing.T) {
+func TestPublishRefusals(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), nil)
 	leader, epoch := c.Leader(), epochOf(c)
 	ctx := t.Context()
@@ -124,7 +124,7 @@ func TestRefusals(t *testing.T) {
 		outcome wire.Outcome
 		reason  wire.Reason
 	}{
-		{"not a member", other, batch(other, epoch, 1, 1), wire.OutcomeRetry, wire.ReasonPactNotMember},
+		{"not a member", outsider, batch(outsider, epoch, 1, 1), wire.OutcomeRetry, wire.ReasonPactNotMember},
 		{"another epoch", acme, batch(acme, epoch+1, 1, 1), wire.OutcomeRetry, wire.ReasonEpochChanged},
 		{"another author", globex, batch(acme, epoch, 1, 1), wire.OutcomeRefused, wire.ReasonAuthorForged},
 		{"a gap", acme, batch(acme, epoch, 5, 1), wire.OutcomeGap, wire.ReasonSeqGap},
@@ -153,7 +153,7 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: %s %q, want %s %q", tc.name, r.Outcome, r.Reason, tc.outcome, tc.reason)
 		}
 	}
-	if _, err := c.Client(leader, other).Handshake(ctx, wire.HandshakeRequest{}); err != nil {
+	if _, err := c.Client(leader, outsider).Handshake(ctx, wire.HandshakeRequest{}); err != nil {
 		t.Errorf("greeting without pacts: %v", err)
 	}
 	node := wire.NewClient(c.Dial(leader, identity.Node{Hub: c.ID(), Name: "n9"}))
@@ -172,7 +172,7 @@ func TestRefusedFeeds(t *testing.T) {
 		cursor crdt.Position
 		reason wire.Reason
 	}{
-		{"not a member", other, crdt.Position{}, wire.ReasonPactNotMember},
+		{"not a member", outsider, crdt.Position{}, wire.ReasonPactNotMember},
 		{"another epoch", acme, crdt.Position{Epoch: epoch + 1, Offset: 1}, wire.ReasonEpochChanged},
 		{"beyond the head", acme, crdt.Position{Epoch: epoch, Offset: 99}, wire.ReasonCursorOutOfRange},
 	} {
@@ -208,7 +208,7 @@ func TestQuota(t *testing.T) {
 	}
 }
 
-// Open streams do not keep a node from stopping, and are told where things stand.
+// Open streams do not block a shutdown. They end with the reason "draining".
 func TestDrain(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.DrainTimeout = hubtest.Timeout })
 	node := c.Leader()
@@ -233,7 +233,7 @@ func TestDrain(t *testing.T) {
 	if err := node.Stop(); err != nil {
 		t.Fatal(err)
 	}
-	for err == nil { // the op comes first
+	for err == nil { // the published op arrives first
 		_, err = feed.Recv()
 	}
 	if wire.ReasonOf(err) != wire.ReasonHubDraining {
@@ -244,9 +244,8 @@ func TestDrain(t *testing.T) {
 	}
 }
 
-// A subscriber that reads nothing costs no more than what it granted, and slows
-// nobody; when it reads again it finds the newest versions.
-func TestLaggard(t *testing.T) {
+// A subscriber that stops reading does not block publishers, and catches up when it reads again.
+func TestSlowSubscriberCatchesUp(t *testing.T) {
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Timing.FeedHeartbeat = 20 * time.Millisecond })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 1); err != nil {
@@ -303,7 +302,7 @@ func TestHealthAndMetrics(t *testing.T) {
 	}
 }
 
-func TestConfigRefused(t *testing.T) {
+func TestInvalidConfig(t *testing.T) {
 	c := hubtest.Start(t, 1, nil, nil)
 	good := func() hub.Config {
 		return hub.Config{

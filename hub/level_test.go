@@ -51,7 +51,7 @@ func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 		}
 	})
 	ctx := t.Context()
-	members(t, c, "what every member says of itself", told)
+	awaitMembers(t, c, "what every member says of itself", allAnnounced)
 	offer := wire.ReseedBatch{
 		ID: 1, Pact: "tickets", Epoch: epochOf(c),
 		Registers: []wire.ReseedRegister{{Op: op(acme, 1, "title"), Origin: crdt.Position{Epoch: 77, Offset: 5}}},
@@ -62,8 +62,8 @@ func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 		t.Fatalf("an offer beside an older member: %+v, %v", result, err)
 	}
 	agreed := limited("agreed").Encode()
-	for _, who := range []identity.Agent{acme, globex} {
-		_, err = c.Client(c.Leader(), who).AcceptPact(ctx, agreed)
+	for _, agent := range []identity.Agent{acme, globex} {
+		_, err = c.Client(c.Leader(), agent).AcceptPact(ctx, agreed)
 	}
 	if wire.ReasonOf(err) != wire.ReasonMemberOutdated {
 		t.Fatalf("a pact that all accept, beside an older member: %v", err)
@@ -84,17 +84,17 @@ func TestOffersAndNewPactsWaitForTheOldestMember(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Restart(n3)
-	members(t, c, "a hub whose members are of this version", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
+	awaitMembers(t, c, "a hub whose members are of this version", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
 	hubtest.Eventually(t, "the offer to be taken", func() bool {
 		result, err := offerOnce(ctx, c.Client(c.Leader(), acme), offer)
 		return err == nil && result.Results[0].Outcome == wire.OutcomeApplied
 	})
 	hubtest.Eventually(t, "both pacts to be in force", func() bool {
-		for _, who := range []identity.Agent{acme, globex} {
-			_, err = c.Client(c.Leader(), who).AcceptPact(ctx, agreed)
+		for _, agent := range []identity.Agent{acme, globex} {
+			_, err = c.Client(c.Leader(), agent).AcceptPact(ctx, agreed)
 		}
 		_, missing := c.Leader().Hub().State().Pact("configured")
 		return err == nil && missing == nil
 	})
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 }

@@ -16,14 +16,14 @@ import (
 )
 
 func threeHealthyVoters(m admin.Members) bool {
-	return len(m.Members) == 3 && m.Tolerance() == 1 && told(m)
+	return len(m.Members) == 3 && m.Tolerance() == 1 && allAnnounced(m)
 }
 
 // awaitThreeVoters returns once every node has applied the membership and all addresses, so
 // that any two can elect a leader.
 func awaitThreeVoters(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
-	members(t, c, "three voters", threeHealthyVoters)
+	awaitMembers(t, c, "three voters", threeHealthyVoters)
 	awaitEntry(t, c, "spare")
 }
 
@@ -36,7 +36,7 @@ func awaitEntry(t *testing.T, c *hubtest.Cluster, name string) {
 	}
 }
 
-// awaitRefusal starts n and checks that it stops itself without passing for a member.
+// awaitRefusal starts n and checks that it stops itself and never counts as a live member.
 func awaitRefusal(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) {
 	t.Helper()
 	c.Restart(n)
@@ -49,7 +49,7 @@ func awaitRefusal(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) {
 	if err := n.FatalError(); !errors.Is(err, replica.ErrDirectoryLost) || !strings.Contains(err.Error(), "entente hub replace "+n.Name+" --by NEW") {
 		t.Fatalf("%s stopped with: %v", n.Name, err)
 	}
-	members(t, c, n.Name+" shown as down", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitMembers(t, c, n.Name+" shown as down", func(m admin.Members) bool { return m.Tolerance() == 0 })
 	n.Kill()
 }
 
@@ -67,7 +67,7 @@ func TestNodeOnAnEmptyDirectoryIsRefusedAndCanBeReplaced(t *testing.T) {
 		t.Errorf("second start: %v", err)
 	}
 	c.Join("n4", n.Name)
-	members(t, c, "three voters again", threeHealthyVoters)
+	awaitMembers(t, c, "three voters again", threeHealthyVoters)
 }
 
 func TestNodeOnAnOldCopyIsRefusedAndItsOwnDirectoryStillWorks(t *testing.T) {
@@ -92,7 +92,7 @@ func TestNodeOnAnOldCopyIsRefusedAndItsOwnDirectoryStillWorks(t *testing.T) {
 
 	n.Dir = own
 	c.Restart(n)
-	members(t, c, "three voters again", threeHealthyVoters)
+	awaitMembers(t, c, "three voters again", threeHealthyVoters)
 }
 
 func TestFirstNodeDoesNotFoundItsHubAgain(t *testing.T) {
@@ -119,5 +119,5 @@ func TestFirstNodeDoesNotFoundItsHubAgain(t *testing.T) {
 	}
 	c.Restart(first)
 	hubtest.Eventually(t, "refusal by a peer", func() bool { return errors.Is(first.FatalError(), replica.ErrDirectoryLost) })
-	members(t, c, "n1 shown as down", func(m admin.Members) bool { return len(m.Members) == 3 && m.Tolerance() == 0 })
+	awaitMembers(t, c, "n1 shown as down", func(m admin.Members) bool { return len(m.Members) == 3 && m.Tolerance() == 0 })
 }

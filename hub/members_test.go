@@ -18,8 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
-// members asks the leader until what it says is as wanted.
-func members(t *testing.T, c *hubtest.Cluster, what string, ok func(admin.Members) bool) admin.Members {
+// awaitMembers polls the leader's member list until ok returns true.
+func awaitMembers(t *testing.T, c *hubtest.Cluster, what string, ok func(admin.Members) bool) admin.Members {
 	t.Helper()
 	var got admin.Members
 	hubtest.Eventually(t, what, func() bool {
@@ -39,12 +39,12 @@ func roles(m admin.Members) string {
 		}
 		out = append(out, one.Node+"="+role)
 	}
-	slices.Sort(out) // who was started first need not join first
+	slices.Sort(out) // nodes may join in any order
 	return strings.Join(out, " ")
 }
 
-// told reports whether every member has told the hub of itself.
-func told(m admin.Members) bool {
+// allAnnounced reports whether every member has announced its addresses.
+func allAnnounced(m admin.Members) bool {
 	for _, one := range m.Members {
 		if one.Agents == "" {
 			return false
@@ -53,7 +53,7 @@ func told(m admin.Members) bool {
 	return true
 }
 
-// codeOf is the stable code of a refusal.
+// codeOf returns the stable code of an API error, or "".
 func codeOf(err error) string {
 	var e *adminhttp.Error
 	if errors.As(err, &e) {
@@ -62,7 +62,7 @@ func codeOf(err error) string {
 	return ""
 }
 
-func TestMembersOfFounders(t *testing.T) {
+func TestEveryNodeListsMembers(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), nil)
 	c.Leader()
@@ -82,8 +82,8 @@ func TestMembersOfFounders(t *testing.T) {
 	}
 }
 
-// A node joins a hub of three, learns, votes, and serves the feed; then a dead
-// node is replaced, and learns of it when it comes back.
+// A node joins a three-node hub, catches up and becomes a voter. Then a failed node is replaced,
+// and stops itself when it is started again.
 func TestJoinAndReplace(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
@@ -93,17 +93,19 @@ func TestJoinAndReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	n4 := c.Join("n4", "")
-	members(t, c, "four voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter n4=voter" && told(m) })
-	equalDigests(t, c)
+	awaitMembers(t, c, "four voters", func(m admin.Members) bool {
+		return roles(m) == "n1=voter n2=voter n3=voter n4=voter" && allAnnounced(m)
+	})
+	awaitEqualDigests(t, c)
 	hubtest.Eventually(t, "readiness of n4", func() bool { return n4.Hub().Readyz() == nil })
 	victim := c.Nodes()[0]
 	if victim == c.Leader() {
 		victim = c.Nodes()[1]
 	}
 	victim.Kill()
-	members(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitMembers(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
 	c.Join("n5", victim.Name)
-	members(t, c, "a hub without "+victim.Name, func(m admin.Members) bool {
+	awaitMembers(t, c, "a hub without "+victim.Name, func(m admin.Members) bool {
 		return !strings.Contains(roles(m), victim.Name) && strings.Contains(roles(m), "n5=voter") && m.Tolerance() == 1
 	})
 	if err := p.publish(ctx, 51, 50); err != nil {
@@ -112,19 +114,19 @@ func TestJoinAndReplace(t *testing.T) {
 	c.Restart(victim)
 	hubtest.Eventually(t, "the end of the removed node", func() bool { return errors.Is(victim.FatalError(), hub.ErrRemoved) })
 	victim.Kill()
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	hubtest.Eventually(t, "refusal of the removed name", func() bool {
 		return codeOf(c.Leader().Hub().Admit(ctx, victim.Name, "")) == "node.removed"
 	})
 }
 
-// Of three nodes none can be removed without another one joining first; who
-// insists must say why; and what ends the hub cannot be forced.
-func TestUnsafeOrders(t *testing.T) {
+// Removing one of three nodes needs force and a reason. A removal that loses the majority cannot be
+// forced.
+func TestUnsafeRemovalsAreRefused(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 5 * time.Second })
 	ctx := t.Context()
-	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
+	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
 	leader := c.Leader()
 	var others []*hubtest.Node
 	for _, n := range c.Nodes() {
@@ -148,14 +150,14 @@ func TestUnsafeOrders(t *testing.T) {
 		t.Errorf("forced without a reason: %v", err)
 	}
 	others[1].Kill()
-	members(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitMembers(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
 	order.Reason = "a test"
 	if err := remove(order); codeOf(err) != replica.RefusedQuorum {
 		t.Errorf("removing what the majority needs: %v", err)
 	}
 	order.Node = others[1].Name
 	hubtest.Eventually(t, "a forced removal", func() bool { return remove(order) == nil })
-	got := members(t, c, "two members", func(m admin.Members) bool { return len(m.Members) == 2 })
+	got := awaitMembers(t, c, "two members", func(m admin.Members) bool { return len(m.Members) == 2 })
 	if got.Tolerance() != 0 {
 		t.Errorf("two nodes survive %d failures", got.Tolerance())
 	}
@@ -168,7 +170,7 @@ func TestUnsafeOrders(t *testing.T) {
 func TestTransfer(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), nil)
-	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 })
+	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 })
 	for range 2 {
 		var done admin.Transferred
 		hubtest.Eventually(t, "a transfer", func() bool {
@@ -183,12 +185,11 @@ func TestTransfer(t *testing.T) {
 	}
 }
 
-// A node that comes back under other addresses tells the hub, and agents are
-// sent there.
+// A node that restarts with new addresses announces them to the hub.
 func TestMovedNode(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
-	members(t, c, "known addresses", told)
+	awaitMembers(t, c, "known addresses", allAnnounced)
 	moved := c.Leader()
 	if err := moved.Stop(); err != nil {
 		t.Fatal(err)
@@ -196,7 +197,7 @@ func TestMovedNode(t *testing.T) {
 	c.Leader()
 	c.Move(moved)
 	c.Restart(moved)
-	members(t, c, "the new address", func(m admin.Members) bool {
+	awaitMembers(t, c, "the new address", func(m admin.Members) bool {
 		for _, one := range m.Members {
 			if one.Node == moved.Name {
 				return one.Agents == moved.Address()
@@ -207,23 +208,23 @@ func TestMovedNode(t *testing.T) {
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 10); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 }
 
-// Two of three nodes are dead. The third knows nobody that leads, says so, and does
-// not say how many more may fail: that would be read as a hub that works.
-func TestDeadHubToleratesNothing(t *testing.T) {
+// With two of three nodes down, the third reports no leader and no failure tolerance, because any
+// number would suggest a working hub.
+func TestHubWithoutLeaderReportsNoTolerance(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
-	members(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && told(m) })
-	left := c.Leader()
+	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
+	survivor := c.Leader()
 	for _, n := range c.Nodes() {
-		if n != left {
+		if n != survivor {
 			n.Kill()
 		}
 	}
 	hubtest.Eventually(t, "a node without a leader", func() bool {
-		got, err := left.Hub().MembersAnywhere(t.Context())
+		got, err := survivor.Hub().MembersAnywhere(t.Context())
 		if err != nil || got.Leader != "" {
 			return false
 		}
@@ -233,7 +234,7 @@ func TestDeadHubToleratesNothing(t *testing.T) {
 		}
 		return true
 	})
-	err := left.Hub().RemoveMember(t.Context(), admin.Remove{Node: "n1"})
+	err := survivor.Hub().RemoveMember(t.Context(), admin.Remove{Node: "n1"})
 	if codeOf(err) != "leader.none" || !strings.Contains(err.Error(), "entente hub recover --dry-run -f FILE") {
 		t.Errorf("an order: %v", err)
 	}

@@ -19,8 +19,8 @@ import (
 
 var updateMetrics = flag.Bool("update-metrics", false, "rewrite docs/metrics.md")
 
-// described maps each metric of a node to its row of the page.
-func described(t *testing.T) map[string]string {
+// metricRows returns the row in docs/metrics.md for each metric of a node, by metric name.
+func metricRows(t *testing.T) map[string]string {
 	t.Helper()
 	rows := map[string]string{}
 	c := hubtest.Start(t, 1, tickets(), nil)
@@ -45,7 +45,7 @@ func describe(rows map[string]string, c prometheus.Collector) {
 	}
 }
 
-const metricsLeftOut = `
+const metricsPageFooter = `
 ## What a hub cannot measure
 
 Lag and progress end where a node hands ops to an agent's connection. Agents do not tell the hub what they have written to their systems, nor what they have yet to send.
@@ -81,15 +81,16 @@ See [authentication](authentication.md) and [webhooks](webhooks.md).
 | entente_agent_webhook_registered | system | 1 if the last attempt to register the webhook succeeded. Only with register: true. |
 `
 
-// The page lists what a node serves, each with its sentence.
+// docs/metrics.md matches the code, the alert rules use only existing metrics, and every alert has
+// a runbook.
 func TestMetricsPage(t *testing.T) {
-	rows := described(t)
+	rows := metricRows(t)
 	var b strings.Builder
 	b.WriteString("# Metrics of a hub node\n\nGenerated from the code (`go test ./hub -run TestMetricsPage -update-metrics`); a test compares. Labels come from bounded sets.\n\n| metric | labels | what it says |\n|---|---|---|\n")
 	for _, name := range slices.Sorted(maps.Keys(rows)) {
 		b.WriteString(rows[name] + "\n")
 	}
-	b.WriteString(metricsLeftOut)
+	b.WriteString(metricsPageFooter)
 	page := filepath.Join("..", "docs", "metrics.md")
 	if *updateMetrics {
 		if err := os.WriteFile(page, []byte(b.String()), 0o600); err != nil {

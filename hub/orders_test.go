@@ -15,12 +15,12 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// A successor is a node that comes in addition, and is one node's only. A voter in
-// its place would be an order to remove that nobody sees and no check has passed.
-func TestSuccessorComesInAddition(t *testing.T) {
+// A replacement must be a new node and can replace only one node. Naming a voter would be a removal
+// that bypasses the safety checks.
+func TestReplacementMustBeANewNode(t *testing.T) {
 	c := hubtest.StartStable(t, 3, tickets(), nil)
 	ctx := t.Context()
-	members(t, c, "three nodes that answer", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" && told(m) })
+	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" && allAnnounced(m) })
 	replace := func(r admin.Replace) (plan admin.Plan, err error) {
 		hubtest.Eventually(t, "an answer", func() bool {
 			plan, err = c.Leader().Hub().ReplaceMember(ctx, r)
@@ -54,20 +54,21 @@ func TestSuccessorComesInAddition(t *testing.T) {
 	}
 }
 
-// Of four voters one may leave. Two orders at once are two orders, one after the other.
-func TestOrdersAtOnce(t *testing.T) {
+// Only one of four voters may be removed, so concurrent removals must be checked one after the
+// other.
+func TestConcurrentRemovalsAreSerialized(t *testing.T) {
 	c := hubtest.StartStable(t, 4, tickets(), nil)
 	ctx := t.Context()
-	members(t, c, "four nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && len(m.Members) == 4 && told(m) })
+	awaitMembers(t, c, "four nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && len(m.Members) == 4 && allAnnounced(m) })
 	leader := c.Leader()
-	var orders sync.WaitGroup
+	var removals sync.WaitGroup
 	for _, n := range c.Nodes() {
 		if n == leader {
 			continue
 		}
-		orders.Go(func() { t.Log(n.Name, leader.Hub().RemoveMember(ctx, admin.Remove{Node: n.Name})) })
+		removals.Go(func() { t.Log(n.Name, leader.Hub().RemoveMember(ctx, admin.Remove{Node: n.Name})) })
 	}
-	orders.Wait()
+	removals.Wait()
 	var removed []string
 	for _, n := range leader.Hub().State().Membership().Nodes {
 		if n.Removed {

@@ -9,18 +9,18 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// What a node says of each pact: where it stands, how far its slowest subscriber
-// is, and of many pacts the last are one. Without a subscriber there is no lag.
+// A node reports each pact's head and subscriber lag, and aggregates pacts beyond the label limit.
+// There is no lag series without a subscriber.
 func TestPactMetrics(t *testing.T) {
 	pacts := tickets()
-	for i := range 150 { // by name, tickets is behind a hundred of them
+	for i := range 150 { // "tickets" sorts after these, so it is aggregated
 		p := *pacts[0]
 		p.Name = crdt.Pact(fmt.Sprintf("pact-%03d", i))
 		pacts = append(pacts, &p)
 	}
 	c := hubtest.Start(t, 1, pacts, nil)
 	h := c.Leader().Hub()
-	if err := newPublisher(c, acme).publish(t.Context(), 1, 7); err != nil { // to tickets
+	if err := newPublisher(c, acme).publish(t.Context(), 1, 7); err != nil { // to the pact "tickets"
 		t.Fatal(err)
 	}
 	feed, err := c.Client(c.Nodes()[0], acme).Subscribe(t.Context(), "pact-007", crdt.Position{})
@@ -32,7 +32,7 @@ func TestPactMetrics(t *testing.T) {
 	}
 	var text string
 	hubtest.Eventually(t, "subscriber that waits at the head", func() bool {
-		text = served(h)
+		text = scrape(h)
 		return strings.Contains(text, `entente_lag_seconds{pact="pact-007",site="acme"} 0`+"\n") &&
 			!strings.Contains(text, `entente_last_progress_timestamp_seconds{pact="pact-007",site="acme"} 0`)
 	})

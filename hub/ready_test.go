@@ -16,7 +16,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// readyz asks a node as a load balancer does.
+// readyz requests /readyz like a load balancer.
 func readyz(h *hub.Hub) (int, string) {
 	w := httptest.NewRecorder()
 	h.Handler().ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
@@ -31,7 +31,7 @@ func reasonOf(h *hub.Hub) wire.Reason {
 	return ""
 }
 
-// A node that is told to stop sends agents elsewhere before it does.
+// A node that is shutting down is not ready.
 func TestReadyDraining(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 1, tickets(), nil)
@@ -48,9 +48,8 @@ func TestReadyDraining(t *testing.T) {
 	}
 }
 
-// A follower whose peers are gone knows no leader and is not ready; nothing is
-// wrong with it. Once they are back it is ready again.
-func TestReadyCutOff(t *testing.T) {
+// An isolated follower is not ready but healthy. It becomes ready again when a majority is back.
+func TestIsolatedFollowerIsNotReady(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
 	leader := c.Leader()
@@ -75,20 +74,20 @@ func TestReadyCutOff(t *testing.T) {
 	hubtest.Eventually(t, "readiness once a majority is back", func() bool { return h.Readyz() == nil })
 }
 
-// A follower that was away while the log was cut learns what it missed from a
-// snapshot, and is ready then.
+// A follower that was down while the log was truncated catches up from a snapshot and then becomes
+// ready.
 func TestReadyAfterSnapshot(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
-		cfg.Sizes.TrailingLog, cfg.Sizes.Segment = 1, 8<<10 // the log serves what its files still hold
+		cfg.Sizes.TrailingLog, cfg.Sizes.Segment = 1, 8<<10 // small segments, because the log is truncated by whole files
 	})
 	p := newPublisher(c, acme)
 	leader := c.Leader()
-	away := c.Nodes()[0]
-	if away == leader {
-		away = c.Nodes()[1]
+	lagging := c.Nodes()[0]
+	if lagging == leader {
+		lagging = c.Nodes()[1]
 	}
-	if err := away.Stop(); err != nil {
+	if err := lagging.Stop(); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 20 {
@@ -96,23 +95,23 @@ func TestReadyAfterSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	equalDigests(t, c)
+	awaitEqualDigests(t, c)
 	for _, n := range c.Nodes() {
-		if n != away {
-			if err := n.Hub().Backup(t.Context(), io.Discard); err != nil { // makes a checkpoint
+		if n != lagging {
+			if err := n.Hub().Backup(t.Context(), io.Discard); err != nil { // forces a checkpoint
 				t.Fatal(err)
 			}
 		}
 	}
 	cut := c.Leader().Hub().Status().Checkpoint
-	c.Restart(away)
-	hubtest.Eventually(t, "a snapshot taken over", func() bool { return away.Hub().Status().Checkpoint >= cut })
-	hubtest.Eventually(t, "readiness", func() bool { return away.Hub().Readyz() == nil })
-	equalDigests(t, c)
-	if code, body := readyz(away.Hub()); code != http.StatusOK {
+	c.Restart(lagging)
+	hubtest.Eventually(t, "a snapshot taken over", func() bool { return lagging.Hub().Status().Checkpoint >= cut })
+	hubtest.Eventually(t, "readiness", func() bool { return lagging.Hub().Readyz() == nil })
+	awaitEqualDigests(t, c)
+	if code, body := readyz(lagging.Hub()); code != http.StatusOK {
 		t.Errorf("/readyz: %d %s", code, body)
 	}
-	if got := gauge(t, away.Hub(), "entente_hub_registers"); got != 200 {
+	if got := gauge(t, lagging.Hub(), "entente_hub_registers"); got != 200 {
 		t.Errorf("%v registers of 200", got)
 	}
 }

@@ -19,8 +19,8 @@ import (
 	"github.com/entente-sync/entente/hub/replica"
 )
 
-// rescue is the order to go on with n alone.
-func rescue(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.Rescue {
+// recoveryOptions returns the options to recover the hub from n alone.
+func recoveryOptions(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.Rescue {
 	t.Helper()
 	var id command.HubID
 	if _, err := hex.Decode(id[:], []byte(c.ID())); err != nil {
@@ -31,9 +31,9 @@ func rescue(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.Rescue {
 	}
 }
 
-// Two nodes of three are lost for good. The third goes on alone, in a new epoch that
-// begins at its checkpoint; what its log holds behind that is there too. New nodes
-// join under new names; the lost ones' names open nothing.
+// Two of three nodes are permanently lost. The third continues alone in a new epoch that forks at
+// its checkpoint, and keeps the log entries after the checkpoint. New nodes join under new names;
+// the lost nodes' names cannot be reused.
 func TestRecoverFromALostMajority(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
@@ -41,98 +41,98 @@ func TestRecoverFromALostMajority(t *testing.T) {
 	if err := p.publish(t.Context(), 1, 120); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
-	members(t, c, "three voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
-	left := c.Nodes()[2]
-	everybodyTold(t, left)
-	if err := left.Hub().Checkpoint(); err != nil {
+	awaitEqualDigests(t, c)
+	awaitMembers(t, c, "three voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
+	survivor := c.Nodes()[2]
+	awaitAnnouncements(t, survivor)
+	if err := survivor.Hub().Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	certain, err := left.Hub().State().Pact("tickets")
+	checkpointed, err := survivor.Hub().State().Pact("tickets")
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := p.publish(t.Context(), 121, 80); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
-	before, err := left.Hub().State().Pact("tickets")
+	awaitEqualDigests(t, c)
+	before, err := survivor.Hub().State().Pact("tickets")
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := backup.Recover(rescue(t, c, left)); !errors.Is(err, &backup.Fault{Code: backup.CodeRuns}) {
+	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Fault{Code: backup.CodeRuns}) {
 		t.Fatalf("beside the running node: %v", err)
 	}
 	for _, n := range c.Nodes() {
 		n.Kill()
 	}
-	looksAndRefusals(t, c, left)
-	done, err := backup.Recover(rescue(t, c, left))
+	checkDryRunAndRefusals(t, c, survivor)
+	done, err := backup.Recover(recoveryOptions(t, c, survivor))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := backup.Recover(rescue(t, c, left)); !errors.Is(err, &backup.Fault{Code: backup.CodeWhole}) {
+	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Fault{Code: backup.CodeWhole}) {
 		t.Fatalf("a second time: %v", err)
 	}
 	for _, part := range []string{"log", "state", "snapshots"} {
-		if _, err := os.Stat(filepath.Join(left.Dir, done.Kept, part)); err != nil {
+		if _, err := os.Stat(filepath.Join(survivor.Dir, done.Kept, part)); err != nil {
 			t.Error(err)
 		}
 	}
-	c.Restart(left)
+	c.Restart(survivor)
 	after, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil || after.Digest.Registers != before.Digest.Registers || after.Digest.Authors != before.Digest.Authors {
 		t.Fatalf("it held %+v and holds %+v, %v", before.Digest, after.Digest, err)
 	}
-	fork := crdt.Fork{Child: done.NewEpoch, Parent: done.Epoch, At: certain.Head}
+	fork := crdt.Fork{Child: done.NewEpoch, Parent: done.Epoch, At: checkpointed.Head}
 	if len(after.Lineage) != 1 || after.Lineage[0] != fork || after.Epoch != done.NewEpoch {
 		t.Errorf("lineage %+v, want %+v", after.Lineage, fork)
 	}
-	newNodesJoin(t, c)
+	checkNewNodesJoin(t, c)
 }
 
-// everybodyTold waits until a node has heard where all three are.
-func everybodyTold(t *testing.T, left *hubtest.Node) {
+// awaitAnnouncements waits until n has applied the addresses of all three nodes.
+func awaitAnnouncements(t *testing.T, survivor *hubtest.Node) {
 	t.Helper()
 	hubtest.Eventually(t, "word of all nodes", func() bool {
-		told := 0
-		for _, n := range left.Hub().State().Membership().Nodes {
+		announced := 0
+		for _, n := range survivor.Hub().State().Membership().Nodes {
 			if n.Announced() {
-				told++
+				announced++
 			}
 		}
-		return told == 3
+		return announced == 3
 	})
 }
 
-// looksAndRefusals leaves everything as it is.
-func looksAndRefusals(t *testing.T, c *hubtest.Cluster, left *hubtest.Node) {
+// checkDryRunAndRefusals runs recoveries that must not change the directory.
+func checkDryRunAndRefusals(t *testing.T, c *hubtest.Cluster, survivor *hubtest.Node) {
 	t.Helper()
-	look := rescue(t, c, left)
-	look.DryRun = true
-	seen, err := backup.Recover(look)
+	dryRun := recoveryOptions(t, c, survivor)
+	dryRun.DryRun = true
+	seen, err := backup.Recover(dryRun)
 	if err != nil || seen.NewEpoch != 0 || seen.Behind == 0 || len(seen.Members) != 3 || seen.Last <= seen.Certain {
 		t.Fatalf("a look: %+v, %v", seen, err)
 	}
-	other := rescue(t, c, left)
+	other := recoveryOptions(t, c, survivor)
 	other.Hub[0] ^= 1
 	if _, err := backup.Recover(other); !errors.Is(err, &backup.Fault{Code: backup.CodeOtherHub}) {
 		t.Fatalf("by another hub's node: %v", err)
 	}
-	answers := rescue(t, c, left)
-	answers.Runs = func(node, address string) error { return errors.New(node + " answers at " + address) }
-	if _, err := backup.Recover(answers); err == nil {
+	peerRunning := recoveryOptions(t, c, survivor)
+	peerRunning.Runs = func(node, address string) error { return errors.New(node + " answers at " + address) }
+	if _, err := backup.Recover(peerRunning); err == nil {
 		t.Fatal("beside another node that answers")
 	}
 }
 
-// newNodesJoin makes three of the node that is left, and the hub works.
-func newNodesJoin(t *testing.T, c *hubtest.Cluster) {
+// checkNewNodesJoin grows the recovered hub to three nodes and checks that it accepts writes.
+func checkNewNodesJoin(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
 	c.Join("n4", "")
 	c.Join("n5", "")
-	members(t, c, "three voters again", func(m admin.Members) bool { return roles(m) == "n3=voter n4=voter n5=voter" })
-	if err := newPublisher(c, acme).publish(t.Context(), 201, 50); err != nil { // it learns of the new epoch
+	awaitMembers(t, c, "three voters again", func(m admin.Members) bool { return roles(m) == "n3=voter n4=voter n5=voter" })
+	if err := newPublisher(c, acme).publish(t.Context(), 201, 50); err != nil { // a new publisher picks up the new epoch
 		t.Fatal(err)
 	}
 	for _, n := range c.Nodes()[2:] {
@@ -146,54 +146,54 @@ func newNodesJoin(t *testing.T, c *hubtest.Cluster) {
 	}
 }
 
-// A rescue that is cut short leaves the node as it was, or a directory that no node
-// opens and that the same order completes.
-func TestRecoverCutShort(t *testing.T) {
+// An interrupted recovery leaves either the original directory, or one that no node opens until the
+// recovery is run again.
+func TestInterruptedRecoveryCanBeResumed(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)
 	}
-	equalDigests(t, c)
-	left := c.Nodes()[0]
-	before, err := left.Hub().State().Pact("tickets")
+	awaitEqualDigests(t, c)
+	survivor := c.Nodes()[0]
+	before, err := survivor.Hub().State().Pact("tickets")
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, n := range c.Nodes() {
 		n.Kill()
 	}
-	// Before the switch: what was made is made anew.
-	made := filepath.Join(left.Dir, "recovered")
-	if err := os.MkdirAll(filepath.Join(made, "state"), 0o700); err != nil {
+	// Interrupted before the directory swap: the leftover working directory is rebuilt.
+	workDir := filepath.Join(survivor.Dir, "recovered")
+	if err := os.MkdirAll(filepath.Join(workDir, "state"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	done, err := backup.Recover(rescue(t, c, left))
+	done, err := backup.Recover(recoveryOptions(t, c, survivor))
 	if err != nil {
 		t.Fatal(err)
 	}
-	// Within it: undo its last steps, one more each time; none is to find the new
-	// content's directory removed and the mark still there.
+	// Interrupted during the swap: undo one more of its steps in each round. In round 0 the working
+	// directory is gone and only the marker file remains.
 	parts := []string{"snapshots", "state", "log"}
 	for n := 0; n <= len(parts); n++ {
 		for _, part := range parts[:n] {
-			move(t, filepath.Join(left.Dir, part), filepath.Join(made, part))
-			if n > 1 { // the old has not been moved aside either
-				move(t, filepath.Join(left.Dir, done.Kept, part), filepath.Join(left.Dir, part))
+			move(t, filepath.Join(survivor.Dir, part), filepath.Join(workDir, part))
+			if n > 1 { // the old content has not been moved aside yet either
+				move(t, filepath.Join(survivor.Dir, done.Kept, part), filepath.Join(survivor.Dir, part))
 			}
 		}
-		if err := os.WriteFile(filepath.Join(left.Dir, "recovering"), []byte(done.Kept), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(survivor.Dir, "recovering"), []byte(done.Kept), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := replica.OpenSurvivor(left.Dir, left.Name, 2<<20); !errors.Is(err, replica.ErrSwitching) {
+		if _, err := replica.OpenSurvivor(survivor.Dir, survivor.Name, 2<<20); !errors.Is(err, replica.ErrSwitching) {
 			t.Fatalf("opened within a switch: %v", err)
 		}
-		if again, err := backup.Recover(rescue(t, c, left)); err != nil || !again.Finished {
+		if again, err := backup.Recover(recoveryOptions(t, c, survivor)); err != nil || !again.Finished {
 			t.Fatalf("%d steps before the end: %+v, %v", n, again, err)
 		}
 	}
-	c.Restart(left)
+	c.Restart(survivor)
 	after, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil || after.Digest.Registers != before.Digest.Registers || after.Epoch != done.NewEpoch {
 		t.Fatalf("it held %+v and holds %+v, %v", before, after, err)

@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// A node shows a renewed certificate on both ports, without a restart.
-func TestRenewedCertificateIsShown(t *testing.T) {
-	var current atomic.Pointer[tls.Certificate] // of n1, which starts first
+// A node presents a renewed certificate on both ports without a restart.
+func TestRenewedCertificateIsServed(t *testing.T) {
+	var current atomic.Pointer[tls.Certificate] // n1's certificate; n1 starts first
 	c := hubtest.Start(t, 2, tickets(), func(cfg *hub.Config) {
 		if current.CompareAndSwap(nil, &cfg.TLS.Certificates[0]) {
 			cfg.TLS.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return current.Load(), nil }

@@ -16,9 +16,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Names that a client makes up cost no series: 100,000 pacts in greetings, and
-// hundreds in publishes and as sites. What is served also reads as Prometheus
-// wants it.
+// Pact and site names that a client invents create no metric series. The metrics also pass
+// promlint.
 func TestSeriesAreBounded(t *testing.T) {
 	registry := prometheus.NewRegistry()
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) { cfg.Metrics = registry })
@@ -48,8 +47,8 @@ func TestSeriesAreBounded(t *testing.T) {
 		}
 	}
 	for i := range sites {
-		who := identity.Agent{Site: crdt.Site(fmt.Sprintf("site-%d", i)), Name: "main"}
-		if r, err := publishOnce(t.Context(), c.Client(node, who), batch(who, epochOf(c), 1, 1)); err != nil || r.Results[0].Outcome != wire.OutcomeApplied {
+		agent := identity.Agent{Site: crdt.Site(fmt.Sprintf("site-%d", i)), Name: "main"}
+		if r, err := publishOnce(t.Context(), c.Client(node, agent), batch(agent, epochOf(c), 1, 1)); err != nil || r.Results[0].Outcome != wire.OutcomeApplied {
 			refused++
 		}
 	}
@@ -67,9 +66,9 @@ func TestSeriesAreBounded(t *testing.T) {
 	for _, f := range families {
 		series += len(f.GetMetric())
 	}
-	const most = 72 // a few dozen of one series each, and the outcomes that were met
-	if series > most || series < 20 {
-		t.Errorf("%d series, want 20 to %d", series, most)
+	const maxSeries = 72 // a few dozen unlabeled metrics, plus the op outcomes that occurred
+	if series > maxSeries || series < 20 {
+		t.Errorf("%d series, want 20 to %d", series, maxSeries)
 	}
 	t.Logf("%d series after %d names", series, names)
 }

@@ -14,17 +14,17 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-func served(h *hub.Hub) string {
+func scrape(h *hub.Hub) string {
 	r := httptest.NewRecorder()
 	h.Handler().ServeHTTP(r, httptest.NewRequest(http.MethodGet, "/metrics", nil))
 	return r.Body.String()
 }
 
-// Who is connected is told of members alone, of those who are away too; of many
-// the last are one series. Certificates and the disk are told as well.
+// A node reports connected agents for every pact member, including disconnected ones, and
+// aggregates sites beyond the label limit. It also reports certificate expiry and fsync times.
 func TestConnectedSites(t *testing.T) {
 	pacts := tickets()
-	for i := range 6 { // of 52 members each, acme and globex among them
+	for i := range 6 { // 52 members each, including acme and globex
 		p := *pacts[0]
 		p.Name = crdt.Pact(fmt.Sprintf("tickets-%d", i))
 		p.Members = slices.Clone(p.Members)
@@ -38,7 +38,7 @@ func TestConnectedSites(t *testing.T) {
 	if err := newPublisher(c, acme).publish(t.Context(), 1, 1); err != nil {
 		t.Fatal(err)
 	}
-	for _, who := range []string{"acme", "acme", "site-299"} { // one agent twice
+	for _, who := range []string{"acme", "acme", "site-299"} { // one agent subscribes twice
 		agent := acme
 		agent.Site = crdt.Site(who)
 		feed, err := c.Client(c.Nodes()[0], agent).Subscribe(t.Context(), "tickets-5", crdt.Position{})
@@ -49,7 +49,7 @@ func TestConnectedSites(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	text := served(h)
+	text := scrape(h)
 	for _, want := range []string{
 		`entente_hub_agents_connected{site="acme"} 1`, `entente_hub_agents_connected{site="globex"} 0`, `entente_hub_agents_connected{site="other"} 1`,
 	} {
@@ -65,7 +65,7 @@ func TestConnectedSites(t *testing.T) {
 			t.Errorf("no end of the certificate of the %s", role)
 		}
 	}
-	for _, site := range []string{"acme", "other"} { // site-299 is beyond the bound
+	for _, site := range []string{"acme", "other"} { // site-299 is beyond the label limit
 		if !regexp.MustCompile(`entente_cert_expiry_timestamp_seconds\{role="agent",site="` + site + `"\} [1-9]\.`).MatchString(text) {
 			t.Errorf("no end of the certificate of an agent of %s", site)
 		}

@@ -122,12 +122,12 @@ func (h *Hub) tellOnce(ctx context.Context) error {
 	case h.replica.Leading():
 		return h.hearOf(ctx, want)
 	case leader != "" && leader != h.self.Name:
-		return told(h.ask(leader, "").Tell(ctx, want))
+		return allAnnounced(h.ask(leader, "").Tell(ctx, want))
 	}
 	// Nobody leads, as far as this node knows: it may have been moved or removed.
 	err := errors.New("no node of the hub answers")
 	for _, address := range h.others() {
-		one := told(h.ask("", address).Tell(ctx, want))
+		one := allAnnounced(h.ask("", address).Tell(ctx, want))
 		if one == nil || errors.Is(one, ErrRemoved) {
 			return one
 		}
@@ -136,8 +136,8 @@ func (h *Hub) tellOnce(ctx context.Context) error {
 	return err
 }
 
-// told makes the refusal of a removed node an error of this one.
-func told(err error) error {
+// allAnnounced makes the refusal of a removed node an error of this one.
+func allAnnounced(err error) error {
 	var refused *adminhttp.Error
 	if errors.As(err, &refused) && refused.Code == string(state.ReasonNodeRemoved) {
 		return fmt.Errorf("%w: %w", ErrRemoved, err)

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/hubtest"
 )
 
-// Five nodes lose two, the leader first, and go on; what comes back catches up.
+// A five-node hub survives losing its leader twice, and the failed nodes catch up when they return.
 func TestFiveNodesLoseTwo(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 5, tickets(), nil)
@@ -21,7 +21,7 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)
 	}
-	members(t, c, "five voters", func(m admin.Members) bool { return m.Tolerance() == 2 && told(m) })
+	awaitMembers(t, c, "five voters", func(m admin.Members) bool { return m.Tolerance() == 2 && allAnnounced(m) })
 	var dead []*hubtest.Node
 	for i := range 2 {
 		victim := c.Leader()
@@ -31,23 +31,23 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	members(t, c, "a hub that bears no further failure", func(m admin.Members) bool { return m.Tolerance() == 0 })
-	equalDigests(t, c)
+	awaitMembers(t, c, "a hub that bears no further failure", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitEqualDigests(t, c)
 	for _, n := range dead {
 		c.Restart(n)
 	}
-	members(t, c, "five voters again", func(m admin.Members) bool { return m.Tolerance() == 2 })
-	equalDigests(t, c)
+	awaitMembers(t, c, "five voters again", func(m admin.Members) bool { return m.Tolerance() == 2 })
+	awaitEqualDigests(t, c)
 	if info, err := c.Leader().Hub().State().Pact("tickets"); err != nil || info.Digest.Registers.Count() != 150 {
 		t.Errorf("%d registers after 150 acks, %v", info.Digest.Registers.Count(), err)
 	}
 }
 
-// A node that has no vote yet serves the feed: all that was acked, in order. A
-// learner votes soon, so it may take more than one to find one in time.
+// A learner serves the complete feed. Learners are promoted quickly, so the test may need several
+// to query one in time.
 func TestLearnerServesTheFeed(t *testing.T) {
 	t.Parallel()
-	c := hubtest.StartStable(t, 3, tickets(), nil) // a learner stays one for a third of the heartbeat timeout at least
+	c := hubtest.StartStable(t, 3, tickets(), nil) // promotion takes at least a third of the heartbeat timeout
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)
@@ -56,7 +56,7 @@ func TestLearnerServesTheFeed(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	learns := func(name string) bool {
+	isLearner := func(name string) bool {
 		m, err := c.Leader().Hub().Members(t.Context())
 		return err == nil && slices.Contains(strings.Fields(roles(m)), name+"="+admin.RoleLearner)
 	}
@@ -67,7 +67,7 @@ func TestLearnerServesTheFeed(t *testing.T) {
 			return err == nil && got.Head >= info.Head
 		})
 		got := collect(t, c.Client(n, acme), crdt.Position{}, info.Head)
-		if !learns(n.Name) {
+		if !isLearner(n.Name) {
 			continue
 		}
 		if len(got) != 50 {

@@ -1,5 +1,5 @@
-// Package hubtest runs hubs of one or more nodes in this process, over loopback
-// and with certificates of a test authority, for the tests of other packages.
+// Package hubtest runs hubs of one or more nodes in the test process, over loopback and with a test
+// CA. Call Start, then Cluster.Leader to wait until the hub is usable.
 package hubtest
 
 import (
@@ -26,11 +26,11 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Timeout bounds every wait of this package.
+// Timeout limits every wait in this package.
 const Timeout = 2 * time.Minute
 
-// Cluster is a hub of a few nodes, named n1, n2, ... Each can be stopped, killed
-// and started again on its own directory and addresses.
+// Cluster is a hub whose nodes are named n1, n2 and so on. A node keeps its directory and addresses
+// across restarts.
 type Cluster struct {
 	tb        testing.TB
 	authority *authority.Authority
@@ -42,24 +42,24 @@ type Cluster struct {
 	log       *testLog
 }
 
-// Node is one node, running or not.
+// Node is one node of a Cluster, running or stopped.
 type Node struct {
 	Name            string
 	Dir             string
 	peer            hub.Peer
 	tls             *tls.Config
-	joins           bool         // it was not among those that founded the hub
-	listensForNodes bool         // it has a node port although it founded the hub alone
-	nodeListener    net.Listener // taken before the others start; nil afterwards
+	joins           bool         // not a founding node
+	listensForNodes bool         // has a node port although it founded the hub alone
+	nodeListener    net.Listener // reserved until the first start, then nil
 	agentListener   net.Listener
 
 	mu    sync.Mutex
-	hub   *hub.Hub // nil while it is stopped
+	hub   *hub.Hub // nil while stopped
 	fatal error
 }
 
-// Start runs a hub of size nodes until the test ends. tune may change what each
-// node is opened with, or be nil.
+// Start runs a hub of size nodes until the test ends. If configure is not nil, it may modify each
+// node's Config before every start.
 func Start(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Config)) *Cluster {
 	tb.Helper()
 	ca, err := authority.New("hubtest", time.Now)
@@ -82,8 +82,8 @@ func Start(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Conf
 	return c
 }
 
-// StartStable is Start for tests that count on who leads: n1 is elected at once and stays
-// in office on a busy machine too. A node that dies is missed after ten seconds only.
+// StartStable is like Start for tests that need a stable leader. It elects n1 immediately and sets
+// a ten-second heartbeat timeout, so that a busy machine causes no elections.
 func StartStable(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hub.Config)) *Cluster {
 	tb.Helper()
 	c := Start(tb, size, pacts, func(cfg *hub.Config) {
@@ -104,8 +104,7 @@ func (c *Cluster) add(name string) *Node {
 	return n
 }
 
-// Join lets one more node into the hub, in the place of another if replaces is
-// not empty, and starts it.
+// Join admits and starts a new node. If replaces is not empty, the new node replaces that one.
 func (c *Cluster) Join(name, replaces string) *Node {
 	c.tb.Helper()
 	Eventually(c.tb, "admission of "+name, func() bool {
@@ -117,8 +116,8 @@ func (c *Cluster) Join(name, replaces string) *Node {
 	return n
 }
 
-// Rejoin lets a node whose directory is gone join the hub that another node was
-// restored as, under its old name, and starts it.
+// Rejoin admits and starts a node with an empty directory under its old name, after the hub was
+// restored on another node.
 func (c *Cluster) Rejoin(n *Node) {
 	c.tb.Helper()
 	Eventually(c.tb, "admission of "+n.Name, func() bool {
@@ -128,15 +127,14 @@ func (c *Cluster) Rejoin(n *Node) {
 	c.Restart(n)
 }
 
-// Move gives a node that is not running other addresses.
+// Move gives a stopped node new addresses.
 func (c *Cluster) Move(n *Node) {
 	c.tb.Helper()
 	n.nodeListener, n.agentListener = listen(c.tb, ""), listen(c.tb, "")
 	n.peer.NodeAddress, n.peer.AgentAddress = n.nodeListener.Addr().String(), n.agentListener.Addr().String()
 }
 
-// TLS returns settings with a new certificate of the cluster's authority, valid
-// at 127.0.0.1.
+// TLS returns a config with a new certificate from the cluster's CA, valid for 127.0.0.1.
 func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 	c.tb.Helper()
 	pair, err := c.authority.Issue(id, "127.0.0.1")
@@ -146,16 +144,16 @@ func (c *Cluster) TLS(id identity.Identity) *tls.Config {
 	return settings
 }
 
-// Authority returns the cluster's, for certificates that are wrong.
+// Authority returns the cluster's CA.
 func (c *Cluster) Authority() *authority.Authority { return c.authority }
 
-// NodeAddress returns where other nodes reach the node.
+// NodeAddress returns the address of the node port.
 func (n *Node) NodeAddress() string { return n.peer.NodeAddress }
 
 // Nodes returns all nodes.
 func (c *Cluster) Nodes() []*Node { return c.nodes }
 
-// Addresses returns where agents reach the nodes.
+// Addresses returns the agent port addresses of all nodes.
 func (c *Cluster) Addresses() []string {
 	var out []string
 	for _, n := range c.nodes {
@@ -164,10 +162,10 @@ func (c *Cluster) Addresses() []string {
 	return out
 }
 
-// ID returns the hub's id.
+// ID returns the hub ID.
 func (c *Cluster) ID() string { return c.id }
 
-// Restart starts a node that is not running, where it was before.
+// Restart starts a stopped node.
 func (c *Cluster) Restart(n *Node) {
 	c.tb.Helper()
 	check(c.tb, c.TryRestart(n))
@@ -181,7 +179,7 @@ func (c *Cluster) OpenNodePort(n *Node) {
 	c.Restart(n)
 }
 
-// TryRestart is Restart for a start that may be refused.
+// TryRestart is like Restart but returns the error if the node does not start.
 func (c *Cluster) TryRestart(n *Node) error {
 	c.tb.Helper()
 	cfg := hub.Config{
@@ -192,7 +190,7 @@ func (c *Cluster) TryRestart(n *Node) error {
 			ReconcileInterval: 5 * time.Millisecond, DrainTimeout: 2 * time.Second,
 			CatchUpTimeout: 2 * time.Second, DiskStallTimeout: Timeout,
 		},
-		Sizes: hub.Sizes{Segment: 1 << 20, MemTable: 2 << 20, Reserve: -1, Ballast: -1}, // whatever disk the test runs on
+		Sizes: hub.Sizes{Segment: 1 << 20, MemTable: 2 << 20, Reserve: -1, Ballast: -1}, // ignore the free space of the test machine
 	}
 	nodes := n.takeListener(c.tb, &n.nodeListener, n.peer.NodeAddress)
 	if len(c.nodes) > 1 || n.joins || n.listensForNodes {
@@ -208,11 +206,11 @@ func (c *Cluster) TryRestart(n *Node) error {
 		if advertised := n.peer; n.joins {
 			cfg.Advertise = &advertised
 		}
-		// A leader steps down after half of this without contact. With less, leaders on a
-		// busy machine are deposed faster than they can commit.
+		// A leader steps down after half of this without contact. With a shorter timeout, leaders
+		// on a busy machine step down before they can commit.
 		cfg.Timing.HeartbeatTimeout = 1500 * time.Millisecond
 	} else {
-		cfg.Timing.HeartbeatTimeout = 20 * time.Millisecond // alone, it cannot lose its office
+		cfg.Timing.HeartbeatTimeout = 20 * time.Millisecond // a single node cannot lose leadership
 		check(c.tb, nodes.Close())
 	}
 	if c.configure != nil {
@@ -240,7 +238,7 @@ func (n *Node) takeListener(tb testing.TB, reserved *net.Listener, address strin
 func listen(tb testing.TB, address string) net.Listener {
 	tb.Helper()
 	if address == "" {
-		reserved, err := porttest.Reserve(1) // a node comes back at its address
+		reserved, err := porttest.Reserve(1) // the node needs the same port after a restart
 		check(tb, err)
 		address = reserved[0]
 	}
@@ -249,17 +247,17 @@ func listen(tb testing.TB, address string) net.Listener {
 	return l
 }
 
-// Hub returns the running node, nil while it is stopped.
+// Hub returns the running node, or nil if it is stopped.
 func (n *Node) Hub() *hub.Hub {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	return n.hub
 }
 
-// Address returns where agents reach the node.
+// Address returns the address of the agent port.
 func (n *Node) Address() string { return n.peer.AgentAddress }
 
-// FatalError returns why the node stopped itself, nil if it did not.
+// FatalError returns the error with which the node stopped itself, or nil.
 func (n *Node) FatalError() error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -272,7 +270,7 @@ func (n *Node) recordFatal(err error) {
 	n.fatal = err
 }
 
-// Stop ends the node as an operator does.
+// Stop shuts the node down gracefully.
 func (n *Node) Stop() error {
 	if h := n.detach(); h != nil {
 		return h.Close()
@@ -280,7 +278,7 @@ func (n *Node) Stop() error {
 	return nil
 }
 
-// Kill ends the node as nearly like a crash as one process allows.
+// Kill stops the node abruptly, simulating a crash.
 func (n *Node) Kill() {
 	if h := n.detach(); h != nil {
 		h.Kill()
@@ -295,7 +293,7 @@ func (n *Node) detach() *hub.Hub {
 	return h
 }
 
-// Leader waits until a node leads and the hub holds its pacts.
+// Leader waits until a node is the leader and has applied the configured pacts, and returns it.
 func (c *Cluster) Leader() *Node {
 	c.tb.Helper()
 	var leader *Node
@@ -312,7 +310,8 @@ func (c *Cluster) Leader() *Node {
 	return leader
 }
 
-// Dial connects an agent to a node. The connection ends with the test.
+// Dial connects to a node's agent port with the given identity. The connection is closed when the
+// test ends.
 func (c *Cluster) Dial(n *Node, id identity.Identity) *grpc.ClientConn {
 	c.tb.Helper()
 	options := append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(c.TLS(id))))
@@ -322,13 +321,13 @@ func (c *Cluster) Dial(n *Node, id identity.Identity) *grpc.ClientConn {
 	return conn
 }
 
-// Client is Dial for an agent of that site.
+// Client returns a sync client on a new connection.
 func (c *Cluster) Client(n *Node, agent identity.Agent) *wire.Client {
 	c.tb.Helper()
 	return wire.NewClient(c.Dial(n, agent))
 }
 
-// Eventually polls until ok, and fails the test after Timeout.
+// Eventually polls until ok returns true, and fails the test after Timeout.
 func Eventually(tb testing.TB, what string, ok func() bool) {
 	tb.Helper()
 	deadline := time.Now().Add(Timeout)
@@ -347,7 +346,7 @@ func check(tb testing.TB, err error) {
 	}
 }
 
-// testLog sends what nodes log to the test, until it has ended.
+// testLog writes the nodes' logs to the test log, and drops lines after the test has ended.
 type testLog struct {
 	tb testing.TB
 
