@@ -33,7 +33,7 @@ func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
 	w, acme, globex, a, b := movedOut(t)
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 	globex.addComment(b, "written meanwhile")
-	globex.retry(absentAtAcme)
+	globex.retryHold(absentAtAcme)
 	w.run(5)
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 
@@ -48,7 +48,7 @@ func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
 }
 
 func TestPartnerSeesThatAccessWasLost(t *testing.T) {
-	w, acme, globex, _, b := calm(t, nil)
+	w, acme, globex, _, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallRead}})
 	globex.edit(b, "title", "unread")
 	w.run(5)
@@ -57,12 +57,12 @@ func TestPartnerSeesThatAccessWasLost(t *testing.T) {
 }
 
 func TestPartnerSeesADeletionThatIsNotSynced(t *testing.T) {
-	w, acme, globex, a, _ := calm(t, nil)
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	w.must(acme.sys.Delete(a))
-	w.rest()
+	w.runUntilIdle()
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 	w.must(acme.sys.Undelete(a))
-	w.rest()
+	w.runUntilIdle()
 	globex.wantHeldKeys()
 }
 
@@ -76,20 +76,20 @@ func TestAbsenceHoldEndsWithTheLocalRecord(t *testing.T) {
 // addTicket creates a ticket at acme and syncs it. Both sites give it the same key.
 func addTicket(w *world, title string) connectors.Key {
 	key := w.sites[0].sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	return key
 }
 
 // mergedTickets merges acme's ticket 2, which has entries from both sites, into ticket 1.
 func mergedTickets(t *testing.T) (w *world, acme, globex *site) {
 	t.Helper()
-	w, acme, globex, _, _ = calm(t, nil)
+	w, acme, globex, _, _ = newSharedTicket(t, nil)
 	addTicket(w, "duplicate")
 	acme.comment("2", "from acme", false)
 	globex.comment("2", "from globex", false)
 	acme.addComment("2", "just before the merge")
 	w.must(acme.sys.Merge("2", "1"))
-	w.rest()
+	w.runUntilIdle()
 	return w, acme, globex
 }
 
@@ -114,26 +114,26 @@ func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
 	check := func() {
 		t.Helper()
 		acme.says("1", connectors.Comments, all...)
-		acme.shows("1", "title", "printer")
+		acme.wantField("1", "title", "printer")
 		globex.says("1", connectors.Comments, "just before the merge")
 		globex.wantHeldKeys("2 record.merged_elsewhere")
 	}
 	check()
 	acme.recovered()
-	w.rest()
+	w.runUntilIdle()
 	check()
 }
 
 func TestFilesOfAMergedRecord(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	addTicket(w, "duplicate")
 	acme.attach("2", "acme.txt", "a", false)
 	globex.attach("2", "globex.txt", "g", false)
-	w.rest()
+	w.runUntilIdle()
 	w.must(acme.sys.Merge("2", "1"))
-	w.rest()
+	w.runUntilIdle()
 	globex.attach("2", "later.txt", "l", false)
-	w.rest()
+	w.runUntilIdle()
 	for s, want := range map[*site]int{acme: 3, globex: 0} {
 		if rec, _ := s.sys.Get("1"); len(rec.Attachments()) != want {
 			t.Errorf("%s has the files %+v, want %d", s.name, rec.Attachments(), want)
@@ -145,7 +145,7 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 	w, acme, globex := mergedTickets(t)
 	last := addTicket(w, "last")
 	w.must(acme.sys.Merge("1", last))
-	w.rest()
+	w.runUntilIdle()
 	globex.comment("2", "after both", false)
 	acme.says(last, connectors.Comments, "from acme", "from globex", "just before the merge", "after both")
 	globex.says(last, connectors.Comments)
@@ -153,7 +153,7 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 }
 
 func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	outside := acme.sys.Create("jane", fields("title", "outside", "status", "new"), time.Time{})
 	w.must(acme.sys.SetProject(outside, "other"))
 	acme.comment(a, "early", false)

@@ -41,17 +41,17 @@ func TestPersonSurvivesASideWithoutTheAccount(t *testing.T) {
 				a, b := w.share("assignee", ana)
 				for _, title := range []string{"after a create", "after an update"} {
 					globex.edit(b, "title", title)
-					w.rest()
-					acme.shows(a, "title", title)
-					acme.shows(a, "assignee", ana)
+					w.runUntilIdle()
+					acme.wantField(a, "title", title)
+					acme.wantField(a, "assignee", ana)
 					if h := globex.holds(); len(h) != 1 || h["assignee"].Code != "system.invalid" {
 						t.Errorf("%s: holds %+v", title, h)
 					}
 					acme.edit(a, "assignee", kim)
-					w.rest()
-					globex.shows(b, "assignee", kim)
+					w.runUntilIdle()
+					globex.wantField(b, "assignee", kim)
 					acme.edit(a, "assignee", ana)
-					w.rest()
+					w.runUntilIdle()
 				}
 			})
 		})

@@ -17,13 +17,13 @@ import (
 // matched is a calm world in which acme shares what is for Globex only.
 func matched(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b = calm(t, nil)
+	w, acme, globex, a, b = newSharedTicket(t, nil)
 	acme.sys.SetFaults()
 	sys := acme.cfg.Systems["desk"]
 	sys.Binding = testBinding{enters: func(local map[string]value.Value) bool { return local["labels"].Equal(forGlobex) }}
 	acme.cfg.Systems["desk"] = sys
 	acme.label(a, true)
-	w.rest()
+	w.runUntilIdle()
 	return w, acme, globex, a, b
 }
 
@@ -63,11 +63,11 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 	w, acme, globex, a, b := matched(t)
 	acme.label(a, false)
 	acme.edit(a, "title", "private now")
-	w.rest()
+	w.runUntilIdle()
 	globex.edit(b, "description", "goes on there")
-	w.rest()
-	globex.shows(b, "title", "printer")
-	acme.shows(a, "description", "smokes")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "printer")
+	acme.wantField(a, "description", "smokes")
 	if acme.noted(a, journal.LeftScope) != 1 || globex.noted(b, journal.LeftScope) != 1 {
 		t.Errorf("acme %+v\nglobex %+v", acme.roadOf(a), globex.roadOf(b))
 	}
@@ -76,14 +76,14 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 	}
 
 	acme.label(a, true) // the same record again: each side's edits cross, and nothing is made
-	w.rest()
+	w.runUntilIdle()
 	for _, s := range w.sites {
 		key := map[*site]connectors.Key{acme: a, globex: b}[s]
-		s.shows(key, "title", "private now")
-		s.shows(key, "description", "goes on there")
-		s.wrote(connectors.WriteCreate, 0)
-		if len(s.sys.Keys()) != 1 || len(s.openValues()) > 0 {
-			t.Errorf("%s has %d tickets, conflicts %q", s.name, len(s.sys.Keys()), s.openValues())
+		s.wantField(key, "title", "private now")
+		s.wantField(key, "description", "goes on there")
+		s.wantWrites(connectors.WriteCreate, 0)
+		if len(s.sys.Keys()) != 1 || len(s.openConflictValues()) > 0 {
+			t.Errorf("%s has %d tickets, conflicts %q", s.name, len(s.sys.Keys()), s.openConflictValues())
 		}
 	}
 	if acme.noted(a, journal.ReenteredScope) != 1 {
@@ -95,13 +95,13 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 func TestAReturnIsNoOverwrite(t *testing.T) {
 	w, acme, globex, a, b := matched(t)
 	acme.label(a, false)
-	w.rest()
-	atOnce(acme, globex, a, b, "title", "mine", "theirs")
-	w.rest()
+	w.runUntilIdle()
+	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
+	w.runUntilIdle()
 	acme.label(a, true)
-	w.rest()
-	acme.shows(a, "title", "theirs")
-	if open := acme.openValues(); len(open) != 1 || open[0] != "mine" {
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
+	if open := acme.openConflictValues(); len(open) != 1 || open[0] != "mine" {
 		t.Errorf("conflicts %q", open)
 	}
 }
@@ -113,17 +113,17 @@ func TestADeletedLeaverSaysNothing(t *testing.T) {
 		w, acme, globex, a, _ := matched(t)
 		grant(w, core.DeletePolicy{Delete: true}, "acme", "globex")
 		acme.label(a, false)
-		w.rest()
+		w.runUntilIdle()
 		if lost {
 			acme.store = store.NewMemory()
-			acme.open()
-			w.rest()
+			acme.restart()
+			w.runUntilIdle()
 			if _, linked := acme.linked(a); linked || len(acme.sys.Keys()) != 1 {
 				t.Errorf("a lost store took the record in again; %d tickets", len(acme.sys.Keys()))
 			}
 		}
 		w.must(acme.sys.Delete(a))
-		w.rest()
+		w.runUntilIdle()
 		if len(globex.sys.Keys()) != 1 || len(globex.holds()) > 0 || len(acme.holds()) > 0 {
 			t.Errorf("lost store %v: globex has %d tickets, holds %+v and %+v", lost, len(globex.sys.Keys()), acme.holds(), globex.holds())
 		}
@@ -158,24 +158,24 @@ func TestOnDelete(t *testing.T) {
 	}{
 		"ignored":             {ending: core.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
 		"closed":              {ending: closes, keys: 1, status: "done", comments: 1},
-		"closed, with doubts": {ending: closes, faults: doubtful, keys: 1, status: "done", comments: 1},
+		"closed, with doubts": {ending: closes, faults: flakyFaults, keys: 1, status: "done", comments: 1},
 		"deleted":             {ending: core.DeletePolicy{Delete: true}},
 		"deleted, with doubts": {ending: core.DeletePolicy{Delete: true}, faults: []memory.Fault{
 			{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallDelete}, Times: 1},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.MaxStaleness = 4 * time.Second }, tc.faults...)
+			w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 4 * time.Second }, tc.faults...)
 			grant(w, tc.ending, "acme")
 			w.must(acme.sys.Delete(a))
 			w.toil(300)
-			w.heal()
-			w.rest()
+			w.clearFaults()
+			w.runUntilIdle()
 			if n := len(globex.sys.Keys()); n < tc.keys || tc.keys == 0 && n > 0 && globex.has(b) {
 				t.Fatalf("globex has %d tickets", n)
 			}
 			if tc.keys > 0 {
-				globex.shows(b, "status", tc.status)
+				globex.wantField(b, "status", tc.status)
 				rec, _ := globex.sys.Get(b)
 				said := 0
 				for _, c := range rec.Comments() {
@@ -197,7 +197,7 @@ func (w *world) toil(n int) {
 		s := w.sites[w.rng.IntN(len(w.sites))]
 		switch w.rng.IntN(40) {
 		case 0:
-			s.open()
+			s.restart()
 		case 1, 2, 3, 4:
 			s.list()
 		case 5, 6, 7, 8, 9:
@@ -238,16 +238,16 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			grant(w, core.DeletePolicy{Delete: true}, "acme")
 			w.must(acme.sys.Delete(a))
 			edit(w, globex, b)
-			w.rest()
+			w.runUntilIdle()
 			if h := globex.holds()[""]; !globex.has(b) || h.Code != "record.deleted_elsewhere" {
 				t.Fatalf("there %v, holds %+v", globex.has(b), globex.holds())
 			}
-			globex.skip("") // it lives on here alone
-			w.rest()
+			globex.skipHold("") // it lives on here alone
+			w.runUntilIdle()
 			if !globex.has(b) || len(globex.holds()) > 0 {
 				t.Errorf("there %v, holds %+v", globex.has(b), globex.holds())
 			}
@@ -261,42 +261,42 @@ func TestRevival(t *testing.T) {
 		"asked": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, _ := calm(t, nil)
+			w, acme, globex, a, _ := newSharedTicket(t, nil)
 			grant(w, ending, "acme")
 			w.must(acme.sys.Delete(a))
-			w.rest()
+			w.runUntilIdle()
 			w.now += 5000
 			w.must(acme.sys.Undelete(a))
-			w.rest()
+			w.runUntilIdle()
 			keys := globex.sys.Keys()
 			if len(keys) != 1 || len(acme.holds())+len(globex.holds()) > 0 {
 				t.Fatalf("globex has %d tickets, holds %+v and %+v", len(keys), acme.holds(), globex.holds())
 			}
-			globex.shows(keys[0], "status", "new")
+			globex.wantField(keys[0], "status", "new")
 			acme.edit(a, "title", "back again")
-			w.rest()
-			globex.shows(keys[0], "title", "back again")
+			w.runUntilIdle()
+			globex.wantField(keys[0], "title", "back again")
 		})
 	}
 }
 
 func TestBrakeOnDeletesIn(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	for range 20 {
 		acme.sys.Create("jane", fields("title", "one of many", "status", "new"), time.Time{})
 	}
-	w.rest()
+	w.runUntilIdle()
 	sys := acme.cfg.Systems["desk"]
 	sys.Brakes = map[core.BrakeKind]int{core.BrakeDeleteOut: -1}
 	acme.cfg.Systems["desk"] = sys
 	acme.sys.DeleteAll()
-	w.rest()
+	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 11 { // of 21, ten in an hour
 		t.Fatalf("globex has %d tickets", n)
 	}
 	globex.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeDeleteIn})
-	w.rest()
+	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 0 || len(globex.holds()) > 0 {
 		t.Errorf("released: globex has %d tickets, holds %+v", n, globex.holds())
 	}

@@ -29,7 +29,7 @@ func (s *site) status() (st core.SystemStatus) {
 // An edit waits neither for a load to be read nor for the partner to create it.
 func TestLiveEditsOvertakeALoad(t *testing.T) {
 	const n = 150
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.load(n)
 	acme.edit(a, "title", "live")
 	acme.list()
@@ -41,7 +41,7 @@ func TestLiveEditsOvertakeALoad(t *testing.T) {
 	for acme.work() || acme.publish() || globex.feed() {
 	}
 	acme.edit(a, "title", "still live")
-	acme.tell(a)
+	acme.readAndPublish(a)
 	for globex.feed() {
 	}
 	for rec, _ := globex.sys.Get(b); rec.Fields["title"].AsText() != "still live" && globex.work(); rec, _ = globex.sys.Get(b) {
@@ -50,7 +50,7 @@ func TestLiveEditsOvertakeALoad(t *testing.T) {
 	if made := len(globex.sys.Keys()); made > n/2 {
 		t.Errorf("the edit was written behind %d creates", made)
 	}
-	w.rest()
+	w.runUntilIdle()
 	if made := len(globex.sys.Keys()); made != n+1 {
 		t.Errorf("globex shows %d", made)
 	}
@@ -84,7 +84,7 @@ func TestNewRecordOvertakesALoad(t *testing.T) {
 		for acme.work() || acme.publish() || globex.feed() {
 		}
 		second := create()
-		for acme.tell(second); globex.feed(); {
+		for acme.readAndPublish(second); globex.feed(); {
 		}
 		id := acme.recordOf(second)
 		made := func() bool {
@@ -96,15 +96,15 @@ func TestNewRecordOvertakesALoad(t *testing.T) {
 		if before := len(globex.sys.Keys()); !made() || before > n/2 {
 			t.Errorf("correlation %v: made %v, behind %d creates", correlation, made(), before)
 		}
-		w.rest()
+		w.runUntilIdle()
 		w.made(t, n+2)
 	}
 }
 
 func TestEditsWithoutEndDoNotStarveALoad(t *testing.T) {
-	w, acme, _, _, _ := calm(t, nil)
+	w, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.load(40)
-	w.rest()
+	w.runUntilIdle()
 	busy := core.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
 	acme.step(busy)
 	acme.load(5)
@@ -130,7 +130,7 @@ func (s *scanned) Scan(prefix, from []byte, fn func(key, value []byte) error) er
 }
 
 func TestStatusScansNoRecords(t *testing.T) {
-	_, acme, _, _, _ := calm(t, nil)
+	_, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.load(40)
 	for range 2 {
 		acme.view(func(tx store.Tx) error {
@@ -141,7 +141,7 @@ func TestStatusScansNoRecords(t *testing.T) {
 			}
 			return err
 		})
-		acme.open()
+		acme.restart()
 	}
 }
 
@@ -163,12 +163,12 @@ func (w *world) checkCounts() {
 }
 
 func TestHoldsOfAnOlderStoreAreCounted(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.edit(a, "status", "unheard of")
-	w.rest()
+	w.runUntilIdle()
 	w.must(acme.store.Update(func(tx store.Tx) error {
 		return tx.Scan([]byte("?"), nil, func(key, _ []byte) error { return tx.Delete(key) })
 	}))
-	acme.open()
+	acme.restart()
 	w.checkCounts()
 }

@@ -24,7 +24,7 @@ func (w *world) run(seconds int) {
 // movedOut returns a world in which acme has noticed that its ticket is in another project.
 func movedOut(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b = calm(t, nil)
+	w, acme, globex, a, b = newSharedTicket(t, nil)
 	w.must(acme.sys.SetProject(a, "other"))
 	globex.edit(b, "title", "edited meanwhile")
 	w.run(5)
@@ -36,7 +36,7 @@ func movedOut(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) 
 
 func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 	for name, notice := range map[string]func(*site, connectors.Key){
-		"retry": func(s *site, _ connectors.Key) { s.retry("") },
+		"retry": func(s *site, _ connectors.Key) { s.retryHold("") },
 		"poll":  func(s *site, _ connectors.Key) { s.list() },
 		"webhook": func(s *site, key connectors.Key) {
 			s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
@@ -46,8 +46,8 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 			w, acme, _, a, _ := movedOut(t)
 			w.must(acme.sys.SetProject(a, ""))
 			notice(acme, a)
-			acme.idle(2)
-			acme.shows(a, "title", "edited meanwhile")
+			acme.runWithoutPolling(2)
+			acme.wantField(a, "title", "edited meanwhile")
 			if holds := acme.holds(); len(holds) > 0 {
 				t.Errorf("holds: %+v", holds)
 			}
@@ -57,18 +57,18 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 
 func TestRetryOfARecordThatIsStillMissingReopensItsHold(t *testing.T) {
 	_, acme, _, _, _ := movedOut(t)
-	acme.retry("")
-	acme.idle(1)
+	acme.retryHold("")
+	acme.runWithoutPolling(1)
 	if code := acme.holds()[""].Code; code != "record.not_found" {
 		t.Errorf("acme holds %q, want record.not_found", code)
 	}
 }
 
 func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.ReadOnly, Field: "title"})
 	globex.edit(b, "title", "refused at first")
-	w.rest()
+	w.runUntilIdle()
 	if _, held := acme.holds()["title"]; !held {
 		t.Fatalf("holds: %+v", acme.holds())
 	}
@@ -76,13 +76,13 @@ func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
 	acme.edit(a, "description", "not readable now")
 	w.run(70)
 	acme.sys.SetFaults()
-	acme.retry("title")
-	acme.idle(2)
-	acme.shows(a, "title", "refused at first")
+	acme.retryHold("title")
+	acme.runWithoutPolling(2)
+	acme.wantField(a, "title", "refused at first")
 }
 
 func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil, memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallRead}})
+	w, acme, _, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallRead}})
 	for range 60 {
 		acme.edit(a, "title", "again")
 		acme.step(core.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{a}})
@@ -95,13 +95,13 @@ func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
 
 func TestAmbiguousUpdatesBackOff(t *testing.T) {
 	gateway := memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 30}
-	w, acme, globex, a, b := calm(t, nil, gateway)
+	w, acme, globex, a, b := newSharedTicket(t, nil, gateway)
 	acme.edit(a, "title", "scanner")
 	w.pass(120)
 	if calls := globex.sys.Counts().Calls[memory.CallUpdate]; calls < 2 || calls > 10 {
 		t.Errorf("%d updates in two minutes, want 2 to 10", calls)
 	}
 	globex.sys.SetFaults()
-	w.rest()
-	globex.shows(b, "title", "scanner")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "scanner")
 }

@@ -15,7 +15,7 @@ import (
 // many is a calm world whose sites share n more tickets, and acme's deletes travel.
 func many(t *testing.T, n int, change func(*connectors.Capabilities)) (w *world, acme, globex *site, keys []connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, _ := calm(t, change)
+	w, acme, globex, a, _ := newSharedTicket(t, change)
 	for _, s := range w.sites {
 		p := tickets()
 		p.Deletes = []crdt.Site{"acme"}
@@ -25,7 +25,7 @@ func many(t *testing.T, n int, change func(*connectors.Capabilities)) (w *world,
 	for i := range n {
 		keys = append(keys, acme.sys.Create("jane", fields("title", fmt.Sprint("more ", i), "status", "new"), time.Time{}))
 	}
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != n+1 {
 		t.Fatalf("globex has %d tickets", len(globex.sys.Keys()))
 	}
@@ -63,7 +63,7 @@ func (s *site) told(kind core.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
 	e := core.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
 	for range 100 {
-		for _, effect := range s.effects(e) {
+		for _, effect := range s.stepEffects(e) {
 			if answer, ok := effect.(core.ResolveBrakeResult); ok {
 				done += answer.Done
 				e.After = answer.Next
@@ -112,11 +112,11 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			for _, key := range keys[1:30] {
 				w.must(acme.sys.Delete(key))
 			}
-			w.rest()
-			acme.open()
+			w.runUntilIdle()
+			acme.restart()
 			w.now += 3 * 3_600_000 // it does not let go by itself
 			w.must(acme.sys.Delete(keys[30]))
-			w.rest()
+			w.runUntilIdle()
 			if n := acme.deletedIn(keys); n != 10 {
 				t.Fatalf("%d deletes travelled", n)
 			}
@@ -124,12 +124,12 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 				t.Fatalf("brake %+v", b)
 			}
 			acme.edit(keys[0], "title", "alive")
-			w.rest()
-			globex.shows(globex.sys.Keys()[0], "title", "alive")
+			w.runUntilIdle()
+			globex.wantField(globex.sys.Keys()[0], "title", "alive")
 			if n := acme.told(core.BrakeDeleteOut, discard); n != 20 {
 				t.Errorf("a word on %d", n)
 			}
-			w.rest()
+			w.runUntilIdle()
 			want := 30
 			if discard {
 				want = 10
@@ -141,7 +141,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 				t.Errorf("brake %+v after the word", b)
 			}
 			globex.edit(globex.sys.Keys()[30], "title", "goes on") // a detached one is not made again
-			w.rest()
+			w.runUntilIdle()
 			if n := len(acme.sys.Keys()); n != 1 {
 				t.Errorf("acme has %d tickets", n)
 			}
@@ -153,7 +153,7 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 	for _, kind := range []core.BrakeKind{core.BrakeCreateOut, core.BrakeCreateIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
-				w, acme, globex, a, b := calm(t, nil)
+				w, acme, globex, a, b := newSharedTicket(t, nil)
 				at := globex
 				if kind == core.BrakeCreateOut {
 					at = acme
@@ -162,17 +162,17 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 				for i := range 9 {
 					acme.sys.Create("jane", fields("title", fmt.Sprint("new ", i)), time.Time{})
 				}
-				w.rest()
+				w.runUntilIdle()
 				acme.edit(a, "title", "alive")
-				at.open()
-				w.rest()
-				globex.shows(b, "title", "alive")
+				at.restart()
+				w.runUntilIdle()
+				globex.wantField(b, "title", "alive")
 				if n := len(globex.sys.Keys()); n != 4 || at.braked(kind).Waiting != 6 {
 					t.Fatalf("globex has %d tickets, brake %+v", n, at.braked(kind))
 				}
 				at.told(kind, discard)
 				w.now += 3 * 3_600_000
-				w.rest()
+				w.runUntilIdle()
 				want := 10
 				if discard {
 					want = 4
@@ -199,14 +199,14 @@ func TestBrakeStopsMassChange(t *testing.T) {
 				for i, key := range keys {
 					acme.edit(key, "status", "done")
 					if i == 5 {
-						w.rest()
+						w.runUntilIdle()
 					}
 				}
-				w.rest()
-				at.open()
+				w.runUntilIdle()
+				at.restart()
 				globex.edit(theirs[8], "description", "the other way")
 				acme.sys.Create("jane", fields("title", "alive"), time.Time{})
-				w.rest()
+				w.runUntilIdle()
 				arrived := func() (n int) {
 					for _, key := range theirs {
 						if rec, _ := globex.sys.Get(key); rec.Fields["status"].AsText() == "done" {
@@ -219,10 +219,10 @@ func TestBrakeStopsMassChange(t *testing.T) {
 					t.Fatalf("%d changes arrived, brake %+v", n, at.braked(kind))
 				}
 				if kind == core.BrakeChangeOut { // inbound is of another kind
-					acme.shows(keys[8], "description", "the other way")
+					acme.wantField(keys[8], "description", "the other way")
 				}
 				at.told(kind, discard)
-				w.rest()
+				w.runUntilIdle()
 				want := 9
 				if discard {
 					want = 3
@@ -255,7 +255,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					acme.edit(key, "title", fmt.Sprint("newer ", i))
 				}
 				lost := acme.sys.Create("jane", fields("title", "made since"), time.Time{})
-				w.rest()
+				w.runUntilIdle()
 				w.now += 60_000
 				acme.sys.Restore(backup)
 				for _, key := range append(keys, lost) {
@@ -267,23 +267,23 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 				globex.edit(theirs[0], "title", "newest")
 				again := acme.sys.Create("jane", fields("title", "another"), time.Time{}) // under the lost one's key
 				w.now += 600_000
-				w.rest()
+				w.runUntilIdle()
 				for i := range 3 {
 					want := fmt.Sprint("newer ", i)
 					if i == 0 {
 						want = "newest"
 					}
-					globex.shows(theirs[i], "title", want)
+					globex.wantField(theirs[i], "title", want)
 				}
 				if len(globex.sys.Keys()) != 6 || acme.deletedIn(append(keys, lost)) != 0 || again != lost {
 					t.Errorf("globex has %d tickets", len(globex.sys.Keys()))
 				}
-				globex.shows(globex.sys.Keys()[5], "title", "made since")
+				globex.wantField(globex.sys.Keys()[5], "title", "made since")
 				if b := acme.braked(core.BrakeRestored); b.Waiting != 3 {
 					t.Fatalf("brake %+v, holds %+v", b, acme.holds())
 				}
 				acme.told(core.BrakeRestored, discard)
-				w.rest()
+				w.runUntilIdle()
 				for i := range 3 {
 					want := "newest"
 					if i > 0 {
@@ -292,8 +292,8 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					if !discard {
 						want = []string{"newest", "more 0", "more 1"}[i] // of ticket 0, a conflict
 					}
-					globex.shows(theirs[i], "title", want)
-					acme.shows(keys[i], "title", want)
+					globex.wantField(theirs[i], "title", want)
+					acme.wantField(keys[i], "title", want)
 				}
 				if b := acme.braked(core.BrakeRestored); b != (core.Brake{}) {
 					t.Errorf("brake %+v after the word", b)
@@ -321,7 +321,7 @@ func TestAckIsNoWordOnABrake(t *testing.T) {
 		for i := range 5 {
 			acme.sys.Create("jane", fields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
 		}
-		w.rest()
+		w.runUntilIdle()
 		acme.ackAll()
 		if b := acme.braked(core.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
 			t.Errorf("known: %+v", b)
@@ -329,10 +329,10 @@ func TestAckIsNoWordOnABrake(t *testing.T) {
 		if done := acme.told(core.BrakeCreateOut, discard); done != 5 {
 			t.Fatalf("discard %v: of %d", discard, done)
 		}
-		w.rest()
+		w.runUntilIdle()
 		acme.ackAll()
 		acme.told(core.BrakeCreateOut, false)
-		w.rest()
+		w.runUntilIdle()
 		if got, want := len(globex.sys.Keys()), map[bool]int{false: 7, true: 2}[discard]; got != want {
 			t.Errorf("discard %v: globex has %d tickets, want %d", discard, got, want)
 		}
@@ -347,7 +347,7 @@ func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
 		for range n {
 			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
 		}
-		w.rest()
+		w.runUntilIdle()
 	}
 	script(3)
 	var plan core.BrakeContents
@@ -358,7 +358,7 @@ func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
 	w.now += 1000
 	script(4)
 	acme.step(core.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
-	w.rest()
+	w.runUntilIdle()
 	if b, got := acme.braked(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
 		t.Errorf("%d planned, %d wait, globex has %d", plan.Count, b.Waiting, got)
 	}

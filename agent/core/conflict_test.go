@@ -28,7 +28,7 @@ func (s *site) restored(e core.RestoreCommand) (answer core.CommandResult) {
 	s.w.t.Helper()
 	e.NowMillis = s.clock()
 	answers := 0
-	for _, effect := range s.effects(e) {
+	for _, effect := range s.stepEffects(e) {
 		if a, ok := effect.(core.CommandResult); ok {
 			answer = a
 			answers++
@@ -51,24 +51,24 @@ func (w *world) restoreSome() {
 	if s.restore(c).Refusal.Code != "" {
 		return
 	}
-	w.count++
+	w.editCount++
 	v, err := crdt.OpenPlain(c.Loser.Value)
 	w.must(err)
 	saw, err := crdt.OpenPlain(c.Current.Op.Value)
 	w.must(err)
-	w.edits[fmt.Sprint("restore ", w.count)] = &edit{
-		value: strings.TrimSpace(v.AsText()), saw: strings.TrimSpace(saw.AsText()), field: string(c.Loser.Key.Field),
+	w.edits[fmt.Sprint("restore ", w.editCount)] = &edit{
+		value: strings.TrimSpace(v.AsText()), previous: strings.TrimSpace(saw.AsText()), field: string(c.Loser.Key.Field),
 	}
 }
 
 // clash makes two edits of one title of which acme's loses.
 func clash(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b = calm(t, nil)
+	w, acme, globex, a, b = newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	globex.edit(b, "title", "theirs")
-	w.rest()
-	acme.shows(a, "title", "theirs")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
 	return w, acme, globex, a, b
 }
 
@@ -107,9 +107,9 @@ func TestRestoreOnEitherSide(t *testing.T) {
 		if again := s.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
 			t.Errorf("%s: on its way, again: %+v", s.name, again)
 		}
-		w.rest()
-		acme.shows(a, "title", "mine")
-		globex.shows(b, "title", "mine")
+		w.runUntilIdle()
+		acme.wantField(a, "title", "mine")
+		globex.wantField(b, "title", "mine")
 		for _, other := range w.sites {
 			if open := other.conflicts(false); len(open) != 0 {
 				t.Errorf("%s: %d are open", other.name, len(open))
@@ -125,8 +125,8 @@ func TestRestoreOnEitherSide(t *testing.T) {
 			}
 		}
 		acme.edit(a, "title", "later")
-		w.rest()
-		globex.shows(b, "title", "later")
+		w.runUntilIdle()
+		globex.wantField(b, "title", "later")
 		if again := s.restore(&c); again.Refusal.Code != "conflict.answered" {
 			t.Errorf("%s: after a later edit: %+v", s.name, again)
 		}
@@ -141,8 +141,8 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 		t.Fatal(answer)
 	}
 	globex.edit(b, "title", "at once")
-	w.rest()
-	acme.shows(a, "title", "at once")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "at once")
 	open := globex.conflicts(false)
 	if len(open) != 1 || open[0].Loser.ID().Author.Site != acme.name {
 		t.Fatalf("%+v", open)
@@ -186,7 +186,7 @@ func TestRestoreIsRefused(t *testing.T) {
 				t.Errorf("a refusal said %d ops", after-before)
 			}
 			acme.cfg.Pacts["ops"] = tickets()
-			w.rest()
+			w.runUntilIdle()
 		})
 	}
 }
@@ -203,17 +203,17 @@ func TestRestoreInNoPact(t *testing.T) {
 // Somebody enters again what had lost: there is nothing left to decide, and the
 // conflict closes without anybody's looking.
 func TestConflictClosesWhenTheLostValueIsEnteredAgain(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	globex.edit(b, "title", "theirs")
-	w.rest()
-	acme.shows(a, "title", "theirs")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
 	if open := acme.conflicts(false); len(open) != 1 {
 		t.Fatalf("conflicts %+v", open)
 	}
 	acme.edit(a, "title", "mine")
-	w.rest()
-	globex.shows(b, "title", "mine")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "mine")
 	if open := acme.conflicts(false); len(open) != 0 {
 		t.Errorf("conflicts %+v", open)
 	}

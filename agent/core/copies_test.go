@@ -69,12 +69,12 @@ func firstCopy(t *testing.T, seed uint64) *agentCopy {
 
 func (c *agentCopy) clone() *agentCopy {
 	d := *c
-	d.store, d.tasks, d.answers, d.greeted = c.store.(*store.Memory).Clone(), nil, nil, 0
+	d.store, d.tasks, d.results, d.greeted = c.store.(*store.Memory).Clone(), nil, nil, 0
 	return &d
 }
 
 func (c *agentCopy) start(chance byte) {
-	c.tasks, c.answers, c.greeted = nil, nil, 0
+	c.tasks, c.results, c.greeted = nil, nil, 0
 	c.step(core.Opened{NowMillis: c.w.now, Entropy: [32]byte{chance}, TakeOver: true})
 }
 

@@ -18,11 +18,11 @@ func (w *world) move(s *site, key connectors.Key, shown value.Value) {
 		return
 	}
 	by := int64(w.rng.IntN(9) - 4)
-	w.moved[id] += by
-	if w.movers[id] == nil {
-		w.movers[id] = map[crdt.Site]bool{}
+	w.stockDeltas[id] += by
+	if w.stockEditors[id] == nil {
+		w.stockEditors[id] = map[crdt.Site]bool{}
 	}
-	w.movers[id][s.name] = true
+	w.stockEditors[id][s.name] = true
 	w.logf("%s user moves %s by %d from %s", s.name, key, by, shown)
 	w.must(s.sys.Edit("jane", key, map[string]value.Value{"effort": value.Int(shown.AsInt() + by)}, time.Time{}))
 }
@@ -31,7 +31,7 @@ func (w *world) move(s *site, key connectors.Key, shown value.Value) {
 // is asked. An older copy of a store may have created a record twice, with the number
 // of that moment. Where a store was lost, two movements of one size hide each other, one
 // that nobody said and one that did not arrive.
-func (w *world) checkStock(k kind) {
+func (w *world) checkStock(k worldConfig) {
 	held := map[crdt.RecordID]bool{}
 	for _, s := range w.sites {
 		s.view(func(tx store.Tx) error {
@@ -46,11 +46,11 @@ func (w *world) checkStock(k kind) {
 		for _, key := range s.sys.Keys() {
 			id := s.recordOf(key)
 			rec, _ := s.sys.Get(key)
-			if _, known := w.moved[id]; k.oldDisk && !known || k.noDisk && len(w.movers[id]) > 1 {
+			if _, known := w.stockDeltas[id]; k.staleStore && !known || k.lostStore && len(w.stockEditors[id]) > 1 {
 				continue
 			}
-			if got := rec.Fields["effort"]; !held[id] && got.AsInt() != w.moved[id] {
-				w.fatalf("%s shows %s on %s, people moved %d", s.name, got, key, w.moved[id])
+			if got := rec.Fields["effort"]; !held[id] && got.AsInt() != w.stockDeltas[id] {
+				w.fatalf("%s shows %s on %s, people moved %d", s.name, got, key, w.stockDeltas[id])
 			}
 		}
 	}
@@ -82,13 +82,13 @@ var counters = map[string]func(*connectors.Capabilities){
 func TestRule12MovementsOfTwoSitesAddUp(t *testing.T) {
 	for name, caps := range counters {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, caps)
+			w, acme, globex, a, b := newSharedTicket(t, caps)
 			acme.stock(a, 10)
-			w.rest()
+			w.runUntilIdle()
 			globex.stocks(b, 10)
 			acme.stock(a, 7)
 			globex.stock(b, 15)
-			w.rest()
+			w.runUntilIdle()
 			acme.stocks(a, 12)
 			globex.stocks(b, 12)
 			if len(w.hub.lost) > 0 {
@@ -99,9 +99,9 @@ func TestRule12MovementsOfTwoSitesAddUp(t *testing.T) {
 			acme.observe(a)
 			for acme.publish() {
 			}
-			globex.untilWrite(b)
+			globex.runUntilWrite(b)
 			globex.stock(b, 11)
-			w.rest()
+			w.runUntilIdle()
 			acme.stocks(a, 19)
 			globex.stocks(b, 19)
 		})
@@ -114,20 +114,20 @@ func TestRule12DoubtfulWriteIsNeverGuessed(t *testing.T) {
 	for name, caps := range counters {
 		for _, happened := range []bool{false, true} {
 			t.Run(name, func(t *testing.T) {
-				w, acme, globex, a, b := calm(t, caps)
+				w, acme, globex, a, b := newSharedTicket(t, caps)
 				acme.stock(a, 10)
-				w.rest()
+				w.runUntilIdle()
 				acme.stock(a, 13)
 				acme.observe(a)
 				for acme.publish() {
 				}
-				globex.untilWrite(b)
+				globex.runUntilWrite(b)
 				if happened {
 					globex.doTask()
 				}
 				w.now += 1000
-				globex.open()
-				w.rest()
+				globex.restart()
+				w.runUntilIdle()
 				h, held := globex.holds()["stock"]
 				if want := happened && name != "journal"; held != want || want && h.Code != "counter.doubt" {
 					t.Fatalf("happened %v, holds %+v", happened, globex.holds())
@@ -135,12 +135,12 @@ func TestRule12DoubtfulWriteIsNeverGuessed(t *testing.T) {
 				if held {
 					globex.stocks(b, 13)
 					globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
-					w.rest()
+					w.runUntilIdle()
 				}
 				acme.stocks(a, 13)
 				globex.stocks(b, 13)
 				globex.stock(b, 12)
-				w.rest()
+				w.runUntilIdle()
 				acme.stocks(a, 12)
 				if len(globex.holds()) > 0 {
 					t.Errorf("holds %+v", globex.holds())
@@ -154,20 +154,20 @@ func TestRule12DoubtfulWriteIsNeverGuessed(t *testing.T) {
 // tell.
 func TestRule12LostStoreCountsAgain(t *testing.T) {
 	for _, n := range []int64{10, 8} {
-		w, acme, globex, a, b := calm(t, nil)
+		w, acme, globex, a, b := newSharedTicket(t, nil)
 		globex.stock(b, 10)
-		w.rest()
+		w.runUntilIdle()
 		acme.store = store.NewMemory()
 		acme.stock(a, n)
-		acme.open()
-		w.rest()
+		acme.restart()
+		w.runUntilIdle()
 		h, held := acme.holds()["stock"]
 		if held != (n != 10) || held && h.Code != "counter.doubt" {
 			t.Fatalf("holds %+v", acme.holds())
 		}
 		globex.stocks(b, 10)
 		acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
-		w.rest()
+		w.runUntilIdle()
 		globex.stocks(b, n)
 		acme.stocks(a, n)
 	}
@@ -203,7 +203,7 @@ func TestCountersMeet(t *testing.T) {
 			f["effort"] = value.Int(n)
 			keys[s] = s.sys.Create("jane", f, time.Time{})
 		}
-		w.rest()
+		w.runUntilIdle()
 		if policy == "" {
 			if len(acme.holds())+len(globex.holds()) != 1 {
 				t.Errorf("holds %+v and %+v", acme.holds(), globex.holds())
@@ -217,9 +217,9 @@ func TestCountersMeet(t *testing.T) {
 
 // A system that only replaces numbers, and tells nothing, is not written.
 func TestCountersAreNeverWrittenBlindly(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History, c.Conditional, c.WriteRevision = false, false, false })
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.Conditional, c.WriteRevision = false, false, false })
 	acme.stock(a, 5)
-	w.rest()
+	w.runUntilIdle()
 	if rec, _ := globex.sys.Get(b); !rec.Fields["effort"].IsNull() {
 		t.Errorf("globex has %s", rec.Fields["effort"])
 	}

@@ -12,22 +12,22 @@ import (
 )
 
 func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
-	for _, shared := range []string{deskPact, strings.Replace(deskPact, "type: enum,", "type: enum, required: true,", 1)} {
+	for _, shared := range []string{ticketPact, strings.Replace(ticketPact, "type: enum,", "type: enum, required: true,", 1)} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := spoken(t, 1, caps, shared, deskRules, deskRules+"}\non_create: {status: new")
+			w, acme, globex := spoken(t, 1, caps, shared, ticketRules, ticketRules+"}\non_create: {status: new")
 			globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"done"}}})
 			a := acme.sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
-			acme.note(a, "Fixed.")
-			w.rest()
+			acme.addComment(a, "Fixed.")
+			w.runUntilIdle()
 			w.wantEverywhere(a, "1", "status", "done")
-			globex.wrote(connectors.WriteAddEntry, 1)
-			acme.wrote(connectors.WriteUpdate, 0)
+			globex.wantWrites(connectors.WriteAddEntry, 1)
+			acme.wantWrites(connectors.WriteUpdate, 0)
 		})
 	}
 }
 
 func TestUnreachableStatusHoldsOnlyItself(t *testing.T) {
-	w, _, globex := spoken(t, 1, memory.All(), deskPact, deskRules, deskRules)
+	w, _, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}}})
 	w.share("status", "done")
 	if h := globex.holds()["status"]; h.Code != "system.invalid" || h.Quiet {
@@ -40,20 +40,20 @@ func TestRejectedLabelOfNewRecordHoldsOnlyItself(t *testing.T) {
 		moves(&caps)
 		w := newWorld(t, 1, caps)
 		acme, globex := w.sites[0], w.sites[1]
-		globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+		globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 			if slices.Contains(texts(write.Deltas["labels"].Apply(write.Fields["labels"])), "bad") {
 				return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: "labels"}
 			}
 			return nil
 		}}
 		a := acme.sys.Create("jane", map[string]value.Value{"title": value.Text("new"), "labels": listOf("bad", "ok")}, time.Time{})
-		w.rest()
-		b := globex.twin(acme, a)
+		w.runUntilIdle()
+		b := globex.counterpart(acme, a)
 		globex.tagged(b, "ok")
 		globex.hasHoldCodes("system.invalid")
 		acme.tagged(a, "bad", "ok")
 		acme.tag(a, "ok")
-		w.rest()
+		w.runUntilIdle()
 		globex.tagged(b, "ok")
 		globex.hasHoldCodes()
 	})

@@ -37,21 +37,21 @@ func TestHalfTypedValuesStayHome(t *testing.T) {
 		w.pass(20)
 		acme.edit(a, "title", "printer")
 		w.pass(29)
-		globex.wrote(connectors.WriteCreate, 0)
+		globex.wantWrites(connectors.WriteCreate, 0)
 		w.pass(1)
-		globex.shows("1", "title", "printer")
+		globex.wantField("1", "title", "printer")
 
 		acme.edit(a, "title", "sca")
 		w.pass(20)
 		acme.edit(a, "title", "scanner")
 		w.pass(20)
 		acme.edit(a, "description", "smokes") // neither waits, nor makes the title wait longer
-		acme.open()
+		acme.restart()
 		w.pass(8)
-		globex.shows("1", "description", "smokes")
-		globex.shows("1", "title", "printer")
+		globex.wantField("1", "description", "smokes")
+		globex.wantField("1", "title", "printer")
 		w.pass(1)
-		globex.shows("1", "title", "scanner")
+		globex.wantField("1", "title", "scanner")
 
 		for range 2 { // what is taken back has not stood meanwhile
 			acme.edit(a, "title", "oops")
@@ -59,7 +59,7 @@ func TestHalfTypedValuesStayHome(t *testing.T) {
 			acme.edit(a, "title", "scanner")
 			w.pass(40)
 		}
-		globex.wrote(connectors.WriteUpdate, 2)
+		globex.wantWrites(connectors.WriteUpdate, 2)
 	})
 }
 
@@ -72,10 +72,10 @@ func TestDraftMeetsAnEdit(t *testing.T) {
 		w.pass(5)
 		globex.edit(b, "title", "later")
 		w.pass(5)
-		acme.shows(a, "title", "earlier")
+		acme.wantField(a, "title", "earlier")
 		acme.edit(a, "description", "smokes")
-		w.rest()
-		acme.shows(a, "title", "later")
+		w.runUntilIdle()
+		acme.wantField(a, "title", "later")
 		if got := w.losers(); !slices.Equal(got, []string{"earlier"}) {
 			t.Errorf("lost: %v", got)
 		}
@@ -99,13 +99,13 @@ func TestRecoveryWaitsForNoSettleTime(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	acme.bound(settling{field: "title"})
 	a := acme.thing("k1", "one")
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(a, "title", "two")
 	globex.edit("1", "description", "burns")
 	acme.forget()
 	w.pass(5)
-	acme.shows(a, "description", "burns")
-	globex.shows("1", "title", "two")
+	acme.wantField(a, "description", "burns")
+	globex.wantField("1", "title", "two")
 }
 
 func TestHalfTypedKeyMeetsNothing(t *testing.T) {
@@ -119,6 +119,6 @@ func TestHalfTypedKeyMeetsNothing(t *testing.T) {
 	w.pass(5)
 	acme.edit(a, "assignee", "k12")
 	w.pass(60)
-	globex.shows(b, "title", "theirs")
-	globex.shows(b, "assignee", "k1")
+	globex.wantField(b, "title", "theirs")
+	globex.wantField(b, "assignee", "k1")
 }

@@ -32,23 +32,23 @@ func (r renamed) WriteOne(ctx context.Context, w connectors.Write) (connectors.R
 // comes for it waits with its reason, all other fields go on, and all is as it
 // should be when the field is back.
 func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.conn = renamed{acme.sys.Connector(), "description"}
 	acme.edit(a, "title", "second")
-	w.rest()
-	globex.shows(b, "title", "second")
-	globex.shows(b, "description", "smokes")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second")
+	globex.wantField(b, "description", "smokes")
 	globex.edit(b, "title", "third", "description", "burns")
-	w.rest()
-	acme.shows(a, "title", "third")
-	acme.shows(a, "description", "smokes")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "third")
+	acme.wantField(a, "description", "smokes")
 	if len(globex.holds()) > 0 || len(acme.holds()) > 1 {
 		t.Errorf("holds %+v and %+v", acme.holds(), globex.holds())
 	}
 	acme.conn = acme.sys.Connector()
 	globex.edit(b, "description", "smokes again")
-	w.rest()
-	acme.shows(a, "description", "smokes again")
+	w.runUntilIdle()
+	acme.wantField(a, "description", "smokes again")
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -57,25 +57,25 @@ func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
 // A status that the system gave up cannot be written: that field waits, and the
 // next one that it knows takes its place.
 func TestVanishedValueHoldsOneField(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status"})
 	globex.edit(b, "status", "done", "title", "second")
-	w.rest()
-	acme.shows(a, "title", "second")
-	acme.shows(a, "status", "new")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "second")
+	acme.wantField(a, "status", "new")
 	if h := acme.holds()["status"]; h.Code != "system.invalid" || len(acme.holds()) != 1 {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	acme.sys.SetFaults()
 	globex.edit(b, "status", "open")
-	w.rest()
-	acme.shows(a, "status", "open")
+	w.runUntilIdle()
+	acme.wantField(a, "status", "open")
 }
 
 // The credential of another tenant opens a system in which the same keys name other
 // records: nothing is written to those, and nothing of them travels.
 func TestAnotherTenantIsLeftAlone(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.now += 3_600_000
 	caps := acme.sys.Capabilities()
 	acme.sys = memory.New(memory.Config{
@@ -87,10 +87,10 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 	}
 	acme.observe(a)
 	globex.edit(b, "title", "second")
-	w.rest()
-	acme.shows(a, "title", "theirs")
-	globex.shows(b, "title", "second")
-	globex.shows(b, "description", "smokes")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
+	globex.wantField(b, "title", "second")
+	globex.wantField(b, "description", "smokes")
 	if h := acme.holds()[""]; h.Code != "record.replaced" {
 		t.Errorf("holds %+v", acme.holds())
 	}

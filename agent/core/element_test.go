@@ -31,7 +31,7 @@ func (w *world) label(s *site, key connectors.Key, shown value.Value) {
 		}
 		now = slices.Delete(now, i, i+1)
 	} else {
-		name := fmt.Sprintf("L%d", w.count)
+		name := fmt.Sprintf("L%d", w.editCount)
 		w.labels[strings.ToLower(name)] = &label{by: s, key: key}
 		w.logf("%s user puts %s on %s", s.name, name, key)
 		now = append(now, name)
@@ -93,21 +93,21 @@ func moves(c *connectors.Capabilities) { c.Deltas = []string{"labels"} }
 func TestLabelsOfTwoPeopleAreBothKept(t *testing.T) {
 	for name, caps := range map[string]func(*connectors.Capabilities){"replaced": nil, "moved": moves} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, caps)
+			w, acme, globex, a, b := newSharedTicket(t, caps)
 			acme.tag(a, "old")
-			w.rest()
+			w.runUntilIdle()
 			acme.tag(a, "old", "red")
 			globex.tag(b, "blue", "private")
-			w.rest()
+			w.runUntilIdle()
 			acme.tagged(a, "blue", "red")
 			globex.tagged(b, "blue", "private", "red")
 			if len(w.hub.lost) > 0 {
 				t.Errorf("conflicts %v", w.hub.lost)
 			}
 			acme.tag(a, "blue", "private", "red") // a private one of its own
-			w.rest()
+			w.runUntilIdle()
 			globex.tag(b, "red")
-			w.rest()
+			w.runUntilIdle()
 			acme.tagged(a, "private", "red")
 		})
 	}
@@ -117,14 +117,14 @@ func TestLabelsOfTwoPeopleAreBothKept(t *testing.T) {
 func TestLabelAddedBesideOurWrite(t *testing.T) {
 	for name, caps := range map[string]func(*connectors.Capabilities){"replaced": nil, "moved": moves} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, caps)
+			w, acme, globex, a, b := newSharedTicket(t, caps)
 			acme.tag(a, "red")
 			acme.observe(a)
 			for acme.publish() {
 			}
-			globex.untilWrite(b)
+			globex.runUntilWrite(b)
 			globex.tag(b, "blue")
-			w.rest()
+			w.runUntilIdle()
 			acme.tagged(a, "blue", "red")
 			globex.tagged(b, "blue", "red")
 		})
@@ -133,12 +133,12 @@ func TestLabelAddedBesideOurWrite(t *testing.T) {
 
 // A system that can neither add an element nor guard the whole set is not written.
 func TestSetsAreNeverWrittenBlindly(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.Conditional = false })
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.tag(a, "red")
-	w.rest()
-	globex.wrote(connectors.WriteUpdate, 0)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteUpdate, 0)
 	globex.tag(b, "blue")
-	w.rest()
+	w.runUntilIdle()
 	if v, err := crdt.OpenPlain(acme.register(a, crdt.ElementField("ops", "labels", "blue")).Op.Value); err != nil || v.AsText() != "blue" {
 		t.Errorf("%v (%v)", v, err)
 	}
@@ -147,31 +147,31 @@ func TestSetsAreNeverWrittenBlindly(t *testing.T) {
 // Two registers show as one label, which leaves with the last of them.
 func TestRule13OneLabelShowsTwoRegisters(t *testing.T) {
 	for _, silent := range []bool{false, true} {
-		w, acme, globex, a, b := calm(t, nil)
-		globex.sys.SetFaults(lowers)
+		w, acme, globex, a, b := newSharedTicket(t, nil)
+		globex.sys.SetFaults(lowercasesLabels)
 		if sys := globex.cfg.Systems["desk"]; !silent {
 			sys.Capabilities = globex.sys.Capabilities()
 			globex.cfg.Systems["desk"] = sys
 		}
 		acme.tag(a, "Bug")
-		w.rest()
+		w.runUntilIdle()
 		globex.tagged(b, "bug")
 		acme.tag(a, "Bug", "bug")
-		w.rest()
+		w.runUntilIdle()
 		globex.tagged(b, "bug")
 		acme.tag(a, "Bug")
-		w.rest()
+		w.runUntilIdle()
 		globex.tagged(b, "bug")
 		acme.tagged(a, "Bug") // no echo came back
 		acme.tag(a, "Bug", "bug")
-		w.rest()
+		w.runUntilIdle()
 		acme.tag(a, "bug")
-		w.rest()
+		w.runUntilIdle()
 		globex.tagged(b, "bug")
 		acme.tag(a, "Bug", "bug")
-		w.rest()
+		w.runUntilIdle()
 		globex.tag(b)
-		w.rest()
+		w.runUntilIdle()
 		acme.tagged(a)
 	}
 }
@@ -180,39 +180,39 @@ func TestRule13OneLabelShowsTwoRegisters(t *testing.T) {
 // with the one that it is an image of: nobody wrote it there.
 func TestRespelledLabelOfACreateLeaves(t *testing.T) {
 	for _, silent := range []bool{false, true} {
-		w, acme, globex, _, _ := calm(t, nil)
-		globex.sys.SetFaults(lowers)
+		w, acme, globex, _, _ := newSharedTicket(t, nil)
+		globex.sys.SetFaults(lowercasesLabels)
 		if sys := globex.cfg.Systems["desk"]; !silent {
 			sys.Capabilities = globex.sys.Capabilities()
 			globex.cfg.Systems["desk"] = sys
 		}
 		a := acme.sys.Create("jane", map[string]value.Value{"title": value.Text("new"), "labels": listOf("Big One")}, time.Time{})
-		w.rest()
-		b := globex.twin(acme, a)
+		w.runUntilIdle()
+		b := globex.counterpart(acme, a)
 		globex.tagged(b, "big one")
 		acme.tag(a)
-		w.rest()
+		w.runUntilIdle()
 		acme.tagged(a)
 		globex.tagged(b)
 	}
 }
 
 func TestOversizeSetIsHeld(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.tag(a, "red")
-	w.rest()
+	w.runUntilIdle()
 	var many []string
 	for i := range 1001 {
 		many = append(many, fmt.Sprint("l", i))
 	}
 	acme.tag(a, many...)
-	w.rest()
+	w.runUntilIdle()
 	if h := acme.holds()["labels"]; h.Code != "set.oversize" {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	globex.tagged(b, "red")
 	acme.tag(a, "blue")
-	w.rest()
+	w.runUntilIdle()
 	globex.tagged(b, "blue")
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
@@ -221,20 +221,20 @@ func TestOversizeSetIsHeld(t *testing.T) {
 
 // A label that the pact does not allow waits alone, and its hold goes with it.
 func TestOneElementIsHeldAlone(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		p := tickets()
 		p.Fields[2].MaxLength = 5
 		s.cfg.Pacts["ops"] = p
 	}
 	acme.tag(a, "red", "much too long")
-	w.rest()
+	w.runUntilIdle()
 	globex.tagged(b, "red")
 	if len(acme.holds()) != 1 {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	acme.tag(a, "red")
-	w.rest()
+	w.runUntilIdle()
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -246,9 +246,9 @@ func TestSetsMeet(t *testing.T) {
 		"": {"both", "here", "there"}, core.InitialSyncLocal: {"both", "here"}, core.InitialSyncPact: {"both", "there"},
 	} {
 		t.Run(string(policy), func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			id := acme.recordOf(a)
-			acme.tie(id, a, true)
+			acme.unlink(id, a)
 			globex.tag(b, "both", "there")
 			for globex.list(); globex.work() || globex.publish(); {
 			}
@@ -256,9 +256,9 @@ func TestSetsMeet(t *testing.T) {
 			sys := acme.cfg.Systems["desk"]
 			sys.OnInitialSync = policy
 			acme.cfg.Systems["desk"] = sys
-			w.rest()
-			acme.tie(id, a, false)
-			w.rest()
+			w.runUntilIdle()
+			acme.link(id, a)
+			w.runUntilIdle()
 			acme.tagged(a, want...)
 			globex.tagged(b, want...)
 			if len(w.hub.lost) > 0 {

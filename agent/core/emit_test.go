@@ -15,56 +15,56 @@ func (s *site) answered(r core.OpResult) {
 }
 
 func TestOpOnARefusedOneMovesToItsBase(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	stood := acme.register(a, "title").Op.ID()
-	w.ahead, w.hub.drift = 60_000, 5000
+	w.clockAhead, w.hub.drift = 60_000, 5000
 	for _, title := range []string{"one", "two"} {
 		acme.edit(a, "title", title)
 		acme.observe(a)
 	}
-	w.rest()
-	globex.shows(b, "title", "two")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "two")
 	if pred := acme.register(a, "title").Op.Base.Pred; pred != stood {
 		t.Errorf("it was made on %s, want %s", pred, stood)
 	}
 }
 
 func TestEditInDoubtNamesNoPred(t *testing.T) {
-	_, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
+	_, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "theirs")
-	acme.tell(a)
-	globex.untilWrite(b)
+	acme.readAndPublish(a)
+	globex.runUntilWrite(b)
 	globex.edit(b, "title", "before or after the write")
-	globex.open()
-	globex.w.rest()
+	globex.restart()
+	globex.w.runUntilIdle()
 	if op := globex.register(b, "title").Op; op.Author.Site != "globex" || !op.Base.Pred.IsZero() {
 		t.Errorf("%s stands, made on %s", op.ID(), op.Base.Pred)
 	}
 }
 
 func TestGapIsSentAgain(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "scanner", "description", "burns")
 	acme.observe(a)
 	second := acme.pending()[1] // the first is lost on its way
 	acme.sent = second.Position + 1
 	acme.answered(w.hub.publish(second, w.now))
-	w.rest()
-	globex.shows(b, "description", "burns")
-	globex.shows(b, "title", "scanner")
+	w.runUntilIdle()
+	globex.wantField(b, "description", "burns")
+	globex.wantField(b, "title", "scanner")
 }
 
 func TestReleasedEditIsSaidAgain(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "refused once")
 	acme.observe(a)
 	op := acme.pending()[0].Op
 	w.hub.authors[op.Author], w.hub.refused[op.ID()] = op.Seq, "pact.writer"
-	w.rest()
-	globex.shows(b, "title", "printer")
-	acme.retry("title")
-	w.rest()
-	globex.shows(b, "title", "refused once")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "printer")
+	acme.retryHold("title")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "refused once")
 }
 
 // What waits in the outbox counts as said: going back to what the hub has is an edit.

@@ -70,7 +70,7 @@ func (c *contents) fill(w *connectors.Write) *core.Fault {
 func (s *site) attach(key connectors.Key, name, content string, internal bool) string {
 	file, err := s.sys.AddAttachment("jane", key, name, []byte(content), internal, time.Time{})
 	s.w.must(err)
-	s.w.rest()
+	s.w.runUntilIdle()
 	return file
 }
 
@@ -89,7 +89,7 @@ func (s *site) holdsFiles(key connectors.Key, want ...string) {
 
 // A partner chooses the ids of its files, and may choose the bytes of a local key.
 func TestAFileThatArrivedTellsNoRecordApart(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	_, err := globex.sys.AddAttachment("jane", b, "plan.txt", []byte("the plan"), false, time.Time{})
 	w.must(err)
 	globex.observe(b)
@@ -116,22 +116,22 @@ func TestAFileThatArrivedTellsNoRecordApart(t *testing.T) {
 }
 
 func TestAFileCrossesOnce(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.attach(a, "plan.txt", "the plan", false)
 	acme.attach(a, "plan.txt", "the plan", false) // again, and that is meant
 	acme.attach(a, "empty", "", false)
 	globex.attach(b, "../../etc/passwd", "an odd name", false)
 	globex.holdsFiles(b, "plan.txt=the plan", "plan.txt=the plan", "empty=", "../../etc/passwd=an odd name")
 	acme.holdsFiles(a, "plan.txt=the plan", "plan.txt=the plan", "empty=", ".._.._etc_passwd=an odd name")
-	acme.wrote(connectors.WriteAddEntry, 1)
-	globex.wrote(connectors.WriteAddEntry, 3)
-	w.check(kind{})
+	acme.wantWrites(connectors.WriteAddEntry, 1)
+	globex.wantWrites(connectors.WriteAddEntry, 3)
+	w.checkInvariants(worldConfig{})
 }
 
 // An internal file stays at home, and so does one that is larger than the binding
 // says; nothing waits for them.
 func TestFilesThatStayAtHome(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.attach(a, "secret", "for us", true)
 	acme.attach(a, "large", strings.Repeat("x", fileBytesMax+1), false)
 	acme.attach(a, "small", "for all", false)
@@ -144,7 +144,7 @@ func TestFilesThatStayAtHome(t *testing.T) {
 // While nobody has a file to give, it waits alone: fields and comments go on, and a
 // hold says what it waits for.
 func TestAFileWaitsAlone(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.contents.away = true
 	acme.attach(a, "plan.txt", "the plan", false)
 	acme.comment(a, "see the plan", false)
@@ -155,7 +155,7 @@ func TestAFileWaitsAlone(t *testing.T) {
 	}
 	w.contents.away, w.contents.lost = false, 2
 	w.now += 10 * time.Minute.Milliseconds()
-	w.rest()
+	w.runUntilIdle()
 	globex.holdsFiles(b, "plan.txt=the plan")
 	if n := len(globex.holds()); n > 0 {
 		t.Errorf("%d holds are left", n)
@@ -164,11 +164,11 @@ func TestAFileWaitsAlone(t *testing.T) {
 
 // An answer that is lost after the file was attached makes no second one.
 func TestADoubtfulFileIsNotAttachedTwice(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
 	acme.attach(a, "plan.txt", "the plan", false)
 	globex.holdsFiles(b, "plan.txt=the plan")
-	globex.wrote(connectors.WriteAddEntry, 1)
+	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 
 // slow is a system that stores a file long after it got it: whoever sent it hears
@@ -204,7 +204,7 @@ func (c *slow) ReadOne(ctx context.Context, key connectors.Key) (connectors.Reco
 
 // A large file is not attached again while the system may still be storing it.
 func TestALargeFileLandsLate(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	late := &slow{Connector: globex.sys.Connector(), w: w}
 	globex.conn = late
 	acme.attach(a, "plan.txt", strings.Repeat("x", 10<<20), false)
@@ -219,7 +219,7 @@ func TestALargeFileLandsLate(t *testing.T) {
 // Who asks for a content gets it only by a live entry of a pact that he is a member
 // of, and that names this content.
 func TestAttachedAs(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	file := acme.attach(a, "plan.txt", "the plan", false)
 	sum := sha256.Sum256([]byte("the plan"))
 	var entry crdt.Key

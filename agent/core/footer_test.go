@@ -25,7 +25,7 @@ func (c signing) WriteOne(ctx context.Context, w connectors.Write) (connectors.R
 func TestASignedCommentInDoubtIsThereOnce(t *testing.T) {
 	for _, fault := range []memory.Fault{{Kind: memory.FailAfter}, {Kind: memory.FailBefore, Class: connectors.ClassAmbiguous}} {
 		t.Run(fmt.Sprint(fault.Kind), func(t *testing.T) {
-			_, acme, globex, a, b := calm(t, nil)
+			_, acme, globex, a, b := newSharedTicket(t, nil)
 			globex.conn = signing{globex.conn}
 			acme.comment(a, "yes", false)
 			fault.Calls, fault.Times = []memory.Call{memory.CallAppend}, 1
@@ -38,30 +38,30 @@ func TestASignedCommentInDoubtIsThereOnce(t *testing.T) {
 }
 
 func TestSignedCommentsOutliveTheStore(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.conn = signing{globex.conn}
 	for _, body := range []string{"no", "no way", "no"} {
 		acme.comment(a, body, false)
 	}
 	globex.recovered()
-	w.rest()
+	w.runUntilIdle()
 	acme.says(a, comments, "no", "no way", "no")
 	globex.says(b, comments, "no"+footer, "no way"+footer, "no"+footer)
 }
 
 func TestALaterCommentIsNoCopyOfOneThatWasTakenBack(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.deleteEntry(a, comments, acme.comment(a, "ok", false))
 	w.now += time.Hour.Milliseconds()
 	acme.edit(a, "title", "x")
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments)
 	globex.recovered()
-	w.rest()
+	w.runUntilIdle()
 	w.now += 7 * 24 * time.Hour.Milliseconds()
 	_, err := globex.sys.AddComment("sync", b, "> jane (acme): ok\nthe cable is broken", false, time.Time{})
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments, "> jane (acme): ok\nthe cable is broken")
 	acme.says(a, comments, "> jane (acme): ok\nthe cable is broken")
 }

@@ -21,7 +21,7 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	throttle := func(s *site) {
 		s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	}
-	wait := func(s *site) { s.idle(1) }
+	wait := func(s *site) { s.runWithoutPolling(1) }
 	for _, test := range []struct {
 		name  string
 		steps []func(*site)
@@ -38,13 +38,13 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 		{"request", []func(*site){request}, withRetries},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			w, acme, _, _, _ := calm(t, nil)
+			w, acme, _, _, _ := newSharedTicket(t, nil)
 			acme.sys.ResetCounts()
 			for _, step := range test.steps {
 				step(acme)
 			}
 			for range 2 * withRetries {
-				acme.idle(1)
+				acme.runWithoutPolling(1)
 				w.now += (10 * time.Minute).Milliseconds()
 			}
 			if reads := acme.sys.Counts().Calls[memory.CallRead]; reads != test.reads {
@@ -55,12 +55,12 @@ func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 }
 
 func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	key := acme.sys.Create("jane", fields("title", "scanner", "status", "new"), time.Time{})
 	acme.step(core.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}})
-	acme.idle(1)
-	w.rest()
+	acme.runWithoutPolling(1)
+	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 2 {
 		t.Errorf("globex has %d tickets, want 2", n)
 	}

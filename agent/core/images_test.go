@@ -61,11 +61,11 @@ func TestDescriptionIsRewrittenOnceWhenItsImageArrives(t *testing.T) {
 		}
 
 		globex.edit(b, "description", strings.Replace(rec.Fields["description"].AsText(), "here", "there", 1))
-		w.rest()
-		acme.shows(a, "description", strings.Replace(imageText, "here", "there", 1))
+		w.runUntilIdle()
+		acme.wantField(a, "description", strings.Replace(imageText, "here", "there", 1))
 
 		acme.edit(a, "description", imageText+" again")
-		w.rest()
+		w.runUntilIdle()
 		rec, _ = globex.sys.Get(b)
 		wantImage(w, format, &rec, rec.Fields["description"].AsText())
 	})
@@ -80,8 +80,8 @@ func TestImageURLsSurviveALostStore(t *testing.T) {
 		w.now += 60_000
 		globex.store = newStore()
 		globex.step(core.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
-		globex.greet()
-		w.rest()
+		globex.handshake()
+		w.runUntilIdle()
 		if globex.writes != before || acme.writes != 0 {
 			w.fatalf("globex wrote %d times and acme %d, want 0", globex.writes-before, acme.writes)
 		}
@@ -94,7 +94,7 @@ func TestRejectedImageURLIsNotRetriedForever(t *testing.T) {
 			a, _ := w.share("description", imageText)
 			globex.sys.SetFaults(memory.Fault{Kind: kind, Field: "description"})
 			acme.attach(a, "shot.png", "pixels", false)
-			acme.shows(a, "description", imageText)
+			acme.wantField(a, "description", imageText)
 			if globex.writes > 5 {
 				w.fatalf("%s: globex wrote %d times, want a create, a file and at most three updates", kind, globex.writes)
 			}
@@ -110,10 +110,10 @@ func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
 		w.sites = w.sites[:1] // globex is offline until acme has published both
 		acme.attach(a, "shot.png", "pixels", false)
 		w.sites = append(w.sites, globex)
-		w.rest()
+		w.runUntilIdle()
 		rec, _ := globex.sys.Get(globex.sys.Keys()[0])
 		wantImage(w, format, &rec, rec.Comments()[0].Body)
-		globex.wrote(connectors.WriteUpdateEntry, 0)
+		globex.wantWrites(connectors.WriteUpdateEntry, 0)
 	})
 }
 
@@ -126,17 +126,17 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 		w.sites = w.sites[:1]
 		acme.attach(a, "shot.png", "pixels", false)
 		w.sites = append(w.sites, globex)
-		w.rest()
+		w.runUntilIdle()
 		if rec, _ := globex.sys.Get(b); len(rec.Comments()) != 1 || len(rec.Attachments()) != 0 {
 			w.fatalf("globex has %+v, want only the comment", rec.Children)
 		}
 
 		w.contents.away = false
 		w.now += 600_000
-		w.rest()
+		w.runUntilIdle()
 		rec, _ := globex.sys.Get(b)
 		wantImage(w, format, &rec, rec.Comments()[0].Body)
-		globex.wrote(connectors.WriteUpdateEntry, 1)
+		globex.wantWrites(connectors.WriteUpdateEntry, 1)
 		if acme.writes != 0 {
 			w.fatalf("acme wrote %d times", acme.writes)
 		}
@@ -151,11 +151,11 @@ func TestLocalImageURLIsSentAsAName(t *testing.T) {
 		w.must(err)
 		globex.edit(b, "description", text)
 		globex.comment(b, text, false)
-		w.rest()
-		acme.shows(a, "description", imageText)
+		w.runUntilIdle()
+		acme.wantField(a, "description", imageText)
 		if rec, _ := acme.sys.Get(a); !strings.HasSuffix(rec.Comments()[0].Body, imageText) {
 			w.fatalf("the comment is %q, want it to end with %q", rec.Comments()[0].Body, imageText)
 		}
-		globex.shows(b, "description", text)
+		globex.wantField(b, "description", text)
 	})
 }

@@ -19,7 +19,7 @@ func (s *site) job() (j core.Job) {
 
 func (s *site) ask(ev core.Event) core.CommandResult {
 	s.w.t.Helper()
-	for _, effect := range s.effects(ev) {
+	for _, effect := range s.stepEffects(ev) {
 		if a, ok := effect.(core.CommandResult); ok {
 			return a
 		}
@@ -62,7 +62,7 @@ func outsiders(t *testing.T, n int) (w *world, acme, globex *site) {
 	for i := range n {
 		acme.sys.Create("jane", fields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
 	}
-	w.rest()
+	w.runUntilIdle()
 	if got := len(globex.sys.Keys()); got != 1 {
 		t.Fatalf("globex shows %d", got)
 	}
@@ -74,13 +74,13 @@ func outsiders(t *testing.T, n int) (w *world, acme, globex *site) {
 func TestBackfillBringsWhatStayedOut(t *testing.T) {
 	w, acme, globex := outsiders(t, 12)
 	acme.start(core.JobBackfill, nil)
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Entered: 12, Unchanged: 1})
 	if got := len(globex.sys.Keys()); got != 13 {
 		t.Errorf("globex shows %d", got)
 	}
 	acme.start(core.JobBackfill, nil) // again: nothing is doubled
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Unchanged: 13})
 	if got := len(globex.sys.Keys()); got != 13 || len(acme.sys.Keys()) != 13 {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), got)
@@ -93,7 +93,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 	before, notices := acme.sys.Counts(), len(acme.notices)
 	head := w.hub.head
 	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Entered: 7, Unchanged: 1})
 	if len(globex.sys.Keys()) != 1 || w.hub.head != head || len(acme.pending()) != 0 || len(acme.notices) != notices {
 		t.Errorf("something happened: hub %d to %d", head, w.hub.head)
@@ -102,7 +102,7 @@ func TestDryRunWritesNothing(t *testing.T) {
 		t.Errorf("writes %v to %v", before.Kinds, after.Kinds)
 	}
 	acme.start(core.JobBackfill, nil)
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Entered: 7, Unchanged: 1})
 }
 
@@ -116,11 +116,11 @@ func TestSinceAndFilterLeaveOut(t *testing.T) {
 	}
 	acme.cfg.Systems["desk"] = sys
 	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.SinceMillis = w.now - 1000 })
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Unchanged: 1, Left: 4})
 	rec, _ := acme.sys.Get(late)
 	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Entered: 1, Unchanged: 1, Left: 3})
 	if len(globex.sys.Keys()) != 2 {
 		t.Errorf("globex shows %d", len(globex.sys.Keys()))
@@ -139,8 +139,8 @@ func TestBackfillSurvivesKills(t *testing.T) {
 				}
 			}
 			acme.crashes++
-			acme.open()
-			w.rest()
+			acme.restart()
+			w.runUntilIdle()
 			acme.counts(core.JobCount{Entered: 9, Unchanged: 1})
 			if got, want := len(globex.sys.Keys()), map[bool]int{false: 10, true: 1}[dry]; got != want {
 				t.Fatalf("killed after %d, dry %v: globex shows %d", kill, dry, got)
@@ -162,7 +162,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 		for acme.work() || acme.publish() || globex.feed() || globex.work() {
 		}
 	}
-	globex.shows(globex.sys.Keys()[0], "title", "live")
+	globex.wantField(globex.sys.Keys()[0], "title", "live")
 	j := acme.job()
 	if j.State != core.JobRunning || j.WaitReason != "job.rate" || j.Count.Done() > 5 || !j.TotalFinal && j.Total == 0 {
 		t.Errorf("job %+v", j)
@@ -181,7 +181,7 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 		t.Errorf("job %+v", j)
 	}
 	acme.sys.SetFaults()
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Entered: 3, Unchanged: 1})
 }
 
@@ -203,7 +203,7 @@ func TestJobIsPausedResumedAndCancelled(t *testing.T) {
 	if tell(core.JobPaused) != (core.CommandResult{}) || tell(core.JobPaused) != (core.CommandResult{AlreadyDone: true}) {
 		t.Error("pause")
 	}
-	w.rest()
+	w.runUntilIdle()
 	if j := acme.job(); j.State != core.JobPaused || j.Count.Done() != 0 || len(globex.sys.Keys()) != 1 {
 		t.Errorf("paused: %+v", j)
 	}
@@ -215,12 +215,12 @@ func TestJobIsPausedResumedAndCancelled(t *testing.T) {
 	if tell(core.JobCanceled) != (core.CommandResult{}) || tell(core.JobRunning).Refusal.Code != "job.ended" {
 		t.Error("cancel")
 	}
-	w.rest()
+	w.runUntilIdle()
 	if j := acme.job(); j.State != core.JobCanceled || j.EndedMillis == 0 {
 		t.Errorf("cancelled: %+v", j)
 	}
 	acme.start(core.JobBackfill, nil)
-	w.rest()
+	w.runUntilIdle()
 	if j := acme.job(); j.State != core.JobDone || j.Count.Entered+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
 		t.Errorf("again: %+v", j)
 	}
@@ -228,10 +228,10 @@ func TestJobIsPausedResumedAndCancelled(t *testing.T) {
 
 // A resync reads what is linked, and says only what differs.
 func TestResyncSaysOnlyWhatDiffers(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	ops := w.hub.head
 	acme.start(core.JobResync, nil)
-	w.rest()
+	w.runUntilIdle()
 	acme.counts(core.JobCount{Unchanged: 1})
 	if w.hub.head != ops {
 		t.Errorf("%d ops", w.hub.head-ops)
@@ -241,13 +241,13 @@ func TestResyncSaysOnlyWhatDiffers(t *testing.T) {
 	for acme.work() {
 	}
 	acme.counts(core.JobCount{Changed: 1})
-	globex.shows(b, "title", "printer")
+	globex.wantField(b, "title", "printer")
 	acme.start(core.JobResync, nil)
 	for acme.work() || acme.publish() || globex.feed() || globex.work() {
 	}
 	acme.counts(core.JobCount{Changed: 1})
-	globex.shows(b, "title", "unseen")
-	w.rest()
+	globex.wantField(b, "title", "unseen")
+	w.runUntilIdle()
 }
 
 func (s *site) configure(change func(*core.System)) {
@@ -262,23 +262,23 @@ func TestETAOutlivesAStop(t *testing.T) {
 	hour := func(s *site) { s.w.now += time.Hour.Milliseconds() }
 	for name, stop := range map[string]func(*site){
 		"nothing": func(*site) {},
-		"a kill":  func(s *site) { hour(s); s.open() },
+		"a kill":  func(s *site) { hour(s); s.restart() },
 		"a pause": func(s *site) { s.pause(0); hour(s); s.resume() },
 		"an outage": func(s *site) {
 			s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable})
 			hour(s)
-			s.idle(3)
+			s.runWithoutPolling(3)
 			s.sys.SetFaults()
 		},
 	} {
 		w, acme, _ := outsiders(t, 79)
 		acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
-		acme.idle(4)
+		acme.runWithoutPolling(4)
 		stop(acme)
-		acme.idle(4)
+		acme.runWithoutPolling(4)
 		j, asked := acme.job(), w.now
 		told, ok := j.ETAMillis(asked)
-		acme.idle(80)
+		acme.runWithoutPolling(80)
 		if took := acme.job().EndedMillis - asked; !ok || told < took*3/4 || told > took*5/4 {
 			t.Errorf("%s: told %d ms (%v) at %d records, took %d", name, told, ok, j.Count.Done(), took)
 		}
@@ -292,7 +292,7 @@ func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 	w.now += time.Hour.Milliseconds()
 	for acme.feed() || acme.work() {
 	}
-	acme.idle(1)
+	acme.runWithoutPolling(1)
 	if j := acme.job(); j.PerSecond() != 1 {
 		t.Errorf("%v a second: %+v", j.PerSecond(), j)
 	}
@@ -304,12 +304,12 @@ func TestJobPassesARecordThatAlwaysFails(t *testing.T) {
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
 	})
 	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
-	acme.idle(400)
+	acme.runWithoutPolling(400)
 	if j := acme.job(); !j.Open() || j.Count != (core.JobCount{Entered: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
 	}
 	acme.list()
-	acme.idle(2)
+	acme.runWithoutPolling(2)
 	acme.counts(core.JobCount{Entered: 4, Unchanged: 1, Failed: 1})
 }
 
@@ -318,14 +318,14 @@ func TestRebindFollowsTheJobInItsWay(t *testing.T) {
 		w, acme, globex := outsiders(t, 3)
 		acme.start(core.JobResync, nil)
 		acme.start(core.JobRebind, nil)
-		acme.open()
+		acme.restart()
 		if j := acme.job(); j.Kind != core.JobResync || !j.RebindPending {
 			t.Fatalf("%+v", j)
 		}
 		if cancel {
 			acme.ask(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
 		}
-		w.rest()
+		w.runUntilIdle()
 		if j := acme.job(); j.Kind != core.JobRebind || j.State != core.JobDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
 			t.Errorf("cancelled %v: %+v", cancel, j)
 		}
@@ -339,7 +339,7 @@ func TestThePastWaitsForABackfill(t *testing.T) {
 	acme, globex := w.sites[0], w.sites[1]
 	shared := func(after string, want int) {
 		t.Helper()
-		w.rest()
+		w.runUntilIdle()
 		if n := len(globex.sys.Keys()); n != want {
 			t.Fatalf("after %s globex shows %d, want %d", after, n, want)
 		}
@@ -350,7 +350,7 @@ func TestThePastWaitsForABackfill(t *testing.T) {
 	acme.load(3)
 	shared("a listing", 0)
 	w.now += dayMillis
-	acme.idle(20)
+	acme.runWithoutPolling(20)
 	acme.start(core.JobRebind, nil)
 	shared("a sweep and a rebind", 0)
 	acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
@@ -386,13 +386,13 @@ func (w *world) jobSome() {
 func TestCancelledJobOfAPausedSystemMakesRoom(t *testing.T) {
 	w, acme, _ := outsiders(t, 5)
 	acme.start(core.JobBackfill, nil)
-	w.rest()
+	w.runUntilIdle()
 	acme.start(core.JobResync, func(e *core.StartJobCommand) { e.Rate = 1 })
 	acme.pause(0)
 	acme.ask(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
 	acme.start(core.JobBackfill, nil)
 	acme.resume()
-	w.rest()
+	w.runUntilIdle()
 	if j := acme.job(); j.Kind != core.JobBackfill || j.State != core.JobDone {
 		t.Errorf("%+v", j)
 	}

@@ -27,10 +27,10 @@ func (s *site) journal(key connectors.Key, f crdt.Field) (out []string) {
 }
 
 func TestJournalTellsTheRoadOfAnEdit(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	before, there := len(acme.journal(a, "title")), len(globex.journal(b, "title"))
 	acme.edit(a, "title", "new")
-	w.rest()
+	w.runUntilIdle()
 	if got, want := acme.journal(a, "title")[before:], []string{"edited desk", "accepted "}; !slices.Equal(got, want) {
 		t.Errorf("the site of the edit remembers %q, want %q", got, want)
 	}

@@ -55,7 +55,7 @@ func (s *site) declare(rules string, schema ...connectors.FieldSchema) {
 func (w *world) share(pairs ...string) (a, b connectors.Key) {
 	w.t.Helper()
 	a = w.sites[0].sys.Create("jane", fields(append(pairs, "title", "printer")...), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	keys := w.sites[1].sys.Keys()
 	if len(keys) != 1 {
 		w.fatalf("globex shows %d tickets", len(keys))
@@ -85,9 +85,9 @@ func TestNumbersOfPartners(t *testing.T) {
 			"title: {field: title, direction: receive}, theirs: {field: $number, direction: send}, ours: {field: description, direction: receive}")
 		globex.sys.Create("joe", fields("title", "our own"), time.Time{})
 		a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
-		w.rest()
-		acme.shows(a, "description", "T-2")
-		globex.shows("2", "description", "T-1")
+		w.runUntilIdle()
+		acme.wantField(a, "description", "T-2")
+		globex.wantField("2", "description", "T-1")
 		shared := acme.register(a, "title").Op.Key.Record
 		for key := range w.hub.regs {
 			if key.Field == "theirs" && key.Record != shared {
@@ -103,10 +103,10 @@ func TestCommentsAreTranslated(t *testing.T) {
 		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
 	a, b := w.share()
 	first := acme.comment(a, "it _smokes_", false)
-	w.rest()
+	w.runUntilIdle()
 	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>", false)
 	acme.amend(a, connectors.Comments, connectors.EntryInput{Key: first, Body: "it _burns_"})
-	w.rest()
+	w.runUntilIdle()
 	here, _ := acme.sys.Get(a)
 	there, _ := globex.sys.Get(b)
 	if len(here.Comments()) != 2 || here.Comments()[1].Body != "turn it *off*" {
@@ -135,9 +135,9 @@ func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, "it **smokes**", false)
-	w.rest()
-	globex.wrote(connectors.WriteAddEntry, 1)
-	acme.wrote(connectors.WriteAddEntry, 0)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteAddEntry, 1)
+	acme.wantWrites(connectors.WriteAddEntry, 0)
 }
 
 func TestVisibilityClasses(t *testing.T) {
@@ -158,7 +158,7 @@ func TestVisibilityClasses(t *testing.T) {
 		a, b := w.share()
 		acme.comment(a, "hello", false)
 		acme.comment(a, "ask legal", c.hides)
-		w.rest()
+		w.runUntilIdle()
 		rec, _ := globex.sys.Get(b)
 		got := map[bool]int{}
 		for _, e := range rec.Comments() {
@@ -174,10 +174,10 @@ func TestEditOfAOneWayFieldIsReported(t *testing.T) {
 	w, acme, globex := spoken(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
 	a, b := w.share()
 	acme.edit(a, "title", "scanner")
-	w.rest()
+	w.runUntilIdle()
 	globex.edit(b, "title", "mine")
-	w.rest()
-	acme.shows(a, "title", "scanner")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "scanner")
 	if got := slices.DeleteFunc(globex.notices, func(n core.Notice) bool { return n.Kind != core.NoticeUnsent }); len(got) != 1 {
 		t.Errorf("reported: %v", got)
 	}

@@ -19,7 +19,7 @@ const ambiguousWait = 2 * time.Minute
 // out and takes effect after delay.
 func lateWorld(t *testing.T, change func(*connectors.Capabilities), call memory.Call, delay time.Duration) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b = calm(t, change)
+	w, acme, globex, a, b = newSharedTicket(t, change)
 	system := globex.cfg.Systems["desk"]
 	system.AmbiguousWait = ambiguousWait
 	globex.cfg.Systems["desk"] = system
@@ -94,7 +94,7 @@ func TestCreateThatLandsDuringTheWaitIsNotRepeated(t *testing.T) {
 			globex.hasTitles("loud fan", "printer")
 			w.runFor(2 * ambiguousWait)
 			acme.hasTitles("loud fan", "printer")
-			globex.wrote(connectors.WriteCreate, 1)
+			globex.wantWrites(connectors.WriteCreate, 1)
 		})
 	}
 }
@@ -112,10 +112,10 @@ func TestOnlyTheAmbiguousRecordWaitsAndARestartKeepsItsWait(t *testing.T) {
 			acme.createTicket("lamp")
 			acme.edit(a, "description", "burns")
 			w.runFor(40 * time.Second)
-			globex.open()
+			globex.restart()
 			w.runFor(time.Minute)
 			globex.hasTitles("lamp", "printer")
-			globex.shows(b, "description", "burns")
+			globex.wantField(b, "description", "burns")
 			if got := globex.waitingWrites(); !slices.Equal(got, waiting) {
 				t.Errorf("after a restart %+v wait, want %+v", got, waiting)
 			}
@@ -140,9 +140,9 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 			w.runFor(time.Minute)
 			acme.edit(key, "title", "loud fan")
 			w.runFor(2 * time.Minute)
-			globex.open()
+			globex.restart()
 			w.runFor(2 * time.Minute)
-			globex.wrote(connectors.WriteCreate, 2)
+			globex.wantWrites(connectors.WriteCreate, 2)
 			for _, s := range w.sites {
 				s.hasTitles("loud fan", "printer")
 				s.hasHoldCodes()
@@ -206,7 +206,7 @@ func TestDuplicateRecordThatCannotBeDeletedIsHeld(t *testing.T) {
 
 			w.must(globex.sys.Delete(duplicate))
 			globex.retryHolds()
-			w.rest()
+			w.runUntilIdle()
 			acme.hasTitles("fan", "printer")
 			globex.hasHoldCodes()
 		})
@@ -249,7 +249,7 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 				_, err := add(acme, a)
 				w.must(err)
 				w.runFor(4 * time.Minute)
-				globex.wrote(connectors.WriteAddEntry, c.adds)
+				globex.wantWrites(connectors.WriteAddEntry, c.adds)
 				globex.hasHoldCodes(c.holds...)
 				origin, _ := acme.sys.Get(a)
 				copied, _ := globex.sys.Get(b)
@@ -272,11 +272,11 @@ func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T)
 		Kind: connectors.WriteAddEntry, Key: b, Collection: comments, Entry: connectors.EntryInput{Body: "rewritten"},
 	})
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	acme.says(a, comments, "smokes")
 	globex.hasHoldCodes("write.unrecognized")
 	globex.retryHolds()
-	w.rest()
+	w.runUntilIdle()
 	acme.says(a, comments, "smokes", "rewritten")
 }
 
@@ -306,16 +306,16 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 				w, acme, globex, a, b := lateWorld(t, change, memory.CallUpdate, time.Minute)
 				acme.edit(a, "title", "v1")
 				w.runFor(10 * time.Second)
-				globex.shows(b, "title", "v1") // an update is retried at once
+				globex.wantField(b, "title", "v1") // an update is retried at once
 				w.sites[editor].edit([]connectors.Key{a, b}[editor], "title", "v2")
 				w.runFor(20 * time.Second)
-				globex.open()
+				globex.restart()
 				w.runFor(time.Minute)
 				for _, s := range w.sites {
 					s.hasTitles("v2")
 					s.hasHoldCodes()
 				}
-				acme.wrote(connectors.WriteUpdate, editor)
+				acme.wantWrites(connectors.WriteUpdate, editor)
 			})
 		}
 	}
@@ -327,8 +327,8 @@ func TestEditThatALateUpdateOverwroteUnreadIsRecovered(t *testing.T) {
 	w.runFor(10 * time.Second)
 	globex.edit(b, "title", "v2")
 	w.now += time.Minute.Milliseconds()
-	globex.shows(b, "title", "v1")
-	w.rest()
+	globex.wantField(b, "title", "v1")
+	w.runUntilIdle()
 	acme.hasTitles("v2")
 	globex.hasTitles("v2")
 }
@@ -341,16 +341,16 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 			w.runFor(10 * time.Second)
 			acme.edit(a, "status", "done")
 			w.runFor(2 * time.Minute)
-			acme.shows(a, "status", "done")
+			acme.wantField(a, "status", "done")
 			globex.hasHoldCodes("write.unrecognized")
 			if h := globex.holds()["status"]; want == "done" {
 				globex.step(core.ResolveHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
 			} else {
 				globex.retryHolds()
 			}
-			w.rest()
-			acme.shows(a, "status", want)
-			globex.shows(b, "status", want)
+			w.runUntilIdle()
+			acme.wantField(a, "status", want)
+			globex.wantField(b, "status", want)
 			globex.hasHoldCodes()
 		})
 	}

@@ -52,7 +52,7 @@ func TestANewerCopySupersedes(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, _, _, _ := calm(t, nil)
+			w, acme, _, _, _ := newSharedTicket(t, nil)
 			newer := crdt.Author{Site: "acme", Agent: "main", Incarnation: acme.incarnation() + 5}
 			effects, err := acme.attempt(hear(w, acme, newer))
 			if err != nil || len(effects) != 2 || !slices.Contains(effects, core.Effect(core.Notice{Kind: core.NoticeSuperseded})) {
@@ -76,9 +76,9 @@ func TestLostKeyDoublesNothing(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	a := acme.thing("", "printer")
-	w.rest()
+	w.runUntilIdle()
 	acme.forget()
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 1 || acme.holdOn(a) != "link.unreadable" {
 		t.Fatalf("globex shows %d, hold %q", len(globex.sys.Keys()), acme.holdOn(a))
 	}
@@ -89,7 +89,7 @@ func TestLostKeyDoublesNothing(t *testing.T) {
 			acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record})
 		}
 	}
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 {
 		t.Errorf("globex shows %d", len(globex.sys.Keys()))
 	}

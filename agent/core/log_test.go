@@ -17,19 +17,19 @@ import (
 func (s *site) comment(key connectors.Key, body string, internal bool) string {
 	entry, err := s.sys.AddComment("jane", key, body, internal, time.Time{})
 	s.w.must(err)
-	s.w.rest()
+	s.w.runUntilIdle()
 	return entry
 }
 
 // amend changes an entry, whoever wrote it.
 func (s *site) amend(key connectors.Key, log connectors.Collection, d connectors.EntryInput) {
 	s.w.must(s.sys.AmendEntry(key, log, d))
-	s.w.rest()
+	s.w.runUntilIdle()
 }
 
 func (s *site) deleteEntry(key connectors.Key, log connectors.Collection, entry string) {
 	s.w.must(s.sys.DeleteEntry(key, log, entry))
-	s.w.rest()
+	s.w.runUntilIdle()
 }
 
 // says fails unless a log of a record has exactly these texts, without bylines.
@@ -52,7 +52,7 @@ func (s *site) says(key connectors.Key, log connectors.Collection, want ...strin
 const comments, worklogs = connectors.Comments, connectors.Worklogs
 
 func TestWhatBecomesOfACommentFollows(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	globex.says(b, comments, "smokes", "burns")
@@ -60,20 +60,20 @@ func TestWhatBecomesOfACommentFollows(t *testing.T) {
 	globex.says(b, comments, "smokes a lot", "burns")
 	acme.deleteEntry(a, comments, one)
 	globex.says(b, comments, "burns")
-	globex.wrote(connectors.WriteAddEntry, 2)
-	globex.wrote(connectors.WriteUpdateEntry, 1)
-	globex.wrote(connectors.WriteDeleteEntry, 1)
-	acme.wrote(connectors.WriteUpdateEntry, 0)
+	globex.wantWrites(connectors.WriteAddEntry, 2)
+	globex.wantWrites(connectors.WriteUpdateEntry, 1)
+	globex.wantWrites(connectors.WriteDeleteEntry, 1)
+	acme.wantWrites(connectors.WriteUpdateEntry, 0)
 	if n := len(acme.holds()) + len(globex.holds()); n > 0 {
 		t.Errorf("%d holds", n)
 	}
-	w.check(kind{})
+	w.checkInvariants(worldConfig{})
 }
 
 // A comment that a read does not show may be late: only a second one, a staleness
 // bound later, says that it was deleted.
 func TestOneLookIsNoDeletionOfAComment(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	w.must(acme.sys.DeleteEntry(a, comments, one))
@@ -85,13 +85,13 @@ func TestOneLookIsNoDeletionOfAComment(t *testing.T) {
 	if len(acme.pending()) > 0 {
 		t.Error("two looks at one moment were believed")
 	}
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments, "burns")
 }
 
 // An account that lost the right to see some comments does not see them deleted.
 func TestWhatAReadMayNotShowIsNotDeleted(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	globex.says(b, comments, "smokes", "burns")
@@ -114,7 +114,7 @@ func TestWhatAReadMayNotShowIsNotDeleted(t *testing.T) {
 }
 
 func TestACommentThatMayNotBeWithdrawnStaysElsewhere(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		keep := *tickets()
 		keep.Fields = slices.Clone(keep.Fields)
@@ -137,7 +137,7 @@ func TestACommentThatMayNotBeWithdrawnStaysElsewhere(t *testing.T) {
 // What becomes internal is taken back from the others, and comes again once it is
 // for them again.
 func TestACommentThatBecomesInternal(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "smokes, says the boss", Internal: true})
@@ -149,7 +149,7 @@ func TestACommentThatBecomesInternal(t *testing.T) {
 }
 
 func TestASystemThatKeepsCommentsAsTheyAre(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) {
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.EditCollections(func(_ connectors.Collection, entries *connectors.CollectionCapabilities) bool {
 			entries.Update, entries.Delete = false, false
 			return true
@@ -172,12 +172,12 @@ func TestASystemThatKeepsCommentsAsTheyAre(t *testing.T) {
 		t.Errorf("holds %+v", globex.holds())
 	}
 	globex.says(b, comments, "burns")
-	w.check(kind{})
+	w.checkInvariants(worldConfig{})
 }
 
 // Only where it was written is an entry changed.
 func TestACopyThatSomebodyChangesStaysAtHome(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "the password is x", false)
 	rec, _ := globex.sys.Get(b)
 	globex.amend(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: "(removed)"})
@@ -194,7 +194,7 @@ func TestACopyThatSomebodyChangesStaysAtHome(t *testing.T) {
 
 // An account that lost the right to see comments sees none of them.
 func TestALogThatVanishesIsNoDeletion(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one, two := acme.comment(a, "smokes", false), acme.comment(a, "burns", false)
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.deleteEntry(a, comments, two)
@@ -204,20 +204,20 @@ func TestALogThatVanishesIsNoDeletion(t *testing.T) {
 	}
 	acme.comment(a, "new", false) // is nobody's word
 	acme.observe(a)
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments, "smokes", "burns", "new")
 	acme.told(core.BrakeRestored, false)
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments, "new")
 }
 
 func TestWorkIsBookedOnce(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend, memory.CallAmend, memory.CallWithdraw}, Times: 3})
 	at := time.UnixMilli(w.now).Add(-time.Hour).UTC()
 	key, err := acme.sys.AddWork("jane", a, 90*time.Minute, "new fan", at)
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, worklogs, "new fan")
 	rec, _ := globex.sys.Get(b)
 	if got := rec.Worklogs()[0]; got.Seconds != 5400 || !got.At.Equal(at) {
@@ -229,7 +229,7 @@ func TestWorkIsBookedOnce(t *testing.T) {
 	}
 	acme.deleteEntry(a, worklogs, key)
 	globex.says(b, worklogs)
-	globex.wrote(connectors.WriteAddEntry, 1)
+	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 
 // setInternal sets whether comments and worklogs can be internal.

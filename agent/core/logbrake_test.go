@@ -18,7 +18,7 @@ func (s *site) flood(key connectors.Key, n int) (first string) {
 			first = entry
 		}
 	}
-	s.w.rest()
+	s.w.runUntilIdle()
 	return first
 }
 
@@ -26,7 +26,7 @@ func (s *site) flood(key connectors.Key, n int) (first string) {
 func eachWay(t *testing.T, test func(t *testing.T, w *world, at *site, kind core.BrakeKind)) {
 	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
-			w, _, _, _, _ := calm(t, nil)
+			w, _, _, _, _ := newSharedTicket(t, nil)
 			w.sites[i].limit(kind, 2)
 			test(t, w, w.sites[i], kind)
 		})
@@ -42,7 +42,7 @@ func TestFloodOfCommentsIsBraked(t *testing.T) {
 		if n := at.told(kind, false); n != 4 {
 			t.Errorf("%d were held", n)
 		}
-		w.rest()
+		w.runUntilIdle()
 		globex.says("1", comments, "changed", "1", "2", "3", "4")
 		if b := at.braked(kind); b != (core.Brake{}) {
 			t.Errorf("brake %+v after the word", b)
@@ -71,7 +71,7 @@ func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 }
 
 func TestDiscardedDeleteOfACommentStaysHome(t *testing.T) {
-	_, acme, globex, a, b := calm(t, nil)
+	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.limit(core.BrakeDeleteOut, 1)
 	one, two := acme.comment(a, "one", false), acme.comment(a, "two", false)
 	acme.deleteEntry(a, comments, one)
@@ -86,7 +86,7 @@ func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
 		t.Run(string(kind), func(t *testing.T) {
 			w, acme, globex := keyed(t, 1, nil)
 			keys := []connectors.Key{acme.thing("k1", "old"), "1"}
-			w.rest()
+			w.runUntilIdle()
 			at := w.sites[i]
 			at.limit(kind, 1)
 			acme.flood(keys[0], 2)
@@ -95,13 +95,13 @@ func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
 			var err error
 			keys[i], err = at.sys.Move(keys[i])
 			w.must(err)
-			w.rest()
+			w.runUntilIdle()
 			globex.says(keys[1], comments, "0", "0")
 			if b := at.braked(kind); b.Waiting != 2 || b.Discarded != 1 {
 				t.Errorf("%d wait and %d are discarded, want 2 and 1", b.Waiting, b.Discarded)
 			}
 			at.told(kind, false)
-			w.rest()
+			w.runUntilIdle()
 			globex.says(keys[1], comments, "0", "0", "1", "2")
 		})
 	}

@@ -16,9 +16,9 @@ func (s *site) recovered() {
 	var key [32]byte
 	s.view(func(tx store.Tx) (err error) { key, _, err = core.RecoveryKey(tx); return err })
 	s.w.now += 1000
-	s.store, s.tasks, s.answers = newStore(), nil, nil
+	s.store, s.tasks, s.results = newStore(), nil, nil
 	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{9}, Recovery: key})
-	s.greet()
+	s.handshake()
 }
 
 func TestLostStoreThatTheHubNeverHeardOf(t *testing.T) {
@@ -29,13 +29,13 @@ func TestLostStoreThatTheHubNeverHeardOf(t *testing.T) {
 		for globex.work() || globex.publish() || acme.feed() || acme.work() {
 			continue
 		}
-		acme.wrote(connectors.WriteCreate, 1)
+		acme.wantWrites(connectors.WriteCreate, 1)
 		acme.recovered()
 	}
 }
 
 func TestLostStoreKeepsAnEditOfAHalfBornRecord(t *testing.T) {
-	w, acme, _, _, _ := calm(t, nil)
+	w, acme, _, _, _ := newSharedTicket(t, nil)
 	a := acme.thing("", "half")
 	acme.observe(a)
 	acme.view(func(tx store.Tx) error {
@@ -49,32 +49,32 @@ func TestLostStoreKeepsAnEditOfAHalfBornRecord(t *testing.T) {
 	})
 	w.must(acme.sys.Edit("jane", a, fields("title", "in the same millisecond"), time.Time{}))
 	acme.recovered()
-	w.rest()
+	w.runUntilIdle()
 	if !w.hub.lost["in the same millisecond"] {
-		acme.shows(a, "title", "in the same millisecond")
+		acme.wantField(a, "title", "in the same millisecond")
 	}
 }
 
 func TestLostStoreTakesBackWhatBecameInternal(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "for all", false)
 	w.must(acme.sys.AmendEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
 	acme.recovered()
-	w.rest()
+	w.runUntilIdle()
 	acme.says(a, comments, "for us")
 	globex.says(b, comments)
 }
 
 func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	globex.share("second")
-	acme.mutely()
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.createAndPublish("second")
+	acme.applyFeedOnly()
 	w.must(acme.sys.Delete("2"))
 	acme.recovered()
-	acme.mutely()
+	acme.applyFeedOnly()
 	acme.observe("2")
-	w.rest()
-	acme.wrote(connectors.WriteCreate, 1)
+	w.runUntilIdle()
+	acme.wantWrites(connectors.WriteCreate, 1)
 	if code := acme.holdOn("2"); code != "record.deleted_here" {
 		t.Errorf("held as %q", code)
 	}
@@ -84,18 +84,18 @@ func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
 func TestLostStorePrefersNoSide(t *testing.T) {
 	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact} {
 		t.Run(string(policy), func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.tag(a, "one", "two")
-			w.rest()
+			w.runUntilIdle()
 			globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 			acme.edit(a, "title", "newer")
 			acme.tag(a, "added there", "two")
-			acme.tell(a)
+			acme.readAndPublish(a)
 			globex.tag(b, "added here", "one")
 			globex.recovered()
-			w.rest()
+			w.runUntilIdle()
 			for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
-				s.shows(key, "title", "newer")
+				s.wantField(key, "title", "newer")
 				s.tagged(key, "added here", "added there")
 			}
 		})
@@ -107,41 +107,41 @@ func TestLostStoreTakesNoLeaverForASealedLink(t *testing.T) {
 		w, acme, globex, a, b := matched(t)
 		acme.configure(func(sys *core.System) { sys.Capabilities.Correlation = keys })
 		acme.label(a, false)
-		w.rest()
+		w.runUntilIdle()
 		acme.recovered()
 		acme.label(acme.thing("", "second"), true)
-		w.rest()
+		w.runUntilIdle()
 		acme.edit(a, "title", "back")
 		acme.label(a, true)
-		w.rest()
-		globex.wrote(connectors.WriteCreate, 1)
-		globex.shows(b, "title", "back")
+		w.runUntilIdle()
+		globex.wantWrites(connectors.WriteCreate, 1)
+		globex.wantField(b, "title", "back")
 	}
 }
 
 // Nothing but its link told which record a copy without a key is.
 func TestLostStoreDoublesNoCopyThatHadLeft(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.Correlation = false })
-	globex.bind(testBinding{enters: urgent})
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = false })
+	globex.rebind(testBinding{enters: notLowPriority})
 	acme.edit(a, "title", "second")
 	for _, priority := range []string{"high", "low"} {
 		globex.edit(b, "priority", priority)
-		w.rest()
+		w.runUntilIdle()
 	}
 	globex.recovered()
 	globex.edit(b, "priority", "high")
-	w.rest()
-	w.still()
+	w.runUntilIdle()
+	w.wantNoCreatesOrDeletes()
 }
 
 func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
 	for _, internal := range []bool{true, false} {
-		w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
+		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
 		grant(w, core.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
 		w.must(acme.sys.Delete(a))
-		w.rest()
+		w.runUntilIdle()
 		globex.recovered()
-		w.rest()
+		w.runUntilIdle()
 		globex.says(b, comments, "gone")
 		if len(globex.holds()) > 0 {
 			t.Errorf("internal comments %v: holds %+v", internal, globex.holds())
@@ -150,29 +150,29 @@ func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
 }
 
 func TestLostStoreStaysInDoubtAtARestoredHub(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	globex.share("second")
-	acme.mutely()
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.createAndPublish("second")
+	acme.applyFeedOnly()
 	acme.recovered()
 	w.restoreHub(w.hub.clone())
-	acme.mutely()
-	w.rest()
-	acme.wrote(connectors.WriteCreate, 1)
+	acme.applyFeedOnly()
+	w.runUntilIdle()
+	acme.wantWrites(connectors.WriteCreate, 1)
 }
 
 func TestLostStoreIsInDoubtAtAnEmptyHub(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	globex.share("second")
-	globex.mutely()
-	acme.mutely()
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.createAndPublish("second")
+	globex.applyFeedOnly()
+	acme.applyFeedOnly()
 	epoch := w.hub.epoch
 	w.hub = newHub()
 	w.hub.epoch = epoch + 1
 	acme.recovered()
-	globex.greet()
-	acme.mutely()
-	w.rest()
-	acme.wrote(connectors.WriteCreate, 1)
+	globex.handshake()
+	acme.applyFeedOnly()
+	w.runUntilIdle()
+	acme.wantWrites(connectors.WriteCreate, 1)
 }
 
 func TestWhatLeftTheMatchWithTheStoreHasLeft(t *testing.T) {
@@ -180,24 +180,24 @@ func TestWhatLeftTheMatchWithTheStoreHasLeft(t *testing.T) {
 	acme.label(a, false)
 	acme.edit(a, "title", "not for them")
 	acme.recovered()
-	w.rest()
-	globex.shows(b, "title", "printer")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "printer")
 	acme.label(a, true)
 	acme.edit(a, "title", "for them")
-	w.rest()
-	globex.shows(b, "title", "for them")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "for them")
 }
 
 func TestLostStoreWithoutItsKeyDuplicatesNoComment(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "from acme", false)
 	globex.comment(b, "from globex", false)
 	globex.attach(b, "log.txt", "content", false)
-	w.rest()
+	w.runUntilIdle()
 	globex.forget()
-	w.rest()
-	acme.hasComments(a, 2)
-	globex.hasComments(b, 2)
+	w.runUntilIdle()
+	acme.wantCommentCount(a, 2)
+	globex.wantCommentCount(b, 2)
 	for _, s := range w.sites {
 		if rec, _ := s.sys.Get(s.sys.Keys()[0]); len(rec.Attachments()) != 1 {
 			t.Errorf("%s has %d attachments, want 1", s.name, len(rec.Attachments()))

@@ -24,7 +24,7 @@ func met(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acm
 	for acme.list(); acme.feed() || acme.work() || acme.publish() || globex.feed(); {
 	}
 	globex.resume()
-	w.rest()
+	w.runUntilIdle()
 	return w, acme, globex, a, b
 }
 
@@ -35,8 +35,8 @@ func TestOnMeetDecidesWithoutAConflict(t *testing.T) {
 		want   string
 	}{{core.InitialSyncNewest, true, "acme"}, {core.InitialSyncNewest, false, "globex"}, {core.InitialSyncLocal, true, "globex"}, {core.InitialSyncPact, false, "acme"}} {
 		w, acme, globex, a, b := met(t, tc.policy, tc.older)
-		acme.shows(a, "title", tc.want)
-		globex.shows(b, "title", tc.want)
+		acme.wantField(a, "title", tc.want)
+		globex.wantField(b, "title", tc.want)
 		if len(w.hub.lost) > 0 {
 			t.Errorf("%s: conflicts %v", tc.policy, w.hub.lost)
 		}
@@ -46,7 +46,7 @@ func TestOnMeetDecidesWithoutAConflict(t *testing.T) {
 func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 	for _, way := range []string{"edit here", "skip", "edit there"} {
 		w, acme, globex, a, b := met(t, core.InitialSyncHold, false)
-		globex.shows(b, "title", "globex")
+		globex.wantField(b, "title", "globex")
 		if h := globex.holds(); len(h) != 1 || h["title"].Code != "meet.differs" {
 			t.Fatalf("holds %+v", h)
 		}
@@ -55,14 +55,14 @@ func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 		case "edit here":
 			globex.edit(b, "title", want)
 		case "skip":
-			globex.skip("title")
+			globex.skipHold("title")
 		default:
 			want = "globex"
 			acme.edit(a, "title", want)
 		}
-		w.rest()
-		acme.shows(a, "title", want)
-		globex.shows(b, "title", want)
+		w.runUntilIdle()
+		acme.wantField(a, "title", want)
+		globex.wantField(b, "title", want)
 		if h := globex.holds(); len(h) > 0 {
 			t.Errorf("%s: holds %+v", way, h)
 		}
@@ -74,7 +74,7 @@ func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 func bornTwice(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
 	w, acme, globex = keyed(t, seed, nil)
 	acme.configure(func(sys *core.System) { sys.OnInitialSync = policy })
-	w.rest()
+	w.runUntilIdle()
 	a, b = acme.thing("k", "acme"), globex.thing("k", "globex")
 	w.now += 1000
 	acme.observe(a)
@@ -83,7 +83,7 @@ func bornTwice(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *wor
 		s := w.sites[w.rng.IntN(2)]
 		[]func() bool{s.publish, s.feed, s.work}[w.rng.IntN(3)]()
 	}
-	w.rest()
+	w.runUntilIdle()
 	return w, acme, globex, a, b
 }
 
@@ -99,8 +99,8 @@ func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
 	for seed := range uint64(20) {
 		for policy, want := range map[core.InitialSyncPolicy]string{core.InitialSyncLocal: "acme", core.InitialSyncPact: "globex"} {
 			_, acme, globex, a, b := bornTwice(t, seed, policy)
-			acme.shows(a, "title", want)
-			globex.shows(b, "title", want)
+			acme.wantField(a, "title", want)
+			globex.wantField(b, "title", want)
 			if open := acme.openFields(); len(open) > 0 {
 				t.Errorf("seed %d, %s: conflicts %q", seed, policy, open)
 			}
@@ -111,14 +111,14 @@ func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
 func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
 	for seed := range uint64(40) {
 		w, acme, globex, a, b := bornTwice(t, seed, core.InitialSyncHold)
-		acme.shows(a, "title", "acme")
-		globex.shows(b, "title", "globex")
+		acme.wantField(a, "title", "acme")
+		globex.wantField(b, "title", "globex")
 		if h := acme.holds(); len(h) != 1 || h["title"].Code != "conflict.ask" {
 			t.Fatalf("seed %d: holds %+v", seed, h)
 		}
 		switch seed % 4 {
 		case 0:
-			acme.skip("title")
+			acme.skipHold("title")
 		case 1:
 			acme.edit(a, "title", "globex")
 		case 2:
@@ -126,10 +126,10 @@ func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
 		default:
 			globex.restore(&globex.conflicts(false)[0])
 		}
-		w.rest()
+		w.runUntilIdle()
 		want := []string{"globex", "acme"}[seed%4/2]
-		acme.shows(a, "title", want)
-		globex.shows(b, "title", want)
+		acme.wantField(a, "title", want)
+		globex.wantField(b, "title", want)
 		if h, open := acme.holds(), acme.openFields(); len(h)+len(open) > 0 {
 			t.Errorf("seed %d: holds %+v, conflicts %q", seed, h, open)
 		}
@@ -141,12 +141,12 @@ func TestOnMeetTakesNoLaterEditBack(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	acme.configure(func(sys *core.System) { sys.OnInitialSync = core.InitialSyncLocal })
 	a := acme.thing("k", "acme")
-	w.rest()
-	globex.edit(globex.twin(acme, a), "title", "later")
+	w.runUntilIdle()
+	globex.edit(globex.counterpart(acme, a), "title", "later")
 	globex.store = newStore()
-	globex.open()
-	w.rest()
-	acme.shows(a, "title", "later")
+	globex.restart()
+	w.runUntilIdle()
+	acme.wantField(a, "title", "later")
 }
 
 // What waits for a backfill is still known by its natural key.
@@ -154,45 +154,45 @@ func TestThePastIsConnectedNotDoubled(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	b := globex.thing("k", "old")
 	globex.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1) })
-	w.rest()
+	w.runUntilIdle()
 	acme.thing("k", "new")
-	w.rest()
+	w.runUntilIdle()
 	w.made(t, 0)
-	globex.shows(b, "title", "new")
+	globex.wantField(b, "title", "new")
 }
 
 func TestRule4RestoredHubIsOfferedWhatItLost(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := w.hub.clone()
 	acme.edit(a, "title", "after the backup")
-	for acme.tell(a); acme.feed() || acme.publish(); {
+	for acme.readAndPublish(a); acme.feed() || acme.publish(); {
 	}
 	if n := len(acme.pending()); n > 0 {
 		t.Fatalf("%d ops are still in the outbox", n)
 	}
 	w.restoreHub(backup)
-	w.rest()
-	globex.shows(b, "title", "after the backup")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "after the backup")
 }
 
 func TestFieldEmptiedWhileTheDiskIsLost(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"description": value.Null()}, time.Time{}))
 	acme.store = store.NewMemory()
-	acme.open()
-	w.rest()
-	acme.shows(a, "description", "")
-	globex.shows(b, "description", "")
+	acme.restart()
+	w.runUntilIdle()
+	acme.wantField(a, "description", "")
+	globex.wantField(b, "description", "")
 }
 
 func TestOnMeetIsNotAskedOfLaterElements(t *testing.T) {
 	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold} {
 		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {
-				w, acme, globex, a, b := calm(t, nil)
+				w, acme, globex, a, b := newSharedTicket(t, nil)
 				globex.configure(func(s *core.System) { s.OnInitialSync = policy })
 				acme.tag(a, had...)
-				w.rest()
+				w.runUntilIdle()
 				acme.tag(a, append(had, "theirs")...)
 				for acme.observe(a); acme.publish(); {
 					continue
@@ -201,7 +201,7 @@ func TestOnMeetIsNotAskedOfLaterElements(t *testing.T) {
 				for globex.feed() {
 					continue
 				}
-				w.rest()
+				w.runUntilIdle()
 				acme.tagged(a, append(had, "ours", "theirs")...)
 				globex.tagged(b, append(had, "ours", "theirs")...)
 			})

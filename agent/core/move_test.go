@@ -23,7 +23,7 @@ func deleting(t *testing.T) (w *world, acme, globex *site, a connectors.Key) {
 	sys.OnDelete = core.DeletePolicy{Delete: true}
 	globex.cfg.Systems["desk"] = sys
 	a = acme.thing("k1", "one")
-	w.rest()
+	w.runUntilIdle()
 	return w, acme, globex, a
 }
 
@@ -39,18 +39,18 @@ func TestMoveIsNoDelete(t *testing.T) {
 	moved := acme.thing("k1", "moved")
 	acme.observe(old)
 	w.now += 60_000 // time alone proves nothing
-	acme.open()
+	acme.restart()
 	acme.observe(old)
 	acme.unreadable(moved) // nor does a listing that was not worked off
 	w.pass(30)
 	acme.sys.SetFaults()
-	w.rest()
-	globex.wrote(connectors.WriteDelete, 0)
-	globex.shows(b, "title", "moved")
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteDelete, 0)
+	globex.wantField(b, "title", "moved")
 
 	w.must(acme.sys.Delete(moved))
-	w.rest()
-	globex.wrote(connectors.WriteDelete, 1)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteDelete, 1)
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -61,31 +61,31 @@ func TestUnreadableRecordKeepsNoDeleteForEver(t *testing.T) {
 	acme.unreadable(acme.thing("k2", "broken"))
 	w.must(acme.sys.Delete(a))
 	w.pass(30)
-	globex.wrote(connectors.WriteDelete, 0)
+	globex.wantWrites(connectors.WriteDelete, 0)
 	w.now += time.Hour.Milliseconds()
 	w.pass(2)
-	globex.wrote(connectors.WriteDelete, 1)
+	globex.wantWrites(connectors.WriteDelete, 1)
 }
 
 func TestDeleteThatWaitedMeetsTheBrake(t *testing.T) {
 	w, acme, globex, a := deleting(t)
 	other := acme.thing("k2", "two")
-	w.rest()
+	w.runUntilIdle()
 	acme.limit(core.BrakeDeleteOut, 1)
 	w.must(acme.sys.Delete(a))
 	w.must(acme.sys.Delete(other))
-	w.rest()
-	globex.wrote(connectors.WriteDelete, 1)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteDelete, 1)
 	acme.told(core.BrakeDeleteOut, false)
-	w.rest()
-	globex.wrote(connectors.WriteDelete, 2)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteDelete, 2)
 }
 
 func TestMovedRecordCountsOnce(t *testing.T) {
 	w, acme, _, a := deleting(t)
 	_, err := acme.sys.Move(a)
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	acme.view(func(tx store.Tx) error {
 		linked, detached, err := shadow.Count(tx, "desk")
 		if linked != 1 || detached != 0 {

@@ -28,7 +28,7 @@ func keyed(t *testing.T, seed uint64, change func(*connectors.Capabilities), fau
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = keyedTickets()
 		s.bound(keyedBinding{})
-		s.open()
+		s.restart()
 	}
 	return w, w.sites[0], w.sites[1]
 }
@@ -75,9 +75,9 @@ func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Va
 
 // forget starts an agent whose store is lost, and the key to its links with it.
 func (s *site) forget() {
-	s.store, s.tasks, s.answers = store.NewMemory(), nil, nil
+	s.store, s.tasks, s.results = store.NewMemory(), nil, nil
 	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{99}})
-	s.greet()
+	s.handshake()
 }
 
 // thing makes a local record by its natural key.
@@ -133,7 +133,7 @@ func TestNaturalKeysMeet(t *testing.T) {
 				}
 			}
 		}
-		w.rest()
+		w.runUntilIdle()
 		if a, b := len(acme.sys.Keys()), len(globex.sys.Keys()); a != 8 || b != 8 {
 			t.Fatalf("%d and %d records", a, b)
 		}
@@ -141,7 +141,7 @@ func TestNaturalKeysMeet(t *testing.T) {
 		if acme.recordOf(older) != globex.recordOf(newer) {
 			t.Error("one thing is two records")
 		}
-		acme.shows(older, "title", "new name")
+		acme.wantField(older, "title", "new name")
 		if first && len(w.hub.lost) > 0 {
 			t.Errorf("conflicts %v", w.hub.lost)
 		}
@@ -153,29 +153,29 @@ func TestNaturalKeysMeet(t *testing.T) {
 func TestRecordWhoseKeyChanges(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	a := acme.thing("old", "one")
-	w.rest()
+	w.runUntilIdle()
 	id := acme.recordOf(a)
 	acme.edit(a, "assignee", "new")
-	w.rest()
+	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
-	globex.shows(b, "assignee", "new")
+	globex.wantField(b, "assignee", "new")
 	if acme.recordOf(a) != id || globex.recordOf(b) != id {
 		t.Error("the record has another id")
 	}
 	other := acme.thing("old", "two")
-	w.rest()
+	w.runUntilIdle()
 	if acme.recordOf(other) == id || len(globex.sys.Keys()) != 2 {
 		t.Error("the old key does not name another thing")
 	}
 	// A site that loses its memory finds both by what they are called now.
 	globex.forget()
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 || len(acme.sys.Keys()) != 2 || globex.recordOf(b) != id {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), len(globex.sys.Keys()))
 	}
 	// Its people made these: no correlation key tells what they are.
 	acme.forget()
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 || acme.recordOf(a) != id {
 		t.Errorf("%d records, %s is %s", len(globex.sys.Keys()), a, acme.recordOf(a))
 	}
@@ -188,16 +188,16 @@ func TestPactGetsANaturalKey(t *testing.T) {
 		p := keyedTickets()
 		p.Key = nil
 		s.cfg.Pacts["ops"] = p
-		s.open()
+		s.restart()
 	}
 	a := acme.thing("k1", "one")
-	w.rest()
+	w.runUntilIdle()
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = keyedTickets()
 	}
-	acme.open()
+	acme.restart()
 	globex.forget()
-	w.rest()
+	w.runUntilIdle()
 	if b := globex.sys.Keys(); len(b) != 1 || len(acme.sys.Keys()) != 1 || globex.recordOf(b[0]) != acme.recordOf(a) {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), len(b))
 	}
@@ -210,18 +210,18 @@ func TestNaturalKeyOfAnOutsider(t *testing.T) {
 	acme.bound(keyedBinding{testBinding{enters: func(local map[string]value.Value) bool { return local["status"].AsText() != "new" }}})
 	a := acme.thing("k1", "private")
 	b := globex.thing("k1", "theirs")
-	w.rest()
-	acme.shows(a, "title", "private")
-	globex.shows(b, "title", "theirs")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "private")
+	globex.wantField(b, "title", "theirs")
 	if h := acme.holds()[""]; h.Code != "key.outside" || len(acme.sys.Keys()) != 1 {
 		t.Fatalf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
 	}
 	acme.edit(a, "status", "open") // it is let in, and meets
-	w.rest()
+	w.runUntilIdle()
 	if acme.recordOf(a) != globex.recordOf(b) || len(acme.holds()) > 0 || len(acme.sys.Keys()) != 1 {
 		t.Errorf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
 	}
-	acme.shows(a, "title", "theirs")
+	acme.wantField(a, "title", "theirs")
 }
 
 // A system that only receives adopts what it has.
@@ -229,10 +229,10 @@ func TestReceiverAdoptsByNaturalKey(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	globex.bound(keyedBinding{testBinding{receiveOnly: []crdt.Field{"description", "sku", "status", "title"}}})
 	b := globex.thing("k1", "theirs")
-	w.rest()
+	w.runUntilIdle()
 	a := acme.thing("k1", "master")
-	w.rest()
-	globex.shows(b, "title", "master")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "master")
 	if len(globex.sys.Keys()) != 1 || acme.recordOf(a) != globex.recordOf(b) {
 		t.Errorf("%d records", len(globex.sys.Keys()))
 	}
@@ -247,20 +247,20 @@ func TestTwoLocalRecordsWithOneKey(t *testing.T) {
 			s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 		}
 		one := acme.thing("k1", "one")
-		w.rest()
+		w.runUntilIdle()
 		two := acme.thing("k1", "two")
-		w.rest()
+		w.runUntilIdle()
 		if code := acme.holdOn(two); code != "key.twice" || len(globex.sys.Keys()) != 1 {
 			t.Fatalf("hold %q, globex shows %d", code, len(globex.sys.Keys()))
 		}
 		id := acme.recordOf(one)
 		w.must(acme.sys.Delete(one))
 		acme.observe(one)
-		w.rest()
+		w.runUntilIdle()
 		if acme.recordOf(two) != id || acme.recordOf(one) == id || len(acme.holds()) > 0 {
 			t.Errorf("evidence %v: holds %+v", evidence, acme.holds())
 		}
-		globex.shows(globex.sys.Keys()[0], "title", "two")
+		globex.wantField(globex.sys.Keys()[0], "title", "two")
 		w.made(t, 1)
 	}
 }
@@ -273,21 +273,21 @@ func TestRule10ReCreationOverADeletedRecord(t *testing.T) {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	one := acme.thing("k1", "one")
-	w.rest()
+	w.runUntilIdle()
 	id, b := acme.recordOf(one), globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(one))
-	w.rest()
+	w.runUntilIdle()
 	if globex.holds()[""].Code != "record.deleted_elsewhere" {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	w.now += 5000
 	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	if acme.recordOf(two) != id || len(globex.sys.Keys()) != 1 || len(globex.holds())+len(acme.holds()) > 0 {
 		t.Errorf("globex shows %d, holds %+v %+v", len(globex.sys.Keys()), globex.holds(), acme.holds())
 	}
-	globex.shows(b, "title", "two")
-	globex.shows(b, "description", "")
+	globex.wantField(b, "title", "two")
+	globex.wantField(b, "description", "")
 	if len(w.hub.lost) > 0 {
 		t.Errorf("conflicts %v", w.hub.lost)
 	}
@@ -300,16 +300,16 @@ func TestRule10AnEmptyFieldCoversWhatWasBuried(t *testing.T) {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	one := acme.sys.Create("jane", fields("assignee", "k1", "title", "one", "status", "new"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
 	globex.edit(b, "description", "of the old one")
 	w.must(acme.sys.Delete(one))
-	w.rest()
+	w.runUntilIdle()
 	w.now += 5000
 	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
-	w.rest()
-	acme.shows(two, "description", "")
-	globex.shows(b, "description", "")
+	w.runUntilIdle()
+	acme.wantField(two, "description", "")
+	globex.wantField(b, "description", "")
 }
 
 // What is made again has the labels that it has now, and no others.
@@ -321,19 +321,19 @@ func TestRevivedRecordStatesItsLabels(t *testing.T) {
 	}
 	one := acme.thing("k1", "one")
 	acme.tag(one, "red", "wide")
-	w.rest()
+	w.runUntilIdle()
 	w.must(acme.sys.Delete(one))
-	w.rest()
+	w.runUntilIdle()
 	w.now += 5000
 	two := acme.sys.Create("jane", map[string]value.Value{
 		"assignee": value.Text("k1"), "title": value.Text("two"), "labels": listOf("blue", "wide"),
 	}, time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.holds())+len(acme.holds()) > 0 {
 		t.Errorf("holds %+v %+v", globex.holds(), acme.holds())
 	}
 	acme.tagged(two, "blue", "wide")
-	globex.tagged(globex.twin(acme, two), "blue", "wide")
+	globex.tagged(globex.counterpart(acme, two), "blue", "wide")
 }
 
 type labelledBinding struct{ keyedBinding }
@@ -364,7 +364,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 		}
 	}
 	globex.sys.SetFaults()
-	w.rest()
+	w.runUntilIdle()
 	life, err := crdt.DecodeLifecycle(w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLifecycle}].Op.Value)
 	if err != nil || !life.Deleted || len(acme.sys.Keys()) != 0 || globex.holdOn(b) != "record.deleted_elsewhere" {
 		t.Errorf("life %+v %v, acme shows %d, hold %q", life, err, len(acme.sys.Keys()), globex.holdOn(b))
@@ -376,7 +376,7 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 // everywhere, whoever made it and how often.
 func TestRandomThings(t *testing.T) {
 	for seed := uint64(1); seed <= seeds(t); seed++ {
-		w, acme, globex := keyed(t, seed, nil, doubtful[:3]...)
+		w, acme, globex := keyed(t, seed, nil, flakyFaults[:3]...)
 		for _, s := range w.sites {
 			s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 		}
@@ -394,14 +394,14 @@ func TestRandomThings(t *testing.T) {
 			case k < 84:
 				s.feed()
 			case k < 85:
-				s.open()
+				s.restart()
 			default:
 				w.now += int64(w.rng.IntN(1500))
 				s.step(core.Woken{NowMillis: s.clock()})
 			}
 		}
-		w.heal()
-		w.rest()
+		w.clearFaults()
+		w.runUntilIdle()
 		records := map[crdt.RecordID]bool{}
 		for key := range w.hub.regs {
 			if key.Field == crdt.FieldLifecycle && key.Type == "ticket" {

@@ -20,9 +20,9 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 		"the ops are later than a read": {"greeting", "system", "ops"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.stock(a, 10)
-			w.rest()
+			w.runUntilIdle()
 			backup := acme.store.(*store.Memory).Clone()
 			acme.stock(a, 9)
 			acme.observe(a)
@@ -35,19 +35,19 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 			for _, what := range order {
 				map[string]func(){
 					"ops":      func() { w.arrive(forgotten) },
-					"greeting": acme.greet,
+					"greeting": acme.handshake,
 					"feed":     func() { acme.feed() },
 					"system":   func() { acme.observe(a) },
 				}[what]()
 			}
-			w.rest()
+			w.runUntilIdle()
 			acme.stocks(a, 9)
 			var held []core.Hold
 			acme.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, "desk"); return err })
 			for _, h := range held { // a number in doubt asks a person
 				acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
-			w.rest()
+			w.runUntilIdle()
 			acme.stocks(a, 9)
 			globex.stocks(b, 9)
 		})
@@ -56,16 +56,16 @@ func TestOldStoreCountsNothingTwice(t *testing.T) {
 
 // The hub has forgotten the movement too, and a partner brings it after the greeting.
 func TestOldStoreAtAnOldHubCountsNothingTwice(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.stock(a, 10)
-	w.rest()
+	w.runUntilIdle()
 	backup, hub := acme.store.(*store.Memory).Clone(), w.hub.clone()
 	acme.stock(a, 9)
-	w.rest()
+	w.runUntilIdle()
 	acme.store = backup
 	acme.step(core.Opened{NowMillis: w.now})
 	w.restoreHub(hub)
-	w.rest()
+	w.runUntilIdle()
 	acme.stocks(a, 9)
 	globex.stocks(b, 9)
 }
@@ -79,14 +79,14 @@ func (w *world) arrive(entries []outbox.Entry) {
 
 // Until a hub says so, no store knows that it is the newest: it only notes what is listed.
 func TestNothingIsReadBeforeTheGreeting(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.step(core.Opened{NowMillis: w.now})
 	acme.edit(a, "title", "second")
 	acme.list()
 	if len(acme.tasks) != 0 {
 		t.Fatalf("%d calls before the greeting", len(acme.tasks))
 	}
-	if acme.greet(); len(acme.tasks) != 1 {
+	if acme.handshake(); len(acme.tasks) != 1 {
 		t.Fatalf("%d calls after it", len(acme.tasks))
 	}
 }
@@ -95,17 +95,17 @@ func TestNothingIsReadBeforeTheGreeting(t *testing.T) {
 func TestNoWordIsSaidBeforeTheGreeting(t *testing.T) {
 	for _, verb := range []string{"unlink", "merge", "undo", "restore-value", "skip"} {
 		t.Run(verb, func(t *testing.T) {
-			w, acme, globex, a, b := agreed(t, pact.PolicyAsk)
+			w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyAsk)
 			acme.cfg.Pacts["ops"].Merges = []crdt.Site{acme.name}
 			second, third := acme.thing("", "second"), acme.thing("", "third")
 			acme.stock(a, 10)
 			acme.edit(a, "title", "mine")
 			globex.edit(b, "title", "theirs")
-			w.rest()
+			w.runUntilIdle()
 			lost, stands := acme.conflicts(false)[0].Loser, acme.register(a, "title").Op
 			backup := acme.store.(*store.Memory).Clone()
 			acme.stock(a, 9)
-			w.rest()
+			w.runUntilIdle()
 			word := map[string]core.Event{
 				"unlink":        core.LinkCommand{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Unlink: true},
 				"merge":         core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(second), Second: acme.recordOf(third)},
@@ -118,9 +118,9 @@ func TestNoWordIsSaidBeforeTheGreeting(t *testing.T) {
 			if got := acme.ask(word).Refusal; got.Code != "agent.ungreeted" || !got.Temporary {
 				t.Errorf("before the greeting: %+v", got)
 			}
-			acme.greet()
+			acme.handshake()
 			acme.observe(a)
-			w.rest()
+			w.runUntilIdle()
 			globex.stocks(b, 9)
 			if got := acme.ask(word).Refusal; got.Code != "" {
 				t.Errorf("after it: %+v", got)

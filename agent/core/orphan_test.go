@@ -12,7 +12,7 @@ import (
 func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	b := globex.thing("k1", "old")
-	w.rest()
+	w.runUntilIdle()
 	a := acme.sys.Keys()[0]
 	globex.comment(b, "ok", true)
 	globex.comment(b, "ok", false)
@@ -22,11 +22,11 @@ func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
 	globex.attach(b, "plan.txt", "the plan", false)
 	b, err := globex.sys.Move(b)
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	globex.comment(b, "ok", false)
 	w.must(globex.sys.AmendEntry(b, comments, connectors.EntryInput{Key: hidden, Body: "oops", Internal: true}))
 	globex.recovered()
-	w.rest()
+	w.runUntilIdle()
 	globex.amend(b, comments, connectors.EntryInput{Key: again, Body: "still mine"})
 	globex.says(b, comments, "ok", "ok", "still mine", "oops", "theirs", "ok")
 	acme.says(a, comments, "ok", "still mine", "theirs", "ok")
@@ -38,7 +38,7 @@ func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
 func TestFilesGetNewKeysInAMove(t *testing.T) {
 	w, acme, globex := keyed(t, 1, nil)
 	b := globex.thing("k1", "old")
-	w.rest()
+	w.runUntilIdle()
 	a := acme.sys.Keys()[0]
 	names := []string{"a", "b", "c", "d"}
 	for _, name := range names {
@@ -51,19 +51,19 @@ func TestFilesGetNewKeysInAMove(t *testing.T) {
 		_, err := globex.sys.AddAttachment("joe", b, names[i], []byte(content), false, time.Time{})
 		w.must(err)
 	}
-	w.rest()
+	w.runUntilIdle()
 	acme.holdsFiles(a, "a=one", "b=one", "c=one", "d=one", "d=two")
 	globex.holdsFiles(b, "a=one", "b=one", "c=one", "d=two", "d=one")
 }
 
 // What one step has not reached of a long log is not missing there.
 func TestLostStoreWritesNoEntryBackToItsAuthor(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	for i := range 20 {
 		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10), false)
 	}
 	acme.recovered()
-	w.rest()
+	w.runUntilIdle()
 	if rec, _ := acme.sys.Get(a); len(rec.Comments()) != 20 {
 		t.Errorf("%d comments, want 20", len(rec.Comments()))
 	}
@@ -71,7 +71,7 @@ func TestLostStoreWritesNoEntryBackToItsAuthor(t *testing.T) {
 
 // A held entry takes no room in a step: else every step would end at it, and ask for another.
 func TestCommentsPassOneThatIsTooLarge(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{strings.Repeat("x", 2<<20), "next"} {
 		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
 		w.must(err)
@@ -82,6 +82,6 @@ func TestCommentsPassOneThatIsTooLarge(t *testing.T) {
 			t.Fatal("the record is read without end")
 		}
 	}
-	w.rest()
+	w.runUntilIdle()
 	globex.says(b, comments, "next")
 }

@@ -27,14 +27,14 @@ func (d decorated) WriteOne(ctx context.Context, w connectors.Write) (connectors
 // Two systems without a common spelling stop within three rounds; that one field
 // is frozen and reported, the others go on, and a person's edit thaws it.
 func TestOscillationFreezesOneField(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) {
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
 	for i, s := range w.sites {
 		s.conn = decorated{s.sys.Connector(), string(rune('x' + i))}
 	}
 	acme.edit(a, "description", "it smokes ")
-	w.rest()
+	w.runUntilIdle()
 	n := acme.sys.Counts().Kinds[connectors.WriteUpdate] + globex.sys.Counts().Kinds[connectors.WriteUpdate]
 	if n > 3*2 { // a round is a write on each side
 		t.Errorf("%d writes for one edit", n)
@@ -48,17 +48,17 @@ func TestOscillationFreezesOneField(t *testing.T) {
 		t.Fatalf("held: %v and %v", acme.holds(), globex.holds())
 	}
 	acme.edit(a, "title", "fire")
-	w.rest()
-	globex.shows(b, "title", "fire")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "fire")
 	for _, s := range w.sites {
 		s.conn = s.sys.Connector()
 	}
 	frozen.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
-	w.rest()
+	w.runUntilIdle()
 	if _, ok := frozen.holds()["description"]; ok {
 		t.Error("frozen after it was released")
 	}
 	acme.edit(a, "description", "out")
-	w.rest()
-	globex.shows(b, "description", "out")
+	w.runUntilIdle()
+	globex.wantField(b, "description", "out")
 }

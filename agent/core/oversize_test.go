@@ -19,20 +19,20 @@ import (
 func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
 	for _, how := range []string{"new", "linked", "read back"} {
 		t.Run(how, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			switch how {
 			case "new":
 				a, b = acme.thing("", "second"), "2"
 			case "read back":
 				globex.edit(b, "description", "theirs")
-				globex.tell(b)
-				acme.untilWrite(a)
+				globex.readAndPublish(b)
+				acme.runUntilWrite(a)
 				acme.doTask()
 			}
 			acme.overload(a)
 			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(), "title": value.Text("less")}, time.Time{}))
-			w.rest()
-			globex.shows(b, "title", "less")
+			w.runUntilIdle()
+			globex.wantField(b, "title", "less")
 			if len(acme.holds()) > 0 {
 				t.Errorf("holds %v", acme.holds())
 			}
@@ -41,11 +41,11 @@ func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
 }
 
 func TestOversizeHoldEndsWithARecordThatNeverEntered(t *testing.T) {
-	w, acme, _, _, _ := calm(t, nil)
+	w, acme, _, _, _ := newSharedTicket(t, nil)
 	key := acme.thing("", "second")
 	acme.overload(key)
 	w.must(acme.sys.Delete(key))
-	if w.rest(); len(acme.holds()) > 0 {
+	if w.runUntilIdle(); len(acme.holds()) > 0 {
 		t.Errorf("holds %v", acme.holds())
 	}
 }
@@ -106,9 +106,9 @@ func TestLargeMergeIsReadAgain(t *testing.T) {
 // heavy returns a merge whose follower has more than a light store takes in one step.
 func heavy(t *testing.T) (*world, *site, core.MergeCommand) {
 	t.Helper()
-	w, acme, _, one, _ := calm(t, nil)
+	w, acme, _, one, _ := newSharedTicket(t, nil)
 	two := acme.thing("", "second")
-	w.rest()
+	w.runUntilIdle()
 	if acme.recordOf(two).String() < acme.recordOf(one).String() {
 		one, two = two, one // two follows
 	}
@@ -128,7 +128,7 @@ func heavy(t *testing.T) (*world, *site, core.MergeCommand) {
 
 func (s *site) lightEngine() *engine.Engine {
 	return engine.New(engine.Config{
-		Store: light{s.store}, Core: s.cfg, Sink: s.do, Now: func() time.Time { return time.UnixMilli(s.clock()) },
+		Store: light{s.store}, Core: s.cfg, Sink: s.execute, Now: func() time.Time { return time.UnixMilli(s.clock()) },
 	})
 }
 
@@ -152,7 +152,7 @@ func (s *site) throughEngine(key connectors.Key) {
 	for len(s.tasks) > 0 {
 		_, ev := s.tasks[0]()
 		s.tasks = s.tasks[1:]
-		s.w.must(e.Step(func(int64) core.Event { return s.stamped(ev) }))
+		s.w.must(e.Step(func(int64) core.Event { return s.withCurrentTime(ev) }))
 	}
 }
 

@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// syncedElsewhere returns two records that another tool synced. Acme has shared its record,
+// newSyncedByOtherTool returns two records that another tool synced. Acme has shared its record,
 // and globex is paused. Each has a comment from an hour ago and one from this moment.
-func syncedElsewhere(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w = newWorld(t, 1, memory.All())
 	acme, globex = w.sites[0], w.sites[1]
@@ -52,7 +52,7 @@ func (s *site) addComment(key connectors.Key, body string) {
 	s.w.must(err)
 }
 
-func (s *site) hasComments(key connectors.Key, want int) {
+func (s *site) wantCommentCount(key connectors.Key, want int) {
 	s.w.t.Helper()
 	if rec, _ := s.sys.Get(key); len(rec.Comments()) != want {
 		s.w.t.Errorf("%s has the comments %+v, want %d", s.name, rec.Comments(), want)
@@ -60,60 +60,60 @@ func (s *site) hasComments(key connectors.Key, want int) {
 }
 
 func TestPairedRecordsCopyOnlyNewComments(t *testing.T) {
-	w, acme, globex, a, b := syncedElsewhere(t)
+	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	globex.addComment(b, "right after linking")
 	globex.resume()
-	w.rest()
-	acme.hasComments(a, 3)
-	globex.hasComments(b, 3)
+	w.runUntilIdle()
+	acme.wantCommentCount(a, 3)
+	globex.wantCommentCount(b, 3)
 
 	globex.store = newStore()
 	globex.crashes++
-	globex.open()
+	globex.restart()
 	acme.addComment(a, "after the store was lost")
 	acme.edit(a, "title", "scanner")
-	w.rest()
-	acme.hasComments(a, 4)
-	globex.hasComments(b, 4)
-	globex.shows(b, "title", "scanner")
-	w.still()
+	w.runUntilIdle()
+	acme.wantCommentCount(a, 4)
+	globex.wantCommentCount(b, 4)
+	globex.wantField(b, "title", "scanner")
+	w.wantNoCreatesOrDeletes()
 }
 
 func TestPairedRecordsCopyCommentsSinceTheOtherToolStopped(t *testing.T) {
-	w, acme, globex, a, b := syncedElsewhere(t)
+	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.pair(b, w.now-30*time.Minute.Milliseconds())
 	globex.resume()
-	w.rest()
-	acme.hasComments(a, 3)
-	globex.hasComments(b, 3)
-	w.still()
+	w.runUntilIdle()
+	acme.wantCommentCount(a, 3)
+	globex.wantCommentCount(b, 3)
+	w.wantNoCreatesOrDeletes()
 }
 
 func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
-	w, acme, globex, _, b := syncedElsewhere(t)
+	w, acme, globex, _, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	other := globex.sys.Create("old tool", fields("title", "partner unknown"), time.Time{})
 	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
 	globex.resume()
-	w.rest()
+	w.runUntilIdle()
 	globex.store = newStore()
 	globex.crashes++
-	globex.open()
-	w.rest()
+	globex.restart()
+	w.runUntilIdle()
 	if keys := acme.sys.Keys(); len(keys) != 1 {
 		t.Errorf("acme has the records %v", keys)
 	}
 }
 
 func TestExcludedPairIsCreatedOnNeitherSide(t *testing.T) {
-	w, acme, globex, a, b := syncedElsewhere(t)
+	w, acme, globex, a, b := newSyncedByOtherTool(t)
 	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
 	globex.resume()
-	w.rest()
+	w.runUntilIdle()
 	globex.pair(b, 0)
 	acme.edit(a, "title", "scanner")
-	w.rest()
-	globex.shows(b, "title", "scanner")
-	w.still()
+	w.runUntilIdle()
+	globex.wantField(b, "title", "scanner")
+	w.wantNoCreatesOrDeletes()
 }

@@ -24,8 +24,8 @@ func (s *site) paused() (p core.Pause, ok bool) {
 	return p, ok
 }
 
-// pauseSome pauses a system, lets it go on, or does neither.
-func (w *world) pauseSome() {
+// pauseAtRandom pauses a system, lets it go on, or does neither.
+func (w *world) pauseAtRandom() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
 	switch w.rng.IntN(4) {
 	case 0:
@@ -45,8 +45,8 @@ func (w *world) resumeAll() {
 	}
 }
 
-// said lists the ops of a site that stand at the hub, but for its lease.
-func (w *world) said(name crdt.Site) map[crdt.OpID]bool {
+// opsAtHub lists the ops of a site that stand at the hub, but for its lease.
+func (w *world) opsAtHub(name crdt.Site) map[crdt.OpID]bool {
 	out := map[crdt.OpID]bool{}
 	for key, r := range w.hub.regs {
 		if id := r.Op.ID(); id.Author.Site == name && !strings.HasPrefix(string(key.Field), "~link/") {
@@ -64,25 +64,25 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 	for seed := range uint64(10) {
 		w := newWorld(t, seed, caps)
 		acme, globex := w.sites[0], w.sites[1]
-		w.chaos(150, false)
-		w.rest()
+		w.runRandomSteps(150, false)
+		w.runUntilIdle()
 		if a := acme.pause(0); a.AlreadyDone {
 			t.Fatal("it was paused before")
 		}
 		since := w.now
-		writes, reads, said := acme.writes, acme.sys.Counts().Calls[memory.CallRead], w.said("acme")
-		w.chaos(300, true)
-		acme.open()
-		w.chaos(100, true)
+		writes, reads, opsBefore := acme.writes, acme.sys.Counts().Calls[memory.CallRead], w.opsAtHub("acme")
+		w.runRandomSteps(300, true)
+		acme.restart()
+		w.runRandomSteps(100, true)
 		if acme.writes != writes || acme.sys.Counts().Calls[memory.CallRead] != reads {
 			t.Errorf("seed %d: %d writes while it was paused", seed, acme.writes-writes)
 		}
-		for id := range w.said("acme") {
-			if !said[id] {
+		for id := range w.opsAtHub("acme") {
+			if !opsBefore[id] {
 				t.Errorf("seed %d: %s was said while it was paused", seed, id)
 			}
 		}
-		if globex.writes == 0 || len(w.said("globex")) == 0 {
+		if globex.writes == 0 || len(w.opsAtHub("globex")) == 0 {
 			t.Errorf("seed %d: the other side does nothing", seed)
 		}
 		if a := acme.pause(0); !a.AlreadyDone {
@@ -95,8 +95,8 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if a := acme.resume(); a.AlreadyDone {
 			t.Error("it was not paused")
 		}
-		w.rest()
-		w.check(kind{})
+		w.runUntilIdle()
+		w.checkInvariants(worldConfig{})
 		if a := acme.resume(); !a.AlreadyDone {
 			t.Error("a second word resumes again")
 		}
@@ -122,11 +122,11 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 	}
 }
 
-func TestPauseIsToldOnlyWithANotice(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	heard := func(atMillis int64, want string) {
+func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	wantAnnounced := func(atMillis int64, want string) {
 		t.Helper()
-		w.rest()
+		w.runUntilIdle()
 		got := ""
 		globex.view(func(tx store.Tx) error {
 			all, err := core.AnnouncedPauses(tx, globex.cfg.Pacts["ops"], atMillis)
@@ -140,15 +140,15 @@ func TestPauseIsToldOnlyWithANotice(t *testing.T) {
 		}
 	}
 	acme.pause(0)
-	heard(0, "")
+	wantAnnounced(0, "")
 	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
-	heard(0, "soon")
-	acme.open()
-	heard(0, "soon")
+	wantAnnounced(0, "soon")
+	acme.restart()
+	wantAnnounced(0, "soon")
 	acme.resume()
-	heard(0, "")
+	wantAnnounced(0, "")
 	until := acme.clock() + 1000
 	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
-	heard(until-1, "a second")
-	heard(until, "")
+	wantAnnounced(until-1, "a second")
+	wantAnnounced(until, "")
 }

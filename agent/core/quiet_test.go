@@ -39,7 +39,7 @@ func (s *site) wantNotifications(writes, notifications int) {
 func (s *site) connectLater() {
 	s.w.now += 60_000
 	s.store = store.NewMemory()
-	s.open()
+	s.restart()
 }
 
 func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
@@ -48,14 +48,14 @@ func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
 	w.now += 60_000
 	key := acme.oldTicket(0) // newer than globex's agent, so only acme knows that it is a backfill
 	acme.connectLater()
-	w.rest()
+	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 
 	acme.edit(key, "title", "live")
 	acme.comment(key, "live", false)
 	globex.wantNotifications(2, 2)
 	acme.oldTicket(0)
-	w.rest()
+	w.runUntilIdle()
 	globex.wantNotifications(6, 6)
 }
 
@@ -64,24 +64,24 @@ func TestFirstLoadOfALaterMemberIsQuiet(t *testing.T) {
 	acme, globex := w.sites[0], w.sites[1]
 	w.sites = w.sites[:1]
 	acme.oldTicket(0)
-	w.rest()
+	w.runUntilIdle()
 	w.sites = append(w.sites, globex)
 	globex.connectLater()
-	w.rest()
+	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 }
 
 func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 	acme.oldTicket(time.Second)
 	escalated := acme.oldTicket(time.Second)
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(escalated, "title", "urgent again")
-	w.rest()
+	w.runUntilIdle()
 	globex.wantNotifications(6, 6)
 	acme.start(core.JobBackfill, nil)
-	w.rest()
+	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 }
 
@@ -112,9 +112,9 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			w.sites = w.sites[:tc.sites]
 			acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 			acme.oldTicket(time.Hour)
-			w.rest()
+			w.runUntilIdle()
 			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
-			w.rest()
+			w.runUntilIdle()
 			var got []string
 			writes := acme.job().Writes
 			acme.view(func(tx store.Tx) (err error) {

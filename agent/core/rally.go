@@ -29,8 +29,8 @@ const (
 	maxLoopRounds = 10
 )
 
-// syncLoop is the newest of a run of answers, each within loopWindow of the one before.
-type syncLoop struct {
+// runSyncLoop is the newest of a run of answers, each within loopWindow of the one before.
+type runSyncLoop struct {
 	Count   uint64
 	Written crdt.Stamp // of the version that was written
 	// Checksum is letterChecksum the answer; Round is how that differs from the answer before.
@@ -42,7 +42,7 @@ func syncLoopKey(system string, record crdt.RecordID, f crdt.Field) []byte {
 	return pack.Key(tableSyncLoop, system, string(record[:]), string(f))
 }
 
-func encodeSyncLoop(r syncLoop) []byte {
+func encodeSyncLoop(r runSyncLoop) []byte {
 	w := pack.NewWriter(syncLoopVersion)
 	for _, n := range []uint64{r.Count, uint64(r.Written), r.Checksum, r.ChecksumDelta} {
 		w.Uint(n)
@@ -51,9 +51,9 @@ func encodeSyncLoop(r syncLoop) []byte {
 	return w.Bytes()
 }
 
-func decodeSyncLoop(b []byte) (syncLoop, error) {
+func decodeSyncLoop(b []byte) (runSyncLoop, error) {
 	in := pack.NewReader(b, syncLoopVersion)
-	r := syncLoop{Count: in.Uint(), Written: crdt.Stamp(in.Uint()), Checksum: in.Uint(), ChecksumDelta: in.Uint(), HeldDigest: in.String()}
+	r := runSyncLoop{Count: in.Uint(), Written: crdt.Stamp(in.Uint()), Checksum: in.Uint(), ChecksumDelta: in.Uint(), HeldDigest: in.String()}
 	return r, in.Close("rally")
 }
 
@@ -64,7 +64,7 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // a read-back: see oscillates
 		return false, nil
 	}
-	var r syncLoop
+	var r runSyncLoop
 	b, known, err := s.tx.Get(at)
 	if known {
 		r, err = decodeSyncLoop(b)
@@ -107,12 +107,12 @@ func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bo
 
 // advance returns the rally with one more answer, and whether it will not end by itself. Two
 // quick rounds that did the same to a text show that, and so the third answer can.
-func (r syncLoop) advance(written crdt.Stamp, val value.Value, text bool) (next syncLoop, endless bool) {
+func (r runSyncLoop) advance(written crdt.Stamp, val value.Value, text bool) (next runSyncLoop, endless bool) {
 	age := written.Millis() - r.Written.Millis()
 	if age < 0 || age >= loopWindow.Milliseconds() {
-		r = syncLoop{}
+		r = runSyncLoop{}
 	}
-	next = syncLoop{Count: r.Count + 1, Written: written}
+	next = runSyncLoop{Count: r.Count + 1, Written: written}
 	if text {
 		next.Checksum = letterChecksum(val)
 		next.ChecksumDelta = next.Checksum - r.Checksum

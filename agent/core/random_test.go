@@ -32,24 +32,24 @@ func seeds(t *testing.T) uint64 {
 	return 40
 }
 
-type kind struct {
-	name    string
-	caps    func(*connectors.Capabilities)
-	faults  []memory.Fault
-	crashes bool
-	lossy   bool        // the system can neither compare-and-set nor tell its history
-	restore bool        // the hub goes back to a backup, once
-	oldDisk bool        // an agent goes back to an older copy of its store, once
-	drift   bool        // an agent's clock runs ahead until the hub refuses its stamps
-	persons bool        // people put lost values back
-	jobs    bool        // people start, stop and cancel backfills and resyncs
-	pauses  bool        // people pause systems, and let them go on
-	policy  pact.Policy // on conflicts of texts; "" leaves them to time
-	silent  bool        // normalisers are not declared
-	noDisk  bool        // an agent loses its store, but for the recovery key, once
+type worldConfig struct {
+	name          string
+	caps          func(*connectors.Capabilities)
+	faults        []memory.Fault
+	crashes       bool
+	lossy         bool        // the system can neither compare-and-set nor tell its history
+	restoreHub    bool        // the hub goes back to a backup, once
+	staleStore    bool        // an agent goes back to an older copy of its store, once
+	drift         bool        // an agent's clock runs ahead until the hub refuses its stamps
+	restoreValues bool        // people put lost values back
+	jobs          bool        // people start, stop and cancel backfills and resyncs
+	pauses        bool        // people pause systems, and let them go on
+	policy        pact.Policy // on conflicts of texts; "" leaves them to time
+	undeclared    bool        // normalisers are not declared
+	lostStore     bool        // an agent loses its store, but for the recovery key, once
 }
 
-var doubtful = []memory.Fault{
+var flakyFaults = []memory.Fault{
 	{Kind: memory.FailAfter, Share: 0.2, Calls: []memory.Call{memory.CallCreate, memory.CallUpdate, memory.CallAppend}},
 	{Kind: memory.FailBefore, Share: 0.1, Class: connectors.ClassUnavailable},
 	{
@@ -60,44 +60,44 @@ var doubtful = []memory.Fault{
 	{Kind: memory.Lag, Share: 0.5, Duration: 3 * time.Second},
 }
 
-var trims = memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim}
+var trimsDescription = memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim}
 
-var lowers = memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold}
+var lowercasesLabels = memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold}
 
-func worlds() []kind {
-	return []kind{
+func worldConfigs() []worldConfig {
+	return []worldConfig{
 		{name: "healthy"},
-		{name: "crashes", crashes: true, faults: []memory.Fault{trims}},
-		{name: "doubt", crashes: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "history only", crashes: true, faults: doubtful, caps: func(c *connectors.Capabilities) {
+		{name: "crashes", crashes: true, faults: []memory.Fault{trimsDescription}},
+		{name: "doubt", crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "history only", crashes: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) {
 			c.Conditional, c.WriteRevision = false, false
 		}},
 		{
-			name: "compare-and-set only", crashes: true, faults: append(slices.Clone(doubtful), trims),
+			name: "compare-and-set only", crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription),
 			caps: func(c *connectors.Capabilities) { c.History = false },
 		},
-		{name: "no correlation", crashes: true, faults: doubtful, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
-		{name: "labels in lower case", crashes: true, faults: append(slices.Clone(doubtful), lowers)},
-		{name: "labels in lower case, undeclared", crashes: true, faults: []memory.Fault{lowers}, silent: true},
+		{name: "no correlation", crashes: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
+		{name: "labels in lower case", crashes: true, faults: append(slices.Clone(flakyFaults), lowercasesLabels)},
+		{name: "labels in lower case, undeclared", crashes: true, faults: []memory.Fault{lowercasesLabels}, undeclared: true},
 		{name: "markup", crashes: true, faults: []memory.Fault{{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}}},
 		{name: "runaway clock", crashes: true, drift: true},
-		{name: "hub restored", crashes: true, restore: true},
-		{name: "people restore", crashes: true, persons: true, faults: []memory.Fault{trims}},
-		{name: "people restore on a restored hub", crashes: true, persons: true, restore: true},
-		{name: "jobs", crashes: true, jobs: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "jobs, no correlation", crashes: true, jobs: true, restore: true, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
-		{name: "pauses", crashes: true, pauses: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "pauses and jobs, no correlation", crashes: true, pauses: true, jobs: true, faults: doubtful, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
-		{name: "older disk", oldDisk: true, lossy: true},
-		{name: "acme is preferred", policy: pact.Prefer("acme"), crashes: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "conflicts ask", policy: pact.PolicyAsk, crashes: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "texts are merged", policy: pact.PolicyMerge, crashes: true, faults: append(slices.Clone(doubtful), trims)},
-		{name: "texts are merged on a restored hub", policy: pact.PolicyMerge, crashes: true, restore: true},
-		{name: "lost disk", crashes: true, noDisk: true, faults: []memory.Fault{trims}},
+		{name: "hub restored", crashes: true, restoreHub: true},
+		{name: "people restore", crashes: true, restoreValues: true, faults: []memory.Fault{trimsDescription}},
+		{name: "people restore on a restored hub", crashes: true, restoreValues: true, restoreHub: true},
+		{name: "jobs", crashes: true, jobs: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "jobs, no correlation", crashes: true, jobs: true, restoreHub: true, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
+		{name: "pauses", crashes: true, pauses: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "pauses and jobs, no correlation", crashes: true, pauses: true, jobs: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
+		{name: "older disk", staleStore: true, lossy: true},
+		{name: "acme is preferred", policy: pact.Prefer("acme"), crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "conflicts ask", policy: pact.PolicyAsk, crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "texts are merged", policy: pact.PolicyMerge, crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "texts are merged on a restored hub", policy: pact.PolicyMerge, crashes: true, restoreHub: true},
+		{name: "lost disk", crashes: true, lostStore: true, faults: []memory.Fault{trimsDescription}},
 		{name: "automation", crashes: true, faults: []memory.Fault{{
 			Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
 		}}},
-		{name: "bare", crashes: true, lossy: true, faults: append(slices.Clone(doubtful), trims), caps: func(c *connectors.Capabilities) {
+		{name: "bare", crashes: true, lossy: true, faults: append(slices.Clone(flakyFaults), trimsDescription), caps: func(c *connectors.Capabilities) {
 			c.History, c.Conditional, c.WriteRevision = false, false, false
 		}},
 	}
@@ -111,7 +111,7 @@ func TestRandomWorlds(t *testing.T) {
 	if n, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
 		first = n
 	}
-	for _, k := range worlds() {
+	for _, k := range worldConfigs() {
 		t.Run(k.name, func(t *testing.T) {
 			t.Parallel()
 			for seed := first; seed < first+seeds(t); seed++ {
@@ -126,7 +126,7 @@ func TestRandomWorlds(t *testing.T) {
 	}
 }
 
-func runWorld(t *testing.T, k kind, seed uint64) {
+func runWorld(t *testing.T, k worldConfig, seed uint64) {
 	caps := memory.All()
 	caps.Deltas = nil
 	caps.MaxStaleness = 4 * time.Second
@@ -137,7 +137,7 @@ func runWorld(t *testing.T, k kind, seed uint64) {
 		caps.Deltas = []string{"labels", "effort"}
 	}
 	w := newWorld(t, seed, caps, k.faults...)
-	if k.silent {
+	if k.undeclared {
 		for _, s := range w.sites {
 			sys := s.cfg.Systems["desk"]
 			sys.Capabilities.Normalizes = nil
@@ -147,55 +147,55 @@ func runWorld(t *testing.T, k kind, seed uint64) {
 	w.sites[1].skew = time.Duration(w.rng.IntN(120)-60) * time.Second
 	if k.drift {
 		w.hub.drift = 5000
-		w.ahead = 60_000
+		w.clockAhead = 60_000
 	}
 	if k.policy != "" {
-		w.agree(k.policy)
-		w.lines = k.policy == pact.PolicyMerge
+		w.setConflictPolicy(k.policy)
+		w.onlyAddLines = k.policy == pact.PolicyMerge
 	}
-	w.chaos(200, k.crashes)
+	w.runRandomSteps(200, k.crashes)
 	backup, disk := w.hub.clone(), w.sites[0].store.(*store.Memory).Clone()
-	w.chaos(100, k.crashes)
-	if k.restore {
+	w.runRandomSteps(100, k.crashes)
+	if k.restoreHub {
 		w.restoreHub(backup)
 	}
-	if k.oldDisk {
+	if k.staleStore {
 		w.logf("acme goes back to an older disk")
 		w.sites[0].store = disk
 		w.now += 2000
-		w.sites[0].open()
+		w.sites[0].restart()
 	}
-	if k.noDisk {
+	if k.lostStore {
 		w.logf("acme loses its disk")
 		w.sites[0].store = store.NewMemory()
-		w.sites[0].open()
+		w.sites[0].restart()
 	}
 	for range 20 {
-		w.chaos(5, k.crashes)
-		w.word(k)
+		w.runRandomSteps(5, k.crashes)
+		w.runOperatorCommands(k)
 	}
-	w.heal()
+	w.clearFaults()
 	w.resumeAll()
-	w.rest()
-	w.check(k)
+	w.runUntilIdle()
+	w.checkInvariants(k)
 	before := w.writes()
 	for _, s := range w.sites { // a sweep at rest writes nothing
 		for _, key := range s.sys.Keys() {
 			s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 		}
 	}
-	w.rest()
+	w.runUntilIdle()
 	if w.writes() != before {
 		w.fatalf("a sweep at rest wrote %d times", w.writes()-before)
 	}
 }
 
-// word lets people say what they say in a kind of world.
-func (w *world) word(k kind) {
+// runOperatorCommands lets people say what they say in a kind of world.
+func (w *world) runOperatorCommands(k worldConfig) {
 	if k.pauses {
-		w.pauseSome()
+		w.pauseAtRandom()
 	}
-	if k.persons {
+	if k.restoreValues {
 		w.restoreSome()
 	}
 	if k.jobs {
@@ -213,11 +213,11 @@ func (w *world) restoreHub(backup *modelHub) {
 	}
 	w.hub = backup
 	for _, s := range w.sites {
-		s.greet()
+		s.handshake()
 	}
 }
 
-func (w *world) heal() {
+func (w *world) clearFaults() {
 	for _, s := range w.sites {
 		var stay []memory.Fault
 		for _, f := range s.cfg.Systems["desk"].Capabilities.Normalizes {
@@ -235,7 +235,7 @@ func (w *world) writes() int {
 	return n
 }
 
-func (w *world) check(k kind) {
+func (w *world) checkInvariants(k worldConfig) {
 	records := 0
 	for key := range w.hub.regs {
 		if key.Type == "ticket" && key.Field == crdt.FieldLifecycle {
@@ -247,7 +247,7 @@ func (w *world) check(k kind) {
 		if len(keys) != records {
 			w.fatalf("%s shows %d records, the pact has %d", s.name, len(keys), records)
 		}
-		s.tx(func(tx store.Tx) error {
+		s.view(func(tx store.Tx) error {
 			if all, err := outbox.List(tx, "ops"); err != nil || len(all) > 0 {
 				w.fatalf("%s: outbox has %d ops at rest (%v)", s.name, len(all), err)
 			}
@@ -338,20 +338,20 @@ func (w *world) checkComments() {
 // checkEdits asks of every edit whether it is current, was seen by a later one,
 // or is kept by a conflict record.
 func (w *world) checkEdits() {
-	fine := map[string]bool{}
+	accounted := map[string]bool{}
 	for _, r := range w.hub.regs {
 		if v, err := crdt.OpenPlain(r.Op.Value); err == nil {
-			fine[strings.TrimSpace(v.AsText())] = true
+			accounted[strings.TrimSpace(v.AsText())] = true
 		}
 	}
 	for v := range w.hub.lost {
-		fine[strings.TrimSpace(v)] = true
+		accounted[strings.TrimSpace(v)] = true
 	}
 	for _, e := range w.edits {
-		fine[e.saw] = true
+		accounted[e.previous] = true
 	}
 	for _, e := range w.edits {
-		if !fine[e.value] {
+		if !accounted[e.value] {
 			w.fatalf("edit %q of %s is lost", e.value, e.field)
 		}
 	}

@@ -19,76 +19,76 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// bind puts another binding in force at a site and compares everything under it.
-func (s *site) bind(b testBinding) {
+// rebind puts another binding in force at a site and compares everything under it.
+func (s *site) rebind(b testBinding) {
 	s.w.t.Helper()
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
 	s.start(core.JobRebind, nil)
-	s.w.rest()
+	s.w.runUntilIdle()
 	if j := s.job(); j.State != core.JobDone {
 		s.w.fatalf("the rebind stands at %+v", j)
 	}
 }
 
-func TestRebindSaysOnlyWhatMeansSomethingElse(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRebindEmitsOnlyChangedValues(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "waiting")
-	w.rest()
-	globex.shows(b, "status", "open")
+	w.runUntilIdle()
+	globex.wantField(b, "status", "open")
 	before := int(w.hub.head)
 
-	acme.bind(testBinding{revision: 2})
+	acme.rebind(testBinding{revision: 2})
 	if got := int(w.hub.head); got != before {
 		t.Fatalf("an equal binding made %d ops", got-before)
 	}
 	other := maps.Clone(statuses)
 	other["waiting"] = "new"
-	acme.bind(testBinding{revision: 3, statuses: other})
+	acme.rebind(testBinding{revision: 3, statuses: other})
 	if got := int(w.hub.head); got != before+2 { // the edit and its checkpoint
 		t.Fatalf("a status that means something else made %d ops", got-before)
 	}
-	globex.shows(b, "status", "new")
-	acme.shows(a, "status", "waiting")
+	globex.wantField(b, "status", "new")
+	acme.wantField(a, "status", "waiting")
 	if got := acme.register(a, "status"); got.Op.Binding != 3 {
 		t.Errorf("the op names revision %d", got.Op.Binding)
 	}
 	if open := acme.conflicts(true); len(open) != 0 {
 		t.Errorf("a new mapping made conflicts: %+v", open)
 	}
-	acme.bind(testBinding{revision: 2}) // back
-	globex.shows(b, "status", "open")
+	acme.rebind(testBinding{revision: 2}) // back
+	globex.wantField(b, "status", "open")
 }
 
-func TestRebindHoldsWhatHasNoRowAndFreesWhatGotOne(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := maps.Clone(statuses)
 	delete(other, "new")
-	acme.bind(testBinding{revision: 2, statuses: other})
+	acme.rebind(testBinding{revision: 2, statuses: other})
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" || !h.Outgoing {
 		t.Fatalf("holds %+v", acme.holds())
 	}
-	globex.shows(b, "status", "new")
-	acme.bind(testBinding{revision: 3})
+	globex.wantField(b, "status", "new")
+	acme.rebind(testBinding{revision: 3})
 	if len(acme.holds()) != 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	acme.edit(a, "status", "done")
-	w.rest()
-	globex.shows(b, "status", "done")
+	w.runUntilIdle()
+	globex.wantField(b, "status", "done")
 }
 
-func TestRebindLetsInAndFindsWhatIsNotListed(t *testing.T) {
+func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
 	w, acme, globex := outsiders(t, 5)
-	acme.bind(testBinding{revision: 2})
+	acme.rebind(testBinding{revision: 2})
 	if got := len(globex.sys.Keys()); got != 6 {
 		t.Errorf("globex shows %d", got)
 	}
 	if c := acme.job().Count; c.Entered != 5 || c.Unchanged != 1 {
 		t.Errorf("counts %+v", c)
 	}
-	acme.bind(testBinding{revision: 3}) // everything is compared when it was listed
+	acme.rebind(testBinding{revision: 3}) // everything is compared when it was listed
 	if c := acme.job().Count; c.Unchanged != 6 || c.Done() != 6 {
 		t.Errorf("counts %+v", c)
 	}
@@ -114,8 +114,8 @@ func TestRebindOfManyRecords(t *testing.T) {
 	id := func(i int) (r crdt.RecordID) { binary.BigEndian.PutUint32(r[:], uint32(i+1)); return r }
 	key := func(i int) connectors.Key { return connectors.Key(fmt.Sprintf("%06d", i)) }
 	names := []crdt.Field{"status", crdt.FieldLifecycle}
-	said := map[crdt.Field][]byte{"status": seal.Plain(value.Text("open")), crdt.FieldLifecycle: seal.Plain(crdt.Lifecycle{}.Value())}
-	shown := fields("title", "printer", "description", "smokes", "status", "waiting")
+	values := map[crdt.Field][]byte{"status": seal.Plain(value.Text("open")), crdt.FieldLifecycle: seal.Plain(crdt.Lifecycle{}.Value())}
+	observed := fields("title", "printer", "description", "smokes", "status", "waiting")
 	version := func(i, f int) shadow.Version {
 		seq := crdt.Seq(len(names)*i + f + 1)
 		return shadow.Version{ID: crdt.OpID{Author: by, Seq: seq}, Stamp: crdt.Stamp(seq), Origin: crdt.Position{Epoch: 77, Offset: crdt.Offset(seq)}}
@@ -126,7 +126,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 				v := version(i, f)
 				r := crdt.NewRegister(crdt.Op{
 					Key: crdt.Key{Pact: "ops", Type: "ticket", Record: id(i), Field: name}, Stamp: v.Stamp, Author: by, Seq: v.ID.Seq,
-					PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: said[name],
+					PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidenceHistory}, Value: values[name],
 				}, v.Origin)
 				if _, err := inbox.Put(tx, &r); err != nil {
 					return err
@@ -150,8 +150,8 @@ func TestRebindOfManyRecords(t *testing.T) {
 	acme.cfg.Systems["desk"] = sys
 	before := len(acme.pending())
 	for i := range n {
-		ev := core.Observed{NowMillis: acme.clock(), System: "desk", Record: connectors.Record{Key: key(i), Revision: "r", Fields: shown}}
-		for _, effect := range acme.effects(ev) {
+		ev := core.Observed{NowMillis: acme.clock(), System: "desk", Record: connectors.Record{Key: key(i), Revision: "r", Fields: observed}}
+		for _, effect := range acme.stepEffects(ev) {
 			switch e := effect.(type) {
 			case core.Wake:
 			default:
@@ -165,24 +165,24 @@ func TestRebindOfManyRecords(t *testing.T) {
 }
 
 // What a system filled in by itself when we created a record is no edit under another binding either.
-func TestRebindSaysNoDefault(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	globex.conn = defaulting{globex.conn}
+func TestRebindDoesNotEmitSystemDefaults(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	globex.conn = defaultDescriptionClient{globex.conn}
 	a := acme.sys.Create("jane", fields("title", "no more than a title"), time.Time{})
-	w.rest()
-	globex.shows(globex.sys.Keys()[1], "description", "template")
+	w.runUntilIdle()
+	globex.wantField(globex.sys.Keys()[1], "description", "template")
 	before := w.hub.head
-	globex.bind(testBinding{revision: 2})
+	globex.rebind(testBinding{revision: 2})
 	if n := w.hub.head - before; n != 0 {
 		t.Errorf("an equal binding made %d ops", n)
 	}
-	acme.shows(a, "description", "")
+	acme.wantField(a, "description", "")
 }
 
-// defaulting is a connector of a system that gives every new record a description.
-type defaulting struct{ memory.Client }
+// defaultDescriptionClient is a connector of a system that gives every new record a description.
+type defaultDescriptionClient struct{ memory.Client }
 
-func (c defaulting) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (c defaultDescriptionClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if w.Kind == connectors.WriteCreate {
 		w.Fields["description"] = value.Text("template")
 	}

@@ -9,9 +9,9 @@ import (
 
 func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
 	for _, class := range []connectors.Class{connectors.ClassInvalid, connectors.ClassDenied} {
-		w, acme, globex, a, b := calm(t, nil)
+		w, acme, globex, a, b := newSharedTicket(t, nil)
 		rejections := 0
-		globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+		globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 			if !strings.Contains(write.Entry.Body, "bad") {
 				return nil
 			}
@@ -24,7 +24,7 @@ func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
 			w.now += 1000
 			acme.addComment(a, body)
 		}
-		w.rest()
+		w.runUntilIdle()
 		globex.says(b, comments, "after")
 		globex.hasHoldCodes("system." + string(class))
 	}

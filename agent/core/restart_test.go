@@ -10,56 +10,56 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// share makes a record and brings it to the hub.
-func (s *site) share(title string) {
+// createAndPublish makes a record and brings it to the hub.
+func (s *site) createAndPublish(title string) {
 	s.observe(s.thing("", title))
 	for s.work() || s.publish() {
 		continue
 	}
 }
 
-// mutely does what the feed asks for; nothing is listed, and the hub hears nothing.
-func (s *site) mutely() {
+// applyFeedOnly does what the feed asks for; nothing is listed, and the hub hears nothing.
+func (s *site) applyFeedOnly() {
 	for s.feed() || s.work() {
 		continue
 	}
 }
 
-func TestSilentOldStoreCreatesNothingTwice(t *testing.T) {
+func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 	for name, lag := range map[string]time.Duration{"found at once": 0, "found late": time.Minute} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, _, _ := calm(t, func(c *connectors.Capabilities) { c.MaxStaleness = lag })
+			w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = lag })
 			if lag > 0 {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.Lag, Duration: lag})
 			}
 			backup := acme.store.(*store.Memory).Clone()
-			globex.share("second")
-			acme.mutely()
-			acme.wrote(connectors.WriteCreate, 1)
+			globex.createAndPublish("second")
+			acme.applyFeedOnly()
+			acme.wantWrites(connectors.WriteCreate, 1)
 			acme.store = backup
-			acme.open()
-			acme.mutely()
+			acme.restart()
+			acme.applyFeedOnly()
 			globex.edit("2", "title", "linked")
-			w.rest()
-			acme.wrote(connectors.WriteCreate, 1)
-			globex.wrote(connectors.WriteCreate, 0)
-			acme.shows("2", "title", "linked")
+			w.runUntilIdle()
+			acme.wantWrites(connectors.WriteCreate, 1)
+			globex.wantWrites(connectors.WriteCreate, 0)
+			acme.wantField("2", "title", "linked")
 		})
 	}
 }
 
 // Between two systems of one agent, the record's birth is forgotten with its create.
-func TestSilentOldStoreLooksUpWhatItBearsAgain(t *testing.T) {
-	w, acme, _, _, _ := calm(t, nil)
+func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
+	w, acme, _, _, _ := newSharedTicket(t, nil)
 	before := acme.thing("", "before the start")
 	w.now += 1000
 	acme.cfg.Systems["other"] = acme.cfg.Systems["desk"]
-	acme.open()
+	acme.restart()
 	for _, key := range []connectors.Key{before, acme.thing("", "after it")} {
 		acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{key}})
 		_, read := acme.read(key)()
 		var finds, writes bool
-		for _, e := range acme.effects(acme.stamped(read)) {
+		for _, e := range acme.stepEffects(acme.withCurrentTime(read)) {
 			switch e.(type) {
 			case core.Find:
 				finds = true
@@ -73,18 +73,18 @@ func TestSilentOldStoreLooksUpWhatItBearsAgain(t *testing.T) {
 	}
 }
 
-func TestSilentOldStoreAppendsNothingTwice(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := acme.store.(*store.Memory).Clone()
 	_, err := globex.sys.AddComment("jane", b, "once", false, time.Time{})
 	w.must(err)
-	globex.tell(b)
-	acme.mutely()
-	acme.wrote(connectors.WriteAddEntry, 1)
+	globex.readAndPublish(b)
+	acme.applyFeedOnly()
+	acme.wantWrites(connectors.WriteAddEntry, 1)
 	acme.store = backup
-	acme.open()
-	acme.mutely()
-	w.rest()
+	acme.restart()
+	acme.applyFeedOnly()
+	w.runUntilIdle()
 	acme.says(a, comments, "once")
 	globex.says(b, comments, "once")
 }
@@ -92,16 +92,16 @@ func TestSilentOldStoreAppendsNothingTwice(t *testing.T) {
 // No time passes for acme, nothing counts twice for its brake, and nobody is warned.
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 	for keys, want := range map[bool]int{true: 1, false: 0} {
-		_, acme, globex, _, _ := calm(t, func(c *connectors.Capabilities) { c.Correlation = keys })
+		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = keys })
 		acme.limit(core.BrakeCreateIn, 2)
-		globex.share("before the start")
-		acme.open()
-		acme.mutely()
-		acme.wrote(connectors.WriteCreate, 1)
-		globex.share("after it")
-		acme.greet()
-		acme.mutely()
-		acme.wrote(connectors.WriteCreate, 2)
+		globex.createAndPublish("before the start")
+		acme.restart()
+		acme.applyFeedOnly()
+		acme.wantWrites(connectors.WriteCreate, 1)
+		globex.createAndPublish("after it")
+		acme.handshake()
+		acme.applyFeedOnly()
+		acme.wantWrites(connectors.WriteCreate, 2)
 		if got := acme.sys.Counts().Calls[memory.CallFind]; got != want {
 			t.Errorf("with keys %v: %d look-ups, want %d", keys, got, want)
 		}
@@ -117,14 +117,14 @@ func TestLookUpAfterARestartFailsAsItsCreateWould(t *testing.T) {
 	for class, want := range map[connectors.Class]struct{ creates, holds int }{
 		connectors.ClassUnavailable: {1, 0}, connectors.ClassDenied: {0, 1}, connectors.ClassInvalid: {0, 1},
 	} {
-		w, acme, globex, _, _ := calm(t, nil)
+		w, acme, globex, _, _ := newSharedTicket(t, nil)
 		acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallFind}, Class: class, Times: 1})
-		globex.share("second")
-		acme.open()
-		acme.mutely()
-		acme.wrote(connectors.WriteCreate, 0)
-		w.rest()
-		acme.wrote(connectors.WriteCreate, want.creates)
+		globex.createAndPublish("second")
+		acme.restart()
+		acme.applyFeedOnly()
+		acme.wantWrites(connectors.WriteCreate, 0)
+		w.runUntilIdle()
+		acme.wantWrites(connectors.WriteCreate, want.creates)
 		if len(acme.holds()) != want.holds {
 			t.Errorf("%s: holds %v", class, acme.holds())
 		}
@@ -132,11 +132,11 @@ func TestLookUpAfterARestartFailsAsItsCreateWould(t *testing.T) {
 }
 
 func TestRecordSharedAfterARestartIsCreatedAtOnce(t *testing.T) {
-	_, acme, globex, _, _ := calm(t, func(c *connectors.Capabilities) { c.MaxStaleness = 5 * time.Minute })
-	globex.share("before the start")
-	acme.open()
-	globex.share("after it")
-	acme.greet()
-	acme.mutely()
-	acme.wrote(connectors.WriteCreate, 1)
+	_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 5 * time.Minute })
+	globex.createAndPublish("before the start")
+	acme.restart()
+	globex.createAndPublish("after it")
+	acme.handshake()
+	acme.applyFeedOnly()
+	acme.wantWrites(connectors.WriteCreate, 1)
 }

@@ -60,8 +60,8 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 	}
 
 	acme.restrict(a, false)
-	w.rest()
-	b := globex.twin(acme, a)
+	w.runUntilIdle()
+	b := globex.counterpart(acme, a)
 	globex.says(b, comments, "secret note")
 	globex.holdsFiles(b, "secret.txt=plan")
 	acme.wantHolds()
@@ -75,11 +75,11 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 			sys.KeepOutOfScope = true
 			acme.cfg.Systems["desk"] = sys
 		},
-		"restart":    func(acme *site) { acme.open() },
-		"lost store": func(acme *site) { acme.store = newStore(); acme.open() },
+		"restart":    func(acme *site) { acme.restart() },
+		"lost store": func(acme *site) { acme.store = newStore(); acme.restart() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.edit(a, "title", "secret")
 			_, err := acme.sys.AddComment("jane", a, "secret note", false, time.Time{})
 			w.must(err)
@@ -88,16 +88,16 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 			acme.attach(a, "secret.txt", "plan", false)
 			globex.edit(b, "description", "burns")
 			globex.comment(b, "any news?", false)
-			w.rest()
+			w.runUntilIdle()
 			w.wantNoSecretAtHub()
 			acme.wantHolds(":record.restricted")
-			acme.shows(a, "description", "smokes")
+			acme.wantField(a, "description", "smokes")
 
 			acme.restrict(a, false)
-			w.rest()
-			acme.shows(a, "description", "burns")
+			w.runUntilIdle()
+			acme.wantField(a, "description", "burns")
 			acme.says(a, comments, "secret note", "any news?")
-			globex.shows(b, "title", "secret")
+			globex.wantField(b, "title", "secret")
 			globex.says(b, comments, "any news?", "secret note")
 			globex.holdsFiles(b, "secret.txt=plan")
 			acme.wantHolds()
@@ -110,31 +110,31 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 
 // The read-back of a write must not emit the edit that the write raced with.
 func TestRestrictionDuringAWrite(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.Conditional = false })
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional = false })
 	acme.edit(a, "title", "scanner")
 	acme.observe(a)
 	for acme.publish() {
 		continue
 	}
-	globex.untilWrite(b)
+	globex.runUntilWrite(b)
 	globex.edit(b, "title", "secret")
 	globex.restrict(b, true)
-	w.rest()
+	w.runUntilIdle()
 	w.wantNoSecretAtHub()
 
 	globex.restrict(b, false)
-	w.rest()
-	acme.shows(a, "title", "secret")
-	globex.shows(b, "title", "secret")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "secret")
+	globex.wantField(b, "title", "secret")
 }
 
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.restrict(a, true)
-	w.rest()
+	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
-	w.rest()
+	w.runUntilIdle()
 	if !globex.has(b) {
 		t.Error("the deletion was sent")
 	}
@@ -142,7 +142,7 @@ func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 }
 
 func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.attach(a, "plan.txt", "the plan", false)
 	var entry crdt.Key
 	for key := range w.hub.regs {
@@ -152,7 +152,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 	}
 	for _, restricted := range []bool{true, false} {
 		acme.restrict(a, restricted)
-		w.rest()
+		w.runUntilIdle()
 		acme.view(func(tx store.Tx) error {
 			_, served, err := core.LocateAttachment(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
 			if served == restricted {
@@ -163,33 +163,33 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 	}
 }
 
-func TestLinksToRestrictedRecordsWait(t *testing.T) {
-	w, acme, globex, keys, twins := three(t)
-	acme.block(keys[0], keys[1])
-	w.rest()
+func TestRefsToRestrictedRecordsWait(t *testing.T) {
+	w, acme, globex, keys, copies := newThreeRecords(t)
+	acme.setBlocks(keys[0], keys[1])
+	w.runUntilIdle()
 	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
 	acme.restrict(hidden, true)
 	acme.restrict(keys[1], true)
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))
 	acme.edit(keys[2], "parent", string(keys[1]))
-	acme.block(keys[2], keys[1], hidden)
-	w.rest()
-	globex.shows(twins[0], "parent", "")
-	globex.shows(twins[2], "parent", "")
-	if got := globex.blocks(twins[2]); len(got) > 0 {
+	acme.setBlocks(keys[2], keys[1], hidden)
+	w.runUntilIdle()
+	globex.wantField(copies[0], "parent", "")
+	globex.wantField(copies[2], "parent", "")
+	if got := globex.blocks(copies[2]); len(got) > 0 {
 		t.Errorf("new links to restricted records were sent: %v", got)
 	}
-	if got := globex.blocks(twins[0]); !slices.Equal(got, []string{string(twins[1])}) {
+	if got := globex.blocks(copies[0]); !slices.Equal(got, []string{string(copies[1])}) {
 		t.Errorf("the link from before the restriction is now %v", got)
 	}
 
 	acme.restrict(hidden, false)
 	acme.restrict(keys[1], false)
-	w.rest()
-	globex.shows(twins[0], "parent", string(globex.twin(acme, hidden)))
-	globex.shows(twins[2], "parent", string(twins[1]))
-	if got := globex.blocks(twins[2]); len(got) != 2 {
+	w.runUntilIdle()
+	globex.wantField(copies[0], "parent", string(globex.counterpart(acme, hidden)))
+	globex.wantField(copies[2], "parent", string(copies[1]))
+	if got := globex.blocks(copies[2]); len(got) != 2 {
 		t.Errorf("after the restriction, globex has the links %v", got)
 	}
 	acme.wantHolds()
@@ -207,7 +207,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 		for _, title := range []string{"public", "private", "for globex"} {
 			acme.restrict(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")
 		}
-		w.rest()
+		w.runUntilIdle()
 		var got []string
 		for _, key := range globex.sys.Keys() {
 			rec, _ := globex.sys.Get(key)

@@ -13,8 +13,8 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// idle lets seconds pass in which an agent lists nothing.
-func (s *site) idle(seconds int) {
+// runWithoutPolling lets seconds pass in which an agent lists nothing.
+func (s *site) runWithoutPolling(seconds int) {
 	for range seconds {
 		s.w.now += 1000
 		s.step(core.Woken{NowMillis: s.clock()})
@@ -23,15 +23,15 @@ func (s *site) idle(seconds int) {
 	}
 }
 
-func TestSweepFindsWhatNoListingTold(t *testing.T) {
-	w, acme, _, keys, _ := three(t)
+func TestSweepFindsUnlistedEdits(t *testing.T) {
+	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1, Key: keys[0]}) // which stops nothing
 	for day, title := range []string{"monday", "tuesday"} {
 		acme.edit(keys[2], "title", title)
-		acme.idle(10)
+		acme.runWithoutPolling(10)
 		before := len(acme.pending())
 		w.now += dayMillis
-		acme.idle(10)
+		acme.runWithoutPolling(10)
 		if after := len(acme.pending()); before != 2*day || after != day+2 { // one op reports the hidden record
 			t.Errorf("%s: %d ops before the sweep, %d after it", title, before, after)
 		}
@@ -39,13 +39,13 @@ func TestSweepFindsWhatNoListingTold(t *testing.T) {
 }
 
 func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
-	w, acme, _, keys, _ := three(t)
+	w, acme, _, keys, _ := newThreeRecords(t)
 	for _, key := range keys {
 		acme.edit(key, "title", "not listed")
 	}
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}})
 	w.now += dayMillis
-	acme.idle(10)
+	acme.runWithoutPolling(10)
 	acme.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads != 1 {
@@ -55,14 +55,14 @@ func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
 	})
 }
 
-func TestSweepPassesARecordThatAlwaysFails(t *testing.T) {
-	w, acme, _, keys, _ := three(t)
+func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
+	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: keys[0]})
 	acme.edit(keys[0], "title", "never read")
 	acme.edit(keys[2], "title", "behind it")
 	for range 3 {
 		w.now += dayMillis
-		acme.idle(10)
+		acme.runWithoutPolling(10)
 	}
 	if n := len(acme.pending()); n != 1 {
 		t.Errorf("%d ops after three days", n)
@@ -72,40 +72,40 @@ func TestSweepPassesARecordThatAlwaysFails(t *testing.T) {
 // A record that the listing of changes skipped is found, also through a crash and an
 // outage, once; what the binding keeps out stays out.
 func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
-	acme.admit(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
+	acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
 	acme.configure(func(sys *core.System) { sys.SweepInterval = time.Hour })
 	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
 		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
 	}
-	acme.idle(1)
+	acme.runWithoutPolling(1)
 	w.now += time.Hour.Milliseconds()
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallList}})
-	acme.idle(10)
+	acme.runWithoutPolling(10)
 	if st := acme.status(); st.Linked != 1 || acme.lists != 1 {
 		t.Fatalf("%+v after %d pages that failed", st, acme.lists)
 	}
 	acme.sys.SetFaults()
-	acme.open()
-	acme.idle(330)
+	acme.restart()
+	acme.runWithoutPolling(330)
 	lists := acme.lists
-	acme.idle(330)
+	acme.runWithoutPolling(330)
 	if st := acme.status(); st.Linked != 6 || acme.lists != lists {
 		t.Errorf("%+v, %d pages in the rest", st, acme.lists-lists)
 	}
-	w.rest()
+	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 6 {
 		t.Errorf("globex shows %d", n)
 	}
 }
 
 func TestSweepReadsOnlyRecordsThatTheScanDoesNotConfirm(t *testing.T) {
-	w, acme, _, keys, _ := three(t)
+	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[1], "title", "not listed")
 	acme.sys.SetFaults(memory.Fault{Kind: memory.ListSkip, Share: 1, Key: keys[2]})
 	acme.sys.ResetCounts()
 	w.now += dayMillis
-	acme.idle(20)
+	acme.runWithoutPolling(20)
 	if reads, ops := acme.sys.Counts().Calls[memory.CallRead], len(acme.pending()); reads != 2 || ops != 1 {
 		t.Errorf("%d reads and %d ops; want reads of the changed and the missing record, and 1 op", reads, ops)
 	}

@@ -26,7 +26,7 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 			acme.edit(a, "description", dense, "title", "still syncs")
 			acme.comment(a, dense, false)
 			acme.comment(a, "hello", false)
-			w.rest()
+			w.runUntilIdle()
 			var codes []string
 			for _, hold := range holder.holds() {
 				codes = append(codes, hold.Code)
@@ -34,12 +34,12 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 			if want := []string{"value.too_complex", "value.too_complex"}; !slices.Equal(codes, want) {
 				t.Fatalf("holds are %q, want %q for the description and the comment", codes, want)
 			}
-			globex.shows(b, "title", "still syncs")
-			globex.wrote(connectors.WriteAddEntry, 1)
+			globex.wantField(b, "title", "still syncs")
+			globex.wantWrites(connectors.WriteAddEntry, 1)
 
 			acme.edit(a, "description", "simple")
-			w.rest()
-			globex.shows(b, "description", "simple")
+			w.runUntilIdle()
+			globex.wantField(b, "description", "simple")
 			if hold, held := holder.holds()["description"]; held {
 				t.Errorf("the hold outlasts the edit: %+v", hold)
 			}
@@ -54,11 +54,11 @@ func TestEditKeepsAnImageThatTheEditorCannotShow(t *testing.T) {
 	a, b := w.share()
 	const mail = `<div class="x"><p>see <img src="cid:a"></p><blockquote><h1>Log</h1></blockquote></div>`
 	acme.edit(a, "description", mail)
-	w.rest()
+	w.runUntilIdle()
 	record, _ := globex.sys.Get(b)
 	globex.edit(b, "description", strings.Replace(record.Fields["description"].AsText(), "see", "look", 1))
-	w.rest()
-	acme.shows(a, "description", strings.Replace(mail, "see", "look", 1))
+	w.runUntilIdle()
+	acme.wantField(a, "description", strings.Replace(mail, "see", "look", 1))
 	if n := len(acme.holds()) + len(globex.holds()); n > 0 {
 		t.Errorf("%d holds, want none", n)
 	}

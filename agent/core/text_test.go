@@ -38,59 +38,59 @@ func eachLimit(t *testing.T, test func(t *testing.T, w *world, acme, globex *sit
 	})
 }
 
-func TestTruncationDoesNotTravelBack(t *testing.T) {
+func TestTruncationIsNotSentBack(t *testing.T) {
 	eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
 		full := numbered(40)
 		a := acme.sys.Create("jane", fields("title", full), time.Time{})
-		w.rest()
+		w.runUntilIdle()
 		b := globex.sys.Keys()[0]
-		acme.shows(a, "title", full)
-		globex.shows(b, "title", full[:200])
+		acme.wantField(a, "title", full)
+		globex.wantField(b, "title", full[:200])
 
 		full = strings.Replace(full, "w0003", "three", 1)
 		globex.edit(b, "title", full[:200])
-		w.rest()
-		acme.shows(a, "title", full)
+		w.runUntilIdle()
+		acme.wantField(a, "title", full)
 
 		full = "URGENT: " + full
 		globex.edit(b, "title", full[:200])
-		w.rest()
-		acme.shows(a, "title", full)
+		w.runUntilIdle()
+		acme.wantField(a, "title", full)
 
 		full = "Again " + numbered(50)
 		acme.edit(a, "title", full)
-		w.rest()
-		acme.shows(a, "title", full)
-		globex.shows(b, "title", full[:200])
+		w.runUntilIdle()
+		acme.wantField(a, "title", full)
+		globex.wantField(b, "title", full[:200])
 
 		globex.edit(b, "title", "A better title")
-		w.rest()
-		acme.shows(a, "title", "A better title")
+		w.runUntilIdle()
+		acme.wantField(a, "title", "A better title")
 		if lost := w.losers(); len(lost) > 0 {
 			w.fatalf("conflicts: %q", lost)
 		}
 	})
 }
 
-func TestTruncationDoesNotTravelBackAfterALostStore(t *testing.T) {
+func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 	for _, word := range []string{"w0003", "three"} { // the second is an edit
 		t.Run(word, func(t *testing.T) {
 			eachLimit(t, func(_ *testing.T, w *world, acme, globex *site) {
 				a := acme.sys.Create("jane", fields("title", numbered(40)), time.Time{})
-				w.rest()
+				w.runUntilIdle()
 				full := strings.Replace(numbered(40), "w0003", word, 1)
 				globex.edit(globex.sys.Keys()[0], "title", full[:200])
-				w.rest()
+				w.runUntilIdle()
 				w.now += 60_000
 				globex.store = newStore()
 				globex.step(core.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
-				globex.greet()
-				w.rest()
-				acme.shows(a, "title", full)
+				globex.handshake()
+				w.runUntilIdle()
+				acme.wantField(a, "title", full)
 				full = strings.Replace(full, "w0001", "first", 1)
 				globex.edit(globex.sys.Keys()[0], "title", full[:200])
-				w.rest()
-				acme.shows(a, "title", full)
+				w.runUntilIdle()
+				acme.wantField(a, "title", full)
 				if lost := w.losers(); len(lost) > 0 {
 					w.fatalf("conflicts: %q", lost)
 				}
@@ -104,13 +104,13 @@ func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
 	globex.declare("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 	full := numbered(40)
 	a := acme.sys.Create("jane", fields("title", full), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(a, "title", strings.Replace(full, "w0001", "first", 1))
 	w.now += 5000
 	want := strings.Replace(full, "w0002", "other", 1)
 	globex.edit(globex.sys.Keys()[0], "title", want[:200])
-	w.rest()
-	acme.shows(a, "title", want)
+	w.runUntilIdle()
+	acme.wantField(a, "title", want)
 }
 
 func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
@@ -118,19 +118,19 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 	w, acme, globex := spoken(t, 1, memory.All(), "summary: {type: text, max: 70, required: true}", rules, rules)
 	long := strings.Repeat("漢", 71)
 	a, b := w.share("description", long)
-	globex.shows(b, "description", strings.Repeat("漢", 70))
+	globex.wantField(b, "description", strings.Repeat("漢", 70))
 	globex.edit(b, "title", "scanner")
 	globex.edit(b, "description", "x"+strings.Repeat("漢", 69))
-	w.rest()
-	acme.shows(a, "title", "scanner")
-	acme.shows(a, "description", long)
+	w.runUntilIdle()
+	acme.wantField(a, "title", "scanner")
+	acme.wantField(a, "description", long)
 	if holds := acme.holds(); len(holds) != 1 || holds["summary"].Code != binding.CodeInvalid {
 		t.Fatalf("holds: %+v", holds)
 	}
 	w.now += 5000
 	acme.edit(a, "description", strings.Repeat("字", 70))
-	w.rest()
-	globex.shows(b, "description", strings.Repeat("字", 70))
+	w.runUntilIdle()
+	globex.wantField(b, "description", strings.Repeat("字", 70))
 	if holds := acme.holds(); len(holds) != 0 {
 		t.Errorf("holds: %+v", holds)
 	}
@@ -142,9 +142,9 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "comments", Length: 100}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, numbered(40), false)
-	w.rest()
-	globex.wrote(connectors.WriteAddEntry, 1)
-	acme.wrote(connectors.WriteAddEntry, 0)
+	w.runUntilIdle()
+	globex.wantWrites(connectors.WriteAddEntry, 1)
+	acme.wantWrites(connectors.WriteAddEntry, 0)
 }
 
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
@@ -163,10 +163,10 @@ func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
 		}
 	}
 	add(6) // before the record is shared
-	w.rest()
-	acme.open()
+	w.runUntilIdle()
+	acme.restart()
 	add(6)
-	w.rest()
+	w.runUntilIdle()
 	rec, _ := globex.sys.Get(globex.sys.Keys()[0])
 	var got []string
 	for _, c := range rec.Comments() {

@@ -14,10 +14,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func TestEditFromTheFutureIsClampedAndTold(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+func TestFutureEditIsClampedAndReported(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	w.must(acme.sys.Edit("jane", a, fields("title", "later"), time.UnixMilli(w.now).Add(time.Hour)))
-	acme.tell(a)
+	acme.readAndPublish(a)
 	if at := acme.register(a, "title").Op.Stamp.Millis(); at != w.now {
 		t.Errorf("the stamp is %d ms ahead", at-w.now)
 	}
@@ -30,20 +30,20 @@ func TestEditFromTheFutureIsClampedAndTold(t *testing.T) {
 }
 
 func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Duration: time.Minute, Calls: []memory.Call{memory.CallUpdate},
 	})
 	before := globex.writes
 	for i := range 10 {
 		acme.edit(a, "title", fmt.Sprint("take ", i))
-		acme.tell(a)
+		acme.readAndPublish(a)
 		for globex.feed() || globex.work() {
 		}
 	}
 	globex.sys.SetFaults()
-	w.rest()
-	globex.shows(b, "title", "take 9")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "take 9")
 	if n := globex.writes - before; n != 2 {
 		t.Errorf("%d calls, want one that is refused and one that is not", n)
 	}
@@ -53,19 +53,19 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 // that clock is an hour ahead. It was made first: it loses, and is kept.
 func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
 	for history, class := range map[bool]crdt.EvidenceClass{true: crdt.EvidenceHistory, false: crdt.EvidenceCommit} {
-		w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = history })
+		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
 		acme.skew = time.Hour
 		acme.edit(a, "title", "first")
 		made := w.now
 		globex.edit(b, "title", "second")
-		globex.tell(b)
+		globex.readAndPublish(b)
 		w.now += 2 * time.Hour.Milliseconds()
 		acme.observe(a)
 		if op := acme.pending()[0].Op; op.Stamp.Millis() != made || op.Evidence.Class != class || history != (op.Evidence.UncertaintyMillis == 0) {
 			t.Errorf("history %v: %d ms off, %+v", history, op.Stamp.Millis()-made, op.Evidence)
 		}
-		w.rest()
-		acme.shows(a, "title", "second")
+		w.runUntilIdle()
+		acme.wantField(a, "title", "second")
 		if !w.hub.lost["first"] || len(acme.conflicts(false)) != 1 || len(globex.conflicts(false)) != 1 {
 			t.Errorf("history %v: lost %v", history, w.hub.lost)
 		}

@@ -18,7 +18,7 @@ import (
 // and the key of globex's report.
 func rejectedTitle(t *testing.T) (w *world, acme, globex *site, report crdt.Key) {
 	t.Helper()
-	w, acme, globex, a, _ := calm(t, nil)
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	globex.configure(func(s *core.System) { s.ShareHolds = true })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}})
 	acme.edit(a, "title", "scanner")
@@ -39,7 +39,7 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 	}
 	before := maps.Clone(w.hub.authors)
 	for range 3 {
-		globex.retry("title")
+		globex.retryHold("title")
 		w.run(5)
 	}
 	if !maps.Equal(w.hub.authors, before) {
@@ -50,7 +50,7 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 	}
 
 	globex.sys.SetFaults()
-	globex.retry("title")
+	globex.retryHold("title")
 	w.run(5)
 	if got := acme.remoteHolds(report); len(got) != 0 {
 		t.Errorf("after the value arrived, acme sees %+v", got)

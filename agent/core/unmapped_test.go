@@ -19,26 +19,26 @@ func assigneeRule(more string) string {
 func TestUnmappedPersonClearsThePartnersAssignee(t *testing.T) {
 	for _, more := range []string{"", ", unmapped: keep", ", unmapped: clear"} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := spoken(t, 1, caps, deskPact, assigneeRule(more), assigneeRule(more))
+			w, acme, globex := spoken(t, 1, caps, ticketPact, assigneeRule(more), assigneeRule(more))
 			a, b := w.share("assignee", ana)
 			acme.edit(a, "assignee", group)
-			w.rest()
-			acme.shows(a, "assignee", group)
-			globex.shows(b, "assignee", "")
+			w.runUntilIdle()
+			acme.wantField(a, "assignee", group)
+			globex.wantField(b, "assignee", "")
 
 			globex.edit(b, "assignee", kim)
-			w.rest()
+			w.runUntilIdle()
 			w.wantEverywhere(a, b, "assignee", kim)
 		})
 	}
 }
 
 func TestUnmappedPersonIsHeldIfItCannotBeCleared(t *testing.T) {
-	for shared, more := range map[string]string{deskPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
+	for shared, more := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
 		w, acme, _ := spoken(t, 1, memory.All(), shared, assigneeRule(more), assigneeRule(more))
 		a, _ := w.share("assignee", ana)
 		acme.edit(a, "assignee", group)
-		w.rest()
+		w.runUntilIdle()
 		if h := acme.holds()["assignee"]; h.Code != "value.unmapped" || h.Quiet {
 			t.Errorf("%s: hold %+v", shared, h)
 		}
@@ -46,31 +46,31 @@ func TestUnmappedPersonIsHeldIfItCannotBeCleared(t *testing.T) {
 }
 
 func TestUnmappedIncomingPersonClearsTheAssignee(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), deskPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
+	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
 	a, b := w.share("assignee", ana)
-	globex.shows(b, "assignee", "ana")
+	globex.wantField(b, "assignee", "ana")
 	acme.edit(a, "assignee", kim)
-	w.rest()
-	acme.shows(a, "assignee", kim)
-	globex.shows(b, "assignee", "")
+	w.runUntilIdle()
+	acme.wantField(a, "assignee", kim)
+	globex.wantField(b, "assignee", "")
 }
 
 func TestGroupOfANewRecordSurvivesADefaultAssignee(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), deskPact, assigneeRule(""), assigneeRule(""))
+	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	globex.sys.SetFaults(trigger(memory.CallCreate, "assignee", kim))
 	a, b := w.share("assignee", group)
-	acme.shows(a, "assignee", group)
-	globex.shows(b, "assignee", "")
+	acme.wantField(a, "assignee", group)
+	globex.wantField(b, "assignee", "")
 
 	globex.edit(b, "assignee", kim)
-	w.rest()
+	w.runUntilIdle()
 	w.wantEverywhere(a, b, "assignee", kim)
 }
 
-// hidesAna is a system that shows her id instead of her address.
-type hidesAna struct{ memory.Client }
+// hiddenAddressClient is a system that shows her id instead of her address.
+type hiddenAddressClient struct{ memory.Client }
 
-func (c hidesAna) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
+func (c hiddenAddressClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
 	rec, err := c.Client.ReadOne(ctx, key)
 	if rec.Fields["assignee"].AsText() == ana {
 		rec.Fields["assignee"] = value.Text("5")
@@ -79,22 +79,22 @@ func (c hidesAna) ReadOne(ctx context.Context, key connectors.Key) (connectors.R
 }
 
 func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
-	w, _, globex := spoken(t, 1, memory.All(), deskPact, assigneeRule(""), assigneeRule(""))
+	w, _, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	a, b := w.share("assignee", ana)
-	globex.conn = hidesAna{globex.conn}
+	globex.conn = hiddenAddressClient{globex.conn}
 	globex.edit(b, "title", "scanner")
-	w.rest()
+	w.runUntilIdle()
 	w.wantEverywhere(a, b, "assignee", ana)
 }
 
 func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {
-	w, acme, _, keys, _ := three(t)
+	w, acme, _, keys, _ := newThreeRecords(t)
 	acme.edit(keys[0], "parent", string(keys[1]))
 	hidden := acme.sys.Create("jane", fields("title", "secret"), time.Time{})
 	acme.restrict(hidden, true)
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))
-	w.rest()
+	w.runUntilIdle()
 	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet {
 		t.Errorf("hold %+v", h)
 	}

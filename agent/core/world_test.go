@@ -23,31 +23,31 @@ import (
 // world is two sites, a model hub and a clock; everything that happens follows
 // from one seed.
 type world struct {
-	t     *testing.T
-	rng   *rand.Rand
-	now   int64
-	hub   *modelHub
-	sites []*site
-	edits map[string]*edit // by value, which is unique
-	count int
-	ahead int64 // of the first site's clock
-	// lines: people only add lines to descriptions, and added lists them.
-	lines bool
-	added []string
-	trace []string
+	t          *testing.T
+	rng        *rand.Rand
+	now        int64
+	hub        *modelHub
+	sites      []*site
+	edits      map[string]*edit // by value, which is unique
+	editCount  int
+	clockAhead int64 // of the first site's clock
+	// onlyAddLines: people only add lines to descriptions, and added lists them.
+	onlyAddLines bool
+	addedLines   []string
+	trace        []string
 	// labels are the ones that people added, each once, and took out since; by their
 	// lower case.
-	labels map[string]*label
-	moved  map[crdt.RecordID]int64 // what people did to the stock
-	movers map[crdt.RecordID]map[crdt.Site]bool
+	labels       map[string]*label
+	stockDeltas  map[crdt.RecordID]int64 // what people did to the stock
+	stockEditors map[crdt.RecordID]map[crdt.Site]bool
 
 	contents contents
 }
 
 // edit is one user's edit, as the user knows it.
 type edit struct {
-	value, saw string
-	field      string
+	value, previous string
+	field           string
 }
 
 // task is one call of a driver: it ends in another call or in an event.
@@ -63,7 +63,7 @@ type site struct {
 	conn    memory.Client
 	skew    time.Duration
 	tasks   []task
-	answers []core.Event
+	results []core.Event
 	sent    uint64
 	crashes int
 	notices []core.Notice
@@ -74,7 +74,7 @@ type site struct {
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
 	w := &world{
 		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: 1_767_225_600_000,
-		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*label{}, moved: map[crdt.RecordID]int64{}, movers: map[crdt.RecordID]map[crdt.Site]bool{},
+		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*label{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
 		contents: contents{by: map[[32]byte][]byte{}, here: map[[32]byte]bool{}},
 	}
 	for i, name := range []crdt.Site{"acme", "globex"} {
@@ -89,7 +89,7 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 			Systems: map[string]core.System{"desk": {Capabilities: s.sys.Capabilities(), Binding: testBinding{}}},
 		}
 		w.sites = append(w.sites, s)
-		s.open()
+		s.restart()
 	}
 	return w
 }
@@ -109,24 +109,24 @@ func (w *world) fatalf(format string, args ...any) {
 // clock is the agent's own.
 func (s *site) clock() int64 {
 	if s == s.w.sites[0] {
-		return s.w.now + s.w.ahead
+		return s.w.now + s.w.clockAhead
 	}
 	return s.w.now
 }
 
-// ahead is how far the system's clock is ahead of the agent's.
-func (s *site) ahead() time.Duration {
+// systemClockAhead is how far the system's clock is ahead of the agent's.
+func (s *site) systemClockAhead() time.Duration {
 	return s.skew - time.Duration(s.clock()-s.w.now)*time.Millisecond
 }
 
-// open starts the agent's process: nothing in memory survived.
-func (s *site) open() {
-	s.tasks, s.answers, s.sent = nil, nil, 0
+// restart starts the agent's process: nothing in memory survived.
+func (s *site) restart() {
+	s.tasks, s.results, s.sent = nil, nil, 0
 	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{byte(len(s.name))}})
-	s.greet()
+	s.handshake()
 }
 
-func (s *site) greet() {
+func (s *site) handshake() {
 	h := s.w.hub
 	e := core.Handshake{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: h.epoch, Head: h.head, Lineage: h.lineage}
 	for _, a := range sortedAuthors(h.authors) {
@@ -137,11 +137,11 @@ func (s *site) greet() {
 	e.Authors = e.Authors[max(0, len(e.Authors)-core.MaxHandshakeAuthors):]
 	s.sent = 0
 	s.step(e)
-	s.bring()
+	s.reseed()
 }
 
-// bring brings a hub of a new epoch what it may have lost.
-func (s *site) bring() {
+// reseed brings a hub of a new epoch what it may have lost.
+func (s *site) reseed() {
 	for {
 		var part core.ReseedPart
 		var open bool
@@ -169,10 +169,10 @@ func sortedAuthors(m map[crdt.Author]crdt.Seq) []crdt.Author {
 }
 
 // step runs one event as an engine does.
-func (s *site) step(ev core.Event) { s.effects(ev) }
+func (s *site) step(ev core.Event) { s.stepEffects(ev) }
 
-// effects is step, and returns what it emitted.
-func (s *site) effects(ev core.Event) (effects []core.Effect) {
+// stepEffects is step, and returns what it emitted.
+func (s *site) stepEffects(ev core.Event) (effects []core.Effect) {
 	err := s.store.Update(func(tx store.Tx) (err error) {
 		effects, err = core.Step(tx, s.cfg, ev)
 		return err
@@ -180,15 +180,15 @@ func (s *site) effects(ev core.Event) (effects []core.Effect) {
 	if err != nil {
 		s.w.fatalf("%s: step %T: %v", s.name, ev, err)
 	}
-	s.w.logf("%s <- %s", s.name, brief(ev))
+	s.w.logf("%s <- %s", s.name, describeEvent(ev))
 	for _, e := range effects {
 		s.w.logf("%s    -> %+v", s.name, e)
-		s.do(e)
+		s.execute(e)
 	}
 	return effects
 }
 
-func brief(ev core.Event) string {
+func describeEvent(ev core.Event) string {
 	switch e := ev.(type) {
 	case core.Observed:
 		return fmt.Sprintf("Observed %s %s %v", e.Record.Key, e.Record.Revision, e.Record.Fields)
@@ -204,7 +204,7 @@ func brief(ev core.Event) string {
 	return fmt.Sprintf("%T %+v", ev, ev)
 }
 
-func (s *site) do(e core.Effect) {
+func (s *site) execute(e core.Effect) {
 	switch e := e.(type) {
 	case core.Publish:
 		if e.Rewind {
@@ -219,7 +219,7 @@ func (s *site) do(e core.Effect) {
 				return nil, core.Written{System: "desk", Intent: e.Intent, Fault: fault}
 			}
 			r, err := s.conn.WriteOne(context.Background(), e.Write)
-			w := core.Written{System: "desk", Intent: e.Intent, Receipt: r, Fault: core.FaultOf(err), ClockAhead: s.ahead()}
+			w := core.Written{System: "desk", Intent: e.Intent, Receipt: r, Fault: core.FaultOf(err), ClockAhead: s.systemClockAhead()}
 			if w.Fault != nil && w.Fault.Class != connectors.ClassAmbiguous {
 				return nil, w
 			}
@@ -265,12 +265,12 @@ func (s *site) read(key connectors.Key) task {
 		if err != nil {
 			return nil, core.ReadFailed{System: "desk", Key: key, Fault: *core.FaultOf(err)}
 		}
-		return nil, core.Observed{System: "desk", Record: rec, ClockAhead: s.ahead()}
+		return nil, core.Observed{System: "desk", Record: rec, ClockAhead: s.systemClockAhead()}
 	}
 }
 
-// stamped sets the event's clock to its delivery.
-func (s *site) stamped(ev core.Event) core.Event {
+// withCurrentTime sets the event's clock to its delivery.
+func (s *site) withCurrentTime(ev core.Event) core.Event {
 	switch e := ev.(type) {
 	case core.Observed:
 		e.NowMillis = s.clock()
@@ -299,18 +299,18 @@ func (s *site) stamped(ev core.Event) core.Event {
 
 // work does one random thing that a driver has to do; false if there is none.
 func (s *site) work() bool {
-	n := len(s.tasks) + len(s.answers)
+	n := len(s.tasks) + len(s.results)
 	if n == 0 {
 		return false
 	}
 	i := s.w.rng.IntN(n)
-	if i < len(s.answers) {
-		ev := s.answers[i]
-		s.answers = slices.Delete(s.answers, i, i+1)
-		s.step(s.stamped(ev))
+	if i < len(s.results) {
+		ev := s.results[i]
+		s.results = slices.Delete(s.results, i, i+1)
+		s.step(s.withCurrentTime(ev))
 		return true
 	}
-	i -= len(s.answers)
+	i -= len(s.results)
 	next, ev := s.tasks[i]()
 	s.w.logf("%s task", s.name)
 	if next != nil {
@@ -318,7 +318,7 @@ func (s *site) work() bool {
 		return true
 	}
 	s.tasks = slices.Delete(s.tasks, i, i+1)
-	s.answers = append(s.answers, ev)
+	s.results = append(s.results, ev)
 	return true
 }
 
@@ -375,15 +375,15 @@ func (s *site) publish() bool {
 
 func (w *world) userEdit(s *site) {
 	keys := s.sys.Keys()
-	w.count++
+	w.editCount++
 	if len(keys) == 0 || len(keys) < 4 && w.rng.IntN(4) == 0 {
-		title, text := fmt.Sprintf("%s-t%d", s.name, w.count), fmt.Sprintf(" %s-d%d\n", s.name, w.count)
+		title, text := fmt.Sprintf("%s-t%d", s.name, w.editCount), fmt.Sprintf(" %s-d%d\n", s.name, w.editCount)
 		key := s.sys.Create("jane", map[string]value.Value{
 			"title": value.Text(title), "description": value.Text(text), "status": value.Text("new"), "effort": value.Int(0),
 		}, time.Time{})
 		w.edits[title] = &edit{value: title, field: "title"}
-		if w.lines {
-			w.added = append(w.added, strings.TrimSpace(text))
+		if w.onlyAddLines {
+			w.addedLines = append(w.addedLines, strings.TrimSpace(text))
 		} else {
 			w.edits[strings.TrimSpace(text)] = &edit{value: strings.TrimSpace(text), field: "description"}
 		}
@@ -398,7 +398,7 @@ func (w *world) userEdit(s *site) {
 	case 5, 6:
 		w.label(s, key, rec.Fields["labels"])
 	case 0:
-		body := fmt.Sprintf("%s-c%d", s.name, w.count)
+		body := fmt.Sprintf("%s-c%d", s.name, w.editCount)
 		if _, err := s.sys.AddComment("jane", key, body, w.rng.IntN(4) == 0, time.Time{}); err != nil {
 			w.fatalf("comment: %v", err)
 		}
@@ -408,19 +408,19 @@ func (w *world) userEdit(s *site) {
 		w.must(s.sys.Edit("jane", key, map[string]value.Value{"status": value.Text(status)}, time.Time{}))
 		w.logf("%s user sets %s status %s", s.name, key, status)
 	case 2:
-		if w.lines {
+		if w.onlyAddLines {
 			w.addLine(s, key, rec.Fields["description"].AsText())
 			return
 		}
 		fallthrough
 	default:
 		field := []string{"title", "description"}[w.rng.IntN(2)]
-		if w.lines {
+		if w.onlyAddLines {
 			field = "title"
 		}
-		text := fmt.Sprintf("%s-%s%d", s.name, field[:1], w.count)
+		text := fmt.Sprintf("%s-%s%d", s.name, field[:1], w.editCount)
 		saw := strings.TrimSpace(rec.Fields[field].AsText())
-		w.edits[text] = &edit{value: text, saw: saw, field: field}
+		w.edits[text] = &edit{value: text, previous: saw, field: field}
 		if field == "description" {
 			text = "  " + text + " \n"
 		}
@@ -436,8 +436,8 @@ func (w *world) must(err error) {
 	}
 }
 
-// chaos lets n random things happen.
-func (w *world) chaos(n int, crashes bool) {
+// runRandomSteps lets n random things happen.
+func (w *world) runRandomSteps(n int, crashes bool) {
 	for range n {
 		s := w.sites[w.rng.IntN(len(w.sites))]
 		switch k := w.rng.IntN(100); {
@@ -454,9 +454,9 @@ func (w *world) chaos(n int, crashes bool) {
 		case k < 86 && crashes:
 			w.logf("%s CRASH", s.name)
 			s.crashes++
-			s.open()
+			s.restart()
 		case k < 87:
-			s.greet() // the connection broke
+			s.handshake() // the connection broke
 		default:
 			w.now += int64(w.rng.IntN(1500))
 			s.step(core.Woken{NowMillis: s.clock()})
@@ -464,8 +464,8 @@ func (w *world) chaos(n int, crashes bool) {
 	}
 }
 
-// rest heals every fault and runs until nothing more happens.
-func (w *world) rest() {
+// runUntilIdle heals every fault and runs until nothing more happens.
+func (w *world) runUntilIdle() {
 	quiet := 0
 	for round := 0; quiet < 4; round++ {
 		if round > 400 {
@@ -481,7 +481,7 @@ func (w *world) rest() {
 		w.now += 3000
 		for _, s := range w.sites {
 			s.step(core.Woken{NowMillis: s.clock()})
-			busy = busy || len(s.tasks) > 0 || s.waiting()
+			busy = busy || len(s.tasks) > 0 || s.hasPendingWork()
 		}
 		if quiet++; busy {
 			quiet = 0
@@ -490,10 +490,8 @@ func (w *world) rest() {
 	w.checkCounts()
 }
 
-func (s *site) waiting() bool {
+func (s *site) hasPendingWork() bool {
 	var st core.SystemStatus
 	s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
 	return st.Intents > 0 || st.Reads > 0
 }
-
-func (s *site) tx(fn func(store.Tx) error) { s.view(fn) }

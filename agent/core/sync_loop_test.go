@@ -10,33 +10,33 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-var noWhile [2]time.Duration
+var noDelay [2]time.Duration
 
-// syncLoop lets each system answer every write of a field, a while after it was read back,
+// runSyncLoop lets each system answer every write of a field, a while after it was read back,
 // and returns how many rounds that went on.
-func syncLoop(w *world, field string, while [2]time.Duration, rounds int, answer func(side int, shown string) string) int {
+func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, react func(side int, current string) string) int {
 	seen := map[*site]int{}
 	for round := range rounds {
-		answered := false
+		reacted := false
 		for _, side := range []int{1, 0} {
-			w.rest()
+			w.runUntilIdle()
 			s := w.sites[side]
 			if n := s.sys.Counts().Kinds[connectors.WriteUpdate]; n > seen[s] {
 				key := s.sys.Keys()[0]
 				rec, _ := s.sys.Get(key)
-				w.now += while[side].Milliseconds()
-				s.edit(key, field, answer(side, rec.Fields[field].AsText()))
-				seen[s], answered = n, true
+				w.now += delay[side].Milliseconds()
+				s.edit(key, field, react(side, rec.Fields[field].AsText()))
+				seen[s], reacted = n, true
 			}
 		}
-		if !answered {
+		if !reacted {
 			return round
 		}
 	}
 	return rounds
 }
 
-func TestRallies(t *testing.T) {
+func TestSyncLoopsAreStopped(t *testing.T) {
 	const endless = 15
 	count := 0
 	anything := func(int, string) string { count++; return fmt.Sprint("thought ", count*count) }
@@ -44,55 +44,55 @@ func TestRallies(t *testing.T) {
 	for name, c := range map[string]struct {
 		field  string
 		while  [2]time.Duration
-		answer func(side int, shown string) string
+		answer func(side int, current string) string
 		rounds int
 	}{
-		"each adds its footer": {"description", noWhile, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
-		"each adds its prefix": {"description", noWhile, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
-		"each has its case": {"description", noWhile, func(side int, s string) string {
+		"each adds its footer": {"description", noDelay, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
+		"each adds its prefix": {"description", noDelay, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
+		"each has its case": {"description", noDelay, func(side int, s string) string {
 			return []string{strings.ToLower(s), strings.ToUpper(s)}[side]
 		}, 3},
 		"one takes its time":     {"description", [2]time.Duration{5 * time.Minute}, func(_ int, s string) string { return s + "[x]" }, 10},
-		"each has its status":    {"status", noWhile, status, 10},
-		"each says something":    {"description", noWhile, anything, 10},
+		"each has its status":    {"status", noDelay, status, 10},
+		"each says something":    {"description", noDelay, anything, 10},
 		"people take their time": {"status", [2]time.Duration{2 * time.Minute, 2 * time.Minute}, status, endless},
 	} {
 		for _, history := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", history ", history), func(t *testing.T) {
-				w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = history })
+				w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
 				acme.edit(a, c.field, "open")
 				want := c.rounds
 				if history { // which names somebody for each answer
 					want = max(want, 10)
 				}
-				if got := syncLoop(w, c.field, c.while, endless, c.answer); got != want {
+				if got := runSyncLoop(w, c.field, c.while, endless, c.answer); got != want {
 					t.Fatalf("%d rounds, want %d", got, want)
 				}
 				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
 					t.Errorf("held: %+v", h)
 				}
 				acme.edit(a, "title", "fire")
-				w.rest()
-				globex.shows(b, "title", "fire")
+				w.runUntilIdle()
+				globex.wantField(b, "title", "fire")
 			})
 		}
 	}
 }
 
 // No time thaws a frozen answer, and it is not lost: a person decides.
-func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
-	for _, word := range []string{"release", "skip", "edit"} {
-		t.Run(word, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
+func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
+	for _, action := range []string{"release", "skip", "edit"} {
+		t.Run(action, func(t *testing.T) {
+			w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 			acme.edit(a, "description", "x")
-			syncLoop(w, "description", noWhile, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
+			runSyncLoop(w, "description", noDelay, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
 			w.now += 24 * time.Hour.Milliseconds()
 			globex.edit(b, "title", "a day later")
-			globex.open()
-			w.rest()
-			acme.shows(a, "description", "xgaga")
+			globex.restart()
+			w.runUntilIdle()
+			acme.wantField(a, "description", "xgaga")
 			h, want := globex.holds()["description"], ""
-			switch word {
+			switch action {
 			case "release":
 				want = "xgagag"
 				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
@@ -103,8 +103,8 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 				want = "by hand"
 				globex.edit(b, "description", want)
 			}
-			w.rest()
-			acme.shows(a, "description", want)
+			w.runUntilIdle()
+			acme.wantField(a, "description", want)
 			if held := globex.holds(); len(held) > 0 {
 				t.Errorf("held: %v", held)
 			}
@@ -112,17 +112,17 @@ func TestAFrozenRallyWaitsForAPerson(t *testing.T) {
 	}
 }
 
-func TestAnAnswerThatWasTakenBackMayBeGivenLater(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRevertedLoopValueCanBeSetLater(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "open")
-	syncLoop(w, "status", noWhile, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
+	runSyncLoop(w, "status", noDelay, 15, func(side int, _ string) string { return []string{"open", "done"}[side] })
 	globex.edit(b, "status", "open")
-	w.rest()
+	w.runUntilIdle()
 	if h := globex.holds(); len(h) > 0 {
 		t.Fatalf("first: %v", h)
 	}
 	w.now += 7 * 24 * time.Hour.Milliseconds()
 	globex.edit(b, "status", "done")
-	w.rest()
-	acme.shows(a, "status", "done")
+	w.runUntilIdle()
+	acme.wantField(a, "status", "done")
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// twin is the local record that key of another site is here.
-func (s *site) twin(of *site, key connectors.Key) connectors.Key {
+// counterpart is the local record that key of another site is here.
+func (s *site) counterpart(of *site, key connectors.Key) connectors.Key {
 	s.w.t.Helper()
 	rec, _ := of.sys.Get(key)
 	for _, k := range s.sys.Keys() {
@@ -28,8 +28,8 @@ func (s *site) twin(of *site, key connectors.Key) connectors.Key {
 	return ""
 }
 
-// block says in a system which records one blocks.
-func (s *site) block(key connectors.Key, others ...connectors.Key) {
+// setBlocks says in a system which records one blocks.
+func (s *site) setBlocks(key connectors.Key, others ...connectors.Key) {
 	s.w.t.Helper()
 	var list []value.Value
 	for _, other := range others {
@@ -48,8 +48,8 @@ func (s *site) blocks(key connectors.Key) []string {
 	return out
 }
 
-// related is calm with links, and with other keys on the two sides.
-func related(t *testing.T, change ...func(*connectors.Capabilities)) (w *world, acme, globex *site, a, b connectors.Key) {
+// newRefWorld is calm with links, and with other keys on the two sides.
+func newRefWorld(t *testing.T, change ...func(*connectors.Capabilities)) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	caps := memory.All()
 	caps.Deltas = nil
@@ -63,80 +63,80 @@ func related(t *testing.T, change ...func(*connectors.Capabilities)) (w *world, 
 	slices.SortFunc(p.Fields, func(a, b pact.Field) int { return strings.Compare(string(a.Name), string(b.Name)) })
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = p
-		s.admit(nil)
+		s.setScope(nil)
 	}
 	w.must(globex.sys.Delete(globex.sys.Create("bob", fields("title", "gone"), time.Time{})))
 	a = acme.sys.Create("jane", fields("title", "printer"), time.Time{})
-	w.rest()
-	return w, acme, globex, a, globex.twin(acme, a)
+	w.runUntilIdle()
+	return w, acme, globex, a, globex.counterpart(acme, a)
 }
 
-// admit says which local records a site shares.
-func (s *site) admit(enters func(map[string]value.Value) bool) {
+// setScope says which local records a site shares.
+func (s *site) setScope(inScope func(map[string]value.Value) bool) {
 	sys := s.cfg.Systems["desk"]
-	sys.Binding = testBinding{links: true, enters: enters}
+	sys.Binding = testBinding{links: true, enters: inScope}
 	s.cfg.Systems["desk"] = sys
 }
 
-// three are records with other keys on the two sides.
-func three(t *testing.T) (w *world, acme, globex *site, keys, twins []connectors.Key) {
+// newThreeRecords are records with other keys on the two sides.
+func newThreeRecords(t *testing.T) (w *world, acme, globex *site, keys, copies []connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b := related(t)
-	keys, twins = []connectors.Key{a}, []connectors.Key{b}
+	w, acme, globex, a, b := newRefWorld(t)
+	keys, copies = []connectors.Key{a}, []connectors.Key{b}
 	for _, title := range []string{"story", "task"} {
 		keys = append(keys, acme.sys.Create("jane", fields("title", title), time.Time{}))
-		w.rest()
+		w.runUntilIdle()
 	}
 	for _, key := range keys[1:] {
-		twins = append(twins, globex.twin(acme, key))
+		copies = append(copies, globex.counterpart(acme, key))
 	}
 	for i := range keys {
-		if keys[i] == twins[i] {
+		if keys[i] == copies[i] {
 			t.Fatal("both sides have the same key, which proves nothing")
 		}
 	}
-	return w, acme, globex, keys, twins
+	return w, acme, globex, keys, copies
 }
 
-func TestLinksNameTheSameRecord(t *testing.T) {
-	w, acme, globex, keys, twins := three(t)
+func TestRefsPointToCounterparts(t *testing.T) {
+	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.edit(keys[2], "parent", string(keys[1]))
-	acme.block(keys[0], keys[1], keys[2])
-	w.rest()
-	globex.shows(twins[2], "parent", string(twins[1]))
-	if got := globex.blocks(twins[0]); len(got) != 2 || !slices.Contains(got, string(twins[1])) || !slices.Contains(got, string(twins[2])) {
-		t.Errorf("globex blocks %v, want %v", got, twins[1:])
+	acme.setBlocks(keys[0], keys[1], keys[2])
+	w.runUntilIdle()
+	globex.wantField(copies[2], "parent", string(copies[1]))
+	if got := globex.blocks(copies[0]); len(got) != 2 || !slices.Contains(got, string(copies[1])) || !slices.Contains(got, string(copies[2])) {
+		t.Errorf("globex blocks %v, want %v", got, copies[1:])
 	}
-	globex.edit(twins[2], "parent", string(twins[0]))
-	globex.block(twins[0], twins[2])
-	w.rest()
-	acme.shows(keys[2], "parent", string(keys[0]))
+	globex.edit(copies[2], "parent", string(copies[0]))
+	globex.setBlocks(copies[0], copies[2])
+	w.runUntilIdle()
+	acme.wantField(keys[2], "parent", string(keys[0]))
 	if got := acme.blocks(keys[0]); !slices.Equal(got, []string{string(keys[2])}) {
 		t.Errorf("acme blocks %v, want %v", got, keys[2])
 	}
-	w.must(globex.sys.Edit("bob", twins[2], map[string]value.Value{"parent": value.Null()}, time.Time{}))
-	w.rest()
-	acme.shows(keys[2], "parent", "")
+	w.must(globex.sys.Edit("bob", copies[2], map[string]value.Value{"parent": value.Null()}, time.Time{}))
+	w.runUntilIdle()
+	acme.wantField(keys[2], "parent", "")
 	ops := w.hub.head
-	w.rest()
+	w.runUntilIdle()
 	if len(acme.holds()) != 0 || len(globex.holds()) != 0 || w.hub.head != ops {
 		t.Errorf("holds %v and %v, %d more ops", acme.holds(), globex.holds(), w.hub.head-ops)
 	}
 }
 
 // Two that name each other are created without, and then tied: neither waits.
-func TestLinksInACircle(t *testing.T) {
-	w, acme, globex, a, b := related(t)
+func TestCircularRefsSync(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t)
 	egg := acme.sys.Create("jane", fields("title", "egg"), time.Time{})
 	hen := acme.sys.Create("jane", fields("title", "hen", "parent", string(egg)), time.Time{})
 	acme.edit(egg, "parent", string(hen))
 	acme.edit(a, "parent", string(a)) // and one that names itself
-	acme.block(egg, hen, egg)
-	w.rest()
-	there := []connectors.Key{globex.twin(acme, egg), globex.twin(acme, hen)}
-	globex.shows(there[0], "parent", string(there[1]))
-	globex.shows(there[1], "parent", string(there[0]))
-	globex.shows(b, "parent", string(b))
+	acme.setBlocks(egg, hen, egg)
+	w.runUntilIdle()
+	there := []connectors.Key{globex.counterpart(acme, egg), globex.counterpart(acme, hen)}
+	globex.wantField(there[0], "parent", string(there[1]))
+	globex.wantField(there[1], "parent", string(there[0]))
+	globex.wantField(b, "parent", string(b))
 	if got := globex.blocks(there[0]); len(got) != 2 {
 		t.Errorf("globex blocks %v", got)
 	}
@@ -147,55 +147,55 @@ func TestLinksInACircle(t *testing.T) {
 
 // A link that somebody set while another was being written cannot be said, as its
 // record is not shared: a person is told that it is gone.
-func TestLinkThatWasRunOverIsHeld(t *testing.T) {
-	w, acme, globex, a, b := related(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
-	acme.admit(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
+func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
+	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	globex.edit(b, "parent", string(b))
 	globex.observe(b)
 	for globex.publish() {
 	}
-	acme.untilWrite(a)
+	acme.runUntilWrite(a)
 	acme.edit(a, "parent", string(secret))
-	w.rest()
-	acme.shows(a, "parent", string(a))
+	w.runUntilIdle()
+	acme.wantField(a, "parent", string(a))
 	h := acme.holds()["parent"]
 	if h.Code != "link.replaced" || h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	w.must(globex.sys.Edit("bob", b, map[string]value.Value{"parent": value.Null()}, time.Time{}))
-	w.rest()
-	acme.shows(a, "parent", "")
+	w.runUntilIdle()
+	acme.wantField(a, "parent", "")
 	if h := acme.holds()["parent"]; h.Code != "link.replaced" {
 		t.Errorf("the next write hides it: %+v", acme.holds())
 	}
 	acme.edit(a, "parent", string(a))
-	w.rest()
-	globex.shows(b, "parent", string(b))
+	w.runUntilIdle()
+	globex.wantField(b, "parent", string(b))
 	if len(acme.holds()) != 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
 }
 
 // A link to what is not shared waits at home, and is said when that enters.
-func TestLinkWaitsToBeSaid(t *testing.T) {
-	w, acme, globex, a, b := related(t)
-	acme.admit(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
+func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t)
+	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
 	acme.edit(a, "parent", string(secret))
-	acme.block(a, secret)
+	acme.setBlocks(a, secret)
 	acme.edit(a, "title", "goes on")
-	w.rest()
-	globex.shows(b, "title", "goes on")
-	globex.shows(b, "parent", "")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "goes on")
+	globex.wantField(b, "parent", "")
 	if h := acme.holds()["parent"]; h.Code != "link.away" || !h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	acme.edit(secret, "priority", "high")
-	w.rest()
-	globex.shows(b, "parent", string(globex.twin(acme, secret)))
-	if got := globex.blocks(b); !slices.Equal(got, []string{string(globex.twin(acme, secret))}) {
+	w.runUntilIdle()
+	globex.wantField(b, "parent", string(globex.counterpart(acme, secret)))
+	if got := globex.blocks(b); !slices.Equal(got, []string{string(globex.counterpart(acme, secret))}) {
 		t.Errorf("globex blocks %v", got)
 	}
 	if len(acme.holds()) != 0 {
@@ -205,30 +205,30 @@ func TestLinkWaitsToBeSaid(t *testing.T) {
 
 // As soon as something from elsewhere waits behind a link that cannot be said, a person
 // is asked: alone, neither would ever go on.
-func TestLinkThatHoldsUpAnotherIsLoud(t *testing.T) {
-	w, acme, globex, a, b := related(t)
-	acme.admit(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
+func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t)
+	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := acme.sys.Create("jane", fields("title", "secret", "priority", "low"), time.Time{})
 	acme.edit(a, "parent", string(secret))
-	w.rest()
+	w.runUntilIdle()
 	h := acme.holds()["parent"]
 	if !h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", h)
 	}
-	loud := acme.notes(core.NoticeHoldOpened)
+	alerts := acme.notes(core.NoticeHoldOpened)
 	globex.edit(b, "parent", string(b))
-	w.rest()
+	w.runUntilIdle()
 	acme.observe(a)
-	acme.shows(a, "parent", string(secret))
+	acme.wantField(a, "parent", string(secret))
 	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", h)
 	}
-	if n := acme.notes(core.NoticeHoldOpened) - loud; n != 1 {
+	if n := acme.notes(core.NoticeHoldOpened) - alerts; n != 1 {
 		t.Errorf("%d notices", n)
 	}
-	acme.skip("parent")
-	w.rest()
-	acme.shows(a, "parent", string(a))
+	acme.skipHold("parent")
+	w.runUntilIdle()
+	acme.wantField(a, "parent", string(a))
 	if len(acme.holds()) != 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -236,11 +236,11 @@ func TestLinkThatHoldsUpAnotherIsLoud(t *testing.T) {
 
 // A link that somebody sets in a record whose create is in doubt is an edit, also
 // where it has to wait.
-func TestLinkInARecordInDoubt(t *testing.T) {
-	w, acme, globex, _, _ := related(t, func(c *connectors.Capabilities) { c.History, c.Correlation = false, false })
-	globex.admit(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
+func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
+	w, acme, globex, _, _ := newRefWorld(t, func(c *connectors.Capabilities) { c.History, c.Correlation = false, false })
+	globex.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
 	secret := globex.sys.Create("bob", fields("title", "secret", "priority", "low"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Share: 1, Calls: []memory.Call{memory.CallCreate}})
 	a, known := acme.sys.Create("jane", fields("title", "new"), time.Time{}), len(globex.sys.Keys())
 	for range 1000 {
@@ -253,25 +253,25 @@ func TestLinkInARecordInDoubt(t *testing.T) {
 		globex.feed()
 		globex.work()
 	}
-	globex.edit(globex.twin(acme, a), "parent", string(secret))
+	globex.edit(globex.counterpart(acme, a), "parent", string(secret))
 	globex.sys.SetFaults()
 	w.now += 60_000
-	w.rest()
+	w.runUntilIdle()
 	globex.edit(secret, "priority", "high")
-	w.rest()
-	acme.shows(a, "parent", string(acme.twin(globex, secret)))
+	w.runUntilIdle()
+	acme.wantField(a, "parent", string(acme.counterpart(globex, secret)))
 }
 
 // What was held when a record entered is over when somebody empties the field.
 func TestEmptiedFieldIsNotHeld(t *testing.T) {
-	w, acme, _, _, _ := related(t)
+	w, acme, _, _, _ := newRefWorld(t)
 	a := acme.sys.Create("jane", fields("title", "new", "status", "odd"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"status": value.Null()}, time.Time{}))
-	w.rest()
+	w.runUntilIdle()
 	if len(acme.holds()) != 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -279,24 +279,24 @@ func TestEmptiedFieldIsNotHeld(t *testing.T) {
 
 // A link from elsewhere waits for a record that the system refuses to make, and
 // nothing else does.
-func TestLinkWaitsToBeWritten(t *testing.T) {
-	w, acme, globex, a, b := related(t)
+func TestIncomingRefWaitsForItsTarget(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	late := acme.sys.Create("jane", fields("title", "late"), time.Time{})
 	child := acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
 	acme.edit(a, "parent", string(late))
-	w.rest()
-	there := globex.twin(acme, child)
-	globex.shows(there, "parent", "")
+	w.runUntilIdle()
+	there := globex.counterpart(acme, child)
+	globex.wantField(there, "parent", "")
 	if h := globex.holds()["parent"]; h.Code != "link.away" || !h.Quiet || h.Outgoing {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
-	w.rest()
-	parent := string(globex.twin(acme, late))
-	globex.shows(there, "parent", parent)
-	globex.shows(b, "parent", parent)
+	w.runUntilIdle()
+	parent := string(globex.counterpart(acme, late))
+	globex.wantField(there, "parent", parent)
+	globex.wantField(b, "parent", parent)
 	if len(globex.holds()) != 0 {
 		t.Errorf("holds %+v", globex.holds())
 	}
@@ -304,42 +304,42 @@ func TestLinkWaitsToBeWritten(t *testing.T) {
 
 // What a person said of a waiting link counts: it is left out also when its record
 // comes.
-func TestSkippedLinkStaysOut(t *testing.T) {
-	w, acme, globex, a, b := related(t)
+func TestSkippedRefIsNotWrittenLater(t *testing.T) {
+	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	late := acme.sys.Create("jane", fields("title", "late"), time.Time{})
 	acme.edit(a, "parent", string(late))
-	w.rest()
+	w.runUntilIdle()
 	h := globex.holds()["parent"]
 	globex.step(core.ResolveHoldCommand{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: "parent", Skip: true, By: "bob"})
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
-	w.rest()
-	globex.twin(acme, late)
-	globex.shows(b, "parent", "")
+	w.runUntilIdle()
+	globex.counterpart(acme, late)
+	globex.wantField(b, "parent", "")
 }
 
 // Of a record that was deleted here nothing is written; restored, it is named again.
-func TestLinkToADeletedRecord(t *testing.T) {
-	w, acme, globex, keys, twins := three(t)
-	w.must(globex.sys.Delete(twins[1]))
-	w.rest()
+func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
+	w, acme, globex, keys, copies := newThreeRecords(t)
+	w.must(globex.sys.Delete(copies[1]))
+	w.runUntilIdle()
 	acme.edit(keys[2], "parent", string(keys[1]))
-	w.rest()
-	globex.shows(twins[2], "parent", "")
+	w.runUntilIdle()
+	globex.wantField(copies[2], "parent", "")
 	if h := globex.holds()["parent"]; h.Code != "link.away" {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	w.now += 5000
-	w.must(globex.sys.Undelete(twins[1]))
-	w.rest()
-	globex.shows(twins[2], "parent", string(twins[1]))
+	w.must(globex.sys.Undelete(copies[1]))
+	w.runUntilIdle()
+	globex.wantField(copies[2], "parent", string(copies[1]))
 }
 
 // However many links wait for a record, none is forgotten when that is joined to another.
-func TestAllLinksFollowAMerge(t *testing.T) {
+func TestAllPendingRefsFollowAMerge(t *testing.T) {
 	const children = 1010 // more than one look at those who wait takes in
-	w, acme, globex, a, b := related(t)
+	w, acme, globex, a, b := newRefWorld(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
 		p.Merges = []crdt.Site{"acme", "globex"}
@@ -347,16 +347,16 @@ func TestAllLinksFollowAMerge(t *testing.T) {
 	}
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
 	one, late := acme.recordOf(a), connectors.Key("")
-	for follows := false; !follows; {
+	for isSource := false; !isSource; {
 		late = acme.sys.Create("jane", fields("title", "late"), time.Time{})
-		w.rest()
+		w.runUntilIdle()
 		two := acme.recordOf(late)
-		follows = slices.Compare(one[:], two[:]) < 0
+		isSource = slices.Compare(one[:], two[:]) < 0
 	}
 	for range children {
 		acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
 	}
-	w.rest()
+	w.runUntilIdle()
 	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
 	for acme.publish() || globex.feed() {
 		continue
@@ -368,21 +368,21 @@ func TestAllLinksFollowAMerge(t *testing.T) {
 		}
 		return err
 	})
-	w.rest()
-	tied := 0
+	w.runUntilIdle()
+	count := 0
 	for _, key := range globex.sys.Keys() {
 		if rec, _ := globex.sys.Get(key); rec.Fields["parent"].AsText() == string(b) {
-			tied++
+			count++
 		}
 	}
-	if tied != children {
-		t.Errorf("%d of %d links name the record that leads", tied, children)
+	if count != children {
+		t.Errorf("%d of %d links name the record that leads", count, children)
 	}
 }
 
 // A link to a record that was joined to another one is a link to that one.
-func TestLinkFollowsAMerge(t *testing.T) {
-	w, acme, globex, keys, twins := three(t)
+func TestRefFollowsAMerge(t *testing.T) {
+	w, acme, globex, keys, copies := newThreeRecords(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
 		p.Merges = []crdt.Site{"acme", "globex"}
@@ -390,16 +390,16 @@ func TestLinkFollowsAMerge(t *testing.T) {
 	}
 	one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
 	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
-	w.rest()
-	leader, follower := 0, 1
+	w.runUntilIdle()
+	target, source := 0, 1
 	if slices.Compare(one[:], two[:]) > 0 {
-		leader, follower = 1, 0
+		target, source = 1, 0
 	}
-	acme.edit(keys[2], "parent", string(keys[follower]))
-	w.rest()
-	globex.shows(twins[2], "parent", string(twins[leader]))
+	acme.edit(keys[2], "parent", string(keys[source]))
+	w.runUntilIdle()
+	globex.wantField(copies[2], "parent", string(copies[target]))
 	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
-	w.rest()
-	acme.shows(keys[2], "parent", string(keys[follower]))
-	globex.shows(twins[2], "parent", string(twins[follower]))
+	w.runUntilIdle()
+	acme.wantField(keys[2], "parent", string(keys[source]))
+	globex.wantField(copies[2], "parent", string(copies[source]))
 }

@@ -9,52 +9,52 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// unanswered begins reads whose answers the test gives.
-func (s *site) unanswered(keys ...connectors.Key) {
+// startReads begins reads whose answers the test gives.
+func (s *site) startReads(keys ...connectors.Key) {
 	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: keys})
 	s.tasks = nil
 }
 
-func (s *site) throttled(key connectors.Key, wait time.Duration) {
+func (s *site) failReadThrottled(key connectors.Key, wait time.Duration) {
 	s.step(core.ReadFailed{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
 }
 
 // What a clock put off that was years ahead is last in line, and due all the same.
-func TestWorkOfAWrongClockWaitsForNothing(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := acme.sys.Create("jane", fields("title", "other", "status", "new"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(a, "title", "early")
-	w.ahead = 10 * 365 * 24 * time.Hour.Milliseconds()
-	acme.unanswered(a, other)
-	acme.throttled(a, time.Second)
-	w.ahead = 0
-	acme.throttled(other, time.Hour)
+	w.clockAhead = 10 * 365 * 24 * time.Hour.Milliseconds()
+	acme.startReads(a, other)
+	acme.failReadThrottled(a, time.Second)
+	w.clockAhead = 0
+	acme.failReadThrottled(other, time.Hour)
 	for acme.work() || acme.publish() || globex.feed() || globex.work() {
 		continue
 	}
-	globex.shows(b, "title", "early")
+	globex.wantField(b, "title", "early")
 }
 
 // A wait of a day is not taken for the work of a wrong clock, which is due at once.
-func TestALongWaitIsAWait(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
-	acme.unanswered(a)
-	acme.throttled(a, 24*time.Hour)
+func TestLongRetryAfterIsRespected(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	acme.startReads(a)
+	acme.failReadThrottled(a, 24*time.Hour)
 	w.now += time.Hour.Milliseconds()
 	if acme.step(core.Woken{NowMillis: acme.clock()}); len(acme.tasks) > 0 {
 		t.Error("the system is asked again within an hour")
 	}
 }
 
-func TestAJobOutlivesAWrongClock(t *testing.T) {
+func TestJobResumesAfterClockCorrection(t *testing.T) {
 	for name, ahead := range map[string]time.Duration{"job.rate": time.Hour, "system.throttled": 10 * 365 * 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, _ := outsiders(t, 3)
 			if name != "job.rate" {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
 			}
-			w.ahead = ahead.Milliseconds()
+			w.clockAhead = ahead.Milliseconds()
 			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 			for acme.work() {
 				continue
@@ -62,9 +62,9 @@ func TestAJobOutlivesAWrongClock(t *testing.T) {
 			if j := acme.job(); j.WaitReason != name {
 				t.Fatalf("job %+v", j)
 			}
-			w.ahead = 0
+			w.clockAhead = 0
 			acme.sys.SetFaults()
-			w.rest()
+			w.runUntilIdle()
 			acme.counts(core.JobCount{Entered: 3, Unchanged: 1})
 		})
 	}
@@ -83,7 +83,7 @@ func TestHintsForOneRevisionCauseOneRead(t *testing.T) {
 		"no revision, later":   {[]string{"current", "current", ""}, 2},
 	} {
 		t.Run(name, func(t *testing.T) {
-			_, acme, _, key, _ := calm(t, nil)
+			_, acme, _, key, _ := newSharedTicket(t, nil)
 			acme.edit(key, "title", "edited")
 			record, _ := acme.sys.Get(key)
 			var effects []core.Effect
@@ -91,11 +91,11 @@ func TestHintsForOneRevisionCauseOneRead(t *testing.T) {
 				if revision == "current" {
 					revision = record.Revision
 				}
-				effects = append(effects, acme.effects(core.Hinted{
+				effects = append(effects, acme.stepEffects(core.Hinted{
 					NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}, Revisions: map[connectors.Key]string{key: revision},
 				})...)
 			}
-			effects = append(effects, acme.effects(core.Observed{NowMillis: acme.clock(), System: "desk", Record: record})...)
+			effects = append(effects, acme.stepEffects(core.Observed{NowMillis: acme.clock(), System: "desk", Record: record})...)
 			reads := 0
 			for _, e := range effects {
 				if _, ok := e.(core.Read); ok {

@@ -13,9 +13,9 @@ import (
 )
 
 // An outbox that grew while the feed was behind empties without waiting for heartbeats.
-func TestALongOutboxEmptiesByItself(t *testing.T) {
+func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
-	w.rest()
+	w.runUntilIdle()
 	acme := w.sites[0]
 	for w.hub.head < 1500 {
 		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
@@ -25,9 +25,9 @@ func TestALongOutboxEmptiesByItself(t *testing.T) {
 			continue
 		}
 	}
-	effects := acme.effects(w.hub.feed("ops", crdt.Position{Epoch: w.hub.epoch}, int(w.hub.head), acme.clock()))
+	effects := acme.stepEffects(w.hub.feed("ops", crdt.Position{Epoch: w.hub.epoch}, int(w.hub.head), acme.clock()))
 	for slices.Contains(effects, core.Effect(core.Wake{AtMillis: acme.clock()})) {
-		effects = acme.effects(core.Woken{NowMillis: acme.clock()})
+		effects = acme.stepEffects(core.Woken{NowMillis: acme.clock()})
 	}
 	acme.view(func(tx store.Tx) error {
 		left, err := outbox.List(tx, "ops")

@@ -16,8 +16,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// calm is a world without chance: two healthy sites that share one ticket.
-func calm(t *testing.T, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site, a, b connectors.Key) {
+// newSharedTicket is a world without chance: two healthy sites that share one ticket.
+func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	caps := memory.All()
 	caps.Deltas = nil // sets and numbers are replaced, on a condition
@@ -27,7 +27,7 @@ func calm(t *testing.T, change func(*connectors.Capabilities), faults ...memory.
 	w = newWorld(t, 1, caps)
 	acme, globex = w.sites[0], w.sites[1]
 	a = acme.sys.Create("jane", fields("title", "printer", "description", "smokes", "status", "new"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	keys := globex.sys.Keys()
 	if len(keys) != 1 {
 		t.Fatalf("globex shows %d tickets", len(keys))
@@ -54,7 +54,7 @@ func (s *site) edit(key connectors.Key, pairs ...string) {
 	s.w.must(s.sys.Edit("jane", key, fields(pairs...), time.Time{}))
 }
 
-func (s *site) shows(key connectors.Key, field, want string) {
+func (s *site) wantField(key connectors.Key, field, want string) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)
 	if got := rec.Fields[field].AsText(); got != want {
@@ -62,7 +62,7 @@ func (s *site) shows(key connectors.Key, field, want string) {
 	}
 }
 
-func (s *site) wrote(kind connectors.WriteKind, want int) {
+func (s *site) wantWrites(kind connectors.WriteKind, want int) {
 	s.w.t.Helper()
 	if got := s.sys.Counts().Kinds[kind]; got != want {
 		s.w.fatalf("%s wrote %d times (%s), want %d", s.name, got, kind, want)
@@ -127,15 +127,15 @@ func (s *site) doTask() {
 	}
 }
 
-// untilWrite runs one agent until a write is about to be executed.
-func (s *site) untilWrite(key connectors.Key) {
+// runUntilWrite runs one agent until a write is about to be executed.
+func (s *site) runUntilWrite(key connectors.Key) {
 	s.w.t.Helper()
 	s.step(core.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
 	before := s.writes
 	for s.feed() {
 	}
-	for len(s.tasks) > 0 || len(s.answers) > 0 {
-		if len(s.answers) == 0 && s.flying() {
+	for len(s.tasks) > 0 || len(s.results) > 0 {
+		if len(s.results) == 0 && s.hasOpenIntent() {
 			if s.writes != before {
 				s.w.fatalf("too far")
 			}
@@ -146,14 +146,14 @@ func (s *site) untilWrite(key connectors.Key) {
 	s.w.fatalf("%s wants to write nothing", s.name)
 }
 
-func (s *site) flying() bool {
+func (s *site) hasOpenIntent() bool {
 	var st core.SystemStatus
 	s.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
 	return st.Intents > 0
 }
 
-func TestRule1BaseIsWhatWasShown(t *testing.T) {
-	w, acme, _, a, _ := calm(t, nil)
+func TestOpBaseIsTheObservedVersion(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
 	first := acme.register(a, "title")
 	acme.edit(a, "title", "second")
 	acme.observe(a)
@@ -175,22 +175,22 @@ func TestRule1BaseIsWhatWasShown(t *testing.T) {
 	}
 }
 
-func TestRule2OwnOpComingBackWritesNothing(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestOwnOpInFeedWritesNothing(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "second")
-	w.rest()
-	globex.shows(b, "title", "second")
-	acme.wrote(connectors.WriteUpdate, 0)
-	globex.wrote(connectors.WriteUpdate, 1)
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second")
+	acme.wantWrites(connectors.WriteUpdate, 0)
+	globex.wantWrites(connectors.WriteUpdate, 1)
 }
 
-func TestRule3RefusedStampIsSaidAgain(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
-	w.hub.drift, w.ahead = 5000, 600_000
+func TestOpWithRefusedStampIsReissued(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	w.hub.drift, w.clockAhead = 5000, 600_000
 	acme.edit(a, "title", "from the future")
 	acme.edit(a, "title", "from the future, twice")
-	w.rest()
-	globex.shows(b, "title", "from the future, twice")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "from the future, twice")
 	if got := acme.register(a, "title").Op.Stamp.Millis(); got > w.now {
 		t.Errorf("stamp is %d ms ahead", got-w.now)
 	}
@@ -199,25 +199,25 @@ func TestRule3RefusedStampIsSaidAgain(t *testing.T) {
 	}
 }
 
-func TestRule3RefusedForGoodIsHeldUntilTheNextEdit(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRefusedOpIsHeldUntilTheNextEdit(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "refused")
 	acme.observe(a)
 	op := acme.pending()[0].Op
 	w.hub.authors[op.Author] = max(w.hub.authors[op.Author], op.Seq)
 	w.hub.refused[op.ID()] = "pact.writer"
-	w.rest()
+	w.runUntilIdle()
 	h, ok := acme.holds()["title"]
 	if !ok || h.Code != "pact.writer" || !h.Outgoing {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	globex.edit(b, "title", "theirs", "description", "burns")
-	w.rest()
-	acme.shows(a, "title", "refused") // nothing overwrites a held edit
-	acme.shows(a, "description", "burns")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "refused") // nothing overwrites a held edit
+	acme.wantField(a, "description", "burns")
 	acme.edit(a, "title", "better")
-	w.rest()
-	globex.shows(b, "title", "better")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "better")
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -226,7 +226,7 @@ func TestRule3RefusedForGoodIsHeldUntilTheNextEdit(t *testing.T) {
 	}
 }
 
-func TestRule5CrashAroundAWrite(t *testing.T) {
+func TestCrashAroundAWrite(t *testing.T) {
 	noHistory := func(c *connectors.Capabilities) { c.History = false }
 	for _, tc := range []struct {
 		name          string
@@ -246,12 +246,12 @@ func TestRule5CrashAroundAWrite(t *testing.T) {
 		{name: "edited, no history", caps: noHistory, happened: true, userEdit: true, writes: 1, shows: "mine", conflictAbout: "second"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, tc.caps)
+			w, acme, globex, a, b := newSharedTicket(t, tc.caps)
 			acme.edit(a, "title", "second")
 			acme.observe(a)
 			for acme.publish() {
 			}
-			globex.untilWrite(b)
+			globex.runUntilWrite(b)
 			if tc.happened {
 				globex.doTask()
 			}
@@ -259,11 +259,11 @@ func TestRule5CrashAroundAWrite(t *testing.T) {
 				globex.edit(b, "title", "mine")
 			}
 			w.now += 1000
-			globex.open()
-			w.rest()
-			globex.shows(b, "title", tc.shows)
-			acme.shows(a, "title", tc.shows)
-			globex.wrote(connectors.WriteUpdate, tc.writes)
+			globex.restart()
+			w.runUntilIdle()
+			globex.wantField(b, "title", tc.shows)
+			acme.wantField(a, "title", tc.shows)
+			globex.wantWrites(connectors.WriteUpdate, tc.writes)
 			if got := w.hub.lost[tc.conflictAbout]; got != (tc.conflictAbout != "") || len(w.hub.lost) > 1 {
 				t.Errorf("conflicts %v, want %q", w.hub.lost, tc.conflictAbout)
 			}
@@ -271,104 +271,104 @@ func TestRule5CrashAroundAWrite(t *testing.T) {
 	}
 }
 
-func TestRule6ValueRunOverIsKept(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
+func TestOverwrittenEditIsRecoveredFromHistory(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
 	acme.edit(a, "title", "second")
 	acme.observe(a)
 	for acme.publish() {
 	}
-	globex.untilWrite(b)
+	globex.runUntilWrite(b)
 	globex.edit(b, "title", "run over") // between the read and the write
-	w.rest()
+	w.runUntilIdle()
 	// The later edit wins, though our write had covered it for a moment.
-	globex.shows(b, "title", "run over")
-	acme.shows(a, "title", "run over")
+	globex.wantField(b, "title", "run over")
+	acme.wantField(a, "title", "run over")
 	if !w.hub.lost["second"] {
 		t.Errorf("conflicts %v", w.hub.lost)
 	}
 }
 
-func TestRule6CompareAndSetCapturesFirst(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History = false })
+func TestCompareAndSetProtectsConcurrentEdit(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "second")
 	acme.observe(a)
 	for acme.publish() {
 	}
-	globex.untilWrite(b)
+	globex.runUntilWrite(b)
 	globex.edit(b, "title", "between")
-	w.rest()
-	globex.shows(b, "title", "between")
-	acme.shows(a, "title", "between")
-	globex.wrote(connectors.WriteUpdate, 0)
+	w.runUntilIdle()
+	globex.wantField(b, "title", "between")
+	acme.wantField(a, "title", "between")
+	globex.wantWrites(connectors.WriteUpdate, 0)
 }
 
-func TestRule7AutomationAfterOurWriteStaysHome(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil, memory.Fault{
+func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormFold, Duration: 2 * time.Second,
 	})
 	acme.edit(a, "description", "LOUD")
-	w.rest()
+	w.runUntilIdle()
 	w.now += 5000
-	w.rest()
-	globex.shows(b, "description", "loud")
-	acme.shows(a, "description", "LOUD")
-	acme.wrote(connectors.WriteUpdate, 0)
-	globex.wrote(connectors.WriteUpdate, 1)
+	w.runUntilIdle()
+	globex.wantField(b, "description", "loud")
+	acme.wantField(a, "description", "LOUD")
+	acme.wantWrites(connectors.WriteUpdate, 0)
+	globex.wantWrites(connectors.WriteUpdate, 1)
 	globex.edit(b, "description", "loud and clear")
-	w.rest()
-	acme.shows(a, "description", "loud and clear")
+	w.runUntilIdle()
+	acme.wantField(a, "description", "loud and clear")
 }
 
-func TestRule7OurOwnAccountStaysHome(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestChangeByOwnAccountIsNotSent(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.now += 1000
 	// A write of ours that timed out long ago lands at last.
 	_, err := globex.conn.WriteOne(context.Background(), connectors.Write{
 		Kind: connectors.WriteUpdate, Key: b, Fields: fields("title", "late"),
 	})
 	w.must(err)
-	w.rest()
-	acme.shows(a, "title", "printer")
-	globex.shows(b, "title", "printer")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "printer")
+	globex.wantField(b, "title", "printer")
 	if len(globex.pending()) > 0 || globex.register(b, "title").Op.Author.Site != "acme" {
 		t.Error("our own write became an edit")
 	}
 }
 
-func TestRule7RepeatedPairIsAnEcho(t *testing.T) {
+func TestUndeclaredNormalizationConverges(t *testing.T) {
 	bare := func(c *connectors.Capabilities) {
 		c.History, c.Conditional, c.WriteRevision, c.Revisions = false, false, false, false
 	}
 	fold := memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}
-	w, acme, _, a, _ := calm(t, bare, fold)
+	w, acme, _, a, _ := newSharedTicket(t, bare, fold)
 	for _, s := range w.sites { // the system does not declare what it does
 		sys := s.cfg.Systems["desk"]
 		sys.Capabilities.Normalizes = nil
 		s.cfg.Systems["desk"] = sys
 	}
 	acme.edit(a, "description", "**bold**")
-	w.rest() // it comes to rest at all
+	w.runUntilIdle() // it comes to rest at all
 	if n := w.writes(); n > 4 {
 		t.Errorf("%d writes for one edit", n)
 	}
 }
 
-func TestRule9DeleteWithoutGrantIsHeld(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestDeleteWithoutGrantIsHeld(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Delete(a))
-	w.rest()
+	w.runUntilIdle()
 	if h := acme.holds()[""]; h.Code != "record.deleted_here" {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	globex.edit(b, "title", "goes on")
-	w.rest()
+	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 1 {
 		t.Error("a deletion travelled without a grant")
 	}
 }
 
-func TestRule9GrantedDeleteNamesWhatWasShown(t *testing.T) {
-	w, acme, globex, a, _ := calm(t, nil)
+func TestGrantedDeleteListsObservedVersions(t *testing.T) {
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		p := tickets()
 		p.Deletes = []crdt.Site{"acme"}
@@ -376,7 +376,7 @@ func TestRule9GrantedDeleteNamesWhatWasShown(t *testing.T) {
 	}
 	title := acme.register(a, "title")
 	w.must(acme.sys.Delete(a))
-	w.rest()
+	w.runUntilIdle()
 	life, err := crdt.DecodeLifecycle(acme.register(a, crdt.FieldLifecycle).Op.Value)
 	if err != nil || !life.Deleted || life.Seen["title"].Origin != title.Origin {
 		t.Errorf("life %+v (%v), title was born at %s", life, err, title.Origin)
@@ -386,18 +386,18 @@ func TestRule9GrantedDeleteNamesWhatWasShown(t *testing.T) {
 	}
 }
 
-func TestRule11EqualValuesDoNotConflict(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestEqualValuesDoNotConflict(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "open")
 	acme.observe(a)
 	for acme.publish() {
 	}
 	globex.edit(b, "status", "waiting") // the same in the pact's words
-	w.rest()
-	acme.shows(a, "status", "open")
-	globex.shows(b, "status", "waiting")
-	acme.wrote(connectors.WriteUpdate, 0)
-	globex.wrote(connectors.WriteUpdate, 0)
+	w.runUntilIdle()
+	acme.wantField(a, "status", "open")
+	globex.wantField(b, "status", "waiting")
+	acme.wantWrites(connectors.WriteUpdate, 0)
+	globex.wantWrites(connectors.WriteUpdate, 0)
 	if len(w.hub.losers) > 0 && len(w.hub.lost) > 0 {
 		t.Errorf("conflicts %v", w.hub.lost)
 	}

@@ -23,8 +23,8 @@ type recovery struct {
 
 func (r *recovery) wantEverywhere(field, want string) {
 	r.t.Helper()
-	r.a.shows(r.aKey, field, want)
-	r.c.shows(r.cKey, field, want)
+	r.a.wantField(r.aKey, field, want)
+	r.c.wantField(r.cKey, field, want)
 }
 
 func (r *recovery) wantConflicts(want int) {
@@ -43,7 +43,7 @@ func forEachRecovery(t *testing.T, test func(*recovery)) {
 			for _, role := range []string{"origin", "copy"} {
 				t.Run(loss+"/"+history+"/"+role, func(t *testing.T) {
 					r := &recovery{}
-					r.world, r.a, r.c, r.aKey, r.cKey = calm(t, func(c *connectors.Capabilities) { c.History = history == "history" })
+					r.world, r.a, r.c, r.aKey, r.cKey = newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history == "history" })
 					if role == "origin" {
 						r.a, r.c, r.aKey, r.cKey = r.c, r.a, r.cKey, r.aKey
 					}
@@ -53,14 +53,14 @@ func forEachRecovery(t *testing.T, test func(*recovery)) {
 						if loss == "stale" {
 							r.now += 1000
 							r.c.store = backup
-							r.c.open()
+							r.c.restart()
 						} else {
 							r.c.recovered()
 						}
-						r.rest()
+						r.runUntilIdle()
 					}
 					test(r)
-					r.still()
+					r.wantNoCreatesOrDeletes()
 				})
 			}
 		}
@@ -76,7 +76,7 @@ func TestRecoveryKeepsAnEditBackToAnOlderValue(t *testing.T) {
 					r.c.edit(r.cKey, "title", "any edit")
 				}
 				r.a.edit(r.aKey, "status", "done")
-				r.rest()
+				r.runUntilIdle()
 				r.c.edit(r.cKey, "status", "new")
 				r.restart()
 				r.wantEverywhere("status", "new")
@@ -91,10 +91,10 @@ func TestRecoveryDoesNotRepublishAnOutdatedEdit(t *testing.T) {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
 			r.c.edit(r.cKey, "title", "v1")
-			r.rest()
+			r.runUntilIdle()
 			for _, title := range titles {
 				r.a.edit(r.aKey, "title", title)
-				r.a.tell(r.aKey)
+				r.a.readAndPublish(r.aKey)
 			}
 			r.c.edit(r.cKey, "description", "makes the record newer")
 			r.restart()
@@ -115,10 +115,10 @@ func TestRecoveryMakesNoConflictForASingleEditor(t *testing.T) {
 				}
 				r.snapshot()
 				editor.edit(key, "title", "v1")
-				r.rest()
+				r.runUntilIdle()
 				editor.edit(key, "title", "v2", "description", "first change")
 				editor.edit(key, "title", "v3")
-				r.a.tell(r.aKey)
+				r.a.readAndPublish(r.aKey)
 				r.restart()
 				r.wantEverywhere("title", "v3")
 				r.wantEverywhere("description", "first change")
@@ -133,12 +133,12 @@ func TestRecoveryRecordsARealConflict(t *testing.T) {
 		forEachRecovery(t, func(r *recovery) {
 			r.snapshot()
 			r.c.edit(r.cKey, "title", "v1")
-			r.rest()
+			r.runUntilIdle()
 			if winner == "remote" {
 				r.c.edit(r.cKey, "title", "local")
 			}
 			r.a.edit(r.aKey, "title", "remote")
-			r.a.tell(r.aKey)
+			r.a.readAndPublish(r.aKey)
 			if winner == "local" {
 				r.c.edit(r.cKey, "title", "local")
 			}
@@ -153,7 +153,7 @@ func TestRecoveryKeepsAClearedField(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.snapshot()
 		r.a.edit(r.aKey, "description", "filled")
-		r.rest()
+		r.runUntilIdle()
 		r.must(r.c.sys.Edit("jane", r.cKey, map[string]value.Value{"description": value.Null()}, time.Time{}))
 		r.restart()
 		r.wantEverywhere("description", "")
@@ -164,10 +164,10 @@ func TestRecoveryKeepsAClearedField(t *testing.T) {
 func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.a.tag(r.aKey, "old")
-		r.rest()
+		r.runUntilIdle()
 		r.snapshot()
 		r.a.tag(r.aKey, "new")
-		r.rest()
+		r.runUntilIdle()
 		r.c.tag(r.cKey, "old")
 		r.restart()
 		r.a.tagged(r.aKey, "old")
@@ -176,13 +176,13 @@ func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
 	})
 }
 
-func TestRecoveryCountsNoReceivedMovementAgain(t *testing.T) {
+func TestRecoveryDoesNotRecountAReceivedDelta(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		r.a.stock(r.aKey, 10)
-		r.rest()
+		r.runUntilIdle()
 		r.snapshot()
 		r.a.stock(r.aKey, 7)
-		r.rest()
+		r.runUntilIdle()
 		r.restart()
 		r.a.stocks(r.aKey, 7)
 		r.c.stocks(r.cKey, 7)
@@ -203,13 +203,13 @@ func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 }
 
 func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
-	w, acme, globex, a, _ := calm(t, nil)
+	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	grant(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.edit(a, "title", "v1")
-	w.rest()
+	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
 	acme.recovered()
-	w.rest()
+	w.runUntilIdle()
 	if got := globex.conflicts(false); len(got) > 0 || len(globex.sys.Keys()) > 0 {
 		t.Errorf("%d conflicts, records %v", len(got), globex.sys.Keys())
 	}
@@ -220,7 +220,7 @@ func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
 		r.snapshot()
 		entry := r.a.comment(r.aKey, "first", false)
 		r.must(r.a.sys.AmendEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "second"}))
-		r.a.tell(r.aKey)
+		r.a.readAndPublish(r.aKey)
 		r.restart()
 		r.a.says(r.aKey, comments, "second")
 		r.c.says(r.cKey, comments, "second")
@@ -230,31 +230,31 @@ func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
 
 func TestRecoveryAsksAgainAboutAnOpenConflict(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.agree(pact.PolicyAsk)
+		r.setConflictPolicy(pact.PolicyAsk)
 		r.snapshot()
-		atOnce(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
-		r.rest()
+		editConcurrently(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
+		r.runUntilIdle()
 		r.c.edit(r.cKey, "description", "a later checkpoint")
-		r.rest()
+		r.runUntilIdle()
 		r.restart()
-		r.c.shows(r.cKey, "title", "mine")
+		r.c.wantField(r.cKey, "title", "mine")
 		if got, hold := r.a.conflicts(false), r.c.holds()["title"]; len(got) != 1 || hold.Code != "conflict.ask" {
 			r.fatalf("%d conflicts, hold %+v", len(got), hold)
 		}
-		r.c.skip("title")
-		r.rest()
+		r.c.skipHold("title")
+		r.runUntilIdle()
 		r.wantEverywhere("title", "theirs")
 	})
 }
 
-func TestRecoveryDoesNotReopenASettledConflict(t *testing.T) {
+func TestRecoveryDoesNotReopenAResolvedConflict(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.agree(pact.PolicyAsk)
-		atOnce(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
-		r.rest()
+		r.setConflictPolicy(pact.PolicyAsk)
+		editConcurrently(r.c, r.a, r.cKey, r.aKey, "title", "mine", "theirs")
+		r.runUntilIdle()
 		r.snapshot()
-		r.c.skip("title")
-		r.rest()
+		r.c.skipHold("title")
+		r.runUntilIdle()
 		r.restart()
 		r.wantEverywhere("title", "theirs")
 		r.wantConflicts(0)
@@ -268,7 +268,7 @@ func TestRecoveryCopiesACommentThatIsPublicAgain(t *testing.T) {
 		r.a.amend(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text", Internal: true})
 		r.c.says(r.cKey, comments)
 		r.must(r.a.sys.AmendEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text"}))
-		r.a.tell(r.aKey)
+		r.a.readAndPublish(r.aKey)
 		r.restart()
 		r.c.says(r.cKey, comments, "text")
 		r.wantConflicts(0)

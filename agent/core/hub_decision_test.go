@@ -7,35 +7,35 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// beaten is a world in which acme knows of a newer edit than its own, which the hub has not got.
-func beaten(t *testing.T) (w *world, acme *site, a connectors.Key) {
+// newLosingEdit is a world in which acme knows of a newer edit than its own, which the hub has not got.
+func newLosingEdit(t *testing.T) (w *world, acme *site, a connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b := calm(t, nil)
-	atOnce(acme, globex, a, b, "title", "mine", "theirs")
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 	globex.edit(b, "description", "burns")
 	acme.observe(a)
 	globex.observe(b)
 	for globex.publish() || acme.feed() || acme.work() {
 		continue
 	}
-	acme.shows(a, "description", "burns") // nothing else waits
+	acme.wantField(a, "description", "burns") // nothing else waits
 	return w, acme, a
 }
 
-func TestBeatenEditOutlivesTheDisk(t *testing.T) {
-	w, acme, a := beaten(t)
+func TestLosingEditSurvivesStoreLoss(t *testing.T) {
+	w, acme, a := newLosingEdit(t)
 	acme.store = newStore()
-	acme.open()
-	w.rest()
-	acme.shows(a, "title", "theirs")
+	acme.restart()
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
 	if got := w.losers(); !slices.Equal(got, []string{"mine"}) {
 		t.Errorf("conflict records keep %q", got)
 	}
 }
 
 // The answer alone lets the write go on, also when the feed has told everything before.
-func TestBeatenEditGivesWayWhenAnswered(t *testing.T) {
-	w, acme, a := beaten(t)
+func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
+	w, acme, a := newLosingEdit(t)
 	result := w.hub.publish(acme.pending()[0], w.now)
 	for acme.feed() || acme.work() {
 		continue
@@ -44,11 +44,11 @@ func TestBeatenEditGivesWayWhenAnswered(t *testing.T) {
 	for acme.work() {
 		continue
 	}
-	acme.shows(a, "title", "theirs")
+	acme.wantField(a, "title", "theirs")
 }
 
-func TestVersionMadeOnAnEditAwaitsNoAnswer(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestVersionBasedOnLocalEditNeedsNoAck(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	acme.observe(a)
 	w.hub.publish(acme.pending()[0], w.now) // the answer is lost
@@ -60,5 +60,5 @@ func TestVersionMadeOnAnEditAwaitsNoAnswer(t *testing.T) {
 	for globex.publish() || acme.feed() || acme.work() {
 		continue
 	}
-	acme.shows(a, "title", "seen and changed")
+	acme.wantField(a, "title", "seen and changed")
 }

@@ -10,8 +10,8 @@ import (
 
 // What an automation made of a person's edit is that person's edit, even when our
 // own write had woken the automation.
-func TestAutomationOnAPersonsEdit(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil, memory.Fault{
+func TestUserEditNormalizedByAutomationIsSynced(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 3 * time.Second,
 	})
 	acme.edit(a, "description", "burns")
@@ -30,7 +30,7 @@ func TestAutomationOnAPersonsEdit(t *testing.T) {
 	}
 	globex.edit(b, "description", "**out**")
 	w.now += 5000
-	w.rest()
-	globex.shows(b, "description", "__out__")
-	acme.shows(a, "description", "__out__")
+	w.runUntilIdle()
+	globex.wantField(b, "description", "__out__")
+	acme.wantField(a, "description", "__out__")
 }

@@ -12,8 +12,8 @@ import (
 )
 
 const (
-	deskPact  = "status: {type: enum, values: [new, open, waiting, done]}, assignee: {type: person, share: [email]}, comments: {type: log<comment>}"
-	deskRules = "title: title, status: status, assignee: {field: assignee, match_by: email}, comments: comments"
+	ticketPact  = "status: {type: enum, values: [new, open, waiting, done]}, assignee: {type: person, share: [email]}, comments: {type: log<comment>}"
+	ticketRules = "title: title, status: status, assignee: {field: assignee, match_by: email}, comments: comments"
 )
 
 // trigger is a rule that sets a field after the agent's calls of one kind.
@@ -33,8 +33,8 @@ func eachTrigger(t *testing.T, rule memory.Fault, test func(*testing.T, memory.F
 // wantEverywhere fails unless both sides show a value, without holds or conflicts.
 func (w *world) wantEverywhere(a, b connectors.Key, field, want string) {
 	w.t.Helper()
-	w.sites[0].shows(a, field, want)
-	w.sites[1].shows(b, field, want)
+	w.sites[0].wantField(a, field, want)
+	w.sites[1].wantField(b, field, want)
 	w.sites[0].wantHolds()
 	w.sites[1].wantHolds()
 	if lost := w.losers(); len(lost) > 0 {
@@ -42,18 +42,12 @@ func (w *world) wantEverywhere(a, b connectors.Key, field, want string) {
 	}
 }
 
-func (s *site) note(key connectors.Key, body string) {
-	s.w.t.Helper()
-	_, err := s.sys.AddComment("jane", key, body, false, time.Time{})
-	s.w.must(err)
-}
-
 func TestSideEffectOfACommentIsReverted(t *testing.T) {
 	for name, act := range map[string]func(w *world) (a, b connectors.Key){
 		"status and note in one edit": func(w *world) (a, b connectors.Key) {
 			a, b = w.share("status", "new")
 			w.sites[0].edit(a, "status", "done")
-			w.sites[0].note(a, "Fixed.")
+			w.sites[0].addComment(a, "Fixed.")
 			return a, b
 		},
 		"notes after the resolution": func(w *world) (a, b connectors.Key) {
@@ -66,19 +60,19 @@ func TestSideEffectOfACommentIsReverted(t *testing.T) {
 		"first start": func(w *world) (a, b connectors.Key) {
 			a = w.sites[0].sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
 			for i := range 6 {
-				w.sites[0].note(a, fmt.Sprint("note ", i))
+				w.sites[0].addComment(a, fmt.Sprint("note ", i))
 			}
 			return a, "1"
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachTrigger(t, trigger(memory.CallAppend, "status", "open"), func(t *testing.T, rule memory.Fault) {
-				w, acme, globex := spoken(t, 1, memory.All(), deskPact, deskRules, deskRules)
+				w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 				globex.sys.SetFaults(rule)
 				a, b := act(w)
-				w.rest()
+				w.runUntilIdle()
 				w.wantEverywhere(a, b, "status", "done")
-				acme.wrote(connectors.WriteUpdate, 0)
+				acme.wantWrites(connectors.WriteUpdate, 0)
 			})
 		})
 	}
@@ -91,7 +85,7 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 			rule.Times = 1
 			t.Run(string(call)+" "+field, func(t *testing.T) {
 				eachTrigger(t, rule, func(t *testing.T, rule memory.Fault) {
-					w, acme, globex := spoken(t, 1, memory.All(), deskPact, deskRules, deskRules)
+					w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 					globex.sys.SetFaults(rule)
 					a, b := w.share("status", "open", "assignee", ana)
 					acme.edit(a, "title", "scanner")
@@ -99,11 +93,11 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 					if h, held := globex.holds()[field]; held && call == memory.CallCreate && rule.User != "" {
 						// The history makes it look as if the create had stored that value.
 						globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
-						w.rest()
+						w.runUntilIdle()
 					}
 					w.wantEverywhere(a, b, "status", "open")
 					w.wantEverywhere(a, b, "assignee", ana)
-					acme.wrote(connectors.WriteUpdate, 0)
+					acme.wantWrites(connectors.WriteUpdate, 0)
 				})
 			})
 		}
@@ -111,58 +105,58 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 }
 
 func TestSideEffectOfAFileIsReverted(t *testing.T) {
-	w, acme, _, a, b := calm(t, nil, trigger(memory.CallAppend, "status", "open"))
+	w, acme, _, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "open"))
 	acme.attach(a, "plan.txt", "the plan", false)
 	w.wantEverywhere(a, b, "status", "new")
 }
 
 func TestCommentsAreWrittenBeforeTheStatus(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil, trigger(memory.CallAppend, "status", "open"))
+	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "open"))
 	acme.edit(a, "status", "done")
-	acme.note(a, "Fixed.")
+	acme.addComment(a, "Fixed.")
 	acme.observe(a)
 	for acme.publish() || globex.feed() {
 		continue
 	}
-	w.rest()
+	w.runUntilIdle()
 	w.wantEverywhere(a, b, "status", "done")
-	globex.wrote(connectors.WriteUpdate, 1)
+	globex.wantWrites(connectors.WriteUpdate, 1)
 }
 
 func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 	for _, class := range []connectors.Class{connectors.ClassUnavailable, connectors.ClassAmbiguous} {
-		w, acme, globex, a, b := calm(t, nil, memory.Fault{Kind: memory.FailBefore, Class: class, Calls: []memory.Call{memory.CallAppend}})
+		w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Class: class, Calls: []memory.Call{memory.CallAppend}})
 		acme.edit(a, "status", "done")
-		acme.note(a, "Fixed.")
+		acme.addComment(a, "Fixed.")
 		for range 4 {
 			w.pass(5)
 			w.now += 10 * time.Minute.Milliseconds()
 		}
-		globex.shows(b, "status", "done")
+		globex.wantField(b, "status", "done")
 	}
 }
 
 // Of several local values that map to one, the user's choice is restored.
 func TestSideEffectRevertKeepsTheLocalValue(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil, trigger(memory.CallAppend, "status", "new"))
+	w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", "new"))
 	globex.edit(b, "status", "waiting")
-	w.rest()
+	w.runUntilIdle()
 	acme.comment(a, "hello", false)
-	acme.shows(a, "status", "open")
-	globex.shows(b, "status", "waiting")
+	acme.wantField(a, "status", "open")
+	globex.wantField(b, "status", "waiting")
 }
 
 func TestSideEffectDoesNotHideAnUnreadEdit(t *testing.T) {
 	for _, to := range []string{"new", "open"} { // "new" makes the field look unchanged
-		w, acme, globex, a, b := calm(t, nil, trigger(memory.CallAppend, "status", to))
-		acme.note(a, "hello")
+		w, acme, globex, a, b := newSharedTicket(t, nil, trigger(memory.CallAppend, "status", to))
+		acme.addComment(a, "hello")
 		acme.observe(a)
 		for acme.publish() {
 			continue
 		}
-		globex.untilWrite(b)
+		globex.runUntilWrite(b)
 		globex.edit(b, "status", "done")
-		w.rest()
+		w.runUntilIdle()
 		w.wantEverywhere(a, b, "status", "done")
 	}
 }
@@ -170,19 +164,19 @@ func TestSideEffectDoesNotHideAnUnreadEdit(t *testing.T) {
 func TestSideEffectIsRevertedAfterALostStore(t *testing.T) {
 	rule := trigger(memory.CallAppend, "status", "open")
 	rule.Duration = time.Minute
-	w, acme, globex, a, b := calm(t, nil, rule)
+	w, acme, globex, a, b := newSharedTicket(t, nil, rule)
 	acme.comment(a, "hello", false)
 	w.now += time.Minute.Milliseconds()
-	globex.shows(b, "status", "open")
+	globex.wantField(b, "status", "open")
 	globex.store = newStore()
-	globex.open()
-	w.rest()
+	globex.restart()
+	w.runUntilIdle()
 	w.wantEverywhere(a, b, "status", "new")
 }
 
 func TestSideEffectIsRevertedAlongAWorkflow(t *testing.T) {
 	eachTrigger(t, trigger(memory.CallAppend, "status", "new"), func(t *testing.T, rule memory.Fault) {
-		w, acme, globex := spoken(t, 1, memory.All(), deskPact, deskRules,
+		w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules,
 			"title: title, status: {field: status, via: transition}, comments: comments")
 		globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"open"}, "open": {"waiting"}, "waiting": {"done"}}})
 		globex.sys.SetFaults(rule)
@@ -191,18 +185,18 @@ func TestSideEffectIsRevertedAlongAWorkflow(t *testing.T) {
 			acme.comment(a, body, false)
 			w.wantEverywhere(a, b, "status", "done")
 		}
-		w.stayedHome(a)
+		w.wantNoStatusFromGlobex(a)
 	})
 }
 
 func TestPersistentRuleOpensAHold(t *testing.T) {
 	eachTrigger(t, trigger(memory.CallUpdate, "status", "open"), func(t *testing.T, rule memory.Fault) {
 		for _, byHand := range []bool{false, true} {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			globex.sys.SetFaults(rule)
 			acme.edit(a, "status", "done")
-			w.rest()
-			acme.shows(a, "status", "done")
+			w.runUntilIdle()
+			acme.wantField(a, "status", "done")
 			globex.wantHolds("status:value.overridden")
 			if n := globex.sys.Counts().Kinds[connectors.WriteUpdate]; n > 4 {
 				t.Errorf("%d writes for one edit", n)
@@ -214,24 +208,24 @@ func TestPersistentRuleOpensAHold(t *testing.T) {
 			} else {
 				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
-			w.rest()
+			w.runUntilIdle()
 			w.wantEverywhere(a, b, "status", "done")
 		}
 	})
 }
 
 func TestIgnoredWriteOpensAHold(t *testing.T) {
-	w, acme, globex, a, _ := calm(t, nil, memory.Fault{Kind: memory.Ignore, Field: "status"})
+	w, acme, globex, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.Ignore, Field: "status"})
 	acme.edit(a, "status", "done")
-	w.rest()
-	acme.shows(a, "status", "done")
+	w.runUntilIdle()
+	acme.wantField(a, "status", "done")
 	globex.wantHolds("status:value.overridden")
 }
 
 func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAppend} {
 		eachTrigger(t, trigger(call, "assignee", kim), func(t *testing.T, rule memory.Fault) {
-			w, acme, globex := spoken(t, 1, memory.All(), deskPact, deskRules, deskRules)
+			w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 			globex.sys.SetFaults(rule)
 			a, b := w.share()
 			acme.comment(a, "hello", false)
@@ -241,34 +235,34 @@ func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 }
 
 func TestSideEffectLosesToAnEarlierConcurrentEdit(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), deskPact, deskRules, deskRules)
+	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetFaults(trigger(memory.CallAppend, "assignee", kim))
 	a, b := w.share()
-	acme.note(a, "hello")
+	acme.addComment(a, "hello")
 	acme.observe(a)
 	acme.edit(a, "assignee", ana)
 	w.now += 5000
 	for acme.publish() || globex.feed() || globex.work() || globex.publish() {
 		continue
 	}
-	w.rest()
-	acme.shows(a, "assignee", ana)
-	globex.shows(b, "assignee", ana)
+	w.runUntilIdle()
+	acme.wantField(a, "assignee", ana)
+	globex.wantField(b, "assignee", ana)
 }
 
 func TestAutomationWithAnotherCauseIsAnEdit(t *testing.T) {
 	for name, cause := range map[string]func(globex *site, b connectors.Key){
-		"a user's comment": func(globex *site, b connectors.Key) { globex.note(b, "not fixed") },
+		"a user's comment": func(globex *site, b connectors.Key) { globex.addComment(b, "not fixed") },
 		"a user's edit":    func(globex *site, b connectors.Key) { globex.edit(b, "title", "scanner") },
 		"a timer":          func(globex *site, _ connectors.Key) { globex.w.now += 5 * time.Minute.Milliseconds() },
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.edit(a, "status", "done")
 			acme.comment(a, "Fixed.", false)
 			cause(globex, b)
 			w.must(globex.sys.Edit("automation", b, fields("status", "open"), time.Time{}))
-			w.rest()
+			w.runUntilIdle()
 			w.wantEverywhere(a, b, "status", "open")
 		})
 	}

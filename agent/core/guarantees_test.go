@@ -16,20 +16,20 @@ import (
 )
 
 func TestUnmappedValueHoldsOneField(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated", "title", "second")
-	w.rest()
-	globex.shows(b, "title", "second") // the rest flows
-	globex.shows(b, "status", "new")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second") // the rest flows
+	globex.wantField(b, "status", "new")
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" || !h.Outgoing || len(acme.holds()) != 1 {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	globex.edit(b, "status", "done")
-	w.rest()
-	acme.shows(a, "status", "escalated") // a held edit is not overwritten
+	w.runUntilIdle()
+	acme.wantField(a, "status", "escalated") // a held edit is not overwritten
 	acme.edit(a, "status", "open")
-	w.rest()
-	globex.shows(b, "status", "open")
+	w.runUntilIdle()
+	globex.wantField(b, "status", "open")
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -40,25 +40,25 @@ func TestUnmappedValueHoldsOneField(t *testing.T) {
 func TestOversizeValueHoldsOneField(t *testing.T) {
 	for code, size := range map[string]int{"pact.value": crdt.ValueBytesMax + 1, "op.oversize": crdt.ValueBytesMax} {
 		t.Run(code, func(t *testing.T) {
-			w, acme, globex, a, b := calm(t, nil)
+			w, acme, globex, a, b := newSharedTicket(t, nil)
 			large := strings.Repeat("x", size)
 			acme.edit(a, "description", large, "title", "second")
-			w.rest()
-			globex.shows(b, "title", "second")
-			globex.shows(b, "description", "smokes")
+			w.runUntilIdle()
+			globex.wantField(b, "title", "second")
+			globex.wantField(b, "description", "smokes")
 			h := acme.holds()["description"]
 			if h.Code != code || !h.Outgoing || len(acme.holds()) != 1 || len(acme.pending()) > 0 {
 				t.Errorf("%d ops wait, hold %+v", len(acme.pending()), h)
 			}
-			if !sizeAndLimit.MatchString(h.Message) {
+			if !sizeAndLimitPattern.MatchString(h.Message) {
 				t.Errorf("the message tells no size and limit: %s", h.Message)
 			}
 			globex.edit(b, "description", "theirs")
-			w.rest()
-			acme.shows(a, "description", large) // a held edit is not overwritten
+			w.runUntilIdle()
+			acme.wantField(a, "description", large) // a held edit is not overwritten
 			acme.edit(a, "description", "short again")
-			w.rest()
-			globex.shows(b, "description", "short again")
+			w.runUntilIdle()
+			globex.wantField(b, "description", "short again")
 			if len(acme.holds()) > 0 {
 				t.Errorf("holds %+v", acme.holds())
 			}
@@ -66,17 +66,17 @@ func TestOversizeValueHoldsOneField(t *testing.T) {
 	}
 }
 
-var sizeAndLimit = regexp.MustCompile(`has 655\d\d bytes, limit 65536`)
+var sizeAndLimitPattern = regexp.MustCompile(`has 655\d\d bytes, limit 65536`)
 
-func TestUndecidedCommentIsHeldAndTheRestFlows(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestCommentWithFailingFilterIsHeldAlone(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{"?", "still smokes"} {
 		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
 		w.must(err)
 	}
 	acme.edit(a, "title", "second")
-	w.rest()
-	globex.shows(b, "title", "second")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second")
 	rec, _ := globex.sys.Get(b)
 	if len(rec.Comments()) != 1 || !strings.Contains(rec.Comments()[0].Body, "still smokes") {
 		t.Errorf("globex shows %d comments", len(rec.Comments()))
@@ -87,16 +87,16 @@ func TestUndecidedCommentIsHeldAndTheRestFlows(t *testing.T) {
 }
 
 func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "second", "description", "burns", "status", "open")
 	acme.observe(a)
 	for acme.publish() {
 	}
 	refuse := func() { // whatever names several fields is refused without a name
-		for i, ev := range globex.answers {
+		for i, ev := range globex.results {
 			if e, ok := ev.(core.Written); ok && e.Fault != nil && e.Fault.Class == connectors.ClassInvalid {
 				e.Fault.Field = ""
-				globex.answers[i] = e
+				globex.results[i] = e
 			}
 		}
 	}
@@ -108,97 +108,97 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 		w.now += 100
 	}
 	refuse()
-	w.rest()
-	globex.shows(b, "description", "burns")
-	globex.shows(b, "status", "open")
-	globex.shows(b, "title", "printer")
+	w.runUntilIdle()
+	globex.wantField(b, "description", "burns")
+	globex.wantField(b, "status", "open")
+	globex.wantField(b, "title", "printer")
 	if h := globex.holds()["title"]; h.Code != "system.invalid" || len(globex.holds()) != 1 {
 		t.Errorf("holds %+v", globex.holds())
 	}
 }
 
-func TestRefusedFieldIsParkedAndTheRestWritten(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRejectedFieldIsHeldAlone(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second", "description", "burns")
-	w.rest()
-	globex.shows(b, "title", "printer")
-	globex.shows(b, "description", "burns")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "printer")
+	globex.wantField(b, "description", "burns")
 	if h := globex.holds()["title"]; h.Code != "system.invalid" || h.Outgoing {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	globex.sys.SetFaults()
 	acme.edit(a, "title", "third") // a newer value takes the parked one's place
-	w.rest()
-	globex.shows(b, "title", "third")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "third")
 	if len(globex.holds()) > 0 {
 		t.Errorf("holds %+v", globex.holds())
 	}
 }
 
 func TestReleasedHoldIsTriedAgain(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
-	w.rest()
+	w.runUntilIdle()
 	h := globex.holds()["title"]
 	globex.sys.SetFaults()
 	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field})
-	w.rest()
-	globex.shows(b, "title", "second")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second")
 }
 
-func TestOneBirthAfterALostAnswer(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+func TestOneCreateAfterALostResponse(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	acme.sys.Create("jane", fields("title", "second ticket"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 2 {
 		t.Errorf("globex has %d tickets", n)
 	}
-	globex.wrote(connectors.WriteCreate, 1)
+	globex.wantWrites(connectors.WriteCreate, 1)
 }
 
-func TestOneCommentAfterALostAnswer(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestOneCommentAfterALostResponse(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
 	_, err := acme.sys.AddComment("jane", a, "still smokes", false, time.Time{})
 	w.must(err)
 	_, err = acme.sys.AddComment("jane", a, "not for you", true, time.Time{})
 	w.must(err)
-	w.rest()
+	w.runUntilIdle()
 	rec, _ := globex.sys.Get(b)
 	if len(rec.Comments()) != 1 || !strings.Contains(rec.Comments()[0].Body, "still smokes") {
 		t.Errorf("comments %+v", rec.Comments())
 	}
-	globex.wrote(connectors.WriteAddEntry, 1)
+	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 
-// TestHubTellsNewestIncarnations: after more lives than a greeting tells of, a
+// TestTruncatedAuthorListReissuesNothing: after more lives than a greeting tells of, a
 // restored hub is not offered what it has.
-func TestHubTellsNewestIncarnations(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for i := range core.MaxHandshakeAuthors + 2 {
-		acme.open()
+		acme.restart()
 		acme.edit(a, "title", strconv.Itoa(i))
-		w.rest()
+		w.runUntilIdle()
 	}
 	described := acme.register(a, "description").Op.ID()
 	if n := len(w.hub.authors); n <= core.MaxHandshakeAuthors {
 		t.Fatalf("the hub knows %d authors", n)
 	}
 	w.restoreHub(w.hub.clone())
-	w.rest()
+	w.runUntilIdle()
 	acme.edit(a, "title", "last")
-	w.rest()
-	globex.shows(b, "title", "last")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "last")
 	if now := acme.register(a, "description").Op.ID(); now != described {
 		t.Errorf("description was said again: %s instead of %s", now, described)
 	}
 }
 
 func TestAbsenceIsNotDeletion(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Key: a})
 	acme.observe(a)
 	if h := acme.holds()[""]; h.Code != "record.not_found" {
@@ -207,8 +207,8 @@ func TestAbsenceIsNotDeletion(t *testing.T) {
 	acme.sys.SetFaults()
 	w.now += 10 * 60_000
 	globex.edit(b, "title", "second")
-	w.rest()
-	acme.shows(a, "title", "second")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "second")
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
@@ -216,8 +216,8 @@ func TestAbsenceIsNotDeletion(t *testing.T) {
 
 func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	run := func() []string {
-		w := newWorld(t, 5, memory.All(), doubtful...)
-		w.chaos(300, true)
+		w := newWorld(t, 5, memory.All(), flakyFaults...)
+		w.runRandomSteps(300, true)
 		return w.trace
 	}
 	if a, b := run(), run(); !slices.Equal(a, b) {
@@ -227,92 +227,92 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 
 // Redmine gives a new issue its first status, whatever the create says, and
 // allows the wanted one as an update only. That is no spelling of what was written.
-func TestWhatACreateDropsIsWrittenAsAnUpdate(t *testing.T) {
-	w, acme, globex, _, _ := calm(t, nil)
+func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
+	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "status"})
 	acme.sys.Create("jane", fields("title", "second", "status", "open"), time.Time{})
-	w.rest()
+	w.runUntilIdle()
 	keys := globex.sys.Keys()
-	globex.shows(keys[len(keys)-1], "status", "open")
-	globex.wrote(connectors.WriteUpdate, 1)
-	acme.wrote(connectors.WriteUpdate, 0)
+	globex.wantField(keys[len(keys)-1], "status", "open")
+	globex.wantWrites(connectors.WriteUpdate, 1)
+	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
-// weighed is a store that remembers its heaviest transaction.
-type weighed struct {
+// meteredStore is a store that remembers its heaviest transaction.
+type meteredStore struct {
 	store.Store
-	bytes, heaviest int
+	bytes, largest int
 }
 
-type weighedTx struct {
+type meteredTx struct {
 	store.Tx
-	store *weighed
+	store *meteredStore
 }
 
-func (s *weighed) Update(fn func(store.Tx) error) error {
+func (s *meteredStore) Update(fn func(store.Tx) error) error {
 	s.bytes = 0
-	err := s.Store.Update(func(tx store.Tx) error { return fn(weighedTx{tx, s}) })
-	s.heaviest = max(s.heaviest, s.bytes)
+	err := s.Store.Update(func(tx store.Tx) error { return fn(meteredTx{tx, s}) })
+	s.largest = max(s.largest, s.bytes)
 	return err
 }
 
-func (tx weighedTx) Set(key, value []byte) error {
+func (tx meteredTx) Set(key, value []byte) error {
 	tx.store.bytes += len(key) + len(value)
 	return tx.Tx.Set(key, value)
 }
 
 // A transaction of a small store holds about a megabyte.
-func TestManyCommentsAreSaidInSmallTransactions(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
-	scale := &weighed{Store: acme.store}
-	acme.store = scale
+func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	metered := &meteredStore{Store: acme.store}
+	acme.store = metered
 	for range 60 {
 		_, err := acme.sys.AddComment("jane", a, strings.Repeat("long ", 8000), false, time.Time{})
 		w.must(err)
 	}
-	w.rest()
+	w.runUntilIdle()
 	if rec, _ := globex.sys.Get(b); len(rec.Comments()) != 60 {
 		t.Errorf("globex shows %d comments", len(rec.Comments()))
 	}
-	if scale.heaviest > 700<<10 {
-		t.Errorf("the heaviest transaction wrote %d bytes", scale.heaviest)
+	if metered.largest > 700<<10 {
+		t.Errorf("the heaviest transaction wrote %d bytes", metered.largest)
 	}
 }
 
 // One absurd record must not stop an agent: its text is held, and goes into no
 // transaction.
-func TestHugeTextGoesIntoNoTransaction(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
-	scale := &weighed{Store: acme.store}
-	acme.store = scale
+func TestHugeTextIsNeverStored(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
+	metered := &meteredStore{Store: acme.store}
+	acme.store = metered
 	huge := strings.Repeat("x", 5<<20)
 	acme.edit(a, "description", huge, "title", "second")
 	acme.sys.Create("jane", fields("title", "third", "description", huge, "status", "new"), time.Time{})
 	_, err := acme.sys.AddComment("jane", a, huge, false, time.Time{})
 	w.must(err)
-	w.rest()
-	globex.shows(b, "title", "second")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "second")
 	if n := len(globex.sys.Keys()); n != 2 {
 		t.Errorf("globex shows %d tickets", n)
 	}
-	if scale.heaviest > 1<<20 {
-		t.Errorf("the heaviest transaction wrote %d bytes", scale.heaviest)
+	if metered.largest > 1<<20 {
+		t.Errorf("the heaviest transaction wrote %d bytes", metered.largest)
 	}
 }
 
 // Where a look-up may be stale for half a minute, nothing is created again before
 // that is over, however often the look-up finds nothing.
-func TestAbsenceIsNotBelievedBeforeItIsProof(t *testing.T) {
+func TestCreateIsNotRetriedWithinMaxStaleness(t *testing.T) {
 	late := memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second}
 	lost := func(call memory.Call) memory.Fault {
 		return memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{call}, Times: 1}
 	}
 	for range 5 { // the lag is drawn
-		w, acme, globex, _, _ := calm(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
+		w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 		globex.sys.SetFaults(lost(memory.CallCreate), late)
 		acme.sys.Create("jane", fields("title", "second", "status", "open"), time.Time{})
-		w.rest()
-		globex.wrote(connectors.WriteCreate, 1)
+		w.runUntilIdle()
+		globex.wantWrites(connectors.WriteCreate, 1)
 		if n := len(globex.sys.Keys()); n != 2 {
 			t.Errorf("globex shows %d tickets, want 2", n)
 		}

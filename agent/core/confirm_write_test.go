@@ -9,23 +9,23 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// meddling is a connector that has a word on each write before it is made.
-type meddling struct {
+// interceptingClient is a connector that has a word on each write before it is made.
+type interceptingClient struct {
 	memory.Client
 	before func(*connectors.Write) error
 }
 
-func (m meddling) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (m interceptingClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if err := m.before(&w); err != nil {
 		return connectors.Receipt{}, err
 	}
 	return m.Client.WriteOne(ctx, w)
 }
 
-func TestNamelessRefusalIsTriedFieldByField(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	refusals := 0
-	globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 		if _, named := write.Fields["description"]; !named {
 			return nil
 		}
@@ -35,23 +35,23 @@ func TestNamelessRefusalIsTriedFieldByField(t *testing.T) {
 		return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write"}
 	}}
 	acme.edit(a, "title", "scanner", "description", "burns")
-	w.rest()
-	globex.shows(b, "title", "scanner")
+	w.runUntilIdle()
+	globex.wantField(b, "title", "scanner")
 	if h := globex.holds(); len(h) != 1 || h["description"].Code != "system.invalid" {
 		t.Errorf("holds %+v", h)
 	}
 }
 
-func TestRepeatedPairIsAnEcho(t *testing.T) {
-	w, acme, globex, a, b := calm(t, func(c *connectors.Capabilities) { c.History, c.WriteRevision = false, false })
-	globex.conn = meddling{globex.conn, func(write *connectors.Write) error {
+func TestRepeatedReadBackMismatchIsAnEcho(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History, c.WriteRevision = false, false })
+	globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
 		write.Fields = map[string]value.Value{"title": value.Text("scan")}
 		return nil
 	}}
 	for _, want := range []string{"scan", "scanner"} { // the first time it may be a person's
 		acme.edit(a, "title", "scanner")
-		w.rest()
-		acme.shows(a, "title", want)
-		globex.shows(b, "title", "scan")
+		w.runUntilIdle()
+		acme.wantField(a, "title", want)
+		globex.wantField(b, "title", "scan")
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// walking is a world in which globex's statuses go round: new, open, waiting, done.
-func walking(t *testing.T, seed uint64, caps connectors.Capabilities) (w *world, acme, globex *site) {
+// newWorkflowWorld is a world in which globex's statuses go round: new, open, waiting, done.
+func newWorkflowWorld(t *testing.T, seed uint64, caps connectors.Capabilities) (w *world, acme, globex *site) {
 	t.Helper()
 	w, acme, globex = spoken(t, seed, caps, "status: {type: enum, values: [new, open, waiting, done]}",
 		"title: title, status: status", "title: title, status: {field: status, via: transition}")
@@ -22,21 +22,21 @@ func walking(t *testing.T, seed uint64, caps connectors.Capabilities) (w *world,
 	return w, acme, globex
 }
 
-// stayedHome fails if globex ever said a status: it would have won and been written, or lost.
-func (w *world) stayedHome(a connectors.Key) {
+// wantNoStatusFromGlobex fails if globex ever said a status: it would have won and been written, or lost.
+func (w *world) wantNoStatusFromGlobex(a connectors.Key) {
 	w.t.Helper()
 	acme := w.sites[0]
-	acme.wrote(connectors.WriteUpdate, 0)
+	acme.wantWrites(connectors.WriteUpdate, 0)
 	if by := acme.register(a, "status").Op.Author.Site; by != "acme" || len(w.losers()) > 0 {
 		w.fatalf("the status is %s's; lost: %v", by, w.losers())
 	}
 }
 
 // Walks of new and old records arrive, through crashes, lost answers and changes of the goal.
-func TestStatusesOnTheWayNeverTravel(t *testing.T) {
+func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		for seed := range uint64(40) {
-			w, acme, globex := walking(t, seed, caps)
+			w, acme, globex := newWorkflowWorld(t, seed, caps)
 			globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Share: 0.2},
 				memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Share: 0.2})
 			a := acme.sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
@@ -47,22 +47,22 @@ func TestStatusesOnTheWayNeverTravel(t *testing.T) {
 				}
 				for range w.rng.IntN(30) {
 					if w.rng.IntN(6) == 0 {
-						globex.open()
+						globex.restart()
 					}
 					w.now += 500
 					globex.step(core.Woken{NowMillis: w.now})
 					_ = globex.feed() || globex.publish() || globex.work()
 				}
 			}
-			w.rest()
-			globex.shows("1", "status", "done")
-			w.stayedHome(a)
+			w.runUntilIdle()
+			globex.wantField("1", "status", "done")
+			w.wantNoStatusFromGlobex(a)
 		}
 	})
 }
 
 // A walk that cannot go on asks a person, says nothing, and goes on when he lets it.
-func TestWalkIsHeld(t *testing.T) {
+func TestBlockedTransitionPathIsHeld(t *testing.T) {
 	for code, hinder := range map[string]func(*memory.System){
 		"system.invalid": func(s *memory.System) {
 			s.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status", Value: value.Text("waiting")})
@@ -71,12 +71,12 @@ func TestWalkIsHeld(t *testing.T) {
 		"value.no_path": func(s *memory.System) { s.SetWorkflows(map[string]connectors.Workflow{"status": {"new": {"open"}}}) },
 	} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := walking(t, 1, caps)
+			w, acme, globex := newWorkflowWorld(t, 1, caps)
 			a, b := w.share("status", "new")
 			hinder(globex.sys)
 			acme.edit(a, "status", "done", "title", "scanner")
-			w.rest()
-			globex.shows(b, "title", "scanner")
+			w.runUntilIdle()
+			globex.wantField(b, "title", "scanner")
 			h := globex.holds()["status"]
 			if h.Code != code {
 				t.Fatalf("held as %q, want %s", h.Code, code)
@@ -84,44 +84,44 @@ func TestWalkIsHeld(t *testing.T) {
 			globex.sys.SetFaults()
 			globex.sys.SetWorkflows(nil)
 			globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
-			w.rest()
-			globex.shows(b, "status", "done")
-			w.stayedHome(a)
+			w.runUntilIdle()
+			globex.wantField(b, "status", "done")
+			w.wantNoStatusFromGlobex(a)
 		})
 	}
 }
 
 // A walk that was thrown back to its begin takes the same way when it is tried again.
-func TestStuckWalkBeginsAnew(t *testing.T) {
-	w, acme, globex := walking(t, 1, memory.All())
+func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
+	w, acme, globex := newWorkflowWorld(t, 1, memory.All())
 	a, b := w.share("status", "new")
 	acme.edit(a, "status", "done")
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Automation, Field: "status", Value: value.Text("new"), Skip: 1})
-	w.rest()
-	globex.shows(b, "status", "new")
+	w.runUntilIdle()
+	globex.wantField(b, "status", "new")
 	h := globex.holds()["status"]
 	if h.Code != "value.stuck" {
 		t.Fatalf("held as %q", h.Code)
 	}
 	globex.sys.SetFaults()
 	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
-	w.rest()
-	globex.shows(b, "status", "done")
-	w.stayedHome(a)
+	w.runUntilIdle()
+	globex.wantField(b, "status", "done")
+	w.wantNoStatusFromGlobex(a)
 }
 
 // Who edits a status on the way has not seen where it was going: that is a conflict.
-func TestEditOnTheWay(t *testing.T) {
+func TestEditOfIntermediateStatusIsAConflict(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex := walking(t, 1, caps)
+		w, acme, globex := newWorkflowWorld(t, 1, caps)
 		a, b := w.share("status", "new")
 		globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status", Value: value.Text("done")})
 		acme.edit(a, "status", "done")
-		w.rest()
-		globex.shows(b, "status", "waiting")
+		w.runUntilIdle()
+		globex.wantField(b, "status", "waiting")
 		globex.edit(b, "status", "open")
-		w.rest()
-		acme.shows(a, "status", "open")
+		w.runUntilIdle()
+		acme.wantField(a, "status", "open")
 		if got := w.losers(); !slices.Equal(got, []string{"done"}) {
 			t.Errorf("lost: %v", got)
 		}
@@ -129,9 +129,9 @@ func TestEditOnTheWay(t *testing.T) {
 }
 
 // A step that was taken for not written lands after all.
-func TestLateStep(t *testing.T) {
+func TestLateTransitionIsNotAnEdit(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex := walking(t, 1, caps)
+		w, acme, globex := newWorkflowWorld(t, 1, caps)
 		a, b := w.share("status", "new")
 		globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallUpdate}})
 		acme.edit(a, "status", "done")
@@ -139,8 +139,8 @@ func TestLateStep(t *testing.T) {
 		globex.sys.SetFaults()
 		_, err := globex.conn.WriteOne(t.Context(), connectors.Write{Kind: connectors.WriteUpdate, Key: b, Fields: fields("status", "open")})
 		w.must(err)
-		w.rest()
-		globex.shows(b, "status", "done")
-		w.stayedHome(a)
+		w.runUntilIdle()
+		globex.wantField(b, "status", "done")
+		w.wantNoStatusFromGlobex(a)
 	})
 }

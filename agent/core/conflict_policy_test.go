@@ -13,16 +13,16 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// agreed is a calm world whose pact has a word on conflicts of titles and
+// newPolicyWorld is a calm world whose pact has a word on conflicts of titles and
 // descriptions.
-func agreed(t *testing.T, policy pact.Policy) (w *world, acme, globex *site, a, b connectors.Key) {
+func newPolicyWorld(t *testing.T, policy pact.Policy) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
-	w, acme, globex, a, b = calm(t, nil)
-	w.agree(policy)
+	w, acme, globex, a, b = newSharedTicket(t, nil)
+	w.setConflictPolicy(policy)
 	return w, acme, globex, a, b
 }
 
-func (w *world) agree(policy pact.Policy) {
+func (w *world) setConflictPolicy(policy pact.Policy) {
 	for _, s := range w.sites {
 		p := tickets()
 		p.Fields[1].Conflict, p.Fields[5].Conflict = policy, policy
@@ -30,39 +30,39 @@ func (w *world) agree(policy pact.Policy) {
 	}
 }
 
-// atOnce lets both sites edit a field without having seen each other's edit;
+// editConcurrently lets both sites edit a field without having seen each other's edit;
 // acme's is the older one, and loses.
-func atOnce(acme, globex *site, a, b connectors.Key, field, mine, theirs string) {
+func editConcurrently(acme, globex *site, a, b connectors.Key, field, mine, theirs string) {
 	acme.edit(a, field, mine)
 	globex.edit(b, field, theirs)
 }
 
 func TestPreferredSiteWins(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.Prefer("acme"))
-	atOnce(acme, globex, a, b, "title", "mine", "theirs")
-	w.rest()
-	acme.shows(a, "title", "mine")
-	globex.shows(b, "title", "mine")
-	acme.wrote(connectors.WriteUpdate, 0)
+	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("acme"))
+	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "mine")
+	globex.wantField(b, "title", "mine")
+	acme.wantWrites(connectors.WriteUpdate, 0)
 	for _, s := range w.sites { // what gave way is kept
-		if open := s.openValues(); len(open) != 1 || open[0] != "theirs" {
+		if open := s.openConflictValues(); len(open) != 1 || open[0] != "theirs" {
 			t.Errorf("%s: open conflicts %q", s.name, open)
 		}
 	}
 	globex.edit(b, "title", "seen and changed") // no conflict: preference means nothing
-	w.rest()
-	acme.shows(a, "title", "seen and changed")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "seen and changed")
 }
 
-func TestPreferredSiteThatWinsSaysNothing(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.Prefer("globex"))
-	atOnce(acme, globex, a, b, "title", "mine", "theirs")
-	w.rest()
-	acme.shows(a, "title", "theirs")
+func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
+	w, acme, globex, a, b := newPolicyWorld(t, pact.Prefer("globex"))
+	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "theirs")
 	if r := globex.register(b, "title"); r.Op.Author.Site != "globex" || r.Op.Base.Pred.Author.Site == "globex" {
 		t.Errorf("globex answered what it had won: %+v", r.Op.Base)
 	}
-	if open := acme.openValues(); len(open) != 1 || open[0] != "mine" {
+	if open := acme.openConflictValues(); len(open) != 1 || open[0] != "mine" {
 		t.Errorf("open conflicts %q", open)
 	}
 }
@@ -72,7 +72,7 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 		decide func(w *world, acme, globex *site, a, b connectors.Key)
 		want   string
 	}{
-		"theirs, by a word on the hold": {func(_ *world, acme, _ *site, _, _ connectors.Key) { acme.skip("title") }, "theirs"},
+		"theirs, by a word on the hold": {func(_ *world, acme, _ *site, _, _ connectors.Key) { acme.skipHold("title") }, "theirs"},
 		"theirs, by typing it":          {func(_ *world, acme, _ *site, a, _ connectors.Key) { acme.edit(a, "title", "theirs") }, "theirs"},
 		"mine, by restoring it here": {func(_ *world, acme, _ *site, _, _ connectors.Key) {
 			acme.restore(&acme.conflicts(false)[0])
@@ -82,30 +82,30 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 		}, "mine"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := agreed(t, pact.PolicyAsk)
-			atOnce(acme, globex, a, b, "title", "mine", "theirs")
-			w.rest()
-			acme.shows(a, "title", "mine") // nothing is written over it
-			globex.shows(b, "title", "theirs")
+			w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyAsk)
+			editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
+			w.runUntilIdle()
+			acme.wantField(a, "title", "mine") // nothing is written over it
+			globex.wantField(b, "title", "theirs")
 			if h := acme.holds()["title"]; h.Code != "conflict.ask" || !h.Outgoing || len(acme.holds()) != 1 || len(globex.holds()) > 0 {
 				t.Fatalf("holds %+v and %+v", acme.holds(), globex.holds())
 			}
-			acme.retry("title") // nothing has changed
-			w.rest()
+			acme.retryHold("title") // nothing has changed
+			w.runUntilIdle()
 			if h := acme.holds()["title"]; h.Code != "conflict.ask" || len(acme.pending()) > 0 {
 				t.Fatalf("tried again: %+v", h)
 			}
 			for _, s := range w.sites {
-				if open := s.openValues(); len(open) != 1 || open[0] != "mine" {
+				if open := s.openConflictValues(); len(open) != 1 || open[0] != "mine" {
 					t.Errorf("%s: open conflicts %q", s.name, open)
 				}
 			}
 			tc.decide(w, acme, globex, a, b)
-			w.rest()
-			acme.shows(a, "title", tc.want)
-			globex.shows(b, "title", tc.want)
+			w.runUntilIdle()
+			acme.wantField(a, "title", tc.want)
+			globex.wantField(b, "title", tc.want)
 			for _, s := range w.sites {
-				if open := s.openValues(); len(open) != 0 || len(s.holds()) > 0 {
+				if open := s.openConflictValues(); len(open) != 0 || len(s.holds()) > 0 {
 					t.Errorf("%s: open conflicts %q, holds %+v", s.name, open, s.holds())
 				}
 			}
@@ -113,7 +113,7 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 	}
 }
 
-func (s *site) openValues() (out []string) {
+func (s *site) openConflictValues() (out []string) {
 	for _, c := range s.conflicts(false) {
 		v, err := crdt.OpenPlain(c.Loser.Value)
 		s.w.must(err)
@@ -122,34 +122,34 @@ func (s *site) openValues() (out []string) {
 	return out
 }
 
-func (s *site) skip(field string) {
+func (s *site) skipHold(field string) {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, e := range s.effects(core.ResolveHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
+	for _, e := range s.stepEffects(core.ResolveHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
 		if answer, ok := e.(core.CommandResult); ok && answer.Refusal.Code != "" {
 			s.w.fatalf("%s: skip %s: %+v", s.name, field, answer.Refusal)
 		}
 	}
 }
 
-func (s *site) retry(field string) {
+func (s *site) retryHold(field string) {
 	h := s.holds()[field]
 	s.step(core.ReleaseHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field})
 }
 
-const steps = "Printer on floor 3\nSmokes since noon\nCall Bob"
+const threeLines = "Printer on floor 3\nSmokes since noon\nCall Bob"
 
 func TestTextsAreMerged(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.PolicyMerge)
-	acme.edit(a, "description", steps)
-	w.rest()
-	atOnce(acme, globex, a, b, "description", strings.Replace(steps, "Smokes", "Burns", 1), steps+" or Ann")
-	w.rest()
+	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
+	acme.edit(a, "description", threeLines)
+	w.runUntilIdle()
+	editConcurrently(acme, globex, a, b, "description", strings.Replace(threeLines, "Smokes", "Burns", 1), threeLines+" or Ann")
+	w.runUntilIdle()
 	const both = "Printer on floor 3\nBurns since noon\nCall Bob or Ann"
-	acme.shows(a, "description", both)
-	globex.shows(b, "description", both)
+	acme.wantField(a, "description", both)
+	globex.wantField(b, "description", both)
 	for _, s := range w.sites {
-		if open := s.openValues(); len(open) != 0 || len(s.holds()) > 0 {
+		if open := s.openConflictValues(); len(open) != 0 || len(s.holds()) > 0 {
 			t.Errorf("%s: open conflicts %q, holds %+v", s.name, open, s.holds())
 		}
 	}
@@ -157,14 +157,14 @@ func TestTextsAreMerged(t *testing.T) {
 
 // While one side was away the other wrote several times: what both began with is
 // not what the winner names.
-func TestTextsAreMergedAfterAnAbsence(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.PolicyMerge)
-	acme.edit(a, "description", steps)
-	w.rest()
-	acme.edit(a, "description", "Urgent!\n"+steps)
+func TestTextsAreMergedAfterSeveralUnseenEdits(t *testing.T) {
+	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
+	acme.edit(a, "description", threeLines)
+	w.runUntilIdle()
+	acme.edit(a, "description", "Urgent!\n"+threeLines)
 	acme.observe(a)
-	acme.edit(a, "description", "Urgent!!\n"+steps)
-	for _, text := range []string{steps + "\nCall Ann", steps + "\nCall Ann\nCall Eve"} {
+	acme.edit(a, "description", "Urgent!!\n"+threeLines)
+	for _, text := range []string{threeLines + "\nCall Ann", threeLines + "\nCall Ann\nCall Eve"} {
 		globex.edit(b, "description", text)
 		globex.observe(b)
 		for globex.publish() {
@@ -174,34 +174,34 @@ func TestTextsAreMergedAfterAnAbsence(t *testing.T) {
 			continue
 		}
 	}
-	w.rest()
-	want := "Urgent!!\n" + steps + "\nCall Ann\nCall Eve"
-	acme.shows(a, "description", want)
-	globex.shows(b, "description", want)
+	w.runUntilIdle()
+	want := "Urgent!!\n" + threeLines + "\nCall Ann\nCall Eve"
+	acme.wantField(a, "description", want)
+	globex.wantField(b, "description", want)
 }
 
-func TestClashingTextsAskAPerson(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.PolicyMerge)
-	atOnce(acme, globex, a, b, "title", "printer on fire", "printer on holiday")
-	w.rest()
-	acme.shows(a, "title", "printer on fire")
-	globex.shows(b, "title", "printer on holiday")
+func TestOverlappingTextEditsAreHeld(t *testing.T) {
+	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
+	editConcurrently(acme, globex, a, b, "title", "printer on fire", "printer on holiday")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "printer on fire")
+	globex.wantField(b, "title", "printer on holiday")
 	if h := acme.holds()["title"]; h.Code != "conflict.merge" || !strings.Contains(h.Message, "line 1") {
 		t.Fatalf("holds %+v", acme.holds())
 	}
-	acme.skip("title")
-	w.rest()
-	acme.shows(a, "title", "printer on holiday")
+	acme.skipHold("title")
+	w.runUntilIdle()
+	acme.wantField(a, "title", "printer on holiday")
 }
 
 // Somebody who never stops writing is merged with three times; then a person is
 // asked.
-func TestMergesEnd(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.PolicyMerge)
-	acme.edit(a, "description", steps)
-	w.rest()
-	acme.edit(a, "description", "Urgent\n"+steps)
-	text := steps
+func TestRepeatedTextMergesEndInAHold(t *testing.T) {
+	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
+	acme.edit(a, "description", threeLines)
+	w.runUntilIdle()
+	acme.edit(a, "description", "Urgent\n"+threeLines)
+	text := threeLines
 	for range 6 {
 		text += "\nAnd another thing"
 		globex.edit(b, "description", text) // before it has seen any merge
@@ -223,17 +223,17 @@ func TestMergesEnd(t *testing.T) {
 	if h := acme.holds()["description"]; h.Code != "conflict.merge" || !strings.Contains(h.Message, "3 times") {
 		t.Fatalf("holds %+v", acme.holds())
 	}
-	w.rest()
-	if open := acme.openValues(); len(open) != 1 || !strings.HasPrefix(open[0], "Urgent") {
+	w.runUntilIdle()
+	if open := acme.openConflictValues(); len(open) != 1 || !strings.HasPrefix(open[0], "Urgent") {
 		t.Errorf("open conflicts %q", open)
 	}
 }
 
 // Two people who do the same thing have no conflict, under any policy.
-func TestRule11EqualLosersCloseThemselves(t *testing.T) {
+func TestConflictOfEqualValuesCloses(t *testing.T) {
 	for _, policy := range []pact.Policy{pact.PolicyNewest, pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme"), pact.Prefer("globex")} {
-		w, acme, globex, a, b := agreed(t, policy)
-		atOnce(acme, globex, a, b, "title", "the same", "the same")
+		w, acme, globex, a, b := newPolicyWorld(t, policy)
+		editConcurrently(acme, globex, a, b, "title", "the same", "the same")
 		for _, s := range w.sites {
 			s.list()
 			for s.work() {
@@ -243,12 +243,12 @@ func TestRule11EqualLosersCloseThemselves(t *testing.T) {
 		if len(acme.pending()) != 1 || len(globex.pending()) != 1 {
 			t.Fatal("both are to say it")
 		}
-		w.rest()
+		w.runUntilIdle()
 		if !w.hub.lost["the same"] {
 			t.Fatal("there was no conflict record")
 		}
 		for _, s := range w.sites {
-			if open := s.openValues(); len(open) != 0 || len(s.holds()) > 0 || len(s.pending()) > 0 {
+			if open := s.openConflictValues(); len(open) != 0 || len(s.holds()) > 0 || len(s.pending()) > 0 {
 				t.Errorf("%s, %s: open conflicts %q, holds %+v", policy, s.name, open, s.holds())
 			}
 		}
@@ -256,17 +256,17 @@ func TestRule11EqualLosersCloseThemselves(t *testing.T) {
 			t.Errorf("%s: %d writes", policy, n)
 		}
 		globex.edit(b, "title", "later")
-		w.rest()
-		acme.shows(a, "title", "later")
+		w.runUntilIdle()
+		acme.wantField(a, "title", "later")
 	}
 }
 
 // addLine puts a line anywhere into a text, as people do who share a note.
 func (w *world) addLine(s *site, key connectors.Key, text string) {
-	line := fmt.Sprintf("%s-l%d", s.name, w.count)
+	line := fmt.Sprintf("%s-l%d", s.name, w.editCount)
 	lines := strings.Split(text, "\n")
 	lines = slices.Insert(lines, w.rng.IntN(len(lines)+1), line)
-	w.added = append(w.added, line)
+	w.addedLines = append(w.addedLines, line)
 	w.must(s.sys.Edit("jane", key, fields("description", strings.Join(lines, "\n")), time.Time{}))
 	w.logf("%s user adds %s to %s", s.name, line, key)
 }
@@ -287,7 +287,7 @@ func (w *world) checkLines() {
 			texts = append(texts, v.AsText())
 		}
 	}
-	for _, line := range w.added {
+	for _, line := range w.addedLines {
 		if !slices.ContainsFunc(texts, func(text string) bool { return slices.Contains(strings.Fields(text), line) }) {
 			w.fatalf("the line %q is lost", line)
 		}
@@ -296,10 +296,10 @@ func (w *world) checkLines() {
 
 // A newer edit from elsewhere that is known before the hub has judged the one made
 // here is not written over it: the pact may have a word on that.
-func TestNothingIsWrittenBeforeTheVerdict(t *testing.T) {
+func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 	for _, policy := range []pact.Policy{pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme")} {
-		w, acme, globex, a, b := agreed(t, policy)
-		atOnce(acme, globex, a, b, "title", "mine", "theirs")
+		w, acme, globex, a, b := newPolicyWorld(t, policy)
+		editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 		acme.observe(a)
 		globex.observe(b)
 		for globex.publish() || acme.feed() || acme.work() {
@@ -309,39 +309,39 @@ func TestNothingIsWrittenBeforeTheVerdict(t *testing.T) {
 		for acme.work() {
 			continue
 		}
-		acme.wrote(connectors.WriteUpdate, 0)
-		w.rest()
-		acme.shows(a, "title", "mine")
-		acme.wrote(connectors.WriteUpdate, 0)
+		acme.wantWrites(connectors.WriteUpdate, 0)
+		w.runUntilIdle()
+		acme.wantField(a, "title", "mine")
+		acme.wantWrites(connectors.WriteUpdate, 0)
 	}
 }
 
 // A text that was beaten unseen is in none that came after: to merge on it would
 // take its lines for deleted.
-func TestNoMergeOnATextThatWasBeaten(t *testing.T) {
-	w, acme, globex, a, b := agreed(t, pact.PolicyMerge)
-	say := func(s *site, key connectors.Key, text string) {
+func TestLosingTextIsNoMergeBase(t *testing.T) {
+	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
+	editAndPublish := func(s *site, key connectors.Key, text string) {
 		s.edit(key, "description", text)
 		s.observe(key)
 		for s.publish() || s.feed() {
 			continue
 		}
 	}
-	say(acme, a, steps)
-	w.rest()
-	say(acme, a, "Urgent\n"+steps)
-	globex.edit(b, "description", steps+"\nCall Ann") // newer, and has not seen that it is urgent
+	editAndPublish(acme, a, threeLines)
+	w.runUntilIdle()
+	editAndPublish(acme, a, "Urgent\n"+threeLines)
+	globex.edit(b, "description", threeLines+"\nCall Ann") // newer, and has not seen that it is urgent
 	globex.observe(b)
-	acme.edit(a, "description", "Urgent\n"+steps+"\nCall Eve")
+	acme.edit(a, "description", "Urgent\n"+threeLines+"\nCall Eve")
 	acme.observe(a)
 	for globex.publish() || globex.feed() {
 		continue
 	}
-	say(globex, b, steps+"\nCall Ann\nCall Joe")
-	w.rest()
+	editAndPublish(globex, b, threeLines+"\nCall Ann\nCall Joe")
+	w.runUntilIdle()
 	if h := acme.holds()["description"]; h.Code != "conflict.merge" {
 		rec, _ := acme.sys.Get(a)
 		t.Fatalf("acme shows %s, holds %+v", rec.Fields["description"], acme.holds())
 	}
-	acme.shows(a, "description", "Urgent\n"+steps+"\nCall Eve")
+	acme.wantField(a, "description", "Urgent\n"+threeLines+"\nCall Eve")
 }

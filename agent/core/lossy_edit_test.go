@@ -9,10 +9,10 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// bareBinding is for a system that shows a description without its stars.
-type bareBinding struct{ testBinding }
+// plainTextBinding is for a system that shows a description without its stars.
+type plainTextBinding struct{ testBinding }
 
-func (b bareBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
+func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
 	if f != "description" {
 		return b.testBinding.Put(f, v, local)
 	}
@@ -20,7 +20,7 @@ func (b bareBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 }
 
 // Merge changes the first word that differs.
-func (b bareBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
+func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
 	if f != "description" {
 		return b.Get(f, after)
 	}
@@ -34,19 +34,19 @@ func (b bareBinding) Merge(f crdt.Field, had value.Value, before, after map[stri
 }
 
 // What a system cannot show survives the edits that people make there.
-func TestEditOfAPoorerSystem(t *testing.T) {
-	w, acme, globex, a, b := calm(t, nil)
+func TestEditInLossySystemKeepsMarkup(t *testing.T) {
+	w, acme, globex, a, b := newSharedTicket(t, nil)
 	sys := globex.cfg.Systems["desk"]
-	sys.Binding = bareBinding{}
+	sys.Binding = plainTextBinding{}
 	globex.cfg.Systems["desk"] = sys
 
 	acme.edit(a, "description", "it *smokes* much")
-	w.rest()
-	globex.shows(b, "description", "it smokes much")
+	w.runUntilIdle()
+	globex.wantField(b, "description", "it smokes much")
 	globex.edit(b, "description", "it burns much")
-	w.rest()
-	acme.shows(a, "description", "it *burns* much")
-	globex.shows(b, "description", "it burns much")
+	w.runUntilIdle()
+	acme.wantField(a, "description", "it *burns* much")
+	globex.wantField(b, "description", "it burns much")
 	if got := globex.register(b, "description"); got.Op.Author.Site != "globex" {
 		t.Errorf("the register is of %s: somebody answered the edit", got.Op.Author.Site)
 	}

@@ -1,0 +1,158 @@
+package core_test
+
+import (
+	"crypto/sha256"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// soloSite is a site with one thing, whose ops stay in its outbox: the model hub is slow with many.
+type soloSite struct {
+	*site
+	key connectors.Key
+}
+
+func newSoloSite(t *testing.T) *soloSite {
+	t.Helper()
+	w, acme, _ := keyed(t, 1, nil)
+	l := &soloSite{acme, acme.thing("k1", "old")}
+	w.runUntilIdle()
+	return l
+}
+
+// readUntilDone has the thing read until nothing is left to do. Files that are asked for never come.
+func (l *soloSite) readUntilDone() {
+	for range 2 {
+		l.w.now += time.Minute.Milliseconds()
+		for calls, again := 0, true; again; calls++ {
+			if calls > manyEntries/20 {
+				l.w.fatalf("the record is read without end")
+			}
+			_, ev := l.site.read(l.key)()
+			again = slices.Contains(l.stepEffects(l.withCurrentTime(ev)), core.Effect(core.Read{System: "desk", Key: l.key}))
+		}
+	}
+}
+
+// deleteComments deletes all comments but the first few.
+func (l *soloSite) deleteComments(kept int) {
+	rec, _ := l.sys.Get(l.key)
+	for _, c := range rec.Comments()[kept:] {
+		l.w.must(l.sys.DeleteEntry(l.key, comments, c.Key))
+	}
+}
+
+func (l *soloSite) addManyFiles() (keys []string) {
+	for i := range manyEntries {
+		key, err := l.sys.AddAttachment("jane", l.key, strconv.Itoa(i), []byte("x"), false, time.Time{})
+		l.w.must(err)
+		keys = append(keys, key)
+	}
+	return keys
+}
+
+func (l *soloSite) move() {
+	moved, err := l.sys.Move(l.key)
+	l.w.must(err)
+	l.readUntilDone()
+	l.key = moved
+}
+
+// wantSmallTxRead reads with a narrow store, and checks how many ops that makes and what is held then.
+func (l *soloSite) wantSmallTxRead(ops, holds int) {
+	l.w.t.Helper()
+	wide, before, held := l.store, l.unsent(), 0
+	l.store = smallTxStore{wide}
+	l.readUntilDone()
+	l.store = wide
+	l.view(func(tx store.Tx) error {
+		return core.EachHold(tx, "desk", nil, func(core.Hold) error { held++; return nil })
+	})
+	if emitted := l.unsent() - before; emitted != ops || held != holds {
+		l.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, holds)
+	}
+}
+
+func (l *soloSite) unsent() (n int) {
+	l.view(func(tx store.Tx) error {
+		all, err := outbox.Unacked(tx, "ops", 0, 10*manyEntries)
+		n = len(slices.DeleteFunc(all, isCheckpoint))
+		return err
+	})
+	return n
+}
+
+func TestDeletedEntriesAreBatched(t *testing.T) {
+	for kept, kind := range []core.BrakeKind{core.BrakeRestored, core.BrakeDeleteOut} {
+		l := newSoloSite(t)
+		l.limit(core.BrakeDeleteOut, 1)
+		l.addManyComments("jane", l.key, "#")
+		l.readUntilDone()
+		l.deleteComments(kept)
+		l.wantSmallTxRead(kept, manyEntries-2*kept)
+		l.told(kind, false)
+		l.wantSmallTxRead(manyEntries-2*kept, 0)
+	}
+}
+
+func TestHeldEntriesAreBatched(t *testing.T) {
+	l := newSoloSite(t)
+	l.addManyComments("jane", l.key, "?")
+	l.addManyComments("jane", l.key, "?")
+	l.wantSmallTxRead(0, 2*manyEntries)
+	l.move()
+	l.wantSmallTxRead(2, 2*manyEntries) // the new link, and that the record is back
+}
+
+func TestNewFilesAreBatched(t *testing.T) {
+	l := newSoloSite(t)
+	l.addManyFiles()
+	l.wantSmallTxRead(0, 0)
+}
+
+func TestMovedFilesAreBatched(t *testing.T) {
+	l := newSoloSite(t)
+	for _, file := range append(l.addManyFiles(), l.addManyFiles()...) {
+		l.step(core.AttachmentRead{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
+	}
+	l.readUntilDone()
+	l.move()
+	l.wantSmallTxRead(2, 0) // the new link, and that the record is back
+}
+
+// No tie outlasts its link: the next local record would seem to have lost that entry.
+func TestEntryLinksAreDroppedInBatches(t *testing.T) {
+	l := newSoloSite(t)
+	l.addManyComments("jane", l.key, "#")
+	l.addManyComments("jane", l.key, "#")
+	l.readUntilDone()
+	id := l.recordOf(l.key)
+	l.store = smallTxStore{l.store}
+	l.unlink(id, l.key)
+	l.key = l.thing("k1", "old")
+	l.link(id, l.key)
+	l.wantSmallTxRead(0, 0)
+}
+
+func TestUnwritableEntriesAreBatched(t *testing.T) {
+	l := newSoloSite(t)
+	globex := l.w.sites[1]
+	globex.addManyComments("jane", globex.sys.Keys()[0], "#")
+	l.w.sites = []*site{globex}
+	l.w.runUntilIdle()
+	for l.feed() {
+		continue
+	}
+	field, _ := l.cfg.Pacts["ops"].Field("comments")
+	field.Visibility = pact.VisibilityInternal
+	l.configure(func(sys *core.System) { setInternal(&sys.Capabilities, false) })
+	l.wantSmallTxRead(0, manyEntries)
+}

@@ -1,0 +1,90 @@
+package core_test
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// forEachStoreLoss plays a test with a lost store and with an older one. back takes the store
+// back to before the test began.
+func forEachStoreLoss(t *testing.T, test func(w *world, s *site, keys []connectors.Key, loseStore func())) {
+	for _, how := range []string{"lost", "older"} {
+		for i, role := range []string{"born here", "copies"} {
+			t.Run(how+", "+role, func(t *testing.T) {
+				w, acme, _, _, _ := newSharedTicket(t, nil)
+				acme.thing("", "second")
+				w.runUntilIdle()
+				s := w.sites[i]
+				backup := s.store.(*store.Memory).Clone()
+				test(w, s, s.sys.Keys(), func() {
+					w.runUntilIdle()
+					for _, s := range w.sites {
+						s.sys.ResetCounts()
+					}
+					if how == "lost" {
+						s.recovered()
+					} else {
+						s.store = backup
+						s.restart()
+					}
+					w.runUntilIdle()
+					w.wantNoCreatesOrDeletes()
+				})
+			})
+		}
+	}
+}
+
+func (s *site) wantLinkedTo(key connectors.Key, want crdt.RecordID) {
+	s.w.t.Helper()
+	if got := s.recordOf(key); got != want {
+		s.w.t.Errorf("%s is tied to %s, want %s", key, got, want)
+	}
+}
+
+func TestManualLinkSurvivesStoreLoss(t *testing.T) {
+	forEachStoreLoss(t, func(_ *world, s *site, keys []connectors.Key, loseStore func()) {
+		id, tried := s.recordOf(keys[0]), keys[:1:1]
+		for range 2 {
+			s.unlink(id, "")
+			tried = append(tried, s.thing("", "the right one"))
+			s.link(id, tried[len(tried)-1])
+		}
+		loseStore()
+		s.wantLinkedTo(tried[0], crdt.RecordID{})
+		s.wantLinkedTo(tried[1], crdt.RecordID{})
+		s.wantLinkedTo(tried[2], id)
+	})
+}
+
+func TestSwappedLinksSurviveStoreLoss(t *testing.T) {
+	forEachStoreLoss(t, func(_ *world, s *site, keys []connectors.Key, loseStore func()) {
+		one, two := s.recordOf(keys[0]), s.recordOf(keys[1])
+		s.unlink(one, "")
+		s.unlink(two, "")
+		s.link(one, keys[1])
+		s.link(two, keys[0])
+		loseStore()
+		s.wantLinkedTo(keys[0], two)
+		s.wantLinkedTo(keys[1], one)
+	})
+}
+
+func TestOldLinkOpInFeedDoesNotUndoUnlink(t *testing.T) {
+	w, acme, _, _, _ := newSharedTicket(t, nil)
+	key := acme.thing("", "second")
+	acme.observe(key)
+	for acme.publish() {
+		continue
+	}
+	acme.restart()
+	acme.unlink(acme.recordOf(key), key)
+	for acme.feed() {
+		continue
+	}
+	w.runUntilIdle()
+	acme.wantLinkedTo(key, crdt.RecordID{})
+}
