@@ -36,7 +36,7 @@ linters:
         - fmt.Fprintf
         - fmt.Fprintln
         # They return their argument for the caller's convenience.
-        - (*github.com/entente-sync/entente/hub/replica.latch).trip
+        - (*github.com/entente-sync/entente/hub/replica/failstop.Latch).Trip
         - github.com/entente-sync/entente/connectors/conformance.wantClass
     govet:
       enable-all: true

@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
@@ -32,7 +33,7 @@ func (h *Hub) Backup(ctx context.Context, w io.Writer) error {
 // snapshot returns the state and what a backup says of it.
 func (h *Hub) snapshot() (backup.Header, io.ReadCloser, error) {
 	export, err := h.replica.Export()
-	if errors.Is(err, replica.ErrNothing) {
+	if errors.Is(err, replica.ErrNoState) {
 		return backup.Header{}, nil, unfounded()
 	}
 	if err != nil {
@@ -48,17 +49,17 @@ func (h *Hub) snapshot() (backup.Header, io.ReadCloser, error) {
 }
 
 func unfounded() error {
-	return &backup.Fault{Code: backup.CodeUnfounded, Err: errors.New("this hub holds nothing yet")}
+	return &backup.Error{Code: backup.CodeUninitialized, Err: errors.New("this hub holds nothing yet")}
 }
 
 // backups is where the schedule stands, as far as this node knows.
 type backups struct {
 	mu       sync.Mutex
-	newest   *backup.Taken // nil: none, or this node has not looked
+	newest   *backup.Info // nil: none, or this node has not looked
 	failures uint64
 }
 
-func (b *backups) status() (newest backup.Taken, failures uint64) {
+func (b *backups) status() (newest backup.Info, failures uint64) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.newest != nil {
@@ -69,7 +70,7 @@ func (b *backups) status() (newest backup.Taken, failures uint64) {
 
 // looked notes how a look ended, and reports whether the newest backup is another
 // one.
-func (b *backups) looked(newest *backup.Taken, err error) (changed bool) {
+func (b *backups) looked(newest *backup.Info, err error) (changed bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if newest != nil {
@@ -85,7 +86,7 @@ func (b *backups) looked(newest *backup.Taken, err error) (changed bool) {
 // keepBackups makes the scheduled backups while this node leads. A failure is
 // told and tried again, ever more slowly; it holds up nothing else.
 func (h *Hub) keepBackups(ctx context.Context) {
-	keeper := &backup.Keeper{Plan: *h.cfg.Backup, Source: h.snapshot}
+	keeper := &backup.Scheduler{Schedule: *h.cfg.Backup, Source: h.snapshot}
 	pause := h.cfg.Timing.BackupCheckInterval
 	for {
 		if keeper.Hub, _ = h.State().Hub(); !keeper.Hub.IsZero() && h.replica.Leading() {
@@ -93,7 +94,7 @@ func (h *Hub) keepBackups(ctx context.Context) {
 			if ctx.Err() != nil {
 				return
 			}
-			pause = min(2*pause, max(keeper.Every/4, h.cfg.Timing.BackupCheckInterval))
+			pause = min(2*pause, max(keeper.Interval/4, h.cfg.Timing.BackupCheckInterval))
 			if err == nil {
 				pause = h.cfg.Timing.BackupCheckInterval
 			}
@@ -113,8 +114,8 @@ func (h *Hub) keepBackups(ctx context.Context) {
 
 // lookAtBackups ends when this node no longer leads, at the latest when the next
 // backup is due.
-func (h *Hub) lookAtBackups(ctx context.Context, keeper *backup.Keeper) (*backup.Taken, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, max(keeper.Every, backupTimeMin), errBackupSlow)
+func (h *Hub) lookAtBackups(ctx context.Context, keeper *backup.Scheduler) (*backup.Info, error) {
+	ctx, cancel := context.WithTimeoutCause(ctx, max(keeper.Interval, backupTimeMin), errBackupSlow)
 	defer cancel()
 	ctx, depose := context.WithCancelCause(ctx)
 	defer depose(nil)
@@ -133,7 +134,7 @@ func (h *Hub) lookAtBackups(ctx context.Context, keeper *backup.Keeper) (*backup
 		depose(replica.ErrNotLeader)
 	}()
 	defer func() { depose(nil); <-watched }()
-	return keeper.Look(ctx, h.cfg.Now())
+	return keeper.RunOnce(ctx, h.cfg.Now())
 }
 
 // backupTimeMin is what a backup may take however short its period is.
@@ -161,17 +162,17 @@ func (u untilDone) Read(p []byte) (int, error) {
 
 // RestoreTarget is what a backup is restored into to become this node; the caller says
 // what else it needs. The node of cfg must not run.
-func RestoreTarget(cfg Config) (backup.Target, error) {
+func RestoreTarget(cfg Config) (backup.RestoreOptions, error) {
 	cfg = cfg.WithDefaults()
 	self, err := cfg.identity()
 	if err != nil {
-		return backup.Target{}, err
+		return backup.RestoreOptions{}, err
 	}
 	id, err := parseID(self.Hub)
 	if err != nil {
-		return backup.Target{}, fmt.Errorf("hub id in the certificate: %w", err)
+		return backup.RestoreOptions{}, fmt.Errorf("hub id in the certificate: %w", err)
 	}
-	return backup.Target{
+	return backup.RestoreOptions{
 		Dir: cfg.Dir, Hub: id, Node: self.Name, Random: cfg.Random, MemTableBytes: cfg.Sizes.MemTable,
 	}, nil
 }
@@ -179,13 +180,13 @@ func RestoreTarget(cfg Config) (backup.Target, error) {
 // serveBackup is Backup for the admin socket, whose errors have a status.
 func (h *Hub) serveBackup(ctx context.Context, w io.Writer) error {
 	err := h.Backup(ctx, w)
-	var known *backup.Fault
+	var known *backup.Error
 	switch {
 	case errors.As(err, &known):
 		return &adminhttp.Error{
-			Status: http.StatusConflict, Code: string(known.Code), Message: fmt.Sprint(known.Err), Next: backup.Next(known.Code),
+			Status: http.StatusConflict, Code: string(known.Code), Message: fmt.Sprint(known.Err), Next: backup.NextStep(known.Code),
 		}
-	case errors.Is(err, replica.ErrStopped):
+	case errors.Is(err, failstop.ErrStopped):
 		return &adminhttp.Error{
 			Status: http.StatusServiceUnavailable, Code: "hub.stopped", Message: err.Error(), Next: "ask another node",
 		}

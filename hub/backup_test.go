@@ -40,7 +40,7 @@ func TestScheduledBackups(t *testing.T) {
 	to := backuptest.NewMemory()
 	wall := &clock{now: time.Now().Truncate(24 * time.Hour)}
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
-		cfg.Backup = &backup.Plan{Every: 24 * time.Hour, Keep: backup.Keep{Count: 2}, To: to}
+		cfg.Backup = &backup.Schedule{Interval: 24 * time.Hour, Retention: backup.Retention{Count: 2}, Destination: to}
 		cfg.Timing.BackupCheckInterval = 5 * time.Millisecond
 		cfg.Now = wall.Now
 	})
@@ -86,7 +86,7 @@ func TestFailingBackupDestination(t *testing.T) {
 	blocked := filepath.Join(t.TempDir(), "file")
 	writeFile(t, blocked)
 	c := hubtest.Start(t, 1, tickets(), func(cfg *hub.Config) {
-		cfg.Backup = &backup.Plan{Every: time.Hour, To: backup.NewDirectory(blocked)}
+		cfg.Backup = &backup.Schedule{Interval: time.Hour, Destination: backup.NewDirectory(blocked)}
 		cfg.Timing.BackupCheckInterval = time.Millisecond
 	})
 	h := c.Leader().Hub()
@@ -119,7 +119,7 @@ func TestBackupOfAnyNode(t *testing.T) {
 			t.Fatal(err)
 		}
 		report, err := backup.Check(&b, nil)
-		if err != nil || report.Meta.Pacts[0] != want.Digest || report.Node != n.Name || report.Software != "entente/test" || report.Sealed {
+		if err != nil || report.Meta.Pacts[0] != want.Digest || report.Node != n.Name || report.Software != "entente/test" || report.Encrypted {
 			t.Errorf("%s: %+v, %v", n.Name, report, err)
 		}
 	}
@@ -136,7 +136,7 @@ func TestBackupNeedsInitializedHubButNoMajority(t *testing.T) {
 	}
 	c.Nodes()[1].Kill()
 	uninitialized := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
-	if err := uninitialized.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Fault{Code: backup.CodeUnfounded}) {
+	if err := uninitialized.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Error{Code: backup.CodeUninitialized}) {
 		t.Errorf("a hub that was not founded: %v", err)
 	}
 }

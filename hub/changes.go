@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/adminhttp"
 	"github.com/entente-sync/entente/proto/wire"
@@ -26,7 +27,7 @@ func (h *Hub) changes() []adminhttp.Verb {
 }
 
 // view is the cluster as an order about members finds it. Only a leader has one.
-func (h *Hub) view() (*replica.View, error) {
+func (h *Hub) view() (*replica.ClusterView, error) {
 	if !h.replica.Leading() {
 		return nil, noLeader(h.self.Name)
 	}
@@ -34,7 +35,7 @@ func (h *Hub) view() (*replica.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &replica.View{Leader: h.self.Name, Members: members, Successors: map[string]string{}}
+	v := &replica.ClusterView{Leader: h.self.Name, Members: members, Successors: map[string]string{}}
 	for _, n := range h.State().Membership().Nodes {
 		if n.Replaces != "" && !n.Removed {
 			v.Successors[n.Replaces] = n.Name
@@ -163,10 +164,10 @@ func (h *Hub) stay(ctx context.Context, r admin.Replace) (admin.Plan, error) {
 
 // unfinished refuses an order while a removed node is still a member: the next one
 // would be decided on a membership that is about to change.
-func unfinished(v *replica.View, roster *state.Membership) error {
+func unfinished(v *replica.ClusterView, roster *state.Membership) error {
 	for _, m := range v.Members {
 		if roster.IsRemoved(m.Node) {
-			return change(fmt.Errorf("%w: %s is removed and is a member yet", replica.ErrChanging, m.Node))
+			return change(fmt.Errorf("%w: %s is removed and is a member yet", replica.ErrMembershipChanging, m.Node))
 		}
 	}
 	return nil
@@ -184,7 +185,7 @@ func answers(m replica.Member) string {
 	return " (it does not answer)"
 }
 
-func member(v *replica.View, node string) (replica.Member, bool) {
+func member(v *replica.ClusterView, node string) (replica.Member, bool) {
 	for _, m := range v.Members {
 		if m.Node == node {
 			return m, true
@@ -203,7 +204,7 @@ func (h *Hub) Transfer(_ context.Context, t admin.Transfer) (admin.Transferred, 
 	if t.Node == "" {
 		if done.To = best(v); done.To == "" {
 			return done, refusedAs(&replica.Refusal{
-				Code: replica.RefusedBehind, What: "no other voter answers and is caught up",
+				Code: replica.RefusedBehind, Message: "no other voter answers and is caught up",
 				Next: "see who is missing: entente hub members",
 			})
 		}
@@ -218,11 +219,11 @@ func (h *Hub) Transfer(_ context.Context, t admin.Transfer) (admin.Transferred, 
 }
 
 // best is the voter that lacks least.
-func best(v *replica.View) (node string) {
+func best(v *replica.ClusterView) (node string) {
 	var behind uint64
 	for _, m := range v.Members {
-		if m.Node != v.Leader && v.CheckTransfer(m.Node) == nil && (node == "" || m.Behind < behind) {
-			node, behind = m.Node, m.Behind
+		if m.Node != v.Leader && v.CheckTransfer(m.Node) == nil && (node == "" || m.Lag < behind) {
+			node, behind = m.Node, m.Lag
 		}
 	}
 	return node
@@ -277,7 +278,7 @@ func insist(refused *replica.Refusal, i admin.Insist) error {
 	case !i.Force:
 		return refusedAs(refused)
 	case !refused.Forceable:
-		return refusedAs(&replica.Refusal{Code: refused.Code, What: refused.What + "; --force does not change that", Next: refused.Next})
+		return refusedAs(&replica.Refusal{Code: refused.Code, Message: refused.Message + "; --force does not change that", Next: refused.Next})
 	case i.Reason == "":
 		return fmt.Errorf("%w: --force needs a --reason, which is kept", adminhttp.ErrInvalid)
 	}
@@ -289,7 +290,7 @@ func refusedAs(r *replica.Refusal) error {
 	if r.Forceable {
 		next += "; or insist: --force --reason TEXT"
 	}
-	return &adminhttp.Error{Status: http.StatusConflict, Code: r.Code, Message: r.What, Next: next}
+	return &adminhttp.Error{Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: next}
 }
 
 // refusal is what Apply refused.
@@ -306,9 +307,9 @@ func change(err error) error {
 	switch {
 	case err == nil:
 		return nil
-	case errors.Is(err, replica.ErrChanging):
+	case errors.Is(err, replica.ErrMembershipChanging):
 		return &adminhttp.Error{Status: http.StatusServiceUnavailable, Code: "member.changing", Message: err.Error(), Next: "try again in a moment"}
-	case errors.Is(err, replica.ErrNotLeader), errors.Is(err, replica.ErrUnknown), errors.Is(err, replica.ErrBusy):
+	case errors.Is(err, replica.ErrNotLeader), errors.Is(err, replica.ErrOutcomeUnknown), errors.Is(err, replica.ErrBusy):
 		return &adminhttp.Error{
 			Status: http.StatusServiceUnavailable, Code: "leader.lost", Message: err.Error(),
 			Next: "look what became of it: entente hub members",
@@ -318,7 +319,7 @@ func change(err error) error {
 			Status: http.StatusServiceUnavailable, Code: string(wire.ReasonHubReadonly), Message: err.Error(),
 			Next: "see who is missing, and start it: entente hub members",
 		}
-	case errors.Is(err, replica.ErrDiskLow):
+	case errors.Is(err, disk.ErrLow):
 		return &adminhttp.Error{
 			Status: http.StatusServiceUnavailable, Code: string(wire.ReasonHubDiskLow), Message: err.Error(),
 			Next: "make room on the volume of the node that leads, and try again",

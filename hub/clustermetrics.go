@@ -51,7 +51,7 @@ func newClusterMetrics(h *Hub) []clusterMetric {
 				if h.cfg.Backup == nil {
 					return 0, true
 				}
-				return h.cfg.Backup.Every.Seconds(), true
+				return h.cfg.Backup.Interval.Seconds(), true
 			},
 		},
 	}
@@ -67,6 +67,6 @@ func (h *Hub) quorum() (voters, tolerance int) {
 			voters++
 		}
 	}
-	view := replica.View{Members: members}
-	return voters, max(0, view.Tolerance())
+	view := replica.ClusterView{Members: members}
+	return voters, max(0, view.FaultTolerance())
 }

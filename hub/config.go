@@ -61,7 +61,7 @@ type Config struct {
 
 	// Backup is made on schedule by whoever leads; nil means never. Every node is
 	// given the same one.
-	Backup *backup.Plan
+	Backup *backup.Schedule
 
 	// MaxClockDrift is how far a stamp may be ahead of the leader's clock.
 	MaxClockDrift time.Duration
@@ -173,7 +173,7 @@ func (c Config) WithDefaults() Config {
 	set(&c.Timing.CommitStallTimeout, 10*time.Second)
 	set(&c.Timing.DrainTimeout, 5*time.Second)
 	if c.Backup != nil {
-		set(&c.Timing.BackupCheckInterval, min(max(c.Backup.Every/20, time.Second), time.Minute))
+		set(&c.Timing.BackupCheckInterval, min(max(c.Backup.Interval/20, time.Second), time.Minute))
 	}
 	set(&c.Timing.DiskStallTimeout, 5*time.Second)
 	set(&c.Timing.ReconcileInterval, 200*time.Millisecond)

@@ -19,7 +19,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -142,19 +143,19 @@ func TestDiskFillsUp(t *testing.T) {
 
 	// Wait for a checkpoint that started earlier, because the next step takes all space, including
 	// the ballast's.
-	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, replica.ErrDiskLow) {
+	if err := node.Hub().Checkpoint(); err != nil && !errors.Is(err, disk.ErrLow) {
 		t.Fatal(err)
 	}
 	hubtest.Eventually(t, "full disk", func() bool {
 		fillVolume(t, dir, math.MaxInt64)
 		info, err := os.Stat(ballast)
-		return err == nil && info.Size() < 12<<20 && node.Hub().Status().Room == replica.RoomReadOnly
+		return err == nil && info.Size() < 12<<20 && node.Hub().Status().DiskLevel == disk.LevelReadOnly
 	})
 	fillVolume(t, dir, math.MaxInt64) // take the space that the ballast released
 	if reason := b.publish(); reason != wire.ReasonHubDiskLow {
 		t.Errorf("on a full disk a batch is answered with %q", reason)
 	}
-	if err := node.Hub().Checkpoint(); !errors.Is(err, replica.ErrDiskLow) {
+	if err := node.Hub().Checkpoint(); !errors.Is(err, disk.ErrLow) {
 		t.Errorf("a checkpoint on a full disk: %v", err)
 	}
 	b.checkNothingLost()
@@ -196,7 +197,7 @@ func TestNodeStopsWhenLogHasNoSpace(t *testing.T) {
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	b := &bulkPublisher{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
 	hubtest.Eventually(t, "the node's end", func() bool { b.publish(); return node.FatalError() != nil })
-	if err := node.FatalError(); !errors.Is(err, replica.ErrStopped) {
+	if err := node.FatalError(); !errors.Is(err, failstop.ErrStopped) {
 		t.Errorf("the node ended with %v", err)
 	}
 	if b.acked == 0 {

@@ -58,7 +58,7 @@ func TestRestoreDrill(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer from.Close()
-	restored, err := backup.Restore(from, backup.Target{
+	restored, err := backup.Restore(from, backup.RestoreOptions{
 		Dir: first.Dir, Hub: saved.Hub, Node: first.Name, Identities: []age.Identity{id}, Random: rand.Reader, MemTableBytes: 2 << 20,
 	})
 	if err != nil {
@@ -80,7 +80,7 @@ func TestRestoreDrill(t *testing.T) {
 		t.Errorf("lineage %+v, want %+v", info.Lineage, fork)
 	}
 	checkAcceptsMissingOps(t, c)
-	if _, err := backup.Restore(from, backup.Target{Dir: first.Dir}); err == nil || errors.Is(err, os.ErrNotExist) {
+	if _, err := backup.Restore(from, backup.RestoreOptions{Dir: first.Dir}); err == nil || errors.Is(err, os.ErrNotExist) {
 		t.Errorf("restored over a running node: %v", err)
 	}
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/hub/enroll"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
@@ -204,7 +205,7 @@ func TestAnonymousRequestsAreRateLimited(t *testing.T) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(c.Authority().CertPEM())
 	client := http.Client{Transport: &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return replica.DialEnrol(ctx, at, c.ID(), roots)
+		return transport.DialEnroll(ctx, at, c.ID(), roots)
 	}}}
 	ask := func() *http.Response {
 		req, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://hub/v1/nothing", http.NoBody)

@@ -24,7 +24,7 @@ func (h *Hub) checkNotRefounding() error {
 		return nil //nolint:nilerr // without a readable file nothing is known of other nodes
 	}
 	return fmt.Errorf("%w\n  only if every node is lost and there is no backup: delete %s to found the hub again",
-		replica.LostDirectory(h.self.Name, fmt.Errorf("%w: %s holds no hub, but this node's hub has other nodes", replica.ErrDirectoryLost, h.cfg.Dir)),
+		replica.ExplainDirectoryLost(h.self.Name, fmt.Errorf("%w: %s holds no hub, but this node's hub has other nodes", replica.ErrDirectoryLost, h.cfg.Dir)),
 		h.cfg.ClusterFile)
 }
 

@@ -39,4 +39,4 @@ func EnrolRaw(ctx context.Context, h *Hub, e admin.Enrol) (admin.Enrolled, error
 }
 
 // Unfinished refuses orders while a removed node is a member.
-func Unfinished(v *replica.View, roster *state.Membership) error { return unfinished(v, roster) }
+func Unfinished(v *replica.ClusterView, roster *state.Membership) error { return unfinished(v, roster) }

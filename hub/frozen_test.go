@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -22,7 +22,7 @@ import (
 func frozen(t *testing.T, c *hubtest.Cluster) (address string) {
 	t.Helper()
 	settings := c.TLS(identity.Node{Hub: c.ID(), Name: "n9"})
-	settings.NextProtos = []string{replica.ProtocolNode}
+	settings.NextProtos = []string{transport.ProtocolNode}
 	listener, err := tls.Listen("tcp", "127.0.0.1:0", settings)
 	if err != nil {
 		t.Fatal(err)

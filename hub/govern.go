@@ -11,6 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/pact"
 )
@@ -47,9 +49,9 @@ func (h *Hub) govern(ctx context.Context) {
 }
 
 func temporary(err error) bool {
-	return errors.Is(err, replica.ErrNotLeader) || errors.Is(err, replica.ErrUnknown) ||
-		errors.Is(err, replica.ErrBusy) || errors.Is(err, replica.ErrStopped) ||
-		errors.Is(err, replica.ErrDiskLow)
+	return errors.Is(err, replica.ErrNotLeader) || errors.Is(err, replica.ErrOutcomeUnknown) ||
+		errors.Is(err, replica.ErrBusy) || errors.Is(err, failstop.ErrStopped) ||
+		errors.Is(err, disk.ErrLow)
 }
 
 // configured remembers what was said of configured pacts, each once: versions
@@ -79,7 +81,7 @@ func (h *Hub) governOnce(ctx context.Context, said configured) error {
 			continue
 		}
 		result, err := h.replica.Propose(ctx, &command.PutPact{Document: p.Encode()})
-		if errors.Is(err, replica.ErrNotYet) {
+		if errors.Is(err, replica.ErrUnsupportedCommand) {
 			if !said.late[p.Name] {
 				said.late[p.Name] = true
 				h.cfg.Log.Info("configured pact waits until every node is of this version", "pact", p.Name, "version", p.Version,

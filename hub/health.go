@@ -21,8 +21,8 @@ func (h *Hub) Healthz() error {
 	if s.Leading && s.Stalled > h.cfg.Timing.CommitStallTimeout {
 		return fmt.Errorf("this node leads, and has committed nothing for %s though entries wait", s.Stalled)
 	}
-	if s.Unaudited >= replica.AuditMissesMax {
-		return fmt.Errorf("the last %d audits did not compare this node's state with a majority's: a check that cannot run counts as failed", s.Unaudited)
+	if s.MissedAudits >= replica.MaxMissedAudits {
+		return fmt.Errorf("the last %d audits did not compare this node's state with a majority's: a check that cannot run counts as failed", s.MissedAudits)
 	}
 	return nil
 }

@@ -30,6 +30,7 @@ import (
 	"github.com/entente-sync/entente/hub/fanout"
 	"github.com/entente-sync/entente/hub/relay"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/rpc"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/adminhttp"
@@ -158,7 +159,7 @@ func (h *Hub) replicaConfig() replica.Config {
 	cfg := &h.cfg
 	h.fanout = fanout.New(fanout.Config{
 		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, CatchUpTimeout: cfg.Timing.CatchUpTimeout,
-		UpToDate: func() bool { return h.replica.Newest() },
+		UpToDate: func() bool { return h.replica.ReadBarrier() },
 	})
 	voters := []string{h.self.Name}
 	if len(cfg.Join) > 0 {
@@ -176,13 +177,13 @@ func (h *Hub) replicaConfig() replica.Config {
 	}
 	return replica.Config{
 		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: nodes, Voters: voters,
-		AddressOf: h.nodeAddress, Aside: h.aside, Newest: command.KindFirst,
-		Removed: func(node string) bool { return h.removed(node) },
-		Security: &replica.Security{
+		AddressOf: h.nodeAddress, HandleProtocol: h.aside, FeatureVersion: command.KindFirst,
+		IsRemoved: func(node string) bool { return h.removed(node) },
+		Security: &transport.Security{
 			Certificate: func() (*tls.Certificate, error) { return cfg.certificate(), nil },
 			Roots:       cfg.TLS.RootCAs,
 		},
-		Now: cfg.Now, DriftMax: cfg.MaxClockDrift, Log: cfg.Log, Exit: cfg.OnFatal, Committed: h.metrics.committed, Synced: h.metrics.synced,
+		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, Log: cfg.Log, Exit: cfg.OnFatal, OnCommit: h.metrics.committed, OnSync: h.metrics.synced,
 		HeartbeatTimeout: cfg.Timing.HeartbeatTimeout, RPCTimeout: cfg.Timing.RPCTimeout, CommitTimeout: cfg.Timing.CommitTimeout, AuditInterval: cfg.Timing.AuditInterval, ScrubInterval: cfg.Timing.ScrubInterval,
 		CheckpointInterval: cfg.Timing.CheckpointInterval, CheckpointBytes: cfg.Sizes.Checkpoint,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
@@ -251,7 +252,7 @@ func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership()
 
 // StartElection makes a node that has never heard of a leader stand for election now. For
 // tests, which so can have long timeouts and a quick start.
-func (h *Hub) StartElection() error { return h.replica.Stand() }
+func (h *Hub) StartElection() error { return h.replica.StartElection() }
 
 // Close stops the node: it hands over leadership, answers what was admitted,
 // tells agents to go elsewhere, and waits at most Timing.DrainTimeout for them.

@@ -34,7 +34,7 @@ func (h *Hub) Members(context.Context) (admin.Members, error) {
 	}
 	out := admin.Members{Hub: h.self.Hub, Node: h.self.Name, Leader: h.replica.Leader()}
 	leading, roster := h.replica.Leading(), h.State().Membership()
-	view := replica.View{Members: members}
+	view := replica.ClusterView{Members: members}
 	for _, m := range members {
 		one := admin.Member{Node: m.Node, Role: admin.RoleLearner}
 		switch {
@@ -44,7 +44,7 @@ func (h *Hub) Members(context.Context) (admin.Members, error) {
 			one.Role = admin.RoleVoter
 		}
 		if leading {
-			one.Alive, one.Lag = &m.Alive, &m.Behind
+			one.Alive, one.Lag = &m.Alive, &m.Lag
 		}
 		if n, ok := roster.Node(m.Node); ok {
 			one.Nodes, one.Agents, one.Software, one.Replaces = n.NodeAddress, n.AgentAddress, n.Software, n.Replaces
@@ -56,7 +56,7 @@ func (h *Hub) Members(context.Context) (admin.Members, error) {
 		out.Members = append(out.Members, one)
 	}
 	if leading { // nobody else knows who is alive
-		tolerance := max(0, view.Tolerance())
+		tolerance := max(0, view.FaultTolerance())
 		out.FailureTolerance = &tolerance
 	}
 	return out, nil

@@ -230,8 +230,8 @@ func (m *metrics) Collect(out chan<- prometheus.Metric) {
 		float64(s.AppliedIndex), float64(s.CommitIndex), float64(s.Checkpoint), float64(s.Term),
 		flag(s.Leading), flag(m.hub.ready() == nil), float64(m.hub.fanout.Subscribers()), float64(len(digests)),
 		float64(registers), float64(s.LogBytes), float64(sizeOf(m.hub.cfg.Dir)), last, s.Stalled.Seconds(),
-		flag(s.Stopped != nil), float64(s.QueueBytes), flag(s.Disputed), float64(s.Unaudited), seconds(s.ScrubLast),
-		seconds(newest.Verified), float64(newest.Bytes), float64(s.FreeBytes), float64(s.Room), flag(s.DiskStalled),
+		flag(s.Stopped != nil), float64(s.QueueBytes), flag(s.Disputed), float64(s.MissedAudits), seconds(s.ScrubLast),
+		seconds(newest.Verified), float64(newest.Bytes), float64(s.FreeBytes), float64(s.DiskLevel), flag(s.DiskStalled),
 	}
 	for desc, n := range map[*prometheus.Desc]uint64{m.mismatches: s.Mismatches, m.scrubRows: s.ScrubRows, m.scrubDamage: s.ScrubDamage} {
 		out <- prometheus.MustNewConstMetric(desc, prometheus.CounterValue, float64(n))

@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/adminhttp"
 	"github.com/entente-sync/entente/proto/identity"
 )
@@ -95,10 +96,10 @@ func (c *conns) Addr() net.Addr { return &net.UnixAddr{Name: "node port"} }
 func (h *Hub) aside(protocol string, conn *tls.Conn) {
 	chain := conn.ConnectionState().PeerCertificates
 	switch {
-	case protocol == replica.ProtocolEnrol:
+	case protocol == transport.ProtocolEnroll:
 		h.fromStrangers.hand(fromStranger{conn})
 		return
-	case protocol == replica.ProtocolNode && len(chain) > 0:
+	case protocol == transport.ProtocolNode && len(chain) > 0:
 		if peer, err := identity.NodeFromCertificate(chain[0]); err == nil {
 			h.fromNodes.hand(fromNode{conn, peer})
 			return

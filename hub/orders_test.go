@@ -81,7 +81,7 @@ func TestConcurrentRemovalsAreSerialized(t *testing.T) {
 }
 
 func TestOrdersWaitForARemoval(t *testing.T) {
-	v := &replica.View{Leader: "n1", Members: []replica.Member{{Node: "n1", Voter: true}, {Node: "n2", Voter: true}}}
+	v := &replica.ClusterView{Leader: "n1", Members: []replica.Member{{Node: "n1", Voter: true}, {Node: "n2", Voter: true}}}
 	roster := &state.Membership{Nodes: []state.NodeState{{Name: "n1"}, {Name: "n2", Removed: true}}}
 	if err := hub.Unfinished(v, roster); codeOf(err) != "member.changing" || !strings.Contains(err.Error(), "n2 is removed") {
 		t.Errorf("n2 is to leave and another may too: %v", err)

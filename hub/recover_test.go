@@ -20,14 +20,14 @@ import (
 )
 
 // recoveryOptions returns the options to recover the hub from n alone.
-func recoveryOptions(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.Rescue {
+func recoveryOptions(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.RecoverOptions {
 	t.Helper()
 	var id command.HubID
 	if _, err := hex.Decode(id[:], []byte(c.ID())); err != nil {
 		t.Fatal(err)
 	}
-	return &backup.Rescue{
-		Dir: n.Dir, Hub: id, Node: n.Name, Why: "both disks burnt", Random: rand.Reader, Now: time.Now, MemTableBytes: 2 << 20,
+	return &backup.RecoverOptions{
+		Dir: n.Dir, Hub: id, Node: n.Name, Reason: "both disks burnt", Random: rand.Reader, Now: time.Now, MemTableBytes: 2 << 20,
 	}
 }
 
@@ -60,7 +60,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Fault{Code: backup.CodeRuns}) {
+	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Error{Code: backup.CodeNodeRunning}) {
 		t.Fatalf("beside the running node: %v", err)
 	}
 	for _, n := range c.Nodes() {
@@ -71,11 +71,11 @@ func TestRecoverFromALostMajority(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Fault{Code: backup.CodeWhole}) {
+	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Error{Code: backup.CodeNotNeeded}) {
 		t.Fatalf("a second time: %v", err)
 	}
 	for _, part := range []string{"log", "state", "snapshots"} {
-		if _, err := os.Stat(filepath.Join(survivor.Dir, done.Kept, part)); err != nil {
+		if _, err := os.Stat(filepath.Join(survivor.Dir, done.ArchiveDir, part)); err != nil {
 			t.Error(err)
 		}
 	}
@@ -111,16 +111,16 @@ func checkDryRunAndRefusals(t *testing.T, c *hubtest.Cluster, survivor *hubtest.
 	dryRun := recoveryOptions(t, c, survivor)
 	dryRun.DryRun = true
 	seen, err := backup.Recover(dryRun)
-	if err != nil || seen.NewEpoch != 0 || seen.Behind == 0 || len(seen.Members) != 3 || seen.Last <= seen.Certain {
+	if err != nil || seen.NewEpoch != 0 || seen.Replayed == 0 || len(seen.Members) != 3 || seen.LastIndex <= seen.CheckpointIndex {
 		t.Fatalf("a look: %+v, %v", seen, err)
 	}
 	other := recoveryOptions(t, c, survivor)
 	other.Hub[0] ^= 1
-	if _, err := backup.Recover(other); !errors.Is(err, &backup.Fault{Code: backup.CodeOtherHub}) {
+	if _, err := backup.Recover(other); !errors.Is(err, &backup.Error{Code: backup.CodeOtherHub}) {
 		t.Fatalf("by another hub's node: %v", err)
 	}
 	peerRunning := recoveryOptions(t, c, survivor)
-	peerRunning.Runs = func(node, address string) error { return errors.New(node + " answers at " + address) }
+	peerRunning.CheckPeerStopped = func(node, address string) error { return errors.New(node + " answers at " + address) }
 	if _, err := backup.Recover(peerRunning); err == nil {
 		t.Fatal("beside another node that answers")
 	}
@@ -180,16 +180,16 @@ func TestInterruptedRecoveryCanBeResumed(t *testing.T) {
 		for _, part := range parts[:n] {
 			move(t, filepath.Join(survivor.Dir, part), filepath.Join(workDir, part))
 			if n > 1 { // the old content has not been moved aside yet either
-				move(t, filepath.Join(survivor.Dir, done.Kept, part), filepath.Join(survivor.Dir, part))
+				move(t, filepath.Join(survivor.Dir, done.ArchiveDir, part), filepath.Join(survivor.Dir, part))
 			}
 		}
-		if err := os.WriteFile(filepath.Join(survivor.Dir, "recovering"), []byte(done.Kept), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(survivor.Dir, "recovering"), []byte(done.ArchiveDir), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := replica.OpenSurvivor(survivor.Dir, survivor.Name, 2<<20); !errors.Is(err, replica.ErrSwitching) {
+		if _, err := replica.OpenSurvivor(survivor.Dir, survivor.Name, 2<<20); !errors.Is(err, replica.ErrRecoveryIncomplete) {
 			t.Fatalf("opened within a switch: %v", err)
 		}
-		if again, err := backup.Recover(recoveryOptions(t, c, survivor)); err != nil || !again.Finished {
+		if again, err := backup.Recover(recoveryOptions(t, c, survivor)); err != nil || !again.Resumed {
 			t.Fatalf("%d steps before the end: %+v, %v", n, again, err)
 		}
 	}

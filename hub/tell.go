@@ -63,7 +63,7 @@ func (h *Hub) level() error {
 		}
 		level = min(level, max(said, command.KindFirst))
 	}
-	h.replica.Allow(level)
+	h.replica.SetFeatureVersion(level)
 	return nil
 }
 
@@ -193,10 +193,10 @@ func (h *Hub) hearOf(ctx context.Context, t admin.Tell) error {
 		return refusal(state.ReasonNodeRemoved, t.Node)
 	case !member && !admitted:
 		return notMember(t.Node)
-	case !member && newest < h.replica.Allowed():
+	case !member && newest < h.replica.FeatureVersion():
 		return &adminhttp.Error{
 			Status: http.StatusConflict, Code: codeOlder, Next: "upgrade it",
-			Message: fmt.Sprintf("node %s knows log commands up to %d, and the hub uses %d", t.Node, newest, h.replica.Allowed()),
+			Message: fmt.Sprintf("node %s knows log commands up to %d, and the hub uses %d", t.Node, newest, h.replica.FeatureVersion()),
 		}
 	default:
 		h.spoken.heard(t.Node, newest)
@@ -245,9 +245,9 @@ func (h *Hub) agree(ctx context.Context, c command.Command) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askMax)
 	defer cancel()
-	result, err := h.replica.Order(ctx, c)
+	result, err := h.replica.ProposeMembership(ctx, c)
 	switch {
-	case errors.Is(err, replica.ErrNotYet):
+	case errors.Is(err, replica.ErrUnsupportedCommand):
 		return &adminhttp.Error{
 			Status: http.StatusServiceUnavailable, Code: codeOlder, Message: err.Error(),
 			Next: "see the versions with: entente hub members",

@@ -56,15 +56,15 @@ func (h *hub) boot(m *state.Machine) {
 // Leader implements admission.Log.
 func (h *hub) Leader() string { return "n1" }
 
-// Allowed implements admission.Log.
-func (h *hub) Allowed() command.Kind { return command.KindNewest }
+// FeatureVersion implements admission.Log.
+func (h *hub) FeatureVersion() command.Kind { return command.KindNewest }
 
 // errLost is an answer that was lost within the hub: the entry may be applied.
 var errLost = errors.New("leadership lost while the entry was on its way")
 
-// Start implements admission.Log: the command is committed and applied at once,
+// ProposeAsync implements admission.Log: the command is committed and applied at once,
 // but the leader may lose sight of it, or take none.
-func (h *hub) Start(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+func (h *hub) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if h.w.stormy(h.w.plan.network, 40) {
 		return nil, replica.ErrBusy
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -31,13 +32,13 @@ const (
 
 // Log is what admission needs of the replica.
 type Log interface {
-	// Start queues c and returns at once; what is started first is applied first.
+	// ProposeAsync queues c and returns at once; what is started first is applied first.
 	// Errors are those of package replica.
-	Start(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error)
+	ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error)
 	// Leader names the node that leads, "" if none is known.
 	Leader() string
-	// Allowed is the newest kind of command that every member knows.
-	Allowed() command.Kind
+	// FeatureVersion is the newest kind of command that every member knows.
+	FeatureVersion() command.Kind
 }
 
 // State is what admission reads.
@@ -125,7 +126,7 @@ func (a *Admission) Admit(ctx context.Context, who identity.Agent, b wire.Batch)
 	}
 	whole := command.Publish{
 		Site: who.Site, Agent: who.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
-		Sole: a.cfg.Log.Allowed() >= command.KindSole,
+		Sole: a.cfg.Log.FeatureVersion() >= command.KindSole,
 	}
 	road, err := a.road(ctx, quotaKey{b.Pact, who.Site}, bytes)
 	if err != nil {
@@ -233,9 +234,9 @@ func (p *Pending) failed(from int, err error) {
 		p.turnAway(from, wire.ReasonHubReadonly, retryEpoch)
 	case errors.Is(err, replica.ErrBusy):
 		p.turnAway(from, wire.ReasonHubBusy, retryBusy)
-	case errors.Is(err, replica.ErrNotYet):
+	case errors.Is(err, replica.ErrUnsupportedCommand):
 		p.turnAway(from, wire.ReasonMemberOutdated, retryUpgrade)
-	case errors.Is(err, replica.ErrDiskLow):
+	case errors.Is(err, disk.ErrLow):
 		p.turnAway(from, wire.ReasonHubDiskLow, retryDisk)
 	case errors.Is(err, replica.ErrNotLeader):
 		leader := cfg.Log.Leader()

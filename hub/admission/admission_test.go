@@ -29,9 +29,9 @@ type fakeLog struct {
 
 func (l *fakeLog) Leader() string { return l.leader }
 
-func (l *fakeLog) Allowed() command.Kind { return command.KindNewest }
+func (l *fakeLog) FeatureVersion() command.Kind { return command.KindNewest }
 
-func (l *fakeLog) Start(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+func (l *fakeLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if len(l.taken) == l.takeMax {
 		return nil, l.err
 	}
@@ -124,8 +124,8 @@ func TestWhatTheLogDoesNotTake(t *testing.T) {
 		{"election", &fakeLog{err: replica.ErrNotLeader}, wire.ReasonLeaderNone, ""},
 		{"elected, not yet caught up", &fakeLog{err: replica.ErrNotLeader, leader: "n1"}, wire.ReasonLeaderNone, ""},
 		{"full", &fakeLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
-		{"amid an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOutdated, ""},
-		{"lost", &fakeLog{takeMax: 9, waitErr: fmt.Errorf("%w: x", replica.ErrUnknown)}, wire.ReasonLeaderLost, ""},
+		{"amid an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)}, wire.ReasonMemberOutdated, ""},
+		{"lost", &fakeLog{takeMax: 9, waitErr: fmt.Errorf("%w: x", replica.ErrOutcomeUnknown)}, wire.ReasonLeaderLost, ""},
 		{"stopped", &fakeLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
 	} {
 		result := admit(tc.log, batchOf(3))

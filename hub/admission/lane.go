@@ -49,7 +49,7 @@ type road struct {
 
 // straight is the road of what is not paced.
 func straight(log Log) road {
-	return road{bytesMax: replica.CommandBytesMax, start: log.Start, leave: func() {}}
+	return road{bytesMax: replica.MaxCommandBytes, start: log.ProposeAsync, leave: func() {}}
 }
 
 // enter waits for a pact's turn; replica.ErrBusy if ctx ends first. A batch that has
@@ -96,7 +96,7 @@ func (l *lane) door(pact crdt.Pact) chan struct{} {
 // through however slow the disks are.
 func (l *lane) sip(paced context.Context, c command.Command) (outcome, error) {
 	began := time.Now()
-	wait, err := l.log.Start(c)
+	wait, err := l.log.ProposeAsync(c)
 	if err != nil || paced.Err() != nil {
 		return wait, err
 	}

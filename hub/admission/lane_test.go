@@ -26,7 +26,7 @@ type slowLog struct {
 	ops  map[crdt.Pact]int
 }
 
-func (l *slowLog) Start(c command.Command) (outcome, error) {
+func (l *slowLog) ProposeAsync(c command.Command) (outcome, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	publish := c.(*command.Publish)

@@ -217,9 +217,9 @@ func (a *Admission) inForce(name crdt.Pact) uint32 {
 
 // enforce puts a document into the log that everybody accepted.
 func (a *Admission) enforce(ctx context.Context, p *pact.Pact, c *command.AcceptPact) (wire.Acceptance, error) {
-	wait, err := a.cfg.Log.Start(c)
+	wait, err := a.cfg.Log.ProposeAsync(c)
 	switch {
-	case errors.Is(err, replica.ErrNotYet):
+	case errors.Is(err, replica.ErrUnsupportedCommand):
 		older := wire.Errorf(wire.ReasonMemberOutdated, "pact %s version %d: %w", p.Name, p.Version, err)
 		older.RetryAfter = retryUpgrade
 		return wire.Acceptance{}, older

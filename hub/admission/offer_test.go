@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
@@ -27,9 +28,9 @@ type offerLog struct {
 
 func (l *offerLog) Leader() string { return l.leader }
 
-func (l *offerLog) Allowed() command.Kind { return command.KindNewest }
+func (l *offerLog) FeatureVersion() command.Kind { return command.KindNewest }
 
-func (l *offerLog) Start(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+func (l *offerLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if l.err != nil {
 		return nil, l.err
 	}
@@ -107,8 +108,8 @@ type waitLog struct {
 	err  error
 }
 
-func (l *waitLog) Start(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
-	wait, err := l.offerLog.Start(c)
+func (l *waitLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+	wait, err := l.offerLog.ProposeAsync(c)
 	if len(l.taken) == l.fail {
 		return func(context.Context) (state.CommandResult, error) { return state.CommandResult{}, l.err }, nil
 	}
@@ -149,9 +150,9 @@ func TestOfferTurnedAway(t *testing.T) {
 		"unknown pact":      {who, func(o *wire.ReseedBatch) { o.Pact = "bugs" }, &offerLog{}, wire.ReasonPactUnknown, ""},
 		"follower":          {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrNotLeader, leader: "n2"}, wire.ReasonLeaderMoved, "n2:1"},
 		"full":              {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
-		"full disk":         {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrDiskLow}, wire.ReasonHubDiskLow, ""},
+		"full disk":         {who, func(*wire.ReseedBatch) {}, &offerLog{err: disk.ErrLow}, wire.ReasonHubDiskLow, ""},
 		"disputed":          {who, func(*wire.ReseedBatch) {}, &offerLog{err: replica.ErrDisputed}, wire.ReasonHubReadonly, ""},
-		"amid an upgrade":   {who, func(*wire.ReseedBatch) {}, &offerLog{err: fmt.Errorf("%w: x", replica.ErrNotYet)}, wire.ReasonMemberOutdated, ""},
+		"amid an upgrade":   {who, func(*wire.ReseedBatch) {}, &offerLog{err: fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)}, wire.ReasonMemberOutdated, ""},
 		"of unknown effect": {who, func(*wire.ReseedBatch) {}, &offerLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -268,7 +269,7 @@ func TestAcceptPact(t *testing.T) {
 	if !slices.Equal(c.Sites, []crdt.Site{"acme", "globex"}) || string(c.Document) != string(next) {
 		t.Errorf("put into the log: %+v", c)
 	}
-	log.err = fmt.Errorf("%w: x", replica.ErrNotYet)
+	log.err = fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)
 	accept("acme", next)
 	if _, reason := accept("globex", next); reason != wire.ReasonMemberOutdated {
 		t.Errorf("amid an upgrade: %s", reason)

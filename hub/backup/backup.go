@@ -43,18 +43,18 @@ type Header struct {
 	Software    string
 	Created     time.Time // by that node's clock; whole milliseconds
 	Voters      []string  // of the hub then, for people
-	Sealed      bool      // the body is encrypted; Write sets it
+	Encrypted   bool      // the body is encrypted; Write sets it
 }
 
 // Write writes a backup: the header, and what body writes, which must be a
 // snapshot of hub/store. With recipients only their identities can read it.
 func Write(w io.Writer, h Header, recipients []age.Recipient, body func(io.Writer) error) error {
-	h.Sealed = len(recipients) > 0
+	h.Encrypted = len(recipients) > 0
 	head := h.encode()
 	if _, err := w.Write(head); err != nil {
 		return fmt.Errorf("backup: %w", err)
 	}
-	if !h.Sealed {
+	if !h.Encrypted {
 		return writeBody(w, head, body)
 	}
 	sealed, err := age.Encrypt(w, recipients...)
@@ -84,7 +84,7 @@ func (h *Header) encode() []byte {
 	b := append([]byte(magic), Format, 0, 0, 0, 0)
 	b = wire.AppendBackupHeader(b, &wire.BackupHeader{
 		Hub: h.Hub, Epoch: h.Epoch, Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		CreatedMillis: h.Created.UnixMilli(), Voters: h.Voters, Sealed: h.Sealed,
+		CreatedMillis: h.Created.UnixMilli(), Voters: h.Voters, Sealed: h.Encrypted,
 	})
 	binary.BigEndian.PutUint32(b[len(magic)+1:], uint32(len(b)-len(magic)-5))
 	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
@@ -97,7 +97,7 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 		return h, nil, err
 	}
 	if string(head[:len(magic)]) != magic {
-		return h, nil, fault(CodeForeign, errors.New("this is no backup of a hub"))
+		return h, nil, fault(CodeNotBackup, errors.New("this is no backup of a hub"))
 	}
 	switch format := head[len(magic)]; {
 	case format > Format:
@@ -123,7 +123,7 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	}
 	return Header{
 		Hub: m.Hub, Epoch: m.Epoch, Index: m.Index, Term: m.Term, Node: m.Node, Software: m.Software,
-		Created: time.UnixMilli(m.CreatedMillis).UTC(), Voters: m.Voters, Sealed: m.Sealed,
+		Created: time.UnixMilli(m.CreatedMillis).UTC(), Voters: m.Voters, Encrypted: m.Sealed,
 	}, append(head, rest...), nil
 }
 

@@ -18,7 +18,7 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-func is(err error, code Code) bool { return errors.Is(err, &Fault{Code: code}) }
+func is(err error, code Code) bool { return errors.Is(err, &Error{Code: code}) }
 
 func TestRoundTrip(t *testing.T) {
 	m := machine(t, 40)
@@ -37,7 +37,7 @@ func TestRoundTrip(t *testing.T) {
 	} {
 		b := encode(t, m, c.recipients...)
 		want := headerOf(m)
-		want.Sealed = len(c.recipients) > 0
+		want.Encrypted = len(c.recipients) > 0
 		h, meta, err := Inspect(bytes.NewReader(b), c.identities)
 		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(meta, &m.Image().Meta) {
 			t.Errorf("%s: inspect: %+v, %+v, %v", name, h, meta, err)
@@ -50,7 +50,7 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil || !reflect.DeepEqual(back.Image(), m.Image()) {
 			t.Errorf("%s: load: %v", name, err)
 		}
-		if want.Sealed && bytes.Contains(b, []byte("title 1")) {
+		if want.Encrypted && bytes.Contains(b, []byte("title 1")) {
 			t.Errorf("%s: a value can be read", name)
 		}
 	}
@@ -61,13 +61,13 @@ func TestSealed(t *testing.T) {
 	m := machine(t, 4)
 	b := encode(t, m, identity(t).Recipient())
 	h, meta, err := Inspect(bytes.NewReader(b), nil)
-	if err != nil || meta != nil || h.Hub != hubID || !h.Sealed {
+	if err != nil || meta != nil || h.Hub != hubID || !h.Encrypted {
 		t.Errorf("inspect: %+v, %+v, %v", h, meta, err)
 	}
-	if _, err := Check(bytes.NewReader(b), nil); !is(err, CodeSealed) {
+	if _, err := Check(bytes.NewReader(b), nil); !is(err, CodeEncrypted) {
 		t.Errorf("check: %v", err)
 	}
-	if _, _, err := Load(bytes.NewReader(b), []age.Identity{identity(t)}); !is(err, CodeIdentity) {
+	if _, _, err := Load(bytes.NewReader(b), []age.Identity{identity(t)}); !is(err, CodeWrongIdentity) {
 		t.Errorf("another's identity: %v", err)
 	}
 }
@@ -82,7 +82,7 @@ func TestBodyBelongsToItsHeader(t *testing.T) {
 		t.Fatal(err)
 	}
 	other := headerOf(m)
-	other.Sealed, other.Node = true, "n9"
+	other.Encrypted, other.Node = true, "n9"
 	forged := append(other.encode(), b[len(head):]...)
 	if _, _, err := Inspect(bytes.NewReader(forged), []age.Identity{id}); !is(err, CodeDamaged) {
 		t.Errorf("a header of another node: %v", err)
@@ -127,20 +127,20 @@ func TestDamage(t *testing.T) {
 			flipped := bytes.Clone(b)
 			flipped[i] ^= 0x04
 			err := read(flipped)
-			var known *Fault
+			var known *Error
 			if !errors.As(err, &known) || known.Code == CodeExists {
 				t.Fatalf("%s: bit flipped in byte %d of %d: %v", name, i, len(b), err)
 			}
 			want := CodeDamaged
 			switch {
 			case i < len(magic):
-				want = CodeForeign
+				want = CodeNotBackup
 			case i == len(magic):
 				want = CodeNewer
 			}
 			// A flipped stanza of age may no longer be this identity's; a flipped
 			// format byte of the snapshot says newer.
-			if known.Code != want && (known.Code != CodeIdentity || name == "plain") && known.Code != CodeNewer {
+			if known.Code != want && (known.Code != CodeWrongIdentity || name == "plain") && known.Code != CodeNewer {
 				t.Fatalf("%s: bit flipped in byte %d of %d: %v, want %s", name, i, len(b), err, want)
 			}
 		}
@@ -156,7 +156,7 @@ func TestUnreadable(t *testing.T) {
 	for _, b := range [][]byte{encode(t, machine(t, 4)), encode(t, machine(t, 4), id.Recipient())} {
 		for _, n := range []int{0, 10, 60, len(b) / 2, len(b)} {
 			broken := io.MultiReader(bytes.NewReader(b[:n]), iotest.ErrReader(os.ErrDeadlineExceeded))
-			var known *Fault
+			var known *Error
 			if _, err := Check(broken, []age.Identity{id}); !errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &known) {
 				t.Errorf("after %d of %d bytes: %v", n, len(b), err)
 			}
@@ -218,7 +218,7 @@ func TestOldBackups(t *testing.T) {
 		}
 		h, back, err := Load(bytes.NewReader(old), []age.Identity{id})
 		want := headerOf(m)
-		want.Sealed = len(recipients) > 0
+		want.Encrypted = len(recipients) > 0
 		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(back.Image(), m.Image()) {
 			t.Errorf("%s: %+v, %v", name, h, err)
 		}
@@ -239,7 +239,7 @@ func TestCodes(t *testing.T) {
 			t.Errorf("%v", err)
 		}
 	}
-	if is(fault(CodeDamaged, io.EOF), CodeNewer) || Next("backup.unknown") == "" {
+	if is(fault(CodeDamaged, io.EOF), CodeNewer) || NextStep("backup.unknown") == "" {
 		t.Error("codes are mixed up")
 	}
 }

@@ -47,7 +47,7 @@ func BenchmarkBackup(b *testing.B) {
 		content := encode(b, m, to...)
 		b.Run("restore/"+name, func(b *testing.B) {
 			for b.Loop() {
-				target := Target{Dir: next(), Hub: hubID, Node: "n1", Identities: []age.Identity{id}, Random: rand.Reader}
+				target := RestoreOptions{Dir: next(), Hub: hubID, Node: "n1", Identities: []age.Identity{id}, Random: rand.Reader}
 				if _, err := Restore(bytes.NewReader(content), target); err != nil {
 					b.Fatal(err)
 				}

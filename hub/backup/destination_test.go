@@ -80,7 +80,7 @@ func TestS3Errors(t *testing.T) {
 		if refused.Add(1)%2 == 0 {
 			return false
 		}
-		backuptest.Refuse(w, http.StatusServiceUnavailable, "SlowDown")
+		backuptest.WriteError(w, http.StatusServiceUnavailable, "SlowDown")
 		return true
 	})
 	if err := d.Put(t.Context(), "a.backup", bytes.NewReader(content)); err != nil {
@@ -90,7 +90,7 @@ func TestS3Errors(t *testing.T) {
 		t.Errorf("stored %d bytes", len(stored))
 	}
 	b.Fail(func(w http.ResponseWriter, _ *http.Request) bool {
-		backuptest.Refuse(w, http.StatusForbidden, "AccessDenied")
+		backuptest.WriteError(w, http.StatusForbidden, "AccessDenied")
 		return true
 	})
 	_, get := d.Get(t.Context(), "a.backup")
@@ -116,7 +116,7 @@ func TestS3BrokenUpload(t *testing.T) {
 			if r.URL.Query().Get("partNumber") != part {
 				return false
 			}
-			backuptest.Refuse(w, http.StatusBadRequest, "InvalidArgument")
+			backuptest.WriteError(w, http.StatusBadRequest, "InvalidArgument")
 			return true
 		})
 		err := d.Put(t.Context(), "a.backup", bytes.NewReader(make([]byte, 4*backuptest.PartBytes)))

@@ -19,17 +19,17 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// Plan says when backups are made, where to, and for how long they are kept.
-type Plan struct {
-	Every      time.Duration
-	Keep       Keep
-	To         Destination
-	Recipients []age.Recipient // nobody: backups are not sealed
+// Schedule says when backups are made, where to, and for how long they are kept.
+type Schedule struct {
+	Interval    time.Duration
+	Retention   Retention
+	Destination Destination
+	Recipients  []age.Recipient // nobody: backups are not sealed
 }
 
-// Keep says which backups stay: the newest Count and those younger than Age. A
+// Retention says which backups stay: the newest Count and those younger than Age. A
 // zero rule wants nothing; if both are zero everything stays.
-type Keep struct {
+type Retention struct {
 	Count int
 	Age   time.Duration
 }
@@ -37,7 +37,7 @@ type Keep struct {
 // Source makes a snapshot of the hub's state. The caller closes it.
 type Source func() (Header, io.ReadCloser, error)
 
-// Keeper makes the backups of one hub's Plan. It remembers nothing between two
+// Scheduler makes the backups of one hub's Plan. It remembers nothing between two
 // looks: what was done, the destination says, so any node can go on where another
 // ended. One node at a time must look; if two do, both make the same period's
 // backup, and the last one stays.
@@ -45,27 +45,27 @@ type Source func() (Header, io.ReadCloser, error)
 // Beside each backup stands a note that it was read back from there and found
 // whole. Only what has its note counts: as made, and as a reason to remove older
 // ones.
-type Keeper struct {
-	Plan
+type Scheduler struct {
+	Schedule
 	Hub    command.HubID
 	Source Source
 }
 
-// Taken is one verified backup at the destination.
-type Taken struct {
+// Info is one verified backup at the destination.
+type Info struct {
 	Name     string
 	Bytes    int64
 	Verified time.Time
 }
 
-// Look makes the backup of now's period unless it is there. It returns the newest
+// RunOnce makes the backup of now's period unless it is there. It returns the newest
 // verified one, new or not; nil if there is none. It removes what the plan does not
 // keep, but only after it has made and verified a newer one.
-func (k *Keeper) Look(ctx context.Context, now time.Time) (newest *Taken, err error) {
+func (k *Scheduler) RunOnce(ctx context.Context, now time.Time) (newest *Info, err error) {
 	if k.Hub.IsZero() { // it may be founded meanwhile, and no keeper would know that backup's name
-		return nil, fault(CodeUnfounded, errors.New("the hub has no id yet"))
+		return nil, fault(CodeUninitialized, errors.New("the hub has no id yet"))
 	}
-	names, err := k.To.List(ctx)
+	names, err := k.Destination.List(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -87,12 +87,12 @@ func (k *Keeper) Look(ctx context.Context, now time.Time) (newest *Taken, err er
 }
 
 // take makes, reads back and notes one backup.
-func (k *Keeper) take(ctx context.Context, name string, now time.Time) (*Taken, error) {
+func (k *Scheduler) take(ctx context.Context, name string, now time.Time) (*Info, error) {
 	proof, err := newProof(k.Recipients)
 	if err != nil {
 		return nil, err
 	}
-	if err := k.To.Delete(ctx, name+noteSuffix); err != nil { // the note must not outlive what it tells of
+	if err := k.Destination.Delete(ctx, name+noteSuffix); err != nil { // the note must not outlive what it tells of
 		return nil, err
 	}
 	sent, header, err := k.send(ctx, name, proof.recipients)
@@ -117,16 +117,16 @@ func (k *Keeper) take(ctx context.Context, name string, now time.Time) (*Taken, 
 	}
 	text, err := json.MarshalIndent(n, "", "  ")
 	if err == nil {
-		err = k.To.Put(ctx, name+noteSuffix, bytes.NewReader(append(text, '\n')))
+		err = k.Destination.Put(ctx, name+noteSuffix, bytes.NewReader(append(text, '\n')))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &Taken{Name: name, Bytes: report.Bytes, Verified: n.Verified}, nil
+	return &Info{Name: name, Bytes: report.Bytes, Verified: n.Verified}, nil
 }
 
 // send streams a new backup to the destination.
-func (k *Keeper) send(ctx context.Context, name string, recipients []age.Recipient) (*meter, Header, error) {
+func (k *Scheduler) send(ctx context.Context, name string, recipients []age.Recipient) (*meter, Header, error) {
 	header, body, err := k.Source()
 	if err != nil {
 		return nil, header, err
@@ -142,7 +142,7 @@ func (k *Keeper) send(ctx context.Context, name string, recipients []age.Recipie
 		}))
 	}()
 	sent := &meter{r: r, sum: sha256.New()}
-	err = k.To.Put(ctx, name, sent)
+	err = k.Destination.Put(ctx, name, sent)
 	if err == nil {
 		_, err = sent.Read(make([]byte, 1)) // a destination that stopped early has stored a part
 		if errors.Is(err, io.EOF) {
@@ -156,8 +156,8 @@ func (k *Keeper) send(ctx context.Context, name string, recipients []age.Recipie
 	return sent, header, err
 }
 
-func (k *Keeper) readBack(ctx context.Context, name string, identities []age.Identity) (Report, error) {
-	r, err := k.To.Get(ctx, name)
+func (k *Scheduler) readBack(ctx context.Context, name string, identities []age.Identity) (Report, error) {
+	r, err := k.Destination.Get(ctx, name)
 	if err != nil {
 		return Report{}, err
 	}
@@ -167,8 +167,8 @@ func (k *Keeper) readBack(ctx context.Context, name string, identities []age.Ide
 
 // read returns what is noted of a backup. A note that cannot be understood still
 // says that one was made.
-func (k *Keeper) read(ctx context.Context, h *kept) (*Taken, error) {
-	r, err := k.To.Get(ctx, h.name+noteSuffix)
+func (k *Scheduler) read(ctx context.Context, h *kept) (*Info, error) {
+	r, err := k.Destination.Get(ctx, h.name+noteSuffix)
 	if err != nil {
 		return nil, err
 	}
@@ -179,29 +179,29 @@ func (k *Keeper) read(ctx context.Context, h *kept) (*Taken, error) {
 	}
 	var n note
 	if json.Unmarshal(text, &n) != nil || n.Version > noteVersion {
-		return &Taken{Name: h.name, Verified: h.period}, nil
+		return &Info{Name: h.name, Verified: h.period}, nil
 	}
-	return &Taken{Name: h.name, Bytes: n.Bytes, Verified: n.Verified}, nil
+	return &Info{Name: h.name, Bytes: n.Bytes, Verified: n.Verified}, nil
 }
 
 // prune removes what the plan does not keep, and what was never verified and is
 // older than what now was. A backup goes before its note: what is left of a crash
 // in between is a note of nothing, which the next one removes.
-func (k *Keeper) prune(ctx context.Context, held []kept, newest string, now time.Time) error {
+func (k *Scheduler) prune(ctx context.Context, held []kept, newest string, now time.Time) error {
 	verified := 1 // newest
 	for _, h := range held {
 		keep := h.name >= newest
 		if h.noted && h.backup && h.name != newest {
 			verified++
-			keep = keep || k.Keep.wants(verified, now.Sub(h.period))
+			keep = keep || k.Retention.wants(verified, now.Sub(h.period))
 		}
 		if keep {
 			continue
 		}
-		if err := k.To.Delete(ctx, h.name); err != nil {
+		if err := k.Destination.Delete(ctx, h.name); err != nil {
 			return err
 		}
-		if err := k.To.Delete(ctx, h.name+noteSuffix); err != nil {
+		if err := k.Destination.Delete(ctx, h.name+noteSuffix); err != nil {
 			return err
 		}
 	}
@@ -209,8 +209,8 @@ func (k *Keeper) prune(ctx context.Context, held []kept, newest string, now time
 }
 
 // wants tells whether the nth newest backup, of that age, stays.
-func (p Keep) wants(nth int, age time.Duration) bool {
-	return p == Keep{} || nth <= p.Count || age < p.Age
+func (p Retention) wants(nth int, age time.Duration) bool {
+	return p == Retention{} || nth <= p.Count || age < p.Age
 }
 
 // Names at the destination: hub, beginning of the period, suffix. They sort by
@@ -221,8 +221,8 @@ const (
 	noteSuffix = ".verified"
 )
 
-func (k *Keeper) name(now time.Time) string {
-	return k.Hub.String() + "-" + now.UTC().Truncate(k.Every).Format(nameTime) + nameSuffix
+func (k *Scheduler) name(now time.Time) string {
+	return k.Hub.String() + "-" + now.UTC().Truncate(k.Interval).Format(nameTime) + nameSuffix
 }
 
 // kept is what the destination holds of one period.
@@ -234,7 +234,7 @@ type kept struct {
 
 // held picks this hub's backups out of what lies there, newest first. Everything
 // else is somebody else's.
-func (k *Keeper) held(names []string) []kept {
+func (k *Scheduler) held(names []string) []kept {
 	byName := map[string]*kept{}
 	var order []*kept
 	for _, full := range names {

@@ -25,16 +25,16 @@ var midnight = time.Date(2027, 3, 1, 0, 0, 0, 0, time.UTC)
 
 const day = 24 * time.Hour
 
-func is(err error, code backup.Code) bool { return errors.Is(err, &backup.Fault{Code: code}) }
+func is(err error, code backup.Code) bool { return errors.Is(err, &backup.Error{Code: code}) }
 
 // newKeeper keeps the fixture's state.
-func newKeeper(t testing.TB, plan backup.Plan) *backup.Keeper {
+func newKeeper(t testing.TB, plan backup.Schedule) *backup.Scheduler {
 	t.Helper()
 	m := backup.Machine(t, 20)
-	if plan.Every == 0 {
-		plan.Every = day
+	if plan.Interval == 0 {
+		plan.Interval = day
 	}
-	return &backup.Keeper{Plan: plan, Hub: backup.HubID, Source: func() (backup.Header, io.ReadCloser, error) {
+	return &backup.Scheduler{Schedule: plan, Hub: backup.HubID, Source: func() (backup.Header, io.ReadCloser, error) {
 		var b bytes.Buffer
 		err := store.WriteSnapshot(&b, m.Image())
 		return backup.HeaderOf(m), io.NopCloser(&b), err
@@ -64,7 +64,7 @@ func TestOneBackupAPeriod(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, d := range destinations(t) {
-		plan := backup.Plan{To: d, Recipients: []age.Recipient{id.Recipient()}}
+		plan := backup.Schedule{Destination: d, Recipients: []age.Recipient{id.Recipient()}}
 		one, two := newKeeper(t, plan), newKeeper(t, plan)
 		for _, look := range []struct{ at, made time.Duration }{
 			{time.Hour, time.Hour},
@@ -74,9 +74,9 @@ func TestOneBackupAPeriod(t *testing.T) {
 			{day + time.Minute, day},
 			{3 * day, 3 * day},
 		} {
-			taken := []*backup.Taken{}
-			for _, k := range []*backup.Keeper{one, two, one} {
-				got, err := k.Look(t.Context(), midnight.Add(look.at))
+			taken := []*backup.Info{}
+			for _, k := range []*backup.Scheduler{one, two, one} {
+				got, err := k.RunOnce(t.Context(), midnight.Add(look.at))
 				if err != nil {
 					t.Fatalf("%s: %v", name, err)
 				}
@@ -97,7 +97,7 @@ func TestOneBackupAPeriod(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if report, err := backup.Check(r, []age.Identity{id}); err != nil || report.Registers != 20 || !report.Sealed {
+		if report, err := backup.Check(r, []age.Identity{id}); err != nil || report.Registers != 20 || !report.Encrypted {
 			t.Errorf("%s: %+v, %v", name, report, err)
 		}
 		r.Close()
@@ -121,9 +121,9 @@ func TestPrune(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	k := newKeeper(t, backup.Plan{To: d, Keep: backup.Keep{Count: 3}})
+	k := newKeeper(t, backup.Schedule{Destination: d, Retention: backup.Retention{Count: 3}})
 	for i := range 5 {
-		if _, err := k.Look(t.Context(), midnight.Add(time.Duration(i)*day)); err != nil {
+		if _, err := k.RunOnce(t.Context(), midnight.Add(time.Duration(i)*day)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -140,8 +140,8 @@ func TestPrune(t *testing.T) {
 	}
 	before := names(t, d)
 	k.Source = func() (backup.Header, io.ReadCloser, error) { return backup.Header{}, nil, store.ErrClosed }
-	k.Keep = backup.Keep{Count: 1}
-	if _, err := k.Look(t.Context(), midnight.Add(30*day)); !errors.Is(err, store.ErrClosed) {
+	k.Retention = backup.Retention{Count: 1}
+	if _, err := k.RunOnce(t.Context(), midnight.Add(30*day)); !errors.Is(err, store.ErrClosed) {
 		t.Errorf("no source: %v", err)
 	}
 	if got := names(t, d); !slices.Equal(got, before) {
@@ -153,13 +153,13 @@ func TestPrune(t *testing.T) {
 func TestKeepRules(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		d := backuptest.NewMemory()
-		keep := backup.Keep{
+		keep := backup.Retention{
 			Count: rapid.IntRange(0, 5).Draw(rt, "count"), Age: time.Duration(rapid.IntRange(0, 9).Draw(rt, "days")) * day,
 		}
 		days := slices.Sorted(slices.Values(rapid.SliceOfNDistinct(rapid.IntRange(0, 12), 1, 6, rapid.ID).Draw(rt, "looks")))
-		k := newKeeper(t, backup.Plan{To: d, Keep: keep})
+		k := newKeeper(t, backup.Schedule{Destination: d, Retention: keep})
 		for _, n := range days {
-			if _, err := k.Look(context.Background(), midnight.Add(time.Duration(n)*day)); err != nil {
+			if _, err := k.RunOnce(context.Background(), midnight.Add(time.Duration(n)*day)); err != nil {
 				rt.Fatal(err)
 			}
 		}
@@ -167,7 +167,7 @@ func TestKeepRules(t *testing.T) {
 		last := days[len(days)-1]
 		for i, n := range days {
 			nth := len(days) - i
-			if keep == (backup.Keep{}) || nth == 1 || nth <= keep.Count || time.Duration(last-n)*day < keep.Age {
+			if keep == (backup.Retention{}) || nth == 1 || nth <= keep.Count || time.Duration(last-n)*day < keep.Age {
 				name := fmt.Sprintf("%s-202703%02dT000000Z.backup", backup.HubID, n+1)
 				want = append(want, name, name+".verified")
 			}
@@ -182,14 +182,14 @@ func TestKeepRules(t *testing.T) {
 // is made again; the old ones stay meanwhile.
 func TestUnverified(t *testing.T) {
 	b := backuptest.NewBucket(t)
-	k := newKeeper(t, backup.Plan{To: backup.NewS3(b.Config()), Keep: backup.Keep{Count: 1}})
-	first, err := k.Look(t.Context(), midnight)
+	k := newKeeper(t, backup.Schedule{Destination: backup.NewS3(b.Config()), Retention: backup.Retention{Count: 1}})
+	first, err := k.RunOnce(t.Context(), midnight)
 	if err != nil {
 		t.Fatal(err)
 	}
 	b.Truncate(true)
 	for range 2 {
-		newest, err := k.Look(t.Context(), midnight.Add(day))
+		newest, err := k.RunOnce(t.Context(), midnight.Add(day))
 		if !is(err, backup.CodeUnverified) || newest == nil || *newest != *first {
 			t.Errorf("truncated: %+v, %v", newest, err)
 		}
@@ -209,17 +209,17 @@ func TestUnverified(t *testing.T) {
 		}
 		return true
 	})
-	if _, err := k.Look(t.Context(), midnight.Add(day)); !is(err, backup.CodeUnverified) {
+	if _, err := k.RunOnce(t.Context(), midnight.Add(day)); !is(err, backup.CodeUnverified) {
 		t.Errorf("another backup: %v", err)
 	}
 	b.Fail(nil)
-	if held := names(t, k.To); len(held) != 3 {
+	if held := names(t, k.Destination); len(held) != 3 {
 		t.Errorf("the old one is gone: %q", held)
 	}
-	if newest, err := k.Look(t.Context(), midnight.Add(day)); err != nil || *newest == *first {
+	if newest, err := k.RunOnce(t.Context(), midnight.Add(day)); err != nil || *newest == *first {
 		t.Errorf("made again: %+v, %v", newest, err)
 	}
-	if held := names(t, k.To); len(held) != 2 {
+	if held := names(t, k.Destination); len(held) != 2 {
 		t.Errorf("left: %q", held)
 	}
 }
@@ -233,21 +233,21 @@ func (l lazy) Put(ctx context.Context, name string, r io.Reader) error {
 
 func TestDestinationThatStopsEarly(t *testing.T) {
 	d := backup.NewDirectory(t.TempDir())
-	k := newKeeper(t, backup.Plan{To: lazy{d}})
-	if _, err := k.Look(t.Context(), midnight); err == nil || !strings.Contains(err.Error(), "did not take all of it") {
+	k := newKeeper(t, backup.Schedule{Destination: lazy{d}})
+	if _, err := k.RunOnce(t.Context(), midnight); err == nil || !strings.Contains(err.Error(), "did not take all of it") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestBrokenSource(t *testing.T) {
 	for name, d := range destinations(t) {
-		k := newKeeper(t, backup.Plan{To: d})
+		k := newKeeper(t, backup.Schedule{Destination: d})
 		source := k.Source
 		k.Source = func() (backup.Header, io.ReadCloser, error) {
 			h, body, err := source()
 			return h, io.NopCloser(io.MultiReader(io.LimitReader(body, 500), brokenReader{})), err
 		}
-		if _, err := k.Look(t.Context(), midnight); !errors.Is(err, fs.ErrClosed) {
+		if _, err := k.RunOnce(t.Context(), midnight); !errors.Is(err, fs.ErrClosed) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if held := names(t, d); len(held) > 0 {
@@ -264,15 +264,15 @@ func (brokenReader) Read([]byte) (int, error) { return 0, fs.ErrClosed }
 func TestNotesOfOthers(t *testing.T) {
 	for _, text := range []string{`{"version": 2}`, `{"version": 1`, ""} {
 		d := backup.NewDirectory(t.TempDir())
-		k := newKeeper(t, backup.Plan{To: d})
-		if _, err := k.Look(t.Context(), midnight); err != nil {
+		k := newKeeper(t, backup.Schedule{Destination: d})
+		if _, err := k.RunOnce(t.Context(), midnight); err != nil {
 			t.Fatal(err)
 		}
 		note := names(t, d)[1]
 		if err := d.Put(t.Context(), note, strings.NewReader(text)); err != nil {
 			t.Fatal(err)
 		}
-		got, err := k.Look(t.Context(), midnight.Add(time.Hour))
+		got, err := k.RunOnce(t.Context(), midnight.Add(time.Hour))
 		if err != nil || !got.Verified.Equal(midnight) || len(names(t, d)) != 2 {
 			t.Errorf("%q: %+v, %v", text, got, err)
 		}
@@ -282,7 +282,7 @@ func TestNotesOfOthers(t *testing.T) {
 // A look whose context ends stops, wherever it is.
 func TestLookIsCancelled(t *testing.T) {
 	b := backuptest.NewBucket(t)
-	k := newKeeper(t, backup.Plan{To: backup.NewS3(b.Config())})
+	k := newKeeper(t, backup.Schedule{Destination: backup.NewS3(b.Config())})
 	for calls := 0; ; calls++ {
 		ctx, cancel := context.WithCancel(t.Context())
 		seen := 0
@@ -292,7 +292,7 @@ func TestLookIsCancelled(t *testing.T) {
 			}
 			return false
 		})
-		_, err := k.Look(ctx, midnight.Add(time.Duration(calls)*day))
+		_, err := k.RunOnce(ctx, midnight.Add(time.Duration(calls)*day))
 		cancel()
 		if err == nil {
 			if calls < 5 {
@@ -308,9 +308,9 @@ func TestLookIsCancelled(t *testing.T) {
 
 // A hub that is founded during a look leaves no backup under the name of no hub.
 func TestLookBeforeTheFounding(t *testing.T) {
-	k := newKeeper(t, backup.Plan{To: backuptest.NewMemory()})
+	k := newKeeper(t, backup.Schedule{Destination: backuptest.NewMemory()})
 	clear(k.Hub[:])
-	if _, err := k.Look(t.Context(), midnight); !is(err, backup.CodeUnfounded) || len(names(t, k.To)) > 0 {
-		t.Errorf("%v, and it left %q", err, names(t, k.To))
+	if _, err := k.RunOnce(t.Context(), midnight); !is(err, backup.CodeUninitialized) || len(names(t, k.Destination)) > 0 {
+		t.Errorf("%v, and it left %q", err, names(t, k.Destination))
 	}
 }

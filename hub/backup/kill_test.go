@@ -26,7 +26,7 @@ func TestMain(m *testing.M) {
 	}
 	b, err := oldBackup()
 	if err == nil {
-		_, err = Restore(bytes.NewReader(b), Target{Dir: dir, Hub: hubID, Node: "n1", Random: rand.Reader, MemTableBytes: 1 << 20})
+		_, err = Restore(bytes.NewReader(b), RestoreOptions{Dir: dir, Hub: hubID, Node: "n1", Random: rand.Reader, MemTableBytes: 1 << 20})
 	}
 	if err != nil {
 		println(err.Error())

@@ -18,7 +18,7 @@ import (
 // Report is what Check found in a backup.
 type Report struct {
 	Header
-	store.Checked
+	store.Summary
 	// Bytes and SHA256 are of the whole file, as it is stored.
 	Bytes  int64
 	SHA256 [sha256.Size]byte
@@ -30,7 +30,7 @@ type Report struct {
 func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta, err error) {
 	f, err := open(r, identities)
 	if err != nil {
-		if errors.Is(err, &Fault{Code: CodeSealed}) {
+		if errors.Is(err, &Error{Code: CodeEncrypted}) {
 			return f.header, nil, nil
 		}
 		return Header{}, nil, err
@@ -61,7 +61,7 @@ func Check(r io.Reader, identities []age.Identity) (Report, error) {
 	if err != nil {
 		return Report{}, f.coded(err)
 	}
-	return Report{Header: f.header, Checked: checked, Bytes: whole.n, SHA256: [sha256.Size]byte(whole.sum.Sum(nil))}, nil
+	return Report{Header: f.header, Summary: checked, Bytes: whole.n, SHA256: [sha256.Size]byte(whole.sum.Sum(nil))}, nil
 }
 
 // Load reads a backup into memory and checks all of it, as Check does and by
@@ -118,7 +118,7 @@ type file struct {
 }
 
 // open reads up to the body. If the backup is sealed and identities is empty, the
-// error is CodeSealed and the header is there all the same.
+// error is CodeEncrypted and the header is there all the same.
 func open(r io.Reader, identities []age.Identity) (*file, error) {
 	f := &file{source: &source{r: r}}
 	var head []byte
@@ -127,14 +127,14 @@ func open(r io.Reader, identities []age.Identity) (*file, error) {
 		return f, err
 	}
 	f.body = f.source
-	if f.header.Sealed {
+	if f.header.Encrypted {
 		if len(identities) == 0 {
-			return f, fault(CodeSealed, errors.New("the backup is encrypted"))
+			return f, fault(CodeEncrypted, errors.New("the backup is encrypted"))
 		}
 		var mismatch *age.NoIdentityMatchError
 		f.body, err = age.Decrypt(f.source, identities...)
 		if errors.As(err, &mismatch) {
-			return f, fault(CodeIdentity, err)
+			return f, fault(CodeWrongIdentity, err)
 		}
 		if err != nil {
 			return f, f.coded(err)
@@ -157,8 +157,8 @@ func (f *file) coded(err error) error {
 		return fmt.Errorf("read the backup: %w", f.source.err)
 	}
 	err = coded(err)
-	var known *Fault
-	if err != nil && f.header.Sealed && !errors.As(err, &known) {
+	var known *Error
+	if err != nil && f.header.Encrypted && !errors.As(err, &known) {
 		return fault(CodeDamaged, err) // age has no type for it
 	}
 	return err

@@ -14,20 +14,20 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// Rescue is the order to make a hub of its own out of one node, because a majority
+// RecoverOptions is the order to make a hub of its own out of one node, because a majority
 // of its nodes is lost for good.
-type Rescue struct {
+type RecoverOptions struct {
 	// Dir, Hub and Node are of the node that is left and does not run.
 	Dir  string
 	Hub  command.HubID
 	Node string
 	// DryRun only looks.
 	DryRun bool
-	// Why is kept with the names of the lost nodes, which nobody gets again.
-	Why string
-	// Runs says why one of the other nodes, which is reached at that address, is not
+	// Reason is kept with the names of the lost nodes, which nobody gets again.
+	Reason string
+	// CheckPeerStopped says why one of the other nodes, which is reached at that address, is not
 	// lost; nil: nobody asks.
-	Runs func(node, address string) error
+	CheckPeerStopped func(node, address string) error
 	// Random gives the new epoch, Now the clock of the entries that are added.
 	Random io.Reader
 	Now    func() time.Time
@@ -35,26 +35,26 @@ type Rescue struct {
 	MemTableBytes int64 // of the store; 0 means its own default
 }
 
-// Rescued says what a node holds, and what Rescue made of it.
-type Rescued struct {
-	// Finished: an earlier rescue had been cut short and is complete now. Nothing
+// RecoverResult says what a node holds, and what Rescue made of it.
+type RecoverResult struct {
+	// Resumed: an earlier rescue had been cut short and is complete now. Nothing
 	// else is known then.
-	Finished bool
+	Resumed bool
 
 	Hub     command.HubID
 	Members []replica.Member // as the node knows them
 	// Epoch ends at entry Certain, the node's newest checkpoint: all of it was committed.
 	// Behind it the log holds Behind entries, up to Last of LastTerm, of which the
 	// node does not know whether the others acknowledged them. They stay.
-	Epoch                   crdt.Epoch
-	Certain, Last, LastTerm uint64
-	Behind                  int
-	Pacts                   []command.PactDigest
+	Epoch                                crdt.Epoch
+	CheckpointIndex, LastIndex, LastTerm uint64
+	Replayed                             int
+	Pacts                                []command.PactDigest
 	// NewEpoch began at entry NewIndex; Kept is where the old content is. Zero after
 	// a dry run.
-	NewEpoch crdt.Epoch
-	NewIndex uint64
-	Kept     string
+	NewEpoch   crdt.Epoch
+	NewIndex   uint64
+	ArchiveDir string
 }
 
 // termsMargin is how far from the end of all terms a rescue leaves a hub.
@@ -68,32 +68,32 @@ const termsMargin = math.MaxUint64 - termStep
 // are applied again behind the fork: they get positions of the new epoch, which no
 // subscriber takes for ones that it has seen. What this node never had, agents bring
 // back.
-func Recover(r *Rescue) (Rescued, error) {
+func Recover(r *RecoverOptions) (RecoverResult, error) {
 	if !r.DryRun {
-		if did, err := replica.FinishSwitch(r.Dir); did || err != nil {
-			return Rescued{Finished: did, Hub: r.Hub}, err
+		if did, err := replica.FinishReplace(r.Dir); did || err != nil {
+			return RecoverResult{Resumed: did, Hub: r.Hub}, err
 		}
 	}
 	s, err := replica.OpenSurvivor(r.Dir, r.Node, r.MemTableBytes)
 	switch {
-	case errors.Is(err, replica.ErrRuns):
-		return Rescued{}, fault(CodeRuns, err)
-	case errors.Is(err, replica.ErrNothing):
-		return Rescued{}, fault(CodeUnfounded, err)
+	case errors.Is(err, replica.ErrInUse):
+		return RecoverResult{}, fault(CodeNodeRunning, err)
+	case errors.Is(err, replica.ErrNoState):
+		return RecoverResult{}, fault(CodeUninitialized, err)
 	case err != nil:
-		return Rescued{}, fmt.Errorf("recover: %w", err)
+		return RecoverResult{}, fmt.Errorf("recover: %w", err)
 	}
 	out, err := r.recover(s)
 	return out, errors.Join(err, s.Close())
 }
 
-func (r *Rescue) recover(s *replica.Survivor) (Rescued, error) {
+func (r *RecoverOptions) recover(s *replica.Survivor) (RecoverResult, error) {
 	m := s.State
 	begun, err := begin(s, m)
 	if err != nil {
-		return Rescued{}, fmt.Errorf("recover: %w", err)
+		return RecoverResult{}, fmt.Errorf("recover: %w", err)
 	}
-	out := Rescued{Members: s.Members, Certain: m.Index(), Last: s.Last, LastTerm: s.LastTerm}
+	out := RecoverResult{Members: s.Members, CheckpointIndex: m.Index(), LastIndex: s.LastIndex, LastTerm: s.LastTerm}
 	out.Hub, out.Epoch = m.Hub()
 	if err := r.accepts(s, &out); err != nil {
 		return out, err
@@ -114,8 +114,8 @@ func (r *Rescue) recover(s *replica.Survivor) (Rescued, error) {
 		out.NewEpoch, out.NewIndex = 0, 0
 		return out, nil
 	}
-	out.Kept = "lost-" + out.Epoch.String()
-	return out, s.Replace(replica.Planted{Node: r.Node, State: image, Term: s.Term + termStep, MemTableBytes: r.MemTableBytes}, out.Kept)
+	out.ArchiveDir = "lost-" + out.Epoch.String()
+	return out, s.Replace(replica.SeedOptions{Node: r.Node, State: image, Term: s.Term + termStep, MemTableBytes: r.MemTableBytes}, out.ArchiveDir)
 }
 
 // begin applies what founds the hub, if no checkpoint holds that yet, and returns
@@ -123,7 +123,7 @@ func (r *Rescue) recover(s *replica.Survivor) (Rescued, error) {
 func begin(s *replica.Survivor, m *state.Machine) (index uint64, err error) {
 	index = m.Index()
 	found := errors.New("founded")
-	err = s.Behind(func(at uint64, e command.Entry) error {
+	err = s.ReplayLog(func(at uint64, e command.Entry) error {
 		if hub, _ := m.Hub(); !hub.IsZero() {
 			return found
 		}
@@ -147,33 +147,33 @@ func apply(m *state.Machine, index uint64, e command.Entry) error {
 }
 
 // accepts guards against the wrong node, and against a hub that needs no rescue.
-func (r *Rescue) accepts(s *replica.Survivor, out *Rescued) error {
+func (r *RecoverOptions) accepts(s *replica.Survivor, out *RecoverResult) error {
 	others := slices.ContainsFunc(s.Members, func(m replica.Member) bool { return m.Voter && m.Node != r.Node })
 	switch {
 	case out.Hub.IsZero():
-		return fault(CodeUnfounded, errors.New("the node holds no hub"))
+		return fault(CodeUninitialized, errors.New("the node holds no hub"))
 	case out.Hub != r.Hub:
 		return fault(CodeOtherHub, fmt.Errorf("the directory is of hub %s, this node's certificate of hub %s", out.Hub, r.Hub))
 	case !others:
-		return fault(CodeWhole, fmt.Errorf("node %s is the hub's only voter", r.Node))
-	case s.Term > termsMargin || s.Last > math.MaxUint64-termStep:
-		return fault(CodeDamaged, fmt.Errorf("entry %d of term %d", s.Last, s.Term))
+		return fault(CodeNotNeeded, fmt.Errorf("node %s is the hub's only voter", r.Node))
+	case s.Term > termsMargin || s.LastIndex > math.MaxUint64-termStep:
+		return fault(CodeDamaged, fmt.Errorf("entry %d of term %d", s.LastIndex, s.Term))
 	}
 	return nil
 }
 
 // replay forks the state and applies what the log holds behind it, moved by the
 // entry of the fork.
-func (r *Rescue) replay(s *replica.Survivor, m *state.Machine, begun uint64, out *Rescued) error {
+func (r *RecoverOptions) replay(s *replica.Survivor, m *state.Machine, begun uint64, out *RecoverResult) error {
 	fork := command.Entry{Commands: []command.Command{&command.Fork{Parent: out.Epoch, Child: out.NewEpoch}}}
 	if result := m.Apply(begun+1, fork); result.Skipped || result.Commands[0].Reason != "" {
 		return fmt.Errorf("the state does not fork: %+v", result)
 	}
-	return s.Behind(func(index uint64, e command.Entry) error {
+	return s.ReplayLog(func(index uint64, e command.Entry) error {
 		if index <= begun {
 			return nil
 		}
-		out.Behind++
+		out.Replayed++
 		e.Commands = carried(e.Commands, out.Epoch, out.NewEpoch)
 		return apply(m, index+1, e)
 	})
@@ -202,8 +202,8 @@ func carried(commands []command.Command, from, to crdt.Epoch) []command.Command 
 }
 
 // mayEnd asks whether the others are gone.
-func (r *Rescue) mayEnd(roster *state.Membership, members []replica.Member) error {
-	if r.Runs == nil {
+func (r *RecoverOptions) mayEnd(roster *state.Membership, members []replica.Member) error {
+	if r.CheckPeerStopped == nil {
 		return nil
 	}
 	for _, m := range members {
@@ -211,7 +211,7 @@ func (r *Rescue) mayEnd(roster *state.Membership, members []replica.Member) erro
 		if m.Node == r.Node || !known || !n.Announced() {
 			continue
 		}
-		if err := r.Runs(m.Node, n.NodeAddress); err != nil {
+		if err := r.CheckPeerStopped(m.Node, n.NodeAddress); err != nil {
 			return err
 		}
 	}
@@ -220,11 +220,11 @@ func (r *Rescue) mayEnd(roster *state.Membership, members []replica.Member) erro
 
 // forget removes the others for good: whoever comes back under such a name is told
 // so, and ends.
-func (r *Rescue) forget(m *state.Machine, members []replica.Member) {
+func (r *RecoverOptions) forget(m *state.Machine, members []replica.Member) {
 	e := command.Entry{TimeMillis: r.Now().UnixMilli()}
 	for _, other := range members {
 		if other.Node != r.Node {
-			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: r.Why})
+			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: r.Reason})
 		}
 	}
 	m.Apply(m.Index()+1, e)

@@ -21,8 +21,8 @@ import (
 // forgotten in the old cluster can then never be taken for one of the new.
 const termStep = replica.RestoreTermStep
 
-// Target is what a backup is restored into.
-type Target struct {
+// RestoreOptions is what a backup is restored into.
+type RestoreOptions struct {
 	// Dir of the node, which is stopped: empty, not there, or left by a restore that
 	// did not end.
 	Dir string
@@ -31,9 +31,9 @@ type Target struct {
 	Node string
 	// NewCluster lets the backup of another hub become the beginning of this one.
 	NewCluster bool
-	// Runs says why a node that the backup knows, and that is reached at that address,
+	// CheckPeerStopped says why a node that the backup knows, and that is reached at that address,
 	// goes on as the hub that the backup is of; nil: nobody asks.
-	Runs func(node, address string) error
+	CheckPeerStopped func(node, address string) error
 	// Identities open a sealed backup.
 	Identities []age.Identity
 	// Random gives the new epoch.
@@ -42,8 +42,8 @@ type Target struct {
 	MemTableBytes int64 // of the store; 0 means its own default
 }
 
-// Restored says what a restore made.
-type Restored struct {
+// RestoreResult says what a restore made.
+type RestoreResult struct {
 	Header
 	// Epoch that begins, in place of Header.Epoch, and the entry that began it.
 	NewEpoch crdt.Epoch
@@ -60,48 +60,48 @@ type Restored struct {
 // restored hub could speak in the old one's name, and the fork happens once,
 // however many nodes join and whoever leads. A crash leaves a directory that no
 // hub opens and that Restore takes again.
-func Restore(r io.Reader, to Target) (Restored, error) {
+func Restore(r io.Reader, to RestoreOptions) (RestoreResult, error) {
 	h, m, err := Load(r, to.Identities)
 	if err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	if err := to.accepts(&h); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	if err := to.alone(m.Membership()); err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	child, err := newEpoch(to.Random, h.Epoch)
 	if err != nil {
-		return Restored{}, err
+		return RestoreResult{}, err
 	}
 	index := h.Index + 1
 	result := m.Apply(index, command.Entry{Commands: []command.Command{&command.Fork{Parent: h.Epoch, Child: child}}})
 	if result.Skipped || result.Commands[0].Reason != "" {
-		return Restored{}, fmt.Errorf("backup: the state does not fork: %+v", result)
+		return RestoreResult{}, fmt.Errorf("backup: the state does not fork: %+v", result)
 	}
 	img := m.Image()
 	img.Meta.Hub = to.Hub
 	// Names of nodes and their tokens belong to the cluster that was: in this one
 	// nobody but this node has been anybody, and all may join under their old names.
 	img.Membership, img.Meta.MembershipDigest = nil, [sha256.Size]byte{}
-	err = replica.Seed(replica.Planted{
+	err = replica.Seed(replica.SeedOptions{
 		Dir: to.Dir, Node: to.Node, State: img, Term: h.Term + termStep, MemTableBytes: to.MemTableBytes,
 	})
 	if errors.Is(err, replica.ErrNotEmpty) {
-		return Restored{}, fault(CodeNotEmpty, err)
+		return RestoreResult{}, fault(CodeNotEmpty, err)
 	}
 	if err != nil {
-		return Restored{}, fmt.Errorf("backup: restore: %w", err)
+		return RestoreResult{}, fmt.Errorf("backup: restore: %w", err)
 	}
-	return Restored{Header: h, NewEpoch: child, NewIndex: index, Pacts: img.Meta.Pacts}, nil
+	return RestoreResult{Header: h, NewEpoch: child, NewIndex: index, Pacts: img.Meta.Pacts}, nil
 }
 
 // accepts guards a hub against the state of another one.
-func (to *Target) accepts(h *Header) error {
+func (to *RestoreOptions) accepts(h *Header) error {
 	switch {
 	case h.Hub.IsZero() || h.Index == 0:
-		return fault(CodeUnfounded, errors.New("the backup is of a hub that was not founded"))
+		return fault(CodeUninitialized, errors.New("the backup is of a hub that was not founded"))
 	case h.Index == math.MaxUint64 || h.Term > math.MaxUint64-termStep:
 		return fault(CodeDamaged, fmt.Errorf("entry %d of term %d", h.Index, h.Term))
 	case to.Hub != h.Hub && !to.NewCluster:
@@ -114,15 +114,15 @@ func (to *Target) accepts(h *Header) error {
 
 // alone asks whether the nodes that the backup knows are gone. A copy of another hub
 // does not ask: that one goes on.
-func (to *Target) alone(known *state.Membership) error {
-	if to.Runs == nil || to.NewCluster {
+func (to *RestoreOptions) alone(known *state.Membership) error {
+	if to.CheckPeerStopped == nil || to.NewCluster {
 		return nil
 	}
 	for _, n := range known.Nodes {
 		if n.Name == to.Node || !n.Announced() {
 			continue
 		}
-		if err := to.Runs(n.Name, n.NodeAddress); err != nil {
+		if err := to.CheckPeerStopped(n.Name, n.NodeAddress); err != nil {
 			return err
 		}
 	}

@@ -17,15 +17,15 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func target(t testing.TB) Target {
+func target(t testing.TB) RestoreOptions {
 	t.Helper()
-	return Target{
+	return RestoreOptions{
 		Dir: filepath.Join(t.TempDir(), "n1"), Hub: hubID, Node: "n1", Random: rand.Reader, MemTableBytes: 1 << 20,
 	}
 }
 
 // held reads the state that a restored directory holds.
-func held(t testing.TB, to Target) *state.Machine {
+func held(t testing.TB, to RestoreOptions) *state.Machine {
 	t.Helper()
 	s, err := store.Open(filepath.Join(to.Dir, "state"), store.Options{MemTableBytes: 1 << 20})
 	if err != nil {
@@ -92,18 +92,18 @@ func TestRestoreIsGuarded(t *testing.T) {
 	}
 	for name, c := range map[string]struct {
 		b      []byte
-		change func(*Target)
+		change func(*RestoreOptions)
 		want   Code
 	}{
-		"another hub":        {b, func(to *Target) { to.Hub[0]++ }, CodeOtherHub},
-		"own hub as another": {b, func(to *Target) { to.NewCluster = true }, CodeSameHub},
-		"in use":             {b, func(to *Target) { to.Dir = full }, CodeNotEmpty},
-		"cut off":            {b[:len(b)-1], func(*Target) {}, CodeDamaged},
-		"no backup":          {[]byte("nothing of the kind, though long enough"), func(*Target) {}, CodeForeign},
-		"newer":              {newer, func(*Target) {}, CodeNewer},
-		"sealed":             {encode(t, m, identity(t).Recipient()), func(*Target) {}, CodeSealed},
-		"unfounded":          {encode(t, unfounded), func(*Target) {}, CodeUnfounded},
-		"no terms left":      {beyond.Bytes(), func(*Target) {}, CodeDamaged},
+		"another hub":        {b, func(to *RestoreOptions) { to.Hub[0]++ }, CodeOtherHub},
+		"own hub as another": {b, func(to *RestoreOptions) { to.NewCluster = true }, CodeSameHub},
+		"in use":             {b, func(to *RestoreOptions) { to.Dir = full }, CodeNotEmpty},
+		"cut off":            {b[:len(b)-1], func(*RestoreOptions) {}, CodeDamaged},
+		"no backup":          {[]byte("nothing of the kind, though long enough"), func(*RestoreOptions) {}, CodeNotBackup},
+		"newer":              {newer, func(*RestoreOptions) {}, CodeNewer},
+		"sealed":             {encode(t, m, identity(t).Recipient()), func(*RestoreOptions) {}, CodeEncrypted},
+		"unfounded":          {encode(t, unfounded), func(*RestoreOptions) {}, CodeUninitialized},
+		"no terms left":      {beyond.Bytes(), func(*RestoreOptions) {}, CodeDamaged},
 	} {
 		to := target(t)
 		c.change(&to)

@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/hub/admin"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -87,7 +87,7 @@ func EnrolKey(ctx context.Context, address string, t Token, nodes, agents string
 		return Granted{}, fmt.Errorf("enrol: %w", err)
 	}
 	client := admin.NewNodeClient(address, func(ctx context.Context) (net.Conn, error) {
-		return replica.DialEnrol(ctx, address, t.Hub, roots)
+		return transport.DialEnroll(ctx, address, t.Hub, roots)
 	})
 	ask := admin.Enrol{
 		ID: t.ID, Secret: t.Secret, Node: t.Node, Nodes: nodes, Agents: agents, Signs: own != nil,

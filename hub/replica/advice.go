@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -19,9 +20,9 @@ var replaceable = []error{store.ErrDamaged, ErrLogCorrupt, ErrSnapshotCorrupt, E
 // leaders of one term could each find a majority.
 func advise(node string, err error) error {
 	if errors.Is(err, ErrDirectoryLost) {
-		return LostDirectory(node, err)
+		return ExplainDirectoryLost(node, err)
 	}
-	if errors.Is(err, ErrDiskLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
+	if errors.Is(err, disk.ErrLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
 		return fmt.Errorf("%w\n  lost: nothing\n  next: free some space on the volume or enlarge it, and start %s again", err, node)
 	}
 	for _, cause := range replaceable {
@@ -39,8 +40,8 @@ func advise(node string, err error) error {
 	return err
 }
 
-// LostDirectory adds the remedy to an error that wraps ErrDirectoryLost.
-func LostDirectory(node string, err error) error {
+// ExplainDirectoryLost adds the remedy to an error that wraps ErrDirectoryLost.
+func ExplainDirectoryLost(node string, err error) error {
 	return fmt.Errorf("%w\n  lost: nothing, while a majority of the other nodes is whole\n"+
 		"  next: mount the volume with the node's current directory and start it again; if that directory is gone, "+
 		"run at another node: entente hub replace %s --by NEW -f FILE", err, node)

@@ -22,7 +22,7 @@ func TestDamageNamesReplace(t *testing.T) {
 	if got := advise("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), "replace") {
 		t.Errorf("what is no damage: %v", got)
 	}
-	scrubbed := advise("n2", fmt.Errorf("%w: %w", ErrRotten, ErrLogCorrupt)).Error()
+	scrubbed := advise("n2", fmt.Errorf("%w: %w", ErrScrubFailed, ErrLogCorrupt)).Error()
 	if !strings.Contains(scrubbed, next) || strings.Count(scrubbed, "empty") != strings.Count(scrubbed, "do not empty") {
 		t.Errorf("after a scrub: %s", scrubbed)
 	}

@@ -27,9 +27,9 @@ var ErrDisputed = errors.New("the hub's nodes hold different states and no major
 	"start the nodes that are missing; if they are lost for good, remove them, " +
 	"and let a node join under a new name in the place of the one whose state is wrong")
 
-// AuditMissesMax is how many audits in a row may pass this replica by before the
+// MaxMissedAudits is how many audits in a row may pass this replica by before the
 // check counts as failed.
-const AuditMissesMax = 3
+const MaxMissedAudits = 3
 
 // An audit takes two steps. The entry Audit makes every replica remember its
 // digests; at the next interval the leader asks each member what it remembers, and
@@ -260,5 +260,5 @@ func (r *Replica) expel(cause error) {
 	if err := r.TransferLeadership(); err != nil {
 		r.cfg.Log.Warn("leadership is not handed over", "error", err)
 	}
-	r.latch.trip(cause)
+	r.latch.Trip(cause)
 }

@@ -100,7 +100,7 @@ func TestDisputeStopsAcks(t *testing.T) {
 	corrupt(t, wrong)
 	eventually(t, "dispute", func() bool {
 		r := c.leader()
-		_, err := r.Start(publish(11, 1))
+		_, err := r.ProposeAsync(publish(11, 1))
 		return errors.Is(err, ErrDisputed) && r.Status().Disputed
 	})
 	eventually(t, "dispute on both", func() bool {

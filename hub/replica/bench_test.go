@@ -13,6 +13,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 )
 
@@ -41,7 +42,7 @@ func BenchmarkPublish(b *testing.B) {
 				if len(flying) == window {
 					settle()
 				}
-				wait, err := leader.Start(publish(seq+1, batch))
+				wait, err := leader.ProposeAsync(publish(seq+1, batch))
 				if err != nil {
 					b.Fatal(err)
 				}
@@ -88,7 +89,7 @@ func BenchmarkRaftPort(b *testing.B) {
 	b.Run("apply", func(b *testing.B) {
 		b.SetBytes(int64(len(data)))
 		for b.Loop() {
-			m := &machine{state: state.New(), latch: newLatch(func(error) {}), advanced: func([]crdt.Pact) {}}
+			m := &machine{state: state.New(), latch: failstop.New(func(error) {}), advanced: func([]crdt.Pact) {}}
 			found := command.Entry{TimeMillis: 1, Commands: founding()}
 			m.apply(&raft.Log{Index: 1, Data: found.Encode()})
 			if got := m.apply(&raft.Log{Index: 2, Data: data}); len(got.Commands) == 0 || got.Commands[0].Ops[0].Outcome != state.OutcomeApplied {

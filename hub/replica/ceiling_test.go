@@ -35,7 +35,7 @@ func TestCeilingCommits(t *testing.T) {
 		}()
 		nodes = append(nodes, c)
 	}
-	if err := nodes[0].replica.Stand(); err != nil {
+	if err := nodes[0].replica.StartElection(); err != nil {
 		t.Fatal(err)
 	}
 	var leader *Ceiling

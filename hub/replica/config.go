@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -26,34 +27,34 @@ type Config struct {
 	// AddressOf resolves a node's name to host:port, at each dial.
 	AddressOf func(node string) (string, error)
 	// Security of the raft port; nil means plain TCP.
-	Security *Security
-	// Aside, if set, takes connections to the node port that speak another
-	// protocol than raft: ProtocolNode from a node with a certificate of this hub, and
-	// ProtocolEnrol from anybody. It must not wait, and owns the connection.
-	Aside func(protocol string, conn *tls.Conn)
-	// Newest is the newest kind that a command may need (command.RequiredVersion) to be
+	Security *transport.Security
+	// HandleProtocol, if set, takes connections to the node port that speak another
+	// protocol than raft: transport.ProtocolNode from a node with a certificate of this hub, and
+	// transport.ProtocolEnroll from anybody. It must not wait, and owns the connection.
+	HandleProtocol func(protocol string, conn *tls.Conn)
+	// FeatureVersion is the newest kind that a command may need (command.RequiredVersion) to be
 	// proposed until Allow says otherwise; 0 means every kind.
-	Newest command.Kind
-	// Removed, if set, says which nodes have left for good: they may not speak raft.
-	Removed func(node string) bool
+	FeatureVersion command.Kind
+	// IsRemoved, if set, says which nodes have left for good: they may not speak raft.
+	IsRemoved func(node string) bool
 	// Voters found the cluster if this node holds no state yet. Every founding
 	// node must be given the same list. Nil on nodes that join later.
 	Voters []string
 
 	// Now is the clock that goes into entries while this node leads.
 	Now func() time.Time
-	// DriftMax is how far a stamp may be ahead of that clock.
-	DriftMax time.Duration
+	// MaxDrift is how far a stamp may be ahead of that clock.
+	MaxDrift time.Duration
 	Log      *slog.Logger
 	// Exit is called once, when the replica has stopped itself for good; see
-	// ErrStopped. A process ends here. It must not call Close and wait for it.
+	// failstop.ErrStopped. A process ends here. It must not call Close and wait for it.
 	Exit func(error)
-	// Committed, if set, is told how long each entry of this leader took from
+	// OnCommit, if set, is told how long each entry of this leader took from
 	// being proposed to being applied, and how many commands it joined.
-	Committed func(took time.Duration, commands int)
-	// Synced, if set, is told how long each write of log entries took to be durable
+	OnCommit func(took time.Duration, commands int)
+	// OnSync, if set, is told how long each write of log entries took to be durable
 	// on this node. It must not wait.
-	Synced func(took time.Duration)
+	OnSync func(took time.Duration)
 
 	HeartbeatTimeout time.Duration // also the election timeout
 	LeaderLease      time.Duration
@@ -69,7 +70,7 @@ type Config struct {
 	TrailingBytes      int64         // of log kept below a checkpoint for slow peers
 	MemTableBytes      int64         // of the store; 0 means its own default
 	SegmentBytes       int           // of one file of the log, preallocated
-	InFlightMax        int           // entries proposed and not applied
+	MaxInFlight        int           // entries proposed and not applied
 	QueueBytes         int           // of commands that wait for an entry
 	PactQueueBytes     int           // of them for one pact
 	PactFlightBytes    int           // of commands of one pact in entries under way, while others send too
@@ -109,12 +110,12 @@ func (c Config) withDefaults() Config {
 	set(&c.CheckpointBytes, 64<<20)
 	set(&c.TrailingBytes, 64<<20)
 	set(&c.SegmentBytes, 64<<20)
-	set(&c.InFlightMax, 8)
+	set(&c.MaxInFlight, 8)
 	set(&c.QueueBytes, 64<<20)
 	set(&c.PactQueueBytes, 16<<20)
 	set(&c.PactFlightBytes, 128<<10)
-	set(&c.DriftMax, time.Minute)
-	set(&c.Newest, command.KindNewest)
+	set(&c.MaxDrift, time.Minute)
+	set(&c.FeatureVersion, command.KindNewest)
 	set(&c.DiskStall, 5*time.Second)
 	set(&c.BallastBytes, 256<<20)
 	set(&c.lookEvery, lookEvery)
@@ -130,11 +131,11 @@ func (c Config) withDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	if c.Synced == nil {
-		c.Synced = func(time.Duration) {}
+	if c.OnSync == nil {
+		c.OnSync = func(time.Duration) {}
 	}
-	if c.Committed == nil {
-		c.Committed = func(time.Duration, int) {}
+	if c.OnCommit == nil {
+		c.OnCommit = func(time.Duration, int) {}
 	}
 	return c
 }

@@ -13,8 +13,8 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrNothing reports a replica that has no state to export yet.
-var ErrNothing = errors.New("this node holds no state yet")
+// ErrNoState reports a replica that has no state to export yet.
+var ErrNoState = errors.New("this node holds no state yet")
 
 // Export is the state of a replica as a snapshot of hub/store, for the world
 // outside the cluster.
@@ -36,7 +36,7 @@ func (e *Export) Close() error { return e.data.Close() }
 // spooled to disk. Any node can; what a follower has not applied is not in it.
 // The caller must Close it.
 func (r *Replica) Export() (*Export, error) {
-	if err := r.latch.err(); err != nil {
+	if err := r.latch.Err(); err != nil {
 		return nil, err
 	}
 	if err := r.Checkpoint(); err != nil {
@@ -70,7 +70,7 @@ func (s *snapshots) openNewest() (*raft.SnapshotMeta, io.ReadCloser, error) {
 			return nil, nil, err
 		}
 		if len(metas) == 0 {
-			return nil, nil, ErrNothing
+			return nil, nil, ErrNoState
 		}
 		meta, data, err := s.Open(metas[0].ID)
 		if err == nil || try == triesMax {

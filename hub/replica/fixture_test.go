@@ -82,7 +82,7 @@ func steadyCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 			tune(cfg)
 		}
 	})
-	if err := c.nodes["n1"].Stand(); err != nil {
+	if err := c.nodes["n1"].StartElection(); err != nil {
 		t.Fatal(err)
 	}
 	return c

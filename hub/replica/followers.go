@@ -46,7 +46,7 @@ func (f *followers) get(node string, term uint64) (follower, bool) {
 
 // AppendEntries implements raft.Transport, and listens to the answer. A silent
 // node sends none.
-func (t transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
+func (t raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
 	resp *raft.AppendEntriesResponse,
 ) error {
 	if t.silent.Load() {
@@ -69,7 +69,7 @@ func (t transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, ar
 }
 
 // InstallSnapshot implements raft.Transport, and listens to the answer.
-func (t transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
+func (t raftTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)

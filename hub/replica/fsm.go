@@ -12,6 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 )
@@ -37,7 +38,7 @@ type machine struct {
 	state     *state.Machine
 	store     *store.Store
 	snapshots *snapshots
-	latch     *latch
+	latch     *failstop.Latch
 	advanced  func([]crdt.Pact)
 	counted   func(index uint64, c *command.Tally, result state.CommandResult)
 	decoder   command.Decoder // Apply's alone
@@ -73,23 +74,23 @@ func (m *machine) ApplyBatch(entries []*raft.Log) []any {
 }
 
 func (m *machine) apply(entry *raft.Log) state.Result {
-	if entry.Type != raft.LogCommand || m.latch.err() != nil {
+	if entry.Type != raft.LogCommand || m.latch.Err() != nil {
 		return state.Result{Skipped: true}
 	}
 	decoded, err := m.decoder.Decode(entry.Data)
 	if err != nil {
-		m.latch.trip(fmt.Errorf("entry %d: %w", entry.Index, err))
+		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, err))
 		return state.Result{Skipped: true}
 	}
 	done, err := m.state.Prepare(decoded)
 	if err != nil {
-		m.latch.trip(fmt.Errorf("entry %d: %w", entry.Index, err))
+		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, err))
 		return state.Result{Skipped: true}
 	}
 	result := m.state.Apply(entry.Index, decoded)
 	done()
 	if result.Err != nil {
-		m.latch.trip(fmt.Errorf("entry %d: %w", entry.Index, result.Err))
+		m.latch.Trip(fmt.Errorf("entry %d: %w", entry.Index, result.Err))
 		return state.Result{Skipped: true}
 	}
 	m.applied.Add(int64(len(entry.Data) + result.HistoryBytes))
@@ -98,7 +99,7 @@ func (m *machine) apply(entry *raft.Log) state.Result {
 			m.counted(entry.Index, tally, c)
 		}
 		if len(c.Diverged) > 0 {
-			m.latch.trip(fmt.Errorf("%w: entry %d, pacts %s", ErrDiverged, entry.Index, c.Diverged))
+			m.latch.Trip(fmt.Errorf("%w: entry %d, pacts %s", ErrDiverged, entry.Index, c.Diverged))
 		}
 	}
 	return result
@@ -106,7 +107,7 @@ func (m *machine) apply(entry *raft.Log) state.Result {
 
 // Snapshot implements raft.FSM: it swaps the set of what changed.
 func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
-	if err := m.latch.err(); err != nil {
+	if err := m.latch.Err(); err != nil {
 		return nil, err
 	}
 	image := m.state.TakeChanges()
@@ -124,18 +125,18 @@ func (m *machine) Restore(r io.ReadCloser) error {
 	if err := m.snapshots.fitsReceived(); err != nil {
 		return err // nothing was touched
 	}
-	if err := m.takeOver(r); errors.Is(err, store.ErrSnapshot) {
+	if err := m.takeOver(r); errors.Is(err, store.ErrBadSnapshot) {
 		// The peer's fault: the state was not touched, and the next start must not meet this again.
 		return errors.Join(err, m.snapshots.discard())
 	} else if err != nil {
-		return m.latch.trip(fmt.Errorf("take over a peer's snapshot: %w", err))
+		return m.latch.Trip(fmt.Errorf("take over a peer's snapshot: %w", err))
 	}
 	m.mu.Lock()
 	m.pending = nil // of the state that was replaced
 	m.mu.Unlock()
 	index := m.state.Index()
 	if err := m.snapshots.takenOver(index); err != nil {
-		return m.latch.trip(fmt.Errorf("take over a peer's snapshot: %w", err))
+		return m.latch.Trip(fmt.Errorf("take over a peer's snapshot: %w", err))
 	}
 	m.index.Store(index)
 	m.advanced(m.state.Pacts())
@@ -164,7 +165,7 @@ func (m *machine) takeOverWhole() error {
 	defer data.Close()
 	image, err := readSnapshot(data)
 	if err != nil {
-		return fmt.Errorf("%w: %w", store.ErrSnapshot, err)
+		return fmt.Errorf("%w: %w", store.ErrBadSnapshot, err)
 	}
 	return errors.Join(m.store.Restore(image), m.load())
 }
@@ -183,7 +184,7 @@ func (m *machine) open() (dropped, err error) {
 	}
 	defer data.Close()
 	switch err := m.takeOver(data); {
-	case errors.Is(err, store.ErrSnapshot):
+	case errors.Is(err, store.ErrBadSnapshot):
 		return err, errors.Join(m.snapshots.discard(), m.load())
 	case err != nil:
 		return nil, fmt.Errorf("take over a peer's snapshot: %w", err)
@@ -198,13 +199,13 @@ func (m *machine) load() error { return m.store.LoadInto(m.state, pages{m.store,
 // everybody here, so the replica stops itself.
 type pages struct {
 	*store.Store
-	latch *latch
+	latch *failstop.Latch
 }
 
 func (p pages) Page(name state.PageKey, index uint64) ([]byte, error) {
 	data, err := p.Store.Page(name, index)
 	if err != nil && !errors.Is(err, state.ErrPageGone) && !errors.Is(err, store.ErrClosed) {
-		p.latch.trip(err)
+		p.latch.Trip(err)
 	}
 	return data, err
 }
@@ -220,7 +221,7 @@ func (p pages) ScanAllHistory(index uint64, visit func([]byte) error) error {
 // watched trips the latch over damage.
 func (p pages) watched(err error) error {
 	if errors.Is(err, store.ErrDamaged) {
-		p.latch.trip(err)
+		p.latch.Trip(err)
 	}
 	return err
 }
@@ -249,7 +250,7 @@ func (m *machine) persist(index uint64) error {
 		image := m.pending[0]
 		m.mu.Unlock()
 		if err := m.store.Checkpoint(image); err != nil {
-			return m.latch.poison(fmt.Errorf("write checkpoint at entry %d: %w", image.Meta.Index, err))
+			return m.latch.Poison(fmt.Errorf("write checkpoint at entry %d: %w", image.Meta.Index, err))
 		}
 		m.state.MarkPersisted(image)
 		m.mu.Lock()
@@ -265,7 +266,7 @@ func (m *machine) persist(index uint64) error {
 		return nil
 	}
 	if err := m.store.Verify(); err != nil {
-		return m.latch.trip(fmt.Errorf("verify checkpoint at entry %d: %w", index, err))
+		return m.latch.Trip(fmt.Errorf("verify checkpoint at entry %d: %w", index, err))
 	}
 	return nil
 }

@@ -10,17 +10,17 @@ import (
 
 // drawView makes a cluster of any shape: dead nodes, learners, laggards, a leader
 // or none, successors that make sense or not.
-func drawView(t *rapid.T) *View {
-	v := &View{Successors: map[string]string{}}
+func drawView(t *rapid.T) *ClusterView {
+	v := &ClusterView{Successors: map[string]string{}}
 	for i := range rapid.IntRange(1, 7).Draw(t, "members") {
 		v.Members = append(v.Members, Member{
 			Node: fmt.Sprintf("n%d", i+1), Voter: rapid.IntRange(0, 3).Draw(t, "learner") > 0,
-			Alive: rapid.IntRange(0, 3).Draw(t, "dead") > 0, Behind: rapid.SampledFrom([]uint64{0, 3, lagEntriesMax, lagEntriesMax + 1}).Draw(t, "behind"),
+			Alive: rapid.IntRange(0, 3).Draw(t, "dead") > 0, Lag: rapid.SampledFrom([]uint64{0, 3, lagEntriesMax, lagEntriesMax + 1}).Draw(t, "behind"),
 		})
 	}
 	for i := range v.Members {
 		if m := &v.Members[i]; m.Voter && m.Alive && rapid.Bool().Draw(t, "leads") {
-			v.Leader, m.Behind = m.Node, 0
+			v.Leader, m.Lag = m.Node, 0
 			break
 		}
 	}
@@ -31,7 +31,7 @@ func drawView(t *rapid.T) *View {
 }
 
 // drawNode names a member, or now and then nobody.
-func drawNode(t *rapid.T, v *View) string {
+func drawNode(t *rapid.T, v *ClusterView) string {
 	return fmt.Sprintf("n%d", rapid.IntRange(1, len(v.Members)+1).Draw(t, "node"))
 }
 
@@ -49,7 +49,7 @@ func works(members []Member) bool {
 	return alive > voters-alive
 }
 
-func leaving(v *View, node string) []Member {
+func leaving(v *ClusterView, node string) []Member {
 	return slices.DeleteFunc(slices.Clone(v.Members), func(m Member) bool { return m.Node == node })
 }
 
@@ -137,7 +137,7 @@ func TestTransferGoesToAVoter(t *testing.T) {
 		v := drawView(t)
 		node := drawNode(t, v)
 		m, member := v.member(node)
-		if v.CheckTransfer(node) == nil && (!member || !m.Voter || node != v.Leader && (!m.Alive || m.Behind > lagEntriesMax)) {
+		if v.CheckTransfer(node) == nil && (!member || !m.Voter || node != v.Leader && (!m.Alive || m.Lag > lagEntriesMax)) {
 			t.Fatalf("%+v: %s may lead", v, node)
 		}
 	})

@@ -29,14 +29,14 @@ func TestHeartbeatsOfANewLeaderFindAnOldOne(t *testing.T) {
 	const rounds, tries = 3, 10
 	t.Run("without the fast path", func(t *testing.T) {
 		for range rounds {
-			if found := deposeOldLeader(t, func(own transport) peerTransport { return own }); len(found) > 0 {
+			if found := deposeOldLeader(t, func(own raftTransport) peerTransport { return own }); len(found) > 0 {
 				t.Fatalf("the logs differ: %v", found)
 			}
 		}
 	})
 	t.Run("with the fast path", func(t *testing.T) {
 		for range tries {
-			if found := deposeOldLeader(t, func(own transport) peerTransport { return own.NetworkTransport }); len(found) > 0 {
+			if found := deposeOldLeader(t, func(own raftTransport) peerTransport { return own.NetworkTransport }); len(found) > 0 {
 				t.Logf("found as expected: %v", found)
 				return
 			}
@@ -48,7 +48,7 @@ func TestHeartbeatsOfANewLeaderFindAnOldOne(t *testing.T) {
 // deposeOldLeader plays it once: an old leader is cut off, hears of its successor
 // by heartbeats only, is given a command, and is then healed. It returns where
 // the three nodes differ in the end.
-func deposeOldLeader(t *testing.T, wrap func(transport) peerTransport) []string {
+func deposeOldLeader(t *testing.T, wrap func(raftTransport) peerTransport) []string {
 	t.Helper()
 	c := newRaftTrio(t, wrap)
 	defer c.close()
@@ -106,12 +106,12 @@ type raftTrio struct {
 type raftNode struct {
 	name    string
 	raft    *raft.Raft
-	disk    *disk
-	own     transport
+	disk    *faultyLog
+	own     raftTransport
 	applied recorder
 }
 
-func newRaftTrio(t *testing.T, wrap func(transport) peerTransport) *raftTrio {
+func newRaftTrio(t *testing.T, wrap func(raftTransport) peerTransport) *raftTrio {
 	t.Helper()
 	c := &raftTrio{t: t, passes: func(string, string, bool) bool { return true }}
 	names, addresses := []string{"n1", "n2", "n3"}, map[string]string{}
@@ -138,7 +138,7 @@ func newRaftTrio(t *testing.T, wrap func(transport) peerTransport) *raftTrio {
 	return c
 }
 
-func (c *raftTrio) start(cfg Config, voters []string, wrap func(transport) peerTransport) *raftNode {
+func (c *raftTrio) start(cfg Config, voters []string, wrap func(raftTransport) peerTransport) *raftNode {
 	c.t.Helper()
 	d, err := openDisk(c.t, c.t.TempDir())
 	if err != nil {

@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // ErrLogCorrupt reports a log entry whose checksum does not match, or an end of
@@ -42,7 +44,7 @@ type walStore interface {
 type logStore struct {
 	wal   walStore
 	hints *stableStore
-	latch *latch
+	latch *failstop.Latch
 	watch *stallWatch
 	room  func() error // why nothing that can grow may be stored, or nil
 	wrote func(bytes int64)
@@ -58,7 +60,7 @@ type logStore struct {
 }
 
 // openLogStore verifies the whole log: raft panics on entries that it cannot read.
-func openLogStore(wal walStore, hints *stableStore, latch *latch) (*logStore, error) {
+func openLogStore(wal walStore, hints *stableStore, latch *failstop.Latch) (*logStore, error) {
 	s := &logStore{wal: wal, hints: hints, latch: latch, watch: hints.watch, room: func() error { return nil }, wrote: func(int64) {}, took: func(time.Duration) {}}
 	first, err := wal.FirstIndex()
 	if err != nil {
@@ -96,7 +98,7 @@ func (s *logStore) IsMonotonic() bool           { return s.wal.IsMonotonic() }
 func (s *logStore) GetLog(index uint64, entry *raft.Log) error {
 	err := s.read(index, entry)
 	if errors.Is(err, ErrLogCorrupt) {
-		s.latch.trip(err)
+		s.latch.Trip(err)
 	}
 	return err
 }
@@ -121,7 +123,7 @@ func (s *logStore) StoreLog(entry *raft.Log) error { return s.StoreLogs([]*raft.
 
 // StoreLogs returns after the entries are on stable storage.
 func (s *logStore) StoreLogs(entries []*raft.Log) error {
-	if err := s.latch.err(); err != nil {
+	if err := s.latch.Err(); err != nil {
 		return err
 	}
 	if err := s.room(); err != nil && !s.owed && slices.ContainsFunc(entries, isCommand) {
@@ -142,7 +144,7 @@ func (s *logStore) StoreLogs(entries []*raft.Log) error {
 	written()
 	s.took(time.Since(began))
 	if err != nil {
-		return s.latch.poison(fmt.Errorf("write %d log entries: %w", len(entries), err))
+		return s.latch.Poison(fmt.Errorf("write %d log entries: %w", len(entries), err))
 	}
 	s.owed = false
 	s.wrote(s.addSizes(entries))
@@ -161,7 +163,7 @@ func (s *logStore) addSizes(entries []*raft.Log) (bytes int64) {
 
 // DeleteRange lowers the hint before it cuts the log's end.
 func (s *logStore) DeleteRange(first, last uint64) error {
-	if err := s.latch.err(); err != nil {
+	if err := s.latch.Err(); err != nil {
 		return err
 	}
 	s.end.Lock()
@@ -174,7 +176,7 @@ func (s *logStore) DeleteRange(first, last uint64) error {
 	err = s.wal.DeleteRange(first, last)
 	cut()
 	if err != nil {
-		return s.latch.poison(fmt.Errorf("truncate log entries %d..%d: %w", first, last, err))
+		return s.latch.Poison(fmt.Errorf("truncate log entries %d..%d: %w", first, last, err))
 	}
 	if cutEnd {
 		s.owed = true

@@ -10,24 +10,26 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/metadb"
+
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // disk is a raft log on real files.
-type disk struct {
+type faultyLog struct {
 	dir   string
 	log   *logStore
-	latch *latch
+	latch *failstop.Latch
 	close func()
 }
 
-func openDisk(t testing.TB, dir string) (*disk, error) {
+func openDisk(t testing.TB, dir string) (*faultyLog, error) {
 	t.Helper()
 	meta := &metadb.BoltMetaDB{}
 	w, err := wal.Open(dir, wal.WithMetaStore(meta), wal.WithSegmentSize(4<<10))
 	if err != nil {
 		return nil, err
 	}
-	d := &disk{dir: dir, latch: newLatch(func(error) {})}
+	d := &faultyLog{dir: dir, latch: failstop.New(func(error) {})}
 	d.close = func() {
 		if err := errors.Join(w.Close(), meta.Close()); err != nil {
 			t.Error(err)
@@ -140,7 +142,7 @@ func TestDamageWhileRunning(t *testing.T) {
 	if err := d.log.GetLog(1, &entry); !errors.Is(err, ErrLogCorrupt) {
 		t.Fatalf("read: %v, want ErrLogCorrupt", err)
 	}
-	if err := d.latch.err(); !errors.Is(err, ErrStopped) || !errors.Is(err, ErrLogCorrupt) {
+	if err := d.latch.Err(); !errors.Is(err, failstop.ErrStopped) || !errors.Is(err, ErrLogCorrupt) {
 		t.Fatalf("latch: %v", err)
 	}
 }
@@ -230,21 +232,22 @@ func TestPoisonLatch(t *testing.T) {
 	}
 	defer d.close()
 	exits := 0
-	d.latch.exit = func(error) { exits++ }
+	d.latch = failstop.New(func(error) { exits++ })
+	d.log.latch, d.log.hints.latch = d.latch, d.latch
 	broken := &brokenWAL{walStore: d.log.wal, failAt: 2}
 	d.log.wal = broken
 	if err := d.log.StoreLogs(entries(1, 1)); err != nil {
 		t.Fatal(err)
 	}
 	for range 3 {
-		if err := d.log.StoreLogs(entries(2, 2)); !errors.Is(err, errDisk) || !errors.Is(err, ErrStopped) {
+		if err := d.log.StoreLogs(entries(2, 2)); !errors.Is(err, errDisk) || !errors.Is(err, failstop.ErrStopped) {
 			t.Fatalf("write: %v", err)
 		}
 	}
-	if err := d.log.DeleteRange(1, 1); !errors.Is(err, ErrStopped) {
+	if err := d.log.DeleteRange(1, 1); !errors.Is(err, failstop.ErrStopped) {
 		t.Fatalf("truncation: %v", err)
 	}
-	if err := d.log.hints.SetUint64([]byte("CurrentTerm"), 9); !errors.Is(err, ErrStopped) {
+	if err := d.log.hints.SetUint64([]byte("CurrentTerm"), 9); !errors.Is(err, failstop.ErrStopped) {
 		t.Fatalf("term: %v", err)
 	}
 	if broken.writes != 2 || exits != 1 {
@@ -258,12 +261,12 @@ func TestLeaderWithFailedDisk(t *testing.T) {
 	c.found()
 	c.publish(1, 10)
 	leader := c.leader()
-	leader.latch.trip(errDisk)
+	leader.latch.Trip(errDisk)
 	c.publish(11, 10)
 	if err := c.exited(leader.cfg.Node); !errors.Is(err, errDisk) {
 		t.Fatalf("exit: %v", err)
 	}
-	if _, err := leader.Start(publish(21, 1)); !errors.Is(err, ErrStopped) {
+	if _, err := leader.ProposeAsync(publish(21, 1)); !errors.Is(err, failstop.ErrStopped) {
 		t.Fatalf("a stopped leader takes commands: %v", err)
 	}
 	c.stop(leader.cfg.Node)

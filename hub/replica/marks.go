@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // Raft assumes that a node never forgets a vote or an entry that it acknowledged. A node that
@@ -78,7 +80,7 @@ type marks struct {
 	self      string
 	directory uint64
 	stable    *stableStore
-	latch     *latch
+	latch     *failstop.Latch
 	raft      atomic.Pointer[raft.Raft] // nil until raft has started
 
 	mu sync.Mutex
@@ -89,7 +91,7 @@ type marks struct {
 }
 
 // openMarks loads the marks. It returns ErrDirectoryLost if an earlier start found that.
-func openMarks(self string, stable *stableStore, latch *latch) (*marks, error) {
+func openMarks(self string, stable *stableStore, latch *failstop.Latch) (*marks, error) {
 	lost, err := stable.Get(keyLost)
 	if err != nil {
 		return nil, err
@@ -201,7 +203,7 @@ func (m *marks) verify(peer string, seen nodeMark) (nodeMark, error) {
 	if r == nil {
 		return nodeMark{}, errors.New("this node is starting")
 	}
-	if err := m.latch.err(); errors.Is(err, ErrDirectoryLost) {
+	if err := m.latch.Err(); errors.Is(err, ErrDirectoryLost) {
 		return nodeMark{}, err
 	}
 	now := nodeMark{Directory: m.directory, Term: r.CurrentTerm(), Index: r.LastIndex()}
@@ -209,7 +211,7 @@ func (m *marks) verify(peer string, seen nodeMark) (nodeMark, error) {
 		reason = "node " + peer + " " + reason
 		// Stored, so that the next start is refused even if no peer is up.
 		err := m.stable.Set(keyLost, []byte(reason))
-		return nodeMark{}, m.latch.trip(errors.Join(fmt.Errorf("%w: %s", ErrDirectoryLost, reason), err))
+		return nodeMark{}, m.latch.Trip(errors.Join(fmt.Errorf("%w: %s", ErrDirectoryLost, reason), err))
 	}
 	now.Index = min(now.Index, r.CommitIndex())
 	return now, nil

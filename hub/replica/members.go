@@ -10,8 +10,8 @@ import (
 
 // Errors of changing the membership.
 var (
-	// ErrChanging: another change is not committed yet. Try again.
-	ErrChanging = errors.New("another change of the membership is under way")
+	// ErrMembershipChanging: another change is not committed yet. Try again.
+	ErrMembershipChanging = errors.New("another change of the membership is under way")
 	// ErrNotMember: the node does not belong to the cluster.
 	ErrNotMember = errors.New("no such member")
 )
@@ -29,13 +29,13 @@ type Member struct {
 	Voter bool // else a learner: it gets the log and has no vote
 	// Alive and Behind are what a leader knows: whether the node answered within
 	// the heartbeat timeout, and how many committed entries it is not known to have.
-	Alive  bool
-	Behind uint64
+	Alive bool
+	Lag   uint64
 }
 
 // mayVote: a voter that does not answer, or lacks entries, costs the cluster a
 // failure that it could bear.
-func (m Member) mayVote() bool { return !m.Voter && m.Alive && m.Behind <= lagEntriesMax }
+func (m Member) mayVote() bool { return !m.Voter && m.Alive && m.Lag <= lagEntriesMax }
 
 // Members returns all nodes, in the order in which they joined.
 func (r *Replica) Members() ([]Member, error) {
@@ -52,9 +52,9 @@ func (r *Replica) Members() ([]Member, error) {
 			m.Alive = true
 		case leading && known:
 			m.Alive = now.Sub(f.contact) < r.cfg.HeartbeatTimeout
-			m.Behind = commit - min(commit, f.match)
+			m.Lag = commit - min(commit, f.match)
 		case leading:
-			m.Behind = commit
+			m.Lag = commit
 		}
 		out = append(out, m)
 	}
@@ -81,7 +81,7 @@ func (r *Replica) change(do func(index uint64) raft.Future) error {
 		return err
 	}
 	if index > r.raft.CommitIndex() {
-		return ErrChanging
+		return ErrMembershipChanging
 	}
 	err = r.await(do(index))
 	if errors.Is(err, raft.ErrNotLeader) {

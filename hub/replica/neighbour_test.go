@@ -75,7 +75,7 @@ func spam(r *Replica, pause time.Duration, many int, stop <-chan struct{}) {
 			return
 		case flying <- struct{}{}:
 		}
-		wait, err := r.Start(publish(seq, 256))
+		wait, err := r.ProposeAsync(publish(seq, 256))
 		if err != nil {
 			<-flying
 			if !errors.Is(err, ErrBusy) {

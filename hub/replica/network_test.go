@@ -150,7 +150,7 @@ func TestLeadersCutOffAndHealed(t *testing.T) {
 		var flood sync.WaitGroup
 		flood.Go(func() { // what only the old leader is told, again and again
 			for {
-				if wait, err := old.Start(publish(first, 1)); err == nil {
+				if wait, err := old.ProposeAsync(publish(first, 1)); err == nil {
 					_, _ = wait(t.Context()) // unknown is an answer
 				}
 				select {

@@ -26,17 +26,17 @@ func TestNewestWaitsForWhatIsCommitted(t *testing.T) {
 	c.found()
 	r := c.leader()
 	hold.Store(true)
-	if _, err := r.Start(publish(1, 1)); err != nil {
+	if _, err := r.ProposeAsync(publish(1, 1)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a machine that stands still", held.Load)
 	applied := r.machine.index.Load()
-	if _, err := r.Start(publish(2, 1)); err != nil {
+	if _, err := r.ProposeAsync(publish(2, 1)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a commit", func() bool { return r.raft.CommitIndex() > applied })
 	time.AfterFunc(50*time.Millisecond, open)
-	if newest := r.Newest(); !newest || r.machine.index.Load() == applied {
+	if newest := r.ReadBarrier(); !newest || r.machine.index.Load() == applied {
 		t.Errorf("newest %t at entry %d, committed is %d", newest, r.machine.index.Load(), r.raft.CommitIndex())
 	}
 }

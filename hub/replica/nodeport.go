@@ -3,24 +3,12 @@ package replica
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
-	"errors"
-	"fmt"
 	"net"
 	"slices"
 
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 )
-
-// Protocols of the node port besides raft, negotiated within TLS. Raft itself
-// names none, as in the first version.
-const (
-	ProtocolNode  = "entente-node/1"  // between nodes; both show their certificates
-	ProtocolEnrol = "entente-enrol/1" // the caller has no certificate yet
-)
-
-// ErrProtocol reports a node that does not speak a protocol: it is older.
-var ErrProtocol = errors.New("the node does not speak this protocol: is it older?")
 
 // raftMay keeps nodes that were removed from speaking raft. They may ask why.
 func (s *streamLayer) raftMay(conn *tls.Conn) bool {
@@ -56,19 +44,19 @@ func (s *streamLayer) gone(node string) bool {
 }
 
 // serverConfig demands a node's certificate of everybody, but for those who ask
-// for ProtocolEnrol and nothing else: what they get then is not raft.
+// for transport.ProtocolEnroll and nothing else: what they get then is not raft.
 func (s *streamLayer) serverConfig() *tls.Config {
-	settings := s.security.config(s.hub, "")
+	settings := s.security.TLSConfig(s.hub, "")
 	if s.aside == nil {
 		return settings
 	}
-	settings.NextProtos = []string{ProtocolNode}
+	settings.NextProtos = []string{transport.ProtocolNode}
 	enrol := &tls.Config{
-		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, NextProtos: []string{ProtocolEnrol},
+		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, NextProtos: []string{transport.ProtocolEnroll},
 		GetCertificate: settings.GetCertificate,
 	}
 	settings.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
-		if slices.Equal(hello.SupportedProtos, []string{ProtocolEnrol}) {
+		if slices.Equal(hello.SupportedProtos, []string{transport.ProtocolEnroll}) {
 			return enrol, nil
 		}
 		return nil, nil
@@ -76,7 +64,7 @@ func (s *streamLayer) serverConfig() *tls.Config {
 	return settings
 }
 
-// DialNode connects to a node by ProtocolNode, at hostPort or, if that is empty,
+// DialNode connects to a node by transport.ProtocolNode, at hostPort or, if that is empty,
 // where the node is known to be. An empty node means any node of this hub.
 func (r *Replica) DialNode(ctx context.Context, node, hostPort string) (net.Conn, error) {
 	if hostPort == "" {
@@ -85,32 +73,5 @@ func (r *Replica) DialNode(ctx context.Context, node, hostPort string) (net.Conn
 			return nil, err
 		}
 	}
-	settings := r.cfg.Security.config(r.cfg.Hub, node)
-	settings.NextProtos = []string{ProtocolNode}
-	return DialProtocol(ctx, hostPort, settings)
-}
-
-// DialProtocol connects with settings that name one protocol.
-func DialProtocol(ctx context.Context, hostPort string, settings *tls.Config) (net.Conn, error) {
-	dialer := tls.Dialer{Config: settings}
-	conn, err := dialer.DialContext(ctx, "tcp", hostPort)
-	if err != nil {
-		return nil, fmt.Errorf("node at %s: %w", hostPort, err)
-	}
-	if secure, ok := conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != settings.NextProtos[0] {
-		conn.Close()
-		return nil, fmt.Errorf("node at %s: %w", hostPort, ErrProtocol)
-	}
-	return conn, nil
-}
-
-// DialEnrol connects by ProtocolEnrol to any node of that hub, which must show a
-// certificate under roots; the caller shows none.
-func DialEnrol(ctx context.Context, hostPort, hub string, roots *x509.CertPool) (net.Conn, error) {
-	security := &Security{Roots: roots}
-	settings := security.config(hub, "")
-	settings.NextProtos = []string{ProtocolEnrol}
-	settings.GetClientCertificate = nil
-	settings.GetCertificate = nil
-	return DialProtocol(ctx, hostPort, settings)
+	return r.cfg.Security.DialNode(ctx, hostPort, r.cfg.Hub, node)
 }

@@ -129,7 +129,7 @@ func (c *cluster) intrude(ca *authority.Authority, name, to string) net.Conn {
 	if err != nil || !ok {
 		c.t.Fatal(err)
 	}
-	conn, err := tls.Dial("tcp", address, securityOf(t, ca, ca, identity.Node{Hub: hubID, Name: name}).config(hubID, to))
+	conn, err := tls.Dial("tcp", address, securityOf(t, ca, ca, identity.Node{Hub: hubID, Name: name}).TLSConfig(hubID, to))
 	if err != nil {
 		c.t.Fatal(err)
 	}
@@ -194,7 +194,7 @@ func TestRemovedNodesAreCutOff(t *testing.T) {
 	var mu sync.Mutex
 	left := map[string]bool{}
 	c, ca := secured(t, 3, func(cfg *Config) {
-		cfg.Removed = func(node string) bool {
+		cfg.IsRemoved = func(node string) bool {
 			mu.Lock()
 			defer mu.Unlock()
 			return left[node]

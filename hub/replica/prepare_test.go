@@ -15,6 +15,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 )
@@ -108,8 +109,8 @@ func TestTornEntryStopsTheNode(t *testing.T) {
 	if err := advise("n1", state.ErrPartialApply); !strings.Contains(err.Error(), "start n1 again") {
 		t.Errorf("%v", err)
 	}
-	m := &machine{state: r.State(), latch: newLatch(func(error) {}), advanced: func([]crdt.Pact) {}, counted: r.counted}
-	m.latch.trip(state.ErrPartialApply)
+	m := &machine{state: r.State(), latch: failstop.New(func(error) {}), advanced: func([]crdt.Pact) {}, counted: r.counted}
+	m.latch.Trip(state.ErrPartialApply)
 	entry := command.NewBuilder(1_700_000_100_000, 60_000)
 	if !entry.Add(publish(3, 1)) {
 		t.Fatal("does not fit")

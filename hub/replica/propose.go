@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/disk"
 	"github.com/entente-sync/entente/hub/state"
 )
 
@@ -20,17 +21,17 @@ var (
 	// ErrBusy: nothing was proposed, since this pact has too much waiting already,
 	// or the most of those who fill the queue.
 	ErrBusy = errors.New("too many commands wait")
-	// ErrUnknown: leadership was lost, or the node stopped, while the entry was
+	// ErrOutcomeUnknown: leadership was lost, or the node stopped, while the entry was
 	// under way; it may be applied or not.
-	ErrUnknown = errors.New("outcome of the proposed entry is unknown")
-	// ErrNotYet: nothing was proposed, since a member of the hub is not known to
+	ErrOutcomeUnknown = errors.New("outcome of the proposed entry is unknown")
+	// ErrUnsupportedCommand: nothing was proposed, since a member of the hub is not known to
 	// understand such a command. It would stop at the entry.
-	ErrNotYet = errors.New("a member of the hub does not know this command yet: upgrade it")
-	// ErrDiskLow, too, says that nothing was proposed.
+	ErrUnsupportedCommand = errors.New("a member of the hub does not know this command yet: upgrade it")
+	// disk.ErrLow, too, says that nothing was proposed.
 )
 
-// CommandBytesMax bounds one command, so that it fits an entry alone.
-const CommandBytesMax = command.MaxEntryBytes - 1024
+// MaxCommandBytes bounds one command, so that it fits an entry alone.
+const MaxCommandBytes = command.MaxEntryBytes - 1024
 
 type answer struct {
 	result state.CommandResult
@@ -48,19 +49,19 @@ type flight struct {
 // time is this leader's clock. Commands proposed by one goroutine one after the
 // other keep their order; Start keeps order for several in flight.
 func (r *Replica) Propose(ctx context.Context, c command.Command) (state.CommandResult, error) {
-	wait, err := r.Start(c)
+	wait, err := r.ProposeAsync(c)
 	if err != nil {
 		return state.CommandResult{}, err
 	}
 	return wait(ctx)
 }
 
-// Start queues c behind everything that was started for the same site of the
+// ProposeAsync queues c behind everything that was started for the same site of the
 // same pact and returns at once; see queue for how flows share the log. It keeps
 // nothing of c. wait returns what became of it and may be called once; when ctx
 // ends first the command goes on and its outcome is unknown.
-func (r *Replica) Start(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error) {
-	if err := r.latch.err(); err != nil {
+func (r *Replica) ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error) {
+	if err := r.latch.Err(); err != nil {
 		return nil, err
 	}
 	if err := r.auditor.err(); err != nil {
@@ -72,11 +73,11 @@ func (r *Replica) Start(c command.Command) (wait func(context.Context) (state.Co
 	return r.enqueue(c, false)
 }
 
-// Order is Propose for what ends a dispute or makes room: who belongs to the hub.
+// ProposeMembership is Propose for what ends a dispute or makes room: who belongs to the hub.
 // Neither a dispute nor a disk below its reserve keeps it from the log, as long as
 // the disk stores anything.
-func (r *Replica) Order(ctx context.Context, c command.Command) (state.CommandResult, error) {
-	if err := r.latch.err(); err != nil {
+func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (state.CommandResult, error) {
+	if err := r.latch.Err(); err != nil {
 		return state.CommandResult{}, err
 	}
 	wait, err := r.enqueue(c, true)
@@ -96,7 +97,7 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 		return nil, err
 	}
 	if needs := command.RequiredVersion(c); uint32(needs) > r.newest.Load() {
-		return nil, fmt.Errorf("%w: %s, known to who speaks %d", ErrNotYet, c.Kind(), needs)
+		return nil, fmt.Errorf("%w: %s, known to who speaks %d", ErrUnsupportedCommand, c.Kind(), needs)
 	}
 	encoded := command.EncodeCommand(c)
 	if len(encoded) > command.MaxEncodedBytes {
@@ -111,26 +112,28 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 		case a := <-done:
 			return a.result, a.err
 		case <-ctx.Done():
-			return state.CommandResult{}, fmt.Errorf("%w: %w", ErrUnknown, context.Cause(ctx))
+			return state.CommandResult{}, fmt.Errorf("%w: %w", ErrOutcomeUnknown, context.Cause(ctx))
 		case <-r.stopped:
 			select {
 			case a := <-done:
 				return a.result, a.err
 			default:
-				return state.CommandResult{}, fmt.Errorf("%w: the node stopped", ErrUnknown)
+				return state.CommandResult{}, fmt.Errorf("%w: the node stopped", ErrOutcomeUnknown)
 			}
 		}
 	}, nil
 }
 
-// Allow says up to which kind a proposed command may need (command.RequiredVersion): what
-// every member is known to understand. Until it is called Config.UpToDate counts.
-func (r *Replica) Allow(newest command.Kind) { r.newest.Store(uint32(max(newest, command.KindFirst))) }
+// SetFeatureVersion says up to which kind a proposed command may need (command.RequiredVersion): what
+// every member is known to understand. Until it is called Config.FeatureVersion counts.
+func (r *Replica) SetFeatureVersion(newest command.Kind) {
+	r.newest.Store(uint32(max(newest, command.KindFirst)))
+}
 
-// Allowed returns what Allow said last.
-func (r *Replica) Allowed() command.Kind { return command.Kind(r.newest.Load()) }
+// FeatureVersion returns what Allow said last.
+func (r *Replica) FeatureVersion() command.Kind { return command.Kind(r.newest.Load()) }
 
-// propose joins what waits into entries. There is no timer: while InFlightMax
+// propose joins what waits into entries. There is no timer: while MaxInFlight
 // entries are on their way nothing is taken from the queue, and what gathers
 // there becomes the next entry. A lone command leaves at once.
 func (r *Replica) propose() {
@@ -147,7 +150,7 @@ func (r *Replica) propose() {
 			case <-r.closing:
 				return
 			}
-			builder := command.NewBuilder(r.cfg.Now().UnixMilli(), uint64(r.cfg.DriftMax.Milliseconds()))
+			builder := command.NewBuilder(r.cfg.Now().UnixMilli(), uint64(r.cfg.MaxDrift.Milliseconds()))
 			builder.Grow(r.queue.waiting())
 			var joined []proposal
 			if joined, more = r.join(builder); len(joined) == 0 {
@@ -186,7 +189,7 @@ func (r *Replica) settle() {
 		var result state.Result
 		if err == nil {
 			result, _ = f.future.Response().(state.Result)
-			r.cfg.Committed(took, len(f.proposals))
+			r.cfg.OnCommit(took, len(f.proposals))
 		}
 		for i, p := range f.proposals {
 			err := err
@@ -212,7 +215,7 @@ func (r *Replica) awaitUnless(f raft.Future, stalls <-chan struct{}) error {
 	case <-stalls:
 		return ErrDiskStalled
 	case <-r.stopped:
-	case <-r.latch.tripped:
+	case <-r.latch.Done():
 	}
 	return raft.ErrRaftShutdown
 }
@@ -224,12 +227,12 @@ func answerOf(i int, result state.Result, err error) answer {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
 		return answer{err: fmt.Errorf("%w: %w", ErrNotLeader, err)} // raft refused it at the door
-	case errors.Is(err, ErrDiskLow):
+	case errors.Is(err, disk.ErrLow):
 		return answer{err: err} // refused before the log was touched
 	case err != nil:
-		return answer{err: fmt.Errorf("%w: %w", ErrUnknown, err)}
+		return answer{err: fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)}
 	case i >= len(result.Commands): // the replica stopped itself within the entry
-		return answer{err: ErrUnknown}
+		return answer{err: ErrOutcomeUnknown}
 	}
 	return answer{result: result.Commands[i]}
 }

@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/raft-wal/metadb"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -35,7 +37,7 @@ type Replica struct {
 	cfg     Config
 	state   *state.Machine
 	machine *machine
-	latch   *latch
+	latch   *failstop.Latch
 	watch   *stallWatch
 	volume  *volume
 	raft    *raft.Raft
@@ -45,7 +47,7 @@ type Replica struct {
 	log       *logStore
 	snapshots *snapshots
 	store     *store.Store
-	transport transport
+	transport raftTransport
 	stream    *streamLayer
 	marks     *marks // nil in a Ceiling
 	auditor   auditor
@@ -81,7 +83,7 @@ func Open(cfg Config, advanced func([]crdt.Pact)) (*Replica, error) {
 	}
 	cfg = cfg.withDefaults()
 	r := newReplica(cfg)
-	r.Allow(cfg.Newest)
+	r.SetFeatureVersion(cfg.FeatureVersion)
 	if err := r.open(advanced); err != nil {
 		return nil, advise(cfg.Node, errors.Join(err, r.release()))
 	}
@@ -101,9 +103,9 @@ func Open(cfg Config, advanced func([]crdt.Pact)) (*Replica, error) {
 
 func newReplica(cfg Config) *Replica {
 	return &Replica{
-		cfg: cfg, state: state.New(), latch: newLatch(func(err error) { cfg.Exit(advise(cfg.Node, err)) }), watch: newStallWatch(), volume: newVolume(&cfg),
-		queue: newQueue(cfg.QueueBytes, cfg.PactQueueBytes, cfg.PactFlightBytes), slots: make(chan struct{}, cfg.InFlightMax),
-		flights: make(chan flight, cfg.InFlightMax),
+		cfg: cfg, state: state.New(), latch: failstop.New(func(err error) { cfg.Exit(advise(cfg.Node, err)) }), watch: newStallWatch(), volume: newVolume(&cfg),
+		queue: newQueue(cfg.QueueBytes, cfg.PactQueueBytes, cfg.PactFlightBytes), slots: make(chan struct{}, cfg.MaxInFlight),
+		flights: make(chan flight, cfg.MaxInFlight),
 		closing: make(chan struct{}), stopped: make(chan struct{}), settled: make(chan struct{}),
 	}
 }
@@ -182,7 +184,7 @@ func (r *Replica) openLog() error {
 	r.wal = w
 	r.log, err = openLogStore(r.cfg.underLog(w), newStableStore(r.meta, r.latch, r.watch), r.latch)
 	if err == nil {
-		r.log.room, r.log.wrote, r.log.took = r.volume.stores, r.volume.wrote, r.cfg.Synced
+		r.log.room, r.log.wrote, r.log.took = r.volume.stores, r.volume.wrote, r.cfg.OnSync
 	}
 	return err
 }
@@ -243,12 +245,12 @@ type Status struct {
 	Stalled      time.Duration // as leader: for how long entries have waited without any being committed
 	LogBytes     int64         // of commands in the log
 	Checkpoint   uint64        // entry up to which the state is in the store
-	Room         Room          // on the node's volume
+	DiskLevel    disk.Level    // on the node's volume
 	FreeBytes    int64         // there, without what is missing of the ballast; 0 if it is not watched
 	DiskStalled  bool          // a write does not come back
 	Stopped      error         // why the replica stopped itself, if it did
 	Disputed     bool          // no majority agrees on the state: see ErrDisputed
-	Unaudited    int           // audits in a row that did not compare this replica
+	MissedAudits int           // audits in a row that did not compare this replica
 	Mismatches   uint64        // audits that found two states
 	QueueBytes   int           // of commands that wait for an entry
 	// PortRefusals is how often callers of the node port were refused after they had
@@ -265,12 +267,12 @@ func (r *Replica) Status() Status {
 		Leader: r.Leader(), Leading: r.Leading(), Term: r.raft.CurrentTerm(),
 		CommitIndex: r.raft.CommitIndex(), AppliedIndex: r.state.Index(),
 		Stalled: r.progress.stalled(r.cfg.Now()), LogBytes: r.log.bytes(),
-		Checkpoint: r.store.Index(), Stopped: r.latch.err(),
-		Room: r.volume.left(), FreeBytes: r.volume.free.Load(), DiskStalled: r.silent.Load(),
+		Checkpoint: r.store.Index(), Stopped: r.latch.Err(),
+		DiskLevel: r.volume.left(), FreeBytes: r.volume.free.Load(), DiskStalled: r.silent.Load(),
 	}
 	s.PortRefusals = r.stream.port.refusals()
 	r.auditor.mu.Lock()
-	s.Disputed, s.Unaudited, s.Mismatches = r.auditor.dispute.open(), r.auditor.misses, r.auditor.mismatches
+	s.Disputed, s.MissedAudits, s.Mismatches = r.auditor.dispute.open(), r.auditor.misses, r.auditor.mismatches
 	r.auditor.mu.Unlock()
 	r.scrubber.mu.Lock()
 	s.ScrubLast, s.ScrubRows, s.ScrubDamage = r.scrubber.last, r.scrubber.rows, r.scrubber.bad
@@ -294,9 +296,9 @@ func (r *Replica) TransferLeadership() error {
 	return r.await(r.raft.LeadershipTransfer())
 }
 
-// Stand makes a node that has never heard of a leader stand for election now, not
+// StartElection makes a node that has never heard of a leader stand for election now, not
 // after a heartbeat timeout.
-func (r *Replica) Stand() error {
+func (r *Replica) StartElection() error {
 	r.checkpoints.Lock() // which changes settings too
 	defer r.checkpoints.Unlock()
 	settings := r.raft.ReloadableConfig()
@@ -317,7 +319,7 @@ func (r *Replica) lead() {
 			if r.leading.Load() != (r.raft.State() == raft.Leader) {
 				r.takeOffice()
 			}
-		case <-r.latch.tripped: // Exit ends the process; until then, peers must not wait for this node
+		case <-r.latch.Done(): // Exit ends the process; until then, peers must not wait for this node
 			r.leading.Store(false)
 			if err := r.halt(); err != nil {
 				r.cfg.Log.Error("raft does not stop", "error", err)
@@ -342,7 +344,7 @@ func (r *Replica) takeOffice() {
 }
 
 // Stop ends this replica for good, because of cause: Exit is called once.
-func (r *Replica) Stop(cause error) { _ = r.latch.trip(cause) }
+func (r *Replica) Stop(cause error) { _ = r.latch.Trip(cause) }
 
 // halt ends raft, and every wait for it.
 func (r *Replica) halt() error {
@@ -364,7 +366,7 @@ func (r *Replica) Close() error {
 		err := r.halt()
 		<-r.settled
 		r.loops.Wait()
-		if r.latch.err() == nil {
+		if r.latch.Err() == nil {
 			err = errors.Join(err, r.log.noteEnd(), r.marks.save(true))
 		}
 		r.closeErr = errors.Join(err, r.release())

@@ -181,7 +181,7 @@ func TestCloseAtAnyMoment(t *testing.T) {
 		}
 		waits := make(chan error, 200)
 		for i := range cap(waits) {
-			wait, err := r.Start(publish(crdt.Seq(1+i), 1))
+			wait, err := r.ProposeAsync(publish(crdt.Seq(1+i), 1))
 			if err != nil {
 				waits <- err
 				continue
@@ -197,7 +197,7 @@ func TestCloseAtAnyMoment(t *testing.T) {
 			t.Fatal("the replica does not close")
 		}
 		for range cap(waits) {
-			if err := <-waits; err != nil && !errors.Is(err, ErrUnknown) && !errors.Is(err, ErrNotLeader) {
+			if err := <-waits; err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrNotLeader) {
 				t.Errorf("a wait ended with %v", err)
 			}
 		}

@@ -11,9 +11,9 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrRotten is wrapped by what a scrub found: bytes on this node's disk are not
+// ErrScrubFailed is wrapped by what a scrub found: bytes on this node's disk are not
 // those that were written.
-var ErrRotten = errors.New("the scrub found damage on this node's disk")
+var ErrScrubFailed = errors.New("the scrub found damage on this node's disk")
 
 // scrubStepBytes is read at once; the store's other work waits for that long.
 const scrubStepBytes = 1 << 20
@@ -54,7 +54,7 @@ func (r *Replica) scrub() {
 			r.scrubber.mu.Lock()
 			r.scrubber.bad++
 			r.scrubber.mu.Unlock()
-			r.latch.trip(fmt.Errorf("%w: %w", ErrRotten, err))
+			r.latch.Trip(fmt.Errorf("%w: %w", ErrScrubFailed, err))
 			return
 		case err != nil:
 			r.cfg.Log.Debug("scrub put off", "error", err)

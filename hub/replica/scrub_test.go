@@ -64,7 +64,7 @@ func TestScrubStopsARottenNode(t *testing.T) {
 		}
 		return c.exited("n1") != nil
 	})
-	if err := c.exited("n1"); !errors.Is(err, store.ErrDamaged) || !errors.Is(err, ErrRotten) {
+	if err := c.exited("n1"); !errors.Is(err, store.ErrDamaged) || !errors.Is(err, ErrScrubFailed) {
 		t.Fatal(err)
 	}
 	if s := r.Status(); s.ScrubDamage != 1 {
@@ -108,7 +108,7 @@ func TestScrubReadsTheLog(t *testing.T) {
 		t.Fatal("no segment holds the entry")
 	}
 	eventually(t, "end of the node", func() bool { return c.exited("n1") != nil })
-	if err := c.exited("n1"); !errors.Is(err, ErrLogCorrupt) || !errors.Is(err, ErrRotten) {
+	if err := c.exited("n1"); !errors.Is(err, ErrLogCorrupt) || !errors.Is(err, ErrScrubFailed) {
 		t.Fatal(err)
 	}
 }

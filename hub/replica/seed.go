@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/raft"
 	"github.com/hashicorp/raft-wal/metadb"
 
+	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
@@ -16,9 +17,9 @@ import (
 
 // Errors of Seed.
 var (
-	// ErrUnfinished reports a directory whose seeding was cut short. Nothing in it
+	// ErrRestoreIncomplete reports a directory whose seeding was cut short. Nothing in it
 	// may be used: seed it again, or remove what is in it.
-	ErrUnfinished = errors.New("the directory was not restored to the end")
+	ErrRestoreIncomplete = errors.New("the directory was not restored to the end")
 	// ErrNotEmpty reports a directory that holds something already.
 	ErrNotEmpty = errors.New("the directory is not empty")
 )
@@ -26,8 +27,8 @@ var (
 // fileSeeding marks a directory from the first step of its seeding to the last.
 const fileSeeding = "restoring"
 
-// Planted is a state that a cluster shall begin with.
-type Planted struct {
+// SeedOptions is a state that a cluster shall begin with.
+type SeedOptions struct {
 	// Dir must be empty, not there, or left by a Seed that did not end. It belongs
 	// to no running replica.
 	Dir string
@@ -45,7 +46,7 @@ type Planted struct {
 // Seed makes a directory that Open starts from as if this node, alone, had
 // applied everything up to the state's index. It replaces nothing, and a crash at
 // any moment leaves a directory that Open refuses and Seed takes again.
-func Seed(p Planted) error {
+func Seed(p SeedOptions) error {
 	for _, step := range p.steps() {
 		if err := step(); err != nil {
 			return fmt.Errorf("seed %s: %w", p.Dir, err)
@@ -55,16 +56,16 @@ func Seed(p Planted) error {
 }
 
 // steps are durable one by one, in this order.
-func (p *Planted) steps() []func() error {
+func (p *SeedOptions) steps() []func() error {
 	return []func() error{
 		p.claim, p.clear, p.plantState, p.plantTerm, p.plantCheckpoint, p.release,
 	}
 }
 
-func (p *Planted) marker() string { return filepath.Join(p.Dir, fileSeeding) }
+func (p *SeedOptions) marker() string { return filepath.Join(p.Dir, fileSeeding) }
 
 // claim marks the directory as not to be used.
-func (p *Planted) claim() error {
+func (p *SeedOptions) claim() error {
 	if p.Node == "" || p.State.Meta.Index == 0 || p.Term == 0 {
 		return errors.New("a node's name, a state and a term are needed")
 	}
@@ -74,7 +75,7 @@ func (p *Planted) claim() error {
 	if err := switching(p.Dir); err != nil {
 		return err
 	}
-	if err := unfinished(p.Dir); errors.Is(err, ErrUnfinished) {
+	if err := unfinished(p.Dir); errors.Is(err, ErrRestoreIncomplete) {
 		return nil // of a Seed before
 	} else if err != nil {
 		return err
@@ -95,7 +96,7 @@ func (p *Planted) claim() error {
 }
 
 // clear removes what an earlier Seed left.
-func (p *Planted) clear() error {
+func (p *SeedOptions) clear() error {
 	var errs []error
 	for _, part := range []string{dirState, dirLog, dirSnapshots} {
 		errs = append(errs, os.RemoveAll(filepath.Join(p.Dir, part)))
@@ -103,7 +104,7 @@ func (p *Planted) clear() error {
 	return errors.Join(append(errs, atomicfile.SyncDir(p.Dir))...)
 }
 
-func (p *Planted) plantState() error {
+func (p *SeedOptions) plantState() error {
 	s, err := store.Open(filepath.Join(p.Dir, dirState), store.Options{MemTableBytes: p.MemTableBytes})
 	if err != nil {
 		return err
@@ -116,7 +117,7 @@ func (p *Planted) plantState() error {
 }
 
 // plantTerm notes the term; the log itself is made by Open.
-func (p *Planted) plantTerm() error {
+func (p *SeedOptions) plantTerm() error {
 	dir := filepath.Join(p.Dir, dirLog)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -125,13 +126,13 @@ func (p *Planted) plantTerm() error {
 	if _, err := meta.Load(dir); err != nil {
 		return err
 	}
-	stable := newStableStore(meta, newLatch(func(error) {}), newStallWatch())
+	stable := newStableStore(meta, failstop.New(func(error) {}), newStallWatch())
 	err := stable.SetUint64([]byte(nameCurrentTerm), p.Term)
 	return errors.Join(err, meta.Close(), atomicfile.SyncDir(dir))
 }
 
 // plantCheckpoint tells raft that the state is its snapshot.
-func (p *Planted) plantCheckpoint() error {
+func (p *SeedOptions) plantCheckpoint() error {
 	dir := filepath.Join(p.Dir, dirSnapshots)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -146,7 +147,7 @@ func (p *Planted) plantCheckpoint() error {
 }
 
 // release makes the directory usable: everything in it is durable.
-func (p *Planted) release() error {
+func (p *SeedOptions) release() error {
 	if err := atomicfile.SyncDir(p.Dir); err != nil {
 		return err
 	}
@@ -162,7 +163,7 @@ func unfinished(dir string) error {
 		return err
 	}
 	if _, err := os.Lstat(filepath.Join(dir, fileSeeding)); err == nil {
-		return fmt.Errorf("%w: %s", ErrUnfinished, dir)
+		return fmt.Errorf("%w: %s", ErrRestoreIncomplete, dir)
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

@@ -44,7 +44,7 @@ func TestSeedCutShort(t *testing.T) {
 	t.Parallel()
 	img, term := exported(t, 20)
 	dir := filepath.Join(t.TempDir(), "n1")
-	p := Planted{Dir: dir, Node: "n1", State: img, Term: term + 100, MemTableBytes: 1 << 20}
+	p := SeedOptions{Dir: dir, Node: "n1", State: img, Term: term + 100, MemTableBytes: 1 << 20}
 	n := len(p.steps())
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -64,7 +64,7 @@ func TestSeedCutShort(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if err := c.start("n1"); !errors.Is(err, ErrUnfinished) {
+		if err := c.start("n1"); !errors.Is(err, ErrRestoreIncomplete) {
 			t.Fatalf("after %d of %d steps: %v, want ErrUnfinished", done, n, err)
 		}
 	}
@@ -104,17 +104,17 @@ func TestSeedRefuses(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, c := range map[string]struct {
-		p    Planted
+		p    SeedOptions
 		want error
 	}{
-		"a directory in use": {Planted{Dir: full, Node: "n1", State: img, Term: term}, ErrNotEmpty},
-		"a fresh volume":     {Planted{Dir: volume, Node: "n1", State: img, Term: term, MemTableBytes: 1 << 20}, nil},
+		"a directory in use": {SeedOptions{Dir: full, Node: "n1", State: img, Term: term}, ErrNotEmpty},
+		"a fresh volume":     {SeedOptions{Dir: volume, Node: "n1", State: img, Term: term, MemTableBytes: 1 << 20}, nil},
 	} {
 		if err := Seed(c.p); !errors.Is(err, c.want) || (c.want == nil) != (err == nil) {
 			t.Errorf("%s: %v, want %v", name, err, c.want)
 		}
 	}
-	for name, p := range map[string]Planted{
+	for name, p := range map[string]SeedOptions{
 		"no node":  {Dir: t.TempDir(), State: img, Term: 1},
 		"no state": {Dir: t.TempDir(), Node: "n1", State: &state.Image{}, Term: 1},
 		"no term":  {Dir: t.TempDir(), Node: "n1", State: img},
@@ -140,7 +140,7 @@ func TestExport(t *testing.T) {
 		if e.Meta.Hub != (command.HubID{}) {
 			t.Error("a cluster that was not founded exports a hub")
 		}
-	} else if !errors.Is(err, ErrNothing) {
+	} else if !errors.Is(err, ErrNoState) {
 		t.Fatal(err)
 	}
 	c.found()

@@ -8,6 +8,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // Names that raft uses for its persistent facts (raft.go, "keyLastVoteTerm").
@@ -37,7 +39,7 @@ type metaStore interface {
 // Each value carries a version and a CRC32C.
 type stableStore struct {
 	meta  metaStore
-	latch *latch
+	latch *failstop.Latch
 	watch *stallWatch
 
 	mu          sync.Mutex
@@ -46,7 +48,7 @@ type stableStore struct {
 
 var _ raft.StableStore = (*stableStore)(nil)
 
-func newStableStore(meta metaStore, latch *latch, watch *stallWatch) *stableStore {
+func newStableStore(meta metaStore, latch *failstop.Latch, watch *stallWatch) *stableStore {
 	return &stableStore{meta: meta, latch: latch, watch: watch}
 }
 
@@ -126,7 +128,7 @@ func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 // stopped for another reason than its disk still keeps raft's term until raft is
 // shut down: the library panics when it cannot.
 func (s *stableStore) put(key string, value []byte) error {
-	if err := s.latch.disk(); err != nil {
+	if err := s.latch.WriteErr(); err != nil {
 		return err
 	}
 	framed := make([]byte, 0, sealBytes+len(value))
@@ -136,7 +138,7 @@ func (s *stableStore) put(key string, value []byte) error {
 	err := s.meta.SetStable([]byte(key), append(framed, value...))
 	end()
 	if err != nil {
-		return s.latch.poison(fmt.Errorf("write %s: %w", key, err))
+		return s.latch.Poison(fmt.Errorf("write %s: %w", key, err))
 	}
 	return nil
 }

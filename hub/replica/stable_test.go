@@ -3,6 +3,8 @@ package replica
 import (
 	"errors"
 	"testing"
+
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // memory is a meta store that counts writes and can lose the next ones.
@@ -23,7 +25,7 @@ func (m *memory) SetStable(key, value []byte) error {
 }
 
 func newStable(m *memory) *stableStore {
-	return newStableStore(m, newLatch(func(error) {}), newStallWatch())
+	return newStableStore(m, failstop.New(func(error) {}), newStallWatch())
 }
 
 func vote(t *testing.T, s *stableStore) (uint64, string) {
@@ -105,14 +107,14 @@ func TestDamagedVote(t *testing.T) {
 func TestTermOfAStoppedReplica(t *testing.T) {
 	m := &memory{values: map[string][]byte{}}
 	s := newStable(m)
-	if err := s.latch.trip(ErrDiverged); !errors.Is(err, ErrDiverged) {
+	if err := s.latch.Trip(ErrDiverged); !errors.Is(err, ErrDiverged) {
 		t.Fatal(err)
 	}
 	if err := s.SetUint64([]byte(nameCurrentTerm), 7); err != nil {
 		t.Errorf("a diverged replica cannot keep its term: %v", err)
 	}
 	failed := errors.New("disk")
-	if err := s.latch.poison(failed); !errors.Is(err, ErrDiverged) {
+	if err := s.latch.Poison(failed); !errors.Is(err, ErrDiverged) {
 		t.Errorf("the first cause is not the cause: %v", err)
 	}
 	if err := s.SetUint64([]byte(nameCurrentTerm), 8); !errors.Is(err, failed) {

@@ -100,7 +100,7 @@ func (r *Replica) watchDisk() {
 	for {
 		select {
 		case <-tick.C:
-		case <-r.latch.tripped:
+		case <-r.latch.Done():
 			return
 		case <-r.closing:
 			return
@@ -124,7 +124,7 @@ func (r *Replica) lookAtDisk() {
 		r.cfg.Log.Warn("the disk answers again")
 	}
 	if ticks >= stallTicks*stallExits {
-		r.latch.trip(fmt.Errorf("%w: to %s takes longer than %s", ErrDiskStalled, what, stallExits*r.cfg.DiskStall))
+		r.latch.Trip(fmt.Errorf("%w: to %s takes longer than %s", ErrDiskStalled, what, stallExits*r.cfg.DiskStall))
 	}
 }
 
@@ -158,7 +158,7 @@ func (r *Replica) abdicate() {
 func (r *Replica) probeDisk() {
 	file, err := os.OpenFile(filepath.Join(r.cfg.Dir, fileProbe), os.O_CREATE|os.O_WRONLY, 0o600)
 	if err != nil {
-		_ = r.latch.poison(fmt.Errorf("probe the disk: %w", err))
+		_ = r.latch.Poison(fmt.Errorf("probe the disk: %w", err))
 		return
 	}
 	defer file.Close()
@@ -167,7 +167,7 @@ func (r *Replica) probeDisk() {
 	for {
 		select {
 		case <-tick.C:
-		case <-r.latch.tripped:
+		case <-r.latch.Done():
 			return
 		case <-r.closing:
 			return
@@ -179,7 +179,7 @@ func (r *Replica) probeDisk() {
 		}
 		end()
 		if err != nil && !errors.Is(err, syscall.ENOSPC) { // a full disk is the business of volume
-			_ = r.latch.poison(fmt.Errorf("probe the disk: %w", err))
+			_ = r.latch.Poison(fmt.Errorf("probe the disk: %w", err))
 			return
 		}
 	}

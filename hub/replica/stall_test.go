@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // stalling is a log on a disk that can stop answering.
@@ -86,7 +87,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	c.equal(10)
 	old := c.leader()
 	disks[old.cfg.Node].stall()
-	stuck, err := old.Start(publish(11, 10))
+	stuck, err := old.ProposeAsync(publish(11, 10))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +96,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	if old.Leading() || !old.Status().DiskStalled {
 		t.Errorf("the stalled node says: leading %v, stalled %v", old.Leading(), old.Status().DiskStalled)
 	}
-	if _, err := stuck(t.Context()); !errors.Is(err, ErrUnknown) {
+	if _, err := stuck(t.Context()); !errors.Is(err, ErrOutcomeUnknown) {
 		t.Errorf("the command that is stuck: %v", err)
 	}
 	c.publish(11, 10)
@@ -104,14 +105,14 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	eventually(t, "a disk that answers", func() bool { old.lookAtDisk(); return !old.Status().DiskStalled })
 
 	disks[fresh.cfg.Node].stall()
-	if _, err := fresh.Start(publish(21, 10)); err != nil {
+	if _, err := fresh.ProposeAsync(publish(21, 10)); err != nil {
 		t.Fatal(err)
 	}
 	hangs(fresh, stallTicks)
 	c.leaderBeside(fresh)
 	c.publish(21, 10)
 	hangs(fresh, (stallExits-1)*stallTicks)
-	if err := c.exited(fresh.cfg.Node); !errors.Is(err, ErrDiskStalled) || !errors.Is(err, ErrStopped) {
+	if err := c.exited(fresh.cfg.Node); !errors.Is(err, ErrDiskStalled) || !errors.Is(err, failstop.ErrStopped) {
 		t.Errorf("it ended with %v", err)
 	}
 	disks[fresh.cfg.Node].resume()

@@ -3,7 +3,6 @@ package replica
 import (
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -14,22 +13,13 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
 // handshakesMax bounds the connections that have not yet proved who they are.
 const handshakesMax = 64
-
-// Security is how nodes prove to each other who they are: mutual TLS 1.3 with
-// certificates of the node role. Any other role, agents' included, is refused on
-// the raft port, since the library has no notion of identity of its own.
-type Security struct {
-	// Certificate of this node; asked at each handshake, so that it can be renewed.
-	Certificate func() (*tls.Certificate, error)
-	// Roots that node certificates must chain to.
-	Roots *x509.CertPool
-}
 
 // streamLayer carries raft's connections. Raft knows nodes by name only: an
 // address in its configuration is a node's name, resolved at each dial, so that
@@ -38,7 +28,7 @@ type streamLayer struct {
 	self      string
 	hub       string
 	listener  net.Listener
-	security  *Security // nil: plain TCP
+	security  *transport.Security // nil: plain TCP
 	addressOf func(node string) (string, error)
 	timeout   time.Duration
 	aside     func(protocol string, conn *tls.Conn) // nil: raft alone is spoken
@@ -57,7 +47,7 @@ type streamLayer struct {
 func newStreamLayer(cfg *Config, marks *marks) *streamLayer {
 	s := &streamLayer{
 		self: cfg.Node, hub: cfg.Hub, listener: cfg.Listener, security: cfg.Security,
-		addressOf: cfg.AddressOf, timeout: cfg.RPCTimeout, aside: cfg.Aside, removed: cfg.Removed,
+		addressOf: cfg.AddressOf, timeout: cfg.RPCTimeout, aside: cfg.HandleProtocol, removed: cfg.IsRemoved,
 		port: newRaftPort(cfg), marks: marks,
 		accepted: make(chan net.Conn), done: make(chan struct{}),
 	}
@@ -104,7 +94,7 @@ func (s *streamLayer) connect(ctx context.Context, node string) (net.Conn, error
 	if s.security == nil {
 		return &calledConn{Conn: conn, left: answerBytesMax}, nil
 	}
-	secure := tls.Client(conn, s.security.config(s.hub, node))
+	secure := tls.Client(conn, s.security.TLSConfig(s.hub, node))
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("node %s at %s: %w", node, hostPort, err)
@@ -224,49 +214,4 @@ func (s *streamLayer) raft(peer string, conn net.Conn) (net.Conn, bool) {
 		return nil, false
 	}
 	return s.port.enter(peer, conn, first[:])
-}
-
-// config returns TLS settings that accept exactly the certificates of nodes of
-// hub, and of node only if one is named. Host names play no part: a node is who
-// its certificate says, wherever it runs.
-func (sec *Security) config(hub, node string) *tls.Config {
-	return &tls.Config{
-		MinVersion:             tls.VersionTLS13,
-		SessionTicketsDisabled: true, // a resumed session would outlive a revoked certificate
-		ClientAuth:             tls.RequireAnyClientCert,
-		InsecureSkipVerify:     true, // replaced by VerifyConnection, which also asks for the role
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return sec.Certificate()
-		},
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return sec.Certificate()
-		},
-		VerifyConnection: func(state tls.ConnectionState) error {
-			return sec.verify(state.PeerCertificates, hub, node)
-		},
-	}
-}
-
-func (sec *Security) verify(chain []*x509.Certificate, hub, node string) error {
-	if len(chain) == 0 {
-		return errors.New("no certificate")
-	}
-	opts := x509.VerifyOptions{
-		Roots: sec.Roots, Intermediates: x509.NewCertPool(),
-		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}, // the role in the URI decides
-	}
-	for _, c := range chain[1:] {
-		opts.Intermediates.AddCert(c)
-	}
-	if _, err := chain[0].Verify(opts); err != nil {
-		return err
-	}
-	peer, err := identity.NodeFromCertificate(chain[0])
-	if err != nil {
-		return err
-	}
-	if peer.Hub != hub || node != "" && peer.Name != node {
-		return fmt.Errorf("certificate is of %s, not of node %s of hub %s", peer, node, hub)
-	}
-	return nil
 }

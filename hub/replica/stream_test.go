@@ -10,6 +10,7 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -28,7 +29,7 @@ func newAuthority(t *testing.T) *authority.Authority {
 	return ca
 }
 
-func securityOf(t *testing.T, ca, trusted *authority.Authority, id identity.Identity) *Security {
+func securityOf(t *testing.T, ca, trusted *authority.Authority, id identity.Identity) *transport.Security {
 	t.Helper()
 	pair, err := ca.Issue(id)
 	if err != nil {
@@ -38,11 +39,11 @@ func securityOf(t *testing.T, ca, trusted *authority.Authority, id identity.Iden
 	if err != nil {
 		t.Fatal(err)
 	}
-	return &Security{Certificate: func() (*tls.Certificate, error) { return &cert, nil }, Roots: trusted.Pool()}
+	return &transport.Security{Certificate: func() (*tls.Certificate, error) { return &cert, nil }, Roots: trusted.Pool()}
 }
 
 // layer is a stream layer that reaches every node at one address.
-func layer(t *testing.T, node, address string, sec *Security) *streamLayer {
+func layer(t *testing.T, node, address string, sec *transport.Security) *streamLayer {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -62,7 +63,7 @@ func TestNodePortKnowsRoles(t *testing.T) {
 	n1 := identity.Node{Hub: hubID, Name: "n1"}
 	for _, tc := range []struct {
 		name           string
-		server, client *Security
+		server, client *transport.Security
 		ok             bool
 	}{
 		{"nodes of one hub", securityOf(t, ours, ours, n1), securityOf(t, ours, ours, identity.Node{Hub: hubID, Name: "n2"}), true},

@@ -15,8 +15,8 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrRuns reports a directory that a running node holds.
-var ErrRuns = errors.New("a node runs on this directory")
+// ErrInUse reports a directory that a running node holds.
+var ErrInUse = errors.New("a node runs on this directory")
 
 // Survivor is the directory of a node that does not run, held as a running node
 // would hold it. It is for one goroutine. Opening it mends what a start mends and
@@ -25,7 +25,7 @@ type Survivor struct {
 	// Members is the newest membership that the node knows, committed or not.
 	Members []Member
 	// Term is the newest that it knows, Last and LastTerm the end of its log.
-	Term, Last, LastTerm uint64
+	Term, LastIndex, LastTerm uint64
 	// State is what is known to be committed: the newest checkpoint, in memory. What
 	// the log holds behind it may be.
 	State *state.Machine
@@ -36,18 +36,18 @@ type Survivor struct {
 }
 
 // OpenSurvivor opens dir. The caller must Close it. A directory that holds
-// nothing is ErrNothing.
+// nothing is ErrNoState.
 func OpenSurvivor(dir, node string, memTableBytes int64) (*Survivor, error) {
 	if err := unfinished(dir); err != nil {
 		return nil, err
 	}
 	if !exists(filepath.Join(dir, dirLog)) || !exists(filepath.Join(dir, dirState)) {
-		return nil, fmt.Errorf("%w: %s", ErrNothing, dir)
+		return nil, fmt.Errorf("%w: %s", ErrNoState, dir)
 	}
 	// The log's lock waits for ever, the store's says so at once.
 	probe, err := store.Open(filepath.Join(dir, dirState), store.Options{MemTableBytes: memTableBytes})
 	if err != nil && strings.Contains(err.Error(), "Another process is using") {
-		return nil, fmt.Errorf("%w: %s: %w", ErrRuns, dir, err)
+		return nil, fmt.Errorf("%w: %s: %w", ErrInUse, dir, err)
 	}
 	if err == nil {
 		err = probe.Close()
@@ -81,11 +81,11 @@ func (s *Survivor) open() error {
 		return err
 	}
 	if newest := s.r.snapshots.checkpoint; newest != nil {
-		s.Last, s.LastTerm = newest.Index, newest.Term
+		s.LastIndex, s.LastTerm = newest.Index, newest.Term
 		s.members(newest.Configuration)
 	}
 	err = s.each(1, func(entry *raft.Log) error {
-		s.Last, s.LastTerm = entry.Index, entry.Term
+		s.LastIndex, s.LastTerm = entry.Index, entry.Term
 		if entry.Type == raft.LogConfiguration {
 			if err := membershipOf(entry.Data); err != nil {
 				return fmt.Errorf("entry %d: %w", entry.Index, err)
@@ -102,7 +102,7 @@ func (s *Survivor) open() error {
 func (s *Survivor) load() error {
 	s.State = state.New()
 	_, data, err := s.r.snapshots.openNewest()
-	if errors.Is(err, ErrNothing) {
+	if errors.Is(err, ErrNoState) {
 		return nil // of before the first checkpoint
 	}
 	if err != nil {
@@ -124,8 +124,8 @@ func (s *Survivor) members(c raft.Configuration) {
 	}
 }
 
-// Behind calls do with every command entry behind the checkpoint, in order.
-func (s *Survivor) Behind(do func(index uint64, e command.Entry) error) error {
+// ReplayLog calls do with every command entry behind the checkpoint, in order.
+func (s *Survivor) ReplayLog(do func(index uint64, e command.Entry) error) error {
 	return s.each(s.checkpoint+1, func(entry *raft.Log) error {
 		if entry.Type != raft.LogCommand {
 			return nil

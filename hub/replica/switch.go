@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// ErrSwitching reports a directory whose content is being replaced: recover it
+// ErrRecoveryIncomplete reports a directory whose content is being replaced: recover it
 // again, which ends what was begun.
-var ErrSwitching = errors.New("the directory's recovery did not end: run `entente hub recover` again")
+var ErrRecoveryIncomplete = errors.New("the directory's recovery did not end: run `entente hub recover` again")
 
 const (
 	// fileSwitching marks a directory from the moment at which its new content is
@@ -27,8 +27,8 @@ var parts = []string{dirLog, dirState, dirSnapshots}
 // Replace puts what p describes in the place of the survivor's content, which goes
 // to the directory keep within its own, and closes the survivor. Until the new
 // content is whole and durable nothing changes; from then on no node opens the
-// directory until FinishSwitch, which Replace calls, has ended.
-func (s *Survivor) Replace(p Planted, keep string) error {
+// directory until FinishReplace, which Replace calls, has ended.
+func (s *Survivor) Replace(p SeedOptions, keep string) error {
 	if strings.ContainsRune(keep, filepath.Separator) || keep == "" || exists(filepath.Join(s.dir, keep)) {
 		return fmt.Errorf("%s cannot be kept as %s", s.dir, keep)
 	}
@@ -45,13 +45,13 @@ func (s *Survivor) Replace(p Planted, keep string) error {
 	if err := s.Close(); err != nil {
 		return err
 	}
-	_, err := FinishSwitch(s.dir)
+	_, err := FinishReplace(s.dir)
 	return err
 }
 
-// FinishSwitch ends a Replace that a crash cut short, and says whether there was
+// FinishReplace ends a Replace that a crash cut short, and says whether there was
 // one. Each step may be repeated.
-func FinishSwitch(dir string) (did bool, err error) {
+func FinishReplace(dir string) (did bool, err error) {
 	marker := filepath.Join(dir, fileSwitching)
 	name, err := os.ReadFile(marker)
 	if errors.Is(err, os.ErrNotExist) {
@@ -104,7 +104,7 @@ func switchPart(fresh, place, keep string) error {
 // switching reports a directory whose switch did not end.
 func switching(dir string) error {
 	if _, err := os.Lstat(filepath.Join(dir, fileSwitching)); err == nil {
-		return fmt.Errorf("%w: %s", ErrSwitching, dir)
+		return fmt.Errorf("%w: %s", ErrRecoveryIncomplete, dir)
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

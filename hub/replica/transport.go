@@ -18,7 +18,7 @@ import (
 // open in v1.7.3 and v1.8.0). Not handing the handler on sends every heartbeat
 // through the main loop. The price: heartbeats wait behind disk writes, so
 // election timeouts are seconds, not fractions of one.
-type transport struct {
+type raftTransport struct {
 	*raft.NetworkTransport
 	followers *followers
 	marks     *marks       // may be nil
@@ -26,10 +26,10 @@ type transport struct {
 }
 
 // SetHeartbeatHandler drops the handler.
-func (transport) SetHeartbeatHandler(func(raft.RPC)) {}
+func (raftTransport) SetHeartbeatHandler(func(raft.RPC)) {}
 
-func newTransport(stream raft.StreamLayer, timeout time.Duration, silent *atomic.Bool, log *slog.Logger) transport {
-	return transport{followers: newFollowers(), silent: silent, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+func newTransport(stream raft.StreamLayer, timeout time.Duration, silent *atomic.Bool, log *slog.Logger) raftTransport {
+	return raftTransport{followers: newFollowers(), silent: silent, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 		Stream:                  stream,
 		MaxPool:                 3,
 		MaxRPCsInFlight:         1, // pipelining wedges a follower after a disk stall (raft#612)
@@ -40,7 +40,7 @@ func newTransport(stream raft.StreamLayer, timeout time.Duration, silent *atomic
 }
 
 // RequestVote implements raft.Transport.
-func (t transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
+func (t raftTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
 	resp *raft.RequestVoteResponse,
 ) error {
 	err := t.NetworkTransport.RequestVote(id, target, args, resp)
@@ -48,7 +48,7 @@ func (t transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args
 }
 
 // RequestPreVote implements raft.WithPreVote.
-func (t transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
+func (t raftTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
 	resp *raft.RequestPreVoteResponse,
 ) error {
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 // What the libraries are known to do to their users, played once each.
@@ -32,7 +33,7 @@ func TestMembershipChangeInABatch(t *testing.T) {
 		Index: from + 2, Term: 9, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(membership([]string{"n1", "n2"})),
 	}
 	m := &machine{
-		state: r.State(), latch: newLatch(func(err error) { t.Error(err) }), advanced: func([]crdt.Pact) {}, counted: r.counted,
+		state: r.State(), latch: failstop.New(func(err error) { t.Error(err) }), advanced: func([]crdt.Pact) {}, counted: r.counted,
 	}
 	answers := m.ApplyBatch([]*raft.Log{entry(1, publish(1, 5)), change, entry(3, publish(6, 5)), {Index: from + 4, Term: 9, Type: raft.LogBarrier}})
 	if len(answers) != 4 || m.index.Load() != from+4 {

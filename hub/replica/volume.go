@@ -13,29 +13,9 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/disk"
 )
-
-// ErrDiskLow reports that the volume of this node is almost full: nothing was
-// written. It passes by itself when there is room again.
-var ErrDiskLow = errors.New("the disk is almost full")
-
-// Room is what is left on a node's volume.
-type Room int32
-
-// Rooms.
-const (
-	RoomEnough   Room = iota
-	RoomLow           // as leader the node admits nothing, and hands over
-	RoomReadOnly      // nor does it store commands or write checkpoints
-)
-
-func (r Room) String() string {
-	names := [...]string{"enough", "low", "read-only"}
-	if r >= 0 && int(r) < len(names) {
-		return names[r]
-	}
-	return "unknown"
-}
 
 const (
 	fileBallast = "ballast"
@@ -107,7 +87,7 @@ func (v *volume) open() error {
 		}
 	}
 	if free < need {
-		return fmt.Errorf("%w: %d bytes are free in %s, a start needs %d", ErrDiskLow, free, v.dir, need)
+		return fmt.Errorf("%w: %d bytes are free in %s, a start needs %d", disk.ErrLow, free, v.dir, need)
 	}
 	v.look()
 	return nil
@@ -145,31 +125,31 @@ func (v *volume) measure(mayFill bool) {
 	free -= max(0, v.ballast-v.held.Load())
 	v.free.Store(free)
 	v.last.Store(reserve)
-	v.enter(roomOf(Room(v.room.Load()), free, reserve))
+	v.enter(roomOf(disk.Level(v.room.Load()), free, reserve))
 }
 
-func (v *volume) enter(room Room) {
-	if old := Room(v.room.Swap(int32(room))); old != room {
+func (v *volume) enter(room disk.Level) {
+	if old := disk.Level(v.room.Swap(int32(room))); old != room {
 		v.log.Warn("room on the disk", "now", room, "before", old, "free_bytes", v.free.Load(), "reserve_bytes", v.last.Load())
 	}
 }
 
 // roomOf judges what is free; to leave a worse state takes a little more than
 // not to enter it.
-func roomOf(now Room, free, reserve int64) Room {
-	slack := func(above Room) int64 {
+func roomOf(now disk.Level, free, reserve int64) disk.Level {
+	slack := func(above disk.Level) int64 {
 		if now > above {
 			return reserve / hysteresisPart
 		}
 		return 0
 	}
 	switch {
-	case free < reserve/2+slack(RoomLow):
-		return RoomReadOnly
-	case free < reserve+slack(RoomEnough):
-		return RoomLow
+	case free < reserve/2+slack(disk.LevelLow):
+		return disk.LevelReadOnly
+	case free < reserve+slack(disk.LevelOK):
+		return disk.LevelLow
 	}
-	return RoomEnough
+	return disk.LevelOK
 }
 
 // reserveOf is what must be free on a volume of that size.
@@ -180,22 +160,22 @@ func (v *volume) reserveOf(total int64) int64 {
 	return max(min(total/reservePart, reserveMax), v.least)
 }
 
-func (v *volume) left() Room { return Room(v.room.Load()) }
+func (v *volume) left() disk.Level { return disk.Level(v.room.Load()) }
 
 // admits returns an error while nothing may be proposed.
 func (v *volume) admits() error {
-	if v.left() == RoomEnough {
+	if v.left() == disk.LevelOK {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d must be", ErrDiskLow, v.free.Load(), v.last.Load())
+	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.last.Load())
 }
 
 // stores returns an error while nothing may be written that can grow.
 func (v *volume) stores() error {
-	if v.left() < RoomReadOnly {
+	if v.left() < disk.LevelReadOnly {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d must be", ErrDiskLow, v.free.Load(), v.last.Load()/2)
+	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.last.Load()/2)
 }
 
 // wrote looks again when so much was written that the last look may mislead,
@@ -217,7 +197,7 @@ func (v *volume) fits(bytes int64) error {
 	if err != nil || total == 0 || free-bytes >= v.lastTables() {
 		return nil // a volume of unknown size is not watched
 	}
-	return fmt.Errorf("%w: %d bytes are free, and %d are to be written", ErrDiskLow, free, bytes)
+	return fmt.Errorf("%w: %d bytes are free, and %d are to be written", disk.ErrLow, free, bytes)
 }
 
 // checkpointBytes is what the store may need to take up so many bytes of
@@ -265,7 +245,7 @@ func (v *volume) closes() error {
 		free, total, err = v.space(v.dir)
 	}
 	if err == nil && total > 0 && free < v.lastTables() {
-		return fmt.Errorf("%w: %d bytes are free; the store is left as it is, and its log will be read at the next start", ErrDiskLow, free)
+		return fmt.Errorf("%w: %d bytes are free; the store is left as it is, and its log will be read at the next start", disk.ErrLow, free)
 	}
 	return nil
 }
@@ -311,13 +291,13 @@ func (r *Replica) watchSpace() {
 	for {
 		select {
 		case <-tick.C:
-		case <-r.latch.tripped:
+		case <-r.latch.Done():
 			return
 		case <-r.closing:
 			return
 		}
 		r.volume.look()
-		if r.volume.left() == RoomEnough {
+		if r.volume.left() == disk.LevelOK {
 			pause, next, asked = first, time.Time{}, 0
 			continue
 		}

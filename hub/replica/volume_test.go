@@ -17,6 +17,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/disk"
 )
 
 // fakeSpace is a volume of 1000 MiB of which a test says what is free.
@@ -42,27 +43,27 @@ func TestRoom(t *testing.T) {
 	v := testVolume(t, f, func(*Config) {})
 	for i, step := range []struct {
 		mib  int64
-		want Room
+		want disk.Level
 	}{
-		{500, RoomEnough},
-		{100, RoomEnough},
-		{99, RoomLow},
-		{105, RoomLow},
-		{110, RoomEnough},
-		{50, RoomLow},
-		{49, RoomReadOnly},
-		{55, RoomReadOnly},
-		{60, RoomLow},
-		{0, RoomReadOnly},
-		{105, RoomLow},
-		{500, RoomEnough},
+		{500, disk.LevelOK},
+		{100, disk.LevelOK},
+		{99, disk.LevelLow},
+		{105, disk.LevelLow},
+		{110, disk.LevelOK},
+		{50, disk.LevelLow},
+		{49, disk.LevelReadOnly},
+		{55, disk.LevelReadOnly},
+		{60, disk.LevelLow},
+		{0, disk.LevelReadOnly},
+		{105, disk.LevelLow},
+		{500, disk.LevelOK},
 	} {
 		f.free.Store(step.mib << 20)
 		v.look()
 		if got := v.left(); got != step.want {
 			t.Errorf("step %d, %d MiB are free: %s, want %s", i, step.mib, got, step.want)
 		}
-		if (v.admits() == nil) != (step.want == RoomEnough) || (v.stores() == nil) != (step.want < RoomReadOnly) {
+		if (v.admits() == nil) != (step.want == disk.LevelOK) || (v.stores() == nil) != (step.want < disk.LevelReadOnly) {
 			t.Errorf("step %d: admits %v, stores %v", i, v.admits(), v.stores())
 		}
 	}
@@ -109,7 +110,7 @@ func TestBallast(t *testing.T) {
 	}
 	f.free.Store(115 << 20) // of which 16 belong to the ballast, and its coming back would make the disk low
 	v.look()
-	if v.left() != RoomLow {
+	if v.left() != disk.LevelLow {
 		t.Errorf("room: %s", v.left())
 	}
 	if apparent, _ := size(); apparent != v.lastTables() {
@@ -117,11 +118,11 @@ func TestBallast(t *testing.T) {
 	}
 	f.free.Store(500 << 20)
 	v.look()
-	if apparent, blocks := size(); apparent != 20<<20 || blocks < 20<<20 || v.left() != RoomEnough {
+	if apparent, blocks := size(); apparent != 20<<20 || blocks < 20<<20 || v.left() != disk.LevelOK {
 		t.Errorf("with room again: a ballast of %d bytes in %d, %s", apparent, blocks, v.left())
 	}
 	f.free.Store(0)
-	if err := v.closes(); !errors.Is(err, ErrDiskLow) {
+	if err := v.closes(); !errors.Is(err, disk.ErrLow) {
 		t.Errorf("closing without room: %v", err)
 	}
 	if apparent, _ := size(); apparent != 0 {
@@ -187,13 +188,13 @@ func TestLowHubAdmitsNothing(t *testing.T) {
 		s.free.Store(1 << 20)
 	}
 	eventually(t, "read-only nodes", func() bool {
-		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().Room != RoomReadOnly })
+		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().DiskLevel != disk.LevelReadOnly })
 	})
 	refused := func(r *Replica) bool {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
 		_, err := r.Propose(ctx, publish(11, 10))
-		return errors.Is(err, ErrDiskLow)
+		return errors.Is(err, disk.ErrLow)
 	}
 	eventually(t, "refusal", func() bool {
 		for _, r := range c.running() {
@@ -204,7 +205,7 @@ func TestLowHubAdmitsNothing(t *testing.T) {
 		return false
 	})
 	c.equal(10)
-	if err := c.running()[0].Checkpoint(); !errors.Is(err, ErrDiskLow) {
+	if err := c.running()[0].Checkpoint(); !errors.Is(err, disk.ErrLow) {
 		t.Errorf("a checkpoint without room: %v", err)
 	}
 	for _, s := range spaces {
@@ -229,7 +230,7 @@ func TestReadOnlyFollower(t *testing.T) {
 		full = c.running()[1]
 	}
 	spaces[full.cfg.Node].free.Store(10 << 20)
-	eventually(t, "a read-only follower", func() bool { return full.Status().Room == RoomReadOnly })
+	eventually(t, "a read-only follower", func() bool { return full.Status().DiskLevel == disk.LevelReadOnly })
 	last, err := full.log.LastIndex()
 	if err != nil {
 		t.Fatal(err)
@@ -249,7 +250,7 @@ func TestNoStartWithoutRoom(t *testing.T) {
 	c.stop("n1")
 	f := &fakeSpace{}
 	c.tune = func(cfg *Config) { cfg.space, cfg.ReserveBytes = f.space, 100<<20 }
-	if err := c.start("n1"); !errors.Is(err, ErrDiskLow) {
+	if err := c.start("n1"); !errors.Is(err, disk.ErrLow) {
 		t.Fatalf("a start on a full disk: %v", err)
 	}
 	f.free.Store(500 << 20)
@@ -270,8 +271,8 @@ func TestCutEndIsReplaced(t *testing.T) {
 	if err := d.log.StoreLogs(entries(1, 10)); err != nil {
 		t.Fatal(err)
 	}
-	d.log.room = func() error { return ErrDiskLow }
-	if err := d.log.StoreLogs(entries(11, 12)); !errors.Is(err, ErrDiskLow) {
+	d.log.room = func() error { return disk.ErrLow }
+	if err := d.log.StoreLogs(entries(11, 12)); !errors.Is(err, disk.ErrLow) {
 		t.Fatalf("stored: %v", err)
 	}
 	if err := d.log.StoreLogs([]*raft.Log{{Index: 11, Term: 7, Type: raft.LogNoop}}); err != nil {
@@ -280,7 +281,7 @@ func TestCutEndIsReplaced(t *testing.T) {
 	if err := d.log.DeleteRange(1, 3); err != nil { // the head: nothing is owed
 		t.Fatal(err)
 	}
-	if err := d.log.StoreLogs(entries(12, 12)); !errors.Is(err, ErrDiskLow) {
+	if err := d.log.StoreLogs(entries(12, 12)); !errors.Is(err, disk.ErrLow) {
 		t.Fatalf("stored: %v", err)
 	}
 	if err := d.log.DeleteRange(9, 11); err != nil {
@@ -289,10 +290,10 @@ func TestCutEndIsReplaced(t *testing.T) {
 	if err := d.log.StoreLogs(entries(9, 9)); err != nil {
 		t.Fatalf("what replaces a cut end: %v", err)
 	}
-	if err := d.log.StoreLogs(entries(10, 10)); !errors.Is(err, ErrDiskLow) {
+	if err := d.log.StoreLogs(entries(10, 10)); !errors.Is(err, disk.ErrLow) {
 		t.Fatalf("stored: %v", err)
 	}
-	if err := d.latch.err(); err != nil {
+	if err := d.latch.Err(); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -304,7 +305,7 @@ func TestOrdersOnLowDisks(t *testing.T) {
 	order := func(id byte) error {
 		ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 		defer cancel()
-		_, err := c.leader().Order(ctx, &command.Token{
+		_, err := c.leader().ProposeMembership(ctx, &command.Token{
 			Action: command.TokenIssue, ID: command.TokenID{id}, Node: "n4", SecretHash: [32]byte{1}, ExpiresMillis: time.Now().Add(time.Hour).UnixMilli(),
 		})
 		return err
@@ -313,15 +314,15 @@ func TestOrdersOnLowDisks(t *testing.T) {
 		s.free.Store(80 << 20)
 	}
 	eventually(t, "low nodes", func() bool {
-		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().Room != RoomLow })
+		return !slices.ContainsFunc(c.running(), func(r *Replica) bool { return r.Status().DiskLevel != disk.LevelLow })
 	})
 	eventually(t, "refusal of ops", func() bool {
-		_, err := c.leader().Start(publish(1, 1))
-		return errors.Is(err, ErrDiskLow)
+		_, err := c.leader().ProposeAsync(publish(1, 1))
+		return errors.Is(err, disk.ErrLow)
 	})
 	eventually(t, "an order", func() bool { return order(1) == nil })
 	for _, s := range spaces {
 		s.free.Store(1 << 20)
 	}
-	eventually(t, "a refused order", func() bool { return errors.Is(order(2), ErrDiskLow) })
+	eventually(t, "a refused order", func() bool { return errors.Is(order(2), disk.ErrLow) })
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Checked is what CheckSnapshot counted.
-type Checked struct {
+// Summary is what CheckSnapshot counted.
+type Summary struct {
 	Meta                      state.Meta
 	Pacts, Authors, Registers uint64
 	History                   uint64 // old and current versions that pacts keep
@@ -37,21 +37,21 @@ func SnapshotMeta(r io.Reader) (meta state.Meta, err error) {
 // and each pact's digest, computed anew from the rows. What it cannot see, since
 // it remembers no row, is whether two rows that are both there contradict each
 // other: state.Machine.Restore does. Errors are those of ReadSnapshot.
-func CheckSnapshot(r io.Reader) (Checked, error) {
+func CheckSnapshot(r io.Reader) (Summary, error) {
 	t := &tally{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
 	err := readSnapshot(r, t.row)
 	if err == nil {
 		err = t.compare()
 	}
 	if err != nil {
-		return Checked{}, fmt.Errorf("hub snapshot: %w", err)
+		return Summary{}, fmt.Errorf("hub snapshot: %w", err)
 	}
-	return t.Checked, nil
+	return t.Summary, nil
 }
 
 // tally sums up rows as a state would.
 type tally struct {
-	Checked
+	Summary
 	pacts map[crdt.Pact]*command.PactDigest
 	names *interner
 	known crdt.Interner

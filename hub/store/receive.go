@@ -9,14 +9,14 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// ErrSnapshot is wrapped by what is wrong with a snapshot itself: nothing was
+// ErrBadSnapshot is wrapped by what is wrong with a snapshot itself: nothing was
 // touched, and another one may be whole.
-var ErrSnapshot = errors.New("the snapshot cannot be taken over")
+var ErrBadSnapshot = errors.New("the snapshot cannot be taken over")
 
 // RestoreFrom replaces everything by what a snapshot says, and makes m that state,
 // whose pages source has. The snapshot is read once and never held: it is written to
 // a new database, which comes into force at once when all of it is checked and on
-// stable storage. An error that wraps ErrSnapshot left everything as it was; among
+// stable storage. An error that wraps ErrBadSnapshot left everything as it was; among
 // them is state.ErrUnordered, of a snapshot that only ReadSnapshot and Restore can
 // take over. After another one the caller must stop.
 func (s *Store) RestoreFrom(r io.Reader, m *state.Machine, source state.Source) error {
@@ -31,7 +31,7 @@ func (s *Store) RestoreFrom(r io.Reader, m *state.Machine, source state.Source) 
 	}
 	if err != nil {
 		err = fmt.Errorf("hub store: restore: %w", err)
-		if !errors.Is(err, ErrSnapshot) {
+		if !errors.Is(err, ErrBadSnapshot) {
 			s.poison = err
 		}
 	}
@@ -46,7 +46,7 @@ func (s *Store) receive(r io.Reader) (*state.Loader, error) {
 		if err == nil || errors.Is(err, errSpool) {
 			return err
 		}
-		return fmt.Errorf("%w: %w", ErrSnapshot, err)
+		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}, func(p *loading) { p.err = p.contents.Decode(p.data) }, in.take)
 	if err == nil {
 		err = in.end()
@@ -120,7 +120,7 @@ func (in *receiving) take(p *loading) error {
 		err = in.loader.AddPage(p.name, &p.contents)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrSnapshot, typed(err))
+		return fmt.Errorf("%w: %w", ErrBadSnapshot, typed(err))
 	}
 	return in.to.page(p.name, p.data)
 }
@@ -128,10 +128,10 @@ func (in *receiving) take(p *loading) error {
 // start begins the new database: everything that comes before registers is there.
 func (in *receiving) start() (err error) {
 	if in.head.Meta.Index == 0 {
-		return fmt.Errorf("%w: %w: image of index 0", ErrSnapshot, ErrDamaged)
+		return fmt.Errorf("%w: %w: image of index 0", ErrBadSnapshot, ErrDamaged)
 	}
 	if in.loader, err = state.NewImageLoader(&in.head); err != nil {
-		return fmt.Errorf("%w: %w", ErrSnapshot, err)
+		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
 	if in.to, err = in.store.beside(in.head.Meta.Index); err == nil {
 		in.to.begin()
@@ -147,7 +147,7 @@ func (in *receiving) end() error {
 		}
 	}
 	if err := in.loader.Check(); err != nil {
-		return fmt.Errorf("%w: %w", ErrSnapshot, err)
+		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
 	archive, err := in.history.end()
 	if err != nil {

@@ -96,7 +96,7 @@ func TestRestoreFromDamage(t *testing.T) {
 	want, generation := own.Image(), own.Index()
 	try := func(what string, b []byte) {
 		t.Helper()
-		if err := to.RestoreFrom(bytes.NewReader(b), own.Machine, to); !errors.Is(err, ErrSnapshot) {
+		if err := to.RestoreFrom(bytes.NewReader(b), own.Machine, to); !errors.Is(err, ErrBadSnapshot) {
 			t.Fatalf("%s: %v", what, err)
 		}
 		mustEqual(t, to, want)
@@ -144,7 +144,7 @@ func TestRestoreFromAnotherOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	to := mustOpen(t, t.TempDir())
-	if err := to.RestoreFrom(&b, state.New(), to); !errors.Is(err, state.ErrUnordered) || !errors.Is(err, ErrSnapshot) {
+	if err := to.RestoreFrom(&b, state.New(), to); !errors.Is(err, state.ErrUnordered) || !errors.Is(err, ErrBadSnapshot) {
 		t.Fatal(err)
 	}
 	if to.Index() != 0 {
@@ -164,7 +164,7 @@ func TestRestoreFromIntoNothing(t *testing.T) {
 	}
 	to := mustOpen(t, t.TempDir())
 	to.dir = filepath.Join(to.dir, currentFile, "below a file")
-	if err := to.RestoreFrom(&b, state.New(), to); err == nil || errors.Is(err, ErrSnapshot) {
+	if err := to.RestoreFrom(&b, state.New(), to); err == nil || errors.Is(err, ErrBadSnapshot) {
 		t.Errorf("got %v", err)
 	}
 	if err := to.Checkpoint(h.TakeChanges()); err == nil && h.Index() > to.Index() {

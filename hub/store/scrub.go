@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ErrOvertaken reports that the database was replaced under a scrub. Begin another.
-var ErrOvertaken = errors.New("the store was replaced under the scrub")
+// ErrReplaced reports that the database was replaced under a scrub. Begin another.
+var ErrReplaced = errors.New("the store was replaced under the scrub")
 
 // Scrub reads the newest checkpoint back, piece by piece beside other work, and
 // compares it with its digests: what Verify does in one go, in bounded memory. It
@@ -63,7 +63,7 @@ func (c *Scrub) End() {
 
 // Step reads rows of about bytesMax and says how much it read; done after the
 // last row, when everything was as it was written. An error wraps ErrDamaged,
-// ErrNewer, ErrOvertaken or ErrClosed. The store waits for one step.
+// ErrNewer, ErrReplaced or ErrClosed. The store waits for one step.
 func (c *Scrub) Step(bytesMax int) (rows, bytes int, done bool, err error) {
 	defer rescue(&err)
 	c.store.mu.Lock()
@@ -72,7 +72,7 @@ func (c *Scrub) Step(bytesMax int) (rows, bytes int, done bool, err error) {
 	case c.store.db == nil:
 		return 0, 0, false, ErrClosed
 	case c.store.number != c.number:
-		return 0, 0, false, ErrOvertaken
+		return 0, 0, false, ErrReplaced
 	case c.meta.Index == 0:
 		return 0, 0, true, nil
 	}

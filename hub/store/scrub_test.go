@@ -61,7 +61,7 @@ func TestScrub(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if !errors.Is(err, ErrOvertaken) {
+	if !errors.Is(err, ErrReplaced) {
 		t.Fatalf("replaced under it: %v", err)
 	}
 }

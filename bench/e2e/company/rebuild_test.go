@@ -160,7 +160,7 @@ func TestHubRestoredFromYesterday(t *testing.T) {
 	}
 	defer from.Close()
 	first := c.Nodes()[1]
-	_, err = backup.Restore(from, backup.Target{
+	_, err = backup.Restore(from, backup.RestoreOptions{
 		Dir: first.Dir, Hub: saved.Hub, Node: first.Name, Random: rand.Reader, MemTableBytes: 2 << 20,
 	})
 	if err != nil {

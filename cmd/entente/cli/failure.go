@@ -26,7 +26,7 @@ const (
 func explain(c *cobra.Command, err error) *adminhttp.Error {
 	out := &adminhttp.Error{Code: codeFailed, Message: err.Error()}
 	var refused *adminhttp.Error
-	var kept *backup.Fault
+	var kept *backup.Error
 	var remote *wire.Error
 	var usage *usageError
 	var environment *environmentError
@@ -34,7 +34,7 @@ func explain(c *cobra.Command, err error) *adminhttp.Error {
 	case errors.As(err, &refused):
 		out = refused
 	case errors.As(err, &kept):
-		out.Code, out.Message, out.Next = string(kept.Code), kept.Err.Error(), backup.Next(kept.Code)
+		out.Code, out.Message, out.Next = string(kept.Code), kept.Err.Error(), backup.NextStep(kept.Code)
 	case errors.As(err, &remote):
 		out.Code = string(remote.Reason)
 	case errors.Is(err, adminhttp.ErrNobody):

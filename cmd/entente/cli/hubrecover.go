@@ -57,7 +57,7 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 		return err
 	}
 	if !f.dry && f.lose != target.Hub.String() {
-		return &backup.Fault{Code: backup.CodeUnasked, Err: fmt.Errorf("this ends hub %s as it was; nothing was done", target.Hub)}
+		return &backup.Error{Code: backup.CodeUnconfirmed, Err: fmt.Errorf("this ends hub %s as it was; nothing was done", target.Hub)}
 	}
 	if !f.dry && strings.TrimSpace(f.why) == "" {
 		return &usageError{errors.New("--reason is missing: why are the other nodes lost?")}
@@ -70,8 +70,8 @@ func (f *recoverFlags) run(c *cobra.Command) error {
 	} else if err := nobodyElseRuns(c.Context(), loaded.Config.Peers, target.Node); err != nil {
 		return err
 	}
-	done, err := backup.Recover(&backup.Rescue{
-		Dir: target.Dir, Hub: target.Hub, Node: target.Node, DryRun: f.dry, Why: f.why, Runs: runs,
+	done, err := backup.Recover(&backup.RecoverOptions{
+		Dir: target.Dir, Hub: target.Hub, Node: target.Node, DryRun: f.dry, Reason: f.why, CheckPeerStopped: runs,
 		Random: target.Random, Now: time.Now, MemTableBytes: target.MemTableBytes,
 	})
 	if err != nil {
@@ -113,10 +113,10 @@ type rescuedView struct {
 	Kept     string     `json:"kept,omitempty"`
 }
 
-func (f *recoverFlags) write(c *cobra.Command, to *backup.Target, r *backup.Rescued) error {
+func (f *recoverFlags) write(c *cobra.Command, to *backup.RestoreOptions, r *backup.RecoverResult) error {
 	view := rescuedView{
-		Dir: to.Dir, Node: to.Node, Hub: to.Hub.String(), DryRun: f.dry, Finished: r.Finished,
-		Certain: r.Certain, Last: r.Last, LastTerm: r.LastTerm, Behind: r.Behind, Pacts: viewPacts(r.Pacts), Index: r.NewIndex, Kept: r.Kept,
+		Dir: to.Dir, Node: to.Node, Hub: to.Hub.String(), DryRun: f.dry, Finished: r.Resumed,
+		Certain: r.CheckpointIndex, Last: r.LastIndex, LastTerm: r.LastTerm, Behind: r.Replayed, Pacts: viewPacts(r.Pacts), Index: r.NewIndex, Kept: r.ArchiveDir,
 	}
 	for _, m := range r.Members {
 		view.Members = append(view.Members, m.Node)
@@ -132,7 +132,7 @@ func (f *recoverFlags) write(c *cobra.Command, to *backup.Target, r *backup.Resc
 	}
 	w := c.OutOrStdout()
 	const next = "next: start this node; then let new nodes join it, under new names"
-	if r.Finished {
+	if r.Resumed {
 		_, err := fmt.Fprintf(w, "completed: a recovery of %s had been cut short\n%s\n", view.Dir, next)
 		return err
 	}

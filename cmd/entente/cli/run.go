@@ -68,7 +68,7 @@ func exitCode(err error) int {
 	var environment *environmentError
 	var remote *wire.Error
 	var refused *adminhttp.Error
-	var kept *backup.Fault
+	var kept *backup.Error
 	var own *exitError
 	switch {
 	case errors.As(err, &own):
@@ -79,7 +79,7 @@ func exitCode(err error) int {
 		return ExitEnvironment
 	case errors.As(err, &refused):
 		return exitOfStatus(refused.Status)
-	case errors.As(err, &kept) && kept.Refused():
+	case errors.As(err, &kept) && kept.IsUsageError():
 		return ExitInvalid
 	case errors.Is(err, context.DeadlineExceeded):
 		return ExitEnvironment

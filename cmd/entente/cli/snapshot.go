@@ -211,7 +211,7 @@ func newSnapshotRestore() *cobra.Command {
 			}
 			defer from.Close()
 			target.NewCluster = newCluster
-			target.Runs = func(node, address string) error {
+			target.CheckPeerStopped = func(node, address string) error {
 				return nobodyRuns(c.Context(), []hub.Peer{{Name: node, NodeAddress: address}})
 			}
 			restored, err := backup.Restore(from, target)
@@ -239,8 +239,8 @@ func nobodyRuns(ctx context.Context, peers []hub.Peer) error {
 		if err != nil {
 			continue
 		}
-		return errors.Join(&backup.Fault{
-			Code: backup.CodePeerRuns, Err: fmt.Errorf("node %s answers at %s", p.Name, p.NodeAddress),
+		return errors.Join(&backup.Error{
+			Code: backup.CodePeerRunning, Err: fmt.Errorf("node %s answers at %s", p.Name, p.NodeAddress),
 		}, conn.Close())
 	}
 	return nil

@@ -46,7 +46,7 @@ type pactView struct {
 func viewHeader(h *backup.Header) *backupView {
 	return &backupView{
 		Hub: h.Hub.String(), Epoch: h.Epoch.String(), Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		Created: h.Created, Voters: h.Voters, Sealed: h.Sealed,
+		Created: h.Created, Voters: h.Voters, Sealed: h.Encrypted,
 	}
 }
 
@@ -130,7 +130,7 @@ type restoredView struct {
 	Pacts    []pactView `json:"pacts"`
 }
 
-func writeRestored(c *cobra.Command, to *backup.Target, r *backup.Restored, asJSON bool) error {
+func writeRestored(c *cobra.Command, to *backup.RestoreOptions, r *backup.RestoreResult, asJSON bool) error {
 	view := restoredView{
 		Dir: to.Dir, Node: to.Node, Hub: to.Hub.String(), Epoch: r.NewEpoch.String(), OldEpoch: r.Epoch.String(),
 		Index: r.NewIndex, Pacts: viewPacts(r.Pacts),

@@ -42,17 +42,17 @@ func TestBackupBucket(t *testing.T) {
 		t.Fatal(err)
 	}
 	plan := h.Config.Backup
-	if plan == nil || plan.Every.Hours() != 24 || plan.Keep.Count != 7 || plan.Keep.Age.Hours() != 720 || len(plan.Recipients) != 1 {
+	if plan == nil || plan.Interval.Hours() != 24 || plan.Retention.Count != 7 || plan.Retention.Age.Hours() != 720 || len(plan.Recipients) != 1 {
 		t.Fatalf("plan %+v", plan)
 	}
-	if shown := fmt.Sprintf("%+v %#v %v", plan, plan, plan.To); strings.Contains(shown, canary) || !strings.Contains(shown, "s3://backups/hub/one/") {
+	if shown := fmt.Sprintf("%+v %#v %v", plan, plan, plan.Destination); strings.Contains(shown, canary) || !strings.Contains(shown, "s3://backups/hub/one/") {
 		t.Errorf("the plan shows %s", shown)
 	}
-	if err := plan.To.Put(t.Context(), "a.backup", strings.NewReader("a")); err == nil {
+	if err := plan.Destination.Put(t.Context(), "a.backup", strings.NewReader("a")); err == nil {
 		t.Error("a wrong key is taken")
 	}
 	put("access", backuptest.AccessKey+"\n")
-	if err := plan.To.Put(t.Context(), "a.backup", strings.NewReader("a")); err != nil {
+	if err := plan.Destination.Put(t.Context(), "a.backup", strings.NewReader("a")); err != nil {
 		t.Error(err)
 	}
 	if _, stored := bucket.Object("hub/one/a.backup"); !stored {

@@ -48,7 +48,7 @@ const (
 const schemeS3 = "s3://"
 
 // load validates the section and returns the schedule, or nil if there is none.
-func (f *backupFile) load(r *reader) *backup.Plan {
+func (f *backupFile) load(r *reader) *backup.Schedule {
 	const at = "/backup"
 	recipients, err := backup.ParseRecipients([]byte(strings.Join(f.Recipients, "\n")))
 	if err != nil {
@@ -80,8 +80,8 @@ func (f *backupFile) load(r *reader) *backup.Plan {
 	if !f.Plain && len(f.Recipients) == 0 {
 		r.doc.Fail("config.backup", at, "add recipients: [age1...], or plain: true", "backups contain all of the hub's data, so choose whether to encrypt them")
 	}
-	return &backup.Plan{
-		Every: f.Every, Keep: backup.Keep{Count: f.Keep.Count, Age: f.Keep.Age}, Recipients: recipients, To: f.destination(r, at),
+	return &backup.Schedule{
+		Interval: f.Every, Retention: backup.Retention{Count: f.Keep.Count, Age: f.Keep.Age}, Recipients: recipients, Destination: f.destination(r, at),
 	}
 }
 

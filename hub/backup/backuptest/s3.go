@@ -99,17 +99,17 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if !strings.HasPrefix(r.Header.Get("Authorization"), "AWS4-HMAC-SHA256 Credential="+AccessKey+"/") {
-		Refuse(w, http.StatusForbidden, "InvalidAccessKeyId")
+		WriteError(w, http.StatusForbidden, "InvalidAccessKeyId")
 		return
 	}
 	key, ok := strings.CutPrefix(r.URL.Path, "/"+b.Name)
 	if !ok {
-		Refuse(w, http.StatusNotFound, "NoSuchBucket")
+		WriteError(w, http.StatusNotFound, "NoSuchBucket")
 		return
 	}
 	body, err := io.ReadAll(r.Body)
 	if err != nil {
-		Refuse(w, http.StatusBadRequest, "IncompleteBody")
+		WriteError(w, http.StatusBadRequest, "IncompleteBody")
 		return
 	}
 	b.mu.Lock()
@@ -129,7 +129,7 @@ func (b *Bucket) serve(w http.ResponseWriter, r *http.Request, key string, body 
 			w.Header().Set("Content-Length", strconv.Itoa(len(o)))
 			_, _ = w.Write(o) // a caller that is gone needs none
 		} else {
-			Refuse(w, http.StatusNotFound, "NoSuchKey")
+			WriteError(w, http.StatusNotFound, "NoSuchKey")
 		}
 	case r.Method == http.MethodPost && query.Has("uploads"):
 		b.made++
@@ -137,11 +137,11 @@ func (b *Bucket) serve(w http.ResponseWriter, r *http.Request, key string, body 
 		b.uploads[upload] = map[int][]byte{}
 		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", upload)
 	case upload != "" && b.uploads[upload] == nil:
-		Refuse(w, http.StatusNotFound, "NoSuchUpload")
+		WriteError(w, http.StatusNotFound, "NoSuchUpload")
 	case r.Method == http.MethodPut && upload != "":
 		number, err := strconv.Atoi(query.Get("partNumber"))
 		if err != nil {
-			Refuse(w, http.StatusBadRequest, "InvalidArgument")
+			WriteError(w, http.StatusBadRequest, "InvalidArgument")
 			return
 		}
 		b.uploads[upload][number] = body
@@ -158,7 +158,7 @@ func (b *Bucket) serve(w http.ResponseWriter, r *http.Request, key string, body 
 		delete(b.objects, key)
 		w.WriteHeader(http.StatusNoContent)
 	default:
-		Refuse(w, http.StatusNotImplemented, "NotImplemented")
+		WriteError(w, http.StatusNotImplemented, "NotImplemented")
 	}
 }
 
@@ -178,14 +178,14 @@ func (b *Bucket) complete(w http.ResponseWriter, key, upload string, body []byte
 		}
 	}
 	if err := xml.Unmarshal(body, &in); err != nil || len(in.Part) == 0 {
-		Refuse(w, http.StatusBadRequest, "MalformedXML")
+		WriteError(w, http.StatusBadRequest, "MalformedXML")
 		return
 	}
 	var whole []byte
 	for i, p := range in.Part {
 		part, ok := b.uploads[upload][p.PartNumber]
 		if !ok || p.PartNumber != i+1 || p.ETag != etag(part) {
-			Refuse(w, http.StatusBadRequest, "InvalidPart")
+			WriteError(w, http.StatusBadRequest, "InvalidPart")
 			return
 		}
 		whole = append(whole, part...)
@@ -219,8 +219,8 @@ func (b *Bucket) list(w http.ResponseWriter, prefix, after string) {
 	fmt.Fprint(w, "</ListBucketResult>")
 }
 
-// Refuse answers as the service does.
-func Refuse(w http.ResponseWriter, status int, code string) {
+// WriteError answers as the service does.
+func WriteError(w http.ResponseWriter, status int, code string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)
 	fmt.Fprintf(w, "<Error><Code>%s</Code><Message>for the test</Message></Error>", code)

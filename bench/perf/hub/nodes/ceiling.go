@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 )
 
@@ -37,7 +38,7 @@ func ceilingConfig(loaded *config.Hub) (replica.Config, error) {
 			}
 			return "", fmt.Errorf("unknown node %s", node)
 		},
-		Security: &replica.Security{
+		Security: &transport.Security{
 			Certificate: func() (*tls.Certificate, error) { return pair, nil },
 			Roots:       cfg.TLS.RootCAs,
 		},

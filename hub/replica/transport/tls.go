@@ -1,0 +1,105 @@
+// Package transport connects hub nodes.
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"net"
+
+	"github.com/entente-sync/entente/proto/identity"
+)
+
+// ALPN protocols of the node port. A Raft connection negotiates no protocol.
+const (
+	ProtocolNode   = "entente-node/1"  // between nodes; both present a certificate
+	ProtocolEnroll = "entente-enrol/1" // from a joining node that has no certificate yet
+)
+
+// ErrProtocol reports that the peer did not accept the requested ALPN protocol.
+var ErrProtocol = errors.New("the node does not support this protocol; it may run an older version")
+
+// Security configures mutual TLS 1.3 between nodes. Only certificates with the node
+// role are accepted, because the Raft library does no authentication of its own.
+type Security struct {
+	// Certificate returns this node's certificate. It is called for each handshake,
+	// so that the certificate can be renewed.
+	Certificate func() (*tls.Certificate, error)
+	// Roots are the authorities that node certificates must chain to.
+	Roots *x509.CertPool
+}
+
+// TLSConfig returns a configuration that accepts only nodes of hub, and only the
+// given node if node is not empty. Host names are ignored: the certificate alone
+// identifies a node.
+func (s *Security) TLSConfig(hub, node string) *tls.Config {
+	return &tls.Config{
+		MinVersion:             tls.VersionTLS13,
+		SessionTicketsDisabled: true, // a resumed session would outlive a revoked certificate
+		ClientAuth:             tls.RequireAnyClientCert,
+		InsecureSkipVerify:     true, // replaced by VerifyConnection, which also checks the role
+		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+			return s.Certificate()
+		},
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+			return s.Certificate()
+		},
+		VerifyConnection: func(state tls.ConnectionState) error {
+			return s.verify(state.PeerCertificates, hub, node)
+		},
+	}
+}
+
+func (s *Security) verify(chain []*x509.Certificate, hub, node string) error {
+	if len(chain) == 0 {
+		return errors.New("the peer presented no certificate")
+	}
+	opts := x509.VerifyOptions{
+		Roots: s.Roots, Intermediates: x509.NewCertPool(),
+		KeyUsages: []x509.ExtKeyUsage{x509.ExtKeyUsageAny}, // the role in the URI is checked instead
+	}
+	for _, c := range chain[1:] {
+		opts.Intermediates.AddCert(c)
+	}
+	if _, err := chain[0].Verify(opts); err != nil {
+		return err
+	}
+	peer, err := identity.NodeFromCertificate(chain[0])
+	if err != nil {
+		return err
+	}
+	if peer.Hub != hub || node != "" && peer.Name != node {
+		return fmt.Errorf("certificate belongs to %s, not to node %s of hub %s", peer, node, hub)
+	}
+	return nil
+}
+
+// DialNode opens a ProtocolNode connection to a node of hub. An empty node accepts
+// any node of the hub.
+func (s *Security) DialNode(ctx context.Context, hostPort, hub, node string) (net.Conn, error) {
+	return dialProtocol(ctx, hostPort, ProtocolNode, s.TLSConfig(hub, node))
+}
+
+// DialEnroll opens a ProtocolEnroll connection to any node of hub. The node's
+// certificate must chain to roots; the caller presents none.
+func DialEnroll(ctx context.Context, hostPort, hub string, roots *x509.CertPool) (net.Conn, error) {
+	config := (&Security{Roots: roots}).TLSConfig(hub, "")
+	config.GetClientCertificate, config.GetCertificate = nil, nil
+	return dialProtocol(ctx, hostPort, ProtocolEnroll, config)
+}
+
+func dialProtocol(ctx context.Context, hostPort, protocol string, config *tls.Config) (net.Conn, error) {
+	config.NextProtos = []string{protocol}
+	dialer := tls.Dialer{Config: config}
+	conn, err := dialer.DialContext(ctx, "tcp", hostPort)
+	if err != nil {
+		return nil, fmt.Errorf("node at %s: %w", hostPort, err)
+	}
+	if secure, ok := conn.(*tls.Conn); !ok || secure.ConnectionState().NegotiatedProtocol != protocol {
+		conn.Close()
+		return nil, fmt.Errorf("node at %s: %w", hostPort, ErrProtocol)
+	}
+	return conn, nil
+}
