@@ -16,24 +16,24 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// Format is the layout of the directory and of its rows. A store that says a
-// greater one was written by a newer program and is refused untouched.
+// Format is the version of the directory layout and row encodings. Open refuses a store with a
+// higher version without modifying it.
 const Format = 1
 
 // ErrNewer means that the directory was written by a newer program.
-var ErrNewer = errors.New("agent store is newer than this program")
+var ErrNewer = errors.New("agent store was written by a newer version of Entente")
 
 // ErrDiskFull means that the store's volume has too little free space. Nothing was written.
 var ErrDiskFull = badgerdir.ErrDiskFull
 
-// NeededBytes returns the free space that the store in dir needs to work. dir need not exist.
+// NeededBytes returns the free disk space that the store in dir needs. dir need not exist.
 func NeededBytes(dir string) int64 { return badgerdir.NeededBytes(filepath.Join(dir, "db")) }
 
-// formatFile names the format beside the database, so that it can be read
-// before any of the database's own files are touched.
+// formatFile holds the format version. It is outside the database so that it can be checked before
+// any database file is touched.
 const formatFile = "FORMAT"
 
-// Sizes of the small profile: an agent runs beside other programs.
+// These sizes are small because an agent shares its machine with other programs.
 const (
 	memTableBytes = 16 << 20
 	valueBytesMax = 1 << 20
@@ -42,21 +42,20 @@ const (
 // Badger is a Store in a directory. Every Update is synced before it returns.
 type Badger struct {
 	db     *badger.DB
-	update chan struct{} // held by the one update that runs; it guards the rest
-	fronts *fronts
-	recent recent
-	files  files
+	update chan struct{} // held by the running update; guards the fields below
+	starts *scanStarts
+	cache  rowCache
+	syncer dirSyncer
 	guard  badgerdir.Guard
-	failed error // of a sync: what was written since may be gone
+	failed error // set when a directory sync fails, after which writes may not be durable
 }
 
-// Open opens or makes the store in dir, which belongs to one process at a
-// time. It reads all of it, and returns ErrDamaged if that is not what was written.
-// The caller must Close it.
+// Open opens or creates the store in dir. Only one process may have it open. Open verifies all
+// tables and returns ErrDamaged if they are corrupt. The caller must Close the store.
 func Open(dir string) (*Badger, error) { return OpenWithSpace(dir, atomicfile.Space) }
 
-// OpenWithSpace is Open with the function that measures the volume. Open, Update and Close
-// return ErrDiskFull instead of writing to a volume that is almost full.
+// OpenWithSpace is like Open but measures free disk space with space. Open, Update and Close return
+// ErrDiskFull instead of writing to a volume that is almost full.
 func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 	if err := badgerdir.CheckSpace(space, dir, NeededBytes(dir)); err != nil {
 		return nil, err
@@ -77,29 +76,29 @@ func OpenWithSpace(dir string, space badgerdir.SpaceFunc) (*Badger, error) {
 		WithSyncWrites(true).
 		WithMemTableSize(memTableBytes).
 		WithNumMemtables(2).
-		WithBlockCacheSize(0). // tables are mapped, and what they hold is not compressed
+		WithBlockCacheSize(0). // tables are memory-mapped and uncompressed
 		WithMetricsEnabled(false).
 		WithNumCompactors(2).
 		WithValueThreshold(valueBytesMax).
 		WithValueLogFileSize(16 << 20).
 		WithCompression(options.None).
-		WithDetectConflicts(false) // updates run one after another
+		WithDetectConflicts(false) // updates are serialized
 	db, err := openDatabase(opts)
 	if err != nil {
 		return nil, err
 	}
-	s := &Badger{db: db, files: files{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), fronts: &fronts{}}
-	s.guard = badgerdir.Guard{Dir: s.files.dir, Space: space}
-	if err := errors.Join(s.files.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
+	s := &Badger{db: db, syncer: dirSyncer{dir: filepath.Join(dir, "db"), release: func() {}}, update: make(chan struct{}, 1), starts: &scanStarts{}}
+	s.guard = badgerdir.Guard{Dir: s.syncer.dir, Space: space}
+	if err := errors.Join(s.syncer.sync(s.db), atomicfile.SyncDir(dir)); err != nil {
 		return nil, errors.Join(fmt.Errorf("agent store: %w", err), s.Close())
 	}
 	return s, nil
 }
 
-// Update implements Store. What fn writes must fit into one transaction of two
-// megabytes (15 % of a memory table); more gives ErrTooBig.
+// Update implements Store. The writes of fn must fit in one Badger transaction, about 2 MB (15% of
+// a memtable); otherwise Update returns ErrTooBig.
 func (s *Badger) Update(fn func(Tx) error) error {
-	if s.db.IsClosed() { // a Close that hangs never lets go
+	if s.db.IsClosed() { // a hung Close never releases s.update
 		return ErrClosed
 	}
 	s.update <- struct{}{}
@@ -107,35 +106,35 @@ func (s *Badger) Update(fn func(Tx) error) error {
 	if s.db.IsClosed() {
 		return ErrClosed
 	}
-	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: map[string][]byte{}, passed: map[string]string{}, fronts: s.fronts, recent: &s.recent}
-	defer tx.end()
+	tx := &badgerTx{txn: s.db.NewTransaction(true), writes: map[string][]byte{}, skipTo: map[string]string{}, starts: s.starts, cache: &s.cache}
+	defer tx.discard()
 	if err := fn(tx); err != nil {
 		return err
 	}
 	if s.failed != nil {
 		return s.failed
 	}
-	tx.rest()
+	tx.closeIterator()
 	if err := s.reserve(tx); err != nil {
 		return err
 	}
 	if err := tx.commit(); err != nil {
-		s.recent = recent{} // nobody knows what was written
+		s.cache = rowCache{} // the state of the database is unknown
 		return err
 	}
 	for key, value := range tx.writes {
-		s.recent.put(key, value)
+		s.cache.put(key, value)
 	}
-	if err := s.files.sync(s.db); err != nil {
-		s.failed = fmt.Errorf("agent store: the database's files: %w", err)
+	if err := s.syncer.sync(s.db); err != nil {
+		s.failed = fmt.Errorf("agent store: sync directory: %w", err)
 	}
 	return s.failed
 }
 
-// logEntryBytes bounds what the database's log adds to a key and its value.
+// logEntryBytes is an upper bound on the write-ahead log's overhead per row.
 const logEntryBytes = 64
 
-// reserve makes room on the disk for a commit.
+// reserve reserves disk space for the commit of tx.
 func (s *Badger) reserve(tx *badgerTx) error {
 	if len(tx.writes) == 0 {
 		return nil
@@ -144,7 +143,7 @@ func (s *Badger) reserve(tx *badgerTx) error {
 	for key, value := range tx.writes {
 		bytes += len(key) + len(value) + logEntryBytes
 	}
-	return s.guard.Reserve(s.files.durable, min(int64(bytes), memTableBytes/4)) // more is ErrTooBig
+	return s.guard.Reserve(s.syncer.durable, min(int64(bytes), memTableBytes/4)) // larger commits fail with ErrTooBig
 }
 
 // View implements Store.
@@ -153,18 +152,18 @@ func (s *Badger) View(fn func(Tx) error) error {
 		return ErrClosed
 	}
 	tx := &badgerTx{txn: s.db.NewTransaction(false)}
-	defer tx.end()
+	defer tx.discard()
 	return fn(tx)
 }
 
-// closeMax bounds how long Close waits; tests make it shorter.
-var closeMax = 30 * time.Second
+// closeTimeout limits how long Close waits. Tests shorten it.
+var closeTimeout = 30 * time.Second
 
-// Close flushes and releases the directory. It waits for an Update or a Close that is under
-// way; no View may be. An error wraps durable.ErrNotClosed if its disk takes nothing any more.
-// After ErrDiskFull the store is still open; if the process ends then, the next Open recovers it.
+// Close flushes the database and releases the directory. It waits for a running Update or Close; no
+// View may be running. If the disk stops responding, the error wraps atomicfile.ErrNotClosed. After
+// ErrDiskFull the store is still open; if the process then exits, the next Open recovers it.
 func (s *Badger) Close() error {
-	err := atomicfile.CloseWithin(closeMax, func() error {
+	err := atomicfile.CloseWithin(closeTimeout, func() error {
 		s.update <- struct{}{}
 		defer func() { <-s.update }()
 		if !s.db.IsClosed() { // closing writes a table
@@ -172,7 +171,7 @@ func (s *Badger) Close() error {
 				return err
 			}
 		}
-		return s.files.close(s.db)
+		return s.syncer.close(s.db)
 	})
 	if err != nil {
 		return fmt.Errorf("agent store: close: %w", err)
@@ -180,7 +179,7 @@ func (s *Badger) Close() error {
 	return nil
 }
 
-// checkFormat reads the format file, or writes it in a new directory.
+// checkFormat validates the format file, or creates it in a new directory.
 func checkFormat(dir string) error {
 	_, err := FormatOf(dir)
 	if errors.Is(err, os.ErrNotExist) {
@@ -189,9 +188,9 @@ func checkFormat(dir string) error {
 	return err
 }
 
-// FormatOf reads which format the store in dir has, and touches nothing: somebody may
-// have it open. Without a store the error is os.ErrNotExist, for one that this program
-// cannot read ErrNewer.
+// FormatOf returns the format version of the store in dir. It modifies nothing, so the store may be
+// open in another process. The error wraps os.ErrNotExist if there is no store, and ErrNewer if
+// this program cannot read it.
 func FormatOf(dir string) (int, error) {
 	text, err := os.ReadFile(filepath.Join(dir, formatFile))
 	if err != nil {
@@ -200,18 +199,18 @@ func FormatOf(dir string) (int, error) {
 	n, err := strconv.Atoi(strings.TrimSpace(string(text)))
 	switch {
 	case err != nil || n < 1:
-		return 0, fmt.Errorf("%w: %s does not hold a number from 1", ErrDamaged, formatFile)
+		return 0, fmt.Errorf("%w: %s does not contain a positive integer", ErrDamaged, formatFile)
 	case n > Format:
 		return n, fmt.Errorf("%w: format %d, known up to %d", ErrNewer, n, Format)
 	}
 	return n, nil
 }
 
-// lockFile is where the database says which process has it open.
+// lockFile is the file in which Badger records the ID of the process that has it open.
 const lockFile = "LOCK"
 
-// OwnerPID reads which process said last that it opened the store in dir; 0 if that
-// closed it. After a crash the number stays and may be another process's by now.
+// OwnerPID returns the ID of the process that last opened the store in dir, or 0 if the store was
+// closed. After a crash the ID is stale and may belong to another process.
 func OwnerPID(dir string) int {
 	text, err := os.ReadFile(filepath.Join(dir, "db", lockFile))
 	if err != nil {
@@ -226,7 +225,7 @@ func OwnerPID(dir string) int {
 
 func writeFormat(dir, path string) error {
 	if _, err := os.Stat(filepath.Join(dir, "db")); err == nil {
-		return fmt.Errorf("%w: %s is missing beside a database", ErrDamaged, formatFile)
+		return fmt.Errorf("%w: %s is missing but a database exists", ErrDamaged, formatFile)
 	}
 	if err := atomicfile.WriteFile(path, []byte(strconv.Itoa(Format)+"\n")); err != nil {
 		return fmt.Errorf("agent store: %w", err)

@@ -31,8 +31,7 @@ func TestBadger(t *testing.T) {
 	storetest.Run(t, func(t *testing.T) store.Store { return openBadger(t, t.TempDir()) })
 }
 
-// What an Update returned from is there after the store was opened again.
-func TestBadgerRemembers(t *testing.T) {
+func TestBadgerKeepsUpdatesAcrossReopen(t *testing.T) {
 	dir := t.TempDir()
 	s, err := store.Open(dir)
 	if err != nil {
@@ -58,7 +57,7 @@ func TestBadgerRemembers(t *testing.T) {
 	}
 }
 
-func TestBadgerRefusesWhatItDoesNotKnow(t *testing.T) {
+func TestBadgerRefusesUnknownFormat(t *testing.T) {
 	for text, want := range map[string]error{"2\n": store.ErrNewer, "one\n": nil, "0": nil} {
 		dir := t.TempDir()
 		if err := os.WriteFile(filepath.Join(dir, "FORMAT"), []byte(text), 0o600); err != nil {
@@ -85,8 +84,8 @@ func TestBadgerRefusesWhatItDoesNotKnow(t *testing.T) {
 	}
 }
 
-// A row moved under another key, or changed, is found by its checksum.
-func TestBadgerFindsDamage(t *testing.T) {
+// The checksum detects a row that was stored under the wrong key.
+func TestBadgerDetectsMovedRow(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	if err := s.Update(func(tx store.Tx) error { return tx.Set([]byte("k"), []byte("v")) }); err != nil {
 		t.Fatal(err)
@@ -109,8 +108,8 @@ func TestBadgerFindsDamage(t *testing.T) {
 	}
 }
 
-// What updates read is the newest, however much was written since they last did.
-func TestBadgerReadsWhatWasWrittenLast(t *testing.T) {
+// The writes overflow the row cache several times.
+func TestBadgerReadsLatestWrite(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	var want [5]byte
 	for i := range byte(60) {
@@ -129,7 +128,7 @@ func TestBadgerReadsWhatWasWrittenLast(t *testing.T) {
 					return err
 				}
 				if ok && v[0] != w {
-					t.Errorf("after %d writes row %d is of write %d, want %d", i+1, at, v[0], w)
+					t.Errorf("after %d writes, row %d has the value of write %d, want %d", i+1, at, v[0], w)
 				}
 			}
 			return nil
@@ -140,9 +139,8 @@ func TestBadgerReadsWhatWasWrittenLast(t *testing.T) {
 	}
 }
 
-// Where a table begins is remembered, and forgotten as soon as a row comes before
-// that: queues are taken off at their front, and are put to anywhere.
-func TestBadgerFindsWhatComesBeforeTheFront(t *testing.T) {
+// The cached start of a table must be lowered when a row is inserted before it.
+func TestBadgerScanFindsRowBeforeCachedStart(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	first := func() (found string) {
 		t.Helper()
@@ -154,13 +152,13 @@ func TestBadgerFindsWhatComesBeforeTheFront(t *testing.T) {
 		}
 		return found
 	}
-	for _, step := range []struct{ set, gone, want string }{
+	for _, step := range []struct{ set, del, want string }{
 		{"q5", "", "q5"}, {"q3", "", "q3"}, {"", "q3", "q5"}, {"", "q5", ""}, {"q4", "", "q4"}, {"q1", "q4", "q1"}, {"r", "q1", ""}, {"q", "", "q"},
 	} {
 		err := s.Update(func(tx store.Tx) error {
 			var errs []error
-			if step.gone != "" {
-				errs = append(errs, tx.Delete([]byte(step.gone)))
+			if step.del != "" {
+				errs = append(errs, tx.Delete([]byte(step.del)))
 			}
 			if step.set != "" {
 				errs = append(errs, tx.Set([]byte(step.set), nil))
@@ -176,9 +174,8 @@ func TestBadgerFindsWhatComesBeforeTheFront(t *testing.T) {
 	}
 }
 
-// A disk that is gone holds up no stop.
-func TestBadgerClosesWithoutItsDisk(t *testing.T) {
-	defer store.CloseWithin(100 * time.Millisecond)()
+func TestBadgerCloseTimesOutWithoutDisk(t *testing.T) {
+	defer store.SetCloseTimeout(100 * time.Millisecond)()
 	dir := t.TempDir()
 	s, err := store.Open(dir)
 	if err != nil {
@@ -193,16 +190,16 @@ func TestBadgerClosesWithoutItsDisk(t *testing.T) {
 	if err := s.Close(); !errors.Is(err, atomicfile.ErrNotClosed) {
 		t.Errorf("got %v", err)
 	}
-	if err := os.MkdirAll(filepath.Join(dir, "db"), 0o700); err != nil { // so that it ends
+	if err := os.MkdirAll(filepath.Join(dir, "db"), 0o700); err != nil { // lets the background Close finish
 		t.Fatal(err)
 	}
 }
 
-// An update that a slow disk holds up ends well, though a stop gave up on it.
-func TestBadgerClosesAfterTheUpdateUnderWay(t *testing.T) {
+// An update that is delayed by a slow disk succeeds even if Close has timed out.
+func TestBadgerCloseWaitsForRunningUpdate(t *testing.T) {
 	s := openBadger(t, t.TempDir())
 	err := s.Update(func(store.Tx) error {
-		defer store.CloseWithin(50 * time.Millisecond)()
+		defer store.SetCloseTimeout(50 * time.Millisecond)()
 		if err := s.Close(); !errors.Is(err, atomicfile.ErrNotClosed) {
 			t.Errorf("closed with %v", err)
 		}

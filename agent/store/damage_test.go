@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-func TestFilesThatBadgerRejectsAreDamage(t *testing.T) {
+func TestOpenReportsCorruptFilesAsDamaged(t *testing.T) {
 	for _, file := range []string{"KEYREGISTRY", "00001.mem", "000001.vlog"} {
 		t.Run(file, func(t *testing.T) {
 			dir := t.TempDir()

@@ -6,8 +6,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// Damage copies the raw row of one key under another, as a database that mixes
-// rows up would.
+// Damage copies a raw row to another key, as a corrupt database might.
 func (s *Badger) Damage(from, to []byte) error {
 	return s.db.Update(func(txn *badger.Txn) error {
 		item, err := txn.Get(from)
@@ -22,9 +21,9 @@ func (s *Badger) Damage(from, to []byte) error {
 	})
 }
 
-// CloseWithin makes Close wait for so long at most, until restore is called.
-func CloseWithin(d time.Duration) (restore func()) {
-	before := closeMax
-	closeMax = d
-	return func() { closeMax = before }
+// SetCloseTimeout sets the timeout of Close until restore is called.
+func SetCloseTimeout(d time.Duration) (restore func()) {
+	before := closeTimeout
+	closeTimeout = d
+	return func() { closeTimeout = before }
 }

@@ -8,10 +8,9 @@ import (
 )
 
 // ErrReadOnly is returned by a write within View.
-var ErrReadOnly = errors.New("agent store: a view cannot write")
+var ErrReadOnly = errors.New("agent store: write in a read-only transaction")
 
-// Memory is a Store that forgets everything when the process ends: for tests,
-// and the oracle of the durable one. The zero Memory is not usable.
+// Memory is an in-memory Store for tests and the simulator. Create one with NewMemory.
 type Memory struct {
 	mu     sync.RWMutex
 	closed bool
@@ -22,7 +21,7 @@ type Memory struct {
 // NewMemory returns an empty store.
 func NewMemory() *Memory { return &Memory{m: make(map[string][]byte)} }
 
-// Update runs fn alone; an error or a panic undoes what it wrote.
+// Update implements Store. An error or panic in fn rolls back its writes.
 func (s *Memory) Update(fn func(Tx) error) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -41,7 +40,7 @@ func (s *Memory) Update(fn func(Tx) error) error {
 	return err
 }
 
-// View runs fn beside other views.
+// View implements Store.
 func (s *Memory) View(fn func(Tx) error) error {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -51,7 +50,7 @@ func (s *Memory) View(fn func(Tx) error) error {
 	return fn(&memoryTx{s: s})
 }
 
-// Close forgets nothing yet, but refuses every later call.
+// Close makes all later calls, except Clone, return ErrClosed.
 func (s *Memory) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -79,7 +78,7 @@ type memoryTx struct {
 	undo     []undo
 }
 
-// undo restores one key; a nil value with had false removes it again.
+// undo holds the previous state of one key. If had is false, the key did not exist.
 type undo struct {
 	key   string
 	value []byte
@@ -95,7 +94,7 @@ func (tx *memoryTx) Set(key, value []byte) error {
 	if !tx.writable {
 		return ErrReadOnly
 	}
-	tx.remember(string(key))
+	tx.saveUndo(string(key))
 	tx.s.put(string(key), append([]byte{}, value...))
 	return nil
 }
@@ -104,7 +103,7 @@ func (tx *memoryTx) Delete(key []byte) error {
 	if !tx.writable {
 		return ErrReadOnly
 	}
-	tx.remember(string(key))
+	tx.saveUndo(string(key))
 	tx.s.remove(string(key))
 	return nil
 }
@@ -129,7 +128,7 @@ func (tx *memoryTx) Scan(prefix, from []byte, fn func(key, value []byte) error) 
 	}
 }
 
-func (tx *memoryTx) remember(key string) {
+func (tx *memoryTx) saveUndo(key string) {
 	v, ok := tx.s.m[key]
 	tx.undo = append(tx.undo, undo{key: key, value: v, had: ok})
 }

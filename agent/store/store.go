@@ -1,5 +1,6 @@
-// Package store is the agent's durable memory: an ordered map of bytes with
-// transactions. It knows nothing of what it keeps.
+// Package store is the agent's durable, ordered key-value store with transactions. [Open] returns
+// the on-disk implementation and [NewMemory] an in-memory one. The subpackages define typed tables
+// on top of a [Tx].
 package store
 
 import "errors"
@@ -7,31 +8,31 @@ import "errors"
 // ErrClosed is returned by every call after Close.
 var ErrClosed = errors.New("agent store is closed")
 
-// ErrTooBig is returned by an Update that wrote more than one transaction takes;
-// nothing of it is there, and it may be tried again in parts.
-var ErrTooBig = errors.New("agent store: too much for one transaction")
+// ErrTooBig is returned by an Update whose writes do not fit in one transaction. Nothing was
+// written, and the caller may retry in smaller parts.
+var ErrTooBig = errors.New("agent store: transaction is too large")
 
-// Tx reads and writes within one transaction. Keys and values that it returns
-// are copies and belong to the caller; what is passed in is copied. A Tx is for
-// one goroutine and dies with its transaction.
+// Tx reads and writes within one transaction. It copies the keys and values that it receives and
+// returns. A Tx is not safe for concurrent use and is invalid after its transaction ends.
 type Tx interface {
-	// Get returns the value under key; ok is false if there is none.
+	// Get returns the value of key. ok is false if there is none.
 	Get(key []byte) (value []byte, ok bool, err error)
 	Set(key, value []byte) error
 	Delete(key []byte) error
-	// Scan calls fn for each key with prefix, from the key from (nil: the first)
-	// onwards in byte order, and sees the transaction's own writes. It stops at
-	// the first error, which it returns; ErrStop stops it without one. fn may write.
+	// Scan calls fn for each key with the prefix in byte order, starting at from (nil for the first
+	// key). It includes the transaction's own writes, and fn may write. Scan stops at fn's first
+	// error and returns it, except that ErrStop becomes nil.
 	Scan(prefix, from []byte, fn func(key, value []byte) error) error
 }
 
-// ErrStop ends a Scan early and is not an error.
+// ErrStop is returned by a Scan callback to end the scan early.
 var ErrStop = errors.New("stop scanning")
 
-// Store keeps the map. Update runs fn in a read-write transaction: when it
-// returns nil everything fn wrote is on stable storage, when it returns an error
-// none of it is. View runs fn without writing, on one consistent state. Both are
-// safe for concurrent use; updates run one after another.
+// Store is a transactional key-value store. It is safe for concurrent use.
+//
+// Update runs fn in a read-write transaction; updates are serialized. If it returns nil, all of
+// fn's writes are on stable storage, and if it returns an error, none are. View runs fn on a
+// read-only snapshot.
 type Store interface {
 	Update(fn func(Tx) error) error
 	View(fn func(Tx) error) error

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ScanConflicts calls fn for each open conflict record of a pact in order of type, record
-// and field, until fn returns store.ErrStop.
+// ScanConflicts calls fn for each open conflict record of a pact, ordered by type, record and
+// field, until fn returns store.ErrStop.
 func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
 	return tx.Scan(pack.Key(tableConflict, string(pact)), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 4)
@@ -30,8 +30,7 @@ func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) er
 	})
 }
 
-// ConflictsOf returns the open conflict records of the record that key names, in order
-// of their fields.
+// ConflictsOf returns the open conflict records of key's record, ordered by field.
 func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 	prefix := pack.Key(tableConflict, string(key.Pact), string(key.Type), string(key.Record[:]))
 	err = tx.Scan(prefix, nil, func(at, _ []byte) error {
@@ -46,19 +45,20 @@ func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
 	return out, err
 }
 
-// closeBirths takes it off the open conflicts that a record which lives was said to live
-// twice (SEMANTICS rule 11). No op closes them, since that op could beat a delete.
-func closeBirths(tx store.Tx, life crdt.Key) error {
-	open, err := ConflictsOf(tx, life)
+// closeDuplicateCreates removes conflicts between concurrent "live" ops on a live record's
+// lifecycle register from the index of open conflicts. They are not resolved by an op, because that
+// op could win against a delete.
+func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
+	open, err := ConflictsOf(tx, lifecycle)
 	if err != nil || len(open) == 0 {
 		return err
 	}
-	stands, err := Register(tx, life)
-	if err != nil || !lives(&stands.Op) {
+	current, err := Register(tx, lifecycle)
+	if err != nil || !isLiveOp(&current.Op) {
 		return err
 	}
 	for i := range open {
-		if l, err := crdt.DecodeConflict(&open[i].Op); err != nil || !lives(&l.Loser) || stands.Op.Stamp < l.Winner.Stamp {
+		if l, err := crdt.DecodeConflict(&open[i].Op); err != nil || !isLiveOp(&l.Loser) || current.Op.Stamp < l.Winner.Stamp {
 			continue
 		}
 		if err := tx.Delete(keyOf(tableConflict, open[i].Op.Key)); err != nil {
@@ -68,7 +68,7 @@ func closeBirths(tx store.Tx, life crdt.Key) error {
 	return nil
 }
 
-func lives(op *crdt.Op) bool {
+func isLiveOp(op *crdt.Op) bool {
 	l, err := crdt.DecodeLifecycle(op.Value)
 	return op.Key.Field == crdt.FieldLifecycle && err == nil && !l.Deleted
 }

@@ -1,6 +1,6 @@
-// Package inbox is what an agent knows from the hub: per pact the place in the
-// feed, and the newest version of every register it shares. It is passive: typed
-// tables over one transaction.
+// Package inbox stores the state that an agent has received from the hub: the position in each
+// pact's feed and the newest version of every register. Its functions operate on a [store.Tx] and
+// make no sync decisions.
 package inbox
 
 import (
@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Tables of this package; agent/DESIGN.md lists all of them.
+// Key prefixes of this package's tables.
 const (
 	tableFeed     = 'F' // pact -> Feed
 	tableRegister = 'f' // pact, type, record, field -> register
@@ -22,63 +22,65 @@ const version = 1
 // feedVersion 2 knows how far older epochs were read, 3 where this life began.
 const feedVersion = 3
 
-// Feed is the place in one pact's feed. The zero Feed never met a hub.
+// Feed is the agent's position in one pact's feed. The zero Feed has never connected to a hub.
 type Feed struct {
 	Epoch crdt.Epoch
-	// Offset is the last position taken in; Head the last head heard of.
+	// Offset is the last offset received. Head is the last known end of the feed.
 	Offset, Head crdt.Offset
 	Lineage      crdt.Lineage
-	// CaughtUp: the feed was read to its head since the first connection, the last new
-	// epoch, or the last doubt about this store. Nothing is captured before.
+	// CaughtUp reports whether the feed has been read to its head since the first connection, the
+	// last epoch change, or the last detected restore of this store. No local edits are captured
+	// until then.
 	CaughtUp bool
-	// HandledIncarnation is the newest incarnation of this agent that the hub knew of and this
-	// store did not, and that was dealt with.
+	// HandledIncarnation is the newest incarnation of this agent that the hub knew and this store
+	// did not, and for which recovery has already run.
 	HandledIncarnation uint64
-	// RestoreHead is the head of the feed when this store turned out to be an older copy
-	// of itself: what the feed had by then may exist in a system already. So may what
-	// older epochs had, unless it is 0, which is no doubt.
+	// RestoreHead is the feed's head when this store was found to be restored from a backup, or 0
+	// if it never was. Records from offsets up to it, or from older epochs, may already exist in a
+	// system.
 	RestoreHead crdt.Offset
-	// CompleteThrough is the newest head of this epoch that the feed was read to: everything
-	// up to there is held. Before that, what replaced a version may lie ahead.
+	// CompleteThrough is the newest head in this epoch to which the feed was read. The inbox is
+	// complete only up to there: beyond it, the replacement of a version that the feed skipped may
+	// not have arrived yet.
 	CompleteThrough crdt.Offset
-	// PastEpochs lists how far older epochs were read, as Whole says.
+	// PastEpochs holds the final CompleteThrough of older epochs.
 	PastEpochs []crdt.Position
 	Reseed     Reseed
-	// RestartMillis is when the agent last started; 0 in the first life of its store.
+	// RestartMillis is when the agent last started, or 0 during the first run with this store.
 	RestartMillis int64
-	// FirstHead is the head at the first greeting since the agent started, 0 if that was
-	// in another epoch: no earlier life has read beyond it.
+	// FirstHead is the head at the first handshake since the agent started, or 0 if that was in
+	// another epoch. No earlier run has read beyond it.
 	FirstHead crdt.Offset
 }
 
-// PastEpochsMax bounds the older epochs that are remembered.
+// PastEpochsMax limits the length of Feed.PastEpochs.
 const PastEpochsMax = 64
 
-// Reseed is the progress of bringing what is held to a hub of a new epoch. Nothing
-// of that epoch is read while it is open.
+// Reseed is the progress of uploading the agent's registers to a hub with a new epoch. The new
+// epoch's feed is not read while the reseed is active.
 type Reseed struct {
 	Active      bool
-	Next        []byte       // store key to go on from; empty is the first
-	Head        crdt.Offset  // of the feed when the hub was greeted
-	PrevLineage crdt.Lineage // as the hub of the epoch before told it
-	// Accepted and Refused count the registers that the hub answered, after the end
-	// too.
+	Next        []byte       // store key at which to resume; empty at the start
+	Head        crdt.Offset  // head of the feed at the handshake
+	PrevLineage crdt.Lineage // lineage reported by the previous epoch's hub
+	// Accepted and Refused count the hub's results for the uploaded registers. They are kept after
+	// the reseed ends.
 	Accepted, Refused uint64
 }
 
-// HeadUnknown is the Head from an agent's start until it has greeted a hub.
+// HeadUnknown is the value of Feed.Head from the agent's start until its first handshake.
 const HeadUnknown = crdt.Offset(1) << 62
 
-// HeadKnown reports whether a hub has spoken of the pact since the agent started.
+// HeadKnown reports whether a hub has reported the feed's head since the agent started.
 func (f Feed) HeadKnown() bool { return f.Head != HeadUnknown }
 
-// Ready reports whether the pact's records may be read and written: see Met.
+// Ready reports whether the pact's records may be read and written. See Feed.CaughtUp.
 func (f Feed) Ready() bool { return f.CaughtUp && f.HeadKnown() }
 
-// Cursor is where to subscribe from.
+// Cursor returns the position from which to subscribe.
 func (f Feed) Cursor() crdt.Position { return crdt.Position{Epoch: f.Epoch, Offset: f.Offset} }
 
-// GetFeed returns the place in a pact's feed, zero if there is none.
+// GetFeed returns the position in a pact's feed, or the zero Feed if none is stored.
 func GetFeed(tx store.Tx, pact crdt.Pact) (Feed, error) {
 	b, ok, err := tx.Get(pack.Key(tableFeed, string(pact)))
 	if err != nil || !ok {
@@ -87,7 +89,7 @@ func GetFeed(tx store.Tx, pact crdt.Pact) (Feed, error) {
 	return decodeFeed(b)
 }
 
-// PutFeed stores the place in a pact's feed.
+// PutFeed stores the position in a pact's feed.
 func PutFeed(tx store.Tx, pact crdt.Pact, f Feed) error {
 	return tx.Set(pack.Key(tableFeed, string(pact)), encodeFeed(f))
 }
@@ -138,7 +140,7 @@ func decodeFeed(b []byte) (Feed, error) {
 				Child: crdt.Epoch(r.Uint()), Parent: crdt.Epoch(r.Uint()), At: crdt.Offset(r.Uint()),
 			})
 		}
-		return f, r.Close("feed place")
+		return f, r.Close("feed position")
 	}
 	f.Lineage = readLineage(r)
 	f.CompleteThrough = crdt.Offset(r.Uint())
@@ -149,7 +151,7 @@ func decodeFeed(b []byte) (Feed, error) {
 	if len(b) > 0 && b[0] > 2 {
 		f.RestartMillis, f.FirstHead = r.Int(), crdt.Offset(r.Uint())
 	}
-	return f, r.Close("feed place")
+	return f, r.Close("feed position")
 }
 
 func writeLineage(w *pack.Writer, l crdt.Lineage) {
@@ -172,7 +174,7 @@ func readLineage(r *pack.Reader) (l crdt.Lineage) {
 	return l
 }
 
-// Register returns the newest version of a register, zero if there is none.
+// Register returns the newest version of a register, or the zero Register if there is none.
 func Register(tx store.Tx, key crdt.Key) (crdt.Register, error) {
 	b, ok, err := tx.Get(registerKey(key))
 	if err != nil || !ok {
@@ -181,7 +183,7 @@ func Register(tx store.Tx, key crdt.Key) (crdt.Register, error) {
 	return decodeRegister(b)
 }
 
-// Put joins r with what is stored and reports whether that changed the version.
+// Put joins r with the stored register and reports whether the version changed.
 func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 	old, err := Register(tx, r.Op.Key)
 	if err != nil {
@@ -193,20 +195,20 @@ func Put(tx store.Tx, r *crdt.Register) (changed bool, err error) {
 	}
 	changed = old.IsZero() || joined.Compare(&old) != 0
 	if changed && joined.Op.Key.Field.IsConflict() && joined.Op.Key.Record != crdt.LeaseRecord() {
-		if err := markConflict(tx, joined); err != nil {
+		if err := indexConflict(tx, joined); err != nil {
 			return false, err
 		}
 	}
 	err = tx.Set(registerKey(r.Op.Key), encodeRegister(joined))
 	if of, _ := r.Op.Key.Field.ConflictOf(); err == nil && changed && (of == crdt.FieldLifecycle || r.Op.Key.Field == crdt.FieldLifecycle) {
-		err = closeBirths(tx, r.Op.Key.Sibling(crdt.FieldLifecycle))
+		err = closeDuplicateCreates(tx, r.Op.Key.Sibling(crdt.FieldLifecycle))
 	}
 	return changed, err
 }
 
-// markConflict keeps the table of open conflict records. One that cannot be read
-// counts as open.
-func markConflict(tx store.Tx, r *crdt.Register) error {
+// indexConflict updates the index of open conflict records. A record that cannot be decoded counts
+// as open.
+func indexConflict(tx store.Tx, r *crdt.Register) error {
 	key := keyOf(tableConflict, r.Op.Key)
 	if l, err := crdt.DecodeConflict(&r.Op); err == nil && l.State == crdt.ConflictResolved {
 		return tx.Delete(key)
@@ -214,7 +216,7 @@ func markConflict(tx store.Tx, r *crdt.Register) error {
 	return tx.Set(key, pack.NewWriter(version).Bytes())
 }
 
-// CountConflicts counts the open conflict records of a pact. It reads as many rows.
+// CountConflicts returns the number of open conflict records of a pact. It reads one row for each.
 func CountConflicts(tx store.Tx, pact crdt.Pact) (n int, err error) {
 	err = tx.Scan(pack.Key(tableConflict, string(pact)), nil, func(_, _ []byte) error {
 		n++
@@ -223,7 +225,7 @@ func CountConflicts(tx store.Tx, pact crdt.Pact) (n int, err error) {
 	return n, err
 }
 
-// OfRecord returns the registers of one record in order of their fields.
+// OfRecord returns the registers of key's record, ordered by field.
 func OfRecord(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	var out []crdt.Register
 	prefix := pack.Key(tableRegister, string(key.Pact), string(key.Type), string(key.Record[:]))
@@ -235,8 +237,8 @@ func OfRecord(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// PartsOf returns the registers of one record that are parts of a field (elements of
-// a set, shares of a counter), in no order that means anything.
+// PartsOf returns the registers of key's record that are set elements or counter parts, in
+// unspecified order.
 func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	var out []crdt.Register
 	prefix := pack.Key(tableRegister, string(key.Pact), string(key.Type), string(key.Record[:]))
@@ -252,8 +254,8 @@ func PartsOf(tx store.Tx, key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// Scan calls fn for each register of a pact from key from (nil: the first)
-// onwards, until fn returns store.ErrStop. key is where to go on from.
+// Scan calls fn for each register of a pact, starting at the store key from (nil for the first),
+// until fn returns store.ErrStop. The key passed to fn can be used to resume.
 func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(key []byte, r crdt.Register) error) error {
 	return tx.Scan(pack.Key(tableRegister, string(pact)), from, func(key, b []byte) error {
 		r, err := decodeRegister(b)
@@ -264,7 +266,7 @@ func Scan(tx store.Tx, pact crdt.Pact, from []byte, fn func(key []byte, r crdt.R
 	})
 }
 
-// Count counts the registers that Walk would visit. It reads all of them.
+// Count returns the number of registers that Scan would visit. It reads all of them.
 func Count(tx store.Tx, pact crdt.Pact, from []byte) (n uint64, err error) {
 	err = tx.Scan(pack.Key(tableRegister, string(pact)), from, func(_, _ []byte) error {
 		n++
@@ -288,21 +290,21 @@ func encodeRegister(r *crdt.Register) []byte {
 
 func decodeRegister(b []byte) (crdt.Register, error) {
 	r := pack.NewReader(b, version)
-	birth := r.Position()
+	origin := r.Position()
 	op := r.Op()
 	if err := r.Close("register"); err != nil {
 		return crdt.Register{}, err
 	}
-	return crdt.NewRegister(op, birth), nil
+	return crdt.NewRegister(op, origin), nil
 }
 
-// AddChild remembers that child belongs to parent.
+// AddChild records that child belongs to parent.
 func AddChild(tx store.Tx, pact crdt.Pact, parent, child crdt.RecordID) error {
 	w := pack.NewWriter(version)
 	return tx.Set(pack.Key(tableChild, string(pact), string(parent[:]), string(child[:])), w.Bytes())
 }
 
-// Children returns the known children of parent, in order of their ids.
+// Children returns the known children of parent, ordered by ID.
 func Children(tx store.Tx, pact crdt.Pact, parent crdt.RecordID) ([]crdt.RecordID, error) {
 	var out []crdt.RecordID
 	err := tx.Scan(pack.Key(tableChild, string(pact), string(parent[:])), nil, func(key, _ []byte) error {

@@ -20,15 +20,15 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden bytes")
 
-func register(stamp crdt.Stamp, birth crdt.Offset) crdt.Register {
+func register(stamp crdt.Stamp, origin crdt.Offset) crdt.Register {
 	op := crdt.Op{
 		Key:   crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
 		Stamp: stamp, Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: crdt.Seq(stamp), PactVersion: 1,
 		Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
 	}
 	r := crdt.NewRegister(op, crdt.Position{})
-	if birth > 0 {
-		r.Origin = crdt.Position{Epoch: 1, Offset: birth}
+	if origin > 0 {
+		r.Origin = crdt.Position{Epoch: 1, Offset: origin}
 	}
 	return r
 }
@@ -47,10 +47,10 @@ func TestPutJoins(t *testing.T) {
 			put     crdt.Register
 			changed bool
 			stamp   crdt.Stamp
-			birth   crdt.Offset
+			origin  crdt.Offset
 		}{
 			{register(5, 0), true, 5, 0},
-			{register(5, 7), false, 5, 7}, // the same op, its birth became known
+			{register(5, 7), false, 5, 7}, // the same op, now with its origin
 			{register(4, 8), false, 5, 7},
 			{register(6, 9), true, 6, 9},
 			{register(6, 9), false, 6, 9},
@@ -60,8 +60,8 @@ func TestPutJoins(t *testing.T) {
 				return err
 			}
 			now, err := Register(tx, step.put.Op.Key)
-			if err != nil || changed != step.changed || now.Op.Stamp != step.stamp || now.Origin.Offset != step.birth {
-				t.Errorf("step %d: changed %v, stamp %d, birth %s (%v)", i, changed, now.Op.Stamp, now.Origin, err)
+			if err != nil || changed != step.changed || now.Op.Stamp != step.stamp || now.Origin.Offset != step.origin {
+				t.Errorf("step %d: changed %v, stamp %d, origin %s (%v)", i, changed, now.Op.Stamp, now.Origin, err)
 			}
 		}
 		all, err := OfRecord(tx, register(1, 0).Op.Key)
@@ -75,11 +75,11 @@ func TestPutJoins(t *testing.T) {
 	}
 }
 
-func TestConflictsCountsOpenOnes(t *testing.T) {
+func TestCountConflictsCountsOnlyOpenOnes(t *testing.T) {
 	loser, winner := register(5, 7), register(6, 8)
-	lost := crdt.NewConflict(&loser, &winner)
-	closed := lost.Resolved(&winner)
-	open, resolved := crdt.NewRegister(lost.Op(), crdt.Position{}), crdt.NewRegister(closed.Op(), crdt.Position{})
+	conflict := crdt.NewConflict(&loser, &winner)
+	closed := conflict.Resolved(&winner)
+	open, resolved := crdt.NewRegister(conflict.Op(), crdt.Position{}), crdt.NewRegister(closed.Op(), crdt.Position{})
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		for i, step := range []struct {
 			put  crdt.Register
@@ -138,12 +138,12 @@ func TestOldBytesStayReadable(t *testing.T) {
 	was, err := oldFeed(t, "rows-1.txt")
 	if now := feed(); err != nil || was.Epoch != now.Epoch || was.Head != now.Head || was.RestoreHead != now.RestoreHead ||
 		!slices.Equal(was.Lineage, now.Lineage) || !was.Reseed.Active {
-		t.Errorf("version 1 of a feed's place reads as %+v (%v)", was, err)
+		t.Errorf("version 1 of a feed position reads as %+v (%v)", was, err)
 	}
 	second := feed()
 	second.RestartMillis, second.FirstHead = 0, 0
 	if was, err = oldFeed(t, "rows-2.txt"); err != nil || !bytes.Equal(encodeFeed(was), encodeFeed(second)) {
-		t.Errorf("version 2 of a feed's place reads as %+v (%v)", was, err)
+		t.Errorf("version 2 of a feed position reads as %+v (%v)", was, err)
 	}
 	path := filepath.Join("testdata", "rows-3.txt")
 	r := register(5, 7)

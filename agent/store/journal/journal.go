@@ -1,8 +1,6 @@
-// Package journal is what an agent remembers of the road of each edit: what it
-// saw, said, received, wrote, held back, and why. It answers questions about one
-// record; nothing that syncs reads it, only an undo does. It is passive: typed
-// tables over one transaction. It names no field values; those are in the versions
-// that it names.
+// Package journal stores the timeline of each record: the edits that the agent captured, received,
+// wrote or held, and why. It serves diagnostics and undo; syncing never reads it. It stores no
+// field values, only the IDs of the ops that hold them. Its functions operate on a [store.Tx].
 package journal
 
 import (
@@ -15,72 +13,71 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Tables of this package; agent/DESIGN.md lists all of them.
+// Key prefixes of this package's tables.
 const (
-	tableLines = 'J' // pact, record, time -> lines of that time
+	tableLines = 'J' // pact, record, time -> lines with that time
 	tableTime  = 'K' // time, pact, record -> nothing
 )
 
 // version 2 knows who made an edit.
 const version = 2
 
-// LinesMax bounds the lines of one record with one time. What is beyond it is not
-// kept.
+// LinesMax limits the lines of one record that have the same time. Further lines are dropped.
 const LinesMax = 256
 
-// noteBytesMax bounds each text of a line.
+// noteBytesMax limits the length of Line.Note and Line.By.
 const noteBytesMax = 200
 
-// Kind is what happened; a bounded set.
+// Kind is the type of event that a Line describes.
 type Kind string
 
-// What happens on the road of an edit.
+// Kinds of events.
 const (
-	Edited           Kind = "edited"   // a local edit became a version
-	Received         Kind = "received" // the hub's feed showed a version
-	Conflicted       Kind = "lost"     // a version lost against another and is kept as a conflict
-	Resolved         Kind = "answered" // a conflict was answered
-	Accepted         Kind = "accepted" // the hub took a version of ours
-	Refused          Kind = "refused"  // the hub refused a version of ours for good
+	Edited           Kind = "edited"   // a local edit was emitted as an op
+	Received         Kind = "received" // a version arrived in the feed
+	Conflicted       Kind = "lost"     // a version lost to another and is kept as a conflict record
+	Resolved         Kind = "answered" // a conflict was resolved
+	Accepted         Kind = "accepted" // the hub accepted one of this agent's ops
+	Refused          Kind = "refused"  // the hub permanently refused one of this agent's ops
 	Writing          Kind = "writing"  // a write to the system began
-	Called           Kind = "called"   // the requests of a write, and what the system answered
-	Confirmed        Kind = "shown"    // the system shows what was written
-	Unchanged        Kind = "same"     // the system showed an equivalent value already; nothing was written
-	Echo             Kind = "echo"     // what the system shows follows from our own write, and stays at home
-	Unsent           Kind = "unsent"   // somebody edited a field that is only received; that stays at home
+	Called           Kind = "called"   // the requests of a write and the system's responses
+	Confirmed        Kind = "shown"    // the written value was read back
+	Unchanged        Kind = "same"     // the system already had an equivalent value, so nothing was written
+	Echo             Kind = "echo"     // a local change was caused by the agent's own write and is not sent
+	Unsent           Kind = "unsent"   // a user edited a receive-only field; the edit is not sent
 	Failed           Kind = "failed"   // a write to the system failed
-	InDoubt          Kind = "doubt"    // a write may have happened
+	InDoubt          Kind = "doubt"    // a write may or may not have taken effect
 	Late             Kind = "late"     // a write with an ambiguous result took effect after its wait
-	Held             Kind = "held"     // something waits for a person
-	HoldClosed       Kind = "freed"    // it waits no longer
-	Shared           Kind = "born"     // a record of the system entered the pact
+	Held             Kind = "held"     // a hold was opened
+	HoldClosed       Kind = "freed"    // a hold was closed
+	Shared           Kind = "born"     // a local record entered the pact
 	Created          Kind = "created"  // a record of the pact was created in the system
-	Undone           Kind = "undone"   // a person took a version back
-	LeftScope        Kind = "left"     // the record left the binding's match: nothing travels until it is back
-	ReenteredScope   Kind = "returned" // it is back
-	DeletedElsewhere Kind = "ended"    // it was deleted elsewhere, and that was dealt with here
-	Linked           Kind = "tied"     // a person said that two records are one thing
-	Unlinked         Kind = "parted"   // a person said that they are not
+	Undone           Kind = "undone"   // an operator undid a version
+	LeftScope        Kind = "left"     // the record no longer matches the binding and is not synced
+	ReenteredScope   Kind = "returned" // the record matches the binding again
+	DeletedElsewhere Kind = "ended"    // another site's delete was applied here
+	Linked           Kind = "tied"     // an operator linked or merged two records
+	Unlinked         Kind = "parted"   // an operator unlinked or split two records
 )
 
-// Line is one thing that happened.
+// Line is one event in a record's timeline.
 type Line struct {
-	AtMillis int64 // the agent's clock
+	AtMillis int64 // on the agent's clock
 	Kind     Kind
-	System   string     // "" where no system is concerned
-	Field    crdt.Field // "" where the whole record is
-	Op       crdt.OpID  // the version that it is about; zero for none
-	Base     crdt.OpID  // what Op was made on, or lost against; zero for none
+	System   string     // "" if no system is involved
+	Field    crdt.Field // "" if the event concerns the whole record
+	Op       crdt.OpID  // the op concerned, or zero
+	Base     crdt.OpID  // the op that Op was based on or lost to, or zero
 	Stamp    crdt.Stamp // of Op
 	Evidence crdt.Evidence
-	By       string // who edited, as the system names him; "" where it does not tell
-	Binding  uint32 // revision of the binding that decided, 0 for none
-	Intent   uint64 // write to the system that it is about, 0 for none
-	Code     string // of a hold, a refusal or a fault
-	Note     string // for people; no field values
+	By       string // the editing user as the system identifies them, or ""
+	Binding  uint32 // revision of the binding that was applied, or 0
+	Intent   uint64 // the write concerned, or 0
+	Code     string // code of a hold, refusal or fault
+	Note     string // human-readable; never contains field values
 }
 
-// Add notes lines of a record, which happened at one time.
+// Add appends lines that happened at atMillis to a record's timeline.
 func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, lines []Line) error {
 	if len(lines) == 0 {
 		return nil
@@ -103,8 +100,8 @@ func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, line
 	return tx.Set(key, encode(all[:min(len(all), LinesMax)]))
 }
 
-// Scan calls fn for each line of a record at sinceMillis or later, oldest first,
-// until fn returns store.ErrStop.
+// Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
+// store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
 	return tx.Scan(pack.Key(tableLines, string(pact), string(record[:])), linesKey(pact, record, sinceMillis), func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
@@ -123,10 +120,10 @@ func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, 
 	})
 }
 
-// Prune forgets what is older than beforeMillis, oldest first, at most rowsMax
-// times of records.
+// Prune deletes lines older than beforeMillis, oldest first. It deletes at most rowsMax rows, each
+// holding the lines of one record at one time.
 func Prune(tx store.Tx, beforeMillis int64, rowsMax int) error {
-	var gone [][]byte
+	var expired [][]byte
 	err := tx.Scan(pack.Key(tableTime), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
@@ -136,14 +133,14 @@ func Prune(tx store.Tx, beforeMillis int64, rowsMax int) error {
 		if err != nil {
 			return err
 		}
-		if at >= beforeMillis || len(gone) >= 2*rowsMax {
+		if at >= beforeMillis || len(expired) >= 2*rowsMax {
 			return store.ErrStop
 		}
-		gone = append(gone, bytes.Clone(key), pack.Key(tableLines, parts[1], parts[2], parts[0]))
+		expired = append(expired, bytes.Clone(key), pack.Key(tableLines, parts[1], parts[2], parts[0]))
 		return nil
 	})
-	for i := 0; err == nil && i < len(gone); i++ {
-		err = tx.Delete(gone[i])
+	for i := 0; err == nil && i < len(expired); i++ {
+		err = tx.Delete(expired[i])
 	}
 	return err
 }
@@ -156,7 +153,7 @@ func timeKey(atMillis int64, pact crdt.Pact, record crdt.RecordID) []byte {
 	return pack.Key(tableTime, pack.Ordered(ordered(atMillis)), string(pact), string(record[:]))
 }
 
-// ordered keeps times in order; the ones before 1970 are all 0.
+// ordered converts a time to a sortable key part. Times before 1970 become 0.
 func ordered(millis int64) uint64 { return uint64(max(millis, 0)) }
 
 func timeOf(part string) (int64, error) {

@@ -79,8 +79,8 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-// TestJournalIsAList compares the tables with a plain list of what was added.
-func TestJournalIsAList(t *testing.T) {
+// The model is a slice of the lines that were added.
+func TestJournalMatchesModel(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		db := store.NewMemory()
 		type entry struct {
@@ -137,7 +137,7 @@ func TestJournalIsAList(t *testing.T) {
 	})
 }
 
-func TestPruneTakesItsTime(t *testing.T) {
+func TestPruneDeletesLimitedRows(t *testing.T) {
 	db := store.NewMemory()
 	count := func() (n int) {
 		_ = db.View(func(tx store.Tx) error {
@@ -154,14 +154,14 @@ func TestPruneTakesItsTime(t *testing.T) {
 		return Prune(tx, 8, 3)
 	})
 	if err != nil || count() != 14 {
-		t.Fatalf("%d rows are left (%v), want 7 and the places of 7", count(), err)
+		t.Fatalf("%d rows are left (%v), want 7 and 7 index rows", count(), err)
 	}
 	if err := db.Update(func(tx store.Tx) error { return Prune(tx, 8, 100) }); err != nil || count() != 4 {
-		t.Fatalf("%d rows are left (%v), want 2 and the places of 2", count(), err)
+		t.Fatalf("%d rows are left (%v), want 2 and 2 index rows", count(), err)
 	}
 }
 
-func TestOneTimeIsBounded(t *testing.T) {
+func TestAddLimitsLinesAndNotes(t *testing.T) {
 	db := store.NewMemory()
 	lines := make([]Line, LinesMax-1)
 	for i := range lines {

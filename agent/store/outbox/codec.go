@@ -71,17 +71,10 @@ func registerKey(key crdt.Key, at uint64) []byte {
 		pack.Ordered(at))
 }
 
-// positionOf reads the last part of a key.
+// positionOf decodes the last part of a key.
 func positionOf(key []byte) (uint64, error) {
 	if len(key) < 9 {
 		return 0, fmt.Errorf("outbox key: %w", pack.ErrCorrupt)
 	}
 	return binary.BigEndian.Uint64(key[len(key)-8:]), nil
-}
-
-func missing(is bool, at uint64) error {
-	if !is {
-		return nil
-	}
-	return fmt.Errorf("outbox entry %d: %w: missing", at, pack.ErrCorrupt)
 }

@@ -1,9 +1,8 @@
-// Package outbox holds the ops that an agent made and that the hub's feed does
-// not yet cover, in the order in which they were made. It is passive: typed tables
-// over one transaction.
+// Package outbox stores the ops that an agent has emitted and that the hub's feed does not cover
+// yet, in the order of emission. Its functions operate on a [store.Tx] and make no sync decisions.
 //
-// A numbered op is never changed: (author, seq) names it for ever, and the hub
-// may have it already. What must be made again becomes a new op at the end.
+// An op is immutable once it has a sequence number, because the hub may already have it under that
+// ID. To change an op, the agent reissues it as a new op at the end.
 package outbox
 
 import (
@@ -17,12 +16,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Tables of this package; agent/DESIGN.md lists all of them.
+// Key prefixes of this package's tables.
 const (
 	tableState  = 'O' // pact -> State
 	tableEntry  = 'o' // pact, position -> Entry
-	tableAuthor = 'n' // pact, author -> position of its first op; pact, op id -> position in rows of version 1
-	tableRecord = 'p' // record, window of positions -> which of them; register, position in version 1
+	tableAuthor = 'n' // pact, author -> position of the author's first op; version 1: pact, op ID -> position
+	tableRecord = 'p' // record, window of positions -> bit set of the record's positions; version 1: register, position
 )
 
 const version = 1
@@ -35,18 +34,18 @@ const entryVersion = 2
 // every op.
 const stateVersion = 2
 
-// windowSize is how many positions a row of tableRecord stands for.
+// windowSize is the number of positions that one row of tableRecord covers.
 const windowSize = 64
 
-// State is what an outbox remembers beyond its entries.
+// State is the bookkeeping of one pact's outbox.
 type State struct {
-	Next uint64 // position of the next entry, from 1
-	// Author and Seq are the newest op ever numbered here.
+	Next uint64 // position of the next entry, starting at 1
+	// Author and Seq identify the newest op ever appended.
 	Author crdt.Author
 	Seq    crdt.Seq
-	// Last is the op numbered last, "" after a new epoch: the next op's After.
+	// Last becomes the next entry's After. It is the op appended last, unless ResetAcks changed it.
 	Last crdt.OpID
-	// Len counts the entries.
+	// Len is the number of entries.
 	Len uint64
 }
 
@@ -54,22 +53,22 @@ type State struct {
 type Entry struct {
 	Position uint64
 	Op       crdt.Op
-	// SinceMillis is when it entered the outbox, on the agent's clock.
+	// SinceMillis is when the op entered the outbox, on the agent's clock.
 	SinceMillis int64
-	// After is the op before it in this outbox, whoever its author; a hub that
-	// does not know After answers gap. Zero: nothing came before.
+	// After is the preceding op in this outbox, possibly of an earlier incarnation, or zero if
+	// there is none. A hub that does not know After reports a gap.
 	After crdt.OpID
-	// Acked: the hub applied it and its feed covers it at Offset.
+	// Acked reports whether the hub has applied the op. If so, the feed covers it at Offset.
 	Acked  bool
 	Offset crdt.Offset
-	// Rebase replaces Op.Base should the op ever be made again: the op that it was
-	// made on was refused.
+	// Rebase, if not nil, replaces Op.Base when the op is reissued. It is set when the op that this
+	// one was based on is refused.
 	Rebase *crdt.Base
-	// Awaited: a write waits for the hub's answer to it.
+	// Awaited reports whether a write is waiting for the hub's result for this op.
 	Awaited bool
 }
 
-// Base is what the op would be made on today.
+// Base returns the base that the op would have if it were reissued.
 func (e *Entry) Base() crdt.Base {
 	if e.Rebase != nil {
 		return *e.Rebase
@@ -77,7 +76,7 @@ func (e *Entry) Base() crdt.Base {
 	return e.Op.Base
 }
 
-// ErrAuthor means that an op was to be numbered for an older incarnation.
+// ErrAuthor means that an op's author is an older incarnation than the outbox's newest op.
 var ErrAuthor = errors.New("outbox: author is older than the newest op")
 
 // GetState returns the state of a pact's outbox.
@@ -104,8 +103,8 @@ func putState(tx store.Tx, pact crdt.Pact, s State) error {
 	return tx.Set(pack.Key(tableState, string(pact)), w.Bytes())
 }
 
-// Append numbers op for its author and puts it at the end. finish, if not nil,
-// is called once seq is known, to seal the value.
+// Append assigns op the next sequence number of its author and appends it to the outbox. If finish
+// is not nil, it is called after the number is assigned, to seal the value.
 func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) error) (crdt.Op, error) {
 	s, err := GetState(tx, op.Key.Pact)
 	if err != nil {
@@ -136,13 +135,16 @@ func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 	e := Entry{Position: s.Next, Op: op, SinceMillis: nowMillis, After: s.Last}
 	s.Next, s.Last = s.Next+1, op.ID()
 	s.Len++
-	return op, errors.Join(
-		putEntry(tx, &e),
-		mark(tx, op.Key, e.Position, true),
-		putState(tx, op.Key.Pact, s))
+	if err := putEntry(tx, &e); err != nil {
+		return op, err
+	}
+	if err := updateRecordIndex(tx, op.Key, e.Position, true); err != nil {
+		return op, err
+	}
+	return op, putState(tx, op.Key.Pact, s)
 }
 
-// numberAt returns the number that a row of an index holds.
+// numberAt returns the number stored in an index row.
 func numberAt(tx store.Tx, key []byte) (at uint64, ok bool, err error) {
 	b, ok, err := tx.Get(key)
 	if err != nil || !ok {
@@ -153,11 +155,11 @@ func numberAt(tx store.Tx, key []byte) (at uint64, ok bool, err error) {
 	return at, true, r.Close("outbox index")
 }
 
-// Find returns the entry of one op.
+// Find returns the entry of the op with the given ID.
 func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (Entry, bool, error) {
 	at, ok, err := numberAt(tx, authorKey(pact, id.Author))
 	if ok {
-		at += uint64(id.Seq) - 1 // an author's ops stand one behind another
+		at += uint64(id.Seq) - 1 // an author's ops have consecutive positions
 	} else if err == nil {
 		at, ok, err = numberAt(tx, idKey(pact, id))
 	}
@@ -183,7 +185,7 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 	return slices.DeleteFunc(all, func(e Entry) bool { return e.Op.Key.Field != key.Field }), err
 }
 
-// PendingOf returns the entries of one record, whatever the field of key, oldest first.
+// PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
 func PendingOf(tx store.Tx, key crdt.Key) ([]Entry, error) {
 	if s, err := GetState(tx, key.Pact); err != nil || s.Len == 0 {
 		return nil, err
@@ -209,23 +211,26 @@ func PendingOf(tx store.Tx, key crdt.Key) ([]Entry, error) {
 	out := make([]Entry, 0, len(positions))
 	for _, at := range positions {
 		e, ok, err := entryAt(tx, key.Pact, at)
-		if err != nil || !ok {
-			return nil, errors.Join(err, missing(!ok, at))
+		if err != nil {
+			return nil, err
+		}
+		if !ok {
+			return nil, fmt.Errorf("outbox entry %d: %w: missing", at, pack.ErrCorrupt)
 		}
 		out = append(out, e)
 	}
 	return out, nil
 }
 
-// mark notes that an entry of a record stands at a position, or no longer does.
-func mark(tx store.Tx, key crdt.Key, at uint64, stands bool) error {
+// updateRecordIndex adds a position to the index of a record's entries, or removes it.
+func updateRecordIndex(tx store.Tx, key crdt.Key, at uint64, present bool) error {
 	row := windowKey(key, at)
 	set, _, err := numberAt(tx, row)
 	bit := uint64(1) << (at % windowSize)
 	switch {
 	case err != nil:
 		return err
-	case stands:
+	case present:
 		set |= bit
 	case set&bit == 0:
 		return tx.Delete(registerKey(key, at)) // of version 1
@@ -240,8 +245,8 @@ func mark(tx store.Tx, key crdt.Key, at uint64, stands bool) error {
 	return tx.Set(row, w.Bytes())
 }
 
-// PartsOf returns the names of the registers of one record that are parts of a
-// field (see inbox.PartsOf) and have entries; some more than once.
+// PartsOf returns the names of the set elements and counter parts of key's record that have
+// entries. The result may contain duplicates.
 func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Field, err error) {
 	all, err := PendingOf(tx, key)
 	for i := range all {
@@ -252,8 +257,7 @@ func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Field, err error) {
 	return out, err
 }
 
-// Unacked returns entries that wait for an answer, from position from (0: the
-// first) onwards, at most max.
+// Unacked returns at most max unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
 	var out []Entry
 	err := tx.Scan(pack.Key(tableEntry, string(pact)), entryKey(pact, from), func(k, b []byte) error {
@@ -276,19 +280,19 @@ func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error)
 	return out, err
 }
 
-// Ack notes that the hub applied an op, covered by the feed at offset.
+// Ack records that the hub applied e's op and that the feed covers it at offset.
 func Ack(tx store.Tx, e Entry, offset crdt.Offset) error {
 	e.Acked, e.Offset = true, offset
 	return putEntry(tx, &e)
 }
 
-// MarkAwaited notes that something waits for the answer to an op.
+// MarkAwaited records that a write is waiting for the hub's result for e's op.
 func MarkAwaited(tx store.Tx, e Entry) error {
 	e.Awaited = true
 	return putEntry(tx, &e)
 }
 
-// Rebase notes what the op of e would be made on if it were made again.
+// Rebase sets the base that e's op gets if it is reissued.
 func Rebase(tx store.Tx, e Entry, base crdt.Base) error {
 	e.Rebase = &base
 	return putEntry(tx, &e)
@@ -308,20 +312,22 @@ func Drop(tx store.Tx, e Entry) error {
 			return err
 		}
 	}
-	return errors.Join(
-		tx.Delete(entryKey(e.Op.Key.Pact, e.Position)),
-		mark(tx, e.Op.Key, e.Position, false),
-		putState(tx, e.Op.Key.Pact, s))
+	if err := tx.Delete(entryKey(e.Op.Key.Pact, e.Position)); err != nil {
+		return err
+	}
+	if err := updateRecordIndex(tx, e.Op.Key, e.Position, false); err != nil {
+		return err
+	}
+	return putState(tx, e.Op.Key.Pact, s)
 }
 
-// passedMax bounds what one transaction removes.
-const passedMax = 1024
+// dropMax limits the entries that one call of DropCovered removes.
+const dropMax = 1024
 
-// DropCovered removes the acked entries at the front that a feed cursor has passed:
-// from then on the feed itself holds their outcome. It removes a bounded number,
-// and reports whether there may be more.
+// DropCovered removes the leading acknowledged entries that the feed cursor has passed; the inbox
+// now holds their outcome. It removes a limited number and reports whether more may remain.
 func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err error) {
-	var gone []Entry
+	var covered []Entry
 	err = tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
 		at, err := positionOf(k)
 		if err != nil {
@@ -331,25 +337,25 @@ func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, er
 		if err != nil {
 			return err
 		}
-		if !e.Acked || e.Offset > cursor || len(gone) >= passedMax {
+		if !e.Acked || e.Offset > cursor || len(covered) >= dropMax {
 			return store.ErrStop
 		}
-		gone = append(gone, e)
+		covered = append(covered, e)
 		return nil
 	})
 	if err != nil {
 		return false, err
 	}
-	for _, e := range gone {
+	for _, e := range covered {
 		if err := Drop(tx, e); err != nil {
 			return false, err
 		}
 	}
-	return len(gone) == passedMax, nil
+	return len(covered) == dropMax, nil
 }
 
-// Predecessor is the op before the first one that is to be published: everything up to
-// it was answered, and what became of it is known. Zero: nothing was.
+// Predecessor returns the op that precedes the outbox's first entry, or the last op if the outbox
+// is empty. The outcome of all ops up to it is known. It is zero if there is no such op.
 func Predecessor(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
 	s, err := GetState(tx, pact)
 	if err != nil {
@@ -371,8 +377,8 @@ func Predecessor(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
 	return after, err
 }
 
-// ResetAcks makes every entry wait for an answer again, each behind the one before:
-// its hub may not know what became of the ops that were refused in between.
+// ResetAcks marks every entry as unacknowledged and chains each to the entry before it. A hub with
+// a new epoch may not know the refused ops that were between them.
 func ResetAcks(tx store.Tx, pact crdt.Pact) error {
 	all, err := List(tx, pact)
 	if err != nil {
@@ -397,7 +403,7 @@ func ResetAcks(tx store.Tx, pact crdt.Pact) error {
 	return putState(tx, pact, s)
 }
 
-// List returns the whole outbox in order.
+// List returns all entries in order.
 func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) {
 	var all []Entry
 	err := tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {

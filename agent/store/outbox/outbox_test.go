@@ -34,9 +34,9 @@ func sample() Entry {
 	return Entry{Position: 3, Op: o, After: o.ID(), Acked: true, Offset: 9, Rebase: &crdt.Base{Pred: o.ID()}}
 }
 
-// TestOutboxIsAQueue drives the outbox against a slice: seqs are contiguous per
-// author, After names the op before, and an entry goes only when it is acked and
-// passed, front first.
+// TestOutboxIsAQueue compares the outbox with a slice. Sequence numbers are contiguous per author,
+// After is the preceding op, and entries are removed from the front only once they are acknowledged
+// and covered by the cursor.
 func TestOutboxIsAQueue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := store.NewMemory()
@@ -80,7 +80,7 @@ func TestOutboxIsAQueue(t *testing.T) {
 					}
 				case 5:
 					if len(model) > 0 {
-						last = model[0].After // what came before is answered
+						last = model[0].After // earlier ops have a known outcome
 					}
 					for i := range model {
 						model[i].Acked, model[i].Offset, model[i].After = false, 0, last
@@ -195,7 +195,7 @@ func TestOpsOfVersion1Leave(t *testing.T) {
 func TestOldBytesStayReadable(t *testing.T) {
 	path := filepath.Join("testdata", "entry-1.hex")
 	want := sample()
-	want.SinceMillis, want.Awaited = want.Op.Stamp.Millis(), true // or a write that waits for it is never woken
+	want.SinceMillis, want.Awaited = want.Op.Stamp.Millis(), true // otherwise a waiting write would never resume
 	if *update {
 		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(hex.EncodeToString(encodeEntry(&want))+"\n"), 0o644)); err != nil {
 			t.Fatal(err)

@@ -1,6 +1,5 @@
-// Package revision keeps the bindings that were in force in each system, so that a
-// change can be looked at and taken back. It is passive: typed tables over one
-// transaction.
+// Package revision stores the history of each system's binding, so that changes can be inspected
+// and rolled back. Its functions operate on a [store.Tx].
 package revision
 
 import (
@@ -11,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/store/pack"
 )
 
-// Tables of this package; agent/DESIGN.md lists all of them.
+// Key prefixes of this package's tables.
 const (
 	tableVersion = 'v' // system, number -> Version
 	tableState   = 'V' // system -> state
@@ -19,36 +18,36 @@ const (
 
 const version = 1
 
-// KeptMax bounds the versions of one system; the oldest go.
+// KeptMax is the number of versions kept per system. Older ones are deleted.
 const KeptMax = 100
 
-// SourceBytesMax bounds the text of a binding.
+// SourceBytesMax limits the size of a binding's source text.
 const SourceBytesMax = 1 << 20
 
-// ErrUnknown means that a system has no version of that number.
+// ErrUnknown means that a system has no version with the requested number.
 var ErrUnknown = errors.New("no such version")
 
-// Version is a binding that was put in force.
+// Version is a binding that was activated.
 type Version struct {
-	Number   uint64 // from 1, growing
-	Revision uint32 // of the binding: see binding.Binding.Revision
+	Number   uint64 // increasing from 1
+	Revision uint32 // see binding.Binding.Revision
 	AtMillis int64
-	By       string // a person; "" for the file, when the agent started
+	By       string // the operator, or "" if the file was loaded at startup
 	Reason   string
-	Plan     string // hash of the plan that was applied, "" for none
-	File     string // name, for findings
+	Plan     string // hash of the plan that was applied, or ""
+	File     string // file name for error messages
 	Source   []byte
 }
 
-// State says which version is in force.
+// State identifies a system's active version.
 type State struct {
-	Number uint64 // 0: none yet
-	// File is the revision of the configured file when the version was put in force:
-	// a file that was changed since goes before it.
+	Number uint64 // 0 if there is none yet
+	// File is the revision that the configured binding file had when the version was activated. If
+	// the file has changed since, it takes precedence.
 	File uint32
 }
 
-// StateOf returns which version of a system is in force.
+// StateOf returns the state of a system's binding.
 func StateOf(tx store.Tx, system string) (s State, err error) {
 	b, ok, err := tx.Get(pack.Key(tableState, system))
 	if err != nil || !ok {
@@ -56,11 +55,11 @@ func StateOf(tx store.Tx, system string) (s State, err error) {
 	}
 	r := pack.NewReader(b, version)
 	s = State{Number: r.Uint(), File: uint32(r.Uint())}
-	return s, r.Close("binding in force")
+	return s, r.Close("active binding")
 }
 
-// Put puts v in force as the next version, and returns its number. file is the
-// revision of the configured file.
+// Put stores v as the next version, activates it and returns its number. file is the revision of
+// the configured binding file.
 func Put(tx store.Tx, system string, v Version, file uint32) (uint64, error) {
 	if len(v.Source) > SourceBytesMax {
 		return 0, fmt.Errorf("the binding has %d bytes, limit %d", len(v.Source), SourceBytesMax)

@@ -50,7 +50,7 @@ func encode(r *Record) []byte {
 		w.String(f.EchoWritten)
 		w.String(f.EchoObserved)
 		if format > 4 {
-			f.encodeUnderWay(w)
+			f.encodeProgress(w)
 		}
 	}
 	w.Int(r.Created)
@@ -96,7 +96,7 @@ func decode(b []byte) (*Record, error) {
 		f.WroteMillis = r.Int()
 		f.EchoWritten, f.EchoObserved = r.String(), r.String()
 		if b[0] > 4 {
-			f.decodeUnderWay(r)
+			f.decodeProgress(r)
 		}
 		out.Fields[name] = f
 	}
@@ -115,7 +115,7 @@ func decode(b []byte) (*Record, error) {
 	return out, r.Close("shadow record")
 }
 
-func (f *Field) encodeUnderWay(w *pack.Writer) {
+func (f *Field) encodeProgress(w *pack.Writer) {
 	if w.Bool(f.Transition != nil); f.Transition != nil {
 		w.OpID(f.Transition.Target)
 		w.Values(map[string]value.Value{"passed": value.List(f.Transition.Visited...), "stop": f.Transition.Via})
@@ -129,7 +129,7 @@ func (f *Field) encodeUnderWay(w *pack.Writer) {
 	w.Uint(f.Reverts)
 }
 
-func (f *Field) decodeUnderWay(r *pack.Reader) {
+func (f *Field) decodeProgress(r *pack.Reader) {
 	if r.Bool() {
 		toward, parts := r.OpID(), r.Values()
 		f.Transition = &Transition{Target: toward, Via: parts["stop"]}

@@ -1,7 +1,7 @@
-// Package shadow is the agent's memory of what its systems last showed: the
-// link between a record and its local key, and per field the local values shown
-// and the register version that they are an image of. It is passive: typed
-// tables over one transaction.
+// Package shadow stores the last synced state of each local record: the link between the shared
+// record and its local key and, for each field, the observed local values and the register version
+// that they represent. The agent detects local edits by comparing a fresh read with the shadow. The
+// functions operate on a [store.Tx] and make no sync decisions.
 package shadow
 
 import (
@@ -12,13 +12,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Tables of this package; agent/DESIGN.md lists all of them.
+// Key prefixes of this package's tables.
 const (
 	tableRecord = 'r' // system, record -> Record
 	tableKey    = 'l' // system, local key -> record
-	tableEntry  = 'c' // system, parent, place -> Entry
-	tableChild  = 'd' // system, child -> place
-	tableTally  = '#' // system -> tally
+	tableEntry  = 'c' // system, parent, entry path -> EntryLink
+	tableChild  = 'd' // system, child -> entry path
+	tableCount  = '#' // system -> linkCount
 )
 
 const version = 1
@@ -28,16 +28,15 @@ const version = 1
 // number. A record is written in the lowest version from 4 on that can hold it.
 const recordVersion = 7
 
-// linkVersion 2 knows whether anything travels.
+// linkVersion 2 added whether the link is inactive.
 const linkVersion = 2
 
-// Version is the register version that a field's local values are an image of.
-// The zero Version is the image of nothing: the register was never shown.
+// Version identifies the register version that a field's local values represent. The zero Version
+// means that the system never had a version of the register.
 type Version struct {
 	ID    crdt.OpID
 	Stamp crdt.Stamp
-	// Origin is what an edit on this version states as its base: the version's own
-	// birth, or, while that is unknown, the one that it inherited.
+	// Origin is the version's origin or, while that is unknown, the origin of its base.
 	Origin crdt.Position
 }
 
@@ -46,73 +45,73 @@ func (v Version) Base() crdt.Base { return crdt.Base{Pred: v.ID, Origin: v.Origi
 
 // Field is the shadow of one field.
 type Field struct {
-	// Observed are the local values last shown; nil means never compared.
+	// Observed holds the local values as last read. It is nil if the field was never compared.
 	Observed map[string]value.Value
 	Version  Version
-	// WroteMillis is when our own write last made the image, on the system's
-	// clock; 0 if a local edit did.
+	// WroteMillis is when the agent's own write produced the observed values, on the system's
+	// clock, or 0 if a local edit did.
 	WroteMillis int64
-	// EchoWritten and EchoObserved are digests of the last unproven pair of what we
-	// wrote and what came back (SEMANTICS rule 7); empty if there was none.
+	// EchoWritten and EchoObserved are digests of the last written value and of a differing
+	// read-back that is not proven to be the system's normalization of it. They are empty if there
+	// is no such pair.
 	EchoWritten, EchoObserved string
-	Transition                *Transition // nil: the field is on no way
-	Debounce                  *Debounce   // nil: no edit waits
+	Transition                *Transition // nil if no transition path is in progress
+	Debounce                  *Debounce   // nil if no edit is being debounced
 	// Reverts counts the side effects that were undone since the record's last other write.
 	Reverts uint64
 }
 
-// Transition is the way of a status through its workflow, from the first step that does not
-// arrive until the field is an image of another version.
+// Transition is the progress of a status field along a path of several workflow steps. It exists
+// from the first intermediate step until the field represents another version.
 type Transition struct {
-	Target  crdt.OpID     // the version that is to be shown
+	Target  crdt.OpID     // the version to reach
 	Visited []value.Value // local statuses from which a step was made
-	// Via is where the newest step leads; null if that is the end.
+	// Via is the status to which the latest step leads, or null if that is the final step.
 	Via value.Value
 }
 
-// Debounce is a local edit that has not stood for its settle time.
+// Debounce is a local edit that has not yet been stable for the debounce time.
 type Debounce struct {
 	Digest     string // digest of the local values
 	SeenMillis int64  // when they were first read, on the agent's clock
-	// UpdatedMillis is the record's time at that read and BeforeMillis at the one before,
-	// on the system's clock: the edit was made between them.
+	// UpdatedMillis is the record's update time at that read, and BeforeMillis at the read before
+	// it, on the system's clock. The edit was made between them.
 	BeforeMillis, UpdatedMillis int64
 }
 
-// Scope says why nothing travels between a record and its local one, which is there.
+// Scope is whether an existing local record is synced, and if not, why.
 type Scope uint8
 
-// Reasons of being away.
+// Values of Scope.
 const (
-	InScope          Scope = 0 // it is not away
-	OutOfScope       Scope = 1 // it left the binding's match
-	DeletedElsewhere Scope = 2 // it was deleted elsewhere, and that was dealt with here
+	InScope          Scope = 0 // the record is synced
+	OutOfScope       Scope = 1 // the record no longer matches the binding
+	DeletedElsewhere Scope = 2 // another site's delete was applied here
 	// Restricted means that the system restricts the record and the binding does not share such records.
 	Restricted Scope = 3
 )
 
-// Record is the link of one record to one local key, with its shadow.
+// Record is the link between a shared record and a local key, with its shadow.
 type Record struct {
 	ID        crdt.RecordID
 	Key       connectors.Key
-	Number    string // Record.Number as last read; "" is unknown or the same as Key
+	Number    string // Record.Number as last read; "" if unknown or the same as Key
 	Revision  string // as last read
-	HistoryID string // id of the newest history entry taken in
-	Updated   int64  // Record.Updated as last read, Unix milliseconds
-	Created   int64  // Record.Created as last read, Unix milliseconds; 0 unknown
-	// Generation below the agent's own means that this store is an older copy of
-	// itself, and the shadow is discarded at the next read. 0 means that it is being rebuilt.
+	HistoryID string // ID of the newest history entry processed
+	Updated   int64  // Record.Updated as last read, in Unix milliseconds
+	Created   int64  // Record.Created as last read, in Unix milliseconds; 0 if unknown
+	// Generation is lower than the agent's generation if the store was restored from a backup; the
+	// shadow is then discarded at the next read. It is 0 while the shadow is being rebuilt.
 	Generation uint64
-	// Detached: the local record is deleted.
+	// Detached means that the local record is deleted.
 	Detached bool
 	Scope    Scope
-	// Matched: the binding's match let the local record in when it was last looked at.
+	// Matched reports whether the local record matched the binding when it was last read.
 	Matched bool
-	// SplitWrites: the system refused a write of several fields without naming one, so
-	// that they are written one by one.
+	// SplitWrites means that the system rejected a write of several fields without naming the
+	// cause, so fields are written one at a time.
 	SplitWrites bool
-	// Binding is the revision under which the fields were compared last; 0 is not
-	// known.
+	// Binding is the binding revision with which the fields were last compared, or 0 if unknown.
 	Binding uint32
 	// KeySpace is Record.KeySpace as last accepted; "" accepts any.
 	KeySpace string
@@ -131,8 +130,8 @@ func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
 	return r, err == nil, err
 }
 
-// Revision returns that of a record's shadow and reads no more of it: a listing asks this of
-// every record. It is "" where there is none, or where Get has an error to tell.
+// Revision returns Record.Revision without decoding the rest of the shadow, because a listing needs
+// it for every record. It returns "" if the shadow is missing or cannot be decoded.
 func Revision(tx store.Tx, system string, id crdt.RecordID) (string, error) {
 	b, _, err := tx.Get(pack.Key(tableRecord, system, string(id[:])))
 	r := pack.NewReader(b, recordVersion)
@@ -150,36 +149,36 @@ func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok
 	return id, true, err
 }
 
-// idle reports whether nothing travels between a record and its local one.
-func (r *Record) idle() bool { return r.Detached || r.Scope != InScope }
+// inactive reports whether syncing of the record has stopped.
+func (r *Record) inactive() bool { return r.Detached || r.Scope != InScope }
 
-// decodeLink reads a row of tableKey; known is false where the row does not say
-// whether the record is idle.
-func decodeLink(b []byte) (id crdt.RecordID, idle, known bool, err error) {
+// decodeLink decodes a row of tableKey. known is false if the row does not record whether the link
+// is inactive.
+func decodeLink(b []byte) (id crdt.RecordID, inactive, known bool, err error) {
 	r := pack.NewReader(b, linkVersion)
 	id = r.Record()
 	if known = len(b) > 0 && b[0] > 1; known {
-		idle = r.Bool()
+		inactive = r.Bool()
 	}
-	return id, idle, known, r.Close("link")
+	return id, inactive, known, r.Close("link")
 }
 
 // Put stores a record's shadow and both directions of its link.
 func Put(tx store.Tx, system string, r *Record) error {
-	if err := retally(tx, system, r.Key, one(r.idle())); err != nil {
+	if err := updateCount(tx, system, r.Key, singleLink(r.inactive())); err != nil {
 		return err
 	}
 	w := pack.NewWriter(linkVersion)
 	w.Record(r.ID)
-	w.Bool(r.idle())
+	w.Bool(r.inactive())
 	if err := tx.Set(pack.Key(tableKey, system, string(r.Key)), w.Bytes()); err != nil {
 		return err
 	}
 	return tx.Set(pack.Key(tableRecord, system, string(r.ID[:])), encode(r))
 }
 
-// Keys calls fn for each linked local key of a system behind the key after (nil:
-// from the first), until fn returns store.ErrStop.
+// Keys calls fn for each linked local key of a system that follows after (nil for all keys), until
+// fn returns store.ErrStop.
 func Keys(tx store.Tx, system string, after *connectors.Key, fn func(connectors.Key) error) error {
 	var from []byte
 	if after != nil {

@@ -81,21 +81,21 @@ func TestLinksGoBothWays(t *testing.T) {
 	s := store.NewMemory()
 	err := s.Update(func(tx store.Tx) error {
 		want := sample()
-		if err := Put(tx, "desk", want); err != nil {
+		if err := Put(tx, "tracker", want); err != nil {
 			return err
 		}
-		got, ok, err := Get(tx, "desk", want.ID)
+		got, ok, err := Get(tx, "tracker", want.ID)
 		if err != nil || !ok || !reflect.DeepEqual(got, want) {
 			t.Errorf("get %+v %v %v", got, ok, err)
 		}
-		id, ok, err := ByKey(tx, "desk", want.Key)
+		id, ok, err := ByKey(tx, "tracker", want.Key)
 		if err != nil || !ok || id != want.ID {
 			t.Errorf("by key %s %v %v", id, ok, err)
 		}
 		if _, ok, _ := Get(tx, "other", want.ID); ok {
-			t.Error("another system shows it")
+			t.Error("the record is visible in another system")
 		}
-		n, detached, err := Count(tx, "desk")
+		n, detached, err := Count(tx, "tracker")
 		if n != 1 || detached != 1 {
 			t.Errorf("%d linked, %d detached", n, detached)
 		}
@@ -106,21 +106,21 @@ func TestLinksGoBothWays(t *testing.T) {
 	}
 }
 
-// Links of version 1 do not say whether anything travels: their records do.
+// Links of version 1 lack the inactive flag, so Count reads their records.
 func TestOldLinksAreCounted(t *testing.T) {
 	s := store.NewMemory()
 	err := s.Update(func(tx store.Tx) error {
-		for i, away := range []Scope{InScope, OutOfScope, DeletedElsewhere} {
-			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Scope: away}
+		for i, scope := range []Scope{InScope, OutOfScope, DeletedElsewhere} {
+			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Scope: scope}
 			old := append([]byte{1}, r.ID[:]...)
-			if err := errors.Join(Put(tx, "desk", r), tx.Set(pack.Key(tableKey, "desk", string(r.Key)), old), tx.Delete(pack.Key(tableTally, "desk"))); err != nil {
+			if err := errors.Join(Put(tx, "tracker", r), tx.Set(pack.Key(tableKey, "tracker", string(r.Key)), old), tx.Delete(pack.Key(tableCount, "tracker"))); err != nil {
 				return err
 			}
-			if id, ok, err := ByKey(tx, "desk", r.Key); id != r.ID || !ok || err != nil {
+			if id, ok, err := ByKey(tx, "tracker", r.Key); id != r.ID || !ok || err != nil {
 				t.Errorf("by key %s %v %v", id, ok, err)
 			}
 		}
-		n, detached, err := Count(tx, "desk")
+		n, detached, err := Count(tx, "tracker")
 		if n != 3 || detached != 2 {
 			t.Errorf("%d linked, %d detached", n, detached)
 		}
@@ -134,28 +134,28 @@ func TestOldLinksAreCounted(t *testing.T) {
 	}
 }
 
-// unscanned is a transaction in which scans fail.
-type unscanned struct{ store.Tx }
+// noScanTx is a transaction in which scans fail.
+type noScanTx struct{ store.Tx }
 
-func (unscanned) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return errors.New("a scan") }
+func (noScanTx) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return errors.New("a scan") }
 
-func TestTallyFollowsTheLinks(t *testing.T) {
+func TestCountTracksLinks(t *testing.T) {
 	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Scope: OutOfScope}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		after := func(what string, did error, want tally) {
-			linked, detached, err := Count(unscanned{tx}, "desk")
-			if err := errors.Join(did, err); err != nil || want != (tally{linked, detached}) {
+		after := func(what string, did error, want linkCount) {
+			linked, detached, err := Count(noScanTx{tx}, "tracker")
+			if err := errors.Join(did, err); err != nil || want != (linkCount{linked, detached}) {
 				t.Errorf("%s: %d linked, %d detached (%v)", what, linked, detached, err)
 			}
 		}
-		after("a link", Put(tx, "desk", a), tally{1, 0})
-		after("the same", Put(tx, "desk", a), tally{1, 0})
-		after("an idle one", Put(tx, "desk", b), tally{2, 1})
-		after("an older store", errors.Join(tx.Delete(pack.Key(tableTally, "desk")), InitCount(tx, "desk")), tally{2, 1})
+		after("a link", Put(tx, "tracker", a), linkCount{1, 0})
+		after("the same", Put(tx, "tracker", a), linkCount{1, 0})
+		after("an inactive link", Put(tx, "tracker", b), linkCount{2, 1})
+		after("an older store", errors.Join(tx.Delete(pack.Key(tableCount, "tracker")), InitCount(tx, "tracker")), linkCount{2, 1})
 		a.Detached = true
-		after("detached", Put(tx, "desk", a), tally{2, 2})
-		after("unlinked twice", errors.Join(Unlink(tx, "desk", b), Unlink(tx, "desk", b)), tally{1, 1})
-		after("golden bytes", tx.Set([]byte("#\x04desk"), []byte{1, 7, 3}), tally{7, 3})
+		after("detached", Put(tx, "tracker", a), linkCount{2, 2})
+		after("unlinked twice", errors.Join(Unlink(tx, "tracker", b), Unlink(tx, "tracker", b)), linkCount{1, 1})
+		after("golden bytes", tx.Set([]byte("#\x07tracker"), []byte{1, 7, 3}), linkCount{7, 3})
 		return nil
 	})
 	if err != nil {

@@ -2,7 +2,6 @@ package shadow
 
 import (
 	"bytes"
-	"errors"
 
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
@@ -10,48 +9,53 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-const tableLeftover = 'U' // system, record -> local key, after Part: its ties are of a link that ended
+const tableLeftover = 'U' // system, record -> former local key; the record has entry links of a removed link
 
-// droppedMax bounds the ties that are forgotten at once: a store's transaction is small.
-const droppedMax = 1024
+// dropMax limits the entry links deleted at once, to fit in one transaction.
+const dropMax = 1024
 
-// Unlink forgets which local record r is, with the keys of the entries of its logs there.
-// What was said of them, and shown, stays known: nothing is made again. Of a long log, ties
-// are left for DropLeftoverEntries.
+// Unlink removes r's link, shadow and entry links. The mapping from child records to entries stays,
+// so that they are not created again. If r has many entry links, the rest are left for
+// DropLeftoverEntries.
 func Unlink(tx store.Tx, system string, r *Record) error {
-	if err := dropTies(tx, system, r.ID); err != nil {
+	if err := dropEntryLinks(tx, system, r.ID); err != nil {
 		return err
 	}
 	return dropLink(tx, system, r)
 }
 
-// UnlinkKeepingEntries is Unlink for a link that may go on: its ties are left over, unless Rejoin claims them.
+// UnlinkKeepingEntries is like Unlink, for a link that may be restored. It marks the entry links as
+// left over; ReattachEntries can reclaim them.
 func UnlinkKeepingEntries(tx store.Tx, system string, r *Record) error {
 	row := pack.Key(tableLeftover, system, string(r.ID[:]))
 	_, older, err := tx.Get(row)
 	if err != nil {
 		return err
 	}
-	whose := leftBy(r.Key)
-	if older { // they are of the link before
-		whose = []byte{version}
+	owner := leftoverValue(r.Key)
+	if older { // they belong to an earlier link
+		owner = []byte{version}
 	}
-	return errors.Join(tx.Set(row, whose), dropLink(tx, system, r))
+	if err := tx.Set(row, owner); err != nil {
+		return err
+	}
+	return dropLink(tx, system, r)
 }
 
-// ReattachEntries gives a new link the ties that Part left, if they are of the same local record.
+// ReattachEntries gives a new link the entry links that UnlinkKeepingEntries left, if they belong
+// to the same local record.
 func ReattachEntries(tx store.Tx, system string, r *Record) error {
 	row := pack.Key(tableLeftover, system, string(r.ID[:]))
-	if whose, _, err := tx.Get(row); err != nil || !bytes.Equal(whose, leftBy(r.Key)) {
+	if owner, _, err := tx.Get(row); err != nil || !bytes.Equal(owner, leftoverValue(r.Key)) {
 		return err
 	}
 	return tx.Delete(row)
 }
 
-func leftBy(key connectors.Key) []byte { return append([]byte{version}, key...) }
+func leftoverValue(key connectors.Key) []byte { return append([]byte{version}, key...) }
 
 func dropLink(tx store.Tx, system string, r *Record) error {
-	if err := retally(tx, system, r.Key, tally{}); err != nil {
+	if err := updateCount(tx, system, r.Key, linkCount{}); err != nil {
 		return err
 	}
 	if err := tx.Delete(pack.Key(tableKey, system, string(r.Key))); err != nil {
@@ -60,8 +64,8 @@ func dropLink(tx store.Tx, system string, r *Record) error {
 	return tx.Delete(pack.Key(tableRecord, system, string(r.ID[:])))
 }
 
-// DropLeftoverEntries forgets a portion of the ties that Unlink left, and reports whether there were
-// any. Until there are none, the logs of a new link must not be compared.
+// DropLeftoverEntries deletes a batch of leftover entry links and reports whether there were any.
+// The child collections of a new link must not be compared until none remain.
 func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
 	row := pack.Key(tableLeftover, system, string(id[:]))
 	if _, left, err := tx.Get(row); err != nil || !left {
@@ -70,18 +74,18 @@ func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, er
 	if err := tx.Delete(row); err != nil {
 		return false, err
 	}
-	return true, dropTies(tx, system, id)
+	return true, dropEntryLinks(tx, system, id)
 }
 
-func dropTies(tx store.Tx, system string, id crdt.RecordID) error {
+func dropEntryLinks(tx store.Tx, system string, id crdt.RecordID) error {
 	n := 0
 	err := tx.Scan(pack.Key(tableEntry, system, string(id[:])), nil, func(key, _ []byte) error {
-		if n++; n > droppedMax {
+		if n++; n > dropMax {
 			return store.ErrStop
 		}
 		return tx.Delete(key)
 	})
-	if err != nil || n <= droppedMax {
+	if err != nil || n <= dropMax {
 		return err
 	}
 	return tx.Set(pack.Key(tableLeftover, system, string(id[:])), []byte{version})

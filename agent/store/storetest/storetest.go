@@ -1,4 +1,4 @@
-// Package storetest is what every agent store must pass.
+// Package storetest is the conformance test for implementations of [store.Store].
 package storetest
 
 import (
@@ -13,17 +13,16 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// Run checks the store that open makes; each call of open gives an empty one.
-// The store's map is compared with a plain Go map after every transaction.
+// Run tests a Store implementation. Each call of open must return an empty store.
 func Run(t *testing.T, open func(t *testing.T) store.Store) {
-	t.Run("transactions equal a map", func(t *testing.T) { checkModel(t, open(t)) })
+	t.Run("transactions match a map", func(t *testing.T) { checkModel(t, open(t)) })
 	t.Run("a failed update writes nothing", func(t *testing.T) { checkRollback(t, open(t)) })
 	t.Run("scan sees own writes and stops", func(t *testing.T) { checkScan(t, open(t)) })
 	t.Run("values are copies", func(t *testing.T) { checkCopies(t, open(t)) })
 	t.Run("closed", func(t *testing.T) { checkClosed(t, open(t)) })
 }
 
-var errWanted = errors.New("wanted")
+var errInjected = errors.New("injected error")
 
 func checkModel(t *testing.T, s store.Store) {
 	defer s.Close()
@@ -37,8 +36,8 @@ func checkModel(t *testing.T, s store.Store) {
 		err := s.Update(func(tx store.Tx) error {
 			for i := range rapid.IntRange(0, 8).Draw(t, "writes") {
 				prefix := rapid.StringMatching(`[a-c]{0,2}`).Draw(t, "scanned")
-				if got, want := dump(t, tx, prefix, ""), listed(next, prefix, ""); !slices.Equal(got, want) {
-					t.Fatalf("inside, below %q: %v, want %v", prefix, got, want)
+				if got, want := dump(t, tx, prefix, ""), modelRows(next, prefix, ""); !slices.Equal(got, want) {
+					t.Fatalf("scan of %q within the update: %v, want %v", prefix, got, want)
 				}
 				k := rapid.StringMatching(`[a-c]{1,3}`).Draw(t, "key")
 				if rapid.Bool().Draw(t, "delete") {
@@ -53,15 +52,15 @@ func checkModel(t *testing.T, s store.Store) {
 					return err
 				}
 			}
-			if got := dump(t, tx, "", ""); !slices.Equal(got, listed(next, "", "")) {
-				t.Fatalf("inside: %v, want %v", got, listed(next, "", ""))
+			if got := dump(t, tx, "", ""); !slices.Equal(got, modelRows(next, "", "")) {
+				t.Fatalf("scan within the update: %v, want %v", got, modelRows(next, "", ""))
 			}
 			if fails {
-				return errWanted
+				return errInjected
 			}
 			return nil
 		})
-		if fails != errors.Is(err, errWanted) {
+		if fails != errors.Is(err, errInjected) {
 			t.Fatalf("update: %v", err)
 		}
 		if !fails {
@@ -70,8 +69,8 @@ func checkModel(t *testing.T, s store.Store) {
 		prefix := rapid.StringMatching(`[a-c]{0,2}`).Draw(t, "prefix")
 		from := rapid.StringMatching(`[a-c]{0,3}`).Draw(t, "from")
 		if err := s.View(func(tx store.Tx) error {
-			if got := dump(t, tx, prefix, from); !slices.Equal(got, listed(model, prefix, from)) {
-				t.Fatalf("scan %q from %q: %v, want %v", prefix, from, got, listed(model, prefix, from))
+			if got := dump(t, tx, prefix, from); !slices.Equal(got, modelRows(model, prefix, from)) {
+				t.Fatalf("scan %q from %q: %v, want %v", prefix, from, got, modelRows(model, prefix, from))
 			}
 			return nil
 		}); err != nil {
@@ -85,7 +84,7 @@ func dump(t *rapid.T, tx store.Tx, prefix, from string) []string {
 	err := tx.Scan([]byte(prefix), []byte(from), func(k, v []byte) error {
 		got, ok, err := tx.Get(k)
 		if err != nil || !ok || !bytes.Equal(got, v) {
-			t.Fatalf("get %q: %q %v %v, scan says %q", k, got, ok, err, v)
+			t.Fatalf("get %q: %q %v %v, scan returned %q", k, got, ok, err, v)
 		}
 		out = append(out, string(k)+"="+string(v))
 		return nil
@@ -96,7 +95,7 @@ func dump(t *rapid.T, tx store.Tx, prefix, from string) []string {
 	return out
 }
 
-func listed(m map[string]string, prefix, from string) []string {
+func modelRows(m map[string]string, prefix, from string) []string {
 	var out []string
 	for k, v := range m {
 		if len(k) >= len(prefix) && k[:len(prefix)] == prefix && k >= from {
@@ -115,9 +114,9 @@ func checkRollback(t *testing.T, s store.Store) {
 	defer s.Close()
 	must(t, s.Update(func(tx store.Tx) error { return tx.Set([]byte("a"), []byte("1")) }))
 	err := s.Update(func(tx store.Tx) error {
-		return errors.Join(tx.Set([]byte("a"), []byte("2")), tx.Set([]byte("b"), nil), errWanted)
+		return errors.Join(tx.Set([]byte("a"), []byte("2")), tx.Set([]byte("b"), nil), errInjected)
 	})
-	if !errors.Is(err, errWanted) {
+	if !errors.Is(err, errInjected) {
 		t.Fatalf("update: %v", err)
 	}
 	must(t, s.View(func(tx store.Tx) error {
@@ -152,8 +151,8 @@ func checkScan(t *testing.T, s store.Store) {
 		if _, ok, _ := tx.Get([]byte("p1")); ok {
 			t.Error("p1 was not deleted")
 		}
-		if err := tx.Scan(nil, nil, func(_, _ []byte) error { return errWanted }); !errors.Is(err, errWanted) {
-			t.Errorf("scan hides the error: %v", err)
+		if err := tx.Scan(nil, nil, func(_, _ []byte) error { return errInjected }); !errors.Is(err, errInjected) {
+			t.Errorf("scan did not return the callback's error: %v", err)
 		}
 		return nil
 	}))

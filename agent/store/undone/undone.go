@@ -1,6 +1,5 @@
-// Package undone remembers what an agent took back at a person's word, so that it
-// can be looked at and taken back itself. It is passive: typed tables over one
-// transaction.
+// Package undone stores the undo operations that operators have run, so that they can be listed and
+// themselves undone. Its functions operate on a [store.Tx].
 package undone
 
 import (
@@ -12,40 +11,41 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// tableUndo is a table of the agent's store; agent/DESIGN.md lists all of them.
+// tableUndo is the key prefix of this package's table.
 const tableUndo = 'u' // number -> Undo
 
 const version = 1
 
-// KeptMax bounds what is remembered; the oldest go. ItemsMax bounds one of them.
+// KeptMax is the number of undos kept; older ones are deleted. ItemsMax limits the items of one
+// undo.
 const (
 	KeptMax  = 100
 	ItemsMax = 2000
 )
 
-// ErrUnknown means that nothing of that number is remembered.
+// ErrUnknown means that no undo has the requested number.
 var ErrUnknown = errors.New("no such undo")
 
-// Undo is fields that were put back together.
+// Undo is a set of fields that were reverted together.
 type Undo struct {
-	Number    uint64 // from 1, growing
+	Number    uint64 // increasing from 1
 	AtMillis  int64
 	By        string
 	Reason    string
-	Selection string // the selection, for people
+	Selection string // human-readable description of the selected edits
 	Pact      crdt.Pact
 	Items     []Item
 }
 
-// Item is one field that was put back.
+// Item is one reverted field.
 type Item struct {
 	Record   crdt.RecordID
 	Field    crdt.Field
-	Reverted crdt.OpID // the version that was taken back
-	Op       crdt.OpID // the one that did it
+	Reverted crdt.OpID // the op that was undone
+	Op       crdt.OpID // the op that undid it
 }
 
-// Put remembers u as the next one, and returns its number.
+// Put stores u under the next number and returns that number.
 func Put(tx store.Tx, u Undo) (uint64, error) {
 	if len(u.Items) > ItemsMax {
 		return 0, fmt.Errorf("undo of %d fields, limit %d", len(u.Items), ItemsMax)
@@ -68,7 +68,7 @@ func Put(tx store.Tx, u Undo) (uint64, error) {
 	return u.Number, tx.Set(key(u.Number), encode(&u))
 }
 
-// Get returns one of them.
+// Get returns the undo with the given number.
 func Get(tx store.Tx, number uint64) (Undo, error) {
 	b, ok, err := tx.Get(key(number))
 	if err == nil && !ok {
@@ -80,7 +80,7 @@ func Get(tx store.Tx, number uint64) (Undo, error) {
 	return decode(b)
 }
 
-// List returns all of them, oldest first.
+// List returns all undos, oldest first.
 func List(tx store.Tx) (out []Undo, err error) {
 	return out, tx.Scan(pack.Key(tableUndo), nil, func(_, b []byte) error {
 		u, err := decode(b)

@@ -63,7 +63,7 @@ func FuzzDecode(f *testing.F) {
 	})
 }
 
-func TestTheOldestGo(t *testing.T) {
+func TestPutDeletesOldestUndos(t *testing.T) {
 	db := store.NewMemory()
 	err := db.Update(func(tx store.Tx) error {
 		for i := range uint64(KeptMax + 2) {
@@ -73,16 +73,16 @@ func TestTheOldestGo(t *testing.T) {
 		}
 		all, err := List(tx)
 		if err != nil || len(all) != KeptMax || all[0].Number != 3 {
-			t.Errorf("%d remembered, %v", len(all), err)
+			t.Errorf("%d stored, %v", len(all), err)
 		}
 		if _, err := Get(tx, 2); !errors.Is(err, ErrUnknown) {
-			t.Errorf("one that is gone: %v", err)
+			t.Errorf("a deleted undo: %v", err)
 		}
 		if u, err := Get(tx, 3); err != nil || u.By != "ana" {
 			t.Errorf("%+v, %v", u, err)
 		}
 		if _, err := Put(tx, Undo{Items: make([]Item, ItemsMax+1)}); err == nil {
-			t.Error("an undo without bound was kept")
+			t.Error("an oversized undo was accepted")
 		}
 		return nil
 	})

@@ -12,38 +12,39 @@ import (
 // entryVersion 2 knows what was shown, 3 when and where it was written, 4 duplicates.
 const entryVersion = 4
 
-// EntryLink ties one entry of a local log to a child record, and remembers what it
-// showed.
+// EntryLink links an entry of a local child collection, such as a comment, to a child record, and
+// holds the entry's last observed state.
 type EntryLink struct {
 	Collection connectors.Collection
-	Key        string // "" if the system never told it
+	Key        string // "" if the system never returned a key
 	Child      crdt.RecordID
-	// ObservedDigest is a digest of what the system showed last; "" means never compared, so
-	// that what it shows next is the image of what stands. Means is a digest of the
-	// content in the pact that it is an image of.
+	// ObservedDigest is a digest of the entry as last read. If it is "", the entry was never
+	// compared, and the next read is taken to represent the current version. SharedDigest is a
+	// digest of the shared content that the entry represents.
 	ObservedDigest, SharedDigest string
-	// MissingMillis is when the record was first read whole without it; 0 if it was
-	// there at the last look. Gone: it does not exist here any more.
+	// MissingMillis is when a complete read of the record first lacked the entry, or 0 if the last
+	// read had it. Gone means that the entry no longer exists in this system.
 	MissingMillis int64
 	Gone          bool
-	// AtMillis is the entry's time on the system's clock; 0 unknown.
+	// AtMillis is the entry's time on the system's clock, or 0 if unknown.
 	AtMillis int64
-	// CreatedHere: the child record was born of this entry, whether or not its id tells so.
+	// CreatedHere means that the child record originated from this entry, even if its ID is not
+	// derived from the entry's key.
 	CreatedHere bool
-	// Duplicate marks a second copy that a late write added. No pact has its Child.
+	// Duplicate marks a second copy that a late write added. Its Child is not in any pact.
 	Duplicate bool
 }
 
-// place names an entry within its record. Comments stand under their bare keys,
-// other logs behind a byte that no key begins with.
-func place(log connectors.Collection, key string) string {
-	if log == connectors.Comments || key == "" {
+// entryPath returns the key part that identifies an entry within its record. Comments use their
+// bare keys. Other collections are prefixed with a byte that no key starts with.
+func entryPath(collection connectors.Collection, key string) string {
+	if collection == connectors.Comments || key == "" {
 		return key
 	}
-	return "\x00" + string(log) + "\x00" + key
+	return "\x00" + string(collection) + "\x00" + key
 }
 
-func parsePlace(s string) (connectors.Collection, string) {
+func parseEntryPath(s string) (connectors.Collection, string) {
 	rest, named := strings.CutPrefix(s, "\x00")
 	if !named {
 		return connectors.Comments, s
@@ -52,16 +53,16 @@ func parsePlace(s string) (connectors.Collection, string) {
 	return connectors.Collection(name), key
 }
 
-// EntryLinks returns what a log of a record is tied to, by local key.
-func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection) (map[string]EntryLink, error) {
+// EntryLinks returns the entry links of one collection of a record, by local key.
+func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, collection connectors.Collection) (map[string]EntryLink, error) {
 	out := map[string]EntryLink{}
 	err := tx.Scan(pack.Key(tableEntry, system, string(parent[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
 		}
-		of, name := parsePlace(parts[2])
-		if of != log {
+		of, name := parseEntryPath(parts[2])
+		if of != collection {
 			return nil
 		}
 		e, err := decodeEntry(b)
@@ -72,14 +73,13 @@ func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, log connectors
 	return out, err
 }
 
-// HasEntryLink reports whether the entry with a local key is tied to a child record.
-func HasEntryLink(tx store.Tx, system string, parent crdt.RecordID, log connectors.Collection, key string) (bool, error) {
-	_, ok, err := tx.Get(pack.Key(tableEntry, system, string(parent[:]), place(log, key)))
+// HasEntryLink reports whether the entry with a local key is linked to a child record.
+func HasEntryLink(tx store.Tx, system string, parent crdt.RecordID, collection connectors.Collection, key string) (bool, error) {
+	_, ok, err := tx.Get(pack.Key(tableEntry, system, string(parent[:]), entryPath(collection, key)))
 	return ok, err
 }
 
-// EntryLinkOf returns the entry that a child record is tied to in a system; ok is false
-// if there is none.
+// EntryLinkOf returns the entry link of a child record in a system. ok is false if there is none.
 func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e EntryLink, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableChild, system, string(child[:])))
 	if err != nil || !ok {
@@ -90,7 +90,7 @@ func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e Ent
 	if err := r.Close("child link"); err != nil {
 		return e, false, err
 	}
-	log, key := parsePlace(at)
+	collection, key := parseEntryPath(at)
 	if key != "" {
 		if b, ok, err = tx.Get(pack.Key(tableEntry, system, string(parent[:]), at)); err != nil {
 			return e, false, err
@@ -99,18 +99,18 @@ func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e Ent
 			if e, err = decodeEntry(b); err != nil {
 				return e, false, err
 			}
-			if e.Child != child { // its key was given out again
+			if e.Child != child { // the system reused the key
 				e = EntryLink{Gone: true}
 			}
 		}
 	}
-	e.Collection, e.Key, e.Child = log, key, child
+	e.Collection, e.Key, e.Child = collection, key, child
 	return e, true, nil
 }
 
-// PutEntryLink stores an entry's tie, both ways.
+// PutEntryLink stores an entry link in both directions.
 func PutEntryLink(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
-	at := place(e.Collection, e.Key)
+	at := entryPath(e.Collection, e.Key)
 	w := pack.NewWriter(version)
 	w.String(at)
 	if err := tx.Set(pack.Key(tableChild, system, string(e.Child[:])), w.Bytes()); err != nil || e.Key == "" {
@@ -119,14 +119,14 @@ func PutEntryLink(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink
 	return tx.Set(pack.Key(tableEntry, system, string(parent[:]), at), encodeEntry(e))
 }
 
-// UnlinkEntry forgets which entry a child record is, so that it may become another. The
-// entry that it was is gone, and whoever still shows it tells nothing new.
+// UnlinkEntry unlinks a child record from its entry, so that it can be linked to another. The entry
+// is marked as gone, so that a stale read of it is not captured as new.
 func UnlinkEntry(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
 	e.Gone = true
-	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), place(e.Collection, e.Key)), encodeEntry(e)); err != nil {
+	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), entryPath(e.Collection, e.Key)), encodeEntry(e)); err != nil {
 		return err
 	}
-	if now, tied, err := EntryLinkOf(tx, system, parent, e.Child); err != nil || tied && now.Key != e.Key {
+	if now, linked, err := EntryLinkOf(tx, system, parent, e.Child); err != nil || linked && now.Key != e.Key {
 		return err
 	}
 	return tx.Delete(pack.Key(tableChild, system, string(e.Child[:])))

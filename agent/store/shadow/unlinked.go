@@ -9,34 +9,33 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Tables of strangers.
+// Tables of unlinked records.
 const (
-	tableStranger = 'e' // system, natural id, local key -> outside
-	tableNatural  = 'g' // system, local key -> natural id
+	tableUnlinked = 'e' // system, natural ID, local key -> out of scope
+	tableNatural  = 'g' // system, local key -> natural ID
 )
 
-// Unlinked is a local record that was read and is linked to nothing. It is known by
-// its natural key, so that nobody makes the same thing a second time.
+// Unlinked is a local record that was read but has no link. It is indexed by natural key, so that
+// the agent does not create a duplicate of it.
 type Unlinked struct {
 	Key        connectors.Key
-	OutOfScope bool // the binding does not let it in
+	OutOfScope bool // the record does not match the binding
 }
 
-// ListUnlinked returns the strangers whose natural key natural stands for, in order of
-// their local keys.
+// ListUnlinked returns the unlinked records with the given natural ID, ordered by local key.
 func ListUnlinked(tx store.Tx, system string, natural crdt.RecordID) (out []Unlinked, err error) {
-	return out, tx.Scan(pack.Key(tableStranger, system, string(natural[:])), nil, func(key, b []byte) error {
+	return out, tx.Scan(pack.Key(tableUnlinked, system, string(natural[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
 		}
 		r := pack.NewReader(b, version)
 		out = append(out, Unlinked{Key: connectors.Key(parts[2]), OutOfScope: r.Bool()})
-		return r.Close("stranger")
+		return r.Close("unlinked record")
 	})
 }
 
-// PutUnlinked notes a stranger by its natural key, in place of what was known of it.
+// PutUnlinked indexes an unlinked record by its natural ID, replacing any earlier entry for it.
 func PutUnlinked(tx store.Tx, system string, natural crdt.RecordID, s Unlinked) error {
 	if _, _, err := DropUnlinked(tx, system, s.Key); err != nil {
 		return err
@@ -45,12 +44,12 @@ func PutUnlinked(tx store.Tx, system string, natural crdt.RecordID, s Unlinked) 
 	w.Bool(s.OutOfScope)
 	of.Record(natural)
 	return errors.Join(
-		tx.Set(pack.Key(tableStranger, system, string(natural[:]), string(s.Key)), w.Bytes()),
+		tx.Set(pack.Key(tableUnlinked, system, string(natural[:]), string(s.Key)), w.Bytes()),
 		tx.Set(pack.Key(tableNatural, system, string(s.Key)), of.Bytes()))
 }
 
-// DropUnlinked forgets a local record that is linked, gone, or has no natural key,
-// and returns which it had; ok is false if it was no stranger.
+// DropUnlinked removes a local record from the index after it was linked, was deleted or lost its
+// natural key. It returns the record's natural ID; ok is false if the record was not indexed.
 func DropUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.RecordID, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableNatural, system, string(key)))
 	if err != nil || !ok {
@@ -59,7 +58,7 @@ func DropUnlinked(tx store.Tx, system string, key connectors.Key) (natural crdt.
 	r := pack.NewReader(b, version)
 	natural = r.Record()
 	return natural, true, errors.Join(
-		r.Close("stranger"),
-		tx.Delete(pack.Key(tableStranger, system, string(natural[:]), string(key))),
+		r.Close("unlinked record"),
+		tx.Delete(pack.Key(tableUnlinked, system, string(natural[:]), string(key))),
 		tx.Delete(pack.Key(tableNatural, system, string(key))))
 }

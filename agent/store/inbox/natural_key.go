@@ -8,20 +8,19 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Tables by which a record is found whose natural key is known.
+// Tables for looking up records by natural key.
 const (
-	tableNatural = 'N' // pact, natural id, record -> nothing
-	tableKeyed   = 'M' // pact -> the key fields that tableNatural is of
+	tableNatural   = 'N' // pact, natural id, record -> nothing
+	tableKeyFields = 'M' // pact -> the key fields that tableNatural was built from
 )
 
-// IndexNaturalKey notes that a record has the natural key that natural stands for.
-// Nothing takes that back: who asks compares what the record has now.
+// IndexNaturalKey records that a record has the natural key whose ID is natural. Index entries are
+// never removed, so callers must check the record's current key.
 func IndexNaturalKey(tx store.Tx, pact crdt.Pact, natural, record crdt.RecordID) error {
 	return tx.Set(pack.Key(tableNatural, string(pact), string(natural[:]), string(record[:])), []byte{version})
 }
 
-// ByNaturalKey returns the records that have a natural key, or had it once, in order of
-// their ids.
+// ByNaturalKey returns the records that have or once had a natural key, ordered by ID.
 func ByNaturalKey(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) (out []crdt.RecordID, err error) {
 	return out, tx.Scan(pack.Key(tableNatural, string(pact), string(natural[:])), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
@@ -36,17 +35,17 @@ func ByNaturalKey(tx store.Tx, pact crdt.Pact, natural crdt.RecordID) (out []crd
 	})
 }
 
-// SetKeyFields notes which fields are a pact's natural key, and reports whether they were
-// others before: then the feed is to be read again, to find the records by them.
+// SetKeyFields stores the fields of a pact's natural key and reports whether they changed. If so,
+// the caller must read the feed again to rebuild the index.
 func SetKeyFields(tx store.Tx, pact crdt.Pact, fields []crdt.Field) (changed bool, err error) {
 	w := pack.NewWriter(version)
 	w.Uint(uint64(len(fields)))
 	for _, f := range fields {
 		w.String(string(f))
 	}
-	key := pack.Key(tableKeyed, string(pact))
-	was, ok, err := tx.Get(key)
-	if err != nil || ok && string(was) == string(w.Bytes()) || !ok && len(fields) == 0 {
+	key := pack.Key(tableKeyFields, string(pact))
+	old, ok, err := tx.Get(key)
+	if err != nil || ok && string(old) == string(w.Bytes()) || !ok && len(fields) == 0 {
 		return false, err
 	}
 	return true, tx.Set(key, w.Bytes())

@@ -10,39 +10,40 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Logs may use the same keys, and a tie whose key nobody told has one side only.
-func TestEntriesAreTiedBothWays(t *testing.T) {
+// Different collections may use the same keys. A link without a local key is stored in one
+// direction only.
+func TestEntryLinksGoBothWays(t *testing.T) {
 	parent := crdt.RecordID{1}
 	comment := EntryLink{Collection: connectors.Comments, Key: "7", Child: crdt.RecordID{2}, ObservedDigest: "s", SharedDigest: "m", MissingMillis: 5, AtMillis: 3, CreatedHere: true}
 	work := EntryLink{Collection: connectors.Worklogs, Key: "7", Child: crdt.RecordID{3}, Gone: true}
-	nameless := EntryLink{Collection: connectors.Worklogs, Child: crdt.RecordID{4}}
+	keyless := EntryLink{Collection: connectors.Worklogs, Child: crdt.RecordID{4}}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
-		for _, e := range []EntryLink{comment, work, nameless} {
-			if err := PutEntryLink(tx, "desk", parent, &e); err != nil {
+		for _, e := range []EntryLink{comment, work, keyless} {
+			if err := PutEntryLink(tx, "tracker", parent, &e); err != nil {
 				return err
 			}
 		}
 		for _, want := range []EntryLink{comment, work} {
-			all, err := EntryLinks(tx, "desk", parent, want.Collection)
+			all, err := EntryLinks(tx, "tracker", parent, want.Collection)
 			if err != nil || len(all) != 1 || all["7"] != want {
 				t.Errorf("%s: %+v (%v)", want.Collection, all, err)
 			}
-			if got, ok, err := EntryLinkOf(tx, "desk", parent, want.Child); got != want || !ok || err != nil {
+			if got, ok, err := EntryLinkOf(tx, "tracker", parent, want.Child); got != want || !ok || err != nil {
 				t.Errorf("child: %+v %v (%v)", got, ok, err)
 			}
 		}
-		if got, ok, err := EntryLinkOf(tx, "desk", parent, nameless.Child); got.Key != "" || !ok || err != nil {
-			t.Errorf("nameless: %+v %v (%v)", got, ok, err)
+		if got, ok, err := EntryLinkOf(tx, "tracker", parent, keyless.Child); got.Key != "" || !ok || err != nil {
+			t.Errorf("without a key: %+v %v (%v)", got, ok, err)
 		}
-		if err := UnlinkEntry(tx, "desk", parent, &comment); err != nil {
+		if err := UnlinkEntry(tx, "tracker", parent, &comment); err != nil {
 			return err
 		}
-		if _, ok, err := EntryLinkOf(tx, "desk", parent, comment.Child); ok || err != nil {
-			t.Errorf("untied: %v (%v)", ok, err)
+		if _, ok, err := EntryLinkOf(tx, "tracker", parent, comment.Child); ok || err != nil {
+			t.Errorf("unlinked: %v (%v)", ok, err)
 		}
-		all, err := EntryLinks(tx, "desk", parent, connectors.Comments)
+		all, err := EntryLinks(tx, "tracker", parent, connectors.Comments)
 		if !all["7"].Gone {
-			t.Error("what was untied may come back as news")
+			t.Error("the unlinked entry is not marked as gone")
 		}
 		return err
 	})
@@ -51,7 +52,7 @@ func TestEntriesAreTiedBothWays(t *testing.T) {
 	}
 }
 
-// Version 2 knew neither when nor where an entry was written.
+// Version 2 had neither AtMillis nor CreatedHere.
 func TestEntryOfVersionTwo(t *testing.T) {
 	w := pack.NewWriter(2)
 	w.Record(crdt.RecordID{9})
@@ -65,7 +66,7 @@ func TestEntryOfVersionTwo(t *testing.T) {
 	}
 }
 
-// Version 1 tied comments, and remembered nothing of what they showed.
+// Version 1 had only the child's ID.
 func TestEntryOfVersionOne(t *testing.T) {
 	w := pack.NewWriter(1)
 	w.Record(crdt.RecordID{9})
