@@ -79,7 +79,7 @@ func (s *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll 
 	return a.survivor.IsZero(), s.reportAbsent(system, sh.ID, a)
 }
 
-// reportAbsent tells the other sites that a record's edits no longer reach a system.
+// reportAbsent reports to the other sites that a record's edits no longer reach a system.
 func (s *step) reportAbsent(system string, id crdt.RecordID, a absence) error {
 	if err := s.rereadMergedInto(system, id); err != nil {
 		return err
@@ -209,7 +209,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 	return s.openHold(h)
 }
 
-// isSynced reports whether sh, which may be nil, is a link over which edits travel.
+// isSynced reports whether sh, which may be nil, is a link over which edits are synced.
 func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Scope == shadow.InScope }
 
 // holdWriteNotFound holds a record whose create or update failed with ClassNotFound.

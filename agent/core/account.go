@@ -6,8 +6,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// personWasDropped reports whether a person was written, and the system shows nobody or whom
-// it showed before: so do some that have no such account.
+// personWasDropped reports whether a write set a person field, but the field is now empty or
+// unchanged. Some systems do that instead of rejecting an unknown account.
 func (v *recordCtx) personWasDropped(f crdt.Field, w intentField, observed, want tuple) bool {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type != pact.TypePerson || equalTuple(observed, want) {
@@ -18,8 +18,9 @@ func (v *recordCtx) personWasDropped(f crdt.Field, w intentField, observed, want
 	return !written.IsNull() && !val.Equal(written) && (problem == nil && val.IsNull() || equalTuple(observed, w.Before))
 }
 
-// holdDroppedPerson holds such a write as if it had been refused. As an edit it would take the
-// person off the record everywhere. What a create dropped is tried as an update first.
+// holdDroppedPerson holds such a write as if the system had rejected it. Captured as an edit, it
+// would remove the person at every site. A person that a create dropped is first retried as an
+// update.
 func (s *step) holdDroppedPerson(v *recordCtx, in *intent, f crdt.Field, observed tuple) error {
 	s.setShadowField(v, f, observed, v.versionBefore(f, in.Fields[f]))
 	if in.Kind == connectors.WriteCreate {

@@ -11,18 +11,17 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// The value of an agent's lease has the pauses that others are to know of: null, or by
-// system {since, until, notice}. Nothing that syncs reads it. See also notifier.go.
+// An agent announces pauses in the value of its lease register. The value is null, or a map from
+// system to {since, until, notice} and the system's Notifier. It has no effect on syncing.
 
-// AnnouncedPause is a pause that an agent has told of. By and Reason stay at home.
+// AnnouncedPause is a pause that an agent has published. By and Reason are not published.
 type AnnouncedPause struct {
 	Author crdt.Author
 	System string
 	Pause
 }
 
-// AnnouncedPauses returns the pauses that the feed of a pact tells of, and whose time is
-// not up.
+// AnnouncedPauses returns the unexpired pauses in the feed of a pact.
 func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []AnnouncedPause, err error) {
 	leases, err := inbox.OfRecord(tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: crdt.LeaseRecord()})
 	for i := range leases {
@@ -44,7 +43,7 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 	return out, err
 }
 
-// buildLeaseValue is what the lease of a pact shall hold.
+// buildLeaseValue returns the value that this agent's lease in a pact should have.
 func (s *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
 	bySystem := tuple{}
 	for _, system := range s.systemsOf(name) {
@@ -66,8 +65,8 @@ func (s *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
 	return value.Map(bySystem), nil
 }
 
-// announcePauses says the lease again if the notices of a system's pact have changed. A copy
-// that has not said yet that it works tells of them when it does.
+// announcePauses emits the lease of a system's pact again if its value has changed. An agent that
+// does not own the lease yet publishes the value when it acquires the lease.
 func (s *step) announcePauses(system string) error {
 	p := s.pactOf(system)
 	if p == nil {

@@ -9,13 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/store/pack"
 )
 
-const tableAlertCount = '?' // system, code -> how many holds ask a person
+const tableAlertCount = '?' // system, code -> number of alerting holds
 
 const alertCountVersion = 1
 
-// CountAlertingHolds counts the holds that ask a person: they are not quiet, and nobody said a word
-// on them. of is nothing for all, a system, or a system and a code. It reads a row for
-// each code, though a brake may hold a million records.
+// CountAlertingHolds counts the holds that need an operator: those that are not quiet and have no
+// Resolution. keyParts is empty for all holds, or a system, or a system and a code. It reads one
+// row per code rather than one per hold, because a brake may hold a million records.
 func CountAlertingHolds(tx store.Tx, keyParts ...string) (n int, err error) {
 	err = tx.Scan(pack.Key(tableAlertCount, keyParts...), nil, func(_, b []byte) error {
 		count, err := decodeAlertCount(b)
@@ -30,8 +30,8 @@ func decodeAlertCount(b []byte) (int, error) {
 	return int(r.Int()), r.Close("count of holds")
 }
 
-// adjustAlertCount adds n to the count of a hold, if that asks: -1 before it or the word on
-// it changes, 1 afterwards.
+// adjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
+// the hold or its resolution, and 1 afterwards.
 func (s *step) adjustAlertCount(h *Hold, n int) error {
 	if _, resolved, err := ResolutionOf(s.tx, h); err != nil || resolved || h.Quiet {
 		return err
@@ -53,7 +53,7 @@ func (s *step) putAlertCount(row []byte, n int) error {
 	return s.tx.Set(row, w.Bytes())
 }
 
-// rebuildAlertCounts counts all holds, which an older store has not.
+// rebuildAlertCounts recomputes the counts from all holds.
 func (s *step) rebuildAlertCounts() error {
 	groups, err := HoldGroups(s.tx)
 	rows := map[string]int{}

@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// updateScope reports whether nothing travels between a record and its local one, which is
-// there: it left the binding's match, or was deleted elsewhere and dealt with. It
-// notes when that begins and when it is over.
+// updateScope suspends or resumes the syncing of a local record that still exists, and reports
+// whether it is suspended. A record is suspended while it is outside the binding's match, and after
+// the delete policy was applied to it. in is the open write, or nil.
 func (s *step) updateScope(v *recordCtx, in *intent) (bool, error) {
 	matches, problem := v.sys.Binding.InScope(v.rec.Fields)
 	switch v.shadow.Scope {
@@ -42,14 +42,14 @@ func (s *step) updateScope(v *recordCtx, in *intent) (bool, error) {
 		s.markShadowDirty(v.system, v.shadow)
 		return false, nil
 	case in != nil:
-		return true, nil // its write is settled first, and nothing is said meanwhile
+		return true, nil // confirm the open write first, and emit nothing meanwhile
 	}
 	v.shadow.Matched = false
 	return true, errors.Join(s.suspendRecordSync(v, shadow.OutOfScope, nil), s.emitNullLink(v))
 }
 
-// recoverWasInScope tells a link that a lost store left that its record matched once: one that
-// people made here was born by that.
+// recoverWasInScope restores the Matched flag in the shadow of a rebuilt store. A record that a
+// user created here and that this agent shared must have been in scope once.
 func (s *step) recoverWasInScope(v *recordCtx) error {
 	if v.shadow.Generation != 0 || v.rec.CreatedBy.Self {
 		return nil
@@ -59,16 +59,16 @@ func (s *step) recoverWasInScope(v *recordCtx) error {
 	return err
 }
 
-// saveRevisionOnly notes that a record was looked at from which nothing is taken.
+// saveRevisionOnly records that a suspended record was read, without capturing it.
 func (s *step) saveRevisionOnly(v *recordCtx) error {
 	v.shadow.Revision = s.reliableRevision(v)
 	s.markShadowDirty(v.system, v.shadow)
 	return nil
 }
 
-// suspendRecordSync ends what travels between a record and its local one. What stands here is
-// remembered, so that a return is an edit of either side or none. set are local
-// fields that we have just written, and nobody edited.
+// suspendRecordSync stops syncing a record. The shadow is kept, so that edits on both sides can be
+// detected when syncing resumes. written holds the local fields that the agent has just set; they
+// must not count as edits.
 func (s *step) suspendRecordSync(v *recordCtx, reason shadow.Scope, written tuple) error {
 	v.shadow.Scope, v.shadow.Revision = reason, s.reliableRevision(v)
 	for _, f := range v.sys.Binding.Fields() {
@@ -77,7 +77,7 @@ func (s *step) suspendRecordSync(v *recordCtx, reason shadow.Scope, written tupl
 				continue
 			}
 			if observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f)); complete {
-				v.shadow.Fields[f] = shadow.Field{Observed: observed} // of nothing: a return writes what the pact has
+				v.shadow.Fields[f] = shadow.Field{Observed: observed} // no version: resuming writes the pact's value
 			}
 		}
 	}
@@ -90,22 +90,23 @@ func (s *step) suspendRecordSync(v *recordCtx, reason shadow.Scope, written tupl
 	return s.closeHoldsOfSuspended(v)
 }
 
-// closeHoldsOfSuspended ends the holds of a record that is away. A return finds them again by what is
-// shown then, all but that of a number in doubt, whose difference would be a movement.
+// closeHoldsOfSuspended closes the holds of a suspended record. They are opened again on resuming
+// if they still apply. The hold of an ambiguous counter cannot be rediscovered, and stays while the
+// record is out of scope: the difference would be taken for a delta.
 func (s *step) closeHoldsOfSuspended(v *recordCtx) error {
 	err := s.forEachRecordHold(v, func(h *Hold) error {
 		if h.Code == codeCounterAmbiguous {
 			if v.shadow.Scope == shadow.OutOfScope {
 				return nil
 			}
-			delete(v.shadow.Fields, h.Field) // should it live again, two numbers meet
+			delete(v.shadow.Fields, h.Field) // forces an initial sync if the record is undeleted
 		}
 		return s.closeHold(h.System, h.Record, h.Field)
 	})
 	return errors.Join(err, s.dropBrakePass(v.system, v.shadow.ID, ""), s.stopSyncing(v.system, v.shadow.ID))
 }
 
-// resumeRecordSync makes everything travel again, as if the record had only been unread.
+// resumeRecordSync resumes syncing as if the record had merely not been read for a while.
 func (s *step) resumeRecordSync(v *recordCtx) error {
 	v.shadow.Scope, v.shadow.Matched = shadow.InScope, true
 	s.markShadowDirty(v.system, v.shadow)
@@ -113,8 +114,9 @@ func (s *step) resumeRecordSync(v *recordCtx) error {
 	return s.openAbsenceHolds(v.system, v.shadow.ID)
 }
 
-// emitNullLink tells the members that a record stands for nothing here any more: its link is
-// null, for everybody to read. The local key stays this agent's own.
+// emitNullLink reports to the other members that a record is no longer synced here. It sets the
+// link register to an unsealed null, which every member can read. The local key stays in the
+// shadow.
 func (s *step) emitNullLink(v *recordCtx) error {
 	key := v.key(crdt.LinkField(s.cfg.Site, v.system))
 	r, err := s.desiredRegister(key)
@@ -131,14 +133,15 @@ func (s *step) emitNullLink(v *recordCtx) error {
 	return err
 }
 
-// isNullLink reports whether a link register says that its record left.
+// isNullLink reports whether a link register marks its record as out of scope.
 func isNullLink(r *crdt.Register) bool {
 	v, err := crdt.OpenPlain(r.Op.Value)
 	return !r.IsZero() && err == nil && v.IsNull()
 }
 
-// isRecognizableOutOfScope reports whether the link register r is of a record that left, and that a store
-// without its link knows when it returns: by its correlation key, or as one that was born here.
+// isRecognizableOutOfScope reports whether the link register r belongs to an out-of-scope record
+// that a rebuilt store can recognize when it returns: it has a correlation key, or this agent
+// shared it.
 func (s *step) isRecognizableOutOfScope(system string, r *crdt.Register) (bool, error) {
 	if !isNullLink(r) {
 		return false, nil

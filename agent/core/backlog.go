@@ -7,22 +7,22 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// The backlog is where a load of new records waits: those that a first listing shows,
-// and those that a partner's backfill brings. Work on linked records overtakes it.
+// The backlog is a low-priority queue for bulk loads of new records, from a first listing or from a
+// partner's backfill. Work on linked records goes first.
 const (
-	// backlogMin is how much work a system has before there is a backlog.
+	// backlogMin is the number of work items above which a system uses the backlog.
 	backlogMin = 32
-	// maxBacklogSkips is how many items go first before the backlog has a turn: linked
-	// records may be waiting for what stands in it.
+	// maxBacklogSkips is how many live items start before one backlog item does. The backlog must
+	// not starve, because linked records may refer to records in it.
 	maxBacklogSkips = 3
-	// freshHeadStart is how long a fresh item counts as having waited in the backlog: longer
-	// than any load takes.
+	// freshHeadStart backdates a fresh item so that it goes to the front of the backlog. It is
+	// longer than any load takes.
 	freshHeadStart = 365 * 24 * time.Hour
-	// maxFreshAge is the age up to which a record of the feed is fresh.
+	// maxFreshAge is the age up to which a record from the feed counts as fresh.
 	maxFreshAge = time.Hour
 )
 
-// belongsInBacklog reports whether an item that is put on the list now belongs in the backlog.
+// belongsInBacklog reports whether an item that is enqueued now goes to the backlog.
 func (s *step) belongsInBacklog(system string, it workItem) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.Items <= backlogMin {
@@ -35,8 +35,8 @@ func (s *step) belongsInBacklog(system string, it workItem) (bool, error) {
 	return !linked, err
 }
 
-// pickNextItem returns the item that is to be started now, or else the one that is due
-// first.
+// pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
+// item to start now, or else the one that is due first, with its due time.
 func (s *step) pickNextItem(system string, st *systemState) (workItem, int64, bool, error) {
 	live, liveDue, hasLive, err := s.nextWorkItem(tableDue, system)
 	if err != nil {
@@ -57,8 +57,8 @@ func (s *step) pickNextItem(system string, st *systemState) (workItem, int64, bo
 	return backlog, backlogDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
 }
 
-// canStartCreate reports false while a system that takes one create at a time is asked for
-// one. The backlog keeps its order meanwhile, and the answer brings its next turn.
+// canStartCreate reports false while a system that allows one create at a time has one in flight.
+// The backlog keeps its order meanwhile, and continues when the result arrives.
 func (s *step) canStartCreate(system string) (bool, error) {
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		return true, nil

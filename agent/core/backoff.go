@@ -46,8 +46,8 @@ func (s *step) resetBackoffOfHold(h *Hold) error {
 	return errors.Join(s.resetBackoff(h.System, keyItem(key)), s.resetBackoff(transferQueue(h.System), fetchFileItem(parent, h.Record)))
 }
 
-// backOffMissing schedules the next read of a record that the system did not show.
-// before is the work of the read that failed.
+// backOffMissing schedules the next read of a record that the system did not return. before is the
+// work state of the failed read.
 func (s *step) backOffMissing(system string, it workItem, before workState, wait time.Duration) error {
 	if before.Requeue { // the record may have come back while it was read
 		wait = 0

@@ -13,17 +13,17 @@ import (
 
 const (
 	tableBrake     = 'z' // system, kind -> brakeState
-	tableBrakePass = 'P' // system, record, field -> pass
+	tableBrakePass = 'P' // system, record, field -> brakePass
 )
 
 const brakeVersion = 1
 
-// BrakeKind is what a brake stops; a bounded set, fit for a metric label. Out is
-// from a system to its pact, in is from the pact to the system.
+// BrakeKind names the kind of change that a brake stops. It is a bounded set, usable as a metric
+// label. "Out" is from a system to its pact; "in" is from the pact to the system.
 type BrakeKind string
 
-// Kinds of brakes. BrakeRestored has no limit: a record that went back to an
-// older state never travels by itself. BrakeSyncLoop is of single fields.
+// Kinds of brakes. BrakeRestored has no limit: it stops every record that reverted to an older
+// state. BrakeSyncLoop applies to single fields.
 const (
 	BrakeDeleteOut BrakeKind = "delete_out"
 	BrakeCreateOut BrakeKind = "create_out"
@@ -35,27 +35,28 @@ const (
 	BrakeSyncLoop  BrakeKind = "oscillation"
 )
 
-// BrakeKinds lists all kinds.
+// BrakeKinds returns all kinds.
 func BrakeKinds() []BrakeKind {
 	return []BrakeKind{
 		BrakeDeleteOut, BrakeCreateOut, BrakeChangeOut, BrakeDeleteIn, BrakeCreateIn, BrakeChangeIn, BrakeRestored, BrakeSyncLoop,
 	}
 }
 
-// brakePrefix begins the codes of holds that brakes open.
+// brakePrefix starts the code of every hold that a brake opens.
 const brakePrefix = "brake."
 
-// Code is that of the holds that a brake opens.
+// Code returns the code of the holds that the brake opens.
 func (k BrakeKind) Code() string { return brakePrefix + string(k) }
 
-// brakeKindOf returns the brake that opened a hold; ok is false for other holds.
+// brakeKindOf returns the brake that opened a hold. It reports false for other holds.
 func brakeKindOf(h *Hold) (BrakeKind, bool) {
 	kind, ok := strings.CutPrefix(h.Code, brakePrefix)
 	return BrakeKind(kind), ok
 }
 
-// Limits of brakes in an hour, where System.Brakes says nothing. Of deletes it is
-// also one in deleteLimitDivisor of the linked records, though never under minDeleteLimit.
+// Default hourly limits, for kinds that System.Brakes does not set. The limit for deletes is the
+// number of linked records divided by deleteLimitDivisor, clamped to [minDeleteLimit,
+// maxDeleteLimit].
 const (
 	maxDeleteLimit     = 50
 	minDeleteLimit     = 10
@@ -63,15 +64,15 @@ const (
 	defaultBrakeLimit  = 10_000
 )
 
-// hourMillis is the window of the brakes.
+// hourMillis is the length of the window in which a brake counts.
 const hourMillis = int64(60 * 60 * 1000)
 
-// brakeState is what is remembered of one brake.
+// brakeState is the stored state of one brake.
 type brakeState struct {
 	Engaged     bool
 	SinceMillis int64 // when it engaged
-	// Count is how much passed since WindowStartMillis; Limit is what may where that depends
-	// on the number of records, 0 while they were not counted.
+	// Count is the number of changes that passed since WindowStartMillis. Limit caches a limit that
+	// depends on the number of records; it is 0 until that is computed.
 	WindowStartMillis int64
 	Count, Limit      uint64
 }
@@ -104,9 +105,9 @@ func brakeOf(tx store.Tx, system string, kind BrakeKind) (brakeState, error) {
 	return decodeBrake(b)
 }
 
-// applyBrake reports whether a brake stops what h describes, and then holds it. What
-// is held stays held until a person says a word: a brake that let go of it by itself
-// would only spread the disaster over the day.
+// applyBrake counts the change that h describes against a brake. If the brake stops the change,
+// applyBrake opens the hold and returns true. The hold stays until an operator resolves it: a brake
+// that reset itself would only spread the damage over the day.
 func (s *step) applyBrake(kind BrakeKind, h Hold) (bool, error) {
 	h.Code = kind.Code()
 	if passed, err := s.useBrakePass(kind, &h); err != nil || passed {
@@ -127,7 +128,8 @@ func (s *step) applyBrake(kind BrakeKind, h Hold) (bool, error) {
 	return true, errors.Join(s.openHold(h), s.engageBrake(h.System, kind, &st))
 }
 
-// countAgainstBrake counts one more, unless that is beyond the limit: then it stops.
+// countAgainstBrake counts one change. It returns true, without counting, if the change must be
+// stopped.
 func (s *step) countAgainstBrake(system string, kind BrakeKind, st *brakeState) (exceeded bool, err error) {
 	if st.Engaged || kind == BrakeRestored {
 		return true, nil
@@ -143,8 +145,8 @@ func (s *step) countAgainstBrake(system string, kind BrakeKind, st *brakeState) 
 	return false, s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
-// brakeLimit is how much of a kind may pass in an hour. Where that depends on the number of
-// records, it is fixed for the hour.
+// brakeLimit returns the hourly limit of a brake. A limit that depends on the number of records is
+// cached in st for the rest of the window.
 func (s *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
 	switch configured := s.cfg.Systems[system].Brakes[kind]; {
 	case configured < 0:
@@ -165,8 +167,8 @@ func (s *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64
 	return st.Limit, nil
 }
 
-// RemainingCreates is how many more new records of a system its brake lets enter in the hour
-// that runs at nowMillis.
+// RemainingCreates returns how many more local records a system may share in the current window
+// before its brake engages.
 func RemainingCreates(tx store.Tx, cfg *Config, system string, nowMillis int64) (uint64, error) {
 	st, err := brakeOf(tx, system, BrakeCreateOut)
 	if err != nil || st.Engaged {
@@ -179,7 +181,7 @@ func RemainingCreates(tx store.Tx, cfg *Config, system string, nowMillis int64) 
 	return limit - min(limit, st.Count), err
 }
 
-// engageBrake stops everything of a kind.
+// engageBrake engages a brake, which then stops all changes of its kind.
 func (s *step) engageBrake(system string, kind BrakeKind, st *brakeState) error {
 	if st.Engaged {
 		return nil
@@ -189,10 +191,10 @@ func (s *step) engageBrake(system string, kind BrakeKind, st *brakeState) error 
 	return s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
-// brakePass is what a person released: it does not count, and no brake stops it.
+// brakePass exempts a change that an operator released: it is neither counted nor stopped.
 type brakePass struct {
 	kind    BrakeKind
-	version crdt.OpID // as of the hold
+	version crdt.OpID // the hold's Version
 }
 
 func encodeBrakePass(p brakePass) []byte {
@@ -212,13 +214,14 @@ func brakePassKey(system string, record crdt.RecordID, field crdt.Field) []byte 
 	return pack.Key(tableBrakePass, system, string(record[:]), string(field))
 }
 
-// grantBrakePass lets one thing by that a brake holds, or would: what a person released. Of
-// an inbound version it stays until that version arrived, since a write may fail.
+// grantBrakePass exempts the change that h describes from a brake. The pass for an incoming version
+// stays until that version is written, because the write may fail.
 func (s *step) grantBrakePass(kind BrakeKind, h *Hold) error {
 	return s.tx.Set(brakePassKey(h.System, h.Record, h.Field), encodeBrakePass(brakePass{kind, h.Version}))
 }
 
-// useBrakePass reports whether a person let by what h describes.
+// useBrakePass reports whether there is a pass for the change that h describes. It consumes the
+// pass of an outgoing change.
 func (s *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
 	key := brakePassKey(h.System, h.Record, h.Field)
 	b, ok, err := s.tx.Get(key)
@@ -234,7 +237,7 @@ func (s *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
 	return true, s.tx.Delete(key)
 }
 
-// dropBrakePass forgets that something was let by: it arrived.
+// dropBrakePass deletes the pass of a change that has been applied.
 func (s *step) dropBrakePass(system string, record crdt.RecordID, field crdt.Field) error {
 	key := brakePassKey(system, record, field)
 	if _, ok, err := s.tx.Get(key); err != nil || !ok {

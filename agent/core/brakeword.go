@@ -8,24 +8,24 @@ import (
 	"github.com/entente-sync/entente/agent/store/pack"
 )
 
-// resolveBrakeBatch bounds the holds that one ResolveBrakeCommand handles: a store's transaction
-// is small.
+// resolveBrakeBatch limits the holds that one ResolveBrakeCommand handles, to fit in a store
+// transaction.
 const resolveBrakeBatch = 64
 
-// Brake is how one brake of a system stands.
+// Brake is the status of one brake of a system.
 type Brake struct {
 	System  string
 	Kind    BrakeKind
-	Engaged bool // what comes now is held, too
-	// SinceMillis is when it engaged; Waiting counts what it holds, known or
-	// not, Left what a person discarded that stays held.
+	Engaged bool // new changes are held too
+	// SinceMillis is when the brake engaged. Waiting counts its holds, acknowledged or not, except
+	// those in Discarded, which stay open after an operator discarded the change.
 	SinceMillis        int64
 	Waiting, Discarded int
-	Example            Hold // the oldest; zero if nothing waits
+	Example            Hold // the oldest hold; zero if there is none
 }
 
-// Brakes returns the brakes that are engaged, or that hold something, of some
-// systems. It reads every hold.
+// Brakes returns the brakes of the given systems that are engaged or have holds. It reads every
+// hold.
 func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 	groups, err := HoldGroups(tx)
 	if err != nil {
@@ -60,7 +60,7 @@ func Brakes(tx store.Tx, systems []string) ([]Brake, error) {
 	return out, nil
 }
 
-// IsBraking reports whether a brake is engaged, or holds what asks for a word. It reads no hold.
+// IsBraking reports whether a brake is engaged or has alerting holds. It does not read the holds.
 func IsBraking(tx store.Tx, system string, kind BrakeKind) (bool, error) {
 	st, err := brakeOf(tx, system, kind)
 	if err != nil || st.Engaged {
@@ -70,16 +70,16 @@ func IsBraking(tx store.Tx, system string, kind BrakeKind) (bool, error) {
 	return n > 0, err
 }
 
-// BrakeContents is what one brake holds, and nobody discarded.
+// BrakeContents summarizes the holds of one brake, without the discarded ones.
 type BrakeContents struct {
-	Digest string // names exactly these, with their versions
+	Digest string // identifies this exact set of holds and versions
 	Count  int
-	Sample []Hold // the first of them
-	// NewestMillis is since when the last of them waits.
+	Sample []Hold // the first holds in key order
+	// NewestMillis is when the newest hold was opened.
 	NewestMillis int64
 }
 
-// BrakeContentsOf reads what a brake holds, with at most sample of it.
+// BrakeContentsOf returns the contents of a brake, with at most sample holds in Sample.
 func BrakeContentsOf(tx store.Tx, system string, kind BrakeKind, sample int) (out BrakeContents, err error) {
 	sum := sha256.New()
 	err = EachHold(tx, system, nil, func(h Hold) error {
@@ -103,27 +103,27 @@ func BrakeContentsOf(tx store.Tx, system string, kind BrakeKind, sample int) (ou
 	return out, err
 }
 
-// ResolveBrakeCommand is a person's word on what a brake holds: it flows, or it is discarded.
-// One event handles a portion; the answer names the place to go on behind, and
-// the last portion disengages the brake.
+// ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one
+// batch and produces a ResolveBrakeResult with the cursor for the next. The last batch disengages
+// the brake.
 type ResolveBrakeCommand struct {
 	NowMillis  int64
 	System     string
 	Kind       BrakeKind
 	Discard    bool
-	After      []byte // ResolveBrakeResult.Next of the portion before
+	After      []byte // ResolveBrakeResult.Next of the previous batch
 	By, Reason string
-	// BeforeMillis leaves held what waits since then or later: the brake goes on holding
-	// between two portions, and no plan has shown that. 0 is no bound.
+	// BeforeMillis, if not 0, excludes holds that were opened at or after that time. The brake
+	// keeps opening holds between batches, and the operator has not reviewed those.
 	BeforeMillis int64
 }
 
 func (e ResolveBrakeCommand) now() int64 { return e.NowMillis }
 
-// ResolveBrakeResult is what became of a ResolveBrakeCommand.
+// ResolveBrakeResult is the result of a ResolveBrakeCommand.
 type ResolveBrakeResult struct {
 	Done int
-	Next []byte // nil: that was all
+	Next []byte // nil after the last batch
 }
 
 func (ResolveBrakeResult) effect() {}

@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// captureFields turns local edits into ops. Fields with an open write are not
-// looked at: in is that write, or nil.
+// captureFields turns local edits into ops. It skips the fields of the open write in, which may be
+// nil.
 func (s *step) captureFields(v *recordCtx, in *intent) error {
 	if err := s.updateOversizeSetHolds(v); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s *step) captureField(v *recordCtx, f crdt.Field) error {
 	b := v.sys.Binding
 	observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
 	if !ok {
-		return nil // not shown, and so means nothing
+		return nil // the system did not return the field
 	}
 	if found, err := s.captureSideEffect(v, f, observed); err != nil || found {
 		return err
@@ -51,12 +51,12 @@ func (s *step) captureField(v *recordCtx, f crdt.Field) error {
 func (s *step) captureValue(v *recordCtx, f crdt.Field, observed tuple) error {
 	b, sh := v.sys.Binding, v.shadow.Fields[f]
 	if sh.Observed != nil && equalTuple(observed, sh.Observed) {
-		if sh.Debounce != nil { // it was taken back
+		if sh.Debounce != nil { // the debounced edit was reverted
 			s.setShadowField(v, f, observed, sh.Version)
 		}
 		return s.closeCaptureHold(v, f, false)
 	}
-	if sh.Debounce == nil && v.atIntermediateStatus(f, observed) && !changedByUser(v, b.Locals(f)) { // a step that came late
+	if sh.Debounce == nil && v.atIntermediateStatus(f, observed) && !changedByUser(v, b.Locals(f)) { // a transition of ours that took effect late
 		s.recordIntermediateStatus(v, f, observed, s.systemNow(v.clockAhead))
 		return nil
 	}
@@ -66,7 +66,7 @@ func (s *step) captureValue(v *recordCtx, f crdt.Field, observed tuple) error {
 	return s.captureChange(v, f, observed)
 }
 
-// captureChange takes in a field that shows something else than its shadow.
+// captureChange handles a field whose local values differ from its shadow.
 func (s *step) captureChange(v *recordCtx, f crdt.Field, observed tuple) error {
 	b, sh := v.sys.Binding, v.shadow.Fields[f]
 	val, problem := v.outgoingValue(f, observed)
@@ -100,13 +100,13 @@ func (s *step) captureChange(v *recordCtx, f crdt.Field, observed tuple) error {
 		return err
 	}
 	if wanted, ok := readableValue(v.pact, &want); ok && wanted.Equal(val) {
-		return errors.Join(s.adoptRegister(v, f, observed, &want), s.closeAgreedConflict(v, f), s.closeCaptureHold(v, f, true)) // rule 11
+		return errors.Join(s.adoptRegister(v, f, observed, &want), s.closeAgreedConflict(v, f), s.closeCaptureHold(v, f, true)) // equal values do not conflict
 	}
 	if late, err := s.captureLateValue(v, f, observed); err != nil || late {
 		return err
 	}
 	if !b.Sends(f) {
-		if sh.Observed != nil && !s.isEchoOfOwnWrite(v, f, sh, observed) { // never dropped without a word
+		if sh.Observed != nil && !s.isEchoOfOwnWrite(v, f, sh, observed) { // never drop an edit silently
 			v.journalField(s, f, journal.Unsent, sh.Version.ID, "")
 			s.addEffect(Notice{Kind: NoticeUnsent, System: v.system, Pact: v.pact.Name, Record: v.shadow.ID, Field: f})
 		}
@@ -115,7 +115,7 @@ func (s *step) captureChange(v *recordCtx, f crdt.Field, observed tuple) error {
 	}
 	if s.isEchoOfOwnWrite(v, f, sh, observed) {
 		v.journalField(s, f, journal.Echo, sh.Version.ID, "echo.consequence")
-		s.setShadowField(v, f, observed, sh.Version) // rule 7
+		s.setShadowField(v, f, observed, sh.Version) // an echo updates only the shadow
 		return s.closeCaptureHold(v, f, true)
 	}
 	when := v.editTimeOf(f, observed)
@@ -137,8 +137,8 @@ func (s *step) captureChange(v *recordCtx, f crdt.Field, observed tuple) error {
 	return s.captureEdit(v, f, observed, val, editBase{version: sh.Version}, when)
 }
 
-// closeCaptureHold ends the hold of a field: its local edit was said, or is gone.
-// The hold of an op that the hub refused stays until the field is edited again.
+// closeCaptureHold closes the hold of a field whose local edit was emitted or reverted. The hold of
+// an op that the hub refused stays until the field is edited again.
 func (s *step) closeCaptureHold(v *recordCtx, f crdt.Field, edited bool) error {
 	h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !ok {
@@ -150,15 +150,15 @@ func (s *step) closeCaptureHold(v *recordCtx, f crdt.Field, edited bool) error {
 	return s.closeHold(v.system, v.shadow.ID, f)
 }
 
-// isEchoOfOwnWrite reports whether our own account wrote the shown value, or an automation
-// normalized what we wrote. Other changes are side effects or edits; see sideeffect.go.
+// isEchoOfOwnWrite reports whether the agent's account wrote the observed value, or an automation
+// normalized the agent's write. Other changes are edits or side effects; see captureSideEffect.
 func (s *step) isEchoOfOwnWrite(v *recordCtx, f crdt.Field, sh shadow.Field, observed tuple) bool {
 	locals := v.sys.Binding.Locals(f)
 	if !historyCovers(&v.sys.Capabilities, locals) || sh.Observed == nil && sh.Version.ID.IsZero() {
 		return false
 	}
 	if sh.Debounce != nil || v.released {
-		return false // it began as somebody's edit
+		return false // the change began as a user's edit
 	}
 	if !v.sys.Binding.Receives(f) {
 		return false // the system is the only source of the field
@@ -174,13 +174,13 @@ func (s *step) isEchoOfOwnWrite(v *recordCtx, f crdt.Field, sh shadow.Field, obs
 	return last.Actor.Automation && sh.WroteMillis > 0 && since <= s.cfg.echoWindow().Milliseconds() && v.normalized(f, observed, sh.Observed)
 }
 
-// changedByUser reports whether the history names somebody who changed locals since they
-// were last taken in, and since our own last write: an automation may have worked
-// on what he left.
+// changedByUser reports whether the history shows that a user changed locals after both the last
+// capture and the agent's last write. Changes by automations are skipped, because they may have
+// reacted to the user's edit.
 func changedByUser(v *recordCtx, locals []string) bool {
 	for _, c := range slices.Backward(v.rec.History) {
 		switch {
-		case c.ID == v.shadow.HistoryID && c.ID != "": // the change of an element has no name
+		case c.ID == v.shadow.HistoryID && c.ID != "": // changes of set elements have no ID
 			return false
 		case !slices.Contains(locals, c.Field), c.Actor.Automation:
 			continue
@@ -190,8 +190,9 @@ func changedByUser(v *recordCtx, locals []string) bool {
 	return false
 }
 
-// initialSyncField settles a field that is filled on both sides and was never compared. It
-// writes no conflict record: an edit made here has seen what the pact has.
+// initialSyncField decides between the local value and the pact's value of a field that has no
+// shadow yet. It causes no conflict record: a winning local value is emitted on top of the pact's
+// version.
 func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) error {
 	if v.shadow.Generation == 0 {
 		decided, err := s.recoverField(v, f, observed, val, want, when)
@@ -219,10 +220,10 @@ func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val 
 	localWins := false
 	policy := v.sys.OnInitialSync
 	if v.shadow.Generation == 0 && writtenByAgent(v, f) {
-		policy = InitialSyncPact // what a lost store wrote is no value of this side
+		policy = InitialSyncPact // the agent wrote this value before its store was lost
 	}
 	if v.sys.Binding.UsesNumberOrURL(f) {
-		policy = InitialSyncLocal // nobody else knows it better
+		policy = InitialSyncLocal // only this system knows its number and URL
 	}
 	switch policy {
 	case InitialSyncLocal:
@@ -236,10 +237,10 @@ func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val 
 	default:
 		at := when.at.Add(-v.clockAhead).UnixMilli() - s.self.AheadMillis
 		localWins = !val.IsNull() && !when.at.IsZero() && at > want.Op.Stamp.Millis()
-		localWins = localWins && !writtenByAgent(v, f) // our own write of an older version
+		localWins = localWins && !writtenByAgent(v, f) // the agent's write of an older version
 	}
 	if !localWins {
-		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes what the pact has
+		s.setShadowField(v, f, observed, shadow.Version{}) // reconcileRecord writes the pact's value
 		return s.closeCaptureHold(v, f, false)
 	}
 	version, err := s.shadowVersionOf(want)
@@ -249,18 +250,18 @@ func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val 
 	return s.captureEdit(v, f, observed, val, editBase{version: version}, when)
 }
 
-// mayBeUnpublishedEdit reports whether a value is an edit that a lost store may not have said:
-// the record is known by its link alone, and somebody made the value. On nothing, and at
-// its own time, the merge decides, and what loses is kept.
+// mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
+// because the store was lost. Such a value is emitted without a base and with its own edit time, so
+// that the merge decides and the loser is kept as a conflict.
 func (s *step) mayBeUnpublishedEdit(v *recordCtx, f crdt.Field, val value.Value, when editTime) bool {
 	field, ok := v.pact.Field(f)
 	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
-	made := !val.IsNull() || changed && !last.Actor.Automation // only a history tells emptied from never filled
+	made := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
 	return ok && field.MayWrite(s.cfg.Site) && made && !when.at.IsZero() && !writtenByAgent(v, f)
 }
 
-// writtenByAgent reports whether our own account made what a field shows, as far as the
-// system tells.
+// writtenByAgent reports whether the system attributes the current value of a field to the agent's
+// account.
 func writtenByAgent(v *recordCtx, f crdt.Field) bool {
 	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 	if changed {
@@ -269,16 +270,16 @@ func writtenByAgent(v *recordCtx, f crdt.Field) bool {
 	return v.rec.CreatedBy.Self && historyCovers(&v.sys.Capabilities, v.sys.Binding.Locals(f))
 }
 
-// editBase is what an edit was made on.
+// editBase is the version that an edit was made on.
 type editBase struct {
 	version shadow.Version
-	// inDoubt: it is not sure what the user saw. The op takes the lowest possible
-	// base, no pred, and a stamp above every version that it may have been made on.
+	// inDoubt means that it is unknown which version the user saw. The op gets the lowest possible
+	// base, no predecessor, and a stamp above every candidate version.
 	inDoubt bool
 	above   crdt.Stamp
 }
 
-// captureEdit says a local edit and makes what is shown its image.
+// captureEdit emits a local edit and records the new version in the shadow.
 func (s *step) captureEdit(v *recordCtx, f crdt.Field, observed tuple, val value.Value, base editBase, when editTime) error {
 	op, ok, err := s.emitEdit(v, f, val, base, when)
 	if err != nil || !ok {
@@ -290,7 +291,7 @@ func (s *step) captureEdit(v *recordCtx, f crdt.Field, observed tuple, val value
 	return errors.Join(s.closeCaptureHold(v, f, true), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// emitEdit makes the op of a local edit; ok is false if it was held.
+// emitEdit validates a local edit and emits its op. It returns false if it opened a hold instead.
 func (s *step) emitEdit(v *recordCtx, f crdt.Field, val value.Value, base editBase, when editTime) (shadow.Version, bool, error) {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || !field.MayWrite(s.cfg.Site) {
@@ -328,7 +329,7 @@ func (s *step) emitEdit(v *recordCtx, f crdt.Field, val value.Value, base editBa
 	return op, true, s.recordDefendedEdit(v, field, op.ID, version)
 }
 
-// setShadowField notes that shown is an image of version.
+// setShadowField records that the observed local values represent version.
 func (s *step) setShadowField(v *recordCtx, f crdt.Field, observed tuple, version shadow.Version) {
 	sh := v.shadow.Fields[f]
 	if version.ID != sh.Version.ID {
@@ -340,7 +341,7 @@ func (s *step) setShadowField(v *recordCtx, f crdt.Field, observed tuple, versio
 	s.markShadowDirty(v.system, v.shadow)
 }
 
-// adoptRegister notes that shown is an image of register r.
+// adoptRegister records that the observed local values represent the version in r.
 func (s *step) adoptRegister(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) error {
 	version, err := s.shadowVersionOf(r)
 	if err != nil {
@@ -353,9 +354,9 @@ func (s *step) adoptRegister(v *recordCtx, f crdt.Field, observed tuple, r *crdt
 	return nil
 }
 
-// holdLocalEdit parks a local edit, and with it the inbound writes to its field.
+// holdLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
 func (s *step) holdLocalEdit(v *recordCtx, f crdt.Field, code, message string, quiet bool) error {
-	if _, known := v.shadow.Fields[f]; !known && f.IsPart() { // else nobody would ask for it once it is gone
+	if _, known := v.shadow.Fields[f]; !known && f.IsPart() { // without a shadow, the hold would outlive the element
 		v.shadow.Fields[f] = shadow.Field{}
 		s.markShadowDirty(v.system, v.shadow)
 	}
@@ -365,15 +366,15 @@ func (s *step) holdLocalEdit(v *recordCtx, f crdt.Field, code, message string, q
 	})
 }
 
-// readableValue returns the value of a register if this site may act on it; ok is
-// false for one that was never written, is sealed, or breaks the pact.
+// readableValue returns the value of a register. It reports false if the register is unwritten, is
+// sealed, or violates the pact.
 func readableValue(p *pact.Pact, r *crdt.Register) (value.Value, bool) {
 	v, code, _ := checkRegister(p, r)
 	return v, code == ""
 }
 
-// checkRegister opens a register's value and enforces this site's own pact; code is ""
-// if all is well.
+// checkRegister decodes a register's value and validates it against this site's copy of the pact.
+// code is empty if the value is valid.
 func checkRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
 	if r.IsZero() {
 		return v, "register.empty", "never written"
@@ -395,5 +396,5 @@ func checkRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message
 	return v, "", ""
 }
 
-// systemNow is the system's clock.
+// systemNow returns the current time on the system's clock, in Unix milliseconds.
 func (s *step) systemNow(ahead time.Duration) int64 { return s.now + ahead.Milliseconds() }

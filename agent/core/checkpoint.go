@@ -30,7 +30,7 @@ type checkpoint struct {
 	respelled []respelling
 }
 
-// respelling pairs a local set element with the pact's element that it is an image of.
+// respelling pairs a local set element with the pact's element that it represents.
 type respelling struct {
 	local string // shortHash of the local text
 	text  string
@@ -39,7 +39,7 @@ type respelling struct {
 // checkpointField is a digest of one shadow.Field.
 type checkpointField struct {
 	shown   string // shortHash of the local values
-	version string // shortHash of the op that they are an image of
+	version string // shortHash of the op that they represent
 	stamp   crdt.Stamp
 }
 
@@ -70,7 +70,7 @@ func (c *checkpoint) field(f crdt.Field) (checkpointField, bool) {
 	return old, ok
 }
 
-// isReadBackOf reports whether the field showed the value of op.
+// isReadBackOf reports whether the field's local values represented op.
 func (f checkpointField) isReadBackOf(op *crdt.Op) bool {
 	return f.version == shortHash(op.ID().String())
 }
@@ -206,7 +206,7 @@ func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, 
 	if err != nil {
 		return err
 	}
-	// The stamp stays in the same millisecond, because it tells when the record was linked.
+	// The stamp stays in the same millisecond, because it records when the record was linked.
 	_, _, err = s.emitOp(opSpec{
 		key: link.Op.Key, value: current.linkValue(v.shadow.Key), sealed: true, system: v.system, base: base.Base(), above: link.Op.Stamp,
 		when: editTime{at: time.UnixMilli(link.Op.Stamp.Millis()), class: crdt.EvidenceCommit},
@@ -248,8 +248,8 @@ func (s *step) keylessCopies(v *recordCtx) ([]string, error) {
 	return copies[max(0, len(copies)-maxCheckpointCopies):], nil
 }
 
-// needsCheckpoint reports whether a rebuilt store could not recognize the result of a write
-// to a log: an update, a deletion, or a new comment without a correlation key.
+// needsCheckpoint reports whether a rebuilt store could not recognize the result of a write to a
+// child collection: an update, a deletion, or a new comment without a correlation key.
 func needsCheckpoint(v *recordCtx, in *intent) bool {
 	if in == nil {
 		return false

@@ -10,34 +10,34 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const tableDefendedEdit = 'C' // system, record, field -> claim
+const tableDefendedEdit = 'C' // system, record, field -> defendedEdit
 
 const defendedEditVersion = 1
 
-// defendedEdit is the newest edit that a system's people made of a field whose conflicts
-// the pact does not leave to time, or what was said for it since. A policy speaks
-// for it and for nothing else: what a system no longer stands for stays lost.
+// defendedEdit is the newest local edit of a field whose conflict policy is not "newest", or the op
+// that has since replaced it on the edit's behalf. Conflict policies act only for this edit; an
+// older edit that lost stays a conflict.
 type defendedEdit struct {
 	Op crdt.OpID
-	// Merges were made for it in a row.
+	// Merges counts the consecutive text merges made for the edit.
 	Merges uint64
-	// Restates names the version that Op says again; zero for one that says something
-	// of its own. Whoever had seen that version loses nothing with Op.
+	// Restates is the version whose value Op repeats, or zero if Op has a value of its own. If Op
+	// loses to an author who had seen that version, nothing is lost.
 	Restates crdt.Base
-	// Ancestors are the texts that Op rests on, each on the one before; only of fields
-	// whose texts are merged.
+	// Ancestors are the versions that Op descends from, oldest first. They are kept only for fields
+	// with the merge policy.
 	Ancestors []ancestorText
 }
 
-// ancestorText is a version that Op rests on. Birth is known only of one that was seen
-// to stand in the feed.
+// ancestorText is the text of an ancestor version. Origin is set only if the version was seen as
+// current in the feed.
 type ancestorText struct {
 	ID     crdt.OpID
 	Origin crdt.Position
 	Text   string
 }
 
-// Bounds of what a claim remembers.
+// Limits of defendedEdit.Ancestors.
 const (
 	maxAncestors     = 8
 	maxAncestorBytes = 192 << 10
@@ -70,7 +70,7 @@ func decodeDefendedEdit(b []byte) (*defendedEdit, error) {
 	return c, r.Close("claim")
 }
 
-// loadDefendedEdit returns what a system's people claim of a field; zero if nothing.
+// loadDefendedEdit returns the defended edit of a field, or a zero one.
 func (s *step) loadDefendedEdit(system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
 	b, ok, err := s.tx.Get(defendedEditKey(system, record, f))
 	if err != nil || !ok {
@@ -87,7 +87,8 @@ func (s *step) dropDefendedEdit(system string, record crdt.RecordID, f crdt.Fiel
 	return s.tx.Delete(defendedEditKey(system, record, f))
 }
 
-// recordDefendedEdit notes an edit that was just said, made on a version.
+// recordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
+// it.
 func (s *step) recordDefendedEdit(v *recordCtx, field *pact.Field, op crdt.OpID, base shadow.Version) error {
 	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
 		return nil
@@ -110,13 +111,13 @@ func (s *step) recordDefendedEdit(v *recordCtx, field *pact.Field, op crdt.OpID,
 	return s.putDefendedEdit(v.system, v.shadow.ID, field.Name, next)
 }
 
-// mergesText reports whether conflicts of a field are merged.
+// mergesText reports whether conflicts of a field are resolved by a three-way text merge.
 func mergesText(f *pact.Field) bool {
 	return f.Conflict == pact.PolicyMerge && (f.Type == pact.TypeText || f.Type == pact.TypeRichText)
 }
 
-// addAncestor adds what the claim rests on now. The oldest version stays as long as any: it
-// is the one that somebody who was away for long has seen, too.
+// addAncestor appends an ancestor and enforces the limits. The oldest is dropped last, because a
+// site that was offline for long is most likely to have seen it.
 func (c *defendedEdit) addAncestor(ancestor ancestorText) {
 	c.Ancestors = append(c.Ancestors, ancestor)
 	size := func() (n int) {
@@ -131,8 +132,8 @@ func (c *defendedEdit) addAncestor(ancestor ancestorText) {
 	}
 }
 
-// loadAncestorText is the text of a version that a system shows, before an edit made on it
-// becomes its image.
+// loadAncestorText returns the text of the version id. It must be called before the shadow is
+// updated with the edit made on that version.
 func (s *step) loadAncestorText(v *recordCtx, f crdt.Field, id crdt.OpID) (ancestorText, error) {
 	out := ancestorText{ID: id}
 	r, err := inbox.Register(s.tx, v.key(f))
@@ -153,10 +154,10 @@ func (s *step) loadAncestorText(v *recordCtx, f crdt.Field, id crdt.OpID) (ances
 	return out, nil
 }
 
-// findCommonAncestor returns the newest text that both a claim and the version r rest on; ok is
-// false if none is known for sure. A version rests on the one that it names. On an
-// older one it rests only if none was beaten unseen in between: the text of the one
-// that was beaten is not in what came after.
+// findCommonAncestor returns the newest text that both c and the version r descend from, and
+// reports false if none is certain. r descends from its predecessor. It descends from an older
+// version only if no conflict occurred in between, because later versions do not contain the text
+// of a conflict's loser.
 func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text string, ok bool, err error) {
 	feed, err := inbox.GetFeed(s.tx, r.Op.Key.Pact)
 	if err != nil {
@@ -175,8 +176,8 @@ func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text strin
 	return "", false, nil
 }
 
-// hasConflictSince reports whether a version of r's register may have been beaten unseen
-// between seen and r.
+// hasConflictSince reports whether a version of r's register may have lost a conflict between
+// ancestor and r.
 func (s *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool, error) {
 	all, err := ConflictsOf(s.tx, r.Op.Key)
 	for i := range all {
@@ -192,7 +193,7 @@ func (s *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool,
 	return false, err
 }
 
-// replaceDefendedOp follows an op that was said again under another name.
+// replaceDefendedOp updates a defended edit after an op was reissued under another ID.
 func (s *step) replaceDefendedOp(system string, key crdt.Key, from, to crdt.OpID) error {
 	c, err := s.loadDefendedEdit(system, key.Record, key.Field)
 	if err != nil || from.IsZero() {

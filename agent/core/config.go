@@ -9,33 +9,33 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Config is what Step knows besides its store. It is read-only while in use; a
-// driver may pass another one from one event to the next, for a new pact version
-// or a new binding. Zero limits mean the defaults named with them.
+// Config is the input of Step besides the store and the event. It must not change during a call. A
+// driver may pass a different Config with the next event, for a new pact version or binding. A zero
+// limit means its default.
 type Config struct {
 	Site  crdt.Site
 	Agent crdt.AgentName
-	// Systems by name, one binding each.
+	// Systems are the systems by name. Each has one binding.
 	Systems map[string]System
-	// Pacts that this site accepted, by name.
+	// Pacts are the pacts that this site accepted, by name.
 	Pacts map[crdt.Pact]*pact.Pact
 
-	// InFlightMax bounds the reads, writes and look-ups under way per system; 8.
+	// InFlightMax limits the concurrent reads, writes and lookups per system. The default is 8.
 	InFlightMax int
-	// BackoffMin and BackoffMax bound the wait after a failed call, doubling from
-	// one to the other; 1 s and 5 min.
+	// BackoffMin and BackoffMax bound the exponential backoff after a failed call. The defaults are
+	// 1 second and 5 minutes.
 	BackoffMin, BackoffMax time.Duration
-	// MinAmbiguousWait is the least time after a doubtful write before its absence is
-	// believed, for systems whose MaxStaleness is shorter; 5 s.
+	// MinAmbiguousWait is the least time after an ambiguous write before its absence counts as
+	// failure, for systems with a shorter MaxStaleness. The default is 5 seconds.
 	MinAmbiguousWait time.Duration
-	// EchoWindow bounds how long after our own write an automation's change counts as
-	// its consequence and stays at home (SEMANTICS rule 7); 10 min.
+	// EchoWindow is how long after the agent's write an automation's change counts as an echo and
+	// is not sent. The default is 10 minutes.
 	EchoWindow time.Duration
-	// JournalRetention is how long the journal remembers; 30 days.
+	// JournalRetention is how long journal lines are kept. The default is 30 days.
 	JournalRetention time.Duration
 }
 
-// System is one business system beside the agent.
+// System is the configuration of one business system that the agent syncs.
 type System struct {
 	Capabilities connectors.Capabilities
 	Binding      Binding
@@ -44,115 +44,117 @@ type System struct {
 	SchemaPending bool
 	// Concurrency overrides Config.InFlightMax for this system if it is above 0.
 	Concurrency int
-	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to
-	// take effect before it is retried. The wait is at least Config.MinAmbiguousWait.
+	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to take effect
+	// before it is retried. The wait is at least Config.MinAmbiguousWait.
 	AmbiguousWait time.Duration
-	// OnInitialSync settles fields of a record that is found on both sides without a
-	// shadow; "" means newest.
+	// OnInitialSync decides the fields of a record that exists on both sides and has no shadow.
+	// Empty means InitialSyncNewest.
 	OnInitialSync InitialSyncPolicy
-	// OnDelete is what becomes of records that were deleted elsewhere.
+	// OnDelete applies to records that were deleted elsewhere.
 	OnDelete DeletePolicy
-	// KeepOutOfScope: records that leave the binding's match stay shared.
+	// KeepOutOfScope keeps syncing records that leave the binding's match.
 	KeepOutOfScope bool
 	// ShareNumber publishes the number and URL of every linked record.
 	ShareNumber bool
 	// ShareHolds publishes which received values the system cannot apply.
 	ShareHolds bool
-	// Manual means that a local record enters the pact only after a Requested event.
+	// Manual means that a local record is shared only after a SyncRequested event.
 	Manual bool
-	// BackfillBefore: a record that was last changed earlier is born by a backfill only.
+	// BackfillBefore excludes records that were last changed earlier, unless a backfill selects
+	// them.
 	BackfillBefore time.Time
 	// SweepInterval is the time between two sweeps; 0 means DefaultSweepInterval.
 	SweepInterval time.Duration
-	// Filter evaluates the filters of jobs; nil lets everything pass.
+	// Filter evaluates the filters of jobs. If it is nil, every record passes.
 	Filter Filter
-	// Brakes are limits in an hour, by kind: 0 or none is the default (deletes: 50,
-	// or one in twenty linked records where that is less, though never under 10; all
-	// else 10000), below 0 no limit.
+	// Brakes are the hourly limits by kind. A negative limit disables the brake, and 0 means the
+	// default. For deletes that is 5% of the linked records, at least 10 and at most 50; otherwise
+	// it is 10,000.
 	Brakes map[BrakeKind]int
 }
 
-// InitialSyncPolicy decides between two filled fields that nobody ever compared.
+// InitialSyncPolicy decides between two values of a field that has never been synced.
 type InitialSyncPolicy string
 
-// Policies.
+// Initial sync policies.
 const (
 	InitialSyncNewest InitialSyncPolicy = "newest" // the later edit time wins
-	InitialSyncPact   InitialSyncPolicy = "pact"   // what the pact has wins
-	InitialSyncLocal  InitialSyncPolicy = "local"  // what the system shows wins
-	InitialSyncHold   InitialSyncPolicy = "hold"   // a person decides
+	InitialSyncPact   InitialSyncPolicy = "pact"   // the pact's value wins
+	InitialSyncLocal  InitialSyncPolicy = "local"  // the local value wins
+	InitialSyncHold   InitialSyncPolicy = "hold"   // an operator decides
 )
 
-// Problem says why a value cannot cross a binding: that field is held.
+// Problem explains why a binding cannot convert a value. The field is then held.
 type Problem struct {
 	Code    string // stable, such as "value.unmapped"
-	Message string // for people; names no secret, but may name the local value
-	// Keep: nobody needs to act; the field keeps its local value.
+	Message string // for operators; contains no secret, but may contain the local value
+	// Keep means that the field keeps its local value and no operator needs to act.
 	Keep bool
 	// Clear means that a local edit to this value is sent as an empty field.
 	Clear bool
 }
 
-// Binding is what Step needs of a site's mapping between a system and a pact.
-// Methods are pure. Maps are local fields by name and are never changed.
+// Binding maps between a system's fields and a pact's. Its methods are pure. Maps hold local fields
+// by name and must not be modified.
 type Binding interface {
 	Pact() crdt.Pact
-	// Revision goes into every op that the binding makes.
+	// Revision identifies the binding in every op that it produces.
 	Revision() uint32
-	// Fields are the pact's scalar fields that the binding maps, sorted.
+	// Fields returns the pact's scalar fields that the binding maps, sorted.
 	Fields() []crdt.Field
-	// Locals are the local fields that make up f.
+	// Locals returns the local fields that make up f.
 	Locals(f crdt.Field) []string
 	Sends(f crdt.Field) bool
 	Receives(f crdt.Field) bool
-	// Get reads a pact value from what the system shows.
+	// Get converts local values to the pact's value of f.
 	Get(f crdt.Field, local map[string]value.Value) (value.Value, *Problem)
-	// Put returns what to write so that the system shows v; local is what it shows
-	// now, nil before a create.
+	// Put returns the local values to write for the pact's value v. local holds the current values,
+	// or is nil before a create.
 	Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *Problem)
-	// InScope reports whether an unlinked local record becomes part of the pact.
+	// InScope reports whether a local record satisfies the binding's match.
 	InScope(local map[string]value.Value) (bool, *Problem)
 	// IsRestricted reports whether rec is restricted and must therefore stay at this site.
 	IsRestricted(rec *connectors.Record) bool
-	// OnCreate are local fields that every create sets besides the mapped ones.
+	// OnCreate returns the local fields that every create sets besides the mapped ones.
 	OnCreate() map[string]value.Value
-	// Collections are the rules for the pact's logs that the binding maps, one for each
-	// local log.
+	// Collections returns one rule for each child collection that the binding maps.
 	Collections() []CollectionRule
 
-	// UsesTransitions reports whether f is a status, in one local field, that is reached by
-	// transitions. Step returns the next write on the way to goal, which Put gave,
-	// through none of the statuses passed.
+	// UsesTransitions reports whether f is a status, in a single local field, that changes only by
+	// transitions. NextTransition returns the next write toward goal, a result of Put, avoiding the
+	// statuses in passed.
 	UsesTransitions(f crdt.Field) bool
 	NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *Problem)
-	// Debounce is how long a local value of f must stand before it travels, at most an hour.
+	// Debounce returns how long a local value of f must stay unchanged before it is sent. It is at
+	// most an hour.
 	Debounce(f crdt.Field) time.Duration
-	// UsesNumberOrURL reports whether f is made of the record's number or URL, which Referred
-	// puts among the fields of a copy of rec.
+	// UsesNumberOrURL reports whether f is derived from the record's number or URL.
+	// WithNumberAndURL returns a copy of rec that has these among its fields.
 	UsesNumberOrURL(f crdt.Field) bool
 	WithNumberAndURL(rec *connectors.Record) *connectors.Record
 }
 
-// Merger is a Binding with fields that show less than the pact has.
+// Merger is a Binding with lossy fields, whose local values hold less than the pact's.
 type Merger interface {
-	// Merge reads an edit of f: had is the pact's value that the system showed as
-	// before, after what it shows now.
+	// Merge applies a local edit of f, from before to after, to base, the pact's value that before
+	// represented.
 	Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem)
 }
 
-// CollectionRule says which entries of a log travel and how they are shown.
+// CollectionRule selects and formats the entries of one child collection.
 type CollectionRule interface {
-	// Field is the pact's log field ("comments"), Log the system's.
+	// Field returns the pact's field, such as "comments". Collection returns the system's
+	// collection.
 	Field() crdt.Field
 	Collection() connectors.Collection
-	// Sends reports whether a local entry leaves; internal ones never by default.
-	// With a problem that entry is held.
+	// Sends reports whether a local entry is sent. By default, internal entries are not. If there
+	// is a Problem, the entry is held.
 	Sends(connectors.Entry) (bool, *Problem)
 	Receives() bool
-	// BytesMax bounds an attachment, in either direction.
+	// BytesMax returns the size limit of an attachment, in either direction.
 	BytesMax() int64
-	// Text is the body of a local entry in the pact's markup. An empty format means the
-	// one in which entries are written.
+	// Text converts the body of a local entry to the pact's markup. An empty format means the one
+	// in which entries are written.
 	Text(body string, format connectors.TextFormat) string
 	// Body renders the text of an entry from elsewhere, with its byline. It returns "" if
 	// the text cannot be converted, and the entry is then held.

@@ -11,22 +11,21 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ConflictsMax bounds one answer of Conflicts.
+// ConflictsMax limits the result of Conflicts.
 const ConflictsMax = 1000
 
-// Conflict is one edit that lost, and what stands in its place.
+// Conflict is an edit that lost, together with the current version of its register.
 type Conflict struct {
 	crdt.Conflict
-	// Current is what the register shall be now, own ops included. It is the winner
-	// until somebody writes again; zero for a register that was never written.
+	// Current is the register's version, including this agent's pending ops. It is the winner until
+	// the field is edited again, and zero if the register is unwritten.
 	Current crdt.Register
-	// Restoring: an own op that puts the lost value back is on its way to the hub.
+	// Restoring means that an op that restores the losing value is in the outbox.
 	Restoring bool
 }
 
-// Conflicts returns the conflict records of a pact, at most ConflictsMax: the open
-// ones, or with all also those that were answered. all reads every register of
-// the pact. Records that no version of this program makes are left out.
+// Conflicts returns up to ConflictsMax open conflicts of a pact. With all, it includes resolved
+// ones, which requires reading every register of the pact. It skips malformed conflict records.
 func Conflicts(tx store.Tx, name crdt.Pact, all bool) (out []Conflict, err error) {
 	add := func(r crdt.Register) error {
 		c, ok, err := conflictOf(tx, &r)
@@ -52,8 +51,8 @@ func Conflicts(tx store.Tx, name crdt.Pact, all bool) (out []Conflict, err error
 	})
 }
 
-// ConflictsOf returns the conflict records of one field, answered ones too.
-// Without a field in key they are those of its whole record.
+// ConflictsOf returns the open and resolved conflicts of one field, or of the whole record if key
+// has no field.
 func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 	all, err := inbox.OfRecord(tx, key)
 	var out []Conflict
@@ -70,13 +69,14 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 	return out, err
 }
 
-// conflictOf completes a conflict record; ok is false for one that cannot be read.
+// conflictOf decodes a conflict record and adds the current version. ok is false for a malformed
+// record and for a conflict on a lease.
 func conflictOf(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
 	if c.Conflict, err = crdt.DecodeConflict(&r.Op); err != nil {
 		return c, false, nil
 	}
 	key := c.Loser.Key
-	if key.Record == crdt.LeaseRecord() { // of two copies of an agent
+	if key.Record == crdt.LeaseRecord() { // between two copies of an agent
 		return c, false, nil
 	}
 	if c.Current, err = inbox.Register(tx, key); err != nil {
@@ -91,9 +91,8 @@ func conflictOf(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) 
 	return c, err == nil, err
 }
 
-// RestoreCommand is a person's word that the value of an edit that lost shall stand
-// again. It becomes an op of this site that has seen both: the version that stands
-// now, and the one that lost, whose record it closes. The answer is an Answer.
+// RestoreCommand restores the value of an edit that lost a conflict. It emits an op based on both
+// the current version and the loser, which closes the conflict. It produces a CommandResult.
 type RestoreCommand struct {
 	NowMillis int64
 	Pact      crdt.Pact
@@ -104,24 +103,24 @@ type RestoreCommand struct {
 
 func (e RestoreCommand) now() int64 { return e.NowMillis }
 
-// CommandResult is what became of a person's word, for whoever gave it. Exactly one
-// comes from the step of each event that says so.
+// CommandResult is the result of an operator's command. The step of a command that documents this
+// result produces exactly one.
 type CommandResult struct {
-	Refusal     Refusal   // zero: it is done
-	AlreadyDone bool      // it was done before; nothing happened
-	Op          crdt.OpID // what does it, or did
+	Refusal     Refusal   // zero on success
+	AlreadyDone bool      // the command changed nothing, because it was done before
+	Op          crdt.OpID // the op that carries out the command, if any
 }
 
 func (CommandResult) effect() {}
 
-// Refusal says why a person's word was not followed. Nothing happened then.
+// Refusal explains why a command was rejected. A refused command changes nothing.
 type Refusal struct {
 	Code      string // stable, from a bounded set
-	Message   string // for people; names no field value
-	Temporary bool   // the same may work later
+	Message   string // for operators; contains no field value
+	Temporary bool   // a retry may succeed
 }
 
-// Codes of refusals, besides the pact's own reasons.
+// Codes of refusals, in addition to the pact's reasons.
 const (
 	refusedUnknown  = "conflict.unknown"
 	refusedResolved = "conflict.answered"
@@ -171,8 +170,8 @@ func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	if err != nil {
 		return CommandResult{}, err
 	}
-	// Only a version that the feed has shown has a birth, and only a birth can be
-	// seen besides the loser that the op names.
+	// The op names the loser as its predecessor, so it can cover the current version only by its
+	// origin. A version has an origin only once it has appeared in the feed.
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
@@ -190,7 +189,7 @@ func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	return CommandResult{Op: op.ID}, s.enqueueInOtherSystems("", e.Pact, e.Record)
 }
 
-// findConflictByLoser finds the conflict record that keeps op.
+// findConflictByLoser returns the conflict that op lost.
 func (s *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
 	all, err := ConflictsOf(s.tx, key)
 	for i := range all {
@@ -201,7 +200,7 @@ func (s *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, 
 	return Conflict{}, false, err
 }
 
-// pendingRestoreResult names the own op that restores already.
+// pendingRestoreResult returns the result for a restore whose op is in the outbox already.
 func (s *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResult, error) {
 	pending, err := outbox.Pending(s.tx, key)
 	a := CommandResult{AlreadyDone: true}
@@ -213,8 +212,8 @@ func (s *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResul
 	return a, err
 }
 
-// validateRestoredValue opens a value that a person wants back in a field, if this site may write
-// it there now.
+// validateRestoredValue decodes a value that an operator wants to put back. It returns a Refusal
+// unless this site may write the value to the field now.
 func (s *step) validateRestoredValue(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r Refusal, err error) {
 	refuse := func(code, message string) (value.Value, Refusal, error) {
 		return value.Value{}, Refusal{Code: code, Message: message}, nil

@@ -15,13 +15,14 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A counter is a sum of registers: what a stocktake found, and what each author
-// moved since. A system shows one number, so that an edit is a difference, which this
-// agent adds to its own share; what is written is the sum again. The shadow has the
-// number whose every movement was said. Nothing may be counted twice or left out
-// (SEMANTICS rule 12): movements are read from the system's history where it tells
-// them, else they are the difference to what stood there for sure. Where neither is
-// known a person decides, and a release is a stocktake.
+// A counter is a sum of registers: a baseline, which is an absolute count, and one share per author
+// with that author's deltas since. A system stores a single number. A local edit is therefore a
+// delta, which this agent adds to its share, and every write sets the sum. The shadow has the last
+// number whose deltas were all emitted.
+//
+// No delta may be lost or counted twice. Deltas come from the system's history if it has them, or
+// else from the difference to a number that is known to have been stored. Otherwise the field is
+// held, and releasing the hold makes the local number the new baseline.
 
 const codeCounterAmbiguous = "counter.doubt"
 
@@ -31,8 +32,8 @@ func isCounter(p *pact.Pact, f crdt.Field) bool {
 	return ok && field.Type == pact.TypeCounter
 }
 
-// partRegisters returns the registers of a record that are parts of fields, as they shall
-// be, in order.
+// partRegisters returns the registers of a record's set elements and counter parts, including
+// pending ops, sorted by name.
 func (s *step) partRegisters(key crdt.Key) ([]crdt.Register, error) {
 	known, err := inbox.PartsOf(s.tx, key)
 	if err != nil {
@@ -55,16 +56,15 @@ func (s *step) partRegisters(key crdt.Key) ([]crdt.Register, error) {
 	return out, err
 }
 
-// counterState is a counter as the pact has it.
+// counterState is the pact's state of a counter.
 type counterState struct {
 	crdt.Counter
-	start  crdt.Register // the stocktake
-	newest crdt.Register // of all its registers; zero: nobody ever counted
+	start  crdt.Register // the baseline
+	newest crdt.Register // the newest of its registers; zero if it was never written
 	total  int64
 }
 
-// loadCounter reads the counter f of a record. The problem is one that makes the sum
-// unknown.
+// loadCounter reads the counter f of a record. A Problem means that the sum is unknown.
 func (s *step) loadCounter(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c counterState, problem *Problem, err error) {
 	c.Shares = map[crdt.Author]int64{}
 	parts, err := s.partRegisters(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
@@ -94,7 +94,7 @@ func (s *step) loadCounter(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c coun
 	return c, problem, err
 }
 
-// captureCounter says what people moved since a number was taken in last.
+// captureCounter emits the change that users made to a counter since the last capture.
 func (s *step) captureCounter(v *recordCtx, f crdt.Field) error {
 	b := v.sys.Binding
 	observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
@@ -106,7 +106,7 @@ func (s *step) captureCounter(v *recordCtx, f crdt.Field) error {
 		return s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep)
 	}
 	if val.IsNull() {
-		return nil // nobody counted here: no movement, and reconcile writes the sum
+		return nil // an empty number is not a delta; reconcileRecord writes the sum
 	}
 	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || held && h.Code == codeCounterAmbiguous {
@@ -141,8 +141,8 @@ func (s *step) captureCounter(v *recordCtx, f crdt.Field) error {
 	return s.emitCounterDelta(v, f, observed, delta)
 }
 
-// deltaFromHistory sums what others than our own account moved since the record was taken
-// in last. told is false where the history does not lead from was to now without a gap.
+// deltaFromHistory sums the changes that other accounts than the agent's made since the last
+// capture. It reports false unless the history leads from prev to now without a gap.
 func deltaFromHistory(v *recordCtx, f crdt.Field, prev, now int64) (delta int64, inHistory bool) {
 	locals := v.sys.Binding.Locals(f)
 	if !historyCovers(&v.sys.Capabilities, locals) {
@@ -169,7 +169,7 @@ func deltaFromHistory(v *recordCtx, f crdt.Field, prev, now int64) (delta int64,
 	return delta, prev == now
 }
 
-// emitCounterDelta adds a movement to this agent's share and takes the shown number in.
+// emitCounterDelta adds delta to this agent's share and updates the shadow.
 func (s *step) emitCounterDelta(v *recordCtx, f crdt.Field, observed tuple, delta int64) error {
 	share := crdt.ShareField(f, s.author())
 	r, err := s.desiredRegister(v.key(share))
@@ -185,7 +185,8 @@ func (s *step) emitCounterDelta(v *recordCtx, f crdt.Field, observed tuple, delt
 	return s.emitCounterRegister(v, f, share, value.Int(sum), observed, &r)
 }
 
-// emitCounterRegister says a register of a counter, and makes what is shown accounted for.
+// emitCounterRegister emits one register of a counter and records the observed number as accounted
+// for.
 func (s *step) emitCounterRegister(v *recordCtx, f, register crdt.Field, val value.Value, observed tuple, base *crdt.Register) error {
 	if field, ok := v.pact.Field(f); !ok || !field.MayWrite(s.cfg.Site) {
 		return s.holdLocalEdit(v, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
@@ -205,9 +206,9 @@ func (s *step) emitCounterRegister(v *recordCtx, f, register crdt.Field, val val
 	return errors.Join(s.closeCaptureHold(v, f, true), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// initialSyncCounter settles a number of which nobody knows what it accounts for: at a first
-// meeting, after a release, and in an older copy of this store (doubt). Two numbers
-// that differ are never guessed about.
+// initialSyncCounter handles a number whose included deltas are unknown: at initial sync, after its
+// hold was released, or in a stale store. If the numbers differ and no policy applies, it opens a
+// hold.
 func (s *step) initialSyncCounter(v *recordCtx, f crdt.Field, observed tuple, n int64, stale bool) error {
 	c, problem, err := s.loadCounter(v.pact, v.shadow.ID, f)
 	if err != nil {
@@ -215,8 +216,8 @@ func (s *step) initialSyncCounter(v *recordCtx, f crdt.Field, observed tuple, n 
 	}
 	released := !stale && !v.shadow.Fields[f].Version.ID.IsZero()
 	hasValue := !c.newest.IsZero()
-	// In an older copy of this store an equal number may still hide two movements, one
-	// that nobody said and one that did not arrive.
+	// In a stale store, equal numbers may still hide two deltas: one that was never emitted and one
+	// that was never written.
 	agrees := hasValue && c.total == n && (!stale || v.shadow.Fields[f].Observed == nil && !s.counterLags(v, f, &c, observed))
 	switch {
 	case problem != nil:
@@ -231,12 +232,12 @@ func (s *step) initialSyncCounter(v *recordCtx, f crdt.Field, observed tuple, n 
 	return s.holdAmbiguousCounter(v, f, c.newest.Op.ID())
 }
 
-// counterLags reports whether others moved a counter, and the history tells that our own account
-// wrote another amount here than they said.
+// counterLags reports whether other agents changed a counter and the history shows that the agent's
+// writes here add up to a different amount.
 func (s *step) counterLags(v *recordCtx, f crdt.Field, c *counterState, observed tuple) bool {
 	locals := v.sys.Binding.Locals(f)
 	unwritten, moved := int64(0), false
-	for author, delta := range c.Shares { // a sum, in any order
+	for author, delta := range c.Shares { // order does not matter
 		if !s.isOwnAuthor(author) {
 			unwritten, moved = unwritten+delta, true
 		}
@@ -258,7 +259,7 @@ func (s *step) counterLags(v *recordCtx, f crdt.Field, c *counterState, observed
 	return unwritten != 0
 }
 
-// holdAmbiguousCounter holds a number until a person says what it is.
+// holdAmbiguousCounter holds a number until an operator confirms or discards it.
 func (s *step) holdAmbiguousCounter(v *recordCtx, f crdt.Field, version crdt.OpID) error {
 	sh := v.shadow.Fields[f]
 	sh.Version.ID = cmp.Or(sh.Version.ID, version)
@@ -268,7 +269,8 @@ func (s *step) holdAmbiguousCounter(v *recordCtx, f crdt.Field, version crdt.OpI
 		"nobody knows which movements this number has; release it once it is right, and it counts as a stocktake", false)
 }
 
-// planCounterUpdate says what to write so that the system shows the sum.
+// planCounterUpdate returns the write that sets the local number to the sum. ok is false if none is
+// needed or possible; in the latter case it may open a hold.
 func (s *step) planCounterUpdate(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
 	b := v.sys.Binding
 	locals := b.Locals(f)
@@ -309,11 +311,11 @@ func (s *step) planCounterUpdate(v *recordCtx, f crdt.Field) (w intentField, ok 
 	return intentField{Before: observed, Writes: changed, Version: version}, err == nil, err
 }
 
-// planCounterCreate adds the sum to a create, if there is one.
+// planCounterCreate adds the counter's sum, if it has one, to a create.
 func (s *step) planCounterCreate(v *recordCtx, id crdt.RecordID, f crdt.Field, in *intent) error {
 	sum, problem, err := s.loadCounter(v.pact, id, f)
 	if err != nil || problem != nil || sum.newest.IsZero() {
-		return err // once the record is there, reconcile tells what is wrong
+		return err // reconcileRecord reports the problem once the record exists
 	}
 	writes, problem := v.sys.Binding.Put(f, value.Int(sum.total), nil)
 	version, err := s.shadowVersionOf(&sum.newest)
@@ -323,9 +325,9 @@ func (s *step) planCounterCreate(v *recordCtx, id crdt.RecordID, f crdt.Field, i
 	return err
 }
 
-// confirmCounterWrite judges the write of a number. Where the history tells the movements,
-// capture reads them from there, ours left out. Else the write is what people went on
-// from, if it is known that it happened.
+// confirmCounterWrite updates the shadow after a write of a counter. If the history has all deltas,
+// captureCounter reads them from there and ignores the agent's own. Otherwise the written number is
+// the base for later deltas, provided that the write is known to have happened.
 func (s *step) confirmCounterWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	w := in.Fields[f]
 	observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
@@ -345,15 +347,15 @@ func (s *step) confirmCounterWrite(v *recordCtx, in *intent, f crdt.Field) error
 	case in.State == stateDone:
 		s.setShadowField(v, f, overlay(w.Before, w.Writes), w.Version)
 	case in.Revision != "" && in.Revision == v.rec.Revision && equalTuple(observed, w.Before):
-		return nil // not written; a coarse revision alone may have stayed
+		return nil // not written; a coarse revision alone would not prove that
 	default:
 		return s.holdAmbiguousCounter(v, f, w.Version.ID)
 	}
 	return s.closeIncomingHold(v, f)
 }
 
-// addSeenCounterParts names the registers of a counter that a deleted record showed: all, if
-// it showed their sum.
+// addSeenCounterParts adds a counter's registers to the versions that a local delete has seen, if
+// the local number equaled their sum.
 func (s *step) addSeenCounterParts(v *recordCtx, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
 	c, problem, err := s.loadCounter(v.pact, v.shadow.ID, f)
 	observed, _ := v.sys.Binding.Get(f, v.shadow.Fields[f].Observed)
@@ -372,8 +374,8 @@ func (s *step) addSeenCounterParts(v *recordCtx, f crdt.Field, seen map[crdt.Fie
 	return err
 }
 
-// visibleField is the field that people know a register by: of a counter's registers the
-// counter, else itself.
+// visibleField returns the counter that a share or baseline register belongs to. It returns other
+// fields unchanged.
 func visibleField(register crdt.Field) crdt.Field {
 	if f, _, ok := register.ShareOf(); ok {
 		return f
@@ -384,8 +386,8 @@ func visibleField(register crdt.Field) crdt.Field {
 	return register
 }
 
-// moveToOwnShare says a movement again whose op was refused, by an author that is no more:
-// it joins the share of this one.
+// moveToOwnShare converts a refused op on the share of an earlier incarnation to an op that adds
+// the same delta to the current share.
 func (s *step) moveToOwnShare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, err error) {
 	var before, own value.Value
 	current, err := s.desiredRegister(old.Key)
@@ -414,8 +416,8 @@ func (s *step) moveToOwnShare(old crdt.Op, counter crdt.Field, stamp crdt.Stamp)
 	return op, err
 }
 
-// resetCounterShadows forgets what the systems' numbers account for: they are compared as at a
-// first meeting.
+// resetCounterShadows drops a counter from the shadows of all systems, which forces an initial
+// sync.
 func (s *step) resetCounterShadows(key crdt.Key, f crdt.Field) error {
 	for _, system := range s.systemsOf(key.Pact) {
 		sh, err := s.loadShadow(system, key.Record)
@@ -434,8 +436,8 @@ func (s *step) resetCounterShadows(key crdt.Key, f crdt.Field) error {
 	return nil
 }
 
-// dropCountersFromCreates forgets which numbers open creates wrote: an older copy of this store does
-// not know what was said of them since.
+// dropCountersFromCreates removes the counters from open creates. A stale store does not know which
+// deltas were emitted for them since.
 func (s *step) dropCountersFromCreates(name crdt.Pact) error {
 	for _, system := range s.systemsOf(name) {
 		open, err := s.listIntents(system)
@@ -456,8 +458,8 @@ func (s *step) dropCountersFromCreates(name crdt.Pact) error {
 	return nil
 }
 
-// convertToDeltas turns the numbers of an update into movements where the system takes them.
-// replaces says that a number is written that only its revision guards.
+// convertToDeltas replaces the counters in an update with deltas where the system accepts those. It
+// reports whether an absolute number remains that only the revision check protects.
 func convertToDeltas(v *recordCtx, w *connectors.Write) (replaces bool) {
 	for _, f := range v.sys.Binding.Fields() {
 		if !isCounter(v.pact, f) {

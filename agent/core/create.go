@@ -14,9 +14,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// syncRemoteRecord looks at a record of the feed that has no local key here: it is created
-// once it is live and whole. attempts is how often that failed before; absent is the
-// create of it that has just been proven not to have happened, or nil.
+// syncRemoteRecord handles a record from the feed that may have no local key yet, and creates it
+// once it is live and complete. attempts counts earlier failures. absent is a create that was just
+// proven not to have happened, or nil.
 func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
 	sh, err := s.loadShadow(system, id)
 	if err = errors.Join(err, s.resumeMergeCopy(s.pactOf(system), id)); err != nil {
@@ -37,7 +37,7 @@ func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64
 	}
 	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
 	if target, _, err := s.mergeTargetOf(v.pact, id); err != nil || !target.IsZero() {
-		return err // it is another one
+		return err // merged into another record
 	}
 	if busy, err := s.hasOpenKeylessCreate(system); err != nil {
 		return err
@@ -61,7 +61,7 @@ func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64
 	if err != nil || in == nil {
 		return err
 	}
-	if absent == nil || !absent.MayExist { // else the brake let it by before the look-up
+	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
 		if stopped, err := s.applyBrake(BrakeCreateIn, Hold{
 			System: system, Record: id, Version: life.Op.ID(),
 			Message: "more records were to be created here within an hour than the brake allows",
@@ -77,7 +77,7 @@ func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64
 			return err
 		}
 	} else if ok {
-		return nil // the system refused to create it: a person acts, then Released
+		return nil // the system rejected the create; wait for ReleaseHoldCommand
 	}
 	s.attempts = attempts
 	if absent != nil {
@@ -86,8 +86,8 @@ func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64
 	return s.createOrLookUp(v, in, &life)
 }
 
-// createOrLookUp creates a record, or first looks for it if this store may have forgotten that
-// it did.
+// createOrLookUp creates a record, but first looks for it if the store may have lost the memory of
+// an earlier create.
 func (s *step) createOrLookUp(v *recordCtx, in *intent, life *crdt.Register) error {
 	if mayExist, err := s.mayPredateRestore(life); err != nil {
 		return err
@@ -103,10 +103,10 @@ func (s *step) createOrLookUp(v *recordCtx, in *intent, life *crdt.Register) err
 	return s.startCreate(v, in)
 }
 
-// checkEarlierLink reports whether a record without a link in this store must not be
-// created: it left the match here, a person told it apart, or it is tied to a local one
-// that this store does not know. A link to a key that is free names a record that was
-// deleted here.
+// checkEarlierLink reports whether a record without a shadow must not be created: it went out of
+// scope here, an operator unlinked it, or its link names a local record that this store cannot
+// identify. The last case opens a hold. A link to an unused key means that the record was deleted
+// here, and does not prevent the create.
 func (s *step) checkEarlierLink(v *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
 	r, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
 	if err != nil || r.IsZero() || isNullLink(&r) {
@@ -129,10 +129,10 @@ func (s *step) checkEarlierLink(v *recordCtx, id crdt.RecordID, life *crdt.Regis
 	return true, s.openHold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }
 
-// hasOpenKeylessCreate reports whether a create is open in a system whose creates carry no
-// key. One at a time: what our own account made and nobody knows is then that one,
-// whatever the system or its people made of it meanwhile. An ambiguous create stops
-// counting once a listing would have shown it, so that no other record shares its wait.
+// hasOpenKeylessCreate reports whether a system without correlation keys has an open create. Such a
+// system gets one create at a time, so that an unknown record of the agent's account can be
+// attributed to it even after it was edited. An ambiguous create stops counting once a listing
+// would have included it, so that other records do not share its wait.
 func (s *step) hasOpenKeylessCreate(system string) (bool, error) {
 	if s.cfg.Systems[system].Capabilities.Correlation {
 		return false, nil
@@ -149,7 +149,7 @@ func (s *step) hasOpenKeylessCreate(system string) (bool, error) {
 	}), err
 }
 
-// startCreate opens the write of a planned create.
+// startCreate starts the write of a planned create.
 func (s *step) startCreate(v *recordCtx, in *intent) error {
 	writes := tuple{}
 	maps.Copy(writes, v.sys.Binding.OnCreate())
@@ -164,8 +164,8 @@ func (s *step) startCreate(v *recordCtx, in *intent) error {
 	return s.startWrite(v.system, in, w)
 }
 
-// mayPredateRestore reports whether a record may have been created already in a time that
-// this store forgot; life is its lifecycle register.
+// mayPredateRestore reports whether a record may have been created here during the time that a
+// restored or rebuilt store has lost. life is its lifecycle register.
 func (s *step) mayPredateRestore(life *crdt.Register) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, life.Op.Key.Pact)
 	if f.RestoreHead == 0 {
@@ -174,7 +174,8 @@ func (s *step) mayPredateRestore(life *crdt.Register) (bool, error) {
 	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.RestoreHead, err // other epochs are older
 }
 
-// planCreate decides the fields of a create; nil if it has to wait.
+// planCreate returns the intent for a create, or nil if the create has to wait. It opens holds for
+// the fields that cannot be written.
 func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 	if err := s.expandSets(v, id); err != nil {
 		return nil, err
@@ -208,7 +209,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 		if deferred {
 			continue
 		}
-		required := field.Required && !field.Type.IsRef() // a record never waits for another one
+		required := field.Required && !field.Type.IsRef() // a create never waits for another record
 		val, code, message := checkRegister(v.pact, &r)
 		if code == "register.empty" && !required {
 			continue
@@ -237,7 +238,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			}
 			continue
 		}
-		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // a status walks from where the system begins
+		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // transitions start from the system's initial status
 			continue
 		}
 		version, err := s.shadowVersionOf(&r)
@@ -252,7 +253,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 	return in, nil
 }
 
-// rejectionHold returns the hold of a version that the system refused.
+// rejectionHold returns the hold that blocks the version in r, if there is one.
 func (s *step) rejectionHold(system string, r *crdt.Register) (h Hold, refused bool, err error) {
 	h, ok, err := s.loadHold(system, r.Op.Key.Record, r.Op.Key.Field)
 	if err != nil || !ok || r.IsZero() || h.Version != r.Op.ID() {
@@ -262,11 +263,11 @@ func (s *step) rejectionHold(system string, r *crdt.Register) (h Hold, refused b
 	return h, refused, err
 }
 
-// resolveAmbiguousCreate looks for a record that may have been created, and believes
-// its absence only after the system's staleness bound.
+// resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
+// if the record is still absent after the system's staleness bound.
 func (s *step) resolveAmbiguousCreate(system string, in *intent, attempts uint64) error {
 	if in.awaitsDriver() {
-		return nil // its answer comes
+		return nil // wait for the result
 	}
 	if in.State == stateDone {
 		return s.enqueueNow(system, keyItem(in.Key))
@@ -285,14 +286,14 @@ func (s *step) resolveAmbiguousCreate(system string, in *intent, attempts uint64
 	return s.retryCreate(system, in)
 }
 
-// startLookUp looks a create up by its correlation key.
+// startLookUp searches for the result of a create by its correlation key.
 func (s *step) startLookUp(system string, in *intent) error {
 	in.State, in.CalledMillis = stateLookingUp, s.now
 	s.addEffect(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
 	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callFind)), s.saveIntent(system, in))
 }
 
-// retryCreate forgets a create whose absence is proven, and begins anew.
+// retryCreate abandons a create that is proven not to have happened, and starts over.
 func (s *step) retryCreate(system string, in *intent) error {
 	if err := s.abandonIntent(system, in); err != nil {
 		return err
@@ -300,20 +301,19 @@ func (s *step) retryCreate(system string, in *intent) error {
 	return s.syncRemoteRecord(system, in.Record, in.Attempts, in)
 }
 
-// listingProvesAbsence reports whether a create without a key to find it by is proven absent:
-// a listing read to its end after the staleness bound, and every unknown record
-// in it looked at (see matchesCreate).
+// listingProvesAbsence reports whether a create without a correlation key has certainly not
+// happened: a complete listing started after the deadline, and every unlinked record in it was read
+// (see findOwnCreate).
 func (s *step) listingProvesAbsence(system string, in *intent) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.ListedMillis < s.ambiguityDeadline(system, in) || st.ListedMillis > s.now {
-		return false, err // or the clock stepped back since
+		return false, err // too early, or the clock went back
 	}
 	unread, err := s.hasUnreadUnlinked(system)
 	return !unread, err
 }
 
-// hasUnreadUnlinked reports whether a local record that is linked to nothing waits to be looked
-// at.
+// hasUnreadUnlinked reports whether the read of an unlinked local record is queued.
 func (s *step) hasUnreadUnlinked(system string) (waits bool, err error) {
 	return waits, s.tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 2)
@@ -332,16 +332,16 @@ func (s *step) hasUnreadUnlinked(system string) (waits bool, err error) {
 	})
 }
 
-// keylessStalenessFactor is how many staleness bounds a create without a key is waited for:
-// a listing shows a record at its newest change only, so that whoever edits it
-// hides it for one more.
+// keylessStalenessFactor multiplies the staleness bound for a create without a correlation key. A
+// listing has a record only at the position of its newest change, so each edit hides it for one
+// more bound.
 const keylessStalenessFactor = 3
 
-// minStoredBytesPerSecond is the least that a system stores in a second of a file that it got
-// whole. It goes on with that after whoever sent the file has died or given up.
+// minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received
+// file. It keeps storing the file after the sender has crashed or timed out.
 const minStoredBytesPerSecond = 1 << 20
 
-// ambiguityDeadline is when absence becomes proof.
+// ambiguityDeadline returns the time from which a write that is not visible counts as failed.
 func (s *step) ambiguityDeadline(system string, in *intent) int64 { return s.cfg.retryAt(system, in) }
 
 // visibleBy returns the time by which a write is visible if it took effect at once.
@@ -354,7 +354,7 @@ func (c *Config) visibleBy(system string, in *intent) int64 {
 	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
 }
 
-// handleFound takes the answer of a look-up in.
+// handleFound handles the result of a lookup by correlation key.
 func (s *step) handleFound(e Found) error {
 	system, in, err := s.loadIntentByID(e.Intent)
 	if err != nil || in == nil || in.State != stateLookingUp || system != e.System {
@@ -378,7 +378,7 @@ func (s *step) handleFound(e Found) error {
 		if _, taken, err := s.recordByKey(system, key); err != nil {
 			return err
 		} else if taken {
-			continue // a copy that a person made carries the key, too
+			continue // a user's copy of a record has the same correlation key
 		}
 		if err := s.linkCreatedRecord(system, in, key); err != nil {
 			return err
@@ -386,9 +386,9 @@ func (s *step) handleFound(e Found) error {
 		in.State, in.SinceMillis = stateDone, s.now
 		return errors.Join(s.saveIntent(system, in), s.enqueueNow(system, keyItem(key)))
 	}
-	// What counts is when the look-up began: its answer may be old.
+	// Use the start time of the lookup, because its result may be stale.
 	if in.CalledMillis > s.now {
-		return s.enqueueAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // by a clock that stepped back since
+		return s.enqueueAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // the clock went back
 	}
 	if wait := s.ambiguityDeadline(system, in) - in.CalledMillis; wait > 0 {
 		return s.enqueueAt(system, it, s.now+min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4)))
@@ -396,7 +396,8 @@ func (s *step) handleFound(e Found) error {
 	return s.retryCreate(system, in)
 }
 
-// linkCreatedRecord ties a record to the local key that our own create made.
+// linkCreatedRecord links a record to the local key that the agent's create returned. Without a
+// key, the create is in doubt.
 func (s *step) linkCreatedRecord(system string, in *intent, key connectors.Key) error {
 	if key == "" {
 		in.State = stateInDoubt
@@ -405,7 +406,7 @@ func (s *step) linkCreatedRecord(system string, in *intent, key connectors.Key) 
 	in.Key = key
 	generation := s.self.Generation
 	if in.MayExist {
-		generation = 0 // nobody knows what was said of it: see forgotten
+		generation = 0 // ops may have been lost: see mayBeUnpublishedEdit
 	}
 	if err := s.unlinkReusedKey(system, key, in.Record); err != nil {
 		return err
@@ -420,12 +421,13 @@ func (s *step) linkCreatedRecord(system string, in *intent, key connectors.Key) 
 	return s.emitLink(system, sh.ID, key)
 }
 
-// emitLink tells the pact, sealed, which local key a record has here.
+// emitLink publishes a record's local key in its sealed link register.
 func (s *step) emitLink(system string, id crdt.RecordID, key connectors.Key) error {
 	return s.emitLinkValue(system, id, value.Text(string(key)))
 }
 
-// emitLinkValue says what the link register of a record shall hold: see linkState.
+// emitLinkValue sets the link register of a record, unless only the checkpoint would change. See
+// linkStateOf for the values.
 func (s *step) emitLinkValue(system string, id crdt.RecordID, link value.Value) error {
 	p := s.pactOf(system)
 	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)}

@@ -10,23 +10,24 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// PlannedAction is one thing that a preview saw happen to a record.
+// PlannedAction is one change to a record that a dry run found.
 type PlannedAction struct {
-	// Kind is Born, Edited, Left or Returned towards the pact, Created or Writing in the
-	// system, or Held.
+	// Kind is journal.Shared, Edited, LeftScope or ReenteredScope for changes to the pact; Created
+	// or Writing for changes to the system; or Held.
 	Kind journal.Kind
-	// Field is as people know it, "" for the whole record. Register is the part of it.
+	// Field is the field's name for users, or "" for the whole record. Register is the affected
+	// register of that field.
 	Field, Register crdt.Field
 	Code            string // of a hold
-	Outgoing        bool   // it concerns the other sites, not the system
-	// Value is what would be said, in the pact's terms, or written, by local fields; of an
-	// entry of a log its text. nil for none.
+	Outgoing        bool   // the action affects the other sites, not the system
+	// Value is the pact's value to emit, the local fields to write, or the text of an entry. It may
+	// be nil.
 	Value *value.Value
-	// Internal deeds keep the books (links, that a record lives), and mean nothing to people.
+	// Internal marks bookkeeping, such as link and lifecycle ops, that is not shown to users.
 	Internal bool
 }
 
-// collectPlannedActions reads what a rehearsal did.
+// collectPlannedActions adds the ops, journal lines and writes of a dry run to out.
 func (s *step) collectPlannedActions(system string, out *PreviewResult) error {
 	p := s.pactOf(system)
 	for i := range s.emitted {
@@ -79,7 +80,7 @@ func actionOfOp(p *pact.Pact, op *crdt.Op) PlannedAction {
 	return d
 }
 
-// EntryText is what people know an entry of a log by: its text, or the name of its file.
+// EntryText returns the text of an entry, or the file name of an attachment.
 func EntryText(entry value.Value) string {
 	body, _ := entry.Get("body")
 	name, _ := entry.Get("name")

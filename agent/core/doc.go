@@ -1,14 +1,15 @@
-// Package core is the heart of an agent as a pure function: [NextTransition] takes one
-// event and a transaction, writes everything that it decides through that
-// transaction, and returns what the driver shall do once it is committed. It has
-// no clock, randomness, goroutine or I/O, so that one seed replays a whole run.
+// Package core implements an agent's sync logic as a deterministic function. [Step] takes one event
+// and a transaction, writes all state changes through that transaction, and returns the effects
+// that the driver must perform. It uses no clock, randomness, goroutines or I/O, so a simulator can
+// replay a whole run from one seed.
 //
-// The contract between Step and its driver:
+// The driver must:
 //
-//   - one transaction per event; effects are executed only after it committed;
-//   - events of one agent are stepped one after another;
-//   - every [Read], [Write] and [Find] is answered by exactly one event
-//     ([Observed] or [ReadFailed], [Written], [Found]), unless the process ends;
-//   - effects that a crash swallowed are found again: [Opened] returns what is
-//     outstanding and takes every write that was under way for doubtful.
+//   - apply events one at a time, each within a transaction;
+//   - perform effects only after that transaction has committed, except for reads;
+//   - answer every [Read] with one [Observed] or [ReadFailed], every [Write] with one [Written],
+//     and every [Find] with one [Found], unless the process exits.
+//
+// Effects that are lost in a crash are recovered: the step for [Opened] repeats outstanding reads
+// and treats every write that was in flight as ambiguous.
 package core

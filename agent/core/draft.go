@@ -7,13 +7,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An edit of a field with a settle time is a draft until it has stood that long. A draft
-// is neither said nor written over, and the field's shadow stays, so that the op has the
-// base and the time that it would have had at once.
+// An edit of a debounced field is neither emitted nor overwritten until it has stayed unchanged for
+// the debounce time. The shadow keeps the old version meanwhile, so the op gets the same base and
+// time as without the delay.
 
-// debounceEdit reports whether shown, which differs from the shadow of f, is still a draft;
-// the record is read again when that ends. A first meeting and a recovery do not wait:
-// what they know of a difference is gone by the next read.
+// debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
+// for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
+// use is gone by the next read.
 func (s *step) debounceEdit(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
 	debounce, sh := v.sys.Binding.Debounce(f), v.shadow.Fields[f]
 	if debounce == 0 || sh.Observed == nil || s.isEchoOfOwnWrite(v, f, sh, observed) {
@@ -36,8 +36,8 @@ func (s *step) debounceEdit(v *recordCtx, f crdt.Field, observed tuple) (bool, e
 	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), due)
 }
 
-// editTimeOf is when the shown values of f came about. Changes of other fields while they
-// were a draft do not make them newer.
+// editTimeOf returns when the observed values of f were set. Changes to other fields during the
+// debounce time do not make them newer.
 func (v *recordCtx) editTimeOf(f crdt.Field, observed tuple) editTime {
 	rec, before := v.rec, v.shadow.Updated
 	if d := v.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(observed) {
@@ -48,8 +48,9 @@ func (v *recordCtx) editTimeOf(f crdt.Field, observed tuple) editTime {
 	return estimateEditTime(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), observed, before)
 }
 
-// debounceDeadline returns when some fields of an unlinked record will have stood for their settle
-// times, by what its system tells. A time that lies further ahead than that tells nothing.
+// debounceDeadline returns when the given fields of an unlinked record will have been unchanged for
+// their debounce times, according to the system's timestamps. It ignores a timestamp that is
+// further in the future than the debounce time.
 func (s *step) debounceDeadline(v *recordCtx, fields []crdt.Field) (dueMillis int64) {
 	b := v.sys.Binding
 	for _, f := range fields {

@@ -5,27 +5,24 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Effect is something that the driver shall do after the transaction of its
-// event committed; a Read may begin before. Effects of one Step are independent of each
-// other and may run at the same time.
+// Effect is an action that the driver performs after the event's transaction has committed. A Read
+// may start earlier. The effects of one Step are independent and may run concurrently.
 type Effect interface {
 	effect()
 }
 
-// IntentID names one write that the agent intends or has begun; unique within
-// one store.
+// IntentID identifies one write. It is unique within a store.
 type IntentID uint64
 
-// Publish says that the outbox of a pact has ops to send (see package outbox).
-// Rewind asks to send from its first op again: the hub answered gap or retry, or
-// another hub was greeted.
+// Publish signals that the outbox of a pact has ops to send. Rewind asks to resend from the first
+// op, after OutcomeGap, OutcomeRetry or a handshake.
 type Publish struct {
 	Pact   crdt.Pact
 	Rewind bool
 }
 
-// Read asks for Connector.Read; answered by Observed or Missing. Reads of one
-// system come at most Config.InFlightMax at a time, together with its writes.
+// Read requests Connector.Read. The driver answers with Observed or ReadFailed. Config.InFlightMax
+// limits a system's reads and writes together.
 type Read struct {
 	System string
 	Key    connectors.Key
@@ -37,8 +34,8 @@ type Read struct {
 	Listed bool
 }
 
-// Write asks for Connector.Write and, when it happened or may have, a read of
-// the record; answered by Written. At most one is under way per record.
+// Write requests Connector.Write, followed by a read of the record if the write happened or may
+// have. The driver answers with Written. A record has at most one write in flight.
 type Write struct {
 	System string
 	Intent IntentID
@@ -49,56 +46,56 @@ type Write struct {
 	Priority connectors.Priority
 }
 
-// Find asks for Finder.Find; answered by Found.
+// Find requests Finder.Find. The driver answers with Found.
 type Find struct {
 	System      string
 	Intent      IntentID
 	Correlation string
 }
 
-// Wake says when the agent has something to do again by itself; the earliest of
-// all Wakes counts, and a Woken too early costs nothing.
+// Wake requests a Woken event at the given time. The earliest pending Wake counts, and an early
+// Woken is harmless.
 type Wake struct {
 	AtMillis int64
 }
 
-// Notice is something worth a log line and a counter; it names no field values.
+// Notice is an occurrence to log and count. It contains no field values.
 type Notice struct {
 	Kind   NoticeKind
-	System string // "" if none is concerned
+	System string // "" if it concerns no system
 	Pact   crdt.Pact
 	Record crdt.RecordID
 	Field  crdt.Field
 	Code   string // of a hold or a refusal; from a bounded set
 }
 
-// NoticeKind is a bounded set, fit for a metric label.
+// NoticeKind is a bounded set, usable as a metric label.
 type NoticeKind string
 
 // Kinds of notices.
 const (
 	NoticeHoldOpened   NoticeKind = "held"     // a hold was opened
 	NoticeHoldClosed   NoticeKind = "freed"    // a hold was closed
-	NoticeShared       NoticeKind = "born"     // a local record entered the pact
+	NoticeShared       NoticeKind = "born"     // a local record was shared
 	NoticeEdit         NoticeKind = "edit"     // a local edit became an op
-	NoticeUnsent       NoticeKind = "unsent"   // a local edit of a field that is only received stays at home
-	NoticeClamped      NoticeKind = "clamped"  // a system dated an edit in the future; it counts as made now
-	NoticeCreated      NoticeKind = "created"  // a record of the feed was created here
-	NoticeUpdated      NoticeKind = "settled"  // an update of ours is shown
-	NoticeEntryWritten NoticeKind = "entry"    // what we wrote to a log is shown
-	NoticeInDoubt      NoticeKind = "doubt"    // a write may have happened
-	NoticeLateWrite    NoticeKind = "late"     // a write with an ambiguous result took effect after its wait
-	NoticeRefused      NoticeKind = "refused"  // the hub refused an op for good
-	NoticeStaleStore   NoticeKind = "old_disk" // the hub knows ops that this store forgot
+	NoticeUnsent       NoticeKind = "unsent"   // a local edit of a receive-only field was not sent
+	NoticeClamped      NoticeKind = "clamped"  // an edit was dated in the future and counts as made now
+	NoticeCreated      NoticeKind = "created"  // a record from the feed was created here
+	NoticeUpdated      NoticeKind = "settled"  // an update was confirmed
+	NoticeEntryWritten NoticeKind = "entry"    // a write of an entry was confirmed
+	NoticeInDoubt      NoticeKind = "doubt"    // a write has an ambiguous result
+	NoticeLateWrite    NoticeKind = "late"     // an ambiguous write took effect after its wait
+	NoticeRefused      NoticeKind = "refused"  // the hub refused an op permanently
+	NoticeStaleStore   NoticeKind = "old_disk" // the hub has ops of this agent that the store lacks
 	NoticeNewEpoch     NoticeKind = "new_epoch"
-	NoticeRestored     NoticeKind = "restored" // a person put a lost value back
+	NoticeRestored     NoticeKind = "restored" // an operator restored a losing value
 	NoticeBraked       NoticeKind = "braked"   // a brake engaged
-	NoticeResumed      NoticeKind = "resumed"  // a pause ended at its time
+	NoticeResumed      NoticeKind = "resumed"  // a pause expired
 	// NoticeOversize means that a local file is too large to be sent. Its hold is quiet.
 	NoticeOversize NoticeKind = "oversize"
 	// NoticeUnapplied means that a received version cannot be applied; see [UnappliedHolds].
 	NoticeUnapplied NoticeKind = "unapplied"
-	// NoticeSuperseded: another copy of this agent has taken over.
+	// NoticeSuperseded means that another copy of this agent has taken over.
 	NoticeSuperseded NoticeKind = "superseded"
 )
 

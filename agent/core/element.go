@@ -11,41 +11,43 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// expandedBinding is a binding in which each element of a set has a field of its own.
+// expandedBinding wraps a binding so that each element of a set is a field of its own. An "element"
+// is a register in the pact, and an "item" is a string in the local list. One element can have
+// several items, and several elements can share one.
 type expandedBinding struct {
 	Binding
-	sys      System             // as it was
-	rec      *connectors.Record // as it was read
+	sys      System             // the system before expansion
+	rec      *connectors.Record // the record before expansion
 	fields   []crdt.Field
 	elements map[crdt.Field]*setElement
 	sets     map[crdt.Field]*boundSet
 }
 
-// boundSet is one bound set, as the system shows it.
+// boundSet is the local state of one mapped set.
 type boundSet struct {
 	name     crdt.Field
 	local    string
 	items    []string
-	observed bool // the system showed it
-	writable bool // elements can be written without running over others
-	present  bool // the pact has an element
-	refs     bool // its elements name records
-	synced   bool // it was compared before: a new element is an edit, and no first meeting
-	// owner is the register that a shown element names by itself. Private ones name none.
+	observed bool // the system returned the field
+	writable bool // an element can be written without overwriting others
+	present  bool // the pact has at least one element
+	refs     bool // the elements are references to records
+	synced   bool // it was synced before, so a new item is an edit
+	// owner maps an item to the element that the binding converts it to. Private items have none.
 	owner map[string]crdt.Field
 }
 
 // setElement is one register of a set.
 type setElement struct {
 	set       *boundSet
-	locals    []string // the one field that it has here
-	text      string   // in the pact's words
-	present   bool     // it shall be shown
-	written   bool     // by a write that happened, and was not judged yet
-	localForm string   // how it is written here, if it is present or being written
-	oldItems  []string // its images when it was compared last
-	items     []string // now
-	problem   *Problem // it cannot cross
+	locals    []string // the name of its synthetic local field
+	text      string   // the pact's spelling
+	present   bool     // the pact has it in the set
+	written   bool     // a successful write of it is not confirmed yet
+	localForm string   // the local spelling, if it is present or being written
+	oldItems  []string // its items in the shadow
+	items     []string // its items now
+	problem   *Problem // why the binding cannot convert it
 }
 
 func (u *expandedBinding) Fields() []crdt.Field { return u.fields }
@@ -94,13 +96,13 @@ func (u *expandedBinding) Put(f crdt.Field, v value.Value, local map[string]valu
 		return tuple{string(f): v}, nil
 	}
 	form, problem := u.localFormOf(e.set, v.AsText())
-	if problem != nil || form == "" { // a private one is left alone
+	if problem != nil || form == "" { // private elements are not written
 		return nil, problem
 	}
 	return tuple{string(f): encodeElementValue(v.AsText(), []string{form})}, nil
 }
 
-// Merge implements Merger, for the fields of a binding that does.
+// Merge implements Merger by delegating to the wrapped binding where possible.
 func (u *expandedBinding) Merge(f crdt.Field, base value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	if m, ok := u.Binding.(Merger); ok && u.elements[f] == nil {
 		return m.Merge(f, base, before, after)
@@ -108,7 +110,7 @@ func (u *expandedBinding) Merge(f crdt.Field, base value.Value, before, after ma
 	return u.Get(f, after)
 }
 
-// localFormOf is how the system is given an element, "" for one that stays away.
+// localFormOf returns the item to write for an element, or "" if the element is not written.
 func (u *expandedBinding) localFormOf(s *boundSet, text string) (string, *Problem) {
 	writes, problem := u.Binding.Put(s.name, value.List(value.Text(text)), nil)
 	forms := textsOf(writes[s.local])
@@ -132,7 +134,7 @@ func (u *expandedBinding) ensureElement(f crdt.Field) *setElement {
 	return e
 }
 
-// addShadowElements adds the elements that the system showed.
+// addShadowElements adds the elements that the shadow has.
 func (u *expandedBinding) addShadowElements(v *recordCtx) {
 	if v.shadow == nil {
 		return
@@ -148,7 +150,7 @@ func (u *expandedBinding) addShadowElements(v *recordCtx) {
 	}
 }
 
-// addObservedElements adds the elements that the system shows now, and notes their owners.
+// addObservedElements adds the elements for the observed items, and fills boundSet.owner.
 func (u *expandedBinding) addObservedElements(v *recordCtx) {
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
 		set := u.sets[name]
@@ -174,11 +176,15 @@ func (u *expandedBinding) addObservedElements(v *recordCtx) {
 	}
 }
 
-// matchItems says which shown elements are images of which registers. One that is to be
-// shown has those that name it, that were its images, and that are what is written
-// for it; without any, those that only spell it differently, if we wrote it or the
-// system is known to respell. What nothing else explains belongs to the
-// rest: to those that it was an image of, or else to the one that it names.
+// matchItems assigns the observed items to elements, in four passes:
+//
+//   - A present element gets the items that convert to it, equal its local form, or were its items
+//     before.
+//   - A present element that got none gets differently spelled items, if the agent wrote it or the
+//     system normalizes the field.
+//   - An absent element gets the unassigned items that were its items before, or are its
+//     respellings.
+//   - An absent element that got none gets the unassigned items that convert to it.
 func (u *expandedBinding) matchItems(normalizes []string) {
 	assigned, loose := map[string]bool{}, map[string]bool{}
 	assign := func(present bool, matches func(f crdt.Field, e *setElement, item string) bool, mark map[string]bool) {
@@ -215,17 +221,18 @@ func (u *expandedBinding) matchItems(normalizes []string) {
 	}, loose)
 }
 
-// isOwnItem reports whether a shown element names the register f of e, or is what is written for it.
+// isOwnItem reports whether an item converts to e, whose register is f, or equals its local form.
 func (e *setElement) isOwnItem(f crdt.Field, item string) bool {
 	return e.set.owner[item] == f || item == e.localForm
 }
 
-// isReassigned reports whether an image that a link had is another's alone, since it has its own.
+// isReassigned reports whether a former item of the reference e now belongs only to another
+// element, because e has an item of its own.
 func (u *expandedBinding) isReassigned(e *setElement, item string) bool {
 	return e.set.refs && slices.Contains(e.set.items, e.localForm) && u.isItemNeeded(e.set, item)
 }
 
-// isItemNeeded reports whether a shown element is the own one of any that is to be shown.
+// isItemNeeded reports whether an item is the own item of any present element.
 func (u *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
 	if e := u.elements[set.owner[item]]; e != nil && e.present {
 		return true
@@ -236,8 +243,8 @@ func (u *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
 	})
 }
 
-// outdatedRefItems returns the images of an element of a set<link> that name another record: one
-// that was the same when they were written.
+// outdatedRefItems returns the items of a reference element that point to another record, one that
+// was merged with the target when they were written.
 func outdatedRefItems(b Binding, f crdt.Field) []string {
 	u, ok := b.(*expandedBinding)
 	if !ok {
@@ -250,8 +257,8 @@ func outdatedRefItems(b Binding, f crdt.Field) []string {
 	return slices.DeleteFunc(slices.Clone(e.items), func(item string) bool { return e.isOwnItem(f, item) })
 }
 
-// sameIgnoringCaseAndSpace reports whether two elements differ only in what systems commonly change:
-// case, space, and what they put in its place.
+// sameIgnoringCaseAndSpace reports whether two items differ only in case, white space, hyphens and
+// underscores, which systems commonly change.
 func sameIgnoringCaseAndSpace(a, b string) bool {
 	normalize := func(s string) string {
 		return strings.Map(func(r rune) rune {
@@ -264,7 +271,7 @@ func sameIgnoringCaseAndSpace(a, b string) bool {
 	return b != "" && normalize(a) == normalize(b)
 }
 
-// expandRecord returns the record and the system with a field for each element.
+// expandRecord returns the record and the system with one field for each element.
 func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.Record, System) {
 	rec, sys := *u.rec, u.sys
 	rec.Fields = maps.Clone(rec.Fields)
@@ -291,7 +298,7 @@ func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 		for _, f := range recorded[h.Field] {
 			e := u.elements[f]
 			change := h
-			change.ID, change.Field = "", string(f) // the change of the whole set, which comes next, has the name
+			change.ID, change.Field = "", string(f) // the change of the whole set follows and keeps the ID
 			change.Old, change.New = e.valueIn(h.Old), e.valueIn(h.New)
 			if !change.Old.Equal(change.New) {
 				rec.History = append(rec.History, change)
@@ -303,11 +310,11 @@ func (u *expandedBinding) expandRecord(c connectors.Capabilities) (*connectors.R
 	return &rec, sys
 }
 
-// valueIn is what e showed when its set was list.
+// valueIn returns the value of e's synthetic field for a past value of the local list.
 func (e *setElement) valueIn(list value.Value) value.Value {
 	var items []string
 	for _, item := range textsOf(list) {
-		bare := strings.TrimSpace(item) // a lost store remembers no images
+		bare := strings.TrimSpace(item) // a rebuilt store has no oldItems
 		named := item == e.text || bare != "" && (bare == e.text || bare == e.localForm)
 		if named || slices.Contains(e.oldItems, item) || slices.Contains(e.items, item) || e.written && sameIgnoringCaseAndSpace(item, e.localForm) {
 			items = append(items, item)
@@ -316,7 +323,8 @@ func (e *setElement) valueIn(list value.Value) value.Value {
 	return encodeElementValue(e.text, items)
 }
 
-// encodeElementValue is what an element's field shows.
+// encodeElementValue returns the value of an element's synthetic field: null without items, the
+// text if that is the only item, or else a list of the text and the items.
 func encodeElementValue(text string, items []string) value.Value {
 	switch {
 	case len(items) == 0:
@@ -331,7 +339,7 @@ func encodeElementValue(text string, items []string) value.Value {
 	return value.List(list...)
 }
 
-// decodeElementValue reads what encodeElementValue made.
+// decodeElementValue is the inverse of encodeElementValue.
 func decodeElementValue(v value.Value) (text string, items []string) {
 	if v.Kind() == value.KindText {
 		return v.AsText(), []string{v.AsText()}
@@ -343,7 +351,7 @@ func decodeElementValue(v value.Value) (text string, items []string) {
 	return all[0], all[1:]
 }
 
-// textsOf returns the texts of a list, each once.
+// textsOf returns the distinct texts in a list.
 func textsOf(v value.Value) []string {
 	var out []string
 	for i := range v.Len() {

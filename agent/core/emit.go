@@ -22,30 +22,30 @@ import (
 type editTime struct {
 	at    time.Time
 	class crdt.EvidenceClass
-	// uncertainty is how much earlier it may have been.
+	// uncertainty is how much earlier the edit may have been made.
 	uncertainty time.Duration
-	by          string // who, as the system names him; "" if it does not tell
+	by          string // the system's name for the editor; "" if unknown
 }
 
-// opSpec is an op that is not numbered yet.
+// opSpec describes an op that has no stamp or sequence number yet.
 type opSpec struct {
 	key    crdt.Key
 	value  value.Value
-	sealed bool // with the link key
+	sealed bool // seal the value with the link key
 	base   crdt.Base
-	above  crdt.Stamp // the stamp must be greater
+	above  crdt.Stamp // the stamp must be greater than this
 	when   editTime
-	ahead  time.Duration // of the system's clock before ours
+	ahead  time.Duration // how far the system's clock is ahead of the agent's
 	system string
-	code   string // code for the journal, "" for an edit by somebody
+	code   string // for the journal; "" for a user's edit
 }
 
-// clampReportThreshold is how far in the future an edit must be dated to be reported as
-// clamped; less is the error of any clock.
+// clampReportThreshold is how far in the future an edit must be dated to be reported as clamped.
+// Less is ordinary clock skew.
 const clampReportThreshold = 5 * time.Second
 
-// emitOp numbers a draft and puts it into the outbox. ok is false if it cannot be
-// said at all; the reason is a hold.
+// emitOp assigns a stamp and a sequence number and appends the op to the outbox. If the op cannot
+// be stamped or is too large, emitOp opens a hold and returns false.
 func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
 	now := s.now - s.self.AheadMillis
 	at := now
@@ -105,7 +105,7 @@ func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
 	return version, true, nil
 }
 
-// enqueueInOtherSystems makes the systems of this agent look at a record again, all but from.
+// enqueueInOtherSystems enqueues a record in all systems of a pact except from.
 func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.RecordID) error {
 	for _, system := range s.systemsOf(name) {
 		if system == from {
@@ -126,7 +126,7 @@ func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.Re
 	return nil
 }
 
-// fillVersionOrigin fills in the birth of a version, if the feed told it since.
+// fillVersionOrigin sets the origin of a version if the feed has delivered it since.
 func (s *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
 	if v.ID.IsZero() {
 		return v, nil
@@ -138,19 +138,19 @@ func (s *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version
 	return v, err
 }
 
-// shadowVersionOf is the version of r as a shadow keeps it.
+// shadowVersionOf returns the version in r in the form that a shadow stores.
 func (s *step) shadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
 	if !v.Origin.IsZero() {
 		return v, nil
 	}
-	v.Origin = r.Op.Base.Origin // an own op of unknown position inherits
+	v.Origin = r.Op.Base.Origin // a pending op inherits the origin of its base
 	return s.fillVersionOrigin(r.Op.Key, v)
 }
 
-// calibrateClock forgets how far our clock was ahead of the hub's once it no longer is:
-// edits would be taken for older ones for ever. hubMillis is the hub's clock, 0 if
-// unknown.
+// calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
+// hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
+// if unknown.
 func (s *step) calibrateClock(hubMillis int64) error {
 	if ahead := max(s.now-hubMillis, 0); hubMillis > 0 && ahead < s.self.AheadMillis {
 		s.self.AheadMillis = ahead
@@ -159,7 +159,7 @@ func (s *step) calibrateClock(hubMillis int64) error {
 	return nil
 }
 
-// handleAcked takes the hub's answers in.
+// handleAcked applies the hub's results for published ops.
 func (s *step) handleAcked(e Acked) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch {
@@ -194,9 +194,9 @@ func (s *step) handleAcked(e Acked) error {
 	return s.trimOutbox(&f, e.Pact)
 }
 
-// trimOutbox lets ops leave the outbox whose effect the feed has shown. Only a feed
-// that was read to its head shows all of it: before that, the version that replaced
-// an op may lie ahead, and a hub that is lost now takes both with it.
+// trimOutbox removes the acknowledged ops that the feed has covered. It waits until the feed is
+// caught up: before that, the version that replaced an op may still lie ahead, and losing the hub
+// would lose both.
 func (s *step) trimOutbox(f *inbox.Feed, name crdt.Pact) error {
 	if f.Offset < f.Head {
 		return nil
@@ -208,7 +208,7 @@ func (s *step) trimOutbox(f *inbox.Feed, name crdt.Pact) error {
 	return err
 }
 
-// trimOutboxes goes on with what was too much for one call of passed.
+// trimOutboxes continues the trimming that did not fit in earlier steps.
 func (s *step) trimOutboxes() error {
 	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
 		f, err := inbox.GetFeed(s.tx, name)
@@ -222,9 +222,8 @@ func (s *step) trimOutboxes() error {
 	return nil
 }
 
-// handleRefusedOp drops an op that the hub refused for good. What it said is said
-// again with a better stamp, or waits for a person; an op made on it moves to what
-// it was made on itself (SEMANTICS rule 3).
+// handleRefusedOp drops an op that the hub refused permanently. If a later op was made on it, that
+// op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
 func (s *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) error {
 	const superseded = "author.superseded"
 	if reason == superseded && e.Op.Author == s.author() {
@@ -283,8 +282,8 @@ func (s *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) e
 	return s.replaceVersion(e.Op.Key, e.Op.ID(), onBase)
 }
 
-// restampOp says a refused op again, no later than the hub's clock and above what it
-// was made on.
+// restampOp reissues a refused op with a stamp that is above its base and not later than the hub's
+// clock. It returns false if a retry is pointless.
 func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
 	if ahead := s.now - hubMillis; hubMillis > 0 && ahead > s.self.AheadMillis {
 		s.self.AheadMillis = ahead
@@ -302,8 +301,8 @@ func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow
 		return shadow.Version{}, false, nil
 	}
 	if stamp == e.Op.Stamp && reason != "seq.reused" && reason != "author.superseded" {
-		// It was made on an op of ours whose own refusal is still under way: by the
-		// time this one is refused again, that one has been moved.
+		// The same stamp is worth retrying only if the base is a pending op whose own refusal is
+		// still to come. That op will have been restamped by the next refusal.
 		if pending, err := outbox.Pending(s.tx, e.Op.Key); err != nil || len(pending) == 0 {
 			return shadow.Version{}, false, err
 		}
@@ -312,8 +311,8 @@ func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow
 	return reissued, err == nil, err
 }
 
-// baseStampBound returns a stamp that is no less than that of any version which the author
-// of an op had seen.
+// baseStampBound returns an upper bound for the stamps of the versions that the author of an op had
+// seen.
 func (s *step) baseStampBound(e *outbox.Entry) (crdt.Stamp, error) {
 	base := e.Base()
 	cur, err := s.desiredRegister(e.Op.Key)
@@ -329,13 +328,12 @@ func (s *step) baseStampBound(e *outbox.Entry) (crdt.Stamp, error) {
 	if own, ok, err := outbox.Find(s.tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
 		return own.Op.Stamp, err
 	}
-	// Its stamp is not kept: it lies under the op's, and not above what replaced it.
+	// The base's stamp is not stored. It is below the op's, and not above its successor's.
 	received, err := inbox.Register(s.tx, e.Op.Key)
 	return min(received.Op.Stamp, e.Op.Stamp-1), err
 }
 
-// reissueOp puts a copy of an op, which leaves or has left the outbox, at its end
-// under the present incarnation.
+// reissueOp appends a copy of a dropped op to the outbox, under the current incarnation.
 func (s *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
 	op := old
 	op.Stamp, op.Base = stamp, base
@@ -349,7 +347,7 @@ func (s *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.
 	op.Author, op.Seq = s.author(), 0
 	var finish func(*crdt.Op) error
 	if id, err := seal.KeyID(old.Value); err == nil && id == s.linkKey().ID {
-		finish = func(op *crdt.Op) error { // what is sealed is bound to its op
+		finish = func(op *crdt.Op) error { // a sealed value is bound to its op
 			v, err := seal.Open(s.linkKey(), &old)
 			if err == nil {
 				op.Value, err = seal.Seal(s.linkKey(), op, v)
@@ -365,7 +363,7 @@ func (s *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
 }
 
-// replaceVersion replaces the version that shadows and writes under way name.
+// replaceVersion replaces a version in the shadows, defended edits and intents that refer to it.
 func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) error {
 	for _, system := range s.systemsOf(key.Pact) {
 		sh, err := s.loadShadow(system, key.Record)
@@ -398,7 +396,7 @@ func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) e
 	return nil
 }
 
-// baseCovers reports whether an edit on base was made by somebody who had seen r.
+// baseCovers reports whether the author of an edit on base had seen the version in r.
 func (s *step) baseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if r.IsZero() {
 		return false, nil

@@ -14,20 +14,20 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// DeletePolicy says what a system does with a record that was deleted elsewhere, where the
-// pact lets that travel. The zero Ending asks a person.
+// DeletePolicy specifies what happens to a local record that was deleted elsewhere, if the pact
+// syncs deletes. The zero value opens a hold.
 type DeletePolicy struct {
-	Ignore  bool                   // the record stays as it is
-	Comment string                 // appended to it, "" for none
-	Set     map[string]value.Value // local fields to set, as to close or archive it
-	Delete  bool                   // it is deleted here, too
+	Ignore  bool                   // leave the record unchanged
+	Comment string                 // a comment to add; "" for none
+	Set     map[string]value.Value // local fields to set, for example to close or archive the record
+	Delete  bool                   // delete the record here too
 }
 
 func (e *DeletePolicy) needsOperator() bool {
 	return !e.Ignore && e.Comment == "" && len(e.Set) == 0 && !e.Delete
 }
 
-// applyRemoteDelete deals with a linked record that the pact has as deleted.
+// applyRemoteDelete handles a linked record that is deleted in the pact.
 func (s *step) applyRemoteDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) error {
 	if v.shadow.Detached && !v.restored {
 		return nil
@@ -38,11 +38,11 @@ func (s *step) applyRemoteDelete(v *recordCtx, life *crdt.Register, l *crdt.Life
 		return s.emitUndelete(v, life)
 	}
 	if life.Origin.IsZero() {
-		return nil // of another system here; the hub has not judged it
+		return nil // deleted in another system of this agent; wait for the hub
 	}
 	h := Hold{System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeDeletedElsewhere, Version: life.Op.ID()}
 	if old, held, err := s.loadHold(v.system, v.shadow.ID, ""); err != nil || held && old.Code == h.Code && old.Version == h.Version {
-		return err // a person was asked
+		return err // already held
 	}
 	var err error
 	switch policy := &v.sys.OnDelete; {
@@ -59,8 +59,8 @@ func (s *step) applyRemoteDelete(v *recordCtx, life *crdt.Register, l *crdt.Life
 	return s.applyDeletePolicy(v, life)
 }
 
-// reasonToHoldDelete says why a person has to decide on a record that was deleted elsewhere:
-// something was done here that whoever deleted it had not seen. "" if nothing was.
+// reasonToHoldDelete returns why an operator must decide on a remote delete, or "" if the delete
+// policy can be applied. A delete must not destroy a change that its author had not seen.
 func (s *step) reasonToHoldDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (string, error) {
 	if v.restored || v.reentered {
 		return "the other side deleted this record, and it came back here since", nil
@@ -82,7 +82,7 @@ func (s *step) reasonToHoldDelete(v *recordCtx, life *crdt.Register, l *crdt.Lif
 	return "", nil
 }
 
-// hasEditUnseenByDelete reports whether the pact has a value or a comment of the record that the
+// hasEditUnseenByDelete reports whether the pact has a value or an entry of the record that the
 // author of its delete had not seen.
 func (s *step) hasEditUnseenByDelete(v *recordCtx, life *crdt.Register, l *crdt.Lifecycle) (bool, error) {
 	feed, err := inbox.GetFeed(s.tx, v.pact.Name)
@@ -119,8 +119,8 @@ func (s *step) hasEditUnseenByDelete(v *recordCtx, life *crdt.Register, l *crdt.
 	return false, err
 }
 
-// hasLosingLocalEdit reports whether an edit that was made here has lost and nobody answered that,
-// or waits in the outbox under another version.
+// hasLosingLocalEdit reports whether a local edit lost a conflict that is still open, or is in the
+// outbox and superseded by another version.
 func (s *step) hasLosingLocalEdit(v *recordCtx) (bool, error) {
 	ops, err := s.pendingOpsOf(v.key(""))
 	if err != nil {
@@ -138,11 +138,11 @@ func (s *step) hasLosingLocalEdit(v *recordCtx) (bool, error) {
 	}), err
 }
 
-// changedSinceDelete reports whether somebody else than us changed a local record after it
-// was deleted elsewhere, in whatever field.
+// changedSinceDelete reports whether another account than the agent's changed any field of the
+// local record after the remote delete.
 func (s *step) changedSinceDelete(v *recordCtx, life *crdt.Register) bool {
 	own := int64(0)
-	for _, f := range v.shadow.Fields { // the newest, in any order
+	for _, f := range v.shadow.Fields { // order does not matter
 		own = max(own, f.WroteMillis)
 	}
 	for i := range v.rec.Comments() {
@@ -154,8 +154,8 @@ func (s *step) changedSinceDelete(v *recordCtx, life *crdt.Register) bool {
 	return at > own && at-v.clockAhead.Milliseconds()-s.self.AheadMillis > life.Op.Stamp.Millis()
 }
 
-// applyDeletePolicy does what the binding says about deletes elsewhere: it comments, then sets
-// fields or deletes, one write after the other.
+// applyDeletePolicy starts the next write that the delete policy requires: first the comment, then
+// the field update or the delete.
 func (s *step) applyDeletePolicy(v *recordCtx, life *crdt.Register) error {
 	policy := &v.sys.OnDelete
 	note := s.entryID(v.system, v.shadow.Key, connectors.Comments, "deleted "+life.Op.ID().String())
@@ -198,14 +198,14 @@ func (s *step) applyDeletePolicy(v *recordCtx, life *crdt.Register) error {
 	return s.startWrite(v.system, in, w)
 }
 
-// isDeleteComment reports whether an entry is our comment on a delete, which is for nobody else.
+// isDeleteComment reports whether an entry is the delete policy's comment, which is never shared.
 func (v *recordCtx) isDeleteComment(collection connectors.Collection, c *connectors.Entry) bool {
 	note := connectors.EntryInput{Body: v.sys.OnDelete.Comment}
 	return note.Body != "" && collection == connectors.Comments && c.Author.Self && v.entryMatches(collection, c, &note)
 }
 
-// hasDeleteComment reports whether a record has our comment on this delete, of which a store that
-// was lost or set back has no tie.
+// hasDeleteComment reports whether a record has the comment for this delete although a rebuilt or
+// stale store has no entry link for it.
 func (s *step) hasDeleteComment(v *recordCtx, life *crdt.Register) bool {
 	return s.self.Generation > 1 && slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool {
 		at := c.At.Add(maxOrphanTimeDiff-v.clockAhead).UnixMilli() - s.self.AheadMillis
@@ -213,14 +213,14 @@ func (s *step) hasDeleteComment(v *recordCtx, life *crdt.Register) bool {
 	})
 }
 
-// appliesDelete reports whether a write carries out that a record was deleted elsewhere.
+// appliesDelete reports whether a write carries out the delete policy.
 func (in *intent) appliesDelete() bool {
 	_, ends := in.Fields[crdt.FieldLifecycle]
 	return ends
 }
 
-// confirmDeleteWrite decides what became of such a write, by the record that is shown still.
-// What did not happen is done again.
+// confirmDeleteWrite checks a write of the delete policy against the record, which still exists. A
+// write that did not happen is repeated. It returns the intent if that stays open.
 func (s *step) confirmDeleteWrite(v *recordCtx, in *intent) (*intent, error) {
 	writes := in.Fields[crdt.FieldLifecycle].Writes
 	if in.Kind == connectors.WriteUpdate {
@@ -233,13 +233,14 @@ func (s *step) confirmDeleteWrite(v *recordCtx, in *intent) (*intent, error) {
 	if err := s.clampIntentTime(v.system, in); err != nil {
 		return nil, err
 	}
-	if wait := s.ambiguityDeadline(v.system, in) - s.now; wait > 0 { // a stale answer may show it for a while
+	if wait := s.ambiguityDeadline(v.system, in) - s.now; wait > 0 { // a stale read may still return the record
 		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+min(wait, s.cfg.backoffMax().Milliseconds()))
 	}
 	return nil, s.abandonIntent(v.system, in)
 }
 
-// confirmOwnDelete notes that a record is gone which we were deleting; false if it was not us.
+// confirmOwnDelete handles a missing record if the agent was deleting it, and reports whether it
+// was.
 func (s *step) confirmOwnDelete(system string, id crdt.RecordID) (bool, error) {
 	in, err := s.loadIntent(system, id)
 	if err != nil || in == nil || in.Kind != connectors.WriteDelete {
@@ -255,7 +256,7 @@ func (s *step) confirmOwnDelete(system string, id crdt.RecordID) (bool, error) {
 	return true, errors.Join(s.deleteIntent(system, in), s.closeHold(system, id, ""), s.dropBrakePass(system, id, ""))
 }
 
-// emitUndelete says that a record lives which people here deleted, and have restored.
+// emitUndelete marks a record as live again after users here deleted and then restored it.
 func (s *step) emitUndelete(v *recordCtx, life *crdt.Register) error {
 	version, err := s.shadowVersionOf(life)
 	if err != nil {
@@ -271,7 +272,8 @@ func (s *step) emitUndelete(v *recordCtx, life *crdt.Register) error {
 	return errors.Join(s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID), s.enqueueNow(v.system, keyItem(v.rec.Key)))
 }
 
-// keepLocalRecord lets a record live on here alone that was deleted elsewhere.
+// keepLocalRecord keeps the local copy of a record that was deleted elsewhere, and stops syncing
+// it.
 func (s *step) keepLocalRecord(h *Hold) error {
 	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil || sh == nil {

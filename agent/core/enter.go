@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// syncUnlinkedRecord looks at a local record that is linked to nothing: it may be one that we
-// created or knew, or else it is born when the binding lets it in.
+// syncUnlinkedRecord handles a local record without a link. It may be the result of the agent's own
+// create, a record that the pact already has, or a new record to share.
 func (s *step) syncUnlinkedRecord(v *recordCtx) error {
 	if err := s.closeHoldWithCode(v.system, s.recordID(v.system, v.rec.Key), codeRecordOversize); err != nil {
 		return err
@@ -42,8 +42,8 @@ func (s *step) syncUnlinkedRecord(v *recordCtx) error {
 			return err
 		}
 	}
-	// After a newer copy of this store was lost, the feed tells whether the record was
-	// born before: a number that is counted twice is nobody's conflict.
+	// The store may be stale. Wait for the feed, which shows whether the record was shared before:
+	// a counter that is shared twice would double without causing a conflict.
 	if own == nil && (v.rec.CreatedBy.Self || s.self.Generation > 1) {
 		caughtUp, err := s.feedCaughtUp(v.pact.Name)
 		if err != nil {
@@ -67,10 +67,11 @@ func (s *step) syncUnlinkedRecord(v *recordCtx) error {
 	return s.admitRecord(v)
 }
 
-// isDeletedForgottenCreate reports whether a deleted record is what a forgotten create made, which no look-up
-// finds. Of a record that was ever tied here it may be an earlier copy instead.
+// isDeletedForgottenCreate reports whether a deleted record came from a create that the store has
+// lost. Lookups do not find deleted records. If the record was ever linked here, the deleted one
+// may be an earlier copy, and the result is false.
 func (s *step) isDeletedForgottenCreate(v *recordCtx) (bool, error) {
-	id, _ := crdt.ParseRecordID(v.rec.Correlation) // anything else names no record
+	id, _ := crdt.ParseRecordID(v.rec.Correlation) // an invalid ID fails the comparison below
 	if !v.sys.Capabilities.Correlation || !v.rec.CreatedBy.Self || id.String() != v.rec.Correlation {
 		return false, nil
 	}
@@ -82,7 +83,7 @@ func (s *step) isDeletedForgottenCreate(v *recordCtx) (bool, error) {
 	return link.IsZero(), err
 }
 
-// admitRecord links an unlinked record that no open create of ours made, or lets it be born.
+// admitRecord links or shares an unlinked record that no open create explains.
 func (s *step) admitRecord(v *recordCtx) error {
 	id, known, err := s.identifyRecord(v)
 	if err != nil {
@@ -106,7 +107,7 @@ func (s *step) admitRecord(v *recordCtx) error {
 		return true, errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), due))
 	}
 	if known && in && problem == nil {
-		if waits, err := debounce(v.pact.Key); waits { // half a key may name another thing
+		if waits, err := debounce(v.pact.Key); waits { // a half-typed key may match the wrong record
 			return err
 		}
 		return s.linkByNaturalKey(v, id)
@@ -122,7 +123,7 @@ func (s *step) admitRecord(v *recordCtx) error {
 	if !known && !life.IsZero() && (in || !isNullLink(&link)) {
 		if other, err := s.hasLiveLink(v.system, id); err != nil {
 			return err
-		} else if other { // the link register keeps only the newest word of a person
+		} else if other { // the link register keeps only the operator's last command
 			s.addJournalLine(v.pact.Name, id, journal.Line{Kind: journal.Unlinked, System: v.system, Note: "told apart from " + string(v.rec.Key)})
 			return s.markUnlinked(v.system, id, v.rec.Key)
 		}
@@ -134,7 +135,7 @@ func (s *step) admitRecord(v *recordCtx) error {
 	if err := s.indexUnlinked(v, !in || problem != nil); err != nil {
 		return err
 	}
-	holdID := s.recordID(v.system, v.rec.Key) // holds are this record's, whatever it will be
+	holdID := s.recordID(v.system, v.rec.Key) // holds use the ID derived from the local key
 	if problem != nil {
 		return s.openHold(Hold{
 			System: v.system, Record: holdID, Key: v.rec.Key, Code: problem.Code, Message: problem.Message, Outgoing: true,
@@ -153,7 +154,8 @@ func (s *step) admitRecord(v *recordCtx) error {
 	return s.shareNewRecord(v, id)
 }
 
-// gateNewRecord reports whether a record may not enter now; unless it is of the past, it is held.
+// gateNewRecord reports whether a record must not be shared yet. It then opens a hold, unless the
+// record only awaits a backfill.
 func (s *step) gateNewRecord(v *recordCtx, holdID crdt.RecordID) (bool, error) {
 	if waits, err := s.awaitsBackfill(v); err != nil || waits {
 		return true, err
@@ -173,11 +175,12 @@ func (s *step) gateNewRecord(v *recordCtx, holdID crdt.RecordID) (bool, error) {
 	return false, nil
 }
 
-// passKindLink lets a record by that a person knows to be new.
+// passKindLink is the kind of the pass for a record that an operator confirmed as new.
 const passKindLink BrakeKind = "link"
 
-// holdIfLinksUnreadable holds a record that may be one of those that the pact has: their links were
-// sealed by a store that is lost, and so is the key.
+// holdIfLinksUnreadable holds a new record while the pact has links that a lost store sealed with
+// an unavailable key, because the record may be shared already. It reports whether the record is
+// held.
 func (s *step) holdIfLinksUnreadable(v *recordCtx, holdID crdt.RecordID) (bool, error) {
 	st, err := loadSystemState(s.tx, v.system)
 	if err != nil || !st.LinksUnreadable {
@@ -193,21 +196,21 @@ func (s *step) holdIfLinksUnreadable(v *recordCtx, holdID crdt.RecordID) (bool, 
 	return true, s.openHold(h)
 }
 
-// identifyRecord returns the record of the pact that an unlinked local one is, or is to
-// become; known says that the pact has one with its natural key.
+// identifyRecord returns the ID that an unlinked local record has or will get in the pact. known
+// reports that the pact has a record with the same natural key.
 func (s *step) identifyRecord(v *recordCtx) (id crdt.RecordID, known bool, err error) {
 	own := s.recordID(v.system, v.rec.Key)
 	if named, err := crdt.ParseRecordID(v.rec.Correlation); err == nil && !named.IsZero() && v.rec.CreatedBy.Self {
 		if sh, err := s.loadShadow(v.system, named); err != nil {
 			return own, false, err
-		} else if sh == nil { // else somebody copied the record, key and all
+		} else if sh == nil { // otherwise a user copied the record with its correlation key
 			return named, false, nil
 		}
 	}
 	return s.matchByKey(v, own)
 }
 
-// sendsNoFields reports whether nothing of this system leaves it but the names of its copies.
+// sendsNoFields reports whether the binding sends nothing except record numbers and URLs.
 func (s *step) sendsNoFields(v *recordCtx) bool {
 	for _, f := range v.sys.Binding.Fields() {
 		if v.sys.Binding.Sends(f) && !v.sys.Binding.UsesNumberOrURL(f) {
@@ -217,8 +220,8 @@ func (s *step) sendsNoFields(v *recordCtx) bool {
 	return true
 }
 
-// findOwnCreate finds the create of ours that may have made an unlinked record. waits
-// is true while that create's own answer is to come.
+// findOwnCreate returns the open create that may have made an unlinked record. waits is true while
+// the result of that create is outstanding.
 func (s *step) findOwnCreate(v *recordCtx) (own *intent, waits bool, err error) {
 	open, err := s.listIntents(v.system)
 	if err != nil {
@@ -234,7 +237,7 @@ func (s *step) findOwnCreate(v *recordCtx) (own *intent, waits bool, err error) 
 				continue
 			}
 		} else if !v.rec.CreatedBy.Self || in.MayExist && !matchesCreate(v, in) {
-			continue // else the only one that is open: see creating
+			continue // any other create is the only open one: see hasOpenKeylessCreate
 		}
 		if in.awaitsDriver() {
 			return nil, true, nil
@@ -243,17 +246,17 @@ func (s *step) findOwnCreate(v *recordCtx) (own *intent, waits bool, err error) 
 	}
 	own = v.closestCreate(candidates)
 	if len(candidates) > 1 && v.mismatches(own) > 0 {
-		return nil, false, nil // holdPossibleDuplicate keeps it here
+		return nil, false, nil // holdPossibleDuplicate handles it
 	}
 	return own, false, nil
 }
 
-// matchesCreate reports whether a record, as it was created, looks like what a
-// create wrote, in a system whose creates carry no key.
+// matchesCreate reports whether a record's initial values equal those that a create wrote. It is
+// for systems without correlation keys.
 func matchesCreate(v *recordCtx, in *intent) bool {
 	for _, f := range sortedFields(in.Fields) {
 		if f.IsPart() {
-			continue // which systems spell in their own way
+			continue // systems respell set elements
 		}
 		w := in.Fields[f]
 		observed, complete := tupleOf(v.rec.Fields, slices.Collect(maps.Keys(w.Writes)))
@@ -269,8 +272,8 @@ func matchesCreate(v *recordCtx, in *intent) bool {
 	return true
 }
 
-// linkExistingRecord links a record that the pact knows to the local one that it was, or is,
-// here. Every field is compared as at a first meeting.
+// linkExistingRecord links a local record to a record that the pact already has. Every field then
+// goes through initial sync.
 func (s *step) linkExistingRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
 	if err != nil {
@@ -278,7 +281,7 @@ func (s *step) linkExistingRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	}
 	generation := s.self.Generation
 	if v.rec.CreatedBy.Self && link.IsZero() {
-		generation = 0 // made by a store that was lost before it could say so: see forgotten
+		generation = 0 // the store was lost before it published the link: see mayBeUnpublishedEdit
 	}
 	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, generation); err != nil {
 		return err
@@ -289,8 +292,8 @@ func (s *step) linkExistingRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	return s.syncRecord(v)
 }
 
-// shareNewRecord brings a local record into the pact: its fields, its link, and last that
-// it is live, so that nobody creates half of it.
+// shareNewRecord adds a local record to the pact. It emits the fields, the link, and last the
+// lifecycle register, so that no other site creates an incomplete copy.
 func (s *step) shareNewRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	if v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, s.self.Generation); err != nil {
 		return err
@@ -324,7 +327,7 @@ func (s *step) shareNewRecord(v *recordCtx, id crdt.RecordID) (err error) {
 		unpublished := s.isOwnAuthor(existing.Op.Author) && !published.Equal(val) && s.mayBeUnpublishedEdit(v, f, val, when)
 		switch {
 		case !existing.IsZero() && !unpublished:
-			continue // half born once by a newer copy of this store: capture compares
+			continue // partly shared before the store was restored; captureFields compares it
 		case problem != nil:
 			if err := s.emitClipped(v, f, observed, when); err != nil {
 				return err
@@ -363,11 +366,11 @@ func (s *step) shareNewRecord(v *recordCtx, id crdt.RecordID) (err error) {
 	return s.syncRecord(v)
 }
 
-// emitInitialField says one field of a new record.
+// emitInitialField emits one field of a new record.
 func (s *step) emitInitialField(v *recordCtx, f crdt.Field, observed tuple, base editBase, when editTime) error {
 	val, _ := v.outgoingValue(f, observed)
 	if field, ok := v.pact.FieldForRegister(f); ok && !field.MayWrite(s.cfg.Site) {
-		s.setShadowField(v, f, observed, shadow.Version{}) // not ours to say: no edit, no hold
+		s.setShadowField(v, f, observed, shadow.Version{}) // this site may not write the field; that needs no hold
 		return nil
 	} else if !ok {
 		return s.holdLocalEdit(v, f, pact.ReasonField, "the pact has no such field", false)

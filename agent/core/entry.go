@@ -13,25 +13,25 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// entry is an entry of a log as the pact has it: a child record.
+// entry is the pact's view of one entry in a child collection.
 type entry struct {
 	child         crdt.RecordID
 	author        string
-	site          crdt.Site // that wrote it
+	site          crdt.Site // the site that wrote it
 	atMillis      int64
 	content       map[string]value.Value // see entryContent
 	deleted       bool
 	forceInternal bool // the pact makes every copy internal
-	// version is the version that says how it stands: of its life if it is deleted,
-	// else of its content.
+	// version is the op that set the entry's current state: its lifecycle op if it is deleted, or
+	// else its content op.
 	version crdt.OpID
 }
 
 func (e *entry) text(part string) string { return e.content[part].AsText() }
 func (e *entry) internal() bool          { return e.forceInternal || e.content["internal"].AsBool() }
 
-// entryContent is what an edit of an entry can change, by the names that the pact has
-// for it. Who wrote it, when, and to which record is told once.
+// entryContent returns the editable parts of an entry, under the pact's names. The author, time and
+// parent are sent only once.
 func entryContent(collection connectors.Collection, e *connectors.Entry) map[string]value.Value {
 	switch collection {
 	case connectors.Attachments:
@@ -45,17 +45,17 @@ func entryContent(collection connectors.Collection, e *connectors.Entry) map[str
 	return map[string]value.Value{"body": value.Text(e.Body), "internal": value.Bool(e.Internal)}
 }
 
-// sharedEntryContent is entryContent as the pact gets it.
+// sharedEntryContent is entryContent with the body converted to the pact's markup.
 func sharedEntryContent(rule CollectionRule, e *connectors.Entry) map[string]value.Value {
 	shared := *e
 	shared.Body = rule.Text(e.Body, e.Format)
 	return entryContent(rule.Collection(), &shared)
 }
 
-// isImmutablePart names the parts of an entry that are told once.
+// isImmutablePart reports whether a part of an entry is sent only once.
 func isImmutablePart(part string) bool { return part == "parent" || part == "author" || part == "at" }
 
-// entryInputOf is what an entry becomes in a local log.
+// entryInputOf returns the input for writing a local copy of an entry.
 func entryInputOf(rule CollectionRule, e *entry) connectors.EntryInput {
 	if rule.Collection() == connectors.Attachments {
 		d := connectors.EntryInput{
@@ -70,12 +70,12 @@ func entryInputOf(rule CollectionRule, e *entry) connectors.EntryInput {
 	}
 }
 
-// secondsTolerance is how far two systems may be apart in what they make of a time that
-// was spent: some keep minutes, or hundredths of an hour.
+// secondsTolerance is how much the durations of a worklog may differ between systems. Some store
+// minutes, or hundredths of an hour.
 const secondsTolerance = 60
 
-// entryMatches reports whether a local entry is what d was to leave, whatever the system
-// did to spaces, line ends and the spelling of a markup that the binding names.
+// entryMatches reports whether the local entry c is the result of writing d. It ignores changes to
+// white space, line ends, and the spelling of the binding's markup.
 func (v *recordCtx) entryMatches(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	diff := c.Seconds - d.Seconds
 	same := trimText(c.Body) == trimText(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
@@ -89,8 +89,8 @@ func (v *recordCtx) childKey(field crdt.Field, child crdt.RecordID, register crd
 	return crdt.Key{Pact: v.pact.Name, Type: v.pact.EntriesType(field), Record: child, Field: register}
 }
 
-// loadEntries returns the entries of one log of a record that the pact knows, deleted
-// ones too, in the order in which they were made.
+// loadEntries returns the pact's entries in one collection of a record, including deleted ones,
+// oldest first.
 func (s *step) loadEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
 	if err != nil {
@@ -119,8 +119,8 @@ func (s *step) loadEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 	return out, nil
 }
 
-// loadEntry reads one entry; ok is false for one that is not whole, that the pact does
-// not allow, or that is of another log.
+// loadEntry reads one entry. ok is false if it is incomplete, violates the pact, or belongs to
+// another collection or record.
 func (s *step) loadEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok {

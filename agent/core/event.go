@@ -8,43 +8,42 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Event is something that happened to the agent. Every event carries the
-// driver's clock in Unix milliseconds; it may step backwards, which costs
-// precision but loses nothing. An event belongs to Step until it returns.
+// Event is an input of Step. Every event carries the driver's clock in Unix milliseconds. The clock
+// may go backward, which costs precision but loses no data. The caller must not modify an event
+// until Step returns.
 type Event interface {
 	now() int64
 }
 
-// Opened is the first event after the store was opened, and comes once. Reads
-// and look-ups that were under way are done again; writes that were under way are
-// in doubt. The agent takes a new incarnation, since no store can prove that it
-// is the newest copy of itself.
+// Opened must be the first event after the store is opened, and is sent once. Reads and lookups
+// that were in flight are repeated, and writes that were in flight become ambiguous. The agent
+// starts a new incarnation, because a store cannot prove that it is not an old backup.
 type Opened struct {
 	NowMillis int64
-	// Entropy is 32 random bytes, other ones each time.
+	// Entropy must be 32 fresh random bytes.
 	Entropy [32]byte
-	// Recovery is the recovery key of an agent whose store is lost: see RecoveryKey. A
-	// new store is seeded by it, or by Entropy if it is zero.
+	// Recovery is the RecoveryKey of an agent whose store was lost. It seeds a new store; if it is
+	// zero, Entropy does.
 	Recovery [32]byte
-	// TakeOver: this copy of the agent works again, though another one has superseded
-	// it; that one stops.
+	// TakeOver reactivates this copy of the agent after another one superseded it. The other copy
+	// then stops.
 	TakeOver bool
-	// Pauses are in force before any work is started. A system that is paused without an
-	// end keeps the pause that it has.
+	// Pauses take effect before any work starts. A system that is paused indefinitely keeps its
+	// existing pause.
 	Pauses []PauseCommand
 }
 
-// AuthorState is what a hub knows of one author in one pact.
+// AuthorState is a hub's record of one author in one pact.
 type AuthorState struct {
 	Author   crdt.Author
-	Seen     crdt.Seq // the last seq that consumed a place, applied or refused
+	Seen     crdt.Seq // the last seq that was applied or refused
 	Applied  crdt.Seq
-	Reseeded crdt.Seq // the last seq among the ops that members offered
+	Reseeded crdt.Seq // the last seq among the ops that members reseeded
 }
 
-// Handshake says that a hub welcomed the agent to one pact. A new epoch resets the
-// feed cursor and opens an offer: bring it (see [NextReseedPart]) before anything is
-// published, and then subscribe from [Cursor].
+// Handshake reports that a hub accepted the agent for one pact. A new epoch resets the feed cursor
+// and starts a reseed. The driver must finish that (see [NextReseedPart]) before it publishes, and
+// then subscribe from [Cursor].
 type Handshake struct {
 	NowMillis int64
 	HubMillis int64 // the hub's clock, zero if unknown
@@ -52,52 +51,50 @@ type Handshake struct {
 	Epoch     crdt.Epoch
 	Head      crdt.Offset
 	Lineage   crdt.Lineage
-	// Authors are the newest MaxHandshakeAuthors of this agent's own incarnations as the
-	// hub knows them.
+	// Authors are the hub's records of this agent's newest incarnations, at most
+	// MaxHandshakeAuthors.
 	Authors []AuthorState
 }
 
-// MaxHandshakeAuthors is how many incarnations a greeting tells of. Where it tells so
-// many, the hub is taken to know whatever older ones said: an outbox is sent in
-// order, so it had all of that before the first op of those it tells of.
+// MaxHandshakeAuthors limits Handshake.Authors. If the list is full, the hub is assumed to have all
+// ops of older incarnations, because an outbox is sent in order.
 const MaxHandshakeAuthors = 64
 
-// FeedBatch is one slice of a pact's feed in offset order.
+// FeedBatch is a part of a pact's feed, in offset order.
 type FeedBatch struct {
 	NowMillis int64
 	Pact      crdt.Pact
-	Entries   []crdt.Register // with their births
-	// Cursor is the position after the slice, Head the feed's head when it was
-	// cut; the feed is caught up when the offsets are equal.
+	Entries   []crdt.Register // with their origins
+	// Cursor is the position after the batch, and Head is the feed's head at that time. The feed is
+	// caught up when the offsets are equal.
 	Cursor crdt.Position
 	Head   crdt.Offset
-	// Lineage is what the hub has seen of older epochs; nil if that did not change.
+	// Lineage is the hub's knowledge of older epochs, or nil if it is unchanged.
 	Lineage crdt.Lineage
 }
 
-// ReseedAcked is the hub's answer to one part of an offer (see [ReseedPart]). Answers
-// may be repeated.
+// ReseedAcked is the hub's response to one [ReseedPart]. It may be delivered more than once.
 type ReseedAcked struct {
 	NowMillis         int64
 	Pact              crdt.Pact
 	Epoch             crdt.Epoch
-	Next              []byte // of the part
-	Accepted, Refused int    // registers
-	Done              bool   // the hub took the end
+	Next              []byte // ReseedPart.Next of that part
+	Accepted, Refused int    // numbers of registers
+	Done              bool   // the hub accepted the last part
 }
 
-// Outcome is what a hub made of one op.
+// Outcome is the hub's decision on one op.
 type Outcome uint8
 
-// Outcomes; zero is invalid.
+// Outcomes. Zero is invalid.
 const (
 	OutcomeApplied Outcome = iota + 1
-	OutcomeRefused         // for good, the seq is spent; Reason says why
-	OutcomeRetry           // nothing happened: send the same bytes later
-	OutcomeGap             // the op's predecessor is unknown: send from the first
+	OutcomeRefused         // permanent; the seq is used up, and Reason is set
+	OutcomeRetry           // not processed: send the same bytes later
+	OutcomeGap             // the op's predecessor is unknown: resend from the first op
 )
 
-// OpResult is the hub's answer to one op.
+// OpResult is the hub's result for one op.
 type OpResult struct {
 	Op      crdt.OpID
 	Outcome Outcome
@@ -105,10 +102,10 @@ type OpResult struct {
 	Offset  crdt.Offset // of an applied op: the feed position that covers it
 }
 
-// Acked is the hub's answer to a published batch. Answers may be repeated.
+// Acked is the hub's response to a published batch. It may be delivered more than once.
 type Acked struct {
 	NowMillis int64
-	HubMillis int64 // the hub's clock when it answered, zero if unknown
+	HubMillis int64 // the hub's clock at the response, zero if unknown
 	Pact      crdt.Pact
 	Epoch     crdt.Epoch
 	Results   []OpResult // in the order of the ops
@@ -120,18 +117,16 @@ type Listed struct {
 	System    string
 	Items     []connectors.Item
 	Next      connectors.Cursor
-	// More: another page is waiting now, so that what is not listed yet may still
-	// be there.
+	// More means that another page is available now, so the listing is incomplete.
 	More bool
-	// Elapsed is how long the call was under way: what it does not list may have
-	// appeared since.
+	// Elapsed is the duration of the call. Records that changed during it may be missing.
 	Elapsed time.Duration
 	// Rescan marks the first page after the cursor expired. Deletions in the gap
 	// were missed, so a sweep starts.
 	Rescan bool
 }
 
-// Hinted names keys that may have changed, as a webhook does. It only makes the agent
+// Hinted reports keys that may have changed, for example from a webhook. It only makes the agent
 // read sooner: an unlinked key that is not found is left to the next listing.
 type Hinted struct {
 	NowMillis int64
@@ -141,7 +136,7 @@ type Hinted struct {
 	Revisions map[connectors.Key]string
 }
 
-// Observed is the answer to a Read that succeeded.
+// Observed is the result of a successful Read.
 type Observed struct {
 	NowMillis int64
 	System    string
@@ -151,17 +146,17 @@ type Observed struct {
 	ClockAhead time.Duration
 }
 
-// Fault is what a driver passes on of a connector's error.
+// Fault is the part of a connector's error that the core needs.
 type Fault struct {
 	Class      connectors.Class
 	Field      string // local field at fault, "" if unknown
-	Message    string // clipped, without field values
+	Message    string // truncated, without field values
 	RetryAfter time.Duration
 	MergedInto connectors.Key // as in connectors.Error
 }
 
-// FaultOf extracts the fault of a connector's error, nil for nil. An error that no
-// connector made is doubt.
+// FaultOf converts a connector's error to a Fault, and nil to nil. An error that is not a
+// connectors.Error is classified as ambiguous.
 func FaultOf(err error) *Fault {
 	if err == nil {
 		return nil
@@ -174,7 +169,7 @@ func FaultOf(err error) *Fault {
 	return f
 }
 
-// ReadFailed is the answer to a Read that failed, for whatever reason.
+// ReadFailed is the result of a Read that failed for any reason.
 type ReadFailed struct {
 	NowMillis int64
 	System    string
@@ -184,46 +179,45 @@ type ReadFailed struct {
 	Priority connectors.Priority
 	// ClockAhead is as in Observed.
 	ClockAhead time.Duration
-	oversize   bool // it was read, and is too much for the store: see Lighter
+	oversize   bool // the record was read but is too large to store: see OversizeFallback
 }
 
-// Written is the answer to a Write. After a write that happened or may have,
-// the driver reads the record back and passes it on; without it the agent asks
-// for a Read of its own.
+// Written is the result of a Write. If the write happened or may have, the driver reads the record
+// back and includes it. Without Record, the core requests a Read.
 type Written struct {
 	NowMillis  int64
 	System     string
 	Intent     IntentID
 	Receipt    connectors.Receipt // if Fault is nil
-	Fault      *Fault             // nil: it happened
+	Fault      *Fault             // nil if the write succeeded
 	Record     *connectors.Record // read back after the write, nil if that failed
 	ClockAhead time.Duration
-	// Calls are the requests and their answers, for the journal; "" if they are not known.
+	// Calls describes the API requests and their statuses, for the journal. It may be empty.
 	Calls string
 }
 
-// Found is the answer to a Find.
+// Found is the result of a Find.
 type Found struct {
 	NowMillis int64
 	System    string
 	Intent    IntentID
-	Keys      []connectors.Key // if Fault is nil; empty: nothing shown yet
+	Keys      []connectors.Key // if Fault is nil; empty if no record is visible yet
 	Fault     *Fault
 }
 
-// Woken says that time has passed: nothing else happens in an agent by itself.
-// Send it at the time that [Wake] names, or every second.
+// Woken reports that time has passed; the core has no timers of its own. Send it at the time that
+// [Wake] requests, or every second.
 type Woken struct {
 	NowMillis int64
 }
 
-// ReleaseHoldCommand is a person's word that what a hold named is mended: the field or
-// record is tried again. A hold that is gone already is no error.
+// ReleaseHoldCommand retries a held field or record after an operator fixed the cause. It is not an
+// error if the hold no longer exists.
 type ReleaseHoldCommand struct {
 	NowMillis int64
 	System    string
 	Record    crdt.RecordID
-	Field     crdt.Field // "" names the hold of the whole record
+	Field     crdt.Field // "" for the hold of the whole record
 }
 
 func (e Opened) now() int64             { return e.NowMillis }

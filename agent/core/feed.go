@@ -15,21 +15,21 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Cursor returns where to subscribe to a pact's feed from.
+// Cursor returns the position from which to subscribe to a pact's feed.
 func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 	f, err := inbox.GetFeed(tx, name)
 	return f.Cursor(), err
 }
 
-// feedCaughtUp reports whether everything is known that the hub knew when it last
-// spoke. What our own account made is strange only then: a store may be an older
-// copy of itself without any sign of it.
+// feedCaughtUp reports whether the feed was read up to the last known head. Only then can an
+// unknown record of the agent's account be treated as new, because the store may be stale without
+// any sign of it.
 func (s *step) feedCaughtUp(name crdt.Pact) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, name)
 	return f.Offset >= f.Head, err
 }
 
-// handleOpened begins a life of the agent: what was under way is in doubt.
+// handleOpened starts a new incarnation and recovers the work that was in flight.
 func (s *step) handleOpened(e Opened) error {
 	restartMillis := s.now
 	if s.self.Incarnation == 0 {
@@ -78,7 +78,7 @@ func (s *step) handleOpened(e Opened) error {
 		}
 		for _, in := range open {
 			if in.deletesDuplicate() {
-				err = s.deleteIntent(system, in) // the next read deletes it again if it is still there
+				err = s.deleteIntent(system, in) // the next read deletes it again if it still exists
 			} else if in.awaitsDriver() {
 				err = s.markInDoubt(system, in)
 			}
@@ -93,7 +93,7 @@ func (s *step) handleOpened(e Opened) error {
 	return nil
 }
 
-// itemOfIntent is what to look at to learn what became of a write.
+// itemOfIntent returns the work item that determines the outcome of a write.
 func (s *step) itemOfIntent(in *intent) workItem {
 	if in.Key == "" {
 		return recordItem(in.Record)
@@ -109,7 +109,7 @@ func (s *step) handleHandshake(e Handshake) error {
 	if err != nil {
 		return err
 	}
-	var known uint64 // the newest incarnation that the hub has heard of
+	var known uint64 // the newest incarnation that the hub has seen
 	for _, a := range e.Authors {
 		known = max(known, a.Author.Incarnation)
 	}
@@ -129,15 +129,15 @@ func (s *step) handleHandshake(e Handshake) error {
 		}
 		renewed = f.Epoch != 0
 		if f = feedForNewEpoch(&f, &e); !renewed && s.self.Generation > 1 {
-			f.RestoreHead = max(e.Head, 1) // a lost store may have created records before the hub heard of it
+			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
 		}
 	case stale:
-		// Read the feed from its beginning: nothing may be captured on a memory that
-		// is older than what this agent has already said.
+		// Read the feed from the start. Nothing may be captured while the store is older than the
+		// ops that this agent has published.
 		f.Offset, f.CaughtUp = 0, false
 	}
 	if stale {
-		s.self.Leased = 0 // said on an old memory: it claims again
+		s.self.Leased = 0 // the lease was based on stale state; acquire it again
 		f.HandledIncarnation = known
 		if err := s.markStoreStale(e.Pact, &f, e.Head); err != nil {
 			return err
@@ -162,10 +162,10 @@ func (s *step) handleHandshake(e Handshake) error {
 	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.acquireLease(e.Pact, &f))
 }
 
-// reopenOutbox prepares the outbox for a hub of another epoch. What waits is published
-// again byte for byte; its seqs go on behind what the end of the offer names. Only
-// behind an op that was refused, and is unknown to this hub, everything is said
-// again by the new incarnation: nobody could close that gap.
+// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
+// unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
+// refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
+// the new incarnation.
 func (s *step) reopenOutbox(e Handshake) error {
 	all, err := outbox.List(s.tx, e.Pact)
 	if err != nil {
@@ -193,7 +193,7 @@ func (s *step) reopenOutbox(e Handshake) error {
 			return err
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
-			// Another member may bring it, so that it must not be said twice.
+			// Another member may reseed this delta, so reissuing it could count it twice.
 			if err := s.resetCounterShadows(op.Key, counter); err != nil {
 				return err
 			}
@@ -214,7 +214,7 @@ func (s *step) reopenOutbox(e Handshake) error {
 func (s *step) handleFeedBatch(e FeedBatch) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
-		return err // a slice of another life, one that is known, or one too early
+		return err // another epoch, a duplicate, or a batch during a reseed
 	}
 	if cloned, err := s.hasClonedOps(&e); err != nil {
 		return err
@@ -227,7 +227,7 @@ func (s *step) handleFeedBatch(e FeedBatch) error {
 	for i := range e.Entries {
 		r := &e.Entries[i]
 		if r.Op.Key.Pact != e.Pact {
-			continue // no hub of ours feeds this
+			continue // a correct hub never sends this
 		}
 		if err := s.receiveRegister(r, f.CaughtUp); err != nil {
 			return err
@@ -247,15 +247,15 @@ func (s *step) handleFeedBatch(e FeedBatch) error {
 	return errors.Join(s.trimOutbox(&f, e.Pact), s.acquireLease(e.Pact, &f))
 }
 
-// receiveRegister takes one register in and marks what it may change. met: the feed was
-// read to its head before.
+// receiveRegister stores one register from the feed and enqueues the work that it may cause.
+// caughtUp means that the feed had been read to its head before.
 func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 	key := r.Op.Key
 	undeleted, err := s.isUndelete(r)
 	if err != nil {
 		return err
 	}
-	var old crdt.Register // an own word was carried out when it was said
+	var old crdt.Register // this agent's own merge was applied when it was emitted
 	if key.Field == crdt.FieldMergedInto {
 		if old, err = s.desiredRegister(key); err != nil {
 			return err
@@ -296,14 +296,14 @@ func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 		return s.restoreLink(system, key)
 	}
 	if _, owned := key.Field.Owner(); owned {
-		return nil // numbers, cutoffs and reports of holds change nothing in a system
+		return nil // numbers, cutoffs and hold reports change nothing in a system
 	}
 	if key.Field == crdt.FieldMergedInto {
 		return s.syncMergeState(p, key.Record, changed && old.Op.ID() != r.Op.ID())
 	}
 	if target, _, err := s.mergeTargetOf(p, key.Record); err != nil {
 		return err
-	} else if !target.IsZero() { // said by somebody who had not heard of it
+	} else if !target.IsZero() { // the author had not seen the merge
 		return s.copyToMergeTarget(p, key.Record, target, false)
 	}
 	for _, system := range s.systemsOf(key.Pact) {
@@ -319,8 +319,7 @@ func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 	return nil
 }
 
-// isUndelete reports whether r brings a record back that was deleted, as far as the
-// feed was read.
+// isUndelete reports whether r marks a record as live that the inbox has as deleted.
 func (s *step) isUndelete(r *crdt.Register) (bool, error) {
 	if r.Op.Key.Field != crdt.FieldLifecycle {
 		return false, nil
@@ -337,8 +336,8 @@ func (s *step) isUndelete(r *crdt.Register) (bool, error) {
 	return err == nil && !now.Deleted, nil
 }
 
-// unlinkIfDetached forgets the local record of one that lives again, if that was deleted
-// here: it is made anew.
+// unlinkIfDetached drops the link of an undeleted record whose local copy was deleted, so that the
+// record is created again.
 func (s *step) unlinkIfDetached(system string, id crdt.RecordID) error {
 	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil || !sh.Detached {
@@ -347,8 +346,8 @@ func (s *step) unlinkIfDetached(system string, id crdt.RecordID) error {
 	return s.unlinkRecord(system, sh)
 }
 
-// receiveChild makes the systems look at the parent of a child that became
-// whole, or changed, and is not shown so there.
+// receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
+// each system whose copy is missing or outdated.
 func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 	content, err := inbox.Register(s.tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
@@ -376,7 +375,7 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 			return err
 		}
 		if sh == nil {
-			continue // it waits for its parent
+			continue // the entry is written after its parent is created
 		}
 		if changed, err := s.childNeedsSync(system, parent, &content, &life); err != nil {
 			return err
@@ -390,8 +389,8 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 	return nil
 }
 
-// entryParent reads the parent of a child's entry; ok is false for one that was
-// never written or that the pact does not allow.
+// entryParent returns the parent of an entry register. It reports false if the register is
+// unwritten or violates the pact.
 func entryParent(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 	if r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
 		return crdt.RecordID{}, false
@@ -407,8 +406,8 @@ func entryParent(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 	return crdt.RecordID(b.AsBytes()), true
 }
 
-// enqueueIfOutdated puts a record on a system's list, unless r is what it shows already.
-// A changed register ends the hold of a create that the system refused.
+// enqueueIfOutdated enqueues a record in a system unless its shadow already has the version in r. A
+// changed register also closes the hold of a rejected create.
 func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) error {
 	key := r.Op.Key
 	sh, err := s.loadShadow(system, key.Record)
@@ -418,7 +417,7 @@ func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) 
 	if sh == nil {
 		life, err := s.desiredRegister(key.Sibling(crdt.FieldLifecycle))
 		if err != nil || life.IsZero() {
-			return err // it is not whole yet
+			return err // the record is incomplete
 		}
 		if h, ok, err := s.loadHold(system, key.Record, ""); err != nil {
 			return err
@@ -451,8 +450,8 @@ func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) 
 	return s.enqueueNow(system, keyItem(sh.Key))
 }
 
-// lifecycleNeedsRead reports whether a lifecycle register asks something of a linked
-// record: a delete, or a revival after one.
+// lifecycleNeedsRead reports whether a lifecycle register requires action on a linked record: it is
+// a delete, or it may end the record's hold.
 func (s *step) lifecycleNeedsRead(system string, r *crdt.Register) (bool, error) {
 	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
 		return true, nil
@@ -461,9 +460,8 @@ func (s *step) lifecycleNeedsRead(system string, r *crdt.Register) (bool, error)
 	return held, err
 }
 
-// Desired returns what a register shall be: the join of the feed's version and
-// this agent's own ops that the feed does not cover yet; own says that there are
-// such. Zero: never written.
+// Desired returns the join of a register's version in the feed and this agent's pending ops. own
+// reports whether there are pending ops. r is zero if the register is unwritten.
 func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
 	if r, err = inbox.Register(tx, key); err != nil {
 		return r, false, err

@@ -14,28 +14,29 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// What an attachment holds never passes through here. A local one is read once
-// (Take), since its entry names the SHA-256; one from elsewhere is fetched (Collect)
-// before it is written. Neither stands in anybody's way: an entry whose content is
-// not there yet waits alone.
+// The content of an attachment never passes through the core. A local file is read once
+// (ReadAttachment), because its entry includes the SHA-256. A remote file is fetched
+// (FetchAttachment) before it is written. Only the entry itself waits for a transfer; the record
+// and its other entries do not.
 
 const (
 	tableFileSum     = 'S' // system, local key, attachment -> SHA-256 and size
-	tableFetchedFile = 'G' // system, child -> nothing: its content is here, to be written
+	tableFetchedFile = 'G' // system, child -> marker that the content is in the spool
 )
 
 const fileSumVersion = 1
 
-// maxTransfersInFlight bounds the contents under way per system.
+// maxTransfersInFlight limits the concurrent transfers per system.
 const maxTransfersInFlight = 2
 
-// Codes of holds of attachments.
+// Codes of holds for attachments.
 const (
-	codeFileUnavailable = "attachment.away" // its content cannot be fetched yet
-	codeFileSize        = "attachment.size" // larger than the binding or the spool lets through
+	codeFileUnavailable = "attachment.away" // the content cannot be fetched yet
+	codeFileSize        = "attachment.size" // larger than the binding or the spool allows
 )
 
-// ReadAttachment asks to read a local attachment whole; answered by Taken.
+// ReadAttachment requests that a local attachment be read and hashed. The driver answers with
+// AttachmentRead.
 type ReadAttachment struct {
 	System     string
 	Key        connectors.Key
@@ -43,10 +44,11 @@ type ReadAttachment struct {
 	BytesMax   int64
 }
 
-// FetchAttachment asks for the content that an entry names; answered by Collected.
+// FetchAttachment requests the content of a remote attachment. The driver answers with
+// AttachmentFetched.
 type FetchAttachment struct {
 	System string
-	Entry  crdt.Key // of the register that names it
+	Entry  crdt.Key // the entry's register
 	Parent crdt.RecordID
 	Sum    [32]byte
 	Bytes  int64
@@ -55,7 +57,7 @@ type FetchAttachment struct {
 func (ReadAttachment) effect()  {}
 func (FetchAttachment) effect() {}
 
-// AttachmentRead is the answer to a Take.
+// AttachmentRead is the result of a ReadAttachment.
 type AttachmentRead struct {
 	NowMillis  int64
 	System     string
@@ -63,11 +65,12 @@ type AttachmentRead struct {
 	Attachment string
 	Sum        [32]byte // if Fault is nil
 	Bytes      int64
-	// Fault of ClassInvalid says that it is too large.
+	// Fault has ClassInvalid if the file is too large.
 	Fault *Fault
 }
 
-// AttachmentFetched is the answer to a Collect: the content is here, or why not.
+// AttachmentFetched is the result of a FetchAttachment. If Fault is nil, the content is in the
+// spool.
 type AttachmentFetched struct {
 	NowMillis int64
 	System    string
@@ -79,8 +82,8 @@ type AttachmentFetched struct {
 func (e AttachmentRead) now() int64    { return e.NowMillis }
 func (e AttachmentFetched) now() int64 { return e.NowMillis }
 
-// transferQueue names the list of the contents that a system waits for. It has the shape of
-// a system's work, and a limit of its own.
+// transferQueue returns the name of a system's queue of transfers. It is stored like the work queue
+// of a separate system, and has its own concurrency limit.
 func transferQueue(system string) string { return system + "\x00files" }
 
 func readFileItem(key connectors.Key, attachment string) workItem {
@@ -91,8 +94,7 @@ func fetchFileItem(parent, child crdt.RecordID) workItem {
 	return workItem{itemFetchFile, string(parent[:]) + string(child[:])}
 }
 
-// fillFileSums gives local attachments the SHA-256 that is known of them, and the size that
-// they really have.
+// fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
 func (s *step) fillFileSums(system string, key connectors.Key, observed []connectors.Entry) error {
 	for i := range observed {
 		b, ok, err := s.tx.Get(pack.Key(tableFileSum, system, string(key), observed[i].Key))
@@ -112,8 +114,8 @@ func (s *step) fillFileSums(system string, key connectors.Key, observed []connec
 	return nil
 }
 
-// copyFileSums keeps what is known of the attachments that came along to a record's new key,
-// until the step is full. The old rows stay: until the link moves, ties are compared by them.
+// copyFileSums copies the stored sums to the new key of a moved record, as far as the step's budget
+// allows. The old rows stay, because entries are compared with them until the link moves.
 func (s *step) copyFileSums(v *recordCtx) error {
 	return s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
 		if c == nil || link.Collection != connectors.Attachments || s.budgetExhausted() {
@@ -132,8 +134,8 @@ func (s *step) copyFileSums(v *recordCtx) error {
 	})
 }
 
-// requestFileSum reports whether a local attachment must be read before it can be said, and
-// has that done.
+// requestFileSum reports whether a local attachment cannot be emitted yet because its sum is
+// unknown. It then enqueues the read, or opens a hold if the file is too large.
 func (s *step) requestFileSum(v *recordCtx, rule CollectionRule, c *connectors.Entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
 		return false, nil
@@ -148,7 +150,7 @@ func (s *step) requestFileSum(v *recordCtx, rule CollectionRule, c *connectors.E
 	return true, s.enqueueTransfer(v.system, readFileItem(v.shadow.Key, c.Key))
 }
 
-// enqueueTransfer puts a content on the list, unless it is there.
+// enqueueTransfer enqueues a transfer unless it is queued already.
 func (s *step) enqueueTransfer(system string, it workItem) error {
 	_, queued, err := s.loadWork(transferQueue(system), it)
 	if err != nil || queued {
@@ -158,8 +160,8 @@ func (s *step) enqueueTransfer(system string, it workItem) error {
 	return s.enqueueNow(transferQueue(system), it)
 }
 
-// ensureFileFetched reports whether what an entry names can be written, and otherwise has it
-// fetched.
+// ensureFileFetched reports whether the content of an entry is ready to be written. If not, it
+// enqueues the fetch, or opens a hold if the file is too large.
 func (s *step) ensureFileFetched(v *recordCtx, rule CollectionRule, e *entry) (bool, error) {
 	if rule.Collection() != connectors.Attachments {
 		return true, nil
@@ -180,8 +182,8 @@ func (s *step) ensureFileFetched(v *recordCtx, rule CollectionRule, e *entry) (b
 	return false, s.enqueueTransfer(v.system, fetchFileItem(v.shadow.ID, e.child))
 }
 
-// clearFetchedFile forgets that the content of a write is here: it was written, or is to be
-// looked for again.
+// clearFetchedFile drops the marker for the content of a write, which was written or must be
+// fetched again.
 func (s *step) clearFetchedFile(system string, in *intent) error {
 	if in.Collection != connectors.Attachments {
 		return nil
@@ -189,7 +191,7 @@ func (s *step) clearFetchedFile(system string, in *intent) error {
 	return s.tx.Delete(pack.Key(tableFetchedFile, system, string(in.Child[:])))
 }
 
-// attachmentRule returns the rule for attachments of a system; nil if there is none.
+// attachmentRule returns a system's rule for attachments, or nil.
 func (s *step) attachmentRule(system string) CollectionRule {
 	for _, rule := range s.cfg.Systems[system].Binding.Collections() {
 		if rule.Collection() == connectors.Attachments {
@@ -199,7 +201,7 @@ func (s *step) attachmentRule(system string) CollectionRule {
 	return nil
 }
 
-// scheduleTransfers starts what is due of a system's contents.
+// scheduleTransfers starts the due transfers of a system.
 func (s *step) scheduleTransfers(system string) error {
 	rule, queue := s.attachmentRule(system), transferQueue(system)
 	if rule == nil || s.pactOf(system) == nil {
@@ -245,7 +247,7 @@ func (s *step) startTransfer(system string, rule CollectionRule, it workItem) er
 	return errors.Join(s.addInFlight(queue, 1), s.putWork(queue, it, &old, &k))
 }
 
-// transferEffect is what an item of the list asks for; nil if nobody needs it any more.
+// transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
 func (s *step) transferEffect(system string, rule CollectionRule, it workItem) (Effect, error) {
 	if it.kind == itemHashFile {
 		parts, err := pack.Parts([]byte(it.name), 2)
@@ -266,8 +268,8 @@ func (s *step) transferEffect(system string, rule CollectionRule, it workItem) (
 	}, nil
 }
 
-// handleAttachmentRead takes in what a local attachment holds, and has its record read again, so that
-// it is said.
+// handleAttachmentRead stores the sum of a local attachment, and enqueues its record so that the
+// entry is emitted.
 func (s *step) handleAttachmentRead(e AttachmentRead) error {
 	if s.pactOf(e.System) == nil {
 		return nil
@@ -289,7 +291,7 @@ func (s *step) handleAttachmentRead(e AttachmentRead) error {
 	switch {
 	case rule == nil:
 		return nil
-	case e.Fault.Class == connectors.ClassNotFound: // it was deleted meanwhile
+	case e.Fault.Class == connectors.ClassNotFound: // the file was deleted meanwhile
 		return s.enqueueNow(e.System, keyItem(e.Key))
 	case e.Fault.Class == connectors.ClassInvalid:
 		return s.openHold(Hold{
@@ -300,7 +302,7 @@ func (s *step) handleAttachmentRead(e AttachmentRead) error {
 	return s.retryLater(queue, it, k.Attempts, e.Fault.RetryAfter)
 }
 
-// handleAttachmentFetched takes in that a content is here, or says what its entry waits for.
+// handleAttachmentFetched marks a content as fetched, or opens a quiet hold and schedules a retry.
 func (s *step) handleAttachmentFetched(e AttachmentFetched) error {
 	if s.pactOf(e.System) == nil {
 		return nil
@@ -337,7 +339,7 @@ func (s *step) handleAttachmentFetched(e AttachmentFetched) error {
 		s.retryLater(queue, it, k.Attempts, e.Fault.RetryAfter))
 }
 
-// sanitizeFileName is a name that leads out of no directory and breaks no line.
+// sanitizeFileName replaces path separators and control characters, and limits the length.
 func sanitizeFileName(name string) string {
 	name = strings.Map(func(r rune) rune {
 		if r < ' ' || r == '/' || r == '\\' || r == 0x7f {
@@ -345,7 +347,7 @@ func sanitizeFileName(name string) string {
 		}
 		return r
 	}, strings.ToValidUTF8(name, "_"))
-	if len(name) > pact.AttachmentNameBytesMax { // what stands last says what it is
+	if len(name) > pact.AttachmentNameBytesMax { // keep the end, which has the extension
 		name = strings.ToValidUTF8(name[len(name)-pact.AttachmentNameBytesMax:], "")
 	}
 	if name == "" {
@@ -354,7 +356,7 @@ func sanitizeFileName(name string) string {
 	return name
 }
 
-// AttachmentLocation is where a local attachment is.
+// AttachmentLocation identifies a local attachment.
 type AttachmentLocation struct {
 	System     string
 	Key        connectors.Key
@@ -362,9 +364,8 @@ type AttachmentLocation struct {
 	BytesMax   int64
 }
 
-// LocateAttachment returns the local attachment that an entry of a pact names, with its
-// content: what a site may be served that asks for it. ok is false if there is none,
-// or if it is not for that site.
+// LocateAttachment returns the local attachment to serve when site requests the content of an
+// entry. ok is false if there is no such attachment with that sum, or if site may not read it.
 func LocateAttachment(tx store.Tx, cfg *Config, entry crdt.Key, sum [32]byte, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
 	s := &step{tx: tx, cfg: cfg, shadows: map[shadowKey]*cachedShadow{}}
 	p := cfg.Pacts[entry.Pact]

@@ -8,25 +8,26 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Some systems put a header or a footer on every comment. Where comments carry no key
-// either, a copy is known only by the words inside it.
+// Some systems add a header or a footer to every comment. If their comments have no correlation key
+// either, a copy can be recognized only by the text that it contains.
 
-// isKeylessOwnComment reports whether c is a comment of our account that does not say whose copy it is.
+// isKeylessOwnComment reports whether c is a comment by the agent's account without a correlation
+// key.
 func isKeylessOwnComment(collection connectors.Collection, c *connectors.Entry) bool {
 	return collection == connectors.Comments && c.Author.Self && c.Correlation == ""
 }
 
-// normalizedBody is what a comment says, whatever a system makes of its case, space and markup.
+// normalizedBody returns a comment's text without differences in case, white space and markup.
 func normalizedBody(body string) string { return normalizeText(value.Text(body)).AsText() }
 
-// enclosesEntry reports whether c may be a copy of d with more around it.
+// enclosesEntry reports whether c may be a copy of d with a header or footer.
 func enclosesEntry(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	words := normalizedBody(d.Body)
 	return isKeylessOwnComment(collection, c) && words != "" && strings.Contains(normalizedBody(c.Body), words)
 }
 
-// findEnclosedEntry returns the entry of another site whose words are the most of c, among those that
-// a lost store may have copied; nil if c has none of them inside.
+// findEnclosedEntry returns the unlinked entry of another site with the longest text that c
+// contains, or nil. It finds the copies that were written before a store was lost.
 func (s *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
 	if s.self.Generation == 1 || !isKeylessOwnComment(l.rule.Collection(), c) {
 		return nil
@@ -44,7 +45,8 @@ func (s *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked
 	return best
 }
 
-// addedAfterDeletion reports whether c was made after e was taken back: as its copy it would be deleted.
+// addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
+// e, it would be deleted too.
 func (s *step) addedAfterDeletion(v *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
 	if !e.deleted {
 		return false, nil

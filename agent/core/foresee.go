@@ -8,16 +8,15 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// DryRunResult is what a person's word would do.
+// DryRunResult describes what a command would do.
 type DryRunResult struct {
 	Result CommandResult
-	Ops    []crdt.Op          // that would be said to the hub
-	Writes []connectors.Write // that would be made to the system
+	Ops    []crdt.Op          // the ops that would be published
+	Writes []connectors.Write // the writes that would be made to the system
 }
 
-// DryRunCommand says what an event that has an Answer would do, and does nothing: tx is only
-// read. rec is the local record that it is about, nil for none; ahead is how far its
-// system's clock is ahead.
+// DryRunCommand evaluates a command that produces a CommandResult, without writing to tx. rec is
+// the affected local record, or nil. ahead is how far the system's clock is ahead.
 func DryRunCommand(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
 	s, err := newDryRun(tx, cfg, ev.now())
 	if err != nil {

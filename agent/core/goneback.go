@@ -8,13 +8,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// codeReplaced is the code of a hold of a record whose key names another record now.
+// codeReplaced is the code of the hold of a record whose key now belongs to another record.
 const codeReplaced = "record.replaced"
 
-// detectRestore holds a record that shows an older state than was read before, as one
-// does in a system that was restored from a backup: its old values are nobody's
-// edits, and a write would rest on what is not there any more. What came forward
-// again is let go if it shows what it did; a stale answer of a replica does that.
+// detectRestore holds a record that is in an older state than at the last read, as after its system
+// was restored from a backup. It reports whether syncing must stop for this read. The old values
+// are not edits, and a write would be based on state that no longer exists. The hold closes by
+// itself if the record matches its shadow again, as it does after a stale read from a replica.
 func (s *step) detectRestore(v *recordCtx) (bool, error) {
 	h, held, err := s.loadHold(v.system, v.shadow.ID, "")
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *step) detectRestore(v *recordCtx) (bool, error) {
 		more, err := s.relinkEntries(v, false)
 		if !more {
 			v.released, v.shadow.HistoryID = true, lastMark(v.rec.History)
-		} else if released { // the word counts for the next portion, too
+		} else if released { // keep the pass for the next batch
 			err = errors.Join(err, s.tx.Set(row, release))
 		}
 		return more, err
@@ -70,8 +70,8 @@ func (s *step) detectRestore(v *recordCtx) (bool, error) {
 	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+stale.Milliseconds())
 }
 
-// hasRestorePass reports whether a person released a record that went back. An edit since then
-// hides that it did.
+// hasRestorePass reports whether an operator released a restored record. A later edit may hide the
+// signs of the restore.
 func (s *step) hasRestorePass(v *recordCtx) (bool, error) {
 	b, ok, err := s.tx.Get(brakePassKey(v.system, v.shadow.ID, ""))
 	if err != nil || !ok {
@@ -81,7 +81,8 @@ func (s *step) hasRestorePass(v *recordCtx) (bool, error) {
 	return p.kind == BrakeRestored, err
 }
 
-// clearRestoreState lets go of a record that went back, and shows what it did.
+// clearRestoreState closes the hold, or consumes the pass, of a restored record that matches its
+// shadow.
 func (s *step) clearRestoreState(v *recordCtx, held bool) error {
 	if held {
 		return s.closeHold(v.system, v.shadow.ID, "")
@@ -90,15 +91,14 @@ func (s *step) clearRestoreState(v *recordCtx, held bool) error {
 	return err
 }
 
-// isReplacedRecord reports whether a record was created at another time than the one that
-// its key named before.
+// isReplacedRecord reports whether a record's creation time differs from that in its shadow.
 func isReplacedRecord(v *recordCtx) bool {
 	created := millis(v.rec.Created)
 	return created != 0 && v.shadow.Created != 0 && created != v.shadow.Created
 }
 
-// isOlderThanShadow reports whether a record was changed last before it was read last, or
-// forgot what its history told then.
+// isOlderThanShadow reports whether a record's update time went back, or its history lacks the last
+// captured entry.
 func isOlderThanShadow(v *recordCtx) bool {
 	if at := millis(v.rec.Updated); at != 0 && at < v.shadow.Updated {
 		return true
@@ -110,9 +110,9 @@ func isOlderThanShadow(v *recordCtx) bool {
 		!slices.ContainsFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == v.shadow.HistoryID })
 }
 
-// differsFromShadow reports whether a bound field shows something else than it did.
+// differsFromShadow reports whether any mapped field differs from its shadow.
 func (s *step) differsFromShadow(v *recordCtx) bool {
-	for f, old := range v.shadow.Fields { // any of them
+	for f, old := range v.shadow.Fields { // order does not matter
 		if old.Observed == nil {
 			continue
 		}
@@ -123,8 +123,8 @@ func (s *step) differsFromShadow(v *recordCtx) bool {
 	return false
 }
 
-// discardRestoredState makes what a record shows an image of nothing, so that what the pact has
-// is written over it. more is that of retie.
+// discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
+// the local ones. more reports that relinkEntries needs another batch.
 func (s *step) discardRestoredState(v *recordCtx) (more bool, err error) {
 	in, err := s.loadIntent(v.system, v.shadow.ID)
 	if err != nil {
@@ -132,7 +132,7 @@ func (s *step) discardRestoredState(v *recordCtx) (more bool, err error) {
 	}
 	if in != nil {
 		if in.awaitsDriver() {
-			return false, nil // its answer comes
+			return false, nil // wait for the result
 		}
 		if err := s.deleteIntent(v.system, in); err != nil {
 			return false, err
@@ -152,9 +152,9 @@ func (s *step) discardRestoredState(v *recordCtx) (more bool, err error) {
 	return false, s.closeHold(v.system, v.shadow.ID, "")
 }
 
-// discardRestoredField gives up what one field shows. Where the pact never had a value, nothing can be
-// written over it and nothing be lost: it is an edit. But an element is taken out, since it may
-// be the system's spelling of one that was.
+// discardRestoredField discards the local value of one field. If the pact never had a value, there
+// is nothing to write back, and the local value is captured as an edit. A set element is removed
+// instead, because it may be the system's spelling of one that was removed.
 func (s *step) discardRestoredField(v *recordCtx, f crdt.Field, observed tuple) error {
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil {

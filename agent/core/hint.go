@@ -7,9 +7,10 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// A webhook names a key to every binding of a partition, and most of them may not have
-// it in scope. So an unlinked key that is queued only for causeHint is dropped at the
-// first read that does not find it. Any other reason to read it restores the retries.
+// handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
+// partition, and most of them may not have the key in scope. So an unlinked key that is queued only
+// for causeHint is dropped at the first read that does not find it. Any other reason to read it
+// restores the retries.
 
 func (s *step) handleHinted(e Hinted) error {
 	if _, ok := s.cfg.Systems[e.System]; !ok {
@@ -23,7 +24,7 @@ func (s *step) handleHinted(e Hinted) error {
 	return nil
 }
 
-// enqueueNamed queues a read of a key that a webhook or an administrator named.
+// enqueueNamed enqueues a read of a key that a webhook or an operator named.
 func (s *step) enqueueNamed(system string, key connectors.Key, revision string, cause readCause) error {
 	if err := s.wakeMissing(system, key); err != nil {
 		return err
@@ -39,8 +40,8 @@ func (c readCause) next() readCause {
 	return causeOther
 }
 
-// retryRead schedules the next attempt of a read that failed without showing whether the
-// record exists. before is the work of that read.
+// retryRead schedules the next attempt of a read whose failure leaves open whether the record
+// exists. before is the work state of that read.
 func (s *step) retryRead(system string, it workItem, before workState, wait time.Duration) error {
 	if err := s.retryLater(system, it, before.Attempts, wait); err != nil {
 		return err

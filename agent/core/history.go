@@ -14,8 +14,8 @@ import (
 
 type tuple = map[string]value.Value
 
-// tupleOf picks the local fields of one shared field; ok is false if one of
-// them was not shown.
+// tupleOf selects the local fields that make up one shared field. ok is false if any of them is
+// missing.
 func tupleOf(observed tuple, locals []string) (t tuple, ok bool) {
 	t = make(tuple, len(locals))
 	for _, name := range locals {
@@ -41,7 +41,7 @@ func equalTuple(a, b tuple) bool {
 	return true
 }
 
-// overlay returns base with the entries of over that base has too.
+// overlay returns a copy of base with the values that over has for the same names.
 func overlay(base, over tuple) tuple {
 	out := make(tuple, len(base))
 	for name, v := range base {
@@ -53,7 +53,7 @@ func overlay(base, over tuple) tuple {
 	return out
 }
 
-// equalNormalized compares two tuples as a system does that normalises some fields.
+// equalNormalized compares two tuples, applying normalizeText to the named fields.
 func equalNormalized(a, b tuple, normalizes []string) bool {
 	if len(a) != len(b) {
 		return false
@@ -73,8 +73,8 @@ func equalNormalized(a, b tuple, normalizes []string) bool {
 	return true
 }
 
-// trimTextValue removes what systems commonly change in text: line ends, trailing
-// and surrounding space. An empty text is null.
+// trimTextValue undoes common changes to text: line ends, and trailing and surrounding white space.
+// An empty text becomes null.
 func trimTextValue(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
@@ -86,8 +86,8 @@ func trimTextValue(v value.Value) value.Value {
 	return value.Text(s)
 }
 
-// normalizeText is what a text says whatever a system that normalises it makes of
-// case, space, line ends and markup: its letters and digits.
+// normalizeText reduces a text to its lowercase letters and digits, so that case, white space and
+// markup do not matter. A text without any is only trimmed.
 func normalizeText(v value.Value) value.Value {
 	if v.Kind() != value.KindText {
 		return v
@@ -112,7 +112,7 @@ func trimText(s string) string {
 	return strings.TrimSpace(strings.Join(lines, "\n"))
 }
 
-// historyCovers reports whether the system's history tells every change of locals.
+// historyCovers reports whether the system's history records every change of locals.
 func historyCovers(c *connectors.Capabilities, locals []string) bool {
 	if !c.History {
 		return false
@@ -135,7 +135,7 @@ func lastChange(history []connectors.Change, locals []string) (connectors.Change
 	return connectors.Change{}, false
 }
 
-// lastMark names the newest history entry.
+// lastMark returns the ID of the newest history entry.
 func lastMark(history []connectors.Change) string {
 	if len(history) == 0 {
 		return ""
@@ -143,19 +143,20 @@ func lastMark(history []connectors.Change) string {
 	return history[len(history)-1].ID
 }
 
-// writeTrace is what a system's history tells of one field since a write was decided.
+// writeTrace summarizes the history of one field since the read that preceded a write.
 type writeTrace struct {
-	complete bool // the history reaches back to the read before the write
-	wrote    bool // it shows our write
+	complete bool // the history reaches back to that read
+	wrote    bool // it includes the agent's write
 	at       time.Time
-	// overwritten is what our write ran over, if somebody else had changed it meanwhile.
+	// overwritten holds the values that the write replaced, if they were changed after the read.
 	overwritten   tuple
 	overwrittenAt editTime
-	editedBefore  bool // somebody changed it, before our write if that shows
-	editedAfter   bool // somebody changed it after our write
+	editedBefore  bool // a user edited the field before the write, or there was no write
+	editedAfter   bool // a user edited the field after the write
 }
 
-// traceWrite reads the history behind entry mark; before is what was shown then.
+// traceWrite examines the history after the entry mark. before holds the local values at that
+// point.
 func traceWrite(c *connectors.Capabilities, history []connectors.Change, mark string, locals []string, before tuple) writeTrace {
 	t := writeTrace{complete: historyCovers(c, locals)}
 	start := 0
@@ -167,7 +168,7 @@ func traceWrite(c *connectors.Capabilities, history []connectors.Change, mark st
 	if !t.complete {
 		return t
 	}
-	observed := overlay(before, nil) // as it was when our write came
+	observed := overlay(before, nil) // the values just before the agent's write
 	var last editTime
 	var written []string
 	automated := false
@@ -177,12 +178,12 @@ func traceWrite(c *connectors.Capabilities, history []connectors.Change, mark st
 		}
 		switch {
 		case h.Actor.Self:
-			if (!t.wrote || h.At.Equal(t.at)) && !slices.Contains(written, h.Field) { // a rule may change it again
+			if (!t.wrote || h.At.Equal(t.at)) && !slices.Contains(written, h.Field) { // an automation may change it again
 				observed[h.Field], written = h.Old, append(written, h.Field)
 			}
 			t.wrote, t.at, t.editedAfter = true, h.At, false
 		case h.Actor.Automation:
-			automated = automated || !t.wrote // a consequence of our write, or of nobody's
+			automated = automated || !t.wrote // an automation acted before the write
 		case t.wrote:
 			t.editedAfter = true
 		default:
@@ -200,7 +201,7 @@ func traceWrite(c *connectors.Capabilities, history []connectors.Change, mark st
 	return t
 }
 
-// initialValues is what locals held before the first change that history tells.
+// initialValues returns the values of locals before the first change in the history.
 func initialValues(history []connectors.Change, locals []string, observed tuple) tuple {
 	out := overlay(observed, nil)
 	for _, h := range slices.Backward(history) {
@@ -211,11 +212,11 @@ func initialValues(history []connectors.Change, locals []string, observed tuple)
 	return out
 }
 
-// actorName is how the journal names somebody.
+// actorName returns the name of an actor for the journal.
 func actorName(a connectors.Actor) string { return cmp.Or(a.Email, a.Name) }
 
-// estimateEditTime is when the shown values of locals came about, as well as the
-// system tells.
+// estimateEditTime returns the best available estimate of when the observed values of locals were
+// set.
 func estimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals []string, observed tuple, lastUpdated int64) editTime {
 	if historyCovers(c, locals) {
 		last, ok := lastChange(r.History, locals)
@@ -223,7 +224,7 @@ func estimateEditTime(c *connectors.Capabilities, r *connectors.Record, locals [
 			return editTime{at: last.At, class: crdt.EvidenceHistory, by: actorName(last.Actor)}
 		}
 		if !ok && lastUpdated == 0 && !r.Created.IsZero() {
-			return editTime{at: r.Created, class: crdt.EvidenceHistory, by: actorName(r.CreatedBy)} // as it was created
+			return editTime{at: r.Created, class: crdt.EvidenceHistory, by: actorName(r.CreatedBy)} // unchanged since creation
 		}
 	}
 	if !r.Updated.IsZero() {

@@ -15,11 +15,11 @@ const tableHold = 'h' // system, record, field -> Hold
 
 const holdVersion = 2
 
-// HoldsMax bounds one answer of Holds.
+// HoldsMax limits the result of Holds.
 const HoldsMax = 1000
 
-// Hold is one field, or with an empty Field one record, that waits for a
-// person. Nothing else waits for it.
+// Hold is a field, or a whole record if Field is empty, whose syncing is stopped. It blocks nothing
+// else.
 type Hold struct {
 	System string
 	Record crdt.RecordID
@@ -27,21 +27,20 @@ type Hold struct {
 	Key    connectors.Key // local key, "" if there is none yet
 	// Number is Record.Number of an unlinked record, which has no shadow. See LocalNumber.
 	Number string
-	// Code is stable ("value.unmapped", "system.invalid", a hub's reason); Message
-	// is for people and names no field value.
+	// Code is stable, such as "value.unmapped", "system.invalid" or a hub's reason. Message is for
+	// operators and contains no field value.
 	Code, Message string
 	SinceMillis   int64
-	// Outgoing: a local edit waits; inbound writes to the field wait with it, so
-	// that nothing overwrites the edit. Otherwise an inbound version waits, and a
-	// newer one takes its place.
+	// Outgoing means that a local edit is held. Incoming writes to the field wait too, so that the
+	// edit is not overwritten. Otherwise an incoming version is held until a newer one replaces it.
 	Outgoing bool
-	// Quiet: nobody is asked; the local value is kept.
+	// Quiet means that the local value is kept and the hold does not alert.
 	Quiet bool
-	// Version is what was refused: the inbound version, or by the hub our own op.
+	// Version is the held incoming version, or this agent's op that the hub refused.
 	Version crdt.OpID
 }
 
-// Holds returns the holds of a system, or of all for "", at most HoldsMax.
+// Holds returns up to HoldsMax holds of a system, or of all systems if system is "".
 func Holds(tx store.Tx, system string) (out []Hold, err error) {
 	return out, EachHold(tx, system, nil, func(h Hold) error {
 		if out = append(out, h); len(out) >= HoldsMax {
@@ -51,8 +50,8 @@ func Holds(tx store.Tx, system string) (out []Hold, err error) {
 	})
 }
 
-// EachHold calls fn for each hold of a system, or of all for "", in order of
-// record and field, behind the place after (nil: from the first), until fn returns
+// EachHold calls fn for each hold of a system, or of all systems if system is "", ordered by record
+// and field. It starts after the given Hold.Cursor, if not nil, and stops when fn returns
 // store.ErrStop.
 func EachHold(tx store.Tx, system string, after []byte, fn func(Hold) error) error {
 	prefix := pack.Key(tableHold)
@@ -71,11 +70,11 @@ func EachHold(tx store.Tx, system string, after []byte, fn func(Hold) error) err
 	})
 }
 
-// IsMerged reports whether h is of a local record that a merge left tied to nothing. No read
-// opens such a hold again.
+// IsMerged reports whether h belongs to a local record that a merge left unlinked. No read reopens
+// such a hold.
 func (h *Hold) IsMerged() bool { return h.Code == codeMerged }
 
-// Cursor is where EachHold goes on behind h.
+// Cursor returns the value for EachHold to continue after h.
 func (h *Hold) Cursor() []byte { return holdKey(h.System, h.Record, h.Field) }
 
 func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
@@ -86,7 +85,7 @@ func (s *step) loadHold(system string, record crdt.RecordID, field crdt.Field) (
 	return HoldOf(s.tx, system, record, field)
 }
 
-// HoldOf returns the hold of a field, or with "" of a whole record.
+// HoldOf returns the hold of a field, or of the whole record if field is "".
 func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
 	b, ok, err := tx.Get(holdKey(system, record, field))
 	if err != nil || !ok {
@@ -96,12 +95,12 @@ func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) 
 	return h, err == nil, err
 }
 
-// openHold opens a hold or replaces the one of the same place, whose age it keeps
-// while the code is the same.
+// openHold opens a hold, replacing any on the same field. The opening time is kept if the code is
+// unchanged.
 func (s *step) openHold(h Hold) error {
 	old, ok, err := s.loadHold(h.System, h.Record, h.Field)
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
-		return nil // each read finds it again, and a record may have thousands
+		return nil // skip the write: every read finds the hold again, and a record may have thousands
 	}
 	s.usedBytes += opOverheadBytes
 	if ok {
@@ -156,7 +155,7 @@ func (s *step) closeHold(system string, record crdt.RecordID, field crdt.Field) 
 	return s.tx.Delete(holdKey(system, record, field))
 }
 
-// closeHoldWithCode closes a hold, if it has the code.
+// closeHoldWithCode closes the hold of a whole record if it has the given code.
 func (s *step) closeHoldWithCode(system string, record crdt.RecordID, code string) error {
 	h, ok, err := s.loadHold(system, record, "")
 	if err != nil || !ok || h.Code != code {

@@ -12,14 +12,14 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-const tableResolution = 'y' // system, record, field -> Word
+const tableResolution = 'y' // system, record, field -> Resolution
 
 const resolutionVersion = 1
 
-// Resolution is what a person said of a hold. It counts for what was held then: a hold
-// with another code or version is a new one.
+// Resolution is an operator's decision on a hold. It applies only to the code and version that the
+// hold had at that time.
 type Resolution struct {
-	Skip       bool // what is held shall not cross; otherwise it is only known
+	Skip       bool // discard the held change; otherwise the hold is only acknowledged
 	AtMillis   int64
 	By, Reason string
 
@@ -29,8 +29,7 @@ type Resolution struct {
 
 func (w *Resolution) appliesTo(h *Hold) bool { return w.code == h.Code && w.version == h.Version }
 
-// ResolutionOf returns what a person said of a hold; ok is false for a hold that still
-// asks for one.
+// ResolutionOf returns the resolution of a hold. ok is false if it has none.
 func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
 	b, ok, err := tx.Get(resolutionKey(h.System, h.Record, h.Field))
 	if err != nil || !ok {
@@ -40,7 +39,7 @@ func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
 	return w, err == nil && w.appliesTo(h), err
 }
 
-// isHoldSkipped reports whether a person gave up what a hold stops.
+// isHoldSkipped reports whether an operator discarded the held change.
 func isHoldSkipped(tx store.Tx, h *Hold) (bool, error) {
 	w, ok, err := ResolutionOf(tx, h)
 	return ok && w.Skip, err
@@ -67,23 +66,22 @@ func decodeResolution(b []byte) (Resolution, error) {
 	return w, r.Close("word on a hold")
 }
 
-// ResolveHoldCommand is a person's word on a hold that is not mended. Without Skip it says
-// that the hold is known: it goes on, and asks nobody. With Skip it says that what
-// is held shall not cross: a version from elsewhere is left out until a newer one
-// comes, and a local edit stays at home until the field is written from elsewhere,
-// or edited again. The answer is an Answer.
+// ResolveHoldCommand acknowledges or skips a hold whose cause is not fixed. An acknowledged hold
+// stays open but stops alerting. With Skip, the held change is discarded: an incoming version is
+// ignored until a newer one arrives, and a local edit stays unsent until the field is overwritten
+// or edited again. It produces a CommandResult.
 type ResolveHoldCommand struct {
 	NowMillis  int64
 	System     string
 	Record     crdt.RecordID
-	Field      crdt.Field // "" names the hold of the whole record
+	Field      crdt.Field // "" for the hold of the whole record
 	Skip       bool
 	By, Reason string
 }
 
 func (e ResolveHoldCommand) now() int64 { return e.NowMillis }
 
-// Codes of refusals of a word on a hold.
+// Codes of refusals of a ResolveHoldCommand.
 const (
 	refusedNoHold      = "hold.unknown"
 	refusedWholeRecord = "hold.whole"
@@ -100,7 +98,7 @@ func (s *step) handleResolveHold(e ResolveHoldCommand) error {
 	}
 	if skipped, err := isHoldSkipped(s.tx, &h); err != nil {
 		return err
-	} else if skipped && !e.Skip { // to know of it takes no decision back
+	} else if skipped && !e.Skip { // acknowledging does not undo a skip
 		s.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	}
@@ -121,10 +119,10 @@ func (s *step) handleResolveHold(e ResolveHoldCommand) error {
 	return s.resolveHold(&h, e)
 }
 
-// resolveHold follows a person's word on a hold: with Skip it is given up, else it is known.
+// resolveHold skips or acknowledges a hold, depending on e.Skip.
 func (s *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
 	kind, _ := brakeKindOf(h)
-	ofEntry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // of a log: only its hold keeps that delete at home
+	ofEntry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
 	case e.Skip && kind == BrakeDeleteOut && !ofEntry:
 		return s.detachRecord(h)
@@ -136,7 +134,7 @@ func (s *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
 		if err := errors.Join(s.adjustAlertCount(h, -1), s.tx.Set(resolutionKey(h.System, h.Record, h.Field), encodeResolution(w))); err != nil {
 			return err
 		}
-	} else if err := s.closeHold(h.System, h.Record, h.Field); err != nil { // what the hub refused is an image already
+	} else if err := s.closeHold(h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
 		return err
 	}
 	if !e.Skip || !h.Outgoing {
@@ -149,7 +147,7 @@ func (s *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
 	return s.enqueueNow(h.System, keyItem(sh.Key))
 }
 
-// dropResolution drops the word on a hold that is gone, and reports whether there was one.
+// dropResolution deletes the resolution of a hold, and reports whether there was one.
 func (s *step) dropResolution(system string, record crdt.RecordID, field crdt.Field) (bool, error) {
 	key := resolutionKey(system, record, field)
 	if _, ok, err := s.tx.Get(key); err != nil || !ok {
@@ -158,9 +156,9 @@ func (s *step) dropResolution(system string, record crdt.RecordID, field crdt.Fi
 	return true, s.tx.Delete(key)
 }
 
-// discardSkippedEdits makes what is shown of skipped local edits an image of what was shown
-// before, so that nothing is said of them and inbound writes go on. It comes after
-// capture, which has just held them again: an edit that can cross did.
+// discardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
+// incoming writes resume. It runs after captureFields, so an edit that has become valid is still
+// sent.
 func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
 	var resolutions []Resolution
 	var fields []crdt.Field
@@ -179,7 +177,7 @@ func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
 	for i, f := range fields {
 		if in != nil {
 			if _, open := in.Fields[f]; open {
-				continue // its write is settled first
+				continue // confirm the open write first
 			}
 		}
 		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
@@ -203,8 +201,8 @@ func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
 	return nil
 }
 
-// revertToPactValue makes what one field shows an image of nothing, and lets by what the
-// pact has, so that it is written over what a person discarded.
+// revertToPactValue clears the version in a field's shadow and exempts the pact's version from the
+// brake, so that it overwrites the discarded local value.
 func (s *step) revertToPactValue(v *recordCtx, f crdt.Field, observed tuple) error {
 	v.shadow.Fields[f] = shadow.Field{Observed: observed}
 	s.markShadowDirty(v.system, v.shadow)
@@ -215,8 +213,8 @@ func (s *step) revertToPactValue(v *recordCtx, f crdt.Field, observed tuple) err
 	return s.grantBrakePass(BrakeChangeIn, &Hold{System: v.system, Record: v.shadow.ID, Field: f, Version: want.Op.ID()})
 }
 
-// detachRecord keeps a local deletion at home: the record lives on in the pact, and is
-// shown no more here.
+// detachRecord keeps a local deletion from being sent. The record stays live in the pact and is no
+// longer synced here.
 func (s *step) detachRecord(h *Hold) error {
 	sh, err := s.loadShadow(h.System, h.Record)
 	if err != nil {
@@ -232,24 +230,22 @@ func (s *step) detachRecord(h *Hold) error {
 	return s.closeHold(h.System, h.Record, h.Field)
 }
 
-// HoldGroup is all holds of one system that have the same code on the same field and
-// stop the same direction.
+// HoldGroup summarizes the holds of one system that have the same field, code and direction.
 type HoldGroup struct {
 	System   string
 	Field    crdt.Field // "" for whole records
 	Code     string
 	Outgoing bool
-	Holds    int // fields, records or comments that wait
-	Resolved int // of these, known or skipped by a person
-	Skipped  int // of the handled, skipped
-	Quiet    int // of these, by the binding's own rule: nobody is asked
-	// OldestMillis is since when the first of them waits; Example is that one.
+	Holds    int // number of holds
+	Resolved int // of these, acknowledged or skipped
+	Skipped  int // of the resolved holds, skipped
+	Quiet    int // of all holds, quiet
+	// OldestMillis is when the oldest hold was opened. Example is that hold.
 	OldestMillis int64
 	Example      Hold
 }
 
-// HoldGroups groups every hold of the store; it reads all of them. Causes come in
-// order of system, field, code and direction.
+// HoldGroups reads all holds and returns their groups, sorted by system, field, code and direction.
 func HoldGroups(tx store.Tx) ([]HoldGroup, error) {
 	type group struct {
 		system   string

@@ -13,26 +13,26 @@ import (
 
 const tableIdentity = 'a' // -> identity
 
-// identityVersion 2 knows of other copies of the agent.
+// Version 2 added the lease fields.
 const identityVersion = 2
 
-// identity is what makes this store this agent.
+// identity is the agent-wide state in the store.
 type identity struct {
 	Seed        [32]byte
 	Incarnation uint64
-	// Generation grows whenever this store turns out to be an older copy of itself.
+	// Generation increases whenever the store turns out to be stale or rebuilt.
 	Generation uint64
-	// AheadMillis is how far our clock was ahead of the hub's when it refused a
-	// stamp; 0 while nobody complained.
+	// AheadMillis is how far the agent's clock was ahead of the hub's when the hub refused a stamp.
+	// It is 0 if that never happened.
 	AheadMillis int64
 	NextIntent  IntentID
 
-	// Leased is the incarnation under which this copy has said that it is the one that
-	// works; 0: not since it was opened, or found to be old.
+	// Leased is the incarnation under which this copy emitted its lease. It is reset to 0 when the
+	// store is opened or found to be stale.
 	Leased uint64
-	// Superseded is the incarnation of the copy that has taken over; 0 for none.
+	// Superseded is the incarnation of the copy that has taken over, or 0.
 	Superseded uint64
-	// LeaseRefused is the incarnation whose claim the hub refused: it claims no more.
+	// LeaseRefused is the incarnation whose lease the hub refused. It does not try again.
 	LeaseRefused uint64
 }
 
@@ -70,14 +70,13 @@ func decodeIdentity(b []byte) (identity, error) {
 	id.Generation = r.Uint()
 	id.AheadMillis = r.Int()
 	id.NextIntent = IntentID(r.Uint())
-	if len(b) > 0 && b[0] > 1 { // version 1 did not know
+	if len(b) > 0 && b[0] > 1 { // added in version 2
 		id.Leased, id.Superseded, id.LeaseRefused = r.Uint(), r.Uint(), r.Uint()
 	}
 	return id, r.Close("agent identity")
 }
 
-// Incarnation returns the incarnation that new ops are made under, 0 before
-// Opened.
+// Incarnation returns the incarnation of new ops, or 0 before the first Opened.
 func Incarnation(tx store.Tx) (uint64, error) {
 	b, ok, err := tx.Get(pack.Key(tableIdentity))
 	if err != nil || !ok {
@@ -91,26 +90,26 @@ func (s *step) author() crdt.Author {
 	return crdt.Author{Site: s.cfg.Site, Agent: s.cfg.Agent, Incarnation: s.self.Incarnation}
 }
 
-// nonceBits of an incarnation, its lowest, are drawn when the store is opened.
+// nonceBits is the number of low bits of an incarnation that are chosen at random when the store is
+// opened.
 const nonceBits = 16
 
-// startIncarnation takes the least incarnation that ends in chance and is above this one, above
-// known, and at least the time in seconds. So copies of one store that drew differently
-// never take the same, whatever their clocks say and whatever they hear of.
+// startIncarnation moves to the smallest incarnation that ends in nonce, exceeds both the current
+// one and known, and whose high bits are at least the Unix time. Copies of one store with different
+// nonces therefore never use the same incarnation, regardless of their clocks.
 func (s *step) startIncarnation(known uint64, nonce uint16) error {
 	least := max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<nonceBits)
 	s.self.Incarnation = least + uint64(nonce-uint16(least))
 	return s.saveIdentity()
 }
 
-// renewIncarnation takes a new incarnation above known, with the chance of this life.
+// renewIncarnation starts an incarnation above known, with the same nonce.
 func (s *step) renewIncarnation(known uint64) error {
 	return s.startIncarnation(known, uint16(s.self.Incarnation))
 }
 
-// RecoveryKey returns the secret from which a lost store is rebuilt: given to a new
-// agent as Opened.Recovery, it reads the links that this one has told the hub. ok is
-// false before Opened.
+// RecoveryKey returns the secret from which a lost store can be rebuilt. Passed as Opened.Recovery,
+// it lets a new store open the links that this one published. ok is false before the first Opened.
 func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableIdentity))
 	if err != nil || !ok {
@@ -126,13 +125,13 @@ func (s *step) deriveFromSeed(purpose string, parts ...string) []byte {
 	return mac.Sum(nil)
 }
 
-// recordID names the record that a local key becomes, the same after every
-// restart and on every copy of this store.
+// recordID derives a record ID from a local key. It is the same after a restart and in every copy
+// of the store.
 func (s *step) recordID(system string, key connectors.Key) crdt.RecordID {
 	return crdt.RecordID(s.deriveFromSeed("record", system, string(key))[:16])
 }
 
-// entryID names the child record that an entry of a local log becomes.
+// entryID derives the ID of the child record for a local entry.
 func (s *step) entryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
 	purpose := string(collection)
 	if collection == connectors.Comments {
@@ -141,7 +140,7 @@ func (s *step) entryID(system string, key connectors.Key, collection connectors.
 	return crdt.RecordID(s.deriveFromSeed(purpose, system, string(key), entry)[:16])
 }
 
-// linkKey seals the registers that tie records to local keys.
+// linkKey returns the key that seals link registers.
 func (s *step) linkKey() seal.Key {
 	return seal.Key{ID: "link", Secret: [32]byte(s.deriveFromSeed("link"))}
 }

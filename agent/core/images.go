@@ -27,12 +27,12 @@ type ImageRule interface {
 	DiffersOnlyInURLs(a, b string) bool
 }
 
-// digestMissingImages replaces the digest in the tie of a comment that lacks the URL of an image.
-// It equals no digest, so the comment is updated.
+// digestMissingImages replaces the digest in the entry link of a comment that lacks the URL of an
+// image. It equals no real digest, so the comment is updated.
 const digestMissingImages = "unlinked"
 
-// recordBinding returns a system's binding for rec, which may be nil, without the
-// wrappers for sets and links.
+// recordBinding returns a system's binding for rec, which may be nil, without the wrappers for sets
+// and references.
 func (s *step) recordBinding(system string, rec *connectors.Record) Binding {
 	b := s.cfg.Systems[system].Binding
 	if images, ok := b.(ImageBinding); ok && rec != nil && len(rec.Attachments()) > 0 {
@@ -53,9 +53,9 @@ func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 	return ok && images.DiffersOnlyInURLs(a, b)
 }
 
-// planImageLinks returns the write that adds URLs to the images of a field that already
-// shows the register r. Like a revert, it keeps the version and counts toward maxReverts,
-// which ends the attempts if the system rejects or ignores it.
+// planImageLinks returns the write that adds URLs to the images of a field that already has the
+// version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
+// attempts if the system rejects or ignores it.
 func (s *step) planImageLinks(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
 	sh := v.shadow.Fields[f]
 	field, known := v.pact.Field(f)

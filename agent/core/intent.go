@@ -19,45 +19,45 @@ const (
 	tableIntentID = 'j' // intent id -> system, record
 )
 
-// intentVersion 2 knows which log an entry is of, and what became of it; 3 the name
-// and size of an attachment.
+// Version 2 added the collection and the entry's digest and version. Version 3 added the name and
+// size of an attachment.
 const intentVersion = 3
 
-// intentState says what is known of a write.
+// intentState is the progress of a write.
 type intentState uint64
 
 const (
-	stateInFlight  intentState = 1 // the driver will answer; it may have happened
-	stateDone      intentState = 2 // it happened; what came of it was not read yet
-	stateInDoubt   intentState = 3 // it may have happened
-	stateLookingUp intentState = 4 // as doubt, with a look-up under way
+	stateInFlight  intentState = 1 // the driver has not answered; the write may have happened
+	stateDone      intentState = 2 // the write succeeded, but the record was not read back yet
+	stateInDoubt   intentState = 3 // the result is ambiguous
+	stateLookingUp intentState = 4 // ambiguous, with a lookup in flight
 )
 
-// intent is one write that is not settled. It is stored before the write
-// begins; a record has at most one per system.
+// intent is a write that is not confirmed yet. It is stored before the write starts. A record has
+// at most one per system.
 type intent struct {
 	ID     IntentID
 	Kind   connectors.WriteKind
 	State  intentState
 	Record crdt.RecordID
-	Child  crdt.RecordID // of an entry of a log
+	Child  crdt.RecordID // set for a write of an entry
 	Key    connectors.Key
-	// Revision as read before; Mark the newest history entry, or the newest of the
-	// log that is written to, then.
+	// Revision and Mark are from the read before the write. Mark is the ID of the newest history
+	// entry, or the key of the newest entry in the collection being written.
 	Revision, Mark string
-	// CalledMillis is when the last call began: the write, or its look-up.
+	// CalledMillis is when the write or its last lookup started.
 	CalledMillis int64
-	// SinceMillis is when the doubt, or the wait for a read-back, began.
+	// SinceMillis is when the write became ambiguous, or began to wait for its read-back.
 	SinceMillis int64
-	// Attempts counts the tries before this one that failed for a time.
+	// Attempts counts the earlier attempts that failed temporarily.
 	Attempts uint64
 	Receipt  connectors.Receipt
-	// MayExist: not this write but an older one, which this store does not
-	// remember, may have happened; what it left is compared as at a first meeting.
+	// MayExist marks a create that was not sent, because an earlier one that the store has lost may
+	// have happened. A record found for it goes through initial sync.
 	MayExist bool
 	Fields   map[crdt.Field]intentField
-	// Of a write to a log: what the entry becomes there, a digest of the pact's
-	// content that it is an image of, and the version that asked for it.
+	// For a write of an entry: the collection, the input, a digest of the pact's content that the
+	// input represents, and the version that caused the write.
 	Collection    connectors.Collection
 	Entry         connectors.EntryInput
 	ContentDigest string
@@ -66,12 +66,12 @@ type intent struct {
 
 // intentField is one field of a write.
 type intentField struct {
-	Before  map[string]value.Value // local values shown when it was decided; nil before a create
+	Before  map[string]value.Value // local values when the write was planned; nil for a create
 	Writes  map[string]value.Value
-	Version shadow.Version // that the write is to show
+	Version shadow.Version // the version being written
 }
 
-// awaitsDriver reports whether the driver owes an answer.
+// awaitsDriver reports whether a write or lookup is in flight.
 func (in *intent) awaitsDriver() bool { return in.State == stateInFlight || in.State == stateLookingUp }
 
 func (s *step) loadIntent(system string, record crdt.RecordID) (*intent, error) {
@@ -96,12 +96,12 @@ func (s *step) loadIntentByID(id IntentID) (system string, in *intent, err error
 	return system, in, err
 }
 
-// startWrite stores a new intent and emits its write.
+// startWrite stores a new intent and adds its Write effect.
 func (s *step) startWrite(system string, in *intent, w connectors.Write) error {
 	return s.startUnguardedWrite(system, in, w, nil)
 }
 
-// startUnguardedWrite is open for a write that may have unguarded fields.
+// startUnguardedWrite is startWrite for a write that may have unguarded fields.
 func (s *step) startUnguardedWrite(system string, in *intent, w connectors.Write, u *Unguarded) error {
 	if err := s.addIntent(system, in); err != nil {
 		return err
@@ -115,7 +115,7 @@ func (s *step) startUnguardedWrite(system string, in *intent, w connectors.Write
 	return s.addInFlight(system, s.cfg.cost(system, callWrite))
 }
 
-// addIntent stores a new intent.
+// addIntent assigns an ID to a new intent and stores it.
 func (s *step) addIntent(system string, in *intent) error {
 	s.self.NextIntent++
 	in.ID, in.State, in.CalledMillis, in.Attempts = s.self.NextIntent, stateInFlight, s.now, s.attempts
@@ -132,14 +132,14 @@ func (s *step) saveIntent(system string, in *intent) error {
 	return s.tx.Set(pack.Key(tableIntent, system, string(in.Record[:])), encodeIntent(in))
 }
 
-// deleteIntent forgets an intent.
+// deleteIntent removes an intent from the store.
 func (s *step) deleteIntent(system string, in *intent) error {
 	return errors.Join(
 		s.tx.Delete(pack.Key(tableIntent, system, string(in.Record[:]))),
 		s.tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
 }
 
-// markInDoubt notes that a write may have happened.
+// markInDoubt records that a write has an ambiguous result.
 func (s *step) markInDoubt(system string, in *intent) error {
 	in.State, in.SinceMillis = stateInDoubt, s.now
 	s.addEffect(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
@@ -147,8 +147,8 @@ func (s *step) markInDoubt(system string, in *intent) error {
 	return s.saveIntent(system, in)
 }
 
-// clampIntentTime begins a doubt again that began later than now: the clock stepped
-// back, and nobody knows how long it is.
+// clampIntentTime restarts the wait of an intent that began in the future. The clock went back, so
+// the elapsed time is unknown.
 func (s *step) clampIntentTime(system string, in *intent) error {
 	if in.SinceMillis <= s.now {
 		return nil
@@ -157,7 +157,7 @@ func (s *step) clampIntentTime(system string, in *intent) error {
 	return s.saveIntent(system, in)
 }
 
-// listIntents returns all intents of a system, in order of their records.
+// listIntents returns all intents of a system, ordered by record.
 func (s *step) listIntents(system string) ([]*intent, error) {
 	return scanIntents(s.tx, pack.Key(tableIntent, system))
 }
@@ -239,7 +239,7 @@ func decodeIntent(b []byte) (*intent, error) {
 		f.Version.Origin = r.Position()
 		in.Fields[name] = f
 	}
-	if len(b) > 0 && b[0] > 1 { // version 1 did not know
+	if len(b) > 0 && b[0] > 1 { // added in version 2
 		in.Collection, in.Entry.Key = connectors.Collection(r.String()), r.String()
 		if at := r.Int(); at != 0 {
 			in.Entry.At = time.UnixMilli(at).UTC()

@@ -11,25 +11,25 @@ import (
 
 const (
 	tableJob      = 'b' // system -> Job
-	tableJobQueue = 'B' // system, local key -> queued
+	tableJobQueue = 'B' // system, local key -> jobItem
 )
 
-// jobVersion 2 knows rebinds, 3 one that follows and reads that failed, 4 counts writes.
+// Version 2 added rebinds, 3 pending rebinds and failed reads, and 4 the count of writes.
 const jobVersion = 4
 
-// JobKind says where the records of a job come from.
+// JobKind selects the records that a job reads.
 type JobKind uint8
 
 // Kinds of jobs.
 const (
-	JobBackfill JobKind = 1 // everything that the system lists, from its beginning
-	JobResync   JobKind = 2 // everything that is linked
-	// JobRebind is what the system lists, and then what is linked and was not compared
-	// under the binding in force.
+	JobBackfill JobKind = 1 // every record that the system lists
+	JobResync   JobKind = 2 // every linked record
+	// JobRebind reads every listed record, and then the linked records that were not yet compared
+	// under the current binding.
 	JobRebind JobKind = 3
 )
 
-// JobState says how a job stands.
+// JobState is the state of a job.
 type JobState uint8
 
 // States of jobs.
@@ -40,52 +40,53 @@ const (
 	JobCanceled JobState = 4
 )
 
-// Job looks at many records of one system again, behind whatever people edit
-// meanwhile. A system has one at a time; the last one stays to be looked at.
+// Job rereads many records of one system, at a lower priority than live edits. A system has one job
+// at a time. The last one is kept for status queries.
 type Job struct {
 	Kind   JobKind
 	State  JobState
-	DryRun bool // nothing is taken in: the counts say what would be
-	// SinceMillis and Filter leave records out that are not linked yet: those
-	// changed before, and those that the filter does not let in.
+	DryRun bool // change nothing; only count
+	// SinceMillis and Filter exclude unlinked records that were last changed earlier or do not pass
+	// the filter.
 	SinceMillis int64
 	Filter      string
-	Rate        uint64 // records a second; 0 is no limit of its own
+	Rate        uint64 // records per second; 0 means no limit
 	By          string
-	// StartedMillis names the job; ActiveMillis is how long it ran before RunMillis,
-	// when it last counted a record or went on after a stop; EndedMillis is when it ended.
+	// StartedMillis also identifies the job. RunMillis is when it last counted a record or resumed,
+	// and ActiveMillis is its running time until then.
 	StartedMillis, ActiveMillis, RunMillis, EndedMillis int64
 
-	TotalFinal bool // every record is on the list: Total is final
+	TotalFinal bool // all records are queued, so Total is final
 	Total      uint64
 	Count      JobCount
-	// Writes counts the writes that copy the entered records to each other system.
+	// Writes counts the writes that copy the newly shared records to each other system.
 	Writes WriteCount
-	// WaitReason is why nothing goes on until WaitUntilMillis, a class of faults or "job.rate".
+	// WaitReason is why the job waits until WaitUntilMillis: "system." and an error class, or
+	// "job.rate".
 	WaitReason      string
 	WaitUntilMillis int64
-	// RebindPending: the binding changed meanwhile, and a rebind begins when this has ended.
+	// RebindPending means that the binding changed, and a rebind starts after this job.
 	RebindPending bool
 
-	cursor      []byte // of the listing, or the last key
-	listing     bool   // a page of the listing is under way
-	listingDone bool   // a rebind has listed everything
+	cursor      []byte // the listing's cursor, or the last linked key
+	listing     bool   // a List is in flight
+	listingDone bool   // a rebind has finished its listing
 }
 
-// Open reports whether the job runs, or is paused.
+// Open reports whether the job is running or paused.
 func (j *Job) Open() bool { return j.State == JobRunning || j.State == JobPaused }
 
-// PerSecond is the measured rate. Waits for a rate or a quota are part of it, since
-// they come again; pauses, outages and an agent that did not run are not.
+// PerSecond returns the measured rate. It includes waits for rate limits and quotas, which recur,
+// but not pauses, outages or the agent's downtime.
 func (j *Job) PerSecond() float64 {
 	measured := float64(j.Count.Done()) * 1000 / float64(max(j.ActiveMillis, 1))
-	if j.Rate > 0 { // the first record did not wait for it
+	if j.Rate > 0 { // the first record is read without a wait
 		return min(measured, float64(j.Rate))
 	}
 	return measured
 }
 
-// ETAMillis is how long the job will still take; ok is false while nobody can know.
+// ETAMillis estimates the remaining time. ok is false if there is no estimate yet.
 func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
 	done := j.Count.Done()
 	if j.State != JobRunning || !j.TotalFinal || done == 0 {
@@ -94,7 +95,7 @@ func (j *Job) ETAMillis(nowMillis int64) (millis int64, ok bool) {
 	return max(j.WaitUntilMillis-nowMillis, 0) + int64(float64(j.Total-min(done, j.Total))*1000/j.PerSecond()), true
 }
 
-// addActiveTime counts the time until now as work.
+// addActiveTime adds the time since RunMillis to a running job.
 func (j *Job) addActiveTime(nowMillis int64) {
 	if j.State == JobRunning {
 		j.ActiveMillis += max(nowMillis-j.RunMillis, 0)
@@ -102,23 +103,23 @@ func (j *Job) addActiveTime(nowMillis int64) {
 	j.RunMillis = nowMillis
 }
 
-// JobCount counts the records that a job looked at. Each counts once.
+// JobCount counts the records that a job has read. Each is in exactly one category.
 type JobCount struct {
-	Entered   uint64 // new in the pact
-	Connected uint64 // tied to a record that the pact had
-	Changed   uint64 // an edit was said, or the system was written
-	Held      uint64 // something waits for a person
+	Entered   uint64 // newly shared
+	Connected uint64 // linked to a record that the pact had
+	Changed   uint64 // an edit was emitted, or the record was written
+	Held      uint64 // has a hold
 	Unchanged uint64
-	Left      uint64 // no part of the pact, or left out by since or filter
-	Failed    uint64 // not shown by the system, or never without an error
+	Left      uint64 // out of scope, or excluded by SinceMillis or Filter
+	Failed    uint64 // not found, or failed permanently
 }
 
-// Done is how many records were looked at.
+// Done returns the total of all categories.
 func (c JobCount) Done() uint64 {
 	return c.Entered + c.Connected + c.Changed + c.Held + c.Unchanged + c.Left + c.Failed
 }
 
-// Add adds the counts of other records.
+// Add adds the counts in o.
 func (c *JobCount) Add(o JobCount) {
 	c.Entered += o.Entered
 	c.Connected += o.Connected
@@ -147,10 +148,10 @@ func (c *JobCount) add(f ingestOutcome) {
 	}
 }
 
-// Filter reports whether a local record passes; the text was checked before.
+// Filter reports whether a local record passes the expression source, which must be valid.
 type Filter func(source string, local map[string]value.Value) (bool, *Problem)
 
-// JobOf returns the newest job of a system; ok is false if there was none.
+// JobOf returns the newest job of a system. ok is false if it never had one.
 func JobOf(tx store.Tx, system string) (j Job, ok bool, err error) {
 	b, ok, err := tx.Get(pack.Key(tableJob, system))
 	if err != nil || !ok {
@@ -206,7 +207,7 @@ func decodeJob(b []byte) (Job, error) {
 	}
 	j.WaitReason, j.WaitUntilMillis = r.String(), r.Int()
 	j.cursor, j.listing = []byte(r.String()), r.Bool()
-	if len(b) > 0 && b[0] > 1 { // version 1 had no rebind
+	if len(b) > 0 && b[0] > 1 { // added in version 2
 		j.listingDone = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
@@ -218,13 +219,13 @@ func decodeJob(b []byte) (Job, error) {
 	return j, r.Close("job")
 }
 
-// jobItem is one record of a job that was not looked at.
+// jobItem is a record that a job has yet to read.
 type jobItem struct {
-	issued bool // a Read is under way, or on the work list
-	// jobOnly: the Read is the job's own, and nobody else asked for one.
+	issued bool // a Read is in flight or in the work queue
+	// jobOnly means that the job is the only reason for the Read.
 	jobOnly bool
-	dryRun  bool // of the job that asked: what an own Read shows is not taken in
-	// failures counts its reads that failed; the first was at failedMillis.
+	dryRun  bool // the job is a dry run, so a jobOnly Read changes nothing
+	// failures counts the failed reads. The first was at failedMillis.
 	failures     uint64
 	failedMillis int64
 }
@@ -261,37 +262,37 @@ func (s *step) loadJobItem(system string, key connectors.Key) (q jobItem, ok boo
 	return q, err == nil, err
 }
 
-// StartJobCommand is a person's word to begin a job. A rebind that cannot begin now follows
-// the job in its way. The answer is an Answer.
+// StartJobCommand starts a job. A rebind that cannot start now runs after the current job. It
+// produces a CommandResult.
 type StartJobCommand struct {
 	NowMillis   int64
 	System      string
 	Kind        JobKind
 	SinceMillis int64
-	Filter      string // valid
+	Filter      string // must be valid
 	Rate        uint64
 	DryRun      bool
 	By          string
-	Key         connectors.Key // the one record to look at; "" means all
+	Key         connectors.Key // the only record to read; "" means all
 }
 
-// RereadFeed says that a pact's feed is to be read again from its beginning. Nothing
-// is captured until it was read to its head. It must come between two
-// subscriptions: a slice of the one before would move the place in the feed.
+// RereadFeed resets a pact's feed cursor to the start. Nothing is captured until the feed is caught
+// up again. It must be sent between two subscriptions, because a batch from the old one would move
+// the cursor.
 type RereadFeed struct {
 	NowMillis int64
 	Pact      crdt.Pact
 }
 
-// SetJobStateCommand is a person's word to a job: JobPaused, JobRunning (go on), or
-// JobCanceled. A job that stands so already is no error. The answer is an Answer.
+// SetJobStateCommand pauses, resumes (JobRunning) or cancels a job. It is not an error if the job
+// is in that state already. It produces a CommandResult.
 type SetJobStateCommand struct {
 	NowMillis int64
 	System    string
 	State     JobState
 }
 
-// JobListed is the answer to a List.
+// JobListed is the result of a List.
 type JobListed struct {
 	NowMillis int64
 	System    string
@@ -299,11 +300,11 @@ type JobListed struct {
 	Items     []connectors.Item
 	Next      connectors.Cursor
 	More      bool
-	Fault     *Fault // nil: it succeeded
+	Fault     *Fault // nil on success
 }
 
-// List asks for Source.Scan from a cursor of a job's own, or with Job 0 of the
-// sweep's; answered by JobListed.
+// List requests Source.Scan for a job, or for the sweep if Job is 0. The driver answers with
+// JobListed.
 type List struct {
 	System string
 	Job    int64
@@ -316,7 +317,7 @@ func (e RereadFeed) now() int64         { return e.NowMillis }
 func (e JobListed) now() int64          { return e.NowMillis }
 func (List) effect()                    {}
 
-// Codes of refusals of a word on jobs.
+// Codes of refusals of job commands.
 const (
 	refusedSystem     = "job.system"
 	refusedJobRunning = "job.running"
@@ -324,7 +325,7 @@ const (
 	refusedJobEnded   = "job.ended"
 )
 
-// JobRunningRefusal refuses a job in a system that has an open one.
+// JobRunningRefusal returns the refusal for starting a job in a system that has an open one.
 func JobRunningRefusal() Refusal {
 	return Refusal{Code: refusedJobRunning, Message: "the system has a job that did not end"}
 }
@@ -370,14 +371,14 @@ func (s *step) handleStartJob(e StartJobCommand) error {
 func (s *step) handleRereadFeed(e RereadFeed) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch == 0 || f.Reseed.Active {
-		return err // it begins at the beginning anyway
+		return err // the cursor is at the start already
 	}
 	f.Offset, f.CaughtUp = 0, false
 	return inbox.PutFeed(s.tx, e.Pact, f)
 }
 
-// countJobItems counts the reads of an older job that are under way, and reports
-// whether any of its records was not asked for yet.
+// countJobItems counts a job's reads in flight. It stops at the first item whose read has not
+// started, and then reports waiting.
 func (s *step) countJobItems(system string) (inFlight uint64, waiting bool, err error) {
 	err = s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(_, b []byte) error {
 		q, err := decodeJobItem(b)

@@ -10,18 +10,17 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// jobPageSize bounds what one step puts on a job's list, or takes off it.
+// jobPageSize limits the items that one step adds to or removes from a job's queue.
 const jobPageSize = 256
 
-// maxFailingScanned bounds the records that fail, and are passed over in search of one that
-// does not.
+// maxFailingScanned limits the failing items that nextJobItem skips in search of a better one.
 const maxFailingScanned = 64
 
-// rebindDelayMillis is how long a job that ended can be seen before a rebind follows it.
+// rebindDelayMillis is how long a finished job stays visible before a pending rebind replaces it.
 const rebindDelayMillis = 5000
 
-// advanceJob lets the job of a system go on. It comes after all live work that is due:
-// an edit never waits behind a job for longer than the reads under way take.
+// advanceJob continues the job of a system. It runs after all due live work has started, so an edit
+// waits only for the job's reads in flight.
 func (s *step) advanceJob(system string) error {
 	j, ok, err := JobOf(s.tx, system)
 	if err != nil || !ok {
@@ -46,7 +45,7 @@ func (s *step) advanceJob(system string) error {
 	return errors.Join(s.saveJob(system, &j), s.startPendingRebind(system, &j))
 }
 
-// startPendingRebind begins the rebind that waits for the end of a job.
+// startPendingRebind starts the rebind that waits for j, once j has ended.
 func (s *step) startPendingRebind(system string, j *Job) error {
 	if !j.RebindPending || j.Open() {
 		return nil
@@ -62,7 +61,7 @@ func (s *step) startPendingRebind(system string, j *Job) error {
 	return s.saveJob(system, &Job{Kind: JobRebind, State: JobRunning, StartedMillis: s.now, RunMillis: s.now})
 }
 
-// restartJobClock ends a time in which a job could not run, and which says nothing of its rate.
+// restartJobClock excludes the time since RunMillis, in which the job could not run, from its rate.
 func (s *step) restartJobClock(system string) error {
 	j, _, err := JobOf(s.tx, system)
 	if err != nil || !j.Open() {
@@ -72,8 +71,8 @@ func (s *step) restartJobClock(system string) error {
 	return s.saveJob(system, &j)
 }
 
-// clearCanceledJob is all that a job does in a paused system: the next one need not wait
-// for the end of the pause to be started.
+// clearCanceledJob clears the queue of a canceled job. It runs even in a paused system, so that the
+// next job can be started during the pause.
 func (s *step) clearCanceledJob(system string) error {
 	j, _, err := JobOf(s.tx, system)
 	if err != nil || j.State != JobCanceled {
@@ -82,7 +81,7 @@ func (s *step) clearCanceledJob(system string) error {
 	return s.clearJobItems(system)
 }
 
-// clearJobItems takes off the list what a cancelled job did not ask for.
+// clearJobItems removes one page of items whose reads have not started.
 func (s *step) clearJobItems(system string) error {
 	var keys [][]byte
 	err := s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(key, b []byte) error {
@@ -102,7 +101,7 @@ func (s *step) clearJobItems(system string) error {
 	return err
 }
 
-// fillJobQueue puts more records on a job's list.
+// fillJobQueue requests or adds the next page of a job's records.
 func (s *step) fillJobQueue(system string, j *Job) error {
 	if j.TotalFinal || j.listing || s.isJobWaiting(j) && j.WaitReason != waitReasonRate {
 		return nil
@@ -154,7 +153,7 @@ func (s *step) addJobItem(system string, j *Job, key connectors.Key) error {
 	return s.tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{}))
 }
 
-// handleJobListed takes a page of a job's own listing in.
+// handleJobListed handles a page of the listing of a job or sweep.
 func (s *step) handleJobListed(e JobListed) error {
 	if e.Job == 0 {
 		return s.handleSweepPage(e)
@@ -188,14 +187,14 @@ func (s *step) handleJobListed(e JobListed) error {
 	return s.saveJob(e.System, &j)
 }
 
-// waitReasonRate is what a job waits for between two records.
+// waitReasonRate is the WaitReason of a job that waits because of its Rate.
 const waitReasonRate = "job.rate"
 
-// maxJobWait bounds how long a job waits for its system at a time: quotas are daily at most.
+// maxJobWait limits one wait for the system. Quotas reset at least daily.
 const maxJobWait = 24 * time.Hour
 
-// isJobWaiting reports whether a job has to wait. A wait that is longer than any of its kind
-// began by a clock that has stepped back since, and is over.
+// isJobWaiting reports whether a job has to wait. An impossibly long wait means that the clock went
+// back, and is ignored.
 func (s *step) isJobWaiting(j *Job) bool {
 	longest := maxJobWait
 	if j.WaitReason == waitReasonRate {
@@ -204,7 +203,7 @@ func (s *step) isJobWaiting(j *Job) bool {
 	return j.WaitUntilMillis > s.now && j.WaitUntilMillis <= s.now+longest.Milliseconds()
 }
 
-// backOffJob makes a job wait for its system.
+// backOffJob makes a job wait after a failed call.
 func (s *step) backOffJob(j *Job, f *Fault) {
 	j.WaitReason = "system." + string(f.Class)
 	j.WaitUntilMillis = s.now + min(max(s.cfg.backoffMin(), f.RetryAfter), maxJobWait).Milliseconds()
@@ -213,8 +212,8 @@ func (s *step) backOffJob(j *Job, f *Fault) {
 	}
 }
 
-// startJobReads asks for records of the list, as far as limits allow, and ends the job
-// when nothing is left.
+// startJobReads starts reads for queued items as far as the limits allow, and ends the job when
+// none is left.
 func (s *step) startJobReads(system string, j *Job) error {
 	for {
 		if s.isJobWaiting(j) {
@@ -237,22 +236,22 @@ func (s *step) startJobReads(system string, j *Job) error {
 			return err
 		}
 		if inFlight >= max(s.cfg.window(system, callRead)/2, 1) || st.InFlight >= s.cfg.capacity(system) {
-			return nil // an answer will come, and with it the next turn
+			return nil // the next result advances the job
 		}
-		if inFlight == 0 && j.Count.Done() == 0 { // it may have waited for the feed
+		if inFlight == 0 && j.Count.Done() == 0 { // exclude any wait for the feed from the rate
 			j.RunMillis = s.now
 		}
 		if err := s.startJobRead(system, j, key); err != nil {
 			return err
 		}
 		if j.Rate > 0 {
-			j.WaitReason, j.WaitUntilMillis = waitReasonRate, s.now+int64(999/j.Rate)+1 // rounded up: it is a limit
+			j.WaitReason, j.WaitUntilMillis = waitReasonRate, s.now+int64(999/j.Rate)+1 // round up to stay within the rate
 		}
 	}
 }
 
-// nextJobItem returns the first record that was not asked for, of those that failed
-// least often, and how many are under way.
+// nextJobItem returns the first unstarted item among those with the fewest failures, and the number
+// of reads in flight before it.
 func (s *step) nextJobItem(system string) (key connectors.Key, waiting bool, inFlight int, err error) {
 	var fewest uint64
 	seen := 0
@@ -280,7 +279,7 @@ func (s *step) nextJobItem(system string) (key connectors.Key, waiting bool, inF
 	return key, waiting, inFlight, err
 }
 
-// startJobRead asks for one record, or waits with whoever asked for it already.
+// startJobRead starts the read of one item, or joins a read that is queued already.
 func (s *step) startJobRead(system string, j *Job, key connectors.Key) error {
 	it := keyItem(key)
 	_, queued, err := s.loadWork(system, it)
@@ -306,8 +305,8 @@ func (s *step) startJobRead(system string, j *Job, key connectors.Key) error {
 	return errors.Join(err, s.tx.Set(jobItemKey(system, key), encodeJobItem(q)))
 }
 
-// finishJobRead counts a record that was read, if a job waits for it. taken reports
-// that there is nothing more to do with it.
+// finishJobRead processes and counts a record that a job is waiting for. It reports whether the
+// caller has nothing left to do with the record.
 func (s *step) finishJobRead(e *Observed) (handled bool, err error) {
 	q, ok, err := s.loadJobItem(e.System, e.Record.Key)
 	if err != nil || !ok || !q.issued {
@@ -345,7 +344,8 @@ func (s *step) finishJobRead(e *Observed) (handled bool, err error) {
 	return handled, s.saveJob(e.System, &j)
 }
 
-// ingestForJob takes a record in for a job; chosen says that it may be of the past.
+// ingestForJob syncs a record for a job. If chosen is set, the record may be shared even if it is
+// older than System.BackfillBefore.
 func (s *step) ingestForJob(e *Observed, chosen bool) (ingestOutcome, error) {
 	if chosen {
 		if err := s.selectForBackfill(e.System, &e.Record); err != nil {
@@ -355,7 +355,7 @@ func (s *step) ingestForJob(e *Observed, chosen bool) (ingestOutcome, error) {
 	return s.ingestAndReport(e.System, &e.Record, e.ClockAhead)
 }
 
-// isExcludedByJob reports whether since or filter keep a record out that is not linked.
+// isExcludedByJob reports whether the job's SinceMillis or Filter excludes an unlinked record.
 func (s *step) isExcludedByJob(e *Observed, j *Job) (bool, error) {
 	_, linked, err := s.recordByKey(e.System, e.Record.Key)
 	if err != nil || linked {
@@ -372,8 +372,8 @@ func (s *step) isExcludedByJob(e *Observed, j *Job) (bool, error) {
 	return problem != nil || !passes, nil
 }
 
-// failJobRead takes in that a record could not be read, if a job waits for it. own
-// reports that nobody else asked.
+// failJobRead handles a failed read that a job is waiting for. It reports whether the failure
+// concerns only the job, so that the caller need not retry.
 func (s *step) failJobRead(e *ReadFailed) (jobOnly bool, err error) {
 	q, ok, err := s.loadJobItem(e.System, e.Key)
 	if err != nil || !ok || !q.issued {
@@ -391,7 +391,7 @@ func (s *step) failJobRead(e *ReadFailed) (jobOnly bool, err error) {
 	if q.failures == 0 || class == connectors.ClassThrottled {
 		q.failedMillis = s.now
 	}
-	// A record that fails for long, in a system that can be listed, fails by itself.
+	// If a record keeps failing while listings succeed, the fault is specific to that record.
 	permanent := e.oversize || q.failures >= maxUnlinkedReads && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
 	if class == connectors.ClassNotFound || class == connectors.ClassDenied || permanent || !j.Open() {
 		if j.Open() {
@@ -408,8 +408,8 @@ func (s *step) failJobRead(e *ReadFailed) (jobOnly bool, err error) {
 	return jobOnly, errors.Join(err, s.saveJob(e.System, &j))
 }
 
-// shareJobRead notes that the Read of a record comes back for other reasons: what it
-// shows next is taken in.
+// shareJobRead records that a job's read is now also needed for live work, so its result must be
+// synced.
 func (s *step) shareJobRead(system string, key connectors.Key) error {
 	q, ok, err := s.loadJobItem(system, key)
 	if err != nil || !ok || !q.jobOnly {
@@ -419,8 +419,8 @@ func (s *step) shareJobRead(system string, key connectors.Key) error {
 	return s.tx.Set(jobItemKey(system, key), encodeJobItem(q))
 }
 
-// requeueJobReads puts what a job had under way back on its list. A read that nobody
-// else asked for is forgotten: a dry run must not take it in.
+// requeueJobReads requeues the reads that a job had in flight before a restart. Reads that only the
+// job needed leave the work queue, because a dry run must not sync them.
 func (s *step) requeueJobReads(system string) error {
 	j, ok, err := JobOf(s.tx, system)
 	if err != nil || !ok {

@@ -8,18 +8,18 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// journalPruneMax bounds the lines' rows that one Woken forgets.
+// journalPruneMax limits the journal rows that one Woken deletes.
 const journalPruneMax = 2048
 
-// recordLines is lines of one record, in the order in which they happened.
+// recordLines holds the journal lines of one record, in order.
 type recordLines struct {
 	pact   crdt.Pact
 	record crdt.RecordID
 	lines  []journal.Line
 }
 
-// addJournalLine notes what happens to a record. flush stores it; a step that fails or is a
-// preview leaves nothing.
+// addJournalLine buffers a journal line until flushJournal. A failed step or a dry run stores no
+// lines.
 func (s *step) addJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 	if name == "" || record.IsZero() {
 		return
@@ -33,14 +33,14 @@ func (s *step) addJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Li
 	s.lines = append(s.lines, recordLines{name, record, []journal.Line{l}})
 }
 
-// journalField notes what one field of a record shows.
+// journalField adds a journal line about one field of the record.
 func (v *recordCtx) journalField(s *step, f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
 	s.addJournalLine(v.pact.Name, v.shadow.ID, journal.Line{
 		Kind: kind, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
 	})
 }
 
-// journalWrite notes what becomes of a write.
+// journalWrite adds journal lines about the progress of a write.
 func (s *step) journalWrite(system string, in *intent, kind journal.Kind, fault *Fault) {
 	sys, ok := s.cfg.Systems[system]
 	if !ok {
@@ -67,7 +67,7 @@ func (s *step) journalWrite(system string, in *intent, kind journal.Kind, fault 
 	}
 }
 
-// journalCalls notes the requests of a write, where the driver knows them.
+// journalCalls adds a journal line with the API requests of a write, if the driver reported them.
 func (s *step) journalCalls(e *Written, in *intent) {
 	if e.Calls == "" {
 		return
@@ -79,8 +79,7 @@ func (s *step) journalCalls(e *Written, in *intent) {
 	s.addJournalLine(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
 }
 
-// pactFieldOfLocal returns the pact's field of a write that writes a local field; "" if
-// none does.
+// pactFieldOfLocal returns the pact's field for which a write sets the given local field, or "".
 func (s *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
 	for _, f := range sortedFields(in.Fields) {
 		if _, ok := in.Fields[f].Writes[local]; ok && local != "" {
@@ -90,8 +89,8 @@ func (s *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
 	return ""
 }
 
-// journalReceived notes a version that the feed shows for the first time. What it
-// shows before it was read to its head is the past, which the hub's history tells.
+// journalReceived adds a journal line for a new version in the feed. It is not called before the
+// feed has first caught up; the hub's history covers those versions.
 func (s *step) journalReceived(r *crdt.Register) {
 	key, system := r.Op.Key, ""
 	if _, of, ok := key.Field.LinkOf(); ok {
@@ -110,7 +109,7 @@ func (s *step) journalReceived(r *crdt.Register) {
 		return
 	}
 	if r.Op.Author.Site == s.cfg.Site && r.Op.Author.Agent == s.cfg.Agent {
-		return // it was noted when it was said
+		return // journaled when it was emitted
 	}
 	if site, of, link := key.Field.LinkOf(); link && isNullLink(r) {
 		s.addJournalLine(key.Pact, key.Record, journal.Line{
@@ -127,7 +126,7 @@ func (s *step) journalReceived(r *crdt.Register) {
 	})
 }
 
-// journalHold notes that a hold opens or closes.
+// journalHold adds a journal line for the opening or closing of a hold.
 func (s *step) journalHold(kind journal.Kind, h *Hold) {
 	sys, ok := s.cfg.Systems[h.System]
 	if !ok {
@@ -151,7 +150,7 @@ func (s *step) flushJournal() error {
 	return nil
 }
 
-// handleWoken does what only time asks for.
+// handleWoken does the periodic work.
 func (s *step) handleWoken() error {
 	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
 		if err := s.advanceSweep(system); err != nil {

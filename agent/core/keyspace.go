@@ -43,8 +43,8 @@ func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
 	return false, nil
 }
 
-// sameNaturalKey reports whether the pact has a natural key and the record shows the
-// same one as its shadow.
+// sameNaturalKey reports whether the pact has a natural key and the record has the same one as its
+// shadow.
 func sameNaturalKey(v *recordCtx) bool {
 	return len(v.pact.Key) > 0 && !slices.ContainsFunc(v.pact.Key, func(f crdt.Field) bool {
 		observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
@@ -73,9 +73,9 @@ func (s *step) unlinkReusedKey(system string, key connectors.Key, id crdt.Record
 	return errors.Join(err, s.enqueueNow(system, recordItem(other)))
 }
 
-// forgetRecreatedFields drops the shadow of each field whose local field was added to
-// the system since the record was last read. The field is then compared as at a first
-// meeting, so a column that is dropped and added again clears nothing elsewhere.
+// forgetRecreatedFields drops the shadow of each field whose local field was added to the system
+// since the record was last read. The field then goes through initial sync, so a column that is
+// dropped and added again clears nothing elsewhere.
 func (s *step) forgetRecreatedFields(v *recordCtx) error {
 	known, newest := v.shadow.FieldSerial, 0
 	for _, serial := range v.rec.FieldSerials { // in any order

@@ -20,7 +20,7 @@ const duplicateVersion = 1
 type duplicate struct {
 	// Create is the write that made it.
 	Create *intent
-	// CreatedMillis tells it from a later record with the same key.
+	// CreatedMillis distinguishes it from a later record with the same key.
 	CreatedMillis int64
 	// Deleted is set once the agent has deleted it. It is not deleted a second time.
 	Deleted bool
@@ -240,7 +240,7 @@ func (in *intent) deletesDuplicate() bool {
 	return in.Kind == connectors.WriteDelete && !in.appliesDelete()
 }
 
-// handleDuplicateDeleted takes in the result of a write that removeDuplicate opened.
+// handleDuplicateDeleted handles the result of a write that removeDuplicate started.
 func (s *step) handleDuplicateDeleted(e Written, in *intent) error {
 	if err := errors.Join(s.deleteIntent(e.System, in), s.invalidateRead(e.System, in.Key)); err != nil {
 		return err

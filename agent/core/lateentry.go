@@ -33,16 +33,16 @@ func (v *recordCtx) addedEarlier(in *intent, c *connectors.Entry) bool {
 	return late != nil && v.entryMatches(in.Collection, c, &late.Entry) && !v.entryMatches(in.Collection, c, &in.Entry)
 }
 
-// captureLateEntry handles an untied entry that an unconfirmed write added, and reports
-// whether c is one. It becomes the copy of its child record, or a duplicate if there is a copy
-// already. in is the open write of the record, or nil.
+// captureLateEntry handles an unlinked entry that an unconfirmed write added, and reports whether c
+// is one. It becomes the copy of its child record, or a duplicate if there is a copy already. in is
+// the open write of the record, or nil.
 func (s *step) captureLateEntry(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry) (bool, error) {
 	late := v.findLateAdd(l.rule.Collection(), c)
 	if late == nil {
 		return false, nil
 	}
 	if in != nil && in.Child == late.Child {
-		return true, nil // decided once that write is settled
+		return true, nil // decided once that write is confirmed
 	}
 	if err := s.dropUnconfirmed(v, late); err != nil {
 		return false, err
@@ -57,7 +57,7 @@ func (s *step) captureLateEntry(v *recordCtx, l *collectionCtx, in *intent, c *c
 	return true, s.markDuplicateEntry(v, l, c)
 }
 
-// markDuplicateEntry ties c to a child record that no pact has, so that it is never exported.
+// markDuplicateEntry links c to a child record that no pact has, so that it is never exported.
 func (s *step) markDuplicateEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) error {
 	link := shadow.EntryLink{
 		Collection: l.rule.Collection(), Key: c.Key, Child: s.childIDOf(v, l, c), Duplicate: true,
@@ -68,9 +68,10 @@ func (s *step) markDuplicateEntry(v *recordCtx, l *collectionCtx, c *connectors.
 	return s.putEntryLink(v, &link)
 }
 
-// holdPossibleCopy keeps a new entry of the agent's account from being exported if a write
-// of the agent may have added it: the log has an ambiguous write whose content the system may
-// have rewritten, or the entry repeats the copy of an entry from another site.
+// holdPossibleCopy keeps a new entry of the agent's account from being exported if a write of the
+// agent may have added it: the collection has an ambiguous write whose content the system may have
+// rewritten, or the entry repeats the copy of an entry from another site. It reports whether c is
+// held.
 func (s *step) holdPossibleCopy(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry) (held bool, err error) {
 	if !c.Author.Self {
 		return false, nil

@@ -18,7 +18,7 @@ func (v *recordCtx) equivalent(f crdt.Field, a, b tuple) bool {
 	return equalNormalized(a, b, slices.Collect(maps.Keys(a))) || v.sameRichText(f, a, b)
 }
 
-// writerOf returns the update among writes that sets f to shown, or nil. An exact match is
+// writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
 func (v *recordCtx) writerOf(f crdt.Field, observed tuple, writes ...*intent) (match *intent) {
 	for _, in := range writes {
@@ -53,9 +53,9 @@ func (v *recordCtx) unconfirmedUpdate(f crdt.Field) *intent {
 	return nil
 }
 
-// conditionFails reports whether the system would now reject an unconfirmed update because of
-// its Write.IfRevision. With a history the update is kept, because a system may check the
-// revision long before it commits, and the history tells a late write from an edit.
+// conditionFails reports whether the system would now reject an unconfirmed update because of its
+// Write.IfRevision. With a history the update is kept, because a system may check the revision long
+// before it commits, and the history distinguishes a late write from an edit.
 func (v *recordCtx) conditionFails(late *intent) bool {
 	c := &v.sys.Capabilities
 	return late.Kind == connectors.WriteUpdate && c.Conditional && !c.History &&
@@ -94,8 +94,8 @@ func (s *step) saveUnconfirmedUpdate(v *recordCtx, in *intent, except []crdt.Fie
 	return s.saveUnconfirmed(v.system, &late)
 }
 
-// detectLateUpdates looks for the effects of unconfirmed updates. It runs before the open
-// write in, which may be nil, is settled, and removes the fields that it decides from in.
+// detectLateUpdates looks for the effects of unconfirmed updates. It runs before the open write in,
+// which may be nil, is confirmed, and removes the fields that it decides from in.
 func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
 	if in != nil && in.awaitsDriver() {
 		return nil
@@ -221,7 +221,7 @@ func (s *step) captureLateByValue(v *recordCtx, in *intent, f crdt.Field) (bool,
 // Any other value could also be a user's choice, and is held.
 func (s *step) captureLateValue(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
 	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.shadow.Fields[f].Observed == nil {
-		return false, nil // Shown is nil after the hold was released
+		return false, nil // Observed is nil after the hold was released
 	}
 	late := v.writerOf(f, observed, v.unconfirmed...)
 	if late == nil {
