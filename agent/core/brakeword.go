@@ -154,7 +154,7 @@ func (s *step) handleResolveBrake(e ResolveBrakeCommand) error {
 		if e.Discard {
 			err = s.resolveHold(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
 		} else {
-			err = s.handleReleased(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
+			err = s.handleReleaseHold(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
 		}
 		if err != nil {
 			return err

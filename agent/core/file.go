@@ -87,7 +87,7 @@ func (e AttachmentFetched) now() int64 { return e.NowMillis }
 func transferQueue(system string) string { return system + "\x00files" }
 
 func readFileItem(key connectors.Key, attachment string) workItem {
-	return workItem{itemHashFile, string(pack.Key(0, string(key), attachment))}
+	return workItem{itemReadFile, string(pack.Key(0, string(key), attachment))}
 }
 
 func fetchFileItem(parent, child crdt.RecordID) workItem {
@@ -249,7 +249,7 @@ func (s *step) startTransfer(system string, rule CollectionRule, it workItem) er
 
 // transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
 func (s *step) transferEffect(system string, rule CollectionRule, it workItem) (Effect, error) {
-	if it.kind == itemHashFile {
+	if it.kind == itemReadFile {
 		parts, err := pack.Parts([]byte(it.name), 2)
 		if err != nil {
 			return nil, err

@@ -9,14 +9,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Of one agent one copy works. Whoever opens a store takes a new incarnation, and
-// once it has read what the hub has it says so in a register of each pact: the lease.
-// A copy that had said so before, and meets a newer incarnation there, at a greeting,
-// or in a refusal, is superseded: it does nothing any more until a person says so.
-// No copy yields to an older incarnation.
+// Only one copy of an agent may run. Opening a store starts a new incarnation, which, once it has
+// caught up with the feed, writes a lease register in each pact. A copy that has taken a lease and
+// then sees a newer incarnation (in the lease, a handshake or a refusal) is superseded: it stops
+// until an operator makes it take over. A copy never yields to an older incarnation.
 
-// SupersededBy returns the incarnation of the copy that has taken over, 0 if this one
-// works.
+// SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is
+// active.
 func SupersededBy(tx store.Tx) (uint64, error) {
 	b, ok, err := tx.Get(pack.Key(tableIdentity))
 	if err != nil || !ok {
@@ -32,7 +31,8 @@ func (s *step) leaseKey(name crdt.Pact) crdt.Key {
 	}
 }
 
-// acquireLease says that this copy works, unless it did.
+// acquireLease emits the lease of a pact once the feed has caught up, unless this copy already
+// holds it.
 func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 	systems := s.systemsOf(name)
 	if !f.CaughtUp || f.Reseed.Active || s.self.Superseded != 0 || s.self.LeaseRefused == s.self.Incarnation || s.cfg.Pacts[name] == nil || len(systems) == 0 {
@@ -53,13 +53,13 @@ func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 	return s.saveIdentity()
 }
 
-// ownsLease reports whether this copy has said r.
+// ownsLease reports whether this copy wrote the lease r.
 func (s *step) ownsLease(r *crdt.Register) bool {
 	by := r.Op.Author
 	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Leased || by == s.author()
 }
 
-// emitLease says the lease on the version r.
+// emitLease emits a lease op that replaces the version r.
 func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
 	base, err := s.shadowVersionOf(r)
 	if err != nil {
@@ -72,7 +72,7 @@ func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) 
 	return err
 }
 
-// receiveLease reads who works, as the feed shows it.
+// receiveLease handles a lease from the feed, which may show a newer incarnation of this agent.
 func (s *step) receiveLease(r *crdt.Register) error {
 	by := r.Op.Author
 	if by.Site != s.cfg.Site || by.Agent != s.cfg.Agent || by.Incarnation <= s.self.Incarnation {
@@ -81,19 +81,19 @@ func (s *step) receiveLease(r *crdt.Register) error {
 	if s.self.Leased != 0 {
 		return s.markSuperseded(by.Incarnation)
 	}
-	return s.renewIncarnation(by.Incarnation) // an older copy of the store, or an older life's clock
+	return s.renewIncarnation(by.Incarnation) // the store is stale, or an earlier run had a faster clock
 }
 
-// isSupersededBy reports whether ops that this copy never said, the newest by the incarnation
-// known, show that another one has taken over. At the first greeting of a life in a pact
-// they show an old store instead, though this copy may hold the lease of another pact.
+// isSupersededBy reports whether unknown ops of this agent, the newest from the incarnation known,
+// mean that another copy has taken over. At a pact's first handshake after a start they mean a
+// stale store instead, even if this copy holds the lease of another pact.
 func (s *step) isSupersededBy(known uint64, f *inbox.Feed) bool {
 	return s.self.Leased != 0 && f.HeadKnown() && known >= s.self.Incarnation
 }
 
-// hasClonedOps reports whether a slice has an op of this very incarnation that its outbox never
-// numbered: the machine was copied while it ran, or two copies drew the same chance.
-// Neither is the newer one then, and both may stop.
+// hasClonedOps reports whether a batch has an op of this incarnation that its outbox never
+// numbered: the machine was cloned while running, or two copies drew the same nonce. Neither copy
+// is newer, so both may stop.
 func (s *step) hasClonedOps(e *FeedBatch) (bool, error) {
 	self, newest := s.author(), crdt.Seq(0)
 	for i := range e.Entries {
@@ -108,14 +108,14 @@ func (s *step) hasClonedOps(e *FeedBatch) (bool, error) {
 	return st.Author != self || newest > st.Seq, err
 }
 
-// markSuperseded ends the work of this copy.
+// markSuperseded stops this copy.
 func (s *step) markSuperseded(by uint64) error {
 	s.self.Superseded = max(by, 1)
 	return s.saveIdentity()
 }
 
-// dropRefusedLease gives up a claim that the hub refused: whoever cannot say that it works
-// does so anyway, unless a clone has made the claim under the same name.
+// dropRefusedLease drops a lease op that the hub refused. The agent continues without a lease,
+// unless the refusal shows that a clone used the same op ID.
 func (s *step) dropRefusedLease(e outbox.Entry, reason string) error {
 	if reason == "seq.reused" && e.Op.Author == s.author() {
 		return s.markSuperseded(s.self.Incarnation)

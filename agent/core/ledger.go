@@ -7,26 +7,26 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Why a movement of a counter is not taken back.
+// Codes of refusals to undo a counter delta.
 const (
-	// RefusedAlreadyUndone: it was taken back already.
+	// RefusedAlreadyUndone means that the delta has been undone before.
 	RefusedAlreadyUndone = "undo.taken"
 	refusedForeignDelta  = "undo.foreign"
 	refusedUndoUnknown   = "undo.unsure"
 )
 
-// CounterLedger says which movements of one counter this agent may take back. An opposite
-// movement does not tell the pact what it is for, so that only one party may make it: the
-// agent that said the movement, while its journal has all that it said of the counter since.
+// CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite
+// delta that does not name the delta it cancels. To prevent a double undo, only the agent that
+// emitted a delta may undo it, and only while its journal has all its later deltas of that counter.
 type CounterLedger struct {
 	cfg                        *Config
 	emitted, undone, reversals map[crdt.OpID]bool
-	// gap is the newest incarnation whose last movement the journal lacks; 0 for none.
+	// gap is the newest incarnation whose last delta is missing from the journal, or 0.
 	gap uint64
 }
 
-// LoadCounterLedger reads the ledger of the counter that has this share. It is true once the feed
-// was read to its head. Errors are the store's.
+// LoadCounterLedger reads the ledger of the counter to which the register share belongs. The result
+// is reliable only after the feed has caught up. It returns only store errors.
 func LoadCounterLedger(tx store.Tx, cfg *Config, share crdt.Key) (*CounterLedger, error) {
 	l := &CounterLedger{cfg: cfg, emitted: map[crdt.OpID]bool{}, undone: map[crdt.OpID]bool{}, reversals: map[crdt.OpID]bool{}}
 	counter := visibleField(share.Field)
@@ -56,10 +56,10 @@ func (l *CounterLedger) isOwn(a crdt.Author) bool {
 	return a.Site == l.cfg.Site && a.Agent == l.cfg.Agent
 }
 
-// IsReversal reports whether a movement has taken another one back.
+// IsReversal reports whether op is a delta that undid another one.
 func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
 
-// CheckUndo says why a movement is not taken back; it is zero if it may be.
+// CheckUndo returns the reason why the delta op cannot be undone, or the zero Refusal if it can.
 func (l *CounterLedger) CheckUndo(op crdt.OpID) Refusal {
 	switch {
 	case !l.isOwn(op.Author):
@@ -72,7 +72,7 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) Refusal {
 	return Refusal{}
 }
 
-// checkDeltaUndo asks the ledger within the step that takes a movement back.
+// checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
 func (s *step) checkDeltaUndo(share crdt.Key, op crdt.OpID) (Refusal, error) {
 	if feed, err := inbox.GetFeed(s.tx, share.Pact); err != nil || !feed.CaughtUp {
 		return Refusal{Code: refusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err

@@ -16,37 +16,37 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// maxStepBytes bounds the entries that one step says: a record may come with
-// thousands, and a store's transaction is small. Only what the next step need not do
-// again counts, or that step would end at the same entry.
+// maxStepBytes limits how much one step writes for child entries, because a record may have
+// thousands and a transaction is small. Only work that the next step need not repeat is counted;
+// otherwise that step would stop at the same entry.
 const maxStepBytes = 256 << 10
 
-// opOverheadBytes is what the rows of one said entry take besides its text.
+// opOverheadBytes estimates the size of the rows of one emitted entry, without its text.
 const opOverheadBytes = 1 << 10
 
-// budgetExhausted reports whether the rest of a log is left to another step.
+// budgetExhausted reports whether the remaining entries must be left to a later step.
 func (s *step) budgetExhausted() bool { return s.usedBytes > maxStepBytes }
 
-// putEntryLink stores a tie that is new or changed, and counts the room that it takes.
+// putEntryLink stores a new or changed entry link and charges it to the step's budget.
 func (s *step) putEntryLink(v *recordCtx, link *shadow.EntryLink) error {
 	s.usedBytes += opOverheadBytes
 	return shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, link)
 }
 
-// collectionCtx is one log of a record before the agent's eyes.
+// collectionCtx holds one child collection of a freshly read record, with its entry links.
 type collectionCtx struct {
 	rule       CollectionRule
 	observed   []connectors.Entry
 	entryLinks map[string]shadow.EntryLink // by local key
-	position   int                         // in shown, of the entry that is being captured
-	searched   int                         // entryTime found no sent entry before this position
-	// Made when first needed:
-	candidates []entry                        // of the pact, which an untied entry may be
-	byContent  map[string][]*connectors.Entry // shown, by the digest of their content
+	position   int                         // index in observed of the entry being captured
+	searched   int                         // entryTime found no sent entry before this index
+	// Computed on first use:
+	candidates []entry                        // shared entries that an unlinked entry may match
+	byContent  map[string][]*connectors.Entry // observed entries by content digest
 }
 
-// captureCollections turns what people added to the logs of a record, changed or deleted
-// there into child records. in is the open write of the record, or nil.
+// captureCollections emits ops for the entries that users added, changed or deleted in a record's
+// child collections. in is the record's open intent, or nil.
 func (s *step) captureCollections(v *recordCtx, in *intent) error {
 	for _, rule := range v.sys.Binding.Collections() {
 		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
@@ -64,7 +64,7 @@ func (s *step) captureCollections(v *recordCtx, in *intent) error {
 		}
 		for i := range l.observed {
 			if s.budgetExhausted() {
-				return s.enqueueNow(v.system, keyItem(v.rec.Key)) // the rest in a transaction of its own
+				return s.enqueueNow(v.system, keyItem(v.rec.Key)) // continue in another transaction
 			}
 			l.position = i
 			if err := s.captureEntry(v, l, in, &l.observed[i]); err != nil {
@@ -93,7 +93,7 @@ func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	}
 	if c.Author.Self {
 		if in != nil && in.Kind == connectors.WriteAddEntry && in.Collection == l.rule.Collection() && v.mayBeAddedBy(in, c) {
-			return nil // it may be that write's, which its answer tells
+			return nil // the open write may have added it; its result decides
 		}
 		if late, err := s.captureLateEntry(v, l, in, c); err != nil || late {
 			return err
@@ -127,8 +127,8 @@ func (s *step) captureEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	return s.emitNewEntry(v, l, c, problem)
 }
 
-// captureLocalOnlyEntry looks at an untied entry that is not for others. A store that is lost may have
-// said it while it was.
+// captureLocalOnlyEntry handles an unlinked entry that the binding does not send. If a lost store
+// sent it while it was still public, it is linked again so that it can be withdrawn.
 func (s *step) captureLocalOnlyEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) error {
 	link := &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: s.childIDOf(v, l, c), AtMillis: millis(c.At), CreatedHere: true}
 	if _, emitted, err := s.loadEntry(v, l.rule, link.Child); err != nil || !emitted {
@@ -137,17 +137,18 @@ func (s *step) captureLocalOnlyEntry(v *recordCtx, l *collectionCtx, c *connecto
 	return errors.Join(s.putEntryLink(v, link), s.compareEntry(v, l, nil, c, link))
 }
 
-// childIDOf names the child record that an untied entry is to be.
+// childIDOf returns the ID of the child record for an unlinked entry.
 func (s *step) childIDOf(v *recordCtx, l *collectionCtx, c *connectors.Entry) crdt.RecordID {
 	name := c.Key
 	if _, reused := l.entryLinks[c.Key]; reused {
 		name += "\x00" + strconv.FormatInt(millis(c.At), 10)
 	}
-	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.shadow.Key), l.rule.Collection(), name) // the same after a merge
+	return s.entryID(v.system, cmp.Or(c.MergedFrom, v.shadow.Key), l.rule.Collection(), name) // stable across a local merge
 }
 
-// matchOwnEntry ties an entry by our own account to a known one of equal content, or that its
-// correlation key names, and that has no other key here: our write, whose memory was lost.
+// matchOwnEntry links an entry written by the agent's account to a shared entry that has no other
+// local key and matches by content or correlation key. Such an entry is a copy whose write the
+// store has forgotten. It reports whether it found a match.
 func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) (matched bool, err error) {
 	if l.candidates == nil {
 		if l.candidates, err = s.candidateEntries(v, l); err != nil {
@@ -170,7 +171,7 @@ func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry
 			continue
 		case !e.deleted && v.entryMatches(l.rule.Collection(), c, &input):
 			sourceDigest = digest(e.content)
-		case c.Correlation == e.child.String(), linked && link.Key == c.Key && !link.Gone, // changed or taken back since
+		case c.Correlation == e.child.String(), linked && link.Key == c.Key && !link.Gone, // changed or deleted since
 			slices.Contains(saved.copies, copyHash(c.Key, e.child)):
 		default:
 			if after, err := s.addedAfterDeletion(v, l, c, e); err != nil {
@@ -188,7 +189,7 @@ func (s *step) matchOwnEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry
 	return false, nil
 }
 
-// candidateEntries returns the pact's entries without those that stand firmly under a local key.
+// candidateEntries returns the shared entries, except those with a valid link to a local key.
 func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error) {
 	known, err := s.loadEntries(v, l.rule)
 	if err != nil {
@@ -209,7 +210,8 @@ func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error)
 	return loose, nil
 }
 
-// linkEntry notes that a local entry is a child record, and an image of what means.
+// linkEntry links a local entry to a child record. sourceDigest is the digest of the shared content
+// that the entry represents.
 func (s *step) linkEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, child crdt.RecordID, sourceDigest string) error {
 	return s.putEntryLink(v, &shadow.EntryLink{
 		Collection: l.rule.Collection(), Key: c.Key, Child: child, ObservedDigest: digest(entryContent(l.rule.Collection(), c)), SharedDigest: sourceDigest,
@@ -217,7 +219,7 @@ func (s *step) linkEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, ch
 	})
 }
 
-// emitNewEntry says one local entry, or holds it if the binding has a problem with it.
+// emitNewEntry emits a new local entry, or holds it if problem is set or the pact rejects it.
 func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry, problem *Problem) error {
 	rule := l.rule
 	field, ok := v.pact.Field(rule.Field())
@@ -244,7 +246,7 @@ func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry,
 	}
 	when := editTime{at: c.At, class: crdt.EvidenceHistory}
 	live := opSpec{key: key.Sibling(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, when: when, ahead: v.clockAhead}
-	if !existing.IsZero() { // said before by a newer copy of this store, perhaps half
+	if !existing.IsZero() { // emitted before the store was restored, perhaps only in part
 		if life, err := s.desiredRegister(live.key); err != nil {
 			return err
 		} else if life.IsZero() {
@@ -277,7 +279,7 @@ func (s *step) emitNewEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry,
 	return errors.Join(s.linkEntry(v, l, c, child, digest(content)), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// entryValue is the pact's value of a local entry.
+// entryValue returns the pact value of a local entry.
 func entryValue(v *recordCtx, field *pact.Field, c *connectors.Entry, content tuple, key time.Time) value.Value {
 	author := map[string]value.Value{"name": value.Text(c.Author.Name)}
 	if c.Author.Email != "" && slices.Contains(field.Share, "email") {
@@ -288,7 +290,7 @@ func entryValue(v *recordCtx, field *pact.Field, c *connectors.Entry, content tu
 	return value.Map(all)
 }
 
-// holdEntry parks one local entry; the others flow.
+// holdEntry holds one local entry. Other entries keep syncing.
 func (s *step) holdEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID, code, message string, quiet bool) error {
 	return s.openHold(Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.shadow.Key,

@@ -9,18 +9,17 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An entry of a log that is new or changed counts among the changes, as a field does. What a
-// record had when it was tied here came with it, and was counted as one create.
+// A new or changed child entry counts toward the change brakes, like a field. Entries that a record
+// had when it was linked are part of its create and do not count.
 
-// isAfterLink reports whether something was written after its record was tied to the local one;
-// atMillis is on this agent's clock.
+// isAfterLink reports whether atMillis, on the agent's clock, is after the record was linked.
 func (s *step) isAfterLink(v *recordCtx, atMillis int64) (bool, error) {
 	link, err := s.desiredRegister(v.key(crdt.LinkField(s.cfg.Site, v.system)))
 	return atMillis-s.self.AheadMillis > link.Op.Stamp.Millis(), err
 }
 
-// brakeNewEntry reports whether the brake holds a local entry that the pact does not have.
-// What it holds stays held when the record is tied anew.
+// brakeNewEntry applies the brake to a local entry that is not shared yet, and reports whether the
+// entry is held. A held entry stays held when the record is linked again.
 func (s *step) brakeNewEntry(v *recordCtx, rule CollectionRule, c *connectors.Entry, child crdt.RecordID) (bool, error) {
 	fresh, err := s.isAfterLink(v, millis(c.At)-v.clockAhead.Milliseconds())
 	if err != nil {
@@ -33,10 +32,11 @@ func (s *step) brakeNewEntry(v *recordCtx, rule CollectionRule, c *connectors.En
 	return h.Code == BrakeChangeOut.Code(), err
 }
 
-// brakeOutgoingEntry reports whether the brake holds a local entry that is new or changed.
+// brakeOutgoingEntry applies the brake to a new or changed local entry, and reports whether the
+// entry is held.
 func (s *step) brakeOutgoingEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (bool, error) {
 	if h, _, err := s.loadHold(v.system, child, rule.Field()); err != nil || h.Code == BrakeChangeOut.Code() {
-		return true, err // it takes no room in this step, so that those behind it have their turn
+		return true, err // already held; use no budget, so that later entries are reached
 	}
 	return s.applyBrake(BrakeChangeOut, Hold{
 		System: v.system, Record: child, Field: rule.Field(), Key: v.shadow.Key, Outgoing: true,
@@ -44,7 +44,8 @@ func (s *step) brakeOutgoingEntry(v *recordCtx, rule CollectionRule, child crdt.
 	})
 }
 
-// brakeIncomingEntry reports whether the brake holds a write of an entry from elsewhere.
+// brakeIncomingEntry applies the brake to the write of a remote entry, and reports whether the
+// write is held.
 func (s *step) brakeIncomingEntry(v *recordCtx, e *entry, kind connectors.WriteKind) (bool, error) {
 	if kind == connectors.WriteDeleteEntry {
 		return false, nil
@@ -60,7 +61,8 @@ func (s *step) brakeIncomingEntry(v *recordCtx, e *entry, kind connectors.WriteK
 	})
 }
 
-// moveEntryHolds takes the holds of entries along to a record's new key, until the step is full.
+// moveEntryHolds moves the holds of a record's entries to its new key, until the step's budget is
+// exhausted.
 func (s *step) moveEntryHolds(v *recordCtx) error {
 	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
 	if err != nil {
@@ -83,10 +85,10 @@ func (s *step) moveEntryHolds(v *recordCtx) error {
 	return nil
 }
 
-// moveUnsentEntryHolds is moveEntryHolds for entries that the pact lacks: their ids change with the key.
+// moveUnsentEntryHolds moves the holds of unshared entries, whose IDs depend on the record's key.
 func (s *step) moveUnsentEntryHolds(v *recordCtx, rule CollectionRule) error {
 	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
-	if err != nil || isReplacedRecord(v) { // its keys name other entries
+	if err != nil || isReplacedRecord(v) { // a recreated record's entry keys identify other entries
 		return err
 	}
 	l := &collectionCtx{rule: rule, observed: v.rec.Children[rule.Collection()], entryLinks: entryLinks}
@@ -101,7 +103,7 @@ func (s *step) moveUnsentEntryHolds(v *recordCtx, rule CollectionRule) error {
 	return nil
 }
 
-// moveHold moves one hold, if it is there, with what a person said of it.
+// moveHold moves one hold, if it exists, together with its resolution.
 func (s *step) moveHold(v *recordCtx, f crdt.Field, from, to crdt.RecordID) error {
 	h, held, err := s.loadHold(v.system, from, f)
 	if err != nil || !held || h.Key == v.rec.Key || s.budgetExhausted() {

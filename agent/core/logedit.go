@@ -13,36 +13,37 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Codes of holds of entries of logs.
+// Codes of the holds of child entries.
 const (
-	codeEntryInternal          = "comment.internal"  // this system cannot keep one so
-	codeTooComplex             = "value.too_complex" // its text exceeds the limits of conversion
-	codeEntryDeleteDenied      = "entry.kept"        // the pact does not let it be taken back
-	codeEntryCopyChanged       = "entry.copy"        // somebody changed or deleted our copy here
-	codeEntryUpdateUnsupported = "entry.amended"     // elsewhere; our copy cannot follow
-	codeEntryDeleteUnsupported = "entry.withdrawn"   // elsewhere; our copy cannot be deleted
+	codeEntryInternal          = "comment.internal"  // the system has no internal entries
+	codeTooComplex             = "value.too_complex" // the text exceeds the limits of conversion
+	codeEntryDeleteDenied      = "entry.kept"        // the pact does not allow deleting the entry
+	codeEntryCopyChanged       = "entry.copy"        // a user changed or deleted the local copy
+	codeEntryUpdateUnsupported = "entry.amended"     // the original changed, but the copy cannot be updated
+	codeEntryDeleteUnsupported = "entry.withdrawn"   // the original was deleted, but the copy cannot be
 )
 
-// An entry is its author's: what becomes of it travels from the place where it was
-// written, and from nowhere else. Copies follow.
+// An entry has a single writer: changes and deletes sync only from the system in which it was
+// created. Its copies in other systems follow it.
 
-// isLocalOriginal reports whether a child record was born of the entry that it is tied to.
+// isLocalOriginal reports whether the linked local entry is the original of its child record, as
+// opposed to a copy.
 func (s *step) isLocalOriginal(v *recordCtx, link *shadow.EntryLink) bool {
 	if link.AtMillis != 0 {
-		return link.CreatedHere // the id would take a copy for the lost original whose key it has
+		return link.CreatedHere // the ID check would mistake a copy for a lost original whose key it reuses
 	}
 	return link.CreatedHere || s.entryID(v.system, v.shadow.Key, link.Collection, link.Key) == link.Child
 }
 
-// compareEntry looks at an entry that is tied already.
+// compareEntry captures changes of an entry that is already linked.
 func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *connectors.Entry, link *shadow.EntryLink) error {
 	observed := digest(entryContent(link.Collection, c))
 	original, stale := s.isLocalOriginal(v, link), v.shadow.Generation == 0
 	if link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone && (!stale || !original) || in != nil && in.Child == link.Child {
-		return nil // or its open write settles it
+		return nil // unchanged, or left to the confirmation of its open write
 	}
 	if link.Gone && !original {
-		return nil // an old look at what we took back
+		return nil // a stale read of a copy that the agent deleted
 	}
 	e, ok, err := s.loadEntry(v, l.rule, link.Child)
 	if err != nil || !ok {
@@ -54,7 +55,7 @@ func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	}
 	input := entryInputOf(l.rule, &e)
 	if link.ObservedDigest != "" && !v.entryMatches(link.Collection, c, &input) {
-		if stale { // it may be our own update
+		if stale { // it may be the agent's own update
 			return s.linkEntry(v, l, c, link.Child, "")
 		}
 		if late, err := s.undoLateEntryUpdate(v, l.rule.Field(), c, link); err != nil || late {
@@ -69,8 +70,7 @@ func (s *step) compareEntry(v *recordCtx, l *collectionCtx, in *intent, c *conne
 	return errors.Join(s.putEntryLink(v, link), s.closeHold(v.system, link.Child, l.rule.Field()))
 }
 
-// captureEntryChange says what became of an entry that was written here; e is what the pact
-// has of it.
+// captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
 func (s *step) captureEntryChange(v *recordCtx, rule CollectionRule, c *connectors.Entry, e *entry, link *shadow.EntryLink) error {
 	sends, problem := rule.Sends(*c)
 	content := sharedEntryContent(rule, c)
@@ -78,7 +78,7 @@ func (s *step) captureEntryChange(v *recordCtx, rule CollectionRule, c *connecto
 	switch {
 	case problem != nil:
 		return s.holdEntry(v, rule, e.child, problem.Code, problem.Message, problem.Keep)
-	case !sends && !e.deleted: // it became internal, or the binding keeps such entries at home
+	case !sends && !e.deleted: // it became internal, or the binding no longer sends such entries
 		if done, err := s.emitEntryDelete(v, rule, e, BrakeDeleteOut, true); err != nil || !done {
 			return err
 		}
@@ -92,7 +92,8 @@ func (s *step) captureEntryChange(v *recordCtx, rule CollectionRule, c *connecto
 	return errors.Join(s.putEntryLink(v, link), s.closeHold(v.system, e.child, rule.Field()))
 }
 
-// emitEntryUpdate says the new content of an entry, and that it lives if it was taken back.
+// emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
+// reports false if the update is held or not permitted.
 func (s *step) emitEntryUpdate(v *recordCtx, rule CollectionRule, c *connectors.Entry, e *entry, content tuple, changed bool) (bool, error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok || !field.MayWrite(s.cfg.Site) {
@@ -135,8 +136,9 @@ func (s *step) emitEntryUpdate(v *recordCtx, rule CollectionRule, c *connectors.
 	return true, s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID)
 }
 
-// emitEntryRegister says a register of an entry that was written here, on the version was.
-// What another site put there nobody here had seen.
+// emitEntryRegister emits an op for a register of an original entry, replacing previous. A version
+// from another site is not used as the base, because no local user has seen it. It reports false if
+// the op is held.
 func (s *step) emitEntryRegister(v *recordCtx, previous *crdt.Register, val value.Value, when editTime) (bool, error) {
 	version, err := s.shadowVersionOf(previous)
 	if err != nil {
@@ -151,8 +153,8 @@ func (s *step) emitEntryRegister(v *recordCtx, previous *crdt.Register, val valu
 	return ok, err
 }
 
-// entryEditTime is when an entry was changed or deleted: as the system tells, or since
-// the record was read before.
+// entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
+// else an estimate since the previous read of the record.
 func entryEditTime(v *recordCtx, edited time.Time) editTime {
 	switch updated := millis(v.rec.Updated); {
 	case !edited.IsZero():
@@ -163,8 +165,8 @@ func entryEditTime(v *recordCtx, edited time.Time) editTime {
 	return editTime{class: crdt.EvidencePoll}
 }
 
-// emitEntryDelete tells the pact that an entry is no more, or is for nobody outside any
-// more; done is false while that is held.
+// emitEntryDelete emits the delete of an entry that was deleted locally or, if hidden is set,
+// became internal. done is false if the delete is held.
 func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brake BrakeKind, hidden bool) (done bool, err error) {
 	field, ok := v.pact.Field(rule.Field())
 	if !ok || !field.MayWrite(s.cfg.Site) || !field.Withdraw && !v.pact.MayDelete(s.cfg.Site) {
@@ -177,7 +179,7 @@ func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brak
 	if h, _, err := s.loadHold(v.system, e.child, rule.Field()); err != nil {
 		return false, err
 	} else if h.Code == BrakeRestored.Code() && !hidden {
-		brake = BrakeRestored // only a person lets go of it
+		brake = BrakeRestored // only an operator can release this hold
 	}
 	if stopped, err := s.applyBrake(brake, Hold{
 		System: v.system, Record: e.child, Field: rule.Field(), Key: v.shadow.Key, Outgoing: true, Version: e.version,
@@ -205,7 +207,7 @@ func (s *step) emitEntryDelete(v *recordCtx, rule CollectionRule, e *entry, brak
 	return true, s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID)
 }
 
-// captureMissingEntries looks at what a log showed before and does not show any more.
+// captureMissingEntries handles linked entries that are no longer in their collection.
 func (s *step) captureMissingEntries(v *recordCtx, l *collectionCtx, in *intent) error {
 	if collection := l.rule.Collection(); len(l.entryLinks) == 0 || !v.sys.Capabilities.Collections[collection].Complete || slices.Contains(v.rec.Partial, collection) {
 		return nil
@@ -227,10 +229,10 @@ func (s *step) captureMissingEntries(v *recordCtx, l *collectionCtx, in *intent)
 	}
 	brake := BrakeDeleteOut
 	if known > 1 && len(missing) == known {
-		brake = BrakeRestored // nobody deletes a whole log: the account may have lost the right to see it
+		brake = BrakeRestored // users rarely delete every entry; the account may have lost read access
 	}
 	for i := range missing {
-		if s.budgetExhausted() && i < len(missing)-1 { // one that is left alone would not look like a whole log
+		if s.budgetExhausted() && i < len(missing)-1 { // a single remaining entry would escape the check above
 			return s.enqueueNow(v.system, keyItem(v.rec.Key))
 		}
 		if err := s.captureMissingEntry(v, l, &missing[i], brake); err != nil {
@@ -240,8 +242,8 @@ func (s *step) captureMissingEntries(v *recordCtx, l *collectionCtx, in *intent)
 	return nil
 }
 
-// captureMissingEntry believes that an entry was deleted when a read of the whole log does not
-// have it that began a staleness bound after the first such read.
+// captureMissingEntry treats an entry as deleted once it is missing from two complete reads that
+// started at least the system's staleness bound apart.
 func (s *step) captureMissingEntry(v *recordCtx, l *collectionCtx, link *shadow.EntryLink, brake BrakeKind) error {
 	if link.MissingMillis == 0 || link.MissingMillis > s.now {
 		link.MissingMillis = s.now
@@ -273,7 +275,7 @@ func (s *step) captureMissingEntry(v *recordCtx, l *collectionCtx, link *shadow.
 			}
 		}
 		err = s.closeHold(v.system, link.Child, l.rule.Field())
-	case e.deleted: // a person did what the system does not let us do
+	case e.deleted: // a user deleted the copy that the agent could not
 		s.usedBytes += opOverheadBytes
 		return errors.Join(shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, link), s.closeHold(v.system, link.Child, ""))
 	default:

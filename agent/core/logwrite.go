@@ -9,10 +9,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// reconcileCollections makes the logs of a record show what others wrote: the oldest entry
-// first, one write under way per record.
+// reconcileCollections writes remote entries to a record's child collections, oldest first. It
+// starts at most one write.
 func (s *step) reconcileCollections(v *recordCtx) error {
-	if s.budgetExhausted() { // what capture has not reached would seem to be missing
+	if s.budgetExhausted() { // entries that capture has not reached would look missing
 		return s.enqueueNow(v.system, keyItem(v.rec.Key))
 	}
 	for _, rule := range v.sys.Binding.Collections() {
@@ -27,7 +27,7 @@ func (s *step) reconcileCollections(v *recordCtx) error {
 			if last, err := s.reconcileEntry(v, rule, &known[i]); err != nil || last {
 				return err
 			}
-			if s.budgetExhausted() { // the rest in a transaction of its own
+			if s.budgetExhausted() { // continue in another transaction
 				return s.enqueueNow(v.system, keyItem(v.rec.Key))
 			}
 		}
@@ -35,8 +35,8 @@ func (s *step) reconcileCollections(v *recordCtx) error {
 	return nil
 }
 
-// reconcileEntry opens the write that one entry needs, if any; last says that no other
-// entry has its turn in this step.
+// reconcileEntry starts the write that one entry needs, if any. last means that no further entry
+// may be processed in this step.
 func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last bool, err error) {
 	link, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, e.child)
 	if err != nil {
@@ -55,9 +55,9 @@ func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last
 		observed := v.rec.Children[rule.Collection()]
 		at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == link.Key })
 		if link.Key == "" || link.Gone || link.ObservedDigest == "" || at < 0 || s.isLocalOriginal(v, &link) {
-			return false, nil // nothing to write to, or not ours
+			return false, nil // no copy to write to, or the entry is the original
 		}
-		w.Entry.Key, w.Entry.Internal = link.Key, w.Entry.Internal || observed[at].Internal // who made it so here had his reasons
+		w.Entry.Key, w.Entry.Internal = link.Key, w.Entry.Internal || observed[at].Internal // a copy that a user made internal stays internal
 		switch {
 		case e.deleted:
 			w.Kind = connectors.WriteDeleteEntry
@@ -88,14 +88,14 @@ func (s *step) reconcileEntry(v *recordCtx, rule CollectionRule, e *entry) (last
 	return true, s.startWrite(v.system, in, w)
 }
 
-// holdUnwritableEntry holds a write to a log that the system cannot do, and reports whether
-// it waits. What came of a newer version is asked again.
+// holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
+// write is held. A hold on an older version of the entry is evaluated again.
 func (s *step) holdUnwritableEntry(v *recordCtx, rule CollectionRule, e *entry, w *connectors.Write) (bool, error) {
 	if h, held, err := s.loadHold(v.system, e.child, ""); err != nil || held && h.Version == e.version {
 		return held, err
 	}
 	if _, held, err := s.loadHold(v.system, e.child, rule.Field()); err != nil || held && w.Kind == connectors.WriteUpdateEntry {
-		return held, err // somebody changed our copy: nothing runs over that
+		return held, err // never overwrite a copy that a user changed
 	}
 	h := Hold{System: v.system, Record: e.child, Key: v.shadow.Key, Version: e.version}
 	c := v.sys.Capabilities.Collections[w.Collection]
@@ -121,8 +121,9 @@ func lastEntryKey(observed []connectors.Entry) string {
 	return observed[len(observed)-1].Key
 }
 
-// mayBeAddedBy reports whether c may be what a write of ours left in the log: by our
-// account, newer than what was shown before it, and of equal content or with that inside.
+// mayBeAddedBy reports whether the write in may have added c. Either c has its correlation key, or
+// c is by the agent's account, follows the entries that existed before the write, and has equal,
+// enclosing or truncated content.
 func (v *recordCtx) mayBeAddedBy(in *intent, c *connectors.Entry) bool {
 	if c.Correlation != "" && c.Correlation == in.Child.String() {
 		return true
@@ -131,7 +132,7 @@ func (v *recordCtx) mayBeAddedBy(in *intent, c *connectors.Entry) bool {
 		(v.entryMatches(in.Collection, c, &in.Entry) || enclosesEntry(in.Collection, c, &in.Entry) || isTruncatedCopy(in.Collection, c, &in.Entry))
 }
 
-// isAfterMark reports whether an entry stands behind mark; if mark is gone, every entry
+// isAfterMark reports whether the entry key follows the entry mark. If mark is gone, every entry
 // does.
 func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	at := func(k string) int {
@@ -140,10 +141,10 @@ func isAfterMark(observed []connectors.Entry, mark, key string) bool {
 	return at(key) > at(mark)
 }
 
-// confirmEntryWrite decides what became of a write to a log. It returns the intent while
-// that is open.
+// confirmEntryWrite determines the outcome of an entry write. It returns the intent if that stays
+// open.
 func (s *step) confirmEntryWrite(v *recordCtx, in *intent) (*intent, error) {
-	v.entryFailed = true // until finishEntryWrite
+	v.entryFailed = true // reset by finishEntryWrite
 	if in.Kind == connectors.WriteAddEntry {
 		return s.confirmEntryAdd(v, in)
 	}
@@ -160,12 +161,12 @@ func (s *step) confirmEntryWrite(v *recordCtx, in *intent) (*intent, error) {
 		link.ObservedDigest, link.SharedDigest = digest(entryContent(in.Collection, &observed[at])), in.ContentDigest
 		err = shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link)
 	default:
-		return nil, s.abandonIntent(v.system, in) // it did not happen: doing it again is harmless
+		return nil, s.abandonIntent(v.system, in) // it had no effect, and is safe to repeat
 	}
 	return nil, errors.Join(err, s.finishEntryWrite(v, in))
 }
 
-// finishEntryWrite ends a write to a log that happened.
+// finishEntryWrite closes the intent of an entry write that took effect.
 func (s *step) finishEntryWrite(v *recordCtx, in *intent) error {
 	v.entryFailed = false
 	v.resetReverts()
@@ -173,14 +174,15 @@ func (s *step) finishEntryWrite(v *recordCtx, in *intent) error {
 	return errors.Join(s.closeHold(v.system, in.Child, ""), s.dropBrakePass(v.system, in.Child, ""), s.clearFetchedFile(v.system, in), s.deleteIntent(v.system, in))
 }
 
-// confirmEntryAdd looks for the entry that a write was to append.
+// confirmEntryAdd looks for the entry that a write should have added. It returns the intent if that
+// stays open.
 func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
 	key, observed := in.Receipt.Entry, v.rec.Children[in.Collection]
 	entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, in.Collection)
 	if err != nil {
 		return nil, err
 	}
-	var unrecognized []string // by our account, behind the mark, of other content
+	var unrecognized []string // new entries by the agent's account with other content
 	for i := range observed {
 		c := &observed[i]
 		if key != "" {
@@ -203,7 +205,7 @@ func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
 	}
 	wait := s.ambiguityDeadline(v.system, in) - s.now
 	if s.readStart > 0 && s.readStart <= s.now {
-		wait = s.ambiguityDeadline(v.system, in) - s.readStart // what was read may be as old as that
+		wait = s.ambiguityDeadline(v.system, in) - s.readStart // the data may be as old as the start of the read
 	}
 	switch {
 	case key == "" && wait > 0:
@@ -211,9 +213,9 @@ func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
 		return in, s.enqueueAt(v.system, keyItem(v.rec.Key), at)
 	case key == "" && in.State == stateInDoubt:
 		v.unconfirmed = append(v.unconfirmed, in)
-		return nil, s.abandonIntent(v.system, in) // reconcile appends again
+		return nil, s.abandonIntent(v.system, in) // reconcile adds it again
 	}
-	// A write that happened, though the system never showed it, is not repeated.
+	// A successful write is not repeated, even if the system never returned the entry.
 	link := shadow.EntryLink{Collection: in.Collection, Key: key, Child: in.Child, SharedDigest: in.ContentDigest}
 	if at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
 		link.ObservedDigest, link.AtMillis = digest(entryContent(in.Collection, &observed[at])), millis(observed[at].At)
@@ -224,8 +226,8 @@ func (s *step) confirmEntryAdd(v *recordCtx, in *intent) (*intent, error) {
 	return nil, errors.Join(shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link), s.finishEntryWrite(v, in))
 }
 
-// holdRejectedEntry parks a write to a log that the system refuses, until the entry
-// changes again. It reads the record again, so that the entries behind it are written.
+// holdRejectedEntry holds an entry write that the system rejected, until the entry changes again.
+// It enqueues a read of the record, so that later entries are written.
 func (s *step) holdRejectedEntry(e Written, in *intent) error {
 	link, _, err := shadow.EntryLinkOf(s.tx, e.System, in.Record, in.Child)
 	if err != nil {
@@ -243,13 +245,12 @@ func (s *step) holdRejectedEntry(e Written, in *intent) error {
 	})
 }
 
-// isEntryWrite reports whether a write is to an entry of a log.
+// isEntryWrite reports whether the intent writes a child entry.
 func (in *intent) isEntryWrite() bool {
 	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
 }
 
-// childNeedsSync reports whether a child record that a system shows is to be looked at
-// there again.
+// childNeedsSync reports whether a system must read the parent again to sync a child record.
 func (s *step) childNeedsSync(system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
 	link, linked, err := shadow.EntryLinkOf(s.tx, system, parent, content.Op.Key.Record)
 	if err != nil || !linked {

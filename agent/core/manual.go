@@ -7,9 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// SyncRequested asks to sync one local record now. The record is read, and is shared even if
-// its system is manual or it is older than System.BackfillBefore. The binding's match,
-// restrictions and brakes still apply.
+// SyncRequested asks to sync one local record now. The record is read, and is shared even if its
+// system is manual or it is older than System.BackfillBefore. The binding's scope, restrictions and
+// brakes still apply.
 type SyncRequested struct {
 	NowMillis int64
 	System    string
@@ -28,8 +28,8 @@ func (s *step) handleSyncRequested(e SyncRequested) error {
 	return s.enqueueNamed(e.System, e.Key, "", causeOther)
 }
 
-// awaitsRequest reports whether an unlinked record of a manual system must stay out of the
-// pact. A link register of id shows that a store which is now lost had the request.
+// awaitsRequest reports whether an unlinked record of a manual system must stay unshared. An
+// existing link register of id shows that it was requested before the store was lost.
 func (s *step) awaitsRequest(v *recordCtx, id crdt.RecordID, naturalKey bool) (bool, error) {
 	if !v.sys.Manual {
 		return false, nil

@@ -14,30 +14,30 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// MergeCommand is a person's word that two records of a pact are one thing, or with Apart
-// that they are two again. The one with the smaller id leads: its fields take over what
-// is newer in the other, the follower, which nothing travels to or from any more.
-// Nothing is created or deleted in a system. The answer is an Answer.
+// MergeCommand merges two records of a pact at an operator's request, or undoes that if Unmerge is
+// set. The record with the smaller ID is the merge target. It takes over the newer field values of
+// the other, the merge source, which stops syncing. Nothing is created or deleted in any system.
+// The result is a [CommandResult].
 type MergeCommand struct {
 	NowMillis     int64
 	Pact          crdt.Pact
 	First, Second crdt.RecordID
 	Unmerge       bool
 
-	oversize bool // no transaction takes it: see Lighter
+	oversize bool // too large for one transaction; see OversizeFallback
 }
 
 func (e MergeCommand) now() int64 { return e.NowMillis }
 
-// Codes of refusals of a word on merges.
+// Codes of refusals of a MergeCommand.
 const (
 	refusedMergeDenied = "merge.grant"
 	refusedSameRecord  = "merge.same"
 	refusedMergeState  = "merge.joined"
 )
 
-// codeMerged is the code of the hold of a local record whose record follows another
-// that has a local one, too.
+// codeMerged is the code of the hold on a merge source's local record, in a system where the target
+// has a local record too.
 const codeMerged = "record.merged"
 
 func (s *step) handleMerge(e MergeCommand) error {
@@ -114,7 +114,8 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	return r, false, errors.Join(err, s.syncMergeState(p, source, true))
 }
 
-// checkMergeable says why two records cannot be joined or told apart now; zero if they can.
+// checkMergeable returns the reason why the records cannot be merged or unmerged now, or the zero
+// Refusal.
 func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.RecordID) (r Refusal, err error) {
 	for _, id := range both {
 		life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
@@ -135,8 +136,7 @@ func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.Recor
 	return r, nil
 }
 
-// mergeTargetOf returns the record that a record follows, zero for none, and whether it ever
-// followed one.
+// mergeTargetOf returns the record that id is merged into, or zero, and whether id was ever merged.
 func (s *step) mergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
 	if len(p.Merges) == 0 {
 		return target, false, nil
@@ -152,8 +152,8 @@ func (s *step) mergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.Record
 	return target, true, nil
 }
 
-// syncMergeState acts on what a record says of whom it follows. An undo is carried out only while it
-// is news: a person may have told the record apart since.
+// syncMergeState updates the local links after a record's merge register changed. An unmerge is
+// applied only if isNew is set, because an operator may have unlinked the record since.
 func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) error {
 	target, everMerged, err := s.mergeTargetOf(p, source)
 	if err != nil || !everMerged || target.IsZero() && !isNew {
@@ -170,7 +170,7 @@ func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) er
 			return err
 		}
 		more, err := s.wakePendingRefs(system, "r"+string(source[:]))
-		if err == nil && more { // of the links that waited for it: nothing else would ask for the rest
+		if err == nil && more { // nothing else would wake the remaining references
 			err = s.startRefRewrite(p, source)
 		}
 		if err != nil {
@@ -180,9 +180,10 @@ func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) er
 	return nil
 }
 
-// copyToMergeTarget says on the leader what is newer in its follower. The site that joined the two
-// does so, also with what members say that had not heard of it. Only the person who
-// joins them has seen what that replaces; what is replaced later gets a conflict record.
+// copyToMergeTarget copies a merge source's newer values to its target, if this agent merged them.
+// That includes later edits by sites that had not received the merge. seen is set during the
+// operator's command, who has seen the values being replaced; later replacements create conflict
+// records.
 func (s *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
 	if ours, err := s.mergedByThisAgent(p, source); err != nil || !ours {
 		return err
@@ -190,7 +191,7 @@ func (s *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, see
 	return errors.Join(s.copyMergedFields(p, source, target, seen), s.enqueueInOtherSystems("", p.Name, target))
 }
 
-// resumeMergeCopy goes on with what copyMergedFields left of a record, if it is a follower.
+// resumeMergeCopy continues a copy that copyMergedFields left unfinished, if id is a merge source.
 func (s *step) resumeMergeCopy(p *pact.Pact, id crdt.RecordID) error {
 	target, _, err := s.mergeTargetOf(p, id)
 	if err != nil || target.IsZero() {
@@ -211,8 +212,9 @@ func (s *step) mergedByThisAgent(p *pact.Pact, source crdt.RecordID) (bool, erro
 	return s.isOwnAuthor(same.Op.Author) && len(s.systemsOf(p.Name)) > 0, err
 }
 
-// copyMergedFields says all at once what a person has seen. The rest goes in portions, and only once
-// the feed was read to its head: what was carried over before lies behind the merge there.
+// copyMergedFields emits the source's newer values for the target, all in this step if seen is set.
+// Otherwise it works in batches, and only after the feed has caught up, because values that were
+// already copied follow the merge in the feed.
 func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
 	feed, err := inbox.GetFeed(s.tx, p.Name)
 	if err != nil {
@@ -236,7 +238,7 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 		}
 		val, ok := readableValue(p, &theirs)
 		current, known := readableValue(p, &ours)
-		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is said too: an older edit may be on its way
+		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
 			continue
 		}
 		if !seen && (!feed.CaughtUp || s.budgetExhausted()) {
@@ -260,8 +262,8 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 	return nil
 }
 
-// relinkToMergeTarget ties the local record of a follower to its leader. Where that has one, too, it
-// stays as it is, tied to nothing.
+// relinkToMergeTarget links the local record of a merge source to the target. If the target already
+// has a local record, the source's is unlinked and held.
 func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) error {
 	sh, err := s.loadShadow(system, source)
 	if err != nil {
@@ -269,7 +271,7 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 	}
 	if h, held, err := s.loadHold(system, source, ""); err != nil || sh == nil && held && h.Code == codeMerged {
 		return err
-	} else if sh == nil { // whatever kept it from being created is over
+	} else if sh == nil { // a hold on its create is obsolete
 		return s.closeHold(system, source, "")
 	}
 	in, err := s.loadIntent(system, source)
@@ -280,7 +282,7 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 	if err != nil {
 		return err
 	}
-	create, err := s.loadIntent(system, target) // one, if the leader has no local record
+	create, err := s.loadIntent(system, target) // can only be a create if the target is unlinked
 	if err != nil {
 		return err
 	}
@@ -308,12 +310,12 @@ func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) 
 	return errors.Join(s.emitLink(system, target, key), s.enqueueNow(system, keyItem(key)))
 }
 
-// matchedOnce reports whether a local record is shared only while it matches. That goes with
-// it from one record to another, whose first read then finds that it left.
+// matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
+// with the local record when it is relinked, so that the next read detects that it left the scope.
 func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.Scope == shadow.OutOfScope }
 
-// enqueueIfMerged has a record that was just linked follow its leader, if it has one: its create
-// may have been open when the merge came.
+// enqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
+// open when the merge arrived.
 func (s *step) enqueueIfMerged(system string, id crdt.RecordID) error {
 	target, _, err := s.mergeTargetOf(s.pactOf(system), id)
 	if err != nil || target.IsZero() {
@@ -322,7 +324,8 @@ func (s *step) enqueueIfMerged(system string, id crdt.RecordID) error {
 	return s.enqueueNow(system, recordItem(id))
 }
 
-// revisitLinked looks at a linked record again: it is read, unless its merge waited for a write.
+// revisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
+// write.
 func (s *step) revisitLinked(system string, sh *shadow.Record) error {
 	target, _, err := s.mergeTargetOf(s.pactOf(system), sh.ID)
 	if err != nil || target.IsZero() {
@@ -331,7 +334,7 @@ func (s *step) revisitLinked(system string, sh *shadow.Record) error {
 	return s.relinkToMergeTarget(system, sh.ID, target)
 }
 
-// unmergeRecord makes a record that follows nobody any more one of its own in every system.
+// unmergeRecord gives a former merge source its own local record in every system again.
 func (s *step) unmergeRecord(p *pact.Pact, id crdt.RecordID) error {
 	for _, system := range s.systemsOf(p.Name) {
 		if err := s.restoreUnmergedLink(p, system, id); err != nil {
@@ -341,7 +344,8 @@ func (s *step) unmergeRecord(p *pact.Pact, id crdt.RecordID) error {
 	return s.startRefRewrite(p, id)
 }
 
-// restoreUnmergedLink ties a record to the local record that it had, or has one made.
+// restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its
+// create.
 func (s *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID) error {
 	key, ok, err := s.unlinkedKeyOf(p, system, id)
 	if err != nil || !ok {
@@ -350,7 +354,7 @@ func (s *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID
 	in := false
 	if other, taken, err := s.recordByKey(system, key); err != nil {
 		return err
-	} else if taken { // the leader had none of its own, and is made anew
+	} else if taken { // the target took over this local record, and now needs a new one
 		sh, err := s.loadShadow(system, other)
 		if err != nil {
 			return err

@@ -5,25 +5,26 @@ import (
 	"time"
 )
 
-// A record that moves within its system is deleted under one local key and there under
-// another. Where a natural key can tell that, a delete is said only after a listing that
-// began a staleness bound later was worked off: whoever hears it may delete his record.
+// A record that moves within its system is deleted under one local key and appears under another.
+// Other sites may delete their copies when they receive a delete. So if the pact has a natural key,
+// a delete is emitted only after processing a listing that started at least the system's staleness
+// bound later.
 
-// codeMaybeMoved is the code of the quiet hold of such a delete, whose age is that of the wait.
+// codeMaybeMoved is the code of the quiet hold on such a delete. Its age measures the wait.
 const codeMaybeMoved = "record.maybe_moved"
 
-// maxUnreadWait bounds how long a delete waits for listed records that were not read: one may
+// maxUnreadWait limits how long a delete waits for unread listed records, since one of them may
 // never be readable.
 const maxUnreadWait = time.Hour
 
-// deferDeleteIfMoving reports whether a deleted record may still turn up under another key; it is read
-// again then.
+// deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
+// it holds the delete and schedules another read.
 func (s *step) deferDeleteIfMoving(v *recordCtx) (bool, error) {
 	if len(v.pact.Key) == 0 {
 		return false, nil
 	}
 	h, _, err := s.loadHold(v.system, v.shadow.ID, "")
-	if err != nil || h.Code == BrakeDeleteOut.Code() { // it has waited
+	if err != nil || h.Code == BrakeDeleteOut.Code() { // the wait is already over
 		return false, err
 	}
 	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.minAmbiguousWait())
@@ -39,9 +40,9 @@ func (s *step) deferDeleteIfMoving(v *recordCtx) (bool, error) {
 	return false, s.closeHold(v.system, v.shadow.ID, "")
 }
 
-// pollListingProcessed reports whether a listing that began at sinceMillis or later was read to its end,
-// and every unknown record in it looked at. Thousands of deletes may ask: the list of work
-// is searched at most once in the least backoff.
+// pollListingProcessed reports whether a listing that started at or after sinceMillis is complete
+// and all its unlinked records have been read. Thousands of deletes may call it, so it caches the
+// result and scans the queue at most once per minimum backoff.
 func (s *step) pollListingProcessed(system string, sinceMillis int64) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
 	since := func(from, at int64) bool { return from <= at && at <= s.now }

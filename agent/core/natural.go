@@ -14,14 +14,14 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Codes of holds over natural keys.
+// Codes of the holds about natural keys.
 const (
 	codeDuplicateKey  = "key.twice"   // another record has the same key
-	codeKeyOutOfScope = "key.outside" // the binding keeps out the local record that has it
+	codeKeyOutOfScope = "key.outside" // the local record with this key is out of scope
 )
 
-// localNaturalKey returns what the natural key of a local record stands for; ok is false
-// where the pact has none, or the record does not show all of it.
+// localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
+// has no natural key or the record lacks part of it.
 func (s *step) localNaturalKey(v *recordCtx) (natural crdt.RecordID, ok bool) {
 	values := make([]value.Value, 0, len(v.pact.Key))
 	for _, f := range v.pact.Key {
@@ -38,7 +38,7 @@ func (s *step) localNaturalKey(v *recordCtx) (natural crdt.RecordID, ok bool) {
 	return crdt.NaturalID(v.pact.Name, v.pact.Record, values), len(values) > 0
 }
 
-// sharedNaturalKey is localNaturalKey of a record of the pact, as that has it now.
+// sharedNaturalKey is like localNaturalKey for the current values of a shared record.
 func (s *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
 	values := make([]value.Value, 0, len(p.Key))
 	for _, f := range p.Key {
@@ -55,7 +55,7 @@ func (s *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.Re
 	return crdt.NaturalID(p.Name, p.Record, values), len(values) > 0, nil
 }
 
-// indexNaturalKey notes what natural key a record of the feed has.
+// indexNaturalKey indexes a record by its natural key if r is part of that key.
 func (s *step) indexNaturalKey(p *pact.Pact, r *crdt.Register) error {
 	if !slices.Contains(p.Key, r.Op.Key.Field) {
 		return nil
@@ -67,8 +67,8 @@ func (s *step) indexNaturalKey(p *pact.Pact, r *crdt.Register) error {
 	return inbox.IndexNaturalKey(s.tx, p.Name, natural, r.Op.Key.Record)
 }
 
-// reindexIfKeyChanged makes a pact whose natural key is another one than before be read again
-// from its beginning, and its systems be listed again, to know everything by it.
+// reindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of its natural
+// key changed, so that every record is indexed again. The caller stores f.
 func (s *step) reindexIfKeyChanged(p *pact.Pact, f *inbox.Feed) error {
 	changed, err := inbox.SetKeyFields(s.tx, p.Name, p.Key)
 	if err != nil || !changed {
@@ -83,14 +83,13 @@ func (s *step) reindexIfKeyChanged(p *pact.Pact, f *inbox.Feed) error {
 	return err
 }
 
-// recordsWithKey returns the records of the pact that have a natural key now, in order of
-// their ids.
+// recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
 func (s *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
 	known, err := inbox.ByNaturalKey(s.tx, p.Name, natural)
 	if err != nil {
 		return nil, err
 	}
-	known = append(known, natural) // may be an own one that the feed did not show yet
+	known = append(known, natural) // may be this agent's record, not yet in the feed
 	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
 	var out []crdt.RecordID
 	for _, id := range slices.Compact(known) {
@@ -105,10 +104,10 @@ func (s *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.Recor
 	return out, nil
 }
 
-// matchByKey returns the record that a local one is by its natural key: one of the pact
-// that is tied to nothing here, or else one that lost its local record, or else the
-// first. Without any it is the one that the key stands for; own is the id for a
-// record that has no natural key, or whose key named another thing before.
+// matchByKey returns the shared record that has a local record's natural key, and whether there is
+// one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
+// is derived from the key. It is own instead if the record has no natural key, or if the derived ID
+// belongs to a record whose key has since changed.
 func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
 	natural, ok := s.localNaturalKey(v)
 	if !ok {
@@ -146,19 +145,20 @@ func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, kn
 	return best, true, nil
 }
 
-// isLocalRecordGone reports whether the local record of a link is known to be gone.
+// isLocalRecordGone reports whether a linked local record is known to be deleted or missing.
 func (s *step) isLocalRecordGone(system string, sh *shadow.Record) (bool, error) {
 	h, ok, err := s.loadHold(system, sh.ID, "")
 	return sh.Detached || ok && (h.Code == codeNotFound || h.Code == codeMaybeMoved), err
 }
 
-// linkByNaturalKey ties a local record to the record of the pact that has its natural key.
+// linkByNaturalKey links a local record to the shared record id, which has the same natural key. If
+// id is linked to another existing record, it opens a hold instead.
 func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
 	in, err := s.loadIntent(v.system, id)
 	if err != nil {
 		return err
 	}
-	if in != nil && (in.awaitsDriver() || in.Kind == connectors.WriteCreate) { // it may be making another one
+	if in != nil && (in.awaitsDriver() || in.Kind == connectors.WriteCreate) { // the write may be creating a second record
 		return errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds()))
 	}
 	sh, err := s.loadShadow(v.system, id)
@@ -178,15 +178,15 @@ func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
 	return s.linkAsReplacement(v, id, sh)
 }
 
-// linkAsReplacement links a local record to a record that has none here; old is the link of the
-// one that is gone, or nil.
+// linkAsReplacement links a local record to a shared record that has no existing local record. old
+// is the shadow of the previous local record, or nil.
 func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Record) error {
 	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	mistaken := old != nil && s.isOwnAuthor(life.Op.Author) // its old place was read first, and taken for a delete
+	mistaken := old != nil && s.isOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
 	revived := lifeErr == nil && l.Deleted && (mistaken || s.createdAfter(v, &life))
 	moved := false
 	switch {
@@ -214,40 +214,40 @@ func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Rec
 	return errors.Join(err, s.emitLink(v.system, id, v.rec.Key), s.syncRecord(v))
 }
 
-// createdAfter reports whether a local record was created after a version was made. If
-// the system has no creation times, as in a SQL table, the last change counts.
+// createdAfter reports whether a local record was created after the version r. If the system has no
+// creation times, as in a SQL table, the last change counts.
 func (s *step) createdAfter(v *recordCtx, r *crdt.Register) bool {
 	created := cmp.Or(millis(v.rec.Created), millis(v.rec.Updated))
 	return created != 0 && created-v.clockAhead.Milliseconds()-s.self.AheadMillis > r.Op.Stamp.Millis()
 }
 
-// unlinkRecord forgets which local record a record is, and what waits there.
+// unlinkRecord deletes a record's link and shadow, and closes its holds.
 func (s *step) unlinkRecord(system string, sh *shadow.Record) error {
 	return errors.Join(shadow.Unlink(s.tx, system, sh), s.cleanUpAfterUnlink(system, sh))
 }
 
-// cleanUpAfterUnlink ends what waits for a link that the store has no more.
+// cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
 func (s *step) cleanUpAfterUnlink(system string, sh *shadow.Record) error {
 	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
 	err := s.tx.Delete(suspendedIntentKey(system, sh.ID))
-	for f := range sh.Fields { // in any order: each hold has a row of its own
+	for f := range sh.Fields { // order is irrelevant: each hold has its own row
 		err = errors.Join(err, s.closeHold(system, sh.ID, f))
 	}
 	return errors.Join(err, s.closeHold(system, sh.ID, ""), s.stopSyncing(system, sh.ID))
 }
 
-// reviveRecord brings a deleted record back whose natural key names a new local one: it
-// lives, and every field says what that one shows, empty ones too, on top of what
-// they were (SEMANTICS rule 10).
+// reviveRecord undeletes a shared record because a new local record has its natural key. It emits
+// every mapped field, including empty ones, on top of the known versions, so that no value of the
+// deleted record survives.
 func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 	id := v.shadow.ID
 	deleteVersion, err := s.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.emitOp(opSpec{ // first, since the hub records what is edited in a deleted record
+	if _, _, err := s.emitOp(opSpec{ // first, because the hub treats an edit of a deleted record as a conflict
 		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
 		base: deleteVersion.Base(), above: life.Op.Stamp, when: editTime{at: v.rec.Created, class: crdt.EvidenceHistory},
 	}); err != nil {
@@ -266,7 +266,7 @@ func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 	b := v.sys.Binding
 	for _, f := range b.Fields() {
 		observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
-		if !ok || !b.Sends(f) || isCounter(v.pact, f) { // a number meets the sum as at a first meeting
+		if !ok || !b.Sends(f) || isCounter(v.pact, f) { // counters go through the initial sync
 			continue
 		}
 		if _, problem := b.Get(f, observed); problem != nil {
@@ -283,7 +283,7 @@ func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 		if err != nil {
 			return err
 		}
-		if before := v.shadow.Fields[f]; before.Observed != nil { // what came since, nobody here has seen
+		if before := v.shadow.Fields[f]; before.Observed != nil { // no local user has seen later versions
 			version = before.Version
 		}
 		if err := s.emitInitialField(v, f, observed, editBase{version: version, above: was.Op.Stamp}, estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), observed, 0)); err != nil {
@@ -298,8 +298,8 @@ func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
 	return errors.Join(s.enqueueInOtherSystems(v.system, v.pact.Name, id), s.syncRecord(v))
 }
 
-// indexUnlinked notes by its natural key a local record that stays unlinked, and looks
-// again at the records of the pact that waited for what it was before.
+// indexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
+// record was deleted, it enqueues the shared records that have the old key.
 func (s *step) indexUnlinked(v *recordCtx, outOfScope bool) error {
 	if len(v.pact.Key) == 0 {
 		return nil
@@ -320,7 +320,7 @@ func (s *step) indexUnlinked(v *recordCtx, outOfScope bool) error {
 	return s.enqueueUnlinkedWithKey(v.system, v.pact, was)
 }
 
-// enqueueUnlinkedWithKey looks at the records of the pact that have a natural key and no local record.
+// enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
 func (s *step) enqueueUnlinkedWithKey(system string, p *pact.Pact, natural crdt.RecordID) error {
 	all, err := s.recordsWithKey(p, natural)
 	for i := 0; err == nil && i < len(all); i++ {
@@ -332,8 +332,7 @@ func (s *step) enqueueUnlinkedWithKey(system string, p *pact.Pact, natural crdt.
 	return err
 }
 
-// findReplacement returns the local record that has taken the place of one that is gone:
-// it has the same natural key.
+// findReplacement returns an unlinked local record in scope that has the natural key of id.
 func (s *step) findReplacement(system string, p *pact.Pact, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
 	natural, ok, err := s.sharedNaturalKey(p, id)
 	if err != nil || !ok {
@@ -348,9 +347,9 @@ func (s *step) findReplacement(system string, p *pact.Pact, id crdt.RecordID) (k
 	return "", false, err
 }
 
-// awaitInitialScan postpones a record until the system's existing records may have been
-// read. The wait is a millisecond per queued item, so that a small first load is not
-// delayed and a large one is not slowed down by retries.
+// awaitInitialScan postpones a record until the system's existing records may have been read. The
+// wait is a millisecond per queued item, so that a small first load is not delayed and a large one
+// is not slowed down by retries.
 func (s *step) awaitInitialScan(system string, id crdt.RecordID) error {
 	st, err := loadSystemState(s.tx, system)
 	if err != nil {
@@ -360,8 +359,8 @@ func (s *step) awaitInitialScan(system string, id crdt.RecordID) error {
 	return s.enqueueAt(system, recordItem(id), s.now+wait)
 }
 
-// deferCreateOnKeyMatch reports whether a record of the feed must not be created here, since the
-// same thing may be here already: that is looked at, or held.
+// deferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
+// record may have the same natural key. If so, it schedules a retry or opens a hold.
 func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
 	if len(v.pact.Key) == 0 {
 		return false, nil
@@ -398,8 +397,8 @@ func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.O
 	return false, err
 }
 
-// pollInitialScan reports whether every record that a system had when it was first listed
-// was looked at.
+// pollInitialScan reports whether every record of the system's first listing has been read, and
+// stores a positive result.
 func (s *step) pollInitialScan(system string) (bool, error) {
 	st, err := loadSystemState(s.tx, system)
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
@@ -411,7 +410,7 @@ func (s *step) pollInitialScan(system string) (bool, error) {
 	return true, s.updateSystemState(system, func(st *systemState) { st.InitialScanDone = true })
 }
 
-// forgetUnlinked forgets an unlinked local record that is not shown any more.
+// forgetUnlinked removes an unlinked local record that no longer exists from the natural key index.
 func (s *step) forgetUnlinked(system string, key connectors.Key) error {
 	natural, had, err := shadow.DropUnlinked(s.tx, system, key)
 	if err != nil || !had {

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// recordCtx is one local record before the agent's eyes.
+// recordCtx holds a freshly read record with its shadow, binding and pact.
 type recordCtx struct {
 	system     string
 	sys        System
@@ -21,15 +21,15 @@ type recordCtx struct {
 	rec        *connectors.Record
 	shadow     *shadow.Record
 	clockAhead time.Duration
-	// restored: the record was deleted here, and is back. returned: it had left the
-	// match, and entered again. links: the binding has fields that name records.
+	// restored is set if the record was deleted locally and is back, reentered if it left the scope
+	// and is back, and hasRefs if the binding maps references to other records.
 	restored, reentered, hasRefs bool
-	released                     bool         // it went back, and a person made what it shows an edit
-	recreated                    bool         // it was made again, and has the shadow of the one that is gone
-	debounced                    []crdt.Field // whose edits wait for their settle time
+	released                     bool         // an operator accepted its state after a restore from backup as an edit
+	recreated                    bool         // it replaces a deleted record and inherited that record's shadow
+	debounced                    []crdt.Field // fields whose edits are being debounced
 	checkpoint                   *checkpoint  // cached by savedCheckpoint
 
-	reverts     map[crdt.Field]tuple // the local values of fields before side effects changed them
+	reverts     map[crdt.Field]tuple // local values of fields before side effects changed them
 	entryFailed bool                 // the last write was of an entry, and had no effect
 
 	unconfirmed []*intent          // ambiguous writes of the record that may still take effect
@@ -40,12 +40,12 @@ func (v *recordCtx) key(f crdt.Field) crdt.Key {
 	return crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: v.shadow.ID, Field: f}
 }
 
-// handleListed joins a page of references and the cursor behind it.
+// handleListed enqueues the records of one page of changes and stores its cursor.
 func (s *step) handleListed(e Listed) error {
 	if _, ok := s.cfg.Systems[e.System]; !ok {
 		return nil
 	}
-	fresh := false // the first listing is a load
+	fresh := false // the first listing is a bulk load
 	if err := s.updateSystemState(e.System, func(st *systemState) {
 		st.Cursor, fresh = e.Next, st.ListedMillis != 0
 		if !e.More {
@@ -114,7 +114,7 @@ func (s *step) enqueueRevision(system string, key connectors.Key, revision strin
 	return s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
 }
 
-// isKnownRevision reports whether a reference shows only what was read already.
+// isKnownRevision reports whether the revision of a listed item has already been read.
 func (s *step) isKnownRevision(system string, ref connectors.Item) (bool, error) {
 	if ref.Revision == "" || ref.Provisional {
 		return false, nil
@@ -123,7 +123,7 @@ func (s *step) isKnownRevision(system string, ref connectors.Item) (bool, error)
 	if err != nil || !ok {
 		return false, err
 	}
-	if c := s.shadows[shadowKey{system, id}]; c != nil && c.dirty { // not stored before this step ends
+	if c := s.shadows[shadowKey{system, id}]; c != nil && c.dirty { // dirty shadows are stored at the end of the step
 		return c.record.Revision == ref.Revision, nil
 	}
 	read, err := shadow.Revision(s.tx, system, id)
@@ -153,7 +153,7 @@ func (s *step) handleObserved(e Observed) error {
 			s.shareJobRead(e.System, e.Record.Key),
 			s.enqueueAt(e.System, it, s.now+s.cfg.backoffMin().Milliseconds()))
 	}
-	// With Again set, the tombstone may be newer than this read.
+	// With Requeue set, the tombstone may be newer than this read.
 	if !e.Record.Deleted && !k.Requeue {
 		if err := s.dropTombstone(e.System, e.Record.Key); err != nil {
 			return err
@@ -166,7 +166,7 @@ func (s *step) handleObserved(e Observed) error {
 	return s.ingestRecord(e.System, &e.Record, e.ClockAhead)
 }
 
-// ingestRecord takes one record in: capture, then apply.
+// ingestRecord processes a record that was read from a system, whether linked or not.
 func (s *step) ingestRecord(system string, rec *connectors.Record, clockAhead time.Duration) error {
 	rec = separateNotes(rec)
 	sys := s.cfg.Systems[system]
@@ -185,7 +185,8 @@ func (s *step) ingestRecord(system string, rec *connectors.Record, clockAhead ti
 	return s.syncRecord(v)
 }
 
-// syncRecord is the road of one linked record.
+// syncRecord confirms a linked record's pending write, captures local edits, then applies remote
+// changes. Capture comes first so that no edit is overwritten.
 func (s *step) syncRecord(v *recordCtx) error {
 	if left, err := shadow.DropLeftoverEntries(s.tx, v.system, v.shadow.ID); err != nil || left {
 		return errors.Join(err, s.enqueueNow(v.system, keyItem(v.rec.Key)))
@@ -278,12 +279,11 @@ func (s *step) syncRecord(v *recordCtx) error {
 	return s.saveCheckpoint(v, before, wroteEntry && in == nil)
 }
 
-// maxRevisionGranularity bounds the grain of revisions that are coarse times.
+// maxRevisionGranularity is the coarsest resolution assumed for timestamps used as revisions.
 const maxRevisionGranularity = time.Minute
 
-// reliableRevision is the revision that stands for what was read, and for nothing
-// else. A coarse time may stay while the record changes again within its grain, and
-// is not remembered before that is over.
+// reliableRevision returns the record's revision, or "" if a later change could have the same one.
+// That is the case for a recent timestamp with coarse resolution.
 func (s *step) reliableRevision(v *recordCtx) string {
 	c := &v.sys.Capabilities
 	exact := c.ExactRevisions || c.Conditional || c.WriteRevision
@@ -293,7 +293,8 @@ func (s *step) reliableRevision(v *recordCtx) string {
 	return v.rec.Revision
 }
 
-// markPresent notes that a record is shown again after it was not.
+// markPresent withdraws the absence report and closes the holds of a record that was missing or
+// deleted and can be read again.
 func (s *step) markPresent(v *recordCtx) error {
 	if !v.shadow.Detached {
 		if err := s.reportPresent(v); err != nil {
@@ -308,13 +309,13 @@ func (s *step) markPresent(v *recordCtx) error {
 		return err
 	}
 	at := millis(v.rec.Updated)
-	v.restored = v.shadow.Detached && (at == 0 || at >= v.shadow.Updated) // else an answer from before
+	v.restored = v.shadow.Detached && (at == 0 || at >= v.shadow.Updated) // otherwise the read is stale
 	if v.restored {
 		if err := s.reportPresent(v); err != nil {
 			return err
 		}
 	}
-	if h.Code == codeMaybeMoved { // restored, or an answer from before, after which no listing tells the delete again
+	if h.Code == codeMaybeMoved { // undeleted, or a stale read; read again, since no listing repeats the delete
 		return errors.Join(s.closeHold(v.system, v.shadow.ID, ""), s.retryLater(v.system, keyItem(v.shadow.Key), 0, v.sys.Capabilities.MaxStaleness))
 	}
 	if slices.Contains([]string{codeNotFound, codeMergedHere, codeDenied, codeDeletedHere, codeRecordOversize, codeUnrecognized, BrakeDeleteOut.Code()}, h.Code) {
@@ -323,7 +324,7 @@ func (s *step) markPresent(v *recordCtx) error {
 	return nil
 }
 
-// Codes of holds of whole records.
+// Codes of the holds of whole records.
 const (
 	codeNotFound         = "record.not_found"
 	codeDenied           = "record.denied"
@@ -333,8 +334,8 @@ const (
 	codeLinkUnreadable   = "link.unreadable"
 )
 
-// captureDelete acts on positive evidence of a local deletion: it travels where the
-// pact grants it.
+// captureDelete handles a record that the system reports as deleted. It emits the delete if the
+// pact permits that, and opens a hold otherwise.
 func (s *step) captureDelete(v *recordCtx) error {
 	if err := s.cleanUpAfterDelete(v); err != nil {
 		return err
@@ -351,7 +352,7 @@ func (s *step) captureDelete(v *recordCtx) error {
 	s.markShadowDirty(v.system, v.shadow)
 	if key, ok, err := s.findReplacement(v.system, v.pact, v.shadow.ID); err != nil {
 		return err
-	} else if ok { // the thing lives on under another local key
+	} else if ok { // the record moved to another local key
 		v.shadow.Detached = true
 		return errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.enqueueNow(v.system, keyItem(key)))
 	}
@@ -387,7 +388,7 @@ func (s *step) captureDelete(v *recordCtx) error {
 	return s.emitDelete(v, &life)
 }
 
-// emitDelete says that a record is deleted, naming what this system showed of each field.
+// emitDelete emits a record's delete, with the version of each field that the system had.
 func (s *step) emitDelete(v *recordCtx, life *crdt.Register) error {
 	seen := map[crdt.Field]crdt.Base{}
 	for name, f := range v.shadow.Fields {
@@ -421,8 +422,8 @@ func (s *step) emitDelete(v *recordCtx, life *crdt.Register) error {
 	return err
 }
 
-// cleanUpAfterDelete ends what waits for a record that is deleted: a write that has its answer
-// needs no read-back any more, and its absence is explained.
+// cleanUpAfterDelete closes the intent of a deleted record, which cannot be read back, and the
+// holds that the delete makes obsolete.
 func (s *step) cleanUpAfterDelete(v *recordCtx) error {
 	if err := s.stopSyncing(v.system, v.shadow.ID); err != nil {
 		return err
@@ -445,12 +446,13 @@ func (s *step) cleanUpAfterDelete(v *recordCtx) error {
 	return s.closeHold(v.system, v.shadow.ID, "")
 }
 
-// maxUnlinkedReads bounds the reads of a record that was listed, and that the system
-// then would not show.
+// maxUnlinkedReads limits the attempts to read a listed record that is not synced and that the
+// system does not return.
 const maxUnlinkedReads = 10
 
-// handleMissing takes a failed read in. Absence is no deletion.
-func (s *step) handleMissing(e ReadFailed) error {
+// handleReadFailed retries or holds a record whose read failed. A record that is not found counts
+// as deleted only if it has a tombstone.
+func (s *step) handleReadFailed(e ReadFailed) error {
 	if s.pactOf(e.System) == nil {
 		return nil
 	}
@@ -501,7 +503,7 @@ func (s *step) handleMissing(e ReadFailed) error {
 		if err != nil {
 			return err
 		}
-		if !linked || sh.Scope != shadow.InScope || sh.Detached { // nobody misses it, but it may have come back
+		if !linked || sh.Scope != shadow.InScope || sh.Detached { // not synced, but it may have come back
 			if before.Attempts >= maxUnlinkedReads {
 				return s.forgetUnlinked(e.System, e.Key)
 			}
@@ -511,7 +513,7 @@ func (s *step) handleMissing(e ReadFailed) error {
 			return err
 		}
 		if h, _, err := s.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
-			return errors.Join(err, retry(s.cfg.backoffMax())) // that hold stays, with a person's word on it
+			return errors.Join(err, retry(s.cfg.backoffMax())) // keep that hold and its resolution
 		}
 		poll, err := s.holdAbsent(e.System, sh, &e.Fault)
 		if err != nil {
@@ -530,8 +532,8 @@ func (s *step) handleMissing(e ReadFailed) error {
 	return s.retryRead(e.System, it, before, e.Fault.RetryAfter)
 }
 
-// handleReleased lets go of a hold: what it named is tried again.
-func (s *step) handleReleased(e ReleaseHoldCommand) error {
+// handleReleaseHold closes a hold and retries the held change.
+func (s *step) handleReleaseHold(e ReleaseHoldCommand) error {
 	h, ok, err := s.loadHold(e.System, e.Record, e.Field)
 	if err != nil || !ok {
 		return err
@@ -562,7 +564,7 @@ func (s *step) handleReleased(e ReleaseHoldCommand) error {
 		return err
 	}
 	switch {
-	case isConflictHold(&h): // the edit was said, and lost
+	case isConflictHold(&h): // the edit was already emitted, and lost
 		return s.enqueueAt(e.System, keyItem(h.Key), s.now)
 	case sh == nil && h.Key != "":
 		return s.enqueueAt(e.System, keyItem(h.Key), s.now)
@@ -574,7 +576,7 @@ func (s *step) handleReleased(e ReleaseHoldCommand) error {
 		s.markShadowDirty(e.System, sh)
 	}
 	if f, ok := sh.Fields[e.Field]; ok && h.Outgoing {
-		f.Observed = nil // what is shown now is an edit again
+		f.Observed = nil // capture the current value as an edit again
 		sh.Fields[e.Field] = f
 		s.markShadowDirty(e.System, sh)
 	}

@@ -9,39 +9,39 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ReseedPart is a piece of what an agent brings to a hub of another epoch: one
-// that was restored from a backup, or lost everything and began anew. The members
-// together hold all that it had.
+// ReseedPart is one part of the state that an agent uploads to a hub in a new epoch, that is, a hub
+// that was restored from backup or lost its data. Together, the members have everything that the
+// hub had.
 type ReseedPart struct {
-	Registers []crdt.Register // as they were read, whoever wrote them
-	// OldLineage is the ancestry of the epochs that they were read in; with the first
-	// part.
+	Registers []crdt.Register // as received, from any author
+	// OldLineage is the lineage of the epochs in which the registers were received. Only the first
+	// part has it.
 	OldLineage crdt.Lineage
-	// Next names the place after this part; an Offered carries it.
+	// Next is the position after this part. ReseedAcked returns it.
 	Next []byte
-	// End: nothing follows. After is the op before the first that is to be
-	// published; Held is how far older epochs were read.
+	// End marks the last part. It also sets After, the op that precedes the first one in the
+	// outbox, and Covered, the positions up to which older epochs were read.
 	End     bool
 	After   crdt.OpID
 	Covered []crdt.Position
 }
 
-// ReseedOpen reports whether a pact's offer is open: nothing is published or read
-// meanwhile.
+// ReseedOpen reports whether a pact is being reseeded. Meanwhile the agent neither publishes nor
+// reads the feed.
 func ReseedOpen(tx store.Tx, name crdt.Pact) (bool, error) {
 	f, err := inbox.GetFeed(tx, name)
 	return f.Reseed.Active, err
 }
 
-// ReseedStatus is how far an offer is.
+// ReseedStatus is the progress of a reseed.
 type ReseedStatus struct {
 	Open              bool
-	Accepted, Refused uint64 // registers that the hub answered in this epoch
-	Remaining         uint64 // that may be offered yet, at most; 0 if it is not open
+	Accepted, Refused uint64 // registers that the hub acknowledged in this epoch
+	Remaining         uint64 // upper bound of the registers left to send; 0 unless Open
 }
 
-// ReseedStatusOf returns how far a pact's offer is. While it is open that takes as long
-// as reading everything that is left.
+// ReseedStatusOf returns the progress of a pact's reseed. While the reseed is open, it scans all
+// remaining registers.
 func ReseedStatusOf(tx store.Tx, name crdt.Pact) (out ReseedStatus, err error) {
 	f, err := inbox.GetFeed(tx, name)
 	if err != nil {
@@ -54,10 +54,10 @@ func ReseedStatusOf(tx store.Tx, name crdt.Pact) (out ReseedStatus, err error) {
 	return out, err
 }
 
-// NextReseedPart returns the next part of an open offer, at most max registers of at
-// most bytesMax by size, but at least one if there is any. What the hub is known to
-// have is left out. Nothing of the new epoch was read since it was greeted, so what
-// is held is what was held then.
+// NextReseedPart returns the next part of an open reseed: at most maxRegisters registers and
+// maxBytes as measured by size, but at least one register if any is left. Registers that the hub is
+// known to have are skipped. The new epoch's feed is not read during a reseed, so the inbox is as
+// it was at the handshake.
 func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, size func(*crdt.Op) int) (part ReseedPart, open bool, err error) {
 	f, err := inbox.GetFeed(tx, name)
 	if err != nil || !f.Reseed.Active {
@@ -83,15 +83,15 @@ func NextReseedPart(tx store.Tx, name crdt.Pact, maxRegisters, maxBytes int, siz
 	if err != nil || !part.End {
 		return part, true, err
 	}
-	if f.Reseed.Refused == 0 { // else it is not all there
+	if f.Reseed.Refused == 0 { // otherwise the hub lacks some registers
 		part.Covered = f.PastEpochs
 	}
 	part.After, err = outbox.Predecessor(tx, name)
 	return part, true, err
 }
 
-// feedForNewEpoch is the place in the feed of a new epoch. What was read of the old one is
-// to be offered.
+// feedForNewEpoch returns the feed state for a new epoch. It opens a reseed if an older epoch was
+// read.
 func feedForNewEpoch(f *inbox.Feed, e *Handshake) inbox.Feed {
 	covered := f.PastEpochs
 	if f.CompleteThrough > 0 {
@@ -99,16 +99,16 @@ func feedForNewEpoch(f *inbox.Feed, e *Handshake) inbox.Feed {
 	}
 	return inbox.Feed{
 		Epoch: e.Epoch, HandledIncarnation: f.HandledIncarnation, RestartMillis: f.RestartMillis, PastEpochs: covered[max(0, len(covered)-inbox.PastEpochsMax):],
-		RestoreHead: min(f.RestoreHead, 1), // it goes on, of what older epochs had
+		RestoreHead: min(f.RestoreHead, 1), // still applies to records of older epochs
 		Reseed:      inbox.Reseed{Active: f.Epoch != 0, Head: e.Head, PrevLineage: f.Lineage},
 	}
 }
 
-// handleReseedAck takes the hub's answer to a part in.
-func (s *step) handleReseedAck(e ReseedAcked) error {
+// handleReseedAcked records the hub's acknowledgment of a reseed part.
+func (s *step) handleReseedAcked(e ReseedAcked) error {
 	f, err := inbox.GetFeed(s.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch || !f.Reseed.Active || bytes.Compare(e.Next, f.Reseed.Next) < 0 {
-		return err // of another life, or known
+		return err // from another epoch, or a duplicate
 	}
 	f.Reseed.Accepted += uint64(max(e.Accepted, 0))
 	f.Reseed.Refused += uint64(max(e.Refused, 0))

@@ -9,15 +9,16 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A store may be an older copy of itself, and only the hub can tell: by ops of this agent
-// that the store does not know (SEMANTICS rule 8). So no life reads or writes a record
-// before its first greeting. Ops that were still on their way then, or that a partner brings
-// to a restored hub, show in the feed.
+// A store may have been restored from a backup. Only the hub can reveal that, through ops of this
+// agent that the store does not know. So after a start, no record is read or written before the
+// first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
+// hub, are detected in the feed.
 
 const refusedNoHandshake = "agent.ungreeted"
 
-// refuseBeforeHandshake refuses a person's word that would make an op before the first greeting: behind
-// an op of this life, forgot sees nothing of earlier ones.
+// refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
+// reports whether it did. After such an op, hubHasUnknownOps could not detect the ops of earlier
+// incarnations.
 func (s *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
 	var p *pact.Pact
 	switch e := ev.(type) {
@@ -49,8 +50,8 @@ func (s *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
 	return true, nil
 }
 
-// hubHasUnknownOps reports whether the hub knows ops of this agent that its outbox never
-// numbered, by incarnations that were not dealt with yet.
+// hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It
+// ignores incarnations up to handled.
 func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
 	st, err := outbox.GetState(s.tx, e.Pact)
 	if err != nil {
@@ -70,8 +71,8 @@ func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
 	return false, nil
 }
 
-// markStoreStale puts in doubt what this store remembers, and whether what a feed has up to head
-// was created here. The caller stores f.
+// markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to
+// head may already have been created locally. The caller stores f.
 func (s *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
 	s.addEffect(Notice{Kind: NoticeStaleStore, Pact: name})
 	s.self.Generation++
@@ -79,14 +80,14 @@ func (s *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) e
 	return errors.Join(s.dropCountersFromCreates(name), s.saveIdentity())
 }
 
-// detectForgottenOps looks in a slice that is yet to be taken in for ops of a forgotten life which
-// the greeting did not tell of. This life may have said their movements a second time.
+// detectForgottenOps checks a batch, before it is applied, for forgotten ops that the handshake did
+// not reveal. This incarnation may have emitted their counter deltas a second time.
 func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]
 		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
-			continue // the greeting told of that life, and nothing was captured since
+			continue // the handshake covered that incarnation, and nothing was captured since
 		}
 		forgotten, err := s.isForgottenOp(e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
@@ -103,8 +104,8 @@ func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 	return s.markStoreStale(e.Pact, f, max(e.Head, e.Cursor.Offset))
 }
 
-// isForgottenOp reports whether an earlier life of this agent said r, and this store does not
-// know that. An op that it has said stays in the outbox until the feed has shown it.
+// isForgottenOp reports whether an earlier incarnation emitted r and this store has no record of
+// it. A known op stays in the outbox until it has appeared in the feed.
 func (s *step) isForgottenOp(name crdt.Pact, r *crdt.Register) (bool, error) {
 	key, by := r.Op.Key, r.Op.Author
 	if !s.isOwnAuthor(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {

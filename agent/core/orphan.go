@@ -9,15 +9,15 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// The id of an entry comes from the local keys under which it was first said. After a move
-// only its tie leads to it. An orphan is an entry of this site that has lost that tie: with
-// the store, or as a file under a new key, of which nothing is known until it is read.
+// An entry's ID derives from the local keys under which it was first emitted, so after a move only
+// its entry link identifies it. An orphan is a shared entry of this site without that link. Either
+// the store was lost, or the entry is a file under a new key that has not been read yet.
 
-// maxOrphanTimeDiff is how far two measurements of a system's clock may set one entry apart.
+// maxOrphanTimeDiff is how much two estimates of a system's clock may shift an entry's time.
 const maxOrphanTimeDiff = time.Minute
 
-// adoptOrphans ties orphans to the local entries that show them, also as internal ones.
-// in is the open write of the record, or nil.
+// adoptOrphans links orphans to the matching local entries, even if those have become internal. in
+// is the record's open intent, or nil.
 func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 	st, err := loadSystemState(s.tx, v.system)
 	if err != nil {
@@ -52,8 +52,8 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 	return nil
 }
 
-// adoptOrphan ties e, unless it is tied, to the first free one of alike. Without an ended
-// tie that says it was written here, author and time must say so.
+// adoptOrphan links e, unless it is linked, to the first unlinked entry of sameContent. Author and
+// time must match too, unless an old link shows that e was a local original.
 func (s *step) adoptOrphan(v *recordCtx, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) error {
 	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
 		diff := c.At.Add(-v.clockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
@@ -75,9 +75,9 @@ func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
 	return !linked || entryKeyReused(&link, c)
 }
 
-// unsentEntries sorts the untied entries of people. named are those that the pact has under
-// the ids of their keys. The others stand by the digest of their content, and internal ones
-// also, last, by what that was if they were public once.
+// unsentEntries classifies the unlinked entries that users wrote. named has the IDs of those that
+// are already shared under their current keys. unsent has the others by content digest. An internal
+// entry is also listed, last, under the digest that it would have if it were public.
 func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, named map[crdt.RecordID]bool, err error) {
 	unsent, named = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
@@ -106,7 +106,8 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 	return unsent, named, nil
 }
 
-// mayBeUnreadLocalFile reports whether a file of this site may be a local one that is yet to be read.
+// mayBeUnreadLocalFile reports whether a shared file of this site may be a local file that is still
+// queued for reading.
 func (s *step) mayBeUnreadLocalFile(v *recordCtx, e *entry) (bool, error) {
 	for i := range v.rec.Attachments() {
 		if c := &v.rec.Attachments()[i]; e.site == s.cfg.Site && sanitizeFileName(c.Name) == e.text("name") {

@@ -9,20 +9,20 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-const tableMismatches = 'b' // system, record, field -> flips
+const tableMismatches = 'b' // system, record, field -> mismatchCount
 
 const mismatchVersion = 1
 
-// maxMismatches is how many answers to our writes, which nothing proves to be a
-// person's, travel as edits within loopWindow before the field is frozen: by the answer
-// of the third round.
+// maxMismatches is how many unexplained read-backs of a field are sent as edits within loopWindow.
+// The next one is held.
 const maxMismatches = 2
 
 const loopWindow = 10 * time.Minute
 
-// mismatchCount counts the unproven answers to our own writes of one field.
+// mismatchCount counts the read-backs of a field that differ from the written value without
+// evidence of a user's edit.
 type mismatchCount struct {
-	SinceMillis int64 // of the first
+	SinceMillis int64 // time of the first
 	Count       uint64
 }
 
@@ -43,9 +43,9 @@ func decodeMismatchCount(b []byte) (mismatchCount, error) {
 	return n, r.Close("flips")
 }
 
-// countReadBackMismatch counts one more answer to a write of ours that nothing explains. Once
-// there were too many it freezes the field and reports that: two systems that cannot
-// agree how to spell a value would write to each other for ever.
+// countReadBackMismatch counts an unexplained read-back. Above the limit it holds the field and
+// reports true, because two systems that normalize a value differently would update each other
+// forever.
 func (s *step) countReadBackMismatch(v *recordCtx, f crdt.Field, w intentField) (bool, error) {
 	at := mismatchKey(v.system, v.shadow.ID, f)
 	n := mismatchCount{SinceMillis: s.now}
@@ -72,7 +72,8 @@ func (s *step) countReadBackMismatch(v *recordCtx, f crdt.Field, w intentField) 
 	})
 }
 
-// resetLoopDetection forgets the answers that froze a field, so that it travels again.
+// resetLoopDetection clears a field's loop counters and enqueues its record, so that it syncs
+// again.
 func (s *step) resetLoopDetection(system string, record crdt.RecordID, f crdt.Field, key connectors.Key) error {
 	return errors.Join(s.tx.Delete(mismatchKey(system, record, f)), s.tx.Delete(syncLoopKey(system, record, f)), s.enqueueAt(system, keyItem(key), s.now))
 }

@@ -2,11 +2,12 @@ package core
 
 import "github.com/entente-sync/entente/crdt"
 
-// codeRecordOversize is the code of the hold of a record whose changes no transaction takes.
+// codeRecordOversize is the code of the hold of a record whose changes exceed one transaction.
 const codeRecordOversize = "record.oversize"
 
-// OversizeFallback returns the event that takes the place of one whose step alone was too much for a
-// transaction, so that one record waits and not all; nil if there is none.
+// OversizeFallback returns the event to process instead of one whose step exceeded a transaction,
+// or nil if there is none. The fallback affects only the oversize record, so that all others keep
+// syncing.
 func OversizeFallback(ev Event) Event {
 	switch e := ev.(type) {
 	case Observed:
@@ -18,20 +19,20 @@ func OversizeFallback(ev Event) Event {
 		}
 	case Written:
 		if e.Record != nil {
-			e.Record = nil // it is read by itself
+			e.Record = nil // the record is read in a separate step
 			return e
 		}
 	}
 	return nil
 }
 
-// holdOversize holds a record until it is read for another reason, and fits.
+// holdOversize holds a record until a later read fits in a transaction.
 func (s *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error {
 	if !linked {
 		id = s.recordID(e.System, e.Key)
 	}
 	if h, _, err := s.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
-		return err // that hold stays, with a person's word on it
+		return err // keep that hold and its resolution
 	}
 	return s.openHold(Hold{
 		System: e.System, Record: id, Key: e.Key, Code: codeRecordOversize, Outgoing: true,

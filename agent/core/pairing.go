@@ -12,9 +12,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// PairCommand links a local record to a record of the pact that another tool kept in sync
-// with it. Their fields are compared as for [LinkCommand]. Their existing comments, attachments
-// and worklogs are not synced, because that tool has copied them. The result is an Answer.
+// PairCommand links a local record to a shared record that another tool kept in sync with it. Their
+// fields are compared as for [LinkCommand]. Their existing comments, attachments and worklogs are
+// not synced, because that tool has copied them. The result is a [CommandResult].
 type PairCommand struct {
 	NowMillis int64
 	System    string
@@ -27,8 +27,8 @@ type PairCommand struct {
 	SinceMillis int64
 }
 
-// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result
-// is an Answer.
+// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result is a
+// [CommandResult].
 type ExcludeCommand struct {
 	NowMillis int64
 	System    string
@@ -65,9 +65,9 @@ func (s *step) handlePair(e PairCommand) error {
 	return s.setRegister(v, crdt.CutoffField(s.cfg.Site, v.system), cutoff)
 }
 
-// cutoffValue returns the value of a cutoff register: a time in milliseconds, followed by the
-// ids of the later entries that exist already. The hub stores it, so it survives the
-// loss of the agent's store.
+// cutoffValue returns the value of a cutoff register: a time in milliseconds, followed by the IDs
+// of the later entries that exist already. The hub stores it, so it survives the loss of the
+// agent's store.
 func (s *step) cutoffValue(v *recordCtx, e PairCommand) (value.Value, error) {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis)), nil
@@ -173,7 +173,7 @@ func plainList(r *crdt.Register) (value.Value, bool) {
 	return v, err == nil && v.Kind() == value.KindList
 }
 
-// Number is the number and URL under which one system shows a record of a pact.
+// Number is the number and URL that a shared record has in one system.
 type Number struct {
 	Record      crdt.RecordID
 	Site        crdt.Site

@@ -14,8 +14,8 @@ func (s *step) predatesBackfill(system string, rec *connectors.Record) bool {
 	return !rec.Updated.IsZero() && rec.Updated.Before(s.cfg.Systems[system].BackfillBefore)
 }
 
-// selectForBackfill notes that a backfill wants a record of the past. That outlasts the job, since
-// a brake may hold the record for longer.
+// selectForBackfill marks an old unlinked record as selected by a backfill. The mark outlasts the
+// job, because a brake may hold the record for longer.
 func (s *step) selectForBackfill(system string, rec *connectors.Record) error {
 	if _, linked, err := s.recordByKey(system, rec.Key); err != nil || linked || !s.predatesBackfill(system, rec) || s.cfg.Systems[system].Manual {
 		return err
@@ -23,7 +23,7 @@ func (s *step) selectForBackfill(system string, rec *connectors.Record) error {
 	return s.tx.Set(pack.Key(tableSelected, system, string(rec.Key)), []byte{selectedVersion})
 }
 
-// awaitsBackfill reports whether a record is of the past, and waits for a backfill.
+// awaitsBackfill reports whether a record is old and no backfill has selected it.
 func (s *step) awaitsBackfill(v *recordCtx) (bool, error) {
 	if !s.predatesBackfill(v.system, v.rec) {
 		return false, nil

@@ -10,21 +10,20 @@ import (
 
 const tablePause = 'H' // system -> Pause
 
-// pauseVersion 2 has a notice.
+// pauseVersion 2 added Notice.
 const pauseVersion = 2
 
-// Pause is a person's word that nothing travels between a system and its pact. No
-// record of the system is read or written meanwhile; what changes there, and what
-// others say, is noted and taken up afterwards.
+// Pause describes a paused system. None of its records is read or written. Local and remote changes
+// are queued, and are synced after the pause.
 type Pause struct {
 	SinceMillis int64
-	UntilMillis int64 // it ends by itself then; 0: a person ends it
+	UntilMillis int64 // when it ends; 0 means at a ResumeCommand
 	By, Reason  string
-	Notice      string // for the other sites; "": they are not told
+	Notice      string // announced to the other sites, unless empty
 }
 
-// PauseCommand is a person's word to pause a system. One that is paused keeps its
-// beginning, and takes the rest. The answer is an Answer.
+// PauseCommand pauses a system. If it is already paused, the pause keeps its start time and takes
+// the other values. The result is a [CommandResult].
 type PauseCommand struct {
 	NowMillis   int64
 	System      string
@@ -33,7 +32,7 @@ type PauseCommand struct {
 	Notice      string
 }
 
-// ResumeCommand is a person's word that a system goes on. The answer is an Answer.
+// ResumeCommand ends a system's pause. The result is a [CommandResult].
 type ResumeCommand struct {
 	NowMillis int64
 	System    string
@@ -84,7 +83,7 @@ func (s *step) handlePause(e PauseCommand) error {
 	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announcePauses(e.System))
 }
 
-// applyInitialPauses takes in Opened.Pauses.
+// applyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
 func (s *step) applyInitialPauses(all []PauseCommand) error {
 	for _, e := range all {
 		p, wasPaused, err := PauseOf(s.tx, e.System)
@@ -107,7 +106,8 @@ func (s *step) handleResume(e ResumeCommand) error {
 	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.restartJobClock(e.System), s.announcePauses(e.System))
 }
 
-// refreshPause reports whether a system is paused now, and ends a pause whose time is up.
+// refreshPause ends a system's pause if it has expired, and reports whether the system is still
+// paused.
 func (s *step) refreshPause(system string) (bool, error) {
 	p, ok, err := PauseOf(s.tx, system)
 	if err != nil || !ok || p.UntilMillis == 0 {
@@ -121,8 +121,8 @@ func (s *step) refreshPause(system string) (bool, error) {
 	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.restartJobClock(system))
 }
 
-// deferIfPaused is what an answer tells that comes back to a paused system: calls that
-// were under way are over, and what they show is looked at again afterwards.
+// deferIfPaused rewrites the result of a call that returns to a paused system, so that the call
+// ends and its record is read again after the pause. Other events are returned unchanged.
 func (s *step) deferIfPaused(ev Event) (Event, error) {
 	unavailable := Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
 	switch e := ev.(type) {

@@ -12,45 +12,44 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A link names another record: in the pact by its id, in a system by its local key.
-// Bindings know local keys only; pointing turns the one into the other, so that the
-// rest of the core meets a link as it meets any value, and a shadow keeps what the
-// system really showed.
+// A reference field identifies another record: by ID in the pact, and by local key in a system.
+// Bindings know only local keys. refBinding translates between the two, so that other code treats a
+// reference like any value and the shadow keeps what the system returned.
 //
-// A link whose record is not here, or not shared, is a hold of that field. Its record
-// never waits: two that name each other are created without, and then written. What
-// a link waits for is noted, and the record with the link is looked at again as soon
-// as that is taken in.
+// A reference whose target is not shared, or has no local record, holds only its field. The record
+// never waits, so two records that refer to each other are created first and updated later. Each
+// unresolved reference is stored, and its record is read again once the target is synced.
 
 const (
-	// tablePendingRef lists links that wait: system, what for, record with the link.
+	// tablePendingRef lists unresolved references: system, target, referring record.
 	tablePendingRef = 'L'
 
 	pendingRefVersion = 1
 )
 
-// codeRefUnresolved is the code of a link whose record is not here, or not shared.
+// codeRefUnresolved is the code of the hold of a reference whose target is not shared or has no
+// local record.
 const codeRefUnresolved = "link.away"
 
-// codeRefOverwritten is the code of a link like that which our own write ran over, so that
-// nobody can say it any more. Nothing waits behind its hold, and only a person or an
-// edit of the field ends it.
+// codeRefOverwritten is the code of the hold of an unresolved local reference that the agent
+// overwrote, so that it can never be sent. The hold blocks nothing. An operator or an edit of the
+// field closes it.
 const codeRefOverwritten = "link.replaced"
 
-// maxRefWakeups bounds the records that one step looks at again for one that came.
+// maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000
 
-// refBinding is a binding whose links name records of the pact.
+// refBinding wraps a Binding and translates references between local keys and record IDs.
 type refBinding struct {
 	Binding
 	s      *step
 	pact   *pact.Pact
 	system string
-	record crdt.RecordID // that has the links
+	record crdt.RecordID // the referring record
 }
 
-// wrapRefBinding makes v speak of records by their ids, if its binding has links; id is the
-// record that v shows, or is to show.
+// wrapRefBinding wraps v's binding in a refBinding if it maps references. id is the ID that v's
+// record has or will have.
 func (s *step) wrapRefBinding(v *recordCtx, id crdt.RecordID) {
 	if _, wrapped := v.sys.Binding.(*refBinding); wrapped {
 		return
@@ -104,7 +103,7 @@ func (p *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 	}
 	var keys []value.Value
 	for _, text := range textsOf(v) {
-		id, _ := crdt.ParseRecordID(text) // as the pact's check demands
+		id, _ := crdt.ParseRecordID(text) // the pact has validated it
 		key, problem := p.resolveID(id)
 		if problem != nil {
 			return nil, problem
@@ -114,7 +113,7 @@ func (p *refBinding) Put(f crdt.Field, v value.Value, local map[string]value.Val
 	return p.Binding.Put(f, value.List(keys...), local)
 }
 
-// Merge implements Merger, for the fields of a binding that does.
+// Merge implements Merger if the wrapped binding does, and otherwise calls Get.
 func (p *refBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *Problem) {
 	if field, ok := p.pact.Field(f); ok && !field.Type.IsRef() {
 		if m, ok := p.Binding.(Merger); ok {
@@ -124,7 +123,7 @@ func (p *refBinding) Merge(f crdt.Field, had value.Value, before, after map[stri
 	return p.Get(f, after)
 }
 
-// resolveKey returns the record of the pact that a local one is.
+// resolveKey returns the record ID for a local key, or stores the reference as pending.
 func (p *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *Problem) {
 	id, err := p.s.refTargetOf(p.pact, p.system, key)
 	if err == nil {
@@ -143,7 +142,7 @@ func (p *refBinding) resolveKey(key connectors.Key) (crdt.RecordID, *Problem) {
 	return id, nil
 }
 
-// resolveID returns the local record that a record of the pact is.
+// resolveID returns the local key for a record ID, or stores the reference as pending.
 func (p *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *Problem) {
 	mergeTarget, _, err := p.s.mergeTargetOf(p.pact, id)
 	if !mergeTarget.IsZero() {
@@ -160,8 +159,8 @@ func (p *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *Problem) {
 	return key, nil
 }
 
-// refTargetOf returns the record of the pact that a local one is, zero for none. What
-// was joined to another record keeps its name, since the two may be told apart again.
+// refTargetOf returns the ID to use in a reference to a local key, or zero. A merge source keeps
+// its own ID, because the merge may be undone.
 func (s *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
 	id, ok, err := s.recordByKey(system, key)
 	if err != nil || ok {
@@ -182,7 +181,7 @@ func (s *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id 
 	return id, nil
 }
 
-// liveKeyOf returns the local key of a record that the system still shows, else "".
+// liveKeyOf returns a record's local key, or "" if it is unlinked or the local record is gone.
 func (s *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error) {
 	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil {
@@ -194,8 +193,8 @@ func (s *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error
 	return sh.Key, nil
 }
 
-// addPendingRef notes that a link of a record waits for another one: target is "r" and an id,
-// or "k" and a local key.
+// addPendingRef stores that record has a reference that waits for target, which is "r" plus an ID
+// or "k" plus a local key.
 func (s *step) addPendingRef(system, target string, record crdt.RecordID) error {
 	key := pack.Key(tablePendingRef, system, target, string(record[:]))
 	if _, known, err := s.tx.Get(key); err != nil || known {
@@ -204,8 +203,8 @@ func (s *step) addPendingRef(system, target string, record crdt.RecordID) error 
 	return s.tx.Set(key, pack.NewWriter(pendingRefVersion).Bytes())
 }
 
-// wakePendingRefs looks again at the records whose links wait for one that is here now, so many
-// at a time; more says that there are others.
+// wakePendingRefs enqueues up to maxRefWakeups records whose references wait for target. more
+// reports whether others remain.
 func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 	var keys [][]byte
 	err = s.tx.Scan(pack.Key(tablePendingRef, system, target), nil, func(key, _ []byte) error {
@@ -220,7 +219,7 @@ func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 		if err = errors.Join(err, partsErr); err != nil {
 			return more, err
 		}
-		// One without a local record is not there yet, and asks when it is created.
+		// A record without a shadow resolves its references when it is created.
 		sh, shErr := s.loadShadow(system, crdt.RecordID([]byte(parts[2])))
 		if err = errors.Join(shErr, s.tx.Delete(key)); err == nil && sh != nil {
 			err = s.enqueueNow(system, keyItem(sh.Key))
@@ -232,7 +231,7 @@ func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 	return more, err
 }
 
-// wakeReferrers is came for a local record that is taken in, by either of its names.
+// wakeReferrers enqueues the records whose references wait for v's record, by key or by ID.
 func (s *step) wakeReferrers(v *recordCtx) error {
 	if !v.hasRefs {
 		return nil
@@ -248,8 +247,9 @@ func (s *step) wakeReferrers(v *recordCtx) error {
 	return err
 }
 
-// holdUnmappableEdit holds a local edit that the binding cannot say. A link waits quietly, unless it
-// replaces one that the other sites still have, or a newer version would wait behind it.
+// holdUnmappableEdit holds a local edit that the binding cannot map. The hold of an unresolved
+// reference is quiet, unless other sites still have the previous reference or the hold blocks a
+// newer remote version.
 func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error {
 	if p.Code != codeRefUnresolved || !v.sys.Binding.Receives(f) {
 		return s.holdLocalEdit(v, f, p.Code, p.Message, p.Keep)
@@ -268,8 +268,8 @@ func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error 
 	return s.holdLocalEdit(v, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
 }
 
-// holdBlocksVersion reports whether a version that a field holds back is not tried again. A link
-// is, with each look, unless a person said that it shall not cross.
+// holdBlocksVersion reports whether h prevents writing the version op. An unresolved incoming
+// reference is retried at every read, unless an operator skipped it.
 func (s *step) holdBlocksVersion(h *Hold, op crdt.OpID) (bool, error) {
 	if h.Outgoing || h.Version != op || h.Code != codeRefUnresolved {
 		return h.Outgoing || h.Version == op, nil

@@ -14,44 +14,43 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Codes of holds of fields whose conflict waits for a person.
+// Codes of the holds of conflicts that an operator must resolve.
 const (
 	codeConflictAsk   = "conflict.ask"
 	codeConflictMerge = "conflict.merge"
 )
 
-// Why an op answers a conflict, as the journal says it.
+// Journal codes for the ops that resolve a conflict.
 const (
 	reasonPreferred = "conflict.preferred"
 	reasonMerged    = "conflict.merged"
 	reasonSame      = "conflict.same"
 )
 
-// maxTextMerges bounds the merges that are made for one edit while others go on
-// writing; then a person is asked.
+// maxTextMerges limits how often one edit is merged while other sites keep writing. After that the
+// field is held.
 const maxTextMerges = 3
 
 // isConflictHold reports whether a hold is about a conflict.
 func isConflictHold(h *Hold) bool { return h.Code == codeConflictAsk || h.Code == codeConflictMerge }
 
-// receiveConflict makes the systems look at a record when a conflict record of an edit made
-// here opens or closes.
+// receiveConflict enqueues a record when a conflict that this agent's edit lost opens or closes.
 func (s *step) receiveConflict(r *crdt.Register) error {
 	l, err := crdt.DecodeConflict(&r.Op)
 	p := s.cfg.Pacts[r.Op.Key.Pact]
 	if err != nil || p == nil || r.Op.Key.Type != p.Record || !s.isOwnAuthor(l.Loser.Author) {
 		return nil
 	}
-	if field, ok := p.Field(l.Loser.Key.Field); ok && newestWins(field) && l.State != crdt.ConflictOpen { // arbitrate ends the others
+	if field, ok := p.Field(l.Loser.Key.Field); ok && newestWins(field) && l.State != crdt.ConflictOpen { // applyConflictPolicies closes the holds of other policies
 		err = s.closeConflictHolds(&l.Loser)
 	}
 	return errors.Join(err, s.enqueueInAllSystems(r.Op.Key))
 }
 
-// isOwnAuthor reports whether this agent is an author, in whatever life.
+// isOwnAuthor reports whether a is any incarnation of this agent.
 func (s *step) isOwnAuthor(a crdt.Author) bool { return a.Site == s.cfg.Site && a.Agent == s.cfg.Agent }
 
-// enqueueInAllSystems puts a record on the list of every system that shows it.
+// enqueueInAllSystems enqueues a read of a record in every system where it is linked.
 func (s *step) enqueueInAllSystems(key crdt.Key) error {
 	for _, system := range s.systemsOf(key.Pact) {
 		sh, err := s.loadShadow(system, key.Record)
@@ -65,8 +64,8 @@ func (s *step) enqueueInAllSystems(key crdt.Key) error {
 	return nil
 }
 
-// enqueueIfConflicted looks at a record again of which a version that its system shows was born:
-// conflicts may have waited for that (see answer).
+// enqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
+// origin becomes known, because applyConflictPolicy waits for that.
 func (s *step) enqueueIfConflicted(system string, sh *shadow.Record, key crdt.Key) error {
 	open, err := inbox.ConflictsOf(s.tx, key)
 	if err != nil || len(open) == 0 {
@@ -75,11 +74,11 @@ func (s *step) enqueueIfConflicted(system string, sh *shadow.Record, key crdt.Ke
 	return s.enqueueNow(system, keyItem(sh.Key))
 }
 
-// newestWins reports whether the newest edit of a field stands, as the merge has it.
+// newestWins reports whether a field's conflicts are left to the hub, where the newest edit wins.
 func newestWins(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
 
-// applyConflictPolicies answers the conflicts that edits made here have lost, as the pact says.
-// The merge knows none of this: an answer is an op like any other.
+// applyConflictPolicies applies the pact's policies to the open conflicts that this agent's edits
+// lost. The hub knows nothing of policies: each resolution is an ordinary op.
 func (s *step) applyConflictPolicies(v *recordCtx) error {
 	open, err := inbox.ConflictsOf(s.tx, v.key(crdt.FieldLifecycle))
 	if err != nil {
@@ -104,7 +103,7 @@ func (s *step) applyConflictPolicies(v *recordCtx) error {
 			continue
 		}
 		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
-		if err == nil && ok && isConflictHold(&h) && !waiting[h.Version] { // somebody has decided
+		if err == nil && ok && isConflictHold(&h) && !waiting[h.Version] { // the conflict has been resolved
 			err = s.closeHold(v.system, v.shadow.ID, f)
 		}
 		if err != nil {
@@ -114,11 +113,11 @@ func (s *step) applyConflictPolicies(v *recordCtx) error {
 	return nil
 }
 
-// applyConflictPolicy follows the policy of one field whose edit lost.
+// applyConflictPolicy applies a field's policy to one conflict that this agent's edit lost.
 func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	cur := &c.Current
 	if c.Winner.Field != c.Loser.Key.Field || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
-		return nil // buried by a delete; or what stands is still on its way
+		return nil // lost to a delete, or the current version is still in flight
 	}
 	mine, refusal, err := s.validateRestoredValue(v.pact, c.Loser.Key, c.Loser.Value)
 	if err != nil || refusal.Code != "" {
@@ -134,7 +133,7 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	}
 	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
 	if mine.Equal(theirs) || isDefended && restates && defended.seenByWinner(c) {
-		return s.restateWinner(v, c, defended) // rule 11
+		return s.restateWinner(v, c, defended) // equal values are no conflict
 	}
 	h, held, err := s.loadHold(v.system, v.shadow.ID, c.Loser.Key.Field)
 	if err != nil || held && h.Outgoing && !isConflictHold(&h) {
@@ -163,8 +162,8 @@ func (s *step) applyConflictPolicy(v *recordCtx, c *Conflict) error {
 	return nil
 }
 
-// holdConflict holds a field that shows an edit which lost. Nothing is written over it
-// until somebody decides.
+// holdConflict holds a field whose local edit lost, so that it is not overwritten until the
+// conflict is resolved.
 func (s *step) holdConflict(v *recordCtx, c *Conflict, code, message string) error {
 	return s.openHold(Hold{
 		System: v.system, Record: v.shadow.ID, Field: c.Loser.Key.Field, Key: v.shadow.Key, Code: code, Message: message,
@@ -172,8 +171,8 @@ func (s *step) holdConflict(v *recordCtx, c *Conflict, code, message string) err
 	})
 }
 
-// emitPreferred says an edit of the preferred site again, as newer than what beat it. Unless
-// seen covers that, the other side's edit is kept as a conflict, and not gone.
+// emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
+// covers the winner, the hub keeps the winner in a conflict record.
 func (s *step) emitPreferred(v *recordCtx, c *Conflict, mine value.Value, seen crdt.Position) error {
 	op, ok, err := s.emitOp(opSpec{
 		key: c.Loser.Key, value: mine, system: v.system, when: editTime{class: crdt.EvidenceCommit}, code: reasonPreferred,
@@ -188,8 +187,8 @@ func (s *step) emitPreferred(v *recordCtx, c *Conflict, mine value.Value, seen c
 	return s.finishConflict(v, c, &defendedEdit{Op: op.ID})
 }
 
-// mergeText joins a text that lost with the one that stands, for which both must rest
-// on a text that is known here.
+// mergeText does a three-way merge of the losing text and the current one. It holds the field if
+// their common ancestor is unknown or the changes overlap.
 func (s *step) mergeText(v *recordCtx, c *Conflict, defended *defendedEdit, mine, theirs string) error {
 	if defended.Merges >= maxTextMerges {
 		return s.holdConflict(v, c, codeConflictMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", defended.Merges))
@@ -202,7 +201,7 @@ func (s *step) mergeText(v *recordCtx, c *Conflict, defended *defendedEdit, mine
 		return s.holdConflict(v, c, codeConflictMerge, "both sides changed the text, and the one that both began with is not known here")
 	}
 	merged, overlaps := threeway.Merge(base, mine, theirs)
-	if len(overlaps) > 0 { // a system may have changed line ends and space everywhere
+	if len(overlaps) > 0 { // a system may have changed line endings and whitespace throughout
 		merged, overlaps = threeway.Merge(trimText(base), trimText(mine), trimText(theirs))
 	}
 	if len(overlaps) > 0 {
@@ -228,7 +227,7 @@ func (s *step) mergeText(v *recordCtx, c *Conflict, defended *defendedEdit, mine
 	return s.finishConflict(v, c, next)
 }
 
-// formatLines names lines for people, the first of them.
+// formatLines lists the first few line numbers for a message.
 func formatLines(lines []int) string {
 	const maxLines = 3
 	var text []string
@@ -241,9 +240,9 @@ func formatLines(lines []int) string {
 	return strings.Join(text, ", ")
 }
 
-// restateWinner closes the record of an edit that said nothing else, or that nobody
-// stands for any more: what stands is said again by somebody who has seen both. It is
-// no newer than what it repeats, so that it never beats an edit.
+// restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
+// current value again, based on both versions. The op has the lowest possible stamp, so that it
+// never wins over a real edit.
 func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *defendedEdit) error {
 	val, ok := readableValue(v.pact, &c.Current)
 	if !ok || c.Current.Origin.IsZero() {
@@ -260,22 +259,22 @@ func (s *step) restateWinner(v *recordCtx, c *Conflict, defended *defendedEdit) 
 		s.setShadowField(v, c.Loser.Key.Field, sh.Observed, op)
 	}
 	next := &defendedEdit{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
-	if defended.Op == c.Current.Op.ID() { // what stands is what people here said
+	if defended.Op == c.Current.Op.ID() { // the current version is itself a defended local edit
 		next = defended
 		next.Op = op.ID
 	}
 	return s.finishConflict(v, c, next)
 }
 
-// seenByWinner reports whether the op that beat a restatement was made by somebody who had
-// seen what it restates.
+// seenByWinner reports whether the op that won over a restatement was based on the restated
+// version.
 func (c *defendedEdit) seenByWinner(conflict *Conflict) bool {
 	base := conflict.Current.Op.Base
 	return base.Pred == c.Restates.Pred ||
 		conflict.Current.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
 }
 
-// finishConflict notes what speaks for an edit now, and ends its hold.
+// finishConflict stores the field's new defended edit and closes its conflict hold.
 func (s *step) finishConflict(v *recordCtx, c *Conflict, next *defendedEdit) error {
 	f := c.Loser.Key.Field
 	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
@@ -285,9 +284,9 @@ func (s *step) finishConflict(v *recordCtx, c *Conflict, next *defendedEdit) err
 	return errors.Join(err, s.putDefendedEdit(v.system, v.shadow.ID, f, next), s.enqueueInOtherSystems(v.system, v.pact.Name, v.shadow.ID))
 }
 
-// concedeConflict gives up the edit that a disputed field shows: what stands elsewhere is
-// accepted, and the conflict closes on every side. busy means that what stands is
-// still on its way.
+// concedeConflict gives up the local edit behind a conflict hold. The current version is accepted
+// and the conflict closes at every site. If that version is still in flight, it changes nothing and
+// reports busy.
 func (s *step) concedeConflict(h *Hold) (busy bool, err error) {
 	sh, err := s.loadShadow(h.System, h.Record)
 	p := s.pactOf(h.System)
@@ -309,8 +308,7 @@ func (s *step) concedeConflict(h *Hold) (busy bool, err error) {
 	return false, errors.Join(err, s.closeHold(h.System, h.Record, h.Field), s.enqueueNow(h.System, keyItem(sh.Key)))
 }
 
-// closeAgreedConflict closes the conflict of a field in which a person has just entered what
-// stands elsewhere.
+// closeAgreedConflict closes the conflict of a field in which a user has entered the winning value.
 func (s *step) closeAgreedConflict(v *recordCtx, f crdt.Field) error {
 	h, held, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !held || !isConflictHold(&h) {

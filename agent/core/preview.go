@@ -14,7 +14,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// forkDryRun returns this step on a copy of the store that is thrown away.
+// forkDryRun returns a copy of the step whose writes and effects are discarded.
 func (s *step) forkDryRun() *step {
 	return &step{
 		tx: &overlayTx{base: s.tx, changed: map[string][]byte{}}, cfg: s.cfg, now: s.now, self: s.self,
@@ -22,14 +22,14 @@ func (s *step) forkDryRun() *step {
 	}
 }
 
-// PreviewResult is what taking in a record would do.
+// PreviewResult describes what syncing a record would do.
 type PreviewResult struct {
-	JobCount // one record
-	// Busy: a write of the record is under way, so that nobody can know yet.
+	JobCount // counts this one record
+	// Busy means that a write of the record is in flight, so there is no result yet.
 	Busy bool
-	// Record is the pact's record that it would be; zero for none.
+	// Record is the shared record that it would be linked to, or zero.
 	Record crdt.RecordID
-	// Actions are what would happen, Writes what the system would be called with first.
+	// Actions lists what would happen, and Writes the first calls that the system would get.
 	Actions []PlannedAction
 	Writes  []connectors.Write
 	// In counts all writes that would create the record in the system, and Out those
@@ -37,9 +37,8 @@ type PreviewResult struct {
 	In, Out WriteCount
 }
 
-// Preview says what taking a record in would do under cfg, which may have another
-// binding than the one in force, and does nothing: tx is only read. ahead is how far
-// the system's clock is ahead of nowMillis.
+// Preview returns what syncing a record would do under cfg, which may have a different binding from
+// the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
 func Preview(tx store.Tx, cfg *Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (PreviewResult, error) {
 	s, err := newDryRun(tx, cfg, nowMillis)
 	if err != nil {
@@ -48,8 +47,8 @@ func Preview(tx store.Tx, cfg *Config, nowMillis int64, system string, rec *conn
 	return s.previewRecord(system, rec, clockAhead)
 }
 
-// PreviewChanges is Preview of only what changed since the record was taken in last: as if
-// the binding of cfg had been in force then.
+// PreviewChanges is like Preview, but covers only the changes since the record was last synced, as
+// if cfg's binding had been active then.
 func PreviewChanges(tx store.Tx, cfg *Config, e *Observed) (PreviewResult, error) {
 	s, err := newDryRun(tx, cfg, e.NowMillis)
 	if err != nil {
@@ -67,8 +66,8 @@ func PreviewChanges(tx store.Tx, cfg *Config, e *Observed) (PreviewResult, error
 	return s.previewRecord(e.System, &e.Record, e.ClockAhead)
 }
 
-// PreviewCreate says how a record of the pact would be created in a system, given that
-// no local record turns out to be it.
+// PreviewCreate returns how a shared record would be created in a system, assuming that no local
+// record matches it.
 func PreviewCreate(tx store.Tx, cfg *Config, nowMillis int64, system string, id crdt.RecordID) (out PreviewResult, err error) {
 	s, err := newDryRun(tx, cfg, nowMillis)
 	if err != nil {
@@ -91,7 +90,7 @@ func PreviewCreate(tx store.Tx, cfg *Config, nowMillis int64, system string, id 
 	return out, err
 }
 
-// needsCreate reports whether a record is alive in the pact, and was never in a system.
+// needsCreate reports whether a shared record is live and was never linked in v's system.
 func (s *step) needsCreate(v *recordCtx, id crdt.RecordID) (bool, error) {
 	if sh, err := s.loadShadow(v.system, id); err != nil || sh != nil {
 		return false, err
@@ -107,7 +106,7 @@ func (s *step) needsCreate(v *recordCtx, id crdt.RecordID) (bool, error) {
 	return !linked, err
 }
 
-// QueuedRecords returns the records of the pact that wait to be brought into a system.
+// QueuedRecords returns the shared records that are queued for creation in a system.
 func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) {
 	err = tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 2)
@@ -123,7 +122,7 @@ func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) 
 	return out, err
 }
 
-// RecordOfIntent returns the record of an open write; zero if it is not open.
+// RecordOfIntent returns the record of an open intent, or zero if the intent is not open.
 func RecordOfIntent(tx store.Tx, id IntentID) (crdt.RecordID, error) {
 	_, in, err := (&step{tx: tx}).loadIntentByID(id)
 	if in == nil {
@@ -132,7 +131,7 @@ func RecordOfIntent(tx store.Tx, id IntentID) (crdt.RecordID, error) {
 	return in.Record, err
 }
 
-// newDryRun returns a step whose writes stay in memory, and that keeps what it says.
+// newDryRun returns a step that keeps its writes in memory and collects the ops that it emits.
 func newDryRun(tx store.Tx, cfg *Config, nowMillis int64) (*step, error) {
 	s := &step{tx: &overlayTx{base: tx, changed: map[string][]byte{}}, cfg: cfg, now: nowMillis, shadows: map[shadowKey]*cachedShadow{}, collectOps: true}
 	if known, err := s.loadIdentity(); err != nil || !known {
@@ -156,13 +155,13 @@ func (s *step) previewRecord(system string, rec *connectors.Record, clockAhead t
 	return out, err
 }
 
-// ingestOutcome is what became of one record of a job.
+// ingestOutcome summarizes what ingestRecord did with one record.
 type ingestOutcome struct {
 	linkedBefore, linked, shared, changed, held bool
-	writes                                      WriteCount // if born
+	writes                                      WriteCount // set if shared
 }
 
-// ingestAndReport is ingestRecord, and says what it did.
+// ingestAndReport calls ingestRecord and returns its outcome.
 func (s *step) ingestAndReport(system string, rec *connectors.Record, clockAhead time.Duration) (out ingestOutcome, err error) {
 	if _, out.linkedBefore, err = s.recordByKey(system, rec.Key); err != nil {
 		return out, err
@@ -188,10 +187,10 @@ func (s *step) ingestAndReport(system string, rec *connectors.Record, clockAhead
 	return out, err
 }
 
-// overlayTx is a transaction whose writes stay in memory.
+// overlayTx is a transaction that reads through to base and keeps its writes in memory.
 type overlayTx struct {
 	base    store.Tx
-	changed map[string][]byte // nil: deleted
+	changed map[string][]byte // nil means deleted
 }
 
 func (o *overlayTx) Get(key []byte) ([]byte, bool, error) {
@@ -211,8 +210,8 @@ func (o *overlayTx) Delete(key []byte) error {
 	return nil
 }
 
-// Scan implements store.Tx. It lists the keys first: what fn writes behind its
-// place may be missed, which nobody here depends on.
+// Scan implements store.Tx. It collects the keys first, so it misses keys that fn adds. No caller
+// depends on seeing them.
 func (o *overlayTx) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
 	var keys []string
 	err := o.base.Scan(prefix, from, func(key, _ []byte) error {

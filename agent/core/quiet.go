@@ -7,11 +7,11 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Writes that only copy a record's past are quiet: they ask the system not to notify its
-// users. A record's age does not tell a backfill from a live edit, because a user may share
-// an old record today. So the site that shares a record by a backfill marks it in a
-// crdt.BackfillField, and everything up to the stamp of that mark is the past. So is all
-// that happened before a system was first connected.
+// Writes that only copy a record's existing content are quiet: they ask the system not to notify
+// its users. A record's age does not distinguish a backfill from a live edit, because a user may
+// share an old record today. So the site that shares a record by a backfill marks it in a
+// crdt.BackfillField, and everything up to the stamp of that mark counts as backfill. So does
+// everything from before a system was first connected.
 
 const tableBackfill = '%' // system -> backfillTimes
 
@@ -21,7 +21,7 @@ const backfillTimesVersion = 1
 type backfillTimes struct {
 	// connectedMillis is when the agent first ran with the system, or 0 if that is unknown.
 	connectedMillis int64
-	// beforeMillis: a record that was last changed earlier is shared by a backfill.
+	// beforeMillis is the time before which a record's last change makes it part of a backfill.
 	beforeMillis int64
 }
 
@@ -104,7 +104,7 @@ func (s *step) markBackfill(v *recordCtx) error {
 	return err
 }
 
-// isQuietWrite reports whether a write carries nothing but the past of its record.
+// isQuietWrite reports whether a write contains only backfilled content.
 func (s *step) isQuietWrite(system string, in *intent) (bool, error) {
 	p := s.pactOf(system)
 	life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
@@ -125,7 +125,7 @@ func (s *step) isQuietWrite(system string, in *intent) (bool, error) {
 		return life.Op.Stamp.Millis() <= pastMillis, nil
 	case connectors.WriteAddEntry:
 		return life.Op.Stamp.Millis() <= pastMillis && !in.Entry.At.IsZero() && millis(in.Entry.At) <= pastMillis, nil
-	case connectors.WriteUpdate: // such as the steps to a status
+	case connectors.WriteUpdate: // such as the transitions to a status
 		for _, f := range in.Fields {
 			if f.Version.Stamp == 0 || f.Version.Stamp.Millis() > pastMillis {
 				return false, nil

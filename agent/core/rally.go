@@ -13,29 +13,31 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// A rally is a field that goes back and forth: here each of our writes is answered by an
-// edit soon after its read-back, and elsewhere that edit is. Rules and late normalisers do
-// so for ever, and need not tell that they are no people. What gives them away is that they
-// are always quick, and that each round does the same to a text.
+// In a sync loop, each write of a field is followed by a local edit, whose write at another site is
+// followed by an edit there. Automation rules and delayed normalization can loop forever without
+// identifying themselves. So loops are detected by timing, and by each round making the same change
+// to a text.
 
-const tableSyncLoop = 'E' // system, record, field -> rally
+const tableSyncLoop = 'E' // system, record, field -> syncLoop
 
 const syncLoopVersion = 1
 
 const (
-	// maxReactionDelay is how soon after our write an edit counts as its answer.
+	// maxReactionDelay is how soon after the agent's write an edit counts as a reaction to it.
 	maxReactionDelay = time.Minute
-	// maxLoopRounds is the answer that is held whatever it says.
+	// maxLoopRounds is the round in which a reaction is held regardless of its content.
 	maxLoopRounds = 10
 )
 
-// runSyncLoop is the newest of a run of answers, each within loopWindow of the one before.
+// syncLoop describes the latest of a series of reactions, each within loopWindow of the previous
+// one.
 type runSyncLoop struct {
 	Count   uint64
-	Written crdt.Stamp // of the version that was written
-	// Checksum is letterChecksum the answer; Round is how that differs from the answer before.
+	Written crdt.Stamp // stamp of the version that was written
+	// Checksum is the letterChecksum of the reaction, and ChecksumDelta its change since the
+	// previous one.
 	Checksum, ChecksumDelta uint64
-	HeldDigest              string // digest of the answer if it is held
+	HeldDigest              string // digest of the reaction if it is held
 }
 
 func syncLoopKey(system string, record crdt.RecordID, f crdt.Field) []byte {
@@ -57,11 +59,12 @@ func decodeSyncLoop(b []byte) (runSyncLoop, error) {
 	return r, in.Close("rally")
 }
 
-// detectSyncLoop counts an edit if it answers a write of ours, and holds it if that has gone on for
-// too long. It stays held until the field shows something else, or a person says a word.
+// detectSyncLoop counts an edit that reacts to the agent's write, holds it if it is part of a loop,
+// and reports whether it is held. The hold lasts until the field changes again or an operator
+// resolves it.
 func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val value.Value, when editTime) (held bool, err error) {
 	sh, at := v.shadow.Fields[f], syncLoopKey(v.system, v.shadow.ID, f)
-	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // a read-back: see oscillates
+	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // countReadBackMismatch handles read-backs
 		return false, nil
 	}
 	var r runSyncLoop
@@ -76,11 +79,11 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 	switch {
 	case err != nil:
 		return false, err
-	case known && r.Written == sh.Version.Stamp && (hasHold || s.isQuickReaction(v, &sh, when)): // it was counted
+	case known && r.Written == sh.Version.Stamp && (hasHold || s.isQuickReaction(v, &sh, when)): // already counted
 	case s.isQuickReaction(v, &sh, when):
 		field, ok := v.pact.Field(f)
 		text := ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
-		text = text && when.class != crdt.EvidenceHistory // somebody who has a name may well tick box after box
+		text = text && when.class != crdt.EvidenceHistory // a named user may well tick one checkbox after another
 		var endless bool
 		if r, endless = r.advance(sh.Version.Stamp, val, text); endless {
 			r.HeldDigest = digest(observed)
@@ -96,7 +99,7 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 		"each write of this field is answered at once by an edit, round after round; this one waits until a person edits or releases it", false))
 }
 
-// isQuickReaction reports whether an edit came soon after our write of its field.
+// isQuickReaction reports whether an edit came soon after the agent wrote the field.
 func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bool {
 	at := millis(when.at)
 	if at == 0 {
@@ -105,8 +108,8 @@ func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bo
 	return at-sh.WroteMillis <= maxReactionDelay.Milliseconds()
 }
 
-// advance returns the rally with one more answer, and whether it will not end by itself. Two
-// quick rounds that did the same to a text show that, and so the third answer can.
+// advance returns the state after one more reaction, and whether the loop looks endless. Two quick
+// rounds with the same change to a text are enough, so the third reaction can be held.
 func (r runSyncLoop) advance(written crdt.Stamp, val value.Value, text bool) (next runSyncLoop, endless bool) {
 	age := written.Millis() - r.Written.Millis()
 	if age < 0 || age >= loopWindow.Milliseconds() {
@@ -121,8 +124,8 @@ func (r runSyncLoop) advance(written crdt.Stamp, val value.Value, text bool) (ne
 	return next, next.Count >= maxLoopRounds || sameChange && next.Count > maxMismatches
 }
 
-// letterChecksum sums a text's letters and digits, each as a number of its own. Case and markup
-// do not move the sum, and an addition moves it alike wherever it is put.
+// letterChecksum sums a hash of each letter and digit of a text. Case and markup do not affect the
+// sum, and an insertion changes it by the same amount at any position.
 func letterChecksum(text value.Value) (sum uint64) {
 	var count [256]uint64
 	for _, b := range []byte(normalizeText(text).AsText()) {

@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// rebindRecord compares a record again that was compared under another revision of the
-// binding: what the system showed may mean something else now. An op is made only
-// where it does; what merely could be spelled otherwise stays.
+// rebindRecord compares a record again if it was last synced under another binding revision,
+// because its local values may now map to different pact values. It emits ops only for those
+// fields.
 func (s *step) rebindRecord(v *recordCtx, in *intent) error {
 	revision := v.sys.Binding.Revision()
 	if v.shadow.Binding == revision {
@@ -23,7 +23,7 @@ func (s *step) rebindRecord(v *recordCtx, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
 		if in != nil {
 			if _, open := in.Fields[f]; open {
-				continue // the write settles it, and the next read compares
+				continue // left to the write's confirmation and the next read
 			}
 		}
 		if err := s.closeMappingHold(v, f); err != nil {
@@ -38,8 +38,8 @@ func (s *step) rebindRecord(v *recordCtx, in *intent) error {
 	return nil
 }
 
-// closeMappingHold lets go of what another rule held: it may cross now, or is held again.
-// What a brake holds waits for a person's word.
+// closeMappingHold closes a field's hold that the new binding may fix. If it does not, the hold
+// opens again. Holds of brakes stay until an operator resolves them.
 func (s *step) closeMappingHold(v *recordCtx, f crdt.Field) error {
 	h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
 	if err != nil || !ok || h.Outgoing && !strings.HasPrefix(h.Code, "value.") {
@@ -51,18 +51,19 @@ func (s *step) closeMappingHold(v *recordCtx, f crdt.Field) error {
 	return s.closeHold(v.system, v.shadow.ID, f)
 }
 
-// remapField compares what one field showed with the version that it is an image of.
+// remapField maps a field's shadow with the new binding, and emits an edit if the result differs
+// from the shared version.
 func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 	b, sh := v.sys.Binding, v.shadow.Fields[f]
 	observed, complete := tupleOf(sh.Observed, b.Locals(f))
-	if sh.Observed == nil || !complete { // the rule reads other local fields now: as at a first meeting
+	if sh.Observed == nil || !complete { // the rule now reads other local fields: do an initial sync
 		if sh.Observed != nil {
 			v.shadow.Fields[f] = shadow.Field{}
 		}
 		return nil
 	}
 	if isCounter(v.pact, f) {
-		return nil // a number is bound as it is
+		return nil // counters are not transformed by bindings
 	}
 	want, err := s.desiredRegister(v.key(f))
 	if err != nil || want.IsZero() && (!b.Sends(f) || v.isSystemDefault(f)) {
@@ -70,17 +71,17 @@ func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 	}
 	wanted, ok := readableValue(v.pact, &want)
 	if want.Op.ID() != sh.Version.ID || !ok && !want.IsZero() {
-		return nil // another version comes in anyway, or none that may be acted on
+		return nil // another version is pending anyway, or this one is unreadable
 	}
 	val, problem := b.Get(f, observed)
 	if problem != nil && problem.Clear {
-		return nil // it was sent as empty, or is a person with a hidden address whom we wrote
+		return nil // it was sent as empty, or is a person that the agent wrote and whose address is hidden
 	}
 	if problem != nil && problem.Code == codeRefUnresolved {
-		return nil // which no rule says
+		return nil // not caused by the binding
 	}
 	if problem != nil {
-		return s.openHold(Hold{ // it names the version: nothing was edited that could be taken back
+		return s.openHold(Hold{ // with the version, since there is no local edit to revert
 			System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: problem.Code, Message: problem.Message,
 			Outgoing: true, Quiet: problem.Keep, Version: sh.Version.ID,
 		})
@@ -89,17 +90,17 @@ func (s *step) remapField(v *recordCtx, f crdt.Field) error {
 		return nil
 	}
 	if writes, problem := b.Put(f, wanted, observed); problem == nil && len(changedValues(writes, observed)) == 0 {
-		return nil // it is how wanted is written
+		return nil // writing wanted would change nothing
 	}
 	if !b.Sends(f) {
-		s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
+		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes it
 		return nil
 	}
 	return s.captureEdit(v, f, observed, val, editBase{version: sh.Version}, editTime{class: crdt.EvidencePoll})
 }
 
-// isSystemDefault reports whether the history proves that no person ever set a field of a record
-// that we created.
+// isSystemDefault reports whether the history proves that no user ever set a field of a record that
+// the agent created.
 func (v *recordCtx) isSystemDefault(f crdt.Field) bool {
 	locals := v.sys.Binding.Locals(f)
 	return v.rec.CreatedBy.Self && !v.sys.Binding.UsesNumberOrURL(f) && historyCovers(&v.sys.Capabilities, locals) &&
@@ -108,8 +109,8 @@ func (v *recordCtx) isSystemDefault(f crdt.Field) bool {
 		})
 }
 
-// isRebound reports whether a rebind has nothing to do with a linked record any
-// more: it was compared under the binding in force.
+// isRebound reports whether j is a rebind job and the record has already been synced under the
+// active binding.
 func (s *step) isRebound(system string, j *Job, key connectors.Key) (bool, error) {
 	if j.Kind != JobRebind {
 		return false, nil

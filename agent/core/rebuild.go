@@ -16,8 +16,8 @@ import (
 // shadow (generation 0), and each field that differs from the pact is decided by the record's
 // checkpoint and the system's history.
 
-// discardStaleShadow forgets what a store that was restored from a copy remembers of a
-// record's fields, and the write of fields that it had open.
+// discardStaleShadow drops a record's field shadows, and its open field write, if they date from
+// before the store was restored from a backup.
 func (s *step) discardStaleShadow(v *recordCtx) error {
 	if v.shadow.Generation == 0 || v.shadow.Generation >= s.self.Generation {
 		return nil
@@ -28,7 +28,7 @@ func (s *step) discardStaleShadow(v *recordCtx) error {
 		case !isCounter(v.pact, visibleField(f)):
 			delete(v.shadow.Fields, f)
 		case !unchanged:
-			v.shadow.Fields[f] = shadow.Field{Version: sh.Version} // which the release of a hold needs
+			v.shadow.Fields[f] = shadow.Field{Version: sh.Version} // releasing a hold needs the version
 		}
 	}
 	v.shadow.Generation = 0
@@ -48,8 +48,8 @@ func (s *step) discardStaleShadow(v *recordCtx) error {
 	return s.expandSets(v, v.shadow.ID)
 }
 
-// unlinkMissingCopies forgets copies of log entries that the system no longer shows. The agent
-// may have deleted them itself, so they are written again if their originals exist.
+// unlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may
+// have deleted them itself, so they are written again if their originals exist.
 func (s *step) unlinkMissingCopies(v *recordCtx) error {
 	for _, rule := range v.sys.Binding.Collections() {
 		collection := rule.Collection()
@@ -99,7 +99,7 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 		if h.wrote {
 			known, edited = true, h.edited
 		} else if _, element := f.ElementOf(); element && !h.edited {
-			edited = false // only the system's spelling of it was forgotten
+			edited = false // only the system's normalized form of it was forgotten
 		}
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
@@ -126,9 +126,9 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 	return true, s.captureEdit(v, f, observed, val, editBase{version: base}, when)
 }
 
-// restoreShadowField rebuilds the shadow of a field that nobody edited. Unless the field shows want,
-// reconcile then writes that. If it shows an own edit that lost a conflict which is still open,
-// the pact's conflict policy applies to that edit again.
+// restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
+// value of want, reconcile then writes that. If it has this agent's losing edit of an open
+// conflict, the pact's conflict policy applies to that edit again.
 func (s *step) restoreShadowField(v *recordCtx, f crdt.Field, observed tuple, was checkpointField, want *crdt.Register) error {
 	if was.shown != shortHash(digest(observed)) {
 		s.setShadowField(v, f, observed, shadow.Version{})
@@ -155,8 +155,8 @@ func (s *step) restoreShadowField(v *recordCtx, f crdt.Field, observed tuple, wa
 	return s.closeCaptureHold(v, f, false)
 }
 
-// recoverRespellings tells a rebuilt record which local set elements are images of elements that
-// the pact spells differently. Otherwise one that was removed elsewhere would look like a new one.
+// recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
+// shared elements. Otherwise an element that was removed elsewhere would look like a new one.
 func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
 	if v.shadow == nil || v.shadow.Generation != 0 {
 		return nil
@@ -179,7 +179,7 @@ func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
 	return nil
 }
 
-// savedCheckpoint returns the record's checkpoint, which may be empty. It is read once per view.
+// savedCheckpoint returns the record's checkpoint, which may be empty, and caches it in v.
 func (s *step) savedCheckpoint(v *recordCtx) (*checkpoint, error) {
 	if v.checkpoint != nil {
 		return v.checkpoint, nil
@@ -195,7 +195,7 @@ func (s *step) savedCheckpoint(v *recordCtx) (*checkpoint, error) {
 	return saved, nil
 }
 
-// recoverSeen adds to seen the versions that a deleted record showed according to its checkpoint.
+// recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
 func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
 	if v.shadow.Generation >= s.self.Generation {
 		return nil

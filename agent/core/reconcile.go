@@ -10,14 +10,14 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// reconcileRecord makes a system show what the registers say: it settles what is shown
-// already, and opens at most one write for the rest.
+// reconcileRecord brings a local record in line with its registers. It adopts the versions that the
+// record already has, and starts at most one write for the rest.
 func (s *step) reconcileRecord(v *recordCtx) error {
 	life, err := s.desiredRegister(v.key(crdt.FieldLifecycle))
 	if err != nil {
 		return err
 	}
-	if life.IsZero() { // half born by a copy of this store whose outbox was lost
+	if life.IsZero() { // only partly shared before the outbox was lost
 		_, _, err := s.emitOp(opSpec{
 			key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
 			when: editTime{at: v.rec.Created, class: crdt.EvidenceHistory},
@@ -25,7 +25,7 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 		return errors.Join(err, s.enqueueNow(v.system, keyItem(v.rec.Key)))
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err == nil && l.Deleted {
-		if v.pact.CheckFeedOp(&life.Op) != "" || len(v.debounced) > 0 { // a draft is said first
+		if v.pact.CheckFeedOp(&life.Op) != "" || len(v.debounced) > 0 { // debounced edits are emitted first
 			return nil
 		}
 		return s.applyRemoteDelete(v, &life, &l)
@@ -36,7 +36,7 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 	}
 	if h, ok, err := s.loadHold(v.system, v.shadow.ID, ""); err != nil {
 		return err
-	} else if ok && h.Code == codeDeletedElsewhere { // revived
+	} else if ok && h.Code == codeDeletedElsewhere { // undeleted
 		if err := s.closeHold(v.system, v.shadow.ID, ""); err != nil {
 			return err
 		}
@@ -75,14 +75,14 @@ func (s *step) reconcileRecord(v *recordCtx) error {
 		w.IfRevision = v.rec.Revision
 	}
 	sets, numbers := collapseSets(v, &w), convertToDeltas(v, &w)
-	if (sets || numbers) && w.IfRevision == "" { // it shows none now: nothing would guard what is replaced
+	if (sets || numbers) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
 		return s.retryLater(v.system, keyItem(v.rec.Key), s.attempts, 0)
 	}
 	return s.startUnguardedWrite(v.system, in, w, v.unguardedFields(&w))
 }
 
-// planFieldWrite says what to write so that one field shows its register; ok is false
-// if there is nothing to write.
+// planFieldWrite returns the write that gives a field the value of its register. ok is false if
+// there is nothing to write, or the field is held or must wait.
 func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok bool, err error) {
 	if isCounter(v.pact, f) {
 		return s.planCounterUpdate(v, f)
@@ -127,7 +127,7 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 		return w, false, hold(code, message, false)
 	}
 	if current, problem := b.Get(f, observed); problem == nil && current.Equal(val) && len(outdatedRefItems(b, f)) == 0 {
-		return w, false, errors.Join(s.adoptRegister(v, f, observed, &r), s.closeIncomingHold(v, f)) // keep if equivalent
+		return w, false, errors.Join(s.adoptRegister(v, f, observed, &r), s.closeIncomingHold(v, f)) // an equivalent local value is kept
 	}
 	writes, problem := b.Put(f, val, v.rec.Fields)
 	if problem != nil {
@@ -150,13 +150,13 @@ func (s *step) planFieldWrite(v *recordCtx, f crdt.Field) (w intentField, ok boo
 	return intentField{Before: observed, Writes: changed, Version: version}, err == nil, err
 }
 
-// isOlderThan reports whether r comes before a version that is shown already: the hub
-// was restored, and will hear of the shown one again.
+// isOlderThan reports whether r precedes the version with the given stamp and author. That happens
+// when a restored hub has not yet received that version again.
 func isOlderThan(r *crdt.Register, stamp crdt.Stamp, author crdt.Author) bool {
 	return r.Op.Stamp < stamp || r.Op.Stamp == stamp && r.Op.Author.Compare(author) < 0
 }
 
-// changedValues returns the writes that differ from what is shown.
+// changedValues returns the writes that differ from the observed values.
 func changedValues(writes, observed map[string]value.Value) tuple {
 	out := tuple{}
 	for name, w := range writes {

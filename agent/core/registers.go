@@ -9,9 +9,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// RegistersOf returns the registers that make up the fields of a record, as they shall
-// be: single ones, the parts of sets and counters, and content and life of each entry of
-// its logs.
+// RegistersOf returns the registers of a record's fields, including unacknowledged local ops:
+// scalars, the parts of sets and counters, and the content and lifecycle of each child entry.
 func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
 	s, record := &step{tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
 	out, err := s.partRegisters(record)
@@ -44,7 +43,7 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
 }
 
-// CounterTotal returns the number of a counter; ok is false where it is not known.
+// CounterTotal returns the value of a counter. ok is false if it is unknown.
 func CounterTotal(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
 	c, problem, err := (&step{tx: tx}).loadCounter(p, id, f)
 	return c.total, problem == nil && !c.newest.IsZero(), err

@@ -10,7 +10,8 @@ import (
 	"github.com/entente-sync/entente/crdt/seal"
 )
 
-// restoreLink makes this store's links what a link register of its own says: it may be lost or old.
+// restoreLink updates the store's links from one of this agent's link registers, since the store
+// may be new or stale.
 func (s *step) restoreLink(system string, at crdt.Key) error {
 	r, err := s.desiredRegister(at)
 	if err != nil || r.Op.Author == s.author() {
@@ -21,7 +22,7 @@ func (s *step) restoreLink(system string, at crdt.Key) error {
 		return err
 	}
 	v, err := seal.Open(s.linkKey(), &r.Op)
-	if err != nil { // of a leaver, or by a store that was lost, and its key with it: see bring and enter
+	if err != nil { // out of scope, or sealed with the key of a lost store
 		if known, err := s.isRecognizableOutOfScope(system, &r); err != nil || known || sh != nil {
 			return err
 		}
@@ -32,7 +33,7 @@ func (s *step) restoreLink(system string, at crdt.Key) error {
 	case key == "":
 		return nil
 	case sh == nil:
-	case !unlinked && (sh.Key == key || len(s.pactOf(system).Key) > 0): // one that moved inherits the shadow: see succeed
+	case !unlinked && (sh.Key == key || len(s.pactOf(system).Key) > 0): // a moved record inherits the shadow; see inheritLink
 		return nil
 	default:
 		if ended, err := s.endStaleLink(system, sh); err != nil || !ended {
@@ -51,8 +52,8 @@ func (s *step) restoreLink(system string, at crdt.Key) error {
 	return errors.Join(shadow.ReattachEntries(s.tx, system, sh), s.tx.Delete(unlinkedKey(system, key)), s.enqueueNow(system, keyItem(key)))
 }
 
-// vacateKey takes a local key from the record that has it by an older word than r, and reports
-// whether it is free. What became of that record follows in the feed.
+// vacateKey unlinks a local key from its record if that link is older than r, and reports whether
+// the key is free. The feed delivers that record's new link later.
 func (s *step) vacateKey(system string, key connectors.Key, r *crdt.Register) (bool, error) {
 	at := r.Op.Key
 	id, taken, err := s.recordByKey(system, key)
@@ -71,10 +72,11 @@ func (s *step) vacateKey(system string, key connectors.Key, r *crdt.Register) (b
 	return s.endStaleLink(system, sh)
 }
 
-// endStaleLink ends a link that ended in a time which this store forgot, unless its write is under way.
+// endStaleLink deletes a link whose removal this store has forgotten. It reports false, and does
+// nothing, while a write of the record is in flight.
 func (s *step) endStaleLink(system string, sh *shadow.Record) (bool, error) {
 	in, err := s.loadIntent(system, sh.ID)
-	if err != nil || in != nil && in.awaitsDriver() { // an old store writes nothing before it has read the feed
+	if err != nil || in != nil && in.awaitsDriver() { // a stale store writes nothing before it has read the feed
 		return false, err
 	}
 	if in != nil {

@@ -13,22 +13,22 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const tableRefRewrite = 'R' // pact, record -> repointing
+const tableRefRewrite = 'R' // pact, record -> refRewrite
 
 const refRewriteVersion = 1
 
-// Bounds of one step: the registers that it reads, and the links among them, for each of
-// which it writes a whole shadow.
+// Limits per step on the registers scanned and the references rewritten. Each reference costs the
+// write of a whole shadow.
 const (
 	maxRefRewriteReads = 4096
 	maxRefRewrites     = 8
 )
 
-// refRewrite is the search of all registers of a pact for the links to a record.
+// refRewrite is the state of a scan of a pact's registers for references to one record.
 type refRewrite struct {
 	Pact   crdt.Pact
 	Record crdt.RecordID
-	From   string // the key of the next register; "" at first
+	From   string // key of the next register; "" at the start
 }
 
 func (scan refRewrite) key() []byte {
@@ -49,8 +49,8 @@ func decodeRefRewrite(b []byte) (refRewrite, error) {
 	return scan, r.Close("repointing")
 }
 
-// startRefRewrite has the links to a record written again: its local record may be another
-// one now. They may be more than a transaction takes, so that later steps do it.
+// startRefRewrite schedules rewriting all references to a record whose local key may have changed.
+// Later steps do the work, since it may exceed one transaction.
 func (s *step) startRefRewrite(p *pact.Pact, id crdt.RecordID) error {
 	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsRef() }) {
 		return nil
@@ -60,7 +60,7 @@ func (s *step) startRefRewrite(p *pact.Pact, id crdt.RecordID) error {
 	return s.tx.Set(scan.key(), encodeRefRewrite(scan))
 }
 
-// advanceRefRewrite takes the first repointing of a pact in force one step further.
+// advanceRefRewrite processes one batch of the first pending rewrite of an active pact.
 func (s *step) advanceRefRewrite() error {
 	var scan refRewrite
 	var p *pact.Pact
@@ -78,7 +78,7 @@ func (s *step) advanceRefRewrite() error {
 	}
 	s.addEffect(Wake{AtMillis: s.now})
 	refs, next, err := s.nextRefsTo(p, scan)
-	for i := 0; err == nil && i < len(refs); i++ { // what is shown becomes an image of nothing
+	for i := 0; err == nil && i < len(refs); i++ { // clear the shadow's version, so that reconcile writes the field
 		err = errors.Join(s.replaceVersion(refs[i].Key, refs[i].ID(), shadow.Version{}), s.enqueueInAllSystems(refs[i].Key))
 	}
 	if scan.From = next; next == "" {
@@ -87,7 +87,8 @@ func (s *step) advanceRefRewrite() error {
 	return errors.Join(err, s.tx.Set(scan.key(), encodeRefRewrite(scan)))
 }
 
-// nextRefsTo returns the next links of a repointing, and where it goes on; "" at its end.
+// nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its
+// end.
 func (s *step) nextRefsTo(p *pact.Pact, scan refRewrite) (refs []crdt.Op, next string, err error) {
 	var from []byte
 	if scan.From != "" {

@@ -8,24 +8,25 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Not even the hub can tell an old store if it heard nothing of the time that is forgotten,
-// and a create comes before its link. So after every start but a store's first, a record that
-// an earlier life may have known is looked up before it is created, where creates carry keys.
+// The hub cannot detect a stale store if it received no op since the backup, and a create precedes
+// the op for its link. So after every start but the first, a record that an earlier run may have
+// created is looked up before it is created, if the system has correlation keys.
 
-// predatesStart reports whether a record is to be looked up so; life is its lifecycle register.
+// predatesStart reports whether a record needs that lookup. life is its lifecycle register.
 func (s *step) predatesStart(v *recordCtx, life *crdt.Register) (bool, error) {
 	f, err := inbox.GetFeed(s.tx, v.pact.Name)
 	switch {
 	case err != nil || f.RestartMillis == 0 || !v.sys.Capabilities.Correlation:
 		return false, err
-	case s.isOwnAuthor(life.Op.Author): // of another system here: its birth may be forgotten, too
+	case s.isOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
 		return life.Op.Author != s.author() || life.Op.Stamp.Millis()+s.self.AheadMillis <= f.RestartMillis, nil
 	}
 	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.FirstHead, nil // other epochs are older
 }
 
-// deferCreateAfterRestart postpones a record that predates the start, until the system's search shows
-// everything that the agent created before it. Newer records are created at once.
+// deferCreateAfterRestart postpones a record that predates the start until the system's search
+// includes everything created before it, and reports whether it did. Newer records are created at
+// once.
 func (s *step) deferCreateAfterRestart(system string, id crdt.RecordID) (bool, error) {
 	c, name := s.cfg.Systems[system].Capabilities, s.pactOf(system).Name
 	if !c.Correlation || c.MaxStaleness == 0 {
@@ -50,17 +51,19 @@ func (s *step) deferCreateAfterRestart(system string, id crdt.RecordID) (bool, e
 	return true, errors.Join(err, s.enqueueAt(system, recordItem(id), f.RestartMillis+c.MaxStaleness.Milliseconds()))
 }
 
-// lookUpBeforeCreate looks a planned create up as a precaution.
+// lookUpBeforeCreate stores the intent of a planned create and starts a precautionary lookup.
 func (s *step) lookUpBeforeCreate(system string, in *intent) error {
 	in.MayExist = true
 	return errors.Join(s.addIntent(system, in), s.startLookUp(system, in))
 }
 
-// isPrecaution reports whether no doubt ever began: the first answer of a look-up is proof.
+// isPrecaution reports whether the create was never in doubt, so that the first lookup result is
+// conclusive.
 func (in *intent) isPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
 
-// failPrecautionLookup ends a precaution whose look-up failed as if its create had: the record is
-// held or tried again, and a system that is down gathers no intents.
+// failPrecautionLookup treats a failed precautionary lookup like a failed create. The record is
+// held or retried, and the intent is deleted, so that intents do not pile up while a system is
+// down.
 func (s *step) failPrecautionLookup(e Found, in *intent) error {
 	it, err := recordItem(in.Record), s.deleteIntent(e.System, in)
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {

@@ -16,7 +16,7 @@ const codeRestricted = "record.restricted"
 // isRestricted reports whether the record must stay at this site.
 func (v *recordCtx) isRestricted() bool { return v.sys.Binding.IsRestricted(v.rec) }
 
-// holdRestrictedUnlinked notes why a record that matches the binding is not shared.
+// holdRestrictedUnlinked opens a quiet hold that explains why a record in scope is not shared.
 func (s *step) holdRestrictedUnlinked(v *recordCtx) error {
 	return s.openHold(Hold{
 		System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number, Code: codeRestricted, Outgoing: true, Quiet: true,
@@ -66,7 +66,7 @@ func (s *step) pauseRestricted(v *recordCtx) error {
 	if err != nil {
 		return err
 	}
-	if in != nil && !in.awaitsDriver() { // settling a write can emit what the record shows now
+	if in != nil && !in.awaitsDriver() { // confirming a write can emit the record's current values
 		if err := s.suspendIntent(v.system, in); err != nil {
 			return err
 		}

@@ -10,11 +10,11 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// maxEntryRelinks bounds the ties that one step changes: a store's transaction is small.
+// maxEntryRelinks limits the entry links that one step changes, to keep the transaction small.
 const maxEntryRelinks = 512
 
-// linkedEntry finds the entry that a tie was made for; nil if it is not shown. A restored
-// system gives keys out again, so that the time counts, too.
+// linkedEntry returns the observed entry of a link, or nil. A restored system reuses keys, so the
+// time must match too.
 func linkedEntry(observed []connectors.Entry, link *shadow.EntryLink) *connectors.Entry {
 	for i := range observed {
 		if c := &observed[i]; c.Key == link.Key && (link.AtMillis == 0 || link.AtMillis == millis(c.At)) {
@@ -24,17 +24,17 @@ func linkedEntry(observed []connectors.Entry, link *shadow.EntryLink) *connector
 	return nil
 }
 
-// entryKeyReused reports whether a tie is of an entry that is gone, and whose key c has now.
+// entryKeyReused reports whether link belongs to a missing entry whose key c has reused.
 func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
 	return (link.Gone || link.MissingMillis != 0) && link.AtMillis != 0 && link.AtMillis != millis(c.At)
 }
 
-// eachEntryLink calls fn with every tie of the logs that a record shows, in order, and with the
-// entry that it was made for, or nil.
+// eachEntryLink calls fn for the entry links of a record's collections in key order, with the
+// observed entry or nil.
 func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry) error) error {
 	for _, rule := range v.sys.Binding.Collections() {
 		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
-		observed := slices.Clone(v.rec.Children[rule.Collection()]) // a sum may be of the file that had the key before
+		observed := slices.Clone(v.rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
 		if err == nil && rule.Collection() == connectors.Attachments {
 			err = s.fillFileSums(v.system, v.shadow.Key, observed)
 		}
@@ -50,7 +50,7 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 			link := entryLinks[key]
 			c := linkedEntry(byKey[key], &link)
 			if c == nil && (link.Gone || link.MissingMillis != 0 || slices.Contains(v.rec.Partial, link.Collection)) {
-				continue // nothing new
+				continue // already known to be missing, or not read
 			}
 			if err := fn(l, &link, c); err != nil {
 				return err
@@ -60,7 +60,7 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 	return nil
 }
 
-// collectionsDiffer reports whether an entry that was known is missing, changed or back.
+// collectionsDiffer reports whether a linked entry is missing, has changed or has reappeared.
 func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
 	err = s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
 		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != digest(entryContent(link.Collection, c))
@@ -69,10 +69,12 @@ func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
 	return differ, err
 }
 
-// relinkEntries fits the ties of a record's logs to a local record that was restored, moved or made
-// again. What that lacks nobody took back: it is written again. Copies follow the pact.
-// With discard, what entries that were written here show now does not travel.
-// With more, it did a portion and has the record read again: nothing else may happen to it yet.
+// relinkEntries updates the entry links of a local record that was restored, moved or recreated.
+// Missing entries do not count as deleted, and are written again. Copies get the shared content. If
+// discard is set, changes of original entries are not sent.
+//
+// more reports that only one batch was done and another read is queued. The caller must not process
+// the record further.
 func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) {
 	changed := 0
 	err = s.eachEntryLink(v, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
@@ -92,7 +94,7 @@ func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) 
 			if current, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, link.Child); err != nil {
 				return err
 			} else if linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
-				return nil // it has a newer copy
+				return nil // the entry has a newer copy
 			}
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
 		case discard && sends:
@@ -114,7 +116,8 @@ func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) 
 	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
 }
 
-// moveCollections is retie for a record under a new key, which sums and holds follow.
+// moveCollections calls relinkEntries for a record under a new key, and then moves its file hashes
+// and holds. more is as for relinkEntries.
 func (s *step) moveCollections(v *recordCtx) (more bool, err error) {
 	if more, err := s.relinkEntries(v, false); err != nil || more {
 		return more, err
@@ -125,15 +128,16 @@ func (s *step) moveCollections(v *recordCtx) (more bool, err error) {
 	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
 }
 
-// relinkByContent moves a tie whose entry is not shown to an untied one of the same content, or ends it.
+// relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or
+// else deletes it.
 func (s *step) relinkByContent(v *recordCtx, l *collectionCtx, link shadow.EntryLink) error {
 	old := link
 	if old.AtMillis == 0 {
-		old.AtMillis = -1 // whatever has its key from now on is another entry
+		old.AtMillis = -1 // any later entry with this key is a different one
 	}
 	err := errors.Join(
 		shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &old), s.closeHold(v.system, link.Child, ""), s.closeHold(v.system, link.Child, l.rule.Field()))
-	if link.Collection == connectors.Attachments { // the next file under its key is another
+	if link.Collection == connectors.Attachments { // a later file with this key is a different one
 		err = errors.Join(err, s.tx.Delete(pack.Key(tableFileSum, v.system, string(v.shadow.Key), link.Key)))
 	}
 	delete(l.entryLinks, link.Key)

@@ -6,9 +6,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// mergeLossyEdit returns what an edit means for a field that shows less than the pact has:
-// it is taken into the version that was shown, if that still stands. val is what the
-// system shows by itself.
+// mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
+// value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
+// val, the value mapped from the local fields alone.
 func mergeLossyEdit(v *recordCtx, f crdt.Field, sh shadow.Field, observed tuple, val value.Value, want *crdt.Register) (value.Value, *Problem) {
 	m, ok := v.sys.Binding.(Merger)
 	if !ok || v.hasUnmappedPerson(f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {

@@ -5,12 +5,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Two sides that share the same natural key before either hears of the other meet in the
-// merge, where the newer value stands. The side that lost then follows its OnInitialSync.
+// When two sites concurrently share records with the same natural key, the hub keeps the newer
+// value of each field. The losing site then applies its System.OnInitialSync.
 
-// isConcurrentCreate reports whether OnInitialSync, and not time, decides between an own op and a version from
-// elsewhere. Both were made on nothing, and were there when the record was tied here: neither
-// can be an edit by somebody who had seen the other.
+// isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
+// a remote version. That requires that neither has a base and both predate the local link, so that
+// neither author can have seen the other.
 func (s *step) isConcurrentCreate(v *recordCtx, mine, theirs *crdt.Op) (bool, error) {
 	if len(v.pact.Key) == 0 || v.sys.OnInitialSync == "" || v.sys.OnInitialSync == InitialSyncNewest || mine.Key.Field.IsPart() || isCounter(v.pact, mine.Key.Field) ||
 		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || v.shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
@@ -20,7 +20,7 @@ func (s *step) isConcurrentCreate(v *recordCtx, mine, theirs *crdt.Op) (bool, er
 	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis(), err
 }
 
-// resolveConcurrentCreate answers the conflict of two rivals; what is decided closes its record.
+// resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
 func (s *step) resolveConcurrentCreate(v *recordCtx, c *Conflict, mine value.Value) error {
 	switch v.sys.OnInitialSync {
 	case InitialSyncLocal:
@@ -32,7 +32,7 @@ func (s *step) resolveConcurrentCreate(v *recordCtx, c *Conflict, mine value.Val
 	}
 }
 
-// closeConflictHolds ends the holds of a rival whose conflict record was closed.
+// closeConflictHolds closes the holds of a losing edit whose conflict has been resolved.
 func (s *step) closeConflictHolds(loser *crdt.Op) error {
 	for _, system := range s.systemsOf(loser.Key.Pact) {
 		h, _, err := s.loadHold(system, loser.Key.Record, loser.Key.Field)

@@ -12,23 +12,22 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A set is a register per element behind one local field. unfold shows each element
-// as a field of its own, which has the register's name: whatever holds of single
-// fields (echo, doubt, holds, brakes, undo) then holds of elements, and the rest of
-// the core knows nothing of sets. fold puts what is to be written together again.
+// A set is one local field, but one register per element. expandSets presents each element as a
+// separate field, named after its register. All rules for scalar fields (echoes, ambiguous writes,
+// holds, brakes, undo) then apply to elements, and other code need not know about sets.
+// collapseSets combines the element writes again.
 //
-// Systems spell elements in their own way, so that a shown one may be the image of
-// several registers, and several of one (SEMANTICS rule 13). An element's field shows
-// null, or the element as the pact has it; where the system spells it otherwise a
-// list: that, and the shown elements which are its images.
+// Systems normalize elements, so one local item may represent several registers, and several items
+// one register. An element's field is null if the element is absent, and otherwise its shared text.
+// If the local items differ from that text, the field is a list of the text followed by the items.
 
-// maxSetElements bounds the elements of one set in one record. A larger set is held.
+// maxSetElements limits the elements of one set in one record. A larger set is held.
 const maxSetElements = 1000
 
 const codeSetOversize = "set.oversize"
 
-// expandSets makes v show the elements of record id one by one, if the binding has sets.
-// It may be done again after the shadow changed.
+// expandSets gives v a field for each set element of the record id, if the binding has sets. It may
+// be called again after the shadow has changed.
 func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
 	if u, expanded := v.sys.Binding.(*expandedBinding); expanded {
 		v.sys, v.rec = u.sys, u.rec
@@ -67,13 +66,13 @@ func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
 	return nil
 }
 
-// syncedBefore reports whether the record was taken in under this binding, as far as its system
-// tells times or revisions.
+// syncedBefore reports whether the record was synced under this binding before. It is always false
+// in a system without update times and revisions.
 func (v *recordCtx) syncedBefore() bool {
 	return v.shadow != nil && v.shadow.Binding == v.sys.Binding.Revision() && (v.shadow.Updated != 0 || v.shadow.Revision != "")
 }
 
-// addSharedElements adds the elements that the pact has, or had.
+// addSharedElements adds the elements that have a register, including removed ones.
 func (s *step) addSharedElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
 	parts, err := s.partRegisters(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id})
 	for i := range parts {
@@ -89,7 +88,7 @@ func (s *step) addSharedElements(u *expandedBinding, v *recordCtx, id crdt.Recor
 	return err
 }
 
-// addIntentElements adds the elements of an open write.
+// addIntentElements adds the elements of the open intent.
 func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
 	in, err := s.loadIntent(v.system, id)
 	if err != nil || in == nil {
@@ -99,9 +98,9 @@ func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.Recor
 		if e := u.ensureElement(f); e != nil {
 			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
 			e.written = in.State == stateDone || in.Kind == connectors.WriteCreate
-			if text, forms := decodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // taken off since
+			if text, forms := decodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
 				e.text, e.localForm = text, forms[0]
-			} else if e.set.refs { // its record may have another key by now
+			} else if e.set.refs { // its target may have another key by now
 				e.oldItems = forms
 			}
 		}
@@ -109,9 +108,9 @@ func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.Recor
 	return nil
 }
 
-// collapseSets puts the elements of a write together: as a delta where the system takes
-// one, else as the whole set. replaces says that there is such a one, which may be
-// written only on the condition that it is still what was read.
+// collapseSets combines the elements of a write into a delta if the system supports that, and
+// otherwise into the whole set. replaces reports that a whole set is written, so the write must be
+// conditional on the revision.
 func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok {
@@ -154,7 +153,8 @@ func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// updateOversizeSetHolds holds a set that is too large, and frees one that was.
+// updateOversizeSetHolds holds each set that is too large, and closes the hold of one that no
+// longer is.
 func (s *step) updateOversizeSetHolds(v *recordCtx) error {
 	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok {
@@ -177,8 +177,8 @@ func (s *step) updateOversizeSetHolds(v *recordCtx) error {
 	return nil
 }
 
-// initialSyncElement settles an element that was never compared. Sets are united, unless
-// on_meet names a side and that one has a set at all.
+// initialSyncElement syncs an element that has no shadow. The result is the union of both sets,
+// unless System.OnInitialSync prefers a side whose set is not empty.
 func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) error {
 	u, ok := v.sys.Binding.(*expandedBinding)
 	if !ok || val.IsNull() && want.IsZero() {
@@ -190,7 +190,7 @@ func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, va
 	local := !val.IsNull() && want.IsZero()
 	policy := v.sys.OnInitialSync
 	if _, seen := v.shadow.Fields[f]; parent.synced && !seen || v.shadow.Generation == 0 && policy != InitialSyncHold {
-		policy = InitialSyncNewest // this store or a lost one had met the set: what differs is an edit of either side
+		policy = InitialSyncNewest // this store or a lost one synced the set before, so a difference is an edit
 	}
 	switch {
 	case both && policy == InitialSyncHold:
@@ -198,15 +198,15 @@ func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, va
 	case both && policy == InitialSyncLocal:
 		local = true
 	case both && policy == InitialSyncPact && want.IsZero():
-		val = crdt.Absent() // said, so that it is taken out here
+		val = crdt.Absent() // emit the removal, so that reconcile removes it locally
 	case !want.IsZero() && policy != InitialSyncPact:
-		// Only the history proves that somebody put it in, or took it out, since.
+		// Only the history can prove that a user added or removed it after the shared version.
 		last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
 		at := last.At.Add(-v.clockAhead).UnixMilli() - s.self.AheadMillis
 		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
 	}
 	if !local {
-		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes what the pact has
+		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes the shared value
 		return nil
 	}
 	version, err := s.shadowVersionOf(want)

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// handleWritten takes the outcome of a write in.
+// handleWritten processes the result of a write.
 func (s *step) handleWritten(e Written) error {
 	system, in, err := s.loadIntentByID(e.Intent)
 	if err != nil || in == nil || in.State != stateInFlight || system != e.System {
@@ -25,7 +25,7 @@ func (s *step) handleWritten(e Written) error {
 	if in.deletesDuplicate() {
 		return s.handleDuplicateDeleted(e, in)
 	}
-	if s.pactOf(system) == nil { // the binding left while the write was under way
+	if s.pactOf(system) == nil { // the binding was removed while the write was in flight
 		return s.markInDoubt(system, in)
 	}
 	s.journalCalls(&e, in)
@@ -44,7 +44,7 @@ func (s *step) handleWritten(e Written) error {
 	return s.readBackWrite(e, in)
 }
 
-// readBackWrite settles a write by the record read after it, or asks for one.
+// readBackWrite confirms a write with the record that was read after it, or enqueues that read.
 func (s *step) readBackWrite(e Written, in *intent) error {
 	if err := s.invalidateRead(e.System, in.Key); err != nil {
 		return err
@@ -55,8 +55,8 @@ func (s *step) readBackWrite(e Written, in *intent) error {
 	return s.ingestRecord(e.System, e.Record, e.ClockAhead)
 }
 
-// confirmWrite decides what became of a write, by the record as it is shown now. It
-// returns the intent if that is still open.
+// confirmWrite determines the outcome of a write from the record's current state. It returns the
+// intent if that stays open.
 func (s *step) confirmWrite(v *recordCtx, in *intent) (*intent, error) {
 	if in.isEntryWrite() {
 		return s.confirmEntryWrite(v, in)
@@ -89,9 +89,9 @@ func (s *step) confirmWrite(v *recordCtx, in *intent) (*intent, error) {
 	return nil, s.deleteIntent(v.system, in)
 }
 
-// confirmFieldWrite decides one field of a write: image, run over, not written, or
-// edited since (SEMANTICS rules 5 to 7). What it leaves to capture differs from the
-// shadow.
+// confirmFieldWrite determines whether one field of a write was stored, not stored, edited since,
+// or overwrote a user's edit. It leaves the shadow different from the record where capture must
+// emit an edit.
 func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	if isCounter(v.pact, f) {
 		return s.confirmCounterWrite(v, in, f)
@@ -120,7 +120,7 @@ func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), s.systemNow(v.clockAhead)) // capture finds the edit
 		}
 		if in.Kind == connectors.WriteCreate && !t.wrote && s.valueIgnored(v, f, observed, want) {
-			s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
+			s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes it
 			return nil
 		}
 		return s.confirmByHistory(v, f, w, t, observed, want, done)
@@ -128,9 +128,9 @@ func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 	proof := done && in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision
 	switch {
 	case !done && equalTuple(observed, w.Before) && !equalTuple(observed, want):
-		return nil // not written: reconcile writes it again
+		return nil // not written; reconcile writes it again
 	case proof && in.Kind == connectors.WriteCreate && s.valueIgnored(v, f, observed, want):
-		s.setShadowField(v, f, observed, shadow.Version{}) // and reconcile writes it
+		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes it
 		return nil
 	case proof || equalNormalized(observed, want, c.Normalizes):
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
@@ -156,9 +156,9 @@ func (v *recordCtx) sameRichText(f crdt.Field, a, b tuple) bool {
 	return problem == nil && first.Equal(second)
 }
 
-// valueIgnored reports whether a create did not take a value over: what is shown
-// means something else, and is not another spelling of it. Some systems give every
-// new record their first status and allow the wanted one only as an update.
+// valueIgnored reports whether the system stored a different value from the written one, not just a
+// normalized form. For example, some systems give every new record the initial status and accept
+// another one only in an update.
 func (s *step) valueIgnored(v *recordCtx, f crdt.Field, observed, want tuple) bool {
 	field, ok := v.pact.FieldForRegister(f)
 	if !ok || field.Type == pact.TypeText || field.Type == pact.TypeRichText {
@@ -174,7 +174,7 @@ func (s *step) valueIgnored(v *recordCtx, f crdt.Field, observed, want tuple) bo
 
 func (s *step) confirmByHistory(v *recordCtx, f crdt.Field, w intentField, t writeTrace, observed, want tuple, done bool) error {
 	same := equalNormalized(observed, want, v.sys.Capabilities.Normalizes)
-	if !done && equalTuple(observed, w.Before) { // unchanged is no spelling of something new
+	if !done && equalTuple(observed, w.Before) { // an unchanged value is not a normalized form of the new one
 		same = equalTuple(observed, want)
 	}
 	switch {
@@ -185,18 +185,18 @@ func (s *step) confirmByHistory(v *recordCtx, f crdt.Field, w intentField, t wri
 			}
 		}
 		if t.editedAfter && !same {
-			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), millis(t.at)) // and capture finds the edit
+			return s.recordReadBack(v, f, w, s.storedBeforeEdit(v, f, want), millis(t.at)) // capture finds the edit
 		}
 		return s.recordReadBack(v, f, w, observed, millis(t.at))
-	case t.editedBefore && done && !same: // our write changed nothing when it came
+	case t.editedBefore && done && !same: // the write changed nothing when it arrived
 		return s.captureAmbiguousEdit(v, f, w, observed)
 	case done || same:
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	}
-	return nil // not written: what differs is an edit on the old version
+	return nil // not written; any difference is an edit of the old version
 }
 
-// recordReadBack makes shown the image of what was written.
+// recordReadBack stores observed in the shadow as the local form of the written version.
 func (s *step) recordReadBack(v *recordCtx, f crdt.Field, w intentField, observed tuple, atMillis int64) error {
 	if v.atIntermediateStatus(f, w.Writes) {
 		s.recordIntermediateStatus(v, f, observed, atMillis)
@@ -219,7 +219,8 @@ func (s *step) recordReadBack(v *recordCtx, f crdt.Field, w intentField, observe
 	return s.closeIncomingHold(v, f)
 }
 
-// captureOverwritten captures the value that our write ran over, on what its author saw.
+// captureOverwritten emits a user's edit that the agent's write overwrote, based on the version
+// that the user saw.
 func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t writeTrace) error {
 	b := v.sys.Binding
 	val, problem := v.outgoingValue(f, t.overwritten)
@@ -231,7 +232,7 @@ func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t writeTrace) erro
 		})
 	}
 	if problem != nil || !b.Sends(f) {
-		return nil // nothing that could be said; the system's own history keeps it
+		return nil // it cannot be sent; the system's history keeps it
 	}
 	if before, problem := b.Get(f, old.Observed); old.Observed != nil && problem == nil && before.Equal(val) {
 		return nil
@@ -244,7 +245,7 @@ func (s *step) captureOverwritten(v *recordCtx, f crdt.Field, t writeTrace) erro
 	return err
 }
 
-// captureAmbiguousEdit captures a value of which it is not sure what it was made on.
+// captureAmbiguousEdit emits an edit whose base version is uncertain.
 func (s *step) captureAmbiguousEdit(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
 	b := v.sys.Binding
 	val, problem := v.outgoingValue(f, observed)
@@ -265,9 +266,9 @@ func (s *step) captureAmbiguousEdit(v *recordCtx, f crdt.Field, w intentField, o
 	return s.captureEdit(v, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
-// confirmUnexplained judges a read-back that differs from what was written, with nothing
-// to tell a normaliser from a person. The first time it is an edit on our version;
-// the same pair again is an echo.
+// confirmUnexplained handles a read-back that differs from the written value, without evidence of
+// whether normalization or a user caused that. The first time, it is an edit of the written
+// version. If the same pair of values recurs, it is an echo.
 func (s *step) confirmUnexplained(v *recordCtx, f crdt.Field, w intentField, observed, want tuple) error {
 	wrote, readBack := digest(want), digest(observed)
 	sh := v.shadow.Fields[f]
@@ -289,8 +290,9 @@ func (s *step) confirmUnexplained(v *recordCtx, f crdt.Field, w intentField, obs
 	return nil
 }
 
-// keepEchoPair returns next, the shadow of an edit, with the pair that unproven noted if the edit
-// is that read-back. Only of free text: among few values a person may well choose one twice.
+// keepEchoPair returns next, the shadow of an edit. If the edit is the read-back that
+// confirmUnexplained recorded, the pair is kept. That applies only to free text, because a user may
+// well pick the same enum value twice.
 func keepEchoPair(v *recordCtx, f crdt.Field, next shadow.Field) shadow.Field {
 	was := v.shadow.Fields[f]
 	if was.EchoObserved == "" || was.EchoObserved != digest(next.Observed) {
@@ -309,8 +311,8 @@ func digest(t tuple) string {
 	return string(sum[:])
 }
 
-// confirmUnsetFields takes in the fields that a create did not set: what the system
-// filled in by itself is no edit, but for its number and URL, which capture says.
+// confirmUnsetFields initializes the shadow of the fields that a create did not set. Values that
+// the system filled in are not edits, except for the record's number and URL, which capture emits.
 func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 	for _, f := range v.sys.Binding.Fields() {
 		if _, set := in.Fields[f]; set || isCounter(v.pact, f) || v.sys.Binding.UsesNumberOrURL(f) {
@@ -338,11 +340,11 @@ func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 		case !t.complete && !proof && !v.isInitialStatus(f, observed) && !deferred:
 			val, problem := v.sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == codeRefUnresolved {
-				continue // no system fills in a link by itself: capture holds the edit
+				continue // no system sets a reference by default; capture holds the edit
 			}
 			if problem == nil && !val.IsNull() && v.sys.Binding.Sends(f) {
-				// Somebody's edit or the system's own default: nothing tells, and an edit
-				// must not be lost.
+				// This may be a user's edit or the system's default. Send it, so that no edit is
+				// lost.
 				when := estimateEditTime(&v.sys.Capabilities, v.rec, locals, observed, 0)
 				if err := s.captureEdit(v, f, observed, val, editBase{}, when); err != nil {
 					return err
@@ -355,7 +357,7 @@ func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 	return nil
 }
 
-// handleWriteFailure acts on a write that did not happen, or may not have.
+// handleWriteFailure handles a write that failed or has an ambiguous result.
 func (s *step) handleWriteFailure(e Written, in *intent) error {
 	s.journalWrite(e.System, in, journal.Failed, e.Fault)
 	switch e.Fault.Class {
@@ -376,9 +378,9 @@ func (s *step) handleWriteFailure(e Written, in *intent) error {
 		return s.handleWriteRejected(e, in, it)
 	case connectors.ClassNotFound:
 		if in.Kind == connectors.WriteDelete {
-			return s.enqueueNow(e.System, it) // gone already, or not shown
+			return s.enqueueNow(e.System, it) // already deleted, or hidden
 		}
-		if in.isEntryWrite() { // of the record or the entry, the next read will tell
+		if in.isEntryWrite() { // the next read shows whether the record or the entry is missing
 			return s.retryLater(e.System, it, in.Attempts, 0)
 		}
 		return s.holdWriteNotFound(e, in)
@@ -388,12 +390,12 @@ func (s *step) handleWriteFailure(e Written, in *intent) error {
 		return err
 	}
 	if k.Issued {
-		return nil // the read under way will try again
+		return nil // the read in flight leads to a retry
 	}
 	return s.retryLater(e.System, it, max(k.Attempts, in.Attempts), e.Fault.RetryAfter)
 }
 
-// handleWriteRejected parks what the system refuses, and goes on with the rest.
+// handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
 func (s *step) handleWriteRejected(e Written, in *intent, it workItem) error {
 	code := "system." + string(e.Fault.Class)
 	sys, bound := s.cfg.Systems[e.System]
@@ -467,8 +469,8 @@ func (s *step) elementsWrittenTo(system string, fields []crdt.Field, local strin
 	})
 }
 
-// closeIncomingHold ends the hold of an inbound version that did not get in. That a link was run
-// over stays to be told.
+// closeIncomingHold closes a field's incoming hold and drops its brake pass, once the remote
+// version is applied. The hold of an overwritten reference stays for the operator.
 func (s *step) closeIncomingHold(v *recordCtx, f crdt.Field) error {
 	if err := s.dropBrakePass(v.system, v.shadow.ID, f); err != nil {
 		return err

@@ -11,12 +11,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A link that a merge or a move ends may go on. Its shadow and its open write wait on a
-// shelf: only they tell an edit from a value that is merely old, and what the edit had seen.
+// A link that a merge or a move ends may be resumed later. Its shadow and open intent are kept as a
+// suspended link, because only they distinguish an edit from an outdated value and give the edit's
+// base.
 
 const tableSuspendedIntent = 'I' // system, record -> intent
 
-// suspendLink ends a link whose write, if it has one, is not under way.
+// suspendLink suspends a link. No write of the record may be in flight.
 func (s *step) suspendLink(system string, sh *shadow.Record) error {
 	in, err := s.loadIntent(system, sh.ID)
 	if err == nil && in != nil {
@@ -30,7 +31,7 @@ func (s *step) suspendLink(system string, sh *shadow.Record) error {
 		if err = errors.Join(err, s.closeHold(system, sh.ID, f)); err != nil {
 			return err
 		}
-		if h.Code == codeCounterAmbiguous { // the one hold that no read would find again
+		if h.Code == codeCounterAmbiguous { // the only hold that a read would not open again
 			sh.Fields[f] = shadow.Field{Version: sh.Fields[f].Version}
 		}
 	}
@@ -48,7 +49,7 @@ func (s *step) suspendIntent(system string, in *intent) error {
 	return errors.Join(s.tx.Set(suspendedIntentKey(system, in.Record), encodeIntent(in)), s.deleteIntent(system, in))
 }
 
-// resumeLink links a record to a local one, with what the shelf has of it.
+// resumeLink links a record to a local key, and restores its suspended shadow and intent, if any.
 func (s *step) resumeLink(system string, id crdt.RecordID, key connectors.Key) (*shadow.Record, error) {
 	fresh, err := s.linkRecord(system, id, key, s.self.Generation)
 	if err != nil {
@@ -78,17 +79,17 @@ func (s *step) resumeIntent(system string, sh *shadow.Record) error {
 	if err != nil {
 		return err
 	}
-	if in.Key != sh.Key { // revisions of one record prove nothing of another
+	if in.Key != sh.Key { // revisions of different records are not comparable
 		in.Key, in.Revision, in.Receipt = sh.Key, "", connectors.Receipt{}
 	}
 	return errors.Join(s.tx.Delete(row), s.saveIntent(system, in))
 }
 
-// unknownMark is in no history: what a write left cannot be read from it.
+// unknownMark matches no history entry, so the history cannot confirm a write that has it.
 const unknownMark = "\x00"
 
-// inheritLink gives a local record the link of the one that is gone, and whose natural key it
-// has. moved: it is that one under another key, with its past; else it was made again.
+// inheritLink gives a local record the link of a missing one with the same natural key. moved
+// reports that it is the same record under a new key, with its history, and not a recreated one.
 func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err error) {
 	moved = old.Created != 0 && !isReplacedRecord(v) && !isOlderThanShadow(v)
 	if err := s.suspendLink(v.system, old); err != nil {
@@ -111,14 +112,14 @@ func (s *step) inheritLink(v *recordCtx, old *shadow.Record) (moved bool, err er
 	case in.appliesDelete():
 		return false, s.deleteIntent(v.system, in)
 	case in.isEntryWrite():
-		in.State = stateInDoubt // it happened to the other record
+		in.State = stateInDoubt // it was written to the previous record
 	}
 	return false, s.saveIntent(v.system, in)
 }
 
-// resetRecreatedShadow keeps of an inherited shadow what holds of a record that was made again. A field
-// that was left empty clears nothing elsewhere, another number is no movement, and an
-// on_meet that names a side or a person has its way.
+// resetRecreatedShadow drops the parts of an inherited shadow that do not apply to a recreated
+// record. An empty field clears nothing at other sites, a different counter value is held instead
+// of sent as a delta, and any System.OnInitialSync other than newest applies.
 func (s *step) resetRecreatedShadow(v *recordCtx, revived bool) error {
 	v.recreated = true
 	in, err := s.loadIntent(v.system, v.shadow.ID)
@@ -133,7 +134,7 @@ func (s *step) resetRecreatedShadow(v *recordCtx, revived bool) error {
 			continue
 		}
 		switch val, problem := b.Get(f, observed); {
-		case revived && !isCounter(v.pact, f): // revive says it
+		case revived && !isCounter(v.pact, f): // reviveRecord emits it
 		case problem == nil && val.IsNull(), v.sys.OnInitialSync != "" && v.sys.OnInitialSync != InitialSyncNewest:
 			delete(v.shadow.Fields, f)
 			if written {

@@ -147,7 +147,7 @@ func (s *step) captureSideEffect(v *recordCtx, f crdt.Field, observed tuple) (fo
 		return true, err
 	}
 	if !equalTuple(v.shadow.Fields[f].Observed, before) {
-		return true, nil // a user's edit is held, or waits for its settle time
+		return true, nil // a user's edit is held or debounced
 	}
 	return true, s.shareIfUnset(v, f, observed)
 }
@@ -186,8 +186,8 @@ func (v *recordCtx) setBySystem(f crdt.Field) bool {
 	return ok && (changed || field.Type == pact.TypePerson)
 }
 
-// planRevert returns the write that undoes a side effect on f; ok is false if there is
-// none. r is the register that the field showed before.
+// planRevert returns the write that undoes a side effect on f; ok is false if there is none. r is
+// the register whose value the field had before.
 func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
 	sh, b := v.shadow.Fields[f], v.sys.Binding
 	if _, held, err := s.loadHold(v.system, v.shadow.ID, f); err != nil || held {
@@ -217,7 +217,7 @@ func (s *step) planRevert(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Re
 	return intentField{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
-// isRevert reports whether w wrote back the version that the field showed already.
+// isRevert reports whether w wrote back the version that the field already had.
 func (v *recordCtx) isRevert(f crdt.Field, w intentField) bool {
 	return !w.Version.ID.IsZero() && w.Version.ID == v.shadow.Fields[f].Version.ID
 }
@@ -280,7 +280,7 @@ func (s *step) holdReplaced(v *recordCtx, f crdt.Field, w intentField, observed 
 	})
 }
 
-// versionBefore returns the version that f shows if the write w had no effect.
+// versionBefore returns the version that f has if the write w had no effect.
 func (v *recordCtx) versionBefore(f crdt.Field, w intentField) shadow.Version {
 	if v.isRevert(f, w) {
 		return shadow.Version{}

@@ -7,25 +7,25 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// SystemStatus counts what one system waits for.
+// SystemStatus counts the links and the pending work of one system.
 type SystemStatus struct {
-	Linked int // records tied to a local key
-	// Detached of these have a local record that is deleted, left the binding's match,
-	// or was dealt with after a delete elsewhere: nothing travels.
+	Linked int // linked records
+	// Detached counts the linked records that do not sync because they were deleted locally or
+	// elsewhere, or are out of scope.
 	Detached int
-	Reads    int // records to look at, now or later
-	Intents  int // writes that are not settled
-	InDoubt  int // of these, writes that may have happened
-	Files    int // contents of attachments to be read or fetched
+	Reads    int // queued reads and creates
+	Intents  int // unconfirmed writes
+	InDoubt  int // intents with an ambiguous result
+	Files    int // attachments queued for reading or fetching
 }
 
-// SourceCursor is where the listing of a system goes on.
+// SourceCursor returns the cursor at which a system's next listing starts.
 func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
 	st, err := loadSystemState(tx, system)
 	return st.Cursor, err
 }
 
-// StatusOf counts what a system waits for. It reads the open writes, and three rows.
+// StatusOf returns the status of a system. It reads the open intents and three other rows.
 func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err

@@ -13,19 +13,19 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Errors of Step. None of them is caused by what a system or a hub says.
+// Errors of Step. Input from a system or a hub never causes Step to fail, except by revealing
+// another copy of the agent.
 var (
 	ErrUnopened     = errors.New("agent core: the first event must be Opened")
 	ErrUnknownEvent = errors.New("agent core: unknown event")
-	// ErrSuperseded is of every event after another copy of this agent has taken over,
-	// until Opened.TakeOver.
+	// ErrSuperseded is returned for every event after another copy of this agent has taken over,
+	// until an Opened event sets TakeOver.
 	ErrSuperseded = errors.New("another copy of this agent has taken over")
 )
 
-// Step takes one event and returns what to do after tx committed. An error
-// means that the store failed or that its bytes cannot be read; the caller rolls
-// back and nothing happened. Equal store, configuration and event give equal
-// writes and effects.
+// Step processes one event and returns the effects to execute after tx has committed. On an error,
+// such as a failing or corrupt store, the caller must roll tx back. Step is deterministic: the same
+// store, configuration and event give the same writes and effects.
 func Step(tx store.Tx, cfg *Config, ev Event) ([]Effect, error) {
 	s := &step{tx: tx, cfg: cfg, now: ev.now(), shadows: map[shadowKey]*cachedShadow{}}
 	if err := s.runEvent(ev); err != nil {
@@ -34,7 +34,7 @@ func Step(tx store.Tx, cfg *Config, ev Event) ([]Effect, error) {
 	return s.effects, nil
 }
 
-// step is the work of one event.
+// step holds the state of one call of Step.
 type step struct {
 	tx      store.Tx
 	cfg     *Config
@@ -43,21 +43,21 @@ type step struct {
 	effects []Effect
 
 	shadows     map[shadowKey]*cachedShadow
-	shadowOrder []shadowKey            // of shadows, as first touched
-	pendingOps  map[crdt.Key][]crdt.Op // by record, once asked for: see pendingOpsOf
+	shadowOrder []shadowKey            // keys of shadows in order of first use
+	pendingOps  map[crdt.Key][]crdt.Op // cache of pendingOpsOf
 	publish     map[crdt.Pact]bool
-	lines       []recordLines // for the journal
-	collectOps  bool          // keep what is said
+	lines       []recordLines // stored by flushJournal
+	collectOps  bool          // append emitted ops to emitted
 	emitted     []crdt.Op
 
-	// refErr is what the store answered while a link was looked up: see pointing.
+	// refErr collects the store errors of refBinding, whose methods cannot return them.
 	refErr error
 
-	// readStart is when the read of what is at hand began, 0 for now.
+	// readStart is when the read of the current record started; 0 means now.
 	readStart int64
-	// attempts is how often the item at hand failed before.
+	// attempts is how often the current work item has failed before.
 	attempts uint64
-	// usedBytes counts the entries, ties and holds that this step changed: see maxStepBytes.
+	// usedBytes estimates this step's writes of entries, links and holds; see maxStepBytes.
 	usedBytes int
 }
 
@@ -67,7 +67,7 @@ type shadowKey struct {
 }
 
 type cachedShadow struct {
-	record *shadow.Record // nil: not linked
+	record *shadow.Record // nil if not linked
 	dirty  bool
 }
 
@@ -88,7 +88,7 @@ func (s *step) runEvent(ev Event) error {
 	if err = errors.Join(err, s.refErr); err != nil {
 		return err
 	}
-	if s.self.Superseded != 0 { // nothing that this step wanted is done any more
+	if s.self.Superseded != 0 { // discard all other effects
 		s.effects = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: s.now}}
 		return errors.Join(s.flushShadows(), s.flushJournal())
 	}
@@ -125,7 +125,7 @@ func (s *step) dispatchEvent(ev Event) error {
 	case FeedBatch:
 		return s.handleFeedBatch(e)
 	case ReseedAcked:
-		return s.handleReseedAck(e)
+		return s.handleReseedAcked(e)
 	case Acked:
 		return s.handleAcked(e)
 	case Listed:
@@ -137,7 +137,7 @@ func (s *step) dispatchEvent(ev Event) error {
 	case Observed:
 		return s.handleObserved(e)
 	case ReadFailed:
-		return s.handleMissing(e)
+		return s.handleReadFailed(e)
 	case Written:
 		return s.handleWritten(e)
 	case Found:
@@ -147,7 +147,7 @@ func (s *step) dispatchEvent(ev Event) error {
 	case AttachmentFetched:
 		return s.handleAttachmentFetched(e)
 	case ReleaseHoldCommand:
-		return s.handleReleased(e)
+		return s.handleReleaseHold(e)
 	case StartJobCommand:
 		return s.handleStartJob(e)
 	case SetJobStateCommand:
@@ -184,7 +184,7 @@ func (s *step) dispatchEvent(ev Event) error {
 
 func (s *step) addEffect(e Effect) { s.effects = append(s.effects, e) }
 
-// requestPublish notes that the outbox of a pact has something to send.
+// requestPublish adds a Publish effect for a pact at the end of the step.
 func (s *step) requestPublish(name crdt.Pact, rewind bool) {
 	if s.publish == nil {
 		s.publish = map[crdt.Pact]bool{}
@@ -192,8 +192,8 @@ func (s *step) requestPublish(name crdt.Pact, rewind bool) {
 	s.publish[name] = s.publish[name] || rewind
 }
 
-// loadShadow returns the shadow of a record in a system, nil if it is not linked.
-// Changes must be announced with touch.
+// loadShadow returns the cached shadow of a record in a system, or nil if it is not linked. Call
+// markShadowDirty after changing it.
 func (s *step) loadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
 	at := shadowKey{system, id}
 	if c, ok := s.shadows[at]; ok {
@@ -211,7 +211,7 @@ func (s *step) loadShadow(system string, id crdt.RecordID) (*shadow.Record, erro
 	return r, nil
 }
 
-// markShadowDirty announces that r, the shadow of a record in a system, is new or changed.
+// markShadowDirty marks r to be stored at the end of the step.
 func (s *step) markShadowDirty(system string, r *shadow.Record) {
 	at := shadowKey{system, r.ID}
 	c, ok := s.shadows[at]
@@ -236,8 +236,8 @@ func (s *step) flushShadows() error {
 	return nil
 }
 
-// linkRecord makes a new shadow, written through at once so that a look-up by key
-// sees it within this step. What waited because the two were not linked is over.
+// linkRecord creates a shadow and closes the holds that the two records had while unlinked. The
+// shadow is stored at once, so that a lookup by key finds it within this step.
 func (s *step) linkRecord(system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	r := &shadow.Record{
 		ID: id, Key: key, Generation: generation, Binding: s.cfg.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},

@@ -12,10 +12,10 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// When a user merges one local record into another, the survivor, the pact keeps both
-// records. The survivor's collections then stand for the entries of both: entries that
-// the merge carried over are not exported again, and new entries of the merged record
-// are written to the survivor. Merges of two pact records are in merge.go.
+// When a user merges one local record into another, the survivor, the pact keeps both records. The
+// survivor's collections then contain the entries of both: entries that the merge carried over are
+// not exported again, and new entries of the merged record are written to the survivor. This
+// differs from a MergeCommand, which merges two shared records.
 
 const (
 	tableSurvivor = '>' // system, merged record -> survivor
@@ -50,7 +50,8 @@ func (s *step) recordMerge(system string, merged *shadow.Record, into connectors
 	if err != nil {
 		return none, err
 	}
-	// No read can settle this write. If it added an entry, matchOwnEntry finds that in the survivor.
+	// No read can confirm this write. If it added an entry, matchOwnEntry finds that in the
+	// survivor.
 	if in != nil && !in.awaitsDriver() {
 		if err := s.deleteIntent(system, in); err != nil {
 			return none, err
@@ -163,8 +164,8 @@ func (s *step) rereadMergedInto(system string, survivor crdt.RecordID) error {
 	return nil
 }
 
-// stopSyncing ends the absence holds and the merges of a record that is deleted,
-// unlinked or out of the match.
+// stopSyncing ends the absence holds and the merges of a record that is deleted, unlinked or out of
+// scope.
 func (s *step) stopSyncing(system string, id crdt.RecordID) error {
 	return errors.Join(s.closeAbsenceHolds(system, id), s.forgetMerge(system, id), s.rereadMergedInto(system, id))
 }
@@ -253,7 +254,7 @@ func (s *step) skipCarriedEntry(v *recordCtx, l *collectionCtx, c *connectors.En
 	if _, linked, err := shadow.EntryLinkOf(s.tx, v.system, parent, child); err != nil || linked {
 		return true, err
 	}
-	// The tie was lost with a store. Without it, the entry would be written back as a copy.
+	// The entry link was lost with a store. Without it, the entry would be written back as a copy.
 	s.usedBytes += opOverheadBytes
 	return true, shadow.PutEntryLink(s.tx, v.system, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), CreatedHere: true})
 }

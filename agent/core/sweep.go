@@ -10,11 +10,11 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-const tableSweep = 'W' // system -> sweep
+const tableSweep = 'W' // system -> sweepState
 
 const sweepVersion = 1
 
-// DefaultSweepInterval is the time between two sweeps unless System says otherwise.
+// DefaultSweepInterval is the default of System.SweepInterval.
 const DefaultSweepInterval = 24 * time.Hour
 
 // sweepPaceMillis is the least time between two calls of a sweep.
@@ -26,13 +26,14 @@ const tableVerified = 'm' // system, key -> nothing
 // maxSweepSkips limits how many verified records one step passes over.
 const maxSweepSkips = 256
 
-// sweepState finds what the change stream missed: a skipped change or record, a deleted
-// record, a restored backup. It first scans the system and reads the records whose
-// revision is not known. It then reads the linked records that the scan did not list.
+// sweepState is the progress of a sweep, which finds what the change stream missed: a skipped
+// change or record, a deleted record, a restored backup. A sweep first scans the system and reads
+// the records whose revision is not known. It then reads the linked records that the scan did not
+// list.
 type sweepState struct {
 	DueMillis int64          // of the next record or page
 	After     connectors.Key // the last record that was queued or passed over
-	// Scanning is set in the first phase, and Walking in the second.
+	// Scanning is set in the first phase, and CheckingLinked in the second.
 	Scanning, CheckingLinked bool
 	// Pending holds the keys from the last page that still have to be read. Cursor is
 	// the next page, unless LastPage is set.
@@ -83,14 +84,14 @@ func (s *step) saveSweep(system string, state sweepState) error {
 	return s.tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
 }
 
-// advanceSweep takes a system's sweep a record or a page further, if its time has come.
+// advanceSweep processes the next batch or page of a system's sweep, if it is due.
 func (s *step) advanceSweep(system string) error {
 	intervalMillis := orDuration(s.cfg.Systems[system].SweepInterval, DefaultSweepInterval).Milliseconds()
 	state, ok, err := s.loadSweep(system)
 	switch {
 	case err != nil:
 		return err
-	case !ok || state.DueMillis > s.now+intervalMillis: // or the clock stepped back, or the rest is shorter now
+	case !ok || state.DueMillis > s.now+intervalMillis: // the clock stepped back, or the interval was shortened
 		state.DueMillis = s.now + intervalMillis
 		return s.saveSweep(system, state)
 	case state.Scanning || state.CheckingLinked:
@@ -99,7 +100,7 @@ func (s *step) advanceSweep(system string) error {
 	if state.DueMillis > s.now {
 		return nil
 	}
-	mayWait := s.now-state.DueMillis < intervalMillis // one record may fail for ever
+	mayWait := s.now-state.DueMillis < intervalMillis // one record may fail forever
 	if waits, err := s.readOutstanding(system, state.After); err != nil || waits && mayWait {
 		return err
 	}
@@ -196,15 +197,15 @@ func (s *step) sweepLinked(system string, state *sweepState, intervalMillis int6
 	return nil
 }
 
-// handleSweepPage processes a page of the sweep's scan. If the system rejects the scan,
-// the sweep continues with the linked records.
+// handleSweepPage processes a page of the sweep's scan. If the system rejects the scan, the sweep
+// continues with the linked records.
 func (s *step) handleSweepPage(e JobListed) error {
 	state, _, err := s.loadSweep(e.System)
 	if err != nil {
 		return err
 	}
 	if !state.Scanning || len(state.Pending) > 0 {
-		return nil // a repeated answer
+		return nil // a duplicate result
 	}
 	if f := e.Fault; f != nil {
 		transient := []connectors.Class{connectors.ClassUnavailable, connectors.ClassThrottled, connectors.ClassUnauthenticated}
@@ -241,8 +242,8 @@ func (s *step) markVerified(system string, ref connectors.Item) (known bool, err
 	return s.isKnownRevision(system, ref)
 }
 
-// readOutstanding reports whether the read of a record is outstanding, and not because the
-// system hides it: a system that is down, paused or busy gets no backlog from a sweep.
+// readOutstanding reports whether a record has a pending read and no hold. The sweep waits for that
+// read, so that it builds no backlog in a system that is down, paused or busy.
 func (s *step) readOutstanding(system string, key connectors.Key) (bool, error) {
 	if _, waits, err := s.loadWork(system, keyItem(key)); err != nil || !waits {
 		return false, err
@@ -255,7 +256,7 @@ func (s *step) readOutstanding(system string, key connectors.Key) (bool, error) 
 	return !held, err
 }
 
-// enqueueSweepRead looks at a record, unless nothing travels to it.
+// enqueueSweepRead enqueues a read of a record, unless it is detached or out of scope.
 func (s *step) enqueueSweepRead(system string, key connectors.Key) error {
 	id, _, err := s.recordByKey(system, key)
 	if err != nil {

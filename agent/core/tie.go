@@ -14,27 +14,26 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// tableUnlinked lists the local records that a person told apart from one of the pact:
-// they do not enter. The pact's record has the same in its link register.
+// tableUnlinked lists the local records that were explicitly unlinked and must not be shared
+// automatically. The shared record's link register has the same information.
 const tableUnlinked = 'A' // system, local key -> record
 
 const unlinkedVersion = 1
 
-// LinkCommand is a person's word that a record of the pact and a local one are the same
-// thing, or with Apart that they are not. Nothing is created or deleted: tied, their
-// fields meet by on_meet; apart, both stay as they are, and each is one's undo of the
-// other. The answer is an Answer.
+// LinkCommand links a shared record to a local one at an operator's request, or unlinks them if
+// Unlink is set. Nothing is created or deleted. Linked records go through an initial sync; unlinked
+// ones stay as they are. The result is a [CommandResult].
 type LinkCommand struct {
 	NowMillis int64
 	System    string
 	Record    crdt.RecordID
-	Key       connectors.Key // apart: "" means whatever it is tied to
+	Key       connectors.Key // with Unlink, "" means the currently linked key
 	Unlink    bool
 }
 
 func (e LinkCommand) now() int64 { return e.NowMillis }
 
-// Codes of refusals of a word on ties.
+// Codes of refusals of a LinkCommand.
 const (
 	refusedNoRecord      = "link.record"
 	refusedRecordDeleted = "link.deleted"
@@ -99,7 +98,7 @@ func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
 		shadow.ReattachEntries(s.tx, e.System, sh), s.clearUnlink(e.System, e.Key), s.emitLink(e.System, e.Record, e.Key), s.enqueueNow(e.System, keyItem(e.Key)))
 }
 
-// applyUnlink tells a record and its local one apart.
+// applyUnlink unlinks a record from its local record.
 func (s *step) applyUnlink(e LinkCommand, sh *shadow.Record) (r Refusal, already bool, err error) {
 	if sh == nil || e.Key != "" && sh.Key != e.Key {
 		return Refusal{Code: refusedNotLinked, Message: "the two are not tied"}, false, nil
@@ -109,26 +108,27 @@ func (s *step) applyUnlink(e LinkCommand, sh *shadow.Record) (r Refusal, already
 	return r, false, errors.Join(s.unlinkKeepingEntries(e.System, sh), s.emitUnlink(e.System, e.Record, key))
 }
 
-// unlinkKeepingEntries is unlink of two that may be tied again: only the ties of their logs tell then
-// what was deleted meanwhile.
+// unlinkKeepingEntries is like unlinkRecord but keeps the entry links. If the records are linked
+// again, those reveal which entries were deleted meanwhile.
 func (s *step) unlinkKeepingEntries(system string, sh *shadow.Record) error {
 	return errors.Join(shadow.UnlinkKeepingEntries(s.tx, system, sh), s.cleanUpAfterUnlink(system, sh))
 }
 
-// emitUnlink tells the pact, sealed, that a record is not that local one, and keeps
-// both from meeting again by themselves.
+// emitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
+// linking them again automatically.
 func (s *step) emitUnlink(system string, id crdt.RecordID, key connectors.Key) error {
 	return errors.Join(s.markUnlinked(system, id, key), s.emitLinkValue(system, id, value.List(value.Text(string(key)))),
 		s.stopSyncing(system, id), s.emitAbsence(system, id, value.Null()))
 }
 
-// unlinkMarkerID names a record that is none. Its link register keeps a local key apart once that
-// of the key's record says something else.
+// unlinkMarkerID returns the ID of a placeholder record. Its link register keeps a local key marked
+// as unlinked after the original record's register is overwritten.
 func (s *step) unlinkMarkerID(system string, key connectors.Key) crdt.RecordID {
 	return crdt.RecordID(s.deriveFromSeed("apart", system, string(key))[:16])
 }
 
-// preserveUnlink says under unlinkMarkerID what the word old, which is being replaced, tells apart.
+// preserveUnlink copies the link value old, which is about to be overwritten, to the key's marker
+// record if it still marks a key as unlinked.
 func (s *step) preserveUnlink(system string, old value.Value) error {
 	key, unlinked := parseLinkValue(old)
 	if !unlinked {
@@ -143,7 +143,7 @@ func (s *step) preserveUnlink(system string, old value.Value) error {
 	return s.emitLinkValue(system, s.unlinkMarkerID(system, key), old)
 }
 
-// clearUnlink takes back all that keeps a local record apart.
+// clearUnlink removes a local key's unlinked mark from the store and from its marker record.
 func (s *step) clearUnlink(system string, key connectors.Key) error {
 	id := s.unlinkMarkerID(system, key)
 	if err := s.tx.Delete(unlinkedKey(system, key)); err != nil {
@@ -155,7 +155,8 @@ func (s *step) clearUnlink(system string, key connectors.Key) error {
 	return s.emitLinkValue(system, id, value.Text(""))
 }
 
-// parseLinkValue reads an opened link register: the local key, "" for none, and whether it is told apart.
+// parseLinkValue returns the local key in a decrypted link value, or "", and whether it is marked
+// as unlinked.
 func parseLinkValue(v value.Value) (key connectors.Key, unlinked bool) {
 	if v.Kind() == value.KindList && v.Len() == 1 {
 		return connectors.Key(v.At(0).AsText()), true
@@ -173,13 +174,13 @@ func unlinkedKey(system string, key connectors.Key) []byte {
 	return pack.Key(tableUnlinked, system, string(key))
 }
 
-// isMarkedUnlinked reports whether a person told a local record apart from the pact's.
+// isMarkedUnlinked reports whether a local record was explicitly unlinked.
 func (s *step) isMarkedUnlinked(system string, key connectors.Key) (bool, error) {
 	_, ok, err := s.tx.Get(unlinkedKey(system, key))
 	return ok, err
 }
 
-// hasLiveLink reports whether a record has a local one that is not known to be gone.
+// hasLiveLink reports whether a record is linked to a local record that is not known to be gone.
 func (s *step) hasLiveLink(system string, id crdt.RecordID) (bool, error) {
 	sh, err := s.loadShadow(system, id)
 	if err != nil || sh == nil {
@@ -189,8 +190,7 @@ func (s *step) hasLiveLink(system string, id crdt.RecordID) (bool, error) {
 	return !gone, err
 }
 
-// UnlinkedFrom returns the record of the pact that a local one was told apart from, by an
-// unlink or by a merge.
+// UnlinkedFrom returns the shared record from which an operator or a merge unlinked a local record.
 func UnlinkedFrom(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
 	b, ok, err := tx.Get(unlinkedKey(system, key))
 	if err != nil || !ok {
@@ -202,14 +202,14 @@ func UnlinkedFrom(tx store.Tx, system string, key connectors.Key) (id crdt.Recor
 	return id, err == nil, err
 }
 
-// linkState is what the link register of a record says.
+// linkState classifies the value of a record's link register.
 type linkState uint8
 
 const (
-	linkStateNone       linkState = iota // it was never tied here
-	linkStateLinked                      // it was tied to a local record, which is gone
-	linkStateUnlinked                    // a person told it apart
-	linkStateUnreadable                  // this store cannot read it
+	linkStateNone       linkState = iota // never linked in this system
+	linkStateLinked                      // linked to a local record, which may be gone
+	linkStateUnlinked                    // explicitly unlinked
+	linkStateUnreadable                  // this store cannot decrypt it
 )
 
 func (s *step) linkStateOf(r *crdt.Register) linkState {
@@ -226,7 +226,7 @@ func (s *step) linkStateOf(r *crdt.Register) linkState {
 	return linkStateLinked
 }
 
-// unlinkedKeyOf returns the local record that a record of the pact was told apart from.
+// unlinkedKeyOf returns the local key that a record's link register marks as unlinked.
 func (s *step) unlinkedKeyOf(p *pact.Pact, system string, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
 	r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)})
 	if err != nil || s.linkStateOf(&r) != linkStateUnlinked {

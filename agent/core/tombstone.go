@@ -51,8 +51,7 @@ func (s *step) dropTombstone(system string, key connectors.Key) error {
 	return s.tx.Delete(tombstoneKey(system, key))
 }
 
-// deletedRecord returns the record that stands for a key with a tombstone, or nil
-// if the key has none.
+// deletedRecord returns a deleted record for a key with a tombstone, or nil if the key has none.
 func (s *step) deletedRecord(system string, key connectors.Key) (*connectors.Record, error) {
 	b, ok, err := s.tx.Get(tombstoneKey(system, key))
 	if err != nil {

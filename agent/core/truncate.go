@@ -14,10 +14,10 @@ import (
 // restores the missing end when a user edits such a text.
 type Truncater interface {
 	Merger
-	// Shortened returns the local fields that show v as field f, if v exceeds the
-	// limit that the system declares.
+	// Shortened returns the local fields that represent v as field f, if v exceeds the limit that
+	// the system declares.
 	Shortened(f crdt.Field, v value.Value) (local map[string]value.Value, ok bool)
-	// Truncated reports whether local shows the start of the text v, without its end.
+	// Truncated reports whether local has the start of the text v, without its end.
 	Truncated(f crdt.Field, v value.Value, local map[string]value.Value) bool
 	// Clipped returns the value of the text field f cut to the pact's max, if it
 	// exceeds it.
@@ -28,13 +28,14 @@ type Truncater interface {
 // limit. A shorter one is more likely a user's edit.
 const minTruncatedBytes = 32
 
-// truncaterOf returns the binding of a view without the wrappers for sets and links.
+// truncaterOf returns v's binding, without the wrappers for sets and references, if it is a
+// Truncater.
 func (s *step) truncaterOf(v *recordCtx) (Truncater, bool) {
 	t, ok := s.recordBinding(v.system, v.rec).(Truncater)
 	return t, ok
 }
 
-// isTruncationOf reports whether shown is the text full without its end.
+// isTruncationOf reports whether observed is the text full without its end.
 func (s *step) isTruncationOf(v *recordCtx, f crdt.Field, full value.Value, observed tuple) bool {
 	t, ok := s.truncaterOf(v)
 	return ok && t.Truncated(f, full, observed)
@@ -51,7 +52,7 @@ func (s *step) truncatedBySystem(v *recordCtx, f crdt.Field, written, observed t
 }
 
 // storedBeforeEdit returns what the system stored of a write that a user has edited since: the
-// truncated text if the history shows one, and otherwise written.
+// truncated text if the history has one, and otherwise written.
 func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple {
 	locals := v.sys.Binding.Locals(f)
 	stored := initialValues(v.rec.History, locals, written)
@@ -66,9 +67,9 @@ func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple
 	return written
 }
 
-// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no
-// longer stored. If the current version exceeds the system's declared limit, no user
-// there has seen its end, which is therefore kept. Otherwise the result is val.
+// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
+// stored. If the current version exceeds the system's declared limit, no user there has seen its
+// end, which is therefore kept. Otherwise the result is val.
 func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, val value.Value) (value.Value, error) {
 	t, ok := s.truncaterOf(v)
 	if !ok || val.Kind() != value.KindText {
@@ -80,7 +81,7 @@ func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, v
 	}
 	full, ok := readableValue(v.pact, &current)
 	if sh := v.shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
-		return val, nil // richer has the exact base
+		return val, nil // mergeLossyEdit has the exact base
 	}
 	short, ok := t.Shortened(f, full)
 	if !ok {
@@ -96,8 +97,8 @@ func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, v
 	return val, nil
 }
 
-// emitClipped sends the start of a required text that exceeds the pact's max, so that
-// other sites can create the record. The field itself stays held.
+// emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
+// can create the record. The field itself stays held.
 func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when editTime) error {
 	t, ok := s.truncaterOf(v)
 	if field, known := v.pact.Field(f); !ok || !known || !field.Required || slices.Contains(v.pact.Key, f) {
@@ -109,7 +110,7 @@ func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when edit
 	}
 	version, sent, err := s.emitEdit(v, f, val, editBase{}, when)
 	if sent {
-		v.shadow.Fields[f] = shadow.Field{Version: version} // the local text is no image of it
+		v.shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
 		s.markShadowDirty(v.system, v.shadow)
 	}
 	return err

@@ -24,8 +24,8 @@ func (h *Hold) isUnapplied() bool {
 	return !h.Outgoing && !h.Quiet && h.Field != "" && !h.Field.IsPart() && slices.Contains(unappliedCodes, h.Code)
 }
 
-// UnappliedHolds returns the holds of the received values that the system or the binding
-// cannot take for the record sh, ordered by field. It leaves out sets, counters and logs.
+// UnappliedHolds returns the holds of the received values that the system or the binding cannot
+// accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
 func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]Hold, error) {
 	var holds []Hold
 	err := tx.Scan(pack.Key(tableHold, system, string(sh.ID[:])), nil, func(_, b []byte) error {

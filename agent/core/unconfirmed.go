@@ -11,13 +11,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A write with an ambiguous result can take effect at any later time, for example when a
-// gateway timed out and the system still has the request in its queue. Two rules cover that:
+// A write with an ambiguous result can take effect at any later time, for example when a gateway
+// timed out and the system still has the request in its queue. Two rules cover that:
 //
 //   - A write that is not idempotent is retried only after System.AmbiguousWait.
-//   - An ambiguous write whose effect was not seen is kept as an unconfirmed write, so that
-//     the effect is recognized as ours when it appears: see latecreate.go, lateentry.go and
-//     lateupdate.go.
+//   - An ambiguous write whose effect was not seen is kept as an unconfirmed write, so that the
+//     effect is recognized as the agent's own when it appears.
 
 const tableUnconfirmed = '~' // system, record, intent id -> intent
 

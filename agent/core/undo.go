@@ -6,25 +6,26 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// UndoCommand is a person's word that a field shall have the value again that it had
-// before. It becomes an op of this site on the version that is taken back, and a
-// refusal if that does not stand any more. The answer is an Answer.
+// UndoCommand sets a field back to an earlier value at an operator's request. It emits an op based
+// on the undone version, and is refused if that version is no longer current. The result is a
+// [CommandResult].
 type UndoCommand struct {
 	NowMillis int64
 	Pact      crdt.Pact
 	Record    crdt.RecordID
 	Field     crdt.Field
-	Op        crdt.OpID // that stands, and is taken back
-	Value     []byte    // an envelope: what the field had before
-	// Delta is, where Field is a share of a counter, by how much Op moved it. That is taken
-	// off this agent's own share, whatever has moved since, if its Ledger allows; Value means nothing.
+	Op        crdt.OpID // the current version, which is undone
+	Value     []byte    // envelope of the earlier value
+	// Delta replaces Value if Field is a share of a counter. It is the amount that Op added. If the
+	// [CounterLedger] allows it, Delta is subtracted from this agent's share, regardless of later
+	// deltas.
 	Delta int64
 	Note  string // for the journal
 }
 
 func (e UndoCommand) now() int64 { return e.NowMillis }
 
-// refusedFieldChanged: another version stands meanwhile.
+// refusedFieldChanged means that the field has a newer version.
 const refusedFieldChanged = "undo.changed"
 
 func (s *step) handleUndo(e UndoCommand) error {

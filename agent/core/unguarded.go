@@ -16,7 +16,7 @@ type Unguarded struct {
 	ReadAt time.Time
 }
 
-// unguardedFields returns nil if the system guards all fields of w.
+// unguardedFields returns the unguarded fields of w, or nil if the system guards all of them.
 func (v *recordCtx) unguardedFields(w *connectors.Write) *Unguarded {
 	var u *Unguarded
 	for name := range w.Fields {

@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// outgoingValue returns the pact value to send for local values of f. It is null for a person
-// whom the binding cannot map, such as a group, so that no partner keeps the previous one.
+// outgoingValue returns the pact value to send for local values of f. It is null for a person whom
+// the binding cannot map, such as a group, so that no partner keeps the previous one.
 func (v *recordCtx) outgoingValue(f crdt.Field, local tuple) (value.Value, *Problem) {
 	val, problem := v.sys.Binding.Get(f, local)
 	if problem != nil && problem.Clear {

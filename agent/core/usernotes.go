@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Package notes writes comments for a ticket's users. The core neither syncs them nor
-// takes them for its own copies. They count only as writes that can have side effects.
+// Package notes writes comments for a ticket's users. The core neither syncs them nor mistakes them
+// for its own copies. They count only as writes that can have side effects.
 
 // userNotes is the collection to which separateNotes moves them. No binding can name it.
 const userNotes connectors.Collection = "$notes"
@@ -37,8 +37,8 @@ func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
 	return open, err
 }
 
-// HeldEntry returns the index in entries of the one that the hold h of a log is about, or
-// -1. entries are a collection of the local record h.Key, which is linked to parent.
+// HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
+// collection of the local record h.Key, which is linked to parent.
 func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
 	s := &step{tx: tx}
 	if _, err := s.loadIdentity(); err != nil {

@@ -8,11 +8,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Until the hub has an edit, its system is the only place besides this store that keeps
-// it. So no version that has not seen the edit is written over it before the hub's verdict.
+// Until the hub has a local edit, the system holds its only copy outside this store. So a
+// concurrent version must not overwrite the edit before the hub has acknowledged it.
 
-// awaitHubDecision reports whether the version r must not be written yet. Where a policy may speak
-// for the edit, the feed must have shown the verdict, too.
+// awaitHubDecision reports whether writing the version r must wait for the hub, and marks the
+// awaited op so that its acknowledgment triggers a read. If a conflict policy may defend the edit,
+// the feed must also have delivered the outcome.
 func (s *step) awaitHubDecision(v *recordCtx, f crdt.Field, r *crdt.Register) (bool, error) {
 	edit, defended, err := s.editAtRisk(v, f, r)
 	if err != nil || edit.IsZero() {
@@ -33,8 +34,8 @@ func (s *step) awaitHubDecision(v *recordCtx, f crdt.Field, r *crdt.Register) (b
 	return (defended || concurrent) && e.Offset > feed.Offset, err
 }
 
-// editAtRisk returns the own op that writing r would go over, zero for none: the field's
-// claim, or else what it shows, if that stands in the outbox and r does not rest on it.
+// editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's
+// defended edit, or else the shadow's version if it is in the outbox and r is not based on it.
 func (s *step) editAtRisk(v *recordCtx, f crdt.Field, r *crdt.Register) (edit crdt.OpID, defended bool, err error) {
 	if field, ok := v.pact.Field(f); ok && !newestWins(field) {
 		c, err := s.loadDefendedEdit(v.system, v.shadow.ID, f)
@@ -47,7 +48,7 @@ func (s *step) editAtRisk(v *recordCtx, f crdt.Field, r *crdt.Register) (edit cr
 	observed, seen := v.shadow.Fields[f].Version.ID, r.Op.Base.Pred
 	for i := range slices.Backward(ops) {
 		switch ops[i].ID() {
-		case seen: // systems of one agent follow each other without a hub
+		case seen: // systems of one agent sync with each other without the hub
 			seen = ops[i].Base.Pred
 		case observed:
 			return observed, false, err
@@ -56,7 +57,7 @@ func (s *step) editAtRisk(v *recordCtx, f crdt.Field, r *crdt.Register) (edit cr
 	return edit, false, err
 }
 
-// wakeAwaitingRecord lets go on what waited for an op that was answered, or leaves the outbox.
+// wakeAwaitingRecord enqueues the record that waited for an op to be acknowledged or dropped.
 func (s *step) wakeAwaitingRecord(e *outbox.Entry) error {
 	if !e.Awaited {
 		return nil

@@ -8,9 +8,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// desiredRegister is Desired in the transaction of this step. It is asked for every field of
-// a record, mostly more than once, and few of them have ops that wait: a step looks
-// for these once a record.
+// desiredRegister is like [Desired], but reads the outbox only once per record and step. It is
+// called repeatedly for every field, and few fields have pending ops.
 func (s *step) desiredRegister(key crdt.Key) (crdt.Register, error) {
 	r, err := inbox.Register(s.tx, key)
 	if err != nil {
@@ -26,8 +25,7 @@ func (s *step) desiredRegister(key crdt.Key) (crdt.Register, error) {
 	return r, err
 }
 
-// pendingOpsOf returns the ops of a record that stand in the outbox, those of one field
-// oldest first.
+// pendingOpsOf returns a record's ops in the outbox, oldest first within each field.
 func (s *step) pendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
 	if ops, known := s.pendingOps[record]; known {
 		return ops, nil
@@ -47,7 +45,7 @@ func (s *step) pendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
 	return ops, nil
 }
 
-// appendToOutbox puts an op at the end of the outbox: see outbox.Append.
+// appendToOutbox calls [outbox.Append] and updates the cache of pending ops.
 func (s *step) appendToOutbox(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op, error) {
 	op, err := outbox.Append(s.tx, op, s.now, finish)
 	if ops, known := s.pendingOps[op.Key.Sibling("")]; known && err == nil {
@@ -56,7 +54,7 @@ func (s *step) appendToOutbox(op crdt.Op, finish func(*crdt.Op) error) (crdt.Op,
 	return op, err
 }
 
-// dropFromOutbox takes an op out of the outbox that the hub will never show.
+// dropFromOutbox removes an op that will never appear in the feed.
 func (s *step) dropFromOutbox(e outbox.Entry) error {
 	delete(s.pendingOps, e.Op.Key.Sibling(""))
 	return errors.Join(outbox.Drop(s.tx, e), s.wakeAwaitingRecord(&e))

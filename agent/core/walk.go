@@ -9,16 +9,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A status that is reached by transitions is written step by step, each an ordinary
-// write with its own intent. A status on the way is an image of the version that was
-// shown before the walk: capture finds no edit in it, reconcile finds the register still
-// ahead and takes the next step, and what a person does meanwhile is made on what he saw.
+// A status that requires workflow transitions is written one transition at a time, each an ordinary
+// write with its own intent. The shadow stores an intermediate status with the version from before
+// the path. So capture sees no edit, reconcile sees a newer register and writes the next
+// transition, and a user's edit meanwhile is based on the old version.
 
-// codeStuck is the code of a walk whose step the system took, and took back.
+// codeStuck is the code of the hold of a transition that the system accepted and then reverted.
 const codeStuck = "value.stuck"
 
-// nextTransition returns what to write next so that f comes to show a version, whose own writes
-// are goal, and notes the step. No walk visits a status twice, so that each one ends.
+// nextTransition returns the next write on the path to the version toward, whose final values are
+// goal, and records it in the shadow. A path never visits a status twice, so it always ends.
 func (s *step) nextTransition(v *recordCtx, f crdt.Field, toward crdt.OpID, goal tuple) (tuple, *Problem) {
 	b := v.sys.Binding
 	if !b.UsesTransitions(f) {
@@ -35,7 +35,7 @@ func (s *step) nextTransition(v *recordCtx, f crdt.Field, toward crdt.OpID, goal
 	writes, problem := b.NextTransition(f, goal, v.rec, path.Visited)
 	switch {
 	case problem != nil:
-		path.Visited = nil // a retry may go anywhere again
+		path.Visited = nil // a retry may take any path
 	case !writes[local].Equal(goal[local]):
 		path.Via = writes[local]
 	}
@@ -47,14 +47,14 @@ func (s *step) nextTransition(v *recordCtx, f crdt.Field, toward crdt.OpID, goal
 	return changedValues(writes, v.rec.Fields), problem
 }
 
-// atIntermediateStatus reports whether local values are the status on the way that the newest step of
-// f leads to.
+// atIntermediateStatus reports whether local has the intermediate status that the latest transition
+// of f leads to.
 func (v *recordCtx) atIntermediateStatus(f crdt.Field, local tuple) bool {
 	path := v.shadow.Fields[f].Transition
 	return path != nil && !path.Via.IsNull() && path.Via.Equal(v.statusValue(f, local))
 }
 
-// statusValue picks the value of a field that walks; null if the binding in force lacks it.
+// statusValue returns the status in local, or null if the active binding does not map f.
 func (v *recordCtx) statusValue(f crdt.Field, local tuple) value.Value {
 	if locals := v.sys.Binding.Locals(f); len(locals) > 0 {
 		return local[locals[0]]
@@ -62,7 +62,8 @@ func (v *recordCtx) statusValue(f crdt.Field, local tuple) value.Value {
 	return value.Null()
 }
 
-// recordIntermediateStatus notes that shown is a status on the way, since atMillis on the system's clock.
+// recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
+// atMillis on the system's clock.
 func (s *step) recordIntermediateStatus(v *recordCtx, f crdt.Field, observed tuple, atMillis int64) {
 	sh := v.shadow.Fields[f]
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
@@ -74,14 +75,15 @@ func (s *step) recordIntermediateStatus(v *recordCtx, f crdt.Field, observed tup
 	v.journalField(s, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
-// transitionReverted reports whether a walk stands where it was before, by no person's doing as
-// far as the history tells.
+// transitionReverted reports whether the field is back at a visited status without a user's edit in
+// the history.
 func (v *recordCtx) transitionReverted(f crdt.Field, observed tuple, t writeTrace) bool {
 	path := v.shadow.Fields[f].Transition
 	return path != nil && !t.editedBefore && !t.editedAfter && slices.ContainsFunc(path.Visited, v.statusValue(f, observed).Equal)
 }
 
-// holdStuckTransition holds a walk that was thrown back, and forgets where it was: a retry may take the same way.
+// holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
+// so that a retry may take the same path.
 func (s *step) holdStuckTransition(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
 	s.recordIntermediateStatus(v, f, observed, s.systemNow(v.clockAhead))
 	sh := v.shadow.Fields[f]
@@ -93,8 +95,8 @@ func (s *step) holdStuckTransition(v *recordCtx, f crdt.Field, w intentField, ob
 	})
 }
 
-// isInitialStatus reports whether shown is the status from which a record that we created is to
-// walk: the one of on_create, or without that any.
+// isInitialStatus reports whether observed is the status at which the transition path of a record
+// created by the agent starts: the one in on_create, or any if that sets none.
 func (v *recordCtx) isInitialStatus(f crdt.Field, observed tuple) bool {
 	return v.sys.Binding.UsesTransitions(f) && equalTuple(observed, overlay(observed, v.sys.Binding.OnCreate()))
 }

@@ -16,28 +16,27 @@ import (
 
 const (
 	tableSystem  = 's' // system -> systemState
-	tableWork    = 'w' // system, item -> work
+	tableWork    = 'w' // system, item -> workState
 	tableDue     = 'q' // system, due time, item -> nothing
-	tableBacklog = 'Q' // the same for work that is Behind
+	tableBacklog = 'Q' // like tableDue, for items in the backlog
 )
 
-// workVersion 2 knows the backlog.
+// workVersion 2 added the backlog.
 const workVersion = 2
 
-// systemVersion 2 knows whether the system was surveyed, 3 whether links were read, 4 which
-// listing was worked off and how much work there is.
+// systemVersion 2 added InitialScanDone, 3 LinksUnreadable, and 4 the fields after that.
 const systemVersion = 4
 
-// maxStartsPerStep bounds what one step starts by itself, so that a long feed slice
-// does not make one long transaction.
+// maxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
+// a large transaction.
 const maxStartsPerStep = 64
 
-// maxDelay bounds how far ahead anything is put off: a longer wait is made of several.
-// What lies beyond was put there by a clock that has stepped back since, and is due.
+// maxDelay limits how far ahead an item is scheduled; longer waits take several rounds. A later due
+// time means that the clock has stepped back, so the item counts as due.
 const maxDelay = 2 * time.Hour
 
-// workItem is one thing to look at: a local record to read, or a record of the
-// feed that has no local key yet.
+// workItem identifies a queued task: a local record to read, a shared record without a local key,
+// or an attachment to transfer.
 type workItem struct {
 	kind byte
 	name string
@@ -47,7 +46,7 @@ const (
 	itemKey    = 'K'
 	itemRecord = 'R'
 
-	itemHashFile  = 'T' // see file.go
+	itemReadFile  = 'T'
 	itemFetchFile = 'C'
 )
 
@@ -63,23 +62,23 @@ func parseWorkItem(s string) (workItem, error) {
 	return workItem{s[0], s[1:]}, nil
 }
 
-// workState is the state of one item.
+// workState is the queue state of one item.
 type workState struct {
-	DueMillis int64 // while Issued: when that began
-	Issued    bool  // a Read is under way
-	Requeue   bool  // something changed since it was issued
-	// Stale: what the Read under way shows may be older than what was taken in
-	// since; its answer is not looked at.
+	DueMillis int64 // if Issued, when the read started
+	Issued    bool  // a Read is in flight
+	Requeue   bool  // enqueued again since it was issued
+	// Stale means that the Read in flight may return older data than was ingested since, so its
+	// result is ignored.
 	Stale     bool
 	Attempts  uint64
-	InBacklog bool // it waits in the backlog
+	InBacklog bool // queued in tableBacklog
 	Cause     readCause
-	// Missing means that the item backs off because the system did not show the record.
+	// Missing means that the item backs off because the system did not return the record.
 	Missing bool
 	// Revision is set if the next read is needed only to see this revision.
 	Revision string
-	// fresh: somebody has just made or changed the record, so it goes to the front of the
-	// backlog. Only DueMillis keeps that.
+	// fresh moves a recently created or changed record to the front of the backlog. It is stored
+	// only through its effect on DueMillis.
 	fresh bool
 }
 
@@ -93,25 +92,25 @@ const (
 	causeHint // a webhook named the key, which may be outside the system's scope
 )
 
-// systemState is what the agent remembers of one system as a whole.
+// systemState is the stored state of one system.
 type systemState struct {
 	Cursor   connectors.Cursor
 	InFlight int
-	// HourMillis and Creates are reserved: rows of older agents fill them.
+	// HourMillis and Creates are unused; older versions wrote them.
 	HourMillis int64
 	Creates    int
-	// ListedMillis is when the listing was last read to its end.
+	// ListedMillis is when the last page of the latest complete listing was requested.
 	ListedMillis int64
-	// InitialScanDone: every record that was there at the first listing was looked at, so
-	// that what is linked to nothing is known by its natural key.
+	// InitialScanDone means that every record of the first listing has been read, so all unlinked
+	// records are indexed by natural key.
 	InitialScanDone bool
-	// LinksUnreadable: the pact ties records to local keys that this store cannot read.
+	// LinksUnreadable means that the pact has links that this store cannot decrypt.
 	LinksUnreadable bool
-	// ProcessedMillis is a ListedMillis whose unknown records were all looked at; CheckedMillis
-	// is when that was last asked. See pollListingProcessed.
+	// ProcessedMillis is the latest ListedMillis whose unlinked records have all been read, and
+	// CheckedMillis is when that was last checked. See pollListingProcessed.
 	ProcessedMillis, CheckedMillis int64
-	// Items counts the rows of work; Overtaken how many went before the backlog since it
-	// had its turn.
+	// Items counts the queued items. Overtaken counts the items started since the backlog's last
+	// turn.
 	Items, Overtaken int
 }
 
@@ -138,7 +137,7 @@ func decodeSystem(b []byte) (systemState, error) {
 	st.HourMillis = r.Int()
 	st.Creates = int(r.Uint() & 0xffffffff)
 	st.ListedMillis = r.Int()
-	if len(b) > 0 && b[0] > 1 { // version 1 did not know
+	if len(b) > 0 && b[0] > 1 {
 		st.InitialScanDone = r.Bool()
 	}
 	if len(b) > 0 && b[0] > 2 {
@@ -168,7 +167,7 @@ func (s *step) updateSystemState(system string, change func(*systemState)) error
 	return s.tx.Set(pack.Key(tableSystem, system), encodeSystem(st))
 }
 
-// addInFlight counts the calls under way.
+// addInFlight adds n to a system's count of calls in flight.
 func (s *step) addInFlight(system string, n int) error {
 	return s.updateSystemState(system, func(st *systemState) { st.InFlight = max(0, st.InFlight+n) })
 }
@@ -214,7 +213,8 @@ func dueKey(system string, k *workState, it workItem) []byte {
 	return pack.Key(table, system, pack.Ordered(uint64(max(k.DueMillis, 0))), it.String())
 }
 
-// putWork replaces the work of an item; had is what was stored before, if any.
+// putWork stores k as the state of an item, or deletes the item if k is nil. old is its previous
+// state, or nil.
 func (s *step) putWork(system string, it workItem, old *workState, k *workState) error {
 	var errs []error
 	if old != nil && !old.Issued {
@@ -238,15 +238,15 @@ func (s *step) putWork(system string, it workItem, old *workState, k *workState)
 	return errors.Join(append(errs, s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
 }
 
-// enqueueNow puts an item on the list, due now, unless it backs off.
+// enqueueNow queues an item as due now, unless it is backing off.
 func (s *step) enqueueNow(system string, it workItem) error { return s.enqueueAt(system, it, s.now) }
 
-// enqueueAt puts an item on the list; an earlier time that it already has stays.
+// enqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
 func (s *step) enqueueAt(system string, it workItem, dueMillis int64) error {
 	return s.enqueueItem(system, it, dueMillis, false, causeOther)
 }
 
-// enqueueItem is enqueueAt for an item that may be fresh: see work.
+// enqueueItem is enqueueAt with the fresh flag and the cause of [workState].
 func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bool, cause readCause) error {
 	dueMillis = min(dueMillis, s.latestDueTime())
 	k, ok, err := s.loadWork(system, it)
@@ -272,15 +272,15 @@ func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bo
 		if !k.InBacklog || it.kind != itemKey && !fresh {
 			return nil
 		}
-		dueMillis = k.DueMillis // it may have been linked since
+		dueMillis = k.DueMillis // it may have been linked since, and then leaves the backlog
 	}
 	old := k
 	k.DueMillis, k.fresh = dueMillis, fresh && k.Attempts == 0
 	return s.putWork(system, it, &old, &k)
 }
 
-// retryLater puts an item back after its attempts-th failure, at least wait from
-// now and longer with every attempt.
+// retryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
+// the number of its earlier failures.
 func (s *step) retryLater(system string, it workItem, attempts uint64, wait time.Duration) error {
 	k, ok, err := s.loadWork(system, it)
 	if err != nil {
@@ -295,8 +295,8 @@ func (s *step) retryLater(system string, it workItem, attempts uint64, wait time
 	return s.putWork(system, it, old, &workState{DueMillis: due, Attempts: attempts + 1})
 }
 
-// finishRead ends a Read: the item leaves the list, or comes back at once if
-// something changed meanwhile. It returns the work as it was.
+// finishRead removes an item whose Read has returned, or makes it due now if it is stale or was
+// enqueued again. It returns the item's previous state.
 func (s *step) finishRead(system string, it workItem) (workState, error) {
 	k, ok, err := s.loadWork(system, it)
 	if err != nil || !ok || !k.Issued {
@@ -315,7 +315,7 @@ func (s *step) finishRead(system string, it workItem) (workState, error) {
 	return k, s.putWork(system, it, &old, nil)
 }
 
-// invalidateRead makes a Read under way worthless: something newer was taken in.
+// invalidateRead marks a record's Read in flight as stale, because newer data was ingested.
 func (s *step) invalidateRead(system string, key connectors.Key) error {
 	k, ok, err := s.loadWork(system, keyItem(key))
 	if err != nil || !ok || !k.Issued {
@@ -326,7 +326,7 @@ func (s *step) invalidateRead(system string, key connectors.Key) error {
 	return s.putWork(system, keyItem(key), &old, &k)
 }
 
-// scheduleWork starts what is due in one system, as far as its limit allows.
+// scheduleWork starts a system's due items, up to its capacity.
 func (s *step) scheduleWork(system string) error {
 	feed, err := inbox.GetFeed(s.tx, s.cfg.Systems[system].Binding.Pact())
 	if err != nil || !feed.Ready() || s.pactOf(system) == nil || s.cfg.Systems[system].SchemaPending {
@@ -335,7 +335,7 @@ func (s *step) scheduleWork(system string) error {
 	for range maxStartsPerStep {
 		st, err := loadSystemState(s.tx, system)
 		if err != nil || st.InFlight >= s.cfg.capacity(system) {
-			return err // an answer will come, and with it the next turn
+			return err // the next result triggers scheduling again
 		}
 		it, due, ok, err := s.pickNextItem(system, &st)
 		if err != nil {
@@ -356,17 +356,16 @@ func (s *step) scheduleWork(system string) error {
 	return nil
 }
 
-// latestDueTime is the latest time to which anything is put off: see maxDelay.
+// latestDueTime returns the latest time for which an item is scheduled; see maxDelay.
 func (s *step) latestDueTime() int64 { return s.now + maxDelay.Milliseconds() }
 
-// isNotYetDue reports whether the time of an item is yet to come.
+// isNotYetDue reports whether an item with this due time must still wait.
 func (s *step) isNotYetDue(dueMillis int64) bool {
 	return dueMillis > s.now && dueMillis <= s.latestDueTime()
 }
 
-// nextWorkItem returns an item of tableDue or tableBacklog that is due, or else the one that
-// will be first. What lies beyond the horizon stands last, and those before it may be
-// waiting for it.
+// nextWorkItem returns a due item of tableDue or tableBacklog, or else the one that is due next.
+// Items beyond latestDueTime sort last but are due, and earlier items may depend on them.
 func (s *step) nextWorkItem(table byte, system string) (it workItem, due int64, ok bool, err error) {
 	if it, due, ok, err = s.firstWorkItemFrom(table, system, nil); err != nil || !ok || !s.isNotYetDue(due) {
 		return it, due, ok, err
@@ -420,7 +419,7 @@ func (s *step) startWorkItem(system string, it workItem) error {
 	}
 	if busy, err := s.writeInFlight(system, connectors.Key(it.name)); err != nil {
 		return err
-	} else if busy { // a read beside a write may show either side of it
+	} else if busy { // a read concurrent with a write may return the state before or after it
 		k.DueMillis = s.now + s.cfg.backoffMin().Milliseconds()
 		return s.putWork(system, it, &old, &k)
 	}
@@ -448,7 +447,7 @@ func (k *workState) priority(nowMillis int64) connectors.Priority {
 	return connectors.PriorityLive
 }
 
-// writeInFlight reports whether a write to a local record is under way.
+// writeInFlight reports whether a write to a local record is in flight.
 func (s *step) writeInFlight(system string, key connectors.Key) (bool, error) {
 	id, linked, err := s.recordByKey(system, key)
 	if err != nil || !linked {
@@ -458,7 +457,7 @@ func (s *step) writeInFlight(system string, key connectors.Key) (bool, error) {
 	return in != nil && in.awaitsDriver(), err
 }
 
-// requeueIssued puts everything that was under way back on the list, and counts the list.
+// requeueIssued makes all items that were in flight due again, and recounts the queue.
 func (s *step) requeueIssued(system string) error {
 	all := 0
 	issued, err := s.listWorkItems(system, func(_ workItem, k workState) bool { all++; return k.Issued })
@@ -473,7 +472,7 @@ func (s *step) requeueIssued(system string) error {
 	return s.updateSystemState(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
 }
 
-// listWorkItems lists the work of a system that is wanted.
+// listWorkItems returns a system's items for which wanted returns true.
 func (s *step) listWorkItems(system string, wanted func(workItem, workState) bool) ([]workItem, error) {
 	var out []workItem
 	err := s.tx.Scan(pack.Key(tableWork, system), nil, func(key, b []byte) error {
