@@ -80,8 +80,8 @@ type Config struct {
 	Timing Timing
 	Sizes  Sizes
 
-	askMax time.Duration // of one call to another node; tests say less
-	speaks command.Kind  // newest that this node says it knows; tests say less
+	askMax time.Duration          // of one call to another node; tests say less
+	speaks command.FeatureVersion // newest that this node says it knows; tests say less
 }
 
 // Limits of what members may send.
@@ -156,7 +156,7 @@ type Sizes struct {
 // WithDefaults returns c with its zero settings filled in.
 func (c Config) WithDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
-	set(&c.speaks, command.KindNewest)
+	set(&c.speaks, command.CurrentFeatureVersion)
 	set(&c.askMax, askMax)
 	set(&c.MaxClockDrift, time.Minute)
 	if c.NodeListener == nil {

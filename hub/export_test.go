@@ -14,7 +14,7 @@ import (
 )
 
 // Speak makes a node one that knows no command above newest.
-func Speak(cfg *Config, newest command.Kind) { cfg.speaks = newest }
+func Speak(cfg *Config, newest command.FeatureVersion) { cfg.speaks = newest }
 
 // Hurry bounds one call to another node.
 func Hurry(cfg *Config, askMax time.Duration) { cfg.askMax = askMax }
@@ -40,3 +40,6 @@ func EnrolRaw(ctx context.Context, h *Hub, e admin.Enrol) (admin.Enrolled, error
 
 // Unfinished refuses orders while a removed node is a member.
 func Unfinished(v *replica.ClusterView, roster *state.Membership) error { return unfinished(v, roster) }
+
+// ClusterFeatureVersion returns the feature version that h allows proposed commands to require.
+func ClusterFeatureVersion(h *Hub) command.FeatureVersion { return h.replica.FeatureVersion() }

@@ -177,7 +177,7 @@ func (h *Hub) replicaConfig() replica.Config {
 	}
 	return replica.Config{
 		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: nodes, Voters: voters,
-		AddressOf: h.nodeAddress, HandleProtocol: h.aside, FeatureVersion: command.KindFirst,
+		AddressOf: h.nodeAddress, HandleProtocol: h.aside, FeatureVersion: command.MinFeatureVersion,
 		IsRemoved: func(node string) bool { return h.removed(node) },
 		Security: &transport.Security{
 			Certificate: func() (*tls.Certificate, error) { return cfg.certificate(), nil },

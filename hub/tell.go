@@ -26,19 +26,19 @@ var ErrRemoved = errors.New("this node was removed from the hub")
 // may know.
 type spoken struct {
 	mu sync.Mutex
-	by map[string]command.Kind
+	by map[string]command.FeatureVersion
 }
 
-func (s *spoken) heard(node string, newest command.Kind) {
+func (s *spoken) heard(node string, newest command.FeatureVersion) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.by == nil {
-		s.by = map[string]command.Kind{}
+		s.by = map[string]command.FeatureVersion{}
 	}
 	s.by[node] = newest
 }
 
-func (s *spoken) of(node string) command.Kind {
+func (s *spoken) of(node string) command.FeatureVersion {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.by[node]
@@ -61,7 +61,7 @@ func (h *Hub) level() error {
 		if known, ok := roster.Node(m.Node); ok && known.Announced() {
 			said = max(said, known.FeatureVersion)
 		}
-		level = min(level, max(said, command.KindFirst))
+		level = min(level, max(said, command.MinFeatureVersion))
 	}
 	h.replica.SetFeatureVersion(level)
 	return nil
@@ -188,7 +188,7 @@ func (h *Hub) hear(ctx context.Context, t admin.Tell) error {
 func (h *Hub) hearOf(ctx context.Context, t admin.Tell) error {
 	known, admitted := h.State().Membership().Node(t.Node)
 	member := h.isMember(t.Node)
-	switch newest := command.Kind(t.Speaks); {
+	switch newest := command.FeatureVersion(t.Speaks); {
 	case admitted && known.Removed:
 		return refusal(state.ReasonNodeRemoved, t.Node)
 	case !member && !admitted:
@@ -206,7 +206,7 @@ func (h *Hub) hearOf(ctx context.Context, t admin.Tell) error {
 	}
 	err := h.agree(ctx, &command.Node{
 		Action: command.NodeAnnounce, Name: t.Node, NodeAddress: t.Nodes, AgentAddress: t.Agents, Software: t.Software,
-		FeatureVersion: command.Kind(t.Speaks), ExpiresMillis: t.ExpiresMillis,
+		FeatureVersion: command.FeatureVersion(t.Speaks), ExpiresMillis: t.ExpiresMillis,
 	})
 	if err != nil || member {
 		return err

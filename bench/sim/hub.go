@@ -56,9 +56,6 @@ func (h *hub) boot(m *state.Machine) {
 // Leader implements admission.Log.
 func (h *hub) Leader() string { return "n1" }
 
-// FeatureVersion implements admission.Log.
-func (h *hub) FeatureVersion() command.Kind { return command.KindNewest }
-
 // errLost is an answer that was lost within the hub: the entry may be applied.
 var errLost = errors.New("leadership lost while the entry was on its way")
 

@@ -37,8 +37,6 @@ type Log interface {
 	ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error)
 	// Leader names the node that leads, "" if none is known.
 	Leader() string
-	// FeatureVersion is the newest kind of command that every member knows.
-	FeatureVersion() command.Kind
 }
 
 // State is what admission reads.
@@ -126,7 +124,6 @@ func (a *Admission) Admit(ctx context.Context, who identity.Agent, b wire.Batch)
 	}
 	whole := command.Publish{
 		Site: who.Site, Agent: who.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
-		Sole: a.cfg.Log.FeatureVersion() >= command.KindSole,
 	}
 	road, err := a.road(ctx, quotaKey{b.Pact, who.Site}, bytes)
 	if err != nil {

@@ -29,8 +29,6 @@ type fakeLog struct {
 
 func (l *fakeLog) Leader() string { return l.leader }
 
-func (l *fakeLog) FeatureVersion() command.Kind { return command.KindNewest }
-
 func (l *fakeLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if len(l.taken) == l.takeMax {
 		return nil, l.err

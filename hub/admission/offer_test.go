@@ -28,8 +28,6 @@ type offerLog struct {
 
 func (l *offerLog) Leader() string { return l.leader }
 
-func (l *offerLog) FeatureVersion() command.Kind { return command.KindNewest }
-
 func (l *offerLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
 	if l.err != nil {
 		return nil, l.err

@@ -39,10 +39,10 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 		c = &Fork{Parent: crdt.Epoch(body.Fixed64()), Child: crdt.Epoch(body.Fixed64())}
 	case KindPutPact:
 		c = &PutPact{Document: body.Take(body.Len())}
-	case KindPublish, KindSole:
-		c, err = d.readPublish(body, kind == KindSole)
+	case KindPublish:
+		c, err = d.readPublish(body)
 	case KindAudit:
-		c = readAudit(body)
+		c = &Audit{}
 	case KindNode:
 		c, err = readNode(body)
 	case KindToken:
@@ -158,7 +158,7 @@ func (c *Publish) All() iter.Seq2[*crdt.Op, []byte] {
 	}
 }
 
-func (d *Decoder) readPublish(r *codec.Reader, sole bool) (*Publish, error) {
+func (d *Decoder) readPublish(r *codec.Reader) (*Publish, error) {
 	c := d.publish()
 	*c = Publish{
 		Site:  crdt.Site(r.String(crdt.NameBytesMax)),
@@ -166,7 +166,6 @@ func (d *Decoder) readPublish(r *codec.Reader, sole bool) (*Publish, error) {
 		Pact:  crdt.Pact(r.String(crdt.NameBytesMax + 1)),
 		Epoch: crdt.Epoch(r.Fixed64()),
 		After: readOpID(r),
-		Sole:  sole,
 	}
 	c.encoded = r.Take(r.Len())
 	first := len(d.ops)
@@ -227,23 +226,9 @@ func (c *Publish) Split(bytesMax int) []*Publish {
 // opBytesUsual is a guess at the size of one encoded op.
 const opBytesUsual = 256
 
-func (c *Audit) appendBody(b []byte) []byte {
-	b = codec.AppendUvarint(b, c.Index)
-	for i := range c.Pacts {
-		b = c.Pacts[i].append(b)
-	}
-	return b
-}
+func (*Audit) appendBody(b []byte) []byte { return b }
 
-func readAudit(r *codec.Reader) *Audit {
-	c := &Audit{Index: r.Uvarint(uint64Max)}
-	for r.Ok() && r.Len() > 0 {
-		c.Pacts = append(c.Pacts, readPactDigest(r))
-	}
-	return c
-}
-
-// append appends d; readPactDigest reads it.
+// append appends the bytes of d that DigestOf hashes.
 func (d *PactDigest) append(b []byte) []byte {
 	b = codec.AppendBytes(b, d.Pact)
 	b = codec.AppendUvarint(b, uint64(d.Version))
@@ -253,20 +238,6 @@ func (d *PactDigest) append(b []byte) []byte {
 	b = codec.AppendUvarint(b, d.Authors.Count)
 	b = codec.AppendFixed64(b, d.Authors.Seen)
 	return codec.AppendFixed64(b, d.Authors.Refused)
-}
-
-// readPactDigest reads what append wrote.
-func readPactDigest(r *codec.Reader) PactDigest {
-	d := PactDigest{
-		Pact:    crdt.Pact(r.String(crdt.NameBytesMax + 1)),
-		Version: uint32(r.Uvarint(1<<32 - 1)),
-		Head:    crdt.Offset(r.Uvarint(uint64Max)),
-	}
-	var sum [crdt.MultisetBytes]byte
-	copy(sum[:], r.Take(len(sum)))
-	d.Registers = crdt.MultisetFrom(sum)
-	d.Authors = AuthorSum{Count: r.Uvarint(uint64Max), Seen: r.Fixed64(), Refused: r.Fixed64()}
-	return d
 }
 
 // appendOpID appends id; readOpID reads it.

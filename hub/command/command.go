@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // Kind numbers the commands. The numbers are part of the format.
@@ -25,36 +24,11 @@ const (
 	KindNode       Kind = 8
 	KindToken      Kind = 9
 	KindTally      Kind = 10
-
-	// KindLevel is no command, and no log has it. Who says in Node.FeatureVersion that it
-	// knows kind 11 knows offers and pacts of every format up to LevelPactFormat; a
-	// program that says 10 may know neither.
-	KindLevel Kind = 11
-	// KindHistory is no command either. Who says that it knows kind 12 keeps the
-	// history of pacts that state history_days.
-	KindHistory Kind = 12
-	// KindVocabulary is no command either. Who says that it knows kind 13 reads pacts
-	// of format 3: natural keys, merges, counters, worklogs, attachments, links.
-	KindVocabulary Kind = 13
-	// KindSole is a publish under which only the newest incarnation of an agent says
-	// anything new: see Publish.Sole.
-	KindSole Kind = 14
-	// KindClasses is no command. Who says that it knows kind 15 reads pacts of format 4:
-	// visibility classes.
-	KindClasses Kind = 15
-
-	// KindNewest is the newest kind that this program knows. What a command Needs
-	// is proposed only once every member of the hub says that it knows it: see
-	// Node.FeatureVersion.
-	KindNewest = KindClasses
-	// KindFirst is what every program knows that ever was a hub's.
-	KindFirst = KindAudit
 )
 
 func (k Kind) String() string {
 	names := [...]string{
-		"none", "found", "fork", "put-pact", "publish", "audit", "offer", "offer-pact", "node", "token", "tally", "level",
-		"history", "vocabulary", "sole-publish", "classes",
+		"none", "bootstrap", "fork", "put-pact", "publish", "audit", "reseed", "accept-pact", "node", "token", "tally",
 	}
 	if int(k) < len(names) {
 		return names[k]
@@ -69,45 +43,21 @@ type Command interface {
 	appendBody(b []byte) []byte
 }
 
-// LevelPactFormat is the newest format of pact documents that who speaks
-// KindLevel surely knows.
-const LevelPactFormat = 2
+// FeatureVersion identifies the commands and pact formats that a node can apply. Each node
+// announces its version, and the leader proposes a command only if every member supports it.
+// Otherwise an older node would stop at the command, or refuse a pact that the others accept.
+type FeatureVersion uint8
 
-// vocabularyPactFormat is the same of KindVocabulary.
-const vocabularyPactFormat = 3
+// The range of feature versions that this program supports. Increment CurrentFeatureVersion
+// whenever a command kind or a pact format is added or the meaning of a command changes.
+const (
+	MinFeatureVersion     FeatureVersion = 1
+	CurrentFeatureVersion FeatureVersion = 1
+)
 
-// RequiredVersion returns the kind that every member must speak for c to be proposed. A
-// member that does not know a kind stops at it; one that does not know a pact's
-// format refuses what the others take, so that its state differs from then on.
-func RequiredVersion(c Command) Kind {
-	var document []byte
-	switch c := c.(type) {
-	case *Reseed:
-		return KindLevel
-	case *AcceptPact:
-		return max(KindLevel, needsOf(c.Document))
-	case *PutPact:
-		document = c.Document
-	}
-	if len(document) > 0 && document[0] > 1 {
-		return needsOf(document)
-	}
-	return c.Kind()
-}
-
-// needsOf returns what a document of format 2 or newer needs.
-func needsOf(document []byte) Kind {
-	if len(document) > 0 && document[0] > vocabularyPactFormat {
-		return KindClasses
-	}
-	if len(document) > 0 && document[0] > LevelPactFormat {
-		return KindVocabulary
-	}
-	if p, err := pact.Decode(document); err == nil && p.Limits.HistoryDays > 0 {
-		return KindHistory
-	}
-	return KindLevel
-}
+// RequiredVersion returns the feature version that every member must support before the command
+// is proposed. So far, all commands belong to the first version.
+func RequiredVersion(Command) FeatureVersion { return MinFeatureVersion }
 
 // HubID names a hub for ever. It is random; the zero one names none.
 type HubID [16]byte
@@ -149,22 +99,14 @@ type Publish struct {
 	// zero for the very first.
 	After crdt.OpID
 	Ops   []crdt.Op
-	// Sole: what is new by an incarnation of the agent is refused once a newer one was
-	// answered. An outbox is sent in order, so that it comes from another copy.
-	Sole bool
 
 	// encoded is the bytes of Ops in the body; nil in a command that was neither
 	// decoded nor split.
 	encoded []byte
 }
 
-// Audit makes every replica remember its digests at this entry, and carries what
-// the leader remembered at the audit before, so that equal index is compared
-// with equal index. Index 0 compares nothing.
-type Audit struct {
-	Index uint64
-	Pacts []PactDigest // sorted by pact
-}
+// Audit makes every replica record its pact digests at this entry. A later Tally compares them.
+type Audit struct{}
 
 // PactDigest sums up one pact at one applied index.
 type PactDigest struct {
@@ -236,9 +178,4 @@ func (*Reseed) Kind() Kind    { return KindReseed }  // Kind implements Command.
 func (*AcceptPact) Kind() Kind { return KindAcceptPact }
 
 // Kind implements Command.
-func (c *Publish) Kind() Kind {
-	if c.Sole {
-		return KindSole
-	}
-	return KindPublish
-}
+func (*Publish) Kind() Kind { return KindPublish }

@@ -18,7 +18,6 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 var update = flag.Bool("update", false, "rewrite the golden files")
@@ -35,8 +34,6 @@ func op(seq crdt.Seq, valueBytes int) crdt.Op {
 }
 
 func entry() command.Entry {
-	var sum crdt.Multiset
-	sum.Add(crdt.Digest{1, 2, 3})
 	after := crdt.OpID{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, Seq: 41}
 	return command.Entry{
 		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
@@ -48,10 +45,7 @@ func entry() command.Entry {
 				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2, After: after,
 				Ops: []crdt.Op{op(2, 3), op(3, 40)},
 			},
-			&command.Audit{Index: 77, Pacts: []command.PactDigest{{
-				Pact: "tickets", Version: 3, Head: 12, Registers: sum,
-				Authors: command.AuthorSum{Count: 2, Seen: 300, Refused: 1},
-			}}},
+			&command.Audit{},
 		},
 	}
 }
@@ -69,7 +63,7 @@ func nodeEntry() command.Entry {
 			&command.Node{Action: command.NodeAdmit, Name: "n5"},
 			&command.Node{
 				Action: command.NodeAnnounce, Name: "n4", NodeAddress: "n4.hub.example:7444", AgentAddress: "n4.hub.example:7443",
-				Software: "v1.2.3", FeatureVersion: command.KindToken, ExpiresMillis: 1_830_000_000_000,
+				Software: "v1.2.3", FeatureVersion: 1, ExpiresMillis: 1_830_000_000_000,
 			},
 			&command.Node{Action: command.NodeReplace, Name: "n5", Replaces: "n3"},
 			&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},
@@ -101,7 +95,10 @@ func offers() command.Entry {
 
 // golden are the bytes that must stay readable.
 func golden() map[string]command.Entry {
-	return map[string]command.Entry{"entry-v1.hex": entry(), "entry-v1-nodes.hex": nodeEntry(), "offers-v1.hex": offers()}
+	return map[string]command.Entry{
+		"entry-v1.hex": entry(), "entry-v1-nodes.hex": nodeEntry(),
+		"entry-v1-reseed.hex": offers(), "entry-v1-tally.hex": tallyEntry(),
+	}
 }
 
 func TestRoundTrip(t *testing.T) {
@@ -207,47 +204,6 @@ func refused(t *testing.T, e command.Entry) {
 				}
 			}
 		})
-	}
-}
-
-// sealedNode is an entry of one command with that body.
-// keeping is a pact that keeps history for so many days.
-func keeping(days int) []byte {
-	p := &pact.Pact{
-		Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
-		Fields: []pact.Field{{Name: "title", Type: pact.TypeText}}, Limits: pact.Limits{HistoryDays: days},
-	}
-	return p.Encode()
-}
-
-// What one program wrote must not stop or divide another: see Needs.
-func TestNeeds(t *testing.T) {
-	for _, tc := range []struct {
-		c    command.Command
-		want command.Kind
-	}{
-		{&command.Publish{}, command.KindPublish},
-		{&command.Tally{}, command.KindTally},
-		{&command.PutPact{}, command.KindPutPact},
-		{&command.PutPact{Document: []byte{1, 2}}, command.KindPutPact},
-		{&command.PutPact{Document: []byte{2, 1}}, command.KindLevel},
-		{&command.AcceptPact{Document: []byte{1}}, command.KindLevel},
-		{&command.PutPact{Document: keeping(30)}, command.KindHistory},
-		{&command.AcceptPact{Document: keeping(30)}, command.KindHistory},
-		{&command.PutPact{Document: keeping(pact.HistoryNone)}, command.KindLevel},
-		{&command.Reseed{}, command.KindLevel},
-		{&command.AcceptPact{}, command.KindLevel},
-		{&command.PutPact{Document: []byte{3}}, command.KindVocabulary},
-		{&command.AcceptPact{Document: []byte{3}}, command.KindVocabulary},
-		{&command.PutPact{Document: []byte{4}}, command.KindClasses},
-		{&command.AcceptPact{Document: []byte{4}}, command.KindClasses},
-	} {
-		if got := command.RequiredVersion(tc.c); got != tc.want {
-			t.Errorf("%s needs %s, want %s", tc.c.Kind(), got, tc.want)
-		}
-	}
-	if pact.Format != 4 {
-		t.Errorf("pacts of format %d need a level of their own: nobody who says %s is known to read them", pact.Format, command.KindClasses)
 	}
 }
 

@@ -18,18 +18,13 @@ func TestFlows(t *testing.T) {
 		command.KindNode:       "from an operator",
 		command.KindToken:      "from an operator",
 		command.KindTally:      "from the leader",
-		command.KindLevel:      "no command",
-		command.KindHistory:    "no command",
-		command.KindVocabulary: "no command",
-		command.KindClasses:    "no command",
 	}
 	of := command.Flow{Pact: "tickets", Site: "acme"}
 	members := map[command.Kind]command.Command{
 		command.KindPublish: &command.Publish{Pact: of.Pact, Site: of.Site},
 		command.KindReseed:  &command.Reseed{Pact: of.Pact, Site: of.Site},
-		command.KindSole:    &command.Publish{Pact: of.Pact, Site: of.Site, Sole: true},
 	}
-	for kind := command.KindBootstrap; kind <= command.KindNewest; kind++ {
+	for kind := command.KindBootstrap; kind <= command.KindTally; kind++ {
 		c := members[kind]
 		if (c == nil) == (hubs[kind] == "") {
 			t.Errorf("%s is neither the hub's own nor a member's, or both", kind)

@@ -45,7 +45,7 @@ type Node struct {
 	// certificate ends.
 	NodeAddress, AgentAddress string
 	Software                  string
-	FeatureVersion            Kind
+	FeatureVersion            FeatureVersion
 	ExpiresMillis             int64
 
 	// RemovalReason is what the operator gave as reason: NodeRemove.
@@ -116,7 +116,7 @@ func readNode(r *codec.Reader) (*Node, error) {
 	return &Node{
 		Action: NodeAction(r.Byte()), Name: r.String(crdt.NameBytesMax), Replaces: r.String(crdt.NameBytesMax),
 		NodeAddress: r.String(MaxAddressBytes), AgentAddress: r.String(MaxAddressBytes), Software: r.String(MaxSoftwareBytes),
-		FeatureVersion: Kind(r.Byte()), ExpiresMillis: int64(r.Fixed64()), RemovalReason: r.String(MaxRemovalReasonBytes),
+		FeatureVersion: FeatureVersion(r.Byte()), ExpiresMillis: int64(r.Fixed64()), RemovalReason: r.String(MaxRemovalReasonBytes),
 	}, nil
 }
 

@@ -1,11 +1,7 @@
 package command_test
 
 import (
-	"encoding/hex"
 	"fmt"
-	"os"
-	"reflect"
-	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -21,29 +17,6 @@ func tallyEntry() command.Entry {
 			{Node: "n3", Answered: true, Digest: command.AuditDigest{2}},
 		}},
 	}}
-}
-
-// Bytes that version 1 wrote are read for ever, and written alike.
-func TestOldTally(t *testing.T) {
-	const file = "testdata/entry-v1-tally.hex"
-	e := tallyEntry()
-	if *update {
-		if err := os.WriteFile(file, []byte(hex.EncodeToString(e.Encode())+"\n"), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := hex.DecodeString(strings.TrimSpace(string(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := command.Decode(b)
-	if err != nil || !reflect.DeepEqual(got, e) || string(got.Encode()) != string(b) {
-		t.Fatalf("%v\n%+v\nwant\n%+v", err, got, e)
-	}
 }
 
 // The verdict against its definition: a state is the hub's if more than half of

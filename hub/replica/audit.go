@@ -87,11 +87,7 @@ func (r *Replica) audits() {
 // audit counts what the members remember of the audit before and begins another.
 // Nobody waits for the outcome.
 func (r *Replica) audit() {
-	index, pacts := r.state.LastAudit()
-	next := &command.Audit{}
-	if !r.tallied() { // a member knows only the leader's word
-		next.Index, next.Pacts = index, pacts
-	} else if index != 0 {
+	if index, _ := r.state.LastAudit(); index != 0 {
 		votes, err := r.poll(index)
 		if err == nil {
 			err = r.start(&command.Tally{Index: index, Votes: votes})
@@ -100,7 +96,7 @@ func (r *Replica) audit() {
 			r.cfg.Log.Debug("audit is not counted", "error", err)
 		}
 	}
-	if err := r.start(next); err != nil {
+	if err := r.start(&command.Audit{}); err != nil {
 		r.cfg.Log.Debug("audit not proposed", "error", err)
 	}
 }
@@ -109,18 +105,6 @@ func (r *Replica) audit() {
 func (r *Replica) start(c command.Command) error {
 	_, err := r.enqueue(c, true)
 	return err
-}
-
-// tallied reports whether every member knows the command, as far as they have
-// said so: no hub was ever released that does not.
-func (r *Replica) tallied() bool {
-	roster := r.state.Membership()
-	if roster == nil {
-		return true
-	}
-	return !slices.ContainsFunc(roster.Nodes, func(n state.NodeState) bool {
-		return !n.Removed && n.Announced() && n.FeatureVersion < command.KindTally
-	})
 }
 
 // poll asks every member at once.

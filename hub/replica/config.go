@@ -34,7 +34,7 @@ type Config struct {
 	HandleProtocol func(protocol string, conn *tls.Conn)
 	// FeatureVersion is the newest kind that a command may need (command.RequiredVersion) to be
 	// proposed until Allow says otherwise; 0 means every kind.
-	FeatureVersion command.Kind
+	FeatureVersion command.FeatureVersion
 	// IsRemoved, if set, says which nodes have left for good: they may not speak raft.
 	IsRemoved func(node string) bool
 	// Voters found the cluster if this node holds no state yet. Every founding
@@ -115,7 +115,7 @@ func (c Config) withDefaults() Config {
 	set(&c.PactQueueBytes, 16<<20)
 	set(&c.PactFlightBytes, 128<<10)
 	set(&c.MaxDrift, time.Minute)
-	set(&c.FeatureVersion, command.KindNewest)
+	set(&c.FeatureVersion, command.CurrentFeatureVersion)
 	set(&c.DiskStall, 5*time.Second)
 	set(&c.BallastBytes, 256<<20)
 	set(&c.lookEvery, lookEvery)

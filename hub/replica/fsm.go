@@ -98,9 +98,6 @@ func (m *machine) apply(entry *raft.Log) state.Result {
 		if tally, ok := decoded.Commands[i].(*command.Tally); ok {
 			m.counted(entry.Index, tally, c)
 		}
-		if len(c.Diverged) > 0 {
-			m.latch.Trip(fmt.Errorf("%w: entry %d, pacts %s", ErrDiverged, entry.Index, c.Diverged))
-		}
 	}
 	return result
 }

@@ -126,12 +126,14 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 
 // SetFeatureVersion says up to which kind a proposed command may need (command.RequiredVersion): what
 // every member is known to understand. Until it is called Config.FeatureVersion counts.
-func (r *Replica) SetFeatureVersion(newest command.Kind) {
-	r.newest.Store(uint32(max(newest, command.KindFirst)))
+func (r *Replica) SetFeatureVersion(newest command.FeatureVersion) {
+	r.newest.Store(uint32(max(newest, command.MinFeatureVersion)))
 }
 
 // FeatureVersion returns what Allow said last.
-func (r *Replica) FeatureVersion() command.Kind { return command.Kind(r.newest.Load()) }
+func (r *Replica) FeatureVersion() command.FeatureVersion {
+	return command.FeatureVersion(r.newest.Load())
+}
 
 // propose joins what waits into entries. There is no timer: while MaxInFlight
 // entries are on their way nothing is taken from the queue, and what gathers

@@ -60,7 +60,8 @@ func (m *Machine) command(c command.Command, e *command.Entry, res *Result) Comm
 	case *command.Tally:
 		return m.tally(c)
 	case *command.Audit:
-		return m.audit(c)
+		m.auditIndex, m.auditPacts = m.index, m.sums()
+		return CommandResult{}
 	case *command.Node:
 		return CommandResult{Reason: m.node(c, e.TimeMillis)}
 	case *command.Token:
@@ -173,35 +174,4 @@ func (m *Machine) install(next *pact.Pact, document []byte, res *Result) Command
 	p.agreed, p.document = next, bytes.Clone(document)
 	m.advance(next.Name, res)
 	return CommandResult{Version: next.Version}
-}
-
-// audit compares what was remembered at the audit before with what the leader
-// remembered then, and remembers the state as of now.
-func (m *Machine) audit(c *command.Audit) CommandResult {
-	var res CommandResult
-	if c.Index != 0 && c.Index == m.auditIndex {
-		res.Compared = true
-		res.Diverged = diverged(m.auditPacts, c.Pacts)
-	}
-	m.auditIndex, m.auditPacts = m.index, m.sums()
-	return res
-}
-
-// diverged merges two lists sorted by pact.
-func diverged(ours, theirs []command.PactDigest) []crdt.Pact {
-	var out []crdt.Pact
-	for len(ours) > 0 || len(theirs) > 0 {
-		switch {
-		case len(theirs) == 0 || len(ours) > 0 && ours[0].Pact < theirs[0].Pact:
-			out, ours = append(out, ours[0].Pact), ours[1:]
-		case len(ours) == 0 || theirs[0].Pact < ours[0].Pact:
-			out, theirs = append(out, theirs[0].Pact), theirs[1:]
-		default:
-			if ours[0] != theirs[0] {
-				out = append(out, ours[0].Pact)
-			}
-			ours, theirs = ours[1:], theirs[1:]
-		}
-	}
-	return out
 }

@@ -90,8 +90,8 @@ func TestHeardAuthorsAreBounded(t *testing.T) {
 	if r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", heardMax+1), 1, key(1, "notes"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
 		t.Fatalf("what others told keeps acme from writing: %s %s", r.Outcome, r.Reason)
 	}
-	if r := l.publish(epochOne, crdt.OpID{}, told(2).Op)[0]; r.Outcome != state.OutcomeApplied {
-		t.Fatalf("who was told of publishes: %s %s", r.Outcome, r.Reason)
+	if r := l.publish(epochOne, crdt.OpID{}, told(2).Op)[0]; r.Reason != state.ReasonSuperseded {
+		t.Fatalf("op of a reseeded, older incarnation = %s %s, want superseded", r.Outcome, r.Reason)
 	}
 	if r := l.offer("globex", nil, nil, told(heardMax+2)).Ops[0]; r.Outcome != state.OutcomeApplied {
 		t.Fatalf("in the room that he left: %s %s", r.Outcome, r.Reason)

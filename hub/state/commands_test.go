@@ -91,51 +91,25 @@ func TestPactsAreBounded(t *testing.T) {
 			t.Fatalf("pact %d: %q", i+1, reason)
 		}
 	}
-	index, pacts := l.m.Digests()
-	e := command.Entry{Commands: []command.Command{&command.Audit{Index: index, Pacts: pacts}}}
-	if _, err := command.Decode(e.Encode()); err != nil {
-		t.Fatalf("an audit of every pact: %v", err)
-	}
 }
 
-// Audits compare equal index with equal index, and name what differs.
-func TestAudit(t *testing.T) {
-	leader, follower := newLog(t), newLog(t)
-	a := author("acme", 1)
-	both := func(c command.Command) (state.CommandResult, state.Result) {
-		lead := leader.apply(c)
-		return lead.Commands[0], follower.apply(c)
+// A tally compares the digests that each replica recorded at the same audit.
+func TestTallyDetectsDivergedReplica(t *testing.T) {
+	healthy, diverged := newLog(t), newLog(t)
+	for l, title := range map[*log]string{healthy: "original", diverged: "corrupted"} {
+		l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), 1, key(1, "title"), 0, title))
+		l.apply(&command.Audit{})
+		l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), 2, key(2, "title"), 0, "after the audit"))
 	}
-	publish := func(seq crdt.Seq, text string) *command.Publish {
-		op := edit(a, seq, key(byte(seq), "title"), 0, text)
-		return &command.Publish{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}}
+	index, pacts := healthy.m.LastAudit()
+	votes := []command.Vote{{Node: "n1", Voter: true, Answered: true, Digest: command.DigestOf(pacts)}}
+	for l, want := range map[*log]bool{healthy: false, diverged: true} {
+		if r := l.apply(&command.Tally{Index: index, Votes: votes}).Commands[0]; !r.Compared || r.Minority != want {
+			t.Errorf("tally = %+v, want Compared and Minority = %v", r, want)
+		}
 	}
-	next := func() *command.Audit {
-		index, pacts := leader.m.LastAudit()
-		return &command.Audit{Index: index, Pacts: pacts}
-	}
-	both(publish(1, "x"))
-	if r, _ := both(next()); r.Compared || len(r.Diverged) > 0 {
-		t.Fatalf("the first audit compares: %+v", r)
-	}
-	both(publish(2, "x"))
-	if r, f := both(next()); !r.Compared || len(r.Diverged) > 0 || !f.Commands[0].Compared || len(f.Commands[0].Diverged) > 0 {
-		t.Fatalf("equal replicas: %+v %+v", r, f)
-	}
-	leader.apply(publish(3, "mine"))
-	follower.apply(publish(3, "rot"))
-	both(next()) // compares the point before, remembers this one
-	lead, f := both(next())
-	if len(lead.Diverged) > 0 || !slices.Equal(f.Commands[0].Diverged, []crdt.Pact{tickets}) {
-		t.Fatalf("diverged replicas: leader %+v, follower %+v", lead, f)
-	}
-	index, _ := leader.m.LastAudit()
-	r := follower.apply(&command.Audit{Index: index, Pacts: []command.PactDigest{{Pact: "alpha"}, {Pact: "zulu"}}}).Commands[0]
-	if !slices.Equal(r.Diverged, []crdt.Pact{"alpha", tickets, "zulu"}) {
-		t.Fatalf("pacts that one side has: %v", r.Diverged)
-	}
-	if r := follower.apply(&command.Audit{Index: 1}).Commands[0]; r.Compared {
-		t.Fatal("an audit of another index compares")
+	if r := diverged.apply(&command.Tally{Index: 1, Votes: votes}).Commands[0]; r.Compared || r.Minority {
+		t.Errorf("tally of another audit = %+v, want no comparison", r)
 	}
 }
 

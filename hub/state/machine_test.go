@@ -2,6 +2,7 @@ package state_test
 
 import (
 	"errors"
+	"fmt"
 	"reflect"
 	"slices"
 	"testing"
@@ -140,7 +141,7 @@ func TestConvergence(t *testing.T) {
 		n := rapid.IntRange(2, 8).Draw(t, "ops")
 		ops := make([]crdt.Op, n)
 		for i := range ops {
-			ops[i] = edit(author("acme", uint64(i+1)), 1, key(1, "title"), int64(rapid.IntRange(0, 3).Draw(t, "time")), "x")
+			ops[i] = edit(crdt.Author{Site: "acme", Agent: crdt.AgentName(fmt.Sprint("agent", i)), Incarnation: 1}, 1, key(1, "title"), int64(rapid.IntRange(0, 3).Draw(t, "time")), "x")
 		}
 		var want crdt.Digest
 		for round := range 3 {

@@ -49,7 +49,7 @@ func (r *Membership) admit(name, replaces string, nowMillis int64) Reason {
 // admits them, so this may be the first that is heard of a node: the leader lets
 // only members speak.
 func (r *Membership) tell(c *command.Node) Reason {
-	if command.CheckAddress(c.NodeAddress) != nil || command.CheckAddress(c.AgentAddress) != nil || c.FeatureVersion < command.KindNode {
+	if command.CheckAddress(c.NodeAddress) != nil || command.CheckAddress(c.AgentAddress) != nil || c.FeatureVersion < command.MinFeatureVersion {
 		return ReasonNodeMalformed
 	}
 	n, reason := r.entry(c.Name)

@@ -137,7 +137,7 @@ func (p *pactState) check(c *command.Publish, a *author, op *crdt.Op, e *command
 	if op.Key.Pact != c.Pact || len(op.Key.Field) > fieldBytesMax || !wellFormed(op) {
 		return ReasonMalformed
 	}
-	if c.Sole && a.past {
+	if a.past {
 		return ReasonSuperseded
 	}
 	if reason := p.agreed.CheckOp(c.Site, op); reason != "" {

@@ -89,10 +89,6 @@ type CommandResult struct {
 	// Compared reports whether an Audit or Tally was about what this replica
 	// remembers.
 	Compared bool
-	// Diverged names the pacts whose digests differ from those of an Audit,
-	// sorted; a pact that only one side has is among them. Not empty: this
-	// replica or the leader has lost or invented state, and must stop.
-	Diverged []crdt.Pact
 }
 
 // Result is what one entry did.

@@ -36,7 +36,7 @@ type NodeState struct {
 	// What the node said of itself last; empty before it did.
 	NodeAddress, AgentAddress string
 	Software                  string
-	FeatureVersion            command.Kind
+	FeatureVersion            command.FeatureVersion
 	ExpiresMillis             int64 // of its certificate
 
 	// Replaces names the node that leaves once this one votes.

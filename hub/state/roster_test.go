@@ -18,7 +18,7 @@ func admit(name, replaces string) *command.Node {
 func tell(name string) *command.Node {
 	return &command.Node{
 		Action: command.NodeAnnounce, Name: name, NodeAddress: name + ".hub.example:7444", AgentAddress: name + ".hub.example:7443",
-		Software: "v1", FeatureVersion: command.KindToken, ExpiresMillis: now + 1,
+		Software: "v1", FeatureVersion: 1, ExpiresMillis: now + 1,
 	}
 }
 
@@ -64,7 +64,7 @@ func TestRoster(t *testing.T) {
 		{&command.Node{Action: 9, Name: "n1"}, state.ReasonNodeMalformed},
 		{badTell(func(c *command.Node) { c.NodeAddress = "10.0.0.1:7444" }), state.ReasonNodeMalformed},
 		{badTell(func(c *command.Node) { c.AgentAddress = "" }), state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.FeatureVersion = command.KindAudit }), state.ReasonNodeMalformed},
+		{badTell(func(c *command.Node) { c.FeatureVersion = 0 }), state.ReasonNodeMalformed},
 		{replace("n9", "n1"), state.ReasonNodeUnknown},
 		{replace("n2", ""), ""},
 		{replace("n2", "n1"), ""},

@@ -145,7 +145,6 @@ func (r *tracer) pub(t *testing.T, plain []string, args map[string]string) strin
 	}
 	c := &command.Publish{
 		Site: site, Agent: "main", Pact: tickets, Epoch: epoch, After: opID(t, args["after"]), Ops: []crdt.Op{op},
-		Sole: args["sole"] == "yes",
 	}
 	res := r.apply(c).Commands[0].Ops[0]
 	if res.Outcome == state.OutcomeApplied {

@@ -85,7 +85,7 @@ func (h *hub) tell(t testing.TB) {
 		&command.Node{Action: command.NodeAdmit, Name: "n1"},
 		&command.Node{
 			Action: command.NodeAnnounce, Name: "n1", NodeAddress: "n1.hub.example:7444", AgentAddress: "n1.hub.example:7443",
-			Software: "v1", FeatureVersion: command.KindToken, ExpiresMillis: now + 1e10,
+			Software: "v1", FeatureVersion: 9, ExpiresMillis: now + 1e10,
 		},
 		&command.Node{Action: command.NodeReplace, Name: "n1", Replaces: "n0"},
 		&command.Node{Action: command.NodeRemove, Name: "n2", RemovalReason: "its disk died"},

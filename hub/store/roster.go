@@ -30,7 +30,7 @@ func readRoster(b []byte) (*state.Membership, error) {
 	out := &state.Membership{}
 	for _, n := range in.Nodes {
 		out.Nodes = append(out.Nodes, state.NodeState{
-			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: command.Kind(n.FeatureVersion),
+			Name: n.Name, NodeAddress: n.NodeAddress, AgentAddress: n.AgentAddress, Software: n.Software, FeatureVersion: command.FeatureVersion(n.FeatureVersion),
 			ExpiresMillis: n.ExpiresMillis, Replaces: n.Replaces, Removed: n.Removed, RemovalReason: n.RemovalReason, UpdatedMillis: n.UpdatedMillis,
 		})
 	}
