@@ -28,7 +28,7 @@ type Conflict struct {
 // ones, which requires reading every register of the pact. It skips malformed conflict records.
 func Conflicts(tx store.Tx, name crdt.Pact, all bool) (out []Conflict, err error) {
 	add := func(r crdt.Register) error {
-		c, ok, err := conflictOf(tx, &r)
+		c, ok, err := DecodeConflict(tx, &r)
 		if err != nil {
 			return err
 		}
@@ -62,16 +62,16 @@ func ConflictsOf(tx store.Tx, key crdt.Key) ([]Conflict, error) {
 		}
 		var c Conflict
 		var ok bool
-		if c, ok, err = conflictOf(tx, &all[i]); ok {
+		if c, ok, err = DecodeConflict(tx, &all[i]); ok {
 			out = append(out, c)
 		}
 	}
 	return out, err
 }
 
-// conflictOf decodes a conflict record and adds the current version. ok is false for a malformed
+// DecodeConflict decodes a conflict record and adds the current version. ok is false for a malformed
 // record and for a conflict on a lease.
-func conflictOf(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
+func DecodeConflict(tx store.Tx, r *crdt.Register) (c Conflict, ok bool, err error) {
 	if c.Conflict, err = crdt.DecodeConflict(&r.Op); err != nil {
 		return c, false, nil
 	}

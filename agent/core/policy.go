@@ -86,7 +86,7 @@ func (s *step) applyConflictPolicies(v *recordCtx) error {
 	}
 	waiting := map[crdt.OpID]bool{}
 	for i := range open {
-		c, ok, err := conflictOf(s.tx, &open[i])
+		c, ok, err := DecodeConflict(s.tx, &open[i])
 		if err != nil {
 			return err
 		}

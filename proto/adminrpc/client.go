@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"os"
 	"syscall"
+	"time"
 
 	"connectrpc.com/connect"
 )
@@ -39,7 +40,19 @@ func NewClientWithDialer(dial func(context.Context) (net.Conn, error)) *Client {
 
 // Bind returns the client of one service, given its generated constructor. Errors
 // that the server sends are returned as *Error.
-func Bind[T any](c *Client, newClient func(connect.HTTPClient, string, ...connect.ClientOption) T) T {
+func Bind[T any](c *Client, newClient func(connect.HTTPClient, string, ...connect.ClientOption) T, opts ...connect.ClientOption) T {
 	// The dialer ignores the host name. Compression is not worth its cost on a socket.
-	return newClient(c.http, "http://entente", connect.WithInterceptors(errorDecoder{}), connect.WithAcceptCompression("gzip", nil, nil))
+	return newClient(c.http, "http://entente", connect.WithInterceptors(errorDecoder{}), connect.WithAcceptCompression("gzip", nil, nil),
+		connect.WithClientOptions(opts...))
+}
+
+// WithTimeout is an option of [Bind] that limits the duration of each unary call.
+func WithTimeout(limit time.Duration) connect.ClientOption {
+	return connect.WithInterceptors(connect.UnaryInterceptorFunc(func(next connect.UnaryFunc) connect.UnaryFunc {
+		return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
+			ctx, cancel := context.WithTimeout(ctx, limit)
+			defer cancel()
+			return next(ctx, req)
+		}
+	}))
 }
