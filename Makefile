@@ -56,7 +56,7 @@ lint: ## linters and schemas
 
 generate: ## Go code of the protocol; JSON Schemas and the generated parts of the docs
 	.ci/tool buf generate
-	go test ./cmd/entente/cli -run '^Test(Schemas|Reference|ConnectorDocs)$$' -update
+	go test ./cmd/entente/cli ./cmd/entente/cli/authoring -run '^Test(Schemas|Reference|ConnectorDocs)$$' -update
 
 fuzz-markup: ## fuzz each rich text reader for FUZZTIME: no crash, no input over the memory bound
 	for reader in Markdown HTML ADF Wiki Textile Plain; do \

@@ -84,7 +84,7 @@ func TestExamples(t *testing.T) {
 	for _, verb := range []string{"lint", "test"} {
 		var out bytes.Buffer
 		code := cli.Run(t.Context(), []string{verb, filepath.Join(root, "docs") + "/..."}, cli.Streams{Out: &out, Err: &out})
-		if code != cli.ExitDone {
+		if code != 0 {
 			t.Errorf("entente %s docs/... ends with %d:\n%s", verb, code, out.String())
 		}
 		if verb == "test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {

@@ -21,7 +21,7 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/perf/workload"
-	"github.com/entente-sync/entente/cmd/entente/cli"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
@@ -95,7 +95,7 @@ func work(dir string) error {
 		return err
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	go cli.TendMemory(ctx) // as entente agent run does
+	go cmdutil.TendMemory(ctx) // as entente agent run does
 	ended := make(chan error, 1)
 	go func() { ended <- s.agent.Run(ctx) }()
 	err = s.serve()

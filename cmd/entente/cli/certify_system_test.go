@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 )
 
@@ -33,12 +34,12 @@ func TestCertifyPostgres(t *testing.T) {
 			"  db: {connector: postgres, url: %q, auth: {method: basic, username: %q, secret_file: password}}\n", db.URL(server.Addr), db.Name),
 	})
 	code, stdout, stderr := certify("db:entente_certify")
-	if code != ExitDone || !strings.Contains(stdout, "passed   changes-complete") || !strings.Contains(stderr, "replication slot") {
+	if code != render.ExitDone || !strings.Contains(stdout, "passed   changes-complete") || !strings.Contains(stderr, "replication slot") {
 		t.Fatalf("exit code %d\n%s%s", code, stderr, stdout)
 	}
 	t.Log(stdout[strings.LastIndex(stdout, "\n\n")+2:])
 	var rows int
-	if err := db.Admin.QueryRow(t.Context(), "SELECT count(*) FROM entente_certify").Scan(&rows); err != nil || rows != 0 {
+	if err := db.Admin.QueryRow(t.Context(), "SELECT render.Count(*) FROM entente_certify").Scan(&rows); err != nil || rows != 0 {
 		t.Errorf("%d rows remain, error %v", rows, err)
 	}
 }

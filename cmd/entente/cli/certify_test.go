@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/conformance"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
@@ -77,15 +78,18 @@ func certifyWith(t *testing.T, files map[string]string) certifyFunc {
 
 func TestCertifyPasses(t *testing.T) {
 	sim, certify := startCertifyJira(t)
-	if code, _, plan := certify("jira:ENTCERT", "--dry-run"); code != ExitDone || !strings.Contains(plan, "summary, description, priority") {
+	if code, _, plan := certify("jira:ENTCERT", "--dry-run"); code != render.ExitDone || !strings.Contains(plan, "summary, description, priority") {
 		t.Fatalf("dry run: exit code %d, plan %q", code, plan)
 	}
 	if n := sim.Counts().ByKind[simkit.KindWrite]; n > 0 {
 		t.Fatalf("the dry run made %d writes", n)
 	}
 	code, stdout, stderr := certify("jira:ENTCERT", "--user", "alice", "--json")
-	var got certification
-	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != ExitDone || !got.OK || got.Count(conformance.Passed) < 60 {
+	var got struct {
+		OK bool
+		conformance.Report
+	}
+	if err := json.Unmarshal([]byte(stdout), &got); err != nil || code != render.ExitDone || !got.OK || got.Count(conformance.Passed) < 60 {
 		t.Fatalf("exit code %d, error %v\n%s%s", code, err, stdout, stderr)
 	}
 	t.Logf("%s; %d records", got.Summary(), got.Created)
@@ -103,19 +107,8 @@ func TestCertifyFails(t *testing.T) {
 	_, certify := startCertifyJira(t, "😀", "?")
 	code, stdout, stderr := certify("jira:ENTCERT")
 	for _, want := range []string{"failed text-unicode", "skipped history-actors it needs a second account", "passed scan-complete", "1 failed"} {
-		if code != ExitFailed || !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
+		if code != render.ExitFailed || !strings.Contains(strings.Join(strings.Fields(stdout), " "), want) {
 			t.Fatalf("exit code %d, want 1 and %q in:\n%s%s", code, want, stdout, stderr)
-		}
-	}
-}
-
-func TestIsCertifyScope(t *testing.T) {
-	for name, want := range map[string]bool{
-		"ENTCERT": true, "entcert": true, "acme/Entente-Certify": true, "public.entente_certify_2": true, "Entente Certify": true,
-		"": false, "OPS": false, "entente": false, "CLIENTCERT": false, "ENTCERTS": false,
-	} {
-		if got := isCertifyScope(name); got != want {
-			t.Errorf("isCertifyScope(%q) = %t, want %t", name, got, want)
 		}
 	}
 }

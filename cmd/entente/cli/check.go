@@ -12,13 +12,14 @@ import (
 
 	"github.com/entente-sync/entente/agent"
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors/all"
 )
 
 func newCheck() *cobra.Command {
 	var file string
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "check -f FILE",
 		Short: "Ask an agent's systems and hub whether it could work with them",
@@ -31,21 +32,21 @@ func newCheck() *cobra.Command {
 				return err
 			}
 			loaded, err := config.LoadAgent(file, config.Runtime{
-				Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: software(),
+				Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software(),
 			})
 			if err != nil {
 				return err
 			}
-			return sayChecked(c, asJSON, agent.Check(c.Context(), &loaded.Config))
+			return sayChecked(c, agent.Check(c.Context(), &loaded.Config))
 		},
 	}
 	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
-	mustMark(c, "file")
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	cmdutil.RequireFlag(c, "file")
+	render.AddOutputFlag(c)
 	return c
 }
 
-func sayChecked(c *cobra.Command, asJSON bool, all []agent.Checked) error {
+func sayChecked(c *cobra.Command, all []agent.Checked) error {
 	var result error
 	bad := 0
 	for _, one := range all {
@@ -53,16 +54,16 @@ func sayChecked(c *cobra.Command, asJSON bool, all []agent.Checked) error {
 		case one.OK:
 			continue
 		case len(yamlfile.Errors(one.Findings)) == 0:
-			result = &environmentError{errSilent}
+			result = render.Exit(render.ExitEnvironment)
 		case result == nil:
-			result = &usageError{errSilent}
+			result = render.Exit(render.ExitInvalid)
 		}
 		bad++
 	}
 	summary := fmt.Sprintf("%d of %d can be worked with", len(all)-bad, len(all))
 	var err error
-	if asJSON {
-		err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: bad == 0, Summary: summary, Result: all})
+	if render.Structured(c) {
+		err = render.Print(c, render.Result{OK: bad == 0, Summary: summary, Result: all})
 	} else {
 		err = writeChecked(c.OutOrStdout(), all, summary)
 	}
@@ -71,7 +72,7 @@ func sayChecked(c *cobra.Command, asJSON bool, all []agent.Checked) error {
 
 func writeChecked(w io.Writer, all []agent.Checked, summary string) error {
 	good, wrong, arrow := "ok", "x", "->"
-	if isTerminal(w) {
+	if render.IsTerminal(w) {
 		good, wrong, arrow = "✓", "✗", "→"
 	}
 	for _, one := range all {
@@ -86,7 +87,7 @@ func writeChecked(w io.Writer, all []agent.Checked, summary string) error {
 		if one.Next != "" {
 			fmt.Fprintf(w, "  %s %s\n", arrow, one.Next)
 		}
-		writeFindings(w, one.Findings)
+		render.Findings(w, one.Findings)
 	}
 	_, err := fmt.Fprintln(w, summary)
 	return err

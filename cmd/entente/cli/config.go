@@ -4,15 +4,16 @@ import (
 	"fmt"
 	"io"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
 func newConfig() *cobra.Command {
-	c := newGroup("config", "Look at the configuration of an agent or a hub's node",
+	c := cmdutil.NewGroup("config", "Look at the configuration of an agent or a hub's node",
 		"Look at the configuration of an agent or a hub's node. What the environment says (ENTENTE_HUB_ADDRESSES for hub.addresses) comes\nbefore the file, and the file before the defaults.")
 	c.AddCommand(newConfigShow())
 	return c
@@ -20,7 +21,7 @@ func newConfig() *cobra.Command {
 
 func newConfigShow() *cobra.Command {
 	var file string
-	var origin, asJSON bool
+	var origin bool
 	c := &cobra.Command{
 		Use:   "show [-f FILE]",
 		Short: "Print the settings that count, and where each comes from",
@@ -35,20 +36,20 @@ func newConfigShow() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if asJSON {
-				return writeJSON(c.OutOrStdout(), all)
+			if render.Structured(c) {
+				return render.Print(c, all)
 			}
-			return writeSettings(c.OutOrStdout(), all, origin || wide(c))
+			return writeSettings(c.OutOrStdout(), all, origin || render.Wide(c))
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the configuration (default: "+agentFile+" or "+hubFile+")")
+	c.Flags().StringVarP(&file, "file", "f", "", "the configuration (default: "+cmdutil.AgentFile+" or "+cmdutil.HubFile+")")
 	c.Flags().BoolVar(&origin, "origin", false, "say where each setting comes from")
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }
 
 func writeSettings(w io.Writer, all []config.Setting, origin bool) error {
-	t := tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)
+	t := render.NewTable(w)
 	for _, s := range all {
 		text := "-"
 		switch v := s.Value.(type) {
@@ -59,9 +60,9 @@ func writeSettings(w io.Writer, all []config.Setting, origin bool) error {
 			text = fmt.Sprint(v)
 		}
 		if origin {
-			fmt.Fprintf(t, "%s\t%s\t%s\n", s.Key, text, s.Origin)
+			t.Row(s.Key, text, s.Origin)
 		} else {
-			fmt.Fprintf(t, "%s\t%s\n", s.Key, text)
+			t.Row(s.Key, text)
 		}
 	}
 	return t.Flush()

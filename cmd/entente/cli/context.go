@@ -7,36 +7,28 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
 	agentadmin "github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
 )
 
 func newContext() *cobra.Command {
-	c := newGroup("context", "Name the agents and hubs that you talk to",
+	c := cmdutil.NewGroup("context", "Name the agents and hubs that you talk to",
 		"A context is a name for the admin sockets of agents and of a hub's node, so that nobody types paths. Commands use the context\n"+
 			"that --context names, else "+config.ContextEnv+", else the one that was selected; --socket comes before all of them,\n"+
-			"and a "+hubFile+" in the current directory before a selected one.")
+			"and a "+cmdutil.HubFile+" in the current directory before a selected one.")
 	c.AddCommand(newContextAdd(), newContextList(), newContextSelect(), newContextPrevious(), newContextEdit(), newContextValidate(), newContextRemove())
 	return c
 }
 
-// loadContexts reads the file of contexts, and says where it is.
-func loadContexts() (path string, all *config.Contexts, err error) {
-	if path, err = config.ContextsFile(); err != nil {
-		return "", nil, &environmentError{err}
-	}
-	all, err = config.LoadContexts(path)
-	return path, all, err
-}
-
 // changeContexts reads the contexts, lets change do its work, and writes them.
 func changeContexts(change func(*config.Contexts) error) error {
-	path, all, err := loadContexts()
+	path, all, err := cmdutil.LoadContexts()
 	if err != nil {
 		return err
 	}
@@ -49,7 +41,6 @@ func changeContexts(change func(*config.Contexts) error) error {
 func newContextAdd() *cobra.Command {
 	var agents []string
 	var hub string
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "add NAME",
 		Short: "Give a place a name, or another meaning to a name",
@@ -71,7 +62,7 @@ func newContextAdd() *cobra.Command {
 				}
 			}
 			if len(agents) == 0 && hub == "" {
-				return &usageError{errors.New("say what it names: --agent PATH or --hub PATH")}
+				return render.Usagef("say what it names: --agent PATH or --hub PATH")
 			}
 			err := changeContexts(func(all *config.Contexts) error {
 				all.Contexts[args[0]] = place
@@ -83,12 +74,12 @@ func newContextAdd() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return say(c, asJSON, "context "+args[0]+" is known", "entente context select "+args[0], place)
+			return render.Done(c, "context "+args[0]+" is known", "entente context select "+args[0], place)
 		},
 	}
 	c.Flags().StringArrayVar(&agents, "agent", nil, "an agent's admin socket or configuration (repeatable)")
 	c.Flags().StringVar(&hub, "hub", "", "a hub node's admin socket or configuration")
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }
 
@@ -111,42 +102,39 @@ type contextRow struct {
 }
 
 func newContextList() *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "ls",
 		Short: "List the places that have names",
 		Long:  "List the places that have names. A star marks the one that is used.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, all, err := loadContexts()
+			_, all, err := cmdutil.LoadContexts()
 			if err != nil {
 				return err
 			}
 			rows := []contextRow{}
-			for _, name := range sortedKeys(all.Contexts) {
+			for _, name := range cmdutil.SortedKeys(all.Contexts) {
 				rows = append(rows, contextRow{name, name == all.Selected, all.Contexts[name]})
 			}
-			if asJSON {
-				return writeJSON(c.OutOrStdout(), rows)
+			if render.Structured(c) {
+				return render.Print(c, rows)
 			}
-			t := tabwriter.NewWriter(c.OutOrStdout(), 0, 8, 2, ' ', 0)
-			fmt.Fprintln(t, "NAME\tAGENTS\tHUB")
+			t := render.NewTable(c.OutOrStdout(), "NAME", "AGENTS", "HUB")
 			for _, r := range rows {
 				if r.Selected {
 					r.Name += " *"
 				}
-				fmt.Fprintf(t, "%s\t%s\t%s\n", r.Name, orDash(strings.Join(r.Agents, ", ")), orDash(r.Hub))
+				t.Row(r.Name, render.OrDash(strings.Join(r.Agents, ", ")), render.OrDash(r.Hub))
 			}
 			return t.Flush()
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c, "name")
 	return c
 }
 
 // newContextVerb is a verb that changes which contexts are known or used.
 func newContextVerb(use, short, long, did string, args cobra.PositionalArgs, change func(all *config.Contexts, args []string) (string, error)) *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use: use, Short: short, Long: long, Args: args,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -158,13 +146,13 @@ func newContextVerb(use, short, long, did string, args cobra.PositionalArgs, cha
 			if err != nil {
 				return err
 			}
-			return say(c, asJSON, "context "+name+" is "+did, "entente context ls", nil)
+			return render.Done(c, "context "+name+" is "+did, "entente context ls", nil)
 		},
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			return contextNames(), cobra.ShellCompDirectiveNoFileComp
+			return cmdutil.ContextNames(), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }
 
@@ -177,7 +165,7 @@ func newContextPrevious() *cobra.Command {
 	return newContextVerb("previous", "Go back to the context that was used before", "Go back to the context that was used before; twice, and nothing has changed.",
 		"used now", cobra.NoArgs, func(all *config.Contexts, _ []string) (string, error) {
 			if all.Previous == "" {
-				return "", &usageError{errors.New("no other context was used before")}
+				return "", render.Usagef("no other context was used before")
 			}
 			name := all.Previous
 			return name, all.Select(name)
@@ -201,22 +189,22 @@ func newContextEdit() *cobra.Command {
 				editor = strings.Fields(os.Getenv("EDITOR"))
 			}
 			if len(editor) == 0 {
-				return &usageError{errors.New("neither VISUAL nor EDITOR names an editor; entente context add needs none")}
+				return render.Usagef("neither VISUAL nor EDITOR names an editor; entente context add needs none")
 			}
 			path, err := config.ContextsFile()
 			if err != nil {
-				return &environmentError{err}
+				return render.EnvironmentError(err)
 			}
 			if _, err := os.Stat(path); errors.Is(err, os.ErrNotExist) {
 				none := config.Contexts{Contexts: map[string]config.Context{}}
 				if err := none.Save(path); err != nil {
-					return &environmentError{err}
+					return render.EnvironmentError(err)
 				}
 			}
 			run := exec.CommandContext(c.Context(), editor[0], append(editor[1:], path)...)
 			run.Stdin, run.Stdout, run.Stderr = c.InOrStdin(), c.OutOrStdout(), c.ErrOrStderr()
 			if err := run.Run(); err != nil {
-				return &environmentError{fmt.Errorf("%s: %w", editor[0], err)}
+				return render.EnvironmentError(fmt.Errorf("%s: %w", editor[0], err))
 			}
 			_, err = config.LoadContexts(path)
 			return err
@@ -234,14 +222,13 @@ type reached struct {
 }
 
 func newContextValidate() *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "validate",
 		Short: "Say whether somebody answers at every place that has a name",
 		Long:  "Read the file of contexts, and ask at every socket that it names. Exit code 2: the file has mistakes; 3: somebody does not answer.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			_, all, err := loadContexts()
+			_, all, err := cmdutil.LoadContexts()
 			if err != nil {
 				return err
 			}
@@ -254,7 +241,7 @@ func newContextValidate() *cobra.Command {
 				}
 				rows = append(rows, r)
 			}
-			for _, name := range sortedKeys(all.Contexts) {
+			for _, name := range cmdutil.SortedKeys(all.Contexts) {
 				place := all.Contexts[name]
 				for _, socket := range place.Agents {
 					_, err := agentadmin.NewClient(socket).Status(c.Context())
@@ -265,29 +252,28 @@ func newContextValidate() *cobra.Command {
 					ask(name, "hub", place.Hub, err)
 				}
 			}
-			return sayReached(c, asJSON, rows, silent)
+			return sayReached(c, rows, silent)
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }
 
-func sayReached(c *cobra.Command, asJSON bool, rows []reached, silent int) error {
+func sayReached(c *cobra.Command, rows []reached, silent int) error {
 	summary := fmt.Sprintf("%d of %d answer", len(rows)-silent, len(rows))
 	var err error
-	if asJSON {
-		err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: silent == 0, Summary: summary, Result: rows})
+	if render.Structured(c) {
+		err = render.Print(c, render.Result{OK: silent == 0, Summary: summary, Result: rows})
 	} else {
-		t := tabwriter.NewWriter(c.OutOrStdout(), 0, 8, 2, ' ', 0)
-		fmt.Fprintln(t, "CONTEXT\tWHAT\tANSWERS\tSOCKET\tMESSAGE")
+		t := render.NewTable(c.OutOrStdout(), "CONTEXT", "WHAT", "ANSWERS", "SOCKET", "MESSAGE")
 		for _, r := range rows {
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s\n", r.Context, r.What, yes(r.OK), r.Socket, orDash(oneLine(r.Message)))
+			t.Row(r.Context, r.What, render.YesNo(r.OK), r.Socket, render.OrDash(render.OneLine(r.Message)))
 		}
 		fmt.Fprintln(t, summary)
 		err = t.Flush()
 	}
 	if err == nil && silent > 0 {
-		err = &environmentError{errSilent}
+		err = render.Exit(render.ExitEnvironment)
 	}
 	return err
 }

@@ -3,7 +3,6 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -14,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/dev"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 )
@@ -44,12 +45,12 @@ func (f *devFlags) open(c *cobra.Command, sockets string) (demo, error) {
 	case len(f.systems) == 2:
 		return dev.OpenPair(c.Context(), f.config, [2]string(f.systems))
 	}
-	return nil, &usageError{errors.New("--systems needs two simulators, such as jira,servicenow; choose from " + strings.Join(simulators.Names(), ", "))}
+	return nil, render.UsageError(errors.New("--systems needs two simulators, such as jira,servicenow; choose from " + strings.Join(simulators.Names(), ", ")))
 }
 
 func newDev() *cobra.Command {
 	var f devFlags
-	var logs logFlags
+	var logs cmdutil.LogFlags
 	c := &cobra.Command{
 		Use:   "dev",
 		Short: "Run a demo: a hub, two agents and two simulated ticket systems",
@@ -58,11 +59,11 @@ func newDev() *cobra.Command {
 			"Nothing is written outside a temporary directory, which is removed at the end.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			log, err := logs.logger(c.ErrOrStderr())
+			log, err := logs.Logger(c.ErrOrStderr())
 			if err != nil {
 				return err
 			}
-			f.config.Log, f.config.Software = log, software()
+			f.config.Log, f.config.Software = log, cmdutil.Software()
 			if f.check {
 				return checkDev(c, &f)
 			}
@@ -78,14 +79,14 @@ func newDev() *cobra.Command {
 	flags.IntVar(&f.config.Ports.Hub, "hub-port", 0, "port of the hub (0: a free one)")
 	flags.IntVar(&f.config.Ports.Metrics, "metrics-port", 0, "port of /metrics (0: a free one)")
 	flags.BoolVar(&f.check, "once", false, "check the round trip, print a JSON report and exit with 0 or 1")
-	logs.add(c, "error")
+	logs.Add(c, "error")
 	c.AddCommand(newDevSystem())
 	return c
 }
 
 // runDev works until it is told to stop.
 func runDev(c *cobra.Command, f *devFlags) error {
-	w, err := f.open(c, devSocketDir())
+	w, err := f.open(c, cmdutil.DevSocketDir())
 	if err != nil {
 		return devError(err)
 	}
@@ -124,11 +125,11 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 	if err := errors.Join(group.Wait(), w.Close()); err != nil {
 		report.OK, report.Summary = false, report.Summary+"; "+err.Error()
 	}
-	if err := writeJSON(c.OutOrStdout(), report); err != nil {
+	if err := render.Print(c, report); err != nil {
 		return err
 	}
 	if !report.OK {
-		return errSilent
+		return render.Exit(render.ExitFailed)
 	}
 	return nil
 }
@@ -137,11 +138,11 @@ func checkDev(c *cobra.Command, f *devFlags) error {
 func devError(err error) error {
 	switch {
 	case errors.Is(err, dev.ErrNotEmpty):
-		return &usageError{fmt.Errorf("--dir: %w", err)}
+		return render.Usagef("--dir: %w", err)
 	case errors.Is(err, dev.ErrSystem):
-		return &usageError{fmt.Errorf("--systems: %w", err)}
+		return render.Usagef("--systems: %w", err)
 	case errors.Is(err, dev.ErrRunning):
-		return &environmentError{err}
+		return render.EnvironmentError(err)
 	}
 	return err
 }

@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/dev"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/all/simulators"
@@ -24,11 +26,11 @@ func newDevSystem() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error {
 			switch {
 			case (simulator == "") == (len(args) == 0):
-				return &usageError{errors.New("give either --connector NAME, or acme or globex")}
+				return render.Usagef("give either --connector NAME, or acme or globex")
 			case simulator != "":
 				return runSimulator(c, simulator, address)
 			case tokenFile == "":
-				return &usageError{errors.New(`required flag "token-file" not set`)}
+				return render.UsageError(errors.New(`required flag "token-file" not set`))
 			}
 			return runSandbox(c, args[0], address, tokenFile)
 		},
@@ -52,13 +54,13 @@ func runSimulator(c *cobra.Command, name, address string) error {
 }
 
 func runSandbox(c *cobra.Command, site, address, tokenFile string) error {
-	text, err := readSecret(c, tokenFile)
+	text, err := cmdutil.ReadSecret(c, tokenFile)
 	if err != nil {
 		return err
 	}
 	token := strings.TrimSpace(text)
 	if token == "" {
-		return &usageError{errors.New("--token-file: the file is empty")}
+		return render.Usagef("--token-file: the file is empty")
 	}
 	s, err := dev.OpenSystem(site, address, connectors.NewSecret(token))
 	if err != nil {
@@ -70,7 +72,7 @@ func runSandbox(c *cobra.Command, site, address, tokenFile string) error {
 
 func devSystemError(err error) error {
 	if errors.Is(err, dev.ErrSystem) || errors.Is(err, dev.ErrNotLoopback) {
-		return &usageError{err}
+		return render.UsageError(err)
 	}
-	return &environmentError{err}
+	return render.EnvironmentError(err)
 }

@@ -11,17 +11,16 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/doctor"
 	"github.com/entente-sync/entente/connectors/all"
 )
 
-// agentFile is the configuration of an agent that is taken when none is named.
-const agentFile = "agent.yaml"
-
 func newDoctor() *cobra.Command {
 	var file string
 	var checks []string
-	var strict, asJSON bool
+	var strict bool
 	c := &cobra.Command{
 		Use:   "doctor [-f FILE]",
 		Short: "Look at everything that an agent or a hub's node needs, and say who must mend what",
@@ -32,7 +31,7 @@ func newDoctor() *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			for _, check := range checks {
 				if !slices.Contains(doctor.Checks, check) {
-					return &usageError{fmt.Errorf("--check: there is no check %q; %s", check, yamlfile.DidYouMean(check, doctor.Checks))}
+					return render.Usagef("--check: there is no check %q; %s", check, yamlfile.DidYouMean(check, doctor.Checks))
 				}
 			}
 			file, err := examined(file)
@@ -43,15 +42,15 @@ func newDoctor() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			found := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Specs: specs, Software: software()})
-			return sayExamined(c, asJSON, strict, found)
+			found := doctor.Run(c.Context(), file, doctor.Options{Checks: checks, Specs: specs, Software: cmdutil.Software()})
+			return sayExamined(c, strict, found)
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the configuration of the agent or node (default: "+agentFile+" or "+hubFile+")")
+	c.Flags().StringVarP(&file, "file", "f", "", "the configuration of the agent or node (default: "+cmdutil.AgentFile+" or "+cmdutil.HubFile+")")
 	c.Flags().StringSliceVar(&checks, "check", nil, "only these: "+strings.Join(doctor.Checks, ", "))
-	mustComplete(c, "check", func() []string { return doctor.Checks })
+	cmdutil.CompleteFlag(c, "check", func() []string { return doctor.Checks })
 	c.Flags().BoolVar(&strict, "strict", false, "warnings count as errors")
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }
 
@@ -60,15 +59,15 @@ func examined(file string) (string, error) {
 	if file != "" {
 		return file, nil
 	}
-	for _, name := range []string{agentFile, hubFile} {
+	for _, name := range []string{cmdutil.AgentFile, cmdutil.HubFile} {
 		if _, err := os.Stat(name); err == nil {
 			return name, nil
 		}
 	}
-	return "", &usageError{errors.New("which agent or node? There is neither " + agentFile + " nor " + hubFile + " here: add -f FILE")}
+	return "", render.UsageError(errors.New("which agent or node? There is neither " + cmdutil.AgentFile + " nor " + cmdutil.HubFile + " here: add -f FILE"))
 }
 
-func sayExamined(c *cobra.Command, asJSON, strict bool, found []doctor.Finding) error {
+func sayExamined(c *cobra.Command, strict bool, found []doctor.Finding) error {
 	count := map[doctor.State]int{}
 	for i := range found {
 		count[found[i].State]++
@@ -76,8 +75,8 @@ func sayExamined(c *cobra.Command, asJSON, strict bool, found []doctor.Finding) 
 	ok := count[doctor.Failed] == 0 && (!strict || count[doctor.Warning] == 0)
 	summary := fmt.Sprintf("%d ok, %d warnings, %d failed, %d not looked at", count[doctor.OK], count[doctor.Warning], count[doctor.Failed], count[doctor.Skipped])
 	var err error
-	if asJSON {
-		err = writeJSON(c.OutOrStdout(), answered{Command: c.CommandPath(), OK: ok, Summary: summary, Result: found})
+	if render.Structured(c) {
+		err = render.Print(c, render.Result{OK: ok, Summary: summary, Result: found})
 	} else {
 		err = writeExamined(c.OutOrStdout(), found, summary)
 	}
@@ -85,19 +84,19 @@ func sayExamined(c *cobra.Command, asJSON, strict bool, found []doctor.Finding) 
 	case err != nil || ok:
 		return err
 	case found[0].State == doctor.Failed: // the configuration
-		return &usageError{errSilent}
+		return render.Exit(render.ExitInvalid)
 	}
-	return &environmentError{errSilent}
+	return render.Exit(render.ExitEnvironment)
 }
 
 func writeExamined(w io.Writer, found []doctor.Finding, summary string) error {
 	marks := map[doctor.State]string{doctor.OK: "ok", doctor.Warning: "!", doctor.Failed: "x", doctor.Skipped: "-"}
 	arrow := "->"
-	if isTerminal(w) {
+	if render.IsTerminal(w) {
 		marks[doctor.OK], marks[doctor.Failed], arrow = "✓", "✗", "→"
 	}
 	for _, f := range found {
-		fmt.Fprintf(w, "%-2s %-6s %s: %s\n", marks[f.State], f.Check, f.What, printable(f.Message))
+		fmt.Fprintf(w, "%-2s %-6s %s: %s\n", marks[f.State], f.Check, f.What, render.Printable(f.Message))
 		if f.Next != "" {
 			fmt.Fprintf(w, "          %s %s: %s\n", arrow, f.Who, f.Next)
 		}

@@ -3,17 +3,15 @@ package cli
 import (
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 )
 
 func newExplain() *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "explain [CODE]",
 		Short: "Say what a code means, who can act, and whether data is at risk",
@@ -25,50 +23,26 @@ func newExplain() *cobra.Command {
 				return err
 			}
 			if len(args) == 1 {
-				if all, err = entryOf(all, args[0]); err != nil {
-					return err
+				entry, err := codes.Lookup(args[0])
+				if err != nil {
+					return render.UsageError(err)
 				}
+				all = []codes.Entry{entry}
 			}
 			switch {
-			case asJSON && len(args) == 1:
-				return writeJSON(c.OutOrStdout(), all[0])
-			case asJSON:
-				return writeJSON(c.OutOrStdout(), all)
+			case render.Structured(c) && len(args) == 1:
+				return render.Print(c, all[0])
+			case render.Structured(c):
+				return render.Print(c, all)
 			}
 			return writeEntries(c.OutOrStdout(), all, len(args) == 1)
 		},
 		ValidArgsFunction: func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
-			all, _ := codes.All() // nothing to complete, then
-			return codesOf(all), cobra.ShellCompDirectiveNoFileComp
+			return codes.Names(), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c, "code")
 	return c
-}
-
-func codesOf(all []codes.Entry) []string {
-	out := make([]string, len(all))
-	for i, e := range all {
-		out[i] = e.Code
-	}
-	return out
-}
-
-func entryOf(all []codes.Entry, code string) ([]codes.Entry, error) {
-	at := slices.IndexFunc(all, func(e codes.Entry) bool { return e.Code == code })
-	if at < 0 {
-		return nil, &usageError{fmt.Errorf("no code is called %q; %s", code, yamlfile.DidYouMean(code, codesOf(all)))}
-	}
-	return all[at : at+1], nil
-}
-
-// knownCode refuses a mistyped code.
-func knownCode(code string) error {
-	all, err := codes.All()
-	if err == nil {
-		_, err = entryOf(all, code)
-	}
-	return err
 }
 
 func writeEntries(w io.Writer, all []codes.Entry, whole bool) error {

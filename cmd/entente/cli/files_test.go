@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/sandbox"
 	"github.com/entente-sync/entente/crdt/value"
@@ -54,7 +55,7 @@ func TestFromFiles(t *testing.T) {
 	}
 	certs := filepath.Join(dir, "certs")
 	for _, words := range [][]string{{"init"}, {"node", "n1", "127.0.0.1"}, {"agent", "acme", "main"}, {"agent", "globex", "main"}} {
-		if code := Run(t.Context(), append([]string{"cert", "--dir", certs}, words...), quiet()); code != ExitDone {
+		if code := Run(t.Context(), append([]string{"cert", "--dir", certs}, words...), quiet()); code != render.ExitDone {
 			t.Fatalf("cert %v: exit code %d", words, code)
 		}
 	}
@@ -110,7 +111,7 @@ func start(t *testing.T, streams Streams, args ...string) (stop func()) {
 		}
 		stopped = true
 		cancel()
-		if code := <-done; code != ExitDone {
+		if code := <-done; code != render.ExitDone {
 			t.Errorf("%v: exit code %d", args, code)
 		}
 	}

@@ -15,6 +15,8 @@ import (
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // commands returns every command that people see.
@@ -146,12 +148,12 @@ func TestOutputs(t *testing.T) {
 		} else if !has {
 			continue
 		}
-		for _, form := range forms {
-			if err := errors.Join(c.Flags().Set("output", form), chooseOutput(c)); err != nil {
+		for _, form := range []string{"table", "wide", "json", "jsonl", "yaml"} {
+			if err := errors.Join(c.Flags().Set("output", form), render.CheckOutputFlag(c)); err != nil {
 				t.Errorf("%s -o %s: %v", name, form, err)
 			}
 		}
-		if err := errors.Join(c.Flags().Set("output", "xml"), chooseOutput(c)); err == nil {
+		if err := errors.Join(c.Flags().Set("output", "xml"), render.CheckOutputFlag(c)); err == nil {
 			t.Errorf("%s prints XML", name)
 		}
 	}
@@ -186,7 +188,7 @@ func TestFailuresInJSON(t *testing.T) {
 			OK               *bool
 			Error            *struct{ Code, Message, Next string }
 		}
-		if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != ExitEnvironment || errs.Len() > 0 || got.Command != c.CommandPath() ||
+		if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != render.ExitEnvironment || errs.Len() > 0 || got.Command != c.CommandPath() ||
 			got.OK == nil || *got.OK || got.Summary == "" || got.Error == nil || got.Error.Code != "admin.nobody" || got.Error.Next == "" {
 			t.Errorf("%s ends with %d and says %s %s(%v)", strings.Join(args, " "), code, out.String(), errs.String(), err)
 		}
@@ -203,7 +205,7 @@ func TestMeantVerb(t *testing.T) {
 	} {
 		var errs bytes.Buffer
 		code := Run(t.Context(), strings.Fields(args), Streams{In: strings.NewReader(""), Out: io.Discard, Err: &errs})
-		if code != ExitInvalid || !strings.Contains(errs.String(), want) {
+		if code != render.ExitInvalid || !strings.Contains(errs.String(), want) {
 			t.Errorf("%s ends with %d: %s", args, code, errs.String())
 		}
 	}
@@ -227,6 +229,26 @@ func TestEveryCommandIsInAScript(t *testing.T) {
 	for _, c := range commands(t) {
 		if !strings.Contains(typed, c.CommandPath()+" ") {
 			t.Errorf("no script types %s", c.CommandPath())
+		}
+	}
+}
+
+func TestSuggestedCommandsSelectTheSameAgent(t *testing.T) {
+	c, _, err := newRoot(Streams{}).Find([]string{"status"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := c.Flags().Set("context", "acme"); err != nil {
+		t.Fatal(err)
+	}
+	for text, want := range map[string]string{
+		"entente status lists the systems":          "entente status --context acme lists the systems",
+		"run entente holds retry, or entente holds": "run entente holds retry --context acme, or entente holds --context acme",
+		"entente holds show --record 7":             "entente holds show --context acme --record 7",
+		"see entente explain value.unmapped":        "see entente explain value.unmapped",
+	} {
+		if got := render.Commands(c, text); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

@@ -5,26 +5,15 @@ package cli
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
-	"net/http"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/yamlfile"
-	"github.com/entente-sync/entente/cmd/entente/config"
-	"github.com/entente-sync/entente/hub/backup"
-	"github.com/entente-sync/entente/proto/adminhttp"
-	"github.com/entente-sync/entente/proto/wire"
-)
-
-// Exit codes, the same for every command.
-const (
-	ExitDone        = 0 // done, without findings; also a graceful stop
-	ExitFailed      = 1 // a failure at run time, or a check that did not hold
-	ExitInvalid     = 2 // bad usage or configuration
-	ExitEnvironment = 3 // unreachable, timeout, denied
-	ExitFound       = 4 // only with --exit-code: it worked, and found something
+	"github.com/entente-sync/entente/cmd/entente/cli/agentcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
+	"github.com/entente-sync/entente/cmd/entente/cli/hubcmd"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // Streams are the standard streams of one run.
@@ -39,63 +28,7 @@ func Run(ctx context.Context, args []string, streams Streams) int {
 	root := newRoot(streams)
 	root.SetArgs(args)
 	c, err := root.ExecuteContextC(ctx)
-	if err = failed(c, aimed(c, err)); err == nil {
-		return ExitDone
-	}
-	if !errors.Is(err, errSilent) {
-		fmt.Fprintf(streams.Err, "entente: %v\n", err)
-	}
-	return exitCode(err)
-}
-
-// errSilent marks failures that the command has shown already.
-var errSilent = errors.New("shown already")
-
-// usageError is a mistake in the words of the command line.
-type usageError struct{ err error }
-
-func (e *usageError) Error() string { return e.err.Error() }
-func (e *usageError) Unwrap() error { return e.err }
-
-// environmentError is a failure of something that the command needs.
-type environmentError struct{ err error }
-
-func (e *environmentError) Error() string { return e.err.Error() }
-func (e *environmentError) Unwrap() error { return e.err }
-
-func exitCode(err error) int {
-	var usage *usageError
-	var environment *environmentError
-	var remote *wire.Error
-	var refused *adminhttp.Error
-	var kept *backup.Error
-	var own *exitError
-	switch {
-	case errors.As(err, &own):
-		return own.code
-	case errors.As(err, &usage), errors.Is(err, config.ErrInvalid):
-		return ExitInvalid
-	case errors.As(err, &environment), errors.As(err, &remote), errors.Is(err, adminhttp.ErrNobody):
-		return ExitEnvironment
-	case errors.As(err, &refused):
-		return exitOfStatus(refused.Status)
-	case errors.As(err, &kept) && kept.IsUsageError():
-		return ExitInvalid
-	case errors.Is(err, context.DeadlineExceeded):
-		return ExitEnvironment
-	}
-	return ExitFailed
-}
-
-// exitOfStatus says what the answer of an admin socket means.
-func exitOfStatus(status int) int {
-	switch {
-	case status == http.StatusServiceUnavailable:
-		return ExitEnvironment
-	case status < http.StatusInternalServerError:
-		return ExitInvalid
-	}
-	return ExitFailed
+	return render.Error(c, err)
 }
 
 func newRoot(streams Streams) *cobra.Command {
@@ -114,29 +47,18 @@ func newRoot(streams Streams) *cobra.Command {
 	root.CompletionOptions.DisableDefaultCmd = true // there is one with an example
 	root.SetFlagErrorFunc(func(c *cobra.Command, err error) error {
 		// A mistyped verb has none of the flags behind it.
-		return &usageError{fmt.Errorf("%w%s", err, meantVerb(c, c.Flags().Args()))}
+		return render.Usagef("%w%s", err, meantVerb(c, c.Flags().Args()))
 	})
-	root.AddCommand(
-		newVersion(), newHub(), newAgent(), newDev(), newCert(),
-		newStatus(), newHolds(), newBrakes(), newConflicts(), newRestoreValue(), newTrace(), newWhy(), newUndo(),
-		newCheck(), newExplain(), newLint(), newTest(), newSchema(), newFmt(), newPlan(), newApply(), newShadow(), newPact(), newBinding(),
-		newLink(), newUnlink(), newMerge(),
-		newSync(), newBackfill(), newResync(), newPause(), newResume(),
-		newContext(), newCompletion(), newDoctor(), newMonitor(), newConfig(), newAuth(), newConnector(),
-	)
-	addOutput(root)
+	root.AddCommand(newVersion(), hubcmd.New(), hubcmd.NewCert(), newDev(), newCheck(), newExplain(), newContext(), newCompletion(), newDoctor(), newConfig())
+	root.AddCommand(agentcmd.Commands()...)
+	root.AddCommand(authoring.Commands()...)
+	binding := agentcmd.NewBinding()
+	binding.AddCommand(authoring.BindingCommands()...)
+	root.AddCommand(binding)
 	addHelp(root)
-	completeNames(root)
+	agentcmd.CompleteNames(root)
 	markUsage(root)
 	return root
-}
-
-// newGroup makes a command that only has others below it.
-func newGroup(use, short, long string) *cobra.Command {
-	return &cobra.Command{
-		Use: use, Short: short, Long: long, Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
-	}
 }
 
 // meantVerb names the verb that a mistyped one is near to.
@@ -161,7 +83,7 @@ func meantVerb(c *cobra.Command, args []string) string {
 func markUsage(c *cobra.Command) {
 	if check := c.Args; check != nil {
 		c.Args = func(c *cobra.Command, args []string) error {
-			err := chooseOutput(c)
+			err := render.CheckOutputFlag(c)
 			if err == nil {
 				err = check(c, args)
 			}
@@ -169,7 +91,7 @@ func markUsage(c *cobra.Command) {
 				err = errors.Join(c.ValidateRequiredFlags(), c.ValidateFlagGroups())
 			}
 			if err != nil {
-				return &usageError{fmt.Errorf("%w%s; see %s --help", err, meantVerb(c, args), c.CommandPath())}
+				return render.Usagef("%w%s; see %s --help", err, meantVerb(c, args), c.CommandPath())
 			}
 			return nil
 		}

@@ -5,11 +5,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // TestSchemas pins what editors read.
 func TestSchemas(t *testing.T) {
-	for kind := range schemaOf {
+	for _, kind := range []string{"agent", "pact", "binding", "people", "test"} {
 		golden(t, "testdata/schema/"+kind+".json", "", "schema", kind, "--json")
 	}
 }
@@ -30,7 +32,7 @@ that `+"`entente schema binding --json`"+` prints.
 func golden(t *testing.T, file, heading string, args ...string) {
 	t.Helper()
 	var out, complaints bytes.Buffer
-	if code := Run(t.Context(), args, Streams{Out: &out, Err: &complaints}); code != ExitDone {
+	if code := Run(t.Context(), args, Streams{Out: &out, Err: &complaints}); code != render.ExitDone {
 		t.Fatalf("entente %s: %d: %s", strings.Join(args, " "), code, complaints.String())
 	}
 	got := heading + out.String()

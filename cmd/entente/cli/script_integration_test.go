@@ -2,7 +2,9 @@
 
 package cli
 
-import "testing"
+import (
+	"testing"
+)
 
 // TestServerScripts runs the scripts in testdata/script that start a hub, an
 // agent or a sandbox system.

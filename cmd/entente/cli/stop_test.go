@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
 // endless is an agent whose job never ends; who asks how far it is, is interrupted.
@@ -48,7 +49,7 @@ func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
 	var out, problems strings.Builder
 	code := Run(ctx, []string{"backfill", "start", "desk", "--wait", "--socket", socket}, Streams{Out: &out, Err: &problems})
 	want := "the backfill of desk goes on; only the wait has ended\nnext: entente backfill status --socket " + socket + "\n"
-	if code != ExitDone || out.String() != want {
+	if code != render.ExitDone || out.String() != want {
 		t.Errorf("exit code %d\n%s%s", code, &out, &problems)
 	}
 	if err := errors.Join(listener.Close(), <-served); !errors.Is(err, net.ErrClosed) {
@@ -62,7 +63,7 @@ func TestTimeoutIsOfTheEnvironment(t *testing.T) {
 	for _, words := range []string{"link 1 2", "unlink 1", "merge 1 2", "holds retry --all", "resync desk"} {
 		var out strings.Builder
 		code := Run(ctx, strings.Fields(words+" --json --socket a.sock"), Streams{Out: &out, Err: &out})
-		if code != ExitEnvironment || !strings.Contains(out.String(), codeEnvironment) {
+		if code != render.ExitEnvironment || !strings.Contains(out.String(), "cli.environment") {
 			t.Errorf("%s: exit code %d\n%s", words, code, &out)
 		}
 	}

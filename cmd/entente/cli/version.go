@@ -7,6 +7,8 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -22,15 +24,12 @@ type version struct {
 
 func readVersion() version {
 	v := version{
-		Version: "devel", Go: runtime.Version(), Protocol: wire.Protocol,
+		Version: cmdutil.Version(), Go: runtime.Version(), Protocol: wire.Protocol,
 		Platform: runtime.GOOS + "/" + runtime.GOARCH,
 	}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v
-	}
-	if info.Main.Version != "" && info.Main.Version != "(devel)" {
-		v.Version = info.Main.Version
 	}
 	for _, s := range info.Settings {
 		switch s.Key {
@@ -43,11 +42,7 @@ func readVersion() version {
 	return v
 }
 
-// software is how this program introduces itself to a hub.
-func software() string { return "entente/" + readVersion().Version }
-
 func newVersion() *cobra.Command {
-	var asJSON bool
 	c := &cobra.Command{
 		Use:   "version",
 		Short: "Say which version this is",
@@ -55,13 +50,13 @@ func newVersion() *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			v := readVersion()
-			if asJSON {
-				return writeJSON(c.OutOrStdout(), v)
+			if render.Structured(c) {
+				return render.Print(c, v)
 			}
 			_, err := fmt.Fprintf(c.OutOrStdout(), "entente %s (protocol %d, %s, %s)\n", v.Version, v.Protocol, v.Go, v.Platform)
 			return err
 		},
 	}
-	c.Flags().BoolVar(&asJSON, "json", false, "print JSON")
+	render.AddOutputFlag(c)
 	return c
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode"
 
+	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -86,4 +87,28 @@ func answer(d wire.Description) Entry {
 
 func sentence(s string) string {
 	return string(unicode.ToUpper(rune(s[0]))) + s[1:] + "."
+}
+
+// Names returns all codes.
+func Names() []string {
+	all, _ := All() // a test checks that the catalog parses
+	names := make([]string, len(all))
+	for i, e := range all {
+		names[i] = e.Code
+	}
+	return names
+}
+
+// Lookup returns the entry for a code. If there is none, the error suggests a similar code.
+func Lookup(code string) (Entry, error) {
+	all, err := All()
+	if err != nil {
+		return Entry{}, err
+	}
+	for _, e := range all {
+		if e.Code == code {
+			return e, nil
+		}
+	}
+	return Entry{}, fmt.Errorf("no code is called %q; %s", code, yamlfile.DidYouMean(code, Names()))
 }

@@ -1,0 +1,69 @@
+package agentcmd
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/connectors/kit/auth"
+)
+
+// loginTimeout limits how long a login waits for the user.
+const loginTimeout = 15 * time.Minute
+
+func newAuth() *cobra.Command {
+	c := cmdutil.NewGroup("auth", "Manage the credentials of connections",
+		"Manage the credentials of connections. Only the method oauth2_authorization_code needs a login; the others read a secret file.")
+	c.AddCommand(newAuthLogin(all.Specs))
+	return c
+}
+
+func newAuthLogin(loadSpecs func() (map[string]connectors.Spec, error)) *cobra.Command {
+	var file, redirectURL string
+	var paste bool
+	c := &cobra.Command{
+		Use:   "login CONNECTION [-f FILE]",
+		Short: "Log in to a system with OAuth 2.0 in a browser",
+		Long: "Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.\n" +
+			"Run it as the user that runs the agent. A running agent uses the new login without a restart.",
+		Args: cobra.ExactArgs(1),
+		RunE: func(c *cobra.Command, args []string) error {
+			specs, err := loadSpecs()
+			if err != nil {
+				return err
+			}
+			env, err := config.LoadConnection(file, args[0], config.Runtime{Specs: specs})
+			if err != nil {
+				return err
+			}
+			if env.Auth.Method != connectors.AuthAuthorizationCode {
+				return render.Usagef("connection %s needs no login: its auth.method is not %s", env.Name, connectors.AuthAuthorizationCode)
+			}
+			opts, next := auth.LoginOptions{RedirectURL: redirectURL}, "Waiting for the browser. If it is on another machine, start again with --paste."
+			if paste {
+				opts.Paste, next = c.InOrStdin(), "The browser ends on a page that may fail to load. Paste the URL of that page here:"
+			}
+			opts.Show = func(url string) {
+				fmt.Fprintf(c.ErrOrStderr(), "Open this URL and sign in with the account that the agent should use:\n\n  %s\n\n%s\n", url, next)
+			}
+			ctx, cancel := context.WithTimeout(c.Context(), loginTimeout)
+			defer cancel()
+			if err := auth.Login(ctx, env, opts); err != nil {
+				return err
+			}
+			fmt.Fprintf(c.OutOrStdout(), "Logged in to %s.\n", env.Name)
+			return nil
+		},
+	}
+	c.Flags().StringVarP(&file, "file", "f", cmdutil.AgentFile, "the agent's configuration")
+	c.Flags().StringVar(&redirectURL, "redirect-url", auth.DefaultRedirectURL, "redirect URL that is registered for the OAuth client")
+	c.Flags().BoolVar(&paste, "paste", false, "read the redirect URL from standard input, for a machine without a browser")
+	return c
+}

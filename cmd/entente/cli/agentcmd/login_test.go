@@ -1,0 +1,98 @@
+package agentcmd
+
+import (
+	"bytes"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"testing"
+
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/kit/auth/authtest"
+	"github.com/entente-sync/entente/connectors/kit/httpx"
+	"github.com/entente-sync/entente/connectors/sandbox"
+)
+
+// browser opens the URL in a login prompt. If pasted is set, it writes the redirect
+// URL there instead of following it.
+type browser struct {
+	t      *testing.T
+	pasted *bytes.Buffer
+}
+
+func (b browser) Write(prompt []byte) (int, error) {
+	req, err := http.NewRequestWithContext(b.t.Context(), http.MethodGet, string(regexp.MustCompile(`http://\S+`).Find(prompt)), nil)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	if b.pasted != nil {
+		client.CheckRedirect = func(next *http.Request, _ []*http.Request) error {
+			b.pasted.WriteString(next.URL.String() + "\n")
+			return http.ErrUseLastResponse
+		}
+	}
+	resp, err := client.Do(req)
+	if err != nil {
+		b.t.Fatal(err)
+	}
+	return len(prompt), resp.Body.Close()
+}
+
+func TestAuthLogin(t *testing.T) {
+	server := httptest.NewServer(authtest.New("entente", ""))
+	defer server.Close()
+	spec := sandbox.Spec()
+	spec.Auth, spec.OAuth = []connectors.AuthMethod{connectors.AuthAuthorizationCode}, connectors.OAuthEndpoint{AuthURL: "/authorize", TokenURL: "/token"}
+	specs := map[string]connectors.Spec{"sandbox": spec}
+
+	for _, paste := range []bool{false, true} {
+		file := filepath.Join(t.TempDir(), "agent.yaml")
+		if err := os.WriteFile(file, []byte(`apiVersion: entente/v1
+kind: Agent
+metadata: {site: acme, name: main}
+dir: data
+hub: {addresses: ["hub:7443"], tls: {cert: a.crt, key: a.key, ca: ca.crt}}
+pacts: [pact.yaml]
+bindings: [binding.yaml]
+connections:
+  desk: {connector: sandbox, url: "`+server.URL+`", auth: {client_id: entente}}
+`), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		// The client of an agent that is already running.
+		env, err := config.LoadConnection(file, "desk", config.Runtime{Specs: specs})
+		if err != nil {
+			t.Fatal(err)
+		}
+		client, err := httpx.New(httpx.Config{Env: env})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := client.Do(t.Context(), httpx.Request{}); connectors.ClassOf(err) != connectors.ClassUnauthenticated {
+			t.Fatalf("before the login: %v", err)
+		}
+
+		var in, out bytes.Buffer
+		args, user := []string{"desk", "-f", file, "--redirect-url", "http://127.0.0.1:0/callback"}, browser{t: t}
+		if paste {
+			args, user.pasted = []string{"desk", "-f", file, "--paste"}, &in
+		}
+		c := newAuthLogin(func() (map[string]connectors.Spec, error) { return specs, nil })
+		c.SilenceErrors, c.SilenceUsage = true, true
+		c.SetArgs(args)
+		c.SetIn(&in)
+		c.SetOut(&out)
+		c.SetErr(user)
+		if err := c.ExecuteContext(t.Context()); err != nil || out.String() != "Logged in to desk.\n" {
+			t.Fatalf("paste %t: %q, %v", paste, out.String(), err)
+		}
+		if _, err := client.Do(t.Context(), httpx.Request{}); err != nil {
+			t.Errorf("paste %t, after the login: %v", paste, err)
+		}
+		client.Close()
+	}
+}

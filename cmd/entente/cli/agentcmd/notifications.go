@@ -1,0 +1,79 @@
+package agentcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/notify"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/codes"
+	"github.com/entente-sync/entente/cmd/entente/config"
+)
+
+// withNotifications returns a function that sends notifications while run runs.
+func withNotifications(c notify.Config, log *slog.Logger, run func(context.Context) error) func(context.Context) error {
+	return func(ctx context.Context) error {
+		entries, err := codes.All()
+		if err != nil {
+			return err
+		}
+		c.Log, c.Meanings = log, map[string]string{}
+		for _, e := range entries {
+			c.Meanings[e.Code] = e.Meaning
+		}
+		var group sync.WaitGroup
+		defer group.Wait()
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		group.Go(func() { notify.Run(ctx, c) })
+		return run(ctx)
+	}
+}
+
+func newTestNotifications() *cobra.Command {
+	var file string
+	c := &cobra.Command{
+		Use:   "test-notifications -f FILE",
+		Short: "Send a test message to each notification destination",
+		Long: "Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n" +
+			"The command fails if a destination does not accept the message.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error {
+			loaded, err := config.LoadNotifications(file)
+			if err != nil {
+				return err
+			}
+			if len(loaded.Destinations) == 0 {
+				return render.Usagef("%s has no notifications key; see docs/notifications.md", file)
+			}
+			var failures []error
+			names := slices.Sorted(maps.Keys(loaded.Destinations))
+			for _, name := range names {
+				ctx, cancel := context.WithTimeout(c.Context(), notify.Timeout)
+				err := loaded.Destinations[name].Send(ctx, loaded.TestMessage(time.Now()))
+				cancel()
+				if err != nil {
+					failures = append(failures, fmt.Errorf("%s: %w", name, err))
+				}
+			}
+			if len(failures) > 0 {
+				return render.EnvironmentError(errors.Join(failures...))
+			}
+			return render.Done(c, "sent a test message by "+strings.Join(names, ", "), "", names)
+		},
+	}
+	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
+	render.AddOutputFlag(c)
+	cmdutil.RequireFlag(c, "file")
+	return c
+}

@@ -1,0 +1,273 @@
+package authoring
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/binding/scaffold"
+	"github.com/entente-sync/entente/agent/pactfile"
+	"github.com/entente-sync/entente/agent/yamlfile"
+	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/connectors/all"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// systemMax bounds what a command asks a system by itself.
+const systemMax = 30 * time.Second
+
+// openSystem opens one system of an agent's file, for commands that need no agent.
+func openSystem(file string, part config.Part) (*config.System, error) {
+	specs, err := all.Specs()
+	if err != nil {
+		return nil, err
+	}
+	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) && file == cmdutil.AgentFile {
+		return nil, render.Usagef("there is no %s in this directory; name the agent's configuration with --agent", file)
+	}
+	return config.OpenSystem(file, part, config.Runtime{
+		Specs: specs, Log: slog.New(slog.DiscardHandler), Metrics: prometheus.NewRegistry(), Software: cmdutil.Software(),
+	})
+}
+
+// addAgentFile adds the flag by which commands find a system without its agent.
+func addAgentFile(c *cobra.Command, file *string) {
+	c.Flags().StringVar(file, "agent", cmdutil.AgentFile, "the agent's configuration, which names the system")
+}
+
+// initFlags are those of binding init.
+type initFlags struct {
+	agent, from, system, pact, newPact, partner, file string
+	force                                             bool
+}
+
+func newBindingInit() *cobra.Command {
+	var f initFlags
+	c := &cobra.Command{
+		Use:   "init --from CONNECTION[:SCOPE] --pact PACT",
+		Short: "Write a first binding for a system",
+		Long: "Write a first binding for a connection in the agent's file. SCOPE is a project, repository or queue.\n" +
+			"For a built-in pact (see entente pact init), this is the connector's ready binding, checked against the system's fields.\n" +
+			"For any other pact, fields are matched by name and type, and uncertain matches are written as comments.\n" +
+			"--new-pact also proposes a pact. The system is only read, and no file is overwritten without --force.",
+		Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
+	}
+	addAgentFile(c, &f.agent)
+	c.Flags().StringVar(&f.from, "from", "", "the connection and its scope: jira:OPS")
+	c.Flags().StringVar(&f.system, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION)")
+	c.Flags().StringVar(&f.pact, "pact", "", "the pact: its name, if the agent's file has it, or its file")
+	c.Flags().StringVar(&f.newPact, "new-pact", "", "propose a pact too, and write it to this file")
+	c.Flags().StringVar(&f.partner, "partner", "partner", "with --new-pact: the partner's site")
+	c.Flags().StringVarP(&f.file, "file", "f", "", "where to write the binding; - prints it (default SITE-SYSTEM.yaml)")
+	c.Flags().BoolVar(&f.force, "force", false, "write over a file that exists")
+	render.AddOutputFlag(c)
+	cmdutil.RequireFlag(c, "from")
+	return c
+}
+
+// drafted is the result of binding init in JSON.
+type drafted struct {
+	File string `json:"file"`
+	Pact string `json:"pact"` // its file
+	// Ready means that the binding is the connector's ready binding for a built-in pact.
+	Ready bool `json:"ready,omitempty"`
+	scaffold.Draft
+}
+
+func (f *initFlags) run(c *cobra.Command) error {
+	if (f.pact == "") == (f.newPact == "") {
+		return render.Usagef("name a pact with --pact, or have one proposed with --new-pact FILE")
+	}
+	s, err := openSystem(f.agent, config.ParsePart(f.from))
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	schema, schemaErr := fieldsOf(c.Context(), s)
+	// A write-only system has no fields to match, but may have a ready binding.
+	if _, readable := s.Object.(connectors.Source); schemaErr != nil && (readable || f.newPact != "") {
+		return schemaErr
+	}
+	subject := scaffold.Subject{
+		Site: s.Site, System: cmp.Or(f.system, s.Name), Connection: s.Name, Connector: s.Spec.Name,
+		Scope: s.Scope, Schema: schema, Capabilities: s.Object.Capabilities(),
+	}
+	if f.file == "" {
+		f.file = subject.Name() + ".yaml"
+	}
+	agreed, proposed, err := f.agreed(s, &subject)
+	if err != nil {
+		return err
+	}
+	if !agreed.IsMember(s.Site) {
+		return render.Usagef("site %s is no member of pact %s", s.Site, agreed.Name)
+	}
+	out := drafted{File: f.file, Pact: f.pact}
+	if out.Draft, out.Ready = readyBinding(f.file, s, &subject, agreed); !out.Ready {
+		if schemaErr != nil {
+			return schemaErr
+		}
+		out.Draft = scaffold.New(&subject, agreed)
+	}
+	files := map[string][]byte{}
+	if proposed != nil {
+		files[f.pact] = proposed
+	}
+	if f.file != "-" {
+		files[f.file] = out.Text
+	}
+	if err := writeNewFiles(files, f.force); err != nil {
+		return err
+	}
+	if f.file == "-" {
+		_, err := c.OutOrStdout().Write(out.Text)
+		return err
+	}
+	for i := range out.Faults {
+		out.Faults[i].File = f.file
+	}
+	if out.Ready {
+		return f.reportReady(c, &out)
+	}
+	return f.say(c, &out)
+}
+
+// readyBinding returns the connector's ready binding for p, if there is one. Its
+// Faults are the differences between the binding and the system's fields.
+func readyBinding(file string, s *config.System, subject *scaffold.Subject, p *pact.Pact) (scaffold.Draft, bool) {
+	text, err := builtin.Binding(p, builtin.Target{
+		Name: subject.Name(), Connection: s.Name, System: subject.System, Spec: s.Spec, Options: s.Env.Options, Scope: s.Scope,
+	})
+	if err != nil {
+		return scaffold.Draft{}, false
+	}
+	b, findings := binding.Load(file, text, p)
+	out := scaffold.Draft{Text: text, Faults: findings}
+	if b == nil {
+		return out, true
+	}
+	if len(subject.Schema.Fields) > 0 {
+		out.Faults = append(out.Faults, b.CheckSchema(subject.Schema)...)
+	}
+	for _, field := range p.Fields {
+		out.Matches = append(out.Matches, scaffold.Match{Field: field.Name, Sure: !slices.Contains(b.Unbound(), field.Name)})
+	}
+	return out, true
+}
+
+func (f *initFlags) reportReady(c *cobra.Command, out *drafted) error {
+	var summary strings.Builder
+	fmt.Fprintf(&summary, "wrote the ready binding to %s\n", out.File)
+	var unbound []string
+	for _, m := range out.Matches {
+		if !m.Sure {
+			unbound = append(unbound, string(m.Field))
+		}
+	}
+	if len(unbound) > 0 {
+		fmt.Fprintf(&summary, "not synced with this system: %s\n", strings.Join(unbound, ", "))
+	}
+	next := "entente check -f " + f.agent
+	if len(out.Faults) > 0 {
+		summary.WriteString("the system differs from the product's defaults:\n")
+		render.Findings(&summary, out.Faults)
+		next = "edit " + out.File + ", then " + next
+	}
+	return render.Done(c, strings.TrimSpace(summary.String()), next, out)
+}
+
+// fieldsOf asks a system for its fields.
+func fieldsOf(ctx context.Context, s *config.System) (connectors.Schema, error) {
+	d, ok := s.Object.(connectors.Discoverer)
+	if !ok {
+		return connectors.Schema{}, render.Usagef("%s cannot say which fields it has: write the binding by hand", s.Spec.Name)
+	}
+	ctx, cancel := context.WithTimeout(ctx, systemMax)
+	defer cancel()
+	schema, err := d.Discover(ctx)
+	if err != nil {
+		return schema, render.EnvironmentError(err)
+	}
+	if len(schema.Fields) == 0 {
+		return schema, render.EnvironmentError(fmt.Errorf("%s shows no field to this account", s.Name))
+	}
+	return schema, nil
+}
+
+// agreed returns the pact that is bound, with its text if that is a new one, and
+// notes its file.
+func (f *initFlags) agreed(s *config.System, subject *scaffold.Subject) (p *pact.Pact, proposed []byte, err error) {
+	if f.newPact == "" {
+		p, f.pact, err = s.Pact(f.pact)
+		return p, nil, err
+	}
+	f.pact = f.newPact
+	name, err := crdt.ParsePact(strings.TrimSuffix(filepath.Base(f.pact), filepath.Ext(f.pact)))
+	if err != nil {
+		return nil, nil, render.Usagef("--new-pact: the file's name is the pact's: %w", err)
+	}
+	proposed = scaffold.NewPact(name, subject, crdt.Site(f.partner))
+	p, findings := pactfile.Load(f.pact, proposed)
+	if p == nil {
+		return nil, nil, render.UsageError(yamlfile.Err(findings))
+	}
+	return p, proposed, nil
+}
+
+// writeNewFiles writes the files. Without force, it writes none if one of them exists.
+func writeNewFiles(files map[string][]byte, force bool) error {
+	for _, name := range cmdutil.SortedKeys(files) {
+		if _, err := os.Stat(name); !force && !errors.Is(err, fs.ErrNotExist) {
+			return render.Usagef("%s exists: name another file with -f, or write over it with --force", name)
+		}
+	}
+	for _, name := range cmdutil.SortedKeys(files) {
+		if err := os.WriteFile(name, files[name], 0o644); err != nil {
+			return render.EnvironmentError(err)
+		}
+	}
+	return nil
+}
+
+func (f *initFlags) say(c *cobra.Command, out *drafted) error {
+	sure := 0
+	var open strings.Builder
+	for _, m := range out.Matches {
+		if m.Sure {
+			sure++
+			continue
+		}
+		wants := ""
+		if m.Required {
+			wants = ", which the pact requires"
+		}
+		fmt.Fprintf(&open, "\n! %s%s: %s", m.Field, wants, m.Reason)
+	}
+	for _, name := range out.Needed {
+		fmt.Fprintf(&open, "\n! the system creates no record without %q: state it under on_create", name)
+	}
+	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, render.Count(len(out.Matches), "field"), open.String())
+	next := "entente lint " + out.File + " " + out.Pact
+	if open.Len() > 0 {
+		next = "read the lines with " + scaffold.Unsure + ", then " + next
+	}
+	return render.Done(c, summary, next, out)
+}

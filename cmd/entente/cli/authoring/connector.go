@@ -1,0 +1,13 @@
+package authoring
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+)
+
+func newConnector() *cobra.Command {
+	c := cmdutil.NewGroup("connector", "Inspect and test connectors", "Inspect and test connectors. A connector links Entente to one kind of system, such as Jira.")
+	c.AddCommand(newConnectorList(), newConnectorCertify())
+	return c
+}

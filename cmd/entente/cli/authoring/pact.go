@@ -1,0 +1,61 @@
+package authoring
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/builtin"
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/crdt"
+)
+
+func newPact() *cobra.Command {
+	c := cmdutil.NewGroup("pact", "Create pact files", "Create pact files. A pact lists the sites that sync and the fields that they share.")
+	c.AddCommand(newPactInit())
+	return c
+}
+
+func newPactInit() *cobra.Command {
+	var name, file string
+	var members []string
+	var force bool
+	c := &cobra.Command{
+		Use:   "init BUILTIN --members SITE,SITE",
+		Short: "Write the file of a built-in pact",
+		Long: "Write the file of a built-in pact: " + strings.Join(builtin.Names(), ", ") + ". Give a copy to every member and to the hub.\n" +
+			"For such a pact, entente binding init writes the connector's ready binding.",
+		Args:      cobra.ExactArgs(1),
+		ValidArgs: builtin.Names(),
+		RunE: func(c *cobra.Command, args []string) error {
+			sites := make([]crdt.Site, len(members))
+			for i, m := range members {
+				sites[i] = crdt.Site(strings.TrimSpace(m))
+			}
+			text, p, err := builtin.Pact(args[0], crdt.Pact(cmp.Or(name, args[0])), sites...)
+			if err != nil {
+				return render.UsageError(err)
+			}
+			if file == "-" {
+				_, err := c.OutOrStdout().Write(text)
+				return err
+			}
+			file = cmp.Or(file, string(p.Name)+".yaml")
+			if err := writeNewFiles(map[string][]byte{file: text}, force); err != nil {
+				return err
+			}
+			return render.Done(c, fmt.Sprintf("wrote pact %s to %s", p.Name, file),
+				"entente binding init --from CONNECTION:SCOPE --pact "+file, map[string]string{"pact": string(p.Name), "file": file})
+		},
+	}
+	c.Flags().StringSliceVar(&members, "members", nil, "sites that share the pact, separated by commas")
+	c.Flags().StringVar(&name, "name", "", "name of the pact (default BUILTIN)")
+	c.Flags().StringVarP(&file, "file", "f", "", "file to write; - prints the pact (default NAME.yaml)")
+	c.Flags().BoolVar(&force, "force", false, "overwrite an existing file")
+	render.AddOutputFlag(c)
+	cmdutil.RequireFlag(c, "members")
+	return c
+}

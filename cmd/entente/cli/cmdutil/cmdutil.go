@@ -1,0 +1,82 @@
+// Package cmdutil holds the flags and process setup that several command packages share.
+package cmdutil
+
+import (
+	"io"
+	"maps"
+	"os"
+	"path/filepath"
+	"runtime/debug"
+	"slices"
+	"strconv"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+)
+
+// Default names of the configuration files.
+const (
+	AgentFile = "agent.yaml"
+	HubFile   = "hub.yaml"
+)
+
+// NewGroup returns a command that only groups subcommands.
+func NewGroup(use, short, long string, subcommands ...*cobra.Command) *cobra.Command {
+	c := &cobra.Command{
+		Use: use, Short: short, Long: long, Args: cobra.NoArgs,
+		RunE: func(c *cobra.Command, _ []string) error { return c.Help() },
+	}
+	c.AddCommand(subcommands...)
+	return c
+}
+
+// RequireFlag marks an existing flag as required.
+func RequireFlag(c *cobra.Command, flag string) { cobra.CheckErr(c.MarkFlagRequired(flag)) }
+
+// CompleteFlag registers the shell completions of an existing flag.
+func CompleteFlag(c *cobra.Command, flag string, values func() []string) {
+	cobra.CheckErr(c.RegisterFlagCompletionFunc(flag, func(*cobra.Command, []string, string) ([]string, cobra.ShellCompDirective) {
+		return values(), cobra.ShellCompDirectiveNoFileComp
+	}))
+}
+
+// ReadSecret reads a file, or standard input if file is "-". Secrets are never
+// passed as arguments, which other users can see.
+func ReadSecret(c *cobra.Command, file string) (string, error) {
+	const maxBytes = 64 << 10
+	in := c.InOrStdin()
+	if file != "-" {
+		f, err := os.Open(file)
+		if err != nil {
+			return "", render.UsageError(err)
+		}
+		defer f.Close()
+		in = f
+	}
+	b, err := io.ReadAll(io.LimitReader(in, maxBytes))
+	return string(b), err
+}
+
+// DevSocketDir returns the directory of the admin sockets of "entente dev".
+func DevSocketDir() string {
+	base := os.Getenv("XDG_RUNTIME_DIR")
+	if base == "" {
+		base = os.TempDir()
+	}
+	return filepath.Join(base, "entente-dev-"+strconv.Itoa(os.Getuid()))
+}
+
+// Version returns the release of this binary, or "devel".
+func Version() string {
+	if info, ok := debug.ReadBuildInfo(); ok && info.Main.Version != "" && info.Main.Version != "(devel)" {
+		return info.Main.Version
+	}
+	return "devel"
+}
+
+// Software returns the name and version that this binary reports to a hub.
+func Software() string { return "entente/" + Version() }
+
+// SortedKeys returns the keys of m in order.
+func SortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

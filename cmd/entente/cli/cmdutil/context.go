@@ -1,0 +1,60 @@
+package cmdutil
+
+import (
+	"cmp"
+	"os"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	"github.com/entente-sync/entente/cmd/entente/config"
+)
+
+// ContextFlag is the --context flag, which selects a saved set of admin sockets.
+type ContextFlag struct{ Name string }
+
+// Add adds the flag to c, which must already have a --socket flag.
+func (f *ContextFlag) Add(c *cobra.Command) {
+	c.Flags().StringVar(&f.Name, "context", "", "saved context to connect to; see entente context")
+	CompleteFlag(c, "context", ContextNames)
+	c.MarkFlagsMutuallyExclusive("socket", "context")
+}
+
+// Explicit returns the context named by the flag or the environment, or "".
+func (f *ContextFlag) Explicit() string { return cmp.Or(f.Name, os.Getenv(config.ContextEnv)) }
+
+// Resolve returns the explicit context, or else the selected one. The name is ""
+// if there is neither.
+func (f *ContextFlag) Resolve() (target config.Context, name string, err error) {
+	name = f.Explicit()
+	if _, err := config.ContextsFile(); err != nil && name == "" {
+		return target, "", nil // a user without a home directory has no contexts
+	}
+	_, all, err := LoadContexts()
+	if err != nil {
+		return target, "", err
+	}
+	if name = cmp.Or(name, all.Selected); name == "" {
+		return target, "", nil
+	}
+	target, err = all.Get(name)
+	return target, name, err
+}
+
+// LoadContexts returns the path and content of the user's contexts file.
+func LoadContexts() (path string, all *config.Contexts, err error) {
+	if path, err = config.ContextsFile(); err != nil {
+		return "", nil, render.EnvironmentError(err)
+	}
+	all, err = config.LoadContexts(path)
+	return path, all, err
+}
+
+// ContextNames returns the names of the saved contexts, for shell completion.
+func ContextNames() []string {
+	_, all, err := LoadContexts()
+	if err != nil {
+		return nil
+	}
+	return SortedKeys(all.Contexts)
+}

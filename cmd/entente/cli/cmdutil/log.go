@@ -1,0 +1,39 @@
+package cmdutil
+
+import (
+	"io"
+	"log/slog"
+
+	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+)
+
+// LogFlags choose how a service logs. Field values and secrets are never logged,
+// at any level.
+type LogFlags struct {
+	level  string
+	format string
+}
+
+// Add adds the flags to c, with level as the default.
+func (f *LogFlags) Add(c *cobra.Command, level string) {
+	c.Flags().StringVar(&f.level, "log-level", level, "debug, info, warn or error")
+	c.Flags().StringVar(&f.format, "log-format", "text", "text or json")
+}
+
+// Logger returns a logger that writes to w.
+func (f *LogFlags) Logger(w io.Writer) (*slog.Logger, error) {
+	var level slog.Level
+	if err := level.UnmarshalText([]byte(f.level)); err != nil {
+		return nil, render.Usagef("--log-level: unknown level %q", f.level)
+	}
+	options := &slog.HandlerOptions{Level: level}
+	switch f.format {
+	case "text":
+		return slog.New(slog.NewTextHandler(w, options)), nil
+	case "json":
+		return slog.New(slog.NewJSONHandler(w, options)), nil
+	}
+	return nil, render.Usagef("--log-format: unknown format %q", f.format)
+}

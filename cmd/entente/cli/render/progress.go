@@ -1,0 +1,49 @@
+package render
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+)
+
+const (
+	// ProgressInterval is how often a command should poll for progress.
+	ProgressInterval = 100 * time.Millisecond
+	// lineInterval is the minimum time between progress lines without a terminal.
+	lineInterval = 2 * time.Second
+	barCells     = 24
+	clearLine    = "\r\x1b[K"
+)
+
+// Progress shows a progress bar on a terminal, and an occasional line elsewhere.
+type Progress struct {
+	w     io.Writer
+	bar   bool
+	shown time.Time
+}
+
+// NewProgress returns a Progress that writes to w.
+func NewProgress(w io.Writer) *Progress {
+	return &Progress{w: w, bar: IsTerminal(w) && os.Getenv("TERM") != "dumb", shown: time.Now()}
+}
+
+// Update shows that done of total records have been read, followed by suffix.
+func (p *Progress) Update(now time.Time, done, total int, suffix string) {
+	switch {
+	case p.bar:
+		full := min(barCells, barCells*done/max(total, 1))
+		fmt.Fprintf(p.w, "%s[%-*s] %d/%d%s", clearLine, barCells, strings.Repeat("#", full), done, total, suffix)
+	case now.Sub(p.shown) >= lineInterval:
+		p.shown = now
+		fmt.Fprintf(p.w, "read %d of %d records%s\n", done, total, suffix)
+	}
+}
+
+// Clear erases the bar.
+func (p *Progress) Clear() {
+	if p.bar {
+		fmt.Fprint(p.w, clearLine)
+	}
+}

@@ -1,0 +1,119 @@
+package render
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"text/tabwriter"
+	"unicode"
+
+	"github.com/entente-sync/entente/agent/yamlfile"
+)
+
+// Table aligns rows in columns. Text without tabs that is written to it passes
+// through unchanged. The caller must call Flush.
+type Table struct{ *tabwriter.Writer }
+
+// NewTable starts a table with the given header, which may be empty.
+func NewTable(w io.Writer, header ...string) Table {
+	t := Table{tabwriter.NewWriter(w, 0, 8, 2, ' ', 0)}
+	if len(header) > 0 {
+		fmt.Fprintln(t, strings.Join(header, "\t"))
+	}
+	return t
+}
+
+// Row adds a row. Cells are formatted with %v and passed through OneLine.
+func (t Table) Row(cells ...any) {
+	texts := make([]string, len(cells))
+	for i, cell := range cells {
+		texts[i] = OneLine(fmt.Sprint(cell))
+	}
+	fmt.Fprintln(t, strings.Join(texts, "\t"))
+}
+
+// Printable replaces control characters other than newline, so that text from a
+// partner cannot send escape sequences to the terminal.
+func Printable(text string) string {
+	return strings.Map(func(r rune) rune {
+		if r == '\n' || unicode.IsPrint(r) {
+			return r
+		}
+		return '\uFFFD'
+	}, strings.ReplaceAll(text, "\r\n", "\n"))
+}
+
+// OneLine is like Printable, but also replaces newlines with spaces.
+func OneLine(s string) string { return Printable(strings.ReplaceAll(s, "\n", " ")) }
+
+// Clip shortens a field value to fit a table cell. It returns "-" for nil.
+func Clip(v *string) string {
+	const maxRunes = 24
+	if v == nil {
+		return "-"
+	}
+	r := []rune(OneLine(*v))
+	if len(r) > maxRunes {
+		r = append(r[:maxRunes-1], '…')
+	}
+	return string(r)
+}
+
+// OrDash returns s, or "-" if s is empty.
+func OrDash(s string) string { return cmp.Or(s, "-") }
+
+// YesNo returns "yes" or "no".
+func YesNo(b bool) string {
+	if b {
+		return "yes"
+	}
+	return "no"
+}
+
+// Count returns n followed by the noun, with an "s" unless n is 1.
+func Count(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
+
+// IsTerminal reports whether w is a terminal.
+func IsTerminal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	return err == nil && info.Mode()&os.ModeCharDevice != 0
+}
+
+// Marks returns the symbols for success, failure and a suggestion. They are ASCII
+// unless w is a terminal.
+func Marks(w io.Writer) (ok, failed, arrow string) {
+	if IsTerminal(w) {
+		return "✓", "✗", "→"
+	}
+	return "ok", "x", "->"
+}
+
+// Findings prints problems in YAML files: code and position, message, and suggestion.
+func Findings(w io.Writer, findings []yamlfile.Finding) {
+	_, failed, arrow := Marks(w)
+	for _, f := range findings {
+		mark := failed
+		if f.Warning {
+			mark = "!"
+		}
+		fmt.Fprintf(w, "%s %s   %s:%d:%d", mark, f.Code, f.File, f.Line, f.Column)
+		if f.Path != "" {
+			fmt.Fprintf(w, "   %s", f.Path)
+		}
+		fmt.Fprintf(w, "\n  %s\n", f.Message)
+		if f.Suggestion != "" {
+			fmt.Fprintf(w, "  %s %s\n", arrow, f.Suggestion)
+		}
+	}
+}
