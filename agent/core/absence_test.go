@@ -30,20 +30,20 @@ func (s *site) wantHeldKeys(want ...string) (holds []core.Hold) {
 }
 
 func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {
-	w, acme, globex, a, b := movedOut(t)
+	w, acme, globex, a, b := newMovedOutWorld(t)
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 	globex.addComment(b, "written meanwhile")
 	globex.retryHold(absentAtAcme)
-	w.run(5)
+	w.runSeconds(5)
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 
 	w.must(acme.sys.SetProject(a, ""))
-	w.run(5)
-	acme.says(a, connectors.Comments, "written meanwhile")
+	w.runSeconds(5)
+	acme.wantEntries(a, connectors.Comments, "written meanwhile")
 	acme.wantHeldKeys()
 	globex.wantHeldKeys()
-	if globex.noted(b, journal.Held) != 1 || globex.noted(b, journal.HoldClosed) != 1 {
-		t.Errorf("globex's trace: %+v", globex.roadOf(b))
+	if globex.countJournalLines(b, journal.Held) != 1 || globex.countJournalLines(b, journal.HoldClosed) != 1 {
+		t.Errorf("globex's trace: %+v", globex.journalLines(b))
 	}
 }
 
@@ -51,7 +51,7 @@ func TestPartnerSeesThatAccessWasLost(t *testing.T) {
 	w, acme, globex, _, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Denied, Calls: []memory.Call{memory.CallRead}})
 	globex.edit(b, "title", "unread")
-	w.run(5)
+	w.runSeconds(5)
 	acme.wantHeldKeys("1 record.denied")
 	globex.wantHeldKeys("1 record.missing_elsewhere")
 }
@@ -67,9 +67,9 @@ func TestPartnerSeesADeletionThatIsNotSynced(t *testing.T) {
 }
 
 func TestAbsenceHoldEndsWithTheLocalRecord(t *testing.T) {
-	w, _, globex, _, b := movedOut(t)
+	w, _, globex, _, b := newMovedOutWorld(t)
 	w.must(globex.sys.Delete(b))
-	w.run(5)
+	w.runSeconds(5)
 	globex.wantHeldKeys("1 record.deleted_here")
 }
 
@@ -95,9 +95,9 @@ func mergedTickets(t *testing.T) (w *world, acme, globex *site) {
 
 func TestMergeIsVisibleAndExportsNothingTwice(t *testing.T) {
 	_, acme, globex := mergedTickets(t)
-	globex.says("1", connectors.Comments, "just before the merge")
-	globex.says("2", connectors.Comments, "from acme", "from globex")
-	acme.says("1", connectors.Comments, "from acme", "from globex", "just before the merge")
+	globex.wantEntries("1", connectors.Comments, "just before the merge")
+	globex.wantEntries("2", connectors.Comments, "from acme", "from globex")
+	acme.wantEntries("1", connectors.Comments, "from acme", "from globex", "just before the merge")
 	if h := acme.wantHeldKeys("2 record.merged_here")[0]; !strings.Contains(h.Message, "merged into 1,") {
 		t.Errorf("acme's hold: %s", h.Message)
 	}
@@ -113,13 +113,13 @@ func TestEntriesOfAMergedRecordGoToTheSurvivor(t *testing.T) {
 	all := []string{"from acme", "from globex", "just before the merge", "after the merge"}
 	check := func() {
 		t.Helper()
-		acme.says("1", connectors.Comments, all...)
+		acme.wantEntries("1", connectors.Comments, all...)
 		acme.wantField("1", "title", "printer")
-		globex.says("1", connectors.Comments, "just before the merge")
+		globex.wantEntries("1", connectors.Comments, "just before the merge")
 		globex.wantHeldKeys("2 record.merged_elsewhere")
 	}
 	check()
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
 	check()
 }
@@ -147,8 +147,8 @@ func TestEntriesFollowAChainOfMerges(t *testing.T) {
 	w.must(acme.sys.Merge("1", last))
 	w.runUntilIdle()
 	globex.comment("2", "after both", false)
-	acme.says(last, connectors.Comments, "from acme", "from globex", "just before the merge", "after both")
-	globex.says(last, connectors.Comments)
+	acme.wantEntries(last, connectors.Comments, "from acme", "from globex", "just before the merge", "after both")
+	globex.wantEntries(last, connectors.Comments)
 	globex.wantHeldKeys("1 record.merged_elsewhere", "2 record.merged_elsewhere")
 }
 
@@ -159,13 +159,13 @@ func TestEntriesWaitUntilTheSurvivorIsShared(t *testing.T) {
 	acme.comment(a, "early", false)
 	w.must(acme.sys.Merge(a, outside))
 	globex.addComment(b, "waits")
-	w.run(5)
+	w.runSeconds(5)
 	if h := globex.wantHeldKeys("1 record.merged_elsewhere")[0]; !strings.Contains(h.Message, "not shared") {
 		t.Errorf("globex's hold: %s", h.Message)
 	}
-	acme.says(outside, connectors.Comments, "early")
+	acme.wantEntries(outside, connectors.Comments, "early")
 
 	w.must(acme.sys.SetProject(outside, ""))
-	w.run(5)
-	acme.says(outside, connectors.Comments, "early", "waits")
+	w.runSeconds(5)
+	acme.wantEntries(outside, connectors.Comments, "early", "waits")
 }

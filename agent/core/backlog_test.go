@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// load makes n records, and lists them.
-func (s *site) load(n int) {
+// createAndList creates n records and lists them.
+func (s *site) createAndList(n int) {
 	for i := range n {
 		s.w.now++
 		s.sys.Create("jane", fields("title", fmt.Sprint("t", i), "description", "d", "status", "new"), time.Time{})
@@ -26,17 +26,17 @@ func (s *site) status() (st core.SystemStatus) {
 	return st
 }
 
-// An edit waits neither for a load to be read nor for the partner to create it.
-func TestLiveEditsOvertakeALoad(t *testing.T) {
+// An edit waits neither for a bulk load to be read nor for the partner to create its records.
+func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
 	const n = 150
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.load(n)
+	acme.createAndList(n)
 	acme.edit(a, "title", "live")
 	acme.list()
-	for acme.notes(core.NoticeEdit) == 0 && acme.work() {
+	for acme.countNotices(core.NoticeEdit) == 0 && acme.work() {
 	}
 	if st := acme.status(); st.Linked > n/2 {
-		t.Errorf("the edit was read behind the load: %+v", st)
+		t.Errorf("the edit was read after the bulk load: %+v", st)
 	}
 	for acme.work() || acme.publish() || globex.feed() {
 	}
@@ -48,16 +48,16 @@ func TestLiveEditsOvertakeALoad(t *testing.T) {
 		w.now++
 	}
 	if made := len(globex.sys.Keys()); made > n/2 {
-		t.Errorf("the edit was written behind %d creates", made)
+		t.Errorf("the edit was written after %d creates", made)
 	}
 	w.runUntilIdle()
 	if made := len(globex.sys.Keys()); made != n+1 {
-		t.Errorf("globex shows %d", made)
+		t.Errorf("globex has %d records", made)
 	}
 }
 
-// Nor does a record that somebody makes meanwhile, also where creates go one by one.
-func TestNewRecordOvertakesALoad(t *testing.T) {
+// A new record does not wait behind a bulk load, even where creates run one at a time.
+func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 	const n = 150
 	for _, correlation := range []bool{true, false} {
 		caps := memory.All()
@@ -79,7 +79,7 @@ func TestNewRecordOvertakesALoad(t *testing.T) {
 		for acme.list(); acme.recordOf(first).IsZero() && (acme.feed() || acme.work()); {
 		}
 		if st := acme.status(); st.Linked > n/2 {
-			t.Errorf("it was read behind the load: %+v", st)
+			t.Errorf("it was read after the bulk load: %+v", st)
 		}
 		for acme.work() || acme.publish() || globex.feed() {
 		}
@@ -94,20 +94,20 @@ func TestNewRecordOvertakesALoad(t *testing.T) {
 			w.now++
 		}
 		if before := len(globex.sys.Keys()); !made() || before > n/2 {
-			t.Errorf("correlation %v: made %v, behind %d creates", correlation, made(), before)
+			t.Errorf("correlation %v: created %v, after %d creates", correlation, made(), before)
 		}
 		w.runUntilIdle()
-		w.made(t, n+2)
+		w.wantAgentCreates(t, n+2)
 	}
 }
 
-func TestEditsWithoutEndDoNotStarveALoad(t *testing.T) {
+func TestConstantEditsDoNotStarveBulkLoad(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
-	acme.load(40)
+	acme.createAndList(40)
 	w.runUntilIdle()
 	busy := core.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
 	acme.step(busy)
-	acme.load(5)
+	acme.createAndList(5)
 	for range 200 {
 		w.now++
 		busy.NowMillis = w.now
@@ -119,22 +119,22 @@ func TestEditsWithoutEndDoNotStarveALoad(t *testing.T) {
 	}
 }
 
-// scanned counts the rows that scans show.
-type scanned struct {
+// scanCountingTx counts the rows that scans return.
+type scanCountingTx struct {
 	store.Tx
 	rows int
 }
 
-func (s *scanned) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
+func (s *scanCountingTx) Scan(prefix, from []byte, fn func(key, value []byte) error) error {
 	return s.Tx.Scan(prefix, from, func(key, value []byte) error { s.rows++; return fn(key, value) })
 }
 
 func TestStatusScansNoRecords(t *testing.T) {
 	_, acme, _, _, _ := newSharedTicket(t, nil)
-	acme.load(40)
+	acme.createAndList(40)
 	for range 2 {
 		acme.view(func(tx store.Tx) error {
-			counted := &scanned{Tx: tx}
+			counted := &scanCountingTx{Tx: tx}
 			st, err := core.StatusOf(counted, "desk")
 			if st != (core.SystemStatus{Linked: 1, Reads: 40}) || counted.rows != 0 {
 				t.Errorf("%+v from %d rows", st, counted.rows)
@@ -145,24 +145,24 @@ func TestStatusScansNoRecords(t *testing.T) {
 	}
 }
 
-// checkCounts holds the count of holds that is kept against the holds themselves.
-func (w *world) checkCounts() {
+// checkAlertCounts compares the stored count of alerting holds with the holds themselves.
+func (w *world) checkAlertCounts() {
 	for _, s := range w.sites {
 		want := 0
-		for _, c := range s.causes() {
+		for _, c := range s.holdGroups() {
 			want += c.Holds - c.Quiet - c.Resolved
 		}
 		s.view(func(tx store.Tx) error {
 			n, err := core.CountAlertingHolds(tx)
 			if n != want {
-				return fmt.Errorf("%d holds ask, %d are counted", want, n)
+				return fmt.Errorf("%d holds are alerting, but the count is %d", want, n)
 			}
 			return err
 		})
 	}
 }
 
-func TestHoldsOfAnOlderStoreAreCounted(t *testing.T) {
+func TestAlertCountsAreRebuiltAtStart(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.edit(a, "status", "unheard of")
 	w.runUntilIdle()
@@ -170,5 +170,5 @@ func TestHoldsOfAnOlderStoreAreCounted(t *testing.T) {
 		return tx.Scan([]byte("?"), nil, func(key, _ []byte) error { return tx.Delete(key) })
 	}))
 	acme.restart()
-	w.checkCounts()
+	w.checkAlertCounts()
 }

@@ -8,8 +8,9 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// run lets both agents work for some seconds. Unlike rest, it ends while a read backs off.
-func (w *world) run(seconds int) {
+// runSeconds runs both agents for the given simulated time. Unlike runUntilIdle, it returns while a
+// read is backing off.
+func (w *world) runSeconds(seconds int) {
 	for range seconds {
 		w.now += 1000
 		for _, s := range w.sites {
@@ -21,13 +22,13 @@ func (w *world) run(seconds int) {
 	}
 }
 
-// movedOut returns a world in which acme has noticed that its ticket is in another project.
-func movedOut(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+// newMovedOutWorld returns a world in which acme has noticed that its ticket is in another project.
+func newMovedOutWorld(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, nil)
 	w.must(acme.sys.SetProject(a, "other"))
 	globex.edit(b, "title", "edited meanwhile")
-	w.run(5)
+	w.runSeconds(5)
 	if code := acme.holds()[""].Code; code != "record.not_found" {
 		t.Fatalf("acme holds %q, want record.not_found", code)
 	}
@@ -43,7 +44,7 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, _, a, _ := movedOut(t)
+			w, acme, _, a, _ := newMovedOutWorld(t)
 			w.must(acme.sys.SetProject(a, ""))
 			notice(acme, a)
 			acme.runWithoutPolling(2)
@@ -56,7 +57,7 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 }
 
 func TestRetryOfARecordThatIsStillMissingReopensItsHold(t *testing.T) {
-	_, acme, _, _, _ := movedOut(t)
+	_, acme, _, _, _ := newMovedOutWorld(t)
 	acme.retryHold("")
 	acme.runWithoutPolling(1)
 	if code := acme.holds()[""].Code; code != "record.not_found" {
@@ -74,7 +75,7 @@ func TestRetryOfAFieldHoldResetsTheBackoff(t *testing.T) {
 	}
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallRead}})
 	acme.edit(a, "description", "not readable now")
-	w.run(70)
+	w.runSeconds(70)
 	acme.sys.SetFaults()
 	acme.retryHold("title")
 	acme.runWithoutPolling(2)
@@ -86,7 +87,7 @@ func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
 	for range 60 {
 		acme.edit(a, "title", "again")
 		acme.step(core.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{a}})
-		w.run(1)
+		w.runSeconds(1)
 	}
 	if reads := acme.sys.Counts().Calls[memory.CallRead]; reads > 10 {
 		t.Errorf("%d reads in two minutes, want an exponential backoff", reads)
@@ -97,7 +98,7 @@ func TestAmbiguousUpdatesBackOff(t *testing.T) {
 	gateway := memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 30}
 	w, acme, globex, a, b := newSharedTicket(t, nil, gateway)
 	acme.edit(a, "title", "scanner")
-	w.pass(120)
+	w.runSeconds(120)
 	if calls := globex.sys.Counts().Calls[memory.CallUpdate]; calls < 2 || calls > 10 {
 		t.Errorf("%d updates in two minutes, want 2 to 10", calls)
 	}

@@ -22,8 +22,8 @@ type soloSite struct {
 
 func newSoloSite(t *testing.T) *soloSite {
 	t.Helper()
-	w, acme, _ := keyed(t, 1, nil)
-	l := &soloSite{acme, acme.thing("k1", "old")}
+	w, acme, _ := newKeyedWorld(t, 1, nil)
+	l := &soloSite{acme, acme.createRecord("k1", "old")}
 	w.runUntilIdle()
 	return l
 }
@@ -93,12 +93,12 @@ func (l *soloSite) unsent() (n int) {
 func TestDeletedEntriesAreBatched(t *testing.T) {
 	for kept, kind := range []core.BrakeKind{core.BrakeRestored, core.BrakeDeleteOut} {
 		l := newSoloSite(t)
-		l.limit(core.BrakeDeleteOut, 1)
+		l.setBrakeLimit(core.BrakeDeleteOut, 1)
 		l.addManyComments("jane", l.key, "#")
 		l.readUntilDone()
 		l.deleteComments(kept)
 		l.wantSmallTxRead(kept, manyEntries-2*kept)
-		l.told(kind, false)
+		l.resolveBrake(kind, false)
 		l.wantSmallTxRead(manyEntries-2*kept, 0)
 	}
 }
@@ -137,7 +137,7 @@ func TestEntryLinksAreDroppedInBatches(t *testing.T) {
 	id := l.recordOf(l.key)
 	l.store = smallTxStore{l.store}
 	l.unlink(id, l.key)
-	l.key = l.thing("k1", "old")
+	l.key = l.createRecord("k1", "old")
 	l.link(id, l.key)
 	l.wantSmallTxRead(0, 0)
 }

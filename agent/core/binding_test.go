@@ -11,7 +11,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// tickets is the pact of the tests.
+// tickets returns the pact that most tests use.
 func tickets() *pact.Pact {
 	return &pact.Pact{
 		Name: "ops", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
@@ -28,22 +28,22 @@ func tickets() *pact.Pact {
 	}
 }
 
-// testBinding maps fields one to one, but two local statuses to one. A local
-// status that it does not know is a problem.
+// testBinding maps fields one to one, except that two local statuses map to "open". An unknown
+// local status is a Problem.
 type testBinding struct {
 	sendOnly, receiveOnly []crdt.Field
-	enters                func(map[string]value.Value) bool
+	inScope               func(map[string]value.Value) bool
 	revision              uint32            // 0 means 1
-	links                 bool              // it has parent and blocks
-	statuses              map[string]string // nil means the common ones
+	refs                  bool              // also map the references parent and blocks
+	statuses              map[string]string // nil means defaultStatuses
 }
 
-var statuses = map[string]string{"new": "new", "open": "open", "waiting": "open", "done": "done"}
+var defaultStatuses = map[string]string{"new": "new", "open": "open", "waiting": "open", "done": "done"}
 
 func (testBinding) Pact() crdt.Pact    { return "ops" }
 func (b testBinding) Revision() uint32 { return max(b.revision, 1) }
 func (b testBinding) Fields() []crdt.Field {
-	if b.links {
+	if b.refs {
 		return []crdt.Field{"blocks", "description", "labels", "parent", "status", "stock", "title"}
 	}
 	return []crdt.Field{"description", "labels", "status", "stock", "title"}
@@ -62,14 +62,14 @@ func (testBinding) OnCreate() map[string]value.Value { return nil }
 func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
 	v := local[b.Locals(f)[0]]
 	if f == "labels" {
-		return public(v), nil
+		return withoutPrivate(v), nil
 	}
 	if f != "status" || v.IsNull() {
 		return v, nil
 	}
 	table := b.statuses
 	if table == nil {
-		table = statuses
+		table = defaultStatuses
 	}
 	to, ok := table[v.AsText()]
 	if !ok {
@@ -78,8 +78,8 @@ func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Valu
 	return value.Text(to), nil
 }
 
-// public leaves labels out that stay at home.
-func public(labels value.Value) value.Value {
+// withoutPrivate removes the label "private", which is never shared.
+func withoutPrivate(labels value.Value) value.Value {
 	var out []value.Value
 	for i := range labels.Len() {
 		if labels.At(i).AsText() != "private" {
@@ -91,48 +91,49 @@ func public(labels value.Value) value.Value {
 
 func (b testBinding) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *core.Problem) {
 	if f == "labels" {
-		v = public(v)
+		v = withoutPrivate(v)
 	}
 	return map[string]value.Value{b.Locals(f)[0]: v}, nil
 }
 
 func (b testBinding) InScope(local map[string]value.Value) (bool, *core.Problem) {
-	return b.enters == nil || b.enters(local), nil
+	return b.inScope == nil || b.inScope(local), nil
 }
 
 func (testBinding) Collections() []core.CollectionRule {
-	return []core.CollectionRule{testLog(connectors.Comments), testLog(connectors.Worklogs), testLog(connectors.Attachments)}
+	return []core.CollectionRule{testCollection(connectors.Comments), testCollection(connectors.Worklogs), testCollection(connectors.Attachments)}
 }
 
-// testLog is the rule for a log, which but for attachments has the same name everywhere.
-type testLog connectors.Collection
+// testCollection is the rule for a child collection. Its field in the pact has the same name,
+// except for attachments.
+type testCollection connectors.Collection
 
-func (l testLog) Collection() connectors.Collection { return connectors.Collection(l) }
-func (testLog) Receives() bool                      { return true }
-func (testLog) BytesMax() int64                     { return fileBytesMax }
+func (l testCollection) Collection() connectors.Collection { return connectors.Collection(l) }
+func (testCollection) Receives() bool                      { return true }
+func (testCollection) BytesMax() int64                     { return fileBytesMax }
 
 const fileBytesMax = 12 << 20
 
-func (l testLog) Field() crdt.Field {
+func (l testCollection) Field() crdt.Field {
 	if l.Collection() == connectors.Attachments {
 		return "uploads"
 	}
 	return crdt.Field(string(l.Collection()))
 }
 
-// Sends cannot decide about a comment that asks "?".
-func (testLog) Sends(c connectors.Entry) (bool, *core.Problem) {
+// Sends returns a Problem for a comment whose body is "?".
+func (testCollection) Sends(c connectors.Entry) (bool, *core.Problem) {
 	if c.Body == "?" {
 		return false, &core.Problem{Code: "value.expression", Message: "send: the expression failed on this value"}
 	}
 	return !c.Internal, nil
 }
 
-func (testLog) Body(author string, site crdt.Site, _ time.Time, body string) string {
+func (testCollection) Body(author string, site crdt.Site, _ time.Time, body string) string {
 	return author + " (" + string(site) + "):\n" + body
 }
 
-func (testLog) Text(body string, _ connectors.TextFormat) string { return body }
+func (testCollection) Text(body string, _ connectors.TextFormat) string { return body }
 
 func (testBinding) IsRestricted(rec *connectors.Record) bool { return rec.Restricted }
 

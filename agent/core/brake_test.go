@@ -12,8 +12,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// many is a calm world whose sites share n more tickets, and acme's deletes travel.
-func many(t *testing.T, n int, change func(*connectors.Capabilities)) (w *world, acme, globex *site, keys []connectors.Key) {
+// newManyTickets is newSharedTicket with n more shared tickets. The pact allows acme to delete.
+func newManyTickets(t *testing.T, n int, change func(*connectors.Capabilities)) (w *world, acme, globex *site, keys []connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, _ := newSharedTicket(t, change)
 	for _, s := range w.sites {
@@ -36,16 +36,16 @@ func many(t *testing.T, n int, change func(*connectors.Capabilities)) (w *world,
 	return w, acme, globex, keys
 }
 
-// limit sets a brake of a site.
-func (s *site) limit(kind core.BrakeKind, n int) {
+// setBrakeLimit sets the hourly limit of one brake, and resets the others to their defaults.
+func (s *site) setBrakeLimit(kind core.BrakeKind, n int) {
 	sys := s.cfg.Systems["desk"]
 	sys.Brakes = map[core.BrakeKind]int{kind: n}
 	s.cfg.Systems["desk"] = sys
 }
 
-// braked returns how a site's brake stands; zero if it is neither engaged nor holds
-// anything.
-func (s *site) braked(kind core.BrakeKind) (found core.Brake) {
+// brakeStatus returns the status of a brake. It is zero if the brake is not engaged and has no
+// holds.
+func (s *site) brakeStatus(kind core.BrakeKind) (found core.Brake) {
 	s.view(func(tx store.Tx) error {
 		all, err := core.Brakes(tx, []string{"desk"})
 		for _, b := range all {
@@ -58,27 +58,27 @@ func (s *site) braked(kind core.BrakeKind) (found core.Brake) {
 	return found
 }
 
-// told says a word on all that a brake holds.
-func (s *site) told(kind core.BrakeKind, discard bool) (done int) {
+// resolveBrake releases or discards all holds of a brake, and returns their number.
+func (s *site) resolveBrake(kind core.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
 	e := core.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
 	for range 100 {
 		for _, effect := range s.stepEffects(e) {
-			if answer, ok := effect.(core.ResolveBrakeResult); ok {
-				done += answer.Done
-				e.After = answer.Next
+			if result, ok := effect.(core.ResolveBrakeResult); ok {
+				done += result.Done
+				e.After = result.Next
 			}
 		}
 		if e.After == nil {
 			return done
 		}
 	}
-	s.w.fatalf("a brake's word does not end")
+	s.w.fatalf("resolving the brake does not finish")
 	return 0
 }
 
-// twins returns the local keys of what another site calls keys.
-func (s *site) twins(of *site, keys []connectors.Key) (out []connectors.Key) {
+// counterparts returns this site's keys for the records that have the given keys at another site.
+func (s *site) counterparts(of *site, keys []connectors.Key) (out []connectors.Key) {
 	for _, key := range keys {
 		var id crdt.RecordID
 		of.view(func(tx store.Tx) (err error) { id, _, err = shadow.ByKey(tx, "desk", key); return err })
@@ -93,8 +93,8 @@ func (s *site) twins(of *site, keys []connectors.Key) (out []connectors.Key) {
 	return out
 }
 
-// deletedIn counts the pact's deleted records that a site knows.
-func (s *site) deletedIn(keys []connectors.Key) (n int) {
+// countDeleted counts the given records that are deleted in the pact.
+func (s *site) countDeleted(keys []connectors.Key) (n int) {
 	for _, key := range keys {
 		if l, err := crdt.DecodeLifecycle(s.register(key, crdt.FieldLifecycle).Op.Value); err == nil && l.Deleted {
 			n++
@@ -103,44 +103,43 @@ func (s *site) deletedIn(keys []connectors.Key) (n int) {
 	return n
 }
 
-// Mass deletion: at most the limit travels, and everything else goes on, over a
-// restart.
+// The brake stops deletes beyond its limit, survives a restart, and blocks nothing else.
 func TestBrakeStopsMassDeletion(t *testing.T) {
 	for _, discard := range []bool{false, true} {
 		t.Run(fmt.Sprint("discard ", discard), func(t *testing.T) {
-			w, acme, globex, keys := many(t, 30, nil)
+			w, acme, globex, keys := newManyTickets(t, 30, nil)
 			for _, key := range keys[1:30] {
 				w.must(acme.sys.Delete(key))
 			}
 			w.runUntilIdle()
 			acme.restart()
-			w.now += 3 * 3_600_000 // it does not let go by itself
+			w.now += 3 * 3_600_000 // the brake does not reset by itself
 			w.must(acme.sys.Delete(keys[30]))
 			w.runUntilIdle()
-			if n := acme.deletedIn(keys); n != 10 {
-				t.Fatalf("%d deletes travelled", n)
+			if n := acme.countDeleted(keys); n != 10 {
+				t.Fatalf("%d deletes were synced", n)
 			}
-			if b := acme.braked(core.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
+			if b := acme.brakeStatus(core.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
 				t.Fatalf("brake %+v", b)
 			}
 			acme.edit(keys[0], "title", "alive")
 			w.runUntilIdle()
 			globex.wantField(globex.sys.Keys()[0], "title", "alive")
-			if n := acme.told(core.BrakeDeleteOut, discard); n != 20 {
-				t.Errorf("a word on %d", n)
+			if n := acme.resolveBrake(core.BrakeDeleteOut, discard); n != 20 {
+				t.Errorf("resolved %d holds, want 20", n)
 			}
 			w.runUntilIdle()
 			want := 30
 			if discard {
 				want = 10
 			}
-			if n := acme.deletedIn(keys); n != want {
-				t.Errorf("%d deletes travelled, want %d", n, want)
+			if n := acme.countDeleted(keys); n != want {
+				t.Errorf("%d deletes were synced, want %d", n, want)
 			}
-			if b := acme.braked(core.BrakeDeleteOut); b != (core.Brake{}) {
-				t.Errorf("brake %+v after the word", b)
+			if b := acme.brakeStatus(core.BrakeDeleteOut); b != (core.Brake{}) {
+				t.Errorf("brake %+v after resolving the brake", b)
 			}
-			globex.edit(globex.sys.Keys()[30], "title", "goes on") // a detached one is not made again
+			globex.edit(globex.sys.Keys()[30], "title", "goes on") // a detached record is not created again
 			w.runUntilIdle()
 			if n := len(acme.sys.Keys()); n != 1 {
 				t.Errorf("acme has %d tickets", n)
@@ -158,7 +157,7 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 				if kind == core.BrakeCreateOut {
 					at = acme
 				}
-				at.limit(kind, 4) // with the one that is there
+				at.setBrakeLimit(kind, 4) // including the existing ticket
 				for i := range 9 {
 					acme.sys.Create("jane", fields("title", fmt.Sprint("new ", i)), time.Time{})
 				}
@@ -167,18 +166,18 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 				at.restart()
 				w.runUntilIdle()
 				globex.wantField(b, "title", "alive")
-				if n := len(globex.sys.Keys()); n != 4 || at.braked(kind).Waiting != 6 {
-					t.Fatalf("globex has %d tickets, brake %+v", n, at.braked(kind))
+				if n := len(globex.sys.Keys()); n != 4 || at.brakeStatus(kind).Waiting != 6 {
+					t.Fatalf("globex has %d tickets, brake %+v", n, at.brakeStatus(kind))
 				}
-				at.told(kind, discard)
+				at.resolveBrake(kind, discard)
 				w.now += 3 * 3_600_000
 				w.runUntilIdle()
 				want := 10
 				if discard {
 					want = 4
 				}
-				if n := len(globex.sys.Keys()); n != want || at.braked(kind).Waiting != 0 {
-					t.Errorf("globex has %d tickets after the word, brake %+v", n, at.braked(kind))
+				if n := len(globex.sys.Keys()); n != want || at.brakeStatus(kind).Waiting != 0 {
+					t.Errorf("globex has %d tickets after resolving the brake, brake %+v", n, at.brakeStatus(kind))
 				}
 			})
 		}
@@ -189,13 +188,13 @@ func TestBrakeStopsMassChange(t *testing.T) {
 	for _, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
-				w, acme, globex, keys := many(t, 8, nil)
+				w, acme, globex, keys := newManyTickets(t, 8, nil)
 				at := globex
 				if kind == core.BrakeChangeOut {
 					at = acme
 				}
-				at.limit(kind, 3)
-				theirs := globex.twins(acme, keys)
+				at.setBrakeLimit(kind, 3)
+				theirs := globex.counterparts(acme, keys)
 				for i, key := range keys {
 					acme.edit(key, "status", "done")
 					if i == 5 {
@@ -215,25 +214,25 @@ func TestBrakeStopsMassChange(t *testing.T) {
 					}
 					return n
 				}
-				if n := arrived(); n != 3 || at.braked(kind).Waiting != 6 || len(globex.sys.Keys()) != 10 {
-					t.Fatalf("%d changes arrived, brake %+v", n, at.braked(kind))
+				if n := arrived(); n != 3 || at.brakeStatus(kind).Waiting != 6 || len(globex.sys.Keys()) != 10 {
+					t.Fatalf("%d changes arrived, brake %+v", n, at.brakeStatus(kind))
 				}
-				if kind == core.BrakeChangeOut { // inbound is of another kind
+				if kind == core.BrakeChangeOut { // incoming changes have their own brake
 					acme.wantField(keys[8], "description", "the other way")
 				}
-				at.told(kind, discard)
+				at.resolveBrake(kind, discard)
 				w.runUntilIdle()
 				want := 9
 				if discard {
 					want = 3
 				}
-				if n := arrived(); n != want || at.braked(kind).Waiting != 0 {
-					t.Errorf("%d changes arrived after the word, brake %+v", n, at.braked(kind))
+				if n := arrived(); n != want || at.brakeStatus(kind).Waiting != 0 {
+					t.Errorf("%d changes arrived after resolving the brake, brake %+v", n, at.brakeStatus(kind))
 				}
-				for i, key := range keys { // the partner's values are back, or the changes crossed
-					twin, _ := globex.sys.Get(theirs[i])
-					if rec, _ := acme.sys.Get(key); kind == core.BrakeChangeOut && !rec.Fields["status"].Equal(twin.Fields["status"]) {
-						t.Errorf("acme's ticket %d shows %s", i, rec.Fields["status"])
+				for i, key := range keys { // both sites agree, after a discard or a release
+					counterpart, _ := globex.sys.Get(theirs[i])
+					if rec, _ := acme.sys.Get(key); kind == core.BrakeChangeOut && !rec.Fields["status"].Equal(counterpart.Fields["status"]) {
+						t.Errorf("acme's ticket %d has status %s", i, rec.Fields["status"])
 					}
 				}
 			})
@@ -241,15 +240,15 @@ func TestBrakeStopsMassChange(t *testing.T) {
 	}
 }
 
-// A system that was restored from a backup: nothing older than what is known
-// travels, nothing that is missing is deleted, and a person decides.
+// After a system is restored from a backup, its older values are not sent and its missing records
+// are not deleted elsewhere. An operator decides.
 func TestRestoredSystemIsHeld(t *testing.T) {
 	for _, history := range []bool{true, false} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprintf("history %v, discard %v", history, discard), func(t *testing.T) {
-				w, acme, globex, keys := many(t, 4, func(c *connectors.Capabilities) { c.History = history })
+				w, acme, globex, keys := newManyTickets(t, 4, func(c *connectors.Capabilities) { c.History = history })
 				backup := acme.sys.Snapshot()
-				theirs := globex.twins(acme, keys)
+				theirs := globex.counterparts(acme, keys)
 				w.now += 60_000
 				for i, key := range keys[:3] {
 					acme.edit(key, "title", fmt.Sprint("newer ", i))
@@ -265,7 +264,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					t.Errorf("holds %+v", acme.holds())
 				}
 				globex.edit(theirs[0], "title", "newest")
-				again := acme.sys.Create("jane", fields("title", "another"), time.Time{}) // under the lost one's key
+				again := acme.sys.Create("jane", fields("title", "another"), time.Time{}) // reuses the key of the lost ticket
 				w.now += 600_000
 				w.runUntilIdle()
 				for i := range 3 {
@@ -275,14 +274,14 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					}
 					globex.wantField(theirs[i], "title", want)
 				}
-				if len(globex.sys.Keys()) != 6 || acme.deletedIn(append(keys, lost)) != 0 || again != lost {
+				if len(globex.sys.Keys()) != 6 || acme.countDeleted(append(keys, lost)) != 0 || again != lost {
 					t.Errorf("globex has %d tickets", len(globex.sys.Keys()))
 				}
 				globex.wantField(globex.sys.Keys()[5], "title", "made since")
-				if b := acme.braked(core.BrakeRestored); b.Waiting != 3 {
+				if b := acme.brakeStatus(core.BrakeRestored); b.Waiting != 3 {
 					t.Fatalf("brake %+v, holds %+v", b, acme.holds())
 				}
-				acme.told(core.BrakeRestored, discard)
+				acme.resolveBrake(core.BrakeRestored, discard)
 				w.runUntilIdle()
 				for i := range 3 {
 					want := "newest"
@@ -290,48 +289,47 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 						want = fmt.Sprint("newer ", i)
 					}
 					if !discard {
-						want = []string{"newest", "more 0", "more 1"}[i] // of ticket 0, a conflict
+						want = []string{"newest", "more 0", "more 1"}[i] // ticket 0 has a conflict
 					}
 					globex.wantField(theirs[i], "title", want)
 					acme.wantField(keys[i], "title", want)
 				}
-				if b := acme.braked(core.BrakeRestored); b != (core.Brake{}) {
-					t.Errorf("brake %+v after the word", b)
+				if b := acme.brakeStatus(core.BrakeRestored); b != (core.Brake{}) {
+					t.Errorf("brake %+v after resolving the brake", b)
 				}
 			})
 		}
 	}
 }
 
-// ackAll says of every hold that it is known.
+// ackAll acknowledges every hold.
 func (s *site) ackAll() {
 	var all []core.Hold
 	s.view(func(tx store.Tx) (err error) { all, err = core.Holds(tx, ""); return err })
 	for _, h := range all {
-		s.ask(core.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+		s.runCommand(core.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
 }
 
-// To know of a hold decides nothing: it still waits for a word on its brake, and what
-// was discarded stays so.
-func TestAckIsNoWordOnABrake(t *testing.T) {
+// Acknowledging a brake's hold neither releases it nor undoes a discard.
+func TestAckDoesNotResolveBrake(t *testing.T) {
 	for _, discard := range []bool{false, true} {
-		w, acme, globex, _ := many(t, 1, nil)
-		acme.limit(core.BrakeCreateOut, 1)
+		w, acme, globex, _ := newManyTickets(t, 1, nil)
+		acme.setBrakeLimit(core.BrakeCreateOut, 1)
 		for i := range 5 {
 			acme.sys.Create("jane", fields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 		acme.ackAll()
-		if b := acme.braked(core.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
-			t.Errorf("known: %+v", b)
+		if b := acme.brakeStatus(core.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
+			t.Errorf("after the ack: %+v", b)
 		}
-		if done := acme.told(core.BrakeCreateOut, discard); done != 5 {
-			t.Fatalf("discard %v: of %d", discard, done)
+		if done := acme.resolveBrake(core.BrakeCreateOut, discard); done != 5 {
+			t.Fatalf("discard %v: resolved %d holds, want 5", discard, done)
 		}
 		w.runUntilIdle()
 		acme.ackAll()
-		acme.told(core.BrakeCreateOut, false)
+		acme.resolveBrake(core.BrakeCreateOut, false)
 		w.runUntilIdle()
 		if got, want := len(globex.sys.Keys()), map[bool]int{false: 7, true: 2}[discard]; got != want {
 			t.Errorf("discard %v: globex has %d tickets, want %d", discard, got, want)
@@ -339,10 +337,10 @@ func TestAckIsNoWordOnABrake(t *testing.T) {
 	}
 }
 
-// What a brake stops while a word on its plan is carried out was in no plan, and stays held.
-func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
-	w, acme, globex, _ := many(t, 1, nil)
-	acme.limit(core.BrakeCreateOut, 1)
+// Holds that a brake opens after the operator reviewed its contents are not released.
+func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
+	w, acme, globex, _ := newManyTickets(t, 1, nil)
+	acme.setBrakeLimit(core.BrakeCreateOut, 1)
 	script := func(n int) {
 		for range n {
 			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
@@ -359,7 +357,7 @@ func TestWordOnAPlanLeavesWhatCameSince(t *testing.T) {
 	script(4)
 	acme.step(core.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
 	w.runUntilIdle()
-	if b, got := acme.braked(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
-		t.Errorf("%d planned, %d wait, globex has %d", plan.Count, b.Waiting, got)
+	if b, got := acme.brakeStatus(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
+		t.Errorf("%d reviewed, %d held, globex has %d", plan.Count, b.Waiting, got)
 	}
 }

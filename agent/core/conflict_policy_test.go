@@ -244,7 +244,7 @@ func TestConflictOfEqualValuesCloses(t *testing.T) {
 			t.Fatal("both are to say it")
 		}
 		w.runUntilIdle()
-		if !w.hub.lost["the same"] {
+		if !w.hub.lostValues["the same"] {
 			t.Fatal("there was no conflict record")
 		}
 		for _, s := range w.sites {

@@ -18,30 +18,30 @@ func (s *site) conflicts(all bool) (out []core.Conflict) {
 	return out
 }
 
-// restore puts a lost value back, as a person at this site asks.
+// restore restores the losing value of a conflict, as an operator at this site would.
 func (s *site) restore(c *core.Conflict) core.CommandResult {
 	s.w.t.Helper()
-	return s.restored(core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
+	return s.runRestoreCommand(core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
 }
 
-func (s *site) restored(e core.RestoreCommand) (answer core.CommandResult) {
+func (s *site) runRestoreCommand(e core.RestoreCommand) (result core.CommandResult) {
 	s.w.t.Helper()
 	e.NowMillis = s.clock()
-	answers := 0
+	results := 0
 	for _, effect := range s.stepEffects(e) {
 		if a, ok := effect.(core.CommandResult); ok {
-			answer = a
-			answers++
+			result = a
+			results++
 		}
 	}
-	if answers != 1 {
-		s.w.fatalf("%d answers to %+v", answers, e)
+	if results != 1 {
+		s.w.fatalf("%d results for %+v", results, e)
 	}
-	return answer
+	return result
 }
 
-// restoreSome lets somebody somewhere put one lost value back.
-func (w *world) restoreSome() {
+// restoreAtRandom restores the losing value of a random conflict at a random site.
+func (w *world) restoreAtRandom() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
 	open := s.conflicts(false)
 	if len(open) == 0 {
@@ -61,8 +61,8 @@ func (w *world) restoreSome() {
 	}
 }
 
-// clash makes two edits of one title of which acme's loses.
-func clash(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+// newConflict makes concurrent edits of the title at both sites. acme's edit loses.
+func newConflict(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
@@ -73,7 +73,7 @@ func clash(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 }
 
 func TestConflictIsListedOnBothSides(t *testing.T) {
-	w, acme, globex, _, _ := clash(t)
+	w, acme, globex, _, _ := newConflict(t)
 	for _, s := range w.sites {
 		all := s.conflicts(false)
 		if len(all) != 1 {
@@ -91,10 +91,10 @@ func TestConflictIsListedOnBothSides(t *testing.T) {
 	}
 }
 
-// Either side may put the value back; it is one op, and the record closes.
+// Either side can restore the losing value. That takes one op and closes the conflict.
 func TestRestoreOnEitherSide(t *testing.T) {
 	for i := range 2 {
-		w, acme, globex, a, b := clash(t)
+		w, acme, globex, a, b := newConflict(t)
 		s := w.sites[i]
 		c := s.conflicts(false)[0]
 		first := s.restore(&c)
@@ -102,26 +102,26 @@ func TestRestoreOnEitherSide(t *testing.T) {
 			t.Fatalf("%s: %+v", s.name, first)
 		}
 		if now := s.conflicts(false); len(now) != 1 || !now[0].Restoring {
-			t.Errorf("%s: on its way: %+v", s.name, now)
+			t.Errorf("%s: pending: %+v", s.name, now)
 		}
 		if again := s.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
-			t.Errorf("%s: on its way, again: %+v", s.name, again)
+			t.Errorf("%s: pending, repeated: %+v", s.name, again)
 		}
 		w.runUntilIdle()
 		acme.wantField(a, "title", "mine")
 		globex.wantField(b, "title", "mine")
 		for _, other := range w.sites {
 			if open := other.conflicts(false); len(open) != 0 {
-				t.Errorf("%s: %d are open", other.name, len(open))
+				t.Errorf("%s: %d conflicts are open", other.name, len(open))
 			}
 			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.ConflictResolved || all[0].Resolver.ID != first.Op {
 				t.Errorf("%s: %+v", other.name, all)
 			}
 			if again := other.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
-				t.Errorf("%s, done before: %+v", other.name, again)
+				t.Errorf("%s, repeated: %+v", other.name, again)
 			}
 			if n := len(other.pending()); n != 0 {
-				t.Errorf("%s: %d ops wait", other.name, n)
+				t.Errorf("%s: %d ops are pending", other.name, n)
 			}
 		}
 		acme.edit(a, "title", "later")
@@ -133,12 +133,12 @@ func TestRestoreOnEitherSide(t *testing.T) {
 	}
 }
 
-// An edit that the restoring person had not seen is a conflict as any other.
+// An edit that is concurrent with a restore causes an ordinary conflict.
 func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
-	w, acme, globex, a, b := clash(t)
+	w, acme, globex, a, b := newConflict(t)
 	c := acme.conflicts(false)[0]
-	if answer := acme.restore(&c); answer.Refusal.Code != "" {
-		t.Fatal(answer)
+	if result := acme.restore(&c); result.Refusal.Code != "" {
+		t.Fatal(result)
 	}
 	globex.edit(b, "title", "at once")
 	w.runUntilIdle()
@@ -150,12 +150,12 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 	v, err := crdt.OpenPlain(open[0].Loser.Value)
 	w.must(err)
 	if !v.Equal(value.Text("mine")) {
-		t.Errorf("the record keeps %v", v)
+		t.Errorf("the losing value is %v, want mine", v)
 	}
 }
 
 func TestRestoreIsRefused(t *testing.T) {
-	for code, spoil := range map[string]func(*site, connectors.Key, *core.RestoreCommand){
+	for code, invalidate := range map[string]func(*site, connectors.Key, *core.RestoreCommand){
 		"conflict.unknown": func(_ *site, _ connectors.Key, e *core.RestoreCommand) { e.Op.Seq += 1000 },
 		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *core.RestoreCommand) {
 			p := tickets()
@@ -173,17 +173,17 @@ func TestRestoreIsRefused(t *testing.T) {
 		},
 	} {
 		t.Run(code, func(t *testing.T) {
-			w, acme, _, a, _ := clash(t)
+			w, acme, _, a, _ := newConflict(t)
 			c := acme.conflicts(false)[0]
 			e := core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
-			spoil(acme, a, &e)
+			invalidate(acme, a, &e)
 			before := len(acme.pending())
-			answer := acme.restored(e)
-			if answer.Refusal.Code != code || answer.Refusal.Message == "" || answer.Refusal.Temporary != (code == "conflict.busy") {
-				t.Errorf("%+v", answer)
+			result := acme.runRestoreCommand(e)
+			if result.Refusal.Code != code || result.Refusal.Message == "" || result.Refusal.Temporary != (code == "conflict.busy") {
+				t.Errorf("%+v", result)
 			}
 			if after := len(acme.pending()); after != before {
-				t.Errorf("a refusal said %d ops", after-before)
+				t.Errorf("the refused command emitted %d ops", after-before)
 			}
 			acme.cfg.Pacts["ops"] = tickets()
 			w.runUntilIdle()
@@ -191,17 +191,16 @@ func TestRestoreIsRefused(t *testing.T) {
 	}
 }
 
-// A foreign pact, or one without a system here, is refused like an unknown op.
-func TestRestoreInNoPact(t *testing.T) {
-	_, acme, _, _, _ := clash(t)
+// A restore in a pact that the agent does not serve is refused like one of an unknown op.
+func TestRestoreInUnknownPactIsRefused(t *testing.T) {
+	_, acme, _, _, _ := newConflict(t)
 	c := acme.conflicts(false)[0]
-	if a := acme.restored(core.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
+	if a := acme.runRestoreCommand(core.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
 		t.Errorf("%+v", a)
 	}
 }
 
-// Somebody enters again what had lost: there is nothing left to decide, and the
-// conflict closes without anybody's looking.
+// If a user enters the losing value again, the conflict closes without an operator.
 func TestConflictClosesWhenTheLostValueIsEnteredAgain(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")

@@ -9,14 +9,14 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// answered gives the agent the hub's answer to one op.
-func (s *site) answered(r core.OpResult) {
+// deliverAck gives the agent the hub's result for one op.
+func (s *site) deliverAck(r core.OpResult) {
 	s.step(core.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch, Results: []core.OpResult{r}})
 }
 
-func TestOpOnARefusedOneMovesToItsBase(t *testing.T) {
+func TestOpOnRefusedOpIsRebased(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	stood := acme.register(a, "title").Op.ID()
+	base := acme.register(a, "title").Op.ID()
 	w.clockAhead, w.hub.drift = 60_000, 5000
 	for _, title := range []string{"one", "two"} {
 		acme.edit(a, "title", title)
@@ -24,12 +24,12 @@ func TestOpOnARefusedOneMovesToItsBase(t *testing.T) {
 	}
 	w.runUntilIdle()
 	globex.wantField(b, "title", "two")
-	if pred := acme.register(a, "title").Op.Base.Pred; pred != stood {
-		t.Errorf("it was made on %s, want %s", pred, stood)
+	if pred := acme.register(a, "title").Op.Base.Pred; pred != base {
+		t.Errorf("the base is %s, want %s", pred, base)
 	}
 }
 
-func TestEditInDoubtNamesNoPred(t *testing.T) {
+func TestEditDuringAmbiguousWriteHasNoPred(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 	acme.edit(a, "title", "theirs")
 	acme.readAndPublish(a)
@@ -38,23 +38,23 @@ func TestEditInDoubtNamesNoPred(t *testing.T) {
 	globex.restart()
 	globex.w.runUntilIdle()
 	if op := globex.register(b, "title").Op; op.Author.Site != "globex" || !op.Base.Pred.IsZero() {
-		t.Errorf("%s stands, made on %s", op.ID(), op.Base.Pred)
+		t.Errorf("current op is %s with base %s, want an op of globex without a base", op.ID(), op.Base.Pred)
 	}
 }
 
-func TestGapIsSentAgain(t *testing.T) {
+func TestGapRewindsOutbox(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "scanner", "description", "burns")
 	acme.observe(a)
-	second := acme.pending()[1] // the first is lost on its way
+	second := acme.pending()[1] // the first op is lost in transit
 	acme.sent = second.Position + 1
-	acme.answered(w.hub.publish(second, w.now))
+	acme.deliverAck(w.hub.publish(second, w.now))
 	w.runUntilIdle()
 	globex.wantField(b, "description", "burns")
 	globex.wantField(b, "title", "scanner")
 }
 
-func TestReleasedEditIsSaidAgain(t *testing.T) {
+func TestReleasedEditIsEmittedAgain(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "refused once")
 	acme.observe(a)
@@ -67,11 +67,11 @@ func TestReleasedEditIsSaidAgain(t *testing.T) {
 	globex.wantField(b, "title", "refused once")
 }
 
-// What waits in the outbox counts as said: going back to what the hub has is an edit.
-func TestOwnPendingOpCounts(t *testing.T) {
+// An op in the outbox counts as current, so changing a field back to the hub's value is an edit.
+func TestRevertOfPendingOpIsAnEdit(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme := w.sites[0]
-	a := acme.thing("", "printer")
+	a := acme.createRecord("", "printer")
 	acme.observe(a)
 	for acme.publish() || acme.feed() {
 		continue

@@ -52,9 +52,9 @@ func (s *site) addManyComments(who string, key connectors.Key, text string) {
 func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 	for _, change := range []string{"moved", "remade", "released", "discarded"} {
 		t.Run(change, func(t *testing.T) {
-			w, acme, _ := keyed(t, 1, nil)
+			w, acme, _ := newKeyedWorld(t, 1, nil)
 			w.sites = w.sites[:1]
-			a := acme.thing("k1", "old")
+			a := acme.createRecord("k1", "old")
 			w.runUntilIdle()
 			backup := acme.sys.Snapshot()
 			acme.addManyComments("jane", a, "#")
@@ -68,13 +68,13 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 				w.must(err)
 			case "remade":
 				w.must(acme.sys.Delete(a))
-				a = acme.thing("k1", "old")
+				a = acme.createRecord("k1", "old")
 				acme.addManyComments("jane", a, "#")
 			default:
 				acme.sys.Restore(backup)
 				acme.observe(a)
 				acme.addManyComments("jane", a, "#")
-				acme.told(core.BrakeRestored, change == "discarded")
+				acme.resolveBrake(core.BrakeRestored, change == "discarded")
 			}
 			w.runUntilIdle()
 			if emitted := w.hub.head - before; emitted > 10 {

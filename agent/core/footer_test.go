@@ -12,56 +12,56 @@ import (
 
 const footer = "\n-- sent by mail"
 
-// signing is a connector of a system that signs every comment and keeps no key with it.
-type signing struct{ memory.Client }
+// footerClient is a system that adds a footer to every comment and drops its correlation key.
+type footerClient struct{ memory.Client }
 
-func (c signing) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (c footerClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if w.Kind == connectors.WriteAddEntry || w.Kind == connectors.WriteUpdateEntry {
 		w.Entry.Body, w.Correlation = w.Entry.Body+footer, ""
 	}
 	return c.Client.WriteOne(ctx, w)
 }
 
-func TestASignedCommentInDoubtIsThereOnce(t *testing.T) {
+func TestAmbiguousCommentWithFooterIsAddedOnce(t *testing.T) {
 	for _, fault := range []memory.Fault{{Kind: memory.FailAfter}, {Kind: memory.FailBefore, Class: connectors.ClassAmbiguous}} {
 		t.Run(fmt.Sprint(fault.Kind), func(t *testing.T) {
 			_, acme, globex, a, b := newSharedTicket(t, nil)
-			globex.conn = signing{globex.conn}
+			globex.conn = footerClient{globex.conn}
 			acme.comment(a, "yes", false)
 			fault.Calls, fault.Times = []memory.Call{memory.CallAppend}, 1
 			globex.sys.SetFaults(fault)
 			acme.comment(a, "yes", false)
-			acme.says(a, comments, "yes", "yes")
-			globex.says(b, comments, "yes"+footer, "yes"+footer)
+			acme.wantEntries(a, comments, "yes", "yes")
+			globex.wantEntries(b, comments, "yes"+footer, "yes"+footer)
 		})
 	}
 }
 
-func TestSignedCommentsOutliveTheStore(t *testing.T) {
+func TestCommentsWithFooterSurviveStoreLoss(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	globex.conn = signing{globex.conn}
+	globex.conn = footerClient{globex.conn}
 	for _, body := range []string{"no", "no way", "no"} {
 		acme.comment(a, body, false)
 	}
-	globex.recovered()
+	globex.loseStore()
 	w.runUntilIdle()
-	acme.says(a, comments, "no", "no way", "no")
-	globex.says(b, comments, "no"+footer, "no way"+footer, "no"+footer)
+	acme.wantEntries(a, comments, "no", "no way", "no")
+	globex.wantEntries(b, comments, "no"+footer, "no way"+footer, "no"+footer)
 }
 
-func TestALaterCommentIsNoCopyOfOneThatWasTakenBack(t *testing.T) {
+func TestLaterCommentIsNotMatchedToDeletedOne(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.deleteEntry(a, comments, acme.comment(a, "ok", false))
 	w.now += time.Hour.Milliseconds()
 	acme.edit(a, "title", "x")
 	w.runUntilIdle()
-	globex.says(b, comments)
-	globex.recovered()
+	globex.wantEntries(b, comments)
+	globex.loseStore()
 	w.runUntilIdle()
 	w.now += 7 * 24 * time.Hour.Milliseconds()
 	_, err := globex.sys.AddComment("sync", b, "> jane (acme): ok\nthe cable is broken", false, time.Time{})
 	w.must(err)
 	w.runUntilIdle()
-	globex.says(b, comments, "> jane (acme): ok\nthe cable is broken")
-	acme.says(a, comments, "> jane (acme): ok\nthe cable is broken")
+	globex.wantEntries(b, comments, "> jane (acme): ok\nthe cable is broken")
+	acme.wantEntries(a, comments, "> jane (acme): ok\nthe cable is broken")
 }

@@ -40,7 +40,7 @@ func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
 	for acme.feed() || acme.work() {
 		continue
 	}
-	acme.answered(result)
+	acme.deliverAck(result)
 	for acme.work() {
 		continue
 	}

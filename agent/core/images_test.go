@@ -21,14 +21,14 @@ func eachImageFormat(t *testing.T, test func(w *world, acme, globex *site, forma
 	const rules = "title: title, description: description, comments: comments, files: attachments"
 	for _, format := range []connectors.TextFormat{connectors.FormatMarkdown, connectors.FormatHTML, connectors.FormatADF} {
 		t.Run(string(format), func(t *testing.T) {
-			w, acme, globex := spoken(t, 1, memory.All(),
+			w, acme, globex := newYAMLWorld(t, 1, memory.All(),
 				"description: {type: richtext}, comments: {type: log<comment>}, files: {type: log<attachment>}", rules, rules)
 			globex.sys = memory.New(memory.Config{
 				Name: "globex", Format: format, AttachmentURL: filesURL, Now: func() time.Time { return time.UnixMilli(w.now).UTC() },
 			})
 			globex.conn = globex.sys.Connector()
 			globex.cfg.Systems["desk"] = core.System{Capabilities: globex.sys.Capabilities()}
-			globex.declare(rules, connectors.FieldSchema{Name: "description", Kind: connectors.FieldRichText, Format: format})
+			globex.loadBinding(rules, connectors.FieldSchema{Name: "description", Kind: connectors.FieldRichText, Format: format})
 			test(w, acme, globex, markup.Format(format))
 			if holds := len(acme.holds()) + len(globex.holds()); holds > 0 || len(w.losers()) > 0 {
 				w.fatalf("holds: %+v, %+v; conflicts: %q", acme.holds(), globex.holds(), w.losers())
@@ -120,7 +120,7 @@ func TestKnownFileIsWrittenBeforeTheCommentThatShowsIt(t *testing.T) {
 func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 	eachImageFormat(t, func(w *world, acme, globex *site, format markup.Format) {
 		a, b := w.share()
-		w.contents.away = true
+		w.transfers.offline = true
 		_, err := acme.sys.AddComment("jane", a, imageText, false, time.Time{})
 		w.must(err)
 		w.sites = w.sites[:1]
@@ -131,7 +131,7 @@ func TestCommentDoesNotWaitForAMissingFile(t *testing.T) {
 			w.fatalf("globex has %+v, want only the comment", rec.Children)
 		}
 
-		w.contents.away = false
+		w.transfers.offline = false
 		w.now += 600_000
 		w.runUntilIdle()
 		rec, _ := globex.sys.Get(b)

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// journal returns what this site remembers of one field of a record, as words.
+// journal returns the journal lines of one field as text.
 func (s *site) journal(key connectors.Key, f crdt.Field) (out []string) {
 	record := s.register(key, crdt.FieldLifecycle).Op.Key.Record
 	s.view(func(tx store.Tx) error {
@@ -26,32 +26,32 @@ func (s *site) journal(key connectors.Key, f crdt.Field) (out []string) {
 	return out
 }
 
-func TestJournalTellsTheRoadOfAnEdit(t *testing.T) {
+func TestJournalRecordsEachStageOfAnEdit(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	before, there := len(acme.journal(a, "title")), len(globex.journal(b, "title"))
 	acme.edit(a, "title", "new")
 	w.runUntilIdle()
 	if got, want := acme.journal(a, "title")[before:], []string{"edited desk", "accepted "}; !slices.Equal(got, want) {
-		t.Errorf("the site of the edit remembers %q, want %q", got, want)
+		t.Errorf("acme's journal has %q, want %q", got, want)
 	}
 	want := []string{"received ", "writing desk", "shown desk"}
 	if got := globex.journal(b, "title")[there:]; !slices.Equal(got, want) {
-		t.Errorf("the other one remembers %q, want %q", got, want)
+		t.Errorf("globex's journal has %q, want %q", got, want)
 	}
 	for _, s := range []*site{acme, globex} {
 		s.step(core.Woken{NowMillis: s.clock() + 31*24*3600*1000})
 		if got := s.journal(a, "title"); len(got) != 0 && s == acme {
-			t.Errorf("after a month it still remembers %q", got)
+			t.Errorf("after a month the journal still has %q", got)
 		}
 	}
 }
 
-func TestJournalTellsWhoLost(t *testing.T) {
-	_, acme, globex, a, b := clash(t)
+func TestJournalRecordsConflict(t *testing.T) {
+	_, acme, globex, a, b := newConflict(t)
 	for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 		lines := s.journal(key, "title")
 		if !slices.Contains(lines, "lost ") {
-			t.Errorf("%s remembers %q", s.name, lines)
+			t.Errorf("the journal of %s has %q", s.name, lines)
 		}
 	}
 }

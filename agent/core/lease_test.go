@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// attempt is step, and returns what went wrong.
-func (s *site) attempt(ev core.Event) (effects []core.Effect, err error) {
+// tryStep is like step, but returns the error.
+func (s *site) tryStep(ev core.Event) (effects []core.Effect, err error) {
 	err = s.store.Update(func(tx store.Tx) (err error) {
 		effects, err = core.Step(tx, s.cfg, ev)
 		return err
@@ -25,10 +25,10 @@ func (s *site) incarnation() (n uint64) {
 	return n
 }
 
-// A copy that works and hears of a newer one stops for good, whether it hears by the
-// feed, at a greeting, or by a refusal, and does nothing of what it was about to do.
-func TestANewerCopySupersedes(t *testing.T) {
-	for name, hear := range map[string]func(w *world, acme *site, newer crdt.Author) core.Event{
+// A running copy stops permanently when it learns of a newer one from the feed, a handshake or a
+// refusal. It drops the effects of that step.
+func TestNewerCopySupersedesRunningOne(t *testing.T) {
+	for name, newerCopyEvent := range map[string]func(w *world, acme *site, newer crdt.Author) core.Event{
 		"feed": func(w *world, acme *site, newer crdt.Author) core.Event {
 			lease := *w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.LeaseRecord(), Field: crdt.LinkField("acme", "main")}]
 			lease.Op.Author, lease.Op.Stamp = newer, lease.Op.Stamp+1
@@ -38,7 +38,7 @@ func TestANewerCopySupersedes(t *testing.T) {
 				Entries: []crdt.Register{crdt.NewRegister(lease.Op, crdt.Position{Epoch: w.hub.epoch, Offset: w.hub.head})},
 			}
 		},
-		"greeting": func(w *world, _ *site, newer crdt.Author) core.Event {
+		"handshake": func(w *world, _ *site, newer crdt.Author) core.Event {
 			return core.Handshake{
 				NowMillis: w.now, Pact: "ops", Epoch: w.hub.epoch, Head: w.hub.head, Authors: []core.AuthorState{{Author: newer, Seen: 1, Applied: 1}},
 			}
@@ -54,33 +54,33 @@ func TestANewerCopySupersedes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w, acme, _, _, _ := newSharedTicket(t, nil)
 			newer := crdt.Author{Site: "acme", Agent: "main", Incarnation: acme.incarnation() + 5}
-			effects, err := acme.attempt(hear(w, acme, newer))
+			effects, err := acme.tryStep(newerCopyEvent(w, acme, newer))
 			if err != nil || len(effects) != 2 || !slices.Contains(effects, core.Effect(core.Notice{Kind: core.NoticeSuperseded})) {
 				t.Fatalf("effects %+v, %v", effects, err)
 			}
 			for _, ev := range []core.Event{core.Woken{NowMillis: w.now}, core.Opened{NowMillis: w.now}} {
-				if _, err := acme.attempt(ev); !errors.Is(err, core.ErrSuperseded) {
+				if _, err := acme.tryStep(ev); !errors.Is(err, core.ErrSuperseded) {
 					t.Errorf("%T: %v", ev, err)
 				}
 			}
-			if _, err := acme.attempt(core.Opened{NowMillis: w.now, TakeOver: true}); err != nil || acme.incarnation() <= newer.Incarnation && name != "refusal" {
+			if _, err := acme.tryStep(core.Opened{NowMillis: w.now, TakeOver: true}); err != nil || acme.incarnation() <= newer.Incarnation && name != "refusal" {
 				t.Errorf("taken over by %d, newer was %d: %v", acme.incarnation(), newer.Incarnation, err)
 			}
 		})
 	}
 }
 
-// A store that is lost with its key makes nothing a second time: what may be known is
-// held until a person says that it is new.
-func TestLostKeyDoublesNothing(t *testing.T) {
+// If a store is lost together with its recovery key, no record is duplicated. A record that may be
+// shared already is held until an operator confirms that it is new.
+func TestLostRecoveryKeyDuplicatesNothing(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
-	a := acme.thing("", "printer")
+	a := acme.createRecord("", "printer")
 	w.runUntilIdle()
-	acme.forget()
+	acme.loseStoreAndKey()
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 1 || acme.holdOn(a) != "link.unreadable" {
-		t.Fatalf("globex shows %d, hold %q", len(globex.sys.Keys()), acme.holdOn(a))
+		t.Fatalf("globex has %d records, hold %q", len(globex.sys.Keys()), acme.holdOn(a))
 	}
 	var held []core.Hold
 	acme.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, "desk"); return err })
@@ -91,6 +91,6 @@ func TestLostKeyDoublesNothing(t *testing.T) {
 	}
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 {
-		t.Errorf("globex shows %d", len(globex.sys.Keys()))
+		t.Errorf("globex has %d records", len(globex.sys.Keys()))
 	}
 }

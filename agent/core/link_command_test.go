@@ -13,12 +13,12 @@ import (
 
 func (s *site) link(record crdt.RecordID, key connectors.Key) core.CommandResult {
 	s.w.t.Helper()
-	return s.ask(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key})
+	return s.runCommand(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key})
 }
 
 func (s *site) unlink(record crdt.RecordID, key connectors.Key) core.CommandResult {
 	s.w.t.Helper()
-	return s.ask(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: true})
+	return s.runCommand(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: true})
 }
 
 // wantNoCreatesOrDeletes checks that nobody made or deleted anything since the counts were reset.
@@ -69,7 +69,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 // Words that are not safe to follow change nothing.
 func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	other := acme.thing("", "another")
+	other := acme.createRecord("", "another")
 	w.runUntilIdle()
 	id, second := acme.recordOf(a), acme.recordOf(other)
 	head := w.hub.head
@@ -77,7 +77,7 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 		"link.record": acme.link(crdt.RecordID{7}, "99"),
 		"link.tied":   acme.link(id, other),
 		"link.none":   acme.unlink(id, other),
-		"merge.grant": acme.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
+		"merge.grant": acme.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
 	} {
 		if got.Refusal.Code != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -100,7 +100,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
 	}
-	a2 := acme.thing("", "the printer") // somebody's second ticket
+	a2 := acme.createRecord("", "the printer") // somebody's second ticket
 	w.runUntilIdle()
 	b2 := globex.sys.Keys()[1]
 	one, two := acme.recordOf(a), acme.recordOf(a2)
@@ -112,10 +112,10 @@ func TestMergeAndItsUndo(t *testing.T) {
 		s.sys.ResetCounts()
 	}
 	merge := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two}
-	if got := globex.ask(merge); got != (core.CommandResult{}) {
+	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
-	if got := globex.ask(merge); !got.AlreadyDone {
+	if got := globex.runCommand(merge); !got.AlreadyDone {
 		t.Errorf("joined twice: %+v", got)
 	}
 	w.runUntilIdle()
@@ -131,7 +131,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	globex.wantField(globexSource, "title", "the printer")
 	w.wantNoCreatesOrDeletes()
 	merge.Unmerge = true
-	if got := globex.ask(merge); got != (core.CommandResult{}) {
+	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.runUntilIdle()
@@ -151,7 +151,7 @@ func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
 	}
-	a2 := acme.thing("", "the printer")
+	a2 := acme.createRecord("", "the printer")
 	w.runUntilIdle()
 	one, two := acme.recordOf(a), acme.recordOf(a2)
 	target, source := a, a2
@@ -160,7 +160,7 @@ func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 	}
 	acme.edit(source, "title", "late")
 	acme.observe(source)
-	globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
+	globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 	w.runUntilIdle()
 	acme.wantField(target, "title", "late")
 }
@@ -173,14 +173,14 @@ func TestMergeDuringACreate(t *testing.T) {
 			one, two := crdt.RecordID{}, globex.recordOf(b)
 			for one.IsZero() || leads != (two.String() < one.String()) {
 				w.runUntilIdle()
-				key := globex.thing("", "another")
+				key := globex.createRecord("", "another")
 				globex.readAndPublish(key)
 				one, two = two, globex.recordOf(key)
 			}
 			for !acme.hasOpenIntent() && acme.feed() {
 				continue
 			}
-			globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
+			globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 			for globex.publish() || acme.feed() {
 				continue
 			}
@@ -213,11 +213,11 @@ func TestRereadUnmergeDoesNotUndoUnlink(t *testing.T) {
 
 func TestLostStoreKeepsManualLink(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	id, other := acme.recordOf(a), acme.thing("", "the right one")
+	id, other := acme.recordOf(a), acme.createRecord("", "the right one")
 	acme.unlink(id, a)
 	acme.link(id, other)
 	w.runUntilIdle()
-	acme.recovered()
+	acme.loseStore()
 	acme.edit(a, "title", "the wrong one")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "the right one")
@@ -241,10 +241,10 @@ func TestStaleStoreRecoversAnUnlink(t *testing.T) {
 func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 	for _, leaves := range []string{"before", "unread", "before the undo"} {
 		t.Run(leaves, func(t *testing.T) {
-			w, acme, globex, a, _ := matched(t)
+			w, acme, globex, a, _ := newScopedWorld(t)
 			w.allowMerges()
-			keys := []connectors.Key{a, acme.thing("", "second")}
-			acme.label(keys[1], true)
+			keys := []connectors.Key{a, acme.createRecord("", "second")}
+			acme.setInScope(keys[1], true)
 			w.runUntilIdle()
 			if acme.recordOf(keys[1]).String() < acme.recordOf(keys[0]).String() {
 				slices.Reverse(keys)
@@ -252,15 +252,15 @@ func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 			merge := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(keys[0]), Second: acme.recordOf(keys[1])}
 			acme.unlink(merge.First, "")
 			if leaves == "before the undo" {
-				acme.ask(merge)
+				acme.runCommand(merge)
 				w.runUntilIdle()
 				merge.Unmerge = true
 			}
-			if acme.label(keys[1], false); leaves != "unread" {
+			if acme.setInScope(keys[1], false); leaves != "unread" {
 				w.runUntilIdle()
 			}
 			merge.NowMillis = acme.clock()
-			acme.ask(merge)
+			acme.runCommand(merge)
 			w.runUntilIdle()
 			acme.edit(keys[1], "title", "secret")
 			w.runUntilIdle()
@@ -284,11 +284,11 @@ func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
 			acme.deleteEntry(a, comments, entry)
 			want := []string{"theirs"}
 			if !same {
-				a, want = acme.thing("", "the right one"), []string{"ours", "theirs"}
+				a, want = acme.createRecord("", "the right one"), []string{"ours", "theirs"}
 			}
 			acme.link(id, a)
 			w.runUntilIdle()
-			globex.says(b, comments, want...)
+			globex.wantEntries(b, comments, want...)
 			if len(acme.holds()) > 0 {
 				t.Errorf("holds %v", acme.holds())
 			}

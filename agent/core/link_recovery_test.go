@@ -15,7 +15,7 @@ func forEachStoreLoss(t *testing.T, test func(w *world, s *site, keys []connecto
 		for i, role := range []string{"born here", "copies"} {
 			t.Run(how+", "+role, func(t *testing.T) {
 				w, acme, _, _, _ := newSharedTicket(t, nil)
-				acme.thing("", "second")
+				acme.createRecord("", "second")
 				w.runUntilIdle()
 				s := w.sites[i]
 				backup := s.store.(*store.Memory).Clone()
@@ -25,7 +25,7 @@ func forEachStoreLoss(t *testing.T, test func(w *world, s *site, keys []connecto
 						s.sys.ResetCounts()
 					}
 					if how == "lost" {
-						s.recovered()
+						s.loseStore()
 					} else {
 						s.store = backup
 						s.restart()
@@ -50,7 +50,7 @@ func TestManualLinkSurvivesStoreLoss(t *testing.T) {
 		id, tried := s.recordOf(keys[0]), keys[:1:1]
 		for range 2 {
 			s.unlink(id, "")
-			tried = append(tried, s.thing("", "the right one"))
+			tried = append(tried, s.createRecord("", "the right one"))
 			s.link(id, tried[len(tried)-1])
 		}
 		loseStore()
@@ -75,7 +75,7 @@ func TestSwappedLinksSurviveStoreLoss(t *testing.T) {
 
 func TestOldLinkOpInFeedDoesNotUndoUnlink(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
-	key := acme.thing("", "second")
+	key := acme.createRecord("", "second")
 	acme.observe(key)
 	for acme.publish() {
 		continue

@@ -194,8 +194,8 @@ func TestOpWithRefusedStampIsReissued(t *testing.T) {
 	if got := acme.register(a, "title").Op.Stamp.Millis(); got > w.now {
 		t.Errorf("stamp is %d ms ahead", got-w.now)
 	}
-	if len(acme.holds()) > 0 || len(w.hub.lost) > 0 {
-		t.Errorf("holds %v, conflicts %v", acme.holds(), w.hub.lost)
+	if len(acme.holds()) > 0 || len(w.hub.lostValues) > 0 {
+		t.Errorf("holds %v, conflicts %v", acme.holds(), w.hub.lostValues)
 	}
 }
 
@@ -221,7 +221,7 @@ func TestRefusedOpIsHeldUntilTheNextEdit(t *testing.T) {
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
-	if !w.hub.lost["theirs"] {
+	if !w.hub.lostValues["theirs"] {
 		t.Error("the edit that nobody here had seen is in no conflict record")
 	}
 }
@@ -264,8 +264,8 @@ func TestCrashAroundAWrite(t *testing.T) {
 			globex.wantField(b, "title", tc.shows)
 			acme.wantField(a, "title", tc.shows)
 			globex.wantWrites(connectors.WriteUpdate, tc.writes)
-			if got := w.hub.lost[tc.conflictAbout]; got != (tc.conflictAbout != "") || len(w.hub.lost) > 1 {
-				t.Errorf("conflicts %v, want %q", w.hub.lost, tc.conflictAbout)
+			if got := w.hub.lostValues[tc.conflictAbout]; got != (tc.conflictAbout != "") || len(w.hub.lostValues) > 1 {
+				t.Errorf("conflicts %v, want %q", w.hub.lostValues, tc.conflictAbout)
 			}
 		})
 	}
@@ -283,8 +283,8 @@ func TestOverwrittenEditIsRecoveredFromHistory(t *testing.T) {
 	// The later edit wins, though our write had covered it for a moment.
 	globex.wantField(b, "title", "run over")
 	acme.wantField(a, "title", "run over")
-	if !w.hub.lost["second"] {
-		t.Errorf("conflicts %v", w.hub.lost)
+	if !w.hub.lostValues["second"] {
+		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }
 
@@ -398,7 +398,7 @@ func TestEqualValuesDoNotConflict(t *testing.T) {
 	globex.wantField(b, "status", "waiting")
 	acme.wantWrites(connectors.WriteUpdate, 0)
 	globex.wantWrites(connectors.WriteUpdate, 0)
-	if len(w.hub.losers) > 0 && len(w.hub.lost) > 0 {
-		t.Errorf("conflicts %v", w.hub.lost)
+	if len(w.hub.losers) > 0 && len(w.hub.lostValues) > 0 {
+		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }

@@ -2,17 +2,17 @@ package core_test
 
 import "testing"
 
-// The newest value of the two stands, whether an older edit of the leader comes before the
-// merge or after it.
-func TestMergeOutweighsAnOlderEditThatComesLate(t *testing.T) {
-	w, acme, globex, keys, join := newMergeableRecords(t)
-	twins := globex.twins(acme, keys)
+// The newest value of both records wins, whether an older edit of the merge target arrives before
+// the merge or after it.
+func TestMergeWinsOverDelayedOlderEdit(t *testing.T) {
+	w, acme, globex, keys, merge := newMergeableRecords(t)
+	remoteKeys := globex.counterparts(acme, keys)
 	acme.edit(keys[0], "title", "same")
 	w.runUntilIdle()
 	acme.edit(keys[0], "title", "older")
-	globex.edit(twins[1], "title", "same")
-	globex.readAndPublish(twins[1])
-	join(false)
+	globex.edit(remoteKeys[1], "title", "same")
+	globex.readAndPublish(remoteKeys[1])
+	merge(false)
 	for globex.publish() || globex.feed() || globex.work() {
 		continue
 	}

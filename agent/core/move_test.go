@@ -12,37 +12,37 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// deleting is a keyed world with one thing, in which globex deletes what acme deletes.
-func deleting(t *testing.T) (w *world, acme, globex *site, a connectors.Key) {
+// newDeleteSyncWorld is newKeyedWorld with one shared record. globex applies acme's deletes.
+func newDeleteSyncWorld(t *testing.T) (w *world, acme, globex *site, a connectors.Key) {
 	t.Helper()
-	w, acme, globex = keyed(t, 1, nil)
+	w, acme, globex = newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	sys := globex.cfg.Systems["desk"]
 	sys.OnDelete = core.DeletePolicy{Delete: true}
 	globex.cfg.Systems["desk"] = sys
-	a = acme.thing("k1", "one")
+	a = acme.createRecord("k1", "one")
 	w.runUntilIdle()
 	return w, acme, globex, a
 }
 
-// unreadable makes every read of a record fail.
-func (s *site) unreadable(key connectors.Key) {
+// failReads makes every read of a record fail.
+func (s *site) failReads(key connectors.Key) {
 	s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}, Key: key})
 }
 
-func TestMoveIsNoDelete(t *testing.T) {
-	w, acme, globex, old := deleting(t)
+func TestMoveIsNotADelete(t *testing.T) {
+	w, acme, globex, old := newDeleteSyncWorld(t)
 	b := globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(old))
-	moved := acme.thing("k1", "moved")
+	moved := acme.createRecord("k1", "moved")
 	acme.observe(old)
-	w.now += 60_000 // time alone proves nothing
+	w.now += 60_000 // waiting alone does not rule out a move
 	acme.restart()
 	acme.observe(old)
-	acme.unreadable(moved) // nor does a listing that was not worked off
-	w.pass(30)
+	acme.failReads(moved) // nor does a listing with unread records
+	w.runSeconds(30)
 	acme.sys.SetFaults()
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 0)
@@ -56,33 +56,33 @@ func TestMoveIsNoDelete(t *testing.T) {
 	}
 }
 
-func TestUnreadableRecordKeepsNoDeleteForEver(t *testing.T) {
-	w, acme, globex, a := deleting(t)
-	acme.unreadable(acme.thing("k2", "broken"))
+func TestUnreadableRecordDelaysDeleteAtMostAnHour(t *testing.T) {
+	w, acme, globex, a := newDeleteSyncWorld(t)
+	acme.failReads(acme.createRecord("k2", "broken"))
 	w.must(acme.sys.Delete(a))
-	w.pass(30)
+	w.runSeconds(30)
 	globex.wantWrites(connectors.WriteDelete, 0)
 	w.now += time.Hour.Milliseconds()
-	w.pass(2)
+	w.runSeconds(2)
 	globex.wantWrites(connectors.WriteDelete, 1)
 }
 
-func TestDeleteThatWaitedMeetsTheBrake(t *testing.T) {
-	w, acme, globex, a := deleting(t)
-	other := acme.thing("k2", "two")
+func TestDeferredDeleteIsBraked(t *testing.T) {
+	w, acme, globex, a := newDeleteSyncWorld(t)
+	other := acme.createRecord("k2", "two")
 	w.runUntilIdle()
-	acme.limit(core.BrakeDeleteOut, 1)
+	acme.setBrakeLimit(core.BrakeDeleteOut, 1)
 	w.must(acme.sys.Delete(a))
 	w.must(acme.sys.Delete(other))
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 1)
-	acme.told(core.BrakeDeleteOut, false)
+	acme.resolveBrake(core.BrakeDeleteOut, false)
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 2)
 }
 
 func TestMovedRecordCountsOnce(t *testing.T) {
-	w, acme, _, a := deleting(t)
+	w, acme, _, a := newDeleteSyncWorld(t)
 	_, err := acme.sys.Move(a)
 	w.must(err)
 	w.runUntilIdle()

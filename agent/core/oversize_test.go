@@ -15,21 +15,22 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Fields have no portions: a record whose changes no transaction takes waits alone.
-func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
+// The fields of a record are not batched. If its changes exceed a transaction, only that record is
+// held.
+func TestOversizeRecordIsHeld(t *testing.T) {
 	for _, how := range []string{"new", "linked", "read back"} {
 		t.Run(how, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			switch how {
 			case "new":
-				a, b = acme.thing("", "second"), "2"
+				a, b = acme.createRecord("", "second"), "2"
 			case "read back":
 				globex.edit(b, "description", "theirs")
 				globex.readAndPublish(b)
 				acme.runUntilWrite(a)
 				acme.doTask()
 			}
-			acme.overload(a)
+			acme.makeOversize(a)
 			w.must(acme.sys.Edit("jane", a, map[string]value.Value{"labels": value.List(), "title": value.Text("less")}, time.Time{}))
 			w.runUntilIdle()
 			globex.wantField(b, "title", "less")
@@ -40,47 +41,48 @@ func TestRecordThatIsTooMuchForTheStoreIsHeld(t *testing.T) {
 	}
 }
 
-func TestOversizeHoldEndsWithARecordThatNeverEntered(t *testing.T) {
+func TestOversizeHoldClosesWhenUnsharedRecordIsDeleted(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
-	key := acme.thing("", "second")
-	acme.overload(key)
+	key := acme.createRecord("", "second")
+	acme.makeOversize(key)
 	w.must(acme.sys.Delete(key))
 	if w.runUntilIdle(); len(acme.holds()) > 0 {
 		t.Errorf("holds %v", acme.holds())
 	}
 }
 
-// wide is a binding with more fields.
-type wide struct {
+// extraFieldsBinding is testBinding with additional fields.
+type extraFieldsBinding struct {
 	testBinding
 	more []crdt.Field
 }
 
-func (b wide) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.more...) }
+func (b extraFieldsBinding) Fields() []crdt.Field { return append(b.testBinding.Fields(), b.more...) }
 
-func TestMergeThatIsTooMuchForTheStoreIsRefused(t *testing.T) {
-	w, acme, word := heavy(t)
-	said := len(acme.pending())
-	effects, err := acme.lightEngine().StepWithEffects(func(int64) core.Event { return word })
+func TestOversizeMergeIsRefused(t *testing.T) {
+	w, acme, merge := newLargeMerge(t)
+	pending := len(acme.pending())
+	effects, err := acme.sizeLimitedEngine().StepWithEffects(func(int64) core.Event { return merge })
 	w.must(err)
-	if a, _ := effects[0].(core.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != said {
-		t.Errorf("answer %+v, %d ops more", a, len(acme.pending())-said)
+	if a, _ := effects[0].(core.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != pending {
+		t.Errorf("result %+v, %d new ops", a, len(acme.pending())-pending)
 	}
 }
 
-// A store that is lost meets a merge in the feed before what was carried over, if that was said at all.
-func TestLargeMergeIsReadAgain(t *testing.T) {
-	for name, lost := range map[string]int{"all was said": 0, "only the merge was": 10} {
+// A rebuilt store reads a merge in the feed before the fields that it copied, which may not have
+// been published at all.
+func TestLostStoreResumesLargeMerge(t *testing.T) {
+	for name, lost := range map[string]int{"all ops published": 0, "only the merge published": 10} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, word := heavy(t)
-			acme.ask(word)
+			w, acme, merge := newLargeMerge(t)
+			acme.runCommand(merge)
 			for _, e := range acme.outbox() {
-				if lost == 0 || e.Op.Key.Record != word.First {
+				if lost == 0 || e.Op.Key.Record != merge.First {
 					w.hub.publish(e, w.now)
 				}
 			}
-			acme.recovered()
-			e := acme.lightEngine()
+			acme.loseStore()
+			e := acme.sizeLimitedEngine()
 			for cursor := (crdt.Position{Epoch: w.hub.epoch}); cursor.Offset < w.hub.head; {
 				ev := w.hub.feed("ops", cursor, 1, acme.clock())
 				w.must(e.Step(func(int64) core.Event { return ev }))
@@ -90,29 +92,30 @@ func TestLargeMergeIsReadAgain(t *testing.T) {
 				w.now += 1000
 				w.must(e.Step(func(now int64) core.Event { return core.Woken{NowMillis: now} }))
 			}
-			carried := 0
+			copied := 0
 			for _, e := range acme.pending() {
-				if e.Op.Key.Record == word.First && e.Op.Key.Field[0] == 'x' {
-					carried++
+				if e.Op.Key.Record == merge.First && e.Op.Key.Field[0] == 'x' {
+					copied++
 				}
 			}
-			if carried != lost {
-				t.Errorf("%d fields are carried over", carried)
+			if copied != lost {
+				t.Errorf("%d fields were copied, want %d", copied, lost)
 			}
 		})
 	}
 }
 
-// heavy returns a merge whose follower has more than a light store takes in one step.
-func heavy(t *testing.T) (*world, *site, core.MergeCommand) {
+// newLargeMerge returns a merge whose source has more data than one transaction of a
+// sizeLimitedStore.
+func newLargeMerge(t *testing.T) (*world, *site, core.MergeCommand) {
 	t.Helper()
 	w, acme, _, one, _ := newSharedTicket(t, nil)
-	two := acme.thing("", "second")
+	two := acme.createRecord("", "second")
 	w.runUntilIdle()
 	if acme.recordOf(two).String() < acme.recordOf(one).String() {
-		one, two = two, one // two follows
+		one, two = two, one // two is the merge source
 	}
-	p, desk, b := acme.cfg.Pacts["ops"], acme.cfg.Systems["desk"], wide{}
+	p, desk, b := acme.cfg.Pacts["ops"], acme.cfg.Systems["desk"], extraFieldsBinding{}
 	rec, _ := acme.sys.Get(two)
 	for i := range 10 {
 		name := crdt.Field("x" + strconv.Itoa(i))
@@ -126,28 +129,29 @@ func heavy(t *testing.T) (*world, *site, core.MergeCommand) {
 	return w, acme, core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(one), Second: acme.recordOf(two)}
 }
 
-func (s *site) lightEngine() *engine.Engine {
+func (s *site) sizeLimitedEngine() *engine.Engine {
 	return engine.New(engine.Config{
-		Store: light{s.store}, Core: s.cfg, Sink: s.execute, Now: func() time.Time { return time.UnixMilli(s.clock()) },
+		Store: sizeLimitedStore{s.store}, Core: s.cfg, Sink: s.execute, Now: func() time.Time { return time.UnixMilli(s.clock()) },
 	})
 }
 
-// overload changes more of a record than a light store takes, and checks that it is held.
-func (s *site) overload(key connectors.Key) {
+// makeOversize changes more of a record than a sizeLimitedStore accepts, and checks that the record
+// is held.
+func (s *site) makeOversize(key connectors.Key) {
 	var labels []value.Value
 	for i := range 100 {
 		labels = append(labels, value.Text(strconv.Itoa(i)+strings.Repeat("x", 4000)))
 	}
 	s.w.must(s.sys.Edit("jane", key, map[string]value.Value{"labels": value.List(labels...)}, time.Time{}))
-	s.throughEngine(key)
+	s.readThroughEngine(key)
 	if code := s.holdOn(key); code != "record.oversize" {
 		s.w.fatalf("held as %q", code)
 	}
 }
 
-// throughEngine has a record read, and gives all answers to an engine with a light store.
-func (s *site) throughEngine(key connectors.Key) {
-	e := s.lightEngine()
+// readThroughEngine reads a record and passes all results to an engine with a sizeLimitedStore.
+func (s *site) readThroughEngine(key connectors.Key) {
+	e := s.sizeLimitedEngine()
 	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	for len(s.tasks) > 0 {
 		_, ev := s.tasks[0]()
@@ -156,22 +160,23 @@ func (s *site) throughEngine(key connectors.Key) {
 	}
 }
 
-// light is a store that refuses, as the real one does, at the commit: half a megabyte.
-type light struct{ store.Store }
+// sizeLimitedStore rejects a transaction above 512 KiB. Like the real store, it does so at the
+// commit.
+type sizeLimitedStore struct{ store.Store }
 
-type lightTx struct {
+type sizeLimitedTx struct {
 	store.Tx
 	bytes int
 }
 
-func (t *lightTx) Set(key, value []byte) error {
+func (t *sizeLimitedTx) Set(key, value []byte) error {
 	t.bytes += len(key) + len(value)
 	return t.Tx.Set(key, value)
 }
 
-func (l light) Update(fn func(store.Tx) error) error {
+func (l sizeLimitedStore) Update(fn func(store.Tx) error) error {
 	return l.Store.Update(func(tx store.Tx) error {
-		t := &lightTx{Tx: tx}
+		t := &sizeLimitedTx{Tx: tx}
 		if err := fn(t); err != nil || t.bytes <= 512<<10 {
 			return err
 		}

@@ -25,7 +25,7 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 	w.now += time.Hour.Milliseconds()
 	acme.addComment(a, "recent")
 	globex.addComment(b, "copy of recent")
-	w.pass(5)
+	w.runSeconds(5)
 	return w, acme, globex, a, b
 }
 
@@ -42,7 +42,7 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	}
 	rec, _ := s.sys.Get(b)
 	e := core.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
-	if got := s.ask(e); got != (core.CommandResult{}) {
+	if got := s.runCommand(e); got != (core.CommandResult{}) {
 		s.w.t.Fatalf("%+v", got)
 	}
 }
@@ -94,7 +94,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	w, acme, globex, _, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	other := globex.sys.Create("old tool", fields("title", "partner unknown"), time.Time{})
-	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
+	globex.runCommand(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
 	globex.resume()
 	w.runUntilIdle()
 	globex.store = newStore()
@@ -108,7 +108,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 
 func TestExcludedPairIsCreatedOnNeitherSide(t *testing.T) {
 	w, acme, globex, a, b := newSyncedByOtherTool(t)
-	globex.ask(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
+	globex.runCommand(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
 	globex.resume()
 	w.runUntilIdle()
 	globex.pair(b, 0)

@@ -12,11 +12,11 @@ import (
 )
 
 func (s *site) pause(until int64) core.CommandResult {
-	return s.ask(core.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
+	return s.runCommand(core.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
 }
 
 func (s *site) resume() core.CommandResult {
-	return s.ask(core.ResumeCommand{NowMillis: s.clock(), System: "desk"})
+	return s.runCommand(core.ResumeCommand{NowMillis: s.clock(), System: "desk"})
 }
 
 func (s *site) paused() (p core.Pause, ok bool) {
@@ -141,14 +141,14 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 	}
 	acme.pause(0)
 	wantAnnounced(0, "")
-	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
+	acme.runCommand(core.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
 	wantAnnounced(0, "soon")
 	acme.restart()
 	wantAnnounced(0, "soon")
 	acme.resume()
 	wantAnnounced(0, "")
 	until := acme.clock() + 1000
-	acme.ask(core.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
+	acme.runCommand(core.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
 	wantAnnounced(until-1, "a second")
 	wantAnnounced(until, "")
 }

@@ -80,7 +80,7 @@ func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
 	acme.edit(escalated, "title", "urgent again")
 	w.runUntilIdle()
 	globex.wantNotifications(6, 6)
-	acme.start(core.JobBackfill, nil)
+	acme.startJob(core.JobBackfill, nil)
 	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 }
@@ -113,7 +113,7 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 			acme.oldTicket(time.Hour)
 			w.runUntilIdle()
-			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
+			acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
 			w.runUntilIdle()
 			var got []string
 			writes := acme.job().Writes

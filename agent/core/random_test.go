@@ -196,10 +196,10 @@ func (w *world) runOperatorCommands(k worldConfig) {
 		w.pauseAtRandom()
 	}
 	if k.restoreValues {
-		w.restoreSome()
+		w.restoreAtRandom()
 	}
 	if k.jobs {
-		w.jobSome()
+		w.runRandomJobCommand()
 	}
 }
 
@@ -208,8 +208,8 @@ func (w *world) restoreHub(backup *modelHub) {
 	w.logf("hub goes back to offset %d", backup.head)
 	backup.lineage = append(backup.lineage, crdt.Fork{Child: backup.epoch + 1, Parent: backup.epoch, At: backup.head})
 	backup.epoch++
-	for v := range w.hub.lost { // recorded once is enough for a person to have seen it
-		backup.lost[v] = true
+	for v := range w.hub.lostValues { // recorded once is enough for a person to have seen it
+		backup.lostValues[v] = true
 	}
 	w.hub = backup
 	for _, s := range w.sites {
@@ -327,7 +327,7 @@ func (w *world) checkComments() {
 				if c.Internal {
 					want = 0
 				}
-				if n := there[testLog(connectors.Comments).Body("jane", s.name, c.At, c.Body)]; n != want {
+				if n := there[testCollection(connectors.Comments).Body("jane", s.name, c.At, c.Body)]; n != want {
 					w.fatalf("comment %q of %s (internal %v) is %d times at %s", c.Body, s.name, c.Internal, n, other.name)
 				}
 			}
@@ -344,7 +344,7 @@ func (w *world) checkEdits() {
 			accounted[strings.TrimSpace(v.AsText())] = true
 		}
 	}
-	for v := range w.hub.lost {
+	for v := range w.hub.lostValues {
 		accounted[strings.TrimSpace(v)] = true
 	}
 	for _, e := range w.edits {

@@ -25,7 +25,7 @@ func (s *site) rebind(b testBinding) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
-	s.start(core.JobRebind, nil)
+	s.startJob(core.JobRebind, nil)
 	s.w.runUntilIdle()
 	if j := s.job(); j.State != core.JobDone {
 		s.w.fatalf("the rebind stands at %+v", j)
@@ -43,7 +43,7 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 	if got := int(w.hub.head); got != before {
 		t.Fatalf("an equal binding made %d ops", got-before)
 	}
-	other := maps.Clone(statuses)
+	other := maps.Clone(defaultStatuses)
 	other["waiting"] = "new"
 	acme.rebind(testBinding{revision: 3, statuses: other})
 	if got := int(w.hub.head); got != before+2 { // the edit and its checkpoint
@@ -63,7 +63,7 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 
 func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	other := maps.Clone(statuses)
+	other := maps.Clone(defaultStatuses)
 	delete(other, "new")
 	acme.rebind(testBinding{revision: 2, statuses: other})
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" || !h.Outgoing {
@@ -80,7 +80,7 @@ func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
 }
 
 func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
-	w, acme, globex := outsiders(t, 5)
+	w, acme, globex := newBackfillWorld(t, 5)
 	acme.rebind(testBinding{revision: 2})
 	if got := len(globex.sys.Keys()); got != 6 {
 		t.Errorf("globex shows %d", got)
@@ -146,7 +146,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 		return nil
 	}))
 	sys := acme.cfg.Systems["desk"]
-	sys.Binding = statusOnly{testBinding{revision: 2, statuses: maps.Clone(statuses)}}
+	sys.Binding = statusOnly{testBinding{revision: 2, statuses: maps.Clone(defaultStatuses)}}
 	acme.cfg.Systems["desk"] = sys
 	before := len(acme.pending())
 	for i := range n {

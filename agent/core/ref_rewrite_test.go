@@ -99,8 +99,8 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 			globex.setBlocks(copies[2], copies[1:n]...) // each stands for itself again
 			w.runUntilIdle()
 			acme.wantBlocks(keys[2], keys[1:n]...)
-			if len(w.hub.lost)+len(acme.holds())+len(globex.holds()) > 0 {
-				t.Errorf("conflicts %v, holds %v and %v", w.hub.lost, acme.holds(), globex.holds())
+			if len(w.hub.lostValues)+len(acme.holds())+len(globex.holds()) > 0 {
+				t.Errorf("conflicts %v, holds %v and %v", w.hub.lostValues, acme.holds(), globex.holds())
 			}
 		})
 	}
@@ -109,10 +109,10 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 func TestTwoSetsCanContainTheSameText(t *testing.T) {
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	acme.setBlocks(keys[0], keys[1])
-	acme.tag(keys[0], string(keys[1]))
+	acme.setLabels(keys[0], string(keys[1]))
 	w.runUntilIdle()
 	globex.wantBlocks(copies[0], copies[1])
-	globex.tagged(copies[0], string(keys[1]))
+	globex.wantLabels(copies[0], string(keys[1]))
 }
 
 // The leader had the follower's local record, and gets one of its own.
@@ -135,7 +135,7 @@ func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
 	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: target, Second: source, Unmerge: true})
 	w.runUntilIdle()
 	acme.wantBlocks(keys[2], late)
-	own := globex.twins(acme, []connectors.Key{late})
+	own := globex.counterparts(acme, []connectors.Key{late})
 	if len(own) != 1 || own[0] == copies[1] {
 		t.Fatalf("the leader is %v", own)
 	}

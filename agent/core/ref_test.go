@@ -74,7 +74,7 @@ func newRefWorld(t *testing.T, change ...func(*connectors.Capabilities)) (w *wor
 // setScope says which local records a site shares.
 func (s *site) setScope(inScope func(map[string]value.Value) bool) {
 	sys := s.cfg.Systems["desk"]
-	sys.Binding = testBinding{links: true, enters: inScope}
+	sys.Binding = testBinding{refs: true, inScope: inScope}
 	s.cfg.Systems["desk"] = sys
 }
 
@@ -215,7 +215,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	if !h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", h)
 	}
-	alerts := acme.notes(core.NoticeHoldOpened)
+	alerts := acme.countNotices(core.NoticeHoldOpened)
 	globex.edit(b, "parent", string(b))
 	w.runUntilIdle()
 	acme.observe(a)
@@ -223,7 +223,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", h)
 	}
-	if n := acme.notes(core.NoticeHoldOpened) - alerts; n != 1 {
+	if n := acme.countNotices(core.NoticeHoldOpened) - alerts; n != 1 {
 		t.Errorf("%d notices", n)
 	}
 	acme.skipHold("parent")

@@ -26,11 +26,11 @@ func (s *site) readAndPublish(key connectors.Key) {
 func notLowPriority(local map[string]value.Value) bool { return local["priority"].AsText() != "low" }
 
 func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, counters["compare-and-set"])
-	globex.bound(testBinding{enters: notLowPriority})
-	acme.stock(a, 10)
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["compare-and-set"])
+	globex.setBinding(testBinding{inScope: notLowPriority})
+	acme.setStock(a, 10)
 	w.runUntilIdle()
-	acme.stock(a, 13)
+	acme.setStock(a, 13)
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)
 	globex.doTask()
@@ -39,25 +39,25 @@ func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
 		globex.edit(b, "priority", priority)
 		w.runUntilIdle()
 	}
-	acme.stocks(a, 13)
+	acme.wantStock(a, 13)
 	if globex.holds()["stock"].Code != "counter.doubt" {
 		t.Errorf("holds %+v", globex.holds())
 	}
 }
 
 func TestCoarseRevisionDoesNotRepeatADelta(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, counters["deltas"], memory.Fault{Kind: memory.ClockCoarse, Duration: time.Minute})
-	acme.stock(a, 10)
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["deltas"], memory.Fault{Kind: memory.ClockCoarse, Duration: time.Minute})
+	acme.setStock(a, 10)
 	acme.readAndPublish(a)
 	w.runUntilIdle()
-	acme.stock(a, 13)
+	acme.setStock(a, 13)
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)
 	globex.doTask()
 	globex.restart()
 	w.runUntilIdle()
-	acme.stocks(a, 13)
-	globex.stocks(b, 13)
+	acme.wantStock(a, 13)
+	globex.wantStock(b, 13)
 }
 
 func TestReissuedStampStaysAboveItsBase(t *testing.T) {
@@ -82,7 +82,7 @@ func TestReissuedStampStaysAboveItsBase(t *testing.T) {
 func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 	for _, acked := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
-		grant(w, core.DeletePolicy{Delete: true}, "acme")
+		allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 		globex.edit(b, "title", "older")
 		acme.edit(a, "title", "newer")
 		acme.readAndPublish(a)
@@ -100,7 +100,7 @@ func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 
 func TestOwnDeleteOpensNoHold(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	grant(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
@@ -112,7 +112,7 @@ func TestOwnDeleteOpensNoHold(t *testing.T) {
 
 func TestReenteringScopeSurvivesAFailedRead(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.bound(testBinding{enters: notLowPriority})
+	acme.setBinding(testBinding{inScope: notLowPriority})
 	acme.edit(a, "priority", "low")
 	w.runUntilIdle()
 	acme.edit(a, "priority", "high", "title", "back")
@@ -126,11 +126,11 @@ func TestReenteringScopeSurvivesAFailedRead(t *testing.T) {
 }
 
 func TestMoveSyncsWhenOldKeyIsReadFirst(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	grant(w, core.DeletePolicy{}, "acme")
-	old := acme.thing("b-1", "bolt")
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	allowDeletes(w, core.DeletePolicy{}, "acme")
+	old := acme.createRecord("b-1", "bolt")
 	w.runUntilIdle()
-	acme.thing("b-1", "moved")
+	acme.createRecord("b-1", "moved")
 	w.must(acme.sys.Delete(old))
 	acme.readAndPublish(old)
 	w.runUntilIdle()
@@ -149,7 +149,7 @@ func TestLabelChangeDoesNotHideUserEdit(t *testing.T) {
 	w.runUntilIdle()
 	b := globex.sys.Keys()[0]
 	globex.edit(b, "description", "**out**")
-	globex.tag(b, "hot")
+	globex.setLabels(b, "hot")
 	w.now += 60_000
 	w.runUntilIdle()
 	acme.wantField(a, "description", "__out__")
@@ -172,15 +172,15 @@ func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
 
 func TestLabelRemovedDuringStoreLossIsSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.bound(trimmingBinding{})
-	acme.tag(a, " hot")
+	acme.setBinding(trimmingBinding{})
+	acme.setLabels(a, " hot")
 	w.runUntilIdle()
-	globex.tagged(b, "hot")
+	globex.wantLabels(b, "hot")
 	acme.store = newStore()
-	acme.tag(a)
+	acme.setLabels(a)
 	acme.restart()
 	w.runUntilIdle()
-	globex.tagged(b)
+	globex.wantLabels(b)
 }
 
 // trimmingBinding reads labels without the space around them, as real bindings do.
@@ -197,16 +197,16 @@ func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.
 func TestNormalizedLabelRemovedDuringItsWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
-	acme.tag(a, "Hot")
+	acme.setLabels(a, "Hot")
 	acme.readAndPublish(a)
 	globex.runUntilWrite(b)
-	acme.tag(a)
+	acme.setLabels(a)
 	acme.readAndPublish(a)
 	for globex.feed() {
 	}
 	w.runUntilIdle()
-	acme.tagged(a)
-	globex.tagged(b)
+	acme.wantLabels(a)
+	globex.wantLabels(b)
 }
 
 // fixedStatusClient is a system that gives every new record its first status.
@@ -228,7 +228,7 @@ func TestValueIgnoredByCreateIsWrittenWithoutHistory(t *testing.T) {
 }
 
 func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, counters["journal"], memory.Fault{
+	w, acme, globex, a, b := newSharedTicket(t, counterCapabilities["journal"], memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: time.Minute,
 	})
 	acme.edit(a, "description", "**out**")
@@ -239,22 +239,22 @@ func TestOverwrittenNormalizationIsNotAnEdit(t *testing.T) {
 	w.now += 60_000
 	w.runUntilIdle()
 	acme.wantField(a, "description", "cold")
-	if len(w.hub.lost) > 0 {
-		t.Errorf("conflicts %v", w.hub.lost)
+	if len(w.hub.lostValues) > 0 {
+		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }
 
 func TestLostStoreDistinguishesTwoEqualDeltas(t *testing.T) {
 	for _, arrived := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
-		globex.stock(b, 10)
+		globex.setStock(b, 10)
 		w.runUntilIdle()
-		globex.stock(b, 14)
+		globex.setStock(b, 14)
 		globex.readAndPublish(b)
 		if arrived {
 			w.runUntilIdle()
 		} else {
-			acme.stock(a, 14)
+			acme.setStock(a, 14)
 		}
 		acme.store = newStore()
 		acme.restart()

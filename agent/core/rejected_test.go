@@ -25,7 +25,7 @@ func TestRejectedCommentsDoNotDelayLaterOnes(t *testing.T) {
 			acme.addComment(a, body)
 		}
 		w.runUntilIdle()
-		globex.says(b, comments, "after")
-		globex.hasHoldCodes("system." + string(class))
+		globex.wantEntries(b, comments, "after")
+		globex.wantHoldCodes("system." + string(class))
 	}
 }

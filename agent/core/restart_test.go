@@ -12,7 +12,7 @@ import (
 
 // createAndPublish makes a record and brings it to the hub.
 func (s *site) createAndPublish(title string) {
-	s.observe(s.thing("", title))
+	s.observe(s.createRecord("", title))
 	for s.work() || s.publish() {
 		continue
 	}
@@ -51,11 +51,11 @@ func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 // Between two systems of one agent, the record's birth is forgotten with its create.
 func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
-	before := acme.thing("", "before the start")
+	before := acme.createRecord("", "before the start")
 	w.now += 1000
 	acme.cfg.Systems["other"] = acme.cfg.Systems["desk"]
 	acme.restart()
-	for _, key := range []connectors.Key{before, acme.thing("", "after it")} {
+	for _, key := range []connectors.Key{before, acme.createRecord("", "after it")} {
 		acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{key}})
 		_, read := acme.read(key)()
 		var finds, writes bool
@@ -85,15 +85,15 @@ func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
 	acme.restart()
 	acme.applyFeedOnly()
 	w.runUntilIdle()
-	acme.says(a, comments, "once")
-	globex.says(b, comments, "once")
+	acme.wantEntries(a, comments, "once")
+	globex.wantEntries(b, comments, "once")
 }
 
 // No time passes for acme, nothing counts twice for its brake, and nobody is warned.
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 	for keys, want := range map[bool]int{true: 1, false: 0} {
 		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = keys })
-		acme.limit(core.BrakeCreateIn, 2)
+		acme.setBrakeLimit(core.BrakeCreateIn, 2)
 		globex.createAndPublish("before the start")
 		acme.restart()
 		acme.applyFeedOnly()

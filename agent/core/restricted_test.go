@@ -62,8 +62,8 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 	acme.restrict(a, false)
 	w.runUntilIdle()
 	b := globex.counterpart(acme, a)
-	globex.says(b, comments, "secret note")
-	globex.holdsFiles(b, "secret.txt=plan")
+	globex.wantEntries(b, comments, "secret note")
+	globex.wantFiles(b, "secret.txt=plan")
 	acme.wantHolds()
 }
 
@@ -96,10 +96,10 @@ func TestRestrictionPausesALinkedRecord(t *testing.T) {
 			acme.restrict(a, false)
 			w.runUntilIdle()
 			acme.wantField(a, "description", "burns")
-			acme.says(a, comments, "secret note", "any news?")
+			acme.wantEntries(a, comments, "secret note", "any news?")
 			globex.wantField(b, "title", "secret")
-			globex.says(b, comments, "any news?", "secret note")
-			globex.holdsFiles(b, "secret.txt=plan")
+			globex.wantEntries(b, comments, "any news?", "secret note")
+			globex.wantFiles(b, "secret.txt=plan")
 			acme.wantHolds()
 			if len(acme.sys.Keys()) != 1 || len(globex.sys.Keys()) != 1 {
 				t.Error("the record was duplicated")
@@ -130,7 +130,7 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	grant(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.restrict(a, true)
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
@@ -203,7 +203,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 		"share_restricted: true\nmatch: \"!it['$restricted'] || it.title == 'for globex'\"": {"for globex", "public"},
 	} {
 		// spoken closes the last brace.
-		w, acme, globex := spoken(t, 1, memory.All(), "", "title: title}\n"+keys+"\non_create: {", "title: title")
+		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+keys+"\non_create: {", "title: title")
 		for _, title := range []string{"public", "private", "for globex"} {
 			acme.restrict(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")
 		}

@@ -67,7 +67,7 @@ func TestSideEffectOfACommentIsReverted(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			eachTrigger(t, trigger(memory.CallAppend, "status", "open"), func(t *testing.T, rule memory.Fault) {
-				w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
+				w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 				globex.sys.SetFaults(rule)
 				a, b := act(w)
 				w.runUntilIdle()
@@ -85,7 +85,7 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 			rule.Times = 1
 			t.Run(string(call)+" "+field, func(t *testing.T) {
 				eachTrigger(t, rule, func(t *testing.T, rule memory.Fault) {
-					w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
+					w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 					globex.sys.SetFaults(rule)
 					a, b := w.share("status", "open", "assignee", ana)
 					acme.edit(a, "title", "scanner")
@@ -129,7 +129,7 @@ func TestFailingCommentDoesNotBlockTheStatus(t *testing.T) {
 		acme.edit(a, "status", "done")
 		acme.addComment(a, "Fixed.")
 		for range 4 {
-			w.pass(5)
+			w.runSeconds(5)
 			w.now += 10 * time.Minute.Milliseconds()
 		}
 		globex.wantField(b, "status", "done")
@@ -176,7 +176,7 @@ func TestSideEffectIsRevertedAfterALostStore(t *testing.T) {
 
 func TestSideEffectIsRevertedAlongAWorkflow(t *testing.T) {
 	eachTrigger(t, trigger(memory.CallAppend, "status", "new"), func(t *testing.T, rule memory.Fault) {
-		w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules,
+		w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules,
 			"title: title, status: {field: status, via: transition}, comments: comments")
 		globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"open"}, "open": {"waiting"}, "waiting": {"done"}}})
 		globex.sys.SetFaults(rule)
@@ -225,7 +225,7 @@ func TestIgnoredWriteOpensAHold(t *testing.T) {
 func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAppend} {
 		eachTrigger(t, trigger(call, "assignee", kim), func(t *testing.T, rule memory.Fault) {
-			w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
+			w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 			globex.sys.SetFaults(rule)
 			a, b := w.share()
 			acme.comment(a, "hello", false)
@@ -235,7 +235,7 @@ func TestSideEffectOnAnUnsetFieldIsShared(t *testing.T) {
 }
 
 func TestSideEffectLosesToAnEarlierConcurrentEdit(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetFaults(trigger(memory.CallAppend, "assignee", kim))
 	a, b := w.share()
 	acme.addComment(a, "hello")

@@ -55,7 +55,7 @@ func forEachRecovery(t *testing.T, test func(*recovery)) {
 							r.c.store = backup
 							r.c.restart()
 						} else {
-							r.c.recovered()
+							r.c.loseStore()
 						}
 						r.runUntilIdle()
 					}
@@ -163,29 +163,29 @@ func TestRecoveryKeepsAClearedField(t *testing.T) {
 
 func TestRecoveryKeepsSetEditsThatUndoOlderOnes(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.a.tag(r.aKey, "old")
+		r.a.setLabels(r.aKey, "old")
 		r.runUntilIdle()
 		r.snapshot()
-		r.a.tag(r.aKey, "new")
+		r.a.setLabels(r.aKey, "new")
 		r.runUntilIdle()
-		r.c.tag(r.cKey, "old")
+		r.c.setLabels(r.cKey, "old")
 		r.restart()
-		r.a.tagged(r.aKey, "old")
-		r.c.tagged(r.cKey, "old")
+		r.a.wantLabels(r.aKey, "old")
+		r.c.wantLabels(r.cKey, "old")
 		r.wantConflicts(0)
 	})
 }
 
 func TestRecoveryDoesNotRecountAReceivedDelta(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
-		r.a.stock(r.aKey, 10)
+		r.a.setStock(r.aKey, 10)
 		r.runUntilIdle()
 		r.snapshot()
-		r.a.stock(r.aKey, 7)
+		r.a.setStock(r.aKey, 7)
 		r.runUntilIdle()
 		r.restart()
-		r.a.stocks(r.aKey, 7)
-		r.c.stocks(r.cKey, 7)
+		r.a.wantStock(r.aKey, 7)
+		r.c.wantStock(r.cKey, 7)
 		r.wantConflicts(0)
 	})
 }
@@ -194,21 +194,21 @@ func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		entry := r.c.comment(r.cKey, "first", false)
 		r.snapshot()
-		r.c.amend(r.cKey, comments, connectors.EntryInput{Key: entry, Body: "second"})
+		r.c.editEntry(r.cKey, comments, connectors.EntryInput{Key: entry, Body: "second"})
 		r.must(r.c.sys.AmendEntry(r.cKey, comments, connectors.EntryInput{Key: entry, Body: "first"}))
 		r.restart()
-		r.a.says(r.aKey, comments, "first")
+		r.a.wantEntries(r.aKey, comments, "first")
 		r.wantConflicts(0)
 	})
 }
 
 func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	grant(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 	acme.edit(a, "title", "v1")
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
 	if got := globex.conflicts(false); len(got) > 0 || len(globex.sys.Keys()) > 0 {
 		t.Errorf("%d conflicts, records %v", len(got), globex.sys.Keys())
@@ -222,8 +222,8 @@ func TestRecoveryRecognizesTheCopyOfAnEditedComment(t *testing.T) {
 		r.must(r.a.sys.AmendEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "second"}))
 		r.a.readAndPublish(r.aKey)
 		r.restart()
-		r.a.says(r.aKey, comments, "second")
-		r.c.says(r.cKey, comments, "second")
+		r.a.wantEntries(r.aKey, comments, "second")
+		r.c.wantEntries(r.cKey, comments, "second")
 		r.wantConflicts(0)
 	})
 }
@@ -265,12 +265,12 @@ func TestRecoveryCopiesACommentThatIsPublicAgain(t *testing.T) {
 	forEachRecovery(t, func(r *recovery) {
 		entry := r.a.comment(r.aKey, "text", false)
 		r.snapshot()
-		r.a.amend(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text", Internal: true})
-		r.c.says(r.cKey, comments)
+		r.a.editEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text", Internal: true})
+		r.c.wantEntries(r.cKey, comments)
 		r.must(r.a.sys.AmendEntry(r.aKey, comments, connectors.EntryInput{Key: entry, Body: "text"}))
 		r.a.readAndPublish(r.aKey)
 		r.restart()
-		r.c.says(r.cKey, comments, "text")
+		r.c.wantEntries(r.cKey, comments, "text")
 		r.wantConflicts(0)
 	})
 }

@@ -12,8 +12,8 @@ import (
 // A record under another key has each comment and file once, and its old values are no edits.
 func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 	for _, recreated := range []bool{false, true} {
-		w, acme, globex := keyed(t, 1, nil)
-		b := globex.thing("k1", "old")
+		w, acme, globex := newKeyedWorld(t, 1, nil)
+		b := globex.createRecord("k1", "old")
 		w.runUntilIdle()
 		a := acme.sys.Keys()[0]
 		mine := globex.comment(b, "mine", false)
@@ -23,7 +23,7 @@ func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 		want := "mine"
 		if recreated {
 			w.must(globex.sys.Delete(b))
-			b = globex.thing("k1", "old")
+			b = globex.createRecord("k1", "old")
 			w.runUntilIdle()
 		} else {
 			var err error
@@ -31,12 +31,12 @@ func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 			w.must(err)
 			w.runUntilIdle()
 			want = "still mine"
-			globex.amend(b, comments, connectors.EntryInput{Key: mine, Body: want})
+			globex.editEntry(b, comments, connectors.EntryInput{Key: mine, Body: want})
 		}
 		for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 			s.wantField(key, "title", "new")
-			s.says(key, comments, want, "theirs")
-			s.holdsFiles(key, "plan.txt=the plan")
+			s.wantEntries(key, comments, want, "theirs")
+			s.wantFiles(key, "plan.txt=the plan")
 			if len(s.holds()) > 0 {
 				t.Errorf("made again %v: %s holds %+v", recreated, s.name, s.holds())
 			}
@@ -51,14 +51,14 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
 	}
-	keys = []connectors.Key{a, acme.thing("", "the printer")}
+	keys = []connectors.Key{a, acme.createRecord("", "the printer")}
 	w.runUntilIdle()
 	one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
 	if string(two[:]) < string(one[:]) {
 		keys[0], keys[1] = keys[1], keys[0]
 	}
 	return w, acme, globex, keys, func(undo bool) {
-		if got := globex.ask(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: undo}); got != (core.CommandResult{}) {
+		if got := globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: undo}); got != (core.CommandResult{}) {
 			t.Fatalf("%+v", got)
 		}
 	}
@@ -66,24 +66,24 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 
 func TestUnmergedRecordResumesSync(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
-	a, b := keys[1], globex.twins(acme, keys)[1]
+	a, b := keys[1], globex.counterparts(acme, keys)[1]
 	acme.comment(a, "before", false)
-	acme.stock(a, 10)
+	acme.setStock(a, 10)
 	w.runUntilIdle()
 	merge(false)
 	w.runUntilIdle()
-	acme.stock(a, 9)
-	globex.stock(b, 8)
+	acme.setStock(a, 9)
+	globex.setStock(b, 8)
 	merge(true)
 	w.runUntilIdle()
-	acme.says(a, comments, "before")
-	acme.stocks(a, 7)
-	globex.stocks(b, 7)
+	acme.wantEntries(a, comments, "before")
+	acme.wantStock(a, 7)
+	globex.wantStock(b, 7)
 }
 
 func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
-	target := globex.twins(acme, keys)[0]
+	target := globex.counterparts(acme, keys)[0]
 	merge(false)
 	globex.edit(target, "title", "unseen")
 	globex.observe(target)
@@ -92,14 +92,14 @@ func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
 	acme.observe(keys[1])
 	w.runUntilIdle()
 	globex.wantField(target, "title", "late")
-	if !w.hub.lost["unseen"] {
-		t.Errorf("conflicts %v", w.hub.lost)
+	if !w.hub.lostValues["unseen"] {
+		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }
 
 func TestMergeWaitsForWriteToSource(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
-	b := globex.twins(acme, keys)[1]
+	b := globex.counterparts(acme, keys)[1]
 	globex.edit(b, "title", "under way")
 	globex.observe(b)
 	for globex.publish() || acme.feed() {
@@ -129,12 +129,12 @@ func TestCopiesAreRecognizedAfterRelink(t *testing.T) {
 	w.runUntilIdle()
 	acme.link(id, a)
 	w.runUntilIdle()
-	globex.says(b, comments, "once")
+	globex.wantEntries(b, comments, "once")
 }
 
 func TestOwnUnmergeInFeedDoesNotUndoUnlink(t *testing.T) {
 	w, first, acme, keys, merge := newMergeableRecords(t)
-	keys = acme.twins(first, keys)
+	keys = acme.counterparts(first, keys)
 	merge(false)
 	w.runUntilIdle()
 	merge(true)

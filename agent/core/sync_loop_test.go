@@ -98,7 +98,7 @@ func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			case "skip":
 				want = "xgaga"
-				globex.told(core.BrakeSyncLoop, true)
+				globex.resolveBrake(core.BrakeSyncLoop, true)
 			case "edit":
 				want = "by hand"
 				globex.edit(b, "description", want)

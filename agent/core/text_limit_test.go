@@ -20,7 +20,7 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 	dense := strings.Repeat("*a* ", 15_000) + "b"
 	for name, rules := range map[string]string{"local": textile, "partner": unchecked} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex := spoken(t, 1, memory.All(), pactFields, rules, textile)
+			w, acme, globex := newYAMLWorld(t, 1, memory.All(), pactFields, rules, textile)
 			holder := map[string]*site{"local": acme, "partner": globex}[name]
 			a, b := w.share()
 			acme.edit(a, "description", dense, "title", "still syncs")
@@ -49,7 +49,7 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 
 // ADF cannot show another system's attachment, but an edit there must not remove it.
 func TestEditKeepsAnImageThatTheEditorCannotShow(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), "description: {type: richtext}",
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: richtext}",
 		"title: title, description: {field: description, format: html}", "title: title, description: {field: description, format: adf}")
 	a, b := w.share()
 	const mail = `<div class="x"><p>see <img src="cid:a"></p><blockquote><h1>Log</h1></blockquote></div>`

@@ -26,12 +26,12 @@ func numbered(n int) string {
 func eachLimit(t *testing.T, test func(t *testing.T, w *world, acme, globex *site)) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		t.Run("declared", func(t *testing.T) {
-			w, acme, globex := spoken(t, 1, caps, "", "title: title", "title: title")
-			globex.declare("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
+			w, acme, globex := newYAMLWorld(t, 1, caps, "", "title: title", "title: title")
+			globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 			test(t, w, acme, globex)
 		})
 		t.Run("undeclared", func(t *testing.T) {
-			w, acme, globex := spoken(t, 1, caps, "", "title: title", "title: title")
+			w, acme, globex := newYAMLWorld(t, 1, caps, "", "title: title", "title: title")
 			globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "title", Length: 200})
 			test(t, w, acme, globex)
 		})
@@ -100,8 +100,8 @@ func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 }
 
 func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), "", "title: title", "title: title")
-	globex.declare("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: title")
+	globex.loadBinding("title: title", connectors.FieldSchema{Name: "title", Kind: connectors.FieldText, MaxLength: 200})
 	full := numbered(40)
 	a := acme.sys.Create("jane", fields("title", full), time.Time{})
 	w.runUntilIdle()
@@ -115,7 +115,7 @@ func TestConcurrentEditOfShortenedTextKeepsItsEnd(t *testing.T) {
 
 func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 	const rules = "title: title, summary: description"
-	w, acme, globex := spoken(t, 1, memory.All(), "summary: {type: text, max: 70, required: true}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "summary: {type: text, max: 70, required: true}", rules, rules)
 	long := strings.Repeat("漢", 71)
 	a, b := w.share("description", long)
 	globex.wantField(b, "description", strings.Repeat("漢", 70))
@@ -138,7 +138,7 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 
 func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: comments"
-	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "comments", Length: 100}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, numbered(40), false)
@@ -149,7 +149,7 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
 	const rules = "title: title, comments: comments"
-	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
 	a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
 	var want []string
 	add := func(n int) {

@@ -21,10 +21,10 @@ func TestFutureEditIsClampedAndReported(t *testing.T) {
 	if at := acme.register(a, "title").Op.Stamp.Millis(); at != w.now {
 		t.Errorf("the stamp is %d ms ahead", at-w.now)
 	}
-	if !slices.ContainsFunc(acme.roadOf(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s ahead") }) {
-		t.Errorf("the journal has %+v", acme.roadOf(a))
+	if !slices.ContainsFunc(acme.journalLines(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s ahead") }) {
+		t.Errorf("the journal has %+v", acme.journalLines(a))
 	}
-	if n := acme.notes(core.NoticeClamped); n != 1 {
+	if n := acme.countNotices(core.NoticeClamped); n != 1 {
 		t.Errorf("%d notices", n)
 	}
 }
@@ -66,8 +66,8 @@ func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
 		}
 		w.runUntilIdle()
 		acme.wantField(a, "title", "second")
-		if !w.hub.lost["first"] || len(acme.conflicts(false)) != 1 || len(globex.conflicts(false)) != 1 {
-			t.Errorf("history %v: lost %v", history, w.hub.lost)
+		if !w.hub.lostValues["first"] || len(acme.conflicts(false)) != 1 || len(globex.conflicts(false)) != 1 {
+			t.Errorf("history %v: lost %v", history, w.hub.lostValues)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 // newWorkflowWorld is a world in which globex's statuses go round: new, open, waiting, done.
 func newWorkflowWorld(t *testing.T, seed uint64, caps connectors.Capabilities) (w *world, acme, globex *site) {
 	t.Helper()
-	w, acme, globex = spoken(t, seed, caps, "status: {type: enum, values: [new, open, waiting, done]}",
+	w, acme, globex = newYAMLWorld(t, seed, caps, "status: {type: enum, values: [new, open, waiting, done]}",
 		"title: title, status: status", "title: title, status: {field: status, via: transition}")
 	globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {
 		"": {"new"}, "new": {"open"}, "open": {"new", "waiting"}, "waiting": {"done"}, "done": {"new"},
@@ -135,7 +135,7 @@ func TestLateTransitionIsNotAnEdit(t *testing.T) {
 		a, b := w.share("status", "new")
 		globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallUpdate}})
 		acme.edit(a, "status", "done")
-		w.pass(2)
+		w.runSeconds(2)
 		globex.sys.SetFaults()
 		_, err := globex.conn.WriteOne(t.Context(), connectors.Write{Kind: connectors.WriteUpdate, Key: b, Fields: fields("status", "open")})
 		w.must(err)

@@ -22,7 +22,7 @@ func rejectedTitle(t *testing.T) (w *world, acme, globex *site, report crdt.Key)
 	globex.configure(func(s *core.System) { s.ShareHolds = true })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}})
 	acme.edit(a, "title", "scanner")
-	w.run(5)
+	w.runSeconds(5)
 	return w, acme, globex, crdt.Key{Pact: "ops", Type: tickets().Record, Record: globex.holds()["title"].Record, Field: crdt.HeldField("globex", "desk")}
 }
 
@@ -40,7 +40,7 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 	before := maps.Clone(w.hub.authors)
 	for range 3 {
 		globex.retryHold("title")
-		w.run(5)
+		w.runSeconds(5)
 	}
 	if !maps.Equal(w.hub.authors, before) {
 		t.Errorf("retries emitted ops: %v, before %v", w.hub.authors, before)
@@ -51,7 +51,7 @@ func TestSharedHoldCostsNoOpsUntilTheValueArrives(t *testing.T) {
 
 	globex.sys.SetFaults()
 	globex.retryHold("title")
-	w.run(5)
+	w.runSeconds(5)
 	if got := acme.remoteHolds(report); len(got) != 0 {
 		t.Errorf("after the value arrived, acme sees %+v", got)
 	}

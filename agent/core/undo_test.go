@@ -20,23 +20,23 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 
 	old := cmd
 	old.Op = before.ID()
-	if got := acme.ask(old); got.Refusal.Code != "undo.changed" {
+	if got := acme.runCommand(old); got.Refusal.Code != "undo.changed" {
 		t.Errorf("a version that does not stand: %+v", got)
 	}
 	none := cmd
 	none.Value = seal.Plain(value.Null())
-	if got := acme.ask(none); got.Refusal.Code != "pact.value" {
+	if got := acme.runCommand(none); got.Refusal.Code != "pact.value" {
 		t.Errorf("a required field without a value: %+v", got)
 	}
 	life := cmd
 	life.Field, life.Op = crdt.FieldLifecycle, acme.register(a, crdt.FieldLifecycle).Op.ID()
-	if got := acme.ask(life); got.Refusal.Code != "conflict.kind" {
+	if got := acme.runCommand(life); got.Refusal.Code != "conflict.kind" {
 		t.Errorf("a lifecycle: %+v", got)
 	}
-	if got := acme.ask(cmd); got.Refusal.Code != "" || got.Op.IsZero() {
+	if got := acme.runCommand(cmd); got.Refusal.Code != "" || got.Op.IsZero() {
 		t.Fatalf("%+v", got)
 	}
-	if got := acme.ask(cmd); got.Refusal.Code != "undo.changed" {
+	if got := acme.runCommand(cmd); got.Refusal.Code != "undo.changed" {
 		t.Errorf("twice: %+v", got)
 	}
 	w.runUntilIdle()
@@ -54,14 +54,14 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 		t.Run(again, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			for _, n := range []int64{10, 7} {
-				acme.stock(a, n)
+				acme.setStock(a, n)
 				w.runUntilIdle()
 			}
 			author := acme.register(a, crdt.BaselineField("stock")).Op.Author
 			op := acme.register(a, crdt.ShareField("stock", author)).Op
 			undo := func(s *site) string {
 				defer w.runUntilIdle()
-				return s.ask(core.UndoCommand{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: -3}).Refusal.Code
+				return s.runCommand(core.UndoCommand{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: -3}).Refusal.Code
 			}
 			backup, who := acme.store.(*store.Memory).Clone(), acme
 			if code := undo(acme); code != "" {
@@ -83,7 +83,7 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 			if code := undo(who); code != want {
 				t.Errorf("%q, want %s", code, want)
 			}
-			globex.stocks(b, 10)
+			globex.wantStock(b, 10)
 		})
 	}
 }

@@ -19,7 +19,7 @@ func assigneeRule(more string) string {
 func TestUnmappedPersonClearsThePartnersAssignee(t *testing.T) {
 	for _, more := range []string{"", ", unmapped: keep", ", unmapped: clear"} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := spoken(t, 1, caps, ticketPact, assigneeRule(more), assigneeRule(more))
+			w, acme, globex := newYAMLWorld(t, 1, caps, ticketPact, assigneeRule(more), assigneeRule(more))
 			a, b := w.share("assignee", ana)
 			acme.edit(a, "assignee", group)
 			w.runUntilIdle()
@@ -35,7 +35,7 @@ func TestUnmappedPersonClearsThePartnersAssignee(t *testing.T) {
 
 func TestUnmappedPersonIsHeldIfItCannotBeCleared(t *testing.T) {
 	for shared, more := range map[string]string{ticketPact: ", unmapped: hold", "assignee: {type: person, share: [email], required: true}": ""} {
-		w, acme, _ := spoken(t, 1, memory.All(), shared, assigneeRule(more), assigneeRule(more))
+		w, acme, _ := newYAMLWorld(t, 1, memory.All(), shared, assigneeRule(more), assigneeRule(more))
 		a, _ := w.share("assignee", ana)
 		acme.edit(a, "assignee", group)
 		w.runUntilIdle()
@@ -46,7 +46,7 @@ func TestUnmappedPersonIsHeldIfItCannotBeCleared(t *testing.T) {
 }
 
 func TestUnmappedIncomingPersonClearsTheAssignee(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(", unmapped: keep, map: {"+ana+": ana}"))
 	a, b := w.share("assignee", ana)
 	globex.wantField(b, "assignee", "ana")
 	acme.edit(a, "assignee", kim)
@@ -56,7 +56,7 @@ func TestUnmappedIncomingPersonClearsTheAssignee(t *testing.T) {
 }
 
 func TestGroupOfANewRecordSurvivesADefaultAssignee(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	globex.sys.SetFaults(trigger(memory.CallCreate, "assignee", kim))
 	a, b := w.share("assignee", group)
 	acme.wantField(a, "assignee", group)
@@ -79,7 +79,7 @@ func (c hiddenAddressClient) ReadOne(ctx context.Context, key connectors.Key) (c
 }
 
 func TestHidingAnAddressDoesNotUnassign(t *testing.T) {
-	w, _, globex := spoken(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
+	w, _, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, assigneeRule(""), assigneeRule(""))
 	a, b := w.share("assignee", ana)
 	globex.conn = hiddenAddressClient{globex.conn}
 	globex.edit(b, "title", "scanner")

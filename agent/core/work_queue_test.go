@@ -50,12 +50,12 @@ func TestLongRetryAfterIsRespected(t *testing.T) {
 func TestJobResumesAfterClockCorrection(t *testing.T) {
 	for name, ahead := range map[string]time.Duration{"job.rate": time.Hour, "system.throttled": 10 * 365 * 24 * time.Hour} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, _ := outsiders(t, 3)
+			w, acme, _ := newBackfillWorld(t, 3)
 			if name != "job.rate" {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
 			}
 			w.clockAhead = ahead.Milliseconds()
-			acme.start(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+			acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
 			for acme.work() {
 				continue
 			}
@@ -65,7 +65,7 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 			w.clockAhead = 0
 			acme.sys.SetFaults()
 			w.runUntilIdle()
-			acme.counts(core.JobCount{Entered: 3, Unchanged: 1})
+			acme.wantJobCounts(core.JobCount{Entered: 3, Unchanged: 1})
 		})
 	}
 }

@@ -37,11 +37,11 @@ type world struct {
 	trace        []string
 	// labels are the ones that people added, each once, and took out since; by their
 	// lower case.
-	labels       map[string]*label
+	labels       map[string]*addedLabel
 	stockDeltas  map[crdt.RecordID]int64 // what people did to the stock
 	stockEditors map[crdt.RecordID]map[crdt.Site]bool
 
-	contents contents
+	transfers fakeTransfers
 }
 
 // edit is one user's edit, as the user knows it.
@@ -74,8 +74,8 @@ type site struct {
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
 	w := &world{
 		t: t, rng: rand.New(rand.NewPCG(seed, 7)), now: 1_767_225_600_000,
-		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*label{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
-		contents: contents{by: map[[32]byte][]byte{}, here: map[[32]byte]bool{}},
+		hub: newHub(), edits: map[string]*edit{}, labels: map[string]*addedLabel{}, stockDeltas: map[crdt.RecordID]int64{}, stockEditors: map[crdt.RecordID]map[crdt.Site]bool{},
+		transfers: fakeTransfers{bySum: map[[32]byte][]byte{}, spooled: map[[32]byte]bool{}},
 	}
 	for i, name := range []crdt.Site{"acme", "globex"} {
 		s := &site{w: w, name: name, store: store.NewMemory()}
@@ -152,7 +152,7 @@ func (s *site) reseed() {
 		if !open {
 			return
 		}
-		s.w.hub.offer(&part)
+		s.w.hub.reseed(&part)
 		if s.w.rng.IntN(8) > 0 { // else the answer got lost
 			s.step(core.ReseedAcked{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Accepted: len(part.Registers), Done: part.End})
 		}
@@ -215,7 +215,7 @@ func (s *site) execute(e core.Effect) {
 	case core.Write:
 		s.tasks = append(s.tasks, func() (task, core.Event) {
 			s.writes++
-			if fault := s.w.contents.fill(&e.Write); fault != nil {
+			if fault := s.w.transfers.fillContent(&e.Write); fault != nil {
 				return nil, core.Written{System: "desk", Intent: e.Intent, Fault: fault}
 			}
 			r, err := s.conn.WriteOne(context.Background(), e.Write)
@@ -238,9 +238,9 @@ func (s *site) execute(e core.Effect) {
 			}, nil
 		})
 	case core.ReadAttachment:
-		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.contents.take(s, e) })
+		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.transfers.readAttachment(s, e) })
 	case core.FetchAttachment:
-		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.contents.collect(e) })
+		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.transfers.fetchAttachment(e) })
 	case core.Find:
 		s.tasks = append(s.tasks, func() (task, core.Event) {
 			keys, err := s.sys.Connector().Find(context.Background(), e.Correlation)
@@ -394,9 +394,9 @@ func (w *world) userEdit(s *site) {
 	rec, _ := s.sys.Get(key)
 	switch w.rng.IntN(9) {
 	case 7, 8:
-		w.move(s, key, rec.Fields["effort"])
+		w.changeStockAtRandom(s, key, rec.Fields["effort"])
 	case 5, 6:
-		w.label(s, key, rec.Fields["labels"])
+		w.editLabelsAtRandom(s, key, rec.Fields["labels"])
 	case 0:
 		body := fmt.Sprintf("%s-c%d", s.name, w.editCount)
 		if _, err := s.sys.AddComment("jane", key, body, w.rng.IntN(4) == 0, time.Time{}); err != nil {
@@ -487,7 +487,7 @@ func (w *world) runUntilIdle() {
 			quiet = 0
 		}
 	}
-	w.checkCounts()
+	w.checkAlertCounts()
 }
 
 func (s *site) hasPendingWork() bool {

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// recovered starts the agent with nothing but its recovery key.
-func (s *site) recovered() {
+// loseStore restarts the agent with an empty store and its recovery key.
+func (s *site) loseStore() {
 	var key [32]byte
 	s.view(func(tx store.Tx) (err error) { key, _, err = core.RecoveryKey(tx); return err })
 	s.w.now += 1000
@@ -21,22 +21,22 @@ func (s *site) recovered() {
 	s.handshake()
 }
 
-func TestLostStoreThatTheHubNeverHeardOf(t *testing.T) {
+func TestLostStoreUnknownToHubDuplicatesNothing(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
-	globex.observe(globex.thing("", "printer"))
+	globex.observe(globex.createRecord("", "printer"))
 	for range 2 {
 		for globex.work() || globex.publish() || acme.feed() || acme.work() {
 			continue
 		}
 		acme.wantWrites(connectors.WriteCreate, 1)
-		acme.recovered()
+		acme.loseStore()
 	}
 }
 
-func TestLostStoreKeepsAnEditOfAHalfBornRecord(t *testing.T) {
+func TestLostStoreKeepsEditOfPartlySharedRecord(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
-	a := acme.thing("", "half")
+	a := acme.createRecord("", "half")
 	acme.observe(a)
 	acme.view(func(tx store.Tx) error {
 		all, err := outbox.List(tx, "ops")
@@ -48,29 +48,29 @@ func TestLostStoreKeepsAnEditOfAHalfBornRecord(t *testing.T) {
 		return err
 	})
 	w.must(acme.sys.Edit("jane", a, fields("title", "in the same millisecond"), time.Time{}))
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
-	if !w.hub.lost["in the same millisecond"] {
+	if !w.hub.lostValues["in the same millisecond"] {
 		acme.wantField(a, "title", "in the same millisecond")
 	}
 }
 
-func TestLostStoreTakesBackWhatBecameInternal(t *testing.T) {
+func TestLostStoreDeletesCopyOfInternalComment(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "for all", false)
 	w.must(acme.sys.AmendEntry(a, comments, connectors.EntryInput{Key: entry, Body: "for us", Internal: true}))
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
-	acme.says(a, comments, "for us")
-	globex.says(b, comments)
+	acme.wantEntries(a, comments, "for us")
+	globex.wantEntries(b, comments)
 }
 
-func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
+func TestLostStoreDoesNotRecreateDeletedCopy(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	acme.applyFeedOnly()
 	w.must(acme.sys.Delete("2"))
-	acme.recovered()
+	acme.loseStore()
 	acme.applyFeedOnly()
 	acme.observe("2")
 	w.runUntilIdle()
@@ -80,87 +80,87 @@ func TestLostStoreDoesNotBringBackACopyThatWasDeleted(t *testing.T) {
 	}
 }
 
-// A rebuilt link is no first meeting: the side that on_meet prefers takes no edit back.
-func TestLostStorePrefersNoSide(t *testing.T) {
+// Rebuilding a link is not an initial sync, so the initial sync policy must not revert any edit.
+func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
 	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
-			acme.tag(a, "one", "two")
+			acme.setLabels(a, "one", "two")
 			w.runUntilIdle()
 			globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 			acme.edit(a, "title", "newer")
-			acme.tag(a, "added there", "two")
+			acme.setLabels(a, "added there", "two")
 			acme.readAndPublish(a)
-			globex.tag(b, "added here", "one")
-			globex.recovered()
+			globex.setLabels(b, "added here", "one")
+			globex.loseStore()
 			w.runUntilIdle()
 			for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 				s.wantField(key, "title", "newer")
-				s.tagged(key, "added here", "added there")
+				s.wantLabels(key, "added here", "added there")
 			}
 		})
 	}
 }
 
-func TestLostStoreTakesNoLeaverForASealedLink(t *testing.T) {
+func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
 	for _, keys := range []bool{true, false} {
-		w, acme, globex, a, b := matched(t)
+		w, acme, globex, a, b := newScopedWorld(t)
 		acme.configure(func(sys *core.System) { sys.Capabilities.Correlation = keys })
-		acme.label(a, false)
+		acme.setInScope(a, false)
 		w.runUntilIdle()
-		acme.recovered()
-		acme.label(acme.thing("", "second"), true)
+		acme.loseStore()
+		acme.setInScope(acme.createRecord("", "second"), true)
 		w.runUntilIdle()
 		acme.edit(a, "title", "back")
-		acme.label(a, true)
+		acme.setInScope(a, true)
 		w.runUntilIdle()
 		globex.wantWrites(connectors.WriteCreate, 1)
 		globex.wantField(b, "title", "back")
 	}
 }
 
-// Nothing but its link told which record a copy without a key is.
-func TestLostStoreDoublesNoCopyThatHadLeft(t *testing.T) {
+// Only its link identified a copy without a correlation key.
+func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = false })
-	globex.rebind(testBinding{enters: notLowPriority})
+	globex.rebind(testBinding{inScope: notLowPriority})
 	acme.edit(a, "title", "second")
 	for _, priority := range []string{"high", "low"} {
 		globex.edit(b, "priority", priority)
 		w.runUntilIdle()
 	}
-	globex.recovered()
+	globex.loseStore()
 	globex.edit(b, "priority", "high")
 	w.runUntilIdle()
 	w.wantNoCreatesOrDeletes()
 }
 
-func TestLostStoreCommentsOnNoDeleteTwice(t *testing.T) {
+func TestLostStoreDoesNotRepeatDeleteComment(t *testing.T) {
 	for _, internal := range []bool{true, false} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
-		grant(w, core.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
+		allowDeletes(w, core.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
 		w.must(acme.sys.Delete(a))
 		w.runUntilIdle()
-		globex.recovered()
+		globex.loseStore()
 		w.runUntilIdle()
-		globex.says(b, comments, "gone")
+		globex.wantEntries(b, comments, "gone")
 		if len(globex.holds()) > 0 {
 			t.Errorf("internal comments %v: holds %+v", internal, globex.holds())
 		}
 	}
 }
 
-func TestLostStoreStaysInDoubtAtARestoredHub(t *testing.T) {
+func TestLostStoreWithRestoredHubCreatesOnce(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	acme.applyFeedOnly()
-	acme.recovered()
+	acme.loseStore()
 	w.restoreHub(w.hub.clone())
 	acme.applyFeedOnly()
 	w.runUntilIdle()
 	acme.wantWrites(connectors.WriteCreate, 1)
 }
 
-func TestLostStoreIsInDoubtAtAnEmptyHub(t *testing.T) {
+func TestLostStoreWithEmptyHubCreatesOnce(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.createAndPublish("second")
 	globex.applyFeedOnly()
@@ -168,21 +168,21 @@ func TestLostStoreIsInDoubtAtAnEmptyHub(t *testing.T) {
 	epoch := w.hub.epoch
 	w.hub = newHub()
 	w.hub.epoch = epoch + 1
-	acme.recovered()
+	acme.loseStore()
 	globex.handshake()
 	acme.applyFeedOnly()
 	w.runUntilIdle()
 	acme.wantWrites(connectors.WriteCreate, 1)
 }
 
-func TestWhatLeftTheMatchWithTheStoreHasLeft(t *testing.T) {
-	w, acme, globex, a, b := matched(t)
-	acme.label(a, false)
+func TestLostStoreDetectsRecordThatLeftScope(t *testing.T) {
+	w, acme, globex, a, b := newScopedWorld(t)
+	acme.setInScope(a, false)
 	acme.edit(a, "title", "not for them")
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
 	globex.wantField(b, "title", "printer")
-	acme.label(a, true)
+	acme.setInScope(a, true)
 	acme.edit(a, "title", "for them")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "for them")
@@ -194,7 +194,7 @@ func TestLostStoreWithoutItsKeyDuplicatesNoComment(t *testing.T) {
 	globex.comment(b, "from globex", false)
 	globex.attach(b, "log.txt", "content", false)
 	w.runUntilIdle()
-	globex.forget()
+	globex.loseStoreAndKey()
 	w.runUntilIdle()
 	acme.wantCommentCount(a, 2)
 	globex.wantCommentCount(b, 2)

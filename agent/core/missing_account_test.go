@@ -11,19 +11,19 @@ import (
 
 const ana, kim = "ana@acme.example", "kim@globex.example"
 
-// withoutAna is a system that has no account for her: it refuses her, or without a word
-// ignores her or assigns nobody.
-type withoutAna struct {
+// missingAccountClient is a system without an account for ana. It rejects an assignment to her,
+// ignores it, or clears the field.
+type missingAccountClient struct {
 	memory.Client
-	way string
+	behavior string
 }
 
-func (c withoutAna) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (c missingAccountClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	switch {
 	case !w.Fields["assignee"].Equal(value.Text(ana)):
-	case c.way == "refuses":
+	case c.behavior == "refuses":
 		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: "assignee"}
-	case c.way == "ignores":
+	case c.behavior == "ignores":
 		delete(w.Fields, "assignee")
 	default:
 		w.Fields["assignee"] = value.Null()
@@ -31,13 +31,13 @@ func (c withoutAna) WriteOne(ctx context.Context, w connectors.Write) (connector
 	return c.Client.WriteOne(ctx, w)
 }
 
-func TestPersonSurvivesASideWithoutTheAccount(t *testing.T) {
+func TestMissingAccountDoesNotUnassignElsewhere(t *testing.T) {
 	const rules = "title: title, assignee: {field: assignee, match_by: email, unmapped: keep}"
-	for _, way := range []string{"refuses", "ignores", "empties"} {
-		t.Run(way, func(t *testing.T) {
+	for _, behavior := range []string{"refuses", "ignores", "empties"} {
+		t.Run(behavior, func(t *testing.T) {
 			eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-				w, acme, globex := spoken(t, 1, caps, "assignee: {type: person, share: [email]}", rules, rules)
-				globex.conn = withoutAna{globex.conn, way}
+				w, acme, globex := newYAMLWorld(t, 1, caps, "assignee: {type: person, share: [email]}", rules, rules)
+				globex.conn = missingAccountClient{globex.conn, behavior}
 				a, b := w.share("assignee", ana)
 				for _, title := range []string{"after a create", "after an update"} {
 					globex.edit(b, "title", title)

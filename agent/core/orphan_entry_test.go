@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	b := globex.thing("k1", "old")
+func TestLostStoreRecognizesEntriesFromBeforeMove(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	b := globex.createRecord("k1", "old")
 	w.runUntilIdle()
 	a := acme.sys.Keys()[0]
 	globex.comment(b, "ok", true)
@@ -25,19 +25,19 @@ func TestLostStoreAfterAMoveKnowsEarlierEntries(t *testing.T) {
 	w.runUntilIdle()
 	globex.comment(b, "ok", false)
 	w.must(globex.sys.AmendEntry(b, comments, connectors.EntryInput{Key: hidden, Body: "oops", Internal: true}))
-	globex.recovered()
+	globex.loseStore()
 	w.runUntilIdle()
-	globex.amend(b, comments, connectors.EntryInput{Key: again, Body: "still mine"})
-	globex.says(b, comments, "ok", "ok", "still mine", "oops", "theirs", "ok")
-	acme.says(a, comments, "ok", "still mine", "theirs", "ok")
-	acme.holdsFiles(a, "plan.txt=the plan")
-	globex.holdsFiles(b, "plan.txt=the plan")
+	globex.editEntry(b, comments, connectors.EntryInput{Key: again, Body: "still mine"})
+	globex.wantEntries(b, comments, "ok", "ok", "still mine", "oops", "theirs", "ok")
+	acme.wantEntries(a, comments, "ok", "still mine", "theirs", "ok")
+	acme.wantFiles(a, "plan.txt=the plan")
+	globex.wantFiles(b, "plan.txt=the plan")
 }
 
-// Only its content tells that a file is the same: name and size do not.
+// A file is identified by its content, not by its name and size.
 func TestFilesGetNewKeysInAMove(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	b := globex.thing("k1", "old")
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	b := globex.createRecord("k1", "old")
 	w.runUntilIdle()
 	a := acme.sys.Keys()[0]
 	names := []string{"a", "b", "c", "d"}
@@ -46,31 +46,32 @@ func TestFilesGetNewKeysInAMove(t *testing.T) {
 	}
 	w.must(globex.sys.Delete(b))
 	w.now += time.Hour.Milliseconds()
-	b = globex.thing("k1", "old")
+	b = globex.createRecord("k1", "old")
 	for i, content := range []string{"one", "one", "one", "two"} {
 		_, err := globex.sys.AddAttachment("joe", b, names[i], []byte(content), false, time.Time{})
 		w.must(err)
 	}
 	w.runUntilIdle()
-	acme.holdsFiles(a, "a=one", "b=one", "c=one", "d=one", "d=two")
-	globex.holdsFiles(b, "a=one", "b=one", "c=one", "d=two", "d=one")
+	acme.wantFiles(a, "a=one", "b=one", "c=one", "d=one", "d=two")
+	globex.wantFiles(b, "a=one", "b=one", "c=one", "d=two", "d=one")
 }
 
-// What one step has not reached of a long log is not missing there.
-func TestLostStoreWritesNoEntryBackToItsAuthor(t *testing.T) {
+// Entries of a long collection that one step has not reached do not count as missing.
+func TestLostStoreDoesNotCopyOwnEntries(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	for i := range 20 {
 		acme.comment(a, strconv.Itoa(i)+strings.Repeat("x", 16<<10), false)
 	}
-	acme.recovered()
+	acme.loseStore()
 	w.runUntilIdle()
 	if rec, _ := acme.sys.Get(a); len(rec.Comments()) != 20 {
 		t.Errorf("%d comments, want 20", len(rec.Comments()))
 	}
 }
 
-// A held entry takes no room in a step: else every step would end at it, and ask for another.
-func TestCommentsPassOneThatIsTooLarge(t *testing.T) {
+// A held entry does not count against a step's budget. Otherwise every step would stop at it and
+// request another read.
+func TestOversizeCommentDoesNotBlockLaterOnes(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, body := range []string{strings.Repeat("x", 2<<20), "next"} {
 		_, err := acme.sys.AddComment("jane", a, body, false, time.Time{})
@@ -79,9 +80,9 @@ func TestCommentsPassOneThatIsTooLarge(t *testing.T) {
 	acme.list()
 	for calls := 0; acme.work(); calls++ {
 		if calls > 20 {
-			t.Fatal("the record is read without end")
+			t.Fatal("the record is reread forever")
 		}
 	}
 	w.runUntilIdle()
-	globex.says(b, comments, "next")
+	globex.wantEntries(b, comments, "next")
 }

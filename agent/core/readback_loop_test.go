@@ -10,40 +10,39 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// decorated is a connector of a system that adds to a field at each write, and
-// says nothing of it.
-type decorated struct {
+// appendingClient is a system that appends to the description on every write, without declaring it.
+type appendingClient struct {
 	memory.Client
-	add string
+	suffix string
 }
 
-func (d decorated) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (d appendingClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if v, ok := w.Fields["description"]; ok {
-		w.Fields["description"] = value.Text(v.AsText() + d.add)
+		w.Fields["description"] = value.Text(v.AsText() + d.suffix)
 	}
 	return d.Client.WriteOne(ctx, w)
 }
 
-// Two systems without a common spelling stop within three rounds; that one field
-// is frozen and reported, the others go on, and a person's edit thaws it.
-func TestOscillationFreezesOneField(t *testing.T) {
+// Two systems that keep rewriting a field stop within three rounds. That field is held and the
+// others keep syncing. After a release it syncs again.
+func TestReadBackLoopHoldsOneField(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
 	for i, s := range w.sites {
-		s.conn = decorated{s.sys.Connector(), string(rune('x' + i))}
+		s.conn = appendingClient{s.sys.Connector(), string(rune('x' + i))}
 	}
 	acme.edit(a, "description", "it smokes ")
 	w.runUntilIdle()
 	n := acme.sys.Counts().Kinds[connectors.WriteUpdate] + globex.sys.Counts().Kinds[connectors.WriteUpdate]
-	if n > 3*2 { // a round is a write on each side
+	if n > 3*2 { // a round is one write on each side
 		t.Errorf("%d writes for one edit", n)
 	}
-	frozen := globex
+	heldAt := globex
 	if _, ok := acme.holds()["description"]; ok {
-		frozen = acme
+		heldAt = acme
 	}
-	h, ok := frozen.holds()["description"]
+	h, ok := heldAt.holds()["description"]
 	if !ok || h.Code != "brake.oscillation" {
 		t.Fatalf("held: %v and %v", acme.holds(), globex.holds())
 	}
@@ -53,10 +52,10 @@ func TestOscillationFreezesOneField(t *testing.T) {
 	for _, s := range w.sites {
 		s.conn = s.sys.Connector()
 	}
-	frozen.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
+	heldAt.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
 	w.runUntilIdle()
-	if _, ok := frozen.holds()["description"]; ok {
-		t.Error("frozen after it was released")
+	if _, ok := heldAt.holds()["description"]; ok {
+		t.Error("the field is still held after the release")
 	}
 	acme.edit(a, "description", "out")
 	w.runUntilIdle()

@@ -8,7 +8,8 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// Nobody took back the comments that a restore lost, and a new one may get the key of one.
+// Comments that a restore lost were not deleted by a user, and a new comment may reuse the key of
+// one.
 func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -20,14 +21,14 @@ func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
 		if again := acme.comment(a, "since", false); again != lost {
 			t.Fatalf("key %s, want %s again", again, lost)
 		}
-		acme.told(core.BrakeRestored, discard)
+		acme.resolveBrake(core.BrakeRestored, discard)
 		w.runUntilIdle()
-		acme.says(a, comments, "since", "mine", "theirs")
-		globex.says(b, comments, "mine", "theirs", "since")
+		acme.wantEntries(a, comments, "since", "mine", "theirs")
+		globex.wantEntries(b, comments, "mine", "theirs", "since")
 	}
 }
 
-func TestReleasedValueTravelsThoughWeWroteIt(t *testing.T) {
+func TestReleasedRestoredValueIsSentEvenIfAgentWroteIt(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.edit(b, "title", "old")
 	w.runUntilIdle()
@@ -36,36 +37,36 @@ func TestReleasedValueTravelsThoughWeWroteIt(t *testing.T) {
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.told(core.BrakeRestored, false)
+	acme.resolveBrake(core.BrakeRestored, false)
 	w.runUntilIdle()
 	globex.wantField(b, "title", "old")
 }
 
-func TestDiscardedCommentDoesNotTravel(t *testing.T) {
+func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	entry := acme.comment(a, "too much said", false)
 	backup := acme.sys.Snapshot()
-	acme.amend(a, comments, connectors.EntryInput{Key: entry, Body: "enough"})
+	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "enough"})
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.told(core.BrakeRestored, true)
+	acme.resolveBrake(core.BrakeRestored, true)
 	w.runUntilIdle()
-	globex.says(b, comments, "enough")
+	globex.wantEntries(b, comments, "enough")
 }
 
-// A label that the pact never had may be the system's spelling of one that was taken off.
-func TestDiscardTakesOffWhatThePactLacks(t *testing.T) {
+// A label that the pact never had may be the system's spelling of one that was removed.
+func TestDiscardRemovesLabelsThatPactLacks(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalise, Field: "labels", Form: memory.FormFold})
 	globex.sys.SetFaults()
-	globex.tag(b, "Urgent")
+	globex.setLabels(b, "Urgent")
 	w.runUntilIdle()
 	backup := acme.sys.Snapshot()
-	globex.tag(b)
+	globex.setLabels(b)
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.told(core.BrakeRestored, true)
+	acme.resolveBrake(core.BrakeRestored, true)
 	w.runUntilIdle()
-	acme.tagged(a)
-	globex.tagged(b)
+	acme.wantLabels(a)
+	globex.wantLabels(b)
 }

@@ -14,17 +14,18 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// eachSystem runs a test with systems that tell who did what, and with ones that prove nothing.
+// eachSystem runs a test with fully capable systems, and with systems that have no history, write
+// revisions or conditional writes.
 func eachSystem(t *testing.T, test func(*testing.T, connectors.Capabilities)) {
-	poor := memory.All()
-	poor.History, poor.WriteRevision, poor.Conditional = false, false, false
+	limited := memory.All()
+	limited.History, limited.WriteRevision, limited.Conditional = false, false, false
 	t.Run("history", func(t *testing.T) { test(t, memory.All()) })
-	t.Run("no history", func(t *testing.T) { test(t, poor) })
+	t.Run("no history", func(t *testing.T) { test(t, limited) })
 }
 
-// spoken is a world made from files: the fields of the pact besides a title, and all fields
-// of acme's and globex's bindings.
-func spoken(t *testing.T, seed uint64, caps connectors.Capabilities, shared string, rules ...string) (w *world, acme, globex *site) {
+// newYAMLWorld returns a world that is configured from YAML. shared holds the pact's fields other
+// than the title, and rules holds the fields of acme's and globex's bindings.
+func newYAMLWorld(t *testing.T, seed uint64, caps connectors.Capabilities, shared string, rules ...string) (w *world, acme, globex *site) {
 	t.Helper()
 	p, findings := pactfile.Load("p.yaml", []byte("apiVersion: entente/v1\nkind: Pact\nmetadata: {name: ops, version: 1}\n"+
 		"members: [acme, globex]\nrecord: ticket\nfields: {title: {type: text, required: true, writers: [acme, globex]}, "+shared+"}"))
@@ -34,13 +35,13 @@ func spoken(t *testing.T, seed uint64, caps connectors.Capabilities, shared stri
 	w = newWorld(t, seed, caps)
 	for i, s := range w.sites {
 		s.cfg.Pacts["ops"] = p
-		s.declare(rules[i])
+		s.loadBinding(rules[i])
 	}
 	return w, w.sites[0], w.sites[1]
 }
 
-// declare binds the site's system, with the formats and limits of the given fields.
-func (s *site) declare(rules string, schema ...connectors.FieldSchema) {
+// loadBinding sets the site's binding from YAML, with the formats and limits of the given fields.
+func (s *site) loadBinding(rules string, schema ...connectors.FieldSchema) {
 	b, findings := binding.Load("b.yaml", []byte("apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops\n"+
 		"system: {name: desk}\nfields: {"+rules+"}"), s.cfg.Pacts["ops"])
 	if b == nil {
@@ -58,12 +59,12 @@ func (w *world) share(pairs ...string) (a, b connectors.Key) {
 	w.runUntilIdle()
 	keys := w.sites[1].sys.Keys()
 	if len(keys) != 1 {
-		w.fatalf("globex shows %d tickets", len(keys))
+		w.fatalf("globex has %d tickets", len(keys))
 	}
 	return a, keys[0]
 }
 
-// losers lists the texts that lost a conflict.
+// losers returns the texts that lost a conflict.
 func (w *world) losers() (texts []string) {
 	for key, r := range w.hub.regs {
 		if key.Field.IsConflict() {
@@ -77,10 +78,11 @@ func (w *world) losers() (texts []string) {
 	return texts
 }
 
-// Each side shows the other's number. Who sends nothing else brings no records of his own.
-func TestNumbersOfPartners(t *testing.T) {
+// Each side receives the other's ticket number. A site that sends only its number shares no
+// records.
+func TestTicketNumbersAreExchanged(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		w, acme, globex := spoken(t, 1, caps, "ours: {type: text, writer: acme}, theirs: {type: text, writer: globex}",
+		w, acme, globex := newYAMLWorld(t, 1, caps, "ours: {type: text, writer: acme}, theirs: {type: text, writer: globex}",
 			"title: title, ours: {field: $number, direction: send}, theirs: {field: description, direction: receive}",
 			"title: {field: title, direction: receive}, theirs: {field: $number, direction: send}, ours: {field: description, direction: receive}")
 		globex.sys.Create("joe", fields("title", "our own"), time.Time{})
@@ -91,35 +93,35 @@ func TestNumbersOfPartners(t *testing.T) {
 		shared := acme.register(a, "title").Op.Key.Record
 		for key := range w.hub.regs {
 			if key.Field == "theirs" && key.Record != shared {
-				t.Error("globex's own ticket entered the pact")
+				t.Error("globex's own ticket was shared")
 			}
 		}
 	})
 }
 
-func TestCommentsAreTranslated(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}",
+func TestCommentMarkupIsConverted(t *testing.T) {
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}",
 		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
 		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
 	a, b := w.share()
 	first := acme.comment(a, "it _smokes_", false)
 	w.runUntilIdle()
 	globex.comment(b, "<p>turn it <b>off</b><script>alert(1)</script></p>", false)
-	acme.amend(a, connectors.Comments, connectors.EntryInput{Key: first, Body: "it _burns_"})
+	acme.editEntry(a, connectors.Comments, connectors.EntryInput{Key: first, Body: "it _burns_"})
 	w.runUntilIdle()
 	here, _ := acme.sys.Get(a)
 	there, _ := globex.sys.Get(b)
 	if len(here.Comments()) != 2 || here.Comments()[1].Body != "turn it *off*" {
-		t.Errorf("acme shows %+v", here.Comments())
+		t.Errorf("acme has %+v", here.Comments())
 	}
 	if len(there.Comments()) != 2 || there.Comments()[0].Body != "<p><strong>acme</strong></p>\n<p>it <em>burns</em></p>" {
-		t.Errorf("globex shows %+v", there.Comments())
+		t.Errorf("globex has %+v", there.Comments())
 	}
 }
 
-// A name is no markup: it neither hides the byline nor brings a link into it.
-func TestNameInAByline(t *testing.T) {
-	_, acme, _ := spoken(t, 1, memory.All(), "comments: {type: log<comment>}",
+// An author's name is not parsed as markup, so it cannot hide the byline or add a link to it.
+func TestAuthorNameInBylineIsEscaped(t *testing.T) {
+	_, acme, _ := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}",
 		"title: title, comments: {field: comments, format: plain}", "title: title")
 	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
 		if got := acme.cfg.Systems["desk"].Binding.Collections()[0].Body(name, "globex", time.Time{}, "pay"); got != name+" (globex):\n\npay" {
@@ -128,10 +130,10 @@ func TestNameInAByline(t *testing.T) {
 	}
 }
 
-// A comment whose answer is lost is known again, however the system spells its markup.
+// A comment with an ambiguous result is recognized even if the system respells its markup.
 func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: {field: comments, format: markdown}"
-	w, acme, globex := spoken(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, "it **smokes**", false)
@@ -144,7 +146,7 @@ func TestVisibilityClasses(t *testing.T) {
 	const rules = "title: title, comments: {field: comments, send: 'it.internal || true'}"
 	for _, c := range []struct {
 		class                   string
-		hides                   bool // the systems have internal comments
+		supportsInternal        bool // the systems support internal comments
 		public, internal, holds int
 	}{
 		{"", true, 1, 1, 0},
@@ -153,11 +155,11 @@ func TestVisibilityClasses(t *testing.T) {
 		{", visibility: internal", false, 0, 0, 1},
 	} {
 		caps := memory.All()
-		setInternal(&caps, c.hides)
-		w, acme, globex := spoken(t, 1, caps, "comments: {type: log<comment>"+c.class+"}", rules, rules)
+		setInternal(&caps, c.supportsInternal)
+		w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: log<comment>"+c.class+"}", rules, rules)
 		a, b := w.share()
 		acme.comment(a, "hello", false)
-		acme.comment(a, "ask legal", c.hides)
+		acme.comment(a, "ask legal", c.supportsInternal)
 		w.runUntilIdle()
 		rec, _ := globex.sys.Get(b)
 		got := map[bool]int{}
@@ -165,13 +167,13 @@ func TestVisibilityClasses(t *testing.T) {
 			got[e.Internal]++
 		}
 		if got[false] != c.public || got[true] != c.internal || len(globex.holds()) != c.holds || len(acme.holds()) != 0 {
-			t.Errorf("%+v: globex shows %v, holds %v and %v", c, got, globex.holds(), acme.holds())
+			t.Errorf("%+v: globex has %v, holds %v and %v", c, got, globex.holds(), acme.holds())
 		}
 	}
 }
 
 func TestEditOfAOneWayFieldIsReported(t *testing.T) {
-	w, acme, globex := spoken(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title", "title: {field: title, direction: receive}")
 	a, b := w.share()
 	acme.edit(a, "title", "scanner")
 	w.runUntilIdle()

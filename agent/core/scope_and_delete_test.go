@@ -14,22 +14,22 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// matched is a calm world in which acme shares what is for Globex only.
-func matched(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
+// newScopedWorld is newSharedTicket, except that acme shares only tickets with the label "globex".
+func newScopedWorld(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, nil)
 	acme.sys.SetFaults()
 	sys := acme.cfg.Systems["desk"]
-	sys.Binding = testBinding{enters: func(local map[string]value.Value) bool { return local["labels"].Equal(forGlobex) }}
+	sys.Binding = testBinding{inScope: func(local map[string]value.Value) bool { return local["labels"].Equal(forGlobex) }}
 	acme.cfg.Systems["desk"] = sys
-	acme.label(a, true)
+	acme.setInScope(a, true)
 	w.runUntilIdle()
 	return w, acme, globex, a, b
 }
 
 var forGlobex = value.List(value.Text("globex"))
 
-func (s *site) label(key connectors.Key, on bool) {
+func (s *site) setInScope(key connectors.Key, on bool) {
 	s.w.t.Helper()
 	s.w.now += 1000
 	v := value.List()
@@ -39,7 +39,7 @@ func (s *site) label(key connectors.Key, on bool) {
 	s.w.must(s.sys.Edit("jane", key, map[string]value.Value{"labels": v}, time.Time{}))
 }
 
-func (s *site) roadOf(key connectors.Key) (out []journal.Line) {
+func (s *site) journalLines(key connectors.Key) (out []journal.Line) {
 	s.view(func(tx store.Tx) error {
 		id, _, err := shadow.ByKey(tx, "desk", key)
 		if err != nil {
@@ -50,32 +50,32 @@ func (s *site) roadOf(key connectors.Key) (out []journal.Line) {
 	return out
 }
 
-func (s *site) noted(key connectors.Key, what journal.Kind) (n int) {
-	for _, l := range s.roadOf(key) {
-		if l.Kind == what {
+func (s *site) countJournalLines(key connectors.Key, kind journal.Kind) (n int) {
+	for _, l := range s.journalLines(key) {
+		if l.Kind == kind {
 			n++
 		}
 	}
 	return n
 }
 
-func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
-	w, acme, globex, a, b := matched(t)
-	acme.label(a, false)
+func TestOutOfScopeRecordStopsAndResumesSyncing(t *testing.T) {
+	w, acme, globex, a, b := newScopedWorld(t)
+	acme.setInScope(a, false)
 	acme.edit(a, "title", "private now")
 	w.runUntilIdle()
 	globex.edit(b, "description", "goes on there")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "printer")
 	acme.wantField(a, "description", "smokes")
-	if acme.noted(a, journal.LeftScope) != 1 || globex.noted(b, journal.LeftScope) != 1 {
-		t.Errorf("acme %+v\nglobex %+v", acme.roadOf(a), globex.roadOf(b))
+	if acme.countJournalLines(a, journal.LeftScope) != 1 || globex.countJournalLines(b, journal.LeftScope) != 1 {
+		t.Errorf("acme %+v\nglobex %+v", acme.journalLines(a), globex.journalLines(b))
 	}
 	if len(acme.holds())+len(globex.holds()) > 0 {
 		t.Errorf("holds %+v %+v", acme.holds(), globex.holds())
 	}
 
-	acme.label(a, true) // the same record again: each side's edits cross, and nothing is made
+	acme.setInScope(a, true) // back in scope: both edits are synced, and nothing is created
 	w.runUntilIdle()
 	for _, s := range w.sites {
 		key := map[*site]connectors.Key{acme: a, globex: b}[s]
@@ -86,19 +86,19 @@ func TestWhatLeavesTheMatchStaysAndIsAlone(t *testing.T) {
 			t.Errorf("%s has %d tickets, conflicts %q", s.name, len(s.sys.Keys()), s.openConflictValues())
 		}
 	}
-	if acme.noted(a, journal.ReenteredScope) != 1 {
-		t.Errorf("%+v", acme.roadOf(a))
+	if acme.countJournalLines(a, journal.ReenteredScope) != 1 {
+		t.Errorf("%+v", acme.journalLines(a))
 	}
 }
 
-// Both sides changed a field while the record was away: an ordinary conflict.
-func TestAReturnIsNoOverwrite(t *testing.T) {
-	w, acme, globex, a, b := matched(t)
-	acme.label(a, false)
+// If both sides change a field while the record is out of scope, that is an ordinary conflict.
+func TestEditsWhileOutOfScopeConflict(t *testing.T) {
+	w, acme, globex, a, b := newScopedWorld(t)
+	acme.setInScope(a, false)
 	w.runUntilIdle()
 	editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 	w.runUntilIdle()
-	acme.label(a, true)
+	acme.setInScope(a, true)
 	w.runUntilIdle()
 	acme.wantField(a, "title", "theirs")
 	if open := acme.openConflictValues(); len(open) != 1 || open[0] != "mine" {
@@ -106,20 +106,19 @@ func TestAReturnIsNoOverwrite(t *testing.T) {
 	}
 }
 
-// What happens to a local record that is away is nobody else's business, and a store
-// that was lost does not bring it back.
-func TestADeletedLeaverSaysNothing(t *testing.T) {
+// The deletion of an out-of-scope record is not synced, and a lost store does not share it again.
+func TestDeleteOfOutOfScopeRecordIsNotSynced(t *testing.T) {
 	for _, lost := range []bool{false, true} {
-		w, acme, globex, a, _ := matched(t)
-		grant(w, core.DeletePolicy{Delete: true}, "acme", "globex")
-		acme.label(a, false)
+		w, acme, globex, a, _ := newScopedWorld(t)
+		allowDeletes(w, core.DeletePolicy{Delete: true}, "acme", "globex")
+		acme.setInScope(a, false)
 		w.runUntilIdle()
 		if lost {
 			acme.store = store.NewMemory()
 			acme.restart()
 			w.runUntilIdle()
 			if _, linked := acme.linked(a); linked || len(acme.sys.Keys()) != 1 {
-				t.Errorf("a lost store took the record in again; %d tickets", len(acme.sys.Keys()))
+				t.Errorf("the rebuilt store linked the record again; %d tickets", len(acme.sys.Keys()))
 			}
 		}
 		w.must(acme.sys.Delete(a))
@@ -135,14 +134,14 @@ func (s *site) linked(key connectors.Key) (id crdt.RecordID, ok bool) {
 	return id, ok
 }
 
-// grant lets deletes of some sites travel, and says what every system does then.
-func grant(w *world, ending core.DeletePolicy, sites ...crdt.Site) {
+// allowDeletes lets the given sites delete records, and sets the delete policy of every system.
+func allowDeletes(w *world, policy core.DeletePolicy, sites ...crdt.Site) {
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
 		p.Deletes = sites
 		s.cfg.Pacts["ops"] = &p
 		sys := s.cfg.Systems["desk"]
-		sys.OnDelete = ending
+		sys.OnDelete = policy
 		s.cfg.Systems["desk"] = sys
 	}
 }
@@ -150,25 +149,25 @@ func grant(w *world, ending core.DeletePolicy, sites ...crdt.Site) {
 func TestOnDelete(t *testing.T) {
 	closes := core.DeletePolicy{Comment: "deleted by the partner", Set: fields("status", "done")}
 	for name, tc := range map[string]struct {
-		ending   core.DeletePolicy
+		policy   core.DeletePolicy
 		faults   []memory.Fault
 		keys     int
 		status   string
 		comments int
 	}{
-		"ignored":             {ending: core.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
-		"closed":              {ending: closes, keys: 1, status: "done", comments: 1},
-		"closed, with doubts": {ending: closes, faults: flakyFaults, keys: 1, status: "done", comments: 1},
-		"deleted":             {ending: core.DeletePolicy{Delete: true}},
-		"deleted, with doubts": {ending: core.DeletePolicy{Delete: true}, faults: []memory.Fault{
+		"ignored":                  {policy: core.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
+		"closed":                   {policy: closes, keys: 1, status: "done", comments: 1},
+		"closed, ambiguous writes": {policy: closes, faults: flakyFaults, keys: 1, status: "done", comments: 1},
+		"deleted":                  {policy: core.DeletePolicy{Delete: true}},
+		"deleted, ambiguous writes": {policy: core.DeletePolicy{Delete: true}, faults: []memory.Fault{
 			{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallDelete}, Times: 1},
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 4 * time.Second }, tc.faults...)
-			grant(w, tc.ending, "acme")
+			allowDeletes(w, tc.policy, "acme")
 			w.must(acme.sys.Delete(a))
-			w.toil(300)
+			w.runWithCrashes(300)
 			w.clearFaults()
 			w.runUntilIdle()
 			if n := len(globex.sys.Keys()); n < tc.keys || tc.keys == 0 && n > 0 && globex.has(b) {
@@ -177,22 +176,22 @@ func TestOnDelete(t *testing.T) {
 			if tc.keys > 0 {
 				globex.wantField(b, "status", tc.status)
 				rec, _ := globex.sys.Get(b)
-				said := 0
+				count := 0
 				for _, c := range rec.Comments() {
 					if c.Body == closes.Comment {
-						said++
+						count++
 					}
 				}
-				if said != tc.comments {
-					t.Errorf("%d comments", said)
+				if count != tc.comments {
+					t.Errorf("%d comments", count)
 				}
 			}
 		})
 	}
 }
 
-// toil lets everything but people go on, in any order, and agents crash.
-func (w *world) toil(n int) {
+// runWithCrashes runs n random agent actions, including restarts, without any user edits.
+func (w *world) runWithCrashes(n int) {
 	for range n {
 		s := w.sites[w.rng.IntN(len(w.sites))]
 		switch w.rng.IntN(40) {
@@ -218,8 +217,8 @@ func (s *site) has(key connectors.Key) bool {
 	return ok && !rec.Deleted
 }
 
-// A delete never goes over what whoever deleted the record had not seen.
-func TestDeleteAgainstEditAsks(t *testing.T) {
+// A delete never destroys a change that its author had not seen.
+func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 	for name, edit := range map[string]func(w *world, s *site, key connectors.Key){
 		"a field":      func(_ *world, s *site, key connectors.Key) { s.edit(key, "title", "still burning") },
 		"a held field": func(_ *world, s *site, key connectors.Key) { s.edit(key, "status", "escalated") },
@@ -227,7 +226,7 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 			w.now += 1000
 			w.must(s.sys.Edit("jane", key, fields("assignee", "ana@globex.example"), time.Time{}))
 		},
-		"a comment that no clock shows to be later": func(w *world, s *site, key connectors.Key) {
+		"a comment in the same millisecond": func(w *world, s *site, key connectors.Key) {
 			_, err := s.sys.AddComment("jane", key, "still burning", false, time.Time{})
 			w.must(err)
 		},
@@ -239,30 +238,30 @@ func TestDeleteAgainstEditAsks(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
-			grant(w, core.DeletePolicy{Delete: true}, "acme")
+			allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 			w.must(acme.sys.Delete(a))
 			edit(w, globex, b)
 			w.runUntilIdle()
 			if h := globex.holds()[""]; !globex.has(b) || h.Code != "record.deleted_elsewhere" {
-				t.Fatalf("there %v, holds %+v", globex.has(b), globex.holds())
+				t.Fatalf("exists %v, holds %+v", globex.has(b), globex.holds())
 			}
-			globex.skipHold("") // it lives on here alone
+			globex.skipHold("") // keep the local record
 			w.runUntilIdle()
 			if !globex.has(b) || len(globex.holds()) > 0 {
-				t.Errorf("there %v, holds %+v", globex.has(b), globex.holds())
+				t.Errorf("exists %v, holds %+v", globex.has(b), globex.holds())
 			}
 		})
 	}
 }
 
-// People who restore what they deleted bring it back everywhere, once.
-func TestRevival(t *testing.T) {
-	for name, ending := range map[string]core.DeletePolicy{
-		"asked": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
+// Restoring a deleted record brings it back at every site, exactly once.
+func TestUndeleteIsSynced(t *testing.T) {
+	for name, policy := range map[string]core.DeletePolicy{
+		"held": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, _ := newSharedTicket(t, nil)
-			grant(w, ending, "acme")
+			allowDeletes(w, policy, "acme")
 			w.must(acme.sys.Delete(a))
 			w.runUntilIdle()
 			w.now += 5000
@@ -282,7 +281,7 @@ func TestRevival(t *testing.T) {
 
 func TestBrakeOnDeletesIn(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	grant(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
 	for range 20 {
 		acme.sys.Create("jane", fields("title", "one of many", "status", "new"), time.Time{})
 	}
@@ -292,7 +291,7 @@ func TestBrakeOnDeletesIn(t *testing.T) {
 	acme.cfg.Systems["desk"] = sys
 	acme.sys.DeleteAll()
 	w.runUntilIdle()
-	if n := len(globex.sys.Keys()); n != 11 { // of 21, ten in an hour
+	if n := len(globex.sys.Keys()); n != 11 { // 10 of the 21 deletes pass the brake
 		t.Fatalf("globex has %d tickets", n)
 	}
 	globex.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeDeleteIn})

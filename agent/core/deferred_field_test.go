@@ -14,7 +14,7 @@ import (
 func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
 	for _, shared := range []string{ticketPact, strings.Replace(ticketPact, "type: enum,", "type: enum, required: true,", 1)} {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-			w, acme, globex := spoken(t, 1, caps, shared, ticketRules, ticketRules+"}\non_create: {status: new")
+			w, acme, globex := newYAMLWorld(t, 1, caps, shared, ticketRules, ticketRules+"}\non_create: {status: new")
 			globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}, "new": {"done"}}})
 			a := acme.sys.Create("jane", fields("title", "printer", "status", "done"), time.Time{})
 			acme.addComment(a, "Fixed.")
@@ -27,7 +27,7 @@ func TestClosedRecordIsCreatedOpenAndThenClosed(t *testing.T) {
 }
 
 func TestUnreachableStatusHoldsOnlyItself(t *testing.T) {
-	w, _, globex := spoken(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
+	w, _, globex := newYAMLWorld(t, 1, memory.All(), ticketPact, ticketRules, ticketRules)
 	globex.sys.SetWorkflows(map[string]connectors.Workflow{"status": {"": {"new"}}})
 	w.share("status", "done")
 	if h := globex.holds()["status"]; h.Code != "system.invalid" || h.Quiet {
@@ -37,7 +37,7 @@ func TestUnreachableStatusHoldsOnlyItself(t *testing.T) {
 
 func TestRejectedLabelOfNewRecordHoldsOnlyItself(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
-		moves(&caps)
+		withSetDeltas(&caps)
 		w := newWorld(t, 1, caps)
 		acme, globex := w.sites[0], w.sites[1]
 		globex.conn = interceptingClient{globex.conn, func(write *connectors.Write) error {
@@ -49,12 +49,12 @@ func TestRejectedLabelOfNewRecordHoldsOnlyItself(t *testing.T) {
 		a := acme.sys.Create("jane", map[string]value.Value{"title": value.Text("new"), "labels": listOf("bad", "ok")}, time.Time{})
 		w.runUntilIdle()
 		b := globex.counterpart(acme, a)
-		globex.tagged(b, "ok")
-		globex.hasHoldCodes("system.invalid")
-		acme.tagged(a, "bad", "ok")
-		acme.tag(a, "ok")
+		globex.wantLabels(b, "ok")
+		globex.wantHoldCodes("system.invalid")
+		acme.wantLabels(a, "bad", "ok")
+		acme.setLabels(a, "ok")
 		w.runUntilIdle()
-		globex.tagged(b, "ok")
-		globex.hasHoldCodes()
+		globex.wantLabels(b, "ok")
+		globex.wantHoldCodes()
 	})
 }

@@ -19,15 +19,15 @@ import (
 
 const files = connectors.Attachments
 
-// contents stand for the hub and both spools.
-type contents struct {
-	by   map[[32]byte][]byte
-	here map[[32]byte]bool // in the spool of who receives
-	away bool              // nobody is connected who has them
-	lost int               // contents that leave the spool before they are written
+// fakeTransfers stands in for the hub's relay and both spools.
+type fakeTransfers struct {
+	bySum     map[[32]byte][]byte
+	spooled   map[[32]byte]bool // in the receiver's spool
+	offline   bool              // the site that has the files is not connected
+	evictions int               // number of contents to evict from the spool before they are written
 }
 
-func (c *contents) take(s *site, e core.ReadAttachment) core.Event {
+func (c *fakeTransfers) readAttachment(s *site, e core.ReadAttachment) core.Event {
 	from, err := s.conn.(connectors.Downloader).Download(s.w.t.Context(), e.Key, e.Attachment)
 	if err != nil {
 		return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: core.FaultOf(err)}
@@ -35,38 +35,38 @@ func (c *contents) take(s *site, e core.ReadAttachment) core.Event {
 	b, err := io.ReadAll(from)
 	sum := sha256.Sum256(b)
 	if err == nil {
-		c.by[sum] = b
+		c.bySum[sum] = b
 	}
 	return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sum, Bytes: int64(len(b)), Fault: core.FaultOf(err)}
 }
 
-func (c *contents) collect(e core.FetchAttachment) core.Event {
+func (c *fakeTransfers) fetchAttachment(e core.FetchAttachment) core.Event {
 	out := core.AttachmentFetched{System: e.System, Entry: e.Entry, Parent: e.Parent}
-	if c.away || c.by[e.Sum] == nil {
-		out.Fault = &core.Fault{Class: connectors.ClassUnavailable, Message: "nobody has it"}
+	if c.offline || c.bySum[e.Sum] == nil {
+		out.Fault = &core.Fault{Class: connectors.ClassUnavailable, Message: "the sender is offline"}
 		return out
 	}
-	c.here[e.Sum] = true
+	c.spooled[e.Sum] = true
 	return out
 }
 
-// fill gives a write its content.
-func (c *contents) fill(w *connectors.Write) *core.Fault {
+// fillContent sets the content of an attachment's write.
+func (c *fakeTransfers) fillContent(w *connectors.Write) *core.Fault {
 	if w.Collection != files || w.Kind != connectors.WriteAddEntry {
 		return nil
 	}
-	if c.lost > 0 {
-		c.lost--
-		delete(c.here, w.Entry.Sum)
+	if c.evictions > 0 {
+		c.evictions--
+		delete(c.spooled, w.Entry.Sum)
 	}
-	if !c.here[w.Entry.Sum] {
+	if !c.spooled[w.Entry.Sum] {
 		return &core.Fault{Class: connectors.ClassUnavailable, Message: "it has left the spool"}
 	}
-	w.Entry.Content = bytes.NewReader(c.by[w.Entry.Sum])
+	w.Entry.Content = bytes.NewReader(c.bySum[w.Entry.Sum])
 	return nil
 }
 
-// attach lets jane attach a file, and brings that to the other site.
+// attach adds a file as a user, and syncs it.
 func (s *site) attach(key connectors.Key, name, content string, internal bool) string {
 	file, err := s.sys.AddAttachment("jane", key, name, []byte(content), internal, time.Time{})
 	s.w.must(err)
@@ -74,8 +74,8 @@ func (s *site) attach(key connectors.Key, name, content string, internal bool) s
 	return file
 }
 
-// holdsFiles fails unless a record has exactly these files, as name=content.
-func (s *site) holdsFiles(key connectors.Key, want ...string) {
+// wantFiles fails unless a record has exactly these files, each given as "name=content".
+func (s *site) wantFiles(key connectors.Key, want ...string) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)
 	var got []string
@@ -87,8 +87,8 @@ func (s *site) holdsFiles(key connectors.Key, want ...string) {
 	}
 }
 
-// A partner chooses the ids of its files, and may choose the bytes of a local key.
-func TestAFileThatArrivedTellsNoRecordApart(t *testing.T) {
+// A partner chooses the IDs of its files. One that equals a local key must not affect that record.
+func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	_, err := globex.sys.AddAttachment("jane", b, "plan.txt", []byte("the plan"), false, time.Time{})
 	w.must(err)
@@ -111,114 +111,111 @@ func TestAFileThatArrivedTellsNoRecordApart(t *testing.T) {
 	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{rec.Key}})
 	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
 	if rec.Key == a || acme.recordOf(rec.Key).IsZero() {
-		t.Error("the record did not enter")
+		t.Error("the record was not shared")
 	}
 }
 
-func TestAFileCrossesOnce(t *testing.T) {
+func TestFileIsSyncedOnce(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.attach(a, "plan.txt", "the plan", false)
-	acme.attach(a, "plan.txt", "the plan", false) // again, and that is meant
+	acme.attach(a, "plan.txt", "the plan", false) // a deliberate duplicate
 	acme.attach(a, "empty", "", false)
 	globex.attach(b, "../../etc/passwd", "an odd name", false)
-	globex.holdsFiles(b, "plan.txt=the plan", "plan.txt=the plan", "empty=", "../../etc/passwd=an odd name")
-	acme.holdsFiles(a, "plan.txt=the plan", "plan.txt=the plan", "empty=", ".._.._etc_passwd=an odd name")
+	globex.wantFiles(b, "plan.txt=the plan", "plan.txt=the plan", "empty=", "../../etc/passwd=an odd name")
+	acme.wantFiles(a, "plan.txt=the plan", "plan.txt=the plan", "empty=", ".._.._etc_passwd=an odd name")
 	acme.wantWrites(connectors.WriteAddEntry, 1)
 	globex.wantWrites(connectors.WriteAddEntry, 3)
 	w.checkInvariants(worldConfig{})
 }
 
-// An internal file stays at home, and so does one that is larger than the binding
-// says; nothing waits for them.
-func TestFilesThatStayAtHome(t *testing.T) {
+// Internal files and files above the binding's limit are not sent, and block nothing.
+func TestInternalAndOversizeFilesAreNotSent(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.attach(a, "secret", "for us", true)
 	acme.attach(a, "large", strings.Repeat("x", fileBytesMax+1), false)
 	acme.attach(a, "small", "for all", false)
-	globex.holdsFiles(b, "small=for all")
+	globex.wantFiles(b, "small=for all")
 	if h := acme.holds()["uploads"]; h.Code != "attachment.size" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 }
 
-// While nobody has a file to give, it waits alone: fields and comments go on, and a
-// hold says what it waits for.
-func TestAFileWaitsAlone(t *testing.T) {
+// An unavailable file gets a hold with the reason. Fields and comments keep syncing.
+func TestUnavailableFileBlocksNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	w.contents.away = true
+	w.transfers.offline = true
 	acme.attach(a, "plan.txt", "the plan", false)
 	acme.comment(a, "see the plan", false)
-	globex.says(b, comments, "see the plan")
-	globex.holdsFiles(b)
-	if h := globex.holds()[""]; h.Code != "attachment.away" || !h.Quiet || h.Message != "nobody has it" {
+	globex.wantEntries(b, comments, "see the plan")
+	globex.wantFiles(b)
+	if h := globex.holds()[""]; h.Code != "attachment.away" || !h.Quiet || h.Message != "the sender is offline" {
 		t.Errorf("hold %+v", h)
 	}
-	w.contents.away, w.contents.lost = false, 2
+	w.transfers.offline, w.transfers.evictions = false, 2
 	w.now += 10 * time.Minute.Milliseconds()
 	w.runUntilIdle()
-	globex.holdsFiles(b, "plan.txt=the plan")
+	globex.wantFiles(b, "plan.txt=the plan")
 	if n := len(globex.holds()); n > 0 {
 		t.Errorf("%d holds are left", n)
 	}
 }
 
-// An answer that is lost after the file was attached makes no second one.
-func TestADoubtfulFileIsNotAttachedTwice(t *testing.T) {
+// A lost response to a successful upload does not cause a second one.
+func TestAmbiguousUploadIsNotRepeated(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend}, Times: 1})
 	acme.attach(a, "plan.txt", "the plan", false)
-	globex.holdsFiles(b, "plan.txt=the plan")
+	globex.wantFiles(b, "plan.txt=the plan")
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 
-// slow is a system that stores a file long after it got it: whoever sent it hears
-// nothing.
-type slow struct {
+// slowStoreClient is a system that stores a file long after it received it. The upload has an
+// ambiguous result.
+type slowStoreClient struct {
 	*memory.Connector
-	w    *world
-	at   int64 // when the file is there
-	land func()
+	w      *world
+	at     int64 // when the file becomes visible
+	finish func()
 }
 
-func (c *slow) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (c *slowStoreClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if w.Collection != files || c.at != 0 {
 		return c.Connector.WriteOne(ctx, w)
 	}
 	content, err := io.ReadAll(w.Entry.Content)
 	c.w.must(err)
 	c.at = c.w.now + 12_000
-	c.land = func() {
-		w.Entry.Content, c.land = bytes.NewReader(content), nil
+	c.finish = func() {
+		w.Entry.Content, c.finish = bytes.NewReader(content), nil
 		_, err := c.Connector.WriteOne(ctx, w)
 		c.w.must(err)
 	}
 	return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassAmbiguous, Op: "append"}
 }
 
-func (c *slow) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
-	if c.land != nil && c.w.now >= c.at {
-		c.land()
+func (c *slowStoreClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
+	if c.finish != nil && c.w.now >= c.at {
+		c.finish()
 	}
 	return c.Connector.ReadOne(ctx, key)
 }
 
-// A large file is not attached again while the system may still be storing it.
-func TestALargeFileLandsLate(t *testing.T) {
+// A large file is not uploaded again while the system may still be storing it.
+func TestLargeUploadGetsLongerWait(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	late := &slow{Connector: globex.sys.Connector(), w: w}
+	late := &slowStoreClient{Connector: globex.sys.Connector(), w: w}
 	globex.conn = late
 	acme.attach(a, "plan.txt", strings.Repeat("x", 10<<20), false)
-	if late.land != nil { // nobody waited for it
-		late.land()
+	if late.finish != nil { // the agent did not wait for it
+		late.finish()
 	}
 	if rec, _ := globex.sys.Get(b); len(rec.Attachments()) != 1 {
-		t.Errorf("one file is there %d times", len(rec.Attachments()))
+		t.Errorf("the file was attached %d times, want 1", len(rec.Attachments()))
 	}
 }
 
-// Who asks for a content gets it only by a live entry of a pact that he is a member
-// of, and that names this content.
-func TestAttachedAs(t *testing.T) {
+// A file is served only to a member of the pact, and only for a live entry with the requested sum.
+func TestLocateAttachment(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	file := acme.attach(a, "plan.txt", "the plan", false)
 	sum := sha256.Sum256([]byte("the plan"))
@@ -233,7 +230,7 @@ func TestAttachedAs(t *testing.T) {
 		site crdt.Site
 		ok   bool
 	}{
-		"a member": {sum, "globex", true}, "a stranger": {sum, "initech", false}, "another content": {[32]byte{1}, "globex", false},
+		"a member": {sum, "globex", true}, "a nonmember": {sum, "initech", false}, "another content": {[32]byte{1}, "globex", false},
 	} {
 		var at core.AttachmentLocation
 		var ok bool

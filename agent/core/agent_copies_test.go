@@ -20,16 +20,16 @@ type salesBinding struct{ testBinding }
 
 func (salesBinding) Pact() crdt.Pact { return "sales" }
 
-// soleHub is a modelHub with the two refusals that tell of another copy.
-type soleHub struct {
+// fencingHub is a modelHub with the two refusals that reveal another copy of an agent.
+type fencingHub struct {
 	*modelHub
-	said   map[crdt.OpID]crdt.Op
-	newest uint64 // incarnation
+	published map[crdt.OpID]crdt.Op
+	newest    uint64 // the newest incarnation seen
 }
 
-func (h *soleHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
+func (h *fencingHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
 	id := e.Op.ID()
-	was, known := h.said[id]
+	was, known := h.published[id]
 	switch {
 	case known && h.refused[id] == "" && was.Digest() != e.Op.Digest():
 		return core.OpResult{Op: id, Outcome: core.OutcomeRefused, Reason: "seq.reused"}
@@ -39,43 +39,43 @@ func (h *soleHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
 	}
 	result := h.modelHub.publish(e, nowMillis)
 	if result.Outcome != core.OutcomeGap {
-		h.said[id], h.newest = e.Op, max(h.newest, id.Author.Incarnation)
+		h.published[id], h.newest = e.Op, max(h.newest, id.Author.Incarnation)
 	}
 	return result
 }
 
-// agentCopy is one copy of an agent of two pacts.
+// agentCopy is one copy of an agent that serves two pacts.
 type agentCopy struct {
 	site
-	hubs    map[crdt.Pact]*soleHub
-	greeted int // of bothPacts, in this session
+	hubs       map[crdt.Pact]*fencingHub
+	handshakes int // handshakes in this session, one for each of bothPacts
 }
 
-// firstCopy is an agent that works.
+// firstCopy returns a running agent that owns its leases.
 func firstCopy(t *testing.T, seed uint64) *agentCopy {
-	c := &agentCopy{site: *newWorld(t, seed, memory.All()).sites[0], hubs: map[crdt.Pact]*soleHub{}}
+	c := &agentCopy{site: *newWorld(t, seed, memory.All()).sites[0], hubs: map[crdt.Pact]*fencingHub{}}
 	sales := tickets()
 	sales.Name = "sales"
 	c.cfg.Pacts["sales"] = sales
 	c.cfg.Systems["crm"] = core.System{Capabilities: memory.All(), Binding: salesBinding{}}
 	for _, name := range bothPacts {
-		c.hubs[name] = &soleHub{modelHub: newHub(), said: map[crdt.OpID]crdt.Op{}}
+		c.hubs[name] = &fencingHub{modelHub: newHub(), published: map[crdt.OpID]crdt.Op{}}
 	}
 	c.store = store.NewMemory()
 	c.start(128)
-	settleCopies(c)
+	convergeCopies(c)
 	return c
 }
 
 func (c *agentCopy) clone() *agentCopy {
 	d := *c
-	d.store, d.tasks, d.results, d.greeted = c.store.(*store.Memory).Clone(), nil, nil, 0
+	d.store, d.tasks, d.results, d.handshakes = c.store.(*store.Memory).Clone(), nil, nil, 0
 	return &d
 }
 
-func (c *agentCopy) start(chance byte) {
-	c.tasks, c.results, c.greeted = nil, nil, 0
-	c.step(core.Opened{NowMillis: c.w.now, Entropy: [32]byte{chance}, TakeOver: true})
+func (c *agentCopy) start(nonce byte) {
+	c.tasks, c.results, c.handshakes = nil, nil, 0
+	c.step(core.Opened{NowMillis: c.w.now, Entropy: [32]byte{nonce}, TakeOver: true})
 }
 
 func (c *agentCopy) stopped() bool {
@@ -84,28 +84,28 @@ func (c *agentCopy) stopped() bool {
 	return by != 0
 }
 
-// share says a new ticket, in the pact ops.
+// share creates and captures a new ticket in the pact "ops".
 func (c *agentCopy) share() {
 	if c.stopped() {
 		return
 	}
-	key := c.thing("", "printer")
-	c.w.now -= 999 // a copy may still begin in the same second
+	key := c.createRecord("", "printer")
+	c.w.now -= 999 // so that a copy can still start in the same second
 	c.observe(key)
 	for c.work() {
 	}
 }
 
-// talk does one thing that an uplink does. The pacts are greeted from the last to the first.
-func (c *agentCopy) talk() {
+// stepUplink performs one random uplink action. Handshakes go from the last pact to the first.
+func (c *agentCopy) stepUplink() {
 	w := c.w
 	w.now++
 	name := bothPacts[w.rng.IntN(len(bothPacts))]
 	switch h := c.hubs[name]; {
 	case c.stopped():
-	case c.greeted < len(bothPacts):
-		c.greeted++
-		name = bothPacts[len(bothPacts)-c.greeted]
+	case c.handshakes < len(bothPacts):
+		c.handshakes++
+		name = bothPacts[len(bothPacts)-c.handshakes]
 		h = c.hubs[name]
 		e := core.Handshake{NowMillis: w.now, Pact: name, Epoch: h.epoch, Head: h.head}
 		for _, a := range sortedAuthors(h.authors) {
@@ -127,32 +127,33 @@ func (c *agentCopy) talk() {
 	}
 }
 
-// stirCopies lets people work and connections break.
-func stirCopies(all ...*agentCopy) {
+// runCopiesAtRandom mixes uplink actions with new tickets and broken connections.
+func runCopiesAtRandom(all ...*agentCopy) {
 	rng := all[0].w.rng
 	for range rng.IntN(30) {
 		switch c := all[rng.IntN(len(all))]; rng.IntN(12) {
 		case 0:
-			c.greeted = 0
+			c.handshakes = 0
 		case 1:
 			c.share()
 		default:
-			c.talk()
+			c.stepUplink()
 		}
 	}
 }
 
-// settleCopies lets the copies hear all, and returns those that work then.
-func settleCopies(all ...*agentCopy) []*agentCopy {
+// convergeCopies lets the copies exchange everything with the hubs, and returns those that are
+// still running.
+func convergeCopies(all ...*agentCopy) []*agentCopy {
 	for range 100 * len(all) {
-		all[all[0].w.rng.IntN(len(all))].talk()
+		all[all[0].w.rng.IntN(len(all))].stepUplink()
 	}
 	return slices.DeleteFunc(slices.Clone(all), (*agentCopy).stopped)
 }
 
-// Of two copies of an agent exactly one goes on, whatever their clock says and in whatever
-// order they reach the hub; the other one can take over.
-func TestOneOfTwoCopiesWorks(t *testing.T) {
+// Exactly one of two copies of an agent keeps running, regardless of their clocks and of the order
+// in which they reach the hub. The other one can take over.
+func TestExactlyOneOfTwoCopiesRuns(t *testing.T) {
 	opened := func(afterMillis int64) func(a, b *agentCopy) {
 		return func(a, b *agentCopy) {
 			a.w.now += afterMillis
@@ -161,12 +162,12 @@ func TestOneOfTwoCopiesWorks(t *testing.T) {
 		}
 	}
 	for name, begin := range map[string]func(a, b *agentCopy){
-		"later":              opened(5000),
-		"in the same second": opened(0),
-		"clock set back":     opened(-5000),
-		"beside the first":   func(_, b *agentCopy) { b.start(1) },
+		"later":                opened(5000),
+		"in the same second":   opened(0),
+		"clock set back":       opened(-5000),
+		"while the first runs": func(_, b *agentCopy) { b.start(1) },
 		"a machine cloned while it runs": func(a, b *agentCopy) {
-			settleCopies(a, b)
+			convergeCopies(a, b)
 			a.share()
 		},
 	} {
@@ -175,77 +176,77 @@ func TestOneOfTwoCopiesWorks(t *testing.T) {
 				a := firstCopy(t, seed)
 				b := a.clone()
 				begin(a, b)
-				stirCopies(a, b)
-				works := settleCopies(a, b)
-				if len(works) != 1 {
-					a.w.fatalf("seed %d: %d copies work", seed, len(works))
+				runCopiesAtRandom(a, b)
+				running := convergeCopies(a, b)
+				if len(running) != 1 {
+					a.w.fatalf("seed %d: %d copies are running, want 1", seed, len(running))
 				}
-				if works[0] == b {
+				if running[0] == b {
 					a, b = b, a
 				}
 				b.start(3)
-				stirCopies(a, b)
-				if settleCopies(a, b); !a.stopped() || b.stopped() {
-					a.w.fatalf("seed %d: after the take-over, the first stopped: %v, the second: %v", seed, a.stopped(), b.stopped())
+				runCopiesAtRandom(a, b)
+				if convergeCopies(a, b); !a.stopped() || b.stopped() {
+					a.w.fatalf("seed %d: after the takeover, the first stopped: %v, the second: %v", seed, a.stopped(), b.stopped())
 				}
 			}
 		})
 	}
 }
 
-// Copies that have drawn the same chance cannot tell which is the newer one.
-func TestCopiesOfOneNameDoNotBothWork(t *testing.T) {
+// Copies with the same nonce cannot determine which is newer, but at least one stops.
+func TestCopiesWithEqualNoncesDoNotBothRun(t *testing.T) {
 	for seed := range uint64(copySeeds) {
 		a := firstCopy(t, seed)
 		b := a.clone()
 		a.start(1)
 		b.start(1)
-		stirCopies(a, b)
-		if len(settleCopies(a, b)) == 2 {
-			a.w.fatalf("seed %d: both work", seed)
+		runCopiesAtRandom(a, b)
+		if len(convergeCopies(a, b)) == 2 {
+			a.w.fatalf("seed %d: both copies are running", seed)
 		}
 	}
 }
 
-// A snapshot of a disk may be current in one pact and old in another. Alone, it works.
-func TestAnOldCopyAloneWorks(t *testing.T) {
+// A disk snapshot may be current in one pact and stale in another. If it is the only copy, it runs.
+func TestStaleCopyRunsIfAlone(t *testing.T) {
 	for seed := range uint64(copySeeds) {
 		a := firstCopy(t, seed)
-		stirCopies(a)
+		runCopiesAtRandom(a)
 		old := a.clone()
 		for range a.w.rng.IntN(3) {
-			stirCopies(a)
+			runCopiesAtRandom(a)
 			a.start(200)
 		}
-		stirCopies(a)
+		runCopiesAtRandom(a)
 		a.w.now += 5000
 		old.start(1)
-		stirCopies(old)
-		if len(settleCopies(old)) != 1 {
-			a.w.fatalf("seed %d: it stopped", seed)
+		runCopiesAtRandom(old)
+		if len(convergeCopies(old)) != 1 {
+			a.w.fatalf("seed %d: the only copy stopped", seed)
 		}
 	}
 }
 
-// Copies differ in every incarnation that they take, not only in that of their start.
+// Copies differ in every incarnation that they use, not only in the first.
 func TestCopiesNeverShareAnIncarnation(t *testing.T) {
 	first := firstCopy(t, 1)
 	a, b := first.clone(), first.clone()
 	first.share()
-	settleCopies(first)
+	convergeCopies(first)
 	taken := map[uint64]string{first.incarnation(): "the first"}
 	for i, c := range []*agentCopy{a, b} {
 		note := func(when string) {
 			who := fmt.Sprint("copy ", i, when)
 			if other, ok := taken[c.incarnation()]; ok {
-				t.Errorf("%s is %s", who, other)
+				t.Errorf("%s has the same incarnation as %s", who, other)
 			}
 			taken[c.incarnation()] = who
 		}
 		c.start(byte(i))
 		note(" at its start")
-		c.talk()
-		c.talk()
-		note(" once it knows that it is old")
+		c.stepUplink()
+		c.stepUplink()
+		note(" after detecting its stale store")
 	}
 }

@@ -8,26 +8,25 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// modelHub is a hub without rpc, log or disk: the conflict rule, a feed, and
-// answers by seq.
+// modelHub is an in-memory hub with only the conflict rule, a feed, and idempotent results by seq.
 type modelHub struct {
-	epoch   crdt.Epoch
-	head    crdt.Offset
-	lineage crdt.Lineage
-	regs    map[crdt.Key]*crdt.Register
-	at      map[crdt.Key]crdt.Offset
-	authors map[crdt.Author]crdt.Seq
-	refused map[crdt.OpID]string
-	losers  map[crdt.Key][]crdt.Op // open conflict records
-	lost    map[string]bool        // values ever recorded as losers
-	drift   int64                  // refuse stamps beyond now + drift, if > 0
+	epoch      crdt.Epoch
+	head       crdt.Offset
+	lineage    crdt.Lineage
+	regs       map[crdt.Key]*crdt.Register
+	offsets    map[crdt.Key]crdt.Offset
+	authors    map[crdt.Author]crdt.Seq
+	refused    map[crdt.OpID]string
+	losers     map[crdt.Key][]crdt.Op // losers of open conflicts
+	lostValues map[string]bool        // every value that ever lost a conflict
+	drift      int64                  // refuse stamps beyond now + drift, if > 0
 }
 
 func newHub() *modelHub {
 	return &modelHub{
-		epoch: 77, regs: map[crdt.Key]*crdt.Register{}, at: map[crdt.Key]crdt.Offset{},
+		epoch: 77, regs: map[crdt.Key]*crdt.Register{}, offsets: map[crdt.Key]crdt.Offset{},
 		authors: map[crdt.Author]crdt.Seq{}, refused: map[crdt.OpID]string{},
-		losers: map[crdt.Key][]crdt.Op{}, lost: map[string]bool{},
+		losers: map[crdt.Key][]crdt.Op{}, lostValues: map[string]bool{},
 	}
 }
 
@@ -36,7 +35,7 @@ func (h *modelHub) clone() *modelHub {
 	c := newHub()
 	c.epoch, c.head, c.lineage, c.drift = h.epoch, h.head, slices.Clone(h.lineage), h.drift
 	for k, v := range h.regs {
-		c.regs[k], c.at[k] = v, h.at[k]
+		c.regs[k], c.offsets[k] = v, h.offsets[k]
 	}
 	for k, v := range h.authors {
 		c.authors[k] = v
@@ -47,8 +46,8 @@ func (h *modelHub) clone() *modelHub {
 	for k, v := range h.losers {
 		c.losers[k] = slices.Clone(v)
 	}
-	for k, v := range h.lost {
-		c.lost[k] = v
+	for k, v := range h.lostValues {
+		c.lostValues[k] = v
 	}
 	return c
 }
@@ -58,7 +57,7 @@ func (h *modelHub) put(r crdt.Register) {
 	if r.Origin.IsZero() {
 		r.Origin = crdt.Position{Epoch: h.epoch, Offset: h.head}
 	}
-	h.regs[r.Op.Key], h.at[r.Op.Key] = &r, h.head
+	h.regs[r.Op.Key], h.offsets[r.Op.Key] = &r, h.head
 }
 
 func (h *modelHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
@@ -108,10 +107,10 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	case crdt.VerdictFirst, crdt.VerdictReplace:
 		h.put(r)
 	case crdt.VerdictWon:
-		h.lose(cur, &r)
+		h.recordConflict(cur, &r)
 		h.put(r)
 	case crdt.VerdictLost:
-		h.lose(&r, cur)
+		h.recordConflict(&r, cur)
 	}
 	h.losers[op.Key] = slices.DeleteFunc(h.losers[op.Key], func(l crdt.Op) bool {
 		if l.ID() != op.Base.Pred {
@@ -123,7 +122,7 @@ func (h *modelHub) merge(op crdt.Op) bool {
 	return true
 }
 
-// resolve closes the record of a loser that r was made on.
+// resolve closes the conflict whose loser r was based on.
 func (h *modelHub) resolve(loser *crdt.Op, r *crdt.Register) {
 	record := h.regs[loser.Key.Sibling(crdt.ConflictField(loser.Key.Field, loser.Digest()))]
 	if record == nil {
@@ -135,17 +134,18 @@ func (h *modelHub) resolve(loser *crdt.Op, r *crdt.Register) {
 	}
 }
 
-func (h *modelHub) lose(loser, winner *crdt.Register) {
+func (h *modelHub) recordConflict(loser, winner *crdt.Register) {
 	h.losers[loser.Op.Key] = append(h.losers[loser.Op.Key], loser.Op)
 	if v, err := crdt.OpenPlain(loser.Op.Value); err == nil {
-		h.lost[v.AsText()] = true
+		h.lostValues[v.AsText()] = true
 	}
 	l := crdt.NewConflict(loser, winner)
 	h.put(crdt.NewRegister(l.Op(), crdt.Position{}))
 }
 
-// offer joins registers and knows where an outbox goes on.
-func (h *modelHub) offer(part *core.ReseedPart) {
+// reseed joins the registers of a part, and records the seq from which the agent's outbox
+// continues.
+func (h *modelHub) reseed(part *core.ReseedPart) {
 	for _, r := range part.Registers {
 		if cur := h.regs[r.Op.Key]; cur == nil || r.Compare(cur) > 0 {
 			h.put(r)
@@ -156,19 +156,19 @@ func (h *modelHub) offer(part *core.ReseedPart) {
 	}
 }
 
-// feed cuts a slice behind cursor.
+// feed returns up to max registers after cursor.
 func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64) core.FeedBatch {
 	var keys []crdt.Key
-	for k, at := range h.at {
+	for k, at := range h.offsets {
 		if at > cursor.Offset {
 			keys = append(keys, k)
 		}
 	}
-	slices.SortFunc(keys, func(a, b crdt.Key) int { return int(h.at[a]) - int(h.at[b]) })
+	slices.SortFunc(keys, func(a, b crdt.Key) int { return int(h.offsets[a]) - int(h.offsets[b]) })
 	f := core.FeedBatch{NowMillis: now, Pact: pact, Head: h.head, Cursor: crdt.Position{Epoch: h.epoch, Offset: h.head}}
 	if len(keys) > max {
 		keys = keys[:max]
-		f.Cursor.Offset = h.at[keys[max-1]]
+		f.Cursor.Offset = h.offsets[keys[max-1]]
 	}
 	for _, k := range keys {
 		f.Entries = append(f.Entries, *h.regs[k])

@@ -11,14 +11,15 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// met lets globex, whose title is older or newer, find a thing that acme has shared.
-func met(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
-	w, acme, globex = keyed(t, 1, nil)
+// runInitialSync lets globex match a record that acme has shared. globex's title is older or newer
+// than acme's.
+func runInitialSync(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
+	w, acme, globex = newKeyedWorld(t, 1, nil)
 	globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 	if older {
-		b, a = globex.thing("k", "globex"), acme.thing("k", "acme")
+		b, a = globex.createRecord("k", "globex"), acme.createRecord("k", "acme")
 	} else {
-		a, b = acme.thing("k", "acme"), globex.thing("k", "globex")
+		a, b = acme.createRecord("k", "acme"), globex.createRecord("k", "globex")
 	}
 	globex.pause(0)
 	for acme.list(); acme.feed() || acme.work() || acme.publish() || globex.feed(); {
@@ -28,24 +29,24 @@ func met(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acm
 	return w, acme, globex, a, b
 }
 
-func TestOnMeetDecidesWithoutAConflict(t *testing.T) {
+func TestInitialSyncDecidesWithoutConflict(t *testing.T) {
 	for _, tc := range []struct {
 		policy core.InitialSyncPolicy
 		older  bool
 		want   string
 	}{{core.InitialSyncNewest, true, "acme"}, {core.InitialSyncNewest, false, "globex"}, {core.InitialSyncLocal, true, "globex"}, {core.InitialSyncPact, false, "acme"}} {
-		w, acme, globex, a, b := met(t, tc.policy, tc.older)
+		w, acme, globex, a, b := runInitialSync(t, tc.policy, tc.older)
 		acme.wantField(a, "title", tc.want)
 		globex.wantField(b, "title", tc.want)
-		if len(w.hub.lost) > 0 {
-			t.Errorf("%s: conflicts %v", tc.policy, w.hub.lost)
+		if len(w.hub.lostValues) > 0 {
+			t.Errorf("%s: conflicts %v", tc.policy, w.hub.lostValues)
 		}
 	}
 }
 
-func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
+func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
 	for _, way := range []string{"edit here", "skip", "edit there"} {
-		w, acme, globex, a, b := met(t, core.InitialSyncHold, false)
+		w, acme, globex, a, b := runInitialSync(t, core.InitialSyncHold, false)
 		globex.wantField(b, "title", "globex")
 		if h := globex.holds(); len(h) != 1 || h["title"].Code != "meet.differs" {
 			t.Fatalf("holds %+v", h)
@@ -69,13 +70,13 @@ func TestOnMeetHoldsUntilTheWrongSideGivesWay(t *testing.T) {
 	}
 }
 
-// bornTwice lets both sides share the same thing before either hears of the other; acme's
-// title is the older one. The seed decides in which order everything arrives.
-func bornTwice(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
-	w, acme, globex = keyed(t, seed, nil)
+// runConcurrentCreate lets both sites share the same natural key before either has seen the
+// other's. acme's title is older. The seed determines the order of delivery.
+func runConcurrentCreate(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
+	w, acme, globex = newKeyedWorld(t, seed, nil)
 	acme.configure(func(sys *core.System) { sys.OnInitialSync = policy })
 	w.runUntilIdle()
-	a, b = acme.thing("k", "acme"), globex.thing("k", "globex")
+	a, b = acme.createRecord("k", "acme"), globex.createRecord("k", "globex")
 	w.now += 1000
 	acme.observe(a)
 	globex.observe(b)
@@ -87,30 +88,30 @@ func bornTwice(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *wor
 	return w, acme, globex, a, b
 }
 
-// openFields names the fields of the pact that have an open conflict.
-func (s *site) openFields() (out []crdt.Field) {
+// conflictFields returns the fields that have an open conflict.
+func (s *site) conflictFields() (out []crdt.Field) {
 	for _, c := range s.conflicts(false) {
 		out = append(out, c.Loser.Key.Field)
 	}
 	return out
 }
 
-func TestOnMeetDecidesBetweenTwoBirths(t *testing.T) {
+func TestInitialSyncPolicyDecidesConcurrentCreate(t *testing.T) {
 	for seed := range uint64(20) {
 		for policy, want := range map[core.InitialSyncPolicy]string{core.InitialSyncLocal: "acme", core.InitialSyncPact: "globex"} {
-			_, acme, globex, a, b := bornTwice(t, seed, policy)
+			_, acme, globex, a, b := runConcurrentCreate(t, seed, policy)
 			acme.wantField(a, "title", want)
 			globex.wantField(b, "title", want)
-			if open := acme.openFields(); len(open) > 0 {
+			if open := acme.conflictFields(); len(open) > 0 {
 				t.Errorf("seed %d, %s: conflicts %q", seed, policy, open)
 			}
 		}
 	}
 }
 
-func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
+func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
 	for seed := range uint64(40) {
-		w, acme, globex, a, b := bornTwice(t, seed, core.InitialSyncHold)
+		w, acme, globex, a, b := runConcurrentCreate(t, seed, core.InitialSyncHold)
 		acme.wantField(a, "title", "acme")
 		globex.wantField(b, "title", "globex")
 		if h := acme.holds(); len(h) != 1 || h["title"].Code != "conflict.ask" {
@@ -130,17 +131,17 @@ func TestOnMeetHoldsBetweenTwoBirths(t *testing.T) {
 		want := []string{"globex", "acme"}[seed%4/2]
 		acme.wantField(a, "title", want)
 		globex.wantField(b, "title", want)
-		if h, open := acme.holds(), acme.openFields(); len(h)+len(open) > 0 {
+		if h, open := acme.holds(), acme.conflictFields(); len(h)+len(open) > 0 {
 			t.Errorf("seed %d: holds %+v, conflicts %q", seed, h, open)
 		}
 	}
 }
 
-// An edit that a lost store says on nothing looks like a birth, and is none.
-func TestOnMeetTakesNoLaterEditBack(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+// An edit that a rebuilt store emits without a base must not be mistaken for a concurrent create.
+func TestInitialSyncPolicyDoesNotRevertLaterEdit(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	acme.configure(func(sys *core.System) { sys.OnInitialSync = core.InitialSyncLocal })
-	a := acme.thing("k", "acme")
+	a := acme.createRecord("k", "acme")
 	w.runUntilIdle()
 	globex.edit(globex.counterpart(acme, a), "title", "later")
 	globex.store = newStore()
@@ -149,19 +150,19 @@ func TestOnMeetTakesNoLaterEditBack(t *testing.T) {
 	acme.wantField(a, "title", "later")
 }
 
-// What waits for a backfill is still known by its natural key.
-func TestThePastIsConnectedNotDoubled(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	b := globex.thing("k", "old")
+// A record that awaits a backfill is still matched by its natural key.
+func TestOldRecordIsLinkedByKeyBeforeBackfill(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	b := globex.createRecord("k", "old")
 	globex.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1) })
 	w.runUntilIdle()
-	acme.thing("k", "new")
+	acme.createRecord("k", "new")
 	w.runUntilIdle()
-	w.made(t, 0)
+	w.wantAgentCreates(t, 0)
 	globex.wantField(b, "title", "new")
 }
 
-func TestRule4RestoredHubIsOfferedWhatItLost(t *testing.T) {
+func TestRestoredHubIsReseeded(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	backup := w.hub.clone()
 	acme.edit(a, "title", "after the backup")
@@ -175,7 +176,7 @@ func TestRule4RestoredHubIsOfferedWhatItLost(t *testing.T) {
 	globex.wantField(b, "title", "after the backup")
 }
 
-func TestFieldEmptiedWhileTheDiskIsLost(t *testing.T) {
+func TestFieldClearedDuringStoreLossIsSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.must(acme.sys.Edit("jane", a, map[string]value.Value{"description": value.Null()}, time.Time{}))
 	acme.store = store.NewMemory()
@@ -185,25 +186,25 @@ func TestFieldEmptiedWhileTheDiskIsLost(t *testing.T) {
 	globex.wantField(b, "description", "")
 }
 
-func TestOnMeetIsNotAskedOfLaterElements(t *testing.T) {
+func TestInitialSyncPolicyIgnoresLaterElements(t *testing.T) {
 	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold} {
 		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, nil)
 				globex.configure(func(s *core.System) { s.OnInitialSync = policy })
-				acme.tag(a, had...)
+				acme.setLabels(a, had...)
 				w.runUntilIdle()
-				acme.tag(a, append(had, "theirs")...)
+				acme.setLabels(a, append(had, "theirs")...)
 				for acme.observe(a); acme.publish(); {
 					continue
 				}
-				globex.tag(b, append(had, "ours")...)
+				globex.setLabels(b, append(had, "ours")...)
 				for globex.feed() {
 					continue
 				}
 				w.runUntilIdle()
-				acme.tagged(a, append(had, "ours", "theirs")...)
-				globex.tagged(b, append(had, "ours", "theirs")...)
+				acme.wantLabels(a, append(had, "ours", "theirs")...)
+				globex.wantLabels(b, append(had, "ours", "theirs")...)
 			})
 		}
 	}

@@ -15,9 +15,9 @@ import (
 
 const ambiguousWait = 2 * time.Minute
 
-// lateWorld is calm with an ambiguous wait. The next call of the given kind at globex times
-// out and takes effect after delay.
-func lateWorld(t *testing.T, change func(*connectors.Capabilities), call memory.Call, delay time.Duration) (w *world, acme, globex *site, a, b connectors.Key) {
+// newLateWriteWorld is newSharedTicket with an ambiguous wait. The next call of the given kind at
+// globex times out and takes effect after delay.
+func newLateWriteWorld(t *testing.T, change func(*connectors.Capabilities), call memory.Call, delay time.Duration) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, change)
 	system := globex.cfg.Systems["desk"]
@@ -40,7 +40,7 @@ func (w *world) runFor(d time.Duration) {
 	}
 }
 
-func (s *site) hasTitles(want ...string) {
+func (s *site) wantTitles(want ...string) {
 	s.w.t.Helper()
 	var got []string
 	for _, key := range s.sys.Keys() {
@@ -52,7 +52,7 @@ func (s *site) hasTitles(want ...string) {
 	}
 }
 
-func (s *site) hasHoldCodes(want ...string) {
+func (s *site) wantHoldCodes(want ...string) {
 	s.w.t.Helper()
 	var got []string
 	for _, h := range s.holds() {
@@ -86,14 +86,14 @@ var correlationModes = map[string]func(*connectors.Capabilities){
 func TestCreateThatLandsDuringTheWaitIsNotRepeated(t *testing.T) {
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, _, _ := lateWorld(t, change, memory.CallCreate, 30*time.Second)
+			w, acme, globex, _, _ := newLateWriteWorld(t, change, memory.CallCreate, 30*time.Second)
 			key := acme.createTicket("fan")
 			w.runFor(10 * time.Second)
 			acme.edit(key, "title", "loud fan")
 			w.runFor(40 * time.Second) // less than the wait
-			globex.hasTitles("loud fan", "printer")
+			globex.wantTitles("loud fan", "printer")
 			w.runFor(2 * ambiguousWait)
-			acme.hasTitles("loud fan", "printer")
+			acme.wantTitles("loud fan", "printer")
 			globex.wantWrites(connectors.WriteCreate, 1)
 		})
 	}
@@ -102,7 +102,7 @@ func TestCreateThatLandsDuringTheWaitIsNotRepeated(t *testing.T) {
 func TestOnlyTheAmbiguousRecordWaitsAndARestartKeepsItsWait(t *testing.T) {
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := lateWorld(t, change, memory.CallCreate, 1000*time.Hour)
+			w, acme, globex, a, b := newLateWriteWorld(t, change, memory.CallCreate, 1000*time.Hour)
 			acme.createTicket("fan")
 			w.runFor(4 * time.Second)
 			waiting := globex.waitingWrites()
@@ -114,28 +114,28 @@ func TestOnlyTheAmbiguousRecordWaitsAndARestartKeepsItsWait(t *testing.T) {
 			w.runFor(40 * time.Second)
 			globex.restart()
 			w.runFor(time.Minute)
-			globex.hasTitles("lamp", "printer")
+			globex.wantTitles("lamp", "printer")
 			globex.wantField(b, "description", "burns")
 			if got := globex.waitingWrites(); !slices.Equal(got, waiting) {
 				t.Errorf("after a restart %+v wait, want %+v", got, waiting)
 			}
 			w.runFor(40 * time.Second)
-			globex.hasTitles("fan", "lamp", "printer")
+			globex.wantTitles("fan", "lamp", "printer")
 		})
 	}
 }
 
 func TestIdempotentCreateIsRetriedWithoutTheWait(t *testing.T) {
-	w, acme, globex, _, _ := lateWorld(t, func(c *connectors.Capabilities) { c.IdempotentCreate = true }, memory.CallCreate, 1000*time.Hour)
+	w, acme, globex, _, _ := newLateWriteWorld(t, func(c *connectors.Capabilities) { c.IdempotentCreate = true }, memory.CallCreate, 1000*time.Hour)
 	acme.createTicket("fan")
 	w.runFor(20 * time.Second)
-	globex.hasTitles("fan", "printer")
+	globex.wantTitles("fan", "printer")
 }
 
 func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 	for name, change := range correlationModes {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, _, _ := lateWorld(t, change, memory.CallCreate, 4*time.Minute)
+			w, acme, globex, _, _ := newLateWriteWorld(t, change, memory.CallCreate, 4*time.Minute)
 			key := acme.createTicket("fan")
 			w.runFor(time.Minute)
 			acme.edit(key, "title", "loud fan")
@@ -144,8 +144,8 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 			w.runFor(2 * time.Minute)
 			globex.wantWrites(connectors.WriteCreate, 2)
 			for _, s := range w.sites {
-				s.hasTitles("loud fan", "printer")
-				s.hasHoldCodes()
+				s.wantTitles("loud fan", "printer")
+				s.wantHoldCodes()
 			}
 		})
 	}
@@ -154,7 +154,7 @@ func TestCreateThatLandsAfterItsRetryIsDeleted(t *testing.T) {
 func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
 	for _, call := range []memory.Call{memory.CallCreate, memory.CallAppend} {
 		t.Run(string(call), func(t *testing.T) {
-			w, acme, globex, a, b := lateWorld(t, nil, call, 0)
+			w, acme, globex, a, b := newLateWriteWorld(t, nil, call, 0)
 			globex.sys.SetFaults(memory.Fault{Kind: memory.Late, Calls: []memory.Call{call}, Duration: 3 * time.Minute, Times: 2})
 			key := acme.createTicket("fan")
 			entry, err := acme.sys.AddComment("jane", a, "smokes", false, time.Time{})
@@ -164,11 +164,11 @@ func TestFirstAttemptThatLandsWhileTheRetryIsAmbiguousIsUpdated(t *testing.T) {
 			w.must(acme.sys.AmendEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"}))
 			w.runFor(6 * time.Minute)
 			for _, s := range w.sites {
-				s.hasTitles("loud fan", "printer")
-				s.hasHoldCodes()
+				s.wantTitles("loud fan", "printer")
+				s.wantHoldCodes()
 			}
-			acme.says(a, comments, "burns")
-			globex.says(b, comments, "burns")
+			acme.wantEntries(a, comments, "burns")
+			globex.wantEntries(b, comments, "burns")
 		})
 	}
 }
@@ -185,7 +185,7 @@ func TestDuplicateRecordThatCannotBeDeletedIsHeld(t *testing.T) {
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, _, _ := lateWorld(t, c.change, memory.CallCreate, 4*time.Minute)
+			w, acme, globex, _, _ := newLateWriteWorld(t, c.change, memory.CallCreate, 4*time.Minute)
 			acme.createTicket("fan")
 			w.runFor(3 * time.Minute)
 			globex.sys.SetFaults(c.faults...)
@@ -200,15 +200,15 @@ func TestDuplicateRecordThatCannotBeDeletedIsHeld(t *testing.T) {
 			w.runFor(time.Minute)
 			globex.retryHolds()
 			w.runFor(time.Minute)
-			acme.hasTitles("fan", "printer")
-			globex.hasTitles("fan", "fan", "printer")
-			globex.hasHoldCodes("write.duplicate")
+			acme.wantTitles("fan", "printer")
+			globex.wantTitles("fan", "fan", "printer")
+			globex.wantHoldCodes("write.duplicate")
 
 			w.must(globex.sys.Delete(duplicate))
 			globex.retryHolds()
 			w.runUntilIdle()
-			acme.hasTitles("fan", "printer")
-			globex.hasHoldCodes()
+			acme.wantTitles("fan", "printer")
+			globex.wantHoldCodes()
 		})
 	}
 }
@@ -242,23 +242,23 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 		"after the retry":            {delay: 3 * time.Minute, adds: 2, copies: 1},
 		"after the retry, no delete": {change: noDeletes, delay: 3 * time.Minute, adds: 2, copies: 2, holds: []string{"write.duplicate"}},
 	}
-	for log, add := range addEntry {
+	for collection, add := range addEntry {
 		for name, c := range cases {
-			t.Run(string(log)+" "+name, func(t *testing.T) {
-				w, acme, globex, a, b := lateWorld(t, c.change, memory.CallAppend, c.delay)
+			t.Run(string(collection)+" "+name, func(t *testing.T) {
+				w, acme, globex, a, b := newLateWriteWorld(t, c.change, memory.CallAppend, c.delay)
 				_, err := add(acme, a)
 				w.must(err)
 				w.runFor(4 * time.Minute)
 				globex.wantWrites(connectors.WriteAddEntry, c.adds)
-				globex.hasHoldCodes(c.holds...)
+				globex.wantHoldCodes(c.holds...)
 				origin, _ := acme.sys.Get(a)
 				copied, _ := globex.sys.Get(b)
-				if len(origin.Children[log]) != 1 || len(copied.Children[log]) != c.copies {
-					t.Fatalf("acme has %+v, globex %+v", origin.Children[log], copied.Children[log])
+				if len(origin.Children[collection]) != 1 || len(copied.Children[collection]) != c.copies {
+					t.Fatalf("acme has %+v, globex %+v", origin.Children[collection], copied.Children[collection])
 				}
-				if c.copies > 1 && log != connectors.Attachments {
-					globex.deleteEntry(b, log, copied.Children[log][1].Key)
-					globex.hasHoldCodes()
+				if c.copies > 1 && collection != connectors.Attachments {
+					globex.deleteEntry(b, collection, copied.Children[collection][1].Key)
+					globex.wantHoldCodes()
 				}
 			})
 		}
@@ -266,28 +266,28 @@ func TestLateEntryIsNeverExported(t *testing.T) {
 }
 
 func TestUnknownEntryOfTheAgentsAccountIsHeldAfterAnAmbiguousWrite(t *testing.T) {
-	w, acme, globex, a, b := lateWorld(t, nil, memory.CallAppend, 1000*time.Hour)
+	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAppend, 1000*time.Hour)
 	acme.comment(a, "smokes", false)
 	_, err := globex.conn.WriteOne(t.Context(), connectors.Write{
 		Kind: connectors.WriteAddEntry, Key: b, Collection: comments, Entry: connectors.EntryInput{Body: "rewritten"},
 	})
 	w.must(err)
 	w.runUntilIdle()
-	acme.says(a, comments, "smokes")
-	globex.hasHoldCodes("write.unrecognized")
+	acme.wantEntries(a, comments, "smokes")
+	globex.wantHoldCodes("write.unrecognized")
 	globex.retryHolds()
 	w.runUntilIdle()
-	acme.says(a, comments, "smokes", "rewritten")
+	acme.wantEntries(a, comments, "smokes", "rewritten")
 }
 
 func TestLateUpdateOfAnEntryIsUndone(t *testing.T) {
-	w, acme, globex, a, b := lateWorld(t, nil, memory.CallAmend, 3*time.Minute)
+	w, acme, globex, a, b := newLateWriteWorld(t, nil, memory.CallAmend, 3*time.Minute)
 	entry := acme.comment(a, "smokes", false)
-	acme.amend(a, comments, connectors.EntryInput{Key: entry, Body: "burns"})
-	acme.amend(a, comments, connectors.EntryInput{Key: entry, Body: "exploded"})
+	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "burns"})
+	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "exploded"})
 	w.runFor(4 * time.Minute)
-	globex.says(b, comments, "exploded")
-	globex.hasHoldCodes()
+	globex.wantEntries(b, comments, "exploded")
+	globex.wantHoldCodes()
 }
 
 func unconditional(c *connectors.Capabilities) {
@@ -303,7 +303,7 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 	for name, change := range map[string]func(*connectors.Capabilities){"history": unconditional, "no history": unconditionalWithoutHistory} {
 		for editor := range 2 {
 			t.Run(name+" "+[]string{"remote", "local"}[editor], func(t *testing.T) {
-				w, acme, globex, a, b := lateWorld(t, change, memory.CallUpdate, time.Minute)
+				w, acme, globex, a, b := newLateWriteWorld(t, change, memory.CallUpdate, time.Minute)
 				acme.edit(a, "title", "v1")
 				w.runFor(10 * time.Second)
 				globex.wantField(b, "title", "v1") // an update is retried at once
@@ -312,8 +312,8 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 				globex.restart()
 				w.runFor(time.Minute)
 				for _, s := range w.sites {
-					s.hasTitles("v2")
-					s.hasHoldCodes()
+					s.wantTitles("v2")
+					s.wantHoldCodes()
 				}
 				acme.wantWrites(connectors.WriteUpdate, editor)
 			})
@@ -322,27 +322,27 @@ func TestLateUpdateDoesNotReplaceANewerEdit(t *testing.T) {
 }
 
 func TestEditThatALateUpdateOverwroteUnreadIsRecovered(t *testing.T) {
-	w, acme, globex, a, b := lateWorld(t, unconditional, memory.CallUpdate, time.Minute)
+	w, acme, globex, a, b := newLateWriteWorld(t, unconditional, memory.CallUpdate, time.Minute)
 	acme.edit(a, "title", "v1")
 	w.runFor(10 * time.Second)
 	globex.edit(b, "title", "v2")
 	w.now += time.Minute.Milliseconds()
 	globex.wantField(b, "title", "v1")
 	w.runUntilIdle()
-	acme.hasTitles("v2")
-	globex.hasTitles("v2")
+	acme.wantTitles("v2")
+	globex.wantTitles("v2")
 }
 
 func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 	for _, want := range []string{"done", "open"} {
 		t.Run(want, func(t *testing.T) {
-			w, acme, globex, a, b := lateWorld(t, unconditionalWithoutHistory, memory.CallUpdate, time.Minute)
+			w, acme, globex, a, b := newLateWriteWorld(t, unconditionalWithoutHistory, memory.CallUpdate, time.Minute)
 			acme.edit(a, "status", "open")
 			w.runFor(10 * time.Second)
 			acme.edit(a, "status", "done")
 			w.runFor(2 * time.Minute)
 			acme.wantField(a, "status", "done")
-			globex.hasHoldCodes("write.unrecognized")
+			globex.wantHoldCodes("write.unrecognized")
 			if h := globex.holds()["status"]; want == "done" {
 				globex.step(core.ResolveHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
 			} else {
@@ -351,7 +351,7 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 			w.runUntilIdle()
 			acme.wantField(a, "status", want)
 			globex.wantField(b, "status", want)
-			globex.hasHoldCodes()
+			globex.wantHoldCodes()
 		})
 	}
 }
@@ -359,7 +359,7 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 func TestLateCounterDeltaIsNotExported(t *testing.T) {
 	for name, change := range map[string]func(*connectors.Capabilities){"history": unconditional, "no history": unconditionalWithoutHistory} {
 		t.Run(name, func(t *testing.T) {
-			w, acme, globex, a, b := lateWorld(t, change, memory.CallUpdate, time.Minute)
+			w, acme, globex, a, b := newLateWriteWorld(t, change, memory.CallUpdate, time.Minute)
 			globex.sys.SetFaults(memory.Fault{Kind: memory.Late, Calls: []memory.Call{memory.CallUpdate}, Duration: time.Minute, Skip: 1, Times: 1})
 			for _, n := range []int64{1, 5} {
 				w.must(acme.sys.Edit("jane", a, map[string]value.Value{"effort": value.Int(n)}, time.Time{}))
@@ -372,7 +372,7 @@ func TestLateCounterDeltaIsNotExported(t *testing.T) {
 				t.Errorf("acme counts %d, want 5", got)
 			}
 			if strings.HasPrefix(name, "no") {
-				globex.hasHoldCodes("counter.doubt")
+				globex.wantHoldCodes("counter.doubt")
 			} else if got := copied.Fields["effort"].AsInt(); got != 5 {
 				t.Errorf("globex counts %d, want 5", got)
 			}

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// comment lets jane comment, and brings that to the other site.
+// comment adds a comment as a user, and syncs it.
 func (s *site) comment(key connectors.Key, body string, internal bool) string {
 	entry, err := s.sys.AddComment("jane", key, body, internal, time.Time{})
 	s.w.must(err)
@@ -21,23 +21,23 @@ func (s *site) comment(key connectors.Key, body string, internal bool) string {
 	return entry
 }
 
-// amend changes an entry, whoever wrote it.
-func (s *site) amend(key connectors.Key, log connectors.Collection, d connectors.EntryInput) {
-	s.w.must(s.sys.AmendEntry(key, log, d))
+// editEntry changes an entry of any author, and syncs it.
+func (s *site) editEntry(key connectors.Key, collection connectors.Collection, d connectors.EntryInput) {
+	s.w.must(s.sys.AmendEntry(key, collection, d))
 	s.w.runUntilIdle()
 }
 
-func (s *site) deleteEntry(key connectors.Key, log connectors.Collection, entry string) {
-	s.w.must(s.sys.DeleteEntry(key, log, entry))
+func (s *site) deleteEntry(key connectors.Key, collection connectors.Collection, entry string) {
+	s.w.must(s.sys.DeleteEntry(key, collection, entry))
 	s.w.runUntilIdle()
 }
 
-// says fails unless a log of a record has exactly these texts, without bylines.
-func (s *site) says(key connectors.Key, log connectors.Collection, want ...string) {
+// wantEntries fails unless a collection of a record has exactly these texts, ignoring bylines.
+func (s *site) wantEntries(key connectors.Key, collection connectors.Collection, want ...string) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)
 	var got []string
-	for _, e := range rec.Children[log] {
+	for _, e := range rec.Children[collection] {
 		_, text, found := strings.Cut(e.Body, "):\n")
 		if !found {
 			text = e.Body
@@ -45,21 +45,21 @@ func (s *site) says(key connectors.Key, log connectors.Collection, want ...strin
 		got = append(got, text)
 	}
 	if !slices.Equal(got, want) {
-		s.w.fatalf("%s: %s of %s are %q, want %q", s.name, log, key, got, want)
+		s.w.fatalf("%s: %s of %s are %q, want %q", s.name, collection, key, got, want)
 	}
 }
 
 const comments, worklogs = connectors.Comments, connectors.Worklogs
 
-func TestWhatBecomesOfACommentFollows(t *testing.T) {
+func TestCommentEditAndDeleteAreSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
-	globex.says(b, comments, "smokes", "burns")
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
-	globex.says(b, comments, "smokes a lot", "burns")
+	globex.wantEntries(b, comments, "smokes", "burns")
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
+	globex.wantEntries(b, comments, "smokes a lot", "burns")
 	acme.deleteEntry(a, comments, one)
-	globex.says(b, comments, "burns")
+	globex.wantEntries(b, comments, "burns")
 	globex.wantWrites(connectors.WriteAddEntry, 2)
 	globex.wantWrites(connectors.WriteUpdateEntry, 1)
 	globex.wantWrites(connectors.WriteDeleteEntry, 1)
@@ -70,50 +70,50 @@ func TestWhatBecomesOfACommentFollows(t *testing.T) {
 	w.checkInvariants(worldConfig{})
 }
 
-// A comment that a read does not show may be late: only a second one, a staleness
-// bound later, says that it was deleted.
-func TestOneLookIsNoDeletionOfAComment(t *testing.T) {
+// A comment that is missing from one read may only be delayed. It counts as deleted if it is still
+// missing one staleness bound later.
+func TestCommentMissingFromOneReadIsNotDeleted(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.observe(a)
 	if len(acme.pending()) > 0 {
-		t.Error("one look was believed")
+		t.Error("one read emitted a delete")
 	}
 	acme.observe(a)
 	if len(acme.pending()) > 0 {
-		t.Error("two looks at one moment were believed")
+		t.Error("two reads at the same time emitted a delete")
 	}
 	w.runUntilIdle()
-	globex.says(b, comments, "burns")
+	globex.wantEntries(b, comments, "burns")
 }
 
-// An account that lost the right to see some comments does not see them deleted.
-func TestWhatAReadMayNotShowIsNotDeleted(t *testing.T) {
+// Comments that the account may no longer read do not count as deleted.
+func TestPartialCollectionDeletesNothing(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
-	globex.says(b, comments, "smokes", "burns")
+	globex.wantEntries(b, comments, "smokes", "burns")
 	rec, _ := acme.sys.Get(a)
 	rec.SetEntries(connectors.Comments, rec.Comments()[:1])
-	look := func() {
+	readTwice := func() {
 		for range 2 {
 			acme.w.now += 60_000
 			acme.step(core.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
 		}
 	}
 	rec.Partial = []connectors.Collection{comments}
-	if look(); len(acme.pending()) > 0 {
-		t.Error("what the account may not see passes for deleted")
+	if readTwice(); len(acme.pending()) > 0 {
+		t.Error("a partial collection emitted a delete")
 	}
 	rec.Partial = nil
-	if look(); len(acme.pending()) != 1 {
+	if readTwice(); len(acme.pending()) != 1 {
 		t.Errorf("%d ops after a comment was deleted", len(acme.pending()))
 	}
 }
 
-func TestACommentThatMayNotBeWithdrawnStaysElsewhere(t *testing.T) {
+func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		keep := *tickets()
@@ -127,28 +127,28 @@ func TestACommentThatMayNotBeWithdrawnStaysElsewhere(t *testing.T) {
 	if h := acme.holds()["comments"]; h.Code != "entry.kept" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
-	acme.amend(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
-	globex.says(b, comments, "smokes", "burns", "rings")
-	if loud := acme.notes(core.NoticeHoldOpened); loud != 1 {
-		t.Errorf("%d loud holds: what became internal and stays elsewhere is to be told, and nothing else", loud)
+	acme.editEntry(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
+	globex.wantEntries(b, comments, "smokes", "burns", "rings")
+	if alerting := acme.countNotices(core.NoticeHoldOpened); alerting != 1 {
+		t.Errorf("%d alerting holds, want 1 for the internal comment that other sites keep", alerting)
 	}
 }
 
-// What becomes internal is taken back from the others, and comes again once it is
-// for them again.
-func TestACommentThatBecomesInternal(t *testing.T) {
+// A comment that becomes internal is deleted at other sites, and is sent again when it becomes
+// public.
+func TestCommentMadeInternalIsDeletedElsewhere(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "smokes, says the boss", Internal: true})
-	globex.says(b, comments, "burns")
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "the boss is wrong", Internal: true})
-	globex.says(b, comments, "burns")
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "smokes"})
-	globex.says(b, comments, "burns", "smokes")
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes, says the boss", Internal: true})
+	globex.wantEntries(b, comments, "burns")
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "the boss is wrong", Internal: true})
+	globex.wantEntries(b, comments, "burns")
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes"})
+	globex.wantEntries(b, comments, "burns", "smokes")
 }
 
-func TestASystemThatKeepsCommentsAsTheyAre(t *testing.T) {
+func TestUnsupportedCommentEditAndDeleteAreHeld(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.EditCollections(func(_ connectors.Collection, entries *connectors.CollectionCapabilities) bool {
 			entries.Update, entries.Delete = false, false
@@ -157,78 +157,78 @@ func TestASystemThatKeepsCommentsAsTheyAre(t *testing.T) {
 	})
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
 	if h := globex.holds()[""]; h.Code != "entry.amended" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	acme.deleteEntry(a, comments, one)
-	globex.says(b, comments, "smokes", "burns")
+	globex.wantEntries(b, comments, "smokes", "burns")
 	if h := globex.holds()[""]; h.Code != "entry.withdrawn" || h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	rec, _ := globex.sys.Get(b)
-	globex.deleteEntry(b, comments, rec.Comments()[0].Key) // a person does what it asks for
+	globex.deleteEntry(b, comments, rec.Comments()[0].Key) // an operator deletes the copy, as the hold asks
 	if len(globex.holds()) > 0 {
 		t.Errorf("holds %+v", globex.holds())
 	}
-	globex.says(b, comments, "burns")
+	globex.wantEntries(b, comments, "burns")
 	w.checkInvariants(worldConfig{})
 }
 
-// Only where it was written is an entry changed.
-func TestACopyThatSomebodyChangesStaysAtHome(t *testing.T) {
+// Only edits of the original entry are synced.
+func TestEditOfCommentCopyIsNotSent(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
 	one := acme.comment(a, "the password is x", false)
 	rec, _ := globex.sys.Get(b)
-	globex.amend(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: "(removed)"})
-	acme.says(a, comments, "the password is x")
-	acme.amend(a, comments, connectors.EntryInput{Key: one, Body: "the password is y"})
-	globex.says(b, comments, "(removed)")
+	globex.editEntry(b, comments, connectors.EntryInput{Key: rec.Comments()[0].Key, Body: "(removed)"})
+	acme.wantEntries(a, comments, "the password is x")
+	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "the password is y"})
+	globex.wantEntries(b, comments, "(removed)")
 	if h := globex.holds()["comments"]; h.Code != "entry.copy" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	globex.deleteEntry(b, comments, rec.Comments()[0].Key)
-	globex.says(b, comments)
-	acme.says(a, comments, "the password is y")
+	globex.wantEntries(b, comments)
+	acme.wantEntries(a, comments, "the password is y")
 }
 
-// An account that lost the right to see comments sees none of them.
-func TestALogThatVanishesIsNoDeletion(t *testing.T) {
+// An account that lost the permission to read comments gets an empty collection.
+func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	one, two := acme.comment(a, "smokes", false), acme.comment(a, "burns", false)
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.deleteEntry(a, comments, two)
-	globex.says(b, comments, "smokes", "burns")
-	if b := acme.braked(core.BrakeRestored); b.Waiting != 2 {
+	globex.wantEntries(b, comments, "smokes", "burns")
+	if b := acme.brakeStatus(core.BrakeRestored); b.Waiting != 2 {
 		t.Fatalf("brake %+v", b)
 	}
-	acme.comment(a, "new", false) // is nobody's word
+	acme.comment(a, "new", false) // does not release the brake
 	acme.observe(a)
 	w.runUntilIdle()
-	globex.says(b, comments, "smokes", "burns", "new")
-	acme.told(core.BrakeRestored, false)
+	globex.wantEntries(b, comments, "smokes", "burns", "new")
+	acme.resolveBrake(core.BrakeRestored, false)
 	w.runUntilIdle()
-	globex.says(b, comments, "new")
+	globex.wantEntries(b, comments, "new")
 }
 
-func TestWorkIsBookedOnce(t *testing.T) {
+func TestWorklogIsWrittenOnce(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallAppend, memory.CallAmend, memory.CallWithdraw}, Times: 3})
 	at := time.UnixMilli(w.now).Add(-time.Hour).UTC()
 	key, err := acme.sys.AddWork("jane", a, 90*time.Minute, "new fan", at)
 	w.must(err)
 	w.runUntilIdle()
-	globex.says(b, worklogs, "new fan")
+	globex.wantEntries(b, worklogs, "new fan")
 	rec, _ := globex.sys.Get(b)
 	if got := rec.Worklogs()[0]; got.Seconds != 5400 || !got.At.Equal(at) {
-		t.Errorf("booked %+v, want 5400 s at %s", got, at)
+		t.Errorf("worklog %+v, want 5400 s at %s", got, at)
 	}
-	acme.amend(a, worklogs, connectors.EntryInput{Key: key, Body: "new fan", Seconds: 7200})
+	acme.editEntry(a, worklogs, connectors.EntryInput{Key: key, Body: "new fan", Seconds: 7200})
 	if rec, _ = globex.sys.Get(b); rec.Worklogs()[0].Seconds != 7200 {
-		t.Errorf("booked %+v", rec.Worklogs())
+		t.Errorf("worklog %+v", rec.Worklogs())
 	}
 	acme.deleteEntry(a, worklogs, key)
-	globex.says(b, worklogs)
+	globex.wantEntries(b, worklogs)
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 

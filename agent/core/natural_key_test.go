@@ -16,9 +16,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// keyed is a world whose records have a natural key, sku, which its systems keep in
-// the field "assignee". Nobody has seen the other yet.
-func keyed(t *testing.T, seed uint64, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site) {
+// newKeyedWorld returns an empty world whose pact has the natural key "sku". Both systems store it
+// in the field "assignee".
+func newKeyedWorld(t *testing.T, seed uint64, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site) {
 	t.Helper()
 	caps := memory.All()
 	if change != nil {
@@ -27,7 +27,7 @@ func keyed(t *testing.T, seed uint64, change func(*connectors.Capabilities), fau
 	w = newWorld(t, seed, caps, faults...)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = keyedTickets()
-		s.bound(keyedBinding{})
+		s.setBinding(keyedBinding{})
 		s.restart()
 	}
 	return w, w.sites[0], w.sites[1]
@@ -40,7 +40,7 @@ func keyedTickets() *pact.Pact {
 	return p
 }
 
-func (s *site) bound(b core.Binding) {
+func (s *site) setBinding(b core.Binding) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
@@ -73,15 +73,15 @@ func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Va
 	return b.testBinding.Put(f, v, local)
 }
 
-// forget starts an agent whose store is lost, and the key to its links with it.
-func (s *site) forget() {
+// loseStoreAndKey restarts the agent with an empty store and without its recovery key.
+func (s *site) loseStoreAndKey() {
 	s.store, s.tasks, s.results = store.NewMemory(), nil, nil
 	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{99}})
 	s.handshake()
 }
 
-// thing makes a local record by its natural key.
-func (s *site) thing(sku, title string) connectors.Key {
+// createRecord creates a local record with the given natural key.
+func (s *site) createRecord(sku, title string) connectors.Key {
 	s.w.now += 1000
 	return s.sys.Create("jane", fields("assignee", sku, "title", title, "description", "d", "status", "new"), time.Time{})
 }
@@ -105,7 +105,7 @@ func (s *site) holdOn(key connectors.Key) (code string) {
 	return code
 }
 
-func (w *world) made(t *testing.T, want int) {
+func (w *world) wantAgentCreates(t *testing.T, want int) {
 	t.Helper()
 	n := 0
 	for _, s := range w.sites {
@@ -116,16 +116,16 @@ func (w *world) made(t *testing.T, want int) {
 	}
 }
 
-// Two filled systems meet: what both hold becomes one record, by on_meet and
-// without a conflict, and only what one lacks is made there.
-func TestNaturalKeysMeet(t *testing.T) {
-	for _, first := range []bool{true, false} { // one after the other, and both at once
-		w, acme, globex := keyed(t, 1, nil)
+// At initial sync, records with the same key are linked by the policy and without a conflict. Only
+// the missing records are created.
+func TestInitialSyncLinksByNaturalKey(t *testing.T) {
+	for _, first := range []bool{true, false} { // sequentially, and concurrently
+		w, acme, globex := newKeyedWorld(t, 1, nil)
 		for i := range 5 {
-			acme.thing(fmt.Sprint("k", i), "same")
-			globex.thing(fmt.Sprint("k", i+2), "same")
+			acme.createRecord(fmt.Sprint("k", i), "same")
+			globex.createRecord(fmt.Sprint("k", i+2), "same")
 		}
-		older, newer := acme.thing("k9", "old name"), globex.thing(" k9", "new name")
+		older, newer := acme.createRecord("k9", "old name"), globex.createRecord(" k9", "new name")
 		if first {
 			for range 5 {
 				acme.list()
@@ -137,22 +137,22 @@ func TestNaturalKeysMeet(t *testing.T) {
 		if a, b := len(acme.sys.Keys()), len(globex.sys.Keys()); a != 8 || b != 8 {
 			t.Fatalf("%d and %d records", a, b)
 		}
-		w.made(t, 4)
+		w.wantAgentCreates(t, 4)
 		if acme.recordOf(older) != globex.recordOf(newer) {
-			t.Error("one thing is two records")
+			t.Error("records with the same key have different IDs")
 		}
 		acme.wantField(older, "title", "new name")
-		if first && len(w.hub.lost) > 0 {
-			t.Errorf("conflicts %v", w.hub.lost)
+		if first && len(w.hub.lostValues) > 0 {
+			t.Errorf("conflicts %v", w.hub.lostValues)
 		}
 	}
 }
 
-// A record keeps its id when its key changes, and is found by the key it has now;
-// the old key is free for another thing.
-func TestRecordWhoseKeyChanges(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	a := acme.thing("old", "one")
+// A record keeps its ID when its key changes, and is found by its current key. The old key can be
+// used for another record.
+func TestRecordKeepsIDWhenKeyChanges(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	a := acme.createRecord("old", "one")
 	w.runUntilIdle()
 	id := acme.recordOf(a)
 	acme.edit(a, "assignee", "new")
@@ -162,61 +162,61 @@ func TestRecordWhoseKeyChanges(t *testing.T) {
 	if acme.recordOf(a) != id || globex.recordOf(b) != id {
 		t.Error("the record has another id")
 	}
-	other := acme.thing("old", "two")
+	other := acme.createRecord("old", "two")
 	w.runUntilIdle()
 	if acme.recordOf(other) == id || len(globex.sys.Keys()) != 2 {
-		t.Error("the old key does not name another thing")
+		t.Error("reusing the old key did not create a new record")
 	}
-	// A site that loses its memory finds both by what they are called now.
-	globex.forget()
+	// A site that loses its store finds both records by their current keys.
+	globex.loseStoreAndKey()
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 || len(acme.sys.Keys()) != 2 || globex.recordOf(b) != id {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), len(globex.sys.Keys()))
 	}
-	// Its people made these: no correlation key tells what they are.
-	acme.forget()
+	// Users created these records, so they have no correlation key.
+	acme.loseStoreAndKey()
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 2 || acme.recordOf(a) != id {
 		t.Errorf("%d records, %s is %s", len(globex.sys.Keys()), a, acme.recordOf(a))
 	}
 }
 
-// The pact gets a key when records are shared already: they are found by it.
+// Records that were shared before the pact got a natural key are found by that key.
 func TestPactGetsANaturalKey(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		p := keyedTickets()
 		p.Key = nil
 		s.cfg.Pacts["ops"] = p
 		s.restart()
 	}
-	a := acme.thing("k1", "one")
+	a := acme.createRecord("k1", "one")
 	w.runUntilIdle()
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"] = keyedTickets()
 	}
 	acme.restart()
-	globex.forget()
+	globex.loseStoreAndKey()
 	w.runUntilIdle()
 	if b := globex.sys.Keys(); len(b) != 1 || len(acme.sys.Keys()) != 1 || globex.recordOf(b[0]) != acme.recordOf(a) {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), len(b))
 	}
 }
 
-// What a binding keeps out is not doubled by the same thing from elsewhere, and does
-// not leave either: a person decides.
-func TestNaturalKeyOfAnOutsider(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	acme.bound(keyedBinding{testBinding{enters: func(local map[string]value.Value) bool { return local["status"].AsText() != "new" }}})
-	a := acme.thing("k1", "private")
-	b := globex.thing("k1", "theirs")
+// If an out-of-scope record has the key of an incoming one, it is neither duplicated nor shared. An
+// operator decides.
+func TestNaturalKeyOfOutOfScopeRecordIsHeld(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	acme.setBinding(keyedBinding{testBinding{inScope: func(local map[string]value.Value) bool { return local["status"].AsText() != "new" }}})
+	a := acme.createRecord("k1", "private")
+	b := globex.createRecord("k1", "theirs")
 	w.runUntilIdle()
 	acme.wantField(a, "title", "private")
 	globex.wantField(b, "title", "theirs")
 	if h := acme.holds()[""]; h.Code != "key.outside" || len(acme.sys.Keys()) != 1 {
 		t.Fatalf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
 	}
-	acme.edit(a, "status", "open") // it is let in, and meets
+	acme.edit(a, "status", "open") // now in scope, so it is linked
 	w.runUntilIdle()
 	if acme.recordOf(a) != globex.recordOf(b) || len(acme.holds()) > 0 || len(acme.sys.Keys()) != 1 {
 		t.Errorf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
@@ -224,13 +224,13 @@ func TestNaturalKeyOfAnOutsider(t *testing.T) {
 	acme.wantField(a, "title", "theirs")
 }
 
-// A system that only receives adopts what it has.
+// A receive-only system links its existing records by natural key.
 func TestReceiverAdoptsByNaturalKey(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
-	globex.bound(keyedBinding{testBinding{receiveOnly: []crdt.Field{"description", "sku", "status", "title"}}})
-	b := globex.thing("k1", "theirs")
+	w, acme, globex := newKeyedWorld(t, 1, nil)
+	globex.setBinding(keyedBinding{testBinding{receiveOnly: []crdt.Field{"description", "sku", "status", "title"}}})
+	b := globex.createRecord("k1", "theirs")
 	w.runUntilIdle()
-	a := acme.thing("k1", "master")
+	a := acme.createRecord("k1", "master")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "master")
 	if len(globex.sys.Keys()) != 1 || acme.recordOf(a) != globex.recordOf(b) {
@@ -238,20 +238,20 @@ func TestReceiverAdoptsByNaturalKey(t *testing.T) {
 	}
 }
 
-// Of two local records with one key one is shared; when it goes, the other takes
-// its place. Nothing is deleted or made elsewhere.
+// Of two local records with the same key, one is shared. When that is deleted, the other replaces
+// it. Nothing is deleted or created elsewhere.
 func TestTwoLocalRecordsWithOneKey(t *testing.T) {
 	for _, evidence := range []bool{true, false} {
-		w, acme, globex := keyed(t, 1, func(c *connectors.Capabilities) { c.DeleteEvidence = evidence })
+		w, acme, globex := newKeyedWorld(t, 1, func(c *connectors.Capabilities) { c.DeleteEvidence = evidence })
 		for _, s := range w.sites {
 			s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 		}
-		one := acme.thing("k1", "one")
+		one := acme.createRecord("k1", "one")
 		w.runUntilIdle()
-		two := acme.thing("k1", "two")
+		two := acme.createRecord("k1", "two")
 		w.runUntilIdle()
 		if code := acme.holdOn(two); code != "key.twice" || len(globex.sys.Keys()) != 1 {
-			t.Fatalf("hold %q, globex shows %d", code, len(globex.sys.Keys()))
+			t.Fatalf("hold %q, globex has %d records", code, len(globex.sys.Keys()))
 		}
 		id := acme.recordOf(one)
 		w.must(acme.sys.Delete(one))
@@ -261,18 +261,18 @@ func TestTwoLocalRecordsWithOneKey(t *testing.T) {
 			t.Errorf("evidence %v: holds %+v", evidence, acme.holds())
 		}
 		globex.wantField(globex.sys.Keys()[0], "title", "two")
-		w.made(t, 1)
+		w.wantAgentCreates(t, 1)
 	}
 }
 
-// Rule 10: what is made again under the key of a deleted record is that record. It
-// says every field, empty ones too, so that nothing of before shines through.
-func TestRule10ReCreationOverADeletedRecord(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+// A record that is created with the key of a deleted one revives it. It emits every field,
+// including empty ones, so that no old value remains.
+func TestRecreatedRecordRevivesDeletedOne(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
-	one := acme.thing("k1", "one")
+	one := acme.createRecord("k1", "one")
 	w.runUntilIdle()
 	id, b := acme.recordOf(one), globex.sys.Keys()[0]
 	w.must(acme.sys.Delete(one))
@@ -284,18 +284,19 @@ func TestRule10ReCreationOverADeletedRecord(t *testing.T) {
 	two := acme.sys.Create("jane", fields("assignee", "k1", "title", "two", "status", "new"), time.Time{})
 	w.runUntilIdle()
 	if acme.recordOf(two) != id || len(globex.sys.Keys()) != 1 || len(globex.holds())+len(acme.holds()) > 0 {
-		t.Errorf("globex shows %d, holds %+v %+v", len(globex.sys.Keys()), globex.holds(), acme.holds())
+		t.Errorf("globex has %d records, holds %+v %+v", len(globex.sys.Keys()), globex.holds(), acme.holds())
 	}
 	globex.wantField(b, "title", "two")
 	globex.wantField(b, "description", "")
-	if len(w.hub.lost) > 0 {
-		t.Errorf("conflicts %v", w.hub.lost)
+	if len(w.hub.lostValues) > 0 {
+		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
 }
 
-// Empty is stated also where the deleted one was empty here, and the pact has a value since.
-func TestRule10AnEmptyFieldCoversWhatWasBuried(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+// An empty field is emitted even if it was empty in the deleted record too, and the pact has had a
+// value since.
+func TestRecreatedRecordClearsUnseenValue(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
@@ -312,15 +313,15 @@ func TestRule10AnEmptyFieldCoversWhatWasBuried(t *testing.T) {
 	globex.wantField(b, "description", "")
 }
 
-// What is made again has the labels that it has now, and no others.
-func TestRevivedRecordStatesItsLabels(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+// A recreated record has only its current labels.
+func TestRecreatedRecordReplacesLabels(t *testing.T) {
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
-		s.bound(labelledBinding{})
+		s.setBinding(labeledBinding{})
 	}
-	one := acme.thing("k1", "one")
-	acme.tag(one, "red", "wide")
+	one := acme.createRecord("k1", "one")
+	acme.setLabels(one, "red", "wide")
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(one))
 	w.runUntilIdle()
@@ -332,33 +333,33 @@ func TestRevivedRecordStatesItsLabels(t *testing.T) {
 	if len(globex.holds())+len(acme.holds()) > 0 {
 		t.Errorf("holds %+v %+v", globex.holds(), acme.holds())
 	}
-	acme.tagged(two, "blue", "wide")
-	globex.tagged(globex.counterpart(acme, two), "blue", "wide")
+	acme.wantLabels(two, "blue", "wide")
+	globex.wantLabels(globex.counterpart(acme, two), "blue", "wide")
 }
 
-type labelledBinding struct{ keyedBinding }
+type labeledBinding struct{ keyedBinding }
 
-func (labelledBinding) Fields() []crdt.Field {
+func (labeledBinding) Fields() []crdt.Field {
 	return []crdt.Field{"description", "labels", "sku", "status", "title"}
 }
 
-// A record that is older than the delete of its key is no re-creation: it does not
-// bring back what was deleted.
+// A record that is older than the delete of its key is not a recreation, and does not revive the
+// deleted record.
 func TestNoResurrectionByNaturalKey(t *testing.T) {
-	w, acme, globex := keyed(t, 1, nil)
+	w, acme, globex := newKeyedWorld(t, 1, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden})
-	b := globex.thing("k1", "theirs") // seen late
-	one := acme.thing("k1", "one")
+	b := globex.createRecord("k1", "theirs") // discovered late
+	one := acme.createRecord("k1", "one")
 	w.now += 1000
 	acme.list()
 	for acme.feed() || acme.work() || acme.publish() {
 	}
 	w.must(acme.sys.Delete(one))
 	for range 3 {
-		w.now += 10_000 // until it is no move
+		w.now += 10_000 // until a move is ruled out
 		acme.list()
 		for acme.feed() || acme.work() || acme.publish() {
 		}
@@ -367,16 +368,15 @@ func TestNoResurrectionByNaturalKey(t *testing.T) {
 	w.runUntilIdle()
 	life, err := crdt.DecodeLifecycle(w.hub.regs[crdt.Key{Pact: "ops", Type: "ticket", Record: globex.recordOf(b), Field: crdt.FieldLifecycle}].Op.Value)
 	if err != nil || !life.Deleted || len(acme.sys.Keys()) != 0 || globex.holdOn(b) != "record.deleted_elsewhere" {
-		t.Errorf("life %+v %v, acme shows %d, hold %q", life, err, len(acme.sys.Keys()), globex.holdOn(b))
+		t.Errorf("lifecycle %+v %v, acme has %d records, hold %q", life, err, len(acme.sys.Keys()), globex.holdOn(b))
 	}
 }
 
-// TestRandomThings lets people at two sites make, edit, delete and make again the
-// same few things, under crashes and lost answers. At rest a thing is one record
-// everywhere, whoever made it and how often.
-func TestRandomThings(t *testing.T) {
+// TestRandomNaturalKeys lets users at two sites create, edit, delete and recreate records with a
+// few keys, with crashes and lost responses. In the end each key is one record at all sites.
+func TestRandomNaturalKeys(t *testing.T) {
 	for seed := uint64(1); seed <= seeds(t); seed++ {
-		w, acme, globex := keyed(t, seed, nil, flakyFaults[:3]...)
+		w, acme, globex := newKeyedWorld(t, seed, nil, flakyFaults[:3]...)
 		for _, s := range w.sites {
 			s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 		}
@@ -384,7 +384,7 @@ func TestRandomThings(t *testing.T) {
 			s := w.sites[w.rng.IntN(2)]
 			switch k := w.rng.IntN(100); {
 			case k < 4:
-				s.someThing(i)
+				s.changeRandomKey(i)
 			case k < 14:
 				s.list()
 			case k < 54:
@@ -408,8 +408,8 @@ func TestRandomThings(t *testing.T) {
 				records[key.Record] = true
 			}
 		}
-		if len(records) > things {
-			w.fatalf("SEED=%d: %d things are %d records", seed, things, len(records))
+		if len(records) > randomKeys {
+			w.fatalf("SEED=%d: %d keys have %d records", seed, randomKeys, len(records))
 		}
 		ids := map[string]crdt.RecordID{}
 		for _, s := range []*site{acme, globex} {
@@ -419,7 +419,7 @@ func TestRandomThings(t *testing.T) {
 				sku, id := rec.Fields["assignee"].AsText(), s.recordOf(key)
 				if id.IsZero() {
 					if code := s.holdOn(key); code != "key.twice" {
-						w.fatalf("SEED=%d: %s %s of %s is tied to nothing, hold %q", seed, s.name, key, sku, code)
+						w.fatalf("SEED=%d: %s %s of %s is not linked, hold %q", seed, s.name, key, sku, code)
 					}
 					continue
 				}
@@ -433,13 +433,12 @@ func TestRandomThings(t *testing.T) {
 	}
 }
 
-// things is how many things there are in a world of TestRandomThings.
-const things = 4
+// randomKeys is the number of distinct keys in TestRandomNaturalKeys.
+const randomKeys = 4
 
-// someThing lets somebody make a thing that his system does not show, or else edit or
-// delete it.
-func (s *site) someThing(i int) {
-	sku := fmt.Sprint("k", s.w.rng.IntN(things))
+// changeRandomKey creates a record for a random key, or edits or deletes it if it exists.
+func (s *site) changeRandomKey(i int) {
+	sku := fmt.Sprint("k", s.w.rng.IntN(randomKeys))
 	for _, key := range s.sys.Keys() {
 		if rec, _ := s.sys.Get(key); rec.Fields["assignee"].AsText() != sku {
 			continue
@@ -452,8 +451,8 @@ func (s *site) someThing(i int) {
 		}
 		return
 	}
-	s.w.logf("%s user makes %s", s.name, sku)
-	s.thing(sku, fmt.Sprint("t", i))
+	s.w.logf("%s user creates %s", s.name, sku)
+	s.createRecord(sku, fmt.Sprint("t", i))
 }
 
 func newStore() store.Store { return store.NewMemory() }

@@ -9,31 +9,30 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// renamed is a system in which somebody has renamed a field that is bound.
-type renamed struct {
+// renamedFieldClient is a system in which a mapped field was renamed.
+type renamedFieldClient struct {
 	*memory.Connector
 	field string
 }
 
-func (r renamed) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
+func (r renamedFieldClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {
 	rec, err := r.Connector.ReadOne(ctx, key)
 	delete(rec.Fields, r.field)
 	return rec, err
 }
 
-func (r renamed) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
+func (r renamedFieldClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {
 	if _, named := w.Fields[r.field]; named {
 		return connectors.Receipt{}, &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write", Field: r.field}
 	}
 	return r.Connector.WriteOne(ctx, w)
 }
 
-// A field that is not there any more was not emptied: nobody else's value goes. What
-// comes for it waits with its reason, all other fields go on, and all is as it
-// should be when the field is back.
+// A missing field does not count as cleared, so other sites keep their values. Incoming changes to
+// it wait, other fields keep syncing, and it recovers when it is back.
 func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.conn = renamed{acme.sys.Connector(), "description"}
+	acme.conn = renamedFieldClient{acme.sys.Connector(), "description"}
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
 	globex.wantField(b, "title", "second")
@@ -54,9 +53,8 @@ func TestRenamedFieldHoldsOnlyItself(t *testing.T) {
 	}
 }
 
-// A status that the system gave up cannot be written: that field waits, and the
-// next one that it knows takes its place.
-func TestVanishedValueHoldsOneField(t *testing.T) {
+// A status that the system no longer has is held, until a valid one replaces it.
+func TestRemovedStatusHoldsOneField(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status"})
 	globex.edit(b, "status", "done", "title", "second")
@@ -72,8 +70,8 @@ func TestVanishedValueHoldsOneField(t *testing.T) {
 	acme.wantField(a, "status", "open")
 }
 
-// The credential of another tenant opens a system in which the same keys name other
-// records: nothing is written to those, and nothing of them travels.
+// With another tenant's credentials, the same keys belong to other records. Those are neither
+// written nor shared.
 func TestAnotherTenantIsLeftAlone(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.now += 3_600_000
@@ -82,7 +80,7 @@ func TestAnotherTenantIsLeftAlone(t *testing.T) {
 		Name: "acme", Capabilities: &caps, Seed: 9, Now: func() time.Time { return time.UnixMilli(w.now).UTC() },
 	})
 	acme.conn = acme.sys.Connector()
-	if key := acme.sys.Create("stranger", fields("title", "theirs", "description", "secret", "status", "open"), time.Time{}); key != a {
+	if key := acme.sys.Create("mallory", fields("title", "theirs", "description", "secret", "status", "open"), time.Time{}); key != a {
 		t.Fatalf("the other tenant's record is %s", key)
 	}
 	acme.observe(a)

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// handle says a word on the one hold of a field.
-func (s *site) handle(field string, skip bool) core.CommandResult {
+// resolveHold acknowledges or skips the hold of a field.
+func (s *site) resolveHold(field string, skip bool) core.CommandResult {
 	s.w.t.Helper()
 	h := s.holds()[field]
 	for _, effect := range s.stepEffects(core.ResolveHoldCommand{
@@ -22,64 +22,64 @@ func (s *site) handle(field string, skip bool) core.CommandResult {
 			return a
 		}
 	}
-	s.w.fatalf("no answer")
+	s.w.fatalf("no CommandResult")
 	return core.CommandResult{}
 }
 
-func (s *site) causes() (out []core.HoldGroup) {
+func (s *site) holdGroups() (out []core.HoldGroup) {
 	s.view(func(tx store.Tx) (err error) { out, err = core.HoldGroups(tx); return err })
 	return out
 }
 
-func (s *site) notes(kind core.NoticeKind) (n int) {
-	for _, note := range s.notices {
-		if note.Kind == kind {
+func (s *site) countNotices(kind core.NoticeKind) (n int) {
+	for _, notice := range s.notices {
+		if notice.Kind == kind {
 			n++
 		}
 	}
 	return n
 }
 
-// A known hold goes on, through any number of reads, and asks nobody.
+// An acknowledged hold stays open through later reads, and does not alert.
 func TestAckedHoldStays(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.handle("status", false); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("status", false); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
 	globex.wantField(b, "status", "new")
-	causes := acme.causes()
-	if len(causes) != 1 || causes[0].Holds != 1 || causes[0].Resolved != 1 || causes[0].Code != "value.unmapped" || !causes[0].Outgoing ||
-		causes[0].Example.Key != a {
-		t.Errorf("%+v", causes)
+	groups := acme.holdGroups()
+	if len(groups) != 1 || groups[0].Holds != 1 || groups[0].Resolved != 1 || groups[0].Code != "value.unmapped" || !groups[0].Outgoing ||
+		groups[0].Example.Key != a {
+		t.Errorf("%+v", groups)
 	}
 	h := acme.holds()["status"]
 	acme.view(func(tx store.Tx) error {
-		word, ok, err := core.ResolutionOf(tx, &h)
-		if !ok || word.Skip || word.By != "ana" || word.Reason != "why" || word.AtMillis == 0 {
-			t.Errorf("%+v %v", word, ok)
+		res, ok, err := core.ResolutionOf(tx, &h)
+		if !ok || res.Skip || res.By != "ana" || res.Reason != "why" || res.AtMillis == 0 {
+			t.Errorf("%+v %v", res, ok)
 		}
 		return err
 	})
-	acme.edit(a, "status", "open") // mended
+	acme.edit(a, "status", "open") // fixes the cause
 	w.runUntilIdle()
 	globex.wantField(b, "status", "open")
-	acme.edit(a, "status", "escalated") // the same again is a new hold
+	acme.edit(a, "status", "escalated") // the same problem again is a new hold
 	w.runUntilIdle()
-	if causes := acme.causes(); len(causes) != 1 || causes[0].Resolved != 0 {
-		t.Errorf("%+v", causes)
+	if groups := acme.holdGroups(); len(groups) != 1 || groups[0].Resolved != 0 {
+		t.Errorf("%+v", groups)
 	}
 }
 
-// A skipped local edit stays at home, and stops nothing any more.
-func TestSkippedEditStaysAtHome(t *testing.T) {
+// A skipped local edit is not sent, and no longer blocks the field.
+func TestSkippedEditIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.handle("status", true); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("status", true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.runUntilIdle()
@@ -96,13 +96,13 @@ func TestSkippedEditStaysAtHome(t *testing.T) {
 	globex.wantField(b, "status", "open")
 }
 
-// An edit that became good before the agent looked again crosses.
-func TestSkipDropsNoGoodEdit(t *testing.T) {
+// An edit that became valid before the agent read it again is sent despite the skip.
+func TestSkipKeepsEditThatBecameValid(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
 	acme.edit(a, "status", "done")
-	acme.handle("status", true)
+	acme.resolveHold("status", true)
 	w.runUntilIdle()
 	globex.wantField(b, "status", "done")
 	if len(acme.holds()) != 0 {
@@ -110,31 +110,31 @@ func TestSkipDropsNoGoodEdit(t *testing.T) {
 	}
 }
 
-// A skipped version from elsewhere is left out; the next one is tried.
-func TestSkippedVersionIsLeftOut(t *testing.T) {
+// A skipped incoming version is not written, but the next one is tried.
+func TestSkippedVersionIsNotWritten(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
-	if got := globex.handle("title", true); got != (core.CommandResult{}) {
+	if got := globex.resolveHold("title", true); got != (core.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	globex.sys.SetFaults()
 	globex.observe(b)
 	w.runUntilIdle()
 	globex.wantField(b, "title", "printer")
-	if causes := globex.causes(); len(causes) != 1 || causes[0].Resolved != 1 || causes[0].Outgoing {
-		t.Errorf("%+v", causes)
+	if groups := globex.holdGroups(); len(groups) != 1 || groups[0].Resolved != 1 || groups[0].Outgoing {
+		t.Errorf("%+v", groups)
 	}
-	before := globex.notes(core.NoticeHoldOpened)
+	before := globex.countNotices(core.NoticeHoldOpened)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "third")
 	w.runUntilIdle()
-	if causes := globex.causes(); len(causes) != 1 || causes[0].Resolved != 0 { // of another version: a new hold
-		t.Errorf("%+v", causes)
+	if groups := globex.holdGroups(); len(groups) != 1 || groups[0].Resolved != 0 { // another version is a new hold
+		t.Errorf("%+v", groups)
 	}
-	if globex.notes(core.NoticeHoldOpened) == before {
-		t.Error("nobody was told of the new hold")
+	if globex.countNotices(core.NoticeHoldOpened) == before {
+		t.Error("the new hold produced no notice")
 	}
 	globex.sys.SetFaults()
 	acme.edit(a, "title", "fourth")
@@ -145,24 +145,23 @@ func TestSkippedVersionIsLeftOut(t *testing.T) {
 	}
 }
 
-func TestWordIsRefused(t *testing.T) {
-	w, acme, globex, a, b := newSharedTicket(t, nil)
-	if got := acme.handle("title", false); got.Refusal.Code != "hold.unknown" {
+func TestInvalidResolutionIsRefused(t *testing.T) {
+	w, acme, _, a, _ := newSharedTicket(t, nil)
+	if got := acme.resolveHold("title", false); got.Refusal.Code != "hold.unknown" {
 		t.Errorf("%+v", got)
 	}
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
-	if got := acme.handle("", true); got.Refusal.Code != "hold.whole" {
+	if got := acme.resolveHold("", true); got.Refusal.Code != "hold.whole" {
 		t.Errorf("%+v", got)
 	}
-	if got := acme.handle("", false); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("", false); got != (core.CommandResult{}) {
 		t.Errorf("%+v", got)
 	}
-	_, _ = globex, b
 }
 
-// Holds with one cause are one line, however many records they stop.
-func TestCausesAreGrouped(t *testing.T) {
+// Holds with the same cause form one group, across records.
+func TestHoldsAreGroupedByCause(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	keys := []connectors.Key{a}
 	for range 3 {
@@ -173,8 +172,8 @@ func TestCausesAreGrouped(t *testing.T) {
 		acme.edit(key, "status", "escalated")
 	}
 	w.runUntilIdle()
-	causes := acme.causes()
-	if len(causes) != 1 || causes[0].Holds != 4 || causes[0].Field != "status" || causes[0].OldestMillis == 0 {
-		t.Errorf("%+v", causes)
+	groups := acme.holdGroups()
+	if len(groups) != 1 || groups[0].Holds != 4 || groups[0].Field != "status" || groups[0].OldestMillis == 0 {
+		t.Errorf("%+v", groups)
 	}
 }

@@ -1,0 +1,109 @@
+package core_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// addRobotComments adds n comments to a record and syncs them. It returns the key of the first.
+func (s *site) addRobotComments(key connectors.Key, n int) (first string) {
+	for i := range n {
+		s.w.now += 1000
+		entry, err := s.sys.AddComment("robot", key, fmt.Sprint(i), false, time.Time{})
+		if s.w.must(err); i == 0 {
+			first = entry
+		}
+	}
+	s.w.runUntilIdle()
+	return first
+}
+
+// eachChangeBrake runs a test with a limit of 2 on acme's outgoing changes, and then on globex's
+// incoming changes.
+func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, kind core.BrakeKind)) {
+	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+		t.Run(string(kind), func(t *testing.T) {
+			w, _, _, _, _ := newSharedTicket(t, nil)
+			w.sites[i].setBrakeLimit(kind, 2)
+			test(t, w, w.sites[i], kind)
+		})
+	}
+}
+
+func TestFloodOfCommentsIsBraked(t *testing.T) {
+	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind core.BrakeKind) {
+		acme, globex := w.sites[0], w.sites[1]
+		first := acme.addRobotComments("1", 5)
+		acme.editEntry("1", comments, connectors.EntryInput{Key: first, Body: "changed"})
+		globex.wantEntries("1", comments, "0", "1")
+		if n := at.resolveBrake(kind, false); n != 4 {
+			t.Errorf("%d were held", n)
+		}
+		w.runUntilIdle()
+		globex.wantEntries("1", comments, "changed", "1", "2", "3", "4")
+		if b := at.brakeStatus(kind); b != (core.Brake{}) {
+			t.Errorf("brake %+v after the release", b)
+		}
+	})
+}
+
+func TestDiscardedCommentsAreNotSynced(t *testing.T) {
+	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind core.BrakeKind) {
+		const many = 300 // more than fit in one step
+		w.sites[0].addRobotComments("1", many)
+		if n := at.resolveBrake(kind, true); n != many-2 {
+			t.Errorf("%d were held", n)
+		}
+		w.sites[0].comment("1", "sorry", false)
+		w.sites[1].wantEntries("1", comments, "0", "1", "sorry")
+	})
+}
+
+func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
+	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ core.BrakeKind) {
+		acme := w.sites[0]
+		acme.addRobotComments(acme.sys.Create("jane", fields("title", "old"), time.Time{}), 4)
+		w.sites[1].wantEntries("2", comments, "0", "1", "2", "3")
+	})
+}
+
+func TestDiscardedCommentDeleteIsNotSent(t *testing.T) {
+	_, acme, globex, a, b := newSharedTicket(t, nil)
+	acme.setBrakeLimit(core.BrakeDeleteOut, 1)
+	one, two := acme.comment(a, "one", false), acme.comment(a, "two", false)
+	acme.deleteEntry(a, comments, one)
+	acme.deleteEntry(a, comments, two)
+	acme.resolveBrake(core.BrakeDeleteOut, true)
+	acme.comment(a, "three", false)
+	globex.wantEntries(b, comments, "two", "three")
+}
+
+func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
+	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+		t.Run(string(kind), func(t *testing.T) {
+			w, acme, globex := newKeyedWorld(t, 1, nil)
+			keys := []connectors.Key{acme.createRecord("k1", "old"), "1"}
+			w.runUntilIdle()
+			at := w.sites[i]
+			at.setBrakeLimit(kind, 1)
+			acme.addRobotComments(keys[0], 2)
+			at.resolveBrake(kind, true)
+			acme.addRobotComments(keys[0], 3)
+			var err error
+			keys[i], err = at.sys.Move(keys[i])
+			w.must(err)
+			w.runUntilIdle()
+			globex.wantEntries(keys[1], comments, "0", "0")
+			if b := at.brakeStatus(kind); b.Waiting != 2 || b.Discarded != 1 {
+				t.Errorf("%d are held and %d are discarded, want 2 and 1", b.Waiting, b.Discarded)
+			}
+			at.resolveBrake(kind, false)
+			w.runUntilIdle()
+			globex.wantEntries(keys[1], comments, "0", "0", "1", "2")
+		})
+	}
+}
