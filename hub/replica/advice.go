@@ -11,21 +11,20 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// replaceable are causes after which a node's directory is not to be used again.
-var replaceable = []error{store.ErrDamaged, ErrLogCorrupt, ErrSnapshotCorrupt, ErrStateLost, ErrDiverged}
+// unrecoverableErrors are the errors after which a node's directory must not be used again.
+var unrecoverableErrors = []error{store.ErrDamaged, ErrLogCorrupt, ErrSnapshotCorrupt, ErrStateLost, ErrDiverged}
 
-// advise adds what an operator does about err, if the node's directory is past
-// use. It must not be emptied and started again: a voter that begins with nothing
-// under its old name has forgotten whom it voted for and what it acknowledged, so two
-// leaders of one term could each find a majority.
-func advise(node string, err error) error {
+// withRemedy appends the operator's next step to err. A damaged directory must not be emptied and
+// reused: a voter that restarts empty under its old name has lost its vote and its acknowledged
+// entries, so two leaders could each win a majority in one term.
+func withRemedy(node string, err error) error {
 	if errors.Is(err, ErrDirectoryLost) {
 		return ExplainDirectoryLost(node, err)
 	}
 	if errors.Is(err, disk.ErrLow) || errors.Is(err, badgerdir.ErrDiskFull) || atomicfile.IsNoSpace(err) {
 		return fmt.Errorf("%w\n  lost: nothing\n  next: free some space on the volume or enlarge it, and start %s again", err, node)
 	}
-	for _, cause := range replaceable {
+	for _, cause := range unrecoverableErrors {
 		if errors.Is(err, cause) {
 			return fmt.Errorf("%w\n  lost: nothing, while a majority of the other nodes is whole\n"+
 				"  next: keep this directory; do not empty it and start %s again, it would have forgotten its votes; "+
@@ -40,7 +39,7 @@ func advise(node string, err error) error {
 	return err
 }
 
-// ExplainDirectoryLost adds the remedy to an error that wraps ErrDirectoryLost.
+// ExplainDirectoryLost appends the operator's next step to an error that wraps ErrDirectoryLost.
 func ExplainDirectoryLost(node string, err error) error {
 	return fmt.Errorf("%w\n  lost: nothing, while a majority of the other nodes is whole\n"+
 		"  next: mount the volume with the node's current directory and start it again; if that directory is gone, "+

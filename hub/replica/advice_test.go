@@ -14,15 +14,15 @@ import (
 // whether it stopped itself or does not start, and by name.
 func TestDamageNamesReplace(t *testing.T) {
 	const next = "entente hub replace n2 --by NEW"
-	for _, cause := range replaceable {
-		if got := advise("n2", fmt.Errorf("deep: %w", cause)); !strings.Contains(got.Error(), next) || !errors.Is(got, cause) {
+	for _, cause := range unrecoverableErrors {
+		if got := withRemedy("n2", fmt.Errorf("deep: %w", cause)); !strings.Contains(got.Error(), next) || !errors.Is(got, cause) {
 			t.Errorf("%v: %v", cause, got)
 		}
 	}
-	if got := advise("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), "replace") {
+	if got := withRemedy("n2", fs.ErrPermission); !errors.Is(got, fs.ErrPermission) || strings.Contains(got.Error(), "replace") {
 		t.Errorf("what is no damage: %v", got)
 	}
-	scrubbed := advise("n2", fmt.Errorf("%w: %w", ErrScrubFailed, ErrLogCorrupt)).Error()
+	scrubbed := withRemedy("n2", fmt.Errorf("%w: %w", ErrScrubFailed, ErrLogCorrupt)).Error()
 	if !strings.Contains(scrubbed, next) || strings.Count(scrubbed, "empty") != strings.Count(scrubbed, "do not empty") {
 		t.Errorf("after a scrub: %s", scrubbed)
 	}

@@ -7,9 +7,10 @@ import (
 	"syscall"
 )
 
-// allocated returns the size of dir's files on disk: the store's are sparse.
-func allocated(dir string) (bytes int64) {
-	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error { // files vanish meanwhile
+// allocatedBytes returns the disk space used by the files below dir. The store's files are sparse,
+// so their lengths overstate it.
+func allocatedBytes(dir string) (bytes int64) {
+	_ = filepath.WalkDir(dir, func(_ string, entry fs.DirEntry, err error) error { // files may be deleted during the walk
 		if err != nil || entry.IsDir() {
 			return nil
 		}
@@ -23,7 +24,7 @@ func allocated(dir string) (bytes int64) {
 	return bytes
 }
 
-// allocate sets blocks aside for file.
-func allocate(file *os.File, bytes int64) error {
+// preallocate reserves disk blocks for file.
+func preallocate(file *os.File, bytes int64) error {
 	return syscall.Fallocate(int(file.Fd()), 0, 0, bytes)
 }

@@ -41,7 +41,7 @@ type auditor struct {
 	dispute    dispute // guarded by mu, as is everything below
 	misses     int     // audits in a row that did not compare this replica
 	mismatches uint64
-	expelled   bool
+	diverged   bool
 }
 
 // err returns ErrDisputed while there is a dispute.
@@ -49,21 +49,21 @@ func (a *auditor) err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	switch {
-	case a.dispute.open():
+	case a.dispute.isOpen():
 		return ErrDisputed
-	case a.expelled:
+	case a.diverged:
 		return ErrNotLeader
 	}
 	return nil
 }
 
-// withholds reports whether an answer is not to be given: what a state in doubt
+// withholdsResult reports whether an answer is not to be given: what a state in doubt
 // says of anything but orders, which do not depend on it, and all that one says
 // which is known to be wrong.
-func (a *auditor) withholds(order bool) bool {
+func (a *auditor) withholdsResult(order bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.expelled || a.dispute.open() && !order
+	return a.diverged || a.dispute.isOpen() && !order
 }
 
 // audits runs until the replica is closed.
@@ -202,12 +202,12 @@ func answerQuestion(ctx context.Context, conn net.Conn, m *state.Machine) {
 	_, _ = conn.Write(answer[:]) // who asks sees that it is cut off
 }
 
-// counted notes what a tally said. It is called by Apply's goroutine.
-func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandResult) {
+// recordTally notes what a tally said. It is called by Apply's goroutine.
+func (r *Replica) recordTally(index uint64, c *command.Tally, result state.CommandResult) {
 	a := &r.auditor
 	a.mu.Lock()
 	was := a.dispute
-	a.dispute = was.after(index, result.Verdict)
+	a.dispute = was.withVerdict(index, result.Verdict)
 	a.misses++
 	if result.Compared && result.Verdict == command.VerdictAgreed {
 		a.misses = 0
@@ -215,8 +215,8 @@ func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandRe
 	if c.Mismatch() {
 		a.mismatches++
 	}
-	now, expel := a.dispute, result.Minority && !a.expelled
-	a.expelled = a.expelled || expel
+	now, expel := a.dispute, result.Minority && !a.diverged
+	a.diverged = a.diverged || expel
 	a.mu.Unlock()
 	if was != now {
 		r.noteDispute(now)
@@ -229,10 +229,10 @@ func (r *Replica) counted(index uint64, c *command.Tally, result state.CommandRe
 
 // noteDispute keeps the word on disk: a restart settles nothing.
 func (r *Replica) noteDispute(d dispute) {
-	if d.open() {
+	if d.isOpen() {
 		r.cfg.Log.Error("this hub takes no writes", "error", ErrDisputed)
 	}
-	if err := d.write(r.log.hints); err != nil {
+	if err := d.save(r.log.Stable); err != nil {
 		r.cfg.Log.Error("the dispute is not noted", "error", err) // the latch has tripped
 	}
 }

@@ -153,7 +153,7 @@ func TestReplayedTalliesDecideNothing(t *testing.T) {
 			if i == newest {
 				want = verdict == disputed
 			}
-			r.counted(uint64(10+i), &command.Tally{}, state.CommandResult{Verdict: verdict})
+			r.recordTally(uint64(10+i), &command.Tally{}, state.CommandResult{Verdict: verdict})
 			if got := r.Status().Disputed; got != want {
 				t.Errorf("tally %d of %v: disputed is %t", i+1, log[:newest+1], got)
 			}
@@ -166,7 +166,7 @@ func TestReplayedTalliesDecideNothing(t *testing.T) {
 func TestUnauditedReplica(t *testing.T) {
 	r := &Replica{}
 	tally := func(verdict command.Verdict, compared bool) {
-		r.counted(1, &command.Tally{}, state.CommandResult{Verdict: verdict, Compared: compared})
+		r.recordTally(1, &command.Tally{}, state.CommandResult{Verdict: verdict, Compared: compared})
 	}
 	for i, step := range []struct {
 		verdict  command.Verdict

@@ -66,9 +66,9 @@ func BenchmarkRaftPort(b *testing.B) {
 	data := entry.Bytes()
 	message := appending(1, entryOf(raft.LogCommand, data))
 	b.Run("vetted", func(b *testing.B) {
-		port := newRaftPort(&Config{RPCTimeout: time.Second, vet: decodable})
+		port := newGuard(&Config{RPCTimeout: time.Second, vet: newCommandCheck})
 		again := &again{message: message}
-		conn, _ := port.enter(hostile, &given{Reader: again}, nil)
+		conn, _ := port.admit(hostile, &given{Reader: again}, nil)
 		out := make([]byte, len(message))
 		b.SetBytes(int64(len(data)))
 		for b.Loop() {
@@ -89,7 +89,7 @@ func BenchmarkRaftPort(b *testing.B) {
 	b.Run("apply", func(b *testing.B) {
 		b.SetBytes(int64(len(data)))
 		for b.Loop() {
-			m := &machine{state: state.New(), latch: failstop.New(func(error) {}), advanced: func([]crdt.Pact) {}}
+			m := &FSM{State: state.New(), latch: failstop.New(func(error) {}), onAdvance: func([]crdt.Pact) {}}
 			found := command.Entry{TimeMillis: 1, Commands: founding()}
 			m.apply(&raft.Log{Index: 1, Data: found.Encode()})
 			if got := m.apply(&raft.Log{Index: 2, Data: data}); len(got.Commands) == 0 || got.Commands[0].Ops[0].Outcome != state.OutcomeApplied {

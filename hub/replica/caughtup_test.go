@@ -11,7 +11,7 @@ import (
 // A follower that has applied all it got is not caught up while its leader has
 // committed much more. The test is that leader.
 func TestCaughtUpGoesByTheLeadersCommits(t *testing.T) {
-	const committed = 3 * appendEntriesMax
+	const committed = 3 * MaxAppendEntries
 	c := prepareCluster(t, 3, func(cfg *Config) { cfg.HeartbeatTimeout, cfg.RPCTimeout = time.Hour, waitMax })
 	if err := c.start("n1"); err != nil {
 		t.Fatal(err)
@@ -37,8 +37,8 @@ func TestCaughtUpGoesByTheLeadersCommits(t *testing.T) {
 			t.Fatalf("%+v, %v", resp, err)
 		}
 		r := c.nodes["n1"]
-		eventually(t, "applied entries", func() bool { return r.machine.index.Load() == last })
-		if got := r.Status().CaughtUp; got != (last+lagEntriesMax >= committed) {
+		eventually(t, "applied entries", func() bool { return r.fsm.index.Load() == last })
+		if got := r.Status().CaughtUp; got != (last+maxLagEntries >= committed) {
 			t.Errorf("with %d of %d entries: caught up %v", last, committed, got)
 		}
 	}

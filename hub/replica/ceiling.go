@@ -18,10 +18,10 @@ func OpenCeiling(cfg Config) (*Ceiling, error) {
 	if err := cfg.validate(); err != nil {
 		return nil, err
 	}
-	cfg = cfg.withDefaults()
+	cfg = cfg.WithDefaults()
 	r := newReplica(cfg)
 	if err := r.openCeiling(); err != nil {
-		return nil, errors.Join(err, r.release())
+		return nil, errors.Join(err, r.closeResources())
 	}
 	return &Ceiling{r}, nil
 }
@@ -44,7 +44,7 @@ func (c *Ceiling) Start(entry []byte) (wait func() error) {
 
 // Close stops the node.
 func (c *Ceiling) Close() error {
-	return errors.Join(c.replica.halt(), c.replica.release())
+	return errors.Join(c.replica.shutdownRaft(), c.replica.closeResources())
 }
 
 // idle is the state machine that does nothing.

@@ -7,9 +7,8 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// checkpoint moves what changed into the store, off the path of acks, by bytes
-// and at least every CheckpointInterval, and lets raft cut the log below it. Raft
-// cuts only after the checkpoint is durable and verified.
+// checkpointLoop writes a checkpoint after CheckpointBytes of commands, and at least every
+// CheckpointInterval if the state has changed.
 func (r *Replica) checkpoint() {
 	const looksPerInterval = 16
 	tick := time.NewTicker(max(r.cfg.CheckpointInterval/looksPerInterval, time.Millisecond))
@@ -22,7 +21,7 @@ func (r *Replica) checkpoint() {
 			return
 		}
 		looks++
-		bytes := r.machine.applied.Load()
+		bytes := r.fsm.dirtyBytes.Load()
 		if bytes == 0 || bytes < r.cfg.CheckpointBytes && looks < looksPerInterval {
 			continue
 		}
@@ -35,29 +34,29 @@ func (r *Replica) checkpoint() {
 	}
 }
 
-// Checkpoint makes the state durable as of now and cuts the log, keeping
-// TrailingBytes of it for peers that are behind.
+// Checkpoint writes the current state to the store and then truncates the log, keeping
+// TrailingBytes of it for lagging followers.
 func (r *Replica) Checkpoint() error {
-	r.checkpoints.Lock()
-	defer r.checkpoints.Unlock()
-	if err := r.volume.fits(r.volume.checkpointBytes(r.machine.applied.Load(), r.machine.state.CompactionBytes())); err != nil {
+	r.checkpointMu.Lock()
+	defer r.checkpointMu.Unlock()
+	if err := r.volume.CheckFits(r.volume.CheckpointBytes(r.fsm.dirtyBytes.Load(), r.fsm.State.CompactionBytes())); err != nil {
 		return err
 	}
-	// Decided before the log grows any further: a checkpoint that is not verified
-	// cuts nothing, however long the log is when it is done.
-	cuts := r.log.bytes() > r.cfg.TrailingBytes
-	r.machine.cuts.Store(cuts)
-	settings := r.raft.ReloadableConfig()
-	settings.TrailingLogs = trailingAll
-	if cuts {
-		settings.TrailingLogs = max(1, r.log.entriesWithin(r.cfg.TrailingBytes))
+	// Decide now whether to truncate. Only a verified checkpoint may truncate the log, however much
+	// the log grows while the checkpoint is written.
+	truncate := r.log.Bytes() > r.cfg.TrailingBytes
+	r.fsm.verify.Store(truncate)
+	config := r.raft.ReloadableConfig()
+	config.TrailingLogs = keepWholeLog
+	if truncate {
+		config.TrailingLogs = max(1, r.log.EntriesWithin(r.cfg.TrailingBytes))
 	}
-	if err := r.raft.ReloadConfig(settings); err != nil {
+	if err := r.raft.ReloadConfig(config); err != nil {
 		return err
 	}
 	err := r.await(r.raft.Snapshot())
 	if errors.Is(err, raft.ErrNothingNewToSnapshot) {
 		err = nil
 	}
-	return errors.Join(err, r.log.noteEnd()) // not below the checkpoint
+	return errors.Join(err, r.log.SaveTailHint()) // keeps the hint at or above the checkpoint
 }

@@ -15,90 +15,86 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Config of one replica. Zero durations and sizes mean the defaults below.
+// Config configures a Replica. Zero durations and sizes select the values of WithDefaults.
 type Config struct {
-	// Hub is the name that node certificates carry; Node is this node's stable
-	// name. Names, never addresses, are what raft knows.
+	// Hub is the hub name in the node certificates, and Node is this node's permanent name. Raft
+	// identifies nodes by name, never by network address.
 	Hub, Node string
-	// Dir is owned by this replica: log, votes, checkpoints, received snapshots.
+	// Dir is the replica's data directory. No other process may use it.
 	Dir string
-	// Listener accepts raft connections; the replica closes it.
+	// Listener accepts connections on the node port. The replica closes it.
 	Listener net.Listener
-	// AddressOf resolves a node's name to host:port, at each dial.
+	// AddressOf resolves a node name to host:port. It is called for each dial.
 	AddressOf func(node string) (string, error)
-	// Security of the raft port; nil means plain TCP.
+	// Security configures TLS on the node port. Nil means plain TCP.
 	Security *transport.Security
-	// HandleProtocol, if set, takes connections to the node port that speak another
-	// protocol than raft: transport.ProtocolNode from a node with a certificate of this hub, and
-	// transport.ProtocolEnroll from anybody. It must not wait, and owns the connection.
+	// HandleProtocol, if set, receives the connections that negotiate transport.ProtocolNode or
+	// transport.ProtocolEnroll. It owns the connection and must not block.
 	HandleProtocol func(protocol string, conn *tls.Conn)
-	// FeatureVersion is the newest kind that a command may need (command.RequiredVersion) to be
-	// proposed until Allow says otherwise; 0 means every kind.
+	// FeatureVersion is the initial limit of SetFeatureVersion. Zero allows all commands.
 	FeatureVersion command.FeatureVersion
-	// IsRemoved, if set, says which nodes have left for good: they may not speak raft.
+	// IsRemoved, if set, reports whether a node was removed from the hub. Its Raft connections are
+	// refused.
 	IsRemoved func(node string) bool
-	// Voters found the cluster if this node holds no state yet. Every founding
-	// node must be given the same list. Nil on nodes that join later.
+	// Voters bootstraps the cluster if Dir holds no state. All initial nodes must pass the same
+	// list; nodes that join later pass nil.
 	Voters []string
 
-	// Now is the clock that goes into entries while this node leads.
+	// Now is the clock that this node, as leader, records in log entries.
 	Now func() time.Time
-	// MaxDrift is how far a stamp may be ahead of that clock.
+	// MaxDrift is how far an op's stamp may be ahead of that clock.
 	MaxDrift time.Duration
 	Log      *slog.Logger
-	// Exit is called once, when the replica has stopped itself for good; see
-	// failstop.ErrStopped. A process ends here. It must not call Close and wait for it.
+	// Exit is called once, when the replica stops after a fatal error (failstop.ErrStopped). It
+	// should end the process, and must not wait for Close.
 	Exit func(error)
-	// OnCommit, if set, is told how long each entry of this leader took from
-	// being proposed to being applied, and how many commands it joined.
+	// OnCommit, if set, is called on the leader for each entry, with the time from proposal to
+	// apply and the number of commands in the entry.
 	OnCommit func(took time.Duration, commands int)
-	// OnSync, if set, is told how long each write of log entries took to be durable
-	// on this node. It must not wait.
+	// OnSync, if set, is called with the duration of each durable log write. It must not block.
 	OnSync func(took time.Duration)
 
 	HeartbeatTimeout time.Duration // also the election timeout
 	LeaderLease      time.Duration
-	CommitTimeout    time.Duration // how soon followers hear of a commit
-	RPCTimeout       time.Duration // of one raft message
+	CommitTimeout    time.Duration // how soon followers learn of a commit
+	RPCTimeout       time.Duration // for one Raft message
 	AuditInterval    time.Duration // between comparisons of the replicas' digests
-	ScrubInterval    time.Duration // from the end of one look at everything on disk to the next
+	ScrubInterval    time.Duration // between scrubs of the data on disk
 
-	ScrubBytesPerSecond int // that a scrub reads at most
+	ScrubBytesPerSecond int // read rate limit of a scrub
 
-	CheckpointInterval time.Duration // at most this long between checkpoints, if anything changed
-	CheckpointBytes    int64         // of commands applied between checkpoints
-	TrailingBytes      int64         // of log kept below a checkpoint for slow peers
-	MemTableBytes      int64         // of the store; 0 means its own default
-	SegmentBytes       int           // of one file of the log, preallocated
-	MaxInFlight        int           // entries proposed and not applied
-	QueueBytes         int           // of commands that wait for an entry
-	PactQueueBytes     int           // of them for one pact
-	PactFlightBytes    int           // of commands of one pact in entries under way, while others send too
+	CheckpointInterval time.Duration // longest time between checkpoints while the state changes
+	CheckpointBytes    int64         // command bytes that trigger a checkpoint
+	TrailingBytes      int64         // log bytes kept below a checkpoint for lagging followers
+	MemTableBytes      int64         // see store.Options
+	SegmentBytes       int           // size of one preallocated log file
+	MaxInFlight        int           // entries proposed but not yet applied
+	QueueBytes         int           // limit for all queued commands
+	PactQueueBytes     int           // limit for the queued commands of one pact
+	PactFlightBytes    int           // limit for one pact's in-flight commands while other pacts are active
 
-	// DiskStall is how long one write may take before a leader gives up its office;
-	// after stallExits times that long the replica stops itself.
+	// DiskStall is how long one write may take before a leader steps down. After stallExitFactor
+	// times that long, the replica stops.
 	DiskStall time.Duration
-	// ReserveBytes must be free on the volume for anything to be admitted, half of
-	// it for anything to be stored. 0 means a tenth of the volume, within reason;
-	// negative: the volume is not watched.
+	// ReserveBytes is the free space that the volume must keep; see disk.Options.
 	ReserveBytes int64
-	// BallastBytes is the size of a file that is given up when the volume is full
-	// all the same. Negative means none.
+	// BallastBytes is the size of a file that is released when the volume fills up. Negative means
+	// none.
 	BallastBytes int64
 
-	space     func(dir string) (free, total int64, err error)
-	lookEvery time.Duration                  // between looks at the volume
-	frameMax  time.Duration                  // for a message that has begun to arrive; 0: RPCTimeout
-	underLog  func(walStore) walStore        // puts something between log and disk
-	vet       func() func(data []byte) error // makes what commands are asked on the raft port; nil: nothing
+	space         func(dir string) (free, total int64, err error)
+	spaceInterval time.Duration // between checks of free space
+	frameTimeout  time.Duration // see transport.Config.FrameTimeout
+	wrapWAL       func(WAL) WAL // see raftlog.Options.WrapWAL
+	vet           func() func(data []byte) error
 }
 
-// withDefaults returns c with zero settings filled in.
+// WithDefaults returns c with defaults in place of zero values.
 //
-// Heartbeats take the main loop (see transport) and so wait behind disk writes:
-// that is why timeouts are seconds. CommitTimeout decides how late a follower's
-// feed is: 50 ms, the library's default, is too long.
-func (c Config) withDefaults() Config {
+// Timeouts are in seconds because heartbeats wait behind disk writes (see transport.Transport).
+// CommitTimeout determines how far a follower's feed lags, and the library's default of 50 ms is
+// too long.
+func (c Config) WithDefaults() Config {
 	set(&c.HeartbeatTimeout, 3*time.Second)
 	set(&c.LeaderLease, c.HeartbeatTimeout/2)
 	set(&c.CommitTimeout, 3*time.Millisecond)
@@ -118,12 +114,12 @@ func (c Config) withDefaults() Config {
 	set(&c.FeatureVersion, command.CurrentFeatureVersion)
 	set(&c.DiskStall, 5*time.Second)
 	set(&c.BallastBytes, 256<<20)
-	set(&c.lookEvery, lookEvery)
+	set(&c.spaceInterval, lookEvery)
 	if c.space == nil {
 		c.space = atomicfile.Space
 	}
-	if c.underLog == nil {
-		c.underLog = func(w walStore) walStore { return w }
+	if c.wrapWAL == nil {
+		c.wrapWAL = func(w WAL) WAL { return w }
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -163,12 +159,12 @@ func (c *Config) validate() error {
 	return nil
 }
 
-// trailingAll lets raft cut nothing of its log.
-const trailingAll = 1 << 62
+// keepWholeLog is a value of raft.Config.TrailingLogs that prevents truncation.
+const keepWholeLog = 1 << 62
 
-// raftConfig leaves nothing to the library's defaults that matters: snapshots
-// are triggered by this package, by bytes, and never by the library's counter.
-func (c *Config) raftConfig() *raft.Config {
+// RaftConfig returns the configuration of the Raft library. It disables the library's snapshot
+// triggers, because the replica takes checkpoints by bytes, not by entry count.
+func (c *Config) RaftConfig() *raft.Config {
 	return &raft.Config{
 		ProtocolVersion:          raft.ProtocolVersionMax,
 		LocalID:                  raft.ServerID(c.Node),
@@ -176,13 +172,13 @@ func (c *Config) raftConfig() *raft.Config {
 		ElectionTimeout:          c.HeartbeatTimeout,
 		LeaderLeaseTimeout:       c.LeaderLease,
 		CommitTimeout:            c.CommitTimeout,
-		MaxAppendEntries:         appendEntriesMax,
-		BatchApplyCh:             true, // breaks only a timeout of Apply, which we do not use
+		MaxAppendEntries:         MaxAppendEntries,
+		BatchApplyCh:             true, // affects only the timeout of Apply, which is unused
 		ShutdownOnRemove:         false,
-		TrailingLogs:             trailingAll,
+		TrailingLogs:             keepWholeLog,
 		SnapshotInterval:         time.Hour,
 		SnapshotThreshold:        1 << 62, // never
-		NoSnapshotRestoreOnStart: true,    // Open compares the state with the snapshot itself
+		NoSnapshotRestoreOnStart: true,    // fsm.Open loads the state (raft#340)
 		NoLegacyTelemetry:        true,
 		Logger:                   newLogger(c.Log, "raft"),
 	}

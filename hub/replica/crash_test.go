@@ -128,14 +128,14 @@ func TestHintWhileCutting(t *testing.T) {
 			t.Fatal(err)
 		}
 		noted := make(chan error, 1)
-		go func() { noted <- d.log.noteEnd() }()
+		go func() { noted <- d.log.SaveTailHint() }()
 		if err := d.log.DeleteRange(1, 20); err != nil {
 			t.Fatal(err)
 		}
 		if err := <-noted; err != nil {
 			t.Fatal(err)
 		}
-		if hint, err := d.log.hints.GetUint64(keyLogHint); err != nil || hint != 0 {
+		if hint, err := d.log.Stable.GetUint64(keyLogHint); err != nil || hint != 0 {
 			t.Fatalf("the log is empty, the hint says %d, %v", hint, err)
 		}
 	}

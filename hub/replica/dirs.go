@@ -6,7 +6,9 @@ import (
 )
 
 // IsEmpty reports whether no replica has run on dir and nothing was restored into it.
-func IsEmpty(dir string) bool { return !exists(filepath.Join(dir, dirLog)) && unfinished(dir) == nil }
+func IsEmpty(dir string) bool {
+	return !exists(filepath.Join(dir, dirLog)) && CheckComplete(dir) == nil
+}
 
 func exists(path string) bool {
 	_, err := os.Stat(path)

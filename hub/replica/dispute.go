@@ -2,9 +2,9 @@ package replica
 
 import "github.com/entente-sync/entente/hub/command"
 
-// dispute is the newest dispute that a node knows of, by the entries whose tallies
-// began and ended it; zero is none. It is durable at once and so ahead of the
-// checkpoint, from which a node that starts applies older tallies once more.
+// dispute holds the log indexes of the tallies that began and ended the latest dispute (see
+// ErrDisputed). It is saved immediately, so it can be ahead of the checkpoint from which a
+// restarted node replays older tallies.
 type dispute struct{ began, ended uint64 }
 
 var (
@@ -12,30 +12,30 @@ var (
 	keyDisputeEnded = []byte("dispute-ended")
 )
 
-func (d dispute) open() bool { return d.began > d.ended }
+func (d dispute) isOpen() bool { return d.began > d.ended }
 
-// after returns what the verdict of entry index makes of d.
-func (d dispute) after(index uint64, verdict command.Verdict) dispute {
+// withVerdict returns d updated by the verdict of the tally at index.
+func (d dispute) withVerdict(index uint64, verdict command.Verdict) dispute {
 	switch {
 	case index <= max(d.began, d.ended): // replayed
-	case verdict == command.VerdictDisputed && !d.open():
+	case verdict == command.VerdictDisputed && !d.isOpen():
 		d.began = index
-	case verdict == command.VerdictAgreed && d.open():
+	case verdict == command.VerdictAgreed && d.isOpen():
 		d.ended = index
 	}
 	return d
 }
 
-// write makes d durable, if the value that it came after is: they differ in the
-// newer entry alone, so a crash leaves one or the other.
-func (d dispute) write(s *stableStore) error {
-	if d.open() {
+// save stores d. Successive values differ only in the greater index, so one write suffices and a
+// crash leaves the old value or the new one.
+func (d dispute) save(s *StableStore) error {
+	if d.isOpen() {
 		return s.SetUint64(keyDisputeBegan, d.began)
 	}
 	return s.SetUint64(keyDisputeEnded, d.ended)
 }
 
-func readDispute(s *stableStore) (d dispute, err error) {
+func loadDispute(s *StableStore) (d dispute, err error) {
 	if d.began, err = s.GetUint64(keyDisputeBegan); err != nil {
 		return d, err
 	}

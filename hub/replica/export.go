@@ -13,16 +13,15 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrNoState reports a replica that has no state to export yet.
+// ErrNoState reports that the replica has no state to export yet.
 var ErrNoState = errors.New("this node holds no state yet")
 
-// Export is the state of a replica as a snapshot of hub/store, for the world
-// outside the cluster.
+// Export is a replica's state in the snapshot format of hub/store, as used for backups.
 type Export struct {
 	Meta   state.Meta
-	Term   uint64 // of the raft snapshot, whose index is not below the state's
+	Term   uint64 // of the Raft snapshot, whose index is at least Meta.Index
 	Voters []string
-	// Body is the whole snapshot. Reading it waits for nothing in the replica.
+	// Body is the complete snapshot. Reading it does not block the replica.
 	Body io.Reader
 
 	data io.Closer
@@ -31,10 +30,8 @@ type Export struct {
 // Close releases the export.
 func (e *Export) Close() error { return e.data.Close() }
 
-// Export makes a checkpoint, so that everything is in it that this replica has
-// applied, and returns it: read from the store, compared with its digests, and
-// spooled to disk. Any node can; what a follower has not applied is not in it.
-// The caller must Close it.
+// Export writes a checkpoint, verifies it against its digests and spools it to disk. It works on
+// any node, and contains the entries that this node has applied. The caller must Close the result.
 func (r *Replica) Export() (*Export, error) {
 	if err := r.latch.Err(); err != nil {
 		return nil, err
@@ -42,7 +39,7 @@ func (r *Replica) Export() (*Export, error) {
 	if err := r.Checkpoint(); err != nil {
 		return nil, fmt.Errorf("checkpoint for an export: %w", err)
 	}
-	meta, data, err := r.snapshots.openNewest()
+	meta, data, err := r.snapshots.OpenNewest()
 	if err != nil {
 		return nil, fmt.Errorf("export the state: %w", err)
 	}
@@ -52,18 +49,18 @@ func (r *Replica) Export() (*Export, error) {
 			e.Voters = append(e.Voters, string(s.ID))
 		}
 	}
-	var begin bytes.Buffer
-	if e.Meta, err = store.SnapshotMeta(io.TeeReader(data, &begin)); err != nil {
+	var prefix bytes.Buffer
+	if e.Meta, err = store.SnapshotMeta(io.TeeReader(data, &prefix)); err != nil {
 		return nil, errors.Join(err, data.Close())
 	}
-	e.Body = io.MultiReader(&begin, data)
+	e.Body = io.MultiReader(&prefix, data)
 	return e, nil
 }
 
-// openNewest is List and Open in one, since a snapshot may be replaced between
-// the two.
-func (s *snapshots) openNewest() (*raft.SnapshotMeta, io.ReadCloser, error) {
-	const triesMax = 10
+// OpenNewest combines List and Open, and retries if the snapshot is replaced between the two. It
+// returns ErrNoState if there is no snapshot.
+func (s *SnapshotStore) OpenNewest() (*raft.SnapshotMeta, io.ReadCloser, error) {
+	const maxTries = 10
 	for try := 1; ; try++ {
 		metas, err := s.List()
 		if err != nil {
@@ -73,14 +70,14 @@ func (s *snapshots) openNewest() (*raft.SnapshotMeta, io.ReadCloser, error) {
 			return nil, nil, ErrNoState
 		}
 		meta, data, err := s.Open(metas[0].ID)
-		if err == nil || try == triesMax {
+		if err == nil || try == maxTries {
 			return meta, data, err
 		}
 	}
 }
 
-// LastContact returns when this replica last heard from the leader, zero for
-// never, and whether it is the leader itself.
-func (r *Replica) LastContact() (last time.Time, leads bool) {
+// LastContact returns the time of the last message from the leader, or zero if there was none, and
+// whether this node is the leader.
+func (r *Replica) LastContact() (last time.Time, isLeader bool) {
 	return r.raft.LastContact(), r.raft.State() == raft.Leader
 }

@@ -53,7 +53,7 @@ func (t raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 		return errSilent
 	}
 	err := t.NetworkTransport.AppendEntries(id, target, args, resp)
-	err = believed(err, &resp.Term)
+	err = rejectInvalidTerm(err, &resp.Term)
 	if err == nil {
 		var match uint64
 		if resp.Success {
@@ -63,7 +63,7 @@ func (t raftTransport) AppendEntries(id raft.ServerID, target raft.ServerAddress
 			}
 		}
 		t.followers.heard(string(id), args.Term, match)
-		t.marks.acknowledged(string(id), min(match, args.LeaderCommitIndex))
+		t.marks.recordReplicated(string(id), min(match, args.LeaderCommitIndex))
 	}
 	return err
 }
@@ -73,7 +73,7 @@ func (t raftTransport) InstallSnapshot(id raft.ServerID, target raft.ServerAddre
 	resp *raft.InstallSnapshotResponse, data io.Reader,
 ) error {
 	err := t.NetworkTransport.InstallSnapshot(id, target, args, resp, data)
-	err = believed(err, &resp.Term)
+	err = rejectInvalidTerm(err, &resp.Term)
 	if err == nil && resp.Success {
 		t.followers.heard(string(id), args.Term, args.LastLogIndex)
 	}

@@ -7,40 +7,41 @@ import (
 	"strings"
 )
 
-// Refusal is why an order about members would be unsafe, and what to do instead.
+// Refusal explains why a membership change is unsafe and what the operator can do instead.
 type Refusal struct {
-	Code    string // stable, dotted
+	Code    string // one of the Refused constants
 	Message string
 	Next    string
-	// Forceable: an operator who knows better may insist. What would end the
-	// cluster cannot be forced.
+	// Forceable reports whether the operator may override the refusal. A change that loses the
+	// quorum is never forceable.
 	Forceable bool
 }
 
 func (r *Refusal) Error() string { return r.Code + ": " + r.Message }
 
-// Codes of refusals.
+// Refusal codes.
 const (
-	RefusedUnknown   = "member.unknown"   // no such member
-	RefusedLeader    = "member.leader"    // it leads
-	RefusedQuorum    = "member.quorum"    // the rest could not go on
-	RefusedTolerance = "member.tolerance" // the rest could not lose another node
-	RefusedReplacing = "member.replacing" // another node is on its way into its place
-	RefusedLearner   = "member.learner"   // it has no vote
-	RefusedVoter     = "member.voter"     // it has a vote already
-	RefusedBehind    = "member.behind"    // it does not answer, or has not caught up
+	RefusedUnknown   = "member.unknown"   // the node is not a member
+	RefusedLeader    = "member.leader"    // the node is the leader
+	RefusedQuorum    = "member.quorum"    // there is no quorum, or the change would lose it
+	RefusedTolerance = "member.tolerance" // the remaining nodes could not survive a failure
+	RefusedReplacing = "member.replacing" // a replacement is in progress
+	RefusedLearner   = "member.learner"   // the node is not a voter
+	RefusedVoter     = "member.voter"     // the node is already a voter
+	RefusedBehind    = "member.behind"    // the node is unreachable or lagging
 )
 
-// ClusterView is the cluster as an order about members finds it.
+// ClusterView is the cluster state that a membership change is checked against. Its Check methods
+// return nil if the change is safe.
 type ClusterView struct {
 	Leader  string
 	Members []Member
-	// Successors maps members to those that shall take their places.
+	// Successors maps each member that is being replaced to its replacement.
 	Successors map[string]string
 }
 
-// FaultTolerance is how many more voters may fail before nothing can be committed:
-// below 0, nothing can be.
+// FaultTolerance returns how many more voters may fail without losing the quorum. It is negative if
+// the quorum is already lost.
 func (v *ClusterView) FaultTolerance() int {
 	voters, alive := 0, 0
 	for _, m := range v.Members {
@@ -63,13 +64,13 @@ func (v *ClusterView) member(node string) (Member, bool) {
 	return Member{}, false
 }
 
-// with is the cluster as it is when node answers.
-func (v *ClusterView) with(node string) *ClusterView {
-	whole := &ClusterView{Leader: v.Leader, Members: slices.Clone(v.Members)}
-	for i := range whole.Members {
-		whole.Members[i].Alive = whole.Members[i].Alive || whole.Members[i].Node == node
+// withAlive returns a copy of v in which node is reachable.
+func (v *ClusterView) withAlive(node string) *ClusterView {
+	view := &ClusterView{Leader: v.Leader, Members: slices.Clone(v.Members)}
+	for i := range view.Members {
+		view.Members[i].Alive = view.Members[i].Alive || view.Members[i].Node == node
 	}
-	return whole
+	return view
 }
 
 func (v *ClusterView) without(node string) *ClusterView {
@@ -82,47 +83,47 @@ func (v *ClusterView) without(node string) *ClusterView {
 	return rest
 }
 
-const nextQuorum = "start the nodes that do not answer; if they are lost for good: entente hub recover --dry-run -f FILE"
+const quorumHint = "start the nodes that do not answer; if they are lost for good: entente hub recover --dry-run -f FILE"
 
-// CheckReplace says whether by may become the successor of node. It must not have
-// a vote yet: a voter is no addition, and the hub would have one less in the end.
-func (v *ClusterView) CheckReplace(node, by string) *Refusal {
-	newcomer, _ := v.member(by)
-	switch bound := v.replacedBy(by); {
+// CheckReplace checks whether successor may start to replace node. The successor must not be a
+// voter yet, or the hub would end up with one voter fewer.
+func (v *ClusterView) CheckReplace(node, successor string) *Refusal {
+	candidate, _ := v.member(successor)
+	switch predecessor := v.predecessorOf(successor); {
 	case v.FaultTolerance() < 0:
-		return &Refusal{Code: RefusedQuorum, Message: "no majority of the voters answers: nothing can be changed", Next: nextQuorum}
-	case bound == node:
+		return &Refusal{Code: RefusedQuorum, Message: "no majority of the voters answers: nothing can be changed", Next: quorumHint}
+	case predecessor == node:
 		return nil
-	case bound != "":
+	case predecessor != "":
 		return &Refusal{
-			Code: RefusedReplacing, Message: fmt.Sprintf("%s is on its way into the place of %s", by, bound),
-			Next: "name another node, or take that back: entente hub replace " + bound + " --cancel",
+			Code: RefusedReplacing, Message: fmt.Sprintf("%s is on its way into the place of %s", successor, predecessor),
+			Next: "name another node, or take that back: entente hub replace " + predecessor + " --cancel",
 		}
 	case v.Successors[node] != "":
 		return &Refusal{
 			Code: RefusedReplacing, Message: fmt.Sprintf("%s is on its way into the place of %s", v.Successors[node], node),
 			Next: "wait, or take that back: entente hub replace " + node + " --cancel",
 		}
-	case newcomer.Voter:
+	case candidate.Voter:
 		return &Refusal{
-			Code: RefusedVoter, Message: by + " has a vote already: the hub would have one voter less",
+			Code: RefusedVoter, Message: successor + " has a vote already: the hub would have one voter less",
 			Next: "name a node that is not a member yet; if fewer voters are meant: entente hub remove " + node,
 		}
 	}
 	return nil
 }
 
-// replacedBy is the member whose place by shall take, the first by name, "" for none.
-func (v *ClusterView) replacedBy(by string) string {
+// predecessorOf returns the first member, by name, that successor is replacing, or "".
+func (v *ClusterView) predecessorOf(successor string) string {
 	for _, node := range slices.Sorted(maps.Keys(v.Successors)) {
-		if v.Successors[node] == by {
+		if v.Successors[node] == successor {
 			return node
 		}
 	}
 	return ""
 }
 
-// CheckRemove says whether node may leave now; nil: it may.
+// CheckRemove checks whether node may be removed now.
 func (v *ClusterView) CheckRemove(node string) *Refusal {
 	m, ok := v.member(node)
 	switch {
@@ -141,7 +142,7 @@ func (v *ClusterView) CheckRemove(node string) *Refusal {
 	case tolerance < 0:
 		return &Refusal{
 			Code: RefusedQuorum, Message: fmt.Sprintf("without %s no majority of the voters answers, and nothing could be committed any more", node),
-			Next: nextQuorum,
+			Next: quorumHint,
 		}
 	case tolerance == 0:
 		return &Refusal{
@@ -149,31 +150,30 @@ func (v *ClusterView) CheckRemove(node string) *Refusal {
 			Next: "let another node join first: entente hub replace " + node + " --by NEW", Forceable: true,
 		}
 	}
-	if by := v.Successors[node]; by != "" {
+	if successor := v.Successors[node]; successor != "" {
 		return &Refusal{
-			Code: RefusedReplacing, Message: fmt.Sprintf("%s is on its way into the place of %s, which then leaves by itself", by, node),
+			Code: RefusedReplacing, Message: fmt.Sprintf("%s is on its way into the place of %s, which then leaves by itself", successor, node),
 			Next: "wait, and look with: entente hub members", Forceable: true,
 		}
 	}
 	return nil
 }
 
-// CheckReplaced says whether node may leave now that its successor votes. It
-// needs no more than that the rest works as well as before, since the successor
-// makes up for it; and that the rest bears a failure if the hub did with node back:
-// a node that is away for a moment is not what the hub is measured by.
-func (v *ClusterView) CheckReplaced(node, by string) *Refusal {
-	successor, ok := v.member(by)
-	if !ok || by == node || !successor.Voter || !successor.Alive || successor.Lag > lagEntriesMax {
-		return &Refusal{Code: RefusedBehind, Message: by + " does not vote yet, or does not answer"}
+// CheckReplaced checks whether node may be removed now that its successor votes. The removal must
+// not reduce the fault tolerance. If the hub would survive a failure with node reachable, it must
+// also do so without node: a brief outage of node must not lower the bar.
+func (v *ClusterView) CheckReplaced(node, successor string) *Refusal {
+	member, ok := v.member(successor)
+	if !ok || successor == node || !member.Voter || !member.Alive || member.Lag > maxLagEntries {
+		return &Refusal{Code: RefusedBehind, Message: successor + " does not vote yet, or does not answer"}
 	}
-	if rest := v.without(node); rest.FaultTolerance() < max(0, v.FaultTolerance(), min(1, v.with(node).FaultTolerance())) {
+	if rest := v.without(node); rest.FaultTolerance() < max(0, v.FaultTolerance(), min(1, v.withAlive(node).FaultTolerance())) {
 		return &Refusal{Code: RefusedTolerance, Message: fmt.Sprintf("without %s fewer failures would be survived than with it", node)}
 	}
 	return nil
 }
 
-// CheckTransfer says whether node may lead.
+// CheckTransfer checks whether leadership may be transferred to node.
 func (v *ClusterView) CheckTransfer(node string) *Refusal {
 	m, ok := v.member(node)
 	switch {
@@ -181,7 +181,7 @@ func (v *ClusterView) CheckTransfer(node string) *Refusal {
 		return &Refusal{Code: RefusedUnknown, Message: fmt.Sprintf("%s is no member; members are %s", node, v.names())}
 	case !m.Voter:
 		return &Refusal{Code: RefusedLearner, Message: node + " has no vote yet", Next: "wait until it has caught up: entente hub members"}
-	case node != v.Leader && (!m.Alive || m.Lag > lagEntriesMax):
+	case node != v.Leader && (!m.Alive || m.Lag > maxLagEntries):
 		return &Refusal{
 			Code: RefusedBehind, Message: fmt.Sprintf("%s does not answer, or lacks %d entries", node, m.Lag),
 			Next: "choose another node, or leave the choice to the hub: entente hub transfer",

@@ -15,7 +15,7 @@ func drawView(t *rapid.T) *ClusterView {
 	for i := range rapid.IntRange(1, 7).Draw(t, "members") {
 		v.Members = append(v.Members, Member{
 			Node: fmt.Sprintf("n%d", i+1), Voter: rapid.IntRange(0, 3).Draw(t, "learner") > 0,
-			Alive: rapid.IntRange(0, 3).Draw(t, "dead") > 0, Lag: rapid.SampledFrom([]uint64{0, 3, lagEntriesMax, lagEntriesMax + 1}).Draw(t, "behind"),
+			Alive: rapid.IntRange(0, 3).Draw(t, "dead") > 0, Lag: rapid.SampledFrom([]uint64{0, 3, maxLagEntries, maxLagEntries + 1}).Draw(t, "behind"),
 		})
 	}
 	for i := range v.Members {
@@ -137,7 +137,7 @@ func TestTransferGoesToAVoter(t *testing.T) {
 		v := drawView(t)
 		node := drawNode(t, v)
 		m, member := v.member(node)
-		if v.CheckTransfer(node) == nil && (!member || !m.Voter || node != v.Leader && (!m.Alive || m.Lag > lagEntriesMax)) {
+		if v.CheckTransfer(node) == nil && (!member || !m.Voter || node != v.Leader && (!m.Alive || m.Lag > maxLagEntries)) {
 			t.Fatalf("%+v: %s may lead", v, node)
 		}
 	})
@@ -158,7 +158,7 @@ func TestNoPlanLosesTheMajority(t *testing.T) {
 			switch {
 			case i < 0:
 				continue
-			case order == "promote" && v.Members[i].mayVote():
+			case order == "promote" && v.Members[i].promotable():
 				v.Members[i].Voter = true
 			case order == "remove" && v.CheckRemove(node) == nil,
 				order == "replace" && node != v.Leader && v.CheckReplaced(node, v.Successors[node]) == nil:

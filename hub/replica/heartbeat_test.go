@@ -133,7 +133,7 @@ func newRaftTrio(t *testing.T, wrap func(raftTransport) peerTransport) *raftTrio
 			cfg.HeartbeatTimeout = time.Minute
 			cfg.LeaderLease = time.Minute
 		}
-		c.nodes = append(c.nodes, c.start(cfg.withDefaults(), names, wrap))
+		c.nodes = append(c.nodes, c.start(cfg.WithDefaults(), names, wrap))
 	}
 	return c
 }
@@ -147,10 +147,10 @@ func (c *raftTrio) start(cfg Config, voters []string, wrap func(raftTransport) p
 	n := &raftNode{name: cfg.Node, disk: d, own: newTransport(newStreamLayer(&cfg, nil), cfg.RPCTimeout, new(atomic.Bool), slog.New(slog.DiscardHandler))}
 	filtered := &filter{peerTransport: wrap(n.own), from: n.name, trio: c}
 	snapshots := raft.NewDiscardSnapshotStore()
-	if err := raft.BootstrapCluster(cfg.raftConfig(), d.log, d.log.hints, snapshots, filtered, membership(voters)); err != nil {
+	if err := raft.BootstrapCluster(cfg.RaftConfig(), d.log, d.log.Stable, snapshots, filtered, membership(voters)); err != nil {
 		c.t.Fatal(err)
 	}
-	if n.raft, err = raft.NewRaft(cfg.raftConfig(), &n.applied, d.log, d.log.hints, snapshots, filtered); err != nil {
+	if n.raft, err = raft.NewRaft(cfg.RaftConfig(), &n.applied, d.log, d.log.Stable, snapshots, filtered); err != nil {
 		c.t.Fatal(err)
 	}
 	return n
@@ -224,7 +224,7 @@ func (c *raftTrio) converge(index uint64) {
 // differences lists violations of log matching and of state machine safety.
 func (c *raftTrio) differences() []string {
 	c.t.Helper()
-	var logs []*logStore
+	var logs []*Log
 	for _, n := range c.nodes {
 		logs = append(logs, n.disk.log)
 	}
@@ -243,7 +243,7 @@ func (c *raftTrio) differences() []string {
 
 // differences compares the checksum, over index, term, type and content, of
 // every entry up to last that is in all the logs.
-func differences(t *testing.T, logs []*logStore, last uint64) []string {
+func differences(t *testing.T, logs []*Log, last uint64) []string {
 	t.Helper()
 	first := uint64(1)
 	for _, l := range logs {
@@ -259,13 +259,13 @@ func differences(t *testing.T, logs []*logStore, last uint64) []string {
 	}
 	var found []string
 	for index := first; index <= last; index++ {
-		var seals [][sealBytes]byte
+		var seals [][checksumBytes]byte
 		for _, l := range logs {
 			var entry raft.Log
 			if err := l.GetLog(index, &entry); err != nil {
 				t.Fatal(err)
 			}
-			seals = append(seals, sealOf(&entry))
+			seals = append(seals, entryChecksum(&entry))
 		}
 		for _, seal := range seals {
 			if seal != seals[0] {

@@ -17,7 +17,7 @@ import (
 // disk is a raft log on real files.
 type faultyLog struct {
 	dir   string
-	log   *logStore
+	log   *Log
 	latch *failstop.Latch
 	close func()
 }
@@ -64,16 +64,16 @@ func TestLogRoundTrip(t *testing.T) {
 	if stored[3].Extensions != nil {
 		t.Error("storing changed raft's own entry")
 	}
-	if got := d.log.bytes(); got != 2400 {
+	if got := d.log.Bytes(); got != 2400 {
 		t.Errorf("log of %d bytes, want 2400", got)
 	}
-	if got := d.log.entriesWithin(240); got != 10 {
+	if got := d.log.EntriesWithin(240); got != 10 {
 		t.Errorf("%d entries within 240 bytes, want 10", got)
 	}
 	if err := errors.Join(d.log.DeleteRange(91, 100), d.log.DeleteRange(1, 10)); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.log.bytes(); got != 80*24 {
+	if got := d.log.Bytes(); got != 80*24 {
 		t.Errorf("log of %d bytes after cutting both ends, want %d", got, 80*24)
 	}
 	d.close()
@@ -88,7 +88,7 @@ func TestLogRoundTrip(t *testing.T) {
 	if err := d.log.GetLog(91, &entry); err != raft.ErrLogNotFound {
 		t.Errorf("an entry that was cut off: %v, want raft's own error", err)
 	}
-	if got := d.log.bytes(); got != 80*24 {
+	if got := d.log.Bytes(); got != 80*24 {
 		t.Errorf("log of %d bytes after reopening, want %d", got, 80*24)
 	}
 }
@@ -134,7 +134,7 @@ func TestDamageWhileRunning(t *testing.T) {
 	}
 	defer d.close()
 	unsealed := entries(1, 1)[0]
-	unsealed.Extensions = []byte{sealVersion, 1, 2, 3, 4}
+	unsealed.Extensions = []byte{checksumVersion, 1, 2, 3, 4}
 	if err := d.log.wal.StoreLog(unsealed); err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +154,7 @@ func TestNewerEntry(t *testing.T) {
 	}
 	defer d.close()
 	newer := entries(1, 1)[0]
-	newer.Extensions = []byte{sealVersion + 1, 1, 2, 3, 4}
+	newer.Extensions = []byte{checksumVersion + 1, 1, 2, 3, 4}
 	if err := d.log.wal.StoreLog(newer); err != nil {
 		t.Fatal(err)
 	}
@@ -171,7 +171,7 @@ func TestLostTail(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(d.log.StoreLogs(entries(1, 50)), d.log.noteEnd()); err != nil {
+	if err := errors.Join(d.log.StoreLogs(entries(1, 50)), d.log.SaveTailHint()); err != nil {
 		t.Fatal(err)
 	}
 	d.close()
@@ -198,7 +198,7 @@ func TestHintFollowsCuts(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = errors.Join(d.log.StoreLogs(entries(1, 50)), d.log.noteEnd(), d.log.DeleteRange(from, 50))
+		err = errors.Join(d.log.StoreLogs(entries(1, 50)), d.log.SaveTailHint(), d.log.DeleteRange(from, 50))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -212,7 +212,7 @@ func TestHintFollowsCuts(t *testing.T) {
 
 // brokenWAL fails its n-th write and then pretends that all is well.
 type brokenWAL struct {
-	walStore
+	WAL
 	writes, failAt int
 }
 
@@ -222,7 +222,7 @@ func (b *brokenWAL) StoreLogs(logs []*raft.Log) error {
 	if b.writes++; b.writes == b.failAt {
 		return errDisk
 	}
-	return b.walStore.StoreLogs(logs)
+	return b.WAL.StoreLogs(logs)
 }
 
 func TestPoisonLatch(t *testing.T) {
@@ -233,8 +233,8 @@ func TestPoisonLatch(t *testing.T) {
 	defer d.close()
 	exits := 0
 	d.latch = failstop.New(func(error) { exits++ })
-	d.log.latch, d.log.hints.latch = d.latch, d.latch
-	broken := &brokenWAL{walStore: d.log.wal, failAt: 2}
+	d.log.latch, d.log.Stable.latch = d.latch, d.latch
+	broken := &brokenWAL{WAL: d.log.wal, failAt: 2}
 	d.log.wal = broken
 	if err := d.log.StoreLogs(entries(1, 1)); err != nil {
 		t.Fatal(err)
@@ -247,7 +247,7 @@ func TestPoisonLatch(t *testing.T) {
 	if err := d.log.DeleteRange(1, 1); !errors.Is(err, failstop.ErrStopped) {
 		t.Fatalf("truncation: %v", err)
 	}
-	if err := d.log.hints.SetUint64([]byte("CurrentTerm"), 9); !errors.Is(err, failstop.ErrStopped) {
+	if err := d.log.Stable.SetUint64([]byte("CurrentTerm"), 9); !errors.Is(err, failstop.ErrStopped) {
 		t.Fatalf("term: %v", err)
 	}
 	if broken.writes != 2 || exits != 1 {

@@ -21,25 +21,25 @@ import (
 	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
-// Raft assumes that a node never forgets a vote or an entry that it acknowledged. A node that
-// starts on an empty directory or on an old copy breaks that assumption, and cannot notice it
-// alone. So every node stores a mark of each other member, and the two ends of a raft
-// connection compare marks before the first message. A node that is behind its own mark stops.
+// Raft assumes that a node never loses a vote or an acknowledged entry. A node that starts on an
+// empty directory or an old copy breaks that assumption, and cannot detect it alone. So every node
+// stores a mark, a lower bound of the durable state, for each other member. Both ends of a Raft
+// connection compare marks before the first message, and a node that is behind its own mark stops.
 
-// ErrDirectoryLost reports a node whose data directory is empty or older than what the other
-// nodes saw of it. The node must not vote or lead under its name.
+// ErrDirectoryLost reports that this node's data directory is empty or older than its peers last
+// saw it. The node must not vote or lead under its name again.
 var ErrDirectoryLost = errors.New("this node's data directory is empty or was rolled back")
 
-// RestoreTermStep is the distance between the terms of a hub and of one that is restored from
-// it. It is more than the number of elections that the old hub can still hold.
+// RestoreTermStep is added to the term when a hub is restored or recovered. It exceeds the number
+// of elections that the old cluster can still hold, so an entry of the old cluster is never
+// mistaken for one of the new.
 const RestoreTermStep = 1 << 20
 
 const (
-	// markByte begins the handshake. It is no type of raft message.
 	markByte = 0xAE
-	// saveMarksEvery is the number of rounds after which marks are stored if only their
-	// indexes changed.
-	saveMarksEvery = 8
+	// saveMarksRounds is the number of refresh rounds between saves of marks in which only the
+	// index changed.
+	saveMarksRounds = 8
 )
 
 // Keys in the stable store.
@@ -49,18 +49,18 @@ var (
 	keyLost        = []byte("directory-lost")
 )
 
-// nodeMark is a lower bound of a node's durable state. The zero mark bounds nothing.
+// nodeMark is a lower bound of a node's durable state. The zero value matches any node.
 type nodeMark struct {
-	// Directory is drawn at random when the data directory is first used.
+	// Directory is a random ID, chosen when the data directory is first used.
 	Directory uint64
 	Term      uint64
-	// Index is a committed entry that the node has. Raft never removes such an entry.
+	// Index is a committed entry that the node has stored. Raft never truncates such an entry.
 	Index uint64
 }
 
-// contradicts explains why a node cannot be the one that m was taken of, or returns "" if it
-// can. now.Index is the end of the node's log.
-func (m nodeMark) contradicts(now nodeMark) string {
+// checkAgainst returns the reason why a node whose state is now must have lost data since m was
+// recorded, or "" if it is consistent with m. now.Index is the node's last log index.
+func (m nodeMark) checkAgainst(now nodeMark) string {
 	switch {
 	case m == nodeMark{}, m.predatesRestore(now.Term):
 		return ""
@@ -72,26 +72,27 @@ func (m nodeMark) contradicts(now nodeMark) string {
 	return ""
 }
 
-// predatesRestore reports whether a hub that is at the given term was restored after m was taken.
+// predatesRestore reports whether a hub at the given term was restored after m was recorded.
 func (m nodeMark) predatesRestore(term uint64) bool { return term >= m.Term+RestoreTermStep/2 }
 
-// marks holds this node's marks of the other members. It is safe for concurrent use.
-type marks struct {
+// peerMarks holds this node's marks of the other members and implements transport.Handshaker. It is
+// safe for concurrent use.
+type peerMarks struct {
 	self      string
 	directory uint64
-	stable    *stableStore
+	stable    *StableStore
 	latch     *failstop.Latch
-	raft      atomic.Pointer[raft.Raft] // nil until raft has started
+	raft      atomic.Pointer[raft.Raft] // nil until Raft has started
 
-	mu sync.Mutex
-	of map[string]nodeMark
+	mu     sync.Mutex
+	byNode map[string]nodeMark
 
-	saving sync.Mutex // held by save
+	saveMu sync.Mutex // guards stored
 	stored map[string]nodeMark
 }
 
-// openMarks loads the marks. It returns ErrDirectoryLost if an earlier start found that.
-func openMarks(self string, stable *stableStore, latch *failstop.Latch) (*marks, error) {
+// openMarks loads the marks. It returns ErrDirectoryLost if an earlier run detected that condition.
+func openMarks(self string, stable *StableStore, latch *failstop.Latch) (*peerMarks, error) {
 	lost, err := stable.Get(keyLost)
 	if err != nil {
 		return nil, err
@@ -99,7 +100,7 @@ func openMarks(self string, stable *stableStore, latch *failstop.Latch) (*marks,
 	if lost != nil {
 		return nil, fmt.Errorf("%w: %s", ErrDirectoryLost, lost)
 	}
-	m := &marks{self: self, stable: stable, latch: latch, of: map[string]nodeMark{}}
+	m := &peerMarks{self: self, stable: stable, latch: latch, byNode: map[string]nodeMark{}}
 	if m.directory, err = stable.GetUint64(keyDirectoryID); err != nil {
 		return nil, err
 	}
@@ -116,16 +117,16 @@ func openMarks(self string, stable *stableStore, latch *failstop.Latch) (*marks,
 		return nil, err
 	}
 	if stored != nil {
-		if err := json.Unmarshal(stored, &m.of); err != nil {
+		if err := json.Unmarshal(stored, &m.byNode); err != nil {
 			return nil, fmt.Errorf("%w: %s: %w", ErrStableCorrupt, keyMarks, err)
 		}
 	}
-	m.stored = maps.Clone(m.of)
+	m.stored = maps.Clone(m.byNode)
 	return m, nil
 }
 
 // peers returns the names of the other members.
-func (m *marks) peers() (names []string) {
+func (m *peerMarks) peers() (names []string) {
 	r := m.raft.Load()
 	if r == nil {
 		return nil
@@ -138,49 +139,49 @@ func (m *marks) peers() (names []string) {
 	return names
 }
 
-func (m *marks) get(node string) nodeMark {
+func (m *peerMarks) get(node string) nodeMark {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if r := m.raft.Load(); r != nil && m.of[node].predatesRestore(r.CurrentTerm()) {
-		delete(m.of, node) // the name may be given out again
+	if r := m.raft.Load(); r != nil && m.byNode[node].predatesRestore(r.CurrentTerm()) {
+		delete(m.byNode, node) // after a restore the name may be reused
 	}
-	return m.of[node]
+	return m.byNode[node]
 }
 
-// raise merges what a member reported into its mark. A node that is joining knows no members
-// yet, and takes every report.
-func (m *marks) raise(node string, reported nodeMark) {
+// update merges a member's report into its mark. A joining node has no membership yet and accepts
+// reports from any node.
+func (m *peerMarks) update(node string, reported nodeMark) {
 	joining := len(m.raft.Load().GetConfiguration().Configuration().Servers) == 0
-	if !joining && !slices.Contains(m.peers(), node) || reported.Term >= termMax {
+	if !joining && !slices.Contains(m.peers(), node) || reported.Term >= MaxTerm {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if old := m.of[node]; old.Directory == reported.Directory {
+	if old := m.byNode[node]; old.Directory == reported.Directory {
 		reported.Term, reported.Index = max(reported.Term, old.Term), max(reported.Index, old.Index)
 	}
-	m.of[node] = reported
+	m.byNode[node] = reported
 }
 
-// acknowledged raises the mark of a follower that has a committed entry. m may be nil.
-func (m *marks) acknowledged(node string, index uint64) {
+// recordReplicated raises the mark of a follower that has stored a committed entry.
+func (m *peerMarks) recordReplicated(node string, index uint64) {
 	if m == nil {
 		return
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if old, ok := m.of[node]; ok && index > old.Index {
+	if old, ok := m.byNode[node]; ok && index > old.Index {
 		old.Index = index
-		m.of[node] = old
+		m.byNode[node] = old
 	}
 }
 
-// save stores the marks if they changed. Without indexes, a change of those alone does not count.
-func (m *marks) save(indexes bool) error {
-	m.saving.Lock()
-	defer m.saving.Unlock()
+// save stores the marks if they have changed. Changes of Index count only if indexes is true.
+func (m *peerMarks) save(indexes bool) error {
+	m.saveMu.Lock()
+	defer m.saveMu.Unlock()
 	m.mu.Lock()
-	now := maps.Clone(m.of)
+	now := maps.Clone(m.byNode)
 	m.mu.Unlock()
 	same := func(a, b nodeMark) bool {
 		return a.Directory == b.Directory && a.Term == b.Term && (!indexes || a.Index == b.Index)
@@ -196,9 +197,9 @@ func (m *marks) save(indexes bool) error {
 	return m.stable.Set(keyMarks, encoded)
 }
 
-// verify compares this node with a peer's mark of it. It returns the node's current mark, or
-// stops the node for good.
-func (m *marks) verify(peer string, seen nodeMark) (nodeMark, error) {
+// verify compares this node with a peer's mark of it. It returns this node's current mark, or trips
+// the latch if the node has lost data.
+func (m *peerMarks) verify(peer string, seen nodeMark) (nodeMark, error) {
 	r := m.raft.Load()
 	if r == nil {
 		return nodeMark{}, errors.New("this node is starting")
@@ -207,7 +208,7 @@ func (m *marks) verify(peer string, seen nodeMark) (nodeMark, error) {
 		return nodeMark{}, err
 	}
 	now := nodeMark{Directory: m.directory, Term: r.CurrentTerm(), Index: r.LastIndex()}
-	if reason := seen.contradicts(now); reason != "" {
+	if reason := seen.checkAgainst(now); reason != "" {
 		reason = "node " + peer + " " + reason
 		// Stored, so that the next start is refused even if no peer is up.
 		err := m.stable.Set(keyLost, []byte(reason))
@@ -217,13 +218,13 @@ func (m *marks) verify(peer string, seen nodeMark) (nodeMark, error) {
 	return now, nil
 }
 
-// greet is the dialer's side of the handshake. A side reports its mark only after it has
+// DialHandshake implements transport.Handshaker. Each side sends its own mark only after it has
 // verified itself:
 //
-//	dialer:   markByte, length of its name, its name, its mark of the listener
+//	dialer:   HandshakeByte, length of its name, its name, its mark of the listener
 //	listener: its own mark, its mark of the dialer
 //	dialer:   its own mark
-func (m *marks) greet(conn net.Conn, peer string) error {
+func (m *peerMarks) DialHandshake(conn net.Conn, peer string) error {
 	if len(m.self) > math.MaxUint8 {
 		return errors.New("the node's name is too long")
 	}
@@ -242,13 +243,12 @@ func (m *marks) greet(conn net.Conn, peer string) error {
 	if err != nil {
 		return err
 	}
-	m.raise(peer, answer.Peer)
+	m.update(peer, answer.Peer)
 	return binary.Write(conn, binary.BigEndian, own)
 }
 
-// answer is the listener's side of the handshake, after markByte. certified is the name in
-// the dialer's certificate, or "" without TLS.
-func (m *marks) answer(conn net.Conn, certified string) error {
+// AcceptHandshake implements transport.Handshaker.
+func (m *peerMarks) AcceptHandshake(conn net.Conn, certified string) error {
 	var length [1]byte
 	if _, err := io.ReadFull(conn, length[:]); err != nil {
 		return err
@@ -275,12 +275,13 @@ func (m *marks) answer(conn net.Conn, certified string) error {
 	if err := binary.Read(conn, binary.BigEndian, &reported); err != nil {
 		return err
 	}
-	m.raise(peer, reported)
+	m.update(peer, reported)
 	return nil
 }
 
-// refreshMarks shakes hands with every member twice per heartbeat timeout. That keeps the marks
-// current, and reaches a node that founded a cluster of one before it elects itself.
+// refreshMarks runs the handshake with every member twice per heartbeat timeout. This keeps the
+// marks current, and stops an emptied node that bootstrapped a one-node cluster before it can elect
+// itself.
 func (r *Replica) refreshMarks() {
 	interval := max(r.cfg.HeartbeatTimeout/2, time.Millisecond)
 	tick := time.NewTicker(interval)
@@ -292,7 +293,7 @@ func (r *Replica) refreshMarks() {
 	for round := 1; ; round++ {
 		for _, peer := range r.marks.peers() {
 			dials.Go(func() {
-				if conn, err := r.stream.dial(ctx, peer, 2*interval); err == nil { // raft reports unreachable nodes
+				if conn, err := r.stream.dial(ctx, peer, 2*interval); err == nil {
 					conn.Close()
 				}
 			})
@@ -304,8 +305,8 @@ func (r *Replica) refreshMarks() {
 		case <-r.stopped:
 			return
 		}
-		if r.volume.stores() == nil && r.marks.save(round%saveMarksEvery == 0) != nil {
-			return // the failed write has stopped the replica
+		if r.volume.CheckStore() == nil && r.marks.save(round%saveMarksRounds == 0) != nil {
+			return // the failed write has tripped the latch
 		}
 	}
 }

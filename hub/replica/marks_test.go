@@ -17,7 +17,7 @@ func TestMarkContradictsOnlyALostDirectory(t *testing.T) {
 		"copy with older term": {seen, nodeMark{7, 2, 100}, true},
 		"copy with older log":  {seen, nodeMark{7, 3, 99}, true},
 	} {
-		if reason := c.seen.contradicts(c.now); (reason != "") != c.lost {
+		if reason := c.seen.checkAgainst(c.now); (reason != "") != c.lost {
 			t.Errorf("%s: %q", name, reason)
 		}
 	}

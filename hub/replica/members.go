@@ -8,34 +8,33 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// Errors of changing the membership.
 var (
-	// ErrMembershipChanging: another change is not committed yet. Try again.
+	// ErrMembershipChanging reports that an earlier membership change is not committed yet. The
+	// caller may retry.
 	ErrMembershipChanging = errors.New("another change of the membership is under way")
-	// ErrNotMember: the node does not belong to the cluster.
-	ErrNotMember = errors.New("no such member")
+	ErrNotMember          = errors.New("no such member")
 )
 
-// promoteLooks is how many looks in a row a learner must be found caught up at
-// before it votes; there are looksPerHeartbeat of them in a heartbeat timeout.
+// A learner is promoted after it is found caught up in promoteAfterChecks consecutive checks.
 const (
-	promoteLooks      = 4
-	looksPerHeartbeat = 8
+	promoteAfterChecks = 4
+	checksPerHeartbeat = 8
 )
 
 // Member is one node of the cluster.
 type Member struct {
 	Node  string
-	Voter bool // else a learner: it gets the log and has no vote
-	// Alive and Behind are what a leader knows: whether the node answered within
-	// the heartbeat timeout, and how many committed entries it is not known to have.
+	Voter bool // false for a learner, which replicates the log but does not vote
+	// Alive reports whether the node responded within the heartbeat timeout. Lag is the number of
+	// committed entries that it has not acknowledged. Only the leader has this information about
+	// other nodes.
 	Alive bool
 	Lag   uint64
 }
 
-// mayVote: a voter that does not answer, or lacks entries, costs the cluster a
-// failure that it could bear.
-func (m Member) mayVote() bool { return !m.Voter && m.Alive && m.Lag <= lagEntriesMax }
+// promotable reports whether m is a learner that can become a voter. An unreachable or lagging
+// voter would reduce the fault tolerance.
+func (m Member) promotable() bool { return !m.Voter && m.Alive && m.Lag <= maxLagEntries }
 
 // Members returns all nodes, in the order in which they joined.
 func (r *Replica) Members() ([]Member, error) {
@@ -61,7 +60,7 @@ func (r *Replica) Members() ([]Member, error) {
 	return out, nil
 }
 
-// configuration returns the newest membership, committed or not, and its index.
+// configuration returns the latest membership, committed or not, and its log index.
 func (r *Replica) configuration() ([]raft.Server, uint64, error) {
 	future := r.raft.GetConfiguration()
 	if err := future.Error(); err != nil {
@@ -70,9 +69,9 @@ func (r *Replica) configuration() ([]raft.Server, uint64, error) {
 	return future.Configuration().Servers, future.Index(), nil
 }
 
-// change makes one change to the membership that was looked at, if this node
-// leads and nothing else is under way.
-func (r *Replica) change(do func(index uint64) raft.Future) error {
+// changeMembership runs one membership change, provided that this node is the leader and no other
+// change is pending. It passes do the index of the current membership.
+func (r *Replica) changeMembership(do func(index uint64) raft.Future) error {
 	if !r.leading.Load() {
 		return ErrNotLeader
 	}
@@ -90,22 +89,22 @@ func (r *Replica) change(do func(index uint64) raft.Future) error {
 	return err
 }
 
-// AddLearner lets a node have the log. It votes by itself once it is caught up.
-// Adding a member changes nothing.
+// AddLearner adds a non-voting member, which is promoted automatically once it has caught up. It
+// does nothing if node is already a member.
 func (r *Replica) AddLearner(node string) error {
-	return r.change(func(index uint64) raft.Future {
+	return r.changeMembership(func(index uint64) raft.Future {
 		return r.raft.AddNonvoter(raft.ServerID(node), raft.ServerAddress(node), index, 0)
 	})
 }
 
-// Remove takes a node out. It asks nothing: see Check.
+// Remove removes a member without safety checks; see ClusterView.CheckRemove.
 func (r *Replica) Remove(node string) error {
-	return r.change(func(index uint64) raft.Future {
+	return r.changeMembership(func(index uint64) raft.Future {
 		return r.raft.RemoveServer(raft.ServerID(node), index, 0)
 	})
 }
 
-// TransferTo hands leadership over to one voter, if this node leads.
+// TransferTo transfers leadership to the given voter.
 func (r *Replica) TransferTo(node string) error {
 	if r.raft.State() != raft.Leader {
 		return ErrNotLeader
@@ -113,9 +112,9 @@ func (r *Replica) TransferTo(node string) error {
 	return r.await(r.raft.LeadershipTransferToServer(raft.ServerID(node), raft.ServerAddress(node)))
 }
 
-// promote gives learners that have kept up for a while their vote. streaks
-// counts the looks at which each was found caught up, in a row.
-func (r *Replica) promote(streaks map[string]int) {
+// promoteLearners promotes the learners that have stayed caught up. streaks holds each learner's
+// number of consecutive successful checks.
+func (r *Replica) promoteLearners(streaks map[string]int) {
 	if !r.leading.Load() {
 		clear(streaks)
 		return
@@ -125,15 +124,15 @@ func (r *Replica) promote(streaks map[string]int) {
 		return
 	}
 	for _, m := range members {
-		if !m.mayVote() {
+		if !m.promotable() {
 			delete(streaks, m.Node)
 			continue
 		}
-		if streaks[m.Node]++; streaks[m.Node] < promoteLooks {
+		if streaks[m.Node]++; streaks[m.Node] < promoteAfterChecks {
 			continue
 		}
 		delete(streaks, m.Node)
-		err := r.change(func(index uint64) raft.Future {
+		err := r.changeMembership(func(index uint64) raft.Future {
 			return r.raft.AddVoter(raft.ServerID(m.Node), raft.ServerAddress(m.Node), index, 0)
 		})
 		if err != nil {
@@ -144,15 +143,14 @@ func (r *Replica) promote(streaks map[string]int) {
 	}
 }
 
-// tend looks after the members while this node leads.
 func (r *Replica) tend() {
-	tick := time.NewTicker(max(r.cfg.HeartbeatTimeout/looksPerHeartbeat, time.Millisecond))
+	tick := time.NewTicker(max(r.cfg.HeartbeatTimeout/checksPerHeartbeat, time.Millisecond))
 	defer tick.Stop()
 	streaks := map[string]int{}
 	for {
 		select {
 		case <-tick.C:
-			r.promote(streaks)
+			r.promoteLearners(streaks)
 		case <-r.closing:
 			return
 		case <-r.stopped:

@@ -176,7 +176,7 @@ func TestLeadersCutOffAndHealed(t *testing.T) {
 		close(stop)
 		flood.Wait()
 		c.equal(seq)
-		var logs []*logStore
+		var logs []*Log
 		committed := old.raft.CommitIndex() // behind it another election may be at work
 		for _, r := range c.running() {
 			logs, committed = append(logs, r.log), min(committed, r.raft.CommitIndex())

@@ -2,17 +2,17 @@ package replica
 
 import "time"
 
-// ReadBarrier reports whether the state now holds all that any node had applied when the
-// call began. To lead is not enough: a leader that was suspended may have a successor,
-// and a follower may apply an entry first. It waits for a majority's word and for what
-// is committed, and writes nothing.
+// ReadBarrier waits until the local state contains every entry that any node had applied when the
+// call began. It returns false if this node is not the leader. Leading is not enough for that
+// guarantee: a suspended leader may have been replaced, and a follower may apply an entry before
+// the leader does. ReadBarrier confirms leadership with a quorum and writes nothing to the log.
 func (r *Replica) ReadBarrier() bool {
-	if !r.Leading() || r.awaitUnless(r.raft.VerifyLeader(), r.watch.stalls()) != nil {
+	if !r.Leading() || r.awaitUnless(r.raft.VerifyLeader(), r.watchdog.stalls()) != nil {
 		return false
 	}
 	for committed := r.raft.CommitIndex(); r.Leading(); time.Sleep(time.Millisecond) {
-		// The machine never sees raft's own entries, such as a barrier.
-		if r.machine.index.Load() >= committed || r.progress.idle() {
+		// Raft's internal entries, such as barriers, never reach the FSM.
+		if r.fsm.index.Load() >= committed || r.progress.isIdle() {
 			return r.Leading()
 		}
 	}

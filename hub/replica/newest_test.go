@@ -30,13 +30,13 @@ func TestNewestWaitsForWhatIsCommitted(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "a machine that stands still", held.Load)
-	applied := r.machine.index.Load()
+	applied := r.fsm.index.Load()
 	if _, err := r.ProposeAsync(publish(2, 1)); err != nil {
 		t.Fatal(err)
 	}
 	eventually(t, "a commit", func() bool { return r.raft.CommitIndex() > applied })
 	time.AfterFunc(50*time.Millisecond, open)
-	if newest := r.ReadBarrier(); !newest || r.machine.index.Load() == applied {
-		t.Errorf("newest %t at entry %d, committed is %d", newest, r.machine.index.Load(), r.raft.CommitIndex())
+	if newest := r.ReadBarrier(); !newest || r.fsm.index.Load() == applied {
+		t.Errorf("newest %t at entry %d, committed is %d", newest, r.fsm.index.Load(), r.raft.CommitIndex())
 	}
 }

@@ -16,189 +16,188 @@ import (
 )
 
 const (
-	// peerConnsMax bounds the raft connections of one node, of which it needs five.
-	// Half-open ones count, so the oldest makes room for a new one.
-	peerConnsMax = 32
-	// portConnsMax bounds those of all nodes.
-	portConnsMax = 512
-	// peerLargeMax bounds the messages of one node beyond frameLarge that are in
-	// memory at the same time. A leader sends one after the other.
-	peerLargeMax = 2
-	frameLarge   = 1 << 20
-	// answerBytesMax bounds what a node may answer to one message.
-	answerBytesMax = 64 << 10
-	// snapshotRate is how many bytes a sender's own deadline for a snapshot allows
-	// for each RPC timeout.
-	snapshotRate = 256 << 10
+	// maxPeerConns limits the Raft connections from one node, which needs five. Half-open
+	// connections count, so a new one evicts the oldest.
+	maxPeerConns = 32
+	// maxConns limits the Raft connections from all nodes.
+	maxConns = 512
+	// maxLargeFrames limits how many of one node's messages above largeFrameBytes are in memory at
+	// once. A leader sends them one at a time.
+	maxLargeFrames  = 2
+	largeFrameBytes = 1 << 20
+	// maxResponseBytes limits a node's response to one message.
+	maxResponseBytes = 64 << 10
+	// snapshotBytesPerTimeout is the slowest snapshot transfer that the sender's own deadline
+	// allows, in bytes per RPC timeout.
+	snapshotBytesPerTimeout = 256 << 10
 )
 
-// raftPort is what keeps the raft port's callers, who have shown a certificate,
-// from harming this node. Safe for concurrent use.
-type raftPort struct {
+// guard limits and validates inbound Raft connections, so that an authenticated but faulty peer
+// cannot harm this node. It is safe for concurrent use.
+type guard struct {
 	timeout time.Duration
 	log     *slog.Logger
-	entry   func() func([]byte) error // makes a vetter's question; nil: none
-	gone    func(peer string) bool    // whoever has left for good; nil: nobody
+	entry   func() func([]byte) error
+	hasLeft func(peer string) bool // see streamLayer.hasLeft; may be nil
 
-	// committed is what a leader said last that it has committed. Raft's own commit
-	// index never passes the end of this node's log.
-	committed atomic.Uint64
+	// leaderCommit is the commit index in the latest message from a leader.
+	leaderCommit atomic.Uint64
 
 	mu       sync.Mutex
-	peers    map[string]*callers
+	peers    map[string]*peerConns
 	open     int
-	counters map[string]uint64 // of refusals, by code
+	counters map[string]uint64 // refusals by code
 }
 
-// callers is the connections of one node.
-type callers struct {
-	conns []*raftConn // the oldest first
-	large chan struct{}
+// peerConns holds the connections from one node.
+type peerConns struct {
+	conns      []*inboundConn // oldest first
+	largeSlots chan struct{}
 }
 
-func newRaftPort(cfg *Config) *raftPort {
-	p := &raftPort{
-		timeout: cmp.Or(cfg.frameMax, cfg.RPCTimeout), log: cfg.Log, entry: cfg.vet,
-		peers: map[string]*callers{}, counters: map[string]uint64{},
+func newGuard(cfg *Config) *guard {
+	g := &guard{
+		timeout: cmp.Or(cfg.frameTimeout, cfg.RPCTimeout), log: cfg.Log, entry: cfg.vet,
+		peers: map[string]*peerConns{}, counters: map[string]uint64{},
 	}
 	for _, code := range refusalCodes {
-		p.counters[code] = 0
+		g.counters[code] = 0
 	}
-	return p
+	return g
 }
 
-// refusals returns how often each code was given.
-func (p *raftPort) refusals() map[string]uint64 {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	out := make(map[string]uint64, len(p.counters))
-	for code, n := range p.counters {
+// refusals returns the number of refusals for each code.
+func (g *guard) refusals() map[string]uint64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	out := make(map[string]uint64, len(g.counters))
+	for code, n := range g.counters {
 		out[code] = n
 	}
 	return out
 }
 
-func (p *raftPort) refused(peer string, from net.Addr, err error) {
+func (g *guard) recordRefusal(peer string, from net.Addr, err error) {
 	code := refusedShape
-	var known *refused
-	if errors.As(err, &known) {
-		code = known.code
+	var refusal *refusalError
+	if errors.As(err, &refusal) {
+		code = refusal.code
 	}
-	p.mu.Lock()
-	p.counters[code]++
-	p.mu.Unlock()
-	p.log.Warn("refused on the node port; the connection is closed", "code", code, "peer", peer, "address", from.String(), "error", err)
+	g.mu.Lock()
+	g.counters[code]++
+	g.mu.Unlock()
+	g.log.Warn("refused on the node port; the connection is closed", "code", code, "peer", peer, "address", from.String(), "error", err)
 }
 
-// enter puts a connection of peer behind the port's checks; false: it is closed.
-// Of peer "" nothing is known, so only the port's own bound holds.
-func (p *raftPort) enter(peer string, conn net.Conn, begun []byte) (net.Conn, bool) {
-	c := &raftConn{Conn: conn, port: p, peer: peer, vetter: vetter{peer: peer}, patience: p.timeout}
-	c.in = bufio.NewReaderSize(io.MultiReader(bytes.NewReader(begun), conn), frameChunk)
-	if p.entry != nil {
-		c.vetter.entry = p.entry()
+// admit wraps a connection from peer, of which prefix was already read. If the port is full, it
+// closes the connection and returns false. An empty peer (no TLS) is subject only to maxConns.
+func (g *guard) admit(peer string, conn net.Conn, prefix []byte) (net.Conn, bool) {
+	c := &inboundConn{Conn: conn, guard: g, peer: peer, validator: validator{peer: peer}, snapshotBudget: g.timeout}
+	c.in = bufio.NewReaderSize(io.MultiReader(bytes.NewReader(prefix), conn), readChunkBytes)
+	if g.entry != nil {
+		c.validator.checkCommand = g.entry()
 	}
-	p.mu.Lock()
-	if p.open >= portConnsMax {
-		p.mu.Unlock()
-		p.refused(peer, conn.RemoteAddr(), refuse(refusedCrowded, "%d connections are open", portConnsMax))
+	g.mu.Lock()
+	if g.open >= maxConns {
+		g.mu.Unlock()
+		g.recordRefusal(peer, conn.RemoteAddr(), refuse(refusedCrowded, "%d connections are open", maxConns))
 		conn.Close()
 		return nil, false
 	}
-	p.open++
-	of := p.peers[peer]
-	if of == nil {
-		of = &callers{large: make(chan struct{}, peerLargeMax)}
-		p.peers[peer] = of
+	g.open++
+	peerState := g.peers[peer]
+	if peerState == nil {
+		peerState = &peerConns{largeSlots: make(chan struct{}, maxLargeFrames)}
+		g.peers[peer] = peerState
 	}
-	c.large = of.large
-	var oldest *raftConn
-	if peer != "" && len(of.conns) >= peerConnsMax {
-		oldest, of.conns = of.conns[0], of.conns[1:] // who comes before it is closed takes the next
+	c.largeSlots = peerState.largeSlots
+	var oldest *inboundConn
+	if peer != "" && len(peerState.conns) >= maxPeerConns {
+		oldest, peerState.conns = peerState.conns[0], peerState.conns[1:] // removed now, so that a concurrent admit evicts the next one
 	}
-	of.conns = append(of.conns, c)
-	p.mu.Unlock()
+	peerState.conns = append(peerState.conns, c)
+	g.mu.Unlock()
 	if oldest != nil {
-		p.refused(peer, oldest.RemoteAddr(), refuse(refusedCrowded, "the oldest of %d connections", peerConnsMax+1))
+		g.recordRefusal(peer, oldest.RemoteAddr(), refuse(refusedCrowded, "the oldest of %d connections", maxPeerConns+1))
 		oldest.Close()
 	}
 	return c, true
 }
 
-func (p *raftPort) leave(c *raftConn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	of := p.peers[c.peer]
-	p.open--
-	if of == nil { // it made room, and all others have left since
+func (g *guard) remove(c *inboundConn) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	peerState := g.peers[c.peer]
+	g.open--
+	if peerState == nil { // c was evicted, and the peer's other connections have closed since
 		return
 	}
-	for i, other := range of.conns {
+	for i, other := range peerState.conns {
 		if other == c {
-			of.conns = append(of.conns[:i:i], of.conns[i+1:]...)
+			peerState.conns = append(peerState.conns[:i:i], peerState.conns[i+1:]...)
 			break
 		}
 	}
-	if len(of.conns) == 0 {
-		delete(p.peers, c.peer)
+	if len(peerState.conns) == 0 {
+		delete(g.peers, c.peer)
 	}
 }
 
-// raftConn lets whole, vetted messages through to raft's decoder, and nothing
-// after the first that is refused. One goroutine reads it, the same writes it; Close
-// is safe for all.
-type raftConn struct {
+// inboundConn passes only complete, validated messages to Raft's decoder, and closes at the first
+// refused one. One goroutine reads and writes; Close may be called concurrently.
+type inboundConn struct {
 	net.Conn
-	port   *raftPort
-	peer   string
-	vetter vetter
-	in     *bufio.Reader
-	large  chan struct{} // slots for large messages of this peer
-	holds  atomic.Bool   // one of them
+	guard      *guard
+	peer       string
+	validator  validator
+	in         *bufio.Reader
+	largeSlots chan struct{} // semaphore for this peer's large messages
+	holdsSlot  atomic.Bool   // this connection holds one of largeSlots
 
-	frame    frame
-	rest     []byte        // of frame, not handed out yet
-	follows  int64         // bytes of a snapshot still to come
-	patience time.Duration // left for waiting for them
-	failed   error
+	frame          frame
+	unread         []byte        // the part of frame not yet returned by Read
+	snapshotLeft   int64         // snapshot bytes still expected
+	snapshotBudget time.Duration // time left to wait for them
+	readErr        error
 
-	once sync.Once
-	err  error // of Close
+	closeOnce sync.Once
+	closeErr  error
 }
 
 // Read implements net.Conn.
-func (c *raftConn) Read(b []byte) (int, error) {
-	if c.failed != nil || len(b) == 0 {
-		return 0, c.failed
+func (c *inboundConn) Read(b []byte) (int, error) {
+	if c.readErr != nil || len(b) == 0 {
+		return 0, c.readErr
 	}
-	if len(c.rest) > 0 {
-		n := copy(b, c.rest)
-		c.rest = c.rest[n:]
+	if len(c.unread) > 0 {
+		n := copy(b, c.unread)
+		c.unread = c.unread[n:]
 		return n, nil
 	}
 	var n int
 	var err error
-	if c.follows > 0 {
-		n, err = c.snapshot(b)
-	} else if err = c.next(); err == nil {
+	if c.snapshotLeft > 0 {
+		n, err = c.readSnapshot(b)
+	} else if err = c.readFrame(); err == nil {
 		return c.Read(b)
 	}
 	if err == nil {
 		return n, nil
 	}
-	c.failed = err
-	c.done()
-	var known *refused
-	if errors.As(err, &known) || errors.Is(err, errShape) {
-		c.port.refused(c.peer, c.RemoteAddr(), err)
+	c.readErr = err
+	c.releaseSlot()
+	var refusal *refusalError
+	if errors.As(err, &refusal) || errors.Is(err, errMalformed) {
+		c.guard.recordRefusal(c.peer, c.RemoteAddr(), err)
 	}
 	c.Close()
 	return n, err
 }
 
-// next waits for a message, however long; once it has begun it must end in time.
-func (c *raftConn) next() error {
-	if c.done() {
+// readFrame waits indefinitely for a message to begin, then reads and validates it within the
+// timeout.
+func (c *inboundConn) readFrame() error {
+	if c.releaseSlot() {
 		c.frame.bytes = nil
 	}
 	kind, err := c.in.ReadByte()
@@ -208,131 +207,132 @@ func (c *raftConn) next() error {
 	if kind >= rpcKinds {
 		return refuse(refusedKind, "%#x", kind)
 	}
-	if c.port.gone != nil && c.peer != "" && c.port.gone(c.peer) { // maybe since the connection was opened
+	if c.guard.hasLeft != nil && c.peer != "" && c.guard.hasLeft(c.peer) { // it may have left since it connected
 		return refuse(refusedRemoved, "it was removed from the hub")
 	}
-	deadline := time.Now().Add(c.port.timeout)
+	deadline := time.Now().Add(c.guard.timeout)
 	if err := c.SetReadDeadline(deadline); err != nil {
 		return err
 	}
-	if err := c.frame.read(kind, c.reserving(deadline)); err != nil {
-		return slow(err)
+	if err := c.frame.read(kind, c.frameReader(deadline)); err != nil {
+		return refuseIfTimeout(err)
 	}
-	follows, err := c.vetter.vet(c.frame.bytes)
+	snapshotBytes, err := c.validator.validate(c.frame.bytes)
 	if err != nil {
 		return err
 	}
-	if c.vetter.committed > 0 {
-		c.port.committed.Store(c.vetter.committed)
+	if c.validator.leaderCommit > 0 {
+		c.guard.leaderCommit.Store(c.validator.leaderCommit)
 	}
-	c.rest, c.follows, c.patience = c.frame.bytes, follows, c.port.timeout
+	c.unread, c.snapshotLeft, c.snapshotBudget = c.frame.bytes, snapshotBytes, c.guard.timeout
 	return c.SetReadDeadline(time.Time{})
 }
 
-// done gives back what a large message took, and says whether it had taken it.
-func (c *raftConn) done() bool {
-	held := c.holds.CompareAndSwap(true, false)
+// releaseSlot releases the slot for a large message and reports whether c held one.
+func (c *inboundConn) releaseSlot() bool {
+	held := c.holdsSlot.CompareAndSwap(true, false)
 	if held {
-		<-c.large
+		<-c.largeSlots
 	}
 	return held
 }
 
-// reserving takes a slot for what is larger than most messages.
-func (c *raftConn) reserving(until time.Time) *frameSource {
-	return &frameSource{in: c.in, left: frameLarge, more: func() error {
+// frameReader returns a reader for one message, which acquires a slot once the message exceeds
+// largeFrameBytes.
+func (c *inboundConn) frameReader(until time.Time) *thresholdReader {
+	return &thresholdReader{in: c.in, left: largeFrameBytes, onThreshold: func() error {
 		ctx, cancel := context.WithDeadline(context.Background(), until)
 		defer cancel()
 		if c.peer == "" {
 			return nil
 		}
 		select {
-		case c.large <- struct{}{}:
-			c.holds.Store(true)
+		case c.largeSlots <- struct{}{}:
+			c.holdsSlot.Store(true)
 			return nil
 		case <-ctx.Done():
-			return refuse(refusedSlow, "%d large messages are under way", peerLargeMax)
+			return refuse(refusedSlow, "%d large messages are under way", maxLargeFrames)
 		}
 	}}
 }
 
-// frameSource calls more once, when left bytes were read.
-type frameSource struct {
-	in   io.Reader
-	left int
-	more func() error
+// thresholdReader calls onThreshold once, after left bytes have been read.
+type thresholdReader struct {
+	in          io.Reader
+	left        int
+	onThreshold func() error
 }
 
-func (s *frameSource) Read(b []byte) (int, error) {
-	if s.left <= 0 && s.more != nil {
-		if err := s.more(); err != nil {
+func (s *thresholdReader) Read(b []byte) (int, error) {
+	if s.left <= 0 && s.onThreshold != nil {
+		if err := s.onThreshold(); err != nil {
 			return 0, err
 		}
-		s.more = nil
+		s.onThreshold = nil
 	}
 	n, err := s.in.Read(b)
 	s.left -= n
 	return n, err
 }
 
-// snapshot hands out what follows a message that installs one. Who sends more
-// slowly than senders allow themselves is cut off: raft's main loop waits for it.
-func (c *raftConn) snapshot(b []byte) (int, error) {
+// readSnapshot reads the data that follows an InstallSnapshot message. It enforces a minimum
+// transfer rate, because Raft's main loop is blocked meanwhile.
+func (c *inboundConn) readSnapshot(b []byte) (int, error) {
 	began := time.Now()
-	if err := c.SetReadDeadline(began.Add(c.patience)); err != nil {
+	if err := c.SetReadDeadline(began.Add(c.snapshotBudget)); err != nil {
 		return 0, err
 	}
-	n, err := c.in.Read(b[:min(int64(len(b)), c.follows)])
+	n, err := c.in.Read(b[:min(int64(len(b)), c.snapshotLeft)])
 	if err != nil {
-		return n, slow(noEOF(err))
+		return n, refuseIfTimeout(unexpectedEOF(err))
 	}
-	c.follows -= int64(n)
-	earned := time.Duration(int64(c.port.timeout) * int64(n) / snapshotRate)
-	c.patience = min(c.patience-time.Since(began)+earned, c.port.timeout)
-	if c.follows == 0 {
+	c.snapshotLeft -= int64(n)
+	earned := time.Duration(int64(c.guard.timeout) * int64(n) / snapshotBytesPerTimeout)
+	c.snapshotBudget = min(c.snapshotBudget-time.Since(began)+earned, c.guard.timeout)
+	if c.snapshotLeft == 0 {
 		return n, c.SetReadDeadline(time.Time{})
 	}
 	return n, nil
 }
 
-func slow(err error) error {
+func refuseIfTimeout(err error) error {
 	if errors.Is(err, os.ErrDeadlineExceeded) {
-		return &refused{refusedSlow, err}
+		return &refusalError{refusedSlow, err}
 	}
 	return err
 }
 
-// Write implements net.Conn: a caller that does not read its answers is cut off.
-func (c *raftConn) Write(b []byte) (int, error) {
-	if err := c.SetWriteDeadline(time.Now().Add(c.port.timeout)); err != nil {
+// Write implements net.Conn. It times out if the peer does not read its responses.
+func (c *inboundConn) Write(b []byte) (int, error) {
+	if err := c.SetWriteDeadline(time.Now().Add(c.guard.timeout)); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)
 }
 
 // Close implements net.Conn.
-func (c *raftConn) Close() error {
-	c.once.Do(func() {
-		c.port.leave(c)
-		c.done()
-		c.err = c.Conn.Close()
+func (c *inboundConn) Close() error {
+	c.closeOnce.Do(func() {
+		c.guard.remove(c)
+		c.releaseSlot()
+		c.closeErr = c.Conn.Close()
 	})
-	return c.err
+	return c.closeErr
 }
 
-// calledConn is a connection that this node made: to each message there is a short
-// answer. One goroutine uses it at a time.
-type calledConn struct {
+// outboundConn is a connection that this node dialed. It limits the size of each response. It is
+// not safe for concurrent use.
+type outboundConn struct {
 	net.Conn
 	left int
 }
 
-func (c *calledConn) Write(b []byte) (int, error) {
-	c.left = answerBytesMax
+func (c *outboundConn) Write(b []byte) (int, error) {
+	c.left = maxResponseBytes
 	return c.Conn.Write(b)
 }
 
-func (c *calledConn) Read(b []byte) (int, error) {
+func (c *outboundConn) Read(b []byte) (int, error) {
 	if c.left <= 0 {
 		return 0, errors.New("the answer is longer than any of raft's")
 	}

@@ -66,7 +66,7 @@ func hostileFrames() []hostileFrame {
 	torn := slices.Clone(good)
 	torn[3] ^= 1
 	nobody := raft.EncodeConfiguration(raft.Configuration{})
-	many := make([]*raft.Log, appendEntriesMax+1)
+	many := make([]*raft.Log, MaxAppendEntries+1)
 	for i := range many {
 		many[i] = &raft.Log{Index: uint64(i + 1), Term: 1, Type: raft.LogNoop}
 	}
@@ -119,7 +119,7 @@ func secured(t *testing.T, size int, tune func(*Config)) (*cluster, *authority.A
 }
 
 // impatient ports soon give up on a message that has begun.
-func impatient(cfg *Config) { cfg.frameMax = time.Second }
+func impatient(cfg *Config) { cfg.frameTimeout = time.Second }
 
 // intrude connects to a node's raft port with the certificate of name.
 func (c *cluster) intrude(ca *authority.Authority, name, to string) net.Conn {
@@ -246,7 +246,7 @@ func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
 	victim := c.leader()
 	term := victim.Status().Term
 	var conns []net.Conn
-	for range peerConnsMax + 3 {
+	for range maxPeerConns + 3 {
 		conn := c.intrude(ca, hostile, victim.cfg.Node)
 		defer conn.Close()
 		if _, err := conn.Write([]byte{rpcRequestVote}); err != nil { // the port waits for the first byte
@@ -268,7 +268,7 @@ func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
 	victim.stream.port.mu.Lock()
 	open := len(victim.stream.port.peers[hostile].conns)
 	victim.stream.port.mu.Unlock()
-	if open > peerConnsMax {
+	if open > maxPeerConns {
 		t.Errorf("%d connections are open", open)
 	}
 	c.publish(1, 10)
@@ -280,12 +280,12 @@ func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
 
 // What a length announces is not allocated before it arrives.
 func TestAnnouncedBytesAreNotAllocated(t *testing.T) {
-	announced := binary.BigEndian.AppendUint32([]byte{0x81, 0xa1, 'x', 0xdb}, frameBytesMax/2)
+	announced := binary.BigEndian.AppendUint32([]byte{0x81, 0xa1, 'x', 0xdb}, maxFrameBytes/2)
 	var f frame
 	if err := f.read(rpcAppendEntries, io.MultiReader(bytes.NewReader(announced), bytes.NewReader(make([]byte, 100)))); err == nil {
 		t.Fatal("a message that is cut off was read")
 	}
-	if cap(f.bytes) > 2*frameChunk {
+	if cap(f.bytes) > 2*readChunkBytes {
 		t.Fatalf("%d bytes were made for 100", cap(f.bytes))
 	}
 }
@@ -366,15 +366,15 @@ func (l *lingering) RemoteAddr() net.Addr {
 
 // Two connections that come at once take the places of two old ones.
 func TestEachConnectionMakesItsOwnRoom(t *testing.T) {
-	port := newRaftPort(&Config{Log: slog.New(slog.DiscardHandler)})
-	come := func() { port.enter(hostile, &given{}, nil) }
+	port := newGuard(&Config{Log: slog.New(slog.DiscardHandler)})
+	come := func() { port.admit(hostile, &given{}, nil) }
 	first, second := &lingering{meanwhile: come}, &given{}
-	port.enter(hostile, first, nil)
-	port.enter(hostile, second, nil)
-	for range peerConnsMax - 1 {
+	port.admit(hostile, first, nil)
+	port.admit(hostile, second, nil)
+	for range maxPeerConns - 1 {
 		come()
 	}
-	if !first.closed || !second.closed || port.open != peerConnsMax {
+	if !first.closed || !second.closed || port.open != maxPeerConns {
 		t.Errorf("%d connections are open; closed: the first %v, the second %v", port.open, first.closed, second.closed)
 	}
 }

@@ -38,9 +38,9 @@ func FuzzRaftPort(f *testing.F) {
 		if len(sent) == 0 {
 			return
 		}
-		port := newRaftPort(&Config{RPCTimeout: time.Second, Log: slog.New(slog.DiscardHandler), vet: decodable})
+		port := newGuard(&Config{RPCTimeout: time.Second, Log: slog.New(slog.DiscardHandler), vet: newCommandCheck})
 		raw := &given{Reader: bytes.NewReader(sent[1:])}
-		conn, ok := port.enter(hostile, raw, sent[:1])
+		conn, ok := port.admit(hostile, raw, sent[:1])
 		if !ok {
 			t.Fatal("no room for one connection")
 		}

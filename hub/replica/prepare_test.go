@@ -106,10 +106,10 @@ func TestTornEntryStopsTheNode(t *testing.T) {
 	if err := r.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
-	if err := advise("n1", state.ErrPartialApply); !strings.Contains(err.Error(), "start n1 again") {
+	if err := withRemedy("n1", state.ErrPartialApply); !strings.Contains(err.Error(), "start n1 again") {
 		t.Errorf("%v", err)
 	}
-	m := &machine{state: r.State(), latch: failstop.New(func(error) {}), advanced: func([]crdt.Pact) {}, counted: r.counted}
+	m := &FSM{State: r.State(), latch: failstop.New(func(error) {}), onAdvance: func([]crdt.Pact) {}, onTally: r.recordTally}
 	m.latch.Trip(state.ErrPartialApply)
 	entry := command.NewBuilder(1_700_000_100_000, 60_000)
 	if !entry.Add(publish(3, 1)) {

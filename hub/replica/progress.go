@@ -5,14 +5,14 @@ import (
 	"time"
 )
 
-// progress tells a leader that works from one that only holds the title.
+// progress tracks pending proposals, to detect a leader that commits nothing.
 type progress struct {
 	mu      sync.Mutex
-	pending int       // entries proposed and not answered
-	since   time.Time // when the oldest wait began, or the newest answer came
+	pending int       // entries proposed but not completed
+	since   time.Time // time of the last completion, or of the first proposal after being idle
 }
 
-func (p *progress) proposed(now time.Time) {
+func (p *progress) recordProposal(now time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pending == 0 {
@@ -21,7 +21,7 @@ func (p *progress) proposed(now time.Time) {
 	p.pending++
 }
 
-func (p *progress) settled(now, began time.Time) time.Duration {
+func (p *progress) recordResult(now, began time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.pending--
@@ -29,8 +29,8 @@ func (p *progress) settled(now, began time.Time) time.Duration {
 	return now.Sub(began)
 }
 
-// stalled returns for how long entries have waited without any being answered.
-func (p *progress) stalled(now time.Time) time.Duration {
+// stalledFor returns how long entries have been pending without any of them completing.
+func (p *progress) stalledFor(now time.Time) time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pending == 0 {
@@ -39,8 +39,8 @@ func (p *progress) stalled(now time.Time) time.Duration {
 	return now.Sub(p.since)
 }
 
-// idle reports whether every entry that was proposed is answered.
-func (p *progress) idle() bool {
+// isIdle reports whether no entry is pending.
+func (p *progress) isIdle() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pending == 0

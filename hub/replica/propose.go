@@ -13,41 +13,38 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// Errors of Propose. All of them mean: send the same bytes again, later or to
-// another node. Apply knows what it has seen by author and seq.
+// Errors of Propose. After any of them, and after disk.ErrLow, the caller may send the same command
+// again, later or to another node: ops are deduplicated by author and sequence number.
 var (
-	// ErrNotLeader: nothing was proposed.
+	// ErrNotLeader reports that nothing was proposed because this node is not the leader.
 	ErrNotLeader = errors.New("this node does not lead")
-	// ErrBusy: nothing was proposed, since this pact has too much waiting already,
-	// or the most of those who fill the queue.
+	// ErrBusy reports that nothing was proposed because the pact's queue is full, or the whole
+	// queue is full and the pact is its largest user.
 	ErrBusy = errors.New("too many commands wait")
-	// ErrOutcomeUnknown: leadership was lost, or the node stopped, while the entry was
-	// under way; it may be applied or not.
+	// ErrOutcomeUnknown reports that the node lost leadership or stopped while the entry was in
+	// flight. The command may or may not be applied.
 	ErrOutcomeUnknown = errors.New("outcome of the proposed entry is unknown")
-	// ErrUnsupportedCommand: nothing was proposed, since a member of the hub is not known to
-	// understand such a command. It would stop at the entry.
+	// ErrUnsupportedCommand reports that nothing was proposed because some member may not support
+	// the command, and would stop at it.
 	ErrUnsupportedCommand = errors.New("a member of the hub does not know this command yet: upgrade it")
-	// disk.ErrLow, too, says that nothing was proposed.
 )
 
-// MaxCommandBytes bounds one command, so that it fits an entry alone.
+// MaxCommandBytes is the size up to which a command is sure to fit in one log entry.
 const MaxCommandBytes = command.MaxEntryBytes - 1024
 
-type answer struct {
+type outcome struct {
 	result state.CommandResult
 	err    error
 }
 
-// flight is one entry that raft has and the state has not yet.
-type flight struct {
+// inFlightEntry is a log entry that was proposed but not yet applied.
+type inFlightEntry struct {
 	future    raft.ApplyFuture
 	proposals []proposal
 	began     time.Time
 }
 
-// Propose puts c into the log and returns what Apply made of it. The entry's
-// time is this leader's clock. Commands proposed by one goroutine one after the
-// other keep their order; Start keeps order for several in flight.
+// Propose appends c to the log and returns the result of applying it.
 func (r *Replica) Propose(ctx context.Context, c command.Command) (state.CommandResult, error) {
 	wait, err := r.ProposeAsync(c)
 	if err != nil {
@@ -56,10 +53,9 @@ func (r *Replica) Propose(ctx context.Context, c command.Command) (state.Command
 	return wait(ctx)
 }
 
-// ProposeAsync queues c behind everything that was started for the same site of the
-// same pact and returns at once; see queue for how flows share the log. It keeps
-// nothing of c. wait returns what became of it and may be called once; when ctx
-// ends first the command goes on and its outcome is unknown.
+// ProposeAsync queues c and returns at once. Commands of the same site and pact keep their order;
+// see fairQueue. It does not retain c. wait returns the result and may be called once. If its
+// context ends first, the command proceeds and wait returns ErrOutcomeUnknown.
 func (r *Replica) ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error) {
 	if err := r.latch.Err(); err != nil {
 		return nil, err
@@ -67,15 +63,14 @@ func (r *Replica) ProposeAsync(c command.Command) (wait func(context.Context) (s
 	if err := r.auditor.err(); err != nil {
 		return nil, err
 	}
-	if err := r.volume.admits(); err != nil {
+	if err := r.volume.CheckAdmit(); err != nil {
 		return nil, err
 	}
 	return r.enqueue(c, false)
 }
 
-// ProposeMembership is Propose for what ends a dispute or makes room: who belongs to the hub.
-// Neither a dispute nor a disk below its reserve keeps it from the log, as long as
-// the disk stores anything.
+// ProposeMembership is Propose for membership commands. They are accepted during a dispute and at
+// disk.LevelLow, because changing the membership is how an operator resolves both.
 func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (state.CommandResult, error) {
 	if err := r.latch.Err(); err != nil {
 		return state.CommandResult{}, err
@@ -87,36 +82,36 @@ func (r *Replica) ProposeMembership(ctx context.Context, c command.Command) (sta
 	return wait(ctx)
 }
 
-// enqueue is Start, also during a dispute and while the disk is low. During a
-// dispute only orders are answered.
-func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Context) (state.CommandResult, error), err error) {
+// enqueue is ProposeAsync without the checks for a dispute and for disk.LevelLow. During a dispute,
+// only membership commands receive their results.
+func (r *Replica) enqueue(c command.Command, membership bool) (wait func(context.Context) (state.CommandResult, error), err error) {
 	if !r.leading.Load() {
 		return nil, ErrNotLeader
 	}
-	if err := r.volume.stores(); err != nil {
+	if err := r.volume.CheckStore(); err != nil {
 		return nil, err
 	}
-	if needs := command.RequiredVersion(c); uint32(needs) > r.newest.Load() {
+	if needs := command.RequiredVersion(c); uint32(needs) > r.featureVersion.Load() {
 		return nil, fmt.Errorf("%w: %s, known to who speaks %d", ErrUnsupportedCommand, c.Kind(), needs)
 	}
 	encoded := command.EncodeCommand(c)
 	if len(encoded) > command.MaxEncodedBytes {
 		return nil, fmt.Errorf("%s command has %d bytes, an entry takes %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
 	}
-	done := make(chan answer, 1)
-	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, order: order, done: done}); err != nil {
+	done := make(chan outcome, 1)
+	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, membership: membership, done: done}); err != nil {
 		return nil, err
 	}
 	return func(ctx context.Context) (state.CommandResult, error) {
 		select {
-		case a := <-done:
-			return a.result, a.err
+		case o := <-done:
+			return o.result, o.err
 		case <-ctx.Done():
 			return state.CommandResult{}, fmt.Errorf("%w: %w", ErrOutcomeUnknown, context.Cause(ctx))
 		case <-r.stopped:
 			select {
-			case a := <-done:
-				return a.result, a.err
+			case o := <-done:
+				return o.result, o.err
 			default:
 				return state.CommandResult{}, fmt.Errorf("%w: the node stopped", ErrOutcomeUnknown)
 			}
@@ -124,22 +119,22 @@ func (r *Replica) enqueue(c command.Command, order bool) (wait func(context.Cont
 	}, nil
 }
 
-// SetFeatureVersion says up to which kind a proposed command may need (command.RequiredVersion): what
-// every member is known to understand. Until it is called Config.FeatureVersion counts.
+// SetFeatureVersion sets the feature version that all members support. Commands that require a
+// higher one fail with ErrUnsupportedCommand.
 func (r *Replica) SetFeatureVersion(newest command.FeatureVersion) {
-	r.newest.Store(uint32(max(newest, command.MinFeatureVersion)))
+	r.featureVersion.Store(uint32(max(newest, command.MinFeatureVersion)))
 }
 
-// FeatureVersion returns what Allow said last.
+// FeatureVersion returns the value last passed to SetFeatureVersion.
 func (r *Replica) FeatureVersion() command.FeatureVersion {
-	return command.FeatureVersion(r.newest.Load())
+	return command.FeatureVersion(r.featureVersion.Load())
 }
 
-// propose joins what waits into entries. There is no timer: while MaxInFlight
-// entries are on their way nothing is taken from the queue, and what gathers
-// there becomes the next entry. A lone command leaves at once.
-func (r *Replica) propose() {
-	defer close(r.flights)
+// proposeLoop batches queued commands into log entries (group commit). It needs no timer: a single
+// command is proposed at once, and while MaxInFlight entries are in flight the commands that
+// accumulate form the next entry.
+func (r *Replica) proposeLoop() {
+	defer close(r.inFlight)
 	for {
 		select {
 		case <-r.queue.ready:
@@ -147,47 +142,46 @@ func (r *Replica) propose() {
 			return
 		}
 		for more := true; more; {
-			select { // a place in the pipeline first: more may have gathered meanwhile
+			select { // get a slot first, so that more commands can accumulate
 			case r.slots <- struct{}{}:
 			case <-r.closing:
 				return
 			}
 			builder := command.NewBuilder(r.cfg.Now().UnixMilli(), uint64(r.cfg.MaxDrift.Milliseconds()))
-			builder.Grow(r.queue.waiting())
-			var joined []proposal
-			if joined, more = r.join(builder); len(joined) == 0 {
+			builder.Grow(r.queue.waitingBytes())
+			var batch []proposal
+			if batch, more = r.fillEntry(builder); len(batch) == 0 {
 				<-r.slots
 				continue
 			}
 			now := r.cfg.Now()
-			r.progress.proposed(now)
+			r.progress.recordProposal(now)
 			future := r.raft.Apply(builder.Bytes(), 0)
-			r.flights <- flight{future, joined, now} // never waits: it is as long as slots
+			r.inFlight <- inFlightEntry{future, batch, now} // never blocks: it has the capacity of slots
 		}
 	}
 }
 
-// join fills the entry with what waits; more tells whether it left something.
-func (r *Replica) join(builder *command.Builder) (joined []proposal, more bool) {
+// fillEntry moves queued commands into builder. more reports whether any are left.
+func (r *Replica) fillEntry(builder *command.Builder) (batch []proposal, more bool) {
 	for {
 		p, ok, more := r.queue.pop(builder.Available())
 		if !ok {
-			return joined, more
+			return batch, more
 		}
-		builder.AddEncoded(p.encoded) // fits: it has at most Room bytes
+		builder.AddEncoded(p.encoded) // pop has checked that it fits
 		p.encoded = nil
-		joined = append(joined, p)
+		batch = append(batch, p)
 	}
 }
 
-// settle answers proposals in the order of the log, until propose has ended and
-// everything under way is answered.
-func (r *Replica) settle() {
-	for f := range r.flights {
-		err := r.awaitUnless(f.future, r.watch.stalls())
+// resultLoop delivers results in log order, until proposeLoop has ended and no entry is in flight.
+func (r *Replica) resultLoop() {
+	for f := range r.inFlight {
+		err := r.awaitUnless(f.future, r.watchdog.stalls())
 		<-r.slots
-		r.queue.landed(f.proposals)
-		took := r.progress.settled(r.cfg.Now(), f.began)
+		r.queue.complete(f.proposals)
+		took := r.progress.recordResult(r.cfg.Now(), f.began)
 		var result state.Result
 		if err == nil {
 			result, _ = f.future.Response().(state.Result)
@@ -195,19 +189,20 @@ func (r *Replica) settle() {
 		}
 		for i, p := range f.proposals {
 			err := err
-			if err == nil && r.auditor.withholds(p.order) {
-				err = errWithheld
+			if err == nil && r.auditor.withholdsResult(p.membership) {
+				err = errStateDisputed
 			}
-			p.done <- answerOf(i, result, err)
+			p.done <- outcomeOf(i, result, err)
 		}
 	}
 }
 
-// await returns a future's error. Raft leaves futures unanswered that wait in
-// its channels when it shuts down, and all of them while a write hangs for ever.
+// await waits for a future, or until the replica stops. Raft never completes the futures that are
+// queued when it shuts down, or while a write hangs.
 func (r *Replica) await(f raft.Future) error { return r.awaitUnless(f, nil) }
 
-// awaitUnless gives up when stalls is closed: publishers then go elsewhere.
+// awaitUnless is await that also returns when stalls is closed, so that publishers can try another
+// node.
 func (r *Replica) awaitUnless(f raft.Future, stalls <-chan struct{}) error {
 	done := make(chan error, 1)
 	go func() { done <- f.Error() }()
@@ -222,19 +217,19 @@ func (r *Replica) awaitUnless(f raft.Future, stalls <-chan struct{}) error {
 	return raft.ErrRaftShutdown
 }
 
-// errWithheld keeps an answer that a state in doubt gave.
-var errWithheld = errors.New("this node's state is in doubt")
+// errStateDisputed replaces a result that was computed from a disputed or diverged state.
+var errStateDisputed = errors.New("this node's state is in doubt")
 
-func answerOf(i int, result state.Result, err error) answer {
+func outcomeOf(i int, result state.Result, err error) outcome {
 	switch {
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipTransferInProgress):
-		return answer{err: fmt.Errorf("%w: %w", ErrNotLeader, err)} // raft refused it at the door
+		return outcome{err: fmt.Errorf("%w: %w", ErrNotLeader, err)} // rejected before it reached the log
 	case errors.Is(err, disk.ErrLow):
-		return answer{err: err} // refused before the log was touched
+		return outcome{err: err} // rejected before it reached the log
 	case err != nil:
-		return answer{err: fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)}
-	case i >= len(result.Commands): // the replica stopped itself within the entry
-		return answer{err: ErrOutcomeUnknown}
+		return outcome{err: fmt.Errorf("%w: %w", ErrOutcomeUnknown, err)}
+	case i >= len(result.Commands): // the replica stopped while applying the entry
+		return outcome{err: ErrOutcomeUnknown}
 	}
-	return answer{result: result.Commands[i]}
+	return outcome{result: result.Commands[i]}
 }

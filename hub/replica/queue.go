@@ -9,73 +9,70 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// quantumBytes is what a pact may send when its turn comes, and a site within
-// its pact: small beside an entry, so that a small command of one pact shares the
-// next entry with a large backlog of another.
+// quantumBytes is how much a pact, or a site within a pact, may send per turn. It is small compared
+// with a log entry, so that a small command shares the next entry with another pact's backlog.
 const quantumBytes = 16 << 10
 
-// proposalBytes is what a waiting command takes besides its bytes, at most: its
-// own structures, and those of a flow that exists for it alone.
-const proposalBytes = 512
+// proposalOverhead is an upper bound of the memory that a queued command needs besides its
+// encoding, including a flow created for it alone.
+const proposalOverhead = 512
 
-// aloneBytes is how much a pact sends, with nothing of another one between, until
-// the hub is no longer shared: about what a site may send in a second. So who has
-// sent something a second ago finds the pipeline free of others.
-const aloneBytes = 64 << 20
+// exclusiveAfterBytes is how much one pact must send, with no other pact in between, before it may
+// fill the pipeline again. It is about one second of a site's quota, so a pact that sent within the
+// last second finds the pipeline uncongested.
+const exclusiveAfterBytes = 64 << 20
 
-// proposal is one command on its way into an entry.
+// proposal is a queued or in-flight command.
 type proposal struct {
-	flow    command.Flow
-	encoded command.Encoded
-	order   bool          // answered during a dispute too
-	size    int           // its cost, once it is under way
-	done    chan<- answer // buffered: answering never waits
+	flow       command.Flow
+	encoded    command.Encoded
+	membership bool           // receives its result even during a dispute
+	size       int            // cost, recorded when it leaves the queue
+	done       chan<- outcome // buffered, so that sending never blocks
 }
 
-func (p *proposal) cost() int { return len(p.encoded) + proposalBytes }
+func (p *proposal) cost() int { return len(p.encoded) + proposalOverhead }
 
-// queue is what waits for an entry: a first-in-first-out queue for each site of
-// each pact, served in turns by bytes (deficit round robin), pacts first and then
-// the sites of a pact. So whatever a pact sends, another one waits for a quantum
-// of it and not for all of it. The hub's own commands go before everything.
+// fairQueue holds the commands that wait for a log entry. It has a FIFO queue for each site of each
+// pact (a flow), and serves them by deficit round robin, first across pacts and then across a
+// pact's sites. A pact therefore waits for one quantum of each other pact, not for its whole
+// backlog. The hub's own commands have priority.
 //
-// It is bounded by bytes, all in all and for each pact. Who finds it full takes
-// the place of what was put last by the one who has most, if that is more than
-// his own would then be; so a pact that fills its own queue, or all of it, is the
-// one that hears ErrBusy. What was put by one site keeps its order, and what is
-// turned away is always the end of it.
+// The queue is bounded in bytes, in total and per pact. When it is full, a new command evicts the
+// newest commands of the largest user, as long as that user has more queued than the sender would
+// have. So ErrBusy goes to the pact that fills the queue. Eviction only removes the tail of a flow,
+// which preserves its order.
 //
-// Raft keeps the order in which it gets entries, so turns alone would not help who
-// comes while the pipeline is full of one pact. While the hub is shared a pact of
-// which pactFlightMax bytes are under way is held until some have landed; alone it
-// may fill the pipeline.
+// Raft commits entries in order, so round robin alone would not help a command that arrives while
+// one pact fills the pipeline. While several pacts are active, a pact is therefore throttled at
+// maxPactInFlight bytes in flight.
 //
-// A flow exists while something of it waits or is under way: names leave no trace.
-type queue struct {
-	bytesMax, pactBytesMax int
-	pactFlightMax          int           // at least 1
-	ready                  chan struct{} // holds a token if something may wait
+// A flow uses memory only while it has queued or in-flight commands.
+type fairQueue struct {
+	maxBytes, maxPactBytes int
+	maxPactInFlight        int           // at least 1
+	ready                  chan struct{} // signaled when a command may be available
 
-	mu    sync.Mutex
-	bytes int
-	own   siteQueue         // the hub's
-	pacts turns[*pactQueue] // that may send
-	held  []*pactQueue      // that wait for what they have under way
-	named map[crdt.Pact]*pactQueue
+	mu        sync.Mutex
+	bytes     int
+	control   siteQueue              // the hub's own commands
+	pacts     roundRobin[*pactQueue] // pacts that may send
+	throttled []*pactQueue           // pacts that wait for their in-flight commands
+	byPact    map[crdt.Pact]*pactQueue
 
-	last  crdt.Pact // of which something was taken
-	alone int       // bytes that were taken of it since another one's
+	lastPact       crdt.Pact // pact of the last command popped
+	exclusiveBytes int       // bytes popped since a different pact's command
 }
 
 type pactQueue struct {
-	turn
-	name   crdt.Pact
-	sites  turns[*siteQueue]
-	flying int // bytes taken and not landed
+	flowState
+	name     crdt.Pact
+	sites    roundRobin[*siteQueue]
+	inFlight int // bytes popped but not completed
 }
 
 type siteQueue struct {
-	turn
+	flowState
 	name    crdt.Site
 	waiting []proposal
 }
@@ -87,15 +84,15 @@ func (s *siteQueue) put(p proposal) {
 	s.bytes += p.cost()
 }
 
-func (s *siteQueue) takeFirst() proposal {
+func (s *siteQueue) popFirst() proposal {
 	p := s.waiting[0]
-	s.waiting[0] = proposal{} // the array lives on
+	s.waiting[0] = proposal{} // do not retain the command in the backing array
 	s.waiting = s.waiting[1:]
 	s.bytes -= p.cost()
 	return p
 }
 
-func (s *siteQueue) takeLast() proposal {
+func (s *siteQueue) popLast() proposal {
 	last := len(s.waiting) - 1
 	p := s.waiting[last]
 	s.waiting[last] = proposal{}
@@ -104,22 +101,22 @@ func (s *siteQueue) takeLast() proposal {
 	return p
 }
 
-func newQueue(bytesMax, pactBytesMax, pactFlightMax int) *queue {
-	return &queue{
-		bytesMax: bytesMax, pactBytesMax: min(pactBytesMax, bytesMax), pactFlightMax: pactFlightMax, alone: aloneBytes,
-		ready: make(chan struct{}, 1), named: map[crdt.Pact]*pactQueue{},
+func newQueue(maxBytes, maxPactBytes, maxPactInFlight int) *fairQueue {
+	return &fairQueue{
+		maxBytes: maxBytes, maxPactBytes: min(maxPactBytes, maxBytes), maxPactInFlight: maxPactInFlight, exclusiveBytes: exclusiveAfterBytes,
+		ready: make(chan struct{}, 1), byPact: map[crdt.Pact]*pactQueue{},
 	}
 }
 
-// push queues p behind what its site has put before, or refuses it with ErrBusy.
-func (q *queue) push(p proposal) error {
+// push appends p to its flow, or returns ErrBusy.
+func (q *fairQueue) push(p proposal) error {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if p.flow == (command.Flow{}) {
-		if q.own.bytes+p.cost() > q.bytesMax {
+		if q.control.bytes+p.cost() > q.maxBytes {
 			return ErrBusy
 		}
-		q.own.put(p)
+		q.control.put(p)
 	} else if !q.put(p) {
 		return ErrBusy
 	}
@@ -127,16 +124,16 @@ func (q *queue) push(p proposal) error {
 	return nil
 }
 
-func (q *queue) wake() {
+func (q *fairQueue) wake() {
 	select {
 	case q.ready <- struct{}{}:
 	default:
 	}
 }
 
-// put finds or makes the flow of p; one that stays empty is forgotten.
-func (q *queue) put(p proposal) bool {
-	pact := q.named[p.flow.Pact]
+// put appends p to its flow, which it creates if necessary. It returns false if there is no room.
+func (q *fairQueue) put(p proposal) bool {
+	pact := q.byPact[p.flow.Pact]
 	if pact == nil {
 		pact = &pactQueue{name: p.flow.Pact}
 	}
@@ -149,68 +146,68 @@ func (q *queue) put(p proposal) bool {
 		return false
 	}
 	if len(pact.sites.list) == 0 {
-		q.named[pact.name] = pact
-		q.pacts.join(pact)
+		q.byPact[pact.name] = pact
+		q.pacts.add(pact)
 	}
 	if !slices.Contains(pact.sites.list, site) {
-		pact.sites.join(site)
+		pact.sites.add(site)
 	}
 	site.put(p)
-	q.count(pact, p.cost())
+	q.addBytes(pact, p.cost())
 	return true
 }
 
-// leave takes a pact out of where it stands.
-func (q *queue) leave(pact *pactQueue) {
-	if !q.release(pact) {
-		q.pacts.leave(pact)
+// unschedule removes a pact from the round robin or from the throttled list.
+func (q *fairQueue) unschedule(pact *pactQueue) {
+	if !q.unthrottle(pact) {
+		q.pacts.remove(pact)
 	}
 }
 
-// release takes a pact out of those that are held, if it is there.
-func (q *queue) release(pact *pactQueue) bool {
-	i := slices.Index(q.held, pact)
+// unthrottle removes a pact from the throttled list and reports whether it was there.
+func (q *fairQueue) unthrottle(pact *pactQueue) bool {
+	i := slices.Index(q.throttled, pact)
 	if i >= 0 {
-		q.held = slices.Delete(q.held, i, i+1)
+		q.throttled = slices.Delete(q.throttled, i, i+1)
 	}
 	return i >= 0
 }
 
-// mayFly reports whether more of a pact may be on its way.
-func (q *queue) mayFly(pact *pactQueue) bool {
-	shared := len(q.named) > 1 || q.alone < aloneBytes
-	return !shared || pact.flying < q.pactFlightMax
+// mayPropose reports whether a pact may have more bytes in flight.
+func (q *fairQueue) mayPropose(pact *pactQueue) bool {
+	shared := len(q.byPact) > 1 || q.exclusiveBytes < exclusiveAfterBytes
+	return !shared || pact.inFlight < q.maxPactInFlight
 }
 
-func (q *queue) count(pact *pactQueue, cost int) {
+func (q *fairQueue) addBytes(pact *pactQueue, cost int) {
 	pact.bytes += cost
 	q.bytes += cost
 }
 
-// makeRoom turns away what others have put last, as long as they have more than
-// site, or its pact, would have with cost more.
-func (q *queue) makeRoom(pact *pactQueue, site *siteQueue, cost int) bool {
-	for pact.bytes+cost > q.pactBytesMax {
+// makeRoom evicts commands until cost more bytes fit. It evicts only from a site or pact that has
+// more queued than site or pact would have, and reports whether it succeeded.
+func (q *fairQueue) makeRoom(pact *pactQueue, site *siteQueue, cost int) bool {
+	for pact.bytes+cost > q.maxPactBytes {
 		longest := pact.sites.longest()
 		if longest == nil || longest.bytes <= site.bytes+cost {
 			return false
 		}
-		q.turnAway(pact, longest)
+		q.evict(pact, longest)
 	}
-	for q.bytes+cost > q.bytesMax {
+	for q.bytes+cost > q.maxBytes {
 		longest := q.longest()
 		if longest == nil || longest.bytes <= pact.bytes+cost {
 			return false
 		}
-		q.turnAway(longest, longest.sites.longest())
+		q.evict(longest, longest.sites.longest())
 	}
 	return true
 }
 
-// longest returns the pact with most bytes waiting, nil if none waits.
-func (q *queue) longest() *pactQueue {
+// longest returns the pact with the most queued bytes, or nil.
+func (q *fairQueue) longest() *pactQueue {
 	longest := q.pacts.longest()
-	for _, pact := range q.held {
+	for _, pact := range q.throttled {
 		if longest == nil || pact.bytes > longest.bytes {
 			longest = pact
 		}
@@ -218,183 +215,182 @@ func (q *queue) longest() *pactQueue {
 	return longest
 }
 
-func (q *queue) turnAway(pact *pactQueue, site *siteQueue) {
-	p := site.takeLast()
-	q.took(pact, site, &p)
-	p.done <- answer{err: errTurnedAway}
+func (q *fairQueue) evict(pact *pactQueue, site *siteQueue) {
+	p := site.popLast()
+	q.recordRemoval(pact, site, &p)
+	p.done <- outcome{err: errEvicted}
 }
 
-var errTurnedAway = fmt.Errorf("%w: this one made room for others", ErrBusy)
+var errEvicted = fmt.Errorf("%w: this one made room for others", ErrBusy)
 
-// took settles the books after p has left its site's queue.
-func (q *queue) took(pact *pactQueue, site *siteQueue, p *proposal) {
-	q.count(pact, -p.cost())
+// recordRemoval updates the accounting after p was removed from site.
+func (q *fairQueue) recordRemoval(pact *pactQueue, site *siteQueue, p *proposal) {
+	q.addBytes(pact, -p.cost())
 	if len(site.waiting) == 0 {
-		pact.sites.leave(site)
+		pact.sites.remove(site)
 	}
 	if len(pact.sites.list) == 0 {
-		q.leave(pact)
+		q.unschedule(pact)
 		pact.deficit = 0
-		q.forget(pact)
+		q.removeIfIdle(pact)
 	}
 }
 
-// forget drops a pact of which nothing waits and nothing is under way.
-func (q *queue) forget(pact *pactQueue) {
-	if len(pact.sites.list) == 0 && pact.flying == 0 {
-		delete(q.named, pact.name)
+// removeIfIdle deletes a pact that has no queued or in-flight commands.
+func (q *fairQueue) removeIfIdle(pact *pactQueue) {
+	if len(pact.sites.list) == 0 && pact.inFlight == 0 {
+		delete(q.byPact, pact.name)
 	}
 }
 
-// landed says that what pop gave is no longer under way.
-func (q *queue) landed(proposals []proposal) {
+// complete records that popped proposals are no longer in flight.
+func (q *fairQueue) complete(proposals []proposal) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	for i := range proposals {
 		p := &proposals[i]
-		pact := q.named[p.flow.Pact]
+		pact := q.byPact[p.flow.Pact]
 		if pact == nil {
-			continue // the hub's own
+			continue // one of the hub's own commands
 		}
-		pact.flying -= p.size
-		if q.mayFly(pact) && q.release(pact) {
-			q.pacts.join(pact)
+		pact.inFlight -= p.size
+		if q.mayPropose(pact) && q.unthrottle(pact) {
+			q.pacts.add(pact)
 			q.wake()
 		}
-		q.forget(pact)
+		q.removeIfIdle(pact)
 	}
 }
 
-// pop takes the command whose turn it is, if it has at most room bytes; one that
-// is larger keeps its turn. more tells whether anything waits that is not held. The
-// caller says when it has landed.
-func (q *queue) pop(room int) (p proposal, ok, more bool) {
+// pop removes the next command if it has at most available bytes; a larger one keeps its turn. more
+// reports whether an unthrottled command may be queued. The caller must pass p to complete later.
+func (q *fairQueue) pop(available int) (p proposal, ok, more bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	if len(q.own.waiting) > 0 {
-		if len(q.own.waiting[0].encoded) > room {
+	if len(q.control.waiting) > 0 {
+		if len(q.control.waiting[0].encoded) > available {
 			return proposal{}, false, true
 		}
-		return q.own.takeFirst(), true, true
+		return q.control.popFirst(), true, true
 	}
 	pact := q.next()
 	if pact == nil {
 		return proposal{}, false, false
 	}
-	site := pact.head()
-	if len(site.first().encoded) > room {
+	site := pact.nextSite()
+	if len(site.first().encoded) > available {
 		return proposal{}, false, true
 	}
-	p = site.takeFirst()
+	p = site.popFirst()
 	pact.deficit -= p.cost()
 	site.deficit -= p.cost()
-	q.fly(pact, &p)
-	q.took(pact, site, &p)
+	q.markInFlight(pact, &p)
+	q.recordRemoval(pact, site, &p)
 	return p, true, true
 }
 
-// next returns the pact whose turn it is, and holds those that may not fly. It is
-// nil if no other waits.
-func (q *queue) next() *pactQueue {
+// next returns the pact whose turn it is, or nil. It throttles pacts that have reached their
+// in-flight limit.
+func (q *fairQueue) next() *pactQueue {
 	for len(q.pacts.list) > 0 {
-		pact := q.pacts.next(func(pact *pactQueue) int { return pact.head().first().cost() })
-		if q.mayFly(pact) {
+		pact := q.pacts.next(func(pact *pactQueue) int { return pact.nextSite().first().cost() })
+		if q.mayPropose(pact) {
 			return pact
 		}
-		q.pacts.leave(pact)
-		pact.deficit = 0 // turns are not saved up
-		q.held = append(q.held, pact)
+		q.pacts.remove(pact)
+		pact.deficit = 0 // a throttled pact does not accumulate credit
+		q.throttled = append(q.throttled, pact)
 	}
 	return nil
 }
 
-// fly notes that p is under way.
-func (q *queue) fly(pact *pactQueue, p *proposal) {
+// markInFlight counts p against its pact's in-flight limit.
+func (q *fairQueue) markInFlight(pact *pactQueue, p *proposal) {
 	p.size = p.cost()
-	pact.flying += p.size
-	if pact.name != q.last && q.last != "" {
-		q.alone = 0
+	pact.inFlight += p.size
+	if pact.name != q.lastPact && q.lastPact != "" {
+		q.exclusiveBytes = 0
 	}
-	q.last = pact.name
-	q.alone = min(q.alone+p.size, aloneBytes)
+	q.lastPact = pact.name
+	q.exclusiveBytes = min(q.exclusiveBytes+p.size, exclusiveAfterBytes)
 }
 
-// head returns the site whose turn it is.
-func (p *pactQueue) head() *siteQueue {
+// nextSite returns the site whose turn it is.
+func (p *pactQueue) nextSite() *siteQueue {
 	return p.sites.next(func(s *siteQueue) int { return s.first().cost() })
 }
 
-// waiting returns how many bytes wait.
-func (q *queue) waiting() int {
+// waitingBytes returns the total cost of the queued commands.
+func (q *fairQueue) waitingBytes() int {
 	q.mu.Lock()
 	defer q.mu.Unlock()
-	return q.bytes + q.own.bytes
+	return q.bytes + q.control.bytes
 }
 
-// turn is one member's place in turns.
-type turn struct {
-	bytes   int // that wait
-	deficit int // bytes that it may send before its turn ends
+// flowState is the state of one member of a roundRobin.
+type flowState struct {
+	bytes   int // queued
+	deficit int // bytes that it may still send in its turn
 }
 
-func (t *turn) state() *turn { return t }
+func (t *flowState) state() *flowState { return t }
 
-// turns serves members round robin by bytes. Every member has something to send.
-type turns[M interface {
+// roundRobin schedules members by deficit round robin. Every member has something to send.
+type roundRobin[M interface {
 	comparable
-	state() *turn
+	state() *flowState
 }] struct {
-	list []M
-	at   int // whose turn it is
+	list    []M
+	current int // index of the member whose turn it is
 }
 
-// join puts m where its turn comes last.
-func (t *turns[M]) join(m M) {
-	t.list = slices.Insert(t.list, t.at, m)
+// add inserts m at the end of the current round.
+func (t *roundRobin[M]) add(m M) {
+	t.list = slices.Insert(t.list, t.current, m)
 	if len(t.list) == 1 {
-		t.pass() // to itself
+		t.advance() // starts m's turn
 		return
 	}
-	t.at++
+	t.current++
 }
 
-// leave removes m; if it was its turn, that of the one behind it begins.
-func (t *turns[M]) leave(m M) {
-	i := t.at
+// remove deletes m. If it was m's turn, the next member's turn begins.
+func (t *roundRobin[M]) remove(m M) {
+	i := t.current
 	if t.list[i] != m {
 		i = slices.Index(t.list, m)
 	}
 	t.list = slices.Delete(t.list, i, i+1)
-	if i < t.at {
-		t.at--
+	if i < t.current {
+		t.current--
 		return
 	}
-	if i == t.at && len(t.list) > 0 {
-		t.at--
-		t.pass()
+	if i == t.current && len(t.list) > 0 {
+		t.current--
+		t.advance()
 	}
 }
 
-// pass begins the turn of the next member.
-func (t *turns[M]) pass() {
-	t.at = (t.at + 1) % len(t.list)
-	t.list[t.at].state().deficit += quantumBytes
+// advance starts the next member's turn.
+func (t *roundRobin[M]) advance() {
+	t.current = (t.current + 1) % len(t.list)
+	t.list[t.current].state().deficit += quantumBytes
 }
 
-// next returns the member whose turn it is, which may send what it has first.
-// Who has too little left for that keeps it for the next round.
-func (t *turns[M]) next(cost func(M) int) M {
+// next returns the first member whose deficit covers the cost of its next command. Members that it
+// skips keep their deficit for the next round.
+func (t *roundRobin[M]) next(cost func(M) int) M {
 	for {
-		m := t.list[t.at]
+		m := t.list[t.current]
 		if cost(m) <= m.state().deficit {
 			return m
 		}
-		t.pass()
+		t.advance()
 	}
 }
 
-// longest returns the member with most bytes, the zero one if there is none.
-func (t *turns[M]) longest() (longest M) {
+// longest returns the member with the most queued bytes, or the zero value.
+func (t *roundRobin[M]) longest() (longest M) {
 	most := -1
 	for _, m := range t.list {
 		if b := m.state().bytes; b > most {

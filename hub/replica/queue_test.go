@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-func waiting(pact crdt.Pact, site crdt.Site, bytes int) (proposal, chan answer) {
-	done := make(chan answer, 1)
+func waiting(pact crdt.Pact, site crdt.Site, bytes int) (proposal, chan outcome) {
+	done := make(chan outcome, 1)
 	return proposal{flow: command.Flow{Pact: pact, Site: site}, encoded: make(command.Encoded, bytes), done: done}, done
 }
 
@@ -48,7 +48,7 @@ func TestQueueSpammerDelaysOthersByAQuantum(t *testing.T) {
 			}
 			before += p.cost()
 		}
-		if limit := spammers * (quantumBytes + large + proposalBytes); before > limit {
+		if limit := spammers * (quantumBytes + large + proposalOverhead); before > limit {
 			t.Errorf("%d spammers: %d bytes went before it, limit %d", spammers, before, limit)
 		}
 	}
@@ -57,7 +57,7 @@ func TestQueueSpammerDelaysOthersByAQuantum(t *testing.T) {
 // pipeline is what propose and settle do, in steps: entries of what waits, of which
 // so many are under way, and land in order.
 type pipeline struct {
-	q       *queue
+	q       *fairQueue
 	slots   int
 	entries [][]proposal
 }
@@ -89,7 +89,7 @@ func (l *pipeline) fill(pact crdt.Pact) (others int, came bool) {
 }
 
 func (l *pipeline) land() {
-	l.q.landed(l.entries[0])
+	l.q.complete(l.entries[0])
 	l.entries = l.entries[1:]
 }
 
@@ -105,7 +105,7 @@ func (l *pipeline) flying() (bytes int) {
 // Whatever a spammer has queued, a bounded number of its bytes is answered before a
 // command of a quiet pact: what it has under way, and its turn. That holds from the
 // quiet pact's second command on, a round trip later and as long as there is one in
-// aloneBytes; before the first one the pipeline may be full, which is a bound too.
+// exclusiveAfterBytes; before the first one the pipeline may be full, which is a bound too.
 func TestQueueBoundsWhatGoesAhead(t *testing.T) {
 	const large, flight, slots = 20_000, 128 << 10, 8
 	for _, spammers := range []int{1, 3} {
@@ -139,9 +139,9 @@ func TestQueueBoundsWhatGoesAhead(t *testing.T) {
 				}
 				l.land()
 			}
-			limit := spammers * (flight + large + proposalBytes + quantumBytes + large + proposalBytes)
+			limit := spammers * (flight + large + proposalOverhead + quantumBytes + large + proposalOverhead)
 			if quiet == 0 {
-				limit = slots*(command.MaxEntryBytes+command.MaxEntryBytes/300*proposalBytes) + limit
+				limit = slots*(command.MaxEntryBytes+command.MaxEntryBytes/300*proposalOverhead) + limit
 			}
 			if ahead > limit {
 				t.Fatalf("%d spammers, command %d: %d bytes go ahead of it, limit %d", spammers, quiet, ahead, limit)
@@ -151,7 +151,7 @@ func TestQueueBoundsWhatGoesAhead(t *testing.T) {
 }
 
 // Alone a pact fills the pipeline, and does again when the others have been silent
-// for aloneBytes.
+// for exclusiveAfterBytes.
 func TestQueueAloneFillsThePipeline(t *testing.T) {
 	const large, flight = 20_000, 128 << 10
 	l := &pipeline{q: newQueue(64<<20, 16<<20, flight), slots: 8}
@@ -180,10 +180,10 @@ func TestQueueAloneFillsThePipeline(t *testing.T) {
 		l.land()
 		fill()
 	}
-	if got := fill(); got > flight+large+proposalBytes {
+	if got := fill(); got > flight+large+proposalOverhead {
 		t.Fatalf("%d bytes are under way beside another", got)
 	}
-	for taken = 0; taken < aloneBytes+full; {
+	for taken = 0; taken < exclusiveAfterBytes+full; {
 		l.land()
 		fill()
 	}
@@ -220,7 +220,7 @@ func TestQueueSharesByBytes(t *testing.T) {
 			sites[p.flow.Site] += p.cost()
 		}
 	}
-	const slack = 2 * (quantumBytes + 60_000 + proposalBytes)
+	const slack = 2 * (quantumBytes + 60_000 + proposalOverhead)
 	for pact, bytes := range pacts {
 		if bytes < 10_000_000-slack || bytes > 10_000_000+slack {
 			t.Errorf("pact %s got %d of 30 MB", pact, bytes)
@@ -237,9 +237,9 @@ func TestQueueSharesByBytes(t *testing.T) {
 // pact still gets in: at the cost of what he put last.
 func TestQueueFullForOne(t *testing.T) {
 	q := newQueue(1_000_000, 100_000, 1<<30)
-	var last chan answer
+	var last chan outcome
 	put := func(pact crdt.Pact, site crdt.Site) error {
-		p, done := waiting(pact, site, 10_000-proposalBytes)
+		p, done := waiting(pact, site, 10_000-proposalOverhead)
 		err := q.push(p)
 		if err == nil {
 			last = done
@@ -275,7 +275,7 @@ func TestQueueFullForOne(t *testing.T) {
 func TestQueueFullForAll(t *testing.T) {
 	q := newQueue(1_000_000, 400_000, 1<<30)
 	for i := 0; ; i++ {
-		p, _ := waiting(crdt.Pact(fmt.Sprint("spam", i%50)), "acme", 10_000-proposalBytes)
+		p, _ := waiting(crdt.Pact(fmt.Sprint("spam", i%50)), "acme", 10_000-proposalOverhead)
 		if err := q.push(p); err != nil {
 			if i != 100 {
 				t.Fatalf("full after %d", i)
@@ -283,7 +283,7 @@ func TestQueueFullForAll(t *testing.T) {
 			break
 		}
 	}
-	p, done := waiting("quiet", "acme", 10_000-proposalBytes)
+	p, done := waiting("quiet", "acme", 10_000-proposalOverhead)
 	if err := q.push(p); err != nil {
 		t.Fatal(err)
 	}
@@ -292,8 +292,8 @@ func TestQueueFullForAll(t *testing.T) {
 		t.Fatalf("it was turned away: %v", a.err)
 	default:
 	}
-	if q.waiting() != 1_000_000 {
-		t.Fatalf("%d bytes wait", q.waiting())
+	if q.waitingBytes() != 1_000_000 {
+		t.Fatalf("%d bytes wait", q.waitingBytes())
 	}
 }
 
@@ -336,7 +336,7 @@ func TestQueueKeepsTheTurnOfWhatDoesNotFit(t *testing.T) {
 // nor turned away.
 type model struct {
 	t     *rapid.T
-	q     *queue
+	q     *fairQueue
 	flows map[command.Flow][]mark
 	under []proposal // way
 }
@@ -344,12 +344,12 @@ type model struct {
 // land says that the first n that are under way have landed.
 func (m *model) land(n int) {
 	n = min(n, len(m.under))
-	m.q.landed(m.under[:n])
+	m.q.complete(m.under[:n])
 	m.under = m.under[n:]
 }
 
 type mark struct {
-	done chan answer
+	done chan outcome
 	size int
 }
 
@@ -373,7 +373,7 @@ func (m *model) pop() bool {
 		return false
 	}
 	marks := m.flows[p.flow]
-	if len(marks) == 0 || p.done != (chan<- answer)(marks[0].done) {
+	if len(marks) == 0 || p.done != (chan<- outcome)(marks[0].done) {
 		m.t.Fatalf("flow %v: out of order", p.flow)
 	}
 	m.flows[p.flow] = marks[1:]
@@ -396,23 +396,23 @@ func (m *model) settle() {
 			if len(left.done) > 0 {
 				m.t.Fatal("turned away from the middle")
 			}
-			bytes += left.size + proposalBytes
+			bytes += left.size + proposalOverhead
 		}
 		m.flows[flow] = marks
 	}
-	if m.q.waiting() != bytes || m.q.bytes > m.q.bytesMax {
-		m.t.Fatalf("%d bytes wait, %d counted, limit %d", bytes, m.q.waiting(), m.q.bytesMax)
+	if m.q.waitingBytes() != bytes || m.q.bytes > m.q.maxBytes {
+		m.t.Fatalf("%d bytes wait, %d counted, limit %d", bytes, m.q.waitingBytes(), m.q.maxBytes)
 	}
 	flying := map[crdt.Pact]int{}
 	for _, p := range m.under {
 		flying[p.flow.Pact] += p.size
 	}
-	for _, p := range m.q.named {
-		if p.bytes > m.q.pactBytesMax {
+	for _, p := range m.q.byPact {
+		if p.bytes > m.q.maxPactBytes {
 			m.t.Fatalf("pact %s has %d bytes", p.name, p.bytes)
 		}
-		if p.flying != flying[p.name] {
-			m.t.Fatalf("pact %s has %d bytes under way, counted %d", p.name, flying[p.name], p.flying)
+		if p.inFlight != flying[p.name] {
+			m.t.Fatalf("pact %s has %d bytes under way, counted %d", p.name, flying[p.name], p.inFlight)
 		}
 	}
 }
@@ -444,8 +444,8 @@ func TestQueueProperties(t *testing.T) {
 			m.land(1)
 		}
 		m.settle()
-		if len(q.named)+len(q.pacts.list)+len(q.held)+len(q.own.waiting)+q.bytes != 0 {
-			t.Fatalf("something is left: %d names, %d bytes", len(q.named), q.bytes)
+		if len(q.byPact)+len(q.pacts.list)+len(q.throttled)+len(q.control.waiting)+q.bytes != 0 {
+			t.Fatalf("something is left: %d names, %d bytes", len(q.byPact), q.bytes)
 		}
 	})
 }

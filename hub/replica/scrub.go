@@ -107,7 +107,7 @@ func (r *Replica) scrubLog() error {
 			return err
 		}
 		var entry raft.Log
-		err = r.log.read(next, &entry)
+		err = r.log.Read(next, &entry)
 		if errors.Is(err, raft.ErrLogNotFound) {
 			first, err := r.log.FirstIndex()
 			if err != nil || first <= next {

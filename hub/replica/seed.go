@@ -15,37 +15,35 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Errors of Seed.
+// Errors of Seed and CheckComplete.
 var (
-	// ErrRestoreIncomplete reports a directory whose seeding was cut short. Nothing in it
-	// may be used: seed it again, or remove what is in it.
+	// ErrRestoreIncomplete reports a directory in which Seed was interrupted. It must be seeded
+	// again or emptied.
 	ErrRestoreIncomplete = errors.New("the directory was not restored to the end")
-	// ErrNotEmpty reports a directory that holds something already.
+	// ErrNotEmpty reports that Seed found existing files in the directory.
 	ErrNotEmpty = errors.New("the directory is not empty")
 )
 
-// fileSeeding marks a directory from the first step of its seeding to the last.
-const fileSeeding = "restoring"
+// seedMarker is a file that exists while a directory is being seeded.
+const seedMarker = "restoring"
 
-// SeedOptions is a state that a cluster shall begin with.
+// SeedOptions describes the initial state of a new one-node cluster.
 type SeedOptions struct {
-	// Dir must be empty, not there, or left by a Seed that did not end. It belongs
-	// to no running replica.
+	// Dir must be empty, missing, or left by an interrupted Seed. No replica may be running on it.
 	Dir string
-	// Node becomes the cluster's only voter; others join it.
+	// Node becomes the only voter.
 	Node string
-	// State is a full image. Its index becomes the log's.
+	// State is a full image. The log continues from its index.
 	State *state.Image
-	// Term must be higher than any that the state's old cluster can have reached:
-	// then none of its entries can be taken for one of this cluster's.
+	// Term must exceed any term that the old cluster can have reached; see RestoreTermStep.
 	Term uint64
 
-	MemTableBytes int64 // of the store; 0 means its own default
+	MemTableBytes int64 // see store.Options
 }
 
-// Seed makes a directory that Open starts from as if this node, alone, had
-// applied everything up to the state's index. It replaces nothing, and a crash at
-// any moment leaves a directory that Open refuses and Seed takes again.
+// Seed creates the data directory of a node that has applied everything up to the state's index. It
+// overwrites no existing node. After a crash, CheckComplete rejects the directory and Seed can be
+// run again.
 func Seed(p SeedOptions) error {
 	for _, step := range p.steps() {
 		if err := step(); err != nil {
@@ -55,28 +53,28 @@ func Seed(p SeedOptions) error {
 	return nil
 }
 
-// steps are durable one by one, in this order.
+// steps returns the steps of Seed. Each is durable before the next begins.
 func (p *SeedOptions) steps() []func() error {
 	return []func() error{
-		p.claim, p.clear, p.plantState, p.plantTerm, p.plantCheckpoint, p.release,
+		p.createMarker, p.removePartial, p.writeState, p.writeTerm, p.writeCheckpointMeta, p.removeMarker,
 	}
 }
 
-func (p *SeedOptions) marker() string { return filepath.Join(p.Dir, fileSeeding) }
+func (p *SeedOptions) marker() string { return filepath.Join(p.Dir, seedMarker) }
 
-// claim marks the directory as not to be used.
-func (p *SeedOptions) claim() error {
+// createMarker validates the options and marks the directory as incomplete.
+func (p *SeedOptions) createMarker() error {
 	if p.Node == "" || p.State.Meta.Index == 0 || p.Term == 0 {
 		return errors.New("a node's name, a state and a term are needed")
 	}
 	if err := os.MkdirAll(p.Dir, 0o700); err != nil {
 		return err
 	}
-	if err := switching(p.Dir); err != nil {
+	if err := checkNotReplacing(p.Dir); err != nil {
 		return err
 	}
-	if err := unfinished(p.Dir); errors.Is(err, ErrRestoreIncomplete) {
-		return nil // of a Seed before
+	if err := CheckComplete(p.Dir); errors.Is(err, ErrRestoreIncomplete) {
+		return nil // left by an interrupted Seed
 	} else if err != nil {
 		return err
 	}
@@ -86,8 +84,8 @@ func (p *SeedOptions) claim() error {
 	}
 	for _, e := range entries {
 		switch e.Name() {
-		case "lost+found": // a directory that is a volume of its own
-		case filepath.Base(atomicfile.TempName(p.marker())): // a Seed before died while it wrote the marker
+		case "lost+found": // the directory is a mount point
+		case filepath.Base(atomicfile.TempName(p.marker())): // an earlier Seed crashed while writing the marker
 		default:
 			return fmt.Errorf("%w: %s holds %s", ErrNotEmpty, p.Dir, e.Name())
 		}
@@ -95,8 +93,8 @@ func (p *SeedOptions) claim() error {
 	return atomicfile.WriteFile(p.marker(), []byte("A restore began here. Run it again, or empty this directory.\n"))
 }
 
-// clear removes what an earlier Seed left.
-func (p *SeedOptions) clear() error {
+// removePartial removes the files of an interrupted Seed.
+func (p *SeedOptions) removePartial() error {
 	var errs []error
 	for _, part := range []string{dirState, dirLog, dirSnapshots} {
 		errs = append(errs, os.RemoveAll(filepath.Join(p.Dir, part)))
@@ -104,7 +102,7 @@ func (p *SeedOptions) clear() error {
 	return errors.Join(append(errs, atomicfile.SyncDir(p.Dir))...)
 }
 
-func (p *SeedOptions) plantState() error {
+func (p *SeedOptions) writeState() error {
 	s, err := store.Open(filepath.Join(p.Dir, dirState), store.Options{MemTableBytes: p.MemTableBytes})
 	if err != nil {
 		return err
@@ -116,8 +114,7 @@ func (p *SeedOptions) plantState() error {
 	return errors.Join(err, s.Close())
 }
 
-// plantTerm notes the term; the log itself is made by Open.
-func (p *SeedOptions) plantTerm() error {
+func (p *SeedOptions) writeTerm() error {
 	dir := filepath.Join(p.Dir, dirLog)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
@@ -131,13 +128,12 @@ func (p *SeedOptions) plantTerm() error {
 	return errors.Join(err, meta.Close(), atomicfile.SyncDir(dir))
 }
 
-// plantCheckpoint tells raft that the state is its snapshot.
-func (p *SeedOptions) plantCheckpoint() error {
+func (p *SeedOptions) writeCheckpointMeta() error {
 	dir := filepath.Join(p.Dir, dirSnapshots)
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return writeMeta(filepath.Join(dir, fileCheckpoint), &description{
+	return writeMeta(filepath.Join(dir, fileCheckpoint), &snapshotMeta{
 		SnapshotMeta: raft.SnapshotMeta{
 			Version: 1, ID: idCheckpoint, Index: p.State.Meta.Index, Term: p.Term,
 			Configuration: membership([]string{p.Node}), ConfigurationIndex: p.State.Meta.Index,
@@ -146,8 +142,8 @@ func (p *SeedOptions) plantCheckpoint() error {
 	})
 }
 
-// release makes the directory usable: everything in it is durable.
-func (p *SeedOptions) release() error {
+// removeMarker makes the directory usable, once all of its contents are durable.
+func (p *SeedOptions) removeMarker() error {
 	if err := atomicfile.SyncDir(p.Dir); err != nil {
 		return err
 	}
@@ -157,12 +153,13 @@ func (p *SeedOptions) release() error {
 	return atomicfile.SyncDir(p.Dir)
 }
 
-// unfinished reports a directory that must not be used.
-func unfinished(dir string) error {
-	if err := switching(dir); err != nil {
+// CheckComplete returns ErrRestoreIncomplete or ErrRecoveryIncomplete if a Seed or a Replace was
+// interrupted in dir.
+func CheckComplete(dir string) error {
+	if err := checkNotReplacing(dir); err != nil {
 		return err
 	}
-	if _, err := os.Lstat(filepath.Join(dir, fileSeeding)); err == nil {
+	if _, err := os.Lstat(filepath.Join(dir, seedMarker)); err == nil {
 		return fmt.Errorf("%w: %s", ErrRestoreIncomplete, dir)
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err

@@ -18,12 +18,11 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// ErrSnapshotCorrupt reports a snapshot file or its description whose checksum
-// does not match.
+// ErrSnapshotCorrupt reports an empty snapshot, or snapshot metadata with a bad checksum.
 var ErrSnapshotCorrupt = errors.New("snapshot is damaged")
 
-// ErrStateLost reports a state that is older than its checkpoint's description:
-// a lost or replaced file. The node is replaced: see advise.
+// ErrStateLost reports that the stored state is older than the checkpoint metadata, because a file
+// was lost or replaced. The node must be replaced.
 var ErrStateLost = errors.New("stored state is older than it was")
 
 const (
@@ -36,39 +35,38 @@ const (
 	idReceived   = "received"
 )
 
-// snapshots implements raft.SnapshotStore without writing the state twice: a
-// snapshot of this node is its checkpoint, described here by index, term and
-// membership. Only when a peer needs one is the state streamed into a file, whose
-// length raft must know beforehand. A snapshot received from a peer is a file
-// until the state machine has taken it over, and becomes the checkpoint then.
+// SnapshotStore implements raft.SnapshotStore without a second copy of the state. A local snapshot
+// is the store's checkpoint plus a metadata file. The state is streamed to a temporary file only
+// when a peer needs it, because Raft must know its length in advance. A snapshot received from a
+// peer stays in a file until the FSM has installed it.
 //
-// The state behind a description may be newer than its index, never older:
-// Apply skips entries that it knows.
-type snapshots struct {
-	dir    string
-	stored *store.Store
-	fits   func(bytes int64) error // on the volume; set before raft starts
+// The stored state may be newer than its metadata, since Apply skips entries that it already has,
+// but never older.
+type SnapshotStore struct {
+	dir   string
+	store *store.Store
+	fits  func(bytes int64) error
 
 	mu         sync.Mutex
-	checkpoint *description // nil: none yet
-	received   *description // nil: none, or taken over
+	checkpoint *snapshotMeta // nil before the first checkpoint
+	received   *snapshotMeta // nil unless a received snapshot awaits installation
 }
 
-var _ raft.SnapshotStore = (*snapshots)(nil)
+var _ raft.SnapshotStore = (*SnapshotStore)(nil)
 
-// description is what is kept beside a snapshot.
-type description struct {
+// snapshotMeta is the content of a metadata file.
+type snapshotMeta struct {
 	raft.SnapshotMeta
-	// StateIndex is the newest entry in the checkpoint: at most Index, since
-	// entries of raft's own do not touch the state. Zero while it was received only.
+	// StateIndex is the last entry applied to the checkpoint. It can be below Index, because Raft's
+	// internal entries do not reach the state. It is zero for a received snapshot.
 	StateIndex uint64
 }
 
-func openSnapshots(dir string, stored *store.Store) (*snapshots, error) {
+func openSnapshots(dir string, st *store.Store) (*SnapshotStore, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	s := &snapshots{dir: dir, stored: stored, fits: func(int64) error { return nil }}
+	s := &SnapshotStore{dir: dir, store: st, fits: func(int64) error { return nil }}
 	var err error
 	if s.checkpoint, err = readMeta(filepath.Join(dir, fileCheckpoint)); err != nil {
 		return nil, err
@@ -77,16 +75,16 @@ func openSnapshots(dir string, stored *store.Store) (*snapshots, error) {
 	return s, err
 }
 
-// newest returns the newest description, or nil. Caller holds mu.
-func (s *snapshots) newest() *description {
+// newest returns the newest metadata, or nil. The caller must hold mu.
+func (s *SnapshotStore) newest() *snapshotMeta {
 	if s.received != nil && (s.checkpoint == nil || s.received.Index > s.checkpoint.Index) {
 		return s.received
 	}
 	return s.checkpoint
 }
 
-// index returns how far the newest snapshot reaches, 0 if there is none.
-func (s *snapshots) index() uint64 {
+// Index returns the log index of the newest snapshot, or 0 if there is none.
+func (s *SnapshotStore) Index() uint64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if meta := s.newest(); meta != nil {
@@ -95,8 +93,8 @@ func (s *snapshots) index() uint64 {
 	return 0
 }
 
-// List returns the newest snapshot only: older ones have nothing to offer.
-func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
+// List implements raft.SnapshotStore. Only the newest snapshot is kept.
+func (s *SnapshotStore) List() ([]*raft.SnapshotMeta, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	meta := s.newest()
@@ -107,8 +105,8 @@ func (s *snapshots) List() ([]*raft.SnapshotMeta, error) {
 	return []*raft.SnapshotMeta{&out}, nil
 }
 
-// Open returns the snapshot's bytes, and their number in its description.
-func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
+// Open implements raft.SnapshotStore.
+func (s *SnapshotStore) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	s.mu.Lock()
 	meta := s.newest()
 	s.mu.Unlock()
@@ -128,15 +126,16 @@ func (s *snapshots) Open(id string) (*raft.SnapshotMeta, io.ReadCloser, error) {
 	return &out, bufferedFile(file), nil
 }
 
-// spool writes the newest checkpoint into a file that exists only while it is open.
-func (s *snapshots) spool() (*os.File, int64, error) {
+// spool writes the newest checkpoint to an unlinked temporary file, and returns the file and its
+// size.
+func (s *SnapshotStore) spool() (*os.File, int64, error) {
 	file, err := os.CreateTemp(s.dir, fileSpool)
 	if err != nil {
 		return nil, 0, err
 	}
 	os.Remove(file.Name())
 	out := bufio.NewWriterSize(file, 1<<20)
-	err = s.stored.Stream(out)
+	err = s.store.Stream(out)
 	if err == nil {
 		err = out.Flush()
 	}
@@ -154,23 +153,23 @@ func (s *snapshots) spool() (*os.File, int64, error) {
 	return file, size, nil
 }
 
-// Create begins a snapshot: of this node (the state machine then calls
-// ofCheckpoint on the sink), or the copy of a peer's.
-func (s *snapshots) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration,
+// Create implements raft.SnapshotStore. The sink stores a peer's snapshot, unless the FSM calls
+// setCheckpoint on it.
+func (s *SnapshotStore) Create(version raft.SnapshotVersion, index, term uint64, members raft.Configuration,
 	membersIndex uint64, _ raft.Transport,
 ) (raft.SnapshotSink, error) {
 	if version != 1 {
 		return nil, fmt.Errorf("snapshot version %d is not supported", version)
 	}
-	return &sink{store: s, meta: description{SnapshotMeta: raft.SnapshotMeta{
+	return &sink{snapshots: s, meta: snapshotMeta{SnapshotMeta: raft.SnapshotMeta{
 		Version: version, ID: idReceived, Index: index, Term: term,
 		Configuration: members, ConfigurationIndex: membersIndex,
 	}}}, nil
 }
 
-// takenOver turns the received snapshot into the checkpoint: the state, at
-// stateIndex, is in the store now, durably. Without one it does nothing.
-func (s *snapshots) takenOver(stateIndex uint64) error {
+// markInstalled makes the received snapshot, if any, the checkpoint. The store must already hold
+// its state, at stateIndex, durably.
+func (s *SnapshotStore) markInstalled(stateIndex uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.received == nil {
@@ -184,21 +183,21 @@ func (s *snapshots) takenOver(stateIndex uint64) error {
 		}
 		s.checkpoint = &meta
 	}
-	return s.drop()
+	return s.removeReceived()
 }
 
-// discard forgets a received snapshot that nobody can use.
-func (s *snapshots) discard() error {
+// discardReceived removes the received snapshot, if any.
+func (s *SnapshotStore) discardReceived() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.received == nil {
 		return nil
 	}
-	return s.drop()
+	return s.removeReceived()
 }
 
-// drop removes the received snapshot. Caller holds mu.
-func (s *snapshots) drop() error {
+// removeReceived deletes the files of the received snapshot. The caller must hold mu.
+func (s *SnapshotStore) removeReceived() error {
 	if err := os.Remove(filepath.Join(s.dir, fileReceived)); err != nil {
 		return err
 	}
@@ -206,25 +205,25 @@ func (s *snapshots) drop() error {
 	return os.Remove(filepath.Join(s.dir, fileData))
 }
 
-// waiting opens the snapshot that was received before a crash and not taken over;
-// nil if there is none. One that this node has passed since is the past: it is dropped.
-func (s *snapshots) waiting() (io.ReadCloser, error) {
+// openPending opens a snapshot that was received but not installed before a crash, or returns nil.
+// It deletes one that is not newer than the checkpoint.
+func (s *SnapshotStore) openPending() (io.ReadCloser, error) {
 	switch {
 	case s.received == nil:
 		return nil, nil
 	case s.newest() != s.received:
-		return nil, s.drop()
+		return nil, s.removeReceived()
 	}
-	if err := s.fitsReceived(); err != nil {
+	if err := s.checkReceivedFits(); err != nil {
 		return nil, err
 	}
 	_, data, err := s.Open(idReceived)
 	return data, err
 }
 
-// fitsReceived reports whether there is room to take over what was received:
-// the new database stands beside the old one for a while.
-func (s *snapshots) fitsReceived() error {
+// checkReceivedFits returns an error if the volume lacks the space to install the received snapshot
+// next to the old database.
+func (s *SnapshotStore) checkReceivedFits() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.received == nil {
@@ -233,9 +232,9 @@ func (s *snapshots) fitsReceived() error {
 	return s.fits(2 * s.received.Size)
 }
 
-// check compares the stored state with what was said of it. Raft goes on behind
-// its snapshot without asking, so an older state would have a hole.
-func (s *snapshots) check(stateIndex uint64) error {
+// checkState returns ErrStateLost if the state is older than the checkpoint metadata. Raft replays
+// only the entries after its snapshot, so such a state would have a gap.
+func (s *SnapshotStore) checkState(stateIndex uint64) error {
 	if s.checkpoint != nil && stateIndex < s.checkpoint.StateIndex {
 		return fmt.Errorf("%w: it is at entry %d, the checkpoint was at %d", ErrStateLost, stateIndex, s.checkpoint.StateIndex)
 	}
@@ -244,24 +243,24 @@ func (s *snapshots) check(stateIndex uint64) error {
 
 // sink implements raft.SnapshotSink.
 type sink struct {
-	store *snapshots
-	meta  description
-	file  *os.File // of a received snapshot; created at the first byte
+	snapshots *SnapshotStore
+	meta      snapshotMeta
+	file      *os.File // data of a received snapshot; created by the first Write
 }
 
-// ofCheckpoint makes the sink describe this node's checkpoint, which is durable.
-func (k *sink) ofCheckpoint(stateIndex uint64) {
+// setCheckpoint makes the sink record this node's own checkpoint, which is already durable.
+func (k *sink) setCheckpoint(stateIndex uint64) {
 	k.meta.ID, k.meta.StateIndex = idCheckpoint, stateIndex
 }
 
 func (k *sink) ID() string { return k.meta.ID }
 
 func (k *sink) Write(p []byte) (int, error) {
-	if err := k.store.fits(int64(len(p))); err != nil {
+	if err := k.snapshots.fits(int64(len(p))); err != nil {
 		return 0, err
 	}
 	if k.file == nil {
-		file, err := os.OpenFile(k.partial(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+		file, err := os.OpenFile(k.partialPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 		if err != nil {
 			return 0, err
 		}
@@ -272,20 +271,20 @@ func (k *sink) Write(p []byte) (int, error) {
 	return n, err
 }
 
-func (k *sink) partial() string { return filepath.Join(k.store.dir, fileData+".partial") }
+func (k *sink) partialPath() string { return filepath.Join(k.snapshots.dir, fileData+".partial") }
 
-// Close makes the snapshot durable: data, then its name, then its description.
+// Close makes the snapshot durable: first the data, then its file name, then the metadata.
 func (k *sink) Close() error {
-	k.store.mu.Lock()
-	defer k.store.mu.Unlock()
+	k.snapshots.mu.Lock()
+	defer k.snapshots.mu.Unlock()
 	if k.meta.ID == idCheckpoint {
-		if newest := k.store.newest(); newest != nil && newest.Index > k.meta.Index {
+		if newest := k.snapshots.newest(); newest != nil && newest.Index > k.meta.Index {
 			return fmt.Errorf("checkpoint at %d was overtaken by a snapshot at %d", k.meta.Index, newest.Index)
 		}
-		if err := writeMeta(filepath.Join(k.store.dir, fileCheckpoint), &k.meta); err != nil {
+		if err := writeMeta(filepath.Join(k.snapshots.dir, fileCheckpoint), &k.meta); err != nil {
 			return err
 		}
-		k.store.checkpoint = &k.meta
+		k.snapshots.checkpoint = &k.meta
 		return nil
 	}
 	if k.file == nil {
@@ -294,27 +293,27 @@ func (k *sink) Close() error {
 	if err := errors.Join(k.file.Sync(), k.file.Close()); err != nil {
 		return err
 	}
-	// The old description must not point to the new data.
-	if err := removeIfThere(filepath.Join(k.store.dir, fileReceived)); err != nil {
+	// The old metadata must never describe the new data.
+	if err := removeIfExists(filepath.Join(k.snapshots.dir, fileReceived)); err != nil {
 		return err
 	}
-	k.store.received = nil
-	if err := atomicfile.Replace(k.partial(), filepath.Join(k.store.dir, fileData)); err != nil {
+	k.snapshots.received = nil
+	if err := atomicfile.Replace(k.partialPath(), filepath.Join(k.snapshots.dir, fileData)); err != nil {
 		return err
 	}
-	if err := writeMeta(filepath.Join(k.store.dir, fileReceived), &k.meta); err != nil {
+	if err := writeMeta(filepath.Join(k.snapshots.dir, fileReceived), &k.meta); err != nil {
 		return err
 	}
-	k.store.received = &k.meta
+	k.snapshots.received = &k.meta
 	return nil
 }
 
-// Cancel drops what was written.
+// Cancel discards the data written so far.
 func (k *sink) Cancel() error {
 	if k.file == nil {
 		return nil
 	}
-	return errors.Join(k.file.Close(), os.Remove(k.partial()))
+	return errors.Join(k.file.Close(), os.Remove(k.partialPath()))
 }
 
 type bufferedReadCloser struct {
@@ -326,22 +325,23 @@ func bufferedFile(file *os.File) io.ReadCloser {
 	return bufferedReadCloser{bufio.NewReaderSize(file, 1<<20), file}
 }
 
-// metaVersion is the first line of a description, its CRC32C the second.
+// metaVersion is the first line of a metadata file. The CRC32C of the JSON body and the body
+// follow.
 const metaVersion = "entente-snapshot-1"
 
 // writeMeta replaces the file atomically and durably.
-func writeMeta(path string, meta *description) error {
+func writeMeta(path string, meta *snapshotMeta) error {
 	body, err := json.Marshal(meta)
 	if err != nil {
 		return err
 	}
 	var out bytes.Buffer
-	fmt.Fprintf(&out, "%s\n%08x\n%s", metaVersion, metaSum(body), body)
+	fmt.Fprintf(&out, "%s\n%08x\n%s", metaVersion, metaChecksum(body), body)
 	return atomicfile.WriteFile(path, out.Bytes())
 }
 
-// readMeta returns nil if there is no such file.
-func readMeta(path string) (*description, error) {
+// readMeta returns nil if the file does not exist.
+func readMeta(path string) (*snapshotMeta, error) {
 	raw, err := os.ReadFile(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -354,19 +354,19 @@ func readMeta(path string) (*description, error) {
 	if string(version) != metaVersion {
 		return nil, fmt.Errorf("%s: format %.40q is not known to this software (it knows %s)", path, version, metaVersion)
 	}
-	if string(sum) != fmt.Sprintf("%08x", metaSum(body)) {
+	if string(sum) != fmt.Sprintf("%08x", metaChecksum(body)) {
 		return nil, fmt.Errorf("%w: %s", ErrSnapshotCorrupt, path)
 	}
-	var meta description
+	var meta snapshotMeta
 	if err := json.Unmarshal(body, &meta); err != nil {
 		return nil, fmt.Errorf("%w: %s: %w", ErrSnapshotCorrupt, path, err)
 	}
 	return &meta, nil
 }
 
-func metaSum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
+func metaChecksum(b []byte) uint32 { return crc32.Checksum(b, crc32.MakeTable(crc32.Castagnoli)) }
 
-func removeIfThere(path string) error {
+func removeIfExists(path string) error {
 	if err := os.Remove(path); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err
 	}

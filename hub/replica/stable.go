@@ -12,47 +12,45 @@ import (
 	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
-// Names that raft uses for its persistent facts (raft.go, "keyLastVoteTerm").
+// Keys that the Raft library uses (see keyLastVoteTerm in its raft.go).
 const (
 	nameCurrentTerm   = "CurrentTerm"
 	nameVoteTerm      = "LastVoteTerm"
 	nameVoteCandidate = "LastVoteCand"
-	nameVote          = "vote" // ours: both in one value
+	nameVote          = "vote" // this package's key for term and candidate together
 )
 
 var keyLogHint = []byte("log-hint")
 
-// ErrStableCorrupt reports a damaged record of term or vote. A node that forgot
-// whom it voted for may elect two leaders: it must not start.
+// ErrStableCorrupt reports a corrupt value in the stable store. The node must not start: having
+// lost its vote, it could help to elect two leaders in one term.
 var ErrStableCorrupt = errors.New("record of term and vote is damaged")
 
-// metaStore is raft-wal's meta database: a key-value file whose writes are
-// durable before they return, and which was created aside and renamed.
+// metaStore is raft-wal's key-value metadata database. Its writes are durable when they return.
 type metaStore interface {
 	GetStable(key []byte) ([]byte, error)
 	SetStable(key, value []byte) error
 }
 
-// stableStore keeps raft's term and vote. The library writes a vote as two
-// values, term first (raft#661); here both become one value, written in one
-// transaction: a crash between the two leaves the previous vote whole.
-// Each value carries a version and a CRC32C.
-type stableStore struct {
-	meta  metaStore
-	latch *failstop.Latch
-	watch *stallWatch
+// StableStore implements raft.StableStore. The library writes a vote as two values, term first
+// (raft#661). StableStore combines them into one write, so that a crash between the two leaves the
+// previous vote intact. Every value has a format byte and a CRC32C.
+type StableStore struct {
+	meta     metaStore
+	latch    *failstop.Latch
+	watchdog *stallWatch
 
 	mu          sync.Mutex
-	pendingTerm uint64 // of a vote whose candidate has not come yet; 0 is none
+	pendingTerm uint64 // of a vote whose candidate has not been set yet, or 0
 }
 
-var _ raft.StableStore = (*stableStore)(nil)
+var _ raft.StableStore = (*StableStore)(nil)
 
-func newStableStore(meta metaStore, latch *failstop.Latch, watch *stallWatch) *stableStore {
-	return &stableStore{meta: meta, latch: latch, watch: watch}
+func newStableStore(meta metaStore, latch *failstop.Latch, watch *stallWatch) *StableStore {
+	return &StableStore{meta: meta, latch: latch, watchdog: watch}
 }
 
-func (s *stableStore) Set(key, value []byte) error {
+func (s *StableStore) Set(key, value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if string(key) != nameVoteCandidate {
@@ -73,7 +71,7 @@ func (s *stableStore) Set(key, value []byte) error {
 	return nil
 }
 
-func (s *stableStore) SetUint64(key []byte, value uint64) error {
+func (s *StableStore) SetUint64(key []byte, value uint64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if string(key) == nameVoteTerm {
@@ -83,8 +81,8 @@ func (s *stableStore) SetUint64(key []byte, value uint64) error {
 	return s.put(string(key), binary.LittleEndian.AppendUint64(nil, value))
 }
 
-// Get returns nil for a key never set.
-func (s *stableStore) Get(key []byte) ([]byte, error) {
+// Get returns the value of key, or nil if it was never set.
+func (s *StableStore) Get(key []byte) ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if string(key) == nameVoteCandidate {
@@ -94,8 +92,8 @@ func (s *stableStore) Get(key []byte) ([]byte, error) {
 	return s.get(string(key))
 }
 
-// GetUint64 returns 0 for a key never set.
-func (s *stableStore) GetUint64(key []byte) (uint64, error) {
+// GetUint64 returns the value of key, or 0 if it was never set.
+func (s *StableStore) GetUint64(key []byte) (uint64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if string(key) == nameVoteTerm {
@@ -112,8 +110,8 @@ func (s *stableStore) GetUint64(key []byte) (uint64, error) {
 	return binary.LittleEndian.Uint64(value), nil
 }
 
-// vote returns the last vote that was written whole.
-func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
+// vote returns the last completely written vote.
+func (s *StableStore) vote() (term uint64, candidate []byte, err error) {
 	value, err := s.get(nameVote)
 	if err != nil || value == nil {
 		return 0, nil, err
@@ -124,17 +122,17 @@ func (s *stableStore) vote() (term uint64, candidate []byte, err error) {
 	return binary.LittleEndian.Uint64(value), value[8:], nil
 }
 
-// put frames value as version, CRC32C of key and value, value. A replica that
-// stopped for another reason than its disk still keeps raft's term until raft is
-// shut down: the library panics when it cannot.
-func (s *stableStore) put(key string, value []byte) error {
+// put stores the format byte, the CRC32C of key and value, and the value. It refuses only after a
+// failed write, not after other fatal errors: the library panics if it cannot store its term before
+// it is shut down.
+func (s *StableStore) put(key string, value []byte) error {
 	if err := s.latch.WriteErr(); err != nil {
 		return err
 	}
-	framed := make([]byte, 0, sealBytes+len(value))
-	framed = append(framed, sealVersion)
-	framed = binary.LittleEndian.AppendUint32(framed, stableSum(key, value))
-	end := s.watch.begin("write " + key)
+	framed := make([]byte, 0, checksumBytes+len(value))
+	framed = append(framed, checksumVersion)
+	framed = binary.LittleEndian.AppendUint32(framed, stableChecksum(key, value))
+	end := s.watchdog.begin("write " + key)
 	err := s.meta.SetStable([]byte(key), append(framed, value...))
 	end()
 	if err != nil {
@@ -143,23 +141,23 @@ func (s *stableStore) put(key string, value []byte) error {
 	return nil
 }
 
-func (s *stableStore) get(key string) ([]byte, error) {
+func (s *StableStore) get(key string) ([]byte, error) {
 	framed, err := s.meta.GetStable([]byte(key))
 	if err != nil || framed == nil {
 		return nil, err
 	}
-	if len(framed) > 0 && framed[0] > sealVersion {
+	if len(framed) > 0 && framed[0] > checksumVersion {
 		return nil, fmt.Errorf("%s was written by a newer version (format %d, this software knows %d)",
-			key, framed[0], sealVersion)
+			key, framed[0], checksumVersion)
 	}
-	if len(framed) < sealBytes || framed[0] != sealVersion ||
-		binary.LittleEndian.Uint32(framed[1:]) != stableSum(key, framed[sealBytes:]) {
+	if len(framed) < checksumBytes || framed[0] != checksumVersion ||
+		binary.LittleEndian.Uint32(framed[1:]) != stableChecksum(key, framed[checksumBytes:]) {
 		return nil, fmt.Errorf("%w: %s", ErrStableCorrupt, key)
 	}
-	return framed[sealBytes:], nil
+	return framed[checksumBytes:], nil
 }
 
-func stableSum(key string, value []byte) uint32 {
+func stableChecksum(key string, value []byte) uint32 {
 	table := crc32.MakeTable(crc32.Castagnoli)
 	return crc32.Update(crc32.Checksum([]byte(key), table), table, value)
 }

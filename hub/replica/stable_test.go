@@ -24,11 +24,11 @@ func (m *memory) SetStable(key, value []byte) error {
 	return nil
 }
 
-func newStable(m *memory) *stableStore {
+func newStable(m *memory) *StableStore {
 	return newStableStore(m, failstop.New(func(error) {}), newStallWatch())
 }
 
-func vote(t *testing.T, s *stableStore) (uint64, string) {
+func vote(t *testing.T, s *StableStore) (uint64, string) {
 	t.Helper()
 	term, err := s.GetUint64([]byte(nameVoteTerm))
 	if err != nil {
@@ -41,7 +41,7 @@ func vote(t *testing.T, s *stableStore) (uint64, string) {
 	return term, string(candidate)
 }
 
-func setVote(t *testing.T, s *stableStore, term uint64, candidate string) {
+func setVote(t *testing.T, s *StableStore, term uint64, candidate string) {
 	t.Helper()
 	err := errors.Join(s.SetUint64([]byte(nameVoteTerm), term), s.Set([]byte(nameVoteCandidate), []byte(candidate)))
 	if err != nil {

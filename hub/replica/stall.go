@@ -105,22 +105,22 @@ func (r *Replica) watchDisk() {
 		case <-r.closing:
 			return
 		}
-		r.lookAtDisk()
+		r.checkStall()
 	}
 }
 
-// lookAtDisk is one tick of the watchdog.
-func (r *Replica) lookAtDisk() {
-	what, ticks := r.watch.tick()
+// checkStall is one tick of the watchdog.
+func (r *Replica) checkStall() {
+	what, ticks := r.watchdog.tick()
 	stalled := ticks >= stallTicks
-	if stalled && !r.silent.Swap(true) {
+	if stalled && !r.diskStalled.Swap(true) {
 		r.cfg.Log.Error("the disk does not answer: leadership is given up", "write", what, "for", r.cfg.DiskStall)
 		r.leading.Store(false)
-		r.watch.declare(true)
-		go r.abdicate() // waits for peers; ends with its messages
+		r.watchdog.declare(true)
+		go r.requestElection() // waits for peers; ends with its messages
 	}
-	if !stalled && r.silent.Swap(false) {
-		r.watch.declare(false)
+	if !stalled && r.diskStalled.Swap(false) {
+		r.watchdog.declare(false)
 		r.cfg.Log.Warn("the disk answers again")
 	}
 	if ticks >= stallTicks*stallExits {
@@ -128,10 +128,10 @@ func (r *Replica) lookAtDisk() {
 	}
 }
 
-// abdicate asks a peer to stand for election at once. Raft's own transfer would
+// requestElection asks a peer to stand for election at once. Raft's own transfer would
 // wait for the main loop, which the disk holds. If nobody listens, the silence of
 // this node (see transport) lets the others elect after their timeout.
-func (r *Replica) abdicate() {
+func (r *Replica) requestElection() {
 	if r.raft.State() != raft.Leader {
 		return
 	}
@@ -172,7 +172,7 @@ func (r *Replica) probeDisk() {
 		case <-r.closing:
 			return
 		}
-		end := r.watch.begin("sync a probe")
+		end := r.watchdog.begin("sync a probe")
 		_, err := file.WriteAt([]byte{1}, 0)
 		if err == nil {
 			err = file.Sync()

@@ -17,7 +17,7 @@ import (
 
 // stalling is a log on a disk that can stop answering.
 type stalling struct {
-	walStore
+	WAL
 
 	mu   sync.Mutex
 	gate chan struct{} // nil: it answers
@@ -33,7 +33,7 @@ func (s *stalling) StoreLogs(entries []*raft.Log) error {
 		<-gate
 		s.held.Store(false)
 	}
-	return s.walStore.StoreLogs(entries)
+	return s.WAL.StoreLogs(entries)
 }
 
 func (s *stalling) stall() {
@@ -57,8 +57,8 @@ func stallingCluster(t *testing.T) (*cluster, map[string]*stalling) {
 	t.Helper()
 	disks := map[string]*stalling{}
 	c := steadyCluster(t, 3, func(cfg *Config) {
-		cfg.underLog = func(w walStore) walStore {
-			disks[cfg.Node] = &stalling{walStore: w}
+		cfg.wrapWAL = func(w WAL) WAL {
+			disks[cfg.Node] = &stalling{WAL: w}
 			return disks[cfg.Node]
 		}
 		cfg.DiskStall = 24 * time.Hour
@@ -80,7 +80,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	hangs := func(r *Replica, ticks int) {
 		eventually(t, "write that hangs", disks[r.cfg.Node].held.Load)
 		for range ticks {
-			r.lookAtDisk()
+			r.checkStall()
 		}
 	}
 	c.publish(1, 10)
@@ -102,7 +102,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 	c.publish(11, 10)
 	disks[old.cfg.Node].resume()
 	c.equal(20)
-	eventually(t, "a disk that answers", func() bool { old.lookAtDisk(); return !old.Status().DiskStalled })
+	eventually(t, "a disk that answers", func() bool { old.checkStall(); return !old.Status().DiskStalled })
 
 	disks[fresh.cfg.Node].stall()
 	if _, err := fresh.ProposeAsync(publish(21, 10)); err != nil {
@@ -126,7 +126,7 @@ func TestLeaderWithStalledDisk(t *testing.T) {
 // The watchdog ticks by itself.
 func TestWriteThatNeverEnds(t *testing.T) {
 	c := newCluster(t, 1, func(cfg *Config) { cfg.DiskStall, cfg.HeartbeatTimeout = 20*time.Millisecond, time.Hour })
-	c.nodes["n1"].watch.begin("write for ever")
+	c.nodes["n1"].watchdog.begin("write for ever")
 	eventually(t, "end of the node", func() bool { return errors.Is(c.exited("n1"), ErrDiskStalled) })
 }
 

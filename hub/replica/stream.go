@@ -33,8 +33,8 @@ type streamLayer struct {
 	timeout   time.Duration
 	aside     func(protocol string, conn *tls.Conn) // nil: raft alone is spoken
 	removed   func(node string) bool
-	port      *raftPort
-	marks     *marks // nil: connections begin without a handshake
+	port      *guard
+	marks     *peerMarks // nil: connections begin without a handshake
 
 	state   atomic.Pointer[state.Machine] // what questions are answered from
 	cluster atomic.Pointer[raft.Raft]     // who is a member; nil while it opens
@@ -44,14 +44,14 @@ type streamLayer struct {
 	stop     sync.Once
 }
 
-func newStreamLayer(cfg *Config, marks *marks) *streamLayer {
+func newStreamLayer(cfg *Config, marks *peerMarks) *streamLayer {
 	s := &streamLayer{
 		self: cfg.Node, hub: cfg.Hub, listener: cfg.Listener, security: cfg.Security,
 		addressOf: cfg.AddressOf, timeout: cfg.RPCTimeout, aside: cfg.HandleProtocol, removed: cfg.IsRemoved,
-		port: newRaftPort(cfg), marks: marks,
+		port: newGuard(cfg), marks: marks,
 		accepted: make(chan net.Conn), done: make(chan struct{}),
 	}
-	s.port.gone = s.gone
+	s.port.hasLeft = s.gone
 	go s.accept()
 	return s
 }
@@ -70,7 +70,7 @@ func (s *streamLayer) dial(ctx context.Context, node string, timeout time.Durati
 		return conn, err
 	}
 	stop := context.AfterFunc(ctx, func() { conn.Close() })
-	err = s.marks.greet(conn, node)
+	err = s.marks.DialHandshake(conn, node)
 	if !stop() {
 		err = ctx.Err()
 	}
@@ -92,14 +92,14 @@ func (s *streamLayer) connect(ctx context.Context, node string) (net.Conn, error
 		return nil, err
 	}
 	if s.security == nil {
-		return &calledConn{Conn: conn, left: answerBytesMax}, nil
+		return &outboundConn{Conn: conn, left: maxResponseBytes}, nil
 	}
 	secure := tls.Client(conn, s.security.TLSConfig(s.hub, node))
 	if err := secure.HandshakeContext(ctx); err != nil {
 		conn.Close()
 		return nil, fmt.Errorf("node %s at %s: %w", node, hostPort, err)
 	}
-	return &calledConn{Conn: secure, left: answerBytesMax}, nil
+	return &outboundConn{Conn: secure, left: maxResponseBytes}, nil
 }
 
 // Accept returns the next connection from a proven node.
@@ -198,7 +198,7 @@ func (s *streamLayer) raft(peer string, conn net.Conn) (net.Conn, bool) {
 		_, err = io.ReadFull(conn, first[:])
 	}
 	if err == nil && first[0] == markByte && s.marks != nil {
-		if err = s.marks.answer(conn, peer); err == nil {
+		if err = s.marks.AcceptHandshake(conn, peer); err == nil {
 			_, err = io.ReadFull(conn, first[:])
 		}
 	}
@@ -213,5 +213,5 @@ func (s *streamLayer) raft(peer string, conn net.Conn) (net.Conn, bool) {
 		answerQuestion(ctx, conn, m)
 		return nil, false
 	}
-	return s.port.enter(peer, conn, first[:])
+	return s.port.admit(peer, conn, first[:])
 }

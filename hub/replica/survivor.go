@@ -15,36 +15,35 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrInUse reports a directory that a running node holds.
+// ErrInUse reports that a node is running on the directory.
 var ErrInUse = errors.New("a node runs on this directory")
 
-// Survivor is the directory of a node that does not run, held as a running node
-// would hold it. It is for one goroutine. Opening it mends what a start mends and
-// changes nothing else.
+// Survivor is the locked data directory of a stopped node. Opening it makes the same crash repairs
+// as starting the node, and no other changes. It is not safe for concurrent use.
 type Survivor struct {
-	// Members is the newest membership that the node knows, committed or not.
+	// Members is the latest membership in the node's log, committed or not.
 	Members []Member
-	// Term is the newest that it knows, Last and LastTerm the end of its log.
+	// Term is the node's current term. LastIndex and LastTerm identify its last log entry.
 	Term, LastIndex, LastTerm uint64
-	// State is what is known to be committed: the newest checkpoint, in memory. What
-	// the log holds behind it may be.
+	// State is the newest checkpoint, loaded into memory. It is known to be committed; later log
+	// entries may not be.
 	State *state.Machine
 
 	dir        string
-	checkpoint uint64   // that State began at
-	r          *Replica // never started; nil once closed
+	checkpoint uint64 // log index of the checkpoint
+	r          *Replica
 }
 
-// OpenSurvivor opens dir. The caller must Close it. A directory that holds
-// nothing is ErrNoState.
+// OpenSurvivor opens dir. It returns ErrNoState if dir holds no node. The caller must Close the
+// result.
 func OpenSurvivor(dir, node string, memTableBytes int64) (*Survivor, error) {
-	if err := unfinished(dir); err != nil {
+	if err := CheckComplete(dir); err != nil {
 		return nil, err
 	}
 	if !exists(filepath.Join(dir, dirLog)) || !exists(filepath.Join(dir, dirState)) {
 		return nil, fmt.Errorf("%w: %s", ErrNoState, dir)
 	}
-	// The log's lock waits for ever, the store's says so at once.
+	// Probe the store's lock first: it fails at once, whereas the log's lock would block forever.
 	probe, err := store.Open(filepath.Join(dir, dirState), store.Options{MemTableBytes: memTableBytes})
 	if err != nil && strings.Contains(err.Error(), "Another process is using") {
 		return nil, fmt.Errorf("%w: %s: %w", ErrInUse, dir, err)
@@ -58,7 +57,7 @@ func OpenSurvivor(dir, node string, memTableBytes int64) (*Survivor, error) {
 	cfg := Config{
 		Node: node, Dir: dir, MemTableBytes: memTableBytes, Listener: noListener{}, Exit: func(error) {},
 		Log: slog.New(slog.DiscardHandler), ReserveBytes: -1, BallastBytes: -1,
-	}.withDefaults()
+	}.WithDefaults()
 	s := &Survivor{dir: dir, r: newReplica(cfg)}
 	if err := s.open(); err != nil {
 		return nil, errors.Join(err, s.Close())
@@ -77,20 +76,20 @@ func (s *Survivor) open() error {
 		return fmt.Errorf("read the checkpoint in %s: %w", s.dir, err)
 	}
 	var err error
-	if s.Term, err = s.r.log.hints.GetUint64([]byte(nameCurrentTerm)); err != nil {
+	if s.Term, err = s.r.log.Stable.GetUint64([]byte(nameCurrentTerm)); err != nil {
 		return err
 	}
 	if newest := s.r.snapshots.checkpoint; newest != nil {
 		s.LastIndex, s.LastTerm = newest.Index, newest.Term
-		s.members(newest.Configuration)
+		s.setMembers(newest.Configuration)
 	}
-	err = s.each(1, func(entry *raft.Log) error {
+	err = s.scanLog(1, func(entry *raft.Log) error {
 		s.LastIndex, s.LastTerm = entry.Index, entry.Term
 		if entry.Type == raft.LogConfiguration {
-			if err := membershipOf(entry.Data); err != nil {
+			if err := ValidateMembership(entry.Data); err != nil {
 				return fmt.Errorf("entry %d: %w", entry.Index, err)
 			}
-			s.members(raft.DecodeConfiguration(entry.Data))
+			s.setMembers(raft.DecodeConfiguration(entry.Data))
 		}
 		return nil
 	})
@@ -98,12 +97,12 @@ func (s *Survivor) open() error {
 	return err
 }
 
-// load reads the checkpoint into a state of its own, as a peer would.
+// load reads the checkpoint into a state that does not depend on the store.
 func (s *Survivor) load() error {
 	s.State = state.New()
-	_, data, err := s.r.snapshots.openNewest()
+	_, data, err := s.r.snapshots.OpenNewest()
 	if errors.Is(err, ErrNoState) {
-		return nil // of before the first checkpoint
+		return nil // no checkpoint yet
 	}
 	if err != nil {
 		return err
@@ -117,16 +116,16 @@ func (s *Survivor) load() error {
 	return s.State.Restore(image)
 }
 
-func (s *Survivor) members(c raft.Configuration) {
+func (s *Survivor) setMembers(c raft.Configuration) {
 	s.Members = nil
 	for _, m := range c.Servers {
 		s.Members = append(s.Members, Member{Node: string(m.ID), Voter: m.Suffrage == raft.Voter})
 	}
 }
 
-// ReplayLog calls do with every command entry behind the checkpoint, in order.
-func (s *Survivor) ReplayLog(do func(index uint64, e command.Entry) error) error {
-	return s.each(s.checkpoint+1, func(entry *raft.Log) error {
+// ReplayLog calls visit for every command entry after the checkpoint, in order.
+func (s *Survivor) ReplayLog(visit func(index uint64, e command.Entry) error) error {
+	return s.scanLog(s.checkpoint+1, func(entry *raft.Log) error {
 		if entry.Type != raft.LogCommand {
 			return nil
 		}
@@ -134,12 +133,12 @@ func (s *Survivor) ReplayLog(do func(index uint64, e command.Entry) error) error
 		if err != nil {
 			return fmt.Errorf("entry %d: %w", entry.Index, err)
 		}
-		return do(entry.Index, decoded)
+		return visit(entry.Index, decoded)
 	})
 }
 
-// each reads the log from an index on.
-func (s *Survivor) each(from uint64, do func(*raft.Log) error) error {
+// scanLog calls visit for every log entry from the given index on.
+func (s *Survivor) scanLog(from uint64, visit func(*raft.Log) error) error {
 	first, err := s.r.log.FirstIndex()
 	if err != nil {
 		return err
@@ -153,24 +152,23 @@ func (s *Survivor) each(from uint64, do func(*raft.Log) error) error {
 		if err := s.r.log.GetLog(i, &entry); err != nil {
 			return err
 		}
-		if err := do(&entry); err != nil {
+		if err := visit(&entry); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Close lets go of the directory.
+// Close releases the directory. It is idempotent.
 func (s *Survivor) Close() error {
 	if s.r == nil {
 		return nil
 	}
-	err := s.r.release()
+	err := s.r.closeResources()
 	s.r = nil
 	return err
 }
 
-// noListener is that of a replica that never starts.
 type noListener struct{ net.Listener }
 
 func (noListener) Close() error { return nil }

@@ -10,36 +10,35 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// ErrRecoveryIncomplete reports a directory whose content is being replaced: recover it
-// again, which ends what was begun.
+// ErrRecoveryIncomplete reports a directory in which Replace was interrupted. FinishReplace
+// completes it.
 var ErrRecoveryIncomplete = errors.New("the directory's recovery did not end: run `entente hub recover` again")
 
 const (
-	// fileSwitching marks a directory from the moment at which its new content is
-	// whole to the one at which that stands in its place. It names where the old goes.
-	fileSwitching = "recovering"
-	dirSwitching  = "recovered" // the new content until then
+	// replaceMarker is a file that exists from the moment the replacement data is complete until it
+	// is in place. It contains the name of the archive directory.
+	replaceMarker  = "recovering"
+	replacementDir = "recovered" // holds the replacement data until then
 )
 
-// parts is what a replica's directory holds of a hub.
-var parts = []string{dirLog, dirState, dirSnapshots}
+// dataDirs are the subdirectories that hold a node's data.
+var dataDirs = []string{dirLog, dirState, dirSnapshots}
 
-// Replace puts what p describes in the place of the survivor's content, which goes
-// to the directory keep within its own, and closes the survivor. Until the new
-// content is whole and durable nothing changes; from then on no node opens the
-// directory until FinishReplace, which Replace calls, has ended.
-func (s *Survivor) Replace(p SeedOptions, keep string) error {
-	if strings.ContainsRune(keep, filepath.Separator) || keep == "" || exists(filepath.Join(s.dir, keep)) {
-		return fmt.Errorf("%s cannot be kept as %s", s.dir, keep)
+// Replace seeds new data from p, moves the old data to the subdirectory archive, and closes s. The
+// old data is untouched until the new data is durable. From then on, CheckComplete rejects the
+// directory until FinishReplace has succeeded.
+func (s *Survivor) Replace(p SeedOptions, archive string) error {
+	if strings.ContainsRune(archive, filepath.Separator) || archive == "" || exists(filepath.Join(s.dir, archive)) {
+		return fmt.Errorf("%s cannot be kept as %s", s.dir, archive)
 	}
-	p.Dir = filepath.Join(s.dir, dirSwitching)
-	if err := os.RemoveAll(p.Dir); err != nil { // of a try that was cut short
+	p.Dir = filepath.Join(s.dir, replacementDir)
+	if err := os.RemoveAll(p.Dir); err != nil { // left by an interrupted attempt
 		return err
 	}
 	if err := Seed(p); err != nil {
 		return err
 	}
-	if err := atomicfile.WriteFile(filepath.Join(s.dir, fileSwitching), []byte(keep)); err != nil {
+	if err := atomicfile.WriteFile(filepath.Join(s.dir, replaceMarker), []byte(archive)); err != nil {
 		return err
 	}
 	if err := s.Close(); err != nil {
@@ -49,10 +48,10 @@ func (s *Survivor) Replace(p SeedOptions, keep string) error {
 	return err
 }
 
-// FinishReplace ends a Replace that a crash cut short, and says whether there was
-// one. Each step may be repeated.
-func FinishReplace(dir string) (did bool, err error) {
-	marker := filepath.Join(dir, fileSwitching)
+// FinishReplace completes an interrupted Replace and reports whether there was one. It is
+// idempotent.
+func FinishReplace(dir string) (resumed bool, err error) {
+	marker := filepath.Join(dir, replaceMarker)
 	name, err := os.ReadFile(marker)
 	if errors.Is(err, os.ErrNotExist) {
 		return false, nil
@@ -60,25 +59,25 @@ func FinishReplace(dir string) (did bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	keep := filepath.Join(dir, string(name))
-	if err := os.MkdirAll(keep, 0o700); err != nil {
+	archive := filepath.Join(dir, string(name))
+	if err := os.MkdirAll(archive, 0o700); err != nil {
 		return false, err
 	}
-	fresh := filepath.Join(dir, dirSwitching)
-	for _, part := range parts {
-		if err := switchPart(filepath.Join(fresh, part), filepath.Join(dir, part), filepath.Join(keep, part)); err != nil {
+	replacement := filepath.Join(dir, replacementDir)
+	for _, part := range dataDirs {
+		if err := swapDir(filepath.Join(replacement, part), filepath.Join(dir, part), filepath.Join(archive, part)); err != nil {
 			return false, fmt.Errorf("switch %s: %w", part, err)
 		}
 	}
-	if exists(fresh) { // else it was emptied, synced and removed before the crash
-		if err := atomicfile.SyncDir(fresh); err != nil {
+	if exists(replacement) { // otherwise it was removed before the crash
+		if err := atomicfile.SyncDir(replacement); err != nil {
 			return false, err
 		}
 	}
-	if err := errors.Join(atomicfile.SyncDir(keep), atomicfile.SyncDir(dir)); err != nil {
+	if err := errors.Join(atomicfile.SyncDir(archive), atomicfile.SyncDir(dir)); err != nil {
 		return false, err
 	}
-	if err := os.RemoveAll(fresh); err != nil {
+	if err := os.RemoveAll(replacement); err != nil {
 		return false, err
 	}
 	if err := os.Remove(marker); err != nil {
@@ -87,23 +86,23 @@ func FinishReplace(dir string) (did bool, err error) {
 	return true, atomicfile.SyncDir(dir)
 }
 
-// switchPart moves the old aside and the new into its place. While the new is not
-// there yet, what is in the place is the old one.
-func switchPart(fresh, place, keep string) error {
-	if !exists(fresh) {
-		return nil // moved before the crash
+// swapDir moves current to archive and replacement to current. As long as replacement exists,
+// current can only be the old data.
+func swapDir(replacement, current, archive string) error {
+	if !exists(replacement) {
+		return nil // already moved before the crash
 	}
-	if exists(place) {
-		if err := os.Rename(place, keep); err != nil {
+	if exists(current) {
+		if err := os.Rename(current, archive); err != nil {
 			return err
 		}
 	}
-	return os.Rename(fresh, place)
+	return os.Rename(replacement, current)
 }
 
-// switching reports a directory whose switch did not end.
-func switching(dir string) error {
-	if _, err := os.Lstat(filepath.Join(dir, fileSwitching)); err == nil {
+// checkNotReplacing returns ErrRecoveryIncomplete if dir contains replaceMarker.
+func checkNotReplacing(dir string) error {
+	if _, err := os.Lstat(filepath.Join(dir, replaceMarker)); err == nil {
 		return fmt.Errorf("%w: %s", ErrRecoveryIncomplete, dir)
 	} else if !errors.Is(err, os.ErrNotExist) {
 		return err

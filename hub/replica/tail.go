@@ -12,16 +12,15 @@ import (
 	"github.com/hashicorp/raft-wal/types"
 )
 
-// healTail mends a log whose newest segment is sealed in its file and open in the
-// meta store. A crash between the write that seals a segment and the commit of
-// its successor leaves that, and so does a torn write of the seal itself, which
-// the library takes for one. It opens such a log, and then refuses every append
-// with "segment is sealed", for ever.
+// repairTail repairs a log whose newest segment is sealed in its file but open in the metadata.
+// This results from a crash between sealing a segment and committing its successor, or from a torn
+// write of the seal. raft-wal opens such a log and then fails every append with "segment is
+// sealed".
 //
-// What the library recovers of the segment, which is all that was acknowledged,
-// is written to a new one, large enough to stay open, and takes its place in one
-// commit. The library removes the old file, which nothing names any more.
-func healTail(dir string, meta *metadb.BoltMetaDB) error {
+// The entries that raft-wal recovers, which include all acknowledged ones, are copied to a new
+// segment that is large enough to stay open. One metadata commit swaps the segments, and raft-wal
+// then deletes the unreferenced file.
+func repairTail(dir string, meta *metadb.BoltMetaDB) error {
 	state, err := meta.Load(dir)
 	if err != nil || len(state.Segments) == 0 {
 		return err
@@ -33,7 +32,7 @@ func healTail(dir string, meta *metadb.BoltMetaDB) error {
 	filer := segment.NewFiler(dir, walfs.New())
 	old, err := filer.RecoverTail(*tail)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // a crash before the file was made: the library makes it
+		return nil // crashed before creating the file; raft-wal creates it
 	}
 	if err != nil {
 		return err
@@ -43,26 +42,26 @@ func healTail(dir string, meta *metadb.BoltMetaDB) error {
 	if err != nil || !sealed {
 		return err
 	}
-	entries, err := entriesOf(old, tail.MinIndex)
+	entries, err := readEntries(old, tail.MinIndex)
 	if err != nil {
 		return err
 	}
-	fresh := *tail
-	fresh.ID = state.NextSegmentID
-	fresh.SizeLimit = uint32(min(2*uint64(tail.SizeLimit), math.MaxInt32))
+	replacement := *tail
+	replacement.ID = state.NextSegmentID
+	replacement.SizeLimit = uint32(min(2*uint64(tail.SizeLimit), math.MaxInt32))
 	if len(entries) > 0 {
-		fresh.BaseIndex = entries[0].Index
-		if err := writeSegment(filer, fresh, entries); err != nil {
-			return fmt.Errorf("segment %d: %w", fresh.ID, err)
+		replacement.BaseIndex = entries[0].Index
+		if err := writeSegment(filer, replacement, entries); err != nil {
+			return fmt.Errorf("segment %d: %w", replacement.ID, err)
 		}
 	}
-	*tail = fresh
+	*tail = replacement
 	state.NextSegmentID++
 	return meta.CommitState(state)
 }
 
-// entriesOf copies what a segment holds from an index on.
-func entriesOf(s types.SegmentWriter, from uint64) ([]types.LogEntry, error) {
+// readEntries copies a segment's entries, starting at index from.
+func readEntries(s types.SegmentWriter, from uint64) ([]types.LogEntry, error) {
 	var out []types.LogEntry
 	for i := from; i <= s.LastIndex(); i++ {
 		data, err := s.GetLog(i)
@@ -77,8 +76,8 @@ func entriesOf(s types.SegmentWriter, from uint64) ([]types.LogEntry, error) {
 	return out, nil
 }
 
-// writeSegment makes a segment of entries, synced with its name. One of that name
-// is what a crash left of an attempt before.
+// writeSegment durably creates a segment. It first deletes any file of that name left by an
+// interrupted repair.
 func writeSegment(filer *segment.Filer, info types.SegmentInfo, entries []types.LogEntry) error {
 	if err := filer.Delete(info.BaseIndex, info.ID); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

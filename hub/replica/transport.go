@@ -21,7 +21,7 @@ import (
 type raftTransport struct {
 	*raft.NetworkTransport
 	followers *followers
-	marks     *marks       // may be nil
+	marks     *peerMarks   // may be nil
 	silent    *atomic.Bool // while set, nothing is sent that a leader sends
 }
 
@@ -44,7 +44,7 @@ func (t raftTransport) RequestVote(id raft.ServerID, target raft.ServerAddress, 
 	resp *raft.RequestVoteResponse,
 ) error {
 	err := t.NetworkTransport.RequestVote(id, target, args, resp)
-	return believed(err, &resp.Term)
+	return rejectInvalidTerm(err, &resp.Term)
 }
 
 // RequestPreVote implements raft.WithPreVote.
@@ -52,13 +52,13 @@ func (t raftTransport) RequestPreVote(id raft.ServerID, target raft.ServerAddres
 	resp *raft.RequestPreVoteResponse,
 ) error {
 	err := t.NetworkTransport.RequestPreVote(id, target, args, resp)
-	return believed(err, &resp.Term)
+	return rejectInvalidTerm(err, &resp.Term)
 }
 
-// believed turns an answer from a term that no election reaches into an error:
+// rejectInvalidTerm turns an answer from a term that no election reaches into an error:
 // raft would take the term for its own.
-func believed(err error, term *uint64) error {
-	if *term < termMax {
+func rejectInvalidTerm(err error, term *uint64) error {
+	if *term < MaxTerm {
 		return err
 	}
 	err = fmt.Errorf("the answer is of term %d", *term)

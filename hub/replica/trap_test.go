@@ -32,8 +32,8 @@ func TestMembershipChangeInABatch(t *testing.T) {
 	change := &raft.Log{
 		Index: from + 2, Term: 9, Type: raft.LogConfiguration, Data: raft.EncodeConfiguration(membership([]string{"n1", "n2"})),
 	}
-	m := &machine{
-		state: r.State(), latch: failstop.New(func(err error) { t.Error(err) }), advanced: func([]crdt.Pact) {}, counted: r.counted,
+	m := &FSM{
+		State: r.State(), latch: failstop.New(func(err error) { t.Error(err) }), onAdvance: func([]crdt.Pact) {}, onTally: r.recordTally,
 	}
 	answers := m.ApplyBatch([]*raft.Log{entry(1, publish(1, 5)), change, entry(3, publish(6, 5)), {Index: from + 4, Term: 9, Type: raft.LogBarrier}})
 	if len(answers) != 4 || m.index.Load() != from+4 {
@@ -87,7 +87,7 @@ func whole(t *testing.T, r *Replica) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if snapshot := r.snapshots.index(); first > snapshot+1 || snapshot < 20 {
+	if snapshot := r.snapshots.Index(); first > snapshot+1 || snapshot < 20 {
 		t.Fatalf("the log begins at %d, the snapshot ends at %d", first, snapshot)
 	}
 	for i := first; i <= last; i++ {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// Kinds of raft's messages, as its transport numbers them.
+// Message kinds, as numbered by raft.NetworkTransport.
 const (
 	rpcAppendEntries byte = iota
 	rpcRequestVote
@@ -21,129 +21,127 @@ const (
 )
 
 const (
-	// termMax is more elections than any hub holds. A term beyond it would leave no
-	// higher one to be elected in, for ever.
-	termMax = 1 << 62
-	// snapshotBytesMax is what a message may announce behind itself.
-	snapshotBytesMax = 1 << 40
-	// membersMax and membershipBytesMax bound a membership in the log.
-	membersMax         = 64
-	membershipBytesMax = 64 << 10
+	// MaxTerm is an exclusive limit on terms, far above what elections reach. Without it a peer
+	// could send the highest possible term, after which no election could ever succeed.
+	MaxTerm = 1 << 62
+	// maxSnapshotBytes limits the size that an InstallSnapshot message may announce.
+	maxSnapshotBytes = 1 << 40
+	// maxMembers and maxMembershipBytes limit a Raft configuration.
+	maxMembers         = 64
+	maxMembershipBytes = 64 << 10
 )
 
-// Codes of refusals on the node port: labels of a metric.
+// Refusal codes. They are metric labels.
 const (
-	refusedKind       = "frame.kind"       // no message of raft begins so
-	refusedShape      = "frame.shape"      // larger or deeper than any, or no MessagePack
-	refusedDecode     = "frame.decode"     // not what its kind promises
-	refusedSender     = "frame.sender"     // it speaks in another node's name
-	refusedTerm       = "frame.term"       // no term follows that one
-	refusedEntries    = "frame.entries"    // raft would die of them, or this node when it applies them
-	refusedMembership = "frame.membership" // likewise
-	refusedSnapshot   = "frame.snapshot"   // likewise
-	refusedSlow       = "frame.slow"       // it began and did not end
+	refusedKind       = "frame.kind"       // unknown message kind
+	refusedShape      = "frame.shape"      // too large, too deeply nested, or not MessagePack
+	refusedDecode     = "frame.decode"     // does not decode as its kind
+	refusedSender     = "frame.sender"     // the sender differs from the certificate
+	refusedTerm       = "frame.term"       // term or index out of range
+	refusedEntries    = "frame.entries"    // an entry would crash Raft or the state machine
+	refusedMembership = "frame.membership" // invalid Raft configuration
+	refusedSnapshot   = "frame.snapshot"   // invalid snapshot header
+	refusedSlow       = "frame.slow"       // not completed within the timeout
 	refusedCrowded    = "port.crowded"     // too many connections
-	refusedRemoved    = "port.removed"     // it has left for good
+	refusedRemoved    = "port.removed"     // the sender was removed from the hub
 )
 
-// refusalCodes is all of them.
 var refusalCodes = []string{
 	refusedKind, refusedShape, refusedDecode, refusedSender, refusedTerm, refusedEntries, refusedMembership,
 	refusedSnapshot, refusedSlow, refusedCrowded, refusedRemoved,
 }
 
-// refused is why a message does not reach raft.
-type refused struct {
+// refusalError is the reason why a message was not passed to Raft.
+type refusalError struct {
 	code string
 	err  error
 }
 
-func (r *refused) Error() string { return r.code + ": " + r.err.Error() }
-func (r *refused) Unwrap() error { return r.err }
+func (r *refusalError) Error() string { return r.code + ": " + r.err.Error() }
+func (r *refusalError) Unwrap() error { return r.err }
 
 func refuse(code, format string, args ...any) error {
-	return &refused{code, fmt.Errorf(format, args...)}
+	return &refusalError{code, fmt.Errorf(format, args...)}
 }
 
-// vetter decides which messages of one peer raft may see. It is for one goroutine.
-type vetter struct {
-	peer string // "": unknown, without TLS
-	// entry says why this node could not apply a command; nil: nothing is asked.
-	entry func(data []byte) error
-	// committed is what the last message said is committed; 0: it said nothing of that.
-	committed uint64
+// validator checks the messages on one connection. It is not safe for concurrent use.
+type validator struct {
+	peer string // name in the certificate; empty without TLS
+	// checkCommand, if set, validates the data of each command entry.
+	checkCommand func(data []byte) error
+	// leaderCommit is the commit index in the last message, or 0 if it had none.
+	leaderCommit uint64
 }
 
-// vet returns how many bytes follow the message, or a *refused. What it lets
-// through raft decodes without panic: it is decoded here before, by the same code.
-func (v *vetter) vet(message []byte) (follow int64, err error) {
-	v.committed = 0
+// validate returns the number of snapshot bytes that follow the message, or a *refusalError. It
+// uses Raft's own codec, so Raft can decode every message that passes.
+func (v *validator) validate(message []byte) (snapshotBytes int64, err error) {
+	v.leaderCommit = 0
 	switch message[0] {
 	case rpcAppendEntries:
 		var req raft.AppendEntriesRequest
-		if err := unpack(message[1:], &req); err != nil {
+		if err := decode(message[1:], &req); err != nil {
 			return 0, err
 		}
-		v.committed = req.LeaderCommitIndex
-		return 0, errors.Join(v.header(req.RPCHeader, req.Term), v.entries(&req))
+		v.leaderCommit = req.LeaderCommitIndex
+		return 0, errors.Join(v.checkHeader(req.RPCHeader, req.Term), v.checkEntries(&req))
 	case rpcRequestVote:
 		var req raft.RequestVoteRequest
-		if err := unpack(message[1:], &req); err != nil {
+		if err := decode(message[1:], &req); err != nil {
 			return 0, err
 		}
-		return 0, v.header(req.RPCHeader, req.Term, req.LastLogTerm)
+		return 0, v.checkHeader(req.RPCHeader, req.Term, req.LastLogTerm)
 	case rpcRequestPreVote:
 		var req raft.RequestPreVoteRequest
-		if err := unpack(message[1:], &req); err != nil {
+		if err := decode(message[1:], &req); err != nil {
 			return 0, err
 		}
-		return 0, v.header(req.RPCHeader, req.Term, req.LastLogTerm)
+		return 0, v.checkHeader(req.RPCHeader, req.Term, req.LastLogTerm)
 	case rpcTimeoutNow:
 		var req raft.TimeoutNowRequest
-		if err := unpack(message[1:], &req); err != nil {
+		if err := decode(message[1:], &req); err != nil {
 			return 0, err
 		}
-		return 0, v.header(req.RPCHeader)
+		return 0, v.checkHeader(req.RPCHeader)
 	case rpcInstallSnapshot:
 		var req raft.InstallSnapshotRequest
-		if err := unpack(message[1:], &req); err != nil {
+		if err := decode(message[1:], &req); err != nil {
 			return 0, err
 		}
-		v.committed = req.LastLogIndex
-		return req.Size, errors.Join(v.header(req.RPCHeader, req.Term, req.LastLogTerm), v.snapshot(&req))
+		v.leaderCommit = req.LastLogIndex
+		return req.Size, errors.Join(v.checkHeader(req.RPCHeader, req.Term, req.LastLogTerm), v.checkSnapshot(&req))
 	}
 	return 0, refuse(refusedKind, "%#x", message[0])
 }
 
-func unpack(value []byte, into any) error {
+func decode(value []byte, into any) error {
 	if err := codec.NewDecoderBytes(value, &codec.MsgpackHandle{}).Decode(into); err != nil {
 		return refuse(refusedDecode, "%w", err)
 	}
 	return nil
 }
 
-// header compares whom a message speaks for with whose certificate was shown.
-func (v *vetter) header(h raft.RPCHeader, terms ...uint64) error {
+// checkHeader checks that the sender matches the certificate and that the terms are in range.
+func (v *validator) checkHeader(h raft.RPCHeader, terms ...uint64) error {
 	if v.peer != "" && (string(h.ID) != v.peer || string(h.Addr) != v.peer) {
 		return refuse(refusedSender, "it is of %.64q at %.64q", h.ID, h.Addr)
 	}
 	for _, term := range terms {
-		if term >= termMax {
+		if term >= MaxTerm {
 			return refuse(refusedTerm, "term %d", term)
 		}
 	}
 	return nil
 }
 
-// entries refuses what raft, the log or the state machine would stop at: raft
-// dereferences every entry and panics at types that it does not know, the log takes
-// a gap for a failed write.
-func (v *vetter) entries(req *raft.AppendEntriesRequest) error {
-	if req.PrevLogTerm >= termMax || req.PrevLogEntry >= 1<<63 {
+// checkEntries rejects entries that would stop this node. Raft dereferences every entry and panics
+// on unknown types, and the log treats a gap as a failed write.
+func (v *validator) checkEntries(req *raft.AppendEntriesRequest) error {
+	if req.PrevLogTerm >= MaxTerm || req.PrevLogEntry >= 1<<63 {
 		return refuse(refusedTerm, "behind entry %d of term %d", req.PrevLogEntry, req.PrevLogTerm)
 	}
-	if len(req.Entries) > appendEntriesMax {
-		return refuse(refusedEntries, "%d entries, at most %d", len(req.Entries), appendEntriesMax)
+	if len(req.Entries) > MaxAppendEntries {
+		return refuse(refusedEntries, "%d entries, at most %d", len(req.Entries), MaxAppendEntries)
 	}
 	term := req.PrevLogTerm
 	for i, e := range req.Entries {
@@ -155,46 +153,46 @@ func (v *vetter) entries(req *raft.AppendEntriesRequest) error {
 				e.Index, e.Term, i, req.PrevLogEntry, req.PrevLogTerm, req.Term)
 		}
 		term = e.Term
-		if err := v.content(e); err != nil {
+		if err := v.checkEntry(e); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (v *vetter) content(e *raft.Log) error {
+func (v *validator) checkEntry(e *raft.Log) error {
 	switch {
-	case len(e.Data) > command.MaxEntryBytes || len(e.Extensions) > sealBytes:
+	case len(e.Data) > command.MaxEntryBytes || len(e.Extensions) > checksumBytes:
 		return refuse(refusedEntries, "entry %d has %d bytes and %d beside", e.Index, len(e.Data), len(e.Extensions))
-	case e.Type == raft.LogCommand && v.entry != nil:
-		if err := v.entry(e.Data); err != nil {
+	case e.Type == raft.LogCommand && v.checkCommand != nil:
+		if err := v.checkCommand(e.Data); err != nil {
 			return refuse(refusedEntries, "entry %d: %w", e.Index, err)
 		}
 	case e.Type == raft.LogConfiguration:
-		return membershipOf(e.Data)
+		return ValidateMembership(e.Data)
 	case e.Type != raft.LogCommand && e.Type != raft.LogNoop && e.Type != raft.LogBarrier:
 		return refuse(refusedEntries, "entry %d is of type %d", e.Index, e.Type)
 	}
 	return nil
 }
 
-func (v *vetter) snapshot(req *raft.InstallSnapshotRequest) error {
-	if req.SnapshotVersion != 1 || req.Size < 1 || req.Size > snapshotBytesMax || req.LastLogIndex == 0 ||
+func (v *validator) checkSnapshot(req *raft.InstallSnapshotRequest) error {
+	if req.SnapshotVersion != 1 || req.Size < 1 || req.Size > maxSnapshotBytes || req.LastLogIndex == 0 ||
 		req.LastLogIndex >= 1<<63 || req.LastLogTerm > req.Term || req.ConfigurationIndex > req.LastLogIndex {
 		return refuse(refusedSnapshot, "version %d, %d bytes, up to entry %d of term %d, members of entry %d",
 			req.SnapshotVersion, req.Size, req.LastLogIndex, req.LastLogTerm, req.ConfigurationIndex)
 	}
-	return membershipOf(req.Configuration)
+	return ValidateMembership(req.Configuration)
 }
 
-// membershipOf refuses a membership that raft panics at, or that nobody can have
-// decided on.
-func membershipOf(data []byte) error {
+// ValidateMembership checks an encoded raft.Configuration. It rejects data on which
+// raft.DecodeConfiguration panics, and configurations that no leader can have proposed.
+func ValidateMembership(data []byte) error {
 	var members raft.Configuration
-	if len(data) > membershipBytesMax || !shaped(data) {
+	if len(data) > maxMembershipBytes || !isSingleValue(data) {
 		return refuse(refusedMembership, "%d bytes that are no membership", len(data))
 	}
-	if err := unpack(data, &members); err != nil {
+	if err := decode(data, &members); err != nil {
 		return refuse(refusedMembership, "%w", err)
 	}
 	seen, voters := map[raft.ServerID]bool{}, 0
@@ -207,16 +205,16 @@ func membershipOf(data []byte) error {
 			voters++
 		}
 	}
-	if voters == 0 || len(seen) > membersMax {
+	if voters == 0 || len(seen) > maxMembers {
 		return refuse(refusedMembership, "%d members, %d voters", len(seen), voters)
 	}
 	return nil
 }
 
-// decodable is the vetter's question about commands: damage and nonsense must not
-// get into the log, where every node would stop at them. What a newer program wrote
-// may: this one stops there, as it must.
-func decodable() func([]byte) error {
+// newCommandCheck returns a function that rejects undecodable command entries, which would stop
+// every node once committed. Entries in a newer format pass: this node must stop at them until it
+// is upgraded.
+func newCommandCheck() func([]byte) error {
 	var decoder command.Decoder
 	return func(data []byte) error {
 		_, err := decoder.Decode(data)

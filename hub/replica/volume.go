@@ -20,68 +20,69 @@ import (
 const (
 	fileBallast = "ballast"
 
-	lookEvery      = time.Second
-	reservePart    = 10       // of a volume: kept free
-	reserveMax     = 10 << 30 // more is for no use of this program
-	memTableBytes  = 16 << 20 // of the store, where nothing else is set
-	hysteresisPart = 10       // of the reserve: more must be free to leave a state than to enter it
+	lookEvery            = time.Second
+	reserveDivisor       = 10 // the default reserve is a tenth of the volume
+	maxDefaultReserve    = 10 << 30
+	defaultMemTableBytes = 16 << 20 // the default of hub/store
+	hysteresisDivisor    = 10       // returning to a better level takes an extra tenth of the reserve
 )
 
-// volume keeps the node's disk from filling up, since the database under the
-// store dies of it: it writes through a memory map of a sparse file, and the
-// kernel answers with SIGBUS. Below the reserve nothing is admitted, below half of
-// it nothing but raft's own small entries is written. The ballast is a file of
-// real blocks. Most of it is given up when somebody else takes even that, so that
-// what is under way can end; the rest when the node stops, since the database
-// writes a table then.
-type volume struct {
-	dir     string
-	space   func(dir string) (free, total int64, err error)
-	log     *slog.Logger
-	reserve int64 // 0: a part of the volume
-	table   int64 // size of one of the store's tables in memory
-	least   int64 // of the reserve, where it is a part of the volume
-	segment int64 // size of a file of the log
-	ballast int64 // wanted size
+// Volume keeps a node's disk from filling up. Badger writes through a memory map of a sparse file,
+// so a full disk kills the process with SIGBUS. Below the reserve no ops are admitted; below half
+// of it only Raft's small internal entries are written.
+//
+// If another process fills the disk anyway, Volume releases most of a preallocated ballast file so
+// that running writes can finish. It releases the rest at shutdown, when Badger flushes its
+// memtables.
+type Volume struct {
+	dir        string
+	space      func(dir string) (free, total int64, err error)
+	log        *slog.Logger
+	reserve    int64 // configured; 0 selects the default, negative disables monitoring
+	memTable   int64 // size of one Badger memtable
+	minReserve int64 // lower bound of the default reserve
+	segment    int64 // size of one log file
+	ballast    int64 // configured size of the ballast
 
-	mu   sync.Mutex   // held by look
-	held atomic.Int64 // size of the ballast that is there
-	free atomic.Int64 // without what is missing of the ballast
-	room atomic.Int32
-	last atomic.Int64 // the reserve that was used
-	news atomic.Int64 // bytes written since the last look
+	mu          sync.Mutex   // serializes measure
+	ballastSize atomic.Int64 // current size of the ballast
+	free        atomic.Int64 // see FreeBytes
+	level       atomic.Int32
+	lastReserve atomic.Int64 // reserve at the last measurement
+	written     atomic.Int64 // bytes written since the last measurement
 }
 
-func newVolume(cfg *Config) *volume {
+func newVolume(cfg *Config) *Volume {
 	table := cfg.MemTableBytes
 	if table == 0 {
-		table = memTableBytes
+		table = defaultMemTableBytes
 	}
-	return &volume{
-		table: table, segment: int64(cfg.SegmentBytes),
+	return &Volume{
+		memTable: table, segment: int64(cfg.SegmentBytes),
 		dir: cfg.Dir, space: cfg.space, log: cfg.Log, reserve: cfg.ReserveBytes,
-		least: 4*cfg.CheckpointBytes + 4*int64(cfg.SegmentBytes) + 16*table, ballast: max(0, cfg.BallastBytes),
+		minReserve: 4*cfg.CheckpointBytes + 4*int64(cfg.SegmentBytes) + 16*table, ballast: max(0, cfg.BallastBytes),
 	}
 }
 
-// open refuses a volume on which the database would die at once.
-func (v *volume) open() error {
+// Open creates the directory and the ballast. It returns ErrLow if the free space does not suffice
+// to start the node.
+func (v *Volume) Open() error {
 	if v.reserve < 0 {
 		return nil
 	}
 	if err := os.MkdirAll(v.dir, 0o700); err != nil {
 		return err
 	}
-	if info, err := os.Stat(v.path()); err == nil {
-		v.held.Store(info.Size())
+	if info, err := os.Stat(v.ballastPath()); err == nil {
+		v.ballastSize.Store(info.Size())
 	}
 	free, total, err := v.space(v.dir)
 	if err != nil || total == 0 {
-		return err // a volume of unknown size is not watched
+		return err // a volume of unknown size is not monitored
 	}
-	need := min(v.floor(), v.reserveOf(total)/2)
-	if free < need && v.held.Load() > 0 {
-		v.shrink(0)
+	need := min(v.startBytes(), v.reserveFor(total)/2)
+	if free < need && v.ballastSize.Load() > 0 {
+		v.shrinkBallast(0)
 		if free, _, err = v.space(v.dir); err != nil {
 			return err
 		}
@@ -89,57 +90,56 @@ func (v *volume) open() error {
 	if free < need {
 		return fmt.Errorf("%w: %d bytes are free in %s, a start needs %d", disk.ErrLow, free, v.dir, need)
 	}
-	v.look()
+	v.Refresh()
 	return nil
 }
 
-// look measures, and makes the ballast if it is missing and there is room for it.
-func (v *volume) look() { v.measure(true) }
+// Refresh measures the free space, and restores the ballast if there is room for it.
+func (v *Volume) Refresh() { v.measure(true) }
 
-// measure finds out what is free, and gives up ballast.
-func (v *volume) measure(mayFill bool) {
+// measure updates the level, and releases ballast if the volume is nearly full.
+func (v *Volume) measure(mayFill bool) {
 	if v.reserve < 0 {
 		return
 	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	v.news.Store(0)
+	v.written.Store(0)
 	free, total, err := v.space(v.dir)
 	if err != nil || total == 0 {
-		return // unknown, as it was
+		return // keep the previous level
 	}
-	reserve := v.reserveOf(total)
-	if keep := v.lastTables(); free < reserve/2 && v.held.Load() > keep && free < v.floor() {
-		v.shrink(keep)
+	reserve := v.reserveFor(total)
+	if keep := v.flushBytes(); free < reserve/2 && v.ballastSize.Load() > keep && free < v.startBytes() {
+		v.shrinkBallast(keep)
 		if free, _, err = v.space(v.dir); err != nil {
 			return
 		}
 	}
-	if missing := v.ballast - v.held.Load(); mayFill && missing > 0 && free >= missing+reserve {
-		if err := v.fill(); err != nil {
+	if missing := v.ballast - v.ballastSize.Load(); mayFill && missing > 0 && free >= missing+reserve {
+		if err := v.fillBallast(); err != nil {
 			v.log.Warn("no ballast", "error", err)
 		} else {
 			free -= missing
 		}
 	}
-	free -= max(0, v.ballast-v.held.Load())
+	free -= max(0, v.ballast-v.ballastSize.Load())
 	v.free.Store(free)
-	v.last.Store(reserve)
-	v.enter(roomOf(disk.Level(v.room.Load()), free, reserve))
+	v.lastReserve.Store(reserve)
+	v.setLevel(levelFor(disk.Level(v.level.Load()), free, reserve))
 }
 
-func (v *volume) enter(room disk.Level) {
-	if old := disk.Level(v.room.Swap(int32(room))); old != room {
-		v.log.Warn("room on the disk", "now", room, "before", old, "free_bytes", v.free.Load(), "reserve_bytes", v.last.Load())
+func (v *Volume) setLevel(level disk.Level) {
+	if old := disk.Level(v.level.Swap(int32(level))); old != level {
+		v.log.Warn("room on the disk", "now", level, "before", old, "free_bytes", v.free.Load(), "reserve_bytes", v.lastReserve.Load())
 	}
 }
 
-// roomOf judges what is free; to leave a worse state takes a little more than
-// not to enter it.
-func roomOf(now disk.Level, free, reserve int64) disk.Level {
+// levelFor classifies the free space, with hysteresis relative to the current level.
+func levelFor(now disk.Level, free, reserve int64) disk.Level {
 	slack := func(above disk.Level) int64 {
 		if now > above {
-			return reserve / hysteresisPart
+			return reserve / hysteresisDivisor
 		}
 		return 0
 	}
@@ -152,127 +152,122 @@ func roomOf(now disk.Level, free, reserve int64) disk.Level {
 	return disk.LevelOK
 }
 
-// reserveOf is what must be free on a volume of that size.
-func (v *volume) reserveOf(total int64) int64 {
+// reserveFor returns the reserve for a volume of the given size.
+func (v *Volume) reserveFor(total int64) int64 {
 	if v.reserve > 0 {
 		return v.reserve
 	}
-	return max(min(total/reservePart, reserveMax), v.least)
+	return max(min(total/reserveDivisor, maxDefaultReserve), v.minReserve)
 }
 
-func (v *volume) left() disk.Level { return disk.Level(v.room.Load()) }
+func (v *Volume) Level() disk.Level { return disk.Level(v.level.Load()) }
 
-// admits returns an error while nothing may be proposed.
-func (v *volume) admits() error {
-	if v.left() == disk.LevelOK {
+// CheckAdmit returns ErrLow if no ops may be proposed.
+func (v *Volume) CheckAdmit() error {
+	if v.Level() == disk.LevelOK {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.last.Load())
+	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.lastReserve.Load())
 }
 
-// stores returns an error while nothing may be written that can grow.
-func (v *volume) stores() error {
-	if v.left() < disk.LevelReadOnly {
+// CheckStore returns ErrLow if no commands may be written.
+func (v *Volume) CheckStore() error {
+	if v.Level() < disk.LevelReadOnly {
 		return nil
 	}
-	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.last.Load()/2)
+	return fmt.Errorf("%w: %d bytes are free, %d must be", disk.ErrLow, v.free.Load(), v.lastReserve.Load()/2)
 }
 
-// wrote looks again when so much was written that the last look may mislead,
-// however soon that is.
-func (v *volume) wrote(bytes int64) {
-	if reserve := v.last.Load(); reserve > 0 && v.news.Add(bytes) > reserve/16 {
+// RecordWrite counts written bytes, and measures again after each sixteenth of the reserve.
+func (v *Volume) RecordWrite(bytes int64) {
+	if reserve := v.lastReserve.Load(); reserve > 0 && v.written.Add(bytes) > reserve/16 {
 		v.measure(false)
 	}
 }
 
-// fits returns an error if there is no room for so many bytes, and for what the
-// database writes when it is closed. Less than the reserve may be left: checkpoints
-// are what lets the log be cut.
-func (v *volume) fits(bytes int64) error {
+// CheckFits returns ErrLow unless there is room for the given bytes and for closing the store. The
+// write may use up the reserve, because only a checkpoint allows the log to be truncated.
+func (v *Volume) CheckFits(bytes int64) error {
 	if v.reserve < 0 {
 		return nil
 	}
 	free, total, err := v.space(v.dir)
-	if err != nil || total == 0 || free-bytes >= v.lastTables() {
-		return nil // a volume of unknown size is not watched
+	if err != nil || total == 0 || free-bytes >= v.flushBytes() {
+		return nil // a volume of unknown size is not monitored
 	}
 	return fmt.Errorf("%w: %d bytes are free, and %d are to be written", disk.ErrLow, free, bytes)
 }
 
-// checkpointBytes is what the store may need to take up so many bytes of
-// commands and to rewrite so many of old pages: of history its own log and its
-// tables, of pages their files, and as much again of pages that it moves; and what it
-// merges tables with.
-func (v *volume) checkpointBytes(commands, thin int64) int64 {
-	return 3*commands + 2*thin + v.lastTables() + v.mergeBytes()
+// CheckpointBytes estimates the space for a checkpoint, given the bytes of commands applied and of
+// pages to compact. History goes to Badger's log and tables; pages go to page files, along with as
+// many bytes of relocated pages; and Badger may compact its tables.
+func (v *Volume) CheckpointBytes(commands, compacted int64) int64 {
+	return 3*commands + 2*compacted + v.flushBytes() + v.compactionBytes()
 }
 
-// mergeBytes bounds what the database writes to merge its tables, which it does
-// at any time after a checkpoint or a start: a few of them and what they overlap,
-// and never more than all.
-func (v *volume) mergeBytes() int64 {
-	return min(allocated(filepath.Join(v.dir, dirState)), 16*v.table+128<<20)
+// compactionBytes bounds the output of a Badger compaction, which can run at any time: a few tables
+// and those that they overlap, but no more than the whole database.
+func (v *Volume) compactionBytes() int64 {
+	return min(allocatedBytes(filepath.Join(v.dir, dirState)), 16*v.memTable+128<<20)
 }
 
-// floor is what the log's next file and a start of the store need.
-func (v *volume) floor() int64 { return v.segment + v.lastTables() + v.mergeBytes() }
+// startBytes is the space needed for the next log file and for opening the store.
+func (v *Volume) startBytes() int64 { return v.segment + v.flushBytes() + v.compactionBytes() }
 
-func (v *volume) path() string { return filepath.Join(v.dir, fileBallast) }
+func (v *Volume) ballastPath() string { return filepath.Join(v.dir, fileBallast) }
 
-// lastTables is what the database may write when it is closed or opened.
-func (v *volume) lastTables() int64 { return 4 * v.table }
+// flushBytes bounds what Badger writes when it is opened or closed.
+func (v *Volume) flushBytes() int64 { return 4 * v.memTable }
 
-// shrink gives all of the ballast but so many bytes back to the volume.
-func (v *volume) shrink(keep int64) {
-	err := os.Truncate(v.path(), keep)
+// shrinkBallast truncates the ballast to keep bytes.
+func (v *Volume) shrinkBallast(keep int64) {
+	err := os.Truncate(v.ballastPath(), keep)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		v.log.Error("the ballast cannot be given up", "error", err)
 		return
 	}
-	v.log.Warn("the disk is full: ballast is given up", "bytes", v.held.Swap(keep)-keep)
+	v.log.Warn("the disk is full: ballast is given up", "bytes", v.ballastSize.Swap(keep)-keep)
 }
 
-// closes makes room for what the database writes when it is closed, or says that
-// there is none.
-func (v *volume) closes() error {
+// PrepareClose makes room for closing the store. If it returns ErrLow, the store must be left
+// unclosed.
+func (v *Volume) PrepareClose() error {
 	if v.reserve < 0 {
 		return nil
 	}
 	free, total, err := v.space(v.dir)
-	if err == nil && total > 0 && free < v.lastTables() && v.held.Load() > 0 {
-		v.shrink(0)
+	if err == nil && total > 0 && free < v.flushBytes() && v.ballastSize.Load() > 0 {
+		v.shrinkBallast(0)
 		free, total, err = v.space(v.dir)
 	}
-	if err == nil && total > 0 && free < v.lastTables() {
+	if err == nil && total > 0 && free < v.flushBytes() {
 		return fmt.Errorf("%w: %d bytes are free; the store is left as it is, and its log will be read at the next start", disk.ErrLow, free)
 	}
 	return nil
 }
 
-// fill makes the ballast: written, not promised, and of bytes that no file
-// system compresses.
-func (v *volume) fill() error {
-	file, err := os.OpenFile(v.path(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+// fillBallast creates the ballast with allocated blocks, not as a sparse file.
+func (v *Volume) fillBallast() error {
+	file, err := os.OpenFile(v.ballastPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return err
 	}
-	if err = allocate(file, v.ballast); err != nil {
-		err = scribble(file, v.ballast)
+	if err = preallocate(file, v.ballast); err != nil {
+		err = writeRandom(file, v.ballast)
 	}
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return errors.Join(err, os.Remove(v.path()))
+		return errors.Join(err, os.Remove(v.ballastPath()))
 	}
-	v.held.Store(v.ballast)
+	v.ballastSize.Store(v.ballast)
 	return nil
 }
 
-// scribble fills a file where the file system cannot set blocks aside.
-func scribble(file *os.File, bytes int64) error {
-	noise := rand.NewChaCha8([32]byte{1})
+// writeRandom fills a file with incompressible bytes, for file systems that cannot preallocate.
+func writeRandom(file *os.File, bytes int64) error {
+	random := rand.NewChaCha8([32]byte{1})
 	chunk := make([]byte, 1<<20)
 	for at := int64(0); at < bytes; at += int64(len(chunk)) {
-		_, _ = noise.Read(chunk) // cannot fail
+		_, _ = random.Read(chunk) // cannot fail
 		if _, err := file.WriteAt(chunk[:min(int64(len(chunk)), bytes-at)], at); err != nil {
 			return err
 		}
@@ -280,12 +275,12 @@ func scribble(file *os.File, bytes int64) error {
 	return nil
 }
 
-// watchSpace looks at the volume, and hands over leadership while it is low.
-// Which peer has room it finds out by handing over: whoever has none does the
-// same. When all were asked in vain they are asked ever less often.
-func (r *Replica) watchSpace() {
+// watchFreeSpace monitors the volume and transfers leadership while space is low. Nodes do not
+// report their free space, so it tries the peers in turn; a peer that is also low passes leadership
+// on. After each unsuccessful round it backs off.
+func (r *Replica) watchFreeSpace() {
 	const first, last = 10 * time.Second, 10 * time.Minute
-	tick := time.NewTicker(r.cfg.lookEvery)
+	tick := time.NewTicker(r.cfg.spaceInterval)
 	defer tick.Stop()
 	pause, next, asked := first, time.Time{}, 0
 	for {
@@ -296,8 +291,8 @@ func (r *Replica) watchSpace() {
 		case <-r.closing:
 			return
 		}
-		r.volume.look()
-		if r.volume.left() == disk.LevelOK {
+		r.volume.Refresh()
+		if r.volume.Level() == disk.LevelOK {
 			pause, next, asked = first, time.Time{}, 0
 			continue
 		}
@@ -315,9 +310,10 @@ func (r *Replica) watchSpace() {
 	}
 }
 
-// otherVoters returns this node's peers, those first that come after it.
+// otherVoters returns the other voters, starting with those that follow this node in the
+// configuration.
 func (r *Replica) otherVoters() []raft.Server {
-	configuration := r.raft.GetConfiguration() // a copy: does not wait for the main loop
+	configuration := r.raft.GetConfiguration() // a copy; does not wait for Raft's main loop
 	var before, after []raft.Server
 	self := false
 	for _, server := range configuration.Configuration().Servers {

@@ -27,7 +27,7 @@ func (f *fakeSpace) space(string) (free, total int64, err error) {
 	return f.free.Load(), 1000 << 20, nil
 }
 
-func testVolume(t *testing.T, f *fakeSpace, tune func(*Config)) *volume {
+func testVolume(t *testing.T, f *fakeSpace, tune func(*Config)) *Volume {
 	t.Helper()
 	cfg := Config{
 		Dir: t.TempDir(), space: f.space, ReserveBytes: 100 << 20, BallastBytes: -1,
@@ -59,12 +59,12 @@ func TestRoom(t *testing.T) {
 		{500, disk.LevelOK},
 	} {
 		f.free.Store(step.mib << 20)
-		v.look()
-		if got := v.left(); got != step.want {
+		v.Refresh()
+		if got := v.Level(); got != step.want {
 			t.Errorf("step %d, %d MiB are free: %s, want %s", i, step.mib, got, step.want)
 		}
-		if (v.admits() == nil) != (step.want == disk.LevelOK) || (v.stores() == nil) != (step.want < disk.LevelReadOnly) {
-			t.Errorf("step %d: admits %v, stores %v", i, v.admits(), v.stores())
+		if (v.CheckAdmit() == nil) != (step.want == disk.LevelOK) || (v.CheckStore() == nil) != (step.want < disk.LevelReadOnly) {
+			t.Errorf("step %d: admits %v, stores %v", i, v.CheckAdmit(), v.CheckStore())
 		}
 	}
 }
@@ -74,7 +74,7 @@ func TestReserve(t *testing.T) {
 	cfg := Config{MemTableBytes: 16 << 20, SegmentBytes: 64 << 20, CheckpointBytes: 64 << 20}
 	const gib = int64(1) << 30
 	for total, want := range map[int64]int64{1 * gib: 768 << 20, 50 * gib: 5 * gib, 4000 * gib: 10 * gib} {
-		if got := newVolume(&cfg).reserveOf(total); got != want {
+		if got := newVolume(&cfg).reserveFor(total); got != want {
 			t.Errorf("of %d GiB %d bytes are kept, want %d", total/gib, got, want)
 		}
 	}
@@ -87,7 +87,7 @@ func TestBallast(t *testing.T) {
 	f.free.Store(500 << 20)
 	v := testVolume(t, f, func(cfg *Config) { cfg.BallastBytes = 20 << 20 })
 	size := func() (apparent, blocks int64) {
-		info, err := os.Stat(v.path())
+		info, err := os.Stat(v.ballastPath())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -97,32 +97,32 @@ func TestBallast(t *testing.T) {
 		}
 		return info.Size(), 512 * stat.Blocks
 	}
-	if err := v.open(); err != nil {
+	if err := v.Open(); err != nil {
 		t.Fatal(err)
 	}
 	if apparent, blocks := size(); apparent != 20<<20 || blocks < 20<<20 {
 		t.Fatalf("a ballast of %d bytes in %d bytes of blocks", apparent, blocks)
 	}
 	f.free.Store(1 << 20)
-	v.look()
-	if apparent, _ := size(); apparent != v.lastTables() {
-		t.Errorf("of the ballast %d bytes are kept, want %d", apparent, v.lastTables())
+	v.Refresh()
+	if apparent, _ := size(); apparent != v.flushBytes() {
+		t.Errorf("of the ballast %d bytes are kept, want %d", apparent, v.flushBytes())
 	}
 	f.free.Store(115 << 20) // of which 16 belong to the ballast, and its coming back would make the disk low
-	v.look()
-	if v.left() != disk.LevelLow {
-		t.Errorf("room: %s", v.left())
+	v.Refresh()
+	if v.Level() != disk.LevelLow {
+		t.Errorf("room: %s", v.Level())
 	}
-	if apparent, _ := size(); apparent != v.lastTables() {
+	if apparent, _ := size(); apparent != v.flushBytes() {
 		t.Errorf("the ballast is %d bytes", apparent)
 	}
 	f.free.Store(500 << 20)
-	v.look()
-	if apparent, blocks := size(); apparent != 20<<20 || blocks < 20<<20 || v.left() != disk.LevelOK {
-		t.Errorf("with room again: a ballast of %d bytes in %d, %s", apparent, blocks, v.left())
+	v.Refresh()
+	if apparent, blocks := size(); apparent != 20<<20 || blocks < 20<<20 || v.Level() != disk.LevelOK {
+		t.Errorf("with room again: a ballast of %d bytes in %d, %s", apparent, blocks, v.Level())
 	}
 	f.free.Store(0)
-	if err := v.closes(); !errors.Is(err, disk.ErrLow) {
+	if err := v.PrepareClose(); !errors.Is(err, disk.ErrLow) {
 		t.Errorf("closing without room: %v", err)
 	}
 	if apparent, _ := size(); apparent != 0 {
@@ -136,7 +136,7 @@ func TestScribbledBallast(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer file.Close()
-	if err := scribble(file, 3<<20+5); err != nil {
+	if err := writeRandom(file, 3<<20+5); err != nil {
 		t.Fatal(err)
 	}
 	if info, err := file.Stat(); err != nil || info.Size() != 3<<20+5 {
@@ -153,7 +153,7 @@ func spacious(t *testing.T, start func(testing.TB, int, func(*Config)) *cluster)
 		spaces[name].free.Store(500 << 20)
 	}
 	c := start(t, 3, func(cfg *Config) {
-		cfg.space, cfg.ReserveBytes, cfg.lookEvery = spaces[cfg.Node].space, 100<<20, 5*time.Millisecond
+		cfg.space, cfg.ReserveBytes, cfg.spaceInterval = spaces[cfg.Node].space, 100<<20, 5*time.Millisecond
 	})
 	c.found()
 	return c, spaces
