@@ -137,30 +137,13 @@ func (m *FSM) Restore(r io.ReadCloser) error {
 	return nil
 }
 
-// install replaces the store and the state with a snapshot. It verifies the result, because Raft
-// then truncates the log.
+// install replaces the store and the state with a snapshot. It verifies the result,
+// because Raft then truncates the log.
 func (m *FSM) install(r io.Reader) error {
-	err := m.Store.RestoreFrom(r, m.State, pageSource{m.Store, m.latch})
-	if errors.Is(err, state.ErrUnordered) {
-		err = m.takeOverWhole()
-	}
-	if err == nil {
-		err = m.Store.Verify()
-	}
-	return err
-}
-
-func (m *FSM) takeOverWhole() error {
-	_, data, err := m.Snapshots.Open(idReceived)
-	if err != nil {
+	if err := m.Store.RestoreFrom(r, m.State, pageSource{m.Store, m.latch}); err != nil {
 		return err
 	}
-	defer data.Close()
-	image, err := readSnapshot(data)
-	if err != nil {
-		return fmt.Errorf("%w: %w", store.ErrBadSnapshot, err)
-	}
-	return errors.Join(m.Store.Restore(image), m.load())
+	return m.Store.Verify()
 }
 
 // loadAtStart installs a snapshot that was received before a crash, or else loads the store. An
@@ -215,17 +198,6 @@ func (p pageSource) tripOnDamage(err error) error {
 		p.latch.Trip(err)
 	}
 	return err
-}
-
-func readSnapshot(r io.Reader) (*state.Image, error) {
-	image, err := store.ReadSnapshot(r)
-	if err == nil {
-		err = state.New().Restore(image)
-	}
-	if err != nil {
-		return nil, fmt.Errorf("read a peer's snapshot: %w", err)
-	}
-	return image, nil
 }
 
 // persist writes all pending changes up to index, oldest first. The state hands out each change
