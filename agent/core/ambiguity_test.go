@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// shareUnprocessed lets a ticket of one site reach the other agent, which has not begun to
-// work on it.
+// shareUnprocessed creates a ticket at one site and delivers it to the other agent, without running
+// that agent's calls.
 func shareUnprocessed(from, to *site, pairs ...string) {
 	from.sys.Create("jane", fields(pairs...), time.Time{})
 	from.list()
@@ -26,7 +26,7 @@ func shareUnprocessed(from, to *site, pairs ...string) {
 	}
 }
 
-// runUntilResult works until an event of the kind waits to be taken in.
+// runUntilResult runs a site until the next result to deliver has type E.
 func runUntilResult[E core.Event](t *testing.T, s *site) {
 	t.Helper()
 	for range 100 {
@@ -40,11 +40,11 @@ func runUntilResult[E core.Event](t *testing.T, s *site) {
 		}
 		s.w.now += 100
 	}
-	t.Fatal("it never came")
+	t.Fatal("the expected result event never came")
 }
 
-// A look-up that began before absence could be proof proves nothing when its
-// answer comes after that.
+// A lookup that started within the staleness bound does not prove absence, even if its result
+// arrives after that.
 func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1},
@@ -56,8 +56,8 @@ func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 	globex.wantWrites(connectors.WriteCreate, 1)
 }
 
-// Where creates carry no key, what our own account made is the create that is in
-// doubt, whatever people made of it since and history does not tell.
+// Without correlation keys and history, an unknown record of the agent's account matches the create
+// in doubt, even if a user has edited it since.
 func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation, c.History = false, false })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
@@ -69,15 +69,14 @@ func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteCreate, 2)
 	if n, m := len(globex.sys.Keys()), len(acme.sys.Keys()); n != 3 || m != 3 {
-		t.Errorf("%d and %d tickets, people made 3", m, n)
+		t.Errorf("%d and %d tickets, want 3 at each site", m, n)
 	}
 	for _, key := range acme.sys.Keys()[1:2] {
 		acme.wantField(key, "title", "changed")
 	}
 }
 
-// What a system that declares to normalise makes of a write is its spelling, with
-// neither history nor a revision to prove it.
+// A normalization that the system declares is recognized without history or revisions.
 func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
@@ -92,7 +91,8 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
-// An automation that only respells our write answers no comment of that second.
+// An automation that only normalizes the agent's write is not a side effect of a comment written in
+// the same second.
 func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
@@ -106,7 +106,8 @@ func TestNormalizationAfterACommentIsNotASideEffect(t *testing.T) {
 	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
-// Two edits by a clock that ran away, refused in either order, are both said again.
+// Two ops stamped by a fast clock are both reissued, even if their refusals arrive in reverse
+// order.
 func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.clockAhead, w.hub.drift = 60_000, 5000
@@ -117,7 +118,7 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	acme.observe(a)
 	all := acme.pending()
 	if len(all) != 2 {
-		t.Fatalf("%d ops wait", len(all))
+		t.Fatalf("%d pending ops, want 2", len(all))
 	}
 	var results []core.OpResult
 	for _, e := range acme.outbox() {
@@ -133,8 +134,8 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	globex.wantField(b, "title", "two")
 }
 
-// A write that never came is not taken for done because what stood there before
-// says the same in another spelling.
+// A write that had no effect is retried, even if the old value differs from the new one only in
+// punctuation.
 func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim})
 	globex.cfg.Systems = map[string]core.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
@@ -146,21 +147,21 @@ func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
 	globex.wantField(b, "description", "[smokes]")
 }
 
-// A clock that was ahead of the hub's, and was set right, makes stamps of its own
-// time again, and what was put off by it is not put off for years.
+// After a fast clock is corrected, stamps have the right time again, and work scheduled by the
+// wrong clock is not delayed for years.
 func TestSyncRecoversAfterClockCorrection(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.clockAhead, w.hub.drift = 10*365*24*3600*1000, 5000
 	acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassUnavailable, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	acme.edit(a, "title", "early")
-	acme.observe(a) // fails, and is put off by the wrong clock
+	acme.observe(a) // fails, and the retry is scheduled by the wrong clock
 	w.clockAhead = 0
 	w.runUntilIdle()
 	globex.wantField(b, "title", "early")
 
 	w.clockAhead = 60_000
 	acme.edit(a, "title", "ahead")
-	w.runUntilIdle() // refused, and said again
+	w.runUntilIdle() // refused, and reissued
 	globex.wantField(b, "title", "ahead")
 	w.clockAhead = 0
 	acme.handshake()

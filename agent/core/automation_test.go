@@ -8,8 +8,8 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// What an automation made of a person's edit is that person's edit, even when our
-// own write had woken the automation.
+// A user's edit that an automation rewrites is still synced, even if the agent's own write
+// triggered the automation.
 func TestUserEditNormalizedByAutomationIsSynced(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{
 		Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 3 * time.Second,

@@ -14,7 +14,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// soloSite is a site with one thing, whose ops stay in its outbox: the model hub is slow with many.
+// soloSite is a site with one record. Its ops stay in the outbox, because the model hub is slow
+// with many.
 type soloSite struct {
 	*site
 	key connectors.Key
@@ -28,13 +29,14 @@ func newSoloSite(t *testing.T) *soloSite {
 	return l
 }
 
-// readUntilDone has the thing read until nothing is left to do. Files that are asked for never come.
+// readUntilDone reads the record until the agent requests no further read. Attachment transfers
+// never complete.
 func (l *soloSite) readUntilDone() {
 	for range 2 {
 		l.w.now += time.Minute.Milliseconds()
 		for calls, again := 0, true; again; calls++ {
 			if calls > manyEntries/20 {
-				l.w.fatalf("the record is read without end")
+				l.w.fatalf("the record is read endlessly")
 			}
 			_, ev := l.site.read(l.key)()
 			again = slices.Contains(l.stepEffects(l.withCurrentTime(ev)), core.Effect(core.Read{System: "desk", Key: l.key}))
@@ -42,7 +44,7 @@ func (l *soloSite) readUntilDone() {
 	}
 }
 
-// deleteComments deletes all comments but the first few.
+// deleteComments deletes all comments except the first kept.
 func (l *soloSite) deleteComments(kept int) {
 	rec, _ := l.sys.Get(l.key)
 	for _, c := range rec.Comments()[kept:] {
@@ -66,7 +68,8 @@ func (l *soloSite) move() {
 	l.key = moved
 }
 
-// wantSmallTxRead reads with a narrow store, and checks how many ops that makes and what is held then.
+// wantSmallTxRead reads the record with a smallTxStore, and checks the number of new ops and of all
+// holds.
 func (l *soloSite) wantSmallTxRead(ops, holds int) {
 	l.w.t.Helper()
 	wide, before, held := l.store, l.unsent(), 0
@@ -109,7 +112,7 @@ func TestHeldEntriesAreBatched(t *testing.T) {
 	l.addManyComments("jane", l.key, "?")
 	l.wantSmallTxRead(0, 2*manyEntries)
 	l.move()
-	l.wantSmallTxRead(2, 2*manyEntries) // the new link, and that the record is back
+	l.wantSmallTxRead(2, 2*manyEntries) // the new link and the end of the absence
 }
 
 func TestNewFilesAreBatched(t *testing.T) {
@@ -125,10 +128,11 @@ func TestMovedFilesAreBatched(t *testing.T) {
 	}
 	l.readUntilDone()
 	l.move()
-	l.wantSmallTxRead(2, 0) // the new link, and that the record is back
+	l.wantSmallTxRead(2, 0) // the new link and the end of the absence
 }
 
-// No tie outlasts its link: the next local record would seem to have lost that entry.
+// Entry links must not survive a link to another local record, which would seem to have lost those
+// entries.
 func TestEntryLinksAreDroppedInBatches(t *testing.T) {
 	l := newSoloSite(t)
 	l.addManyComments("jane", l.key, "#")

@@ -107,7 +107,7 @@ func codecs() []codec {
 			func(b []byte) ([]byte, error) { v, err := decodeMismatchCount(b); return encodeMismatchCount(v), err },
 		},
 		{
-			"sync-loop", encodeSyncLoop(runSyncLoop{Count: 1, Written: 2, Checksum: 3, ChecksumDelta: 4, HeldDigest: "f"}),
+			"sync-loop", encodeSyncLoop(syncLoopState{Count: 1, Written: 2, Checksum: 3, ChecksumDelta: 4, HeldDigest: "f"}),
 			func(b []byte) ([]byte, error) { v, err := decodeSyncLoop(b); return encodeSyncLoop(v), err },
 		},
 	}...)

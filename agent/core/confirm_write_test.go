@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// interceptingClient is a connector that has a word on each write before it is made.
+// interceptingClient calls before ahead of each write, which may change or fail the write.
 type interceptingClient struct {
 	memory.Client
 	before func(*connectors.Write) error
@@ -30,7 +30,7 @@ func TestRejectionWithoutFieldSplitsTheWrite(t *testing.T) {
 			return nil
 		}
 		if refusals++; refusals > 2 {
-			t.Fatal("what was refused is tried again and again")
+			t.Fatal("the rejected field is retried repeatedly")
 		}
 		return &connectors.Error{Class: connectors.ClassInvalid, System: "desk", Op: "write"}
 	}}
@@ -48,7 +48,7 @@ func TestRepeatedReadBackMismatchIsAnEcho(t *testing.T) {
 		write.Fields = map[string]value.Value{"title": value.Text("scan")}
 		return nil
 	}}
-	for _, want := range []string{"scan", "scanner"} { // the first time it may be a person's
+	for _, want := range []string{"scan", "scanner"} { // the first mismatch may be a user's edit
 		acme.edit(a, "title", "scanner")
 		w.runUntilIdle()
 		acme.wantField(a, "title", want)

@@ -13,8 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// newPolicyWorld is a calm world whose pact has a word on conflicts of titles and
-// descriptions.
+// newPolicyWorld is newSharedTicket with a conflict policy for title and description.
 func newPolicyWorld(t *testing.T, policy pact.Policy) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b = newSharedTicket(t, nil)
@@ -30,8 +29,8 @@ func (w *world) setConflictPolicy(policy pact.Policy) {
 	}
 }
 
-// editConcurrently lets both sites edit a field without having seen each other's edit;
-// acme's is the older one, and loses.
+// editConcurrently edits a field at both sites without syncing. The edit at acme is older and
+// loses.
 func editConcurrently(acme, globex *site, a, b connectors.Key, field, mine, theirs string) {
 	acme.edit(a, field, mine)
 	globex.edit(b, field, theirs)
@@ -44,12 +43,12 @@ func TestPreferredSiteWins(t *testing.T) {
 	acme.wantField(a, "title", "mine")
 	globex.wantField(b, "title", "mine")
 	acme.wantWrites(connectors.WriteUpdate, 0)
-	for _, s := range w.sites { // what gave way is kept
+	for _, s := range w.sites { // the overridden value is kept as a conflict
 		if open := s.openConflictValues(); len(open) != 1 || open[0] != "theirs" {
 			t.Errorf("%s: open conflicts %q", s.name, open)
 		}
 	}
-	globex.edit(b, "title", "seen and changed") // no conflict: preference means nothing
+	globex.edit(b, "title", "seen and changed") // not a conflict, so the preference does not apply
 	w.runUntilIdle()
 	acme.wantField(a, "title", "seen and changed")
 }
@@ -60,7 +59,7 @@ func TestPreferredSiteThatWinsEmitsNothing(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "theirs")
 	if r := globex.register(b, "title"); r.Op.Author.Site != "globex" || r.Op.Base.Pred.Author.Site == "globex" {
-		t.Errorf("globex answered what it had won: %+v", r.Op.Base)
+		t.Errorf("globex emitted its winning edit again, with base %+v", r.Op.Base)
 	}
 	if open := acme.openConflictValues(); len(open) != 1 || open[0] != "mine" {
 		t.Errorf("open conflicts %q", open)
@@ -72,8 +71,8 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 		decide func(w *world, acme, globex *site, a, b connectors.Key)
 		want   string
 	}{
-		"theirs, by a word on the hold": {func(_ *world, acme, _ *site, _, _ connectors.Key) { acme.skipHold("title") }, "theirs"},
-		"theirs, by typing it":          {func(_ *world, acme, _ *site, a, _ connectors.Key) { acme.edit(a, "title", "theirs") }, "theirs"},
+		"theirs, by skipping the hold": {func(_ *world, acme, _ *site, _, _ connectors.Key) { acme.skipHold("title") }, "theirs"},
+		"theirs, by typing it":         {func(_ *world, acme, _ *site, a, _ connectors.Key) { acme.edit(a, "title", "theirs") }, "theirs"},
 		"mine, by restoring it here": {func(_ *world, acme, _ *site, _, _ connectors.Key) {
 			acme.restore(&acme.conflicts(false)[0])
 		}, "mine"},
@@ -85,15 +84,15 @@ func TestAskHoldsTheLosingSide(t *testing.T) {
 			w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyAsk)
 			editConcurrently(acme, globex, a, b, "title", "mine", "theirs")
 			w.runUntilIdle()
-			acme.wantField(a, "title", "mine") // nothing is written over it
+			acme.wantField(a, "title", "mine") // the losing edit is not overwritten
 			globex.wantField(b, "title", "theirs")
 			if h := acme.holds()["title"]; h.Code != "conflict.ask" || !h.Outgoing || len(acme.holds()) != 1 || len(globex.holds()) > 0 {
 				t.Fatalf("holds %+v and %+v", acme.holds(), globex.holds())
 			}
-			acme.retryHold("title") // nothing has changed
+			acme.retryHold("title") // a retry changes nothing
 			w.runUntilIdle()
 			if h := acme.holds()["title"]; h.Code != "conflict.ask" || len(acme.pending()) > 0 {
-				t.Fatalf("tried again: %+v", h)
+				t.Fatalf("hold after a retry = %+v, want conflict.ask and no ops", h)
 			}
 			for _, s := range w.sites {
 				if open := s.openConflictValues(); len(open) != 1 || open[0] != "mine" {
@@ -155,8 +154,8 @@ func TestTextsAreMerged(t *testing.T) {
 	}
 }
 
-// While one side was away the other wrote several times: what both began with is
-// not what the winner names.
+// One site edits several times while the other is offline, so the common ancestor is not the
+// winner's direct base.
 func TestTextsAreMergedAfterSeveralUnseenEdits(t *testing.T) {
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	acme.edit(a, "description", threeLines)
@@ -194,8 +193,7 @@ func TestOverlappingTextEditsAreHeld(t *testing.T) {
 	acme.wantField(a, "title", "printer on holiday")
 }
 
-// Somebody who never stops writing is merged with three times; then a person is
-// asked.
+// If the other site keeps writing, an edit is merged three times and then held.
 func TestRepeatedTextMergesEndInAHold(t *testing.T) {
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	acme.edit(a, "description", threeLines)
@@ -204,7 +202,7 @@ func TestRepeatedTextMergesEndInAHold(t *testing.T) {
 	text := threeLines
 	for range 6 {
 		text += "\nAnd another thing"
-		globex.edit(b, "description", text) // before it has seen any merge
+		globex.edit(b, "description", text) // before globex receives any merge
 		globex.observe(b)
 		for globex.publish() {
 			continue
@@ -229,7 +227,7 @@ func TestRepeatedTextMergesEndInAHold(t *testing.T) {
 	}
 }
 
-// Two people who do the same thing have no conflict, under any policy.
+// Equal concurrent edits leave no open conflict under any policy.
 func TestConflictOfEqualValuesCloses(t *testing.T) {
 	for _, policy := range []pact.Policy{pact.PolicyNewest, pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme"), pact.Prefer("globex")} {
 		w, acme, globex, a, b := newPolicyWorld(t, policy)
@@ -241,7 +239,7 @@ func TestConflictOfEqualValuesCloses(t *testing.T) {
 			}
 		}
 		if len(acme.pending()) != 1 || len(globex.pending()) != 1 {
-			t.Fatal("both are to say it")
+			t.Fatal("want one pending op at each site")
 		}
 		w.runUntilIdle()
 		if !w.hub.lostValues["the same"] {
@@ -261,7 +259,7 @@ func TestConflictOfEqualValuesCloses(t *testing.T) {
 	}
 }
 
-// addLine puts a line anywhere into a text, as people do who share a note.
+// addLine inserts a unique line at a random position of a description.
 func (w *world) addLine(s *site, key connectors.Key, text string) {
 	line := fmt.Sprintf("%s-l%d", s.name, w.editCount)
 	lines := strings.Split(text, "\n")
@@ -271,8 +269,7 @@ func (w *world) addLine(s *site, key connectors.Key, text string) {
 	w.logf("%s user adds %s to %s", s.name, line, key)
 }
 
-// checkLines asks of every line that somebody added, and nobody took away, whether it
-// is in the text that stands, or in one that waits for a person.
+// checkLines checks that every added line is in a current text or in an open conflict.
 func (w *world) checkLines() {
 	var texts []string
 	for key, r := range w.hub.regs {
@@ -294,8 +291,8 @@ func (w *world) checkLines() {
 	}
 }
 
-// A newer edit from elsewhere that is known before the hub has judged the one made
-// here is not written over it: the pact may have a word on that.
+// A newer remote edit does not overwrite a local one before the hub has decided, because a policy
+// may defend the local edit.
 func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 	for _, policy := range []pact.Policy{pact.PolicyAsk, pact.PolicyMerge, pact.Prefer("acme")} {
 		w, acme, globex, a, b := newPolicyWorld(t, policy)
@@ -316,8 +313,8 @@ func TestPolicyFieldWaitsForHubDecision(t *testing.T) {
 	}
 }
 
-// A text that was beaten unseen is in none that came after: to merge on it would
-// take its lines for deleted.
+// Later versions do not contain a text that lost unseen. Using it as the merge base would treat its
+// lines as deleted.
 func TestLosingTextIsNoMergeBase(t *testing.T) {
 	w, acme, globex, a, b := newPolicyWorld(t, pact.PolicyMerge)
 	editAndPublish := func(s *site, key connectors.Key, text string) {
@@ -330,7 +327,7 @@ func TestLosingTextIsNoMergeBase(t *testing.T) {
 	editAndPublish(acme, a, threeLines)
 	w.runUntilIdle()
 	editAndPublish(acme, a, "Urgent\n"+threeLines)
-	globex.edit(b, "description", threeLines+"\nCall Ann") // newer, and has not seen that it is urgent
+	globex.edit(b, "description", threeLines+"\nCall Ann") // newer, and concurrent with "Urgent"
 	globex.observe(b)
 	acme.edit(a, "description", "Urgent\n"+threeLines+"\nCall Eve")
 	acme.observe(a)
@@ -341,7 +338,7 @@ func TestLosingTextIsNoMergeBase(t *testing.T) {
 	w.runUntilIdle()
 	if h := acme.holds()["description"]; h.Code != "conflict.merge" {
 		rec, _ := acme.sys.Get(a)
-		t.Fatalf("acme shows %s, holds %+v", rec.Fields["description"], acme.holds())
+		t.Fatalf("acme has %s, holds %+v", rec.Fields["description"], acme.holds())
 	}
 	acme.wantField(a, "description", "Urgent\n"+threeLines+"\nCall Eve")
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// smallTxStore is a store whose transactions take few rows.
+// smallTxStore is a store whose transactions fail above maxSmallTxRows rows.
 type smallTxStore struct{ store.Store }
 
 const maxSmallTxRows = 2000
@@ -38,10 +38,10 @@ func (t smallTx) countRow(key []byte) error {
 	return nil
 }
 
-// manyEntries is how many entries have more rows of ties than a narrow store takes.
+// manyEntries is a number of entries whose links exceed one transaction of a smallTxStore.
 const manyEntries = 1100
 
-// addManyComments writes a long log, with a number for the # in text.
+// addManyComments adds manyEntries comments, replacing the # in text with a serial number.
 func (s *site) addManyComments(who string, key connectors.Key, text string) {
 	for i := range manyEntries {
 		_, err := s.sys.AddComment(who, key, strings.Replace(text, "#", strconv.Itoa(i), 1), false, time.Time{})
@@ -50,7 +50,7 @@ func (s *site) addManyComments(who string, key connectors.Key, text string) {
 }
 
 func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
-	for _, change := range []string{"moved", "remade", "released", "discarded"} {
+	for _, change := range []string{"moved", "recreated", "released", "discarded"} {
 		t.Run(change, func(t *testing.T) {
 			w, acme, _ := newKeyedWorld(t, 1, nil)
 			w.sites = w.sites[:1]
@@ -66,7 +66,7 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 				var err error
 				a, err = acme.sys.Move(a)
 				w.must(err)
-			case "remade":
+			case "recreated":
 				w.must(acme.sys.Delete(a))
 				a = acme.createRecord("k1", "old")
 				acme.addManyComments("jane", a, "#")
@@ -78,7 +78,7 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 			}
 			w.runUntilIdle()
 			if emitted := w.hub.head - before; emitted > 10 {
-				t.Errorf("%d ops: entries were said again", emitted)
+				t.Errorf("%d ops: entries were emitted again", emitted)
 			}
 			acme.wantCommentsStillSync(a, manyEntries)
 		})
@@ -102,7 +102,7 @@ func TestManyOwnCopiesAreMatchedInBatches(t *testing.T) {
 	globex.wantCommentsStillSync(b, manyEntries+2)
 }
 
-// wantCommentsStillSync checks that a record has so many comments, and that the next one travels.
+// wantCommentsStillSync checks a record's number of comments, and that a new one is published.
 func (s *site) wantCommentsStillSync(key connectors.Key, entries int) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)

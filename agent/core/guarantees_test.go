@@ -19,7 +19,7 @@ func TestUnmappedValueHoldsOneField(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated", "title", "second")
 	w.runUntilIdle()
-	globex.wantField(b, "title", "second") // the rest flows
+	globex.wantField(b, "title", "second") // other fields sync
 	globex.wantField(b, "status", "new")
 	if h := acme.holds()["status"]; h.Code != "value.unmapped" || !h.Outgoing || len(acme.holds()) != 1 {
 		t.Fatalf("holds %+v", acme.holds())
@@ -35,8 +35,8 @@ func TestUnmappedValueHoldsOneField(t *testing.T) {
 	}
 }
 
-// TestOversizeValueHoldsOneField: of a text that is too large for the pact, and of
-// one that only its envelope makes too large for an op.
+// The cases are a text that exceeds the pact's limit, and one that exceeds the op limit only with
+// its envelope.
 func TestOversizeValueHoldsOneField(t *testing.T) {
 	for code, size := range map[string]int{"pact.value": crdt.ValueBytesMax + 1, "op.oversize": crdt.ValueBytesMax} {
 		t.Run(code, func(t *testing.T) {
@@ -48,10 +48,10 @@ func TestOversizeValueHoldsOneField(t *testing.T) {
 			globex.wantField(b, "description", "smokes")
 			h := acme.holds()["description"]
 			if h.Code != code || !h.Outgoing || len(acme.holds()) != 1 || len(acme.pending()) > 0 {
-				t.Errorf("%d ops wait, hold %+v", len(acme.pending()), h)
+				t.Errorf("%d pending ops, hold %+v", len(acme.pending()), h)
 			}
 			if !sizeAndLimitPattern.MatchString(h.Message) {
-				t.Errorf("the message tells no size and limit: %s", h.Message)
+				t.Errorf("the message lacks the size and the limit: %s", h.Message)
 			}
 			globex.edit(b, "description", "theirs")
 			w.runUntilIdle()
@@ -79,7 +79,7 @@ func TestCommentWithFailingFilterIsHeldAlone(t *testing.T) {
 	globex.wantField(b, "title", "second")
 	rec, _ := globex.sys.Get(b)
 	if len(rec.Comments()) != 1 || !strings.Contains(rec.Comments()[0].Body, "still smokes") {
-		t.Errorf("globex shows %d comments", len(rec.Comments()))
+		t.Errorf("globex has %d comments", len(rec.Comments()))
 	}
 	if h := acme.holds()["comments"]; h.Code != "value.expression" || !h.Outgoing || h.Key != a || len(acme.holds()) != 1 {
 		t.Errorf("holds %+v", acme.holds())
@@ -92,7 +92,7 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	acme.observe(a)
 	for acme.publish() {
 	}
-	refuse := func() { // whatever names several fields is refused without a name
+	refuse := func() { // remove the field name from rejections
 		for i, ev := range globex.results {
 			if e, ok := ev.(core.Written); ok && e.Fault != nil && e.Fault.Class == connectors.ClassInvalid {
 				e.Fault.Field = ""
@@ -128,7 +128,7 @@ func TestRejectedFieldIsHeldAlone(t *testing.T) {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	globex.sys.SetFaults()
-	acme.edit(a, "title", "third") // a newer value takes the parked one's place
+	acme.edit(a, "title", "third") // a newer value replaces the held one
 	w.runUntilIdle()
 	globex.wantField(b, "title", "third")
 	if len(globex.holds()) > 0 {
@@ -174,8 +174,8 @@ func TestOneCommentAfterALostResponse(t *testing.T) {
 	globex.wantWrites(connectors.WriteAddEntry, 1)
 }
 
-// TestTruncatedAuthorListReissuesNothing: after more lives than a greeting tells of, a
-// restored hub is not offered what it has.
+// With more incarnations than a handshake lists, the agent still does not reissue ops that a
+// restored hub has.
 func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for i := range core.MaxHandshakeAuthors + 2 {
@@ -193,7 +193,7 @@ func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantField(b, "title", "last")
 	if now := acme.register(a, "description").Op.ID(); now != described {
-		t.Errorf("description was said again: %s instead of %s", now, described)
+		t.Errorf("description was reissued: %s instead of %s", now, described)
 	}
 }
 
@@ -225,8 +225,8 @@ func TestEqualSeedsGiveEqualTraces(t *testing.T) {
 	}
 }
 
-// Redmine gives a new issue its first status, whatever the create says, and
-// allows the wanted one as an update only. That is no spelling of what was written.
+// Redmine gives a new issue its initial status regardless of the create, and accepts another only
+// in an update. That must not be mistaken for normalization.
 func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Ignore, Calls: []memory.Call{memory.CallCreate}, Field: "status"})
@@ -238,7 +238,7 @@ func TestValueIgnoredByCreateIsWrittenAsUpdate(t *testing.T) {
 	acme.wantWrites(connectors.WriteUpdate, 0)
 }
 
-// meteredStore is a store that remembers its heaviest transaction.
+// meteredStore records the size of its largest transaction.
 type meteredStore struct {
 	store.Store
 	bytes, largest int
@@ -272,15 +272,14 @@ func TestManyCommentsAreEmittedInSmallTransactions(t *testing.T) {
 	}
 	w.runUntilIdle()
 	if rec, _ := globex.sys.Get(b); len(rec.Comments()) != 60 {
-		t.Errorf("globex shows %d comments", len(rec.Comments()))
+		t.Errorf("globex has %d comments", len(rec.Comments()))
 	}
 	if metered.largest > 700<<10 {
-		t.Errorf("the heaviest transaction wrote %d bytes", metered.largest)
+		t.Errorf("the largest transaction wrote %d bytes", metered.largest)
 	}
 }
 
-// One absurd record must not stop an agent: its text is held, and goes into no
-// transaction.
+// A huge text must not stop the agent: it is held and never enters a transaction.
 func TestHugeTextIsNeverStored(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	metered := &meteredStore{Store: acme.store}
@@ -293,28 +292,28 @@ func TestHugeTextIsNeverStored(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantField(b, "title", "second")
 	if n := len(globex.sys.Keys()); n != 2 {
-		t.Errorf("globex shows %d tickets", n)
+		t.Errorf("globex has %d tickets", n)
 	}
 	if metered.largest > 1<<20 {
-		t.Errorf("the heaviest transaction wrote %d bytes", metered.largest)
+		t.Errorf("the largest transaction wrote %d bytes", metered.largest)
 	}
 }
 
-// Where a look-up may be stale for half a minute, nothing is created again before
-// that is over, however often the look-up finds nothing.
+// If lookups may be stale for 30 seconds, a create is not retried within that time, however often
+// the lookup finds nothing.
 func TestCreateIsNotRetriedWithinMaxStaleness(t *testing.T) {
 	late := memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second}
 	lost := func(call memory.Call) memory.Fault {
 		return memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{call}, Times: 1}
 	}
-	for range 5 { // the lag is drawn
+	for range 5 { // the lag is random
 		w, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.MaxStaleness = 30 * time.Second })
 		globex.sys.SetFaults(lost(memory.CallCreate), late)
 		acme.sys.Create("jane", fields("title", "second", "status", "open"), time.Time{})
 		w.runUntilIdle()
 		globex.wantWrites(connectors.WriteCreate, 1)
 		if n := len(globex.sys.Keys()); n != 2 {
-			t.Errorf("globex shows %d tickets, want 2", n)
+			t.Errorf("globex has %d tickets, want 2", n)
 		}
 	}
 }

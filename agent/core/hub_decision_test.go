@@ -7,7 +7,8 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// newLosingEdit is a world in which acme knows of a newer edit than its own, which the hub has not got.
+// newLosingEdit returns a world in which acme has an unpublished edit and has received a newer
+// concurrent one.
 func newLosingEdit(t *testing.T) (w *world, acme *site, a connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b := newSharedTicket(t, nil)
@@ -18,7 +19,7 @@ func newLosingEdit(t *testing.T) (w *world, acme *site, a connectors.Key) {
 	for globex.publish() || acme.feed() || acme.work() {
 		continue
 	}
-	acme.wantField(a, "description", "burns") // nothing else waits
+	acme.wantField(a, "description", "burns") // other fields sync
 	return w, acme, a
 }
 
@@ -33,7 +34,7 @@ func TestLosingEditSurvivesStoreLoss(t *testing.T) {
 	}
 }
 
-// The answer alone lets the write go on, also when the feed has told everything before.
+// The acknowledgment alone triggers the write, even if the feed delivered the outcome before it.
 func TestLosingEditIsOverwrittenAfterAck(t *testing.T) {
 	w, acme, a := newLosingEdit(t)
 	result := w.hub.publish(acme.pending()[0], w.now)
@@ -51,7 +52,7 @@ func TestVersionBasedOnLocalEditNeedsNoAck(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "mine")
 	acme.observe(a)
-	w.hub.publish(acme.pending()[0], w.now) // the answer is lost
+	w.hub.publish(acme.pending()[0], w.now) // the acknowledgment is lost
 	for globex.feed() || globex.work() {
 		continue
 	}

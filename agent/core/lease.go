@@ -42,11 +42,11 @@ func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 	if err != nil || s.ownsLease(&r) {
 		return err
 	}
-	notices, err := s.buildLeaseValue(name)
+	leaseValue, err := s.buildLeaseValue(name)
 	if err != nil {
 		return err
 	}
-	if err := s.emitLease(name, &r, notices); err != nil || s.self.Leased == s.self.Incarnation {
+	if err := s.emitLease(name, &r, leaseValue); err != nil || s.self.Leased == s.self.Incarnation {
 		return err
 	}
 	s.self.Leased = s.self.Incarnation
@@ -55,18 +55,18 @@ func (s *step) acquireLease(name crdt.Pact, f *inbox.Feed) error {
 
 // ownsLease reports whether this copy wrote the lease r.
 func (s *step) ownsLease(r *crdt.Register) bool {
-	by := r.Op.Author
-	return by.Site == s.cfg.Site && by.Agent == s.cfg.Agent && by.Incarnation == s.self.Leased || by == s.author()
+	author := r.Op.Author
+	return author.Site == s.cfg.Site && author.Agent == s.cfg.Agent && author.Incarnation == s.self.Leased || author == s.author()
 }
 
 // emitLease emits a lease op that replaces the version r.
-func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) error {
+func (s *step) emitLease(name crdt.Pact, r *crdt.Register, leaseValue value.Value) error {
 	base, err := s.shadowVersionOf(r)
 	if err != nil {
 		return err
 	}
 	_, _, err = s.emitOp(opSpec{
-		key: s.leaseKey(name), value: notices, system: s.systemsOf(name)[0],
+		key: s.leaseKey(name), value: leaseValue, system: s.systemsOf(name)[0],
 		base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
@@ -74,14 +74,14 @@ func (s *step) emitLease(name crdt.Pact, r *crdt.Register, notices value.Value) 
 
 // receiveLease handles a lease from the feed, which may show a newer incarnation of this agent.
 func (s *step) receiveLease(r *crdt.Register) error {
-	by := r.Op.Author
-	if by.Site != s.cfg.Site || by.Agent != s.cfg.Agent || by.Incarnation <= s.self.Incarnation {
+	author := r.Op.Author
+	if author.Site != s.cfg.Site || author.Agent != s.cfg.Agent || author.Incarnation <= s.self.Incarnation {
 		return nil
 	}
 	if s.self.Leased != 0 {
-		return s.markSuperseded(by.Incarnation)
+		return s.markSuperseded(author.Incarnation)
 	}
-	return s.renewIncarnation(by.Incarnation) // the store is stale, or an earlier run had a faster clock
+	return s.renewIncarnation(author.Incarnation) // the store is stale, or an earlier run had a faster clock
 }
 
 // isSupersededBy reports whether unknown ops of this agent, the newest from the incarnation known,
@@ -109,8 +109,8 @@ func (s *step) hasClonedOps(e *FeedBatch) (bool, error) {
 }
 
 // markSuperseded stops this copy.
-func (s *step) markSuperseded(by uint64) error {
-	s.self.Superseded = max(by, 1)
+func (s *step) markSuperseded(author uint64) error {
+	s.self.Superseded = max(author, 1)
 	return s.saveIdentity()
 }
 

@@ -21,7 +21,7 @@ func (s *site) unlink(record crdt.RecordID, key connectors.Key) core.CommandResu
 	return s.runCommand(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: true})
 }
 
-// wantNoCreatesOrDeletes checks that nobody made or deleted anything since the counts were reset.
+// wantNoCreatesOrDeletes fails if an agent created or deleted a record since the counts were reset.
 func (w *world) wantNoCreatesOrDeletes() {
 	w.t.Helper()
 	for _, s := range w.sites {
@@ -30,13 +30,13 @@ func (w *world) wantNoCreatesOrDeletes() {
 	}
 }
 
-// A record and its local one are told apart and tied again: between the two nothing
-// travels, both stay, and nothing is made, also by an agent that lost its disk.
+// While unlinked, both records stay and nothing syncs between them. No record is created, even
+// after the store is lost.
 func TestUnlinkAndLinkAgain(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := acme.recordOf(a)
 	if got := acme.unlink(id, a); got != (core.CommandResult{}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
 	acme.edit(a, "title", "mine")
@@ -53,10 +53,10 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	if got := acme.unlink(id, a); got.Refusal.Code != "link.none" {
-		t.Errorf("apart twice: %+v", got)
+		t.Errorf("second unlink: %+v", got)
 	}
 	if got := acme.link(id, a); got != (core.CommandResult{}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
 	acme.wantField(a, "title", "theirs") // the later edit
@@ -66,7 +66,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 	w.wantNoCreatesOrDeletes()
 }
 
-// Words that are not safe to follow change nothing.
+// A refused or redundant command changes nothing.
 func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
 	other := acme.createRecord("", "another")
@@ -84,68 +84,67 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 		}
 	}
 	if got := acme.link(id, a); !got.AlreadyDone {
-		t.Errorf("tied twice: %+v", got)
+		t.Errorf("second link: %+v", got)
 	}
 	w.runUntilIdle()
 	if w.hub.head != head || len(globex.sys.Keys()) != 2 {
-		t.Errorf("%d ops", w.hub.head-head)
+		t.Errorf("%d new ops, want none and no new record", w.hub.head-head)
 	}
 }
 
-// Two records that are one thing are joined: the leader takes over what is newer in the
-// other, each system shows it in one record, and the other stays, tied to nothing. Told
-// apart again, both are what they were.
+// After a merge, the target has the source's newer values, and the source's local records are
+// unlinked and held. After the unmerge, both records sync separately again.
 func TestMergeAndItsUndo(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	for _, s := range w.sites {
 		s.cfg.Pacts["ops"].Merges = []crdt.Site{"globex"}
 	}
-	a2 := acme.createRecord("", "the printer") // somebody's second ticket
+	a2 := acme.createRecord("", "the printer") // a duplicate ticket
 	w.runUntilIdle()
 	b2 := globex.sys.Keys()[1]
 	one, two := acme.recordOf(a), acme.recordOf(a2)
-	target, leads, source, globexSource := a, b, a2, b2
+	target, globexTarget, source, globexSource := a, b, a2, b2
 	if string(two[:]) < string(one[:]) {
-		target, leads, source, globexSource = a2, b2, a, b
+		target, globexTarget, source, globexSource = a2, b2, a, b
 	}
 	for _, s := range w.sites {
 		s.sys.ResetCounts()
 	}
 	merge := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two}
 	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v, want success", got)
 	}
 	if got := globex.runCommand(merge); !got.AlreadyDone {
-		t.Errorf("joined twice: %+v", got)
+		t.Errorf("second merge: %+v", got)
 	}
 	w.runUntilIdle()
 	acme.wantField(target, "title", "the printer")
-	globex.wantField(leads, "title", "the printer")
+	globex.wantField(globexTarget, "title", "the printer")
 	if acme.holdOn(source) != "record.merged" || globex.holdOn(globexSource) != "record.merged" {
 		t.Errorf("holds %+v, %+v", acme.holds(), globex.holds())
 	}
 	acme.edit(source, "title", "nobody sees this")
 	acme.edit(target, "title", "goes on")
 	w.runUntilIdle()
-	globex.wantField(leads, "title", "goes on")
+	globex.wantField(globexTarget, "title", "goes on")
 	globex.wantField(globexSource, "title", "the printer")
 	w.wantNoCreatesOrDeletes()
 	merge.Unmerge = true
 	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
 	acme.edit(source, "title", "two again")
 	w.runUntilIdle()
 	globex.wantField(globexSource, "title", "two again")
-	globex.wantField(leads, "title", "goes on")
+	globex.wantField(globexTarget, "title", "goes on")
 	w.wantNoCreatesOrDeletes()
 	if len(acme.holds())+len(globex.holds()) > 0 {
 		t.Errorf("holds %+v, %+v", acme.holds(), globex.holds())
 	}
 }
 
-// An edit of the follower by a site that had not heard of the merge is not lost.
+// An edit of the merge source by a site that has not received the merge is not lost.
 func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 	w, acme, globex, a, _ := newSharedTicket(t, func(c *connectors.Capabilities) { *c = memory.All() })
 	for _, s := range w.sites {
@@ -166,12 +165,12 @@ func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 }
 
 func TestMergeDuringACreate(t *testing.T) {
-	for name, leads := range map[string]bool{"of the leader": true, "of the follower": false} {
+	for name, isTarget := range map[string]bool{"of the target": true, "of the source": false} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, _, b := newSharedTicket(t, nil)
 			w.allowMerges()
 			one, two := crdt.RecordID{}, globex.recordOf(b)
-			for one.IsZero() || leads != (two.String() < one.String()) {
+			for one.IsZero() || isTarget != (two.String() < one.String()) {
 				w.runUntilIdle()
 				key := globex.createRecord("", "another")
 				globex.readAndPublish(key)
@@ -187,11 +186,11 @@ func TestMergeDuringACreate(t *testing.T) {
 			w.runUntilIdle()
 			keys := acme.sys.Keys()
 			source := keys[len(keys)-1]
-			if leads {
+			if isTarget {
 				source = keys[len(keys)-2]
 			}
 			if code, id := acme.holdOn(source), acme.recordOf(source); code != "record.merged" || !id.IsZero() {
-				t.Errorf("the follower's record is tied to %s, and held as %q", id, code)
+				t.Errorf("the source's local record is linked to %s with hold %q, want unlinked and record.merged", id, code)
 			}
 		})
 	}
@@ -207,7 +206,7 @@ func TestRereadUnmergeDoesNotUndoUnlink(t *testing.T) {
 	w.runUntilIdle()
 	acme.step(core.RereadFeed{NowMillis: w.now, Pact: "ops"})
 	if w.runUntilIdle(); !acme.recordOf(keys[1]).IsZero() {
-		t.Error("tied again")
+		t.Error("the unlinked record was linked again")
 	}
 }
 
@@ -237,7 +236,8 @@ func TestStaleStoreRecoversAnUnlink(t *testing.T) {
 	w.wantNoCreatesOrDeletes()
 }
 
-// A merge and its undo hand a local record from one record to the other.
+// A merge or unmerge relinks a local record. If that record has left the scope, it must not sync
+// again.
 func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 	for _, leaves := range []string{"before", "unread", "before the undo"} {
 		t.Run(leaves, func(t *testing.T) {
@@ -266,7 +266,7 @@ func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 			w.runUntilIdle()
 			for _, key := range globex.sys.Keys() {
 				if rec, _ := globex.sys.Get(key); rec.Fields["title"].AsText() == "secret" {
-					t.Errorf("%s shows it", key)
+					t.Errorf("%s has the out-of-scope title", key)
 				}
 			}
 		})
@@ -296,7 +296,7 @@ func TestCommentDeletedWhileUnlinkedIsDeletedOnRelink(t *testing.T) {
 	}
 }
 
-// Our own write is no edit of this side when the two meet again, however late it came.
+// In an initial sync, the agent's own write does not count as a local edit, however recent it is.
 func TestOwnLateWriteLosesInitialSync(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := globex.recordOf(b)

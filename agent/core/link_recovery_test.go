@@ -8,11 +8,11 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// forEachStoreLoss plays a test with a lost store and with an older one. back takes the store
-// back to before the test began.
+// forEachStoreLoss runs test with a lost and with a stale store, at each site. loseStore replaces
+// the store with an empty one, or with a backup from before the test.
 func forEachStoreLoss(t *testing.T, test func(w *world, s *site, keys []connectors.Key, loseStore func())) {
-	for _, how := range []string{"lost", "older"} {
-		for i, role := range []string{"born here", "copies"} {
+	for _, how := range []string{"lost", "stale"} {
+		for i, role := range []string{"originals", "copies"} {
 			t.Run(how+", "+role, func(t *testing.T) {
 				w, acme, _, _, _ := newSharedTicket(t, nil)
 				acme.createRecord("", "second")
@@ -41,7 +41,7 @@ func forEachStoreLoss(t *testing.T, test func(w *world, s *site, keys []connecto
 func (s *site) wantLinkedTo(key connectors.Key, want crdt.RecordID) {
 	s.w.t.Helper()
 	if got := s.recordOf(key); got != want {
-		s.w.t.Errorf("%s is tied to %s, want %s", key, got, want)
+		s.w.t.Errorf("%s is linked to %s, want %s", key, got, want)
 	}
 }
 

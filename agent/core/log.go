@@ -199,15 +199,15 @@ func (s *step) candidateEntries(v *recordCtx, l *collectionCtx) ([]entry, error)
 	for i := range l.observed {
 		unlinked[l.observed[i].Key] = l.isUnlinked(&l.observed[i])
 	}
-	loose := known[:0]
+	candidates := known[:0]
 	for i := range known {
 		if link, _, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, known[i].child); err != nil {
 			return nil, err
 		} else if link.Key == "" || unlinked[link.Key] {
-			loose = append(loose, known[i])
+			candidates = append(candidates, known[i])
 		}
 	}
-	return loose, nil
+	return candidates, nil
 }
 
 // linkEntry links a local entry to a child record. sourceDigest is the digest of the shared content

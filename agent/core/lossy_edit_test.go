@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// plainTextBinding is for a system that shows a description without its stars.
+// plainTextBinding is for a system that stores descriptions without asterisks.
 type plainTextBinding struct{ testBinding }
 
 func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
@@ -33,7 +33,7 @@ func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map
 	return had, nil
 }
 
-// What a system cannot show survives the edits that people make there.
+// Markup that a system cannot represent survives edits made in that system.
 func TestEditInLossySystemKeepsMarkup(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	sys := globex.cfg.Systems["desk"]
@@ -48,6 +48,6 @@ func TestEditInLossySystemKeepsMarkup(t *testing.T) {
 	acme.wantField(a, "description", "it *burns* much")
 	globex.wantField(b, "description", "it burns much")
 	if got := globex.register(b, "description"); got.Op.Author.Site != "globex" {
-		t.Errorf("the register is of %s: somebody answered the edit", got.Op.Author.Site)
+		t.Errorf("the register was last written by %s, want globex", got.Op.Author.Site)
 	}
 }

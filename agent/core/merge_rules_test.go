@@ -16,11 +16,12 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// newSharedTicket is a world without chance: two healthy sites that share one ticket.
+// newSharedTicket returns two idle sites that share one ticket, with its key at each. change, if
+// not nil, adjusts the systems' capabilities. The faults apply only after the ticket has synced.
 func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults ...memory.Fault) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	caps := memory.All()
-	caps.Deltas = nil // sets and numbers are replaced, on a condition
+	caps.Deltas = nil // sets and counters are replaced by conditional writes
 	if change != nil {
 		change(&caps)
 	}
@@ -30,7 +31,7 @@ func newSharedTicket(t *testing.T, change func(*connectors.Capabilities), faults
 	w.runUntilIdle()
 	keys := globex.sys.Keys()
 	if len(keys) != 1 {
-		t.Fatalf("globex shows %d tickets", len(keys))
+		t.Fatalf("globex has %d tickets", len(keys))
 	}
 	for _, s := range w.sites {
 		s.sys.SetFaults(faults...)
@@ -58,7 +59,7 @@ func (s *site) wantField(key connectors.Key, field, want string) {
 	s.w.t.Helper()
 	rec, _ := s.sys.Get(key)
 	if got := rec.Fields[field].AsText(); got != want {
-		s.w.fatalf("%s shows %s = %q, want %q", s.name, field, got, want)
+		s.w.fatalf("%s has %s = %q, want %q", s.name, field, got, want)
 	}
 }
 
@@ -106,7 +107,7 @@ func (s *site) register(key connectors.Key, f crdt.Field) *crdt.Register {
 	return r
 }
 
-// observe lets one agent read one record now, without any write of its own.
+// observe makes the agent read one record now. Resulting writes are not executed.
 func (s *site) observe(key connectors.Key) {
 	s.step(core.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
 	for range 2 {
@@ -114,11 +115,11 @@ func (s *site) observe(key connectors.Key) {
 	}
 }
 
-// doTask executes the one call that is under way and drops its answer.
+// doTask executes the only pending call and drops its result.
 func (s *site) doTask() {
 	s.w.t.Helper()
 	if len(s.tasks) != 1 {
-		s.w.fatalf("%s has %d calls under way", s.name, len(s.tasks))
+		s.w.fatalf("%s has %d pending calls, want 1", s.name, len(s.tasks))
 	}
 	next, _ := s.tasks[0]()
 	s.tasks = nil
@@ -137,13 +138,13 @@ func (s *site) runUntilWrite(key connectors.Key) {
 	for len(s.tasks) > 0 || len(s.results) > 0 {
 		if len(s.results) == 0 && s.hasOpenIntent() {
 			if s.writes != before {
-				s.w.fatalf("too far")
+				s.w.fatalf("the write was already executed")
 			}
 			return
 		}
 		s.work()
 	}
-	s.w.fatalf("%s wants to write nothing", s.name)
+	s.w.fatalf("%s planned no write", s.name)
 }
 
 func (s *site) hasOpenIntent() bool {
@@ -161,17 +162,17 @@ func TestOpBaseIsTheObservedVersion(t *testing.T) {
 	acme.observe(a)
 	ops := acme.pending()
 	if len(ops) != 2 {
-		t.Fatalf("%d ops", len(ops))
+		t.Fatalf("%d pending ops, want 2", len(ops))
 	}
 	second, third := ops[0].Op, ops[1].Op
 	if second.Base != (crdt.Base{Pred: first.Op.ID(), Origin: first.Origin}) {
-		t.Errorf("second is based on %+v, shown was %s born at %s", second.Base, first.Op.ID(), first.Origin)
+		t.Errorf("second op has base %+v, want %s with origin %s", second.Base, first.Op.ID(), first.Origin)
 	}
 	if third.Base != (crdt.Base{Pred: second.ID(), Origin: first.Origin}) {
-		t.Errorf("an edit on an own unacknowledged op inherits its birth: %+v", third.Base)
+		t.Errorf("third op has base %+v, want the second op and its inherited origin", third.Base)
 	}
 	if second.Evidence.Class != crdt.EvidenceHistory || second.Stamp.Millis() != w.now-1000 || third.Stamp.Millis() != w.now {
-		t.Errorf("stamps %d %d carry the time of the edit, now %d", second.Stamp.Millis(), third.Stamp.Millis(), w.now)
+		t.Errorf("stamps are %d and %d, want the edit times; now is %d", second.Stamp.Millis(), third.Stamp.Millis(), w.now)
 	}
 }
 
@@ -222,7 +223,7 @@ func TestRefusedOpIsHeldUntilTheNextEdit(t *testing.T) {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	if !w.hub.lostValues["theirs"] {
-		t.Error("the edit that nobody here had seen is in no conflict record")
+		t.Error("the unseen remote edit has no conflict record")
 	}
 }
 
@@ -234,16 +235,16 @@ func TestCrashAroundAWrite(t *testing.T) {
 		happened      bool
 		userEdit      bool
 		writes        int
-		shows         string
+		want          string
 		conflictAbout string
 	}{
-		{name: "not written", writes: 1, shows: "second"},
-		{name: "written", happened: true, writes: 1, shows: "second"},
-		{name: "not written, no history", caps: noHistory, writes: 1, shows: "second"},
-		{name: "written, no history", caps: noHistory, happened: true, writes: 1, shows: "second"},
-		{name: "edited instead", userEdit: true, writes: 0, shows: "mine", conflictAbout: "second"},
-		{name: "written, then edited", happened: true, userEdit: true, writes: 1, shows: "mine"},
-		{name: "edited, no history", caps: noHistory, happened: true, userEdit: true, writes: 1, shows: "mine", conflictAbout: "second"},
+		{name: "not written", writes: 1, want: "second"},
+		{name: "written", happened: true, writes: 1, want: "second"},
+		{name: "not written, no history", caps: noHistory, writes: 1, want: "second"},
+		{name: "written, no history", caps: noHistory, happened: true, writes: 1, want: "second"},
+		{name: "edited instead", userEdit: true, writes: 0, want: "mine", conflictAbout: "second"},
+		{name: "written, then edited", happened: true, userEdit: true, writes: 1, want: "mine"},
+		{name: "edited, no history", caps: noHistory, happened: true, userEdit: true, writes: 1, want: "mine", conflictAbout: "second"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, tc.caps)
@@ -261,8 +262,8 @@ func TestCrashAroundAWrite(t *testing.T) {
 			w.now += 1000
 			globex.restart()
 			w.runUntilIdle()
-			globex.wantField(b, "title", tc.shows)
-			acme.wantField(a, "title", tc.shows)
+			globex.wantField(b, "title", tc.want)
+			acme.wantField(a, "title", tc.want)
 			globex.wantWrites(connectors.WriteUpdate, tc.writes)
 			if got := w.hub.lostValues[tc.conflictAbout]; got != (tc.conflictAbout != "") || len(w.hub.lostValues) > 1 {
 				t.Errorf("conflicts %v, want %q", w.hub.lostValues, tc.conflictAbout)
@@ -278,11 +279,11 @@ func TestOverwrittenEditIsRecoveredFromHistory(t *testing.T) {
 	for acme.publish() {
 	}
 	globex.runUntilWrite(b)
-	globex.edit(b, "title", "run over") // between the read and the write
+	globex.edit(b, "title", "overwritten") // between the read and the write
 	w.runUntilIdle()
-	// The later edit wins, though our write had covered it for a moment.
-	globex.wantField(b, "title", "run over")
-	acme.wantField(a, "title", "run over")
+	// The later edit wins, although the agent's write briefly overwrote it.
+	globex.wantField(b, "title", "overwritten")
+	acme.wantField(a, "title", "overwritten")
 	if !w.hub.lostValues["second"] {
 		t.Errorf("conflicts %v", w.hub.lostValues)
 	}
@@ -322,7 +323,7 @@ func TestAutomationAfterOwnWriteIsNotSent(t *testing.T) {
 func TestChangeByOwnAccountIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	w.now += 1000
-	// A write of ours that timed out long ago lands at last.
+	// A write of the agent that timed out long ago takes effect.
 	_, err := globex.conn.WriteOne(context.Background(), connectors.Write{
 		Kind: connectors.WriteUpdate, Key: b, Fields: fields("title", "late"),
 	})
@@ -331,7 +332,7 @@ func TestChangeByOwnAccountIsNotSent(t *testing.T) {
 	acme.wantField(a, "title", "printer")
 	globex.wantField(b, "title", "printer")
 	if len(globex.pending()) > 0 || globex.register(b, "title").Op.Author.Site != "acme" {
-		t.Error("our own write became an edit")
+		t.Error("the agent's own write became an edit")
 	}
 }
 
@@ -341,13 +342,13 @@ func TestUndeclaredNormalizationConverges(t *testing.T) {
 	}
 	fold := memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}
 	w, acme, _, a, _ := newSharedTicket(t, bare, fold)
-	for _, s := range w.sites { // the system does not declare what it does
+	for _, s := range w.sites { // the system does not declare its normalization
 		sys := s.cfg.Systems["desk"]
 		sys.Capabilities.Normalizes = nil
 		s.cfg.Systems["desk"] = sys
 	}
 	acme.edit(a, "description", "**bold**")
-	w.runUntilIdle() // it comes to rest at all
+	w.runUntilIdle() // fails if the sites never converge
 	if n := w.writes(); n > 4 {
 		t.Errorf("%d writes for one edit", n)
 	}
@@ -363,7 +364,7 @@ func TestDeleteWithoutGrantIsHeld(t *testing.T) {
 	globex.edit(b, "title", "goes on")
 	w.runUntilIdle()
 	if len(globex.sys.Keys()) != 1 {
-		t.Error("a deletion travelled without a grant")
+		t.Error("a delete was synced without a grant")
 	}
 }
 
@@ -379,7 +380,7 @@ func TestGrantedDeleteListsObservedVersions(t *testing.T) {
 	w.runUntilIdle()
 	life, err := crdt.DecodeLifecycle(acme.register(a, crdt.FieldLifecycle).Op.Value)
 	if err != nil || !life.Deleted || life.Seen["title"].Origin != title.Origin {
-		t.Errorf("life %+v (%v), title was born at %s", life, err, title.Origin)
+		t.Errorf("lifecycle = %+v (%v), want a delete that saw the title with origin %s", life, err, title.Origin)
 	}
 	if len(globex.sys.Keys()) != 1 || globex.holds()[""].Code != "record.deleted_elsewhere" {
 		t.Errorf("globex has %d tickets, holds %+v", len(globex.sys.Keys()), globex.holds())
@@ -392,7 +393,7 @@ func TestEqualValuesDoNotConflict(t *testing.T) {
 	acme.observe(a)
 	for acme.publish() {
 	}
-	globex.edit(b, "status", "waiting") // the same in the pact's words
+	globex.edit(b, "status", "waiting") // maps to the same pact value
 	w.runUntilIdle()
 	acme.wantField(a, "status", "open")
 	globex.wantField(b, "status", "waiting")

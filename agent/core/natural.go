@@ -186,8 +186,8 @@ func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Rec
 		return err
 	}
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	mistaken := old != nil && s.isOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
-	revived := lifeErr == nil && l.Deleted && (mistaken || s.createdAfter(v, &life))
+	falseDelete := old != nil && s.isOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
+	revived := lifeErr == nil && l.Deleted && (falseDelete || s.createdAfter(v, &life))
 	moved := false
 	switch {
 	case old != nil:

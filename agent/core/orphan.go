@@ -28,7 +28,7 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 		return nil
 	}
 	storeLost := s.self.Generation > 1 || st.LinksUnreadable
-	unsent, named, err := s.unsentEntries(v, l)
+	unsent, shared, err := s.unsentEntries(v, l)
 	if err != nil || len(unsent) == 0 {
 		return err
 	}
@@ -42,7 +42,7 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 	}
 	for i := 0; i < len(known) && !s.budgetExhausted(); i++ {
 		e := &known[i]
-		if e.deleted || e.site != s.cfg.Site || named[e.child] || in != nil && in.Child == e.child {
+		if e.deleted || e.site != s.cfg.Site || shared[e.child] || in != nil && in.Child == e.child {
 			continue
 		}
 		if err := s.adoptOrphan(v, l, e, unsent[digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
@@ -75,11 +75,11 @@ func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
 	return !linked || entryKeyReused(&link, c)
 }
 
-// unsentEntries classifies the unlinked entries that users wrote. named has the IDs of those that
+// unsentEntries classifies the unlinked entries that users wrote. shared has the IDs of those that
 // are already shared under their current keys. unsent has the others by content digest. An internal
 // entry is also listed, last, under the digest that it would have if it were public.
-func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, named map[crdt.RecordID]bool, err error) {
-	unsent, named = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
+func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool, err error) {
+	unsent, shared = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
 	for i := range l.observed {
 		c := &l.observed[i]
@@ -87,9 +87,9 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 			continue
 		}
 		child := s.childIDOf(v, l, c)
-		if _, named[child], err = s.loadEntry(v, l.rule, child); err != nil {
+		if _, shared[child], err = s.loadEntry(v, l.rule, child); err != nil {
 			return nil, nil, err
-		} else if named[child] {
+		} else if shared[child] {
 			continue
 		}
 		content := digest(sharedEntryContent(l.rule, c))
@@ -103,7 +103,7 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 		content := digest(sharedEntryContent(l.rule, &public))
 		unsent[content] = append(unsent[content], c)
 	}
-	return unsent, named, nil
+	return unsent, shared, nil
 }
 
 // mayBeUnreadLocalFile reports whether a shared file of this site may be a local file that is still

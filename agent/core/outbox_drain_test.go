@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// An outbox that grew while the feed was behind empties without waiting for heartbeats.
+// An outbox that grew while the feed was behind drains without waiting for heartbeats.
 func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	w.runUntilIdle()
@@ -32,7 +32,7 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 	acme.view(func(tx store.Tx) error {
 		left, err := outbox.List(tx, "ops")
 		if slices.ContainsFunc(left, func(e outbox.Entry) bool { return e.Acked }) {
-			t.Errorf("%d ops are left", len(left))
+			t.Errorf("outbox has %d ops, want no acknowledged ones", len(left))
 		}
 		return err
 	})

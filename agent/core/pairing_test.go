@@ -11,7 +11,7 @@ import (
 )
 
 // newSyncedByOtherTool returns two records that another tool synced. Acme has shared its record,
-// and globex is paused. Each has a comment from an hour ago and one from this moment.
+// and globex is paused. Each has a comment from an hour ago and a new one.
 func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	w = newWorld(t, 1, memory.All())
@@ -38,12 +38,12 @@ func (s *site) pair(b connectors.Key, sinceMillis int64) {
 		return err
 	})
 	if len(numbers) != 1 || numbers[0].Site != "acme" || numbers[0].Number == "" {
-		s.w.t.Fatalf("numbers %+v", numbers)
+		s.w.t.Fatalf("numbers = %+v, want one from acme", numbers)
 	}
 	rec, _ := s.sys.Get(b)
 	e := core.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
 	if got := s.runCommand(e); got != (core.CommandResult{}) {
-		s.w.t.Fatalf("%+v", got)
+		s.w.t.Fatalf("pair = %+v, want success", got)
 	}
 }
 
@@ -102,7 +102,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	globex.restart()
 	w.runUntilIdle()
 	if keys := acme.sys.Keys(); len(keys) != 1 {
-		t.Errorf("acme has the records %v", keys)
+		t.Errorf("acme has the records %v, want one", keys)
 	}
 }
 

@@ -24,7 +24,7 @@ func (s *site) paused() (p core.Pause, ok bool) {
 	return p, ok
 }
 
-// pauseAtRandom pauses a system, lets it go on, or does neither.
+// pauseAtRandom pauses or resumes a random site's system, or does nothing.
 func (w *world) pauseAtRandom() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
 	switch w.rng.IntN(4) {
@@ -45,7 +45,7 @@ func (w *world) resumeAll() {
 	}
 }
 
-// opsAtHub lists the ops of a site that stand at the hub, but for its lease.
+// opsAtHub returns the current ops of a site at the hub, except links and leases.
 func (w *world) opsAtHub(name crdt.Site) map[crdt.OpID]bool {
 	out := map[crdt.OpID]bool{}
 	for key, r := range w.hub.regs {
@@ -56,8 +56,8 @@ func (w *world) opsAtHub(name crdt.Site) map[crdt.OpID]bool {
 	return out
 }
 
-// Nothing enters or leaves a paused system, over restarts too; the other side goes
-// on, and all that was done meanwhile arrives afterwards.
+// A paused system is neither read nor written, even across restarts. The other site continues, and
+// all changes sync after the pause.
 func TestPauseStopsAndLosesNothing(t *testing.T) {
 	caps := memory.All()
 	caps.MaxStaleness = 4 * time.Second
@@ -67,7 +67,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		w.runRandomSteps(150, false)
 		w.runUntilIdle()
 		if a := acme.pause(0); a.AlreadyDone {
-			t.Fatal("it was paused before")
+			t.Fatal("first pause reports AlreadyDone")
 		}
 		since := w.now
 		writes, reads, opsBefore := acme.writes, acme.sys.Counts().Calls[memory.CallRead], w.opsAtHub("acme")
@@ -75,35 +75,35 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		acme.restart()
 		w.runRandomSteps(100, true)
 		if acme.writes != writes || acme.sys.Counts().Calls[memory.CallRead] != reads {
-			t.Errorf("seed %d: %d writes while it was paused", seed, acme.writes-writes)
+			t.Errorf("seed %d: the paused system was read, or written %d times", seed, acme.writes-writes)
 		}
 		for id := range w.opsAtHub("acme") {
 			if !opsBefore[id] {
-				t.Errorf("seed %d: %s was said while it was paused", seed, id)
+				t.Errorf("seed %d: %s was emitted during the pause", seed, id)
 			}
 		}
 		if globex.writes == 0 || len(w.opsAtHub("globex")) == 0 {
-			t.Errorf("seed %d: the other side does nothing", seed)
+			t.Errorf("seed %d: the other site stopped syncing", seed)
 		}
 		if a := acme.pause(0); !a.AlreadyDone {
-			t.Error("a second word begins another pause")
+			t.Error("second pause does not report AlreadyDone")
 		}
 		want := core.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
 		if p, ok := acme.paused(); !ok || p != want {
 			t.Errorf("paused %v %+v, want %+v", ok, p, want)
 		}
 		if a := acme.resume(); a.AlreadyDone {
-			t.Error("it was not paused")
+			t.Error("first resume reports AlreadyDone")
 		}
 		w.runUntilIdle()
 		w.checkInvariants(worldConfig{})
 		if a := acme.resume(); !a.AlreadyDone {
-			t.Error("a second word resumes again")
+			t.Error("second resume does not report AlreadyDone")
 		}
 	}
 }
 
-// A pause with a time ends by itself, once.
+// A pause with an end time expires with exactly one notice.
 func TestPauseEndsAtItsTime(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme := w.sites[0]
@@ -111,7 +111,7 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 	w.now += 59_999
 	acme.step(core.Woken{NowMillis: acme.clock()})
 	if _, ok := acme.paused(); !ok {
-		t.Fatal("it ended early")
+		t.Fatal("the pause ended early")
 	}
 	before := len(acme.notices)
 	w.now++
@@ -136,7 +136,7 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 			return err
 		})
 		if got != want {
-			t.Errorf("globex has heard %q, want %q", got, want)
+			t.Errorf("announcements at globex = %q, want %q", got, want)
 		}
 	}
 	acme.pause(0)

@@ -46,7 +46,7 @@ func TestFirstLoadIsQuietAndLiveEditsNotify(t *testing.T) {
 	w := newWorld(t, 1, memory.All())
 	acme, globex := w.sites[0], w.sites[1]
 	w.now += 60_000
-	key := acme.oldTicket(0) // newer than globex's agent, so only acme knows that it is a backfill
+	key := acme.oldTicket(0) // newer than globex's agent, so only acme can mark it as a backfill
 	acme.connectLater()
 	w.runUntilIdle()
 	globex.wantNotifications(6, 0)

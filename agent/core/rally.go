@@ -18,7 +18,7 @@ import (
 // identifying themselves. So loops are detected by timing, and by each round making the same change
 // to a text.
 
-const tableSyncLoop = 'E' // system, record, field -> syncLoop
+const tableSyncLoop = 'E' // system, record, field -> syncLoopState
 
 const syncLoopVersion = 1
 
@@ -29,9 +29,9 @@ const (
 	maxLoopRounds = 10
 )
 
-// syncLoop describes the latest of a series of reactions, each within loopWindow of the previous
+// syncLoopState describes the latest of a series of reactions, each within loopWindow of the previous
 // one.
-type runSyncLoop struct {
+type syncLoopState struct {
 	Count   uint64
 	Written crdt.Stamp // stamp of the version that was written
 	// Checksum is the letterChecksum of the reaction, and ChecksumDelta its change since the
@@ -44,7 +44,7 @@ func syncLoopKey(system string, record crdt.RecordID, f crdt.Field) []byte {
 	return pack.Key(tableSyncLoop, system, string(record[:]), string(f))
 }
 
-func encodeSyncLoop(r runSyncLoop) []byte {
+func encodeSyncLoop(r syncLoopState) []byte {
 	w := pack.NewWriter(syncLoopVersion)
 	for _, n := range []uint64{r.Count, uint64(r.Written), r.Checksum, r.ChecksumDelta} {
 		w.Uint(n)
@@ -53,9 +53,9 @@ func encodeSyncLoop(r runSyncLoop) []byte {
 	return w.Bytes()
 }
 
-func decodeSyncLoop(b []byte) (runSyncLoop, error) {
+func decodeSyncLoop(b []byte) (syncLoopState, error) {
 	in := pack.NewReader(b, syncLoopVersion)
-	r := runSyncLoop{Count: in.Uint(), Written: crdt.Stamp(in.Uint()), Checksum: in.Uint(), ChecksumDelta: in.Uint(), HeldDigest: in.String()}
+	r := syncLoopState{Count: in.Uint(), Written: crdt.Stamp(in.Uint()), Checksum: in.Uint(), ChecksumDelta: in.Uint(), HeldDigest: in.String()}
 	return r, in.Close("rally")
 }
 
@@ -67,7 +67,7 @@ func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val va
 	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // countReadBackMismatch handles read-backs
 		return false, nil
 	}
-	var r runSyncLoop
+	var r syncLoopState
 	b, known, err := s.tx.Get(at)
 	if known {
 		r, err = decodeSyncLoop(b)
@@ -110,12 +110,12 @@ func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bo
 
 // advance returns the state after one more reaction, and whether the loop looks endless. Two quick
 // rounds with the same change to a text are enough, so the third reaction can be held.
-func (r runSyncLoop) advance(written crdt.Stamp, val value.Value, text bool) (next runSyncLoop, endless bool) {
+func (r syncLoopState) advance(written crdt.Stamp, val value.Value, text bool) (next syncLoopState, endless bool) {
 	age := written.Millis() - r.Written.Millis()
 	if age < 0 || age >= loopWindow.Milliseconds() {
-		r = runSyncLoop{}
+		r = syncLoopState{}
 	}
-	next = runSyncLoop{Count: r.Count + 1, Written: written}
+	next = syncLoopState{Count: r.Count + 1, Written: written}
 	if text {
 		next.Checksum = letterChecksum(val)
 		next.ChecksumDelta = next.Checksum - r.Checksum

@@ -20,7 +20,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// seeds is how many seeds each world runs; SEEDS asks for more.
+// seeds returns how many seeds each world runs. The environment variable SEEDS overrides it.
 func seeds(t *testing.T) uint64 {
 	n, err := strconv.ParseUint(os.Getenv("SEEDS"), 10, 32)
 	if err == nil && n > 0 {
@@ -37,16 +37,16 @@ type worldConfig struct {
 	caps          func(*connectors.Capabilities)
 	faults        []memory.Fault
 	crashes       bool
-	lossy         bool        // the system can neither compare-and-set nor tell its history
-	restoreHub    bool        // the hub goes back to a backup, once
-	staleStore    bool        // an agent goes back to an older copy of its store, once
+	lossy         bool        // edits may be lost, so checkEdits is skipped
+	restoreHub    bool        // the hub is restored from a backup once
+	staleStore    bool        // an agent's store is restored from a backup once
 	drift         bool        // an agent's clock runs ahead until the hub refuses its stamps
-	restoreValues bool        // people put lost values back
-	jobs          bool        // people start, stop and cancel backfills and resyncs
-	pauses        bool        // people pause systems, and let them go on
-	policy        pact.Policy // on conflicts of texts; "" leaves them to time
-	undeclared    bool        // normalisers are not declared
-	lostStore     bool        // an agent loses its store, but for the recovery key, once
+	restoreValues bool        // operators restore the losing values of conflicts
+	jobs          bool        // operators start, pause and cancel backfills and resyncs
+	pauses        bool        // operators pause and resume systems
+	policy        pact.Policy // for conflicts of texts; "" means that the newest wins
+	undeclared    bool        // the systems do not declare their normalization
+	lostStore     bool        // an agent loses its store once, but keeps the recovery key
 }
 
 var flakyFaults = []memory.Fault{
@@ -68,7 +68,7 @@ func worldConfigs() []worldConfig {
 	return []worldConfig{
 		{name: "healthy"},
 		{name: "crashes", crashes: true, faults: []memory.Fault{trimsDescription}},
-		{name: "doubt", crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
+		{name: "ambiguous writes", crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "history only", crashes: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) {
 			c.Conditional, c.WriteRevision = false, false
 		}},
@@ -82,30 +82,30 @@ func worldConfigs() []worldConfig {
 		{name: "markup", crashes: true, faults: []memory.Fault{{Kind: memory.Normalise, Field: "description", Form: memory.FormMarkup}}},
 		{name: "runaway clock", crashes: true, drift: true},
 		{name: "hub restored", crashes: true, restoreHub: true},
-		{name: "people restore", crashes: true, restoreValues: true, faults: []memory.Fault{trimsDescription}},
-		{name: "people restore on a restored hub", crashes: true, restoreValues: true, restoreHub: true},
+		{name: "operators restore values", crashes: true, restoreValues: true, faults: []memory.Fault{trimsDescription}},
+		{name: "operators restore values on a restored hub", crashes: true, restoreValues: true, restoreHub: true},
 		{name: "jobs", crashes: true, jobs: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "jobs, no correlation", crashes: true, jobs: true, restoreHub: true, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
 		{name: "pauses", crashes: true, pauses: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "pauses and jobs, no correlation", crashes: true, pauses: true, jobs: true, faults: flakyFaults, caps: func(c *connectors.Capabilities) { c.Correlation = false }},
-		{name: "older disk", staleStore: true, lossy: true},
+		{name: "stale store", staleStore: true, lossy: true},
 		{name: "acme is preferred", policy: pact.Prefer("acme"), crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "conflicts ask", policy: pact.PolicyAsk, crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "texts are merged", policy: pact.PolicyMerge, crashes: true, faults: append(slices.Clone(flakyFaults), trimsDescription)},
 		{name: "texts are merged on a restored hub", policy: pact.PolicyMerge, crashes: true, restoreHub: true},
-		{name: "lost disk", crashes: true, lostStore: true, faults: []memory.Fault{trimsDescription}},
+		{name: "lost store", crashes: true, lostStore: true, faults: []memory.Fault{trimsDescription}},
 		{name: "automation", crashes: true, faults: []memory.Fault{{
 			Kind: memory.Automation, Field: "description", Form: memory.FormMarkup, Duration: 700 * time.Millisecond,
 		}}},
-		{name: "bare", crashes: true, lossy: true, faults: append(slices.Clone(flakyFaults), trimsDescription), caps: func(c *connectors.Capabilities) {
+		{name: "no history or compare-and-set", crashes: true, lossy: true, faults: append(slices.Clone(flakyFaults), trimsDescription), caps: func(c *connectors.Capabilities) {
 			c.History, c.Conditional, c.WriteRevision = false, false, false
 		}},
 	}
 }
 
-// TestRandomWorlds is the falsifier of the agent's promises: at rest both
-// systems show the registers, nothing is twice, every comment is there once, and
-// no edit is lost unless a later one saw it or a conflict record keeps it.
+// TestRandomWorlds checks the agent's invariants in random runs. Once idle, both systems match the
+// registers, no record or comment is duplicated, and every edit is current, was seen by a later
+// edit, or is kept in a conflict record.
 func TestRandomWorlds(t *testing.T) {
 	first := uint64(1)
 	if n, err := strconv.ParseUint(os.Getenv("SEED"), 10, 64); err == nil {
@@ -160,13 +160,13 @@ func runWorld(t *testing.T, k worldConfig, seed uint64) {
 		w.restoreHub(backup)
 	}
 	if k.staleStore {
-		w.logf("acme goes back to an older disk")
+		w.logf("acme is restored from a backup")
 		w.sites[0].store = disk
 		w.now += 2000
 		w.sites[0].restart()
 	}
 	if k.lostStore {
-		w.logf("acme loses its disk")
+		w.logf("acme loses its store")
 		w.sites[0].store = store.NewMemory()
 		w.sites[0].restart()
 	}
@@ -179,18 +179,18 @@ func runWorld(t *testing.T, k worldConfig, seed uint64) {
 	w.runUntilIdle()
 	w.checkInvariants(k)
 	before := w.writes()
-	for _, s := range w.sites { // a sweep at rest writes nothing
+	for _, s := range w.sites { // reading everything again must write nothing
 		for _, key := range s.sys.Keys() {
 			s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 		}
 	}
 	w.runUntilIdle()
 	if w.writes() != before {
-		w.fatalf("a sweep at rest wrote %d times", w.writes()-before)
+		w.fatalf("reading all records again caused %d writes", w.writes()-before)
 	}
 }
 
-// runOperatorCommands lets people say what they say in a kind of world.
+// runOperatorCommands issues the random operator commands that k enables.
 func (w *world) runOperatorCommands(k worldConfig) {
 	if k.pauses {
 		w.pauseAtRandom()
@@ -203,12 +203,12 @@ func (w *world) runOperatorCommands(k worldConfig) {
 	}
 }
 
-// restoreHub puts an older hub in place. Its members hear of it when they connect.
+// restoreHub replaces the hub with a backup in a new epoch, and reconnects all sites.
 func (w *world) restoreHub(backup *modelHub) {
-	w.logf("hub goes back to offset %d", backup.head)
+	w.logf("hub is restored to offset %d", backup.head)
 	backup.lineage = append(backup.lineage, crdt.Fork{Child: backup.epoch + 1, Parent: backup.epoch, At: backup.head})
 	backup.epoch++
-	for v := range w.hub.lostValues { // recorded once is enough for a person to have seen it
+	for v := range w.hub.lostValues { // a conflict that was recorded once counts as reported
 		backup.lostValues[v] = true
 	}
 	w.hub = backup
@@ -245,16 +245,16 @@ func (w *world) checkInvariants(k worldConfig) {
 	for _, s := range w.sites {
 		keys := s.sys.Keys()
 		if len(keys) != records {
-			w.fatalf("%s shows %d records, the pact has %d", s.name, len(keys), records)
+			w.fatalf("%s has %d records, the pact has %d", s.name, len(keys), records)
 		}
 		s.view(func(tx store.Tx) error {
 			if all, err := outbox.List(tx, "ops"); err != nil || len(all) > 0 {
-				w.fatalf("%s: outbox has %d ops at rest (%v)", s.name, len(all), err)
+				w.fatalf("%s: outbox has %d ops when idle (%v)", s.name, len(all), err)
 			}
 			holds, err := core.Holds(tx, "")
 			for _, h := range holds {
 				if h.Code != "counter.doubt" && (k.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
-					w.fatalf("%s: holds at rest: %+v (%v)", s.name, h, err)
+					w.fatalf("%s: hold when idle: %+v (%v)", s.name, h, err)
 				}
 			}
 			for _, key := range keys {
@@ -272,7 +272,7 @@ func (w *world) checkInvariants(k worldConfig) {
 	}
 }
 
-// checkRecord compares what a system shows with the hub's registers.
+// checkRecord compares a local record with the hub's registers.
 func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 	rec, _ := s.sys.Get(key)
 	id, ok, err := shadow.ByKey(tx, "desk", key)
@@ -289,7 +289,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 			w.fatalf("%s: %s has no register %s", s.name, key, f)
 		}
 		if h, held, err := core.HoldOf(tx, "desk", id, f); held || err != nil {
-			w.logf("%s waits with %s for a person: %+v (%v)", s.name, f, h, err)
+			w.logf("%s holds %s: %+v (%v)", s.name, f, h, err)
 			continue
 		}
 		known, err := inbox.Register(tx, at)
@@ -300,13 +300,12 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 		w.must(err)
 		got, problem := testBinding{}.Get(f, rec.Fields)
 		if problem != nil || strings.TrimSpace(got.AsText()) != strings.TrimSpace(want.AsText()) {
-			w.fatalf("%s: %s shows %s = %s, the register is %s by %s", s.name, key, f, got, want, r.Op.ID())
+			w.fatalf("%s: %s has %s = %s, the register is %s by %s", s.name, key, f, got, want, r.Op.ID())
 		}
 	}
 }
 
-// checkComments counts every public comment once on each side, and internal
-// ones at home only.
+// checkComments checks that the other site has each public comment once, and no internal one.
 func (w *world) checkComments() {
 	for i, s := range w.sites {
 		other := w.sites[1-i]
@@ -328,15 +327,15 @@ func (w *world) checkComments() {
 					want = 0
 				}
 				if n := there[testCollection(connectors.Comments).Body("jane", s.name, c.At, c.Body)]; n != want {
-					w.fatalf("comment %q of %s (internal %v) is %d times at %s", c.Body, s.name, c.Internal, n, other.name)
+					w.fatalf("comment %q of %s (internal %v) appears %d times at %s", c.Body, s.name, c.Internal, n, other.name)
 				}
 			}
 		}
 	}
 }
 
-// checkEdits asks of every edit whether it is current, was seen by a later one,
-// or is kept by a conflict record.
+// checkEdits checks that every edit is current, was seen by a later edit, or is kept in a conflict
+// record.
 func (w *world) checkEdits() {
 	accounted := map[string]bool{}
 	for _, r := range w.hub.regs {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// A listed record that the system will not show at first is asked for again.
+// A listed record whose first read fails as hidden or denied is read again.
 func TestUnreadableNewRecordIsRetried(t *testing.T) {
 	for _, kind := range []memory.Kind{memory.Hidden, memory.Denied} {
 		w := newWorld(t, 1, memory.All())
@@ -19,12 +19,12 @@ func TestUnreadableNewRecordIsRetried(t *testing.T) {
 		acme.sys.Create("jane", fields("title", "printer", "status", "new"), time.Time{})
 		w.runUntilIdle()
 		if n := len(globex.sys.Keys()); n != 1 {
-			t.Errorf("%s: globex shows %d tickets", kind, n)
+			t.Errorf("%s: globex has %d tickets", kind, n)
 		}
 	}
 }
 
-// A revision that is a coarse time does not stand for what was read within its grain.
+// A coarse timestamp used as a revision must not hide a second edit with the same timestamp.
 func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
 	w := newWorld(t, 1, memory.All(), memory.Fault{Kind: memory.ClockCoarse, Duration: time.Second})
 	acme, globex := w.sites[0], w.sites[1]
@@ -39,7 +39,7 @@ func TestEditWithinCoarseRevisionIsSynced(t *testing.T) {
 	globex.wantField(globex.sys.Keys()[0], "title", "plotter")
 }
 
-// A record that is deleted between our write and its read-back leaves no write open.
+// A record that is deleted between a write and its read-back leaves no open intent.
 func TestDeleteBeforeReadBackClosesIntent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "title", "plotter")

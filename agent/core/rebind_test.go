@@ -19,7 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// rebind puts another binding in force at a site and compares everything under it.
+// rebind activates another binding at a site and runs a rebind job to its end.
 func (s *site) rebind(b testBinding) {
 	s.w.t.Helper()
 	sys := s.cfg.Systems["desk"]
@@ -28,7 +28,7 @@ func (s *site) rebind(b testBinding) {
 	s.startJob(core.JobRebind, nil)
 	s.w.runUntilIdle()
 	if j := s.job(); j.State != core.JobDone {
-		s.w.fatalf("the rebind stands at %+v", j)
+		s.w.fatalf("rebind job = %+v, want done", j)
 	}
 }
 
@@ -47,17 +47,17 @@ func TestRebindEmitsOnlyChangedValues(t *testing.T) {
 	other["waiting"] = "new"
 	acme.rebind(testBinding{revision: 3, statuses: other})
 	if got := int(w.hub.head); got != before+2 { // the edit and its checkpoint
-		t.Fatalf("a status that means something else made %d ops", got-before)
+		t.Fatalf("a remapped status made %d ops, want 2", got-before)
 	}
 	globex.wantField(b, "status", "new")
 	acme.wantField(a, "status", "waiting")
 	if got := acme.register(a, "status"); got.Op.Binding != 3 {
-		t.Errorf("the op names revision %d", got.Op.Binding)
+		t.Errorf("the op has binding revision %d, want 3", got.Op.Binding)
 	}
 	if open := acme.conflicts(true); len(open) != 0 {
 		t.Errorf("a new mapping made conflicts: %+v", open)
 	}
-	acme.rebind(testBinding{revision: 2}) // back
+	acme.rebind(testBinding{revision: 2}) // the original mapping
 	globex.wantField(b, "status", "open")
 }
 
@@ -80,29 +80,27 @@ func TestRebindOpensAndClosesUnmappedHolds(t *testing.T) {
 }
 
 func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
-	w, acme, globex := newBackfillWorld(t, 5)
+	_, acme, globex := newBackfillWorld(t, 5)
 	acme.rebind(testBinding{revision: 2})
 	if got := len(globex.sys.Keys()); got != 6 {
-		t.Errorf("globex shows %d", got)
+		t.Errorf("globex has %d records, want 6", got)
 	}
 	if c := acme.job().Count; c.Entered != 5 || c.Unchanged != 1 {
 		t.Errorf("counts %+v", c)
 	}
-	acme.rebind(testBinding{revision: 3}) // everything is compared when it was listed
+	acme.rebind(testBinding{revision: 3}) // each record is compared once, when it is listed
 	if c := acme.job().Count; c.Unchanged != 6 || c.Done() != 6 {
 		t.Errorf("counts %+v", c)
 	}
-	_ = w
 }
 
-// statusOnly maps one field: enough for many records.
+// statusOnly maps only the status, to keep a test with many records fast.
 type statusOnly struct{ testBinding }
 
 func (statusOnly) Fields() []crdt.Field               { return []crdt.Field{"status"} }
 func (statusOnly) Collections() []core.CollectionRule { return nil }
 
-// TestRebindOfManyRecords: a hundred thousand records under a binding that says the
-// same in other words make no op and no write.
+// Rebinding many records to an equivalent binding causes no op and no write.
 func TestRebindOfManyRecords(t *testing.T) {
 	n := 100_000
 	if testing.Short() {
@@ -121,7 +119,7 @@ func TestRebindOfManyRecords(t *testing.T) {
 		return shadow.Version{ID: crdt.OpID{Author: by, Seq: seq}, Stamp: crdt.Stamp(seq), Origin: crdt.Position{Epoch: 77, Offset: crdt.Offset(seq)}}
 	}
 	w.must(acme.store.Update(func(tx store.Tx) error {
-		for i := range n { // in the order of the store's keys: it keeps them in one list
+		for i := range n { // in key order, which is fastest for the memory store
 			for f, name := range names {
 				v := version(i, f)
 				r := crdt.NewRegister(crdt.Op{
@@ -164,7 +162,8 @@ func TestRebindOfManyRecords(t *testing.T) {
 	}
 }
 
-// What a system filled in by itself when we created a record is no edit under another binding either.
+// A default that the system set in a record created by the agent is not an edit under a new binding
+// either.
 func TestRebindDoesNotEmitSystemDefaults(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	globex.conn = defaultDescriptionClient{globex.conn}
@@ -179,7 +178,7 @@ func TestRebindDoesNotEmitSystemDefaults(t *testing.T) {
 	acme.wantField(a, "description", "")
 }
 
-// defaultDescriptionClient is a connector of a system that gives every new record a description.
+// defaultDescriptionClient simulates a system that gives every new record a description.
 type defaultDescriptionClient struct{ memory.Client }
 
 func (c defaultDescriptionClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {

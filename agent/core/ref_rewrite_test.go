@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// No step takes all links to a record, since a transaction is bounded; none is forgotten.
+// References to a record are rewritten over several steps and across a restart, and none is missed.
 func TestRefsAreRewrittenInBatches(t *testing.T) {
 	const children = 30
 	w, acme, globex, keys, copies := newThreeRecords(t)
@@ -33,7 +33,7 @@ func TestRefsAreRewrittenInBatches(t *testing.T) {
 	globex.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads > children/2 {
-			t.Errorf("%d records were taken at once", st.Reads)
+			t.Errorf("%d records were enqueued in one step", st.Reads)
 		}
 		return err
 	})
@@ -46,7 +46,7 @@ func TestRefsAreRewrittenInBatches(t *testing.T) {
 		}
 	}
 	if count != children {
-		t.Errorf("%d of %d links name the record that was told apart", count, children)
+		t.Errorf("%d of %d references point to the unmerged record", count, children)
 	}
 }
 
@@ -66,14 +66,14 @@ func (s *site) wantBlocks(key connectors.Key, want ...connectors.Key) {
 }
 
 func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
-	for name, tc := range map[string]struct{ both, flying bool }{
-		"alone": {}, "beside the leader": {both: true}, "while it is written": {flying: true},
+	for name, tc := range map[string]struct{ both, inFlight bool }{
+		"alone": {}, "with the merge target": {both: true}, "while it is written": {inFlight: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, keys, copies := newThreeRecords(t)
 			w.allowMerges()
 			one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
-			if slices.Compare(one[:], two[:]) < 0 { // the follower first
+			if slices.Compare(one[:], two[:]) < 0 { // put the merge source first
 				slices.Reverse(keys[:2])
 				slices.Reverse(copies[:2])
 			}
@@ -88,7 +88,7 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 			for acme.publish() {
 				continue
 			}
-			if globex.runUntilWrite(copies[2]); !tc.flying {
+			if globex.runUntilWrite(copies[2]); !tc.inFlight {
 				w.runUntilIdle()
 				globex.wantBlocks(copies[2], copies[1])
 			}
@@ -96,7 +96,7 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 			w.runUntilIdle()
 			acme.wantBlocks(keys[2], keys[:n]...)
 			globex.wantBlocks(copies[2], copies[:n]...)
-			globex.setBlocks(copies[2], copies[1:n]...) // each stands for itself again
+			globex.setBlocks(copies[2], copies[1:n]...) // the two references are independent again
 			w.runUntilIdle()
 			acme.wantBlocks(keys[2], keys[1:n]...)
 			if len(w.hub.lostValues)+len(acme.holds())+len(globex.holds()) > 0 {
@@ -115,7 +115,7 @@ func TestTwoSetsCanContainTheSameText(t *testing.T) {
 	globex.wantLabels(copies[0], string(keys[1]))
 }
 
-// The leader had the follower's local record, and gets one of its own.
+// The merge target took over the source's local record, and gets its own after the unmerge.
 func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	w.allowMerges()
@@ -137,7 +137,7 @@ func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
 	acme.wantBlocks(keys[2], late)
 	own := globex.counterparts(acme, []connectors.Key{late})
 	if len(own) != 1 || own[0] == copies[1] {
-		t.Fatalf("the leader is %v", own)
+		t.Fatalf("the merge target has the local records %v, want a new one", own)
 	}
 	globex.wantBlocks(copies[2], own[0])
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// counterpart is the local record that key of another site is here.
+// counterpart returns the local key of the record that has the same title as key at site of.
 func (s *site) counterpart(of *site, key connectors.Key) connectors.Key {
 	s.w.t.Helper()
 	rec, _ := of.sys.Get(key)
@@ -24,11 +24,11 @@ func (s *site) counterpart(of *site, key connectors.Key) connectors.Key {
 			return k
 		}
 	}
-	s.w.fatalf("%s does not show %s", s.name, rec.Fields["title"])
+	s.w.fatalf("%s has no record with the title %s", s.name, rec.Fields["title"])
 	return ""
 }
 
-// setBlocks says in a system which records one blocks.
+// setBlocks sets the "blocks" references of a local record.
 func (s *site) setBlocks(key connectors.Key, others ...connectors.Key) {
 	s.w.t.Helper()
 	var list []value.Value
@@ -48,7 +48,8 @@ func (s *site) blocks(key connectors.Key) []string {
 	return out
 }
 
-// newRefWorld is calm with links, and with other keys on the two sides.
+// newRefWorld is like newSharedTicket, but with reference fields and with different local keys at
+// the two sites.
 func newRefWorld(t *testing.T, change ...func(*connectors.Capabilities)) (w *world, acme, globex *site, a, b connectors.Key) {
 	t.Helper()
 	caps := memory.All()
@@ -71,14 +72,14 @@ func newRefWorld(t *testing.T, change ...func(*connectors.Capabilities)) (w *wor
 	return w, acme, globex, a, globex.counterpart(acme, a)
 }
 
-// setScope says which local records a site shares.
+// setScope sets which local records a site shares. It also enables the reference fields.
 func (s *site) setScope(inScope func(map[string]value.Value) bool) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = testBinding{refs: true, inScope: inScope}
 	s.cfg.Systems["desk"] = sys
 }
 
-// newThreeRecords are records with other keys on the two sides.
+// newThreeRecords returns three shared records, with their keys at acme and at globex.
 func newThreeRecords(t *testing.T) (w *world, acme, globex *site, keys, copies []connectors.Key) {
 	t.Helper()
 	w, acme, globex, a, b := newRefWorld(t)
@@ -92,7 +93,7 @@ func newThreeRecords(t *testing.T) (w *world, acme, globex *site, keys, copies [
 	}
 	for i := range keys {
 		if keys[i] == copies[i] {
-			t.Fatal("both sides have the same key, which proves nothing")
+			t.Fatal("the test needs different keys at the two sites")
 		}
 	}
 	return w, acme, globex, keys, copies
@@ -124,13 +125,13 @@ func TestRefsPointToCounterparts(t *testing.T) {
 	}
 }
 
-// Two that name each other are created without, and then tied: neither waits.
+// Records that refer to each other are created without the references and then updated.
 func TestCircularRefsSync(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	egg := acme.sys.Create("jane", fields("title", "egg"), time.Time{})
 	hen := acme.sys.Create("jane", fields("title", "hen", "parent", string(egg)), time.Time{})
 	acme.edit(egg, "parent", string(hen))
-	acme.edit(a, "parent", string(a)) // and one that names itself
+	acme.edit(a, "parent", string(a)) // a self-reference
 	acme.setBlocks(egg, hen, egg)
 	w.runUntilIdle()
 	there := []connectors.Key{globex.counterpart(acme, egg), globex.counterpart(acme, hen)}
@@ -145,8 +146,8 @@ func TestCircularRefsSync(t *testing.T) {
 	}
 }
 
-// A link that somebody set while another was being written cannot be said, as its
-// record is not shared: a person is told that it is gone.
+// A user sets a reference to an unshared record while the agent writes the same field. The
+// overwritten reference cannot be sent, so a hold alerts the operator.
 func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t, func(c *connectors.Capabilities) { c.Conditional, c.WriteRevision = false, false })
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
@@ -168,7 +169,7 @@ func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "parent", "")
 	if h := acme.holds()["parent"]; h.Code != "link.replaced" {
-		t.Errorf("the next write hides it: %+v", acme.holds())
+		t.Errorf("the next write closed the hold: %+v", acme.holds())
 	}
 	acme.edit(a, "parent", string(a))
 	w.runUntilIdle()
@@ -178,7 +179,7 @@ func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 	}
 }
 
-// A link to what is not shared waits at home, and is said when that enters.
+// A reference to an unshared record is held, and is sent once that record is shared.
 func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
@@ -203,8 +204,8 @@ func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 	}
 }
 
-// As soon as something from elsewhere waits behind a link that cannot be said, a person
-// is asked: alone, neither would ever go on.
+// The quiet hold of an unresolved reference starts to alert when it blocks a remote version,
+// because neither would proceed without an operator.
 func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	acme.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
@@ -224,7 +225,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 		t.Errorf("holds %+v", h)
 	}
 	if n := acme.countNotices(core.NoticeHoldOpened) - alerts; n != 1 {
-		t.Errorf("%d notices", n)
+		t.Errorf("%d hold notices, want 1", n)
 	}
 	acme.skipHold("parent")
 	w.runUntilIdle()
@@ -234,8 +235,8 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	}
 }
 
-// A link that somebody sets in a record whose create is in doubt is an edit, also
-// where it has to wait.
+// A reference that a user sets in a record whose create is in doubt is an edit, even if it cannot
+// be resolved yet.
 func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 	w, acme, globex, _, _ := newRefWorld(t, func(c *connectors.Capabilities) { c.History, c.Correlation = false, false })
 	globex.setScope(func(local map[string]value.Value) bool { return local["priority"].AsText() != "low" })
@@ -262,7 +263,7 @@ func TestRefSetDuringAmbiguousCreateIsAnEdit(t *testing.T) {
 	acme.wantField(a, "parent", string(acme.counterpart(globex, secret)))
 }
 
-// What was held when a record entered is over when somebody empties the field.
+// A hold opened when the record was shared closes when a user empties the field.
 func TestEmptiedFieldIsNotHeld(t *testing.T) {
 	w, acme, _, _, _ := newRefWorld(t)
 	a := acme.sys.Create("jane", fields("title", "new", "status", "odd"), time.Time{})
@@ -277,8 +278,7 @@ func TestEmptiedFieldIsNotHeld(t *testing.T) {
 	}
 }
 
-// A link from elsewhere waits for a record that the system refuses to make, and
-// nothing else does.
+// An incoming reference waits for a target whose create the system rejects. Other fields sync.
 func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
@@ -302,8 +302,7 @@ func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 	}
 }
 
-// What a person said of a waiting link counts: it is left out also when its record
-// comes.
+// A reference that an operator skipped is not written when its target appears.
 func TestSkippedRefIsNotWrittenLater(t *testing.T) {
 	w, acme, globex, a, b := newRefWorld(t)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title", Value: value.Text("late")})
@@ -319,7 +318,7 @@ func TestSkippedRefIsNotWrittenLater(t *testing.T) {
 	globex.wantField(b, "parent", "")
 }
 
-// Of a record that was deleted here nothing is written; restored, it is named again.
+// A reference to a locally deleted record is written only after that record is undeleted.
 func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	w.must(globex.sys.Delete(copies[1]))
@@ -336,9 +335,9 @@ func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 	globex.wantField(copies[2], "parent", string(copies[1]))
 }
 
-// However many links wait for a record, none is forgotten when that is joined to another.
+// All references that wait for a record are resolved when it is merged, however many there are.
 func TestAllPendingRefsFollowAMerge(t *testing.T) {
-	const children = 1010 // more than one look at those who wait takes in
+	const children = 1010 // more than one step wakes
 	w, acme, globex, a, b := newRefWorld(t)
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
@@ -364,7 +363,7 @@ func TestAllPendingRefsFollowAMerge(t *testing.T) {
 	globex.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads >= children {
-			t.Errorf("one step woke %d records: there may be more than a transaction takes", st.Reads)
+			t.Errorf("one step enqueued %d records, which may exceed a transaction", st.Reads)
 		}
 		return err
 	})
@@ -376,11 +375,11 @@ func TestAllPendingRefsFollowAMerge(t *testing.T) {
 		}
 	}
 	if count != children {
-		t.Errorf("%d of %d links name the record that leads", count, children)
+		t.Errorf("%d of %d references point to the merge target", count, children)
 	}
 }
 
-// A link to a record that was joined to another one is a link to that one.
+// A reference to a merge source is written as a reference to the merge target.
 func TestRefFollowsAMerge(t *testing.T) {
 	w, acme, globex, keys, copies := newThreeRecords(t)
 	for _, s := range w.sites {

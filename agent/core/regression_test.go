@@ -13,16 +13,16 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Each test here is the shortest form of a run that the simulation found.
+// Each test in this file is a minimized failure that the simulator found.
 
-// readAndPublish lets an agent read one record, and bring the hub what it found.
+// readAndPublish makes the agent read one record and publish the resulting ops.
 func (s *site) readAndPublish(key connectors.Key) {
 	s.observe(key)
 	for s.publish() {
 	}
 }
 
-// notLowPriority is a match that a low priority leaves.
+// notLowPriority is a scope that excludes records with low priority.
 func notLowPriority(local map[string]value.Value) bool { return local["priority"].AsText() != "low" }
 
 func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
@@ -75,7 +75,7 @@ func TestReissuedStampStaysAboveItsBase(t *testing.T) {
 	}
 	ops := acme.pending()
 	if len(ops) != 1 || ops[0].Op.Base.Pred != base.ID() || ops[0].Op.Stamp <= base.Stamp {
-		t.Errorf("on %d it says %+v", base.Stamp, ops)
+		t.Errorf("base stamp is %d, pending ops are %+v; want one op above it", base.Stamp, ops)
 	}
 }
 
@@ -93,7 +93,7 @@ func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 		acme.readAndPublish(a)
 		w.runUntilIdle()
 		if !globex.has(b) || globex.holds()[""].Code != "record.deleted_elsewhere" {
-			t.Errorf("judged %v: there %v, holds %+v", acked, globex.has(b), globex.holds())
+			t.Errorf("acked %v: record exists %v, holds %+v", acked, globex.has(b), globex.holds())
 		}
 	}
 }
@@ -106,7 +106,7 @@ func TestOwnDeleteOpensNoHold(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
 	globex.observe(b)
 	if globex.has(b) || len(globex.holds()) > 0 {
-		t.Errorf("there %v, holds %+v", globex.has(b), globex.holds())
+		t.Errorf("record exists %v, holds %+v", globex.has(b), globex.holds())
 	}
 }
 
@@ -183,7 +183,7 @@ func TestLabelRemovedDuringStoreLossIsSynced(t *testing.T) {
 	globex.wantLabels(b)
 }
 
-// trimmingBinding reads labels without the space around them, as real bindings do.
+// trimmingBinding trims the whitespace around labels, as real bindings do.
 type trimmingBinding struct{ testBinding }
 
 func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
@@ -209,7 +209,7 @@ func TestNormalizedLabelRemovedDuringItsWrite(t *testing.T) {
 	globex.wantLabels(b)
 }
 
-// fixedStatusClient is a system that gives every new record its first status.
+// fixedStatusClient simulates a system that gives every new record the status "new".
 type fixedStatusClient struct{ memory.Client }
 
 func (c fixedStatusClient) WriteOne(ctx context.Context, w connectors.Write) (connectors.Receipt, error) {

@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// createAndPublish makes a record and brings it to the hub.
+// createAndPublish creates a record and publishes it to the hub.
 func (s *site) createAndPublish(title string) {
 	s.observe(s.createRecord("", title))
 	for s.work() || s.publish() {
@@ -18,7 +18,7 @@ func (s *site) createAndPublish(title string) {
 	}
 }
 
-// applyFeedOnly does what the feed asks for; nothing is listed, and the hub hears nothing.
+// applyFeedOnly applies the feed without polling the system or publishing.
 func (s *site) applyFeedOnly() {
 	for s.feed() || s.work() {
 		continue
@@ -48,7 +48,8 @@ func TestUndetectedStaleStoreCreatesNoDuplicate(t *testing.T) {
 	}
 }
 
-// Between two systems of one agent, the record's birth is forgotten with its create.
+// Between two systems of one agent, a stale store forgets both sharing a record and creating its
+// copy.
 func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	before := acme.createRecord("", "before the start")
@@ -89,7 +90,7 @@ func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
 	globex.wantEntries(b, comments, "once")
 }
 
-// No time passes for acme, nothing counts twice for its brake, and nobody is warned.
+// The lookup causes no delay, no second count for the brake, and no notice.
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 	for keys, want := range map[bool]int{true: 1, false: 0} {
 		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = keys })
@@ -103,7 +104,7 @@ func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 		acme.applyFeedOnly()
 		acme.wantWrites(connectors.WriteCreate, 2)
 		if got := acme.sys.Counts().Calls[memory.CallFind]; got != want {
-			t.Errorf("with keys %v: %d look-ups, want %d", keys, got, want)
+			t.Errorf("with keys %v: %d lookups, want %d", keys, got, want)
 		}
 		for _, n := range acme.notices {
 			if n.Kind == core.NoticeInDoubt {

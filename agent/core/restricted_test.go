@@ -202,7 +202,7 @@ func TestBindingOptsIntoRestrictedRecords(t *testing.T) {
 		"share_restricted: true": {"for globex", "private", "public"},
 		"share_restricted: true\nmatch: \"!it['$restricted'] || it.title == 'for globex'\"": {"for globex", "public"},
 	} {
-		// spoken closes the last brace.
+		// The helper appends the last closing brace.
 		w, acme, globex := newYAMLWorld(t, 1, memory.All(), "", "title: title}\n"+keys+"\non_create: {", "title: title")
 		for _, title := range []string{"public", "private", "for globex"} {
 			acme.restrict(acme.sys.Create("jane", fields("title", title), time.Time{}), title != "public")

@@ -125,14 +125,14 @@ func (s *step) confirmFieldWrite(v *recordCtx, in *intent, f crdt.Field) error {
 		}
 		return s.confirmByHistory(v, f, w, t, observed, want, done)
 	}
-	proof := done && in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision
+	confirmed := done && in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision
 	switch {
 	case !done && equalTuple(observed, w.Before) && !equalTuple(observed, want):
 		return nil // not written; reconcile writes it again
-	case proof && in.Kind == connectors.WriteCreate && s.valueIgnored(v, f, observed, want):
+	case confirmed && in.Kind == connectors.WriteCreate && s.valueIgnored(v, f, observed, want):
 		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes it
 		return nil
-	case proof || equalNormalized(observed, want, c.Normalizes):
+	case confirmed || equalNormalized(observed, want, c.Normalizes):
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
 	case v.sameRichText(f, observed, want), s.truncatedBySystem(v, f, want, observed):
 		return s.recordReadBack(v, f, w, observed, s.systemNow(v.clockAhead))
@@ -328,16 +328,16 @@ func (s *step) confirmUnsetFields(v *recordCtx, in *intent) error {
 		if err != nil {
 			return err
 		}
-		switch proof := in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision; {
+		switch confirmed := in.Receipt.Revision != "" && in.Receipt.Revision == v.rec.Revision; {
 		case t.complete && (t.editedBefore || t.editedAfter):
 			observed = initialValues(v.rec.History, locals, observed) // capture finds the edit
-		case (t.complete || proof) && v.setBySystem(f):
+		case (t.complete || confirmed) && v.setBySystem(f):
 			s.setShadowField(v, f, observed, shadow.Version{})
 			if err := s.shareIfUnset(v, f, observed); err != nil {
 				return err
 			}
 			continue
-		case !t.complete && !proof && !v.isInitialStatus(f, observed) && !deferred:
+		case !t.complete && !confirmed && !v.isInitialStatus(f, observed) && !deferred:
 			val, problem := v.sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == codeRefUnresolved {
 				continue // no system sets a reference by default; capture holds the edit

@@ -30,7 +30,7 @@ func eachTrigger(t *testing.T, rule memory.Fault, test func(*testing.T, memory.F
 	}
 }
 
-// wantEverywhere fails unless both sides show a value, without holds or conflicts.
+// wantEverywhere fails unless both sites have a value, without holds or conflicts.
 func (w *world) wantEverywhere(a, b connectors.Key, field, want string) {
 	w.t.Helper()
 	w.sites[0].wantField(a, field, want)

@@ -18,7 +18,7 @@ type recovery struct {
 	aKey     connectors.Key
 	cKey     connectors.Key
 	snapshot func() // copies the store of c
-	restart  func() // starts c on that copy, or on no store, and runs until rest
+	restart  func() // starts c on that copy, or on an empty store, and runs until idle
 }
 
 func (r *recovery) wantEverywhere(field, want string) {

@@ -9,7 +9,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// A record under another key has each comment and file once, and its old values are no edits.
+// A moved or recreated record has each comment and file once, and its outdated values are not
+// edits.
 func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 	for _, recreated := range []bool{false, true} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
@@ -38,13 +39,14 @@ func TestRecordKeepsSyncingUnderAnotherKey(t *testing.T) {
 			s.wantEntries(key, comments, want, "theirs")
 			s.wantFiles(key, "plan.txt=the plan")
 			if len(s.holds()) > 0 {
-				t.Errorf("made again %v: %s holds %+v", recreated, s.name, s.holds())
+				t.Errorf("recreated %v: %s holds %+v", recreated, s.name, s.holds())
 			}
 		}
 	}
 }
 
-// newMergeableRecords is a world of two records that globex may join; keys are acme's, the leader's first.
+// newMergeableRecords returns two records that globex may merge. keys are acme's, the merge
+// target's first.
 func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []connectors.Key, merge func(undo bool)) {
 	t.Helper()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
@@ -59,7 +61,7 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 	}
 	return w, acme, globex, keys, func(undo bool) {
 		if got := globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: undo}); got != (core.CommandResult{}) {
-			t.Fatalf("%+v", got)
+			t.Fatalf("result = %+v, want success", got)
 		}
 	}
 }
@@ -100,14 +102,14 @@ func TestLateEditOfMergeSourceRecordsConflict(t *testing.T) {
 func TestMergeWaitsForWriteToSource(t *testing.T) {
 	w, acme, globex, keys, merge := newMergeableRecords(t)
 	b := globex.counterparts(acme, keys)[1]
-	globex.edit(b, "title", "under way")
+	globex.edit(b, "title", "in flight")
 	globex.observe(b)
 	for globex.publish() || acme.feed() {
 		continue
 	}
 	for st := (core.SystemStatus{}); st.Intents == 0; {
 		if !acme.work() {
-			t.Fatal("nothing is written")
+			t.Fatal("acme planned no write")
 		}
 		acme.view(func(tx store.Tx) (err error) { st, err = core.StatusOf(tx, "desk"); return err })
 	}
@@ -139,12 +141,12 @@ func TestOwnUnmergeInFeedDoesNotUndoUnlink(t *testing.T) {
 	w.runUntilIdle()
 	merge(true)
 	if got := acme.unlink(acme.recordOf(keys[1]), keys[1]); got != (core.CommandResult{}) {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v, want success", got)
 	}
 	for acme.publish() {
 		continue
 	}
 	if w.runUntilIdle(); !acme.recordOf(keys[1]).IsZero() {
-		t.Error("tied again")
+		t.Error("the unlinked record was linked again")
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 const dayMillis = int64(24 * time.Hour / time.Millisecond)
 
-// runWithoutPolling lets seconds pass in which an agent lists nothing.
+// runWithoutPolling runs an agent for some seconds without polling for changes.
 func (s *site) runWithoutPolling(seconds int) {
 	for range seconds {
 		s.w.now += 1000
@@ -25,7 +25,7 @@ func (s *site) runWithoutPolling(seconds int) {
 
 func TestSweepFindsUnlistedEdits(t *testing.T) {
 	w, acme, _, keys, _ := newThreeRecords(t)
-	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1, Key: keys[0]}) // which stops nothing
+	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1, Key: keys[0]}) // must not stall the sweep
 	for day, title := range []string{"monday", "tuesday"} {
 		acme.edit(keys[2], "title", title)
 		acme.runWithoutPolling(10)
@@ -49,7 +49,7 @@ func TestSweepWaitsForASystemThatIsDown(t *testing.T) {
 	acme.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads != 1 {
-			t.Errorf("%d reads wait", st.Reads)
+			t.Errorf("%d queued reads, want 1", st.Reads)
 		}
 		return err
 	})
@@ -69,8 +69,8 @@ func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
 	}
 }
 
-// A record that the listing of changes skipped is found, also through a crash and an
-// outage, once; what the binding keeps out stays out.
+// A sweep finds the records that the change stream skipped, despite an outage and a crash. It
+// shares each once, and none that is out of scope.
 func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
@@ -91,11 +91,11 @@ func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	lists := acme.lists
 	acme.runWithoutPolling(330)
 	if st := acme.status(); st.Linked != 6 || acme.lists != lists {
-		t.Errorf("%+v, %d pages in the rest", st, acme.lists-lists)
+		t.Errorf("%+v, %d pages listed between sweeps", st, acme.lists-lists)
 	}
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 6 {
-		t.Errorf("globex shows %d", n)
+		t.Errorf("globex has %d records, want 6", n)
 	}
 }
 

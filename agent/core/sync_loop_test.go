@@ -12,8 +12,8 @@ import (
 
 var noDelay [2]time.Duration
 
-// runSyncLoop lets each system answer every write of a field, a while after it was read back,
-// and returns how many rounds that went on.
+// runSyncLoop makes each system react to every write of a field with an edit, delay after the
+// read-back. It returns the number of rounds until the writes stopped.
 func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, react func(side int, current string) string) int {
 	seen := map[*site]int{}
 	for round := range rounds {
@@ -49,27 +49,27 @@ func TestSyncLoopsAreStopped(t *testing.T) {
 	}{
 		"each adds its footer": {"description", noDelay, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
 		"each adds its prefix": {"description", noDelay, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
-		"each has its case": {"description", noDelay, func(side int, s string) string {
+		"each changes the case": {"description", noDelay, func(side int, s string) string {
 			return []string{strings.ToLower(s), strings.ToUpper(s)}[side]
 		}, 3},
-		"one takes its time":     {"description", [2]time.Duration{5 * time.Minute}, func(_ int, s string) string { return s + "[x]" }, 10},
-		"each has its status":    {"status", noDelay, status, 10},
-		"each says something":    {"description", noDelay, anything, 10},
-		"people take their time": {"status", [2]time.Duration{2 * time.Minute, 2 * time.Minute}, status, endless},
+		"one reacts slowly":        {"description", [2]time.Duration{5 * time.Minute}, func(_ int, s string) string { return s + "[x]" }, 10},
+		"each sets its own status": {"status", noDelay, status, 10},
+		"each writes a new text":   {"description", noDelay, anything, 10},
+		"users react slowly":       {"status", [2]time.Duration{2 * time.Minute, 2 * time.Minute}, status, endless},
 	} {
 		for _, history := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", history ", history), func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
 				acme.edit(a, c.field, "open")
 				want := c.rounds
-				if history { // which names somebody for each answer
+				if history { // the history names a user for each edit
 					want = max(want, 10)
 				}
 				if got := runSyncLoop(w, c.field, c.while, endless, c.answer); got != want {
 					t.Fatalf("%d rounds, want %d", got, want)
 				}
 				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
-					t.Errorf("held: %+v", h)
+					t.Errorf("hold = %+v", h)
 				}
 				acme.edit(a, "title", "fire")
 				w.runUntilIdle()
@@ -79,7 +79,7 @@ func TestSyncLoopsAreStopped(t *testing.T) {
 	}
 }
 
-// No time thaws a frozen answer, and it is not lost: a person decides.
+// A held reaction is neither released by time nor lost.
 func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 	for _, action := range []string{"release", "skip", "edit"} {
 		t.Run(action, func(t *testing.T) {
@@ -119,7 +119,7 @@ func TestRevertedLoopValueCanBeSetLater(t *testing.T) {
 	globex.edit(b, "status", "open")
 	w.runUntilIdle()
 	if h := globex.holds(); len(h) > 0 {
-		t.Fatalf("first: %v", h)
+		t.Fatalf("holds after reverting the edit: %v", h)
 	}
 	w.now += 7 * 24 * time.Hour.Milliseconds()
 	globex.edit(b, "status", "done")

@@ -47,7 +47,7 @@ func TestTooComplexTextIsHeld(t *testing.T) {
 	}
 }
 
-// ADF cannot show another system's attachment, but an edit there must not remove it.
+// ADF cannot represent another system's attachment, but an edit there must not remove it.
 func TestEditKeepsAnImageThatTheEditorCannotShow(t *testing.T) {
 	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "description: {type: richtext}",
 		"title: title, description: {field: description, format: html}", "title: title, description: {field: description, format: adf}")

@@ -25,7 +25,7 @@ func TestFutureEditIsClampedAndReported(t *testing.T) {
 		t.Errorf("the journal has %+v", acme.journalLines(a))
 	}
 	if n := acme.countNotices(core.NoticeClamped); n != 1 {
-		t.Errorf("%d notices", n)
+		t.Errorf("%d notices, want 1", n)
 	}
 }
 
@@ -49,8 +49,8 @@ func TestThrottledSystemGetsTheNewestValueOnly(t *testing.T) {
 	}
 }
 
-// The edit of an agent that was away arrives last, and its system dates it last, since
-// that clock is an hour ahead. It was made first: it loses, and is kept.
+// An offline agent's edit arrives last and has the later timestamp, because its system's clock is
+// an hour ahead. It was made first, so it loses and is kept as a conflict.
 func TestOfflineEditLosesByItsOwnTime(t *testing.T) {
 	for history, class := range map[bool]crdt.EvidenceClass{true: crdt.EvidenceHistory, false: crdt.EvidenceCommit} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })

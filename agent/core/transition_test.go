@@ -11,7 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// newWorkflowWorld is a world in which globex's statuses go round: new, open, waiting, done.
+// newWorkflowWorld returns a world in which globex has the cyclic workflow new, open, waiting,
+// done.
 func newWorkflowWorld(t *testing.T, seed uint64, caps connectors.Capabilities) (w *world, acme, globex *site) {
 	t.Helper()
 	w, acme, globex = newYAMLWorld(t, seed, caps, "status: {type: enum, values: [new, open, waiting, done]}",
@@ -22,17 +23,19 @@ func newWorkflowWorld(t *testing.T, seed uint64, caps connectors.Capabilities) (
 	return w, acme, globex
 }
 
-// wantNoStatusFromGlobex fails if globex ever said a status: it would have won and been written, or lost.
+// wantNoStatusFromGlobex fails if globex ever emitted a status, which would have been written at
+// acme or lost a conflict.
 func (w *world) wantNoStatusFromGlobex(a connectors.Key) {
 	w.t.Helper()
 	acme := w.sites[0]
 	acme.wantWrites(connectors.WriteUpdate, 0)
 	if by := acme.register(a, "status").Op.Author.Site; by != "acme" || len(w.losers()) > 0 {
-		w.fatalf("the status is %s's; lost: %v", by, w.losers())
+		w.fatalf("the status was last written by %s; losing values: %v", by, w.losers())
 	}
 }
 
-// Walks of new and old records arrive, through crashes, lost answers and changes of the goal.
+// New and existing records reach their status despite crashes, lost responses and changes of the
+// target status.
 func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		for seed := range uint64(40) {
@@ -61,9 +64,9 @@ func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 	})
 }
 
-// A walk that cannot go on asks a person, says nothing, and goes on when he lets it.
+// A blocked transition path opens a hold, emits nothing, and continues when the hold is released.
 func TestBlockedTransitionPathIsHeld(t *testing.T) {
-	for code, hinder := range map[string]func(*memory.System){
+	for code, block := range map[string]func(*memory.System){
 		"system.invalid": func(s *memory.System) {
 			s.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "status", Value: value.Text("waiting")})
 		},
@@ -73,7 +76,7 @@ func TestBlockedTransitionPathIsHeld(t *testing.T) {
 		eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 			w, acme, globex := newWorkflowWorld(t, 1, caps)
 			a, b := w.share("status", "new")
-			hinder(globex.sys)
+			block(globex.sys)
 			acme.edit(a, "status", "done", "title", "scanner")
 			w.runUntilIdle()
 			globex.wantField(b, "title", "scanner")
@@ -91,7 +94,7 @@ func TestBlockedTransitionPathIsHeld(t *testing.T) {
 	}
 }
 
-// A walk that was thrown back to its begin takes the same way when it is tried again.
+// A path that the system reset to its start takes the same transitions when it is retried.
 func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
 	w, acme, globex := newWorkflowWorld(t, 1, memory.All())
 	a, b := w.share("status", "new")
@@ -110,7 +113,8 @@ func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
 	w.wantNoStatusFromGlobex(a)
 }
 
-// Who edits a status on the way has not seen where it was going: that is a conflict.
+// A user who edits an intermediate status has not seen the target status, so the edit is a
+// conflict.
 func TestEditOfIntermediateStatusIsAConflict(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newWorkflowWorld(t, 1, caps)
@@ -128,7 +132,7 @@ func TestEditOfIntermediateStatusIsAConflict(t *testing.T) {
 	})
 }
 
-// A step that was taken for not written lands after all.
+// A transition that seemed to have failed takes effect later.
 func TestLateTransitionIsNotAnEdit(t *testing.T) {
 	eachSystem(t, func(t *testing.T, caps connectors.Capabilities) {
 		w, acme, globex := newWorkflowWorld(t, 1, caps)

@@ -21,7 +21,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	old := cmd
 	old.Op = before.ID()
 	if got := acme.runCommand(old); got.Refusal.Code != "undo.changed" {
-		t.Errorf("a version that does not stand: %+v", got)
+		t.Errorf("undo of an outdated version: %+v", got)
 	}
 	none := cmd
 	none.Value = seal.Plain(value.Null())
@@ -78,7 +78,7 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 			w.now += 1000
 			acme.restart()
 			if undo(who) == "" {
-				t.Error("taken back again before the feed was read")
+				t.Error("undone again before the feed was read")
 			}
 			if code := undo(who); code != want {
 				t.Errorf("%q, want %s", code, want)

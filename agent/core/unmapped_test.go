@@ -67,7 +67,7 @@ func TestGroupOfANewRecordSurvivesADefaultAssignee(t *testing.T) {
 	w.wantEverywhere(a, b, "assignee", kim)
 }
 
-// hiddenAddressClient is a system that shows her id instead of her address.
+// hiddenAddressClient simulates a system that returns Ana's ID instead of her address.
 type hiddenAddressClient struct{ memory.Client }
 
 func (c hiddenAddressClient) ReadOne(ctx context.Context, key connectors.Key) (connectors.Record, error) {

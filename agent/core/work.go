@@ -371,8 +371,8 @@ func (s *step) nextWorkItem(table byte, system string) (it workItem, due int64, 
 		return it, due, ok, err
 	}
 	beyond := pack.Key(table, system, pack.Ordered(uint64(s.latestDueTime()+1)))
-	if stray, strayDue, found, err := s.firstWorkItemFrom(table, system, beyond); err != nil || found {
-		return stray, strayDue, found, err
+	if late, lateDue, found, err := s.firstWorkItemFrom(table, system, beyond); err != nil || found {
+		return late, lateDue, found, err
 	}
 	return it, due, true, nil
 }

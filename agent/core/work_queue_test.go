@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
-// startReads begins reads whose answers the test gives.
+// startReads starts reads whose results the test supplies.
 func (s *site) startReads(keys ...connectors.Key) {
 	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: keys})
 	s.tasks = nil
@@ -19,7 +19,7 @@ func (s *site) failReadThrottled(key connectors.Key, wait time.Duration) {
 	s.step(core.ReadFailed{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
 }
 
-// What a clock put off that was years ahead is last in line, and due all the same.
+// Work scheduled by a clock that was years ahead sorts last in the queue, but is due.
 func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	other := acme.sys.Create("jane", fields("title", "other", "status", "new"), time.Time{})
@@ -36,14 +36,14 @@ func TestWorkScheduledByWrongClockIsDue(t *testing.T) {
 	globex.wantField(b, "title", "early")
 }
 
-// A wait of a day is not taken for the work of a wrong clock, which is due at once.
+// A Retry-After of a day is not mistaken for a due time set by a wrong clock.
 func TestLongRetryAfterIsRespected(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
 	acme.startReads(a)
 	acme.failReadThrottled(a, 24*time.Hour)
 	w.now += time.Hour.Milliseconds()
 	if acme.step(core.Woken{NowMillis: acme.clock()}); len(acme.tasks) > 0 {
-		t.Error("the system is asked again within an hour")
+		t.Error("the system was read again within an hour")
 	}
 }
 

@@ -20,8 +20,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// world is two sites, a model hub and a clock; everything that happens follows
-// from one seed.
+// world is the test fixture: two sites, a model hub and a fake clock. A run is determined by its
+// seed.
 type world struct {
 	t          *testing.T
 	rng        *rand.Rand
@@ -30,27 +30,26 @@ type world struct {
 	sites      []*site
 	edits      map[string]*edit // by value, which is unique
 	editCount  int
-	clockAhead int64 // of the first site's clock
-	// onlyAddLines: people only add lines to descriptions, and added lists them.
+	clockAhead int64 // offset of the first site's agent clock, in milliseconds
+	// If onlyAddLines is set, users edit descriptions only by adding lines, which addedLines lists.
 	onlyAddLines bool
 	addedLines   []string
 	trace        []string
-	// labels are the ones that people added, each once, and took out since; by their
-	// lower case.
+	// labels tracks the unique labels that users added and perhaps removed, by lowercase text.
 	labels       map[string]*addedLabel
-	stockDeltas  map[crdt.RecordID]int64 // what people did to the stock
+	stockDeltas  map[crdt.RecordID]int64 // sum of the users' changes of the stock
 	stockEditors map[crdt.RecordID]map[crdt.Site]bool
 
 	transfers fakeTransfers
 }
 
-// edit is one user's edit, as the user knows it.
+// edit is a value that a user entered, with the value that the user saw before.
 type edit struct {
 	value, previous string
 	field           string
 }
 
-// task is one call of a driver: it ends in another call or in an event.
+// task is one pending driver call. It returns either a follow-up call or a result event.
 type task func() (task, core.Event)
 
 // site is an agent with its driver and one system.
@@ -68,7 +67,7 @@ type site struct {
 	crashes int
 	notices []core.Notice
 	writes  int
-	lists   int // pages that jobs asked for
+	lists   int // pages that jobs and sweeps requested
 }
 
 func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ...memory.Fault) *world {
@@ -106,7 +105,7 @@ func (w *world) fatalf(format string, args ...any) {
 	w.t.Fatalf(format, args...)
 }
 
-// clock is the agent's own.
+// clock returns the agent's time in milliseconds.
 func (s *site) clock() int64 {
 	if s == s.w.sites[0] {
 		return s.w.now + s.w.clockAhead
@@ -114,12 +113,12 @@ func (s *site) clock() int64 {
 	return s.w.now
 }
 
-// systemClockAhead is how far the system's clock is ahead of the agent's.
+// systemClockAhead returns how far the system's clock is ahead of the agent's.
 func (s *site) systemClockAhead() time.Duration {
 	return s.skew - time.Duration(s.clock()-s.w.now)*time.Millisecond
 }
 
-// restart starts the agent's process: nothing in memory survived.
+// restart starts the agent on its store, dropping all pending calls and results.
 func (s *site) restart() {
 	s.tasks, s.results, s.sent = nil, nil, 0
 	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{byte(len(s.name))}})
@@ -140,7 +139,7 @@ func (s *site) handshake() {
 	s.reseed()
 }
 
-// reseed brings a hub of a new epoch what it may have lost.
+// reseed uploads the agent's state if the hub is in a new epoch.
 func (s *site) reseed() {
 	for {
 		var part core.ReseedPart
@@ -153,7 +152,7 @@ func (s *site) reseed() {
 			return
 		}
 		s.w.hub.reseed(&part)
-		if s.w.rng.IntN(8) > 0 { // else the answer got lost
+		if s.w.rng.IntN(8) > 0 { // otherwise the acknowledgment is lost
 			s.step(core.ReseedAcked{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Accepted: len(part.Registers), Done: part.End})
 		}
 	}
@@ -168,10 +167,10 @@ func sortedAuthors(m map[crdt.Author]crdt.Seq) []crdt.Author {
 	return out
 }
 
-// step runs one event as an engine does.
+// step processes one event and executes its effects, as the engine does.
 func (s *site) step(ev core.Event) { s.stepEffects(ev) }
 
-// stepEffects is step, and returns what it emitted.
+// stepEffects is like step, but also returns the effects.
 func (s *site) stepEffects(ev core.Event) (effects []core.Effect) {
 	err := s.store.Update(func(tx store.Tx) (err error) {
 		effects, err = core.Step(tx, s.cfg, ev)
@@ -182,7 +181,7 @@ func (s *site) stepEffects(ev core.Event) (effects []core.Effect) {
 	}
 	s.w.logf("%s <- %s", s.name, describeEvent(ev))
 	for _, e := range effects {
-		s.w.logf("%s    -> %+v", s.name, e)
+		s.w.logf("%s -> %+v", s.name, e)
 		s.execute(e)
 	}
 	return effects
@@ -197,7 +196,7 @@ func describeEvent(ev core.Event) string {
 		for _, r := range e.Entries {
 			fmt.Fprintf(&b, " %s/%s=%s", r.Op.Key.Record.String()[:4], r.Op.Key.Field, r.Op.ID())
 		}
-		return fmt.Sprintf("Fed to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
+		return fmt.Sprintf("FeedBatch to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
 	case core.Written:
 		return fmt.Sprintf("Written %d %+v fault %+v record %v", e.Intent, e.Receipt, e.Fault, e.Record != nil)
 	}
@@ -269,7 +268,7 @@ func (s *site) read(key connectors.Key) task {
 	}
 }
 
-// withCurrentTime sets the event's clock to its delivery.
+// withCurrentTime returns a result event with its time set to the agent's clock.
 func (s *site) withCurrentTime(ev core.Event) core.Event {
 	switch e := ev.(type) {
 	case core.Observed:
@@ -297,7 +296,7 @@ func (s *site) withCurrentTime(ev core.Event) core.Event {
 	return ev
 }
 
-// work does one random thing that a driver has to do; false if there is none.
+// work executes one random pending call or delivers one result. It reports false if there is none.
 func (s *site) work() bool {
 	n := len(s.tasks) + len(s.results)
 	if n == 0 {
@@ -365,7 +364,7 @@ func (s *site) publish() bool {
 		s.sent = e.Position + 1
 		ev.Results = append(ev.Results, s.w.hub.publish(e, s.w.now))
 	}
-	if s.w.rng.IntN(8) == 0 { // the stream broke before the answer came
+	if s.w.rng.IntN(8) == 0 { // the stream broke before the acknowledgment
 		s.sent = 0
 		return true
 	}
@@ -422,7 +421,7 @@ func (w *world) userEdit(s *site) {
 		saw := strings.TrimSpace(rec.Fields[field].AsText())
 		w.edits[text] = &edit{value: text, previous: saw, field: field}
 		if field == "description" {
-			text = "  " + text + " \n"
+			text = " " + text + " \n"
 		}
 		w.must(s.sys.Edit("jane", key, map[string]value.Value{field: value.Text(text)}, time.Time{}))
 		w.logf("%s user edits %s %s = %q, saw %q", s.name, key, field, text, saw)
@@ -436,7 +435,7 @@ func (w *world) must(err error) {
 	}
 }
 
-// runRandomSteps lets n random things happen.
+// runRandomSteps performs n random actions of users, agents and the clock.
 func (w *world) runRandomSteps(n int, crashes bool) {
 	for range n {
 		s := w.sites[w.rng.IntN(len(w.sites))]
@@ -456,7 +455,7 @@ func (w *world) runRandomSteps(n int, crashes bool) {
 			s.crashes++
 			s.restart()
 		case k < 87:
-			s.handshake() // the connection broke
+			s.handshake() // reconnect
 		default:
 			w.now += int64(w.rng.IntN(1500))
 			s.step(core.Woken{NowMillis: s.clock()})
@@ -464,12 +463,12 @@ func (w *world) runRandomSteps(n int, crashes bool) {
 	}
 }
 
-// runUntilIdle heals every fault and runs until nothing more happens.
+// runUntilIdle runs all sites and advances the clock until no work is left.
 func (w *world) runUntilIdle() {
 	quiet := 0
 	for round := 0; quiet < 4; round++ {
 		if round > 400 {
-			w.fatalf("no rest after %d rounds", round)
+			w.fatalf("not idle after %d rounds", round)
 		}
 		busy := false
 		for _, s := range w.sites {
