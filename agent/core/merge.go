@@ -181,9 +181,9 @@ func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) er
 }
 
 // copyToMergeTarget copies a merge source's newer values to its target, if this agent merged them.
-// That includes later edits by sites that had not received the merge. seen is set during the
-// operator's command, who has seen the values being replaced; later replacements create conflict
-// records.
+// That includes later edits by sites that had not received the merge. seen is set for the
+// command itself, because the operator has seen the values being replaced. Later replacements
+// create conflict records.
 func (s *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
 	if ours, err := s.mergedByThisAgent(p, source); err != nil || !ours {
 		return err

@@ -170,7 +170,8 @@ func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
 			return err
 		} else if !gone {
 			return errors.Join(s.indexUnlinked(v, false), s.enqueueNow(v.system, keyItem(sh.Key)), s.openHold(Hold{
-				System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number, Code: codeDuplicateKey, Outgoing: true,
+				System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number,
+				Code: codeDuplicateKey, Outgoing: true,
 				Message: "another record here, " + string(sh.Key) + ", has the same key; nothing travels from this one",
 			}))
 		}

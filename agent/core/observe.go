@@ -358,7 +358,8 @@ func (s *step) captureDelete(v *recordCtx) error {
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
 		v.shadow.Detached = true
-		return errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, BrakeDeleteOut.Code()), s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.dropBrakePass(v.system, v.shadow.ID, ""))
+		return errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, BrakeDeleteOut.Code()),
+			s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.dropBrakePass(v.system, v.shadow.ID, ""))
 	}
 	if held, err := s.holdLateDelete(v); err != nil || held {
 		return err

@@ -46,7 +46,7 @@ func (s *step) putBackfillTimes(system string, t backfillTimes) error {
 }
 
 // noteConnected starts the first load of a system, unless it is known. A store that
-// replaces a lost one has no first load: what it missed were live edits.
+// replaces a lost one has no first load: the changes that it missed were live edits.
 func (s *step) noteConnected(system string, replacesLostStore bool) error {
 	t, known, err := s.loadBackfillTimes(system)
 	if err != nil {

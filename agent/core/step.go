@@ -13,8 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Errors of Step. Input from a system or a hub never causes Step to fail, except by revealing
-// another copy of the agent.
+// Errors of Step. They report misuse or a takeover, never bad data from a system or a hub.
 var (
 	ErrUnopened     = errors.New("agent core: the first event must be Opened")
 	ErrUnknownEvent = errors.New("agent core: unknown event")
