@@ -167,7 +167,7 @@ func isAbsence(f crdt.Field) bool {
 
 // updateAbsenceHold opens or closes a system's hold for the absence register f.
 func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) error {
-	site, theirs, _ := f.AbsenceOf()
+	site, remoteSystem, _ := f.AbsenceOf()
 	p := s.pactOf(system)
 	if p == nil {
 		return nil
@@ -176,7 +176,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 	if err != nil {
 		return err
 	}
-	if site == s.cfg.Site && theirs == system {
+	if site == s.cfg.Site && remoteSystem == system {
 		return s.restoreMerge(system, &r)
 	}
 	sh, err := s.loadShadow(system, id)
@@ -188,7 +188,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		return s.closeHold(system, id, f)
 	}
 	h := Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: codeMergedElsewhere, Version: r.Op.ID()}
-	where := fmt.Sprintf("at %s (system %s) the record", site, theirs)
+	where := fmt.Sprintf("at %s (system %s) the record", site, remoteSystem)
 	switch {
 	case !a.merged:
 		h.Code = codeMissingElsewhere

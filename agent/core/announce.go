@@ -76,9 +76,9 @@ func (s *step) announcePauses(system string) error {
 	if err != nil || !s.ownsLease(&r) {
 		return err
 	}
-	notices, err := s.buildLeaseValue(p.Name)
-	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(notices)) {
+	want, err := s.buildLeaseValue(p.Name)
+	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(want)) {
 		return err
 	}
-	return s.emitLease(p.Name, &r, notices)
+	return s.emitLease(p.Name, &r, want)
 }

@@ -256,8 +256,8 @@ func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val 
 func (s *step) mayBeUnpublishedEdit(v *recordCtx, f crdt.Field, val value.Value, when editTime) bool {
 	field, ok := v.pact.Field(f)
 	last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
-	made := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
-	return ok && field.MayWrite(s.cfg.Site) && made && !when.at.IsZero() && !writtenByAgent(v, f)
+	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
+	return ok && field.MayWrite(s.cfg.Site) && isUserValue && !when.at.IsZero() && !writtenByAgent(v, f)
 }
 
 // writtenByAgent reports whether the system attributes the current value of a field to the agent's

@@ -59,9 +59,9 @@ func (s *step) partRegisters(key crdt.Key) ([]crdt.Register, error) {
 // counterState is the pact's state of a counter.
 type counterState struct {
 	crdt.Counter
-	start  crdt.Register // the baseline
-	newest crdt.Register // the newest of its registers; zero if it was never written
-	total  int64
+	baseline crdt.Register // the baseline
+	newest   crdt.Register // the newest of its registers; zero if it was never written
+	total    int64
 }
 
 // loadCounter reads the counter f of a record. A Problem means that the sum is unknown.
@@ -80,7 +80,7 @@ func (s *step) loadCounter(p *pact.Pact, id crdt.RecordID, f crdt.Field) (c coun
 		if _, author, share := r.Op.Key.Field.ShareOf(); share {
 			c.Shares[author] = val.AsInt()
 		} else if c.Baseline, err = crdt.DecodeBaseline(val); err == nil {
-			c.start = *r
+			c.baseline = *r
 		}
 		if r.Compare(&c.newest) > 0 {
 			c.newest = *r
@@ -227,7 +227,7 @@ func (s *step) initialSyncCounter(v *recordCtx, f crdt.Field, observed tuple, n 
 		s.setShadowField(v, f, observed, version)
 		return errors.Join(err, s.closeCaptureHold(v, f, false))
 	case !hasValue, released, !stale && v.sys.OnInitialSync == InitialSyncLocal:
-		return s.emitCounterRegister(v, f, crdt.BaselineField(f), c.NewBaseline(n).Value(), observed, &c.start)
+		return s.emitCounterRegister(v, f, crdt.BaselineField(f), c.NewBaseline(n).Value(), observed, &c.baseline)
 	}
 	return s.holdAmbiguousCounter(v, f, c.newest.Op.ID())
 }
@@ -245,7 +245,7 @@ func (s *step) counterLags(v *recordCtx, f crdt.Field, c *counterState, observed
 	if !moved || !historyCovers(&v.sys.Capabilities, locals) {
 		return false
 	}
-	if !s.isOwnAuthor(c.start.Op.Author) {
+	if !s.isOwnAuthor(c.baseline.Op.Author) {
 		unwritten += c.Baseline.Total
 	}
 	if v.rec.CreatedBy.Self {

@@ -25,7 +25,7 @@ func (s *step) syncUnlinkedRecord(v *recordCtx) error {
 		return err
 	}
 	if v.rec.Deleted {
-		if ours, err := s.isDeletedForgottenCreate(v); err != nil || !ours {
+		if forgotten, err := s.isDeletedForgottenCreate(v); err != nil || !forgotten {
 			return errors.Join(err, s.indexUnlinked(v, true))
 		}
 	}

@@ -175,9 +175,9 @@ func (s *step) ensureFileFetched(v *recordCtx, rule CollectionRule, e *entry) (b
 	if waits, err := s.mayBeUnreadLocalFile(v, e); err != nil || waits {
 		return false, err
 	}
-	_, here, err := s.tx.Get(pack.Key(tableFetchedFile, v.system, string(e.child[:])))
-	if err != nil || here {
-		return here, err
+	_, fetched, err := s.tx.Get(pack.Key(tableFetchedFile, v.system, string(e.child[:])))
+	if err != nil || fetched {
+		return fetched, err
 	}
 	return false, s.enqueueTransfer(v.system, fetchFileItem(v.shadow.ID, e.child))
 }

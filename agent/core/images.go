@@ -118,12 +118,12 @@ func (s *step) markCommentsMissingImages(v *recordCtx, in *intent) error {
 	if in.Collection != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}
-	logs := v.sys.Binding.Collections()
-	at := slices.IndexFunc(logs, func(rule CollectionRule) bool { return rule.Collection() == connectors.Comments })
+	rules := v.sys.Binding.Collections()
+	at := slices.IndexFunc(rules, func(rule CollectionRule) bool { return rule.Collection() == connectors.Comments })
 	if at < 0 {
 		return nil
 	}
-	rule := logs[at]
+	rule := rules[at]
 	links, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
 	if err != nil {
 		return err

@@ -226,11 +226,11 @@ func (v *recordCtx) editedByUser(create *intent) bool {
 	return v.rec.Updated.After(v.rec.Created) && (v.mismatches(create) > 0 || len(v.rec.History) == 0)
 }
 
-// holdDuplicate opens the hold of a duplicate record or entry. what names it for the operator.
-func (s *step) holdDuplicate(system string, id crdt.RecordID, key connectors.Key, what, reason string) error {
+// holdDuplicate opens the hold of a duplicate record or entry. subject names it for the operator.
+func (s *step) holdDuplicate(system string, id crdt.RecordID, key connectors.Key, subject, reason string) error {
 	return s.openHold(Hold{
 		System: system, Record: id, Key: key, Code: codeDuplicate,
-		Message: "a write that had timed out took effect after its retry and left a duplicate " + what +
+		Message: "a write that had timed out took effect after its retry and left a duplicate " + subject +
 			", which is not synced; delete it by hand (" + reason + ")",
 	})
 }
