@@ -1,5 +1,5 @@
-// Package bound fits a compiled binding to what the core asks of one: the two
-// packages know nothing of each other.
+// Package bound adapts a compiled binding to the core's Binding interface, so that neither package
+// imports the other.
 package bound
 
 import (
@@ -10,67 +10,67 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Adapt returns b as the core sees it.
+// Adapt returns b as a core.Binding.
 func Adapt(b *binding.Binding) core.Binding {
-	out := bound{Binding: b}
+	out := adapter{Binding: b}
 	for _, rule := range b.Logs() {
-		out.logs = append(out.logs, boundLog{rule})
+		out.collections = append(out.collections, collectionAdapter{rule})
 	}
 	return out
 }
 
 var (
-	_ core.Truncater    = bound{}
-	_ core.ImageBinding = bound{}
-	_ core.ImageRule    = boundLog{}
+	_ core.Truncater    = adapter{}
+	_ core.ImageBinding = adapter{}
+	_ core.ImageRule    = collectionAdapter{}
 )
 
-type bound struct {
+type adapter struct {
 	*binding.Binding
-	logs []core.CollectionRule
+	collections []core.CollectionRule
 }
 
-func (b bound) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
+func (b adapter) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
 	v, p := b.Binding.Get(f, local)
-	return v, problem(p)
+	return v, convertProblem(p)
 }
 
-func (b bound) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
+func (b adapter) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
 	writes, p := b.Binding.Put(f, v, local)
-	return writes, problem(p)
+	return writes, convertProblem(p)
 }
 
-func (b bound) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *core.Problem) {
+func (b adapter) NextTransition(f crdt.Field, goal map[string]value.Value, rec *connectors.Record, passed []value.Value) (map[string]value.Value, *core.Problem) {
 	writes, p := b.Binding.Step(f, goal, rec, passed)
-	return writes, problem(p)
+	return writes, convertProblem(p)
 }
 
 // Merge implements core.Merger.
-func (b bound) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
+func (b adapter) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
 	v, p := b.Binding.Merge(f, had, before, after)
-	return v, problem(p)
+	return v, convertProblem(p)
 }
 
 // ForAttachments implements core.ImageBinding.
-func (b bound) ForAttachments(attachments []connectors.Entry) core.Binding {
+func (b adapter) ForAttachments(attachments []connectors.Entry) core.Binding {
 	return Adapt(b.Binding.ForAttachments(attachments))
 }
 
-func (b bound) InScope(local map[string]value.Value) (bool, *core.Problem) {
+func (b adapter) InScope(local map[string]value.Value) (bool, *core.Problem) {
 	in, p := b.Binding.Enters(local)
-	return in, problem(p)
+	return in, convertProblem(p)
 }
 
-func (b bound) Collections() []core.CollectionRule { return b.logs }
+func (b adapter) Collections() []core.CollectionRule { return b.collections }
 
-type boundLog struct{ binding.LogRule }
+type collectionAdapter struct{ binding.LogRule }
 
-func (l boundLog) Sends(e connectors.Entry) (bool, *core.Problem) {
+func (l collectionAdapter) Sends(e connectors.Entry) (bool, *core.Problem) {
 	sends, p := l.LogRule.Sends(e)
-	return sends, problem(p)
+	return sends, convertProblem(p)
 }
 
-func problem(p *binding.Problem) *core.Problem {
+func convertProblem(p *binding.Problem) *core.Problem {
 	if p == nil {
 		return nil
 	}

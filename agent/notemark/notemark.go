@@ -15,7 +15,7 @@ import (
 
 const (
 	prefix = "syncnote"
-	// defused has the length of prefix, so that a text stays within its limit.
+	// defused replaces prefix. It has the same length, so the text stays within its limit.
 	defused = "syncmemo"
 )
 
@@ -26,7 +26,7 @@ type Kind byte
 
 // Kinds of notes.
 const (
-	Links Kind = 'a' // the partners' numbers
+	Links Kind = 'a' // the record's numbers in other systems
 	Edit  Kind = 'e' // an edit that lost a conflict or is held
 )
 
@@ -43,7 +43,7 @@ func New(kind Kind, parts ...string) Mark {
 func (m Mark) Kind() Kind { return Kind(m[len(prefix)]) }
 
 // Of returns the mark of a comment, or "" if it is not a note. An internal comment counts
-// whoever wrote it, because the agent's account may have changed. A user's public comment
+// regardless of its author, because the agent's account may have changed. A user's public comment
 // that quotes a note does not count.
 func Of(c *connectors.Entry) Mark {
 	if !c.Author.Self && !c.Internal || !strings.Contains(c.Body, prefix) {

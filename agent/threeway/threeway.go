@@ -1,11 +1,9 @@
-// Package threeway merges two edits of one text that were made without each
-// other's knowledge, given the text that both began with. It is pure.
+// Package threeway merges two concurrent edits of a text, given their common base.
 //
-// Both texts are aligned with the base, first by lines. What only one of them
-// changed is taken from it, and what both changed alike is taken once. Lines that
-// both inserted at one place are all kept. Lines that both changed are merged in the
-// same way by words; where both changed the same words there is no merge, and a
-// person has to look.
+// Both texts are first aligned with the base by lines. A change made by only one side is kept, and
+// an identical change made by both is kept once. Lines that both inserted at the same place are all
+// kept. Lines that both changed are merged in the same way by words. If both changed the same
+// words, the merge fails.
 package threeway
 
 import (
@@ -15,19 +13,19 @@ import (
 	"github.com/entente-sync/entente/crdt/value/align"
 )
 
-// Merge returns base with the changes of a and of b. Where both changed the same
-// words differently there is none: then clashes names the lines of base, from 1, at
-// which that was. The order of a and b means nothing.
+// Merge returns base with the changes of both a and b. If they changed the same words differently,
+// it instead returns the numbers of the affected lines of base, starting at 1. The result does not
+// depend on the order of a and b.
 func Merge(base, a, b string) (merged string, clashes []int) {
-	if a > b { // one order, so that no choice depends on who asks
+	if a > b { // makes the result symmetric
 		a, b = b, a
 	}
 	m := &align.Matcher{} // one budget for the whole merge
 	lines := func(at int, base, a, b []string) []string {
 		if len(base) == 0 {
-			return both(m, a, b)
+			return mergeInsertions(m, a, b)
 		}
-		refined := weave(m, words(base), words(a), words(b), func(_ int, _, _, _ []string) []string {
+		refined := mergeTokens(m, words(base), words(a), words(b), func(_ int, _, _, _ []string) []string {
 			if n := len(clashes); n == 0 || clashes[n-1] != at+1 {
 				clashes = append(clashes, at+1)
 			}
@@ -35,7 +33,7 @@ func Merge(base, a, b string) (merged string, clashes []int) {
 		})
 		return []string{strings.Join(refined, "")}
 	}
-	out := weave(m, split(base), split(a), split(b), lines)
+	out := mergeTokens(m, split(base), split(a), split(b), lines)
 	if len(clashes) > 0 {
 		return "", clashes
 	}
@@ -44,9 +42,8 @@ func Merge(base, a, b string) (merged string, clashes []int) {
 
 func split(text string) []string { return strings.Split(text, "\n") }
 
-// words cuts lines into words, each with the space before it, the marks that end a
-// word or a sentence, and line ends. Space alone never holds two different sentences
-// together.
+// words splits lines into tokens: words with their leading space, trailing punctuation, and line
+// ends. Spaces are not tokens, so unrelated sentences are never aligned by their spaces alone.
 func words(lines []string) (out []string) {
 	for i, line := range lines {
 		if i > 0 {
@@ -58,7 +55,7 @@ func words(lines []string) (out []string) {
 			if end < space {
 				end = len(line)
 			}
-			word := strings.TrimRight(line[:end], marks)
+			word := strings.TrimRight(line[:end], punctuation)
 			for _, part := range []string{word, line[len(word):end]} {
 				if part != "" {
 					out = append(out, part)
@@ -70,11 +67,11 @@ func words(lines []string) (out []string) {
 	return out
 }
 
-const marks = ".,;:!?)"
+const punctuation = ".,;:!?)"
 
-// weave merges a and b piece by piece between the parts of base that both kept.
-// clash decides a piece that both changed differently; at is its place in base.
-func weave(m *align.Matcher, base, a, b []string, clash func(at int, base, a, b []string) []string) (out []string) {
+// mergeTokens merges a and b section by section, between the tokens of base that both kept. It
+// calls clash for a section that both changed differently; at is the section's index in base.
+func mergeTokens(m *align.Matcher, base, a, b []string, clash func(at int, base, a, b []string) []string) (out []string) {
 	piece := func(at int, base, a, b []string) {
 		switch {
 		case slices.Equal(a, base):
@@ -99,9 +96,9 @@ func weave(m *align.Matcher, base, a, b []string, clash func(at int, base, a, b 
 	return out
 }
 
-// both keeps what two people inserted at one place: what they have in common once,
-// and between that the lines of each, the lesser ones first.
-func both(m *align.Matcher, a, b []string) (out []string) {
+// mergeInsertions merges two insertions at the same place. Common lines appear once. Between them
+// come the lines of both sides, the lexically smaller run first.
+func mergeInsertions(m *align.Matcher, a, b []string) (out []string) {
 	gap := func(a, b []string) {
 		if slices.Compare(a, b) > 0 {
 			a, b = b, a

@@ -27,20 +27,20 @@ func TestMerge(t *testing.T) {
 			base: "The printer smokes since noon", a: "The old printer smokes since noon", b: "The printer smokes since ten",
 			want: "The old printer smokes since ten",
 		},
-		"a word more in a sentence": {
+		"words added to a sentence": {
 			base: "It is slow since Monday.", a: "It is slow since Monday 9 am.", b: "Our export is slow since Monday.",
 			want: "Our export is slow since Monday 9 am.",
 		},
-		"the same change":        {base: "a\nb", a: "a\nc", b: "a\nc", want: "a\nc"},
-		"both add a line":        {base: "a", a: "a\nfrom acme", b: "a\nfrom globex", want: "a\nfrom acme\nfrom globex"},
-		"one of two added alike": {base: "a", a: "a\nx\ny", b: "a\nx\nz", want: "a\nx\ny\nz"},
-		"one removes, one adds":  {base: "a\nb\nc", a: "a\nc", b: "a\nb\nc\nd", want: "a\nc\nd"},
-		"the same word":          {base: "x\ndue on Monday", a: "x\ndue on Tuesday", b: "x\ndue on Friday", clashes: []int{2}},
-		"removed and edited":     {base: "a\nb b\nc", a: "a\nc", b: "a\nb x\nc", clashes: []int{2}},
-		"words at one place":     {base: "a b", a: "a very b", b: "a rather b", clashes: []int{1}},
-		"from nothing":           {base: "", a: "one", b: "two", clashes: []int{1}},
-		"another sentence":       {base: "fix the bug", a: "wait for spring", b: "fix the bug now", clashes: []int{1}},
-		"one clash spoils all":   {base: "a\nb\nc", a: "x\nb\nd", b: "y\nb\nc", clashes: []int{1}},
+		"the same change":           {base: "a\nb", a: "a\nc", b: "a\nc", want: "a\nc"},
+		"both add a line":           {base: "a", a: "a\nfrom acme", b: "a\nfrom globex", want: "a\nfrom acme\nfrom globex"},
+		"one added line in common":  {base: "a", a: "a\nx\ny", b: "a\nx\nz", want: "a\nx\ny\nz"},
+		"one removes, one adds":     {base: "a\nb\nc", a: "a\nc", b: "a\nb\nc\nd", want: "a\nc\nd"},
+		"the same word":             {base: "x\ndue on Monday", a: "x\ndue on Tuesday", b: "x\ndue on Friday", clashes: []int{2}},
+		"removed and edited":        {base: "a\nb b\nc", a: "a\nc", b: "a\nb x\nc", clashes: []int{2}},
+		"words at one place":        {base: "a b", a: "a very b", b: "a rather b", clashes: []int{1}},
+		"from nothing":              {base: "", a: "one", b: "two", clashes: []int{1}},
+		"another sentence":          {base: "fix the bug", a: "wait for spring", b: "fix the bug now", clashes: []int{1}},
+		"one clash fails the merge": {base: "a\nb\nc", a: "x\nb\nd", b: "y\nb\nc", clashes: []int{1}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got, clashes := threeway.Merge(c.base, c.a, c.b); got != c.want || !slices.Equal(clashes, c.clashes) {
@@ -50,7 +50,7 @@ func TestMerge(t *testing.T) {
 	}
 }
 
-// A text that is too long to be aligned merges where only one side changed it.
+// A text that is too long to align still merges if only one side changed it.
 func TestMergeOfLongTexts(t *testing.T) {
 	base := strings.Repeat("x\n", 30_000)
 	other := strings.Repeat("y\n", 30_000)
@@ -62,14 +62,14 @@ func TestMergeOfLongTexts(t *testing.T) {
 	}
 }
 
-// text draws few different words and lines, so that they meet.
+// text draws from few words and lines, so that the texts overlap.
 func text(t *rapid.T, name string) string {
 	word := rapid.SampledFrom([]string{"a", "b", "c", " ", "\n", "\n", " d"})
 	return strings.Join(rapid.SliceOfN(word, 0, 12).Draw(t, name), "")
 }
 
 func TestLaws(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) { laws(t, text(t, "base"), text(t, "a"), text(t, "b")) })
+	rapid.Check(t, func(t *rapid.T) { checkLaws(t, text(t, "base"), text(t, "a"), text(t, "b")) })
 }
 
 type failer interface {
@@ -77,7 +77,7 @@ type failer interface {
 	Fatalf(format string, args ...any)
 }
 
-func laws(t failer, base, a, b string) {
+func checkLaws(t failer, base, a, b string) {
 	t.Helper()
 	want := func(law, got, want string, clashes []int) {
 		t.Helper()
@@ -92,7 +92,7 @@ func laws(t failer, base, a, b string) {
 	ab, clashes := threeway.Merge(base, a, b)
 	ba, swapped := threeway.Merge(base, b, a)
 	if ab != ba || !slices.Equal(clashes, swapped) {
-		t.Fatalf("who asks matters: base %q, a %q, b %q: %q %v and %q %v", base, a, b, ab, clashes, ba, swapped)
+		t.Fatalf("merge is not symmetric: base %q, a %q, b %q: %q %v and %q %v", base, a, b, ab, clashes, ba, swapped)
 	}
 	if clashes != nil {
 		return
@@ -114,8 +114,7 @@ func count(text string) map[string]int {
 	return out
 }
 
-// Words that only one side has are all in the merge: each insertion has a name of
-// its own here, whatever else both changed.
+// Each inserted line is distinct, so the merge must contain all of them.
 func TestNoInsertionIsLost(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		base := strings.Split(text(t, "base"), "\n")
@@ -143,5 +142,5 @@ func TestNoInsertionIsLost(t *testing.T) {
 func FuzzMerge(f *testing.F) {
 	f.Add(note, strings.ToUpper(note), note+"\n3. buy another")
 	f.Add("a\r\nb", "a\nb", "\xff\n\n")
-	f.Fuzz(func(t *testing.T, base, a, b string) { laws(t, base, a, b) })
+	f.Fuzz(func(t *testing.T, base, a, b string) { checkLaws(t, base, a, b) })
 }

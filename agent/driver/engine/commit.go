@@ -10,89 +10,89 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// bytesMax is how much steps write before the next one is left to another
-// transaction: one step alone may write about as much as a transaction holds.
-const bytesMax = 512 << 10
+// txBytesMax is the amount of writes after which the next step goes into a new transaction. A
+// single step may nearly fill a transaction by itself.
+const txBytesMax = 512 << 10
 
-// A transaction goes on taking steps that come while it is made, up to these bounds. Its
-// first step waits for them all; and acks and feed, which get one step each, must keep up
-// with what a quick system's reads say.
+// An open transaction accepts newly queued steps up to these limits. Its first step waits for all
+// of them. Also, acks and feed batches get only one step per transaction, and must keep up with the
+// ops that the reads of a fast system emit.
 const (
 	openStepsMax = 64
 	openBytesMax = 128 << 10
 )
 
-// commit makes the steps that wait, in their order. Caller holds the turn.
-func (e *Engine) commit() {
-	e.take()
-	for limit := max(len(e.taken), openStepsMax); len(e.taken) > 0; limit = len(e.taken) {
-		n, refused, err := e.together(limit)
-		for refused && n > 1 { // together it may have been too much
-			n, refused, err = e.together(n / 2)
+// commitQueued runs and commits the queued steps in order. The caller must hold e.turn.
+func (e *Engine) commitQueued() {
+	e.dequeue()
+	for limit := max(len(e.pending), openStepsMax); len(e.pending) > 0; limit = len(e.pending) {
+		n, splittable, err := e.commitBatch(limit)
+		for splittable && n > 1 { // the batch may have been too large
+			n, splittable, err = e.commitBatch(n / 2)
 		}
-		if c := e.taken[0]; errors.Is(err, store.ErrTooBig) && !c.reading {
-			if lighter := core.OversizeFallback(c.event); lighter != nil {
-				c.event = lighter
+		if c := e.pending[0]; errors.Is(err, store.ErrTooBig) && !c.readsStarted {
+			if smaller := core.OversizeFallback(c.event); smaller != nil {
+				c.event = smaller
 				continue
 			}
 		}
-		e.finish(e.taken[:n], err)
-		e.taken = slices.Delete(e.taken, 0, n)
+		e.finish(e.pending[:n], err)
+		e.pending = slices.Delete(e.pending, 0, n)
 	}
 }
 
-// take adds the steps that wait to those of this turn, and reports whether there were any.
-func (e *Engine) take() bool {
-	runtime.Gosched() // whoever is about to step shares the commit
+// dequeue moves the queued steps to e.pending and reports whether there were any.
+func (e *Engine) dequeue() bool {
+	runtime.Gosched() // lets goroutines that are about to call Step join this commit
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	calls := e.queue
-	e.taken, e.queue = append(e.taken, calls...), nil
+	e.pending, e.queue = append(e.pending, calls...), nil
 	return len(calls) > 0
 }
 
-// together makes the first n steps, at most limit, in one transaction. refused says that
-// one of them could not be made, or that it was too much for one transaction, and not
-// that the disk failed, after which nothing may be tried again.
-func (e *Engine) together(limit int) (n int, refused bool, err error) {
-	if err := e.stopped(); err != nil {
-		return len(e.taken), false, err
+// commitBatch runs the first n pending steps, at most limit, in one transaction. splittable reports
+// that a step failed or the transaction was too large, so a smaller batch may succeed. After a disk
+// failure it is false, and nothing may be retried.
+func (e *Engine) commitBatch(limit int) (n int, splittable bool, err error) {
+	if err := e.stopErr(); err != nil {
+		return len(e.pending), false, err
 	}
-	e.begunMillis.Store(e.config.Now().UnixMilli())
-	defer e.begunMillis.Store(0)
+	e.startMillis.Store(e.config.Now().UnixMilli())
+	defer e.startMillis.Store(0)
 	err = e.config.Store.Update(func(tx store.Tx) error {
-		writes := &counted{Tx: tx}
-		for n < limit && writes.bytes < bytesMax && (n < len(e.taken) || writes.bytes < openBytesMax && e.take()) {
+		writes := &countingTx{Tx: tx}
+		for n < limit && writes.bytes < txBytesMax && (n < len(e.pending) || writes.bytes < openBytesMax && e.dequeue()) {
 			n++
-			if err := e.run(writes, e.taken[n-1]); err != nil {
-				refused = true
+			if err := e.run(writes, e.pending[n-1]); err != nil {
+				splittable = true
 				return err
 			}
 		}
 		return nil
 	})
-	refused = refused || errors.Is(err, store.ErrTooBig)
+	splittable = splittable || errors.Is(err, store.ErrTooBig)
 	if err != nil {
-		err = fmt.Errorf("%w: step %T: %w", ErrStopped, e.taken[max(n, 1)-1].event, err)
+		err = fmt.Errorf("%w: step %T: %w", ErrStopped, e.pending[max(n, 1)-1].event, err)
 	}
-	return max(n, 1), refused, err
+	return max(n, 1), splittable, err
 }
 
-// run makes one step and begins its reads, which change nothing and so need not wait for
-// the disk: their answers are steps behind this one, and lost with it. A step that is made
-// again has the same effects, and its reads are under way. Those of a large transaction
-// do wait: a lighter step may take this one's place.
-func (e *Engine) run(tx *counted, c *call) (err error) {
+// run runs one step and starts its reads. Reads change nothing, so they need not wait for the
+// commit: their results are later steps, which are lost if this one is. A repeated step has the
+// same effects, so its reads are not started again. In a large transaction reads do wait, because
+// the step may be replaced by a smaller one.
+func (e *Engine) run(tx *countingTx, c *call) (err error) {
 	if c.event == nil {
 		c.event = c.build(e.config.Now().UnixMilli())
 	}
 	if c.effects, err = core.Step(tx, e.config.Core, c.event); err != nil {
 		return err
 	}
-	if c.reading || tx.bytes >= bytesMax {
+	if c.readsStarted || tx.bytes >= txBytesMax {
 		return nil
 	}
-	c.reading = true
+	c.readsStarted = true
 	for _, effect := range c.effects {
 		if isRead(effect) {
 			e.config.Sink(effect)
@@ -103,10 +103,10 @@ func (e *Engine) run(tx *counted, c *call) (err error) {
 
 func isRead(effect core.Effect) bool { _, is := effect.(core.Read); return is }
 
-// finish tells whoever waits for steps how they ended, after their effects are
-// handed on; an error stops the engine.
+// finish passes the effects of calls to the sink and wakes their callers. An error stops the
+// engine.
 func (e *Engine) finish(calls []*call, err error) {
-	if err != nil && e.stopped() == nil {
+	if err != nil && e.stopErr() == nil {
 		e.mu.Lock()
 		e.err = err
 		e.mu.Unlock()
@@ -121,7 +121,7 @@ func (e *Engine) finish(calls []*call, err error) {
 				e.config.Committed(c.event)
 			}
 			for _, effect := range c.effects {
-				if !c.reading || !isRead(effect) {
+				if !c.readsStarted || !isRead(effect) {
 					e.config.Sink(effect)
 				}
 			}
@@ -130,19 +130,19 @@ func (e *Engine) finish(calls []*call, err error) {
 	}
 }
 
-func (e *Engine) stopped() error {
+func (e *Engine) stopErr() error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.err
 }
 
-// counted counts what is written.
-type counted struct {
+// countingTx counts the bytes written.
+type countingTx struct {
 	store.Tx
 	bytes int
 }
 
-func (c *counted) Set(key, value []byte) error {
+func (c *countingTx) Set(key, value []byte) error {
 	c.bytes += len(key) + len(value)
 	return c.Tx.Set(key, value)
 }

@@ -1,5 +1,6 @@
-// Package engine runs the pure core: one event at a time, and its effects, but for reads,
-// only after its transaction is on stable storage. Events that wait share a transaction.
+// Package engine runs the agent's core. It passes events to core.Step one at a time and commits
+// concurrent events in a shared transaction. Effects other than reads are released only after that
+// transaction is on stable storage.
 package engine
 
 import (
@@ -13,64 +14,64 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 )
 
-// ErrStopped is wrapped by every Step after the first failed one: an agent whose
-// store failed knows no longer what it knows, and must be opened again.
+// ErrStopped is wrapped by the error of the first failed Step and of all later ones. After a
+// failure the state of the store is uncertain, and the agent must be reopened.
 var ErrStopped = errors.New("agent engine stopped")
 
-// Sink takes the effects of one step: its reads as soon as it is made, when no View shows it
-// yet, and the others in order once it is committed. It must not block and must not step.
+// Sink receives the effects of a step. It gets reads as soon as the step has run, before View shows
+// its writes, and the other effects in order after the commit. It must not block or call Step.
 type Sink func(core.Effect)
 
-// Config of an engine.
+// Config configures an Engine.
 type Config struct {
 	Store store.Store
 	Core  *core.Config
 	Now   func() time.Time
 	Sink  Sink
-	// Committed, if not nil, is called with each event once its step is committed. It must
-	// not block and must not step.
+	// Committed, if not nil, is called with each event after its step is committed. It must not
+	// block or call Step.
 	Committed func(core.Event)
 }
 
-// Engine steps the core. It is safe for concurrent use.
+// Engine runs the core. It is safe for concurrent use.
 type Engine struct {
-	config Config // guarded by turn; Core is written under mu, too, so that either is enough to read it
+	config Config // guarded by turn; Core is written under both turn and mu, so either suffices to read it
 
-	turn   chan struct{} // held by whoever commits
-	taken  []*call       // out of the queue and not finished; guarded by turn
-	mu     sync.Mutex    // guards queue and err, and config.Core
-	queue  []*call       // in the order of their steps
-	err    error         // why the engine stopped
-	failed chan struct{}
+	turn    chan struct{} // held by the goroutine that commits
+	pending []*call       // dequeued but not finished; guarded by turn
+	mu      sync.Mutex    // guards queue, err and config.Core
+	queue   []*call       // in order of arrival
+	err     error         // why the engine stopped
+	failed  chan struct{}
 
-	begunMillis atomic.Int64 // of the steps under way, 0 between them
+	startMillis atomic.Int64 // start of the running transaction, or 0
 	steps       atomic.Uint64
 }
 
-// call is a step that somebody waits for.
+// call is a pending call of Step.
 type call struct {
-	build   func(nowMillis int64) core.Event
-	event   core.Event // once it is built
-	effects []core.Effect
-	reading bool // its reads were begun before the commit
-	err     error
-	done    chan struct{} // closed when effects and err are final
+	build        func(nowMillis int64) core.Event
+	event        core.Event // nil until build is called
+	effects      []core.Effect
+	readsStarted bool // its reads were started before the commit
+	err          error
+	done         chan struct{} // closed when effects and err are final
 }
 
-// New returns an engine; nothing happens before the first Step.
+// New returns an engine. It starts no goroutines.
 func New(c Config) *Engine {
 	return &Engine{config: c, turn: make(chan struct{}, 1), failed: make(chan struct{})}
 }
 
-// Step runs the event that build makes of the clock's reading, commits what the
-// core decided, and hands the effects on. An error leaves the store as it was and
-// stops the engine for good: the same event would fail again.
+// Step calls build with the current time, passes the event to the core, commits the result and
+// sends the effects to the sink. An error leaves the store unchanged and stops the engine
+// permanently, because the same event would fail again.
 func (e *Engine) Step(build func(nowMillis int64) core.Event) error {
 	_, err := e.StepWithEffects(build)
 	return err
 }
 
-// StepWithEffects is Step; it returns the effects, too, which the sink took already.
+// StepWithEffects is like Step but also returns the effects, which the sink has already received.
 func (e *Engine) StepWithEffects(build func(nowMillis int64) core.Event) ([]core.Effect, error) {
 	c := &call{build: build, done: make(chan struct{})}
 	e.mu.Lock()
@@ -81,13 +82,13 @@ func (e *Engine) StepWithEffects(build func(nowMillis int64) core.Event) ([]core
 		case <-c.done:
 			return c.effects, c.err
 		case e.turn <- struct{}{}:
-			e.commit()
+			e.commitQueued()
 			<-e.turn
 		}
 	}
 }
 
-// Failed reports whether the engine stopped; it never waits for a step.
+// Failed reports whether the engine has stopped. It does not block.
 func (e *Engine) Failed() bool {
 	select {
 	case <-e.failed:
@@ -97,8 +98,8 @@ func (e *Engine) Failed() bool {
 	}
 }
 
-// Configure puts another configuration into force from the next step on. It must
-// not be changed afterwards.
+// Configure replaces the core's configuration, starting with the next step. c must not be modified
+// afterward.
 func (e *Engine) Configure(c *core.Config) {
 	e.turn <- struct{}{}
 	defer func() { <-e.turn }()
@@ -107,37 +108,37 @@ func (e *Engine) Configure(c *core.Config) {
 	e.config.Core = c
 }
 
-// Core returns the configuration in force; read-only.
+// Core returns the core's current configuration, which must not be modified.
 func (e *Engine) Core() *core.Config {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.config.Core
 }
 
-// Flush waits until View shows every step whose reads were begun.
+// Flush waits until View shows every step whose reads have started.
 func (e *Engine) Flush() {
 	e.turn <- struct{}{}
 	<-e.turn
 }
 
-// View reads the store on one consistent state.
+// View calls fn with a read-only snapshot of the store.
 func (e *Engine) View(fn func(store.Tx) error) error { return e.config.Store.View(fn) }
 
-// Wait returns when ctx ends (nil) or the engine stopped (why).
+// Wait blocks until ctx ends and returns nil, or until the engine stops and returns the cause.
 func (e *Engine) Wait(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return nil
 	case <-e.failed:
-		return e.stopped()
+		return e.stopErr()
 	}
 }
 
-// Progress says how far the engine is: steps made since it began, and for how
-// long those under way have been running (0 between steps).
+// Progress returns the number of committed steps, and how long the current transaction has been
+// running (0 if there is none).
 func (e *Engine) Progress() (steps uint64, stuck time.Duration) {
-	if begun := e.begunMillis.Load(); begun != 0 {
-		stuck = max(0, time.Duration(e.config.Now().UnixMilli()-begun)*time.Millisecond)
+	if start := e.startMillis.Load(); start != 0 {
+		stuck = max(0, time.Duration(e.config.Now().UnixMilli()-start)*time.Millisecond)
 	}
 	return e.steps.Load(), stuck
 }

@@ -19,7 +19,7 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// disk is a store that can fail or hang at its commit.
+// disk is a store whose commits can fail or hang.
 type disk struct {
 	store.Store
 
@@ -51,8 +51,8 @@ func (d *disk) commits() int {
 func opened(now int64) core.Event { return core.Opened{NowMillis: now, Entropy: [32]byte{1}} }
 func woken(now int64) core.Event  { return core.Woken{NowMillis: now} }
 
-// greeted has one effect: to publish.
-func greeted(now int64) core.Event {
+// handshake returns an event that has one effect, a Publish.
+func handshake(now int64) core.Event {
 	return core.Handshake{NowMillis: now, Pact: "helpdesk", Epoch: 1}
 }
 
@@ -76,22 +76,22 @@ func TestStepCommits(t *testing.T) {
 	}
 }
 
-// Whoever asks for the configuration does not wait for a step, nor for whoever sets it.
-func TestConfigureWhileOthersAsk(t *testing.T) {
+// Core may be called concurrently with Configure.
+func TestConfigureConcurrentlyWithCore(t *testing.T) {
 	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
 	next := &core.Config{Site: "acme", Agent: "main"}
-	var asking sync.WaitGroup
-	asking.Go(func() {
+	var readers sync.WaitGroup
+	readers.Go(func() {
 		for e.Core() != next {
 			time.Sleep(time.Microsecond)
 		}
 	})
 	time.Sleep(time.Millisecond)
 	e.Configure(next)
-	asking.Wait()
+	readers.Wait()
 }
 
-// Before a step returns, its effects are handed on; before they are, it is on disk.
+// Effects are released after the commit and before Step returns.
 func TestEffectsFollowTheCommit(t *testing.T) {
 	d := &disk{Store: store.NewMemory()}
 	effects, before := 0, 0
@@ -104,7 +104,7 @@ func TestEffectsFollowTheCommit(t *testing.T) {
 		t.Fatal(err)
 	}
 	before = d.commits()
-	if err := e.Step(greeted); err != nil {
+	if err := e.Step(handshake); err != nil {
 		t.Fatal(err)
 	}
 	if effects == 0 || d.commits() != before+1 {
@@ -112,7 +112,7 @@ func TestEffectsFollowTheCommit(t *testing.T) {
 	}
 }
 
-func TestErrorStopsForGood(t *testing.T) {
+func TestErrorStopsEnginePermanently(t *testing.T) {
 	full := errors.New("no space left")
 	d := &disk{Store: store.NewMemory()}
 	effects := 0
@@ -122,8 +122,8 @@ func TestErrorStopsForGood(t *testing.T) {
 	}
 	effects = 0
 	d.fail = full
-	err := e.Step(greeted)
-	if !errors.Is(err, engine.ErrStopped) || !errors.Is(err, full) || !strings.Contains(err.Error(), "core.Greeted") {
+	err := e.Step(handshake)
+	if !errors.Is(err, engine.ErrStopped) || !errors.Is(err, full) || !strings.Contains(err.Error(), "core.Handshake") {
 		t.Errorf("got %v", err)
 	}
 	d.fail = nil
@@ -138,7 +138,7 @@ func TestErrorStopsForGood(t *testing.T) {
 	}
 }
 
-func TestUnopened(t *testing.T) {
+func TestStepBeforeOpenFails(t *testing.T) {
 	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
 	if err := e.Step(woken); !errors.Is(err, core.ErrUnopened) {
 		t.Errorf("got %v", err)
@@ -150,11 +150,11 @@ func TestWait(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := e.Wait(ctx); err != nil {
-		t.Errorf("a graceful end: %v", err)
+		t.Errorf("after cancellation: %v", err)
 	}
 }
 
-// A stalled disk shows while the step hangs, and steps run one after another.
+// Progress reports a stalled disk while the step is blocked.
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &disk{Store: store.NewMemory(), hang: time.Minute}
@@ -195,10 +195,9 @@ func TestConcurrentSteps(t *testing.T) {
 	}
 }
 
-// Steps that wait while another is on its way to the disk share a transaction, in
-// their order; one that cannot be made stops the engine, and takes none before it
-// along.
-func TestStepsThatWaitShareACommit(t *testing.T) {
+// Steps that queue up during a commit share a transaction, in order. A failing step stops the
+// engine but does not fail the steps before it.
+func TestQueuedStepsShareACommit(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			d := &disk{Store: store.NewMemory()}
@@ -216,9 +215,9 @@ func TestStepsThatWaitShareACommit(t *testing.T) {
 					errs[i] = e.Step(func(now int64) core.Event {
 						order = append(order, i)
 						if bad && i == 7 {
-							return nothing{}
+							return unknownEvent{}
 						}
-						return greeted(now)
+						return handshake(now)
 					})
 				})
 			}
@@ -238,5 +237,5 @@ func TestStepsThatWaitShareACommit(t *testing.T) {
 	}
 }
 
-// nothing is an event that no core knows.
-type nothing struct{ core.Woken }
+// unknownEvent is an event that the core rejects.
+type unknownEvent struct{ core.Woken }

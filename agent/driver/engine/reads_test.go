@@ -17,42 +17,42 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// unread is the binding of a system whose reads are never answered.
-type unread struct{ core.Binding }
+// stubBinding is the binding of a system whose reads are never answered.
+type stubBinding struct{ core.Binding }
 
-func (unread) Pact() crdt.Pact                    { return "helpdesk" }
-func (unread) Collections() []core.CollectionRule { return nil }
+func (stubBinding) Pact() crdt.Pact                    { return "helpdesk" }
+func (stubBinding) Collections() []core.CollectionRule { return nil }
 
-// reading returns an engine that answers a hint with a read.
-func reading(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
+// newReadingEngine returns an engine that responds to a hint with a read.
+func newReadingEngine(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
 	t.Helper()
 	e := open(d, func(effect core.Effect) {
 		if r, ok := effect.(core.Read); ok {
 			read(r.Key)
 		}
 	})
-	met := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, CaughtUp: true}) }
-	if err := errors.Join(e.Step(opened), d.Store.Update(met)); err != nil {
+	caughtUp := func(tx store.Tx) error { return inbox.PutFeed(tx, "helpdesk", inbox.Feed{Epoch: 1, CaughtUp: true}) }
+	if err := errors.Join(e.Step(opened), d.Store.Update(caughtUp)); err != nil {
 		t.Fatal(err)
 	}
 	e.Configure(&core.Config{
 		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"helpdesk": {Name: "helpdesk"}},
-		Systems: map[string]core.System{"desk": {Binding: unread{}}},
+		Systems: map[string]core.System{"tracker": {Binding: stubBinding{}}},
 	})
 	return e
 }
 
 func hint(t *testing.T, e *engine.Engine, key connectors.Key) {
 	err := e.Step(func(now int64) core.Event {
-		return core.Hinted{NowMillis: now, System: "desk", Keys: []connectors.Key{key}}
+		return core.Hinted{NowMillis: now, System: "tracker", Keys: []connectors.Key{key}}
 	})
 	if err != nil {
 		t.Error(err)
 	}
 }
 
-// A read begins before its step is on disk, and what comes of it meanwhile shares the commit.
-// Where the two were too much together, they are made again and nothing is read again.
+// A read starts before its step is committed, and a step that arrives meanwhile shares the commit.
+// If the transaction is too large, the steps are repeated but the reads are not.
 func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 	for refusal, commits := range map[error]int{nil: 2, store.ErrTooBig: 3} {
 		synctest.Test(t, func(t *testing.T) {
@@ -60,7 +60,7 @@ func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 			var e *engine.Engine
 			var read []connectors.Key
 			var group sync.WaitGroup
-			e = reading(t, d, func(key connectors.Key) {
+			e = newReadingEngine(t, d, func(key connectors.Key) {
 				if read = append(read, key); d.commits() != 1 {
 					t.Errorf("%s is read after %d commits", key, d.commits())
 				}
@@ -68,7 +68,7 @@ func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 					group.Go(func() { hint(t, e, "b") })
 					group.Go(func() {
 						if e.Flush(); d.commits() != commits {
-							t.Errorf("settled after %d commits, want %d", d.commits(), commits)
+							t.Errorf("flushed after %d commits, want %d", d.commits(), commits)
 						}
 					})
 					time.Sleep(time.Second)

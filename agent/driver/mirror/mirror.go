@@ -46,7 +46,7 @@ func New(system string, sink connectors.Sink, caps connectors.Capabilities, s st
 // Capabilities returns the capabilities of the mirror of a sink.
 func Capabilities(sink connectors.Capabilities) connectors.Capabilities {
 	return connectors.Capabilities{
-		// Only the agent changes the copy, so its revisions are exact and hold.
+		// Only the agent changes the copy, so its revisions are exact.
 		Revisions: true, Conditional: true, WriteRevision: true, Correlation: true,
 		IdempotentCreate: true, MaxStaleness: sink.MaxStaleness,
 		Deletes: sink.Deletes, DeleteEvidence: true, Collections: sink.Collections,

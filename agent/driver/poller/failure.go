@@ -7,25 +7,25 @@ import (
 	"github.com/entente-sync/entente/agent/core"
 )
 
-// Failures remembers the last call to a system that failed, for people. The loops of
-// one system share it; nil remembers nothing.
+// Failures holds the last failed call to a system, for status output. The system's read and write
+// loops share it.
 type Failures struct {
 	Now  func() time.Time
 	last atomic.Pointer[Failure]
 }
 
-// Failure is one call that failed. It may have been tried again since.
+// Failure is a failed call. It may have been retried since.
 type Failure struct {
 	At    time.Time
 	Fault core.Fault
 }
 
-// Record remembers a fault; nil is none.
+// Record stores fault as the last failure. It does nothing if f or fault is nil.
 func (f *Failures) Record(fault *core.Fault) {
 	if f != nil && fault != nil {
 		f.last.Store(&Failure{f.Now(), *fault})
 	}
 }
 
-// Last returns the newest failure, nil if there was none since the agent began.
+// Last returns the last failure, or nil if there was none since the agent started.
 func (f *Failures) Last() *Failure { return f.last.Load() }

@@ -1,4 +1,4 @@
-// Package retry spaces repeated attempts.
+// Package retry provides exponential backoff for repeated attempts.
 package retry
 
 import (
@@ -7,12 +7,12 @@ import (
 	"time"
 )
 
-// Backoff doubles from Min to Max. Each wait is drawn between a half of that
-// and the whole, so that the many agents of one hub do not come back at the same
-// moment. The zero Backoff goes from 1 s to 1 min. Not safe for concurrent use.
+// Backoff is a delay that doubles from Min to Max. Each wait is a random duration between half of
+// the delay and all of it, so that the agents of a hub do not reconnect at the same moment. The
+// zero Backoff grows from 1 s to 1 min. It is not safe for concurrent use.
 type Backoff struct {
 	Min, Max time.Duration
-	// Random draws from [0, 1); nil means the process's own.
+	// Random returns a number in [0, 1). Nil means rand.Float64.
 	Random func() float64
 
 	next time.Duration
@@ -37,7 +37,7 @@ func (b *Backoff) Next() time.Duration {
 	return wait/2 + time.Duration(random()*float64(wait/2))
 }
 
-// Reset begins at Min again, after a success.
+// Reset returns the delay to Min. Call it after a success.
 func (b *Backoff) Reset() { b.next = 0 }
 
 // Sleep waits for d; it returns false as soon as ctx ends.

@@ -9,11 +9,11 @@ import (
 	"github.com/entente-sync/entente/agent/driver/retry"
 )
 
-func most() float64  { return 0.999999999 }
-func least() float64 { return 0 }
+func maxRandom() float64 { return 0.999999999 }
+func minRandom() float64 { return 0 }
 
 func TestBackoffDoubles(t *testing.T) {
-	b := retry.Backoff{Min: time.Second, Max: 5 * time.Second, Random: most}
+	b := retry.Backoff{Min: time.Second, Max: 5 * time.Second, Random: maxRandom}
 	for i, want := range []float64{1, 2, 4, 5, 5} {
 		if got := b.Next().Round(time.Millisecond).Seconds(); got != want {
 			t.Errorf("wait %d is %v s, want %v s", i, got, want)
@@ -25,8 +25,8 @@ func TestBackoffDoubles(t *testing.T) {
 	}
 }
 
-func TestBackoffSpreads(t *testing.T) {
-	b := retry.Backoff{Min: 8 * time.Second, Max: 8 * time.Second, Random: least}
+func TestBackoffHasJitter(t *testing.T) {
+	b := retry.Backoff{Min: 8 * time.Second, Max: 8 * time.Second, Random: minRandom}
 	if got := b.Next(); got != 4*time.Second {
 		t.Errorf("the shortest wait is %s, want half", got)
 	}
@@ -45,7 +45,7 @@ func TestBackoffSpreads(t *testing.T) {
 }
 
 func TestZeroBackoff(t *testing.T) {
-	b := retry.Backoff{Random: most}
+	b := retry.Backoff{Random: maxRandom}
 	first, last := b.Next(), time.Duration(0)
 	for range 20 {
 		last = b.Next()

@@ -6,8 +6,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// History asks the hub for versions of a register of this agent's pacts. Without
-// a session it answers "hub.unreachable"; nothing is asked again here.
+// History fetches the versions of a register from the hub. Without a session it fails with
+// wire.ReasonHubUnreachable. It does not retry.
 func (l *Loop) History(ctx context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
 	client := l.client.Load()
 	if client == nil {
@@ -18,8 +18,7 @@ func (l *Loop) History(ctx context.Context, span wire.HistoryQuery) (wire.Histor
 	return client.History(ctx, span)
 }
 
-// AsOf asks the hub for a record of this agent's pacts as it was. Errors are as
-// of History.
+// AsOf fetches a past state of a record from the hub. It fails like History.
 func (l *Loop) AsOf(ctx context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) {
 	client := l.client.Load()
 	if client == nil {

@@ -8,11 +8,10 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The past is asked of the node that the session is with, and its refusals come
-// back as they are.
-func TestHistoryGoesOverTheSession(t *testing.T) {
+// History queries go to the session's node, and its errors are returned unchanged.
+func TestHistoryUsesTheSession(t *testing.T) {
 	key := crdt.Key{Pact: helpdesk, Type: "ticket", Record: crdt.RecordID{15: 1}, Field: "title"}
-	inWorld(t, &hub{}, nil, func(t *testing.T, w *world) {
+	withLoop(t, &hub{}, nil, func(t *testing.T, w *fixture) {
 		got, err := w.loop.History(t.Context(), wire.HistoryQuery{Key: key, After: 4})
 		if err != nil || got.Next != 5 {
 			t.Errorf("%+v, %v", got, err)

@@ -32,31 +32,31 @@ const (
 	bugs     = crdt.Pact("bugs")
 )
 
-// hub is a scripted wire.Server. It welcomes everybody, answers every batch
-// with applied, and keeps feeds alive with heartbeats, unless told otherwise.
+// hub is a scripted wire.Server. By default it accepts every handshake, applies every batch, and
+// sends heartbeats on feeds.
 type hub struct {
-	greet     func(*wire.HandshakeResponse) error
-	publish   func(context.Context, wire.PublishStream) error
-	subscribe func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
-	offer     func(context.Context, wire.ReseedStream) error
-	offerPact func([]byte) (wire.Acceptance, error)
+	onHandshake func(*wire.HandshakeResponse) error
+	publish     func(context.Context, wire.PublishStream) error
+	subscribe   func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
+	onReseed    func(context.Context, wire.ReseedStream) error
+	onAccept    func([]byte) (wire.Acceptance, error)
 
-	mu      sync.Mutex
-	greets  []time.Time
-	batches []wire.Batch
-	at      []time.Time // when each batch came
+	mu         sync.Mutex
+	handshakes []time.Time
+	batches    []wire.Batch
+	at         []time.Time // arrival time of each batch
 }
 
-func (h *hub) Handshake(_ context.Context, hello wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+func (h *hub) Handshake(_ context.Context, request wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.greets = append(h.greets, time.Now())
+	h.handshakes = append(h.handshakes, time.Now())
 	w := wire.HandshakeResponse{Protocol: wire.Protocol, Hub: strings.Repeat("a", 32), Epoch: 1, TimeMillis: 1000}
-	for _, p := range hello.Pacts {
+	for _, p := range request.Pacts {
 		w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Document: []byte("as accepted")})
 	}
-	if h.greet != nil {
-		return w, h.greet(&w)
+	if h.onHandshake != nil {
+		return w, h.onHandshake(&w)
 	}
 	return w, nil
 }
@@ -65,11 +65,11 @@ func (h *hub) Publish(ctx context.Context, s wire.PublishStream) error {
 	if h.publish != nil {
 		return h.publish(ctx, s)
 	}
-	return h.take(s, applied)
+	return h.serve(s, applied)
 }
 
-// take answers every batch of s with what answer makes of it.
-func (h *hub) take(s wire.PublishStream, answer func(wire.Batch) wire.BatchResult) error {
+// serve responds to every batch of s with the result of answer.
+func (h *hub) serve(s wire.PublishStream, answer func(wire.Batch) wire.BatchResult) error {
 	for {
 		b, err := h.receive(s)
 		if err != nil {
@@ -92,10 +92,10 @@ func (h *hub) receive(s wire.PublishStream) (wire.Batch, error) {
 }
 
 func (h *hub) Reseed(ctx context.Context, s wire.ReseedStream) error {
-	if h.offer != nil {
-		return h.offer(ctx, s)
+	if h.onReseed != nil {
+		return h.onReseed(ctx, s)
 	}
-	return wire.Errorf(wire.ReasonHubReadonly, "nothing was lost here")
+	return wire.Errorf(wire.ReasonHubReadonly, "no reseed expected")
 }
 
 func (h *hub) History(_ context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
@@ -107,23 +107,23 @@ func (h *hub) AsOf(_ context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) 
 }
 
 func (h *hub) AcceptPact(_ context.Context, document []byte) (wire.Acceptance, error) {
-	if h.offerPact != nil {
-		return h.offerPact(document)
+	if h.onAccept != nil {
+		return h.onAccept(document)
 	}
-	return wire.Acceptance{}, wire.Errorf(wire.ReasonPactVersion, "another document is in force here")
+	return wire.Acceptance{}, wire.Errorf(wire.ReasonPactVersion, "another document is active")
 }
 
 func (h *hub) Subscribe(ctx context.Context, p crdt.Pact, from crdt.Position, s wire.FeedStream) error {
 	if h.subscribe != nil {
 		return h.subscribe(ctx, p, from, s)
 	}
-	return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
+	return heartbeat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 }
 
-// beat sends slice every 10 s.
-func beat(ctx context.Context, s wire.FeedStream, slice wire.FeedBatch) error {
+// heartbeat sends batch every 10 s.
+func heartbeat(ctx context.Context, s wire.FeedStream, batch wire.FeedBatch) error {
 	for {
-		if err := s.Send(slice); err != nil {
+		if err := s.Send(batch); err != nil {
 			return err
 		}
 		select {
@@ -134,7 +134,7 @@ func beat(ctx context.Context, s wire.FeedStream, slice wire.FeedBatch) error {
 	}
 }
 
-// sent says which ops each batch had: "helpdesk 0<1,2".
+// sent describes each received batch as "pact after<first-last", using sequence numbers.
 func (h *hub) sent() (out []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -144,10 +144,10 @@ func (h *hub) sent() (out []string) {
 	return out
 }
 
-func (h *hub) greeted() int {
+func (h *hub) handshakeCount() int {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return len(h.greets)
+	return len(h.handshakes)
 }
 
 func results(b wire.Batch, r wire.OpResult) wire.BatchResult {
@@ -166,40 +166,40 @@ func gap(b wire.Batch) wire.BatchResult {
 	return results(b, wire.OpResult{Outcome: wire.OutcomeGap, Reason: wire.ReasonSeqGap})
 }
 
-func later(b wire.Batch, reason wire.Reason, wait time.Duration) wire.BatchResult {
+func deferBatch(b wire.Batch, reason wire.Reason, wait time.Duration) wire.BatchResult {
 	r := results(b, wire.OpResult{Outcome: wire.OutcomeRetry, Reason: reason})
 	r.RetryAfter = wait
 	return r
 }
 
-// agent stands for the engine, the core and the store: an outbox per pact whose
-// acked ops leave at once, and the core's rule of when to rewind.
+// agent fakes the engine, core and store. It has an outbox per pact, drops ops when they are
+// acknowledged, and requests rewinds as the core does.
 type agent struct {
 	loop *uplink.Loop
-	fail error // of every step from now on
+	fail error // returned by Step
 
-	mu     sync.Mutex
-	boxes  map[crdt.Pact][]crdt.Op
-	acked  map[place]bool
-	events []core.Event
-	step   time.Duration // how long a Fed takes
-	asks   int           // for ops of helpdesk
-	offers map[crdt.Pact][]core.ReseedPart
+	mu           sync.Mutex
+	outboxes     map[crdt.Pact][]crdt.Op
+	acked        map[opKey]bool
+	events       []core.Event
+	feedDelay    time.Duration // duration of a FeedBatch step
+	pendingCount int           // calls of Pending for helpdesk
+	reseeds      map[crdt.Pact][]core.ReseedPart
 }
 
-// place names an op in all outboxes.
-type place struct {
+// opKey identifies an op across outboxes.
+type opKey struct {
 	pact crdt.Pact
 	id   crdt.OpID
 }
 
-// run is how many ops the outbox hands out at once.
-const run = 2
+// opsPerBatch is the number of ops that Pending returns at once.
+const opsPerBatch = 2
 
-// config is what a test may prepare.
+// config is the configuration that a test may modify.
 type config = uplink.Config
 
-// put makes ops and says so.
+// put adds n ops to an outbox and signals the loop.
 func (a *agent) put(pact crdt.Pact, n int) {
 	a.fill(pact, n)
 	a.loop.Publish(core.Publish{Pact: pact})
@@ -209,16 +209,16 @@ func (a *agent) fill(pact crdt.Pact, n int) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for range n {
-		op := crdttest.Op(crdt.StampOf(1000, uint16(len(a.boxes[pact]))), "acme", crdt.Seq(len(a.boxes[pact])+1), "hello")
+		op := crdttest.Op(crdt.StampOf(1000, uint16(len(a.outboxes[pact]))), "acme", crdt.Seq(len(a.outboxes[pact])+1), "hello")
 		op.Key.Pact = pact
-		a.boxes[pact] = append(a.boxes[pact], op)
+		a.outboxes[pact] = append(a.outboxes[pact], op)
 	}
 }
 
 func (a *agent) Step(build func(int64) core.Event) error {
 	event := build(time.Now().UnixMilli())
-	if _, fed := event.(core.FeedBatch); fed {
-		time.Sleep(a.step)
+	if _, event := event.(core.FeedBatch); event {
+		time.Sleep(a.feedDelay)
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -228,13 +228,13 @@ func (a *agent) Step(build func(int64) core.Event) error {
 	a.events = append(a.events, event)
 	switch e := event.(type) {
 	case core.ReseedAcked:
-		a.offers[e.Pact] = a.offers[e.Pact][1:]
+		a.reseeds[e.Pact] = a.reseeds[e.Pact][1:]
 	case core.Handshake:
 		a.loop.Publish(core.Publish{Pact: e.Pact, Rewind: true})
 	case core.Acked:
 		for _, r := range e.Results {
 			if r.Outcome == core.OutcomeApplied || r.Outcome == core.OutcomeRefused {
-				a.acked[place{e.Pact, r.Op}] = true
+				a.acked[opKey{e.Pact, r.Op}] = true
 			} else {
 				a.loop.Publish(core.Publish{Pact: e.Pact, Rewind: true})
 			}
@@ -253,15 +253,15 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if pact == helpdesk {
-		a.asks++
+		a.pendingCount++
 	}
-	for i, op := range a.boxes[pact] {
-		if at := uint64(i + 1); at < from || a.acked[place{pact, op.ID()}] {
+	for i, op := range a.outboxes[pact] {
+		if at := uint64(i + 1); at < from || a.acked[opKey{pact, op.ID()}] {
 			continue
 		} else if next = at + 1; len(ops) == 0 && i > 0 {
-			after = a.boxes[pact][i-1].ID()
+			after = a.outboxes[pact][i-1].ID()
 		}
-		if ops = append(ops, op); len(ops) == run {
+		if ops = append(ops, op); len(ops) == opsPerBatch {
 			break
 		}
 	}
@@ -271,26 +271,26 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 func (a *agent) NextReseed(pact crdt.Pact) (core.ReseedPart, bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	parts := a.offers[pact]
+	parts := a.reseeds[pact]
 	if len(parts) == 0 {
 		return core.ReseedPart{}, false, nil
 	}
 	return parts[0], true, nil
 }
 
-// asked counts how often the loop looked for ops of helpdesk.
-func (a *agent) asked() int {
+// pendingCalls returns how often the loop requested ops of helpdesk.
+func (a *agent) pendingCalls() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.asks
+	return a.pendingCount
 }
 
-// waiting counts the ops that have no answer.
+// waiting returns the number of unacknowledged ops.
 func (a *agent) waiting() int {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	n := -len(a.acked)
-	for _, box := range a.boxes {
+	for _, box := range a.outboxes {
 		n += len(box)
 	}
 	return n
@@ -307,21 +307,21 @@ func eventsOf[E core.Event](a *agent) (out []E) {
 	return out
 }
 
-// world is one agent's uplink and the nodes that it may dial.
-type world struct {
+// fixture is one agent's uplink and the hub that it dials.
+type fixture struct {
 	*agent
 	hub    *hub
 	dialed []string
-	failed chan error // what Run returned
+	failed chan error // receives the result of Run
 	stop   context.CancelFunc
 }
 
-// inWorld runs test in a bubble with virtual time, with a loop that is running.
-func inWorld(t *testing.T, h *hub, prepare func(*config, *agent), test func(t *testing.T, w *world)) {
+// withLoop runs test with a running loop in virtual time.
+func withLoop(t *testing.T, h *hub, prepare func(*config, *agent), test func(t *testing.T, w *fixture)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
-		w := &world{
-			agent:  &agent{boxes: map[crdt.Pact][]crdt.Op{}, acked: map[place]bool{}},
+		w := &fixture{
+			agent:  &agent{outboxes: map[crdt.Pact][]crdt.Op{}, acked: map[opKey]bool{}},
 			hub:    h,
 			failed: make(chan error, 1),
 		}
@@ -362,7 +362,7 @@ func inWorld(t *testing.T, h *hub, prepare func(*config, *agent), test func(t *t
 	})
 }
 
-// eof makes a script end as a hub does when the agent is done.
+// eof converts io.EOF to nil, as a hub does when the agent closes the stream.
 func eof(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil

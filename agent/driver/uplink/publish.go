@@ -16,46 +16,46 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Rest after an answer that puts ops off, as long as nothing else is answered.
+// Range of the backoff while the hub defers ops and accepts none.
 const (
-	restMin = 50 * time.Millisecond
-	restMax = 15 * time.Second
+	deferDelayMin = 50 * time.Millisecond
+	deferDelayMax = 15 * time.Second
 )
 
-// sent is a batch without an answer.
-type sent struct {
+// sentBatch is a batch that awaits its result.
+type sentBatch struct {
 	id         uint64
 	pact       crdt.Pact
 	ops        []crdt.OpID
 	generation uint64
 }
 
-// lane is the way of one pact's outbox to the hub.
-type lane struct {
-	next       uint64 // place in the outbox to go on at
-	generation uint64 // grows with each rewind
-	// rest is when to go on after the hub put ops off; zero: now.
-	rest    time.Time
+// pactSender is the sending state of one pact's outbox.
+type pactSender struct {
+	next       uint64 // outbox position of the next op to send
+	generation uint64 // incremented by each rewind
+	// retryAt is when to resume after the hub deferred ops. Zero means now.
+	retryAt time.Time
 	backoff retry.Backoff
 }
 
 // publisher sends the outboxes of one session.
 type publisher struct {
-	loop   *Loop
-	epoch  crdt.Epoch
-	pacts  []crdt.Pact
-	stream *wire.PublishClient
-	flight chan sent // in the order sent; its capacity is the protocol's window
-	// silence runs while an answer is owed.
-	silence   *time.Timer
+	loop     *Loop
+	epoch    crdt.Epoch
+	pacts    []crdt.Pact
+	stream   *wire.PublishClient
+	inFlight chan sentBatch // in the order sent; its capacity is the protocol's window
+	// timeout runs while a result is outstanding.
+	timeout   *time.Timer
 	nextBatch uint64
 
-	// Guarded by the loop's lock, since sender and receiver use them.
-	lanes map[crdt.Pact]*lane
-	owed  int
+	// Guarded by loop.mu, because both send and receive use them.
+	senders     map[crdt.Pact]*pactSender
+	outstanding int
 }
 
-// publish sends until the stream breaks, answers stay away, or ctx ends.
+// publish sends ops until the stream breaks, a result times out, or ctx ends.
 func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoch, pacts []crdt.Pact) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -66,16 +66,16 @@ func (l *Loop) publish(ctx context.Context, client *wire.Client, epoch crdt.Epoc
 	}
 	p := &publisher{
 		loop: l, epoch: epoch, pacts: pacts, stream: stream,
-		flight:  make(chan sent, wire.MaxInFlight),
-		silence: time.AfterFunc(l.config.IdleTimeout, func() { cancel(errUnanswered) }),
-		lanes:   make(map[crdt.Pact]*lane, len(pacts)),
+		inFlight: make(chan sentBatch, wire.MaxInFlight),
+		timeout:  time.AfterFunc(l.config.IdleTimeout, func() { cancel(errResultTimeout) }),
+		senders:  make(map[crdt.Pact]*pactSender, len(pacts)),
 	}
-	p.silence.Stop()
-	defer p.silence.Stop()
+	p.timeout.Stop()
+	defer p.timeout.Stop()
 	for _, pact := range pacts {
-		p.lanes[pact] = &lane{backoff: retry.Backoff{Min: restMin, Max: restMax}}
+		p.senders[pact] = &pactSender{backoff: retry.Backoff{Min: deferDelayMin, Max: deferDelayMax}}
 	}
-	// The first error ends the other side too, through ctx, which the stream is of.
+	// The first error cancels ctx, which ends the stream and the other goroutine.
 	group.Go(func() error { return p.send(ctx) })
 	group.Go(func() error { return p.receive(ctx) })
 	return group.Wait()
@@ -94,22 +94,22 @@ func (p *publisher) send(ctx context.Context) error {
 		if busy {
 			continue
 		}
-		var rested <-chan time.Time
-		if d := p.resting(); d > 0 {
-			rested = time.After(d)
+		var retryDue <-chan time.Time
+		if d := p.nextRetry(); d > 0 {
+			retryDue = time.After(d)
 		}
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-p.loop.wake:
-		case <-rested:
+		case <-retryDue:
 		}
 	}
 }
 
 // sendOne sends the next batch of one pact, if there is any.
 func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
-	from, generation, ok := p.begin(pact)
+	from, generation, ok := p.resumeAt(pact)
 	if !ok {
 		return false, nil
 	}
@@ -121,59 +121,58 @@ func (p *publisher) sendOne(ctx context.Context, pact crdt.Pact) (bool, error) {
 		return false, nil
 	}
 	p.nextBatch++
-	s := sent{id: p.nextBatch, pact: pact, generation: generation, ops: make([]crdt.OpID, len(ops))}
+	s := sentBatch{id: p.nextBatch, pact: pact, generation: generation, ops: make([]crdt.OpID, len(ops))}
 	for i := range ops {
 		s.ops[i] = ops[i].ID()
 	}
 	select {
-	case p.flight <- s:
+	case p.inFlight <- s:
 	case <-ctx.Done():
 		return false, ctx.Err()
 	}
-	p.owe(1)
+	p.addOutstanding(1)
 	batch := wire.Batch{ID: s.id, Pact: pact, Epoch: p.epoch, After: after, Ops: ops}
 	if err := p.stream.Send(batch); errors.Is(err, io.EOF) {
-		<-ctx.Done() // the stream broke, and the receiver learns why
+		<-ctx.Done() // the stream broke; receive reports the cause
 		return false, ctx.Err()
 	} else if err != nil {
 		return false, fmt.Errorf("publish: %w", err)
 	}
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
-	if lane := p.lanes[pact]; lane.generation == generation {
-		lane.next = next
+	if sender := p.senders[pact]; sender.generation == generation {
+		sender.next = next
 	}
 	return true, nil
 }
 
-// begin returns where to go on, honouring a rewind that was asked for; ok is
-// false while the pact rests.
-func (p *publisher) begin(pact crdt.Pact) (from, generation uint64, ok bool) {
+// resumeAt returns the outbox position from which to send, after applying a requested rewind. ok is
+// false while the pact is backing off.
+func (p *publisher) resumeAt(pact crdt.Pact) (from, generation uint64, ok bool) {
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
-	lane := p.lanes[pact]
-	if lane.rest.After(p.loop.config.Now()) {
+	sender := p.senders[pact]
+	if sender.retryAt.After(p.loop.config.Now()) {
 		return 0, 0, false
 	}
-	lane.rest = time.Time{}
+	sender.retryAt = time.Time{}
 	if p.loop.rewind[pact] {
 		delete(p.loop.rewind, pact)
-		lane.generation++
-		lane.next = 0
+		sender.generation++
+		sender.next = 0
 	}
-	return lane.next, lane.generation, true
+	return sender.next, sender.generation, true
 }
 
-// resting returns how long until the first pact that rests may go on; 0 if none
-// rests.
-func (p *publisher) resting() (d time.Duration) {
+// nextRetry returns the time until the earliest backoff ends, or 0 if no pact is backing off.
+func (p *publisher) nextRetry() (d time.Duration) {
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
-	for _, lane := range p.lanes {
-		if lane.rest.IsZero() {
+	for _, sender := range p.senders {
+		if sender.retryAt.IsZero() {
 			continue
 		}
-		left := max(lane.rest.Sub(p.loop.config.Now()), time.Millisecond)
+		left := max(sender.retryAt.Sub(p.loop.config.Now()), time.Millisecond)
 		if d == 0 || left < d {
 			d = left
 		}
@@ -181,14 +180,14 @@ func (p *publisher) resting() (d time.Duration) {
 	return d
 }
 
-// owe counts the answers that the hub owes, and watches over them.
-func (p *publisher) owe(n int) {
+// addOutstanding adjusts the number of outstanding results, and restarts or stops the timeout.
+func (p *publisher) addOutstanding(n int) {
 	p.loop.mu.Lock()
 	defer p.loop.mu.Unlock()
-	if p.owed += n; p.owed > 0 {
-		p.silence.Reset(p.loop.config.IdleTimeout)
+	if p.outstanding += n; p.outstanding > 0 {
+		p.timeout.Reset(p.loop.config.IdleTimeout)
 	} else {
-		p.silence.Stop()
+		p.timeout.Stop()
 	}
 }
 
@@ -201,43 +200,43 @@ func (p *publisher) receive(ctx context.Context) error {
 			} else if errors.Is(err, io.EOF) {
 				err = errors.New("the hub ended the stream")
 			}
-			return fmt.Errorf("publish: %w", regreet(err))
+			return fmt.Errorf("publish: %w", wrapRestart(err))
 		}
-		p.loop.heard()
-		var s sent
+		p.loop.recordContact()
+		var s sentBatch
 		select {
-		case s = <-p.flight:
+		case s = <-p.inFlight:
 		default:
 			return errors.New("publish: the hub answered a batch that was not sent")
 		}
-		p.owe(-1)
+		p.addOutstanding(-1)
 		if result.Batch != s.id || len(result.Results) != len(s.ops) {
 			return fmt.Errorf("publish: the hub answered batch %d with %d results, want batch %d with %d",
 				result.Batch, len(result.Results), s.id, len(s.ops))
 		}
-		if err := p.settle(s, &result); err != nil {
+		if err := p.handleResult(s, &result); err != nil {
 			return err
 		}
 	}
 }
 
-// settle hands the answers to the core. What a batch sent before the newest
-// rewind says of gaps is stale: its ops were sent again already.
-func (p *publisher) settle(s sent, result *wire.BatchResult) error {
+// handleResult passes the results of a batch to the core. If the batch was sent before the latest
+// rewind, its gap and retry results are ignored, because those ops are sent again anyway.
+func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 	p.loop.mu.Lock()
-	stale := p.lanes[s.pact].generation != s.generation || p.loop.rewind[s.pact]
+	stale := p.senders[s.pact].generation != s.generation || p.loop.rewind[s.pact]
 	p.loop.mu.Unlock()
 	acked := core.Acked{HubMillis: result.TimeMillis, Pact: s.pact, Epoch: p.epoch}
-	var delayed wire.Reason // the first that puts an op off
+	var delayed wire.Reason // reason for the first deferred op
 	progress := false
 	for i, r := range result.Results {
 		again := r.Outcome == wire.OutcomeRetry || r.Outcome == wire.OutcomeGap
 		if again && r.Reason == wire.ReasonLeaderMoved {
 			p.loop.leader = result.Leader
-			return errMoved
+			return errLeaderMoved
 		}
 		if again && r.Reason == wire.ReasonEpochChanged {
-			return errRegreet
+			return errRestart
 		}
 		if again && stale {
 			continue
@@ -255,37 +254,33 @@ func (p *publisher) settle(s sent, result *wire.BatchResult) error {
 	if len(acked.Results) == 0 {
 		return nil
 	}
-	p.pace(s.pact, progress, delayed, result.RetryAfter) // before the core asks to rewind
+	p.updateBackoff(s.pact, progress, delayed, result.RetryAfter) // before the core requests a rewind
 	return local(p.loop.config.Engine.Step(func(now int64) core.Event {
 		acked.NowMillis = now
 		return acked
 	}))
 }
 
-// pace lets a pact rest whose ops were put off, and says so in the status.
-// Other pacts go on.
-func (p *publisher) pace(pact crdt.Pact, progress bool, delayed wire.Reason, retryAfter time.Duration) {
+// updateBackoff delays a pact whose ops were deferred and records the reason in the status. Other
+// pacts are not affected.
+func (p *publisher) updateBackoff(pact crdt.Pact, progress bool, delayed wire.Reason, retryAfter time.Duration) {
 	p.loop.mu.Lock()
-	lane := p.lanes[pact]
+	sender := p.senders[pact]
 	if progress {
-		lane.backoff.Reset()
+		sender.backoff.Reset()
 	}
 	if delayed != "" {
-		lane.rest = p.loop.config.Now().Add(max(lane.backoff.Next(), min(retryAfter, retryAfterMax)))
+		sender.retryAt = p.loop.config.Now().Add(max(sender.backoff.Next(), min(retryAfter, retryAfterMax)))
 	}
 	p.loop.mu.Unlock()
-	p.loop.update(func(s *Status) {
-		at := s.Pacts[pact]
-		at.Delayed = delayed
-		s.Pacts[pact] = at
-	})
+	p.loop.updatePact(pact, func(at *PactStatus) { at.Delayed = delayed })
 }
 
-// regreet marks errors after which the session must greet again.
-func regreet(err error) error {
+// wrapRestart wraps errRestart around errors that require a new handshake.
+func wrapRestart(err error) error {
 	var e *wire.Error
 	if errors.As(err, &e) && (e.Reason == wire.ReasonEpochChanged || e.Reason == wire.ReasonCursorOutOfRange) {
-		return fmt.Errorf("%w: %w", errRegreet, err)
+		return fmt.Errorf("%w: %w", errRestart, err)
 	}
 	return err
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func wantSent(t *testing.T, w *world, want ...string) {
+func wantSent(t *testing.T, w *fixture, want ...string) {
 	t.Helper()
 	if got := w.hub.sent(); !slices.Equal(got, want) {
 		t.Errorf("sent %q, want %q; %+v", got, want, w.loop.Status())
@@ -22,8 +22,8 @@ func wantSent(t *testing.T, w *world, want ...string) {
 	}
 }
 
-func TestBatchesGoInOrder(t *testing.T) {
-	inWorld(t, &hub{}, nil, func(t *testing.T, w *world) {
+func TestBatchesAreSentInOrder(t *testing.T) {
+	withLoop(t, &hub{}, nil, func(t *testing.T, w *fixture) {
 		w.put(helpdesk, 5)
 		synctest.Wait()
 		w.put(bugs, 1)
@@ -33,7 +33,7 @@ func TestBatchesGoInOrder(t *testing.T) {
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 4<5-5", "bugs 0<1-1", "helpdesk 5<6-6")
 		for _, e := range eventsOf[core.Acked](w.agent) {
 			if e.Epoch != 1 || e.HubMillis != 1000 || e.NowMillis == 0 {
-				t.Errorf("the core was told %+v", e)
+				t.Errorf("the core received %+v", e)
 			}
 		}
 	})
@@ -50,12 +50,12 @@ func TestOutcomesReachTheCore(t *testing.T) {
 	}
 }
 
-// At most the protocol's window is under way.
-func TestWindow(t *testing.T) {
+// The batches in flight are limited to the protocol's window.
+func TestBatchesInFlightAreLimited(t *testing.T) {
 	var answer chan struct{}
 	h := &hub{}
 	h.publish = func(ctx context.Context, s wire.PublishStream) error {
-		return h.take(s, func(b wire.Batch) wire.BatchResult {
+		return h.serve(s, func(b wire.Batch) wire.BatchResult {
 			select {
 			case <-answer:
 			case <-ctx.Done():
@@ -65,11 +65,11 @@ func TestWindow(t *testing.T) {
 	}
 	prepare := func(_ *config, a *agent) {
 		answer = make(chan struct{})
-		a.fill(helpdesk, run*(wire.MaxInFlight+3))
+		a.fill(helpdesk, opsPerBatch*(wire.MaxInFlight+3))
 	}
-	inWorld(t, h, prepare, func(t *testing.T, w *world) {
-		if got, want := w.asked(), wire.MaxInFlight+1; got != want {
-			t.Errorf("asked for %d runs, want %d: the window, and one that waits for it", got, want)
+	withLoop(t, h, prepare, func(t *testing.T, w *fixture) {
+		if got, want := w.pendingCalls(), wire.MaxInFlight+1; got != want {
+			t.Errorf("Pending was called %d times, want %d: the window plus one blocked batch", got, want)
 		}
 		close(answer)
 		synctest.Wait()
@@ -79,12 +79,12 @@ func TestWindow(t *testing.T) {
 	})
 }
 
-// After a break everything without an answer is sent again, from the first.
-func TestResendAfterBreak(t *testing.T) {
+// After a disconnect, all unacknowledged ops are sent again.
+func TestResendAfterDisconnect(t *testing.T) {
 	h := &hub{}
 	h.publish = func(_ context.Context, s wire.PublishStream) error {
-		if h.greeted() > 1 {
-			return eof(h.take(s, applied))
+		if h.handshakeCount() > 1 {
+			return eof(h.serve(s, applied))
 		}
 		first, err := h.receive(s)
 		if err != nil {
@@ -96,20 +96,20 @@ func TestResendAfterBreak(t *testing.T) {
 		if err := s.Send(applied(first)); err != nil {
 			return err
 		}
-		time.Sleep(time.Second) // so that the answer is settled before the stream ends
+		time.Sleep(time.Second) // lets the agent process the result before the stream ends
 		return errors.New("the node dies")
 	}
-	inWorld(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 4) }, func(t *testing.T, w *world) {
+	withLoop(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 4) }, func(t *testing.T, w *fixture) {
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 2<3-4")
-		if n := h.greeted(); n != 2 {
-			t.Errorf("%d greetings, want one a session", n)
+		if n := h.handshakeCount(); n != 2 {
+			t.Errorf("%d handshakes, want one a session", n)
 		}
 	})
 }
 
-// A gap rewinds once, whatever the batches under way behind it are answered.
+// A gap causes one rewind, regardless of the results of later batches in flight.
 func TestGapRewindsOnce(t *testing.T) {
 	h := &hub{}
 	h.publish = func(_ context.Context, s wire.PublishStream) error {
@@ -126,9 +126,9 @@ func TestGapRewindsOnce(t *testing.T) {
 				return err
 			}
 		}
-		return eof(h.take(s, applied))
+		return eof(h.serve(s, applied))
 	}
-	inWorld(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 6) }, func(t *testing.T, w *world) {
+	withLoop(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 6) }, func(t *testing.T, w *fixture) {
 		time.Sleep(time.Second)
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 4<5-6",
@@ -140,31 +140,31 @@ func TestGapRewindsOnce(t *testing.T) {
 			}
 		}
 		if gaps != 1 {
-			t.Errorf("the core heard of %d gaps, want the first alone", gaps)
+			t.Errorf("the core received %d gaps, want only the first", gaps)
 		}
 	})
 }
 
-// The pact whose ops are put off waits as long as the hub asked; others go on.
+// A pact whose ops are deferred waits as long as the hub requested. Other pacts continue.
 func TestRetryWaits(t *testing.T) {
 	h, off := &hub{}, true
 	h.publish = func(_ context.Context, s wire.PublishStream) error {
-		return eof(h.take(s, func(b wire.Batch) wire.BatchResult {
+		return eof(h.serve(s, func(b wire.Batch) wire.BatchResult {
 			if b.Pact == helpdesk && off {
 				off = false
-				return later(b, wire.ReasonQuotaOps, 20*time.Second)
+				return deferBatch(b, wire.ReasonQuotaOps, 20*time.Second)
 			}
 			return applied(b)
 		}))
 	}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 		w.put(helpdesk, 1)
 		synctest.Wait()
 		if got := w.loop.Status().Pacts[helpdesk].Delayed; got != wire.ReasonQuotaOps {
-			t.Errorf("the status says %q of the delay", got)
+			t.Errorf("Delayed = %q", got)
 		}
 		w.put(bugs, 1)
-		w.put(helpdesk, 1) // new ops do not cut the wait short
+		w.put(helpdesk, 1) // new ops do not shorten the wait
 		time.Sleep(25 * time.Second)
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-1", "bugs 0<1-1", "helpdesk 0<1-2")
@@ -175,29 +175,28 @@ func TestRetryWaits(t *testing.T) {
 			t.Errorf("sent again after %s, want the 20 s that the hub asked for", d)
 		}
 		if got := w.loop.Status().Pacts[helpdesk].Delayed; got != "" {
-			t.Errorf("the status still says %q", got)
+			t.Errorf("Delayed is still %q", got)
 		}
 	})
 }
 
-// A hub that puts ops off for ever, or finds gaps for ever, without naming a
-// time is not hammered.
+// The agent backs off from a hub that keeps deferring ops or reporting gaps without a retry time.
 func TestRetryBacksOff(t *testing.T) {
 	for name, answer := range map[string]func(wire.Batch) wire.BatchResult{
-		"retry": func(b wire.Batch) wire.BatchResult { return later(b, wire.ReasonHubReadonly, 0) },
+		"retry": func(b wire.Batch) wire.BatchResult { return deferBatch(b, wire.ReasonHubReadonly, 0) },
 		"gap":   gap,
 	} {
 		t.Run(name, func(t *testing.T) {
 			h := &hub{}
-			h.publish = func(_ context.Context, s wire.PublishStream) error { return eof(h.take(s, answer)) }
-			inWorld(t, h, nil, func(t *testing.T, w *world) {
+			h.publish = func(_ context.Context, s wire.PublishStream) error { return eof(h.serve(s, answer)) }
+			withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 				w.put(helpdesk, 1)
 				time.Sleep(5 * time.Minute)
 				synctest.Wait()
 				if n := len(h.sent()); n < 20 || n > 60 {
 					t.Errorf("sent %d times in 5 minutes", n)
 				}
-				if n := h.greeted(); n != 1 {
+				if n := h.handshakeCount(); n != 1 {
 					t.Errorf("%d sessions, want one", n)
 				}
 			})
@@ -210,19 +209,19 @@ func TestLeaderMoved(t *testing.T) {
 	for name, script := range map[string]func(*hub){
 		"an answer": func(h *hub) {
 			h.publish = func(_ context.Context, s wire.PublishStream) error {
-				return eof(h.take(s, func(b wire.Batch) wire.BatchResult {
-					if h.greeted() > 1 {
+				return eof(h.serve(s, func(b wire.Batch) wire.BatchResult {
+					if h.handshakeCount() > 1 {
 						return applied(b)
 					}
-					r := later(b, wire.ReasonLeaderMoved, 0)
+					r := deferBatch(b, wire.ReasonLeaderMoved, 0)
 					r.Leader = "three"
 					return r
 				}))
 			}
 		},
-		"the greeting": func(h *hub) {
-			h.greet = func(*wire.HandshakeResponse) error {
-				if len(h.greets) > 1 {
+		"the handshake": func(h *hub) {
+			h.onHandshake = func(*wire.HandshakeResponse) error {
+				if len(h.handshakes) > 1 {
 					return nil
 				}
 				return moved
@@ -230,8 +229,8 @@ func TestLeaderMoved(t *testing.T) {
 		},
 		"the stream": func(h *hub) {
 			h.publish = func(_ context.Context, s wire.PublishStream) error {
-				if h.greeted() > 1 {
-					return eof(h.take(s, applied))
+				if h.handshakeCount() > 1 {
+					return eof(h.serve(s, applied))
 				}
 				return moved
 			}
@@ -240,34 +239,34 @@ func TestLeaderMoved(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := &hub{}
 			script(h)
-			inWorld(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *world) {
+			withLoop(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *fixture) {
 				time.Sleep(time.Second)
 				synctest.Wait()
 				if !slices.Equal(w.dialed, []string{"one", "three"}) || w.waiting() != 0 {
-					t.Errorf("dialled %q, %d ops wait; want the leader within a second", w.dialed, w.waiting())
+					t.Errorf("dialed %q, %d ops wait; want the leader within a second", w.dialed, w.waiting())
 				}
 			})
 		})
 	}
 }
 
-// A batch that is never answered ends the session, though the feed is alive.
+// An unanswered batch ends the session even though the feed is alive.
 func TestUnansweredBatch(t *testing.T) {
 	h := &hub{}
 	h.publish = func(ctx context.Context, s wire.PublishStream) error {
-		if h.greeted() > 1 {
-			return eof(h.take(s, applied))
+		if h.handshakeCount() > 1 {
+			return eof(h.serve(s, applied))
 		}
 		_, err := h.receive(s)
 		<-ctx.Done()
 		return err
 	}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
-		time.Sleep(10 * time.Minute) // nothing is owed: no reason to end anything
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
+		time.Sleep(10 * time.Minute) // no result is outstanding, so there is no timeout
 		w.put(helpdesk, 1)
 		time.Sleep(29 * time.Second)
-		if n := h.greeted(); n != 1 {
-			t.Fatalf("%d sessions before the time", n)
+		if n := h.handshakeCount(); n != 1 {
+			t.Fatalf("%d sessions before the deadline", n)
 		}
 		time.Sleep(3 * time.Second)
 		synctest.Wait()
@@ -275,8 +274,8 @@ func TestUnansweredBatch(t *testing.T) {
 	})
 }
 
-// An answer that fits to no batch is a broken hub: nothing of it is believed.
-func TestForeignAnswers(t *testing.T) {
+// A result that does not match its batch is discarded and ends the session.
+func TestMismatchedResultIsDiscarded(t *testing.T) {
 	for name, answer := range map[string]func(wire.Batch) wire.BatchResult{
 		"another batch":   func(b wire.Batch) wire.BatchResult { r := applied(b); r.Batch++; return r },
 		"too few results": func(b wire.Batch) wire.BatchResult { r := applied(b); r.Results = nil; return r },
@@ -284,19 +283,19 @@ func TestForeignAnswers(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			h := &hub{}
 			h.publish = func(_ context.Context, s wire.PublishStream) error {
-				return eof(h.take(s, func(b wire.Batch) wire.BatchResult {
-					if h.greeted() > 1 {
+				return eof(h.serve(s, func(b wire.Batch) wire.BatchResult {
+					if h.handshakeCount() > 1 {
 						return applied(b)
 					}
 					return answer(b)
 				}))
 			}
-			inWorld(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *world) {
+			withLoop(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *fixture) {
 				time.Sleep(time.Second)
 				synctest.Wait()
 				wantSent(t, w, "helpdesk 0<1-1", "helpdesk 0<1-1")
 				if n := len(eventsOf[core.Acked](w.agent)); n != 1 {
-					t.Errorf("the core was told of %d answers", n)
+					t.Errorf("the core received %d results", n)
 				}
 			})
 		})

@@ -18,43 +18,42 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func TestGreetingReachesTheCore(t *testing.T) {
+func TestHandshakeReachesTheCore(t *testing.T) {
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 3}
-	h := &hub{greet: func(w *wire.HandshakeResponse) error {
+	h := &hub{onHandshake: func(w *wire.HandshakeResponse) error {
 		w.Pacts[0].Head = 9
 		w.Pacts[0].Authors = []wire.AuthorState{{Author: author, Seen: 5, Applied: 4}}
 		return nil
 	}}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
-		greeted := eventsOf[core.Handshake](w.agent)
-		if len(greeted) != 2 {
-			t.Fatalf("told of %d pacts", len(greeted))
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
+		handshakes := eventsOf[core.Handshake](w.agent)
+		if len(handshakes) != 2 {
+			t.Fatalf("handshakes for %d pacts", len(handshakes))
 		}
-		g := greeted[0]
+		g := handshakes[0]
 		if g.Pact != helpdesk || g.Epoch != 1 || g.HubMillis != 1000 || g.Head != 9 ||
 			!slices.Equal(g.Authors, []core.AuthorState{{Author: author, Seen: 5, Applied: 4}}) {
-			t.Errorf("told %+v", g)
+			t.Errorf("event %+v", g)
 		}
 	})
 }
 
-// The status tells the cursor from the first moment: a hub that has nothing new
-// to say sends no slice for a while.
-func TestStatusAfterGreeting(t *testing.T) {
+// The status shows the stored cursor before the hub has sent any feed batch.
+func TestStatusAfterHandshake(t *testing.T) {
 	h := &hub{
-		greet: func(w *wire.HandshakeResponse) error { w.Pacts[0].Head = 9; return nil },
+		onHandshake: func(w *wire.HandshakeResponse) error { w.Pacts[0].Head = 9; return nil },
 		subscribe: func(ctx context.Context, _ crdt.Pact, _ crdt.Position, _ wire.FeedStream) error {
 			<-ctx.Done()
 			return ctx.Err()
 		},
 	}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 		s := w.loop.Status()
 		if !s.Connected || s.Address != "one" || s.Epoch != 1 || s.Problem != "" {
 			t.Errorf("status %+v", s)
 		}
 		if at := s.Pacts[helpdesk]; at.Head != 9 || at.Cursor != 7 {
-			t.Errorf("helpdesk stands at %+v, want what the store says (7) of 9", at)
+			t.Errorf("helpdesk is at %+v, want cursor 7 and head 9", at)
 		}
 	})
 }
@@ -63,18 +62,18 @@ func TestFeedReachesTheCore(t *testing.T) {
 	h := &hub{}
 	h.subscribe = func(ctx context.Context, pact crdt.Pact, from crdt.Position, s wire.FeedStream) error {
 		if from != (crdt.Position{Epoch: 1, Offset: 7}) {
-			return errors.New("subscribed elsewhere than the store says")
+			return errors.New("subscribed from another position than the stored cursor")
 		}
 		op := crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "hello")
 		op.Key.Pact = pact
-		slice := wire.FeedBatch{Cursor: crdt.Position{Epoch: 1, Offset: 8}, Head: 10}
-		slice.Entries = []wire.Entry{{Offset: 8, Register: crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: 8})}}
-		return beat(ctx, s, slice)
+		batch := wire.FeedBatch{Cursor: crdt.Position{Epoch: 1, Offset: 8}, Head: 10}
+		batch.Entries = []wire.Entry{{Offset: 8, Register: crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: 8})}}
+		return heartbeat(ctx, s, batch)
 	}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
-		fed := eventsOf[core.FeedBatch](w.agent)
-		if len(fed) != 2 || len(fed[0].Entries) != 1 || fed[0].Cursor.Offset != 8 || fed[0].Head != 10 {
-			t.Fatalf("told %+v", fed)
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
+		event := eventsOf[core.FeedBatch](w.agent)
+		if len(event) != 2 || len(event[0].Entries) != 1 || event[0].Cursor.Offset != 8 || event[0].Head != 10 {
+			t.Fatalf("event %+v", event)
 		}
 		if at := w.loop.Status().Pacts[bugs]; at.Cursor != 8 || at.Head != 10 {
 			t.Errorf("status %+v", at)
@@ -82,31 +81,31 @@ func TestFeedReachesTheCore(t *testing.T) {
 	})
 }
 
-// A feed of another epoch is greeted before anything of it is read.
+// A new epoch causes a new handshake before its feed is read.
 func TestEpochChange(t *testing.T) {
 	for _, where := range []string{"the feed", "an answer"} {
 		t.Run(where, func(t *testing.T) {
-			h := &hub{greet: func(w *wire.HandshakeResponse) error { w.Epoch = 2; return nil }}
+			h := &hub{onHandshake: func(w *wire.HandshakeResponse) error { w.Epoch = 2; return nil }}
 			changed := &wire.Error{Reason: wire.ReasonEpochChanged}
 			h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
-				if where == "the feed" && h.greeted() == 1 {
+				if where == "the feed" && h.handshakeCount() == 1 {
 					return changed
 				}
-				return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 2}})
+				return heartbeat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 2}})
 			}
 			h.publish = func(_ context.Context, s wire.PublishStream) error {
-				return eof(h.take(s, func(b wire.Batch) wire.BatchResult {
-					if where == "an answer" && h.greeted() == 1 {
-						return later(b, wire.ReasonEpochChanged, time.Second)
+				return eof(h.serve(s, func(b wire.Batch) wire.BatchResult {
+					if where == "an answer" && h.handshakeCount() == 1 {
+						return deferBatch(b, wire.ReasonEpochChanged, time.Second)
 					}
 					return applied(b)
 				}))
 			}
-			inWorld(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *world) {
+			withLoop(t, h, func(_ *config, a *agent) { a.fill(helpdesk, 1) }, func(t *testing.T, w *fixture) {
 				time.Sleep(time.Second)
 				synctest.Wait()
-				if n := h.greeted(); n != 2 {
-					t.Errorf("%d greetings, want two", n)
+				if n := h.handshakeCount(); n != 2 {
+					t.Errorf("%d handshakes, want two", n)
 				}
 				if n := w.waiting(); n != 0 || h.batches[len(h.batches)-1].Epoch != 2 {
 					t.Errorf("%d ops wait, newest batch is for epoch %s", n, h.batches[len(h.batches)-1].Epoch)
@@ -116,15 +115,15 @@ func TestEpochChange(t *testing.T) {
 	}
 }
 
-// A hub that refuses the cursor for ever is not hammered.
-func TestRegreetBacksOff(t *testing.T) {
+// The agent backs off from a hub that keeps rejecting the cursor.
+func TestRejectedCursorBacksOff(t *testing.T) {
 	h := &hub{subscribe: func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
 		return &wire.Error{Reason: wire.ReasonCursorOutOfRange}
 	}}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 		time.Sleep(5 * time.Minute)
-		if n := h.greeted(); n < 15 || n > 60 {
-			t.Errorf("%d greetings in 5 minutes", n)
+		if n := h.handshakeCount(); n < 15 || n > 60 {
+			t.Errorf("%d handshakes in 5 minutes", n)
 		}
 		if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, "cursor.beyond") {
 			t.Errorf("status %+v", s)
@@ -132,53 +131,52 @@ func TestRegreetBacksOff(t *testing.T) {
 	})
 }
 
-func TestHubNamesTheWait(t *testing.T) {
-	h := &hub{greet: func(*wire.HandshakeResponse) error {
+func TestReconnectHonorsRetryAfter(t *testing.T) {
+	h := &hub{onHandshake: func(*wire.HandshakeResponse) error {
 		return &wire.Error{Reason: wire.ReasonHubDraining, RetryAfter: 20 * time.Second}
 	}}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 		time.Sleep(19 * time.Second)
-		if n := h.greeted(); n != 1 {
-			t.Fatalf("%d greetings before the time", n)
+		if n := h.handshakeCount(); n != 1 {
+			t.Fatalf("%d handshakes before the deadline", n)
 		}
 		time.Sleep(2 * time.Second)
 		synctest.Wait()
-		if n := h.greeted(); n != 2 || !slices.Equal(w.dialed, []string{"one", "two"}) {
-			t.Errorf("%d greetings, dialled %q", n, w.dialed)
+		if n := h.handshakeCount(); n != 2 || !slices.Equal(w.dialed, []string{"one", "two"}) {
+			t.Errorf("%d handshakes, dialed %q", n, w.dialed)
 		}
 	})
 }
 
-// A node that served and then sends the agent to another one ends what was waited
-// before: the other nodes are tried at once, one that is dead among them. After any
-// other end of a short session the waits go on growing.
-func TestSentOnIsNoFailure(t *testing.T) {
+// A redirect from a node that was serving resets the backoff, so the other nodes are tried
+// immediately, even if one of them is down. After other short sessions the backoff keeps growing.
+func TestRedirectResetsBackoff(t *testing.T) {
 	for reason, within := range map[wire.Reason]time.Duration{
 		wire.ReasonHubDraining: time.Second, wire.ReasonLeaderMoved: time.Second, wire.ReasonHubInternal: 0,
 	} {
 		t.Run(string(reason), func(t *testing.T) {
 			const dead, served = 6, 20 * time.Second
 			h := &hub{}
-			h.greet = func(*wire.HandshakeResponse) error {
-				if n := len(h.greets); n <= dead || n == dead+2 {
-					return errors.New("nobody is there")
+			h.onHandshake = func(*wire.HandshakeResponse) error {
+				if n := len(h.handshakes); n <= dead || n == dead+2 {
+					return errors.New("node is down")
 				}
 				return nil
 			}
 			h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
-				if h.greeted() > dead+1 {
-					return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
+				if h.handshakeCount() > dead+1 {
+					return heartbeat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 				}
 				time.Sleep(served)
 				return &wire.Error{Reason: reason}
 			}
-			inWorld(t, h, nil, func(t *testing.T, w *world) {
+			withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 				time.Sleep(5 * time.Minute)
 				synctest.Wait()
-				if n := h.greeted(); n != dead+3 {
-					t.Fatalf("%d greetings, want %d", n, dead+3)
+				if n := h.handshakeCount(); n != dead+3 {
+					t.Fatalf("%d handshakes, want %d", n, dead+3)
 				}
-				wait := h.greets[dead+2].Sub(h.greets[dead]) - served
+				wait := h.handshakes[dead+2].Sub(h.handshakes[dead]) - served
 				if within > 0 && wait > within || within == 0 && wait < 5*time.Second {
 					t.Errorf("served again after %s", wait)
 				}
@@ -187,11 +185,11 @@ func TestSentOnIsNoFailure(t *testing.T) {
 	}
 }
 
-func TestSilentFeed(t *testing.T) {
+func TestSilentFeedTimesOut(t *testing.T) {
 	h := &hub{}
 	h.subscribe = func(ctx context.Context, _ crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
-		if h.greeted() > 1 {
-			return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
+		if h.handshakeCount() > 1 {
+			return heartbeat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 		}
 		if err := s.Send(wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}}); err != nil {
 			return err
@@ -199,65 +197,65 @@ func TestSilentFeed(t *testing.T) {
 		<-ctx.Done()
 		return ctx.Err()
 	}
-	inWorld(t, h, nil, func(t *testing.T, w *world) {
+	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
 		time.Sleep(29 * time.Second)
-		if n := h.greeted(); n != 1 {
-			t.Fatalf("%d sessions before the time", n)
+		if n := h.handshakeCount(); n != 1 {
+			t.Fatalf("%d sessions before the deadline", n)
 		}
-		time.Sleep(10 * time.Minute) // heartbeats keep the second one
-		if n := h.greeted(); n != 2 {
+		time.Sleep(10 * time.Minute) // heartbeats keep the second session alive
+		if n := h.handshakeCount(); n != 2 {
 			t.Errorf("%d sessions", n)
 		}
 		if d := time.Since(time.Unix(w.loop.LastContactUnix(), 0)); d > 11*time.Second {
-			t.Errorf("last heard %s ago", d)
+			t.Errorf("last contact %s ago", d)
 		}
 	})
 }
 
-// A slow disk here is no silence of the hub.
-func TestOwnSlownessIsNoSilence(t *testing.T) {
-	slow := func(_ *config, a *agent) { a.step = time.Minute }
-	inWorld(t, &hub{}, slow, func(t *testing.T, w *world) {
+// Time spent on a slow local disk does not count toward the idle timeout.
+func TestSlowStepDoesNotTimeOut(t *testing.T) {
+	slow := func(_ *config, a *agent) { a.feedDelay = time.Minute }
+	withLoop(t, &hub{}, slow, func(t *testing.T, w *fixture) {
 		time.Sleep(10 * time.Minute)
-		if n := w.hub.greeted(); n != 1 {
+		if n := w.hub.handshakeCount(); n != 1 {
 			t.Errorf("%d sessions", n)
 		}
 	})
 }
 
-// A pact that differs from the accepted one stays out, and the others run. When
-// the difference is gone it joins by itself.
-func TestForeignDocument(t *testing.T) {
+// A pact that differs from the accepted one is excluded while the others run. It joins
+// automatically once the documents match.
+func TestPactWithDifferentDocumentIsExcluded(t *testing.T) {
 	var log bytes.Buffer
-	var mended atomic.Bool
+	var fixed atomic.Bool
 	prepare := func(c *config, a *agent) {
 		a.fill(helpdesk, 1)
 		a.fill(bugs, 1)
 		c.Log = slog.New(slog.NewTextHandler(&log, nil))
 		c.CheckDocument = func(p wire.PactState) error {
-			if p.Pact == helpdesk && !mended.Load() {
+			if p.Pact == helpdesk && !fixed.Load() {
 				return errors.New("the hub has version 4, this site accepted version 3")
 			}
 			return nil
 		}
 	}
-	inWorld(t, &hub{}, prepare, func(t *testing.T, w *world) {
+	withLoop(t, &hub{}, prepare, func(t *testing.T, w *fixture) {
 		time.Sleep(3 * time.Minute)
 		synctest.Wait()
-		if got := w.hub.sent(); !slices.Equal(got, []string{"bugs 0<1-1"}) || w.hub.greeted() < 3 {
-			t.Fatalf("sent %q, greeted %d times", got, w.hub.greeted())
+		if got := w.hub.sent(); !slices.Equal(got, []string{"bugs 0<1-1"}) || w.hub.handshakeCount() < 3 {
+			t.Fatalf("sent %q, %d handshakes", got, w.hub.handshakeCount())
 		}
 		s := w.loop.Status()
 		if at := s.Pacts[helpdesk]; !s.Connected || at.Refused != "pact.version: the hub has version 4, this site accepted version 3" {
 			t.Errorf("status %+v", s)
 		}
-		if greeted := eventsOf[core.Handshake](w.agent); len(greeted) != 1 || greeted[0].Pact != bugs {
-			t.Errorf("the core was told %+v", greeted)
+		if handshakes := eventsOf[core.Handshake](w.agent); len(handshakes) != 1 || handshakes[0].Pact != bugs {
+			t.Errorf("the core received %+v", handshakes)
 		}
 		if text := log.String(); strings.Count(text, "level=ERROR") != 1 || !strings.Contains(text, "version 4") {
 			t.Errorf("log:\n%s", text)
 		}
-		mended.Store(true)
+		fixed.Store(true)
 		time.Sleep(2 * time.Minute)
 		synctest.Wait()
 		if n := w.waiting(); n != 0 || w.loop.Status().Pacts[helpdesk].Refused != "" {
@@ -268,7 +266,7 @@ func TestForeignDocument(t *testing.T) {
 
 func TestAllPactsRefused(t *testing.T) {
 	var member atomic.Bool
-	h := &hub{greet: func(w *wire.HandshakeResponse) error {
+	h := &hub{onHandshake: func(w *wire.HandshakeResponse) error {
 		for i := range w.Pacts {
 			if !member.Load() {
 				w.Pacts[i].Refused = wire.ReasonPactNotMember
@@ -277,7 +275,7 @@ func TestAllPactsRefused(t *testing.T) {
 		return nil
 	}}
 	fill := func(_ *config, a *agent) { a.fill(helpdesk, 1) }
-	inWorld(t, h, fill, func(t *testing.T, w *world) {
+	withLoop(t, h, fill, func(t *testing.T, w *fixture) {
 		time.Sleep(5 * time.Minute)
 		synctest.Wait()
 		s := w.loop.Status()
@@ -285,8 +283,8 @@ func TestAllPactsRefused(t *testing.T) {
 		if s.Connected || !strings.Contains(s.Problem, want) || s.Pacts[bugs].Refused == "" {
 			t.Errorf("status %+v", s)
 		}
-		if n := h.greeted(); n < 15 || n > 60 || len(eventsOf[core.Handshake](w.agent)) != 0 {
-			t.Errorf("%d greetings in 5 minutes", n)
+		if n := h.handshakeCount(); n < 15 || n > 60 || len(eventsOf[core.Handshake](w.agent)) != 0 {
+			t.Errorf("%d handshakes in 5 minutes", n)
 		}
 		member.Store(true)
 		time.Sleep(20 * time.Second)
@@ -297,10 +295,10 @@ func TestAllPactsRefused(t *testing.T) {
 	})
 }
 
-// What fails on this side ends the loop: trying again is no use.
-func TestEngineStops(t *testing.T) {
+// A local failure ends the loop, because reconnecting would not help.
+func TestEngineFailureEndsLoop(t *testing.T) {
 	broken := errors.New("the disk is full")
-	inWorld(t, &hub{}, nil, func(t *testing.T, w *world) {
+	withLoop(t, &hub{}, nil, func(t *testing.T, w *fixture) {
 		w.mu.Lock()
 		w.fail = broken
 		w.mu.Unlock()
@@ -314,7 +312,7 @@ func TestEngineStops(t *testing.T) {
 }
 
 func TestStatusIsACopy(t *testing.T) {
-	inWorld(t, &hub{}, nil, func(t *testing.T, w *world) {
+	withLoop(t, &hub{}, nil, func(t *testing.T, w *fixture) {
 		clear(w.loop.Status().Pacts)
 		if n := len(w.loop.Status().Pacts); n != 2 {
 			t.Errorf("%d pacts left", n)

@@ -12,8 +12,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// subscribe hands the feed of one pact to the core until the stream breaks,
-// falls silent, or ctx ends.
+// subscribe passes one pact's feed to the core until the stream breaks or times out, or ctx ends.
 func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pact) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -23,55 +22,54 @@ func (l *Loop) subscribe(ctx context.Context, client *wire.Client, pact crdt.Pac
 	}
 	stream, err := client.Subscribe(ctx, pact, cursor)
 	if err != nil {
-		return fmt.Errorf("subscribe to %s: %w", pact, regreet(err))
+		return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
 	}
-	silence := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errSilent) })
-	defer silence.Stop()
+	timeout := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errFeedTimeout) })
+	defer timeout.Stop()
 	for {
-		silence.Reset(l.config.IdleTimeout)
-		slice, err := stream.Recv()
-		silence.Stop() // our own work is no silence of the hub
+		timeout.Reset(l.config.IdleTimeout)
+		batch, err := stream.Recv()
+		timeout.Stop() // local processing does not count toward the timeout
 		if err != nil {
 			if cause := context.Cause(ctx); cause != nil {
 				err = cause
 			} else if errors.Is(err, io.EOF) {
 				err = errors.New("the hub ended the stream")
 			}
-			return fmt.Errorf("subscribe to %s: %w", pact, regreet(err))
+			return fmt.Errorf("subscribe to %s: %w", pact, wrapRestart(err))
 		}
-		l.heard()
-		if err := l.feed(pact, &slice); err != nil {
+		l.recordContact()
+		if err := l.feed(pact, &batch); err != nil {
 			return local(err)
 		}
 	}
 }
 
-// Bounds of what is fed at once: each portion is one transaction of a small
-// store.
+// Limits of one feed event, which must fit in a transaction of the agent's store.
 const (
-	fedEntriesMax = 256
-	fedBytesMax   = 256 << 10
+	chunkEntriesMax = 256
+	chunkBytesMax   = 256 << 10
 )
 
-// feed hands one slice on, in portions; heartbeats only move the head.
-func (l *Loop) feed(pact crdt.Pact, slice *wire.FeedBatch) error {
-	rest := slice.Entries
+// feed passes a batch to the core in chunks. A heartbeat only advances the head.
+func (l *Loop) feed(pact crdt.Pact, batch *wire.FeedBatch) error {
+	rest := batch.Entries
 	for {
 		n, bytes := 0, 0
-		for n < len(rest) && n < fedEntriesMax && (n == 0 || bytes+wire.OpBytes(&rest[n].Register.Op) <= fedBytesMax) {
+		for n < len(rest) && n < chunkEntriesMax && (n == 0 || bytes+wire.OpBytes(&rest[n].Register.Op) <= chunkBytesMax) {
 			bytes += wire.OpBytes(&rest[n].Register.Op)
 			n++
 		}
-		fed := core.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
-		for i := range fed.Entries {
-			fed.Entries[i] = rest[i].Register
+		event := core.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
+		for i := range event.Entries {
+			event.Entries[i] = rest[i].Register
 		}
 		if n < len(rest) {
-			fed.Cursor.Offset = rest[n-1].Offset
+			event.Cursor.Offset = rest[n-1].Offset
 		}
 		err := l.config.Engine.Step(func(now int64) core.Event {
-			fed.NowMillis = now
-			return fed
+			event.NowMillis = now
+			return event
 		})
 		if err != nil {
 			return err
@@ -80,10 +78,6 @@ func (l *Loop) feed(pact crdt.Pact, slice *wire.FeedBatch) error {
 			break
 		}
 	}
-	l.update(func(s *Status) {
-		p := s.Pacts[pact]
-		p.Head, p.Cursor = slice.Head, slice.Cursor.Offset
-		s.Pacts[pact] = p
-	})
+	l.updatePact(pact, func(p *PactStatus) { p.Head, p.Cursor = batch.Head, batch.Cursor.Offset })
 	return nil
 }

@@ -1,7 +1,6 @@
-// Package uplink is the loop between an agent and its hub: it dials out, greets,
-// publishes the outbox in order, and hands the feed to the core. It decides
-// nothing and remembers nothing that must survive: after any break it begins
-// again at what the store says.
+// Package uplink connects an agent to its hub. It dials a node, performs the handshake, publishes
+// the outbox in order, and passes the feed to the core. It makes no sync decisions and has no
+// durable state: each new session resumes from the agent's store.
 package uplink
 
 import (
@@ -9,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -22,47 +22,45 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Engine is the part of the agent's engine that this loop needs. Step blocks
-// until its event is on stable storage.
+// Engine is the part of the agent's engine that the loop uses. Step blocks until its event is on
+// stable storage.
 type Engine interface {
 	Step(build func(nowMillis int64) core.Event) error
 }
 
-// Store is what the loop reads of the agent's store.
+// Store is the part of the agent's store that the loop reads.
 type Store interface {
-	// Incarnation that the agent writes with.
+	// Incarnation returns the agent's current incarnation.
 	Incarnation() (uint64, error)
-	// FeedCursor is where the feed of pact goes on.
+	// FeedCursor returns the position at which pact's feed resumes.
 	FeedCursor(pact crdt.Pact) (crdt.Position, error)
-	// Pending returns a run of ops that wait for an answer, from place from in the
-	// outbox (0: the first) onwards, the op before that run, and the place after it.
-	// At most opsMax ops and bytesMax bytes, but at least one op if there is any.
+	// Pending returns consecutive unacknowledged ops, starting at outbox position from (0 for the
+	// first), with the op that precedes them and the position that follows them. It returns at most
+	// opsMax ops and bytesMax bytes, but at least one op if there is any.
 	Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error)
-	// NextReseed returns the next part of what a hub of a new epoch must be brought;
-	// open is false if there is nothing to bring. Pending returns nothing while it
-	// is open.
-	NextReseed(pact crdt.Pact) (part core.ReseedPart, open bool, err error)
+	// NextReseed returns the next part to upload to a hub with a new epoch. active is false if no
+	// reseed is in progress. Pending returns nothing during a reseed.
+	NextReseed(pact crdt.Pact) (part core.ReseedPart, active bool, err error)
 }
 
 // Dialer connects to one node of the hub. The loop closes the connection.
 type Dialer func(address string) (*grpc.ClientConn, error)
 
-// Config of the loop.
+// Config configures a Loop.
 type Config struct {
-	Addresses []string // of the hub's nodes; any of them will do
+	Addresses []string // of the hub's nodes; any one suffices
 	Dial      Dialer
 	Software  string
 	Pacts     []crdt.Pact
 	Engine    Engine
 	Store     Store
-	// CheckDocument checks the hub's pact document against what the site accepted; an
-	// error keeps that pact out of the session.
+	// CheckDocument compares the hub's pact document with the one that the site accepted. An error
+	// excludes the pact from the session.
 	CheckDocument func(wire.PactState) error
-	// Document is the one that the site accepted. A hub that lacks it is told so.
+	// Document returns the pact document that the site accepted. It is sent to a hub that lacks it.
 	Document func(crdt.Pact) (document []byte, version uint32)
-	// IdleTimeout is how long the feed may be silent, or a batch without an answer,
-	// before the connection counts as dead; the hub sends a heartbeat every 10 s.
-	// 0 means 30 s.
+	// IdleTimeout is how long the feed may be silent, or a batch unanswered, before the connection
+	// is considered dead. The hub sends a heartbeat every 10 s. 0 means 30 s.
 	IdleTimeout time.Duration
 	Now         func() time.Time
 	Log         *slog.Logger
@@ -70,24 +68,24 @@ type Config struct {
 
 // Loop is the uplink of one agent. Its methods are safe for concurrent use.
 type Loop struct {
-	config Config
-	target int // index into Addresses of the node to dial next
-	leader string
-	served bool // the last session was greeted
+	config      Config
+	target      int // index into Addresses of the node to dial next
+	leader      string
+	established bool // the last session completed its handshake
 
 	mu     sync.Mutex
 	rewind map[crdt.Pact]bool
 	wake   chan struct{}
 
-	asks  chan *errand
-	asked *errand // what ended the session
+	tasks       chan *task
+	pendingTask *task // the task that ended the session
 
-	heardUnix atomic.Int64
-	status    atomic.Pointer[Status]
-	client    atomic.Pointer[wire.Client] // of the session; nil while there is none
+	lastContactUnix atomic.Int64
+	status          atomic.Pointer[Status]
+	client          atomic.Pointer[wire.Client] // nil while there is no session
 }
 
-// Status is what an operator wants to know of the uplink.
+// Status is the state of the uplink, for operators.
 type Status struct {
 	Connected bool
 	Address   string
@@ -97,30 +95,30 @@ type Status struct {
 	Problem   string // why the last session ended, or why there is none
 }
 
-// PactStatus is where one pact stands.
+// PactStatus is the state of one pact.
 type PactStatus struct {
-	Head    crdt.Offset // as last heard
+	Head    crdt.Offset // as last reported by the hub
 	Cursor  crdt.Offset
-	Refused string // why this site may not take part, or ""
-	// Reseeding: the hub is brought what this agent holds; nothing else is sent or
-	// read meanwhile.
+	Refused string // why the pact cannot run, or ""
+	// Reseeding reports whether the agent is uploading its registers to the hub. Nothing else of
+	// the pact is sent or received meanwhile.
 	Reseeding bool
-	// Delayed is why the hub put ops of this agent, or a part of an offer, off when it last answered, or "".
-	// They stay and are sent again.
+	// Delayed is why the hub's last result deferred ops or a part of a reseed, or "". Deferred ops
+	// are sent again.
 	Delayed wire.Reason
 }
 
-// New returns a loop that has not begun.
+// New returns a loop that is not running yet.
 func New(c Config) *Loop {
 	if c.IdleTimeout <= 0 {
 		c.IdleTimeout = 30 * time.Second
 	}
-	l := &Loop{config: c, rewind: map[crdt.Pact]bool{}, wake: make(chan struct{}, 1), asks: make(chan *errand)}
-	l.status.Store(&Status{Problem: "not connected yet"})
+	l := &Loop{config: c, rewind: map[crdt.Pact]bool{}, wake: make(chan struct{}, 1), tasks: make(chan *task)}
+	l.status.Store(&Status{Pacts: map[crdt.Pact]PactStatus{}, Problem: "not connected yet"})
 	return l
 }
 
-// Publish says that the outbox of a pact has ops to send; it never blocks.
+// Publish signals that a pact's outbox has ops to send. It does not block.
 func (l *Loop) Publish(p core.Publish) {
 	l.mu.Lock()
 	l.rewind[p.Pact] = l.rewind[p.Pact] || p.Rewind
@@ -131,21 +129,18 @@ func (l *Loop) Publish(p core.Publish) {
 	}
 }
 
-// Status returns a copy of the newest status.
+// Status returns a copy of the current status.
 func (l *Loop) Status() Status {
 	s := *l.status.Load()
-	pacts := make(map[crdt.Pact]PactStatus, len(s.Pacts))
-	for name, p := range s.Pacts {
-		pacts[name] = p
-	}
-	s.Pacts = pacts
+	s.Pacts = maps.Clone(s.Pacts)
 	return s
 }
 
-// LastContactUnix returns when the hub was last heard, in Unix seconds; 0 for never.
-func (l *Loop) LastContactUnix() int64 { return l.heardUnix.Load() }
+// LastContactUnix returns when the hub last responded, in Unix seconds, or 0 if it never has.
+func (l *Loop) LastContactUnix() int64 { return l.lastContactUnix.Load() }
 
-// Run keeps a session with the hub until ctx ends (nil) or the engine stopped.
+// Run maintains a session with the hub until ctx ends, and then returns nil. It returns an error
+// only if the engine, the store or a task fails.
 func (l *Loop) Run(ctx context.Context) error {
 	backoff := retry.Backoff{Min: 200 * time.Millisecond, Max: 15 * time.Second}
 	for ctx.Err() == nil {
@@ -154,8 +149,8 @@ func (l *Loop) Run(ctx context.Context) error {
 		if ctx.Err() != nil {
 			return nil
 		}
-		if errors.Is(err, errAsked) {
-			if err := l.answer(); err != nil {
+		if errors.Is(err, errInterrupted) {
+			if err := l.runTask(); err != nil {
 				return err
 			}
 			continue
@@ -164,29 +159,30 @@ func (l *Loop) Run(ctx context.Context) error {
 		if errors.As(err, &local) {
 			return local.err
 		}
-		if l.config.Now().Sub(began) > time.Minute || l.served && sentOn(err) {
+		if l.config.Now().Sub(began) > time.Minute || l.established && isRedirect(err) {
 			backoff.Reset()
 		}
-		wait := l.follow(err, backoff.Next())
+		wait := l.planReconnect(err, backoff.Next())
 		l.update(func(s *Status) { s.Connected, s.Problem = false, err.Error() })
-		l.config.Log.Warn("session with the hub ended; trying again", "error", err, "wait", wait)
+		l.config.Log.Warn("session with the hub ended; reconnecting", "error", err, "wait", wait)
 		l.sleep(ctx, wait)
-		if err := l.answer(); err != nil {
+		if err := l.runTask(); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// sentOn reports whether a session ended because another node serves, which is no
+// isRedirect reports whether a session ended because another node should be used, which is not a
 // failure of the hub.
-func sentOn(err error) bool {
+func isRedirect(err error) bool {
 	reason := wire.ReasonOf(err)
-	return reason == wire.ReasonHubDraining || reason == wire.ReasonLeaderMoved || errors.Is(err, errMoved)
+	return reason == wire.ReasonHubDraining || reason == wire.ReasonLeaderMoved || errors.Is(err, errLeaderMoved)
 }
 
-// follow reads in the end of a session where to go next, and how long to wait.
-func (l *Loop) follow(err error, wait time.Duration) time.Duration {
+// planReconnect records the leader that err names, if any, and returns how long to wait before the
+// next session.
+func (l *Loop) planReconnect(err error, wait time.Duration) time.Duration {
 	var e *wire.Error
 	if errors.As(err, &e) {
 		wait = max(wait, min(e.RetryAfter, retryAfterMax))
@@ -194,28 +190,28 @@ func (l *Loop) follow(err error, wait time.Duration) time.Duration {
 			l.leader = e.Leader
 		}
 	}
-	if errors.Is(err, errMoved) || l.leader != "" {
-		wait = min(wait, movedMax)
+	if errors.Is(err, errLeaderMoved) || l.leader != "" {
+		wait = min(wait, redirectDelayMax)
 	}
 	return wait
 }
 
-// Bounds on waits.
+// Delays between attempts.
 const (
-	retryAfterMax = time.Minute            // that a hub may ask for
-	movedMax      = 500 * time.Millisecond // before the leader is dialled
-	askAgainEvery = time.Minute            // for pacts that were refused
+	retryAfterMax       = time.Minute            // longest delay that a hub may request
+	redirectDelayMax    = 500 * time.Millisecond // longest delay before dialing a named leader
+	refusedPactInterval = time.Minute            // between retries of refused pacts
 )
 
-// Reasons to begin a session anew.
+// Reasons for starting a new session.
 var (
-	errMoved      = errors.New("another node leads")
-	errRegreet    = errors.New("the hub's feed or the pacts changed")
-	errSilent     = errors.New("the hub is silent")
-	errUnanswered = errors.New("the hub left a batch without an answer")
+	errLeaderMoved   = errors.New("another node is the leader")
+	errRestart       = errors.New("the hub's feed or the pacts changed")
+	errFeedTimeout   = errors.New("timed out waiting for the hub's feed")
+	errResultTimeout = errors.New("timed out waiting for the hub to answer a batch")
 )
 
-// localError is a failure of this agent, not of the hub: trying again is no use.
+// localError is a failure of this agent rather than the hub, so reconnecting does not help.
 type localError struct{ err error }
 
 func (e *localError) Error() string { return e.err.Error() }
@@ -228,36 +224,36 @@ func local(err error) error {
 	return &localError{err}
 }
 
-// session dials one node and works until something breaks.
+// session connects to one node and runs until an error occurs.
 func (l *Loop) session(ctx context.Context) error {
-	address := l.next()
-	l.served = false
+	address := l.nextAddress()
+	l.established = false
 	conn, err := l.config.Dial(address)
 	if err != nil {
 		return fmt.Errorf("dial %s: %w", address, err)
 	}
-	defer conn.Close() // the session is over; nothing depends on how it closes
+	defer conn.Close() // the error is irrelevant
 	client := wire.NewClient(conn)
-	welcome, err := l.greet(ctx, client, address)
+	response, err := l.handshake(ctx, client, address)
 	if err != nil {
 		return err
 	}
-	pacts := open(&welcome)
+	pacts := runnablePacts(&response)
 	if len(pacts) == 0 {
-		return fmt.Errorf("hub %s: none of this agent's pacts can run: %s", welcome.Hub, l.refusals())
+		return fmt.Errorf("hub %s: none of this agent's pacts can run: %s", response.Hub, l.refusals())
 	}
-	l.served = true
+	l.established = true
 	l.client.Store(client)
 	defer l.client.Store(nil)
 	group, gctx := errgroup.WithContext(ctx)
-	if len(pacts) < len(welcome.Pacts) {
-		group.Go(func() error { return l.askAgain(gctx, client, len(pacts)) })
+	if len(pacts) < len(response.Pacts) {
+		group.Go(func() error { return l.watchRefusedPacts(gctx, client, len(pacts)) })
 	}
-	group.Go(func() error { return l.awaitAsk(gctx) })
-	group.Go(func() error { return l.publish(gctx, client, welcome.Epoch, pacts) })
+	group.Go(func() error { return l.awaitTask(gctx) })
+	group.Go(func() error { return l.publish(gctx, client, response.Epoch, pacts) })
 	for _, p := range pacts {
 		group.Go(func() error {
-			if err := l.offer(gctx, client, welcome.Epoch, p); err != nil {
+			if err := l.reseed(gctx, client, response.Epoch, p); err != nil {
 				return err
 			}
 			return l.subscribe(gctx, client, p)
@@ -266,8 +262,8 @@ func (l *Loop) session(ctx context.Context) error {
 	return group.Wait()
 }
 
-// next picks the node to dial: the leader that was named, or the next in turn.
-func (l *Loop) next() string {
+// nextAddress returns the node to dial: the leader, if one was named, or else the next in rotation.
+func (l *Loop) nextAddress() string {
 	if l.leader != "" {
 		address := l.leader
 		l.leader = ""
@@ -278,9 +274,9 @@ func (l *Loop) next() string {
 	return address
 }
 
-func (l *Loop) heard() { l.heardUnix.Store(l.config.Now().Unix()) }
+func (l *Loop) recordContact() { l.lastContactUnix.Store(l.config.Now().Unix()) }
 
-// update changes the status; the loops of a session call it at the same time.
+// update changes the status. The goroutines of a session call it concurrently.
 func (l *Loop) update(change func(*Status)) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

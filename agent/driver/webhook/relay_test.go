@@ -82,7 +82,7 @@ func TestReconnectPollsAndKeepsTheRegisteredURL(t *testing.T) {
 				t.Errorf("after reconnecting to %s: %d polls and registrations %q, want polls only", address, len(polls), calls)
 			}
 		}
-		if got, want := *f.Status("desk").Relay, (admin.RelayStatus{Connected: 2, Nodes: 2}); got != want {
+		if got, want := *f.Status("tracker").Relay, (admin.RelayStatus{Connected: 2, Nodes: 2}); got != want {
 			t.Errorf("relay = %+v, want %+v", got, want)
 		}
 	})
@@ -92,7 +92,7 @@ func TestHubWithoutARelayShowsInTheStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := new(fixture).start(t, webhook.Settings{Relay: true, Register: true}, hubNodes{}.configure)
 		_, calls := f.after(time.Minute)
-		if s := f.Status("desk"); len(calls) > 0 || s.URL != "" || !strings.Contains(s.Relay.Problem, "not enabled") {
+		if s := f.Status("tracker"); len(calls) > 0 || s.URL != "" || !strings.Contains(s.Relay.Problem, "not enabled") {
 			t.Errorf("URL = %q, relay = %+v, registrations = %q", s.URL, s.Relay, calls)
 		}
 	})

@@ -26,7 +26,7 @@ import (
 
 const secret = "s3cret"
 
-// fixture is a Service with one connection, desk, and that connection's connector.
+// fixture is a Service with one connection, tracker, and that connection's connector.
 // The body of a delivery is the key of a record.
 type fixture struct {
 	*webhook.Service
@@ -43,7 +43,7 @@ type fixture struct {
 }
 
 func (f *fixture) ParseWebhook(h http.Header, body []byte, s connectors.Secret) ([]connectors.Hint, error) {
-	if err := signature.VerifySHA256("desk", s, body, h.Get("Signature")); err != nil {
+	if err := signature.VerifySHA256("tracker", s, body, h.Get("Signature")); err != nil {
 		return nil, err
 	}
 	switch string(body) {
@@ -87,7 +87,7 @@ func (f *fixture) start(t *testing.T, settings webhook.Settings, options ...func
 	config := webhook.Config{
 		Server: webhook.Server{PublicURL: "https://agent.example/"}, Log: slog.New(slog.NewTextHandler(&f.log, nil)),
 		Connections: []webhook.Connection{{
-			Name: "desk", Settings: settings, Parser: f, Paused: f.paused.Load, Hint: f.hint,
+			Name: "tracker", Settings: settings, Parser: f, Paused: f.paused.Load, Hint: f.hint,
 			Registrars: map[string]connectors.WebhookRegistrar{"tickets": f},
 		}},
 	}
@@ -106,7 +106,7 @@ func (f *fixture) start(t *testing.T, settings webhook.Settings, options ...func
 }
 
 func signed(key, body string) *http.Request {
-	r := httptest.NewRequest(http.MethodPost, "/webhooks/desk", strings.NewReader(body))
+	r := httptest.NewRequest(http.MethodPost, "/webhooks/tracker", strings.NewReader(body))
 	r.Header.Set("Signature", signature.SHA256(key, []byte(body)))
 	return r
 }
@@ -156,7 +156,7 @@ func TestRejectedDeliveryIsCountedAndChangesNothing(t *testing.T) {
 				if hints, _ := f.after(time.Minute); len(hints) > 0 {
 					t.Errorf("hints = %v, want none", hints)
 				}
-				if s := f.Status("desk"); s.Accepted != 0 || s.Rejected[tc.cause] != 1 || s.LastRejection.Code != "webhook."+tc.cause {
+				if s := f.Status("tracker"); s.Accepted != 0 || s.Rejected[tc.cause] != 1 || s.LastRejection.Code != "webhook."+tc.cause {
 					t.Errorf("status = %+v, want one rejection for %s", s, tc.cause)
 				}
 			})
@@ -166,7 +166,7 @@ func TestRejectedDeliveryIsCountedAndChangesNothing(t *testing.T) {
 
 func TestOnlyPostToAKnownConnectionIsADelivery(t *testing.T) {
 	f := new(fixture).start(t, webhook.Settings{})
-	for target, want := range map[string]int{"GET /webhooks/desk": 405, "POST /webhooks/other": 404, "POST /webhooks/desk/x": 404, "POST /desk": 404} {
+	for target, want := range map[string]int{"GET /webhooks/tracker": 405, "POST /webhooks/other": 404, "POST /webhooks/tracker/x": 404, "POST /tracker": 404} {
 		method, path, _ := strings.Cut(target, " ")
 		if got := f.send(httptest.NewRequest(method, path, http.NoBody)); got != want {
 			t.Errorf("%s = %d, want %d", target, got, want)
@@ -186,7 +186,7 @@ func TestForgedFloodNeitherStarvesSignedDeliveriesNorFillsTheLog(t *testing.T) {
 		if hints, _ := f.after(0); !slices.Equal(hints, []connectors.Hint{{Key: "12"}}) {
 			t.Errorf("hints = %v, want key 12", hints)
 		}
-		if s := f.Status("desk"); s.Accepted != 1 || s.Rejected["signature"] != 2000 {
+		if s := f.Status("tracker"); s.Accepted != 1 || s.Rejected["signature"] != 2000 {
 			t.Errorf("status = %+v", s)
 		}
 		if lines := strings.Count(f.log.String(), "\n"); lines != 1 {
@@ -203,7 +203,7 @@ func TestDeliveriesBeyondTheRateLimitBecomePolls(t *testing.T) {
 		}
 		hints, _ := f.after(time.Minute)
 		polls := len(slices.DeleteFunc(hints, func(h connectors.Hint) bool { return h.Key != "" }))
-		if s := f.Status("desk"); s.Accepted != 500 || s.Rejected["rate_limited"] != 500 || polls < 2 || polls > 3 {
+		if s := f.Status("tracker"); s.Accepted != 500 || s.Rejected["rate_limited"] != 500 || polls < 2 || polls > 3 {
 			t.Errorf("status = %+v with %d polls; want 500 accepted, 500 rate limited and 2 or 3 polls", s, polls)
 		}
 	})
@@ -231,10 +231,10 @@ func TestRegistration(t *testing.T) {
 			t.Helper()
 			var want []string
 			for _, s := range secrets {
-				want = append(want, "https://agent.example/webhooks/desk "+s)
+				want = append(want, "https://agent.example/webhooks/tracker "+s)
 			}
 			_, got := f.after(d)
-			if r := f.Status("desk").Registrations[0]; !slices.Equal(got, want) || r.State != state {
+			if r := f.Status("tracker").Registrations[0]; !slices.Equal(got, want) || r.State != state {
 				t.Fatalf("%s: calls = %q, state = %s; want %q, %s", when, got, r.State, want, state)
 			}
 		}

@@ -18,17 +18,17 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// httpDesk is a connector with a limit of one call a second, and its server. An update
-// takes two requests.
-type httpDesk struct {
-	desk
+// httpFake is a connector with a limit of one call a second, and its server. An update takes two
+// requests.
+type httpFake struct {
+	fake
 	client *httpx.Client
 	title  string
 	start  time.Time
 	calls  []string
 }
 
-func (d *httpDesk) RoundTrip(r *http.Request) (*http.Response, error) {
+func (d *httpFake) RoundTrip(r *http.Request) (*http.Response, error) {
 	d.calls = append(d.calls, r.Method+" "+time.Since(d.start).String())
 	if r.Method == http.MethodPut {
 		d.title = "written"
@@ -36,7 +36,7 @@ func (d *httpDesk) RoundTrip(r *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(d.title)), Request: r}, nil
 }
 
-func (d *httpDesk) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+func (d *httpFake) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	return batch.ReadEach(ctx, keys, sel, func(ctx context.Context, key connectors.Key, _ connectors.Selection) (connectors.Record, error) {
 		resp, err := d.client.Do(ctx, httpx.Request{})
 		if err != nil {
@@ -46,7 +46,7 @@ func (d *httpDesk) Read(ctx context.Context, keys []connectors.Key, sel connecto
 	})
 }
 
-func (d *httpDesk) Write(ctx context.Context, _ []connectors.Write) []connectors.WriteResult {
+func (d *httpFake) Write(ctx context.Context, _ []connectors.Write) []connectors.WriteResult {
 	_, err := d.client.Do(ctx, httpx.Request{Method: http.MethodPut})
 	if err == nil {
 		_, err = d.client.Do(ctx, httpx.Request{Method: http.MethodPost})
@@ -69,15 +69,15 @@ func TestUnguardedWriteFollowsAFreshRead(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				d := &httpDesk{title: test.title, start: time.Now()}
+				d := &httpFake{title: test.title, start: time.Now()}
 				var err error
-				if d.client, err = httpx.New(httpx.Config{Env: connectors.Env{URL: "https://desk.example", Transport: d, RatePerSecond: 1}}); err != nil {
+				if d.client, err = httpx.New(httpx.Config{Env: connectors.Env{URL: "https://tracker.example", Transport: d, RatePerSecond: 1}}); err != nil {
 					t.Fatal(err)
 				}
 				if test.throttled {
 					d.Read(t.Context(), []connectors.Key{"2"}, connectors.Selection{})
 				}
-				err = writer.New(writer.Config{System: "desk", Connector: d, Engine: d}).Write(t.Context(), core.Write{
+				err = writer.New(writer.Config{System: "tracker", Connector: d, Engine: d}).Write(t.Context(), core.Write{
 					Write:     connectors.Write{Kind: connectors.WriteUpdate, Key: "1"},
 					Unguarded: &core.Unguarded{Fields: map[string]value.Value{"title": value.Text("read")}, ReadAt: d.start.Add(-test.queued)},
 				})

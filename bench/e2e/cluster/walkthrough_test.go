@@ -80,7 +80,7 @@ func TestWalkThrough(t *testing.T) {
 	for _, site := range []string{"acme", "globex"} {
 		log, err := os.ReadFile(filepath.Join(work, site+".log"))
 		must(t, err)
-		if !strings.Contains(string(log), "the hub has a new epoch: it is brought what this agent holds") {
+		if !strings.Contains(string(log), "the hub has a new epoch; reseeding") {
 			t.Errorf("%s offered nothing:\n%s", site, log)
 		}
 	}

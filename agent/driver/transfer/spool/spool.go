@@ -1,7 +1,6 @@
-// Package spool keeps contents of attachments on disk while they are on their way,
-// each under its SHA-256. It is a cache of bounded size: whatever is missing is
-// fetched again from where it came from, so that nothing here must survive. What it
-// gives out is whole.
+// Package spool caches the content of attachments on disk during a transfer, in files named by
+// their SHA-256. Its size is limited. Missing content is fetched again from its source, so nothing
+// in the spool needs to survive. Content is verified before it is returned.
 package spool
 
 import (
@@ -22,34 +21,33 @@ import (
 
 // Errors, to be matched with errors.Is.
 var (
-	// ErrFull: there is no room until something else has left.
+	// ErrFull means that there is no room until other content is released.
 	ErrFull = errors.New("the spool is full")
-	// ErrOversize: the content is larger than it may be, or than it was said to be.
+	// ErrOversize means that the content exceeds its limit or declared size.
 	ErrOversize = errors.New("the content is too large")
-	// ErrChecksum: what came is not the content that its SHA-256 names.
-	ErrChecksum = errors.New("the content does not have its SHA-256")
-	// ErrBusy: the same content is being received already.
-	ErrBusy = errors.New("the content is on its way already")
+	// ErrChecksum means that the received content does not match its SHA-256.
+	ErrChecksum = errors.New("the content does not match its SHA-256")
+	// ErrBusy means that the same content is already being received.
+	ErrBusy = errors.New("the content is already being received")
 )
 
-// keepMax is how long a received content waits for its writing before it may make
-// room for others.
-const keepMax = time.Hour
+// pinDuration is how long received content that was not released is protected from eviction.
+const pinDuration = time.Hour
 
 const (
-	partSuffix = ".part" // received in part; what is there is gone on with
-	newSuffix  = ".new"  // of a content whose SHA-256 is not known yet
+	partSuffix = ".part" // partially received; can be resumed
+	newSuffix  = ".new"  // being added; its SHA-256 is not known yet
 )
 
-// Sum is a SHA-256.
+// Sum is a SHA-256 hash.
 type Sum [sha256.Size]byte
 
 func (s Sum) String() string { return hex.EncodeToString(s[:]) }
 
-// Spool is one directory. Safe for concurrent use.
+// Spool is a cache in one directory. It is safe for concurrent use.
 type Spool struct {
-	// CheckSpace, if set before the first use, returns an error unless the volume has room
-	// for so many more bytes.
+	// CheckSpace, if set before first use, returns an error unless the volume has room for the
+	// given number of additional bytes.
 	CheckSpace func(bytes int64) error
 
 	dir      string
@@ -57,18 +55,18 @@ type Spool struct {
 	now      func() time.Time
 
 	mu    sync.Mutex
-	bytes int64            // of files, and what is promised to those that grow
+	bytes int64            // size of the files, including reservations
 	files map[string]*file // by name
 }
 
 type file struct {
-	bytes int64
-	used  time.Time
-	keep  bool // no room is made of it before keepMax
-	busy  bool // being written
+	bytes  int64
+	used   time.Time
+	pinned bool // not evicted within pinDuration of its last use
+	busy   bool // being written
 }
 
-// Open takes a directory over, which it makes if need be. It belongs to one Spool.
+// Open opens or creates a spool in dir. Only one Spool may use the directory.
 func Open(dir string, bytesMax int64, now func() time.Time) (*Spool, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("spool: %w", err)
@@ -94,7 +92,8 @@ func Open(dir string, bytesMax int64, now func() time.Time) (*Spool, error) {
 
 func (s *Spool) path(name string) string { return filepath.Join(s.dir, name) }
 
-// reserve promises a file room for more bytes, for which the oldest others go.
+// reserve reserves more bytes for a file, evicting the least recently used other files if
+// necessary.
 func (s *Spool) reserve(name string, more int64) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -102,7 +101,7 @@ func (s *Spool) reserve(name string, more int64) error {
 	var old []string
 	free := s.bytesMax - s.bytes
 	for other, f := range s.files {
-		if other != name && !f.busy && (!f.keep || now.Sub(f.used) > keepMax) {
+		if other != name && !f.busy && (!f.pinned || now.Sub(f.used) > pinDuration) {
 			old = append(old, other)
 			free += f.bytes
 		}
@@ -129,8 +128,8 @@ func (s *Spool) reserve(name string, more int64) error {
 	return nil
 }
 
-// checkSpace asks whether the volume has room for more bytes of a file, besides what is
-// promised to the others that are being written. Under mu.
+// checkSpace checks that the volume has room for more bytes of a file, in addition to the
+// reservations of the other files being written. s.mu must be held.
 func (s *Spool) checkSpace(name string, more int64) error {
 	if s.CheckSpace == nil {
 		return nil
@@ -143,7 +142,7 @@ func (s *Spool) checkSpace(name string, more int64) error {
 	return s.CheckSpace(more)
 }
 
-// remove deletes a file. Under mu.
+// remove deletes a file. s.mu must be held.
 func (s *Spool) remove(name string) error {
 	if f := s.files[name]; f != nil {
 		s.bytes -= f.bytes
@@ -155,7 +154,7 @@ func (s *Spool) remove(name string) error {
 	return nil
 }
 
-// begin makes a file that only its caller writes until it calls end.
+// begin opens a file for exclusive appending until end is called, and returns its size.
 func (s *Spool) begin(name string) (*os.File, int64, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -175,31 +174,31 @@ func (s *Spool) begin(name string) (*os.File, int64, error) {
 	return w, f.bytes, nil
 }
 
-// end closes a file: under its content's name if there is one, else as it is, or
-// away with it.
-func (s *Spool) end(w *os.File, name string, as *Sum, away, keep bool) error {
+// end closes a file. It deletes the file if discard is set, and otherwise renames it to its hash if
+// as is not nil.
+func (s *Spool) end(w *os.File, name string, as *Sum, discard, pin bool) error {
 	info, err := w.Stat()
 	if as != nil {
-		err = errors.Join(err, w.Sync()) // before it has a name that promises the whole
+		err = errors.Join(err, w.Sync()) // the final name implies complete content
 	}
 	err = errors.Join(err, w.Close())
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	f := s.files[name]
-	if err != nil || away {
+	if err != nil || discard {
 		return errors.Join(err, s.remove(name))
 	}
-	s.bytes += info.Size() - f.bytes // what was promised and is not there
+	s.bytes += info.Size() - f.bytes // releases the unused reservation
 	f.bytes, f.used, f.busy = info.Size(), s.now(), false
 	if as == nil {
 		return nil
 	}
 	if old := s.files[as.String()]; old != nil {
 		s.bytes -= old.bytes
-		keep = keep || old.keep
+		pin = pin || old.pinned
 	}
 	delete(s.files, name)
-	f.keep = keep
+	f.pinned = pin
 	s.files[as.String()] = f
 	if err := os.Rename(s.path(name), s.path(as.String())); err != nil {
 		return fmt.Errorf("spool: %w", err)
@@ -207,13 +206,13 @@ func (s *Spool) end(w *os.File, name string, as *Sum, away, keep bool) error {
 	return nil
 }
 
-// bounded refuses more than it has room for.
-type bounded struct {
+// limitedWriter returns ErrOversize instead of writing more than left bytes.
+type limitedWriter struct {
 	to   io.Writer
 	left int64
 }
 
-func (b *bounded) Write(p []byte) (int, error) {
+func (b *limitedWriter) Write(p []byte) (int, error) {
 	if int64(len(p)) > b.left {
 		return 0, ErrOversize
 	}
@@ -222,23 +221,23 @@ func (b *bounded) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// growing gets room as it is written to, and refuses more than it may have.
-type growing struct {
+// reservingWriter is like limitedWriter, but reserves room in the spool as it writes.
+type reservingWriter struct {
 	s          *Spool
 	name       string
 	to         io.Writer
 	room, left int64
 }
 
-const roomStep = 1 << 20
+const reserveStep = 1 << 20
 
-func (g *growing) Write(p []byte) (int, error) {
+func (g *reservingWriter) Write(p []byte) (int, error) {
 	n := int64(len(p))
 	if n > g.left {
 		return 0, ErrOversize
 	}
 	if n > g.room {
-		more := min(max(n, roomStep), g.left) - g.room
+		more := min(max(n, reserveStep), g.left) - g.room
 		if err := g.s.reserve(g.name, more); err != nil {
 			return 0, err
 		}
@@ -249,21 +248,21 @@ func (g *growing) Write(p []byte) (int, error) {
 	return g.to.Write(p)
 }
 
-// Add reads a content to its end, of which most bytes are allowed, and says what
-// it is.
-func (s *Spool) Add(from io.Reader, most int64) (sum Sum, bytes int64, err error) {
-	made, err := os.CreateTemp(s.dir, "*"+newSuffix)
+// Add copies from a reader into the spool and returns the content's hash and size. It returns
+// ErrOversize if there are more than limit bytes.
+func (s *Spool) Add(from io.Reader, limit int64) (sum Sum, bytes int64, err error) {
+	temp, err := os.CreateTemp(s.dir, "*"+newSuffix)
 	if err != nil {
 		return sum, 0, fmt.Errorf("spool: %w", err)
 	}
-	name := filepath.Base(made.Name())
-	_ = made.Close() // nothing was written to it
+	name := filepath.Base(temp.Name())
+	_ = temp.Close() // still empty
 	w, _, err := s.begin(name)
 	if err != nil {
 		return sum, 0, err
 	}
 	h := sha256.New()
-	to := &growing{s: s, name: name, to: io.MultiWriter(w, h), left: min(most, s.bytesMax)}
+	to := &reservingWriter{s: s, name: name, to: io.MultiWriter(w, h), left: min(limit, s.bytesMax)}
 	if bytes, err = io.Copy(to, from); err != nil {
 		return sum, bytes, errors.Join(err, s.end(w, name, nil, true, false))
 	}
@@ -271,15 +270,15 @@ func (s *Spool) Add(from io.Reader, most int64) (sum Sum, bytes int64, err error
 	return sum, bytes, s.end(w, name, &sum, false, false)
 }
 
-// Receive makes sure that a content of so many bytes is here, and stays for a while.
-// fetch writes it from a place on; what it did not finish is gone on with the next
-// time.
+// Receive ensures that the spool has the content with the given hash and size, and protects it from
+// eviction until Release or for an hour. If bytes are missing, it calls fetch to write them,
+// starting at offset from. The next call resumes an interrupted fetch.
 func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer) error) error {
 	if size > s.bytesMax {
 		return ErrOversize
 	}
 	if f, err := s.Open(sum); err == nil {
-		s.keep(sum, true)
+		s.setPinned(sum, true)
 		return f.Close()
 	}
 	name := sum.String() + partSuffix
@@ -287,11 +286,11 @@ func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer
 	if err != nil {
 		return err
 	}
-	if have > size { // of somebody who said otherwise
+	if have > size { // an earlier request declared another size
 		return errors.Join(ErrChecksum, s.end(w, name, nil, true, false))
 	}
 	if err = s.reserve(name, size-have); err == nil && have < size {
-		err = fetch(have, &bounded{w, size - have})
+		err = fetch(have, &limitedWriter{w, size - have})
 	}
 	if err != nil {
 		return errors.Join(err, s.end(w, name, nil, errors.Is(err, ErrOversize), false))
@@ -302,8 +301,8 @@ func (s *Spool) Receive(sum Sum, size int64, fetch func(from int64, to io.Writer
 	return s.end(w, name, &sum, false, true)
 }
 
-// Open opens a content that is here, whole: it is read once and compared before.
-// The error is fs.ErrNotExist if it is not.
+// Open verifies the content with the given hash and opens it. The error wraps fs.ErrNotExist if the
+// content is missing or corrupt.
 func (s *Spool) Open(sum Sum) (*os.File, error) {
 	f, err := os.Open(s.path(sum.String()))
 	if err != nil {
@@ -325,19 +324,18 @@ func (s *Spool) Open(sum Sum) (*os.File, error) {
 	return f, nil
 }
 
-// Release says that a received content was written where it belongs: it may make
-// room for others.
-func (s *Spool) Release(sum Sum) { s.keep(sum, false) }
+// Release allows received content to be evicted. Call it after writing the content to its system.
+func (s *Spool) Release(sum Sum) { s.setPinned(sum, false) }
 
-func (s *Spool) keep(sum Sum, keep bool) {
+func (s *Spool) setPinned(sum Sum, pin bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if f := s.files[sum.String()]; f != nil {
-		f.keep = keep
+		f.pinned = pin
 	}
 }
 
-// Bytes returns how much is here or promised.
+// Bytes returns the size of the spool, including reservations.
 func (s *Spool) Bytes() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

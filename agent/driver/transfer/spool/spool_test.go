@@ -15,9 +15,9 @@ import (
 	"pgregory.net/rapid"
 )
 
-var errCut = errors.New("cut")
+var errInterrupted = errors.New("interrupted")
 
-// clock moves a second at each look.
+// clock returns a clock that advances by a second on each call.
 func clock() func() time.Time {
 	at := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	return func() time.Time { at = at.Add(time.Second); return at }
@@ -37,7 +37,7 @@ func content(n int, b byte) ([]byte, Sum) {
 	return c, sha256.Sum256(c)
 }
 
-// sends writes a content from a place on.
+// sends returns a fetch function that writes c from the requested offset.
 func sends(c []byte) func(int64, io.Writer) error {
 	return func(from int64, to io.Writer) error {
 		_, err := to.Write(c[from:])
@@ -45,7 +45,7 @@ func sends(c []byte) func(int64, io.Writer) error {
 	}
 }
 
-// has reports whether a content is here, whole.
+// has reports whether the spool has the complete content.
 func has(t testing.TB, s *Spool, sum Sum) bool {
 	t.Helper()
 	f, err := s.Open(sum)
@@ -62,7 +62,7 @@ func has(t testing.TB, s *Spool, sum Sum) bool {
 	return true
 }
 
-func TestTake(t *testing.T) {
+func TestAdd(t *testing.T) {
 	dir := t.TempDir()
 	s := open(t, dir, 1000)
 	c, sum := content(300, 'a')
@@ -76,8 +76,8 @@ func TestTake(t *testing.T) {
 		from io.Reader
 		want error
 	}{
-		"without end": {&endless{}, ErrOversize},
-		"broken off":  {io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errCut)), errCut},
+		"endless":     {&endless{}, ErrOversize},
+		"interrupted": {io.MultiReader(strings.NewReader("half"), iotest.ErrReader(errInterrupted)), errInterrupted},
 	} {
 		if _, _, err := s.Add(c.from, 500); !errors.Is(err, c.want) || s.Bytes() != 300 {
 			t.Errorf("%s: %v, the spool has %d", name, err, s.Bytes())
@@ -92,31 +92,31 @@ type endless struct{}
 
 func (endless) Read(p []byte) (int, error) { return len(p), nil }
 
-// TestReceive: what was broken off is gone on with, also by another process; what
-// is not the content never appears under its name.
+// An interrupted fetch is resumed, also after a restart. Wrong content is never stored under the
+// hash.
 func TestReceive(t *testing.T) {
 	dir := t.TempDir()
 	c, sum := content(300, 'b')
 	cut := func(at int64) func(int64, io.Writer) error {
 		return func(from int64, to io.Writer) error {
 			_, err := to.Write(c[from:at])
-			return errors.Join(err, errCut)
+			return errors.Join(err, errInterrupted)
 		}
 	}
-	if err := open(t, dir, 1000).Receive(sum, 300, cut(100)); !errors.Is(err, errCut) {
+	if err := open(t, dir, 1000).Receive(sum, 300, cut(100)); !errors.Is(err, errInterrupted) {
 		t.Fatal(err)
 	}
 	s := open(t, dir, 1000)
 	if s.Bytes() != 100 || has(t, s, sum) {
-		t.Errorf("%d bytes after 100 came, or half a content passes for it", s.Bytes())
+		t.Errorf("%d bytes after receiving 100, or partial content is returned", s.Bytes())
 	}
 	from := int64(-1)
 	err := s.Receive(sum, 300, func(at int64, to io.Writer) error { from = at; return sends(c)(at, to) })
 	if err != nil || from != 100 || !has(t, s, sum) {
-		t.Errorf("went on from %d, %v", from, err)
+		t.Errorf("resumed from %d, %v", from, err)
 	}
-	if err := s.Receive(sum, 300, func(int64, io.Writer) error { return errCut }); err != nil {
-		t.Errorf("what is here is asked for again: %v", err)
+	if err := s.Receive(sum, 300, func(int64, io.Writer) error { return errInterrupted }); err != nil {
+		t.Errorf("cached content was fetched again: %v", err)
 	}
 	_, other := content(300, 'x')
 	for name, c := range map[string]struct {
@@ -134,7 +134,7 @@ func TestReceive(t *testing.T) {
 		}
 	}
 	_, empty := content(0, 0)
-	if err := s.Receive(empty, 0, func(int64, io.Writer) error { return errCut }); err != nil || !has(t, s, empty) {
+	if err := s.Receive(empty, 0, func(int64, io.Writer) error { return errInterrupted }); err != nil || !has(t, s, empty) {
 		t.Errorf("an empty content: %v", err)
 	}
 	damaged := s.path(sum.String())
@@ -142,46 +142,46 @@ func TestReceive(t *testing.T) {
 		t.Fatal(err)
 	}
 	if has(t, s, sum) || s.Bytes() != 0 {
-		t.Errorf("damage is served, or still counted: %d", s.Bytes())
+		t.Errorf("corrupt content is returned or still counted: %d", s.Bytes())
 	}
 }
 
-// TestRoom: the oldest makes room, and what waits to be written does not.
-func TestRoom(t *testing.T) {
+// The oldest content is evicted first, and pinned content is not evicted.
+func TestEviction(t *testing.T) {
 	s := open(t, t.TempDir(), 1000)
 	old, oldSum := content(400, '1')
 	newer, newerSum := content(400, '2')
-	waits, waitsSum := content(600, '3')
+	pinned, pinnedSum := content(600, '3')
 	for _, c := range [][]byte{old, newer} {
 		if _, _, err := s.Add(bytes.NewReader(c), 1000); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := s.Receive(waitsSum, 600, sends(waits)); err != nil || has(t, s, oldSum) || !has(t, s, newerSum) {
-		t.Errorf("%v, or the wrong one left", err)
+	if err := s.Receive(pinnedSum, 600, sends(pinned)); err != nil || has(t, s, oldSum) || !has(t, s, newerSum) {
+		t.Errorf("%v, or the wrong content was evicted", err)
 	}
 	late, lateSum := content(500, '4')
-	if err := s.Receive(lateSum, 500, sends(late)); !errors.Is(err, ErrFull) || !has(t, s, waitsSum) {
-		t.Errorf("%v, want full: what is there waits to be written", err)
+	if err := s.Receive(lateSum, 500, sends(late)); !errors.Is(err, ErrFull) || !has(t, s, pinnedSum) {
+		t.Errorf("%v, want ErrFull because the cached content is pinned", err)
 	}
-	s.Release(waitsSum)
+	s.Release(pinnedSum)
 	if err := s.Receive(lateSum, 500, sends(late)); err != nil || s.Bytes() > 1000 {
 		t.Errorf("%v, %d bytes", err, s.Bytes())
 	}
 }
 
-// TestSpoolBound: whatever is done to it, a spool counts what it has and keeps to
-// its size, and gives out nothing but whole contents.
-func TestSpoolBound(t *testing.T) {
+// Under random operations, the spool accounts for its files, stays within its size, and returns
+// only complete content.
+func TestSpoolStaysWithinItsSize(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		dir, err := os.MkdirTemp("", "spool")
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer os.RemoveAll(dir)
-		const most = 100
+		const limit = 100
 		now := clock()
-		s, err := Open(dir, most, now)
+		s, err := Open(dir, limit, now)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -189,7 +189,7 @@ func TestSpoolBound(t *testing.T) {
 			c, sum := content(rapid.IntRange(0, 60).Draw(t, "bytes"), byte(rapid.IntRange('a', 'd').Draw(t, "content")))
 			switch rapid.IntRange(0, 4).Draw(t, "do") {
 			case 0:
-				_, _, _ = s.Add(bytes.NewReader(c), most)
+				_, _, _ = s.Add(bytes.NewReader(c), limit)
 			case 1:
 				stop := rapid.IntRange(0, len(c)).Draw(t, "stop")
 				_ = s.Receive(sum, int64(len(c)), func(from int64, to io.Writer) error {
@@ -206,7 +206,7 @@ func TestSpoolBound(t *testing.T) {
 					}
 				}
 			case 4:
-				if s, err = Open(dir, most, now); err != nil {
+				if s, err = Open(dir, limit, now); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -216,8 +216,8 @@ func TestSpoolBound(t *testing.T) {
 				info, _ := e.Info()
 				real += info.Size()
 			}
-			if real != s.Bytes() || real > most {
-				t.Fatalf("%d bytes on disk, %d counted, %d allowed", real, s.Bytes(), most)
+			if real != s.Bytes() || real > limit {
+				t.Fatalf("%d bytes on disk, %d counted, %d allowed", real, s.Bytes(), limit)
 			}
 		}
 	})

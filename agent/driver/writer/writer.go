@@ -42,7 +42,7 @@ type Config struct {
 	// to stop; 0 means 10 s. A write that is cut off then is ambiguous.
 	Grace time.Duration
 
-	// The following are as in capture.Config, and may be nil.
+	// The following are as in poller.Config, and may be nil.
 	Select   func() connectors.Selection
 	Failures *poller.Failures
 	Gate     *authgate.Gate
@@ -155,8 +155,8 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 	return results
 }
 
-// readBack sets Record in the results of the writes that took effect, may have, or
-// met a changed record. If the read fails, the core requests one of its own.
+// readBack sets Record in the results of the writes that took effect, may have, or found a changed
+// record. If the read fails, the core requests another.
 func (l *Loop) readBack(ctx context.Context, batch []core.Write, results []connectors.WriteResult, sel connectors.Selection) {
 	var keys []connectors.Key
 	var indexes []int
@@ -187,7 +187,7 @@ func (l *Loop) answer(batch []core.Write, results []connectors.WriteResult, call
 	var steps errgroup.Group
 	for i, w := range batch {
 		result, fault := results[i], core.FaultOf(results[i].Err)
-		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // else it is deleted already
+		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // otherwise it is already deleted
 			l.config.Failures.Record(fault)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))

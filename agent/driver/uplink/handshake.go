@@ -13,13 +13,13 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-const greetMax = 10 * time.Second
+const handshakeTimeout = 10 * time.Second
 
-// greet opens a session and tells the core of each pact that may run.
-func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (wire.HandshakeResponse, error) {
-	w, why, err := l.ask(ctx, client)
+// handshake opens a session and passes the hub's state of each runnable pact to the core.
+func (l *Loop) handshake(ctx context.Context, client *wire.Client, address string) (wire.HandshakeResponse, error) {
+	w, why, err := l.negotiate(ctx, client)
 	if err != nil {
-		return w, fmt.Errorf("greet %s: %w", address, err)
+		return w, fmt.Errorf("handshake with %s: %w", address, err)
 	}
 	status := Status{
 		Connected: true, Address: address, Hub: w.Hub, Epoch: w.Epoch,
@@ -29,9 +29,9 @@ func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (
 		p := &w.Pacts[i]
 		at := PactStatus{Head: p.Head, Refused: why[p.Pact]}
 		if p.Refused != "" {
-			l.config.Log.Error("pact cannot run; its edits wait, other pacts go on", "pact", p.Pact, "reason", at.Refused)
+			l.config.Log.Error("pact cannot run; its edits stay queued and other pacts continue", "pact", p.Pact, "reason", at.Refused)
 		} else {
-			if err := l.config.Engine.Step(greeted(&w, p)); err != nil {
+			if err := l.config.Engine.Step(handshakeEvent(&w, p)); err != nil {
 				return w, local(err)
 			}
 			cursor, err := l.config.Store.FeedCursor(p.Pact)
@@ -46,40 +46,41 @@ func (l *Loop) greet(ctx context.Context, client *wire.Client, address string) (
 	return w, nil
 }
 
-// ask greets without consequences. A pact whose document is not the one that
-// this site accepted counts as refused; why says so for people.
-func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.HandshakeResponse, why map[crdt.Pact]string, err error) {
+// negotiate performs the handshake without informing the core. It marks a pact as refused if the
+// hub's document differs from the one that this site accepted. why holds a message for each refused
+// pact.
+func (l *Loop) negotiate(ctx context.Context, client *wire.Client) (w wire.HandshakeResponse, why map[crdt.Pact]string, err error) {
 	incarnation, err := l.config.Store.Incarnation()
 	if err != nil {
 		return w, nil, local(err)
 	}
-	ctx, cancel := context.WithTimeout(ctx, greetMax)
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	hello := wire.HandshakeRequest{
+	request := wire.HandshakeRequest{
 		Protocol: wire.Protocol, Software: l.config.Software,
 		Incarnation: incarnation, Pacts: l.config.Pacts,
 	}
-	if w, err = client.Handshake(ctx, hello); err != nil {
+	if w, err = client.Handshake(ctx, request); err != nil {
 		return w, nil, err
 	}
-	l.heard()
-	waits, again := map[crdt.Pact]string{}, false
+	l.recordContact()
+	pending, again := map[crdt.Pact]string{}, false
 	for i := range w.Pacts {
-		inForce, missing, err := l.accept(ctx, client, &w.Pacts[i])
+		activated, missing, err := l.acceptPact(ctx, client, &w.Pacts[i])
 		if err != nil {
 			return w, nil, err
 		}
-		waits[w.Pacts[i].Pact], again = missing, again || inForce
+		pending[w.Pacts[i].Pact], again = missing, again || activated
 	}
 	if again {
-		if w, err = client.Handshake(ctx, hello); err != nil {
+		if w, err = client.Handshake(ctx, request); err != nil {
 			return w, nil, err
 		}
 	}
 	why = map[crdt.Pact]string{}
 	for i := range w.Pacts {
 		p := &w.Pacts[i]
-		if missing := waits[p.Pact]; missing != "" && (p.Refused != "" || l.config.CheckDocument(*p) != nil) {
+		if missing := pending[p.Pact]; missing != "" && (p.Refused != "" || l.config.CheckDocument(*p) != nil) {
 			p.Refused = wire.ReasonPactUnaccepted
 			why[p.Pact] = string(p.Refused) + ": " + missing
 		} else if p.Refused != "" {
@@ -92,19 +93,20 @@ func (l *Loop) ask(ctx context.Context, client *wire.Client) (w wire.HandshakeRe
 	return w, why, nil
 }
 
-// askAgain ends the session when other pacts may run than the ones that do.
-func (l *Loop) askAgain(ctx context.Context, client *wire.Client, running int) error {
-	for retry.Sleep(ctx, askAgainEvery) {
-		w, _, err := l.ask(ctx, client)
-		if err == nil && len(open(&w)) != running { // a hub in trouble breaks the streams by itself
-			return errRegreet
+// watchRefusedPacts repeats the handshake periodically, and ends the session when the number of
+// runnable pacts changes.
+func (l *Loop) watchRefusedPacts(ctx context.Context, client *wire.Client, running int) error {
+	for retry.Sleep(ctx, refusedPactInterval) {
+		w, _, err := l.negotiate(ctx, client)
+		if err == nil && len(runnablePacts(&w)) != running { // if the hub is failing, the streams will break anyway
+			return errRestart
 		}
 	}
 	return ctx.Err()
 }
 
-// open lists the pacts that may run.
-func open(w *wire.HandshakeResponse) (pacts []crdt.Pact) {
+// runnablePacts returns the pacts that were not refused.
+func runnablePacts(w *wire.HandshakeResponse) (pacts []crdt.Pact) {
 	for i := range w.Pacts {
 		if w.Pacts[i].Refused == "" {
 			pacts = append(pacts, w.Pacts[i].Pact)
@@ -113,7 +115,7 @@ func open(w *wire.HandshakeResponse) (pacts []crdt.Pact) {
 	return pacts
 }
 
-// refusals says of each pact why it cannot run.
+// refusals describes why each pact was refused.
 func (l *Loop) refusals() string {
 	var all []string
 	for pact, at := range l.status.Load().Pacts {
@@ -123,7 +125,7 @@ func (l *Loop) refusals() string {
 	return strings.Join(all, "; ")
 }
 
-func greeted(w *wire.HandshakeResponse, p *wire.PactState) func(int64) core.Event {
+func handshakeEvent(w *wire.HandshakeResponse, p *wire.PactState) func(int64) core.Event {
 	authors := make([]core.AuthorState, len(p.Authors))
 	for i, a := range p.Authors {
 		authors[i] = core.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded}

@@ -1,7 +1,7 @@
-// Package transfer moves the contents of attachments: from systems and the hub into
-// the spool, and out of it to the agents that ask. It decides nothing: what is to be
-// moved the core says, and who may have what. It has a connection of its own, so that
-// no file stands in the way of an edit.
+// Package transfer moves the content of attachments: from local systems and the hub into the spool,
+// and from the spool to the agents that request it. The core decides what is transferred and which
+// site may have it. The package uses its own connection to the hub, so that large files do not
+// delay edits.
 package transfer
 
 import (
@@ -25,18 +25,18 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Engine is the part of the agent's engine that this loop needs. Step blocks
-// until its event is on stable storage.
+// Engine is the part of the agent's engine that the Service uses. Step blocks until its event is on
+// stable storage.
 type Engine interface {
 	Step(build func(nowMillis int64) core.Event) error
 }
 
-// Store tells which local attachment an entry names, if a site may have it.
+// Store finds the local attachment of an entry, if the given site may have it.
 type Store interface {
 	LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (core.AttachmentLocation, bool, error)
 }
 
-// Config of a courier. All fields are needed.
+// Config configures a Service. All fields are required.
 type Config struct {
 	Addresses []string // of the hub's nodes
 	Dial      func(address string) (*grpc.ClientConn, error)
@@ -47,98 +47,98 @@ type Config struct {
 	Log       *slog.Logger
 }
 
-// servingMax bounds the contents that are sent at the same time.
-const servingMax = 4
+// uploadsMax limits concurrent uploads.
+const uploadsMax = 4
 
-// Service of one agent. Its methods are safe for concurrent use.
+// Service transfers the attachments of one agent. Its methods are safe for concurrent use.
 type Service struct {
 	config  Config
 	client  atomic.Pointer[wire.BlobClient] // nil while there is no connection
-	serving chan struct{}
+	uploads chan struct{}
 }
 
-// New returns a courier that has no connection yet.
+// New returns a Service that is not connected yet.
 func New(c Config) *Service {
-	return &Service{config: c, serving: make(chan struct{}, servingMax)}
+	return &Service{config: c, uploads: make(chan struct{}, uploadsMax)}
 }
 
-// Run listens to what others want, until ctx ends.
+// Run serves other agents' requests for attachments until ctx ends.
 func (c *Service) Run(ctx context.Context) error {
 	backoff := retry.Backoff{Min: 200 * time.Millisecond, Max: 15 * time.Second}
-	leader, turn := "", 0
+	leader, attempt := "", 0
 	for ctx.Err() == nil {
 		address := leader
 		if address == "" {
-			address = c.config.Addresses[turn%len(c.config.Addresses)]
-			turn++
+			address = c.config.Addresses[attempt%len(c.config.Addresses)]
+			attempt++
 		}
-		heard, err := c.listen(ctx, address)
+		connected, err := c.listen(ctx, address)
 		if ctx.Err() != nil {
 			return nil
 		}
-		if heard {
+		if connected {
 			backoff.Reset()
 		}
-		var said *wire.Error
-		if leader = ""; errors.As(err, &said) && said.Reason == wire.ReasonLeaderMoved && said.Leader != address {
-			if leader = said.Leader; leader != "" {
+		var hubErr *wire.Error
+		if leader = ""; errors.As(err, &hubErr) && hubErr.Reason == wire.ReasonLeaderMoved && hubErr.Leader != address {
+			if leader = hubErr.Leader; leader != "" {
 				retry.Sleep(ctx, backoff.Min)
 				continue
 			}
 		}
-		c.config.Log.Info("no connection for attachments; they wait", "address", address, "error", err)
+		c.config.Log.Info("attachment connection to the hub failed; retrying", "address", address, "error", err)
 		retry.Sleep(ctx, backoff.Next())
 	}
 	return nil
 }
 
-// listen serves what one node asks for; heard says that it did.
-func (c *Service) listen(ctx context.Context, address string) (heard bool, err error) {
+// listen serves the requests that one node forwards. connected reports whether the node responded.
+func (c *Service) listen(ctx context.Context, address string) (connected bool, err error) {
 	conn, err := c.config.Dial(address)
 	if err != nil {
 		return false, fmt.Errorf("dial %s: %w", address, err)
 	}
-	defer conn.Close() // nothing depends on how it closes
+	defer conn.Close() // the error is irrelevant
 	client := wire.NewBlobClient(conn)
 	defer c.client.Store(nil)
-	return heard, client.WatchRequests(ctx, func(w wire.BlobRequest) {
-		if heard = true; w.ID == 0 {
+	return connected, client.WatchRequests(ctx, func(w wire.BlobRequest) {
+		if connected = true; w.ID == 0 {
 			c.client.Store(client)
 			return
 		}
-		go c.serve(ctx, client, w) // ends with ctx, or with the connection
+		go c.serve(ctx, client, w) // ends with ctx or the connection
 	})
 }
 
-// serve answers one want.
+// serve answers one request.
 func (c *Service) serve(ctx context.Context, client *wire.BlobClient, w wire.BlobRequest) {
 	select {
-	case c.serving <- struct{}{}:
-		defer func() { <-c.serving }()
+	case c.uploads <- struct{}{}:
+		defer func() { <-c.uploads }()
 	case <-ctx.Done():
 		return
 	}
-	content, reason := c.content(ctx, w)
+	content, reason := c.openContent(ctx, w)
 	if reason != "" {
 		if err := client.Refuse(ctx, w.ID, reason); err != nil {
-			c.config.Log.Debug("an attachment was refused, and nobody heard it", "error", err)
+			c.config.Log.Debug("could not send the refusal of an attachment request", "error", err)
 		}
 		return
 	}
 	defer content.Close()
 	if err := client.Put(ctx, w.ID, content); err != nil && ctx.Err() == nil {
-		c.config.Log.Info("sending an attachment broke off; it is asked for again", "record", w.Blob.Record, "site", w.Site, "error", err)
+		c.config.Log.Info("attachment upload failed; the receiver will retry", "record", w.Blob.Record, "site", w.Site, "error", err)
 	}
 }
 
-// content opens what a want names, from the place on that it names, or says why not.
-// What the spool has forgotten is read from its system again.
-func (c *Service) content(ctx context.Context, w wire.BlobRequest) (io.ReadCloser, wire.Reason) {
+// openContent opens the requested content at the requested offset, or returns the reason for
+// refusing. Content that was evicted from the spool is downloaded again.
+func (c *Service) openContent(ctx context.Context, w wire.BlobRequest) (io.ReadCloser, wire.Reason) {
 	entry := crdt.Key{Pact: w.Blob.Pact, Type: w.Blob.Type, Record: w.Blob.Record, Field: pact.FieldEntry}
 	at, ok, err := c.config.Store.LookupAttachment(entry, w.Blob.Sum, w.Site)
 	switch {
 	case err != nil:
-		c.config.Log.Error("cannot tell which attachment is asked for", "error", err)
+		c.config.Log.Error("could not look up the requested attachment", "error", err)
 		return nil, wire.ReasonBlobInterrupted
 	case !ok:
 		return nil, wire.ReasonBlobUnknown
@@ -146,11 +146,11 @@ func (c *Service) content(ctx context.Context, w wire.BlobRequest) (io.ReadClose
 	sum := spool.Sum(w.Blob.Sum)
 	file, err := c.config.Spool.Open(sum)
 	if err != nil {
-		again, _, fault := c.take(ctx, at.System, at.Key, at.Attachment, at.BytesMax)
+		downloaded, _, fault := c.download(ctx, at.System, at.Key, at.Attachment, at.BytesMax)
 		switch {
 		case fault != nil && fault.Class != connectors.ClassNotFound:
 			return nil, wire.ReasonBlobInterrupted
-		case fault != nil || again != sum:
+		case fault != nil || downloaded != sum:
 			return nil, wire.ReasonBlobGone
 		}
 		if file, err = c.config.Spool.Open(sum); err != nil {
@@ -158,24 +158,24 @@ func (c *Service) content(ctx context.Context, w wire.BlobRequest) (io.ReadClose
 		}
 	}
 	if _, err := file.Seek(w.From, io.SeekStart); err != nil {
-		_ = file.Close() // it was only read
+		_ = file.Close() // read-only
 		return nil, wire.ReasonBlobInterrupted
 	}
 	return file, ""
 }
 
-// Download reads a local attachment into the spool, and answers what it is.
+// Download copies a local attachment into the spool and reports its hash and size to the core.
 func (c *Service) Download(ctx context.Context, t core.ReadAttachment) error {
-	sum, bytes, fault := c.take(ctx, t.System, t.Key, t.Attachment, t.BytesMax)
+	sum, bytes, fault := c.download(ctx, t.System, t.Key, t.Attachment, t.BytesMax)
 	if ctx.Err() != nil {
-		return nil // asked for again when the agent is opened
+		return nil // requested again at the next start
 	}
 	return c.config.Engine.Step(func(now int64) core.Event {
 		return core.AttachmentRead{NowMillis: now, System: t.System, Key: t.Key, Attachment: t.Attachment, Sum: sum, Bytes: bytes, Fault: fault}
 	})
 }
 
-func (c *Service) take(ctx context.Context, system string, key connectors.Key, attachment string, most int64) (spool.Sum, int64, *core.Fault) {
+func (c *Service) download(ctx context.Context, system string, key connectors.Key, attachment string, limit int64) (spool.Sum, int64, *core.Fault) {
 	from, ok := c.config.Systems[system].(connectors.Downloader)
 	if !ok {
 		return spool.Sum{}, 0, &core.Fault{Class: connectors.ClassDenied, Message: "the connector cannot download"}
@@ -185,7 +185,7 @@ func (c *Service) take(ctx context.Context, system string, key connectors.Key, a
 		return spool.Sum{}, 0, core.FaultOf(err)
 	}
 	defer content.Close()
-	sum, bytes, err := c.config.Spool.Add(content, most)
+	sum, bytes, err := c.config.Spool.Add(content, limit)
 	c.logFull(err)
 	return sum, bytes, faultOf(err)
 }
@@ -197,7 +197,7 @@ func (c *Service) logFull(err error) {
 	}
 }
 
-// faultOf says what a failure of the spool means: only what is too large is for good.
+// faultOf classifies an error of the spool. Only an oversized file is a permanent fault.
 func faultOf(err error) *core.Fault {
 	var failure *connectors.Error
 	switch {
@@ -206,13 +206,13 @@ func faultOf(err error) *core.Fault {
 	case errors.As(err, &failure):
 		return core.FaultOf(err)
 	case errors.Is(err, spool.ErrOversize):
-		return &core.Fault{Class: connectors.ClassInvalid, Message: "the file is larger than the binding or the agent's spool lets through"}
+		return &core.Fault{Class: connectors.ClassInvalid, Message: "the file exceeds the size limit of the binding or of the agent's spool"}
 	}
 	return &core.Fault{Class: connectors.ClassUnavailable, Message: err.Error()}
 }
 
-// Fetch fetches what an entry names into the spool, and answers when it is there, or
-// why it is not.
+// Fetch copies another site's attachment into the spool through the hub, and reports the outcome to
+// the core.
 func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 	err := c.config.Spool.Receive(e.Sum, e.Bytes, func(from int64, to io.Writer) error {
 		client := c.client.Load()
@@ -222,7 +222,7 @@ func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 		return client.Get(ctx, wire.BlobRef{Pact: e.Entry.Pact, Type: e.Entry.Type, Record: e.Entry.Record, Sum: e.Sum}, from, to)
 	})
 	if ctx.Err() != nil {
-		return nil // asked for again when the agent is opened
+		return nil // requested again at the next start
 	}
 	c.logFull(err)
 	fault := faultOf(err)

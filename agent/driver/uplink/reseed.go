@@ -14,48 +14,48 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// offer brings a hub of a new epoch what it may have lost, part by part: the
-// next one goes out when the one before is answered and the answer is stored.
-func (l *Loop) offer(ctx context.Context, client *wire.Client, epoch crdt.Epoch, pact crdt.Pact) error {
-	part, open, err := l.config.Store.NextReseed(pact)
+// reseed uploads the registers that a hub with a new epoch may have lost. It sends each part only
+// after the result of the previous one is stored.
+func (l *Loop) reseed(ctx context.Context, client *wire.Client, epoch crdt.Epoch, pact crdt.Pact) error {
+	part, active, err := l.config.Store.NextReseed(pact)
 	if err != nil {
 		return local(err)
 	}
-	if !open {
+	if !active {
 		return nil
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	stream, err := client.Reseed(ctx)
 	if err != nil {
-		return fmt.Errorf("offer to %s: %w", pact, err)
+		return fmt.Errorf("reseed %s: %w", pact, err)
 	}
-	silence := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errUnanswered) })
-	defer silence.Stop()
+	timeout := time.AfterFunc(l.config.IdleTimeout, func() { cancel(errResultTimeout) })
+	defer timeout.Stop()
 	l.updatePact(pact, func(at *PactStatus) { at.Reseeding = true })
-	l.config.Log.Warn("the hub has a new epoch: it is brought what this agent holds", "pact", pact)
-	backoff := retry.Backoff{Min: restMin, Max: restMax}
-	for id := uint64(1); open; id++ {
-		silence.Reset(l.config.IdleTimeout)
-		result, err := ask(stream, offerOf(id, pact, epoch, &part))
-		silence.Stop()
+	l.config.Log.Warn("the hub has a new epoch; reseeding it with this agent's data", "pact", pact)
+	backoff := retry.Backoff{Min: deferDelayMin, Max: deferDelayMax}
+	for id := uint64(1); active; id++ {
+		timeout.Reset(l.config.IdleTimeout)
+		result, err := sendReseedBatch(stream, newReseedBatch(id, pact, epoch, &part))
+		timeout.Stop()
 		if err != nil {
 			if cause := context.Cause(ctx); cause != nil {
 				err = cause
 			}
-			return fmt.Errorf("offer to %s: %w", pact, regreet(err))
+			return fmt.Errorf("reseed %s: %w", pact, wrapRestart(err))
 		}
-		l.heard()
-		answered, wait, err := l.answered(pact, epoch, &part, &result)
+		l.recordContact()
+		done, wait, err := l.handleReseedResult(pact, epoch, &part, &result)
 		if err != nil {
 			return err
 		}
-		if !answered {
+		if !done {
 			retry.Sleep(ctx, max(backoff.Next(), min(wait, retryAfterMax)))
 			continue
 		}
 		backoff.Reset()
-		if part, open, err = l.config.Store.NextReseed(pact); err != nil {
+		if part, active, err = l.config.Store.NextReseed(pact); err != nil {
 			return local(err)
 		}
 	}
@@ -72,8 +72,8 @@ func (l *Loop) updatePact(pact crdt.Pact, change func(*PactStatus)) {
 	})
 }
 
-func ask(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.BatchResult, error) {
-	if err := stream.Send(part); err != nil && !errors.Is(err, io.EOF) { // at EOF, Recv knows why
+func sendReseedBatch(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.BatchResult, error) {
+	if err := stream.Send(part); err != nil && !errors.Is(err, io.EOF) { // after EOF, Recv returns the cause
 		return wire.BatchResult{}, err
 	}
 	result, err := stream.Recv()
@@ -91,7 +91,7 @@ func ask(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.BatchResult, er
 	return result, err
 }
 
-func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.ReseedBatch {
+func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.ReseedBatch {
 	o := wire.ReseedBatch{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.ReseedRegister, len(part.Registers))}
 	for i := range part.Registers {
 		o.Registers[i] = wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin}
@@ -102,8 +102,9 @@ func offerOf(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart)
 	return o
 }
 
-// answered hands an answer to the core; false if the part must be sent again.
-func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
+// handleReseedResult passes the result of a part to the core. It returns false and a delay if the
+// part must be sent again.
+func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
 	ev := core.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)
@@ -113,16 +114,16 @@ func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart,
 		case r.Outcome == wire.OutcomeApplied:
 			ev.Accepted++
 		case r.Outcome == wire.OutcomeRefused && end:
-			return false, 0, fmt.Errorf("offer to %s: the end is refused: %w", pact, wire.Errorf(r.Reason, ""))
+			return false, 0, fmt.Errorf("reseed %s: the hub refused the end marker: %w", pact, wire.Errorf(r.Reason, ""))
 		case r.Outcome == wire.OutcomeRefused:
 			ev.Refused++
-			l.config.Log.Error("the hub does not take a register back", "pact", pact, "reason", r.Reason,
+			l.config.Log.Error("the hub refused a register during the reseed", "pact", pact, "reason", r.Reason,
 				"record", part.Registers[i].Op.Key.Record.String(), "field", part.Registers[i].Op.Key.Field)
 		case r.Reason == wire.ReasonLeaderMoved:
 			l.leader = result.Leader
-			return false, 0, errMoved
+			return false, 0, errLeaderMoved
 		case r.Reason == wire.ReasonEpochChanged:
-			return false, 0, errRegreet
+			return false, 0, errRestart
 		default:
 			l.updatePact(pact, func(at *PactStatus) { at.Delayed = r.Reason })
 			return false, result.RetryAfter, nil
@@ -135,11 +136,10 @@ func (l *Loop) answered(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart,
 	}))
 }
 
-// accept tells the hub which pact this site accepted, where the hub lacks it or
-// has an older version. It reports whether that put the pact in force; if not, why
-// says who is missing. Only the leader takes such a word: the error is that another
-// node leads.
-func (l *Loop) accept(ctx context.Context, client *wire.Client, p *wire.PactState) (inForce bool, why string, err error) {
+// acceptPact sends the pact document that this site accepted, if the hub lacks the pact or has an
+// older version. It reports whether that activated the pact; if not, why names the sites that have
+// yet to accept it. Only the leader handles acceptances, so the error reports a redirect.
+func (l *Loop) acceptPact(ctx context.Context, client *wire.Client, p *wire.PactState) (activated bool, why string, err error) {
 	document, version := l.config.Document(p.Pact)
 	if document == nil || p.Refused != wire.ReasonPactUnknown && (p.Refused != "" || p.Version >= version) {
 		return false, "", nil
@@ -147,18 +147,18 @@ func (l *Loop) accept(ctx context.Context, client *wire.Client, p *wire.PactStat
 	got, err := client.AcceptPact(ctx, document)
 	switch {
 	case wire.ReasonOf(err) == wire.ReasonPactVersion:
-		return false, "", nil // another text is in force: that is for people to settle
+		return false, "", nil // a different document is active; operators must resolve that
 	case wire.ReasonOf(err) == wire.ReasonLeaderMoved:
 		return false, "", err
 	case err != nil:
-		return false, "the hub does not take the accepted version: " + err.Error(), nil
+		return false, "the hub rejected the accepted version: " + err.Error(), nil
 	case len(got.Missing) > 0:
-		return false, fmt.Sprintf("version %d waits for the word of %s", version, join(got.Missing)), nil
+		return false, fmt.Sprintf("version %d has not been accepted by %s", version, joinSites(got.Missing)), nil
 	}
 	return true, "", nil
 }
 
-func join(sites []crdt.Site) (out string) {
+func joinSites(sites []crdt.Site) (out string) {
 	for i, site := range slices.Sorted(slices.Values(sites)) {
 		if i > 0 {
 			out += ", "

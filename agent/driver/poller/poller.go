@@ -64,7 +64,7 @@ type Config struct {
 	// Slots limits the calls in progress by its capacity.
 	Slots chan struct{}
 
-	// OnRead, if not nil, gets each record that was read before the core does.
+	// OnRead, if not nil, receives each record that was read, before the core does.
 	OnRead func(system string, record connectors.Record, ahead time.Duration)
 }
 
@@ -238,13 +238,13 @@ func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, took time
 // the core stops taking records, the cache is emptied: a record that is needed
 // later is then read again.
 func (l *Loop) waitForRoom(ctx context.Context) {
-	const step, patience = 20 * time.Millisecond, time.Second
+	const step, maxStall = 20 * time.Millisecond, time.Second
 	stalled := time.Duration(0)
 	for size := l.config.Listed.len(); size >= maxListedRecords && retry.Sleep(ctx, step); {
 		before := size
 		if size = l.config.Listed.len(); size < before {
 			stalled = 0
-		} else if stalled += step; stalled >= patience {
+		} else if stalled += step; stalled >= maxStall {
 			l.config.Listed.clear()
 			return
 		}
@@ -270,7 +270,7 @@ func (l *Loop) Watch(ctx context.Context) {
 	}
 }
 
-// PollNow makes the loop list now.
+// PollNow makes the loop poll immediately.
 func (l *Loop) PollNow() {
 	select {
 	case l.hint <- struct{}{}:
@@ -294,8 +294,8 @@ func (l *Loop) pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// ClockOffset returns how far the clock of an object's system is ahead of the local one,
-// or 0 if that is unknown.
+// ClockOffset returns how far the clock of an object's system is ahead of the local one, or 0 if
+// that is unknown.
 func ClockOffset(object any) time.Duration {
 	if clocked, ok := object.(connectors.Clocked); ok {
 		if offset, known := clocked.ClockOffset(); known {

@@ -17,54 +17,54 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// desk is a scripted system, and the agent beside it.
-type desk struct {
+// fake is a scripted connector and a fake engine.
+type fake struct {
 	connectors.Source
-	write func(context.Context) (connectors.Receipt, error)
-	reads []connectors.Key // that were asked for
-	lost  bool             // reads fail
+	write     func(context.Context) (connectors.Receipt, error)
+	reads     []connectors.Key // keys that were read
+	failReads bool
 
 	events []core.Event
-	fail   error // of steps
+	fail   error // returned by Step
 }
 
-func (d *desk) Capabilities() connectors.Capabilities { return connectors.Capabilities{} }
+func (d *fake) Capabilities() connectors.Capabilities { return connectors.Capabilities{} }
 
-func (d *desk) Write(ctx context.Context, _ []connectors.Write) []connectors.WriteResult {
+func (d *fake) Write(ctx context.Context, _ []connectors.Write) []connectors.WriteResult {
 	return []connectors.WriteResult{batch.Result(d.write(ctx))}
 }
 
-func (d *desk) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
+func (d *fake) Read(ctx context.Context, keys []connectors.Key, sel connectors.Selection) []connectors.ReadResult {
 	return batch.ReadEach(ctx, keys, sel, d.readOne)
 }
 
-func (d *desk) readOne(ctx context.Context, key connectors.Key, _ connectors.Selection) (connectors.Record, error) {
+func (d *fake) readOne(ctx context.Context, key connectors.Key, _ connectors.Selection) (connectors.Record, error) {
 	d.reads = append(d.reads, key)
-	if d.lost || ctx.Err() != nil {
+	if d.failReads || ctx.Err() != nil {
 		return connectors.Record{}, &connectors.Error{Class: connectors.ClassUnavailable}
 	}
 	return connectors.Record{Key: key, Revision: "after"}, nil
 }
 
-func (d *desk) ClockOffset() (time.Duration, bool) { return time.Minute, true }
+func (d *fake) ClockOffset() (time.Duration, bool) { return time.Minute, true }
 
-func (d *desk) Step(build func(int64) core.Event) error {
+func (d *fake) Step(build func(int64) core.Event) error {
 	if d.fail == nil {
 		d.events = append(d.events, build(1))
 	}
 	return d.fail
 }
 
-// finder is a desk that can look up correlation keys.
+// finder is a fake that can look up correlation keys.
 type finder struct {
-	*desk
+	*fake
 	find func(context.Context, string) ([]connectors.Key, error)
 }
 
 func (f finder) Find(ctx context.Context, c string) ([]connectors.Key, error) { return f.find(ctx, c) }
 
-func (d *desk) loop() *writer.Loop {
-	return writer.New(writer.Config{System: "desk", Connector: d, Engine: d})
+func (d *fake) loop() *writer.Loop {
+	return writer.New(writer.Config{System: "tracker", Connector: d, Engine: d})
 }
 
 func fails(class connectors.Class) func(context.Context) (connectors.Receipt, error) {
@@ -79,7 +79,7 @@ var (
 	comment = connectors.Write{Kind: connectors.WriteAddEntry, Key: "7"}
 )
 
-// What is worth a look afterwards is read back, and only that.
+// A record is read back only if the write succeeded, may have, or found a changed record.
 func TestReadBack(t *testing.T) {
 	receipt := func(context.Context) (connectors.Receipt, error) {
 		return connectors.Receipt{Key: "9", Revision: "r"}, nil
@@ -90,27 +90,27 @@ func TestReadBack(t *testing.T) {
 		class connectors.Class
 		read  connectors.Key
 	}{
-		"update":             {update, receipt, "", "7"},
-		"comment":            {comment, receipt, "", "7"},
-		"create":             {create, receipt, "", "9"},
-		"update in doubt":    {update, fails(connectors.ClassAmbiguous), connectors.ClassAmbiguous, "7"},
-		"create in doubt":    {create, fails(connectors.ClassAmbiguous), connectors.ClassAmbiguous, ""},
-		"record moved":       {update, fails(connectors.ClassConflict), connectors.ClassConflict, "7"},
-		"down":               {update, fails(connectors.ClassUnavailable), connectors.ClassUnavailable, ""},
-		"throttled":          {update, fails(connectors.ClassThrottled), connectors.ClassThrottled, ""},
-		"refused":            {update, fails(connectors.ClassInvalid), connectors.ClassInvalid, ""},
-		"denied":             {update, fails(connectors.ClassDenied), connectors.ClassDenied, ""},
-		"gone":               {update, fails(connectors.ClassNotFound), connectors.ClassNotFound, ""},
-		"no connector's own": {update, func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{}, errors.New("odd") }, connectors.ClassAmbiguous, "7"},
+		"update":          {update, receipt, "", "7"},
+		"comment":         {comment, receipt, "", "7"},
+		"create":          {create, receipt, "", "9"},
+		"update in doubt": {update, fails(connectors.ClassAmbiguous), connectors.ClassAmbiguous, "7"},
+		"create in doubt": {create, fails(connectors.ClassAmbiguous), connectors.ClassAmbiguous, ""},
+		"record changed":  {update, fails(connectors.ClassConflict), connectors.ClassConflict, "7"},
+		"down":            {update, fails(connectors.ClassUnavailable), connectors.ClassUnavailable, ""},
+		"throttled":       {update, fails(connectors.ClassThrottled), connectors.ClassThrottled, ""},
+		"refused":         {update, fails(connectors.ClassInvalid), connectors.ClassInvalid, ""},
+		"denied":          {update, fails(connectors.ClassDenied), connectors.ClassDenied, ""},
+		"gone":            {update, fails(connectors.ClassNotFound), connectors.ClassNotFound, ""},
+		"other error":     {update, func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{}, errors.New("odd") }, connectors.ClassAmbiguous, "7"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			d := &desk{write: c.do}
-			if err := d.loop().Write(t.Context(), core.Write{System: "desk", Intent: 3, Write: c.write}); err != nil {
+			d := &fake{write: c.do}
+			if err := d.loop().Write(t.Context(), core.Write{System: "tracker", Intent: 3, Write: c.write}); err != nil {
 				t.Fatal(err)
 			}
 			got := d.events[0].(core.Written)
-			if got.System != "desk" || got.Intent != 3 || got.NowMillis != 1 || got.ClockAhead != time.Minute {
-				t.Errorf("told %+v", got)
+			if got.System != "tracker" || got.Intent != 3 || got.NowMillis != 1 || got.ClockAhead != time.Minute {
+				t.Errorf("event %+v", got)
 			}
 			if (got.Fault == nil) != (c.class == "") || got.Fault != nil && got.Fault.Class != c.class {
 				t.Errorf("fault %+v, want %q", got.Fault, c.class)
@@ -123,14 +123,14 @@ func TestReadBack(t *testing.T) {
 					t.Errorf("read back %q", d.reads)
 				}
 			} else if len(d.reads) != 1 || got.Record == nil || got.Record.Key != c.read {
-				t.Errorf("read %q, told of %+v, want %q", d.reads, got.Record, c.read)
+				t.Errorf("read %q, record %+v, want %q", d.reads, got.Record, c.read)
 			}
 		})
 	}
 }
 
-func TestFaultTellsAll(t *testing.T) {
-	d := &desk{write: fails(connectors.ClassInvalid)}
+func TestFaultHasAllDetails(t *testing.T) {
+	d := &fake{write: fails(connectors.ClassInvalid)}
 	if err := d.loop().Write(t.Context(), core.Write{Write: update}); err != nil {
 		t.Fatal(err)
 	}
@@ -140,29 +140,29 @@ func TestFaultTellsAll(t *testing.T) {
 	}
 }
 
-// A failed read-back is no failed write.
+// A failed read-back does not fail the write.
 func TestReadBackFails(t *testing.T) {
-	d := &desk{lost: true, write: func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{Key: "7"}, nil }}
+	d := &fake{failReads: true, write: func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{Key: "7"}, nil }}
 	if err := d.loop().Write(t.Context(), core.Write{Write: update}); err != nil {
 		t.Fatal(err)
 	}
 	if got := d.events[0].(core.Written); got.Fault != nil || got.Record != nil {
-		t.Errorf("told %+v", got)
+		t.Errorf("event %+v", got)
 	}
 }
 
 func TestFailedStepIsReturned(t *testing.T) {
-	d := &desk{fail: errors.New("no space left"), write: fails(connectors.ClassInvalid)}
+	d := &fake{fail: errors.New("no space left"), write: fails(connectors.ClassInvalid)}
 	if err := d.loop().Write(t.Context(), core.Write{Write: update}); !errors.Is(err, d.fail) {
 		t.Errorf("got %v", err)
 	}
 }
 
-// A write under way when the agent is told to stop finishes, and is read back.
-func TestGrace(t *testing.T) {
+// A write that is in progress at shutdown finishes and is read back.
+func TestWriteFinishesWithinGrace(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
-		d := &desk{write: func(call context.Context) (connectors.Receipt, error) {
+		d := &fake{write: func(call context.Context) (connectors.Receipt, error) {
 			cancel()
 			time.Sleep(9 * time.Second)
 			return connectors.Receipt{Key: "7"}, call.Err()
@@ -171,17 +171,17 @@ func TestGrace(t *testing.T) {
 			t.Fatal(err)
 		}
 		if got := d.events[0].(core.Written); got.Fault != nil || got.Record == nil {
-			t.Errorf("told %+v", got)
+			t.Errorf("event %+v", got)
 		}
 	})
 }
 
-// What does not finish in time is doubt, and the stop goes on.
-func TestGraceEnds(t *testing.T) {
+// A write that exceeds the grace period is reported as ambiguous.
+func TestWriteBeyondGraceIsAmbiguous(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		began := time.Now()
-		d := &desk{write: func(call context.Context) (connectors.Receipt, error) {
+		d := &fake{write: func(call context.Context) (connectors.Receipt, error) {
 			cancel()
 			<-call.Done()
 			return connectors.Receipt{}, call.Err()
@@ -193,17 +193,17 @@ func TestGraceEnds(t *testing.T) {
 			t.Errorf("took %s", took)
 		}
 		if got := d.events[0].(core.Written); got.Fault == nil || got.Fault.Class != connectors.ClassAmbiguous || got.Record != nil {
-			t.Errorf("told %+v", got)
+			t.Errorf("event %+v", got)
 		}
 	})
 }
 
-// No write begins after the end. A create is left for the next start, and an update
-// is reported as not sent.
-func TestNoWriteAfterTheEnd(t *testing.T) {
+// No write starts after shutdown. A create is left for the next start, and an update is reported as
+// not sent.
+func TestNoWriteStartsAfterShutdown(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	d := &desk{write: func(context.Context) (connectors.Receipt, error) {
+	d := &fake{write: func(context.Context) (connectors.Receipt, error) {
 		t.Error("a write began")
 		return connectors.Receipt{}, nil
 	}}
@@ -219,32 +219,32 @@ func TestNoWriteAfterTheEnd(t *testing.T) {
 }
 
 func TestFind(t *testing.T) {
-	d := &desk{}
-	look := core.Find{System: "desk", Intent: 4, Correlation: "c"}
-	if err := d.loop().Find(t.Context(), look); err != nil {
+	d := &fake{}
+	request := core.Find{System: "tracker", Intent: 4, Correlation: "c"}
+	if err := d.loop().Find(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
 	f := finder{d, func(_ context.Context, c string) ([]connectors.Key, error) {
 		return []connectors.Key{connectors.Key(c)}, nil
 	}}
-	loop := writer.New(writer.Config{System: "desk", Connector: f, Engine: d})
-	if err := loop.Find(t.Context(), look); err != nil {
+	loop := writer.New(writer.Config{System: "tracker", Connector: f, Engine: d})
+	if err := loop.Find(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
 	unable, found := d.events[0].(core.Found), d.events[1].(core.Found)
 	if unable.Fault == nil || unable.Fault.Class != connectors.ClassInvalid || unable.Fault.Message == "" {
-		t.Errorf("a connector that cannot: %+v", unable)
+		t.Errorf("connector without Find: %+v", unable)
 	}
 	if found.Fault != nil || found.Intent != 4 || len(found.Keys) != 1 || found.Keys[0] != "c" {
-		t.Errorf("told %+v", found)
+		t.Errorf("event %+v", found)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	f.find = func(ctx context.Context, _ string) ([]connectors.Key, error) {
 		cancel()
 		return nil, ctx.Err()
 	}
-	loop = writer.New(writer.Config{System: "desk", Connector: f, Engine: d})
-	if err := loop.Find(ctx, look); err != nil || len(d.events) != 2 {
-		t.Errorf("cut off by a stop: %v, told %+v", err, d.events)
+	loop = writer.New(writer.Config{System: "tracker", Connector: f, Engine: d})
+	if err := loop.Find(ctx, request); err != nil || len(d.events) != 2 {
+		t.Errorf("canceled: %v, events %+v", err, d.events)
 	}
 }

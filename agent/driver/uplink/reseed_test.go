@@ -16,7 +16,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// partsOf cuts an offer of n registers of helpdesk into parts of two, with an end.
+// partsOf splits a reseed of n registers of helpdesk into parts of two. The last part ends the
+// reseed.
 func partsOf(n int) (parts []core.ReseedPart) {
 	for from := 0; from < n; from += 2 {
 		part := core.ReseedPart{Next: []byte{byte(from + 2)}}
@@ -33,12 +34,12 @@ func partsOf(n int) (parts []core.ReseedPart) {
 	return parts
 }
 
-// offering prepares an agent that has n registers to bring.
-func offering(n int) func(*config, *agent) {
-	return func(_ *config, a *agent) { a.offers = map[crdt.Pact][]core.ReseedPart{helpdesk: partsOf(n)} }
+// withReseed prepares an agent that has n registers to upload.
+func withReseed(n int) func(*config, *agent) {
+	return func(_ *config, a *agent) { a.reseeds = map[crdt.Pact][]core.ReseedPart{helpdesk: partsOf(n)} }
 }
 
-// received is every part that a scripted hub was sent, in order.
+// received records the parts that a scripted hub receives, in order.
 type received struct {
 	mu  sync.Mutex
 	all []wire.ReseedBatch
@@ -50,7 +51,7 @@ func (r *received) parts() []wire.ReseedBatch {
 	return slices.Clone(r.all)
 }
 
-// add returns how many parts there are with o.
+// add records o and returns the number of parts so far.
 func (r *received) add(o wire.ReseedBatch) int {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -58,8 +59,8 @@ func (r *received) add(o wire.ReseedBatch) int {
 	return len(r.all)
 }
 
-// take answers each part with what answer makes of it.
-func (r *received) take(answer func(o wire.ReseedBatch, turn int) wire.BatchResult) func(context.Context, wire.ReseedStream) error {
+// serve returns a handler that responds to each part with the result of answer.
+func (r *received) serve(answer func(o wire.ReseedBatch, turn int) wire.BatchResult) func(context.Context, wire.ReseedStream) error {
 	return func(_ context.Context, s wire.ReseedStream) error {
 		for {
 			o, err := s.Recv()
@@ -73,7 +74,7 @@ func (r *received) take(answer func(o wire.ReseedBatch, turn int) wire.BatchResu
 	}
 }
 
-// answer gives every register, and the end, one result.
+// answer returns the same result for every register and for the end marker.
 func answer(o wire.ReseedBatch, one wire.OpResult) wire.BatchResult {
 	out := wire.BatchResult{Batch: o.ID, TimeMillis: 1000}
 	n := len(o.Registers)
@@ -84,26 +85,26 @@ func answer(o wire.ReseedBatch, one wire.OpResult) wire.BatchResult {
 	return out
 }
 
-var taken = wire.OpResult{Outcome: wire.OutcomeApplied, Offset: 1}
+var accepted = wire.OpResult{Outcome: wire.OutcomeApplied, Offset: 1}
 
-func putOff(reason wire.Reason) wire.OpResult {
+func deferred(reason wire.Reason) wire.OpResult {
 	return wire.OpResult{Outcome: wire.OutcomeRetry, Reason: reason}
 }
 
-// Part by part, each when the one before was answered and that is stored; births
-// and ancestry as they were read; then, and not before, the feed.
-func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
+// Each part is sent after the previous result is stored, with its origins and lineage unchanged.
+// The feed is read only after the last part.
+func TestReseedPrecedesTheFeed(t *testing.T) {
 	var r received
 	h := &hub{}
-	h.offer = r.take(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, taken) })
+	h.onReseed = r.serve(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, accepted) })
 	var early atomic.Bool
 	h.subscribe = func(ctx context.Context, pact crdt.Pact, _ crdt.Position, s wire.FeedStream) error {
 		if pact == helpdesk && len(r.parts()) < 3 {
 			early.Store(true)
 		}
-		return beat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
+		return heartbeat(ctx, s, wire.FeedBatch{Cursor: crdt.Position{Epoch: 1}})
 	}
-	inWorld(t, h, offering(5), func(t *testing.T, w *world) {
+	withLoop(t, h, withReseed(5), func(t *testing.T, w *fixture) {
 		if len(r.parts()) != 3 || early.Load() {
 			t.Fatalf("%d parts, feed read before the end: %v", len(r.parts()), early.Load())
 		}
@@ -112,123 +113,122 @@ func TestOfferIsBroughtBeforeTheFeed(t *testing.T) {
 				t.Errorf("part %d: %+v", i, o)
 			}
 			if first := o.Registers[0]; first.Origin != (crdt.Position{Epoch: 7, Offset: crdt.Offset(2*i + 1)}) || !first.ReadAt.IsZero() {
-				t.Errorf("part %d begins with a register born at %s", i, first.Origin)
+				t.Errorf("part %d begins with a register with origin %s", i, first.Origin)
 			}
 		}
-		if held := r.parts()[2].End.Cursors; len(held) != 1 || held[0] != (crdt.Position{Epoch: 7, Offset: 5}) {
-			t.Errorf("the end says %v was read", held)
+		if cursors := r.parts()[2].End.Cursors; len(cursors) != 1 || cursors[0] != (crdt.Position{Epoch: 7, Offset: 5}) {
+			t.Errorf("the end marker has cursors %v", cursors)
 		}
 		var count int
-		told := eventsOf[core.ReseedAcked](w.agent)
-		for _, e := range told {
+		events := eventsOf[core.ReseedAcked](w.agent)
+		for _, e := range events {
 			count += e.Accepted
 		}
-		if len(told) != 3 || count != 5 || !told[2].Done || told[0].Done || told[2].Epoch != 1 {
-			t.Errorf("the core was told %+v", told)
+		if len(events) != 3 || count != 5 || !events[2].Done || events[0].Done || events[2].Epoch != 1 {
+			t.Errorf("the core received %+v", events)
 		}
 	})
 }
 
-// What the hub puts off comes again as the same bytes, no sooner than asked, and
-// the status says why meanwhile.
-func TestOfferPutOff(t *testing.T) {
-	for _, reason := range []wire.Reason{wire.ReasonMemberOutdated, wire.ReasonHubDiskLow, wire.ReasonQuotaBytes, "of.tomorrow"} {
+// A deferred part is sent again, no sooner than the hub requested. Meanwhile the status shows the
+// reason.
+func TestDeferredReseedIsRetried(t *testing.T) {
+	for _, reason := range []wire.Reason{wire.ReasonMemberOutdated, wire.ReasonHubDiskLow, wire.ReasonQuotaBytes, "unknown.reason"} {
 		t.Run(string(reason), func(t *testing.T) {
 			var r received
-			h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
+			h := &hub{onReseed: r.serve(func(o wire.ReseedBatch, turn int) wire.BatchResult {
 				if turn > 1 {
-					return answer(o, taken)
+					return answer(o, accepted)
 				}
-				out := answer(o, putOff(reason))
+				out := answer(o, deferred(reason))
 				out.RetryAfter = 20 * time.Second
 				return out
 			})}
-			inWorld(t, h, offering(1), func(t *testing.T, w *world) {
+			withLoop(t, h, withReseed(1), func(t *testing.T, w *fixture) {
 				if at := w.loop.Status().Pacts[helpdesk]; at.Delayed != reason {
-					t.Errorf("the status says %q", at.Delayed)
+					t.Errorf("the status is %q", at.Delayed)
 				}
 				time.Sleep(19 * time.Second)
 				synctest.Wait()
 				if n := len(r.parts()); n != 1 {
-					t.Fatalf("%d parts before the time that was asked for", n)
+					t.Fatalf("%d parts before the requested delay", n)
 				}
 				time.Sleep(2 * time.Second)
 				synctest.Wait()
-				if len(r.parts()) != 2 || r.parts()[0].Registers[0].Op.ID() != r.parts()[1].Registers[0].Op.ID() || h.greeted() != 1 {
-					t.Fatalf("%d parts in %d sessions", len(r.parts()), h.greeted())
+				if len(r.parts()) != 2 || r.parts()[0].Registers[0].Op.ID() != r.parts()[1].Registers[0].Op.ID() || h.handshakeCount() != 1 {
+					t.Fatalf("%d parts in %d sessions", len(r.parts()), h.handshakeCount())
 				}
 				if at := w.loop.Status().Pacts[helpdesk]; at.Delayed != "" {
-					t.Errorf("after it was taken the status says %q", at.Delayed)
+					t.Errorf("after the retry, Delayed = %q", at.Delayed)
 				}
 			})
 		})
 	}
 }
 
-// A register that the hub refuses (forged, malformed, outside the pact) is counted
-// and costs no other one; what is refused stays with this agent.
-func TestOfferRefused(t *testing.T) {
+// A refused register is counted and does not affect the others.
+func TestReseedCountsRefusedRegisters(t *testing.T) {
 	var r received
-	h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
-		out := answer(o, taken)
+	h := &hub{onReseed: r.serve(func(o wire.ReseedBatch, turn int) wire.BatchResult {
+		out := answer(o, accepted)
 		if turn == 1 {
 			out.Results[1] = wire.OpResult{Outcome: wire.OutcomeRefused, Reason: wire.ReasonAuthorForged}
 		}
 		return out
 	})}
-	inWorld(t, h, offering(3), func(t *testing.T, w *world) {
-		told := eventsOf[core.ReseedAcked](w.agent)
-		if len(told) != 2 || told[0].Accepted != 1 || told[0].Refused != 1 || told[1].Accepted != 1 || !told[1].Done {
-			t.Errorf("the core was told %+v", told)
+	withLoop(t, h, withReseed(3), func(t *testing.T, w *fixture) {
+		events := eventsOf[core.ReseedAcked](w.agent)
+		if len(events) != 2 || events[0].Accepted != 1 || events[0].Refused != 1 || events[1].Accepted != 1 || !events[1].Done {
+			t.Errorf("the core received %+v", events)
 		}
 	})
 }
 
-// Answers that end the session: nothing is noted as taken, the agent greets anew
-// and says what the matter is.
-func TestOfferEndsTheSession(t *testing.T) {
+// After these results, the core gets no event, the status shows the problem, and the agent starts a
+// new session.
+func TestReseedErrorEndsTheSession(t *testing.T) {
 	refusedEnd := func(o wire.ReseedBatch) wire.BatchResult {
-		out := answer(o, taken)
+		out := answer(o, accepted)
 		out.Results[len(out.Results)-1] = wire.OpResult{Outcome: wire.OutcomeRefused, Reason: wire.ReasonAuthorForged}
 		return out
 	}
 	moved := func(o wire.ReseedBatch) wire.BatchResult {
-		out := answer(o, putOff(wire.ReasonLeaderMoved))
+		out := answer(o, deferred(wire.ReasonLeaderMoved))
 		out.Leader = "three"
 		return out
 	}
 	for name, tc := range map[string]struct {
 		answer func(wire.ReseedBatch) wire.BatchResult
-		want   string // in the status
-		dialed string // next
+		want   string // substring of Status.Problem
+		dialed string // the node dialed next
 	}{
-		"another epoch":  {func(o wire.ReseedBatch) wire.BatchResult { return answer(o, putOff(wire.ReasonEpochChanged)) }, "changed", "two"},
-		"another leader": {moved, "another node leads", "three"},
-		"a forged end":   {refusedEnd, "the end is refused: author.forged", "two"},
+		"another epoch":  {func(o wire.ReseedBatch) wire.BatchResult { return answer(o, deferred(wire.ReasonEpochChanged)) }, "changed", "two"},
+		"another leader": {moved, "another node is the leader", "three"},
+		"a forged end":   {refusedEnd, "the hub refused the end marker: author.forged", "two"},
 		"of another part": {func(o wire.ReseedBatch) wire.BatchResult {
 			o.ID += 7
-			return answer(o, taken)
+			return answer(o, accepted)
 		}, "answered part 8 with", "two"},
 		"too few results": {func(o wire.ReseedBatch) wire.BatchResult {
-			out := answer(o, taken)
+			out := answer(o, accepted)
 			out.Results = out.Results[1:]
 			return out
 		}, "with 1 results, want part 1 with 2", "two"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var r received
-			h := &hub{offer: r.take(func(o wire.ReseedBatch, turn int) wire.BatchResult {
+			h := &hub{onReseed: r.serve(func(o wire.ReseedBatch, turn int) wire.BatchResult {
 				if turn > 1 {
-					return answer(o, taken)
+					return answer(o, accepted)
 				}
 				return tc.answer(o)
 			})}
-			inWorld(t, h, offering(1), func(t *testing.T, w *world) {
+			withLoop(t, h, withReseed(1), func(t *testing.T, w *fixture) {
 				if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, tc.want) {
 					t.Errorf("status %+v, want %q", s, tc.want)
 				}
-				if told := eventsOf[core.ReseedAcked](w.agent); len(told) != 0 {
-					t.Errorf("the core was told %+v", told)
+				if events := eventsOf[core.ReseedAcked](w.agent); len(events) != 0 {
+					t.Errorf("the core received %+v", events)
 				}
 				time.Sleep(time.Minute)
 				synctest.Wait()
@@ -240,59 +240,57 @@ func TestOfferEndsTheSession(t *testing.T) {
 	}
 }
 
-// A hub that takes a part and never answers is left.
-func TestOfferUnanswered(t *testing.T) {
-	h := &hub{offer: func(ctx context.Context, s wire.ReseedStream) error {
+// The session ends if the hub never responds to a part.
+func TestReseedTimesOut(t *testing.T) {
+	h := &hub{onReseed: func(ctx context.Context, s wire.ReseedStream) error {
 		if _, err := s.Recv(); err != nil {
 			return err
 		}
 		<-ctx.Done()
 		return ctx.Err()
 	}}
-	inWorld(t, h, offering(1), func(t *testing.T, w *world) {
+	withLoop(t, h, withReseed(1), func(t *testing.T, w *fixture) {
 		time.Sleep(29 * time.Second)
 		synctest.Wait()
-		if n := h.greeted(); n != 1 {
+		if n := h.handshakeCount(); n != 1 {
 			t.Fatalf("%d sessions in the first half minute", n)
 		}
 		time.Sleep(5 * time.Second)
 		synctest.Wait()
-		if n := h.greeted(); n != 2 {
+		if n := h.handshakeCount(); n != 2 {
 			t.Errorf("%d sessions after half a minute of silence", n)
 		}
 	})
 }
 
-// What no message may hold never leaves: the session says so, and the rest of the
-// agent goes on.
-func TestOfferTooLarge(t *testing.T) {
+// An oversized register is not sent, and the status shows why.
+func TestReseedRejectsOversizedRegister(t *testing.T) {
 	var r received
-	h := &hub{offer: r.take(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, taken) })}
+	h := &hub{onReseed: r.serve(func(o wire.ReseedBatch, _ int) wire.BatchResult { return answer(o, accepted) })}
 	prepare := func(_ *config, a *agent) {
 		part := partsOf(1)[0]
 		part.Registers[0].Op.Value = make([]byte, crdt.ValueBytesMax+1)
-		a.offers = map[crdt.Pact][]core.ReseedPart{helpdesk: {part}}
+		a.reseeds = map[crdt.Pact][]core.ReseedPart{helpdesk: {part}}
 	}
-	inWorld(t, h, prepare, func(t *testing.T, w *world) {
+	withLoop(t, h, prepare, func(t *testing.T, w *fixture) {
 		if s := w.loop.Status(); !strings.Contains(s.Problem, string(wire.ReasonOpOversize)) || len(r.parts()) != 0 {
-			t.Errorf("%d parts were sent, the status says %q", len(r.parts()), s.Problem)
+			t.Errorf("%d parts were sent, the status is %q", len(r.parts()), s.Problem)
 		}
 	})
 }
 
-// The word about a pact goes to the leader: an agent that knows a follower alone
-// would otherwise never be heard.
+// A pact's acceptance must reach the leader, even if the agent is configured with a follower only.
 func TestAcceptanceGoesToTheLeader(t *testing.T) {
 	h := &hub{}
-	h.greet = func(w *wire.HandshakeResponse) error {
+	h.onHandshake = func(w *wire.HandshakeResponse) error {
 		for i := range w.Pacts {
 			w.Pacts[i] = wire.PactState{Pact: w.Pacts[i].Pact, Refused: wire.ReasonPactUnknown}
 		}
 		return nil
 	}
-	var words atomic.Int64
-	h.offerPact = func([]byte) (wire.Acceptance, error) {
-		if words.Add(1) == 1 {
+	var acceptances atomic.Int64
+	h.onAccept = func([]byte) (wire.Acceptance, error) {
+		if acceptances.Add(1) == 1 {
 			return wire.Acceptance{}, &wire.Error{Reason: wire.ReasonLeaderMoved, Leader: "three"}
 		}
 		return wire.Acceptance{Missing: []crdt.Site{"globex"}}, nil
@@ -301,11 +299,11 @@ func TestAcceptanceGoesToTheLeader(t *testing.T) {
 		c.Addresses = []string{"one"}
 		c.Document = func(crdt.Pact) ([]byte, uint32) { return []byte("as accepted"), 1 }
 	}
-	inWorld(t, h, prepare, func(t *testing.T, w *world) {
+	withLoop(t, h, prepare, func(t *testing.T, w *fixture) {
 		time.Sleep(time.Second)
 		synctest.Wait()
-		if len(w.dialed) < 2 || w.dialed[1] != "three" || words.Load() < 2 {
-			t.Errorf("dialed %v, said %d times", w.dialed, words.Load())
+		if len(w.dialed) < 2 || w.dialed[1] != "three" || acceptances.Load() < 2 {
+			t.Errorf("dialed %v, sent %d acceptances", w.dialed, acceptances.Load())
 		}
 	})
 }

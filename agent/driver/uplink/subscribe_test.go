@@ -1,0 +1,62 @@
+package uplink
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// feedRecorder is an engine that records feed events.
+type feedRecorder struct{ events []core.FeedBatch }
+
+func (e *feedRecorder) Step(build func(int64) core.Event) error {
+	if event, ok := build(1).(core.FeedBatch); ok {
+		e.events = append(e.events, event)
+	}
+	return nil
+}
+
+// A batch of the protocol's maximum size does not fit in one store transaction. Each chunk carries
+// the cursor that it reaches.
+func TestLargeFeedBatchIsSplit(t *testing.T) {
+	engine := &feedRecorder{}
+	l := New(Config{Engine: engine, Now: time.Now})
+	batch := wire.FeedBatch{Cursor: crdt.Position{Epoch: 7, Offset: 2000}, Head: 3000}
+	for i := range 600 {
+		value := make([]byte, 10)
+		if i%100 == 0 {
+			value = make([]byte, crdt.ValueBytesMax)
+		}
+		batch.Entries = append(batch.Entries, wire.Entry{
+			Offset: crdt.Offset(1000 + i), Register: crdt.Register{Op: crdt.Op{Value: value}},
+		})
+	}
+	if err := l.feed("p", &batch); err != nil {
+		t.Fatal(err)
+	}
+	total := 0
+	for i, event := range engine.events {
+		bytes := 0
+		for j := range event.Entries {
+			bytes += wire.OpBytes(&event.Entries[j].Op)
+		}
+		total += len(event.Entries)
+		want := crdt.Position{Epoch: 7, Offset: crdt.Offset(1000 + total - 1)}
+		if i == len(engine.events)-1 {
+			want = batch.Cursor
+		}
+		if bytes > chunkBytesMax || len(event.Entries) > chunkEntriesMax || event.Cursor != want || event.Head != 3000 {
+			t.Errorf("chunk %d: %d entries, %d bytes, cursor %v, want %v", i, len(event.Entries), bytes, event.Cursor, want)
+		}
+	}
+	if total != 600 || len(engine.events) < 3 {
+		t.Errorf("%d entries in %d chunks", total, len(engine.events))
+	}
+	engine.events = nil
+	if err := l.feed("p", &wire.FeedBatch{Cursor: batch.Cursor, Head: 3001}); err != nil || len(engine.events) != 1 {
+		t.Errorf("a heartbeat caused %d events, %v", len(engine.events), err)
+	}
+}
