@@ -68,7 +68,7 @@ func (a *Agent) StartPlan(asked admin.PlanStart) (admin.Plan, error) {
 	for _, other := range a.plans.runs {
 		if other.now().State == "running" {
 			return admin.Plan{}, planRefusal("plan.running", http.StatusConflict, "a plan is being made",
-				"wait for it, or entente plan cancel "+other.now().ID)
+				"wait for it, or entente binding plan cancel "+other.now().ID)
 		}
 	}
 	ctx, cancel := context.WithCancel(a.runs)
@@ -86,7 +86,7 @@ func (a *Agent) StartPlan(asked admin.PlanStart) (admin.Plan, error) {
 func (a *Agent) loadDraft(from string, source []byte) (*binding.Binding, error) {
 	draft, findings := binding.Load(from, source, a.config.Pacts...)
 	if draft == nil {
-		e := planRefusal("plan.invalid", http.StatusBadRequest, "the draft is no valid binding", "mend the file: entente lint "+from)
+		e := planRefusal("plan.invalid", http.StatusBadRequest, "the draft is no valid binding", "mend the file: entente config lint "+from)
 		for _, f := range findings {
 			e.Message += "\n" + f.Error()
 		}
@@ -333,7 +333,7 @@ func (a *Agent) CancelPlan(id string) error {
 			return nil
 		}
 	}
-	return planRefusal("plan.unknown", http.StatusNotFound, fmt.Sprintf("no plan %q is remembered", id), "entente plan ls")
+	return planRefusal("plan.unknown", http.StatusNotFound, fmt.Sprintf("no plan %q is remembered", id), "entente binding plan ls")
 }
 
 // Bindings implements admin.Agent.

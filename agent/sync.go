@@ -118,13 +118,13 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 	matches, problem := b.Enters(b.WithNumberAndURL(rec).Fields)
 	switch {
 	case paused:
-		return "the system is paused; run entente resume, then try again", nil
+		return "the system is paused; run entente agent resume, then try again", nil
 	case b.IsRestricted(rec):
 		return "it is restricted in its system; lift the restriction, or set share_restricted in " + b.File(), nil
 	case sh != nil && sh.Scope != shadow.OutOfScope:
 		return "", nil
 	case sh == nil && apart:
-		return "it was unlinked or excluded; run entente link to link it", nil
+		return "it was unlinked or excluded; run entente record link to link it", nil
 	case problem != nil:
 		return fmt.Sprintf("the match in %s fails for it: %s", b.File(), problem.Message), nil
 	case !matches:
@@ -168,7 +168,7 @@ func (a *Agent) syncProgress(tx store.Tx, s *System, out *admin.SyncResult) erro
 	case sh == nil:
 		out.State, out.Reason = admin.SyncNotShared, "it is held; see entente holds"
 	case sh.Detached || sh.Scope == shadow.DeletedElsewhere:
-		out.State, out.Reason = admin.SyncNotShared, "it was deleted here or at another site; see entente trace"
+		out.State, out.Reason = admin.SyncNotShared, "it was deleted here or at another site; see entente record trace"
 	case sh.Scope != shadow.InScope:
 		out.State, out.Reason = admin.SyncNotShared, "it no longer satisfies the binding's match, or is restricted"
 	default:

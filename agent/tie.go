@@ -188,7 +188,7 @@ func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
 
 func tieRefusal(r core.Refusal) error {
 	e := &adminhttp.Error{
-		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: "entente trace RECORD shows what the record is tied to",
+		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: "entente record trace RECORD shows what the record is tied to",
 		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},
 	}
 	if r.Temporary {

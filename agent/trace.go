@@ -95,7 +95,7 @@ func fieldOf(p *pact.Pact, record, field string) (crdt.Field, error) {
 		}
 		return "", &adminhttp.Error{
 			Status: http.StatusNotFound, Code: "field.unknown", Message: fmt.Sprintf("the pact has no field %q (it has %q)", field, names),
-			Next:   "entente trace " + record,
+			Next:   "entente record trace " + record,
 			Impact: adminhttp.Impact{Scope: "field", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}

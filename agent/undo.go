@@ -141,7 +141,7 @@ func (a *Agent) undone(number uint64) (u undone.Undo, err error) {
 		return err
 	})
 	if errors.Is(err, undone.ErrUnknown) {
-		err = undoRefusal("undo.unknown", http.StatusNotFound, err.Error(), "entente undo ls")
+		err = undoRefusal("undo.unknown", http.StatusNotFound, err.Error(), "entente record undo ls")
 	}
 	return u, err
 }

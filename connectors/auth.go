@@ -18,7 +18,7 @@ const (
 	// AuthJWTBearer exchanges a JWT for access tokens (RFC 7523). Secret is the
 	// signing key in PEM, ClientID the issuer and Username the subject.
 	AuthJWTBearer AuthMethod = "oauth2_jwt_bearer"
-	// AuthAuthorizationCode uses the refresh token that "entente auth login"
+	// AuthAuthorizationCode uses the refresh token that "entente agent login"
 	// stored in Env.State (RFC 6749, section 4.1, with PKCE, RFC 7636). Secret is
 	// the client secret and is empty for a public client.
 	AuthAuthorizationCode AuthMethod = "oauth2_authorization_code"

@@ -34,13 +34,13 @@ type file struct {
 	OnDelete    yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"what becomes of a record that was deleted elsewhere, where the pact lets that travel: hold asks a person (the default), ignore, delete, or a mapping of what to comment and what to set"`
 	OnCreate    yamlfile.Node `yaml:"on_create" as:"locals" doc:"local fields that every new record gets besides the mapped ones"`
 	OnMeet      string        `yaml:"on_meet" as:"on_meet" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
-	ShareNumber bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente link --file needs them"`
+	ShareNumber bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
 	ShareHolds  bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
 	Brakes      yamlfile.Node `yaml:"brakes" as:"brakes" doc:"how much may pass in an hour before a person is asked"`
 	Fields      yamlfile.Node `yaml:"fields,required" as:"fields" doc:"field of the pact: its local field, or a mapping that says more"`
-	Tests       yamlfile.Node `yaml:"tests" as:"tests" doc:"cases that entente test runs"`
+	Tests       yamlfile.Node `yaml:"tests" as:"tests" doc:"cases that entente binding test runs"`
 
-	Manual bool  `yaml:"manual" doc:"share a local record only when entente sync names it; from then on it stays in sync; default false"`
+	Manual bool  `yaml:"manual" doc:"share a local record only when entente record sync names it; from then on it stays in sync; default false"`
 	Notes  Notes `yaml:"notes" doc:"what the users of a ticket see of the sync: partner links, and notes about lost or held edits"`
 
 	ShareRestricted bool `yaml:"share_restricted" doc:"also sync records that the system restricts, such as private issues and issues with a security level; default false. In match, it['$restricted'] is true for them"`

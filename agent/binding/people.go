@@ -175,7 +175,7 @@ func namedPeople(n yamlfile.Node, path string, read func(path string) ([]byte, e
 	}
 	people, findings := LoadPeople(path, src)
 	if len(findings) > 0 {
-		n.Fail("binding.people", "mend the table: entente lint "+path, "%s", findings[0].Error())
+		n.Fail("binding.people", "mend the table: entente config lint "+path, "%s", findings[0].Error())
 		return nil
 	}
 	return people

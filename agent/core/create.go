@@ -124,7 +124,7 @@ func (s *step) checkEarlierLink(v *recordCtx, id crdt.RecordID, life *crdt.Regis
 		if _, taken, err := s.recordByKey(v.system, connectors.Key(withoutCheckpoint(key).AsText())); err != nil || !taken {
 			return false, err
 		}
-		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente link if it exists under another key"
+		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente record link if it exists under another key"
 	}
 	return true, s.openHold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }

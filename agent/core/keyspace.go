@@ -30,7 +30,7 @@ func (s *step) holdReusedKey(v *recordCtx) (bool, error) {
 		return true, s.openHold(Hold{
 			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeKeyReused, Outgoing: true,
 			Message: "the table was truncated or rebuilt, and this key has other values now; " +
-				"run entente holds retry if it is the same record, or else entente unlink",
+				"run entente holds retry if it is the same record, or else entente record unlink",
 		})
 	}
 	if v.shadow.KeySpace != v.rec.KeySpace {

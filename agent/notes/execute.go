@@ -250,7 +250,7 @@ func (w *Writer) giveUp(t *task, reason error) error {
 		w.limiter.count(warning, w.config.Now())
 		level = slog.LevelWarn
 	}
-	w.config.Log.Log(context.Background(), level, "cannot write a link or note; the record still syncs; run entente sync KEY to retry",
+	w.config.Log.Log(context.Background(), level, "cannot write a link or note; the record still syncs; run entente record sync KEY to retry",
 		"system", w.config.System, "key", string(t.key), "error", reason)
 	t.row.outcome = refused
 	return w.saveRows(t)

@@ -50,7 +50,7 @@ func regionalEndpoint(env connectors.Env, opts Options) (connectors.OAuthEndpoin
 	}
 	regional := zohoEndpoint(dataCenters[i])
 	if env.Auth.Method == connectors.AuthAuthorizationCode {
-		// "entente auth login" reads the endpoints from the configuration.
+		// "entente agent login" reads the endpoints from the configuration.
 		return endpoint, connectors.BadSetting(env.Name, "auth.token_url",
 			"for the data center %s, set auth_url: %s and token_url: %s", dataCenters[i].name, regional.AuthURL, regional.TokenURL)
 	}

@@ -128,5 +128,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A certificate of the hub, or of an agent that is connected to it, ends within 30 days."
-          description: "next: role node: issue a new one with `entente cert node`, and put it in the place of the old files; role agent: tell that member to issue a new one with `entente cert agent`; role authority: plan a new one for every node and agent"
+          description: "next: role node: issue a new one with `entente hub cert node`, and put it in the place of the old files; role agent: tell that member to issue a new one with `entente hub cert agent`; role authority: plan a new one for every node and agent"
           runbook_url: docs/runbooks-hub.md#certexpiring

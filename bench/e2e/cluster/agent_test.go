@@ -52,9 +52,9 @@ func TestQuickstart(t *testing.T) {
 		shows() { curl -sf $1/_sim/tickets.json | grep -q "$2"; }
 	`
 	typePageWith(t, "quickstart.md", []string{"7801", "7802", "7443"}, map[string]string{
-		"entente dev system": helpers,
-		"entente pact init":  "await grep -qs Ctrl-C jira.log; await grep -qs Ctrl-C github.log; cat jira.log",
-		"entente check":      "await entente check -f acme.yaml > /dev/null",
+		"entente dev system":  helpers,
+		"entente pact init":   "await grep -qs Ctrl-C jira.log; await grep -qs Ctrl-C github.log; cat jira.log",
+		"entente agent check": "await entente agent check -f acme.yaml > /dev/null",
 		// The agent polls every 5 seconds, so this ticket arrives sooner in the initial sync.
 		"entente agent run": "curl -sf -d 'title=Export is slow' $JIRA_URL/_sim/",
 		"entente status":    "await ready acme; await ready globex",
@@ -65,7 +65,7 @@ func TestQuickstart(t *testing.T) {
 		`,
 	},
 		`auth: \{method: basic, secret_file: jira.token, username: "sync@example.com"\}`, `echo sync-token > jira.token`,
-		`wrote the ready binding to acme-jira.yaml\nnext: entente check -f acme.yaml`,
+		`wrote the ready binding to acme-jira.yaml\nnext: entente agent check -f acme.yaml`,
 		`not synced with this system: assignee, attachments, priority`,
 		`acme +main +yes`, `globex +main +yes`,
 	)

@@ -32,14 +32,14 @@ var elsewhere = map[string]string{
 	"make sim":              "bench/sim",
 	"make mutants":          "bench/checks/mutants: TestPlay plays two of them",
 
-	"entente schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestServerScripts/schema",
+	"entente config schema binding --json --from tracker > bindings/tracker.json": "cmd/entente/cli: TestServerScripts/schema",
 
 	"entente connector certify jira:ENTCERT --dry-run":         "cmd/entente/cli: the certify tests, with a simulator's scope",
 	"entente connector certify jira:ENTCERT --user jira-alice": "cmd/entente/cli: the certify tests, with a simulator's scope",
 	"(umask 077; openssl rand -hex 32 > hook.secret)":          "not one of our commands; no test runs it",
 
-	"entente lint docs/examples/...": "TestExamples",
-	"entente test docs/examples/...": "TestExamples",
+	"entente config lint docs/examples/...":  "TestExamples",
+	"entente binding test docs/examples/...": "TestExamples",
 }
 
 // pages that have a test of their own which runs them whole.
@@ -81,13 +81,13 @@ func TestEveryCommandHasATest(t *testing.T) {
 
 // TestExamples judges and tries every pact and binding in the documentation.
 func TestExamples(t *testing.T) {
-	for _, verb := range []string{"lint", "test"} {
+	for _, verb := range []string{"config lint", "binding test"} {
 		var out bytes.Buffer
-		code := cli.Run(t.Context(), []string{verb, filepath.Join(root, "docs") + "/..."}, cli.Streams{Out: &out, Err: &out})
+		code := cli.Run(t.Context(), append(strings.Fields(verb), filepath.Join(root, "docs")+"/..."), cli.Streams{Out: &out, Err: &out})
 		if code != 0 {
 			t.Errorf("entente %s docs/... ends with %d:\n%s", verb, code, out.String())
 		}
-		if verb == "test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
+		if verb == "binding test" && !regexp.MustCompile(`\d{2,} cases of \d{2,} bindings: 0 failed`).Match(out.Bytes()) {
 			t.Errorf("too little was tried:\n%s", out.String())
 		}
 	}

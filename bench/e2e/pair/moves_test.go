@@ -119,14 +119,14 @@ func (p movesPair) testBackfill(t *testing.T) {
 		t.Errorf("Redmine sent %d e-mails, want 3: for the issue, its status and the note", mails)
 	}
 
-	p.wantOutput(t, pair.Globex, "pause rt")
+	p.wantOutput(t, pair.Globex, "agent pause rt")
 	p.wantOutput(t, pair.Acme, "backfill start redmine --wait", "done")
 	p.await(t, "the whole issue in globex's plan", func() bool {
-		out, _ := exec.CommandContext(p.ctx, p.Binary, "plan", "--system", "rt", "--socket", filepath.Join(p.Dir, "data", pair.Globex, "admin.sock")).Output()
+		out, _ := exec.CommandContext(p.ctx, p.Binary, "binding", "plan", "--system", "rt", "--socket", filepath.Join(p.Dir, "data", pair.Globex, "admin.sock")).Output()
 		return strings.Contains(string(out), sixWrites)
 	})
-	p.wantOutput(t, pair.Globex, "plan --system rt", "warning: globex/rt cannot suppress", sixWrites)
-	p.wantOutput(t, pair.Globex, "resume rt")
+	p.wantOutput(t, pair.Globex, "binding plan --system rt", "warning: globex/rt cannot suppress", sixWrites)
+	p.wantOutput(t, pair.Globex, "agent resume rt")
 	_, ticket := p.titled(t, "old issue")
 	p.await(t, "the files", func() bool {
 		files, _ := p.RT.Files(p.ctx, p.RT.Human, ticket.Key)
@@ -163,7 +163,7 @@ func (p movesPair) testMerge(t *testing.T) {
 	})
 	p.wantOutput(t, pair.Acme, "holds ls", "record.merged_elsewhere")
 	p.wantOutput(t, pair.Acme, "status")
-	p.wantOutput(t, pair.Acme, "trace "+issue.Key, "was merged into")
+	p.wantOutput(t, pair.Acme, "record trace "+issue.Key, "was merged into")
 	p.wantOutput(t, pair.Globex, "holds ls", "record.merged_here")
 
 	must(t, p.Redmine.Comment(p.ctx, p.Redmine.Human, issue.Key, "late note", false))

@@ -98,10 +98,10 @@ func (p *Pair) configure(ctx context.Context, example string) error {
 		return err
 	}
 	for _, args := range [][]string{
-		{"cert", "init"},
-		{"cert", "node", "n1", "127.0.0.1"},
-		{"cert", "agent", "acme", "a1"},
-		{"cert", "agent", "globex", "g1"},
+		{"hub", "cert", "init"},
+		{"hub", "cert", "node", "n1", "127.0.0.1"},
+		{"hub", "cert", "agent", "acme", "a1"},
+		{"hub", "cert", "agent", "globex", "g1"},
 	} {
 		cmd := exec.CommandContext(ctx, p.Binary, args...)
 		cmd.Dir = p.Dir

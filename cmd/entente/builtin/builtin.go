@@ -30,7 +30,7 @@ members: [%s]
 // pactBodies holds each pact from the key after "members" on.
 var pactBodies = map[string]string{
 	Ticket: `record: ticket
-limits: {history_days: 30}  # replaced values are kept for entente trace and entente undo
+limits: {history_days: 30}  # replaced values are kept for entente record trace and entente record undo
 fields:
   title: {type: text, required: true}
   description: {type: richtext, conflict: merge}  # concurrent edits are merged
@@ -119,7 +119,7 @@ type Target struct {
 var ErrNoBinding = errors.New("no ready binding")
 
 const bindingHeader = `# The ready binding of %s for the built-in %s pact. It assumes the product's default
-# settings; "entente check" compares it with your system. Other members never see this file.
+# settings; "entente agent check" compares it with your system. Other members never see this file.
 apiVersion: entente/v1
 kind: Binding
 metadata: {name: %s}

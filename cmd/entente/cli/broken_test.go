@@ -23,7 +23,7 @@ var good = []string{"tickets.yaml", "acme.yaml"}
 func TestBroken(t *testing.T) {
 	const dir, golden = "testdata/broken", "testdata/broken.golden"
 	var out bytes.Buffer
-	if code := Run(t.Context(), []string{"lint", dir}, Streams{Out: &out, Err: &out}); code != render.ExitInvalid {
+	if code := Run(t.Context(), []string{"config", "lint", dir}, Streams{Out: &out, Err: &out}); code != render.ExitInvalid {
 		t.Errorf("exit code %d", code)
 	}
 	if *update {
@@ -84,7 +84,7 @@ func TestFix(t *testing.T) {
 			want[f.Error()] = true
 		}
 	}
-	if code := Run(t.Context(), []string{"lint", "--fix", copied}, Streams{Out: io.Discard, Err: io.Discard}); code != render.ExitInvalid {
+	if code := Run(t.Context(), []string{"config", "lint", "--fix", copied}, Streams{Out: io.Discard, Err: io.Discard}); code != render.ExitInvalid {
 		t.Errorf("exit code %d", code)
 	}
 	const golden = "testdata/mend.golden"

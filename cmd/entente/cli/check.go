@@ -21,7 +21,7 @@ import (
 func newCheck() *cobra.Command {
 	var file string
 	c := &cobra.Command{
-		Use:   "check -f FILE",
+		Use:   "check",
 		Short: "Ask an agent's systems and hub whether it could work with them",
 		Long: "Check reads an agent's file and asks every system and every node of the hub: does it answer, is the account let in,\n" +
 			"has it the fields that the binding names. It changes nothing. Exit code 2: a binding does not fit; 3: something\ndoes not answer, a permission is missing, or the hub does not have the agent's pacts.",
@@ -40,8 +40,7 @@ func newCheck() *cobra.Command {
 			return sayChecked(c, agent.Check(c.Context(), &loaded.Config))
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
-	cmdutil.RequireFlag(c, "file")
+	cmdutil.AddAgentFileFlag(c, &file)
 	render.AddOutputFlag(c)
 	return c
 }

@@ -7,16 +7,17 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/entente-sync/entente/cmd/entente/cli/authoring"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
 func newConfig() *cobra.Command {
-	c := cmdutil.NewGroup("config", "Look at the configuration of an agent or a hub's node",
-		"Look at the configuration of an agent or a hub's node. What the environment says (ENTENTE_HUB_ADDRESSES for hub.addresses) comes\nbefore the file, and the file before the defaults.")
-	c.AddCommand(newConfigShow())
-	return c
+	return cmdutil.NewGroup("config", "Validate, format and inspect configuration files",
+		"Validate, format and inspect the YAML files of agents, hub nodes, pacts and bindings. These commands need no\n"+
+			"running agent.",
+		append(authoring.ConfigCommands(), newConfigShow())...)
 }
 
 func newConfigShow() *cobra.Command {

@@ -55,7 +55,7 @@ func TestFromFiles(t *testing.T) {
 	}
 	certs := filepath.Join(dir, "certs")
 	for _, words := range [][]string{{"init"}, {"node", "n1", "127.0.0.1"}, {"agent", "acme", "main"}, {"agent", "globex", "main"}} {
-		if code := Run(t.Context(), append([]string{"cert", "--dir", certs}, words...), quiet()); code != render.ExitDone {
+		if code := Run(t.Context(), append([]string{"hub", "cert", "--dir", certs}, words...), quiet()); code != render.ExitDone {
 			t.Fatalf("cert %v: exit code %d", words, code)
 		}
 	}

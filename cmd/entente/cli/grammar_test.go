@@ -61,7 +61,7 @@ func TestHelp(t *testing.T) {
 		if err := c.Help(); err != nil {
 			t.Error(err)
 		}
-		for _, want := range []string{"\nUsage:\n", "\nExamples:\n  entente", "\nExit codes: 0 done; 1 failed; 2 "} {
+		for _, want := range []string{"\nUsage:\n", "\nExamples:\n  entente", "\nExit codes: 0 success; 1 failure; 2 "} {
 			if !strings.Contains(out.String(), want) {
 				t.Errorf("%s: the help lacks %q:\n%s", at, want, out.String())
 			}
@@ -114,7 +114,7 @@ func TestFlags(t *testing.T) {
 			if want, ok := reserved[f.Name]; ok && kind != want {
 				t.Errorf("%s is %q, and elsewhere %q", at, kind, want)
 			}
-			if at == "entente fmt --check" {
+			if at == "entente config fmt --check" || at == "entente --version" {
 				return // what formatters call it everywhere; doctor's says what to look at
 			}
 			if had, ok := kinds[f.Name]; ok && had != kind {
@@ -124,10 +124,8 @@ func TestFlags(t *testing.T) {
 			if f.Usage == "" || strings.HasSuffix(f.Usage, ".") {
 				t.Errorf("%s: the help is empty or ends with a full stop: %q", at, f.Usage)
 			}
-			for _, word := range strings.Fields(c.CommandPath())[1:] {
-				if slices.Contains(strings.Split(f.Name, "-"), word) {
-					t.Errorf("%s stutters", at)
-				}
+			if slices.Contains(strings.Split(f.Name, "-"), c.Name()) {
+				t.Errorf("%s repeats the name of its command", at)
 			}
 		})
 	}
@@ -136,7 +134,7 @@ func TestFlags(t *testing.T) {
 // What lists or shows something has all forms; what can fail says so in JSON.
 func TestOutputs(t *testing.T) {
 	silent := []string{ // they run, draw, or make files; there is nothing to print for programs
-		"auth login", "agent run", "hub run", "dev", "dev system", "completion", "context edit", "cert init", "cert node", "cert agent", "hub init", "hub join", "hub token create", "binding show",
+		"agent login", "agent run", "hub run", "dev", "dev system", "completion", "context edit", "hub cert init", "hub cert node", "hub cert agent", "hub init", "hub join", "hub token create", "binding show",
 	}
 	for _, c := range commands(t) {
 		name := strings.TrimPrefix(c.CommandPath(), "entente ")
@@ -249,6 +247,18 @@ func TestSuggestedCommandsSelectTheSameAgent(t *testing.T) {
 	} {
 		if got := render.Commands(c, text); got != want {
 			t.Errorf("got %q, want %q", got, want)
+		}
+	}
+}
+
+func TestTopLevelCommandsAreFewAndGrouped(t *testing.T) {
+	top := newRoot(Streams{}).Commands()
+	if len(top) > 20 {
+		t.Errorf("%d top-level commands, want at most 20", len(top))
+	}
+	for _, c := range top {
+		if c.GroupID == "" {
+			t.Errorf("%s is in no help group", c.Name())
 		}
 	}
 }

@@ -15,12 +15,15 @@ var exampleLines string
 
 // exitCodes ends the help of every command.
 const exitCodes = `
-Exit codes: 0 done; 1 failed; 2 wrong words or files, or refused; 3 something does not answer, or is denied
+Exit codes: 0 success; 1 failure; 2 invalid usage, file or request; 3 unreachable or access denied
 `
 
 // addHelp gives every command its examples, and what its exit code says.
 func addHelp(root *cobra.Command) {
-	root.SetUsageTemplate(strings.TrimRight(root.UsageTemplate(), "\n") + "\n" + exitCodes)
+	// "entente help" works, but only --help is advertised.
+	root.SetHelpCommandGroupID("Other")
+	usage := strings.ReplaceAll(root.UsageTemplate(), `(or .IsAvailableCommand (eq .Name "help"))`, ".IsAvailableCommand")
+	root.SetUsageTemplate(strings.TrimRight(usage, "\n") + "\n" + exitCodes)
 	for line := range strings.Lines(exampleLines) {
 		c, _, err := root.Find(strings.Fields(line)[1:])
 		cobra.CheckErr(err) // a test types them all

@@ -33,14 +33,22 @@ func Run(ctx context.Context, args []string, streams Streams) int {
 
 func newRoot(streams Streams) *cobra.Command {
 	root := &cobra.Command{
-		Use:           "entente",
-		Short:         "Two-way sync for business systems across companies",
-		Long:          "Entente keeps tickets and other records of different companies in step.\nTry `entente dev` first: it needs no account and nothing installed.",
+		Use:   "entente",
+		Short: "Two-way sync for business systems across companies",
+		Long: "Entente syncs tickets and other records in both directions between the systems of different companies.\n" +
+			"\n" +
+			"Each company (a site) runs an agent next to its own systems. Agents exchange changes through a hub. A pact\n" +
+			"defines the shared fields, and each site's binding maps them to its own system.\n" +
+			"\n" +
+			"To see a demo that needs no accounts, run entente dev.",
+		Version:       readVersion().String(),
 		SilenceErrors: true,
 		SilenceUsage:  true,
 		Args:          cobra.NoArgs,
 		RunE:          func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
+	root.SetVersionTemplate("{{.Version}}\n")
+	root.Flags().Bool("version", false, "print the version")
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.Err)
@@ -49,16 +57,35 @@ func newRoot(streams Streams) *cobra.Command {
 		// A mistyped verb has none of the flags behind it.
 		return render.Usagef("%w%s", err, meantVerb(c, c.Flags().Args()))
 	})
-	root.AddCommand(newVersion(), hubcmd.New(), hubcmd.NewCert(), newDev(), newCheck(), newExplain(), newContext(), newCompletion(), newDoctor(), newConfig())
-	root.AddCommand(agentcmd.Commands()...)
-	root.AddCommand(authoring.Commands()...)
-	binding := agentcmd.NewBinding()
-	binding.AddCommand(authoring.BindingCommands()...)
-	root.AddCommand(binding)
+	addCommands(root)
 	addHelp(root)
 	agentcmd.CompleteNames(root)
 	markUsage(root)
 	return root
+}
+
+// addCommands builds the command tree.
+func addCommands(root *cobra.Command) {
+	agent := agentcmd.NewAgent()
+	agent.AddCommand(newCheck())
+	hub := hubcmd.New()
+	hub.AddCommand(hubcmd.NewCert())
+	binding := agentcmd.NewBinding()
+	binding.AddCommand(authoring.BindingCommands()...)
+
+	addGroup(root, "Try and run", newDev(), agent, hub)
+	addGroup(root, "Configure", authoring.NewPact(), binding, authoring.NewConnector(), newConfig())
+	addGroup(root, "Operate", agentcmd.OperationCommands()...)
+	addGroup(root, "Troubleshoot", newDoctor(), newExplain())
+	addGroup(root, "Other", newContext(), newCompletion(), newVersion())
+}
+
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, c := range commands {
+		c.GroupID = title
+		root.AddCommand(c)
+	}
 }
 
 // meantVerb names the verb that a mistyped one is near to.

@@ -12,7 +12,7 @@ import (
 // TestSchemas pins what editors read.
 func TestSchemas(t *testing.T) {
 	for _, kind := range []string{"agent", "pact", "binding", "people", "test"} {
-		golden(t, "testdata/schema/"+kind+".json", "", "schema", kind, "--json")
+		golden(t, "testdata/schema/"+kind+".json", "", "config", "schema", kind, "--json")
 	}
 }
 
@@ -21,10 +21,10 @@ func TestReference(t *testing.T) {
 	golden(t, "../../../docs/reference.md", `# Every key of every file
 
 What people write: an agent's file, pacts, bindings, tables of people, and cases. This page is made from the types that read the files
-(`+"`entente schema`"+`); [examples](examples/README.md) show the keys at work, and an editor completes them with the schema
-that `+"`entente schema binding --json`"+` prints.
+(`+"`entente config schema`"+`); [examples](examples/README.md) show the keys at work, and an editor completes them with the schema
+that `+"`entente config schema binding --json`"+` prints.
 
-`, "schema")
+`, "config", "schema")
 }
 
 // golden compares a file with what a command prints under a heading; -update

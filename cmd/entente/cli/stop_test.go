@@ -60,7 +60,7 @@ func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
 func TestTimeoutIsOfTheEnvironment(t *testing.T) {
 	ctx, cancel := context.WithDeadline(t.Context(), time.Unix(0, 0))
 	defer cancel()
-	for _, words := range []string{"link 1 2", "unlink 1", "merge 1 2", "holds retry --all", "resync desk"} {
+	for _, words := range []string{"record link 1 2", "record unlink 1", "record merge 1 2", "holds retry --all", "backfill resync desk"} {
 		var out strings.Builder
 		code := Run(ctx, strings.Fields(words+" --json --socket a.sock"), Streams{Out: &out, Err: &out})
 		if code != render.ExitEnvironment || !strings.Contains(out.String(), "cli.environment") {

@@ -22,6 +22,10 @@ type version struct {
 	Protocol int    `json:"protocol"`
 }
 
+func (v version) String() string {
+	return fmt.Sprintf("entente %s (protocol %d, %s, %s)", v.Version, v.Protocol, v.Go, v.Platform)
+}
+
 func readVersion() version {
 	v := version{
 		Version: cmdutil.Version(), Go: runtime.Version(), Protocol: wire.Protocol,
@@ -53,7 +57,7 @@ func newVersion() *cobra.Command {
 			if render.Structured(c) {
 				return render.Print(c, v)
 			}
-			_, err := fmt.Fprintf(c.OutOrStdout(), "entente %s (protocol %d, %s, %s)\n", v.Version, v.Protocol, v.Go, v.Platform)
+			_, err := fmt.Fprintln(c.OutOrStdout(), v)
 			return err
 		},
 	}

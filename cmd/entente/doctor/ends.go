@@ -26,7 +26,7 @@ const spaceMin = 256 << 20
 // agent examines an agent.
 func (d *doctor) agent(ctx context.Context, a *config.Agent) {
 	if d.wants("tls") {
-		d.expiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.TLS.Certificates[0].Leaf, hubSide, "ask for another: entente cert agent")
+		d.expiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.TLS.Certificates[0].Leaf, hubSide, "ask for another: entente hub cert agent")
 	}
 	for _, address := range a.Config.Hub {
 		d.look(ctx, &end{what: "hub " + address, address: address, who: hubSide, proxied: true, trust: a.TLS.RootCAs})
@@ -34,7 +34,7 @@ func (d *doctor) agent(ctx context.Context, a *config.Agent) {
 	for _, s := range a.Config.Systems {
 		at, err := url.Parse(a.URLs[s.Name])
 		if err != nil || at.Host == "" {
-			d.add("net", "system "+s.Name, Skipped, you, "entente check", "its address is for its connector alone to read")
+			d.add("net", "system "+s.Name, Skipped, you, "entente agent check", "its address is for its connector alone to read")
 			continue
 		}
 		d.look(ctx, &end{what: "system " + s.Name, address: hostPort(at), who: owner, plain: at.Scheme == "http"})
@@ -70,7 +70,7 @@ func (d *doctor) partners(all []agent.Checked) {
 			d.add("creds", one.What, Warning, who, "enable it, or remove the setting from the agent's file", "%s", warning)
 		}
 		for _, f := range one.Findings {
-			d.add("creds", one.What, Warning, you, "entente check", "%s:%d: %s", f.File, f.Line, f.Message)
+			d.add("creds", one.What, Warning, you, "entente agent check", "%s:%d: %s", f.File, f.Line, f.Message)
 		}
 	}
 }
@@ -144,11 +144,11 @@ func (d *doctor) space(dir string) {
 // node examines a node of a hub.
 func (d *doctor) node(ctx context.Context, h *config.Hub) {
 	if d.wants("tls") {
-		d.expiry("this node", h.Config.TLS.Certificates[0].Leaf, hubSide, "issue another: entente cert node")
+		d.expiry("this node", h.Config.TLS.Certificates[0].Leaf, hubSide, "issue another: entente hub cert node")
 	}
 	self, err := identity.FromCertificate(h.Config.TLS.Certificates[0].Leaf)
 	if err != nil {
-		d.add("tls", "this node", Failed, hubSide, "issue another: entente cert node", "%v", err)
+		d.add("tls", "this node", Failed, hubSide, "issue another: entente hub cert node", "%v", err)
 	}
 	for _, p := range h.Config.Peers {
 		if node, ok := self.(identity.Node); ok && node.Name == p.Name {

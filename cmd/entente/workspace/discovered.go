@@ -26,7 +26,7 @@ func part(b *binding.Binding) string {
 }
 
 // local compares a binding with the system's fields as the schema has them that its
-// file names: entente schema saved them there. A schema behind an URL is not read.
+// file names: entente config schema saved them there. A schema behind an URL is not read.
 func (w *Workspace) local(s source, b *binding.Binding) []yamlfile.Finding {
 	at := schemaLine.FindSubmatchIndex(s.src)
 	if w.options.NoSchema || at == nil {
@@ -54,6 +54,6 @@ func (w *Workspace) local(s source, b *binding.Binding) []yamlfile.Finding {
 	return []yamlfile.Finding{{
 		Code: "lint.schema", File: s.file, Line: 1 + bytes.Count(s.src[:at[2]], []byte("\n")), Column: 1 + at[2] - at[0], Warning: true,
 		Message:    "the system's fields are not compared: " + err.Error(),
-		Suggestion: "save them: entente schema binding --json --from " + part(b) + " > " + name,
+		Suggestion: "save them: entente config schema binding --json --from " + part(b) + " > " + name,
 	}}
 }

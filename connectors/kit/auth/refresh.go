@@ -70,7 +70,7 @@ func (r *refresher) fetch(ctx context.Context) (accessToken, error) {
 	if r.unsaved != nil && r.unsaved.rotated.LoginID != current.LoginID {
 		r.unsaved = nil // a new login replaced it
 	}
-	remedy := fmt.Sprintf("run `entente auth login %s`", env.Name)
+	remedy := fmt.Sprintf("run `entente agent login %s`", env.Name)
 	switch {
 	case r.unsaved != nil:
 		return r.save()

@@ -249,7 +249,7 @@ func TestCanceledCallerDoesNotLoseRotatedToken(t *testing.T) {
 func TestNewLoginIsPickedUp(t *testing.T) {
 	f := newFixture(t, connectors.AuthAuthorizationCode)
 	s := f.source(t)
-	wantError(t, s, connectors.ClassUnauthenticated, "not logged in; run `entente auth login desk`")
+	wantError(t, s, connectors.ClassUnauthenticated, "not logged in; run `entente agent login desk`")
 	f.login(t)
 	first := token(t, s)
 	f.login(t)
@@ -259,7 +259,7 @@ func TestNewLoginIsPickedUp(t *testing.T) {
 	}
 	f.RevokeRefreshTokens()
 	s.Invalidate(second)
-	wantError(t, s, connectors.ClassUnauthenticated, "(invalid_grant); run `entente auth login desk`")
+	wantError(t, s, connectors.ClassUnauthenticated, "(invalid_grant); run `entente agent login desk`")
 	f.login(t)
 	token(t, s)
 }

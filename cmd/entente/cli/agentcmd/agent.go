@@ -11,22 +11,17 @@ import (
 	"github.com/entente-sync/entente/connectors/all"
 )
 
-func newAgent() *cobra.Command {
-	c := cmdutil.NewGroup("agent", "Run a company's agent",
-		"Run a company's agent. What it does is seen with entente status, and changed with the commands beside this one.")
-	c.AddCommand(newAgentRun(), newTestNotifications())
-	return c
-}
-
 func newAgentRun() *cobra.Command {
 	var file string
 	var takeOver, paused bool
 	var logs cmdutil.LogFlags
 	c := &cobra.Command{
-		Use:   "run -f FILE",
-		Short: "Run an agent until it is told to stop",
-		Long:  "Run an agent until it is told to stop. It dials its hub and its systems, and listens for webhooks only if its file says so.\nMistakes in its files are named by line and column before anything is dialled; SIGTERM lets writes under way finish.",
-		Args:  cobra.NoArgs,
+		Use:   "run",
+		Short: "Run an agent",
+		Long: "Run an agent in the foreground. It connects to its hub and its systems, and listens for webhooks only if they\n" +
+			"are configured. Configuration errors are reported with line and column before any connection is made. On\n" +
+			"SIGTERM, the agent finishes the writes in progress and exits.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			log, err := logs.Logger(c.ErrOrStderr())
 			if err != nil {
@@ -46,7 +41,7 @@ func newAgentRun() *cobra.Command {
 			}
 			loaded.Config.TakeOver = takeOver
 			if paused {
-				loaded.Config.PausedBy = cmp.Or(whoami(), "somebody")
+				loaded.Config.PausedBy = cmp.Or(whoami(), "operator")
 			}
 			beside, err := cmdutil.ListenMetrics(loaded.Metrics)
 			if err != nil {
@@ -62,10 +57,9 @@ func newAgentRun() *cobra.Command {
 			return cmdutil.RunWithMetrics(c.Context(), beside, service, withNotifications(loaded.Notifications, log, service.Run))
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
-	c.Flags().BoolVar(&takeOver, "take-over", false, "work again although another copy of this agent has taken over; that one stops")
-	c.Flags().BoolVar(&paused, "paused", false, "pause every system first: entente plan --system shows what would happen, entente resume lets it")
-	cmdutil.RequireFlag(c, "file")
+	cmdutil.AddAgentFileFlag(c, &file)
+	c.Flags().BoolVar(&takeOver, "take-over", false, "resume work after another copy of this agent took over; the other copy stops")
+	c.Flags().BoolVar(&paused, "paused", false, "start with all systems paused, to preview with entente binding plan --system")
 	logs.Add(c, "info")
 	return c
 }

@@ -3,12 +3,30 @@ package agentcmd
 
 import (
 	"github.com/spf13/cobra"
+
+	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
+	"github.com/entente-sync/entente/connectors/all"
 )
 
-// Commands returns the top-level commands of this package.
-func Commands() []*cobra.Command {
-	return []*cobra.Command{
-		newAgent(), newStatus(), newHolds(), newBrakes(), newConflicts(), newRestoreValue(), newTrace(), newWhy(), newUndo(), newPlan(), newApply(), newShadow(),
-		newLink(), newUnlink(), newMerge(), newSync(), newBackfill(), newResync(), newPause(), newResume(), newMonitor(), newAuth(),
-	}
+// NewAgent returns "entente agent".
+func NewAgent() *cobra.Command {
+	return cmdutil.NewGroup("agent", "Run, check, pause and monitor an agent",
+		"Run, check, pause and monitor an agent. An agent runs at one site and syncs that site's systems with the hub.",
+		newAgentRun(), newPause(), newResume(), newMonitor(), newAuthLogin(all.Specs), newTestNotifications())
+}
+
+// NewBinding returns "entente binding".
+func NewBinding() *cobra.Command {
+	return cmdutil.NewGroup("binding", "Create, test, plan and apply bindings",
+		"Create, test, plan and apply bindings. A binding maps the fields of one of your systems to the fields of a\n"+
+			"pact. It is private to your site.",
+		newPlan(), newApply(), newBindingList(), newBindingShow(), newBindingRollback())
+}
+
+// OperationCommands returns the top-level commands for daily operation.
+func OperationCommands() []*cobra.Command {
+	record := cmdutil.NewGroup("record", "Trace, sync, link and merge records, and undo edits",
+		"Trace, sync, link and merge records, and undo edits. A record is one synced item, such as a ticket.",
+		newTrace(), newWhy(), newSync(), newLink(), newUnlink(), newMerge(), newUndo())
+	return []*cobra.Command{newStatus(), newHolds(), newConflicts(), newBrakes(), record, newBackfill()}
 }

@@ -19,13 +19,13 @@ import (
 )
 
 func newBackfill() *cobra.Command {
-	c := cmdutil.NewGroup("backfill", "Bring records that a system has had for long into a pact",
-		"Bring records that a system has had for long into a pact, behind the live edits. Nothing is doubled, and a restart goes on where it was.")
-	c.AddCommand(newBackfillStart(), newBackfillStatus(),
-		newJobVerb("pause", "Stop a backfill or resync for a while", "is paused", "entente backfill resume "),
-		newJobVerb("resume", "Go on with a backfill or resync where it was", "goes on", "entente backfill status "),
-		newJobVerb("cancel", "End a backfill or resync for good", "is cancelled", "entente backfill status "))
-	return c
+	return cmdutil.NewGroup("backfill", "Sync the records that already exist in a system",
+		"Sync the records that already exist in a system, in a background job. Live edits have priority over the job.\n"+
+			"The job creates no duplicates and continues after a restart.",
+		newBackfillStart(), newResync(), newBackfillStatus(),
+		newJobVerb("pause", "Pause a backfill or resync", "is paused", "entente backfill resume "),
+		newJobVerb("resume", "Resume a paused backfill or resync", "goes on", "entente backfill status "),
+		newJobVerb("cancel", "Cancel a backfill or resync", "is cancelled", "entente backfill status "))
 }
 
 // jobFlags are those of verbs that begin a job.
@@ -38,9 +38,9 @@ type jobFlags struct {
 
 func (f *jobFlags) add(c *cobra.Command) {
 	f.verbFlags.add(c)
-	c.Flags().IntVar(&f.rate, "rate", 0, "records a second to look at, up to 1000 (0: as fast as live work lets it)")
-	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "read and count; write nothing anywhere")
-	c.Flags().BoolVar(&f.wait, "wait", false, "show how far it is until it ends; Ctrl-C leaves it running")
+	c.Flags().IntVar(&f.rate, "rate", 0, "maximum records to read per second, up to 1000 (0: no limit)")
+	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "read and count the records without writing anything")
+	c.Flags().BoolVar(&f.wait, "wait", false, "show progress until the job ends; Ctrl-C leaves the job running")
 }
 
 // rateMax is what the core takes.
@@ -127,9 +127,9 @@ func newBackfillStart() *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "start SYSTEM",
-		Short: "Look at every record that a system lists, behind the live edits",
-		Long: "Look at every record that a system lists, from its beginning, and let in what the binding lets in. A record that\n" +
-			"the pact knows already is tied to it and not made again. Live edits go first, and a restart goes on where it was.",
+		Short: "Share a system's existing records",
+		Long: "Read all records of a system and share those that the binding's match rule selects. A record that the pact\n" +
+			"already has is linked, not duplicated. Live edits have priority, and the job continues after a restart.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			j.Name = args[0]
@@ -144,8 +144,8 @@ func newBackfillStart() *cobra.Command {
 		},
 	}
 	f.add(c)
-	c.Flags().StringVar(&since, "since", "", "leave out records that last changed before: a date (2026-01-31), a time (RFC 3339) or an age (30d, 12h)")
-	c.Flags().StringVar(&j.Filter, "filter", "", `leave out records for which this CEL expression over the local record is not true: it.status == "New"`)
+	c.Flags().StringVar(&since, "since", "", "only records changed since a date (2026-01-31), time (RFC 3339) or duration ago (30d, 12h)")
+	c.Flags().StringVar(&j.Filter, "filter", "", "only records that match this CEL expression, such as 'it.status == \"New\"'")
 	return c
 }
 
@@ -176,9 +176,9 @@ func newResync() *cobra.Command {
 	j := admin.JobStart{Kind: "resync"}
 	c := &cobra.Command{
 		Use:   "resync SYSTEM|PACT [RECORD]",
-		Short: "Look at what is shared again, on both ends, and mend what differs; deletes nothing",
-		Long: "Read the hub's feed again from its beginning, and every linked record of the system, and say or write only what\n" +
-			"differs. Nothing is ever deleted by it. With RECORD, a record id or a local key, only that one is read.",
+		Short: "Compare shared records with the hub and repair differences",
+		Long: "Read all data from the hub and all linked records from the system again, and sync whatever differs. Nothing is\n" +
+			"deleted. With RECORD, only that record is read. RECORD is a ticket number, a local key or a record ID.",
 		Args: cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			j.Name = args[0]
@@ -196,9 +196,10 @@ func newBackfillStatus() *cobra.Command {
 	var sockets socketsFlag
 	c := &cobra.Command{
 		Use:   "status [SYSTEM]",
-		Short: "Show how far backfills and resyncs are, and what they wait for",
-		Long:  "Show how far backfills and resyncs are, what became of the records, and what they wait for (entente explain CODE). A + behind the\ntotal says that the list still grows.",
-		Args:  cobra.MaximumNArgs(1),
+		Short: "Show the progress of backfills and resyncs",
+		Long: "Show the progress and results of backfills and resyncs, and the reason if a job is waiting. A + after the\n" +
+			"total means that records are still being listed.",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			clients, err := sockets.clients()
 			if err == nil && len(args) > 0 {
@@ -292,7 +293,7 @@ func newJobVerb(verb, short, did, next string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   verb + " SYSTEM",
 		Short: short,
-		Long:  short + ". Nothing is forgotten: what was looked at stays as it is, and live edits go on all the time.",
+		Long:  short + ". Records that the job has already processed stay synced, and live edits are not affected.",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if strings.TrimSpace(args[0]) == "" {

@@ -8,26 +8,17 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
-
-// NewBinding returns "entente binding".
-func NewBinding() *cobra.Command {
-	c := cmdutil.NewGroup("binding", "Write a binding and try it, look at those that are and were in force, and go back to one",
-		"Write a binding and try it, look at those that are and were in force, and go back to one. A new one is put in force with entente plan\n"+
-			"and entente apply.")
-	c.AddCommand(newBindingList(), newBindingShow(), newBindingRollback())
-	return c
-}
 
 func newBindingList() *cobra.Command {
 	var sockets socketsFlag
 	c := &cobra.Command{
 		Use:   "ls [SYSTEM]",
-		Short: "List the versions of each system's binding: when, by whom, and which is in force",
-		Long:  "List the versions of each system's binding: when each came into force, by whom, and why. A binding that was applied stays in force\nuntil the agent's file names a changed one.",
-		Args:  cobra.MaximumNArgs(1),
+		Short: "List the versions of each system's binding",
+		Long: "List the versions of each system's binding: when each was applied, by whom and why. An applied version stays\n" +
+			"active until another is applied or the binding file in the agent's configuration changes.",
+		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			all, err := bindingsOf(c, &sockets, args)
 			if err != nil {
@@ -76,9 +67,10 @@ func newBindingShow() *cobra.Command {
 	var number uint64
 	c := &cobra.Command{
 		Use:   "show SYSTEM",
-		Short: "Print the text of a system's binding, as it is in force or as it was",
-		Long:  "Print the text of a system's binding, as it is in force or as it was: a draft to begin from, for entente plan.",
-		Args:  cobra.ExactArgs(1),
+		Short: "Print a system's binding",
+		Long: "Print the active binding of a system, or an earlier version. Save and edit the output to prepare a change for\n" +
+			"entente binding plan.",
+		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			all, err := bindingsOf(c, &sockets, args)
 			if err != nil {
@@ -94,7 +86,7 @@ func newBindingShow() *cobra.Command {
 		},
 	}
 	sockets.add(c)
-	c.Flags().Uint64Var(&number, "version", 0, "as it was (0: in force)")
+	c.Flags().Uint64Var(&number, "version", 0, "version to print (default: the active one)")
 	return c
 }
 
@@ -105,9 +97,9 @@ func newBindingRollback() *cobra.Command {
 	var dry bool
 	c := &cobra.Command{
 		Use:   "rollback SYSTEM",
-		Short: "Put an earlier binding in force again",
-		Long: "Put an earlier binding in force again: the one before the present one, or --to. What that does to live data is planned and\n" +
-			"shown; with --plan it is done only if it is what that plan showed, with --dry-run not at all.",
+		Short: "Return to an earlier version of a binding",
+		Long: "Activate the previous version of a system's binding, or the version given by --to, and show the effect on live\n" +
+			"data. Use --dry-run to preview the effect, then --plan to roll back only if it is unchanged.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			if to == 0 {
@@ -134,8 +126,8 @@ func newBindingRollback() *cobra.Command {
 	f.verbFlags.add(c)
 	f.addRate(c)
 	f.addReason(c)
-	c.Flags().Uint64Var(&to, "to", 0, "the version to go back to (0: the one before)")
-	c.Flags().StringVar(&hash, "plan", "", "go back only if it does what this plan showed")
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "plan it; write nothing")
+	c.Flags().Uint64Var(&to, "to", 0, "version to activate (default: the previous one)")
+	c.Flags().StringVar(&hash, "plan", "", "roll back only if the effect matches the plan with this hash")
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show the plan without changing anything")
 	return c
 }

@@ -15,15 +15,15 @@ import (
 )
 
 func newBrakes() *cobra.Command {
-	c := newBrakesList("brakes", "List the brakes that stop something")
+	c := newBrakesList("brakes", "Review mass changes that were stopped for approval")
 	c.AddCommand(
-		newBrakesList("ls", "List the brakes that stop something"), newBrakeShow(),
-		newBrakeVerb("release", "Let what a brake holds flow",
-			"Let everything flow that a brake holds now, and count anew from here. `entente brakes show` says what would happen; with --plan,\n"+
-				"which it prints, nothing else than that flows.", "flow"),
-		newBrakeVerb("discard", "Give up what a brake holds",
-			"Give up everything that a brake holds now: what the pact has stays, or comes back. `entente brakes show` says what would happen;\n"+
-				"with --plan, which it prints, nothing else than that is given up.", "are given up"))
+		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
+		newBrakeVerb("release", "Approve the changes that a brake stopped",
+			"Sync all changes that a brake has stopped, and reset its counter. Preview them with entente brakes show, and\n"+
+				"pass its hash to --plan to approve exactly those changes.", "flow"),
+		newBrakeVerb("discard", "Reject the changes that a brake stopped",
+			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
+				"Preview the effect with entente brakes show, and pass its hash to --plan to reject exactly those changes.", "are given up"))
 	return c
 }
 
@@ -32,8 +32,9 @@ func newBrakesList(use, short string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   use,
 		Short: short,
-		Long:  short + ", and how much waits for a person's word. Everything else goes on.",
-		Args:  cobra.NoArgs,
+		Long: "List the engaged brakes and the number of changes that each has stopped. A brake engages when more records are\n" +
+			"created, changed or deleted in a short time than the binding allows. Other changes keep syncing.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()
 			if err != nil {
@@ -55,7 +56,7 @@ func newBrakesList(use, short string) *cobra.Command {
 			return cmp.Or(err, render.ExitIfFound(c, slices.ContainsFunc(all, func(b admin.Brake) bool { return b.Waiting > 0 })))
 		},
 	}
-	render.AddExitCodeFlag(c, "something waits for a word")
+	render.AddExitCodeFlag(c, "changes are waiting for approval")
 	sockets.add(c)
 	render.AddOutputFlag(c, "system", "kind")
 	return c
@@ -77,9 +78,10 @@ func newBrakeShow() *cobra.Command {
 	var f verbFlags
 	c := &cobra.Command{
 		Use:   "show SYSTEM KIND",
-		Short: "Say what releasing or discarding would do; nothing is done",
-		Long:  "Say what releasing or discarding would do to all that a brake holds, and show the first of it. Nothing is done. The hash that it prints\nnames exactly what waits now.",
-		Args:  cobra.ExactArgs(2),
+		Short: "Preview the effect of releasing or discarding a brake",
+		Long: "Show the first changes that a brake has stopped, and the effect of releasing or discarding them. Nothing is\n" +
+			"changed. The printed hash identifies this exact set of changes.",
+		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			client, err := f.client()
 			if err != nil {
@@ -144,8 +146,8 @@ func newBrakeVerb(verb, short, long, did string) *cobra.Command {
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().StringVar(&plan, "plan", "", "what entente brakes show printed: refuse if something else waits now")
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "say what would happen alone")
+	c.Flags().StringVar(&plan, "plan", "", "proceed only if the stopped changes match this hash from entente brakes show")
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show the effect without changing anything")
 	return c
 }
 

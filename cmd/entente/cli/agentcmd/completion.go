@@ -47,8 +47,9 @@ func namesOf(c *cobra.Command, word string) []string {
 		return nil
 	}
 	var f socketsFlag
-	f.paths, _ = c.Flags().GetStringArray("socket") // both are there
-	f.place.Name, _ = c.Flags().GetString("context")
+	f.paths, _ = c.Flags().GetStringArray("socket") // CompleteNames checked that the flags exist
+	f.context.Name, _ = c.Flags().GetString("context")
+	f.agent, _ = c.Flags().GetString("agent")
 	clients, err := f.clients()
 	if err != nil {
 		return nil // a shell has nobody to tell

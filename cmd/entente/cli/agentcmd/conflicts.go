@@ -16,19 +16,20 @@ import (
 )
 
 func newConflicts() *cobra.Command {
-	c := newConflictsList("conflicts")
-	c.AddCommand(newConflictsList("ls"), newConflictsShow())
+	c := newConflictsList("conflicts", "Review concurrent edits and restore overwritten values")
+	c.AddCommand(newConflictsList("ls", "List open conflicts"), newConflictsShow(), newRestoreValue())
 	return c
 }
 
-func newConflictsList(use string) *cobra.Command {
+func newConflictsList(use, short string) *cobra.Command {
 	var sockets socketsFlag
 	var asked admin.ConflictsAsked
 	c := &cobra.Command{
 		Use:   use,
-		Short: "List the edits that lost and that nobody has answered",
-		Long:  "List the edits that lost and that nobody has answered, with both values, who made them, and whom the pact asks. Nothing is gone:\nrestore-value puts a lost value back.",
-		Args:  cobra.NoArgs,
+		Short: short,
+		Long: "List open conflicts with both values and their authors. A conflict occurs when two sites edit the same field\n" +
+			"at the same time. One value wins, and the other is kept so that entente conflicts restore can put it back.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			all, err := conflictsOf(c.Context(), &sockets, asked)
 			if err != nil {
@@ -45,8 +46,8 @@ func newConflictsList(use string) *cobra.Command {
 	}
 	render.AddExitCodeFlag(c, "a conflict is listed")
 	sockets.add(c)
-	c.Flags().StringVar(&asked.Pact, "pact", "", "of one pact only")
-	c.Flags().BoolVar(&asked.All, "all", false, "also those that were answered")
+	c.Flags().StringVar(&asked.Pact, "pact", "", "only conflicts in this pact")
+	c.Flags().BoolVar(&asked.All, "all", false, "include resolved conflicts")
 	render.AddOutputFlag(c, "record")
 	return c
 }
@@ -56,9 +57,10 @@ func newConflictsShow() *cobra.Command {
 	asked := admin.ConflictsAsked{All: true}
 	c := &cobra.Command{
 		Use:   "show RECORD [FIELD]",
-		Short: "Show both versions of each edit of a record that lost",
-		Long:  "Show both versions of each edit of a record that lost. RECORD is a record id, or the local key of a record.",
-		Args:  cobra.RangeArgs(1, 2),
+		Short: "Show both values of each conflict of a record",
+		Long: "Show the winning and the losing value of each conflict of a record, in full.\n" +
+			"RECORD is a ticket number, a local key or a record ID.",
+		Args: cobra.RangeArgs(1, 2),
 		RunE: func(c *cobra.Command, args []string) error {
 			asked.Record = args[0]
 			if len(args) > 1 {
@@ -106,7 +108,7 @@ func writeConflicts(w io.Writer, all []admin.Conflict, sockets *socketsFlag) err
 	}
 	if len(all) > 0 {
 		fmt.Fprintf(t, "next: %s; to put a lost value back: %s\n",
-			sockets.at("entente conflicts show RECORD"), sockets.at("entente restore-value RECORD FIELD --op OP"))
+			sockets.at("entente conflicts show RECORD"), sockets.at("entente conflicts restore RECORD FIELD --op OP"))
 	}
 	return t.Flush()
 }
@@ -146,7 +148,7 @@ func showConflicts(w io.Writer, all []admin.Conflict, sockets *socketsFlag) erro
 			writeVersion(w, "answered", *k.Answered)
 		}
 		if k.State == "open" {
-			fmt.Fprintln(w, "  next:", sockets.at(fmt.Sprintf("entente restore-value %s %s --op %s", k.Record, k.Field, k.Lost.Op)))
+			fmt.Fprintln(w, "  next:", sockets.at(fmt.Sprintf("entente conflicts restore %s %s --op %s", k.Record, k.Field, k.Lost.Op)))
 		}
 		if k.Asks == k.Here && k.Asks != "" {
 			fmt.Fprintln(w, "  or, to accept what stands:", sockets.at(fmt.Sprintf("entente holds skip --record %s --field %s", k.Record, k.Field)))
@@ -174,10 +176,11 @@ func newRestoreValue() *cobra.Command {
 	var f verbFlags
 	var r admin.Restore
 	c := &cobra.Command{
-		Use:   "restore-value RECORD FIELD --op OP",
-		Short: "Put the value of an edit that lost back",
-		Long: "Put the value of an edit that lost back: it is written again as a new edit on top of what stands now,\n" +
-			"on every side, and the conflict is answered. Doing it twice does nothing more.",
+		Use:   "restore RECORD FIELD --op OP",
+		Short: "Restore the value that lost a conflict",
+		Long: "Write the value that lost a conflict as a new edit, which syncs to all sites and resolves the conflict.\n" +
+			"Repeating the command has no further effect.\n" +
+			"RECORD is a ticket number, a local key or a record ID.",
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			r.Record, r.Field, r.By, r.Reason = args[0], args[1], whoami(), f.reason
@@ -198,8 +201,8 @@ func newRestoreValue() *cobra.Command {
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().StringVar(&r.Op, "op", "", "the edit that lost, as entente conflicts ls names it")
-	c.Flags().StringVar(&r.Pact, "pact", "", "the record's pact, where its name is not enough")
+	c.Flags().StringVar(&r.Op, "op", "", "ID of the losing edit, from the OP column of entente conflicts ls")
+	c.Flags().StringVar(&r.Pact, "pact", "", "the record's pact, if RECORD is ambiguous")
 	cmdutil.RequireFlag(c, "op")
 	return c
 }

@@ -23,7 +23,7 @@ func (f *verbFlags) add(c *cobra.Command) {
 }
 
 func (f *verbFlags) addReason(c *cobra.Command) {
-	c.Flags().StringVar(&f.reason, "reason", "", "why, for the agent's log")
+	c.Flags().StringVar(&f.reason, "reason", "", "reason to record in the agent's log")
 }
 
 // client is the agent to act on: a verb never guesses among several.

@@ -12,22 +12,24 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/codes"
 )
 
 func newHolds() *cobra.Command {
-	c := newHoldsList("holds", "List what waits for a person, by cause")
-	c.AddCommand(newHoldsList("ls", "List what waits for a person, by cause"), newHoldsShow(), newRelease())
+	c := newHoldsList("holds", "Review fields and records that could not be synced")
 	c.AddCommand(
-		newHoldVerb("retry", "Try again what a hold stopped: its cause is mended",
-			"Try again what holds stopped, once their cause is mended. What is stopped again is held again; nothing is lost.", "tried again"),
-		newHoldVerb("skip", "Give up what a hold stopped",
-			"Give up what holds stopped. A version from elsewhere is left out until a newer one comes; a local edit stays at home\n"+
-				"until the field is written from elsewhere, or edited again. Whole records cannot be skipped.", "skipped"),
-		newHoldVerb("ack", "Say that a hold is known: it asks nobody any more",
-			"Say that holds are known: they go on, but no longer count as waiting. Another value that is held is a new hold.", "known"))
+		newHoldsList("ls", "List holds, grouped by cause"), newHoldsShow(),
+		newHoldVerb("retry", "Retry held changes after fixing the cause",
+			"Retry held changes after you have fixed the cause. A change that fails again is held again, so nothing is\n"+
+				"lost.", "tried again"),
+		newHoldVerb("skip", "Skip held changes",
+			"Close holds without syncing their changes. An incoming value is ignored until a newer one arrives. A local\n"+
+				"edit stays unshared until the field is edited again or overwritten by another site. Holds on whole records\n"+
+				"cannot be skipped.", "skipped"),
+		newHoldVerb("ack", "Acknowledge holds so that they stop alerting",
+			"Acknowledge holds. They stay open but no longer count as needing attention. If a different value is held\n"+
+				"later, it opens a new hold.", "known"))
 	return c
 }
 
@@ -36,8 +38,9 @@ func newHoldsList(use, short string) *cobra.Command {
 	c := &cobra.Command{
 		Use:   use,
 		Short: short,
-		Long:  short + ": each line is one reason, how many fields and records it stops, and an example. Everything else goes on.",
-		Args:  cobra.NoArgs,
+		Long: "List holds grouped by cause, with a count and an example for each. A hold is a field or record that cannot be\n" +
+			"synced until you act, for example because a value has no mapping. Everything else keeps syncing.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()
 			if err != nil {
@@ -59,7 +62,7 @@ func newHoldsList(use, short string) *cobra.Command {
 			return cmp.Or(err, render.ExitIfFound(c, slices.ContainsFunc(all, func(k admin.Cause) bool { return k.Waiting > 0 })))
 		},
 	}
-	render.AddExitCodeFlag(c, "something waits for a person")
+	render.AddExitCodeFlag(c, "a hold needs attention")
 	sockets.add(c)
 	render.AddOutputFlag(c, "code")
 	return c
@@ -90,10 +93,10 @@ func sayCut(w io.Writer, listed int, next string) {
 type pickFlags struct{ pick admin.HoldsPicked }
 
 func (f *pickFlags) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.pick.System, "system", "", "of one system")
-	c.Flags().StringVar(&f.pick.Code, "code", "", "with one code")
-	c.Flags().StringVar(&f.pick.Field, "field", "", "of one field")
-	c.Flags().StringVar(&f.pick.Record, "record", "", "of one record: its number, id or local key")
+	c.Flags().StringVar(&f.pick.System, "system", "", "only holds in this system")
+	c.Flags().StringVar(&f.pick.Code, "code", "", "only holds with this error code")
+	c.Flags().StringVar(&f.pick.Field, "field", "", "only holds on this field")
+	c.Flags().StringVar(&f.pick.Record, "record", "", "only holds on this record: a ticket number, local key or record ID")
 }
 
 func newHoldsShow() *cobra.Command {
@@ -101,9 +104,10 @@ func newHoldsShow() *cobra.Command {
 	var pick pickFlags
 	c := &cobra.Command{
 		Use:   "show",
-		Short: "List holds one by one",
-		Long:  "List holds one by one: the record, the field, the reason, and what somebody said of it. Without a flag it shows all.",
-		Args:  cobra.NoArgs,
+		Short: "List individual holds",
+		Long: "List individual holds with their record, field, cause and any operator decision. Use the flags to filter the\n" +
+			"list.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()
 			if err != nil {
@@ -136,7 +140,7 @@ func newHoldsShow() *cobra.Command {
 			return cmp.Or(err, render.ExitIfFound(c, len(holds) > 0))
 		},
 	}
-	render.AddExitCodeFlag(c, "a hold is shown")
+	render.AddExitCodeFlag(c, "a hold is listed")
 	sockets.add(c)
 	pick.add(c)
 	render.AddOutputFlag(c, "record")
@@ -204,8 +208,8 @@ func newHoldVerb(verb, short, long, did string) *cobra.Command {
 	f.add(c)
 	f.addReason(c)
 	pick.add(c)
-	c.Flags().BoolVar(&all, "all", false, "every hold of the agent")
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "count the holds alone")
+	c.Flags().BoolVar(&all, "all", false, "select all holds of the agent")
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "count the selected holds without changing them")
 	return c
 }
 
@@ -221,28 +225,4 @@ func handleHolds(ctx context.Context, client *admin.Client, v admin.HoldVerb) (s
 			return sum, nil
 		}
 	}
-}
-
-func newRelease() *cobra.Command {
-	var socket string
-	var r admin.Release
-	c := &cobra.Command{
-		Use:    "release SYSTEM RECORD [FIELD]",
-		Short:  "Say that what one hold named is mended; holds retry says it of many",
-		Hidden: true,
-		Args:   cobra.RangeArgs(2, 3),
-		RunE: func(c *cobra.Command, args []string) error {
-			r.System, r.Record = args[0], args[1]
-			if len(args) == 3 {
-				r.Field = args[2]
-			}
-			if err := admin.NewClient(socket).Release(c.Context(), r); err != nil {
-				return render.EnvironmentError(err)
-			}
-			return nil
-		},
-	}
-	c.Flags().StringVar(&socket, "socket", "", "admin socket of the agent")
-	cmdutil.RequireFlag(c, "socket")
-	return c
 }

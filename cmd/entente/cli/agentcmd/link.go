@@ -12,20 +12,22 @@ import (
 
 func newLink() *cobra.Command {
 	return newTie("link", "link [RECORD LOCALKEY]", "Link existing records, one by one or in bulk",
-		"Say that a record of the pact is that local one. Nothing is created or deleted: fields that differ are settled by the binding's\n"+
-			"on_meet. Undo it with entente unlink.", 2)
+		"Link a shared record to an existing local record, so that they sync with each other. Nothing is created or\n"+
+			"deleted. The binding's on_first_sync setting decides fields that differ. To reverse it, use entente record\n"+
+			"unlink.", 2)
 }
 
 func newUnlink() *cobra.Command {
-	return newTie("unlink", "unlink RECORD", "Say that a record and its local one are not the same",
-		"Say that a record and its local one are not the same: both stay as they are, and nothing travels between them any more. Undo it\n"+
-			"with entente link.", 1)
+	return newTie("unlink", "unlink RECORD", "Stop syncing a record with its local copy",
+		"Remove the link between a shared record and its local copy. Both keep their content, but no longer sync. To\n"+
+			"reverse it, use entente record link.", 1)
 }
 
 func newMerge() *cobra.Command {
-	c := newTie("merge", "merge RECORD RECORD", "Say that two records of a pact are one thing",
-		"Say that two records of a pact are one thing. One leads and takes over what is newer in the other; the other one's local records\n"+
-			"stay as they are, and nothing travels to or from them. The pact must let this site do so (merge: {grant: [...]}). Undo it with --undo.", 2)
+	c := newTie("merge", "merge RECORD RECORD", "Merge two duplicate records",
+		"Merge two shared records. One survives and receives the newer field values of the other. The local copies of\n"+
+			"the other record keep their content, but no longer sync. The pact must allow this site to merge (merge:\n"+
+			"{grant: [...]}). To reverse it, use --undo.", 2)
 	return c
 }
 
@@ -36,7 +38,7 @@ func newTie(verb, use, short, long string, args int) *cobra.Command {
 	var undo bool
 	var pairs pairsFlags
 	c := &cobra.Command{
-		Use: use, Short: short, Long: long + "\nWithout --plan it only shows what it would do. RECORD is a record id, or the local key of a record.",
+		Use: use, Short: short, Long: long + "\nWithout --plan, the command only shows a preview.\nRECORD is a ticket number, a local key or a record ID.",
 		Args: cobra.ExactArgs(args),
 		RunE: func(c *cobra.Command, args []string) error {
 			if pairs.bulk() {
@@ -68,17 +70,17 @@ func newTie(verb, use, short, long string, args int) *cobra.Command {
 			return err
 		},
 	}
-	f.add(c)
-	f.addReason(c)
-	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, where its name is not enough")
-	c.Flags().StringVar(&asked.System, "system", "", "the system here, where the pact has several")
-	c.Flags().StringVar(&asked.Apply, "plan", "", "do it, if it is what the plan with this hash showed")
+	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, if RECORD is ambiguous")
+	c.Flags().StringVar(&asked.System, "system", "", "the local system, if the pact has several")
+	c.Flags().StringVar(&asked.Apply, "plan", "", "make the change, if it still matches the preview with this hash")
 	if verb == "link" {
 		c.Long, c.Args = c.Long+linkPairsHelp, pairs.checkArgs
 		pairs.add(c)
 	}
+	f.add(c)
+	f.addReason(c)
 	if verb == "merge" {
-		c.Flags().BoolVar(&undo, "undo", false, "the two are two again")
+		c.Flags().BoolVar(&undo, "undo", false, "split two merged records again")
 	}
 	return c
 }

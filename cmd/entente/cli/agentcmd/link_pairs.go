@@ -24,7 +24,7 @@ that was started with --paused, after the partner has shared its records. The fi
 your record, then that of the partner's. An optional first line reads local,partner. Existing comments and attachments are not
 copied again. See docs/switch-from-another-tool.md.`
 
-// pairsFlags are the flags of the bulk form of entente link.
+// pairsFlags are the flags of the bulk form of entente record link.
 type pairsFlags struct {
 	file, field, partner, since string
 	partial                     bool
@@ -41,7 +41,7 @@ func (p *pairsFlags) add(c *cobra.Command) {
 
 func (p *pairsFlags) bulk() bool { return p.file != "" || p.field != "" }
 
-// checkArgs validates the arguments of both forms of entente link.
+// checkArgs validates the arguments of both forms of entente record link.
 func (p *pairsFlags) checkArgs(c *cobra.Command, args []string) error {
 	switch {
 	case p.bulk():
@@ -180,7 +180,7 @@ func writePairs(w io.Writer, file string, r *admin.PairsResult) error {
 	case r.State == admin.PairsPlanned:
 		fmt.Fprintf(w, "dry run: nothing was linked\nnext: repeat the command with --plan %s\n", r.Hash)
 	case r.Paused:
-		fmt.Fprintf(w, "next: entente resume %s\n", r.System)
+		fmt.Fprintf(w, "next: entente agent resume %s\n", r.System)
 	}
 	return nil
 }

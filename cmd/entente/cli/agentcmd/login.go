@@ -11,28 +11,21 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/connectors"
-	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/auth"
 )
 
 // loginTimeout limits how long a login waits for the user.
 const loginTimeout = 15 * time.Minute
 
-func newAuth() *cobra.Command {
-	c := cmdutil.NewGroup("auth", "Manage the credentials of connections",
-		"Manage the credentials of connections. Only the method oauth2_authorization_code needs a login; the others read a secret file.")
-	c.AddCommand(newAuthLogin(all.Specs))
-	return c
-}
-
 func newAuthLogin(loadSpecs func() (map[string]connectors.Spec, error)) *cobra.Command {
 	var file, redirectURL string
 	var paste bool
 	c := &cobra.Command{
-		Use:   "login CONNECTION [-f FILE]",
+		Use:   "login CONNECTION",
 		Short: "Log in to a system with OAuth 2.0 in a browser",
 		Long: "Log in to a system with OAuth 2.0 in a browser, and store the refresh token in the agent's data directory.\n" +
-			"Run it as the user that runs the agent. A running agent uses the new login without a restart.",
+			"Run it as the user that runs the agent. A running agent uses the new login without a restart.\n" +
+			"Only connections with the auth method oauth2_authorization_code need a login.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			specs, err := loadSpecs()
@@ -62,7 +55,7 @@ func newAuthLogin(loadSpecs func() (map[string]connectors.Spec, error)) *cobra.C
 			return nil
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", cmdutil.AgentFile, "the agent's configuration")
+	cmdutil.AddAgentFileFlag(c, &file)
 	c.Flags().StringVar(&redirectURL, "redirect-url", auth.DefaultRedirectURL, "redirect URL that is registered for the OAuth client")
 	c.Flags().BoolVar(&paste, "paste", false, "read the redirect URL from standard input, for a machine without a browser")
 	return c

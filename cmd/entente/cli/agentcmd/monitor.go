@@ -24,10 +24,11 @@ func newMonitor() *cobra.Command {
 	var once bool
 	c := &cobra.Command{
 		Use:   "monitor",
-		Short: "Watch agents work: a line for each system, until you stop it",
-		Long: "Watch agents work: for each system what leaves it and enters it a second, what waits and for how long the oldest edit has, what\n" +
-			"is held, and the last error. On a terminal the lines are renewed; elsewhere new ones follow. --once and --count end it.\n" +
-			"With --format it is a check for a monitoring system: it looks once, and ends with 0 OK, 1 WARNING, 2 CRITICAL or 3 UNKNOWN.",
+		Short: "Watch throughput, lag and errors for each system",
+		Long: "Show edits per second, queued work, lag, holds and the last error for each system, until interrupted. On a\n" +
+			"terminal the table is updated in place.\n" +
+			"With --format, run one health check for a monitoring system and exit with 0 (OK), 1 (WARNING), 2 (CRITICAL) or\n" +
+			"3 (UNKNOWN).",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if p.format != "" {
@@ -47,9 +48,9 @@ func newMonitor() *cobra.Command {
 		},
 	}
 	sockets.add(c)
-	c.Flags().DurationVar(&every, "every", 2*time.Second, "pause between two looks")
-	c.Flags().IntVar(&count, "count", 0, "end after so many looks (0: until it is stopped)")
-	c.Flags().BoolVar(&once, "once", false, "look once; rates need two looks")
+	c.Flags().DurationVar(&every, "every", 2*time.Second, "time between updates")
+	c.Flags().IntVar(&count, "count", 0, "exit after this many updates (0: run until interrupted)")
+	c.Flags().BoolVar(&once, "once", false, "print one update and exit; rates need at least two")
 	render.AddOutputFlag(c)
 	p.add(c)
 	c.MarkFlagsMutuallyExclusive("once", "count")

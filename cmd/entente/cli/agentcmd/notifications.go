@@ -43,7 +43,7 @@ func withNotifications(c notify.Config, log *slog.Logger, run func(context.Conte
 func newTestNotifications() *cobra.Command {
 	var file string
 	c := &cobra.Command{
-		Use:   "test-notifications -f FILE",
+		Use:   "test-notifications",
 		Short: "Send a test message to each notification destination",
 		Long: "Send a test message to each destination under notifications in the agent's file. The agent need not be running.\n" +
 			"The command fails if a destination does not accept the message.",
@@ -72,8 +72,7 @@ func newTestNotifications() *cobra.Command {
 			return render.Done(c, "sent a test message by "+strings.Join(names, ", "), "", names)
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the agent's configuration")
+	cmdutil.AddAgentFileFlag(c, &file)
 	render.AddOutputFlag(c)
-	cmdutil.RequireFlag(c, "file")
 	return c
 }

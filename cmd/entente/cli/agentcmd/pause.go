@@ -14,10 +14,10 @@ import (
 
 func newPause() *cobra.Command {
 	var until, notice string
-	c := newPauseVerb("pause", "Let nothing enter or leave a system, until it is resumed",
-		"Let nothing enter or leave a system until it is resumed, over restarts too. What changes there, and what other sites say, is\n"+
-			"noted meanwhile and taken up afterwards, so that nothing is lost and the system keeps no backlog for us. NAME is a system, a\n"+
-			"binding, or a pact: then all systems here that are bound to it.",
+	c := newPauseVerb("pause", "Pause syncing",
+		"Stop syncing a system in both directions until it is resumed, even across restarts. The agent keeps recording\n"+
+			"which records change on either side, so nothing is lost and no backlog builds up in the system.\n"+
+			"NAME is a system, a binding, or a pact, which selects all of this agent's systems in that pact.",
 		func(v *admin.PauseVerb) error {
 			if v.Notice = notice; until == "" {
 				return nil
@@ -26,14 +26,15 @@ func newPause() *cobra.Command {
 			v.Until = &at
 			return err
 		})
-	c.Flags().StringVar(&notice, "tell", "", "words for the other sites, whose entente status shows the pause then (default: they are not told)")
-	c.Flags().StringVar(&until, "until", "", "resume by itself: in a while (2h, 1d), at a time (RFC 3339) or a date (2026-01-31)")
+	c.Flags().StringVar(&notice, "notice", "", "message for the other sites, shown in their status (default: they are not notified)")
+	c.Flags().StringVar(&until, "until", "", "resume automatically after a duration (2h, 1d), or at a time (RFC 3339) or date (2026-01-31)")
 	return c
 }
 
 func newResume() *cobra.Command {
-	return newPauseVerb("resume", "Go on where a pause began",
-		"Go on where a pause began: what changed on either side meanwhile crosses now. NAME is a system, a binding, or a pact.",
+	return newPauseVerb("resume", "Resume syncing",
+		"Resume syncing a paused system. Changes made on either side during the pause are synced.\n"+
+			"NAME is a system, a binding, or a pact, which selects all of this agent's systems in that pact.",
 		func(*admin.PauseVerb) error { return nil })
 }
 
@@ -64,14 +65,14 @@ func newPauseVerb(verb, short, long string, with func(*admin.PauseVerb) error) *
 				return err
 			}
 			if verb == "pause" {
-				return render.Done(c, pausedSystems(paused), f.sockets.at("entente resume "+name), paused)
+				return render.Done(c, pausedSystems(paused), f.sockets.at("entente agent resume "+name), paused)
 			}
 			return render.Done(c, "resumed; "+pausedSystems(paused), f.sockets.at("entente status"), paused)
 		},
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().BoolVar(&all, "all", false, "every system of the agent")
+	c.Flags().BoolVar(&all, "all", false, "select all systems of the agent")
 	return c
 }
 
@@ -95,7 +96,7 @@ func writePause(w io.Writer, p *admin.Pause, sockets *socketsFlag) {
 	if p.Reason != "" {
 		fmt.Fprintf(w, ": %s", render.OneLine(p.Reason))
 	}
-	fmt.Fprintf(w, "; next: %s\n", sockets.at("entente resume "+p.System))
+	fmt.Fprintf(w, "; next: %s\n", sockets.at("entente agent resume "+p.System))
 }
 
 // writeNotice says what the site here was told of a pause elsewhere.

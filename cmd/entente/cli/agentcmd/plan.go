@@ -25,11 +25,12 @@ func newPlan() *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "plan -f FILE | --system SYSTEM",
-		Short: "Show what a draft of a binding would do to live data; writes nothing",
-		Long: "Show what a draft of a binding would do to live data: every record that the system lists, or that is shared, is read\n" +
-			"and taken in on a copy in memory, under the draft and under the binding in force. Only what differs is shown, and nothing\n" +
-			"is written anywhere. The plan's hash is what `entente apply` asks for. Of a paused system all is shown that would happen once\n" +
-			"it is resumed. A system that has a dry run of its own is asked about each write.",
+		Short: "Preview the effect of a binding change on live data",
+		Long: "Preview the effect of a changed binding on live data, without writing anything. The agent reads the system's\n" +
+			"records, simulates a sync with both the active and the new binding, and shows the differences. Pass the\n" +
+			"printed hash to entente binding apply.\n" +
+			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n" +
+			"run, each write is validated with it.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			if since != "" {
@@ -46,12 +47,12 @@ func newPlan() *cobra.Command {
 		},
 	}
 	f.add(c)
-	c.Flags().StringVar(&asked.System, "system", "", "plan the binding in force of this system, instead of a draft")
+	c.Flags().StringVar(&asked.System, "system", "", "plan this system's active binding instead of a file")
 	c.MarkFlagsOneRequired("file", "system")
 	c.MarkFlagsMutuallyExclusive("file", "system")
-	c.Flags().StringVar(&since, "since", "", "also replay the edits from a date (2026-01-31), a time (RFC 3339) or an age (7d, 12h) on")
-	render.AddExitCodeFlag(c, "something would happen, or would have gone otherwise")
-	c.Flags().IntVar(&asked.Sample, "sample", 0, "look at so many records, spread over all (0: all; only such a plan can be applied)")
+	c.Flags().StringVar(&since, "since", "", "also replay the edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	render.AddExitCodeFlag(c, "the plan has changes")
+	c.Flags().IntVar(&asked.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
 	c.AddCommand(newPlanList(), newPlanCancel())
 	return c
 }
@@ -61,9 +62,10 @@ func newApply() *cobra.Command {
 	var hash string
 	c := &cobra.Command{
 		Use:   "apply -f FILE --plan HASH",
-		Short: "Put a draft of a binding in force, if it still does what its plan showed",
-		Long: "Put a draft of a binding in force. It is planned again first: if anything else would happen now than in the plan that is\n" +
-			"named, nothing is done and the new plan is shown. Afterwards all records are compared under it, in the background.",
+		Short: "Activate a binding change that you have planned",
+		Long: "Activate a changed binding. The agent plans the change again first. If the result differs from the plan with\n" +
+			"the given hash, nothing is applied and the new plan is shown. Otherwise all records are resynced with the new\n" +
+			"binding in the background.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			return f.run(c, admin.PlanStart{Apply: hash})
@@ -71,7 +73,7 @@ func newApply() *cobra.Command {
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().StringVar(&hash, "plan", "", "the hash of the plan, as `entente plan` shows it")
+	c.Flags().StringVar(&hash, "plan", "", "hash printed by entente binding plan")
 	cmdutil.RequireFlag(c, "plan")
 	cmdutil.RequireFlag(c, "file")
 	return c
@@ -85,13 +87,13 @@ type planFlags struct {
 }
 
 func (f *planFlags) add(c *cobra.Command) {
+	c.Flags().StringVarP(&f.file, "file", "f", "", "file with the new binding; - reads standard input")
 	f.verbFlags.add(c)
 	f.addRate(c)
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the draft (- reads the standard input)")
 }
 
 func (f *planFlags) addRate(c *cobra.Command) {
-	c.Flags().IntVar(&f.rate, "rate", 0, "records a second to read, up to 1000 (0: one after another)")
+	c.Flags().IntVar(&f.rate, "rate", 0, "maximum records to read per second, up to 1000 (0: no limit)")
 }
 
 func (f *planFlags) run(c *cobra.Command, p admin.PlanStart) error {
@@ -211,7 +213,7 @@ func writePlan(w io.Writer, p *admin.Plan, file string, sockets *socketsFlag) er
 	if err := writeOutcome(w, p); err != nil {
 		return err
 	}
-	again := "entente apply -f " + file
+	again := "entente binding apply -f " + file
 	if file == "" {
 		again = "entente binding rollback " + p.System
 	}
@@ -233,7 +235,7 @@ func writePlan(w io.Writer, p *admin.Plan, file string, sockets *socketsFlag) er
 		}
 		switch {
 		case p.From == p.To && p.Paused:
-			fmt.Fprintln(w, "next:", sockets.at("entente resume "+p.System))
+			fmt.Fprintln(w, "next:", sockets.at("entente agent resume "+p.System))
 		case p.From != p.To || file != "":
 			fmt.Fprintln(w, "next:", sockets.at(again+" --plan "+p.Hash))
 		}
@@ -320,8 +322,8 @@ func newPlanList() *cobra.Command {
 	var sockets socketsFlag
 	c := &cobra.Command{
 		Use:   "ls",
-		Short: "List the plans that agents remember, and how far they are",
-		Long:  "List the plans that agents remember, and how far they are. A restart forgets them.",
+		Short: "List recent plans and their progress",
+		Long:  "List recent plans and their progress. Plans are not kept when the agent restarts.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()
@@ -357,8 +359,8 @@ func newPlanCancel() *cobra.Command {
 	var f verbFlags
 	c := &cobra.Command{
 		Use:   "cancel ID",
-		Short: "End a plan that is being made",
-		Long:  "End a plan that is being made. Nothing was written, and nothing is.",
+		Short: "Cancel a running plan",
+		Long:  "Cancel a running plan. This has no effect on any data, because plans do not write.",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			client, err := f.client()
@@ -368,9 +370,25 @@ func newPlanCancel() *cobra.Command {
 			if err := client.CancelPlan(c.Context(), args[0]); err != nil {
 				return err
 			}
-			return render.Done(c, "the plan "+args[0]+" ends; nothing was written", f.sockets.at("entente plan ls"), nil)
+			return render.Done(c, "the plan "+args[0]+" ends; nothing was written", f.sockets.at("entente binding plan ls"), nil)
 		},
 	}
 	f.add(c)
 	return c
+}
+
+func comparisonSummary(c *admin.Comparison) string {
+	return fmt.Sprintf("%d edits since %s: %d would have gone otherwise", c.Edits, c.Since.Format(time.DateTime+" MST"), c.Differ)
+}
+
+func writeComparison(w io.Writer, c *admin.Comparison) error {
+	fmt.Fprintln(w, comparisonSummary(c))
+	t := render.NewTable(w)
+	for i, d := range c.Differences {
+		if i == 0 {
+			fmt.Fprintln(t, "  EDITS\tFIELD\tIN FORCE\tDRAFT\tEXAMPLES (IN FORCE -> DRAFT)")
+		}
+		fmt.Fprintf(t, "  %d\t%s\t%s\t%s\t%s\n", d.Count, render.OrDash(d.Field), effectText(d.Now.What, d.Now.Code), effectText(d.Draft.What, d.Draft.Code), examples(d.Examples, d.Count))
+	}
+	return t.Flush()
 }

@@ -37,9 +37,9 @@ type probe struct {
 }
 
 func (p *probe) add(c *cobra.Command) {
-	c.Flags().StringVar(&p.format, "format", "", "check once, and answer as nagios, json, prometheus or text")
-	c.Flags().DurationVar(&p.lagWarning, "lag-warning", time.Minute, "with --format: the lag that is a warning")
-	c.Flags().DurationVar(&p.lagCritical, "lag-critical", 15*time.Minute, "with --format: the lag that is critical")
+	c.Flags().StringVar(&p.format, "format", "", "run one health check and print it as nagios, json, prometheus or text")
+	c.Flags().DurationVar(&p.lagWarning, "lag-warning", time.Minute, "with --format, the lag that causes a warning")
+	c.Flags().DurationVar(&p.lagCritical, "lag-critical", 15*time.Minute, "with --format, the lag that is critical")
 	c.MarkFlagsMutuallyExclusive("format", "count")
 	cmdutil.CompleteFlag(c, "format", func() []string { return cmdutil.SortedKeys(probeFormats) })
 }

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"time"
@@ -19,66 +18,15 @@ import (
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
-// socketsFlag names admin sockets; without one those of the context in use are taken,
-// or of a running `entente dev`.
-type socketsFlag struct {
-	paths []string
-	place cmdutil.ContextFlag
-}
-
-func (f *socketsFlag) add(c *cobra.Command) {
-	c.Flags().StringArrayVar(&f.paths, "socket", nil, "admin socket of an agent (repeatable; default: the context's, or those of `entente dev`)")
-	f.place.Add(c)
-	render.MarkSelector(c, "agent", "socket", "socket")
-	render.MarkSelector(c, "agent", "context", "context")
-}
-
-func (f *socketsFlag) clients() (map[string]*admin.Client, error) {
-	paths := f.paths
-	if len(paths) == 0 {
-		place, name, err := f.place.Resolve()
-		if err != nil {
-			return nil, err
-		}
-		if name != "" && len(place.Agents) == 0 {
-			return nil, render.Usagef("context %s names no agent: choose another with --context, or an agent with --socket", name)
-		}
-		paths = place.Agents
-	}
-	if len(paths) == 0 {
-		var err error
-		if paths, err = filepath.Glob(filepath.Join(cmdutil.DevSocketDir(), "*.sock")); err != nil {
-			return nil, err
-		}
-		if len(paths) == 0 {
-			return nil, render.EnvironmentError(errors.New("no `entente dev` is running; name an agent with --socket DIR/admin.sock, or a context"))
-		}
-	}
-	clients := make(map[string]*admin.Client, len(paths))
-	for _, p := range paths {
-		clients[p] = admin.NewClient(p)
-	}
-	return clients, nil
-}
-
-// at is a command for the same agents, to be typed next.
-func (f *socketsFlag) at(command string) string {
-	if f.place.Name != "" {
-		command += " --context " + f.place.Name
-	}
-	for _, path := range f.paths {
-		command += " --socket " + path
-	}
-	return command
-}
-
 func newStatus() *cobra.Command {
 	var sockets socketsFlag
 	c := &cobra.Command{
 		Use:   "status",
-		Short: "Show how each agent stands with its hub and systems",
-		Long:  "Show how each agent stands with its hub and systems: what it is ready for, and if not, why; what is linked, what waits, what is held,\nwhat is paused. -o wide also counts detached records: those that are tied and between which nothing travels any more.",
-		Args:  cobra.NoArgs,
+		Short: "Show whether each agent is syncing, and if not, why",
+		Long: "Show each agent's connection to the hub and, for each system, the linked records, queued work, holds and\n" +
+			"pauses. Problems are listed below the table. With -o wide, it also counts detached records, which were linked\n" +
+			"but no longer sync.",
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()
 			if err != nil {
@@ -96,7 +44,7 @@ func newStatus() *cobra.Command {
 			return cmp.Or(err, render.ExitIfFound(c, slices.ContainsFunc(all, func(s admin.Status) bool { return !s.Ready || s.Holds > 0 })))
 		},
 	}
-	render.AddExitCodeFlag(c, "an agent is not ready, or something waits for a person")
+	render.AddExitCodeFlag(c, "an agent is not ready or a hold needs attention")
 	sockets.add(c)
 	render.AddOutputFlag(c, "site", "agent")
 	return c
@@ -149,7 +97,7 @@ func writeStatus(w io.Writer, all []admin.Status, wide bool, sockets *socketsFla
 		for _, system := range s.Systems {
 			writeLastFailure(t, s.Site+"/"+s.Agent, system)
 			for _, name := range system.MissingFields {
-				fmt.Fprintf(t, "%s/%s: system %s: field %q is missing or hidden and is not synced; run entente check\n", s.Site, s.Agent, system.System, name)
+				fmt.Fprintf(t, "%s/%s: system %s: field %q is missing or hidden and is not synced; run entente agent check\n", s.Site, s.Agent, system.System, name)
 			}
 			for _, w := range system.WaitingWrites {
 				fmt.Fprintf(t, "%s/%s: system %s: %s\n", s.Site, s.Agent, system.System, describeWaitingWrite(w))

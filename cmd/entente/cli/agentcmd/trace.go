@@ -22,10 +22,10 @@ func newTrace() *cobra.Command {
 	var since, asOf string
 	c := &cobra.Command{
 		Use:   "trace RECORD",
-		Short: "Show what happened to a record, by day: who, where, when, by which rule, and what became of it",
-		Long: "Show what happened to a record, by day: every edit with its time and how that is known, what the hub and other sites\n" +
-			"said, writes and their answers, echoes that were kept at home, holds and conflicts. RECORD is a record id or a local\n" +
-			"key. --as-of shows the record as it was, where the pact keeps history.",
+		Short: "Show the history of a record",
+		Long: "Show the timeline of a record: edits with their authors and times, changes from other sites, writes and their\n" +
+			"results, holds and conflicts. If the pact keeps history, --as-of shows the record's fields at an earlier time.\n" +
+			"RECORD is a ticket number, a local key or a record ID.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
 			asked.Record = args[0]
@@ -55,10 +55,10 @@ func newTrace() *cobra.Command {
 		},
 	}
 	sockets.add(c)
-	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, where its name is not enough")
-	c.Flags().StringVar(&asked.Field, "field", "", "of one field only; shows what the hub remembers of it besides")
-	c.Flags().StringVar(&since, "since", "", "from a date (2026-01-31), a time (RFC 3339) or an age (7d, 12h) on")
-	c.Flags().StringVar(&asOf, "as-of", "", "show the record as it was at a date, a time or an age")
+	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, if RECORD is ambiguous")
+	c.Flags().StringVar(&asked.Field, "field", "", "only this field, including its history on the hub")
+	c.Flags().StringVar(&since, "since", "", "only events since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().StringVar(&asOf, "as-of", "", "show the record as of a date, time or duration ago")
 	render.AddOutputFlag(c)
 	return c
 }
@@ -205,9 +205,11 @@ func newWhy() *cobra.Command {
 	var asked admin.WhyAsked
 	c := &cobra.Command{
 		Use:   "why RECORD FIELD",
-		Short: "Say in one paragraph why a field of a record is as it is",
-		Long:  "Say in one paragraph why a field of a record is as it is: who wrote it, when and where, by which rule it came here, and what it won\nagainst. RECORD is a record id or a local key.",
-		Args:  cobra.ExactArgs(2),
+		Short: "Explain why a field has its current value",
+		Long: "Explain why a field has its current value: who wrote it, when and where, which binding rule mapped it, and\n" +
+			"which other edit it overrode.\n" +
+			"RECORD is a ticket number, a local key or a record ID.",
+		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
 			asked.Record, asked.Field = args[0], args[1]
 			all, err := askKnown(c.Context(), &sockets, func(client *admin.Client, ctx context.Context) (admin.Why, error) {
@@ -222,12 +224,12 @@ func newWhy() *cobra.Command {
 			for i := range all {
 				fmt.Fprintf(c.OutOrStdout(), "%s: %s\n", all[i].Here, render.OneLine(all[i].Text))
 			}
-			fmt.Fprintln(c.OutOrStdout(), "next:", sockets.at("entente trace "+args[0]+" --field "+args[1]))
+			fmt.Fprintln(c.OutOrStdout(), "next:", sockets.at("entente record trace "+args[0]+" --field "+args[1]))
 			return nil
 		},
 	}
 	sockets.add(c)
-	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, where its name is not enough")
+	c.Flags().StringVar(&asked.Pact, "pact", "", "the record's pact, if RECORD is ambiguous")
 	render.AddOutputFlag(c)
 	return c
 }

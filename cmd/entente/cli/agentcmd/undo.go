@@ -17,11 +17,12 @@ func newUndo() *cobra.Command {
 	var since, until string
 	c := &cobra.Command{
 		Use:   "undo",
-		Short: "Take edits back: of a site, a person, or a binding, in a window of time",
-		Long: "Take back the edits that still stand of a site, a person or a revision of a binding, made in a window of time: each field\n" +
-			"gets the value again that it had before them, as a new edit on every side. What somebody has written since stays. Without\n" +
-			"--plan it only shows what it would do. An undo has a number and can be taken back itself. Records that were made or deleted\n" +
-			"stay as they are. The pact must keep history.",
+		Short: "Revert the edits of a site, person or binding revision",
+		Long: "Revert the edits that a site, person or binding revision made in a period. Each field gets its previous value\n" +
+			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n" +
+			"reverted. The pact must keep history.\n" +
+			"Without --plan, the command only shows a preview. Each undo gets a number, which you can pass to --number to\n" +
+			"revert the undo itself.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			for _, at := range []struct {
@@ -59,16 +60,16 @@ func newUndo() *cobra.Command {
 	}
 	f.add(c)
 	f.addReason(c)
-	c.Flags().StringVar(&since, "since", "", "of edits made from a date (2026-01-31), a time (RFC 3339) or an age (7d, 12h) on")
-	c.Flags().StringVar(&until, "until", "", "of edits made before a date, a time or an age")
-	c.Flags().StringVar(&asked.Site, "site", "", "of one site")
-	c.Flags().StringVar(&asked.Person, "person", "", "of one person, as this agent's own system names him")
-	c.Flags().StringVar(&asked.Binding, "binding", "", "by one revision of a binding")
-	c.Flags().Uint64Var(&asked.Undo, "number", 0, "of the undo with this number: what it put back is taken back")
-	c.Flags().StringVar(&asked.Pact, "pact", "", "in one pact, where the agent has several")
-	c.Flags().StringVar(&asked.Record, "record", "", "of one record: its id or local key")
-	c.Flags().StringVar(&asked.Field, "field", "", "of one field")
-	c.Flags().StringVar(&asked.Apply, "plan", "", "do it, if it is what the plan with this hash showed")
+	c.Flags().StringVar(&since, "since", "", "only edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().StringVar(&until, "until", "", "only edits before a date, time or duration ago")
+	c.Flags().StringVar(&asked.Site, "site", "", "only edits from this site")
+	c.Flags().StringVar(&asked.Person, "person", "", "only edits by this person, as named in this agent's system")
+	c.Flags().StringVar(&asked.Binding, "binding", "", "only edits made with this binding revision")
+	c.Flags().Uint64Var(&asked.Undo, "number", 0, "revert the undo with this number")
+	c.Flags().StringVar(&asked.Pact, "pact", "", "only edits in this pact; required if the agent has several")
+	c.Flags().StringVar(&asked.Record, "record", "", "only edits of this record: a ticket number, local key or record ID")
+	c.Flags().StringVar(&asked.Field, "field", "", "only edits of this field")
+	c.Flags().StringVar(&asked.Apply, "plan", "", "make the change, if it still matches the preview with this hash")
 	c.AddCommand(newUndoList())
 	return c
 }
@@ -102,7 +103,7 @@ func writeUndo(w io.Writer, u *admin.Undo, sockets *socketsFlag) error {
 		fmt.Fprintf(w, "nothing was done: this is not what the plan showed\nnext: the same with --plan %s\n", u.Hash)
 	case "done":
 		if u.Number != 0 {
-			fmt.Fprintln(w, "to take it back:", sockets.at(fmt.Sprint("entente undo --number ", u.Number)))
+			fmt.Fprintln(w, "to take it back:", sockets.at(fmt.Sprint("entente record undo --number ", u.Number)))
 		}
 	}
 	return nil
@@ -112,8 +113,8 @@ func newUndoList() *cobra.Command {
 	var sockets socketsFlag
 	c := &cobra.Command{
 		Use:   "ls",
-		Short: "List what was taken back",
-		Long:  "List what was taken back, by whom and why. Each has a number, by which it can be taken back itself.",
+		Short: "List earlier undos",
+		Long:  "List earlier undos with their number, operator and reason.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			clients, err := sockets.clients()

@@ -6,12 +6,12 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Commands returns the top-level commands of this package.
-func Commands() []*cobra.Command {
-	return []*cobra.Command{newLint(), newTest(), newSchema(), newFmt(), newPact(), newConnector()}
-}
-
 // BindingCommands returns this package's subcommands of "entente binding".
 func BindingCommands() []*cobra.Command {
-	return []*cobra.Command{newBindingInit(), newBindingTry()}
+	return []*cobra.Command{newBindingInit(), newBindingTry(), newTest()}
+}
+
+// ConfigCommands returns this package's subcommands of "entente config".
+func ConfigCommands() []*cobra.Command {
+	return []*cobra.Command{newLint(), newFmt(), newSchema()}
 }

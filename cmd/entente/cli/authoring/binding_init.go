@@ -47,11 +47,6 @@ func openSystem(file string, part config.Part) (*config.System, error) {
 	})
 }
 
-// addAgentFile adds the flag by which commands find a system without its agent.
-func addAgentFile(c *cobra.Command, file *string) {
-	c.Flags().StringVar(file, "agent", cmdutil.AgentFile, "the agent's configuration, which names the system")
-}
-
 // initFlags are those of binding init.
 type initFlags struct {
 	agent, from, system, pact, newPact, partner, file string
@@ -70,7 +65,7 @@ func newBindingInit() *cobra.Command {
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error { return f.run(c) },
 	}
-	addAgentFile(c, &f.agent)
+	cmdutil.AddAgentFlag(c, &f.agent)
 	c.Flags().StringVar(&f.from, "from", "", "the connection and its scope: jira:OPS")
 	c.Flags().StringVar(&f.system, "system", "", "name of the synced system, if several bindings share the connection (default CONNECTION)")
 	c.Flags().StringVar(&f.pact, "pact", "", "the pact: its name, if the agent's file has it, or its file")
@@ -185,7 +180,7 @@ func (f *initFlags) reportReady(c *cobra.Command, out *drafted) error {
 	if len(unbound) > 0 {
 		fmt.Fprintf(&summary, "not synced with this system: %s\n", strings.Join(unbound, ", "))
 	}
-	next := "entente check -f " + f.agent
+	next := "entente agent check -f " + f.agent
 	if len(out.Faults) > 0 {
 		summary.WriteString("the system differs from the product's defaults:\n")
 		render.Findings(&summary, out.Faults)
@@ -265,7 +260,7 @@ func (f *initFlags) say(c *cobra.Command, out *drafted) error {
 		fmt.Fprintf(&open, "\n! the system creates no record without %q: state it under on_create", name)
 	}
 	summary := fmt.Sprintf("%s binds %d of %s%s", out.File, sure, render.Count(len(out.Matches), "field"), open.String())
-	next := "entente lint " + out.File + " " + out.Pact
+	next := "entente config lint " + out.File + " " + out.Pact
 	if open.Len() > 0 {
 		next = "read the lines with " + scaffold.Unsure + ", then " + next
 	}

@@ -40,7 +40,7 @@ func newBindingTry() *cobra.Command {
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, args) },
 	}
 	c.Flags().StringVarP(&f.file, "file", "f", "", "the draft")
-	addAgentFile(c, &f.agent)
+	cmdutil.AddAgentFlag(c, &f.agent)
 	c.Flags().StringVar(&f.record, "record", "", "a file with the record's fields")
 	c.Flags().StringVar(&f.receive, "receive", "", "what arrives from the partner instead: 'status: closed'")
 	c.Flags().StringArrayVar(&f.pacts, "pact-file", nil, "the pact's file, if it lies neither beside the draft nor in ../pacts")

@@ -42,7 +42,7 @@ func newConnectorCertify() *cobra.Command {
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return f.run(c, config.ParsePart(args[0])) },
 	}
-	c.Flags().StringVarP(&f.file, "file", "f", cmdutil.AgentFile, "the agent's configuration")
+	cmdutil.AddAgentFileFlag(c, &f.file)
 	c.Flags().StringVar(&f.user, "user", "", "a second connection to the same system with another account, for the cases about authors")
 	c.Flags().StringVar(&f.object, "object", "", "the record type; default: the connector's first")
 	c.Flags().StringArrayVar(&f.scope, "scope", nil, "another scope setting as KEY=VALUE; may be repeated")

@@ -6,7 +6,8 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 )
 
-func newConnector() *cobra.Command {
+// NewConnector returns "entente connector".
+func NewConnector() *cobra.Command {
 	c := cmdutil.NewGroup("connector", "Inspect and test connectors", "Inspect and test connectors. A connector links Entente to one kind of system, such as Jira.")
 	c.AddCommand(newConnectorList(), newConnectorCertify())
 	return c

@@ -76,7 +76,7 @@ func formatStream(c *cobra.Command) error {
 func (r reformatted) say(c *cobra.Command, check bool) error {
 	did := "laid out anew"
 	if check {
-		did = "to be laid out anew: entente fmt PATH"
+		did = "to be laid out anew: entente config fmt PATH"
 	}
 	summary := fmt.Sprintf("%s, %d %s", render.Count(r.Documents, "document"), len(r.Changed), did)
 	var err error

@@ -13,7 +13,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-func newPact() *cobra.Command {
+// NewPact returns "entente pact".
+func NewPact() *cobra.Command {
 	c := cmdutil.NewGroup("pact", "Create pact files", "Create pact files. A pact lists the sites that sync and the fields that they share.")
 	c.AddCommand(newPactInit())
 	return c

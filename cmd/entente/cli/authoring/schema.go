@@ -53,7 +53,7 @@ func newSchema() *cobra.Command {
 		Long: "KIND is " + strings.Join(kinds, ", ") + ". An editor completes and checks a file that names its schema in the first line:\n" +
 			"  # yaml-language-server: $schema=./binding.json\n" +
 			"With --pact the schema of a binding has the pact's fields and values; with --from it has the fields and options that\n" +
-			"the system has now, and entente lint compares with those as well. Only that asks the system; nothing is written.",
+			"the system has now, and entente config lint compares with those as well. Only that asks the system; nothing is written.",
 		Args:      cobra.MaximumNArgs(1),
 		ValidArgs: kinds,
 		RunE: func(c *cobra.Command, args []string) error {
@@ -75,7 +75,7 @@ func newSchema() *cobra.Command {
 			return writeSchemas(c, args, around)
 		},
 	}
-	addAgentFile(c, &configFile)
+	cmdutil.AddAgentFlag(c, &configFile)
 	c.Flags().StringVar(&from, "from", "", "the system, and which part of it: tracker:shop")
 	c.Flags().StringVar(&pactName, "pact", "", "the pact: its file, or its name, if the agent's file has it")
 	render.AddOutputFlag(c)

@@ -65,7 +65,7 @@ func newCertInit() *cobra.Command {
 			if err != nil {
 				return err
 			}
-			fmt.Fprintf(c.OutOrStdout(), "hub id %s\nnext: entente cert node --dir %s NAME HOST...\n", hub, dir)
+			fmt.Fprintf(c.OutOrStdout(), "hub id %s\nnext: entente hub cert node --dir %s NAME HOST...\n", hub, dir)
 			return nil
 		},
 	}

@@ -6,8 +6,8 @@ metadata: {name: tickets, version: 1}
 members: [acme, globex]
 record: ticket
 delete: {grant: []}                     # nobody's delete travels
-merge: {grant: [globex]}                # who may say that two tickets are one: entente merge
-limits: {history_days: 30}              # the hub remembers what was replaced: entente trace --as-of
+merge: {grant: [globex]}                # who may say that two tickets are one: entente record merge
+limits: {history_days: 30}              # the hub remembers what was replaced: entente record trace --as-of
 fields:
   title:       {type: text, max: 255, required: true}
   description: {type: richtext, conflict: merge}   # two edits at once become one text
