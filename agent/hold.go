@@ -210,7 +210,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	}
 	if done.Done == 0 && done.Refused > 0 {
 		return done, &adminhttp.Error{
-			Status: http.StatusConflict, Code: "hold.whole", Message: "whole records are held, which cannot be skipped",
+			Status: http.StatusConflict, Code: "hold.not_skippable", Message: "whole records are held, which cannot be skipped",
 			Next:   "mend the cause and type entente holds retry, or entente holds ack to be asked no more",
 			Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no, queued"},
 		}

@@ -89,7 +89,7 @@ func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
 	case paused:
 		out.Waits = "system.paused"
 	case !met:
-		out.Waits = "hub.feed" // nothing is captured before the feed was read to its head
+		out.Waits = "hub.catching_up" // nothing is captured before the feed was read to its head
 	default:
 		out.Waits, out.Until = j.WaitReason, unixTime(j.WaitUntilMillis)
 	}
@@ -201,7 +201,7 @@ func (a *Agent) checkFilter(source string, systems []target) error {
 		schema, err := d.Discover(ctx)
 		if err != nil {
 			return &adminhttp.Error{
-				Status: http.StatusServiceUnavailable, Code: "job.unchecked",
+				Status: http.StatusServiceUnavailable, Code: "job.no_schema",
 				Message: fmt.Sprintf("system %s does not tell its fields, which the filter names: %s", t.name, connectors.ClassOf(err)),
 				Next:    "entente doctor; then try again", Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 			}

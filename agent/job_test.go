@@ -59,7 +59,7 @@ func TestRereadWithoutHub(t *testing.T) {
 	defer stop()
 	client := admin.NewClient(c.Admin)
 	jobs, err := client.StartJob(t.Context(), admin.JobStart{Kind: "resync", Name: "tickets"})
-	if err != nil || len(jobs) != 1 || jobs[0].Waits != "hub.feed" {
+	if err != nil || len(jobs) != 1 || jobs[0].Waits != "hub.catching_up" {
 		t.Errorf("%+v, %v", jobs, err)
 	}
 }
@@ -126,7 +126,7 @@ func TestFilterWhileTheSystemIsAway(t *testing.T) {
 	a, stop := start(t, configure(t, &hub{}, desk))
 	defer stop()
 	_, err := a.StartJob(admin.JobStart{Kind: "backfill", Name: "desk", Filter: `it.stauts == "New"`})
-	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "job.unchecked" || e.Status != http.StatusServiceUnavailable {
+	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "job.no_schema" || e.Status != http.StatusServiceUnavailable {
 		t.Error(err)
 	}
 }

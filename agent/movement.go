@@ -45,9 +45,9 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 		case !sel.takes(&b.stands, b.by), refused == core.RefusedAlreadyUndone, sel.ops == nil && ledger.IsReversal(b.stands.ID()):
 			continue
 		case i == 0 && (v.Replaced != 0 || v.Millis == 0):
-			b.code, b.moved = "undo.forgotten", 0
+			b.code, b.moved = "undo.history_expired", 0
 		case len(starts) > 0 && starts[len(starts)-1].Offset > v.Offset:
-			b.code = "undo.stocktake"
+			b.code = "undo.counter_baseline"
 		default:
 			b.code = cmp.Or(refused, a.mayPut(sel.pact, &b))
 		}

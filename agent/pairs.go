@@ -108,7 +108,7 @@ func pairingError(r admin.PairsRequest, err error) error {
 	case errors.Is(err, core.ErrFeedBehind):
 		e.Status, e.Code, e.Next = http.StatusServiceUnavailable, "link.busy", "try again in a moment; entente status shows the connection to the hub"
 	case fromConnector:
-		e.Status, e.Code, e.Next = http.StatusServiceUnavailable, "link.unread", "entente doctor; then try again"
+		e.Status, e.Code, e.Next = http.StatusServiceUnavailable, "link.read_failed", "entente doctor; then try again"
 		e.Message = fmt.Sprintf("system %s cannot be read: %s", r.System, connectors.ClassOf(err))
 	default:
 		return err

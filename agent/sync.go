@@ -239,7 +239,7 @@ func (a *Agent) lookUp(ctx context.Context, s *System, name string) (*connectors
 		}
 	case err != nil:
 		return nil, &adminhttp.Error{
-			Status: http.StatusServiceUnavailable, Code: "link.unread",
+			Status: http.StatusServiceUnavailable, Code: "link.read_failed",
 			Message: fmt.Sprintf("cannot read %q from system %s: %s", name, s.Name, core.FaultOf(err).Message),
 			Next:    "entente doctor; then try again", Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 		}

@@ -172,12 +172,12 @@ func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
 	rec, err := connectors.ReadOne(ctx, a.systems[t.system.Name].source, connectors.Key(t.other), connectors.Selection{})
 	if class := connectors.ClassOf(err); err != nil && class != connectors.ClassNotFound && class != connectors.ClassInvalid {
 		return &adminhttp.Error{
-			Status: http.StatusServiceUnavailable, Code: "link.unread", Message: fmt.Sprintf("record %q of system %s cannot be read: %s", t.other, t.system.Name, class),
+			Status: http.StatusServiceUnavailable, Code: "link.read_failed", Message: fmt.Sprintf("record %q of system %s cannot be read: %s", t.other, t.system.Name, class),
 			Next: "entente doctor; then try again", Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}
 	if err != nil || rec.Deleted {
-		return tieRefusal(core.Refusal{Code: "link.local", Message: fmt.Sprintf("system %s does not show a record %q", t.system.Name, t.other)})
+		return tieRefusal(core.Refusal{Code: "link.unknown_local", Message: fmt.Sprintf("system %s does not show a record %q", t.system.Name, t.other)})
 	}
 	t.record = &rec
 	if c, ok := t.system.Object.(connectors.Clocked); ok {

@@ -65,7 +65,7 @@ func TestLinkWhileTheSystemIsAway(t *testing.T) {
 	a, one, _ := twoTied(t, desk)
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
 	_, err := a.Tie(t.Context(), admin.TieAsked{Verb: "link", Record: one, Other: one})
-	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "link.unread" || e.Status != http.StatusServiceUnavailable {
+	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "link.read_failed" || e.Status != http.StatusServiceUnavailable {
 		t.Error(err)
 	}
 }

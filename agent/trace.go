@@ -255,7 +255,7 @@ func (a *Agent) historyError(err error, key crdt.Key) error {
 		out.Status, out.Who, out.Next = http.StatusConflict, "you", "ask about a later time"
 	case "":
 		if errors.Is(err, context.DeadlineExceeded) {
-			out.Code = "hub.slow"
+			out.Code = "hub.timeout"
 		} else {
 			out.Code = "hub.unreachable"
 		}

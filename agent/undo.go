@@ -110,12 +110,12 @@ func (a *Agent) selection(asked *admin.UndoAsked) (*selection, error) {
 			sel.ops[item.Op], sel.records[item.Record] = true, true
 		}
 	} else if asked.Since == nil {
-		return nil, undoRefusal("undo.window", http.StatusBadRequest, "an undo needs a time to begin at", "add --since")
+		return nil, undoRefusal("undo.missing_since", http.StatusBadRequest, "an undo needs a time to begin at", "add --since")
 	} else {
 		sel.from = asked.Since.UnixMilli()
 	}
 	if asked.Site == "" && asked.Person == "" && asked.Binding == "" && asked.Undo == 0 {
-		return nil, undoRefusal("undo.all", http.StatusBadRequest, "an undo needs to know whose edits", "add --site, --person, --binding, or --number")
+		return nil, undoRefusal("undo.missing_filter", http.StatusBadRequest, "an undo needs to know whose edits", "add --site, --person, --binding, or --number")
 	}
 	for _, p := range a.config.Pacts {
 		if name == string(p.Name) || name == "" && len(a.config.Pacts) == 1 {
@@ -209,7 +209,7 @@ func (a *Agent) standing(sel *selection) (all []back, err error) {
 }
 
 func tooWide() error {
-	return undoRefusal("undo.wide", http.StatusConflict, fmt.Sprintf("more than %d fields are selected", undone.ItemsMax), "select less: a shorter time, one record, one field")
+	return undoRefusal("undo.too_many", http.StatusConflict, fmt.Sprintf("more than %d fields are selected", undone.ItemsMax), "select less: a shorter time, one record, one field")
 }
 
 // parentOf returns the record that a version is of, or whose log it is in.
@@ -241,7 +241,7 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 		return nil
 	}
 	if _, start := b.key.Field.BaselineOf(); start {
-		b.code = "undo.stocktake"
+		b.code = "undo.counter_baseline"
 		return nil
 	}
 	versions, err := a.versionsOf(ctx, wire.HistoryQuery{Key: b.key})
@@ -262,7 +262,7 @@ func (a *Agent) lookBack(ctx context.Context, sel *selection, b *back) error {
 	case first.Replaced == 0 && first.Millis > 0:
 		b.value = seal.Plain(value.Null()) // there was nothing before
 	default:
-		b.code = "undo.forgotten"
+		b.code = "undo.history_expired"
 		return nil
 	}
 	b.code = a.mayPut(sel.pact, b)

@@ -68,7 +68,7 @@ type UndoField struct {
 	Stands Version           `json:"stands"`
 	Back   *string           `json:"back,omitempty"` // what it had before
 	Op     string            `json:"op,omitempty"`   // that did it
-	// Code says why it stays: undo.changed, undo.forgotten (what was before is not in
+	// Code says why it stays: undo.changed, undo.history_expired (what was before is not in
 	// the hub's history), or a reason of the pact; "" if it is put back.
 	Code string `json:"code,omitempty"`
 }

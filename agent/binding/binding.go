@@ -60,14 +60,14 @@ func (p *Problem) Error() string {
 
 // Codes of problems.
 const (
-	CodeUnmapped   = "value.unmapped"    // no table row or no person for it
-	CodeType       = "value.type"        // the kind of value does not fit
-	CodeInvalid    = "value.invalid"     // the pact's field does not allow it
-	CodeNotShown   = "value.not_shown"   // the system did not show the field; means nothing
-	CodeExpression = "value.expression"  // an expression failed
-	CodeNoPath     = "value.no_path"     // the workflow does not lead there
-	CodeTooComplex = "value.too_complex" // a text exceeds the limits of package markup
-	CodeSize       = "value.size"        // too much for an expression
+	CodeUnmapped   = "value.unmapped"     // no table row or no person for it
+	CodeType       = "value.type"         // the kind of value does not fit
+	CodeInvalid    = "value.invalid"      // the pact's field does not allow it
+	CodeNotShown   = "value.not_returned" // the system did not show the field; means nothing
+	CodeExpression = "value.expression"   // an expression failed
+	CodeNoPath     = "value.no_path"      // the workflow does not lead there
+	CodeTooComplex = "value.too_complex"  // a text exceeds the limits of package markup
+	CodeSize       = "value.size"         // too much for an expression
 )
 
 // Binding is one compiled mapping.

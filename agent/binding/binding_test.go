@@ -319,7 +319,7 @@ fields:
 		`b.yaml:6:1: binding.required: /on_create: a create needs local field "category" (give it under on_create, or map it)`,
 		`b.yaml:6:22: binding.local_value: /on_create/tracker: "tracker" has no value "Incidnt" (did you mean "Incident"?)`,
 		`b.yaml:8:10: binding.local_field: /fields/title/field: the system has no field "sumary" (did you mean "summary"?)`,
-		`b.yaml:9:3: binding.unread: /fields/status: no row reads "Opened" of "status" (add it to a row, or state unmapped: hold or unmapped: keep)`,
+		`b.yaml:9:3: binding.unmapped_local: /fields/status: no row reads "Opened" of "status" (add it to a row, or state unmapped: hold or unmapped: keep)`,
 		`b.yaml:9:56: binding.local_value: /fields/status/map/in_progress: "status" has no value "Openned" (did you mean "Opened"?)`,
 		`b.yaml:10:10: binding.read_only: /fields/votes/field: the system does not let "votes" be written (state direction: send)`,
 		`b.yaml:11:10: binding.kind: /fields/hours/field: decimal of the pact does not fit "summary", which is text (give a map, or read and write)`,

@@ -224,7 +224,7 @@ func (l *loader) kind(n yamlfile.Node, r *rule, in *fieldFile) bool {
 	}
 	if whole := r.field.Type == pact.TypeCounter || r.field.Type == pact.TypeJSON; whole && (in.Map.Shape() != yamlfile.Absent || expressed(in) ||
 		in.Default.Shape() != yamlfile.Absent || len(r.locals) > 1) {
-		n.Fail("binding.whole", "keep field and direction", "a %s is one local field, as it is", r.field.Type)
+		n.Fail("binding.rule_not_allowed", "keep field and direction", "a %s is one local field, as it is", r.field.Type)
 		return false
 	}
 	return true

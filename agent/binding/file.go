@@ -201,14 +201,14 @@ func (l *loader) header(in *file) {
 	switch {
 	case in.OnMeet == "", in.OnMeet == meetNewest, in.OnMeet == meetHold:
 	case !prefers:
-		l.doc.Fail("binding.on_meet", "/on_meet", "newest, prefer <site>, or hold", "on_meet is %q", in.OnMeet)
+		l.doc.Fail("binding.on_initial_sync", "/on_meet", "newest, prefer <site>, or hold", "on_meet is %q", in.OnMeet)
 	case !l.pact.IsMember(crdt.Site(site)):
 		var members []string
 		for _, m := range l.pact.Members {
 			members = append(members, string(m))
 		}
 		n, _ := l.doc.Get("/on_meet")
-		n.FailAt(n.Inner(1, len(preferPrefix)), "binding.on_meet", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
+		n.FailAt(n.Inner(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
 	}
 }
 

@@ -28,7 +28,7 @@ func (l *loader) link(n yamlfile.Node, in *fieldFile) bool {
 	if in.Map.Shape() == yamlfile.Absent && in.Default.Shape() == yamlfile.Absent && in.Except.Shape() == yamlfile.Absent && in.Unmapped == "" {
 		return true
 	}
-	n.Fail("binding.link", "keep field and direction, and read and write where the system does not show bare keys",
+	n.Fail("binding.ref", "keep field and direction, and read and write where the system does not show bare keys",
 		"a link names records: it has no map, default, except or unmapped")
 	return false
 }

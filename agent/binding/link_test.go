@@ -86,7 +86,7 @@ func TestLinksFitFieldsOfLinks(t *testing.T) {
 func TestLinksHaveNoTables(t *testing.T) {
 	for _, field := range []string{`{field: up, map: {"1": "2"}}`, `{field: up, default: "1"}`, "{field: up, unmapped: clear}"} {
 		_, findings := tree(t, "  parent: "+field+"\n")
-		if len(findings) != 1 || !strings.HasPrefix(findings[0].Code, "binding.link") {
+		if len(findings) != 1 || !strings.HasPrefix(findings[0].Code, "binding.ref") {
 			t.Errorf("%s: %v", field, findings)
 		}
 	}

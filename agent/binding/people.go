@@ -71,7 +71,7 @@ func readPeople(n yamlfile.Node) *People {
 			}
 			key := strings.ToLower(text)
 			if other, twice := local[key]; twice {
-				name.Fail("people.twice", "remove one of them", "%q is also %s", text, other)
+				name.Fail("people.duplicate", "remove one of them", "%q is also %s", text, other)
 				continue
 			}
 			local[key] = e.Key

@@ -87,7 +87,7 @@ func TestBrokenPeople(t *testing.T) {
 		"people: [a]": `p.yaml:3:1: yaml.type: /people: is a list, want a mapping (write KEY: VALUE, without dashes)`,
 		"people: {Ann@acme.example: ann, bob: b}": `p.yaml:3:10: people.person: /people/Ann@acme.example: "Ann@acme.example" is no person of a pact (write a lower-case e-mail address)
 p.yaml:3:33: people.person: /people/bob: "bob" is no person of a pact (write a lower-case e-mail address)`,
-		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: people.twice: /people/b@x.example/1: "ANN" is also a@x.example (remove one of them)`,
+		"people: {a@x.example: ann, b@x.example: [bob, ANN]}": `p.yaml:3:47: people.duplicate: /people/b@x.example/1: "ANN" is also a@x.example (remove one of them)`,
 		"people: {a@x.example: 7}":                            `p.yaml:3:23: yaml.type: /people/a@x.example: is no name or address`,
 	} {
 		p, findings := binding.LoadPeople("p.yaml", []byte("apiVersion: entente/v1\nkind: People\n"+text))

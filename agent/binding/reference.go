@@ -34,7 +34,7 @@ func (l *loader) reference(n yamlfile.Node, r *rule) {
 	}
 	l.b.refers = true
 	if r.direction != Send || len(r.field.Writers) != 1 {
-		n.Fail("binding.reference", "state direction: send, with this site as the one writer in the pact",
+		n.Fail("binding.number_or_url", "state direction: send, with this site as the one writer in the pact",
 			"a record's number and URL are its system's own: nobody else can write them")
 	}
 }

@@ -60,7 +60,7 @@ func (b *Binding) CheckWrites(c connectors.Capabilities) []Finding {
 			guarded = true
 		}
 		if differs := r.field.Type.IsSet() || r.field.Type == pact.TypeCounter; differs && r.direction != Send && !guarded {
-			out = append(out, b.finding("binding.unguarded", r.path, "state direction: send, with this site as the writer in the pact",
+			out = append(out, b.finding("binding.unsafe_write", r.path, "state direction: send, with this site as the writer in the pact",
 				"the system cannot write %q without running over what people change at the same moment", r.locals[0]))
 		}
 	}
@@ -204,7 +204,7 @@ func (c *schemaCheck) labels(r *rule, i int, f connectors.FieldSchema) {
 	}
 	for _, label := range f.Values {
 		if !r.table.mentions(i, label) {
-			c.fail("binding.unread", r.path, "add it to a row, or state unmapped: hold or unmapped: keep",
+			c.fail("binding.unmapped_local", r.path, "add it to a row, or state unmapped: hold or unmapped: keep",
 				"no row reads %q of %q", label, f.Name)
 		}
 	}

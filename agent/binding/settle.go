@@ -22,10 +22,10 @@ func (l *loader) settle(r *rule, in *fieldFile) {
 	text, _ := in.Settle.Text()
 	switch d, err := time.ParseDuration(text); {
 	case r.field.Type.IsSet() || r.field.Type == pact.TypeCounter || r.direction == Receive:
-		in.Settle.FailKey("binding.settle", "remove the key", "only a single value that is sent can wait")
+		in.Settle.FailKey("binding.debounce", "remove the key", "only a single value that is sent can wait")
 		in.Settle.FixedWithout()
 	case err != nil || d < settleMin || d > settleMax:
-		in.Settle.Fail("binding.settle", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
+		in.Settle.Fail("binding.debounce", "write it with its unit, such as 30s or 2m", "want a time of 1s to 1h")
 		in.Settle.FixedTo("30s")
 	default:
 		r.settle = d

@@ -40,7 +40,7 @@ func TestTry(t *testing.T) {
 		"status":      `{status: "Backlog"} -> "new" -> {}`,
 		"priority":    `{impact: 2, urgency: 1} -> "p2" -> {}`,
 		"urgent":      `{is_urgent: "Maybe"} -> null, held: value.unmapped`,
-		"votes":       `{} -> null, held: value.not_shown`,
+		"votes":       `{} -> null, held: value.not_returned`,
 		"impact_note": `{note: null} -> null -> {}`,
 		"effort":      `{points: 3} -> "3 pts", refused: value.invalid`,
 		"hours":       `{estimated: 2} -> 2 -> {estimated: 4}`,

@@ -148,7 +148,7 @@ func TestUnavailableFileBlocksNothing(t *testing.T) {
 	acme.comment(a, "see the plan", false)
 	globex.wantEntries(b, comments, "see the plan")
 	globex.wantFiles(b)
-	if h := globex.holds()[""]; h.Code != "attachment.away" || !h.Quiet || h.Message != "the sender is offline" {
+	if h := globex.holds()[""]; h.Code != "attachment.unavailable" || !h.Quiet || h.Message != "the sender is offline" {
 		t.Errorf("hold %+v", h)
 	}
 	w.transfers.offline, w.transfers.evictions = false, 2

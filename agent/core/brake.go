@@ -32,7 +32,7 @@ const (
 	BrakeCreateIn  BrakeKind = "create_in"
 	BrakeChangeIn  BrakeKind = "change_in"
 	BrakeRestored  BrakeKind = "restored"
-	BrakeSyncLoop  BrakeKind = "oscillation"
+	BrakeSyncLoop  BrakeKind = "sync_loop"
 )
 
 // BrakeKinds returns all kinds.

@@ -231,7 +231,7 @@ func (s *step) initialSyncField(v *recordCtx, f crdt.Field, observed tuple, val 
 	case InitialSyncPact:
 	case InitialSyncHold:
 		if ok && !wanted.IsNull() && !val.IsNull() {
-			return s.holdLocalEdit(v, f, "meet.differs", "both sides had a value when they first met", false)
+			return s.holdLocalEdit(v, f, "initial_sync.mismatch", "both sides had a value when they first met", false)
 		}
 		localWins = ok && wanted.IsNull()
 	default:

@@ -124,7 +124,7 @@ func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 	one, two := acme.comment(a, "smokes", false), acme.comment(a, "burns", false)
 	acme.comment(a, "rings", false)
 	acme.deleteEntry(a, comments, one)
-	if h := acme.holds()["comments"]; h.Code != "entry.kept" || !h.Quiet {
+	if h := acme.holds()["comments"]; h.Code != "entry.delete_denied" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	acme.editEntry(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
@@ -158,12 +158,12 @@ func TestUnsupportedCommentEditAndDeleteAreHeld(t *testing.T) {
 	one := acme.comment(a, "smokes", false)
 	acme.comment(a, "burns", false)
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "smokes a lot"})
-	if h := globex.holds()[""]; h.Code != "entry.amended" || !h.Quiet {
+	if h := globex.holds()[""]; h.Code != "entry.update_unsupported" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	acme.deleteEntry(a, comments, one)
 	globex.wantEntries(b, comments, "smokes", "burns")
-	if h := globex.holds()[""]; h.Code != "entry.withdrawn" || h.Quiet {
+	if h := globex.holds()[""]; h.Code != "entry.delete_unsupported" || h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	rec, _ := globex.sys.Get(b)
@@ -184,7 +184,7 @@ func TestEditOfCommentCopyIsNotSent(t *testing.T) {
 	acme.wantEntries(a, comments, "the password is x")
 	acme.editEntry(a, comments, connectors.EntryInput{Key: one, Body: "the password is y"})
 	globex.wantEntries(b, comments, "(removed)")
-	if h := globex.holds()["comments"]; h.Code != "entry.copy" || !h.Quiet {
+	if h := globex.holds()["comments"]; h.Code != "entry.copy_changed" || !h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 	globex.deleteEntry(b, comments, rec.Comments()[0].Key)

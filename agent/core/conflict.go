@@ -123,8 +123,8 @@ type Refusal struct {
 // Codes of refusals, in addition to the pact's reasons.
 const (
 	refusedUnknown  = "conflict.unknown"
-	refusedResolved = "conflict.answered"
-	refusedKind     = "conflict.kind"
+	refusedResolved = "conflict.resolved"
+	refusedKind     = "conflict.not_restorable"
 	refusedBusy     = "conflict.busy"
 	refusedDeleted  = "conflict.deleted"
 	refusedValue    = "conflict.unreadable"

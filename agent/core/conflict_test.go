@@ -127,7 +127,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 		acme.edit(a, "title", "later")
 		w.runUntilIdle()
 		globex.wantField(b, "title", "later")
-		if again := s.restore(&c); again.Refusal.Code != "conflict.answered" {
+		if again := s.restore(&c); again.Refusal.Code != "conflict.resolved" {
 			t.Errorf("%s: after a later edit: %+v", s.name, again)
 		}
 	}

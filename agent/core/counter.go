@@ -24,7 +24,7 @@ import (
 // else from the difference to a number that is known to have been stored. Otherwise the field is
 // held, and releasing the hold makes the local number the new baseline.
 
-const codeCounterAmbiguous = "counter.doubt"
+const codeCounterAmbiguous = "counter.ambiguous"
 
 // isCounter reports whether f is a counter.
 func isCounter(p *pact.Pact, f crdt.Field) bool {

@@ -129,7 +129,7 @@ func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
 				globex.restart()
 				w.runUntilIdle()
 				h, held := globex.holds()["stock"]
-				if want := happened && name != "history"; held != want || want && h.Code != "counter.doubt" {
+				if want := happened && name != "history"; held != want || want && h.Code != "counter.ambiguous" {
 					t.Fatalf("happened %v, holds %+v", happened, globex.holds())
 				}
 				if held {
@@ -161,7 +161,7 @@ func TestLostStoreHoldsCounterThatDiffers(t *testing.T) {
 		acme.restart()
 		w.runUntilIdle()
 		h, held := acme.holds()["stock"]
-		if held != (n != 10) || held && h.Code != "counter.doubt" {
+		if held != (n != 10) || held && h.Code != "counter.ambiguous" {
 			t.Fatalf("holds %+v", acme.holds())
 		}
 		globex.wantStock(b, 10)

@@ -31,8 +31,8 @@ const maxTransfersInFlight = 2
 
 // Codes of holds for attachments.
 const (
-	codeFileUnavailable = "attachment.away" // the content cannot be fetched yet
-	codeFileSize        = "attachment.size" // larger than the binding or the spool allows
+	codeFileUnavailable = "attachment.unavailable" // the content cannot be fetched yet
+	codeFileSize        = "attachment.size"        // larger than the binding or the spool allows
 )
 
 // ReadAttachment requests that a local attachment be read and hashed. The driver answers with

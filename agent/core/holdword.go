@@ -84,7 +84,7 @@ func (e ResolveHoldCommand) now() int64 { return e.NowMillis }
 // Codes of refusals of a ResolveHoldCommand.
 const (
 	refusedNoHold      = "hold.unknown"
-	refusedWholeRecord = "hold.whole"
+	refusedWholeRecord = "hold.not_skippable"
 )
 
 func (s *step) handleResolveHold(e ResolveHoldCommand) error {

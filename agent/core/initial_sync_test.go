@@ -48,7 +48,7 @@ func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
 	for _, way := range []string{"edit here", "skip", "edit there"} {
 		w, acme, globex, a, b := runInitialSync(t, core.InitialSyncHold, false)
 		globex.wantField(b, "title", "globex")
-		if h := globex.holds(); len(h) != 1 || h["title"].Code != "meet.differs" {
+		if h := globex.holds(); len(h) != 1 || h["title"].Code != "initial_sync.mismatch" {
 			t.Fatalf("holds %+v", h)
 		}
 		want := "acme"

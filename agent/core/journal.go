@@ -113,7 +113,7 @@ func (s *step) journalReceived(r *crdt.Register) {
 	}
 	if site, of, link := key.Field.LinkOf(); link && isNullLink(r) {
 		s.addJournalLine(key.Pact, key.Record, journal.Line{
-			Kind: journal.LeftScope, Code: "record.left", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
 		})
 		return
 	}

@@ -372,7 +372,7 @@ func TestLateCounterDeltaIsNotExported(t *testing.T) {
 				t.Errorf("acme counts %d, want 5", got)
 			}
 			if strings.HasPrefix(name, "no") {
-				globex.wantHoldCodes("counter.doubt")
+				globex.wantHoldCodes("counter.ambiguous")
 			} else if got := copied.Fields["effort"].AsInt(); got != 5 {
 				t.Errorf("globex counts %d, want 5", got)
 			}

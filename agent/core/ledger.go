@@ -10,9 +10,9 @@ import (
 // Codes of refusals to undo a counter delta.
 const (
 	// RefusedAlreadyUndone means that the delta has been undone before.
-	RefusedAlreadyUndone = "undo.taken"
-	refusedForeignDelta  = "undo.foreign"
-	refusedUndoUnknown   = "undo.unsure"
+	RefusedAlreadyUndone = "undo.already_reverted"
+	refusedForeignDelta  = "undo.other_agent"
+	refusedUndoUnknown   = "undo.ambiguous"
 )
 
 // CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite

@@ -52,7 +52,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 	if len(acme.holds()) > 0 {
 		t.Errorf("holds %+v", acme.holds())
 	}
-	if got := acme.unlink(id, a); got.Refusal.Code != "link.none" {
+	if got := acme.unlink(id, a); got.Refusal.Code != "link.not_linked" {
 		t.Errorf("second unlink: %+v", got)
 	}
 	if got := acme.link(id, a); got != (core.CommandResult{}) {
@@ -74,10 +74,10 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	id, second := acme.recordOf(a), acme.recordOf(other)
 	head := w.hub.head
 	for want, got := range map[string]core.CommandResult{
-		"link.record": acme.link(crdt.RecordID{7}, "99"),
-		"link.tied":   acme.link(id, other),
-		"link.none":   acme.unlink(id, other),
-		"merge.grant": acme.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
+		"link.unknown_record": acme.link(crdt.RecordID{7}, "99"),
+		"link.already_linked": acme.link(id, other),
+		"link.not_linked":     acme.unlink(id, other),
+		"merge.denied":        acme.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
 	} {
 		if got.Refusal.Code != want {
 			t.Errorf("%+v, want %s", got, want)

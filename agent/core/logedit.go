@@ -15,12 +15,12 @@ import (
 
 // Codes of the holds of child entries.
 const (
-	codeEntryInternal          = "comment.internal"  // the system has no internal entries
-	codeTooComplex             = "value.too_complex" // the text exceeds the limits of conversion
-	codeEntryDeleteDenied      = "entry.kept"        // the pact does not allow deleting the entry
-	codeEntryCopyChanged       = "entry.copy"        // a user changed or deleted the local copy
-	codeEntryUpdateUnsupported = "entry.amended"     // the original changed, but the copy cannot be updated
-	codeEntryDeleteUnsupported = "entry.withdrawn"   // the original was deleted, but the copy cannot be
+	codeEntryInternal          = "comment.internal"         // the system has no internal entries
+	codeTooComplex             = "value.too_complex"        // the text exceeds the limits of conversion
+	codeEntryDeleteDenied      = "entry.delete_denied"      // the pact does not allow deleting the entry
+	codeEntryCopyChanged       = "entry.copy_changed"       // a user changed or deleted the local copy
+	codeEntryUpdateUnsupported = "entry.update_unsupported" // the original changed, but the copy cannot be updated
+	codeEntryDeleteUnsupported = "entry.delete_unsupported" // the original was deleted, but the copy cannot be
 )
 
 // An entry has a single writer: changes and deletes sync only from the system in which it was

@@ -31,9 +31,9 @@ func (e MergeCommand) now() int64 { return e.NowMillis }
 
 // Codes of refusals of a MergeCommand.
 const (
-	refusedMergeDenied = "merge.grant"
+	refusedMergeDenied = "merge.denied"
 	refusedSameRecord  = "merge.same"
-	refusedMergeState  = "merge.joined"
+	refusedMergeState  = "merge.wrong_target"
 )
 
 // codeMerged is the code of the hold on a merge source's local record, in a system where the target

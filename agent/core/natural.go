@@ -16,8 +16,8 @@ import (
 
 // Codes of the holds about natural keys.
 const (
-	codeDuplicateKey  = "key.twice"   // another record has the same key
-	codeKeyOutOfScope = "key.outside" // the local record with this key is out of scope
+	codeDuplicateKey  = "key.duplicate"    // another record has the same key
+	codeKeyOutOfScope = "key.out_of_scope" // the local record with this key is out of scope
 )
 
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact

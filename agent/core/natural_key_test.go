@@ -213,7 +213,7 @@ func TestNaturalKeyOfOutOfScopeRecordIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "title", "private")
 	globex.wantField(b, "title", "theirs")
-	if h := acme.holds()[""]; h.Code != "key.outside" || len(acme.sys.Keys()) != 1 {
+	if h := acme.holds()[""]; h.Code != "key.out_of_scope" || len(acme.sys.Keys()) != 1 {
 		t.Fatalf("%d records, holds %+v", len(acme.sys.Keys()), acme.holds())
 	}
 	acme.edit(a, "status", "open") // now in scope, so it is linked
@@ -250,7 +250,7 @@ func TestTwoLocalRecordsWithOneKey(t *testing.T) {
 		w.runUntilIdle()
 		two := acme.createRecord("k1", "two")
 		w.runUntilIdle()
-		if code := acme.holdOn(two); code != "key.twice" || len(globex.sys.Keys()) != 1 {
+		if code := acme.holdOn(two); code != "key.duplicate" || len(globex.sys.Keys()) != 1 {
 			t.Fatalf("hold %q, globex has %d records", code, len(globex.sys.Keys()))
 		}
 		id := acme.recordOf(one)
@@ -418,7 +418,7 @@ func TestRandomNaturalKeys(t *testing.T) {
 				rec, _ := s.sys.Get(key)
 				sku, id := rec.Fields["assignee"].AsText(), s.recordOf(key)
 				if id.IsZero() {
-					if code := s.holdOn(key); code != "key.twice" {
+					if code := s.holdOn(key); code != "key.duplicate" {
 						w.fatalf("SEED=%d: %s %s of %s is not linked, hold %q", seed, s.name, key, sku, code)
 					}
 					continue

@@ -14,7 +14,7 @@ import (
 // first handshake. Forgotten ops that were still in flight, or that a partner reseeds to a restored
 // hub, are detected in the feed.
 
-const refusedNoHandshake = "agent.ungreeted"
+const refusedNoHandshake = "agent.hub_unreachable"
 
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
 // reports whether it did. After such an op, hubHasUnknownOps could not detect the ops of earlier

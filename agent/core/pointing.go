@@ -29,12 +29,12 @@ const (
 
 // codeRefUnresolved is the code of the hold of a reference whose target is not shared or has no
 // local record.
-const codeRefUnresolved = "link.away"
+const codeRefUnresolved = "ref.unresolved"
 
 // codeRefOverwritten is the code of the hold of an unresolved local reference that the agent
 // overwrote, so that it can never be sent. The hold blocks nothing. An operator or an edit of the
 // field closes it.
-const codeRefOverwritten = "link.replaced"
+const codeRefOverwritten = "ref.overwritten"
 
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000

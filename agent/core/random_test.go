@@ -253,7 +253,7 @@ func (w *world) checkInvariants(k worldConfig) {
 			}
 			holds, err := core.Holds(tx, "")
 			for _, h := range holds {
-				if h.Code != "counter.doubt" && (k.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
+				if h.Code != "counter.ambiguous" && (k.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
 					w.fatalf("%s: hold when idle: %+v (%v)", s.name, h, err)
 				}
 			}

@@ -43,7 +43,7 @@ func TestReadBackLoopHoldsOneField(t *testing.T) {
 		heldAt = acme
 	}
 	h, ok := heldAt.holds()["description"]
-	if !ok || h.Code != "brake.oscillation" {
+	if !ok || h.Code != "brake.sync_loop" {
 		t.Fatalf("held: %v and %v", acme.holds(), globex.holds())
 	}
 	acme.edit(a, "title", "fire")

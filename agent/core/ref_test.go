@@ -162,13 +162,13 @@ func TestOverwrittenUnresolvedRefIsHeld(t *testing.T) {
 	w.runUntilIdle()
 	acme.wantField(a, "parent", string(a))
 	h := acme.holds()["parent"]
-	if h.Code != "link.replaced" || h.Quiet || strings.Contains(h.Message, string(secret)) {
+	if h.Code != "ref.overwritten" || h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", acme.holds())
 	}
 	w.must(globex.sys.Edit("bob", b, map[string]value.Value{"parent": value.Null()}, time.Time{}))
 	w.runUntilIdle()
 	acme.wantField(a, "parent", "")
-	if h := acme.holds()["parent"]; h.Code != "link.replaced" {
+	if h := acme.holds()["parent"]; h.Code != "ref.overwritten" {
 		t.Errorf("the next write closed the hold: %+v", acme.holds())
 	}
 	acme.edit(a, "parent", string(a))
@@ -190,7 +190,7 @@ func TestOutgoingRefWaitsForItsTarget(t *testing.T) {
 	w.runUntilIdle()
 	globex.wantField(b, "title", "goes on")
 	globex.wantField(b, "parent", "")
-	if h := acme.holds()["parent"]; h.Code != "link.away" || !h.Quiet || !h.Outgoing {
+	if h := acme.holds()["parent"]; h.Code != "ref.unresolved" || !h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", acme.holds())
 	}
 	acme.edit(secret, "priority", "high")
@@ -221,7 +221,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	w.runUntilIdle()
 	acme.observe(a)
 	acme.wantField(a, "parent", string(secret))
-	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet || !h.Outgoing {
+	if h := acme.holds()["parent"]; h.Code != "ref.unresolved" || h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", h)
 	}
 	if n := acme.countNotices(core.NoticeHoldOpened) - alerts; n != 1 {
@@ -288,7 +288,7 @@ func TestIncomingRefWaitsForItsTarget(t *testing.T) {
 	w.runUntilIdle()
 	there := globex.counterpart(acme, child)
 	globex.wantField(there, "parent", "")
-	if h := globex.holds()["parent"]; h.Code != "link.away" || !h.Quiet || h.Outgoing {
+	if h := globex.holds()["parent"]; h.Code != "ref.unresolved" || !h.Quiet || h.Outgoing {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	globex.sys.SetFaults()
@@ -326,7 +326,7 @@ func TestRefToDeletedRecordWaitsForUndelete(t *testing.T) {
 	acme.edit(keys[2], "parent", string(keys[1]))
 	w.runUntilIdle()
 	globex.wantField(copies[2], "parent", "")
-	if h := globex.holds()["parent"]; h.Code != "link.away" {
+	if h := globex.holds()["parent"]; h.Code != "ref.unresolved" {
 		t.Fatalf("holds %+v", globex.holds())
 	}
 	w.now += 5000

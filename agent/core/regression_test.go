@@ -40,7 +40,7 @@ func TestCounterHoldSurvivesLeavingScope(t *testing.T) {
 		w.runUntilIdle()
 	}
 	acme.wantStock(a, 13)
-	if globex.holds()["stock"].Code != "counter.doubt" {
+	if globex.holds()["stock"].Code != "counter.ambiguous" {
 		t.Errorf("holds %+v", globex.holds())
 	}
 }

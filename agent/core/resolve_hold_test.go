@@ -152,7 +152,7 @@ func TestInvalidResolutionIsRefused(t *testing.T) {
 	}
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
-	if got := acme.resolveHold("", true); got.Refusal.Code != "hold.whole" {
+	if got := acme.resolveHold("", true); got.Refusal.Code != "hold.not_skippable" {
 		t.Errorf("%+v", got)
 	}
 	if got := acme.resolveHold("", false); got != (core.CommandResult{}) {

@@ -194,7 +194,7 @@ func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, va
 	}
 	switch {
 	case both && policy == InitialSyncHold:
-		return s.holdLocalEdit(v, f, "meet.differs", "both sides had a set when they first met, and one lacks this element", false)
+		return s.holdLocalEdit(v, f, "initial_sync.mismatch", "both sides had a set when they first met, and one lacks this element", false)
 	case both && policy == InitialSyncLocal:
 		local = true
 	case both && policy == InitialSyncPact && want.IsZero():

@@ -115,7 +115,7 @@ func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 			}[verb]
 			acme.store = backup
 			acme.step(core.Opened{NowMillis: w.now})
-			if got := acme.runCommand(command).Refusal; got.Code != "agent.ungreeted" || !got.Temporary {
+			if got := acme.runCommand(command).Refusal; got.Code != "agent.hub_unreachable" || !got.Temporary {
 				t.Errorf("before the handshake: %+v", got)
 			}
 			acme.handshake()

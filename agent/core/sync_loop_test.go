@@ -68,7 +68,7 @@ func TestSyncLoopsAreStopped(t *testing.T) {
 				if got := runSyncLoop(w, c.field, c.while, endless, c.answer); got != want {
 					t.Fatalf("%d rounds, want %d", got, want)
 				}
-				if h := globex.holds()[c.field]; (h.Code == "brake.oscillation") != (c.rounds != endless) {
+				if h := globex.holds()[c.field]; (h.Code == "brake.sync_loop") != (c.rounds != endless) {
 					t.Errorf("hold = %+v", h)
 				}
 				acme.edit(a, "title", "fire")

@@ -35,11 +35,11 @@ func (e LinkCommand) now() int64 { return e.NowMillis }
 
 // Codes of refusals of a LinkCommand.
 const (
-	refusedNoRecord      = "link.record"
+	refusedNoRecord      = "link.unknown_record"
 	refusedRecordDeleted = "link.deleted"
-	refusedAlreadyLinked = "link.tied"
+	refusedAlreadyLinked = "link.already_linked"
 	refusedWriteOpen     = "link.busy"
-	refusedNotLinked     = "link.none"
+	refusedNotLinked     = "link.not_linked"
 )
 
 func (s *step) handleLink(e LinkCommand) error {

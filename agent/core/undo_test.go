@@ -30,7 +30,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	}
 	life := cmd
 	life.Field, life.Op = crdt.FieldLifecycle, acme.register(a, crdt.FieldLifecycle).Op.ID()
-	if got := acme.runCommand(life); got.Refusal.Code != "conflict.kind" {
+	if got := acme.runCommand(life); got.Refusal.Code != "conflict.not_restorable" {
 		t.Errorf("a lifecycle: %+v", got)
 	}
 	if got := acme.runCommand(cmd); got.Refusal.Code != "" || got.Op.IsZero() {
@@ -49,7 +49,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 
 func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 	for again, want := range map[string]string{
-		"after a crash": "undo.taken", "by the partner": "undo.foreign", "from a backup": "undo.unsure", "with a new store": "undo.unsure",
+		"after a crash": "undo.already_reverted", "by the partner": "undo.other_agent", "from a backup": "undo.ambiguous", "with a new store": "undo.ambiguous",
 	} {
 		t.Run(again, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)

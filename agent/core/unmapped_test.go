@@ -95,7 +95,7 @@ func TestUnsharedParentThatReplacesASharedOneAsksForAttention(t *testing.T) {
 	w.runUntilIdle()
 	acme.edit(keys[0], "parent", string(hidden))
 	w.runUntilIdle()
-	if h := acme.holds()["parent"]; h.Code != "link.away" || h.Quiet {
+	if h := acme.holds()["parent"]; h.Code != "ref.unresolved" || h.Quiet {
 		t.Errorf("hold %+v", h)
 	}
 }

@@ -218,7 +218,7 @@ var explanations = map[string]explanation{
 	"value.type": misconfigured, "value.expression": misconfigured, pact.ReasonField: misconfigured, pact.ReasonVersion: misconfigured,
 	pact.ReasonWriter:          readOnly,
 	core.BrakeChangeOut.Code(): braked,
-	"meet.differs":             differs,
+	"initial_sync.mismatch":    differs,
 	"conflict.ask":             disputed, "conflict.merge": disputed,
 }
 

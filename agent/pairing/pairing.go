@@ -24,8 +24,8 @@ import (
 
 // Codes of problems with one pair, in addition to the refusals of core.PairCommand.
 const (
-	codeLocal     = "link.local"
-	codePartner   = "link.partner"
+	codeLocal     = "link.unknown_local"
+	codePartner   = "link.unknown_partner"
 	codeAmbiguous = "link.ambiguous"
 )
 

@@ -28,7 +28,7 @@ func (p *plan) drawLateWrites(seed uint64) {
 	for i := range p.desks {
 		d := &p.desks[i]
 		calls := []memory.Call{memory.CallAppend}
-		if d.caps.Correlation && p.sequel != sequelMoved { // with a natural key, a twin of the same time is held as key.twice
+		if d.caps.Correlation && p.sequel != sequelMoved { // with a natural key, a twin of the same time is held as key.duplicate
 			calls = append(calls, memory.CallCreate)
 		}
 		if d.caps.History && d.caps.HistoryFields == nil {

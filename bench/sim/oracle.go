@@ -214,9 +214,9 @@ func (f *final) held(d *desk) {
 				ok = f.plan.terms.policy != "" && (h.Field == "title" || h.Field == "description")
 			case "write.duplicate":
 				ok = f.holdsOnlyCopy(d, &h)
-			case "counter.doubt":
+			case "counter.ambiguous":
 				ok = h.Field == "stock"
-			case "brake.oscillation":
+			case "brake.sync_loop":
 				ok = !d.declared(d.words.description) && h.Field == "description"
 			case "record.not_found":
 				gone++
@@ -225,9 +225,9 @@ func (f *final) held(d *desk) {
 				ok = f.missingElsewhere(&h)
 			case "system.invalid":
 				ok = !h.Outgoing && (d.plan.parks || f.unassignable(d, &h) || f.loose(d, &h))
-			case "link.away":
+			case "ref.unresolved":
 				ok = f.loose(d, &h)
-			case "link.replaced": // told to a person, and nothing waits
+			case "ref.overwritten": // told to a person, and nothing waits
 				ok = h.Field == "parent" && !h.Outgoing
 			case "record.deleted_here":
 				ok = f.truth.deleted[place{d, key}]
@@ -235,7 +235,7 @@ func (f *final) held(d *desk) {
 				ok = f.truth.deleted[place{d, key}] || f.takenBack(d, h.Record)
 			case "brake.restored": // all comments of a record were deleted
 				ok = f.takenBack(d, h.Record)
-			case "meet.differs":
+			case "initial_sync.mismatch":
 				ok = f.asked == place{d, key}
 			case "record.merged":
 				ok = h.Record == f.follower

@@ -79,7 +79,7 @@ func (f *final) forgetter(a *agent) func() bool {
 func (f *final) tie(p place, id crdt.RecordID, apart bool) (doubted bool) {
 	d := p.desk
 	for range 2 {
-		doubted = d.holds(id, "counter.doubt")
+		doubted = d.holds(id, "counter.ambiguous")
 		d.agent.step(core.LinkCommand{NowMillis: d.agent.clock(), System: d.name, Record: id, Key: p.key, Unlink: apart})
 		linked := false
 		d.agent.view(func(tx store.Tx) (err error) { _, linked, err = shadow.ByKey(tx, d.name, p.key); return err })
@@ -218,7 +218,7 @@ func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.InitialS
 // disputed reports whether a person is asked about a label, since two sets met that differ in it.
 func (f *final) disputed(id crdt.RecordID, t *tag) bool {
 	return slices.ContainsFunc([]string{"", " ", "Label ", "label "}, func(before string) bool {
-		return f.holds[f.asked.desk][heldAt{id, crdt.ElementField(pactName, "labels", before+t.id)}].Code == "meet.differs"
+		return f.holds[f.asked.desk][heldAt{id, crdt.ElementField(pactName, "labels", before+t.id)}].Code == "initial_sync.mismatch"
 	})
 }
 

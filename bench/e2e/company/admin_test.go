@@ -226,12 +226,12 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	check(t, acme.Desk.Edit("ana", "1", with("sale", 12), time.Time{}))
 	showing(t, with("sale", 12), acme, globex)
 	site.Site = "acme"
-	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.foreign stock:10>undo.stocktake]")
+	equal(t, "another site's", undo(t, globex, site), "[stock:+5>undo.other_agent stock:10>undo.counter_baseline]")
 	acme.Stop()
 	acme.Run()
 	company.Eventually(t, "acme is ready", func() bool { return acme.Status().Ready })
 	acme.Settled()
-	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.stocktake]")
+	equal(t, "its own, after a restart", undo(t, acme, site), "[stock:+5>-5 stock:10>undo.counter_baseline]")
 	showing(t, with("sale", 7), acme, globex)
 
 	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")

@@ -132,7 +132,7 @@ func TestLinkPairsCreatesNothing(t *testing.T) {
 	wrong.Pairs[1].Partner = wrong.Pairs[0].Partner
 	wrong.Pairs[2].Partner = "99"
 	wrong.Pairs = append(wrong.Pairs, admin.Pair{Local: "NONE-1", Partner: "3"})
-	wrong.Apply = s.dryRun(wrong, "link.ambiguous", "link.ambiguous", "link.partner", "link.local").Hash
+	wrong.Apply = s.dryRun(wrong, "link.ambiguous", "link.ambiguous", "link.unknown_partner", "link.unknown_local").Hash
 	if result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, wrong); err != nil || result.State != admin.PairsRefused {
 		t.Fatalf("pairs with problems: %+v, %v", result, err)
 	}
@@ -149,6 +149,6 @@ func TestLinkByFieldKeepsUnmatchedRecordsOut(t *testing.T) {
 	s := newSwitchover(t)
 	s.create(1, "#99")
 	r := admin.PairsRequest{Field: "summary", Partial: true}
-	r.Apply = s.dryRun(r, "", "", "", "link.partner").Hash
+	r.Apply = s.dryRun(r, "", "", "", "link.unknown_partner").Hash
 	s.applyAndSync(r)
 }

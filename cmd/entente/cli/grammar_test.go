@@ -187,7 +187,7 @@ func TestFailuresInJSON(t *testing.T) {
 			Error            *struct{ Code, Message, Next string }
 		}
 		if err := json.Unmarshal(out.Bytes(), &got); err != nil || code != render.ExitEnvironment || errs.Len() > 0 || got.Command != c.CommandPath() ||
-			got.OK == nil || *got.OK || got.Summary == "" || got.Error == nil || got.Error.Code != "admin.nobody" || got.Error.Next == "" {
+			got.OK == nil || *got.OK || got.Summary == "" || got.Error == nil || got.Error.Code != "admin.not_running" || got.Error.Next == "" {
 			t.Errorf("%s ends with %d and says %s %s(%v)", strings.Join(args, " "), code, out.String(), errs.String(), err)
 		}
 	}

@@ -103,7 +103,7 @@ func TestSchemasRefuseWhatLintRefuses(t *testing.T) {
 	const dir = "../cli/testdata/broken"
 	codes := []string{
 		"yaml.unknown_key", "yaml.missing_key", "yaml.type", "yaml.null", "yaml.header", "binding.brake", "binding.connector", "binding.direction",
-		"binding.format", "binding.max", "binding.on_delete", "binding.on_leave", "binding.on_meet", "binding.unsupported",
+		"binding.format", "binding.max", "binding.on_delete", "binding.on_out_of_scope", "binding.on_initial_sync", "binding.unsupported",
 	}
 	w, err := Open([]string{dir}, Options{})
 	if err != nil {

@@ -29,7 +29,7 @@ const (
 const (
 	codeUsage       = "cli.usage"
 	codeConfig      = "config.invalid"
-	codeNotRunning  = "admin.nobody"
+	codeNotRunning  = "admin.not_running"
 	codeEnvironment = "cli.environment"
 	codeFailed      = "cli.failed"
 )
