@@ -79,7 +79,7 @@ func TestAccessors(t *testing.T) {
 		t.Error("directions or locals")
 	}
 	if b.OnMeet("acme") != "local" || b.OnMeet("globex") != "pact" || load(t, "fields: {title: a}").OnMeet("acme") != "newest" {
-		t.Error("on_meet")
+		t.Error("on_initial_sync")
 	}
 	if got := b.OnCreate()["tracker"]; !got.Equal(value.Text("Incident")) {
 		t.Errorf("on_create: %s", got)
@@ -256,7 +256,7 @@ tests:
   - {name: one, local: {a: x, s: New}, expect: {sent: {title: y}}}
   - {name: two, local: {a: ""}, expect: {sent: {title: x}}}
   - {name: three, local: {s: New}, receive: {status: closed}, expect: {writes: {}}}
-  - {name: four, local: {a: x}, expect: {enters: false}}
+  - {name: four, local: {a: x}, expect: {matches: false}}
 `)
 	var got []string
 	for _, f := range b.RunTests() {
@@ -267,7 +267,7 @@ tests:
 		`b.yaml:10:42: binding.test: /tests/1/expect/sent: two: nothing is sent: match keeps the record out`,
 		`b.yaml:10:56: binding.test: /tests/1/expect/sent/title: two: field title: is required and would become empty`,
 		`b.yaml:11:36: binding.test: /tests/2/receive: three: status: no row of the table writes "closed"`,
-		`b.yaml:12:50: binding.test: /tests/3/expect/enters: four: got true, want false`,
+		`b.yaml:12:51: binding.test: /tests/3/expect/matches: four: got true, want false`,
 	}
 	if strings.Join(got, "\n") != strings.Join(want, "\n") {
 		t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))

@@ -37,14 +37,14 @@ type caseFile struct {
 		Sent   yamlfile.Node `yaml:"sent" as:"shared" doc:"fields of the pact as they are sent"`
 		Writes yamlfile.Node `yaml:"writes" as:"shown" doc:"exactly what is written to the system; {} is nothing"`
 		Steps  yamlfile.Node `yaml:"steps" as:"statuses" doc:"field of the pact with via: the local statuses that are written, in their order"`
-		Enters *bool         `yaml:"enters" doc:"whether the record matches"`
-		Leaves *bool         `yaml:"leaves" doc:"whether the entry travels"`
+		Enters *bool         `yaml:"matches" doc:"whether the record matches"`
+		Leaves *bool         `yaml:"entry_sent" doc:"whether the entry travels"`
 	} `yaml:"expect,required" doc:"what is to come of it, at least one of them"`
 }
 
 // entryFile is an entry of one of the record's logs: a comment, a file.
 type entryFile struct {
-	Log      crdt.Field `yaml:"log,required" doc:"field of the pact that the log is"`
+	Log      crdt.Field `yaml:"collection,required" doc:"field of the pact that the log is"`
 	Body     string     `yaml:"body" doc:"text of a comment or worklog"`
 	Internal bool       `yaml:"internal" doc:"whether only the system's own people see it"`
 	Author   struct {

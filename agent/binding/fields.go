@@ -34,7 +34,7 @@ type fieldFile struct {
 	// Of single values.
 	Via      string        `yaml:"via" as:"via" doc:"transition: a status is not set, but reached step by step along the workflow. Statuses on the way never travel"`
 	Workflow yamlfile.Node `yaml:"workflow" as:"statuses" doc:"local status: those that may follow it, for via. What the system itself tells of a status comes first"`
-	Settle   yamlfile.Node `yaml:"settle" as:"settle" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
+	Settle   yamlfile.Node `yaml:"debounce" as:"debounce" doc:"how long a value must stand unchanged before it travels, 1s to 1h; a new record waits for it too"`
 	// Of the language, but not executed: refused, so that no file pretends.
 	Transform yamlfile.Node `yaml:"transform" as:"-"`
 }

@@ -30,10 +30,10 @@ type file struct {
 	Pact        string        `yaml:"pact,required" as:"pact" doc:"pact that it is for, with the version that its fields were checked against"`
 	System      systemFile    `yaml:"system,required" doc:"system that it is for"`
 	Match       yamlfile.Node `yaml:"match" as:"expression" doc:"which records are shared; it.NAME is a local field. Without it all are"`
-	OnLeave     string        `yaml:"on_leave" as:"on_leave" doc:"what becomes of a record that leaves the match: detach ends the sharing and deletes nothing (the default), keep goes on"`
+	OnLeave     string        `yaml:"on_out_of_scope" as:"on_out_of_scope" doc:"what becomes of a record that leaves the match: detach ends the sharing and deletes nothing (the default), keep goes on"`
 	OnDelete    yamlfile.Node `yaml:"on_delete" as:"on_delete" doc:"what becomes of a record that was deleted elsewhere, where the pact lets that travel: hold asks a person (the default), ignore, delete, or a mapping of what to comment and what to set"`
 	OnCreate    yamlfile.Node `yaml:"on_create" as:"locals" doc:"local fields that every new record gets besides the mapped ones"`
-	OnMeet      string        `yaml:"on_meet" as:"on_meet" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
+	OnMeet      string        `yaml:"on_initial_sync" as:"on_initial_sync" doc:"who wins where two sides that were never compared differ: newest (the default), prefer SITE, or hold"`
 	ShareNumber bool          `yaml:"share_number" doc:"let the other members see each record's number and URL in this system; entente record link --file needs them"`
 	ShareHolds  bool          `yaml:"share_holds" doc:"let the other members see which of their changes this system cannot apply, but not why, so that the editor gets a note; default false"`
 	Brakes      yamlfile.Node `yaml:"brakes" as:"brakes" doc:"how much may pass in an hour before a person is asked"`
@@ -201,13 +201,13 @@ func (l *loader) header(in *file) {
 	switch {
 	case in.OnMeet == "", in.OnMeet == meetNewest, in.OnMeet == meetHold:
 	case !prefers:
-		l.doc.Fail("binding.on_initial_sync", "/on_meet", "newest, prefer <site>, or hold", "on_meet is %q", in.OnMeet)
+		l.doc.Fail("binding.on_initial_sync", "/on_initial_sync", "newest, prefer <site>, or hold", "on_initial_sync is %q", in.OnMeet)
 	case !l.pact.IsMember(crdt.Site(site)):
 		var members []string
 		for _, m := range l.pact.Members {
 			members = append(members, string(m))
 		}
-		n, _ := l.doc.Get("/on_meet")
+		n, _ := l.doc.Get("/on_initial_sync")
 		n.FailAt(n.Inner(1, len(preferPrefix)), "binding.on_initial_sync", yamlfile.DidYouMean(site, members), "%q is no member of the pact", site)
 	}
 }

@@ -81,7 +81,7 @@ func (j *judge) match() {
 	case p != nil && (c.enters != nil || len(c.sent) > 0):
 		j.fail("/expect", "", "", "", "match: %s", p.Message)
 	case c.enters != nil && *c.enters != enters:
-		j.fail("/expect/enters", "match", fmt.Sprint(*c.enters), fmt.Sprint(enters), "got %t, want %t", enters, *c.enters)
+		j.fail("/expect/matches", "match", fmt.Sprint(*c.enters), fmt.Sprint(enters), "got %t, want %t", enters, *c.enters)
 	case len(c.sent) > 0 && !enters:
 		j.fail("/expect/sent", "match", "true", "false", "nothing is sent: match keeps the record out")
 	}
@@ -163,7 +163,7 @@ func (j *judge) leaves() {
 		if why == "" {
 			why = "nothing keeps it"
 		}
-		j.fail("/expect/leaves", field, fmt.Sprint(want), fmt.Sprint(got), "got %t, want %t: %s", got, want, why)
+		j.fail("/expect/entry_sent", field, fmt.Sprint(want), fmt.Sprint(got), "got %t, want %t: %s", got, want, why)
 	}
 }
 

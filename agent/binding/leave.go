@@ -47,11 +47,11 @@ func (l *loader) leaving(in *file) {
 	switch in.OnLeave {
 	case "", leaveDetach, leaveKeep:
 	default:
-		l.doc.Fail("binding.on_out_of_scope", "/on_leave", "detach, which deletes nothing, or keep to go on sharing it", "on_leave is %q", in.OnLeave)
+		l.doc.Fail("binding.on_out_of_scope", "/on_out_of_scope", "detach, which deletes nothing, or keep to go on sharing it", "on_out_of_scope is %q", in.OnLeave)
 		return
 	}
 	if in.OnLeave != "" && in.Match.Shape() == yamlfile.Absent {
-		l.doc.Warn("binding.on_out_of_scope", "/on_leave", "remove the key, or state a match", "without match no record ever leaves")
+		l.doc.Warn("binding.on_out_of_scope", "/on_out_of_scope", "remove the key, or state a match", "without match no record ever leaves")
 	}
 	l.b.onLeave = in.OnLeave
 }

@@ -218,7 +218,7 @@ func (l *loader) bytesMax(rule *LogRule, in *fieldFile) {
 
 func (l *loader) log(n yamlfile.Node, f *pact.Field, in *fieldFile) {
 	log := LogOf(f.Type)
-	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "settle"} {
+	for _, key := range []string{"map", "with", "read", "write", "default", "except", "people", "via", "workflow", "debounce"} {
 		if other, stated := n.Get(key); stated {
 			other.Fail("binding.comments", "remove the key", "a log has no such rule")
 		}

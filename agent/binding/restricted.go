@@ -12,7 +12,7 @@ const localRestricted = "$restricted"
 
 // Withholds reports whether rec must stay at its site because it is restricted and
 // the binding does not set share_restricted. That takes precedence over match and
-// on_leave.
+// on_out_of_scope.
 func (b *Binding) IsRestricted(rec *connectors.Record) bool {
 	return rec.Restricted && !b.shareRestricted
 }

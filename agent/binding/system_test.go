@@ -17,7 +17,7 @@ import (
 func bindTo(t *testing.T, fields string, x connectors.FieldSchema, comments connectors.CollectionCapabilities) *binding.Binding {
 	t.Helper()
 	p, findings := pactfile.Load("p.yaml", []byte(`{apiVersion: entente/v1, kind: Pact, metadata: {name: ops, version: 1}, members: [a, b], record: ticket,
-		fields: {title: {type: text}, description: {type: richtext}, due: {type: date}, comments: {type: log<comment>}}}`))
+		fields: {title: {type: text}, description: {type: richtext}, due: {type: date}, comments: {type: collection<comment>}}}`))
 	if p == nil {
 		t.Fatal(findings)
 	}

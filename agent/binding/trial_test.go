@@ -79,10 +79,10 @@ func TestEntriesLeave(t *testing.T) {
 func TestCasesOfEntries(t *testing.T) {
 	fields := "fields: {title: a, comments: {field: comments, send: 'it.body != \"secret\"'}}\ntests:\n"
 	for src, want := range map[string]string{
-		"  - {name: a, entry: {log: comments, body: hi}, expect: {leaves: true}}":      "",
-		"  - {name: a, entry: {log: comments, body: secret}, expect: {leaves: false}}": "",
-		"  - {name: a, entry: {log: comments, body: secret}, expect: {leaves: true}}":  "got false, want true: send keeps it",
-		"  - {name: a, entry: {log: comments, body: hi}, expect: {leaves: false}}":     "got true, want false: nothing keeps it",
+		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: true}}":      "",
+		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: false}}": "",
+		"  - {name: a, entry: {collection: comments, body: secret}, expect: {entry_sent: true}}":  "got false, want true: send keeps it",
+		"  - {name: a, entry: {collection: comments, body: hi}, expect: {entry_sent: false}}":     "got true, want false: nothing keeps it",
 	} {
 		failed := load(t, fields+src).RunTests()
 		if (want == "") != (len(failed) == 0) || want != "" && !strings.Contains(failed[0].Message, want) {
@@ -90,9 +90,9 @@ func TestCasesOfEntries(t *testing.T) {
 		}
 	}
 	for src, want := range map[string]string{
-		"  - {name: a, entry: {log: comments}, expect: {enters: true}}": "belong together",
-		"  - {name: a, expect: {leaves: true}}":                         "belong together",
-		"  - {name: a, entry: {log: coments}, expect: {leaves: true}}":  `no log "coments"`,
+		"  - {name: a, entry: {collection: comments}, expect: {matches: true}}":   "belong together",
+		"  - {name: a, expect: {entry_sent: true}}":                               "belong together",
+		"  - {name: a, entry: {collection: coments}, expect: {entry_sent: true}}": `no log "coments"`,
 	} {
 		text := "apiVersion: entente/v1\nkind: Binding\nmetadata: {name: b}\npact: ops-incidents\nsystem: {name: s}\n" + fields + src
 		if _, findings := binding.Load("b.yaml", []byte(text), samplePact(t)); len(findings) == 0 || !strings.Contains(findings[0].Message, want) {

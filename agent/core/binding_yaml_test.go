@@ -100,7 +100,7 @@ func TestTicketNumbersAreExchanged(t *testing.T) {
 }
 
 func TestCommentMarkupIsConverted(t *testing.T) {
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}",
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
 		`title: title, comments: {field: comments, format: wiki, byline: '""'}`,
 		`title: title, comments: {field: comments, format: html, byline: '"**" + it.site + "**"'}`)
 	a, b := w.share()
@@ -121,7 +121,7 @@ func TestCommentMarkupIsConverted(t *testing.T) {
 
 // An author's name is not parsed as markup, so it cannot hide the byline or add a link to it.
 func TestAuthorNameInBylineIsEscaped(t *testing.T) {
-	_, acme, _ := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}",
+	_, acme, _ := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}",
 		"title: title, comments: {field: comments, format: plain}", "title: title")
 	for _, name := range []string{"<!--", "```", "_jo_", "Jo <jo@a.example>", "[Jo](https://a.example)", "[x]: y"} {
 		if got := acme.cfg.Systems["desk"].Binding.Collections()[0].Body(name, "globex", time.Time{}, "pay"); got != name+" (globex):\n\npay" {
@@ -133,7 +133,7 @@ func TestAuthorNameInBylineIsEscaped(t *testing.T) {
 // A comment with an ambiguous result is recognized even if the system respells its markup.
 func TestRespelledCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: {field: comments, format: markdown}"
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Normalise, Field: "comments", Form: memory.FormMarkup}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, "it **smokes**", false)
@@ -156,7 +156,7 @@ func TestVisibilityClasses(t *testing.T) {
 	} {
 		caps := memory.All()
 		setInternal(&caps, c.supportsInternal)
-		w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: log<comment>"+c.class+"}", rules, rules)
+		w, acme, globex := newYAMLWorld(t, 1, caps, "comments: {type: collection<comment>"+c.class+"}", rules, rules)
 		a, b := w.share()
 		acme.comment(a, "hello", false)
 		acme.comment(a, "ask legal", c.supportsInternal)

@@ -13,7 +13,7 @@ import (
 func newDebounceWorld(t *testing.T, caps connectors.Capabilities) (w *world, acme, globex *site) {
 	t.Helper()
 	return newYAMLWorld(t, 1, caps, "description: {type: text}",
-		"title: {field: title, settle: 30s}, description: description", "title: title, description: description")
+		"title: {field: title, debounce: 30s}, description: description", "title: title, description: description")
 }
 
 func TestDebounceDelaysHalfTypedValues(t *testing.T) {

@@ -22,7 +22,7 @@ func eachImageFormat(t *testing.T, test func(w *world, acme, globex *site, forma
 	for _, format := range []connectors.TextFormat{connectors.FormatMarkdown, connectors.FormatHTML, connectors.FormatADF} {
 		t.Run(string(format), func(t *testing.T) {
 			w, acme, globex := newYAMLWorld(t, 1, memory.All(),
-				"description: {type: richtext}, comments: {type: log<comment>}, files: {type: log<attachment>}", rules, rules)
+				"description: {type: richtext}, comments: {type: collection<comment>}, files: {type: collection<attachment>}", rules, rules)
 			globex.sys = memory.New(memory.Config{
 				Name: "globex", Format: format, AttachmentURL: filesURL, Now: func() time.Time { return time.UnixMilli(w.now).UTC() },
 			})

@@ -70,7 +70,7 @@ func TestRestrictedRecordIsNotShared(t *testing.T) {
 func TestRestrictionPausesALinkedRecord(t *testing.T) {
 	for name, during := range map[string]func(acme *site){
 		"default": func(*site) {},
-		"on_leave keep": func(acme *site) {
+		"on_out_of_scope keep": func(acme *site) {
 			sys := acme.cfg.Systems["desk"]
 			sys.KeepOutOfScope = true
 			acme.cfg.Systems["desk"] = sys

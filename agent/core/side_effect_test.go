@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	ticketPact  = "status: {type: enum, values: [new, open, waiting, done]}, assignee: {type: person, share: [email]}, comments: {type: log<comment>}"
+	ticketPact  = "status: {type: enum, values: [new, open, waiting, done]}, assignee: {type: person, share: [email]}, comments: {type: collection<comment>}"
 	ticketRules = "title: title, status: status, assignee: {field: assignee, match_by: email}, comments: comments"
 )
 

@@ -13,7 +13,7 @@ import (
 // without a format passes any text on, as a hostile partner would.
 func TestTooComplexTextIsHeld(t *testing.T) {
 	const (
-		pactFields = "description: {type: richtext}, comments: {type: log<comment>}"
+		pactFields = "description: {type: richtext}, comments: {type: collection<comment>}"
 		unchecked  = "title: title, description: description, comments: {field: comments}"
 		textile    = "title: title, description: {field: description, format: textile}, comments: {field: comments, format: textile}"
 	)

@@ -138,7 +138,7 @@ func TestTextOverThePactsMaxHoldsOnlyItsField(t *testing.T) {
 
 func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 	const rules = "title: title, comments: comments"
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a, _ := w.share()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Truncate, Field: "comments", Length: 100}, memory.Fault{Kind: memory.FailAfter, Times: 1})
 	acme.comment(a, numbered(40), false)
@@ -149,7 +149,7 @@ func TestTruncatedCommentIsWrittenOnce(t *testing.T) {
 
 func TestCommentsWithEqualTimesKeepTheirOrder(t *testing.T) {
 	const rules = "title: title, comments: comments"
-	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: log<comment>}", rules, rules)
+	w, acme, globex := newYAMLWorld(t, 1, memory.All(), "comments: {type: collection<comment>}", rules, rules)
 	a := acme.sys.Create("jane", fields("title", "printer"), time.Time{})
 	var want []string
 	add := func(n int) {

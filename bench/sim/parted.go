@@ -17,7 +17,7 @@ import (
 type parting struct {
 	apart    place // while it stands
 	unlinked crdt.RecordID
-	asked    place // was linked again with on_meet: hold
+	asked    place // was linked again with on_initial_sync: hold
 }
 
 // drawParting draws, last and from chances of its own, among the worlds that have no other sequel.

@@ -37,8 +37,8 @@ tests:
     receive: {status: done}
     expect: {writes: {}}
   - name: work notes are not shared
-    entry: {log: comments, body: Ask legal first, internal: true}
-    expect: {leaves: false}
+    entry: {collection: comments, body: Ask legal first, internal: true}
+    expect: {entry_sent: false}
 `
 
 func binding(pact string, _ any) string {

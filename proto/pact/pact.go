@@ -79,9 +79,9 @@ const (
 	TypeTextSet  FieldType = "set<text>"
 	TypeRefSet   FieldType = "set<link>" // elements are ids as text
 	// Logs: each entry is a child record.
-	TypeComments    FieldType = "log<comment>"
-	TypeWorklogs    FieldType = "log<worklog>"
-	TypeAttachments FieldType = "log<attachment>"
+	TypeComments    FieldType = "collection<comment>"
+	TypeWorklogs    FieldType = "collection<worklog>"
+	TypeAttachments FieldType = "collection<attachment>"
 )
 
 // IsCollection reports whether fields of type t have child records.

@@ -96,7 +96,7 @@ func naive(p *pact.Pact, site crdt.Site) map[string]uint32 {
 	for _, f := range p.Fields {
 		writer := len(f.Writers) == 0 || slices.Contains(f.Writers, site)
 		child := "ticket." + string(f.Name)
-		if strings.HasPrefix(string(f.Type), "log<") {
+		if strings.HasPrefix(string(f.Type), "collection<") {
 			allowed[child+" ~link/"+string(site)+"/tracker"] = f.Since
 			if writer {
 				allowed[child+" entry"], allowed[child+" ~life"] = f.Since, f.Since

@@ -4,9 +4,9 @@ metadata: {name: acme-redmine}
 pact: ops-incidents@3
 system: {name: redmine, connector: redmine, object: issue, scope: {project: ops}}
 match: '"todev" in it.labels'          # CEL: enters the sync
-on_leave: detach
+on_out_of_scope: detach
 on_create: {tracker: Incident}
-on_meet: prefer acme
+on_initial_sync: prefer acme
 brakes: {delete_out: 20, create_in: none}
 fields:
   title: summary                       # short form: same type, two-way
@@ -43,7 +43,7 @@ fields:
 tests:
   - name: blocked becomes on_hold
     local:  {status: Blocked, labels: [todev]}
-    expect: {sent: {status: on_hold}, enters: true}
+    expect: {sent: {status: on_hold}, matches: true}
   - name: backlog is not rewritten by new
     local:   {status: Backlog, labels: [todev]}
     receive: {status: new}

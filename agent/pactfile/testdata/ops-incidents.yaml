@@ -12,6 +12,6 @@ fields:
   priority:     {type: enum, values: [p1, p2, p3, p4], default: p3}
   assignee:     {type: person, share: [email]}
   labels:       {type: set<text>}
-  comments:     {type: log<comment>}
+  comments:     {type: collection<comment>}
   impact_note:  {type: text, writer: globex}
   effort:       {type: text, pattern: '^[0-9]+ pts$'}

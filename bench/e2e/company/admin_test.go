@@ -30,7 +30,7 @@ fields:
   status: {type: enum, values: [todo, done]}
   labels: {type: set<text>}
   stock: {type: counter}
-  comments: {type: log<comment>}
+  comments: {type: collection<comment>}
 `, Binding: `apiVersion: entente/v1
 kind: Binding
 metadata: {name: desk}

@@ -42,7 +42,7 @@ members: [acme, globex]
 record: ticket
 delete: {grant: []}
 fields:
-  files: {type: log<attachment>}
+  files: {type: collection<attachment>}
   title: {type: text, max: 255, required: true}
 `
 

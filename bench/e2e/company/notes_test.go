@@ -30,8 +30,8 @@ fields:
   title: {type: text, max: 40, required: true}
   priority: {type: enum, values: [p1, p2]}
   status: {type: text, conflict: ask}
-  comments: {type: log<comment>}
-  files: {type: log<attachment>}
+  comments: {type: collection<comment>}
+  files: {type: collection<attachment>}
 `
 
 // notesBinding shares internal comments too. It has no row for the priority "high".

@@ -28,7 +28,7 @@ record: ticket
 delete: {grant: [acme]}
 fields:
   title: {type: text, required: true%s}
-  comments: {type: log<comment>}
+  comments: {type: collection<comment>}
 `
 
 const portBinding = `apiVersion: entente/v1
@@ -218,7 +218,7 @@ type (
 
 func TestReadOnlySourceFeedsWriteOnlySink(t *testing.T) {
 	oneWay := fmt.Sprintf(portPact, ", writer: acme")
-	oneWay = strings.Replace(oneWay, "log<comment>", "log<comment>, writer: acme", 1)
+	oneWay = strings.Replace(oneWay, "collection<comment>", "collection<comment>, writer: acme", 1)
 	acme, globex := startPair(t,
 		company.Terms{Pact: oneWay, Binding: fmt.Sprintf(portBinding, ", direction: send"), Configure: func(c *agent.Config) {
 			object := c.Systems[0].Object

@@ -49,7 +49,7 @@ delete: {grant: []}
 fields:
   title:    {type: text, max: 255, required: true, writer: provider}
   status:   {type: enum, values: [open, done], writer: provider}
-  comments: {type: log<comment>, writer: provider}
+  comments: {type: collection<comment>, writer: provider}
 `
 	providerBinding = `apiVersion: entente/v1
 kind: Binding

@@ -15,4 +15,4 @@ fields:
   due:         {type: date}
   labels:      {type: set<text>}
   stock:       {type: counter}
-  comments:    {type: log<comment>, withdraw: true}
+  comments:    {type: collection<comment>, withdraw: true}

@@ -38,8 +38,8 @@ fields:
   priority: {type: enum, values: [low, normal, high, urgent]}
   assignee: {type: person, share: [email]}
   labels: {type: set<text>}
-  comments: {type: log<comment>}
-  attachments: {type: log<attachment>}
+  comments: {type: collection<comment>}
+  attachments: {type: collection<attachment>}
 `,
 }
 

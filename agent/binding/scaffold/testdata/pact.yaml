@@ -15,5 +15,5 @@ fields:
   billed:      {type: bool}
   impact_note: {type: text, writer: acme}
   version:     {type: text, writer: globex}
-  comments:    {type: log<comment>}
-  files:       {type: log<attachment>}
+  comments:    {type: collection<comment>}
+  files:       {type: collection<attachment>}

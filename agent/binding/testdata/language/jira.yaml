@@ -5,7 +5,7 @@ metadata: {name: acme-jira}
 pact: ops-incidents@3
 system: {connector: jira, object: issue, scope: {project: OPS}}
 match: '"todev" in it.labels'          # CEL: enters the sync
-on_leave: detach                       # label removed: stop, delete nothing
+on_out_of_scope: detach                       # label removed: stop, delete nothing
 on_create: {issuetype: Incident}
 fields:
   title: summary                       # short form: same type, two-way

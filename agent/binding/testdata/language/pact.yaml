@@ -12,6 +12,6 @@ fields:
   priority:     {type: enum, values: [p1, p2, p3, p4], default: p3}
   assignee:     {type: person, share: [email]}
   labels:       {type: set<text>}      # a register per element
-  comments:     {type: log<comment>}   # child records
+  comments:     {type: collection<comment>}   # child records
   impact_note:  {type: text, writer: globex}      # one-way
   effort:       {type: text, pattern: '^[0-9]+ pts$'}

@@ -13,7 +13,7 @@ import (
 func newLink() *cobra.Command {
 	return newTie("link", "link [RECORD LOCALKEY]", "Link existing records, one by one or in bulk",
 		"Link a shared record to an existing local record, so that they sync with each other. Nothing is created or\n"+
-			"deleted. The binding's on_first_sync setting decides fields that differ. To reverse it, use entente record\n"+
+			"deleted. The binding's on_initial_sync setting decides fields that differ. To reverse it, use entente record\n"+
 			"unlink.", 2)
 }
 

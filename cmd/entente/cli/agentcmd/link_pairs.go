@@ -155,7 +155,7 @@ func writePairs(w io.Writer, file string, r *admin.PairsResult) error {
 			note += fmt.Sprintf(" (%s:%d)", file, p.Line)
 		case p.Code != "":
 		case len(p.Differs) > 0:
-			note = "differs in " + strings.Join(p.Differs, ", ") + "; on_meet decides"
+			note = "differs in " + strings.Join(p.Differs, ", ") + "; on_initial_sync decides"
 		default:
 			continue
 		}

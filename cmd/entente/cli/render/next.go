@@ -18,7 +18,7 @@ func Next(w io.Writer, step string) {
 	}
 }
 
-const selectorAnnotation = "entente.selector"
+const selectorAnnotation = "entente_selector"
 
 // MarkSelector marks a flag of c as one that selects a server of a kind, "agent" or
 // "hub". Command and Commands repeat such flags in suggested commands, under the

@@ -27,7 +27,7 @@ import (
 var formats = []string{"table", "wide", "json", "jsonl", "yaml"}
 
 // nameKeysAnnotation is the flag annotation that holds AddOutputFlag's nameKeys.
-const nameKeysAnnotation = "entente.name_keys"
+const nameKeysAnnotation = "entente_name_keys"
 
 // AddOutputFlag adds --output and its shorthand --json to c. If c prints a list,
 // nameKeys may give the JSON keys that identify an item, which enables "-o name".

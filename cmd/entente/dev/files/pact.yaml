@@ -15,4 +15,4 @@ fields:
   priority:    {type: enum, values: [high, normal, low], conflict: ask}   # the side that lost decides
   assignee:    {type: person, share: [email]}
   parent:      {type: link}            # the ticket that this one is a part of, by its own number on each side
-  comments:    {type: log<comment>}
+  comments:    {type: collection<comment>}

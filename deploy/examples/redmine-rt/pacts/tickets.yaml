@@ -13,5 +13,5 @@ fields:
   status:      {type: enum, values: [new, in_progress, waiting, resolved, closed]}
   priority:    {type: enum, values: [low, normal, high, urgent]}
   assignee:    {type: person, share: [email]}
-  comments:    {type: log<comment>}
-  files:       {type: log<attachment>}
+  comments:    {type: collection<comment>}
+  files:       {type: collection<attachment>}

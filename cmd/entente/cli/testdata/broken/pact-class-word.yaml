@@ -4,4 +4,4 @@ metadata: {name: pact-class-word, version: 1}
 members: [acme, globex]
 record: ticket
 fields:
-  notes: {type: log<comment>, visibility: private}
+  notes: {type: collection<comment>, visibility: private}

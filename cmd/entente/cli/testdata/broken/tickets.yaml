@@ -13,8 +13,8 @@ fields:
   priority:    {type: enum, values: [p1, p2, p3], default: p3}
   assignee:    {type: person, share: [email]}
   labels:      {type: set<text>}
-  comments:    {type: log<comment>}
-  files:       {type: log<attachment>}
+  comments:    {type: collection<comment>}
+  files:       {type: collection<attachment>}
   impact:      {type: text, writer: globex}
   effort:      {type: text, pattern: '^[0-9]+ pts$'}
   urgent:      {type: bool}

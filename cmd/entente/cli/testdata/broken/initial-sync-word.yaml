@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: acme}
 pact: tickets@4
 system: {name: tracker, connector: redmine, scope: {project: ops}}
+on_initial_sync: latest
 fields:
   number: id
-  labels: {field: tags, settle: 30s}

@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: acme}
 pact: tickets@4
 system: {name: tracker, connector: redmine, scope: {project: ops}}
-on_meet: latest
 fields:
   number: id
+  title: {field: subject, debounce: 30}

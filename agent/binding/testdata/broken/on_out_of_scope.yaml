@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: b}
 pact: ops-incidents@3
 system: {name: redmine}
-on_meet: prefer globx
+on_out_of_scope: delete
 fields:
   title: a

@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: acme}
 pact: tickets@4
 system: {name: tracker, connector: redmine, scope: {project: ops}}
-on_meet: prefer globx
 fields:
   number: id
+  labels: {field: tags, debounce: 30s}

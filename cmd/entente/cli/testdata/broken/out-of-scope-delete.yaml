@@ -4,6 +4,6 @@ metadata: {name: acme}
 pact: tickets@4
 system: {name: tracker, connector: redmine, scope: {project: ops}}
 match: '"todev" in it.labels'
-on_leave: delete
+on_out_of_scope: delete
 fields:
   number: id

@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: b}
 pact: ops-incidents@3
 system: {name: redmine}
-on_meet: oldest
+on_initial_sync: oldest
 fields:
   title: a

@@ -3,6 +3,6 @@ kind: Binding
 metadata: {name: b}
 pact: ops-incidents@3
 system: {name: redmine}
-on_leave: delete
+on_initial_sync: prefer globx
 fields:
   title: a
