@@ -31,6 +31,6 @@ func TestNoAlertDependsOnAStoppedNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	if strings.Contains(string(rules), "entente_hub_stopped") {
-		t.Error("an alert asks for entente_hub_stopped, which ends with its process")
+		t.Error("an alert depends on entente_hub_stopped")
 	}
 }

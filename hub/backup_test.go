@@ -60,16 +60,16 @@ func TestScheduledBackups(t *testing.T) {
 		t.Fatal(err)
 	}
 	next := c.Leader()
-	hubtest.Eventually(t, "the next leader to know", func() bool {
-		return gauge(t, next.Hub(), "entente_hub_snapshot_last_success_timestamp_seconds") == float64(wall.Now().Unix())
+	hubtest.Eventually(t, "the new leader to find the backup", func() bool {
+		return gauge(t, next.Hub(), "entente_hub_backup_last_success_timestamp_seconds") == float64(wall.Now().Unix())
 	})
 	if again := awaitBackups(1); again[0] != first[0] {
-		t.Errorf("the next leader made %q, where %q was", again, first)
+		t.Errorf("backups changed from %[2]q to %[1]q after the election", again, first)
 	}
 	wall.add(24 * time.Hour)
 	awaitBackups(2)
 	wall.add(24 * time.Hour)
-	hubtest.Eventually(t, "the oldest to go", func() bool { return awaitBackups(2)[0] != first[0] })
+	hubtest.Eventually(t, "the oldest backup to be pruned", func() bool { return awaitBackups(2)[0] != first[0] })
 	r, err := to.Get(t.Context(), awaitBackups(2)[2])
 	if err != nil {
 		t.Fatal(err)
@@ -90,13 +90,13 @@ func TestFailingBackupDestination(t *testing.T) {
 		cfg.Timing.BackupCheckInterval = time.Millisecond
 	})
 	h := c.Leader().Hub()
-	hubtest.Eventually(t, "failures", func() bool { return gauge(t, h, "entente_hub_snapshot_failures_total") >= 2 })
+	hubtest.Eventually(t, "failures", func() bool { return gauge(t, h, "entente_hub_backup_failures_total") >= 2 })
 	p := newPublisher(c, acme)
 	if err := p.publish(t.Context(), 1, 5); err != nil {
 		t.Fatal(err)
 	}
 	hubtest.Eventually(t, "health", func() bool { return h.Healthz() == nil && h.Readyz() == nil })
-	if got := gauge(t, h, "entente_hub_snapshot_last_success_timestamp_seconds"); got != 0 {
+	if got := gauge(t, h, "entente_hub_backup_last_success_timestamp_seconds"); got != 0 {
 		t.Errorf("last success %v", got)
 	}
 }
@@ -137,6 +137,6 @@ func TestBackupNeedsInitializedHubButNoMajority(t *testing.T) {
 	c.Nodes()[1].Kill()
 	uninitialized := hubtest.Start(t, 2, nil, func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = time.Hour })
 	if err := uninitialized.Nodes()[0].Hub().Backup(t.Context(), &b); !errors.Is(err, &backup.Error{Code: backup.CodeUninitialized}) {
-		t.Errorf("a hub that was not founded: %v", err)
+		t.Errorf("an uninitialized hub: %v", err)
 	}
 }

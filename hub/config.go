@@ -1,7 +1,6 @@
 package hub
 
 import (
-	"crypto"
 	"crypto/rand"
 	"crypto/tls"
 	"encoding/hex"
@@ -16,171 +15,161 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Config of one node. Which hub and node it is, its certificate says: there is
-// no second place where the two could differ. Zero settings mean the defaults of
-// WithDefaults.
+// Config configures one node. The hub ID and the node's name come from its certificate. Zero values
+// select the defaults of WithDefaults.
 type Config struct {
-	// Dir holds everything that this node must not forget; one process at a time.
+	// Dir is the data directory. Only one process can use it at a time.
 	Dir string
-	// TLS of this node: its certificate first in Certificates, RootCAs and
-	// ClientCAs that the hub's agents and nodes chain to. Both ports use it.
-	// GetCertificate, if set, is asked with nil for a renewed one, which has its Leaf.
+	// TLS holds the node's certificate, as the first of Certificates, and the RootCAs and ClientCAs
+	// of the hub. If GetCertificate is set, it is called with nil and returns the renewed
+	// certificate, including its Leaf.
 	TLS *tls.Config
-	// AgentListener accepts agents, Nodes the hub's other nodes; the hub closes both.
-	// Nodes may be nil in a hub of one.
+	// AgentListener is the agent port and NodeListener the node port, which a single-node hub does
+	// not need. The hub closes both.
 	AgentListener, NodeListener net.Listener
-	// Peers are all nodes that found the hub, this one included; every one of them
-	// is given the same list. Nil founds a hub of one. Once the hub exists its
-	// membership is in its state, and Peers only says where nodes are reached.
-	Peers []Peer
-	// Join says where nodes of a hub are reached by nodes: this node joins it, and
-	// founds nothing. It must have been admitted there.
+	// Peers lists all founding nodes, including this one, and must be the same on each. Nil means a
+	// single node. After the bootstrap, membership is part of the replicated state and Peers only
+	// provides addresses.
+	Peers []cluster.Peer
+	// Join lists node ports of an existing hub that has admitted this node. It excludes Peers.
 	Join []string
-	// ClusterFile is a path outside Dir, or "". A node that founded its hub alone writes
-	// the file when the hub gets a second node, and then refuses to start on an empty Dir.
+	// ClusterFile is a path outside Dir, or "". A node that founded its hub alone writes this file
+	// when a second node joins, and then refuses to start on an empty Dir.
 	ClusterFile string
-	// Advertise is where this node is reached; nil takes it from Peers.
-	Advertise *Peer
-	// SoftwareVersion names this program's version, for people.
+	// Advertise holds this node's own addresses. If it is nil, they come from Peers.
+	Advertise *cluster.Peer
+	// SoftwareVersion is shown to operators.
 	SoftwareVersion string
-	// Sign, if set, makes a node's certificate for a key: this node holds the hub's
-	// authority and enrols those who have a token.
-	Sign func(public crypto.PublicKey, id identity.Identity, hosts ...string) ([]byte, error)
-	// AdminSocket is the path of the admin socket; "" means none.
+	// Sign is set on a node that has the hub's CA key and can therefore enroll new nodes.
+	Sign cluster.SignFunc
+	// CA is the certificate of the hub's CA, as PEM. Join tokens include it.
+	CA []byte
+	// AdminSocket is the path of the admin socket, or "" for none.
 	AdminSocket string
-	// Pacts are put in force when they are newer than what the hub holds.
+	// Pacts are activated if they are newer than the hub's versions.
 	Pacts []*pact.Pact
 
 	// WebhookRelay receives webhooks for agents; nil means that it is disabled.
 	WebhookRelay *WebhookRelay
 
-	// Backup is made on schedule by whoever leads; nil means never. Every node is
-	// given the same one.
+	// Backup is the backup schedule, or nil. The leader runs it, so it should be the same on all
+	// nodes.
 	Backup *backup.Schedule
 
-	// MaxClockDrift is how far a stamp may be ahead of the leader's clock.
+	// MaxClockDrift is how far an op's stamp may be ahead of the leader's clock.
 	MaxClockDrift time.Duration
 
 	Now    func() time.Time
 	Random io.Reader
 	Log    *slog.Logger
-	// Metrics receives the hub's metrics and serves them at /metrics.
+	// Metrics is the registry for the node's metrics, which Handler serves.
 	Metrics *prometheus.Registry
-	// OnFatal is called once when the node has stopped itself for good: a failed
-	// sync, damage, or a state that differs from its peers'. The process must end;
-	// Exit must not wait for Close.
+	// OnFatal is called once if the node stops itself, for example after a failed fsync, disk
+	// corruption or divergence from its peers. It must not block, and the process must then exit.
 	OnFatal func(error)
 
 	Limits Limits
 	Timing Timing
 	Sizes  Sizes
 
-	askMax time.Duration          // of one call to another node; tests say less
-	speaks command.FeatureVersion // newest that this node says it knows; tests say less
+	featureVersion command.FeatureVersion // overridden in tests
 }
 
-// Limits of what members may send.
+// Limits restricts what agents may send.
 type Limits struct {
-	// OpsPerSecond and BytesPerSecond bound one site in one pact that sets no limit
-	// itself. A byte is one of wire.OpBytes.
+	// OpsPerSecond and BytesPerSecond limit each site in a pact that sets no limits of its own.
+	// Bytes are measured with wire.OpBytes.
 	OpsPerSecond, BytesPerSecond int
-	// PactOpsPerSecond and PactBytesPerSecond bound each pact as a whole.
+	// PactOpsPerSecond and PactBytesPerSecond limit each pact as a whole.
 	PactOpsPerSecond, PactBytesPerSecond int
-	// QueueBytes bounds what waits for the log, PactQueueBytes what of it is one
-	// pact's.
+	// QueueBytes limits the commands waiting for the log, and PactQueueBytes one pact's share of
+	// them.
 	QueueBytes, PactQueueBytes int
-	// AttachmentBytesPerSecond bounds the attachments that the agents of one site receive.
+	// AttachmentBytesPerSecond limits the attachment downloads of each site.
 	AttachmentBytesPerSecond int
-	// FloodPercent is for how much of the time the log may be busy with pacts that send
-	// far more than another one; 100 lets them go at full speed.
+	// FloodPercent is the share of the log's time that pacts may use while they send far more than
+	// another pact. 100 disables the limit.
 	FloodPercent int
 }
 
 func (l Limits) withDefaults() Limits {
-	set(&l.OpsPerSecond, 100_000)
-	set(&l.BytesPerSecond, 512*l.OpsPerSecond)
-	set(&l.PactOpsPerSecond, 4*l.OpsPerSecond)
-	set(&l.PactBytesPerSecond, 4*l.BytesPerSecond)
-	set(&l.QueueBytes, 64<<20)
-	set(&l.PactQueueBytes, l.QueueBytes/4)
-	set(&l.AttachmentBytesPerSecond, 32<<20)
-	set(&l.FloodPercent, 20)
+	setDefault(&l.OpsPerSecond, 100_000)
+	setDefault(&l.BytesPerSecond, 512*l.OpsPerSecond)
+	setDefault(&l.PactOpsPerSecond, 4*l.OpsPerSecond)
+	setDefault(&l.PactBytesPerSecond, 4*l.BytesPerSecond)
+	setDefault(&l.QueueBytes, 64<<20)
+	setDefault(&l.PactQueueBytes, l.QueueBytes/4)
+	setDefault(&l.AttachmentBytesPerSecond, 32<<20)
+	setDefault(&l.FloodPercent, 20)
 	return l
 }
 
-func (l Limits) negative() bool {
+func (l Limits) hasNegative() bool {
 	return min(l.OpsPerSecond, l.BytesPerSecond, l.PactOpsPerSecond, l.PactBytesPerSecond, l.QueueBytes, l.PactQueueBytes, l.AttachmentBytesPerSecond, l.FloodPercent) < 0
 }
 
-// Peer is one node of the hub and where it is reached now.
-type Peer struct {
-	Name         string
-	NodeAddress  string // host:port for other nodes
-	AgentAddress string // host:port for agents
-}
-
-// Timing of a node; tests shorten it.
+// Timing holds a node's timeouts and intervals.
 type Timing struct {
-	HeartbeatTimeout    time.Duration // without a leader for this long, nodes elect one; shorter by default in a hub of one
-	RPCTimeout          time.Duration // one message between nodes takes at most so long; then its connection is given up
-	CommitTimeout       time.Duration // how soon followers hear of a commit
+	HeartbeatTimeout    time.Duration // without leader contact, before an election starts
+	RPCTimeout          time.Duration // for one Raft message, before its connection is closed
+	CommitTimeout       time.Duration // until followers are notified of a commit
 	AuditInterval       time.Duration // between comparisons of the nodes' digests
-	ScrubInterval       time.Duration // between looks at everything on this node's disk
-	CheckpointInterval  time.Duration // at most this long between checkpoints
-	FeedHeartbeat       time.Duration // a feed is never silent for longer
-	CatchUpTimeout      time.Duration // a subscriber ahead of this node waits so long for it
-	CommitStallTimeout  time.Duration // a leader that commits nothing for so long is unhealthy
-	DrainTimeout        time.Duration // for streams to end when the node stops
-	BackupCheckInterval time.Duration // between looks at whether a backup is due; by default a part of the plan's period
-	DiskStallTimeout    time.Duration // one write may take so long before a leader hands over; six times that long and the node stops
-	ReconcileInterval   time.Duration // between looks at whether the leader owes the hub something
+	ScrubInterval       time.Duration // between full checks of the data on disk
+	CheckpointInterval  time.Duration // maximum between checkpoints
+	FeedHeartbeat       time.Duration // maximum between messages on a feed
+	CatchUpTimeout      time.Duration // for this node to reach a subscriber's cursor
+	CommitStallTimeout  time.Duration // without a commit, before the leader is unhealthy
+	DrainTimeout        time.Duration // for streams to end at shutdown
+	BackupCheckInterval time.Duration // between checks whether a backup is due
+	DiskStallTimeout    time.Duration // for one write, before a leader steps down; the node stops after six times as long
+	ReconcileInterval   time.Duration // between runs of the leader's background tasks
 }
 
-// Sizes of a node, in bytes; tests shrink them.
+// Sizes holds a node's storage sizes, in bytes.
 type Sizes struct {
-	Checkpoint  int64 // of commands applied between checkpoints
-	TrailingLog int64 // of log kept below a checkpoint for slow nodes
-	Segment     int   // of one file of the log, preallocated
-	MemTable    int64 // of the store
-	// Reserve must be free on the volume for ops to be admitted, half of it for
-	// anything to be stored; 0 means a tenth of the volume, within reason, negative
-	// none. Ballast is a file that is given up when the volume is full all the same.
+	Checkpoint  int64 // commands applied between checkpoints
+	TrailingLog int64 // log kept before a checkpoint, for slow nodes
+	Segment     int   // one preallocated log file
+	MemTable    int64 // the store's memtable
+	// Reserve is the free space needed to accept ops; below half of it, nothing is stored. Zero
+	// derives it from the volume size. Ballast is a file that is released if the volume fills up
+	// anyway. Negative values disable either.
 	Reserve, Ballast int64
 }
 
-// WithDefaults returns c with its zero settings filled in.
+// WithDefaults returns c with defaults in place of zero values.
 func (c Config) WithDefaults() Config {
 	c.Limits = c.Limits.withDefaults()
-	set(&c.speaks, command.CurrentFeatureVersion)
-	set(&c.askMax, askMax)
-	set(&c.MaxClockDrift, time.Minute)
+	setDefault(&c.featureVersion, command.CurrentFeatureVersion)
+	setDefault(&c.MaxClockDrift, time.Minute)
 	if c.NodeListener == nil {
-		set(&c.Timing.HeartbeatTimeout, 200*time.Millisecond) // nobody to wait for
+		setDefault(&c.Timing.HeartbeatTimeout, 200*time.Millisecond) // a single node has no leader to wait for
 	}
-	set(&c.Timing.HeartbeatTimeout, 3*time.Second)
-	set(&c.Timing.RPCTimeout, 10*time.Second)
-	set(&c.Timing.CommitTimeout, 3*time.Millisecond)
-	set(&c.Timing.AuditInterval, time.Minute)
-	set(&c.Timing.ScrubInterval, time.Hour)
-	set(&c.Timing.CheckpointInterval, 30*time.Second)
-	set(&c.Timing.FeedHeartbeat, 10*time.Second)
-	set(&c.Timing.CatchUpTimeout, 5*time.Second)
-	set(&c.Timing.CommitStallTimeout, 10*time.Second)
-	set(&c.Timing.DrainTimeout, 5*time.Second)
+	setDefault(&c.Timing.HeartbeatTimeout, 3*time.Second)
+	setDefault(&c.Timing.RPCTimeout, 10*time.Second)
+	setDefault(&c.Timing.CommitTimeout, 3*time.Millisecond)
+	setDefault(&c.Timing.AuditInterval, time.Minute)
+	setDefault(&c.Timing.ScrubInterval, time.Hour)
+	setDefault(&c.Timing.CheckpointInterval, 30*time.Second)
+	setDefault(&c.Timing.FeedHeartbeat, 10*time.Second)
+	setDefault(&c.Timing.CatchUpTimeout, 5*time.Second)
+	setDefault(&c.Timing.CommitStallTimeout, 10*time.Second)
+	setDefault(&c.Timing.DrainTimeout, 5*time.Second)
 	if c.Backup != nil {
-		set(&c.Timing.BackupCheckInterval, min(max(c.Backup.Interval/20, time.Second), time.Minute))
+		setDefault(&c.Timing.BackupCheckInterval, min(max(c.Backup.Interval/20, time.Second), time.Minute))
 	}
-	set(&c.Timing.DiskStallTimeout, 5*time.Second)
-	set(&c.Timing.ReconcileInterval, 200*time.Millisecond)
-	set(&c.Sizes.Checkpoint, 64<<20)
-	set(&c.Sizes.TrailingLog, 64<<20)
-	set(&c.Sizes.Segment, 64<<20)
-	set(&c.Sizes.Ballast, 256<<20)
+	setDefault(&c.Timing.DiskStallTimeout, 5*time.Second)
+	setDefault(&c.Timing.ReconcileInterval, 200*time.Millisecond)
+	setDefault(&c.Sizes.Checkpoint, 64<<20)
+	setDefault(&c.Sizes.TrailingLog, 64<<20)
+	setDefault(&c.Sizes.Segment, 64<<20)
+	setDefault(&c.Sizes.Ballast, 256<<20)
 	if c.Now == nil {
 		c.Now = time.Now
 	}
@@ -196,16 +185,16 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-func set[T comparable](field *T, value T) {
+func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
 		*field = value
 	}
 }
 
-// Validate reports the first part of c that cannot work.
+// Validate returns the first problem in c.
 func (c *Config) Validate() error {
-	self, err := c.identity()
+	self, _, err := c.identity()
 	switch {
 	case err != nil:
 		return err
@@ -216,8 +205,8 @@ func (c *Config) Validate() error {
 	case c.WebhookRelay != nil && (c.WebhookRelay.Listener == nil || c.WebhookRelay.PublicURL == ""):
 		return errors.New("hub config: the webhook relay needs a listener and a public URL")
 	case c.OnFatal == nil:
-		return errors.New("hub config: no Exit")
-	case c.MaxClockDrift < 0 || c.Limits.negative():
+		return errors.New("hub config: no OnFatal")
+	case c.MaxClockDrift < 0 || c.Limits.hasNegative():
 		return errors.New("hub config: negative limit")
 	}
 	if err := c.validatePeers(self); err != nil {
@@ -229,15 +218,18 @@ func (c *Config) Validate() error {
 			return fmt.Errorf("hub config: pact %s: %w", p.Name, err)
 		}
 		if seen[p.Name] {
-			return fmt.Errorf("hub config: pact %s is given twice", p.Name)
+			return fmt.Errorf("hub config: pact %s is listed twice", p.Name)
 		}
 		seen[p.Name] = true
 	}
 	return nil
 }
 
-// reached is where this node says it is.
-func (c *Config) reached(self string) Peer {
+// advertised returns the node's own addresses, which are zero without a node port.
+func (c *Config) advertised(self string) cluster.Peer {
+	if c.NodeListener == nil {
+		return cluster.Peer{}
+	}
 	if c.Advertise != nil {
 		return *c.Advertise
 	}
@@ -246,17 +238,17 @@ func (c *Config) reached(self string) Peer {
 			return p
 		}
 	}
-	return Peer{}
+	return cluster.Peer{}
 }
 
 func (c *Config) validatePeers(self identity.Node) error {
 	switch {
 	case len(c.Peers) > 0 && len(c.Join) > 0:
-		return errors.New("hub config: peers found a hub together, and join joins one: give one of them")
+		return errors.New("hub config: peers and join are mutually exclusive")
 	case len(c.Join) > 0 && c.Advertise == nil:
-		return errors.New("hub config: a node that joins must say where it is reached")
+		return errors.New("hub config: join needs advertise")
 	case len(c.Peers)+len(c.Join) > 0 && c.NodeListener == nil:
-		return errors.New("hub config: other nodes, but no listener for nodes")
+		return errors.New("hub config: peers and join need a listener for nodes")
 	}
 	for _, address := range c.Join {
 		if err := command.CheckAddress(address); err != nil {
@@ -265,7 +257,7 @@ func (c *Config) validatePeers(self identity.Node) error {
 	}
 	if c.Advertise != nil {
 		if err := errors.Join(command.CheckAddress(c.Advertise.NodeAddress), command.CheckAddress(c.Advertise.AgentAddress)); err != nil {
-			return fmt.Errorf("hub config: reached: %w", err)
+			return fmt.Errorf("hub config: advertise: %w", err)
 		}
 	}
 	if len(c.Peers) == 0 {
@@ -274,7 +266,7 @@ func (c *Config) validatePeers(self identity.Node) error {
 	seen := map[string]bool{}
 	for _, p := range c.Peers {
 		if seen[p.Name] {
-			return fmt.Errorf("hub config: node %s is given twice", p.Name)
+			return fmt.Errorf("hub config: node %s is listed twice", p.Name)
 		}
 		seen[p.Name] = true
 		for _, address := range []string{p.NodeAddress, p.AgentAddress} {
@@ -289,7 +281,7 @@ func (c *Config) validatePeers(self identity.Node) error {
 	return nil
 }
 
-// certificate returns what the node shows now.
+// certificate returns the node's current certificate.
 func (c *Config) certificate() *tls.Certificate {
 	if c.TLS.GetCertificate != nil {
 		if renewed, err := c.TLS.GetCertificate(nil); err == nil && renewed != nil {
@@ -299,36 +291,31 @@ func (c *Config) certificate() *tls.Certificate {
 	return &c.TLS.Certificates[0]
 }
 
-// identity reads the node's certificate.
-func (c *Config) identity() (identity.Node, error) {
+// identity returns the node's name and hub ID from its certificate.
+func (c *Config) identity() (self identity.Node, id command.HubID, err error) {
 	if c.TLS == nil || len(c.TLS.Certificates) == 0 || c.TLS.RootCAs == nil || c.TLS.ClientCAs == nil {
-		return identity.Node{}, errors.New("hub config: TLS needs a certificate, RootCAs and ClientCAs")
+		return self, id, errors.New("hub config: TLS needs a certificate, RootCAs and ClientCAs")
 	}
 	leaf := c.TLS.Certificates[0].Leaf
 	if leaf == nil {
-		return identity.Node{}, errors.New("hub config: the certificate has no Leaf")
+		return self, id, errors.New("hub config: the certificate has no Leaf")
 	}
-	self, err := identity.NodeFromCertificate(leaf)
+	self, err = identity.NodeFromCertificate(leaf)
 	if err != nil {
-		return identity.Node{}, fmt.Errorf("hub config: certificate: %w", err)
+		return self, id, fmt.Errorf("hub config: certificate: %w", err)
 	}
-	return self, nil
+	raw, err := hex.DecodeString(self.Hub)
+	if err != nil || len(raw) != len(id) {
+		return self, id, fmt.Errorf("hub config: certificate: malformed hub ID %q", self.Hub)
+	}
+	return self, command.HubID(raw), nil
 }
 
-// NewID makes the id of a new hub, which its nodes' certificates carry.
+// NewID returns a random ID for a new hub.
 func NewID(random io.Reader) (command.HubID, error) {
 	var id command.HubID
 	if _, err := io.ReadFull(random, id[:]); err != nil {
-		return id, fmt.Errorf("new hub id: %w", err)
+		return id, fmt.Errorf("generate hub ID: %w", err)
 	}
 	return id, nil
-}
-
-func parseID(s string) (id command.HubID, err error) {
-	raw, err := hex.DecodeString(s)
-	if err == nil && len(raw) != len(id) {
-		err = fmt.Errorf("%d bytes", len(raw))
-	}
-	copy(id[:], raw)
-	return id, err
 }

@@ -31,7 +31,7 @@ func smallVolume(t *testing.T, bytes int) string {
 	dir := t.TempDir()
 	mount := exec.Command("mount", "-t", "tmpfs", "-o", fmt.Sprintf("size=%d", bytes), "tmpfs", dir)
 	if out, err := mount.CombinedOutput(); err != nil {
-		t.Skipf("DISKS ARE NOT FILLED HERE: a small volume cannot be mounted (%v: %s); run as root", err, strings.TrimSpace(string(out)))
+		t.Skipf("cannot mount a small volume (%v: %s); run as root", err, strings.TrimSpace(string(out)))
 	}
 	t.Cleanup(func() {
 		if out, err := exec.Command("umount", "-l", dir).CombinedOutput(); err != nil {
@@ -81,7 +81,7 @@ func (b *bulkPublisher) checkNothingLost() {
 	b.t.Helper()
 	authors := b.c.Leader().Hub().State().Authors("tickets", "acme", "main")
 	if len(authors) != 1 || authors[0].Applied < b.acked {
-		b.t.Fatalf("ops up to %d were acked, the state knows %+v", b.acked, authors)
+		b.t.Fatalf("ops up to %d were acked, the state has %+v", b.acked, authors)
 	}
 	client := b.c.Client(b.c.Leader(), acme)
 	seen := collect(b.t, client, crdt.Position{}, headOf(b.t, b.c))
@@ -94,7 +94,7 @@ func (b *bulkPublisher) checkNothingLost() {
 // volume is full.
 func fillVolume(t *testing.T, dir string, bytes int64) {
 	t.Helper()
-	file, err := os.OpenFile(filepath.Join(dir, "somebody-elses"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
+	file, err := os.OpenFile(filepath.Join(dir, "filler"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -106,7 +106,7 @@ func fillVolume(t *testing.T, dir string, bytes int64) {
 
 func freeVolume(t *testing.T, dir string) {
 	t.Helper()
-	if err := os.Remove(filepath.Join(dir, "somebody-elses")); err != nil {
+	if err := os.Remove(filepath.Join(dir, "filler")); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -128,7 +128,7 @@ func TestDiskFillsUp(t *testing.T) {
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	if info, err := os.Stat(ballast); err != nil || info.Sys().(*syscall.Stat_t).Blocks*512 < 12<<20 {
-		t.Fatalf("the ballast is not there, or is an empty promise: %v, %v", info, err)
+		t.Fatalf("the ballast is missing or sparse: %v, %v", info, err)
 	}
 	b := &bulkPublisher{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
 	fillUp := func() {
@@ -137,7 +137,7 @@ func TestDiskFillsUp(t *testing.T) {
 	}
 	fillUp()
 	if b.acked < 10*bulkOps {
-		t.Errorf("refused after %d ops of 60 KiB with 40 MiB to take", b.acked)
+		t.Errorf("refused after %d ops of 60 KiB with 40 MiB free", b.acked)
 	}
 	b.checkNothingLost()
 
@@ -153,17 +153,17 @@ func TestDiskFillsUp(t *testing.T) {
 	})
 	fillVolume(t, dir, math.MaxInt64) // take the space that the ballast released
 	if reason := b.publish(); reason != wire.ReasonHubDiskLow {
-		t.Errorf("on a full disk a batch is answered with %q", reason)
+		t.Errorf("on a full disk a batch got %q", reason)
 	}
 	if err := node.Hub().Checkpoint(); !errors.Is(err, disk.ErrLow) {
 		t.Errorf("a checkpoint on a full disk: %v", err)
 	}
 	b.checkNothingLost()
 	if err := node.FatalError(); err != nil {
-		t.Fatalf("the node gave up: %v", err)
+		t.Fatalf("the node stopped itself: %v", err)
 	}
-	if got := gauge(t, node.Hub(), "entente_hub_disk_room"); got != 2 {
-		t.Errorf("entente_hub_disk_room is %v", got)
+	if got := gauge(t, node.Hub(), "entente_hub_disk_space_level"); got != 2 {
+		t.Errorf("entente_hub_disk_space_level is %v", got)
 	}
 
 	if err := node.Stop(); err != nil {
@@ -174,7 +174,7 @@ func TestDiskFillsUp(t *testing.T) {
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	b.checkNothingLost()
 	before := b.acked
-	hubtest.Eventually(t, "ops being taken again", func() bool { return b.publish() == "" })
+	hubtest.Eventually(t, "ops to be accepted again", func() bool { return b.publish() == "" })
 	hubtest.Eventually(t, "a new ballast", func() bool {
 		info, err := os.Stat(ballast)
 		return err == nil && info.Size() == 12<<20
@@ -196,7 +196,7 @@ func TestNodeStopsWhenLogHasNoSpace(t *testing.T) {
 	node := c.Leader()
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	b := &bulkPublisher{t: t, c: c, client: c.Client(node, acme), epoch: epochOf(c)}
-	hubtest.Eventually(t, "the node's end", func() bool { b.publish(); return node.FatalError() != nil })
+	hubtest.Eventually(t, "the node to stop itself", func() bool { b.publish(); return node.FatalError() != nil })
 	if err := node.FatalError(); !errors.Is(err, failstop.ErrStopped) {
 		t.Errorf("the node ended with %v", err)
 	}
@@ -211,5 +211,5 @@ func TestNodeStopsWhenLogHasNoSpace(t *testing.T) {
 	c.Restart(node)
 	hubtest.Eventually(t, "readiness", func() bool { return node.Hub().Readyz() == nil })
 	b.checkNothingLost()
-	hubtest.Eventually(t, "ops being taken again", func() bool { return b.publish() == "" })
+	hubtest.Eventually(t, "ops to be accepted again", func() bool { return b.publish() == "" })
 }

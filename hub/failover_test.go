@@ -56,7 +56,7 @@ func TestLeaderKilledMidStream(t *testing.T) {
 	awaitEqualDigests(t, c)
 	head := headOf(t, c)
 	if head != 2*batches*ops {
-		t.Fatalf("head is %d after %d ops on registers of their own: something was applied twice or not at all", head, 2*batches*ops)
+		t.Fatalf("head is %d after %d ops on distinct registers: an op was applied twice or not at all", head, 2*batches*ops)
 	}
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "readiness", func() bool { return n.Hub().Readyz() == nil })
@@ -84,7 +84,7 @@ func TestLeaderWithoutMajorityStepsDown(t *testing.T) {
 			n.Kill()
 		}
 	}
-	hubtest.Eventually(t, "unreadiness", func() bool {
+	hubtest.Eventually(t, "the node to become not ready", func() bool {
 		var e *wire.Error
 		return errors.As(leader.Hub().Readyz(), &e) && e.Reason == wire.ReasonLeaderNone
 	})

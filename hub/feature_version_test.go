@@ -18,7 +18,7 @@ func TestFeatureVersionWaitsForOldestMember(t *testing.T) {
 	var upgraded atomic.Bool
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) {
 		if filepath.Base(cfg.Dir) != "n3" || upgraded.Load() {
-			hub.Speak(cfg, next)
+			hub.SetFeatureVersion(cfg, next)
 		}
 	})
 	awaitMembers(t, c, "every member to announce itself", allAnnounced)

@@ -53,7 +53,7 @@ func TestHistoryOverTheWire(t *testing.T) {
 	plain := tickets()[0]
 	c := hubtest.StartStable(t, 3, []*pact.Pact{plain, &kept}, nil)
 	ctx := t.Context()
-	hubtest.Eventually(t, "the pact to be in force", func() bool {
+	hubtest.Eventually(t, "the pact to be active", func() bool {
 		_, err := c.Leader().Hub().State().Pact("kept")
 		return err == nil
 	})
@@ -61,7 +61,7 @@ func TestHistoryOverTheWire(t *testing.T) {
 	key := ops[0].Key
 	for _, n := range c.Nodes() {
 		client := c.Client(n, globex)
-		hubtest.Eventually(t, n.Name+" to have all", func() bool {
+		hubtest.Eventually(t, n.Name+" to have all versions", func() bool {
 			got, err := client.History(ctx, wire.HistoryQuery{Key: key})
 			return err == nil && len(got.Versions) == 5
 		})
@@ -104,10 +104,10 @@ func checkHistoryRefusals(t *testing.T, c *hubtest.Cluster, n *hubtest.Node, key
 		t.Errorf("a pact without history: %v", err)
 	}
 	if _, err := c.Client(n, outsider).History(ctx, wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
-		t.Errorf("a site that is no member: %v", err)
+		t.Errorf("a site that is not a member: %v", err)
 	}
 	if _, err := c.Client(n, outsider).AsOf(ctx, wire.AsOfQuery{Key: key, Millis: now}); wire.ReasonOf(err) != wire.ReasonPactNotMember {
-		t.Errorf("a site that is no member: %v", err)
+		t.Errorf("a site that is not a member: %v", err)
 	}
 	none.Pact = "nothing"
 	if _, err := client.History(ctx, wire.HistoryQuery{Key: none}); wire.ReasonOf(err) != wire.ReasonPactUnknown {

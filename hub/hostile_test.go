@@ -69,7 +69,7 @@ func checkUnchanged(t *testing.T, c *hubtest.Cluster, without func(*command.Pact
 	before := digests()
 	do()
 	if after := digests(); !reflect.DeepEqual(before, after) {
-		t.Errorf("the state was %+v and is %+v", before, after)
+		t.Errorf("state changed from %+v to %+v", before, after)
 	}
 }
 
@@ -127,7 +127,7 @@ func TestHostileOps(t *testing.T) {
 	legitimate.Ops[0].Stamp = crdt.StampAt(time.Now())
 	result, err := publishOnce(t.Context(), c.Client(leader, globex), legitimate)
 	if err != nil || result.Results[0].Outcome != wire.OutcomeApplied {
-		t.Fatalf("an honest op: %+v, %v", result.Results, err)
+		t.Fatalf("a valid op: %+v, %v", result.Results, err)
 	}
 }
 
@@ -324,21 +324,21 @@ func (f *forger) issue(expires time.Time, selfSigned bool, ids ...identity.Ident
 // identity of the other role.
 func wrongCertificates(t *testing.T, c *hubtest.Cluster, own, other identity.Identity) map[string]tls.Certificate {
 	t.Helper()
-	foreign, err := authority.New("stranger", time.Now)
+	foreign, err := authority.New("foreign", time.Now)
 	if err != nil {
 		t.Fatal(err)
 	}
 	ours, theirs := newForger(t, c.Authority()), newForger(t, foreign)
 	valid := time.Now().Add(time.Hour)
 	return map[string]tls.Certificate{
-		"the other role":       ours.issue(valid, false, other),
-		"another authority":    theirs.issue(valid, false, own),
-		"self-signed":          ours.issue(valid, true, own),
-		"expired":              ours.issue(time.Now().Add(-time.Hour), false, own),
-		"no URI":               ours.issue(valid, false),
-		"two URIs":             ours.issue(valid, false, own, own),
-		"an URI of each role":  ours.issue(valid, false, own, other),
-		"a node of other hubs": ours.issue(valid, false, identity.Node{Hub: strings.Repeat("ab", 16), Name: "n1"}),
+		"the other role":        ours.issue(valid, false, other),
+		"another authority":     theirs.issue(valid, false, own),
+		"self-signed":           ours.issue(valid, true, own),
+		"expired":               ours.issue(time.Now().Add(-time.Hour), false, own),
+		"no URI":                ours.issue(valid, false),
+		"two URIs":              ours.issue(valid, false, own, own),
+		"a URI of each role":    ours.issue(valid, false, own, other),
+		"a node of another hub": ours.issue(valid, false, identity.Node{Hub: strings.Repeat("ab", 16), Name: "n1"}),
 	}
 }
 
@@ -361,27 +361,27 @@ func TestWrongCertificates(t *testing.T) {
 				t.Fatal(err)
 			}
 			if _, err := wire.NewClient(conn).Handshake(t.Context(), wire.HandshakeRequest{}); err == nil {
-				t.Errorf("the port for agents takes %s", name)
+				t.Errorf("the agent port accepted %s", name)
 			}
 			conn.Close()
 		}
 		for name, cert := range wrongCertificates(t, c, node, acme) {
 			for _, protocols := range [][]string{nil, {"entente-node/1"}} {
 				if err := probeNodePort(leader.NodeAddress(), cert, protocols); err == nil {
-					t.Errorf("the port for nodes takes %s, protocols %q", name, protocols)
+					t.Errorf("the node port accepted %s, protocols %q", name, protocols)
 				}
 			}
 		}
 	})
 	if s := leader.Hub().Status(); !s.Leading || s.Term != term {
-		t.Errorf("the leader leads: %v, in term %d, before %d", s.Leading, s.Term, term)
+		t.Errorf("leading = %v in term %d, want true in term %d", s.Leading, s.Term, term)
 	}
 	legitimate := newForger(t, c.Authority()).issue(time.Now().Add(time.Hour), false, node)
 	if err := probeNodePort(leader.NodeAddress(), legitimate, nil); err != nil {
-		t.Errorf("the port for nodes refuses a node: %v", err)
+		t.Errorf("the node port rejected a valid node: %v", err)
 	}
 	if _, err := c.Client(leader, acme).Handshake(t.Context(), wire.HandshakeRequest{}); err != nil {
-		t.Errorf("the port for agents refuses an agent: %v", err)
+		t.Errorf("the agent port rejected a valid agent: %v", err)
 	}
 }
 

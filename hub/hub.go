@@ -1,80 +1,75 @@
-// Package hub is one node of a hub, put together:
+// Package hub assembles one node of a hub from the packages below it. Fill in a
+// Config, call Open, and Close the node when done.
 //
-//	rpc → admission → replica (raft log) → state.Apply → store
-//	                                          ↓
-//	                          rpc ← fanout (feeds)
+// An op takes this path from the agent that publishes it to the subscribers:
 //
-// Each arrow is a package that knows only what is below it; this one wires them,
-// founds a new hub, puts pacts in force, and answers for health and metrics.
+//	rpc → admission → replica (Raft log) → state → store
+//	                                         ↓
+//	                               rpc  ←  fanout
+//
+// Package cluster manages the nodes, admin serves the admin socket, and backup and
+// metrics read the state. Restore and Recover work on a stopped node's directory.
 package hub
 
 import (
 	"context"
 	"crypto/tls"
+	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net"
-	"net/http"
 	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/admission"
+	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/fanout"
+	"github.com/entente-sync/entente/hub/metrics"
 	"github.com/entente-sync/entente/hub/relay"
 	"github.com/entente-sync/entente/hub/replica"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/hub/rpc"
 	"github.com/entente-sync/entente/hub/state"
-	"github.com/entente-sync/entente/proto/adminhttp"
+	"github.com/entente-sync/entente/proto/adminrpc"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Hub is one running node. Safe for concurrent use.
+// Hub is one running node. It is safe for concurrent use.
 type Hub struct {
-	cfg     Config
-	self    identity.Node
+	cfg  Config
+	self identity.Node
+
+	cluster *cluster.Manager
 	replica *replica.Replica
 	fanout  *fanout.Fanout
 	server  *rpc.Server
 	grpc    *grpc.Server
-	metrics *metrics
-	backups backups
+	backups *backup.Runner
+	metrics *metrics.Metrics
+	admin   net.Listener // nil without an admin socket
 
-	draining atomic.Bool  // Close has begun
-	admin    net.Listener // nil: nobody administers this node
-
-	// ordering spans an order about members, from the look at the membership to the
-	// change of it: one decided meanwhile would count on a node that leaves.
-	ordering sync.Mutex
-
-	opened        chan struct{} // closed once replica is set: connections may come before
-	spoken        spoken
-	dials         dials
-	fromNodes     *conns
-	fromStrangers *conns
-	enrolling     chan struct{}
-	strangers     *strangers
-
-	cancel    context.CancelFunc
-	keeping   chan struct{} // closed when no backup is under way any more
-	loops     sync.WaitGroup
-	closeOnce sync.Once
-	closeErr  error
+	draining    atomic.Bool
+	cancel      context.CancelFunc
+	tasks       sync.WaitGroup
+	backupsDone chan struct{}
+	closeOnce   sync.Once
+	closeErr    error
 }
 
-// Open starts the node on what its directory holds; in an empty one it founds
-// the hub of Config.Peers together with them. It returns when the node accepts
-// agents, which may be before the hub has a leader: see Status. ctx bounds the
-// opening only.
+// Open starts a node from its data directory. If the directory is empty, the node
+// bootstraps a hub with Config.Peers or joins one through Config.Join. Open returns
+// once the node accepts agents, which may be before the hub has a leader; see Readyz.
+// Canceling ctx afterwards does not stop the node.
 func Open(ctx context.Context, cfg Config) (*Hub, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
@@ -83,260 +78,231 @@ func Open(ctx context.Context, cfg Config) (*Hub, error) {
 		return nil, err
 	}
 	cfg = cfg.WithDefaults()
-	self, err := cfg.identity()
+	self, id, err := cfg.identity()
 	if err != nil {
 		return nil, err
 	}
-	h := &Hub{
-		cfg: cfg, self: self, fromNodes: newConns(), fromStrangers: newConns(), enrolling: make(chan struct{}, enrolsMax),
-		opened: make(chan struct{}), strangers: newStrangers(cfg.Now),
-	}
-	h.metrics = newMetrics(h)
-	if err := h.open(); err != nil {
+	h := &Hub{cfg: cfg, self: self, metrics: metrics.New(cfg.Now), backupsDone: make(chan struct{})}
+	if err := h.open(id); err != nil {
 		return nil, fmt.Errorf("node %s: %w", self.Name, errors.Join(err, h.release()))
 	}
-	running, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	h.cancel = cancel
-	h.serve(running)
-	h.loops.Go(func() { h.govern(running) })
-	if cfg.NodeListener != nil {
-		h.serveNodes(running)
-		h.loops.Go(func() { h.tell(running) })
-	}
-	if h.admin != nil {
-		h.loops.Go(func() { h.administer(running) })
-	}
-	h.keeping = make(chan struct{})
-	go func() {
-		defer close(h.keeping)
-		if cfg.Backup != nil {
-			h.keepBackups(running)
-		}
-	}()
+	ctx, h.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	h.start(ctx)
 	return h, nil
 }
 
-// open takes what may be refused. The socket comes first: a directory whose node
-// runs already is told from a damaged one.
-func (h *Hub) open() (err error) {
-	if err := h.checkNotRefounding(); err != nil {
+// open creates the components. It creates the admin socket before the replica, so
+// that a second process on the same directory gets a clear error.
+func (h *Hub) open(id command.HubID) (err error) {
+	cfg := &h.cfg
+	leaf := func() *x509.Certificate { return cfg.certificate().Leaf }
+	h.cluster = cluster.New(cluster.Config{
+		Self: h.self, HubID: id, Dir: cfg.Dir, ClusterFile: cfg.ClusterFile,
+		Peers: cfg.Peers, Join: cfg.Join, Advertise: cfg.advertised(h.self.Name), Pacts: cfg.Pacts,
+		SoftwareVersion: cfg.SoftwareVersion, FeatureVersion: cfg.featureVersion, Certificate: leaf, CA: cfg.CA, Sign: cfg.Sign,
+		ReconcileInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Random: cfg.Random, Log: cfg.Log,
+	})
+	if err := h.cluster.CheckDirectory(); err != nil {
 		return err
 	}
-	if h.cfg.AdminSocket != "" {
-		if h.admin, err = adminhttp.Listen(h.cfg.AdminSocket, admin.Who); err != nil {
+	if cfg.AdminSocket != "" {
+		if h.admin, err = admin.Listen(cfg.AdminSocket); err != nil {
 			return err
 		}
 	}
-	if h.replica, err = replica.Open(h.replicaConfig(), h.advanced); err != nil {
-		return err
-	}
-	close(h.opened)
-	return h.metrics.register(h.cfg.Metrics)
-}
-
-// release undoes what open did of itself.
-func (h *Hub) release() error {
-	err := h.cfg.AgentListener.Close()
-	if h.cfg.WebhookRelay != nil {
-		err = errors.Join(err, h.cfg.WebhookRelay.Listener.Close())
-	}
-	if h.admin != nil {
-		err = errors.Join(err, h.admin.Close())
-	}
-	switch {
-	case h.replica != nil:
-		err = errors.Join(err, h.replica.Close())
-	case h.cfg.NodeListener != nil:
-		_ = h.cfg.NodeListener.Close() // a replica that did not open has closed it already
-	}
-	return err
-}
-
-// advanced is called by the replica, maybe before Open has returned.
-func (h *Hub) advanced(pacts []crdt.Pact) { h.fanout.Notify(pacts) }
-
-func (h *Hub) replicaConfig() replica.Config {
-	cfg := &h.cfg
 	h.fanout = fanout.New(fanout.Config{
 		State: feedState{h}, Heartbeat: cfg.Timing.FeedHeartbeat, CatchUpTimeout: cfg.Timing.CatchUpTimeout,
 		UpToDate: func() bool { return h.replica.ReadBarrier() },
 	})
-	voters := []string{h.self.Name}
-	if len(cfg.Join) > 0 {
-		voters = nil
+	if h.replica, err = replica.Open(h.replicaConfig(), h.fanout.Notify); err != nil {
+		return err
 	}
-	if len(cfg.Peers) > 0 {
-		voters = nil
-		for _, p := range cfg.Peers {
-			voters = append(voters, p.Name)
-		}
+	h.cluster.Attach(h.replica)
+	h.server = h.newAgentServer()
+	h.backups = &backup.Runner{
+		Replica: h.replica, Node: h.self.Name, Software: cfg.SoftwareVersion, Schedule: cfg.Backup,
+		CheckInterval: cfg.Timing.BackupCheckInterval, LeaderCheckInterval: cfg.Timing.ReconcileInterval, Now: cfg.Now, Log: cfg.Log,
 	}
-	nodes := cfg.NodeListener
-	if nodes == nil {
-		nodes = newNobody()
+	return h.metrics.Register(cfg.Metrics, metrics.Sources{
+		Replica: h.replica, Fanout: h.fanout, Agents: h.server, Backups: h.backups,
+		Dir: cfg.Dir, SoftwareVersion: cfg.SoftwareVersion, Ready: func() bool { return h.checkReady() == nil },
+		Certificate: leaf, Roots: cfg.TLS.RootCAs,
+	})
+}
+
+// release closes the listeners and the replica after open has failed.
+func (h *Hub) release() error {
+	errs := []error{h.cfg.AgentListener.Close()}
+	if h.cfg.WebhookRelay != nil {
+		errs = append(errs, h.cfg.WebhookRelay.Listener.Close())
+	}
+	if h.admin != nil {
+		errs = append(errs, h.admin.Close())
+	}
+	if h.replica != nil {
+		errs = append(errs, h.replica.Close())
+	} else if h.cfg.NodeListener != nil {
+		_ = h.cfg.NodeListener.Close() // a failed replica.Open has closed it already
+	}
+	return errors.Join(errs...)
+}
+
+// feedState lets the fanout be created before the replica that notifies it.
+type feedState struct{ hub *Hub }
+
+func (f feedState) Feed(name crdt.Pact, after crdt.Position, maxEntries, maxBytes int) (state.FeedBatch, error) {
+	return f.hub.State().Feed(name, after, maxEntries, maxBytes)
+}
+
+func (h *Hub) replicaConfig() replica.Config {
+	cfg, t, s := &h.cfg, &h.cfg.Timing, &h.cfg.Sizes
+	var voters []string // empty for a joining node
+	for _, p := range cfg.Peers {
+		voters = append(voters, p.Name)
+	}
+	if len(cfg.Peers)+len(cfg.Join) == 0 {
+		voters = []string{h.self.Name}
+	}
+	listener := cfg.NodeListener
+	if listener == nil {
+		listener = cluster.IdleListener()
 	}
 	return replica.Config{
-		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: nodes, Voters: voters,
-		AddressOf: h.nodeAddress, HandleProtocol: h.aside, FeatureVersion: command.MinFeatureVersion,
-		IsRemoved: func(node string) bool { return h.removed(node) },
+		Hub: h.self.Hub, Node: h.self.Name, Dir: cfg.Dir, Listener: listener, Voters: voters,
+		AddressOf: h.cluster.NodeAddress, HandleProtocol: h.cluster.HandleConn, IsRemoved: h.cluster.IsRemoved,
+		FeatureVersion: command.MinFeatureVersion,
 		Security: &transport.Security{
 			Certificate: func() (*tls.Certificate, error) { return cfg.certificate(), nil },
 			Roots:       cfg.TLS.RootCAs,
 		},
-		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, Log: cfg.Log, Exit: cfg.OnFatal, OnCommit: h.metrics.committed, OnSync: h.metrics.synced,
-		HeartbeatTimeout: cfg.Timing.HeartbeatTimeout, RPCTimeout: cfg.Timing.RPCTimeout, CommitTimeout: cfg.Timing.CommitTimeout, AuditInterval: cfg.Timing.AuditInterval, ScrubInterval: cfg.Timing.ScrubInterval,
-		CheckpointInterval: cfg.Timing.CheckpointInterval, CheckpointBytes: cfg.Sizes.Checkpoint,
+		Now: cfg.Now, MaxDrift: cfg.MaxClockDrift, Log: cfg.Log,
+		Exit: cfg.OnFatal, OnCommit: h.metrics.ObserveCommit, OnSync: h.metrics.ObserveSync,
+		HeartbeatTimeout: t.HeartbeatTimeout, RPCTimeout: t.RPCTimeout, CommitTimeout: t.CommitTimeout, DiskStall: t.DiskStallTimeout,
+		AuditInterval: t.AuditInterval, ScrubInterval: t.ScrubInterval, CheckpointInterval: t.CheckpointInterval,
 		QueueBytes: cfg.Limits.QueueBytes, PactQueueBytes: cfg.Limits.PactQueueBytes,
-		TrailingBytes: cfg.Sizes.TrailingLog, SegmentBytes: cfg.Sizes.Segment, MemTableBytes: cfg.Sizes.MemTable,
-		DiskStall: cfg.Timing.DiskStallTimeout, ReserveBytes: cfg.Sizes.Reserve, BallastBytes: cfg.Sizes.Ballast,
+		CheckpointBytes: s.Checkpoint, TrailingBytes: s.TrailingLog, SegmentBytes: s.Segment, MemTableBytes: s.MemTable,
+		ReserveBytes: s.Reserve, BallastBytes: s.Ballast,
 	}
 }
 
-// feedState lets fanout be made before the replica that wakes it.
-type feedState struct{ hub *Hub }
-
-func (f feedState) Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.FeedBatch, error) {
-	return f.hub.replica.State().Feed(name, after, entriesMax, bytesMax)
+func (h *Hub) newAgentServer() *rpc.Server {
+	limits := &h.cfg.Limits
+	return rpc.New(rpc.Config{
+		Admission: admission.New(admission.Config{
+			Log: h.replica, State: h.State(), Now: h.cfg.Now, Self: h.self.Name, AgentAddress: h.cluster.AgentAddress,
+			OnPublishResult: h.metrics.ObservePublish, OnReseedResult: h.metrics.ObserveReseed, FloodPercent: limits.FloodPercent,
+			SiteRate: admission.Rate{Ops: limits.OpsPerSecond, Bytes: limits.BytesPerSecond},
+			PactRate: admission.Rate{Ops: limits.PactOpsPerSecond, Bytes: limits.PactBytesPerSecond},
+		}),
+		Blobs: relay.New(relay.Config{
+			State: h.State(), CheckLeader: h.checkLeader, BytesPerSecond: limits.AttachmentBytesPerSecond, OnChunk: h.metrics.ObserveAttachmentChunk,
+		}),
+		Feeds: h.fanout, State: h.State(), Ready: h.checkReady, Now: h.cfg.Now, MaxDrift: h.cfg.MaxClockDrift,
+	})
 }
 
-func (h *Hub) serve(ctx context.Context) {
-	gate := admission.New(admission.Config{
-		Log: h.replica, State: h.replica.State(), Now: h.cfg.Now, Self: h.self.Name,
-		AgentAddress: h.agentAddress, OnPublishResult: h.metrics.answered, OnReseedResult: h.metrics.offered, FloodPercent: h.cfg.Limits.FloodPercent,
-		SiteRate: admission.Rate{Ops: h.cfg.Limits.OpsPerSecond, Bytes: h.cfg.Limits.BytesPerSecond},
-		PactRate: admission.Rate{Ops: h.cfg.Limits.PactOpsPerSecond, Bytes: h.cfg.Limits.PactBytesPerSecond},
-	})
-	h.server = rpc.New(rpc.Config{
-		Admission: gate, Feeds: h.fanout, State: h.replica.State(), Ready: h.ready,
-		Blobs: relay.New(relay.Config{
-			State: h.replica.State(), CheckLeader: h.elsewhere, BytesPerSecond: h.cfg.Limits.AttachmentBytesPerSecond, OnChunk: h.metrics.passed,
-		}),
-		Now: h.cfg.Now, MaxDrift: h.cfg.MaxClockDrift,
-	})
-	secure := h.cfg.TLS.Clone()
-	secure.Certificates = nil // or who dials an IP address would be shown the first one for ever
-	secure.GetCertificate = func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return h.cfg.certificate(), nil }
-	secure.MinVersion = tls.VersionTLS13
-	secure.ClientAuth = tls.RequireAndVerifyClientCert
-	secure.SessionTicketsDisabled = true // a resumed session would outlive a revoked certificate
-	port := newAgentPort(h.cfg.AgentListener, credentials.NewTLS(secure), h.cfg.Log, h.metrics.crowded)
+// start starts the servers and background tasks.
+func (h *Hub) start(ctx context.Context) {
+	port := rpc.NewPort(h.cfg.AgentListener, h.cfg.certificate, h.cfg.TLS.ClientCAs, h.cfg.Log, h.metrics.ObserveEviction)
 	h.grpc = grpc.NewServer(append(wire.ServerOptions(), grpc.Creds(port))...)
 	wire.RegisterServer(h.grpc, h.server)
 	wire.RegisterBlobServer(h.grpc, h.server)
 	if h.cfg.WebhookRelay != nil {
-		webhooks := newMemberRelay(h)
-		wire.RegisterWebhookRelayServer(h.grpc, h.server.WebhookRelay(webhooks))
-		h.loops.Go(func() { webhooks.serve(ctx) })
+		h.startWebhookRelay(ctx)
 	}
-	h.loops.Go(func() {
+	h.tasks.Go(func() {
 		if err := h.grpc.Serve(port); err != nil && !errors.Is(err, net.ErrClosed) {
-			h.cfg.Log.Error("agents are not served any more", "error", err)
+			h.cfg.Log.Error("stopped serving agents", "error", err)
 		}
 	})
+	h.tasks.Go(func() { h.cluster.Run(ctx) })
+	if h.admin != nil {
+		h.tasks.Go(func() {
+			if err := adminrpc.Serve(ctx, h.admin, admin.Handler(h.self, h.cluster, h.replica, h.backups)); err != nil {
+				h.cfg.Log.Error("stopped serving the admin socket", "error", err)
+			}
+		})
+	}
+	go func() {
+		defer close(h.backupsDone)
+		h.backups.Run(ctx)
+	}()
 }
 
-// Node returns who this node is.
+// Node returns the node's identity.
 func (h *Hub) Node() identity.Node { return h.self }
 
-// State returns the merged state, for reading.
+// State returns the merged state. The caller must not change it.
 func (h *Hub) State() *state.Machine { return h.replica.State() }
 
-// Status returns where the node stands.
+// Status returns the status of the node's replica.
 func (h *Hub) Status() replica.Status { return h.replica.Status() }
 
-// Checkpoint makes the state durable as of now and cuts the log.
+// Cluster returns the manager that lists and changes the hub's nodes.
+func (h *Hub) Cluster() *cluster.Manager { return h.cluster }
+
+// Backup writes the node's current state to w as an unencrypted backup.
+func (h *Hub) Backup(ctx context.Context, w io.Writer) error { return h.backups.Stream(ctx, w) }
+
+// Checkpoint writes the current state to disk and truncates the log.
 func (h *Hub) Checkpoint() error { return h.replica.Checkpoint() }
 
-// TransferLeadership hands over to another node, if this one leads.
+// TransferLeadership makes another node the leader, if this one is the leader.
 func (h *Hub) TransferLeadership() error { return h.replica.TransferLeadership() }
 
-// StartElection makes a node that has never heard of a leader stand for election now. For
-// tests, which so can have long timeouts and a quick start.
+// StartElection makes a node that has never had a leader start an election now. It
+// lets tests combine long timeouts with a quick start.
 func (h *Hub) StartElection() error { return h.replica.StartElection() }
 
-// Close stops the node: it hands over leadership, answers what was admitted,
-// tells agents to go elsewhere, and waits at most Timing.DrainTimeout for them.
+// Close shuts the node down gracefully. It transfers leadership, answers the admitted
+// ops, and waits at most Timing.DrainTimeout for agents to disconnect.
 func (h *Hub) Close() error {
 	h.closeOnce.Do(func() {
 		h.draining.Store(true)
 		h.cancel()
-		if h.mayHandOver() {
+		if h.hasOtherVoter() {
 			if err := h.replica.TransferLeadership(); err != nil {
-				h.cfg.Log.Debug("leadership is not handed over", "error", err)
+				h.cfg.Log.Debug("leadership was not transferred", "error", err)
 			}
 		}
-		h.stop(true)
+		h.server.Drain()
+		drained := make(chan struct{})
+		go func() { defer close(drained); h.grpc.GracefulStop() }()
+		h.await(drained)
+		h.stop()
 	})
 	return h.closeErr
 }
 
-// Kill stops the node as a crash would, as far as a process can do that to
-// itself: nothing is handed over, no answer is waited for. For tests.
+// Kill stops the node without transferring leadership or answering pending requests.
+// Tests use it to simulate a crash.
 func (h *Hub) Kill() {
 	h.closeOnce.Do(func() {
+		h.draining.Store(true)
 		h.cancel()
-		h.stop(false)
+		h.stop()
 	})
 }
 
-func (h *Hub) stop(graceful bool) {
-	h.draining.Store(true)
-	if graceful {
-		h.server.Drain()
-		drained := make(chan struct{})
-		go func() { defer close(drained); h.grpc.GracefulStop() }()
-		select {
-		case <-drained:
-		case <-time.After(h.cfg.Timing.DrainTimeout):
-		}
-	}
+func (h *Hub) stop() {
 	h.grpc.Stop()
-	select {
-	case <-h.keeping:
-	case <-time.After(h.cfg.Timing.DrainTimeout): // a file system that hangs holds up no stop
-	}
+	h.await(h.backupsDone) // a hung backup destination must not block the shutdown
 	h.closeErr = h.replica.Close()
-	h.loops.Wait()
-	h.metrics.unregister(h.cfg.Metrics)
+	h.tasks.Wait()
+	h.cfg.Metrics.Unregister(h.metrics)
 }
 
-func (h *Hub) peer(node string) (Peer, bool) {
-	for _, p := range h.cfg.Peers {
-		if p.Name == node {
-			return p, true
-		}
+// await waits for done, at most for the drain timeout.
+func (h *Hub) await(done <-chan struct{}) {
+	select {
+	case <-done:
+	case <-time.After(h.cfg.Timing.DrainTimeout):
 	}
-	return Peer{}, false
 }
 
-// mayHandOver reports whether another node could lead.
-func (h *Hub) mayHandOver() bool {
+// hasOtherVoter reports whether the replica is running and has a voter to transfer leadership to.
+func (h *Hub) hasOtherVoter() bool {
 	members, err := h.replica.Members()
-	if err != nil || h.replica.Status().Stopped != nil {
-		return false
-	}
-	return slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.Node != h.self.Name })
+	return err == nil && h.Status().Stopped == nil &&
+		slices.ContainsFunc(members, func(m replica.Member) bool { return m.Voter && m.Node != h.self.Name })
 }
-
-// Handler serves /metrics, /healthz and /readyz.
-func (h *Hub) Handler() http.Handler { return h.handler() }
-
-// nobody is the node port of a hub of one: it listens nowhere.
-type nobody struct {
-	closed chan struct{}
-	once   sync.Once
-}
-
-func newNobody() *nobody { return &nobody{closed: make(chan struct{})} }
-
-func (n *nobody) Accept() (net.Conn, error) {
-	<-n.closed
-	return nil, net.ErrClosed
-}
-
-func (n *nobody) Close() error {
-	n.once.Do(func() { close(n.closed) })
-	return nil
-}
-
-func (n *nobody) Addr() net.Addr { return &net.UnixAddr{Name: "nobody"} }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
@@ -21,7 +22,7 @@ func TestSingleNodeKeepsOpsAcrossRestarts(t *testing.T) {
 	node := c.Leader()
 	ctx := context.Background()
 	client := c.Client(node, acme)
-	hubtest.Eventually(t, "greeting", func() bool {
+	hubtest.Eventually(t, "a handshake", func() bool {
 		w, err := client.Handshake(ctx, wire.HandshakeRequest{Incarnation: 1, Pacts: []crdt.Pact{"tickets", "nothing"}})
 		return err == nil && w.Hub == c.ID() && w.Pacts[0].Version == 1 && w.Pacts[1].Refused == wire.ReasonPactUnknown
 	})
@@ -86,7 +87,7 @@ func TestFollowerRedirectsWritesAndServesFeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	if r := result.Results[2]; r.Outcome != wire.OutcomeRetry || r.Reason != wire.ReasonLeaderMoved || result.Leader != leader.Address() {
-		t.Fatalf("a follower answers %+v, leader %q", r, result.Leader)
+		t.Fatalf("follower responded with %+v, leader %q", r, result.Leader)
 	}
 	feed, err := c.Client(follower, globex).Subscribe(ctx, "tickets", crdt.Position{})
 	if err != nil {
@@ -133,7 +134,7 @@ func TestPublishRefusals(t *testing.T) {
 			wire.OutcomeRetry, wire.ReasonPactUnknown,
 		},
 		{
-			"stamp of tomorrow", acme, with(func(b *wire.Batch) { b.Ops[0].Stamp = crdt.StampAt(time.Now().Add(24 * time.Hour)) }),
+			"future stamp", acme, with(func(b *wire.Batch) { b.Ops[0].Stamp = crdt.StampAt(time.Now().Add(24 * time.Hour)) }),
 			wire.OutcomeRefused, wire.ReasonStampFuture,
 		},
 		{
@@ -154,7 +155,7 @@ func TestPublishRefusals(t *testing.T) {
 		}
 	}
 	if _, err := c.Client(leader, outsider).Handshake(ctx, wire.HandshakeRequest{}); err != nil {
-		t.Errorf("greeting without pacts: %v", err)
+		t.Errorf("handshake without pacts: %v", err)
 	}
 	node := wire.NewClient(c.Dial(leader, identity.Node{Hub: c.ID(), Name: "n9"}))
 	if _, err := node.Handshake(ctx, wire.HandshakeRequest{}); wire.ReasonOf(err) != wire.ReasonAuthorUnknown {
@@ -204,7 +205,7 @@ func TestQuota(t *testing.T) {
 	}
 	third, err := publishOnce(t.Context(), c.Client(leader, globex), batch(globex, epoch, 1, 100))
 	if err != nil || third.Results[0].Outcome != wire.OutcomeApplied {
-		t.Fatalf("another site pays for it: %+v, %v", third.Results[0], err)
+		t.Fatalf("another site was limited too: %+v, %v", third.Results[0], err)
 	}
 }
 
@@ -318,15 +319,15 @@ func TestInvalidConfig(t *testing.T) {
 		"no certificate":      func(cfg *hub.Config) { cfg.TLS = nil },
 		"no directory":        func(cfg *hub.Config) { cfg.Dir = "" },
 		"no listener":         func(cfg *hub.Config) { cfg.AgentListener = nil },
-		"no exit":             func(cfg *hub.Config) { cfg.OnFatal = nil },
+		"no OnFatal":          func(cfg *hub.Config) { cfg.OnFatal = nil },
 		"peers without node port": func(cfg *hub.Config) {
-			cfg.Peers = []hub.Peer{{Name: "n1", NodeAddress: "a:1", AgentAddress: "a:2"}}
+			cfg.Peers = []cluster.Peer{{Name: "n1", NodeAddress: "a:1", AgentAddress: "a:2"}}
 		},
-		"stranger among peers": func(cfg *hub.Config) {
-			cfg.NodeListener, cfg.Peers = nopListener{}, []hub.Peer{{Name: "n2", NodeAddress: "a:1", AgentAddress: "a:2"}}
+		"this node is not a peer": func(cfg *hub.Config) {
+			cfg.NodeListener, cfg.Peers = nopListener{}, []cluster.Peer{{Name: "n2", NodeAddress: "a:1", AgentAddress: "a:2"}}
 		},
 		"peer without port": func(cfg *hub.Config) {
-			cfg.NodeListener, cfg.Peers = nopListener{}, []hub.Peer{{Name: "n1", NodeAddress: "a", AgentAddress: "a:2"}}
+			cfg.NodeListener, cfg.Peers = nopListener{}, []cluster.Peer{{Name: "n1", NodeAddress: "a", AgentAddress: "a:2"}}
 		},
 		"pact twice":   func(cfg *hub.Config) { cfg.Pacts = append(tickets(), tickets()...) },
 		"invalid pact": func(cfg *hub.Config) { cfg.Pacts = tickets(); cfg.Pacts[0].Members = nil },

@@ -4,62 +4,66 @@ package hub_test
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
-	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/entente-sync/entente/hub"
-	"github.com/entente-sync/entente/hub/admin"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
-	"github.com/entente-sync/entente/proto/adminhttp"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // awaitMembers polls the leader's member list until ok returns true.
-func awaitMembers(t *testing.T, c *hubtest.Cluster, what string, ok func(admin.Members) bool) admin.Members {
+func awaitMembers(t *testing.T, c *hubtest.Cluster, what string, ok func(*adminv1.ListMembersResponse) bool) *adminv1.ListMembersResponse {
 	t.Helper()
-	var got admin.Members
+	var got *adminv1.ListMembersResponse
 	hubtest.Eventually(t, what, func() bool {
 		var err error
-		got, err = c.Leader().Hub().Members(t.Context())
+		got, err = c.Leader().Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
 		return err == nil && ok(got)
 	})
 	return got
 }
 
-func roles(m admin.Members) string {
+// roles returns the members as "n1=voter n2=learner". The leader counts as a voter.
+func roles(m *adminv1.ListMembersResponse) string {
 	var out []string
-	for _, one := range m.Members {
-		role := one.Role
-		if role == admin.RoleLeader {
-			role = admin.RoleVoter
+	for _, member := range m.Members {
+		role := "voter"
+		if member.Role == adminv1.MemberRole_MEMBER_ROLE_LEARNER {
+			role = "learner"
 		}
-		out = append(out, one.Node+"="+role)
+		out = append(out, member.Name+"="+role)
 	}
-	slices.Sort(out) // nodes may join in any order
 	return strings.Join(out, " ")
 }
 
+// tolerance returns the failure tolerance, or -1 if it is unknown.
+func tolerance(m *adminv1.ListMembersResponse) int32 {
+	if m.FailureTolerance == nil {
+		return -1
+	}
+	return *m.FailureTolerance
+}
+
+// remove asks n to remove a node.
+func remove(ctx context.Context, n *hubtest.Node, req *adminv1.RemoveMemberRequest) error {
+	_, err := n.Hub().Cluster().RemoveMember(ctx, req)
+	return err
+}
+
 // allAnnounced reports whether every member has announced its addresses.
-func allAnnounced(m admin.Members) bool {
-	for _, one := range m.Members {
-		if one.Agents == "" {
+func allAnnounced(m *adminv1.ListMembersResponse) bool {
+	for _, member := range m.Members {
+		if member.AgentAddress == "" {
 			return false
 		}
 	}
 	return true
-}
-
-// codeOf returns the stable code of an API error, or "".
-func codeOf(err error) string {
-	var e *adminhttp.Error
-	if errors.As(err, &e) {
-		return e.Code
-	}
-	return ""
 }
 
 func TestEveryNodeListsMembers(t *testing.T) {
@@ -68,12 +72,12 @@ func TestEveryNodeListsMembers(t *testing.T) {
 	c.Leader()
 	for _, n := range c.Nodes() {
 		hubtest.Eventually(t, "members at "+n.Name, func() bool {
-			got, err := n.Hub().MembersAnywhere(t.Context())
-			if err != nil || got.Hub != c.ID() || got.Leader == "" || got.Tolerance() != 1 || len(got.Members) != 3 {
+			got, err := n.Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
+			if err != nil || got.HubId != c.ID() || got.Leader == "" || tolerance(got) != 1 || len(got.Members) != 3 {
 				return false
 			}
 			for _, m := range got.Members {
-				if (m.Role == admin.RoleLeader) != (m.Node == got.Leader) || m.Nodes == "" || m.CertificateExpires == nil {
+				if (m.Role == adminv1.MemberRole_MEMBER_ROLE_LEADER) != (m.Name == got.Leader) || m.NodeAddress == "" || m.CertificateExpireTime == nil {
 					return false
 				}
 			}
@@ -93,7 +97,7 @@ func TestJoinAndReplace(t *testing.T) {
 		t.Fatal(err)
 	}
 	n4 := c.Join("n4", "")
-	awaitMembers(t, c, "four voters", func(m admin.Members) bool {
+	awaitMembers(t, c, "four voters", func(m *adminv1.ListMembersResponse) bool {
 		return roles(m) == "n1=voter n2=voter n3=voter n4=voter" && allAnnounced(m)
 	})
 	awaitEqualDigests(t, c)
@@ -103,20 +107,20 @@ func TestJoinAndReplace(t *testing.T) {
 		victim = c.Nodes()[1]
 	}
 	victim.Kill()
-	awaitMembers(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitMembers(t, c, "the failure to be detected", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
 	c.Join("n5", victim.Name)
-	awaitMembers(t, c, "a hub without "+victim.Name, func(m admin.Members) bool {
-		return !strings.Contains(roles(m), victim.Name) && strings.Contains(roles(m), "n5=voter") && m.Tolerance() == 1
+	awaitMembers(t, c, "a hub without "+victim.Name, func(m *adminv1.ListMembersResponse) bool {
+		return !strings.Contains(roles(m), victim.Name) && strings.Contains(roles(m), "n5=voter") && tolerance(m) == 1
 	})
 	if err := p.publish(ctx, 51, 50); err != nil {
 		t.Fatal(err)
 	}
 	c.Restart(victim)
-	hubtest.Eventually(t, "the end of the removed node", func() bool { return errors.Is(victim.FatalError(), hub.ErrRemoved) })
+	hubtest.Eventually(t, "the removed node to stop", func() bool { return errors.Is(victim.FatalError(), cluster.ErrRemoved) })
 	victim.Kill()
 	awaitEqualDigests(t, c)
 	hubtest.Eventually(t, "refusal of the removed name", func() bool {
-		return codeOf(c.Leader().Hub().Admit(ctx, victim.Name, "")) == "node.removed"
+		return adminrpc.CodeOf(c.Leader().Hub().Cluster().Admit(ctx, victim.Name, "")) == "node.removed"
 	})
 }
 
@@ -126,7 +130,7 @@ func TestUnsafeRemovalsAreRefused(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.HeartbeatTimeout = 5 * time.Second })
 	ctx := t.Context()
-	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
+	awaitMembers(t, c, "three live nodes", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 1 && allAnnounced(m) })
 	leader := c.Leader()
 	var others []*hubtest.Node
 	for _, n := range c.Nodes() {
@@ -134,54 +138,53 @@ func TestUnsafeRemovalsAreRefused(t *testing.T) {
 			others = append(others, n)
 		}
 	}
-	remove := func(o admin.Remove) error { return c.Leader().Hub().RemoveMember(ctx, o) }
-	if err := remove(admin.Remove{Node: "n9"}); codeOf(err) != replica.RefusedUnknown {
-		t.Errorf("removing a stranger: %v", err)
+	if err := remove(ctx, c.Leader(), &adminv1.RemoveMemberRequest{Node: "n9"}); adminrpc.CodeOf(err) != replica.RefusedUnknown {
+		t.Errorf("removing an unknown node: %v", err)
 	}
-	if err := remove(admin.Remove{Node: leader.Name}); codeOf(err) != replica.RefusedLeader || !strings.Contains(err.Error(), "hub transfer") {
+	if err := remove(ctx, c.Leader(), &adminv1.RemoveMemberRequest{Node: leader.Name}); adminrpc.CodeOf(err) != replica.RefusedLeader || !strings.Contains(err.Error(), "hub transfer") {
 		t.Errorf("removing the leader: %v", err)
 	}
-	order := admin.Remove{Node: others[0].Name}
-	if err := remove(order); codeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "hub replace") {
+	req := &adminv1.RemoveMemberRequest{Node: others[0].Name}
+	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedTolerance || !strings.Contains(err.Error(), "hub replace") {
 		t.Errorf("removing one of three: %v", err)
 	}
-	order.Force = true
-	if err := remove(order); !errors.Is(err, adminhttp.ErrInvalid) {
+	req.Force = true
+	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != adminrpc.CodeInvalid {
 		t.Errorf("forced without a reason: %v", err)
 	}
 	others[1].Kill()
-	awaitMembers(t, c, "a dead node", func(m admin.Members) bool { return m.Tolerance() == 0 })
-	order.Reason = "a test"
-	if err := remove(order); codeOf(err) != replica.RefusedQuorum {
-		t.Errorf("removing what the majority needs: %v", err)
+	awaitMembers(t, c, "the failure to be detected", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
+	req.Reason = "a test"
+	if err := remove(ctx, c.Leader(), req); adminrpc.CodeOf(err) != replica.RefusedQuorum {
+		t.Errorf("removing a node that the majority needs: %v", err)
 	}
-	order.Node = others[1].Name
-	hubtest.Eventually(t, "a forced removal", func() bool { return remove(order) == nil })
-	got := awaitMembers(t, c, "two members", func(m admin.Members) bool { return len(m.Members) == 2 })
-	if got.Tolerance() != 0 {
-		t.Errorf("two nodes survive %d failures", got.Tolerance())
+	req.Node = others[1].Name
+	hubtest.Eventually(t, "a forced removal", func() bool { return remove(ctx, c.Leader(), req) == nil })
+	got := awaitMembers(t, c, "two members", func(m *adminv1.ListMembersResponse) bool { return len(m.Members) == 2 })
+	if tolerance(got) != 0 {
+		t.Errorf("failure tolerance of two nodes = %d, want 0", tolerance(got))
 	}
 	n, _ := c.Leader().Hub().State().Membership().Node(others[1].Name)
 	if !n.Removed || n.RemovalReason != "a test" {
-		t.Errorf("the hub remembers %+v", n)
+		t.Errorf("stored node: %+v", n)
 	}
 }
 
 func TestTransfer(t *testing.T) {
 	t.Parallel()
 	c := hubtest.StartStable(t, 3, tickets(), nil)
-	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 })
+	awaitMembers(t, c, "three live nodes", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 1 })
 	for range 2 {
-		var done admin.Transferred
+		var done *adminv1.TransferLeadershipResponse
 		hubtest.Eventually(t, "a transfer", func() bool {
 			var err error
-			done, err = c.Leader().Hub().Transfer(context.Background(), admin.Transfer{})
+			done, err = c.Leader().Hub().Cluster().TransferLeadership(context.Background(), &adminv1.TransferLeadershipRequest{})
 			return err == nil
 		})
-		hubtest.Eventually(t, "leadership of "+done.To, func() bool { return c.Leader().Name == done.To })
+		hubtest.Eventually(t, "leadership of "+done.NewLeader, func() bool { return c.Leader().Name == done.NewLeader })
 	}
-	if _, err := c.Leader().Hub().Transfer(t.Context(), admin.Transfer{Node: "n9"}); codeOf(err) != replica.RefusedUnknown {
-		t.Errorf("to a stranger: %v", err)
+	if _, err := c.Leader().Hub().Cluster().TransferLeadership(t.Context(), &adminv1.TransferLeadershipRequest{Node: "n9"}); adminrpc.CodeOf(err) != replica.RefusedUnknown {
+		t.Errorf("transfer to an unknown node: %v", err)
 	}
 }
 
@@ -189,7 +192,7 @@ func TestTransfer(t *testing.T) {
 func TestMovedNode(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
-	awaitMembers(t, c, "known addresses", allAnnounced)
+	awaitMembers(t, c, "all announcements", allAnnounced)
 	moved := c.Leader()
 	if err := moved.Stop(); err != nil {
 		t.Fatal(err)
@@ -197,10 +200,10 @@ func TestMovedNode(t *testing.T) {
 	c.Leader()
 	c.Move(moved)
 	c.Restart(moved)
-	awaitMembers(t, c, "the new address", func(m admin.Members) bool {
-		for _, one := range m.Members {
-			if one.Node == moved.Name {
-				return one.Agents == moved.Address()
+	awaitMembers(t, c, "the new address", func(m *adminv1.ListMembersResponse) bool {
+		for _, member := range m.Members {
+			if member.Name == moved.Name {
+				return member.AgentAddress == moved.Address()
 			}
 		}
 		return false
@@ -216,7 +219,7 @@ func TestMovedNode(t *testing.T) {
 func TestHubWithoutLeaderReportsNoTolerance(t *testing.T) {
 	t.Parallel()
 	c := hubtest.Start(t, 3, tickets(), nil)
-	awaitMembers(t, c, "three nodes that answer", func(m admin.Members) bool { return m.Tolerance() == 1 && allAnnounced(m) })
+	awaitMembers(t, c, "three live nodes", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 1 && allAnnounced(m) })
 	survivor := c.Leader()
 	for _, n := range c.Nodes() {
 		if n != survivor {
@@ -224,18 +227,17 @@ func TestHubWithoutLeaderReportsNoTolerance(t *testing.T) {
 		}
 	}
 	hubtest.Eventually(t, "a node without a leader", func() bool {
-		got, err := survivor.Hub().MembersAnywhere(t.Context())
+		got, err := survivor.Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
 		if err != nil || got.Leader != "" {
 			return false
 		}
-		said, err := json.Marshal(got)
-		if err != nil || strings.Contains(string(said), "failureTolerance") {
-			t.Fatalf("a dead hub says %s, %v", said, err)
+		if got.FailureTolerance != nil || got.Health != adminv1.HubHealth_HUB_HEALTH_NO_LEADER {
+			t.Fatalf("without a leader: %v", got)
 		}
 		return true
 	})
-	err := survivor.Hub().RemoveMember(t.Context(), admin.Remove{Node: "n1"})
-	if codeOf(err) != "leader.none" || !strings.Contains(err.Error(), "entente hub recover --dry-run -f FILE") {
-		t.Errorf("an order: %v", err)
+	err := remove(t.Context(), survivor, &adminv1.RemoveMemberRequest{Node: "n1"})
+	if adminrpc.CodeOf(err) != "leader.none" || !strings.Contains(err.Error(), "entente hub recover --dry-run") {
+		t.Errorf("removal without a leader: %v", err)
 	}
 }

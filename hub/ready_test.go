@@ -41,9 +41,9 @@ func TestReadyDraining(t *testing.T) {
 		t.Fatal(err)
 	}
 	if reason := reasonOf(h); reason != wire.ReasonHubDraining {
-		t.Errorf("a node that stops: %q, %v", reason, h.Readyz())
+		t.Errorf("after Stop: %q, %v", reason, h.Readyz())
 	}
-	if code, body := readyz(h); code != http.StatusServiceUnavailable || !strings.Contains(body, "n1 stops") {
+	if code, body := readyz(h); code != http.StatusServiceUnavailable || !strings.Contains(body, "n1 is shutting down") {
 		t.Errorf("/readyz: %d %s", code, body)
 	}
 }
@@ -66,7 +66,7 @@ func TestIsolatedFollowerIsNotReady(t *testing.T) {
 			n.Kill()
 		}
 	}
-	hubtest.Eventually(t, "a cut-off follower that says so", func() bool { return reasonOf(h) == wire.ReasonLeaderNone })
+	hubtest.Eventually(t, "the isolated follower to report no leader", func() bool { return reasonOf(h) == wire.ReasonLeaderNone })
 	if code, _ := readyz(h); code != http.StatusServiceUnavailable || h.Healthz() != nil {
 		t.Errorf("/readyz: %d, healthy: %v", code, h.Healthz())
 	}
@@ -105,7 +105,7 @@ func TestReadyAfterSnapshot(t *testing.T) {
 	}
 	cut := c.Leader().Hub().Status().Checkpoint
 	c.Restart(lagging)
-	hubtest.Eventually(t, "a snapshot taken over", func() bool { return lagging.Hub().Status().Checkpoint >= cut })
+	hubtest.Eventually(t, "the snapshot to be installed", func() bool { return lagging.Hub().Status().Checkpoint >= cut })
 	hubtest.Eventually(t, "readiness", func() bool { return lagging.Hub().Readyz() == nil })
 	awaitEqualDigests(t, c)
 	if code, body := readyz(lagging.Hub()); code != http.StatusOK {

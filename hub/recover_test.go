@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // recoveryOptions returns the options to recover the hub from n alone.
@@ -27,7 +27,7 @@ func recoveryOptions(t *testing.T, c *hubtest.Cluster, n *hubtest.Node) *backup.
 		t.Fatal(err)
 	}
 	return &backup.RecoverOptions{
-		Dir: n.Dir, Hub: id, Node: n.Name, Reason: "both disks burnt", Random: rand.Reader, Now: time.Now, MemTableBytes: 2 << 20,
+		Dir: n.Dir, Hub: id, Node: n.Name, Reason: "both disks failed", Random: rand.Reader, Now: time.Now, MemTableBytes: 2 << 20,
 	}
 }
 
@@ -42,7 +42,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	awaitEqualDigests(t, c)
-	awaitMembers(t, c, "three voters", func(m admin.Members) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
+	awaitMembers(t, c, "three voters", func(m *adminv1.ListMembersResponse) bool { return roles(m) == "n1=voter n2=voter n3=voter" })
 	survivor := c.Nodes()[2]
 	awaitAnnouncements(t, survivor)
 	if err := survivor.Hub().Checkpoint(); err != nil {
@@ -61,7 +61,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := backup.Recover(recoveryOptions(t, c, survivor)); !errors.Is(err, &backup.Error{Code: backup.CodeNodeRunning}) {
-		t.Fatalf("beside the running node: %v", err)
+		t.Fatalf("while the node is running: %v", err)
 	}
 	for _, n := range c.Nodes() {
 		n.Kill()
@@ -82,7 +82,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 	c.Restart(survivor)
 	after, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil || after.Digest.Registers != before.Digest.Registers || after.Digest.Authors != before.Digest.Authors {
-		t.Fatalf("it held %+v and holds %+v, %v", before.Digest, after.Digest, err)
+		t.Fatalf("before: %+v, after: %+v, %v", before.Digest, after.Digest, err)
 	}
 	fork := crdt.Fork{Child: done.NewEpoch, Parent: done.Epoch, At: checkpointed.Head}
 	if len(after.Lineage) != 1 || after.Lineage[0] != fork || after.Epoch != done.NewEpoch {
@@ -94,7 +94,7 @@ func TestRecoverFromALostMajority(t *testing.T) {
 // awaitAnnouncements waits until n has applied the addresses of all three nodes.
 func awaitAnnouncements(t *testing.T, survivor *hubtest.Node) {
 	t.Helper()
-	hubtest.Eventually(t, "word of all nodes", func() bool {
+	hubtest.Eventually(t, "all announcements", func() bool {
 		announced := 0
 		for _, n := range survivor.Hub().State().Membership().Nodes {
 			if n.Announced() {
@@ -112,17 +112,17 @@ func checkDryRunAndRefusals(t *testing.T, c *hubtest.Cluster, survivor *hubtest.
 	dryRun.DryRun = true
 	seen, err := backup.Recover(dryRun)
 	if err != nil || seen.NewEpoch != 0 || seen.Replayed == 0 || len(seen.Members) != 3 || seen.LastIndex <= seen.CheckpointIndex {
-		t.Fatalf("a look: %+v, %v", seen, err)
+		t.Fatalf("dry run: %+v, %v", seen, err)
 	}
 	other := recoveryOptions(t, c, survivor)
 	other.Hub[0] ^= 1
 	if _, err := backup.Recover(other); !errors.Is(err, &backup.Error{Code: backup.CodeOtherHub}) {
-		t.Fatalf("by another hub's node: %v", err)
+		t.Fatalf("with another hub's ID: %v", err)
 	}
 	peerRunning := recoveryOptions(t, c, survivor)
-	peerRunning.CheckPeerStopped = func(node, address string) error { return errors.New(node + " answers at " + address) }
+	peerRunning.CheckPeerStopped = func(node, address string) error { return errors.New(node + " is running at " + address) }
 	if _, err := backup.Recover(peerRunning); err == nil {
-		t.Fatal("beside another node that answers")
+		t.Fatal("recovered although a peer is running")
 	}
 }
 
@@ -131,7 +131,7 @@ func checkNewNodesJoin(t *testing.T, c *hubtest.Cluster) {
 	t.Helper()
 	c.Join("n4", "")
 	c.Join("n5", "")
-	awaitMembers(t, c, "three voters again", func(m admin.Members) bool { return roles(m) == "n3=voter n4=voter n5=voter" })
+	awaitMembers(t, c, "three voters again", func(m *adminv1.ListMembersResponse) bool { return roles(m) == "n3=voter n4=voter n5=voter" })
 	if err := newPublisher(c, acme).publish(t.Context(), 201, 50); err != nil { // a new publisher picks up the new epoch
 		t.Fatal(err)
 	}
@@ -141,8 +141,8 @@ func checkNewNodesJoin(t *testing.T, c *hubtest.Cluster) {
 			return err == nil && got.Digest.Registers.Count() == 250
 		})
 	}
-	if err := c.Leader().Hub().Admit(t.Context(), "n1", ""); err == nil {
-		t.Error("a lost node's name was given again")
+	if err := c.Leader().Hub().Cluster().Admit(t.Context(), "n1", ""); err == nil {
+		t.Error("a lost node's name was reused")
 	}
 }
 
@@ -187,7 +187,7 @@ func TestInterruptedRecoveryCanBeResumed(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := replica.OpenSurvivor(survivor.Dir, survivor.Name, 2<<20); !errors.Is(err, replica.ErrRecoveryIncomplete) {
-			t.Fatalf("opened within a switch: %v", err)
+			t.Fatalf("opening during the swap: %v", err)
 		}
 		if again, err := backup.Recover(recoveryOptions(t, c, survivor)); err != nil || !again.Resumed {
 			t.Fatalf("%d steps before the end: %+v, %v", n, again, err)
@@ -196,7 +196,7 @@ func TestInterruptedRecoveryCanBeResumed(t *testing.T) {
 	c.Restart(survivor)
 	after, err := c.Leader().Hub().State().Pact("tickets")
 	if err != nil || after.Digest.Registers != before.Digest.Registers || after.Epoch != done.NewEpoch {
-		t.Fatalf("it held %+v and holds %+v, %v", before, after, err)
+		t.Fatalf("before: %+v, after: %+v, %v", before, after, err)
 	}
 }
 

@@ -33,7 +33,7 @@ func TestSeriesAreBounded(t *testing.T) {
 			hello.Pacts = append(hello.Pacts, crdt.Pact(fmt.Sprintf("hostile-%d", from+i)))
 		}
 		if w, err := client.Handshake(t.Context(), hello); err != nil || len(w.Pacts) != len(hello.Pacts) {
-			t.Fatalf("greeting at %d: %d answers, %v", from, len(w.Pacts), err)
+			t.Fatalf("handshake at %d: %d results, %v", from, len(w.Pacts), err)
 		}
 	}
 	refused := 0

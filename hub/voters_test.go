@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // A five-node hub survives losing its leader twice, and the failed nodes catch up when they return.
@@ -21,7 +21,7 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 	if err := p.publish(t.Context(), 1, 50); err != nil {
 		t.Fatal(err)
 	}
-	awaitMembers(t, c, "five voters", func(m admin.Members) bool { return m.Tolerance() == 2 && allAnnounced(m) })
+	awaitMembers(t, c, "five voters", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 2 && allAnnounced(m) })
 	var dead []*hubtest.Node
 	for i := range 2 {
 		victim := c.Leader()
@@ -31,12 +31,12 @@ func TestFiveNodesLoseTwo(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	awaitMembers(t, c, "a hub that bears no further failure", func(m admin.Members) bool { return m.Tolerance() == 0 })
+	awaitMembers(t, c, "failure tolerance 0", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 0 })
 	awaitEqualDigests(t, c)
 	for _, n := range dead {
 		c.Restart(n)
 	}
-	awaitMembers(t, c, "five voters again", func(m admin.Members) bool { return m.Tolerance() == 2 })
+	awaitMembers(t, c, "five voters again", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 2 })
 	awaitEqualDigests(t, c)
 	if info, err := c.Leader().Hub().State().Pact("tickets"); err != nil || info.Digest.Registers.Count() != 150 {
 		t.Errorf("%d registers after 150 acks, %v", info.Digest.Registers.Count(), err)
@@ -57,8 +57,8 @@ func TestLearnerServesTheFeed(t *testing.T) {
 		t.Fatal(err)
 	}
 	isLearner := func(name string) bool {
-		m, err := c.Leader().Hub().Members(t.Context())
-		return err == nil && slices.Contains(strings.Fields(roles(m)), name+"="+admin.RoleLearner)
+		m, err := c.Leader().Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
+		return err == nil && slices.Contains(strings.Fields(roles(m)), name+"=learner")
 	}
 	for i := range 4 {
 		n := c.Join(fmt.Sprintf("n%d", 4+i), "")
@@ -80,5 +80,5 @@ func TestLearnerServesTheFeed(t *testing.T) {
 		}
 		return
 	}
-	t.Error("four nodes had a vote before anybody could ask them")
+	t.Error("all four learners were promoted before their feed could be read")
 }

@@ -66,16 +66,16 @@ groups:
           summary: "At this rate the node's directory is four times as large in a week."
           description: "next: look which pact grows, and make room"
           runbook_url: docs/runbooks-hub.md#hubstoregrowth
-      - alert: HubSnapshotStale
-        expr: "time() - max(entente_hub_snapshot_last_success_timestamp_seconds) > 2 * max(entente_hub_snapshot_every_seconds) and max(entente_hub_snapshot_every_seconds) > 0"
+      - alert: HubBackupStale
+        expr: "time() - max(entente_hub_backup_last_success_timestamp_seconds) > 2 * max(entente_hub_backup_interval_seconds) and max(entente_hub_backup_interval_seconds) > 0"
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "Two scheduled backups in a row were not made."
           description: "next: read the leader's log for `the scheduled backup failed`, and save one by hand"
-          runbook_url: docs/runbooks-hub.md#hubsnapshotstale
+          runbook_url: docs/runbooks-hub.md#hubbackupstale
       - alert: HubDiverged
-        expr: "increase(entente_digest_mismatch_total[15m]) > 0 or max(entente_hub_disputed) > 0"
+        expr: "increase(entente_hub_digest_mismatches_total[15m]) > 0 or max(entente_hub_disputed) > 0"
         for: 0m
         labels: {severity: critical}
         annotations:
@@ -83,7 +83,7 @@ groups:
           description: "next: keep the disks of the node that stopped itself, and replace it"
           runbook_url: docs/runbooks-hub.md#hubdiverged
       - alert: HubDiskLow
-        expr: "max by (instance) (entente_hub_disk_room) > 0"
+        expr: "max by (instance) (entente_hub_disk_space_level) > 0"
         for: 0m
         labels: {severity: critical}
         annotations:

@@ -1,28 +1,97 @@
-// Package admin is what a hub node can be asked over its admin socket, for the
-// command line: the verbs of package adminhttp that a node has. Each verb stands
-// in a file of its own with its messages, the function that serves it and the
-// client's method; the hub lists those that it serves.
+// Package admin connects a hub node to its admin socket. The API is defined in
+// proto/entente/admin/v1/hub.proto. A node serves Handler on the listener from Listen,
+// and the CLI calls it through a Client.
 package admin
 
 import (
+	"bufio"
 	"context"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"net"
 	"net/http"
 
-	"github.com/entente-sync/entente/proto/adminhttp"
+	"connectrpc.com/connect"
+
+	"github.com/entente-sync/entente/hub/backup"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/identity"
 )
 
-// Who names the process in errors about its socket.
-const Who = "hub node"
+// process names a hub node in errors about its socket.
+const process = "hub node"
 
-// Client talks to one node's admin socket. Calls last as long as the node lets
-// them, or until their context ends.
-type Client struct{ http *adminhttp.Client }
+// Listen creates the admin socket at path.
+func Listen(path string) (net.Listener, error) { return adminrpc.Listen(path, process) }
 
-// NewClient returns a client for the socket at path; nothing is dialled yet.
-func NewClient(path string) *Client { return &Client{adminhttp.NewClient(path, Who)} }
+// Handler serves the admin API of a node.
+func Handler(self identity.Node, members adminv1.MemberServiceHandler, r *replica.Replica, backups *backup.Runner) http.Handler {
+	mux := adminrpc.NewMux()
+	mux.Handle(adminv1.NewMemberServiceHandler(members, adminrpc.HandlerOptions()))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewHubStateServiceHandler(&stateService{self, r, backups}, adminrpc.HandlerOptions())))
+	return mux
+}
 
-// get asks for a value.
-func get[Out any](ctx context.Context, c *Client, path string) (out Out, err error) {
-	err = c.http.Call(ctx, http.MethodGet, path, nil, &out)
-	return out, err
+// stateService implements adminv1.HubStateServiceHandler.
+type stateService struct {
+	self    identity.Node
+	replica *replica.Replica
+	backups *backup.Runner
+}
+
+func (s *stateService) ListPactDigests(_ context.Context, req *adminv1.ListPactDigestsRequest) (*adminv1.ListPactDigestsResponse, error) {
+	_, epoch := s.replica.State().Hub()
+	index, digests := s.replica.State().Digests()
+	page, next, err := adminrpc.Paginate(req, convertDigests(digests), (*adminv1.HubPactDigest).GetPact)
+	if err != nil {
+		return nil, err
+	}
+	return &adminv1.ListPactDigestsResponse{
+		Pacts: page, NextPageToken: next, HubId: s.self.Hub, Node: s.self.Name, Epoch: epoch.String(), AppliedIndex: index,
+	}, nil
+}
+
+func convertDigests(digests []command.PactDigest) []*adminv1.HubPactDigest {
+	out := make([]*adminv1.HubPactDigest, len(digests))
+	for i, d := range digests {
+		sum := d.Registers.Bytes()
+		out[i] = &adminv1.HubPactDigest{
+			Pact: string(d.Pact), Version: d.Version, Head: uint64(d.Head), Registers: d.Registers.Count(), Digest: hex.EncodeToString(sum[:]),
+		}
+	}
+	return out
+}
+
+// chunkBytes is the usual size of a message of StreamBackup.
+const chunkBytes = 256 << 10
+
+func (s *stateService) StreamBackup(ctx context.Context, _ *adminv1.StreamBackupRequest, stream *connect.ServerStream[adminv1.StreamBackupResponse]) error {
+	w := bufio.NewWriterSize(chunkWriter{stream}, chunkBytes)
+	err := s.backups.Stream(ctx, w)
+	if e, ok := errors.AsType[*backup.Error](err); ok {
+		return &adminrpc.Error{Status: adminrpc.Refused, Code: string(e.Code), Message: fmt.Sprint(e.Err), Hint: backup.NextStep(e.Code)}
+	}
+	if errors.Is(err, failstop.ErrStopped) {
+		return adminrpc.Errorf(adminrpc.Unavailable, "hub.stopped", "%v", err).WithHint("use another node")
+	}
+	if err != nil {
+		return err
+	}
+	return w.Flush()
+}
+
+type chunkWriter struct {
+	stream *connect.ServerStream[adminv1.StreamBackupResponse]
+}
+
+func (w chunkWriter) Write(p []byte) (int, error) {
+	if err := w.stream.Send(&adminv1.StreamBackupResponse{Chunk: p}); err != nil {
+		return 0, err
+	}
+	return len(p), nil
 }

@@ -76,7 +76,7 @@ func NextStep(code Code) string {
 
 // codes is the one table; it is never written.
 var codes = []Advice{
-	{CodeNotBackup, "name a file that `entente hub snapshot save` or a schedule wrote"},
+	{CodeNotBackup, "name a file that `entente hub backup save` or a schedule wrote"},
 	{CodeDamaged, "take an older backup; this one cannot be repaired, and nothing was touched"},
 	{CodeNewer, "use the version of entente that wrote it, or a later one"},
 	{CodeEncrypted, "pass the age identity of one of its recipients with --identity FILE"},

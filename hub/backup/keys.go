@@ -41,3 +41,6 @@ func ParseIdentities(text []byte) ([]age.Identity, error) {
 	}
 	return identities, nil
 }
+
+// Identity is a private key that decrypts backups.
+type Identity = age.Identity

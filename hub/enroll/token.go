@@ -1,82 +1,67 @@
-// Package enroll is a node's way into a hub, from the side of the node: it reads a
-// join token, makes a key, and gets a certificate for it.
 package enroll
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
 	"encoding/base64"
-	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"strings"
-	"time"
 
-	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// ErrToken is wrapped by errors about a token that cannot be read.
+// ErrToken is wrapped by errors about a token that cannot be parsed.
 var ErrToken = errors.New("malformed join token")
 
 const (
 	tokenPrefix   = "entente-join-1."
-	tokenBytesMax = 8 << 10
+	maxTokenBytes = 8 << 10
 )
 
-// Token lets one node of one name enrol once. It holds a secret, and the
-// certificate of the hub's authority, so that the node trusts nobody else.
+// Token allows one node with a given name to enroll once. It includes the hub's CA
+// certificate, with which the new node authenticates the hub.
 type Token struct {
 	Hub    string `json:"hub"`
 	Node   string `json:"node"`
 	CA     string `json:"ca"` // PEM
-	ID     string `json:"id"`
-	Secret string `json:"secret"`
+	ID     []byte `json:"id"`
+	Secret []byte `json:"secret"`
 }
 
-// New makes a token and what the hub is to remember of it.
-func New(hub, node, replaces, ca string, until time.Time) (Token, admin.TokenRequest, error) {
-	var id command.TokenID
-	var secret [32]byte
-	for _, b := range [][]byte{id[:], secret[:]} {
-		if _, err := rand.Read(b); err != nil {
-			return Token{}, admin.TokenRequest{}, fmt.Errorf("join token: %w", err)
-		}
-	}
-	sum := sha256.Sum256(secret[:])
-	t := Token{Hub: hub, Node: node, CA: ca, ID: id.String(), Secret: hex.EncodeToString(secret[:])}
-	return t, admin.TokenRequest{
-		Node: node, Replaces: replaces, ID: t.ID, Secret: hex.EncodeToString(sum[:]), ExpiresMillis: until.UnixMilli(),
-	}, nil
+// NewToken returns a token with a random ID and secret.
+func NewToken(hubID, node string, caPEM []byte) Token {
+	t := Token{Hub: hubID, Node: node, CA: string(caPEM), ID: make([]byte, len(command.TokenID{})), Secret: make([]byte, 32)}
+	_, _ = rand.Read(t.ID) // never fails
+	_, _ = rand.Read(t.Secret)
+	return t
 }
 
-// String keeps the secret out of logs; Encode shows it.
-func (t Token) String() string { return "join token " + t.ID + " for node " + t.Node }
+// String describes the token without its secret.
+func (t Token) String() string { return fmt.Sprintf("join token %x for node %s", t.ID, t.Node) }
 
-// Encode returns the one line that is handed over.
+// Encode returns the token, including its secret, as one line of text.
 func (t Token) Encode() (string, error) {
 	b, err := json.Marshal(t)
 	return tokenPrefix + base64.RawURLEncoding.EncodeToString(b), err
 }
 
-// Parse reads what Encode returned.
-func Parse(line string) (Token, error) {
-	line = strings.TrimSpace(line)
-	rest, ok := strings.CutPrefix(line, tokenPrefix)
-	if !ok || len(line) > tokenBytesMax {
-		return Token{}, fmt.Errorf("%w: want one line that begins with %s", ErrToken, tokenPrefix)
+// ParseToken parses the result of Encode.
+func ParseToken(line string) (Token, error) {
+	rest, ok := strings.CutPrefix(strings.TrimSpace(line), tokenPrefix)
+	if !ok || len(rest) > maxTokenBytes {
+		return Token{}, fmt.Errorf("%w: want one line that starts with %s", ErrToken, tokenPrefix)
 	}
 	b, err := base64.RawURLEncoding.DecodeString(rest)
-	var t Token
-	if err == nil {
-		err = json.Unmarshal(b, &t)
-	}
 	if err != nil {
 		return Token{}, fmt.Errorf("%w: %w", ErrToken, err)
 	}
-	if t.Hub == "" || t.Node == "" || t.CA == "" || t.ID == "" || t.Secret == "" {
-		return Token{}, fmt.Errorf("%w: it lacks a part", ErrToken)
+	var t Token
+	if err := json.Unmarshal(b, &t); err != nil {
+		return Token{}, fmt.Errorf("%w: %w", ErrToken, err)
+	}
+	if t.Hub == "" || t.Node == "" || t.CA == "" || len(t.ID) == 0 || len(t.Secret) == 0 {
+		return Token{}, fmt.Errorf("%w: a field is missing", ErrToken)
 	}
 	return t, nil
 }

@@ -19,6 +19,7 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
@@ -46,7 +47,7 @@ type Cluster struct {
 type Node struct {
 	Name            string
 	Dir             string
-	peer            hub.Peer
+	peer            cluster.Peer
 	tls             *tls.Config
 	joins           bool         // not a founding node
 	listensForNodes bool         // has a node port although it founded the hub alone
@@ -98,7 +99,7 @@ func StartStable(tb testing.TB, size int, pacts []*pact.Pact, configure func(*hu
 
 func (c *Cluster) add(name string) *Node {
 	n := &Node{Name: name, Dir: filepath.Join(c.root, name), nodeListener: listen(c.tb, ""), agentListener: listen(c.tb, "")}
-	n.peer = hub.Peer{Name: name, NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
+	n.peer = cluster.Peer{Name: name, NodeAddress: n.nodeListener.Addr().String(), AgentAddress: n.agentListener.Addr().String()}
 	n.tls = c.TLS(identity.Node{Hub: c.id, Name: name})
 	c.nodes = append(c.nodes, n)
 	return n
@@ -108,7 +109,7 @@ func (c *Cluster) add(name string) *Node {
 func (c *Cluster) Join(name, replaces string) *Node {
 	c.tb.Helper()
 	Eventually(c.tb, "admission of "+name, func() bool {
-		return c.Leader().Hub().Admit(context.Background(), name, replaces) == nil
+		return c.Leader().Hub().Cluster().Admit(context.Background(), name, replaces) == nil
 	})
 	n := c.add(name)
 	n.joins = true
@@ -121,7 +122,7 @@ func (c *Cluster) Join(name, replaces string) *Node {
 func (c *Cluster) Rejoin(n *Node) {
 	c.tb.Helper()
 	Eventually(c.tb, "admission of "+n.Name, func() bool {
-		return c.Leader().Hub().Admit(context.Background(), n.Name, "") == nil
+		return c.Leader().Hub().Cluster().Admit(context.Background(), n.Name, "") == nil
 	})
 	n.joins = true
 	c.Restart(n)
@@ -183,7 +184,7 @@ func (c *Cluster) OpenNodePort(n *Node) {
 func (c *Cluster) TryRestart(n *Node) error {
 	c.tb.Helper()
 	cfg := hub.Config{
-		Dir: n.Dir, TLS: n.tls, AgentListener: n.takeListener(c.tb, &n.agentListener, n.peer.AgentAddress), Pacts: c.pacts,
+		Dir: n.Dir, TLS: n.tls, AgentListener: n.takeListener(c.tb, &n.agentListener, n.peer.AgentAddress), Pacts: c.pacts, CA: c.authority.CertPEM(),
 		Log:     slog.New(slog.NewTextHandler(c.log, &slog.HandlerOptions{Level: slog.LevelWarn})).With("node", n.Name),
 		OnFatal: n.recordFatal,
 		Timing: hub.Timing{
@@ -297,7 +298,7 @@ func (n *Node) detach() *hub.Hub {
 func (c *Cluster) Leader() *Node {
 	c.tb.Helper()
 	var leader *Node
-	Eventually(c.tb, "a leader of a hub that is ready", func() bool {
+	Eventually(c.tb, "a leader with all pacts", func() bool {
 		for _, n := range c.nodes {
 			if h := n.Hub(); h != nil && h.Status().Leading && len(h.State().Pacts()) >= len(c.pacts) {
 				leader = n
@@ -333,7 +334,7 @@ func Eventually(tb testing.TB, what string, ok func() bool) {
 	deadline := time.Now().Add(Timeout)
 	for !ok() {
 		if time.Now().After(deadline) {
-			tb.Fatalf("no %s within %s", what, Timeout)
+			tb.Fatalf("timed out after %s waiting for %s", Timeout, what)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}

@@ -83,7 +83,7 @@ func (v *ClusterView) without(node string) *ClusterView {
 	return rest
 }
 
-const quorumHint = "start the nodes that do not answer; if they are lost for good: entente hub recover --dry-run -f FILE"
+const quorumHint = "start the nodes that do not answer; if they are lost for good: entente hub recover --dry-run"
 
 // CheckReplace checks whether successor may start to replace node. The successor must not be a
 // voter yet, or the hub would end up with one voter fewer.

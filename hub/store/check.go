@@ -27,7 +27,7 @@ func SnapshotMeta(r io.Reader) (meta state.Meta, err error) {
 		return errEnough
 	})
 	if err != nil {
-		return state.Meta{}, fmt.Errorf("hub snapshot: %w", err)
+		return state.Meta{}, fmt.Errorf("hub backup: %w", err)
 	}
 	return meta, nil
 }
@@ -44,7 +44,7 @@ func CheckSnapshot(r io.Reader) (Summary, error) {
 		err = t.compare()
 	}
 	if err != nil {
-		return Summary{}, fmt.Errorf("hub snapshot: %w", err)
+		return Summary{}, fmt.Errorf("hub backup: %w", err)
 	}
 	return t.Summary, nil
 }

@@ -119,7 +119,7 @@ func writeSnapshot(w io.Writer, img *state.Image, versions func(*recordWriter) e
 		err = out.trailer()
 	}
 	if err != nil {
-		return fmt.Errorf("hub snapshot: write: %w", err)
+		return fmt.Errorf("hub backup: write: %w", err)
 	}
 	return nil
 }
@@ -241,7 +241,7 @@ func ReadSnapshot(r io.Reader) (*state.Image, error) {
 		img.History, err = history.end()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("hub snapshot: %w", err)
+		return nil, fmt.Errorf("hub backup: %w", err)
 	}
 	return img, nil
 }

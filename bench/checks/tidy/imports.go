@@ -32,7 +32,7 @@ func Layers() [][]string {
 	return [][]string{
 		{
 			"hub/near", "hub/codec", "hub/command", "hub/state", "hub/store", "hub/replica", "hub/backup",
-			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub", "hub/hubtest",
+			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
 			"agent/store", "agent/threeway", "agent/notemark", "agent/binding", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/bound",

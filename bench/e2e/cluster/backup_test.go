@@ -35,7 +35,7 @@ func TestBackup(t *testing.T) {
 	must(t, testbin.Install(ctx, filepath.Join("..", "..", ".."), filepath.Join(work, "entente")))
 	out := typeBackup(ctx, t, work)
 	for _, want := range []string{
-		"pass --identity FILE to see the pacts", "backup.exists", "backup.encrypted", "backup.not_empty", "as node n1 alone", "1 more may fail",
+		"pass --identity FILE to see the pacts", "backup.exists", "backup.encrypted", "backup.not_empty", "as node n1 alone", "failure tolerance 1",
 	} {
 		if !strings.Contains(out, want) {
 			t.Errorf("the output lacks %q:\n%s", want, out)

@@ -12,9 +12,9 @@ import (
 
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/admin"
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // held is what every node holds of the pact: its text, members and version in it,
@@ -173,15 +173,15 @@ func TestHubRestoredFromYesterday(t *testing.T) {
 		}
 	}
 	company.Eventually(t, "three voters", func() bool {
-		m, err := c.Leader().Hub().Members(t.Context())
-		return err == nil && m.Tolerance() == 1 && roles(m) == 3
+		m, err := c.Leader().Hub().Cluster().ListMembers(t.Context(), &adminv1.ListMembersRequest{})
+		return err == nil && m.GetFailureTolerance() == 1 && roles(m) == 3
 	})
 	same(t, c, before, acme, globex)
 }
 
-func roles(m admin.Members) (voters int) {
+func roles(m *adminv1.ListMembersResponse) (voters int) {
 	for _, one := range m.Members {
-		if one.Role != admin.RoleLearner {
+		if one.Role != adminv1.MemberRole_MEMBER_ROLE_LEARNER {
 			voters++
 		}
 	}

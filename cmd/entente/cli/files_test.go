@@ -128,7 +128,7 @@ func hubAddress(t *testing.T, log io.Reader) string {
 	go func() {
 		for lines := bufio.NewScanner(log); lines.Scan(); {
 			var line struct{ Msg, Agents string }
-			if json.Unmarshal(lines.Bytes(), &line) == nil && line.Msg == "hub node runs" {
+			if json.Unmarshal(lines.Bytes(), &line) == nil && line.Msg == "hub node started" {
 				found <- line.Agents
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/cluster"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
@@ -90,14 +91,14 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	pair, ca := in.TLS.load(r, "/tls")
 	out := &Hub{Metrics: in.Metrics, Agents: in.Listen.Agents, Nodes: in.Listen.Nodes, Config: hub.Config{
 		Dir: r.path(in.Dir), AdminSocket: in.socket(r), Pacts: r.pacts("/pacts", in.Pacts),
-		Log: log, Metrics: metrics, ClusterFile: path + ".cluster",
+		CA: ca, Log: log, Metrics: metrics, ClusterFile: path + ".cluster",
 		Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r), Backup: in.Backup.load(r),
 	}}
 	for _, name := range sortedKeys(in.Peers) {
 		p := in.Peers[name]
 		r.address("/peers/"+name+"/agents", p.Agents)
 		r.address("/peers/"+name+"/nodes", p.Nodes)
-		out.Config.Peers = append(out.Config.Peers, hub.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
+		out.Config.Peers = append(out.Config.Peers, cluster.Peer{Name: name, NodeAddress: p.Nodes, AgentAddress: p.Agents})
 	}
 	out.WebhookRelay, out.Config.WebhookRelay = in.WebhookRelay.load(r)
 	out.Config.Join = in.Join
@@ -105,7 +106,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 		r.address(fmt.Sprintf("/join/%d", i), address)
 	}
 	if in.Advertise != nil {
-		out.Config.Advertise = &hub.Peer{NodeAddress: in.Advertise.Nodes, AgentAddress: in.Advertise.Agents}
+		out.Config.Advertise = &cluster.Peer{NodeAddress: in.Advertise.Nodes, AgentAddress: in.Advertise.Agents}
 	}
 	if in.Authority != nil {
 		ca, err := in.Authority.load(r)
@@ -134,17 +135,6 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	}
 	in.TLS.renew(r, out.Config.TLS, log)
 	return out, nil
-}
-
-// HubCA returns the CA certificate that a hub config file names, as PEM.
-func HubCA(path string) ([]byte, error) {
-	var in hubFile
-	r, err := open(path, KindHub, &in)
-	if err != nil {
-		return nil, err
-	}
-	ca, _ := r.read("/tls/ca", in.TLS.CA)
-	return ca, r.err()
 }
 
 // HubSocket returns the admin socket path of a hub config file. It reads no other file.

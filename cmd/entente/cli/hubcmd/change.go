@@ -12,159 +12,160 @@ import (
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// changeFlags are those of every command that changes a hub's members.
-type changeFlags struct {
-	node nodeFlag
-	yes  bool
-	dry  bool
-}
+const membersCommand = "entente hub members"
 
-func (f *changeFlags) add(c *cobra.Command) {
-	f.node.add(c)
-	render.AddOutputFlag(c)
-	c.Flags().BoolVarP(&f.yes, "yes", "y", false, "do not ask")
-}
+func addYesFlag(c *cobra.Command) { c.Flags().BoolP("yes", "y", false, "do not ask for confirmation") }
 
-// agreed asks on a terminal, and demands --yes elsewhere.
-func (f *changeFlags) agreed(c *cobra.Command, question string) error {
-	if f.yes {
+// confirm asks a yes/no question on the terminal, unless --yes is set. It returns an
+// error for any answer but yes.
+func confirm(c *cobra.Command, question string) error {
+	if yes, _ := c.Flags().GetBool("yes"); yes {
 		return nil
 	}
 	in, ok := c.InOrStdin().(*os.File)
-	if ok {
-		info, err := in.Stat()
-		ok = err == nil && info.Mode()&os.ModeCharDevice != 0
-	}
-	if !ok {
-		return render.Usagef("there is no terminal to ask on: add --yes")
+	if !ok || !render.IsTerminal(in) {
+		return render.Usagef("cannot ask for confirmation without a terminal: add --yes")
 	}
 	fmt.Fprint(c.ErrOrStderr(), question+" [y/N] ")
 	line, err := bufio.NewReader(in).ReadString('\n')
 	if err != nil && !errors.Is(err, io.EOF) {
 		return err
 	}
-	if a := strings.ToLower(strings.TrimSpace(line)); a != "y" && a != "yes" {
-		return render.Usagef("nothing was done")
+	if answer := strings.ToLower(strings.TrimSpace(line)); answer != "y" && answer != "yes" {
+		return render.Usagef("canceled; nothing was changed")
 	}
 	return nil
 }
 
-func newHubRemove() *cobra.Command {
-	var f changeFlags
-	var r admin.Remove
+func newRemove() *cobra.Command {
+	req := &adminv1.RemoveMemberRequest{}
 	c := &cobra.Command{
 		Use:   "remove NODE",
-		Short: "Take a node out of the hub for good",
-		Long:  "Take a node out of the hub for good. Its name is not used again. What would be unsafe is refused with a reason.",
-		Args:  cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			r.Node = args[0]
-			if r.Force && r.Reason == "" {
-				return render.Usagef("--force needs a --reason, which the hub keeps")
-			}
-			client, err := f.node.client()
-			if err != nil {
-				return err
-			}
-			if err := f.agreed(c, "Remove node "+r.Node+" for good?"); err != nil {
-				return err
-			}
-			if err := client.Remove(c.Context(), r); err != nil {
-				return err
-			}
-			return render.Done(c, "node "+r.Node+" is removed", "stop it and delete its directory", nil)
-		},
+		Short: "Remove a node from the hub permanently",
+		Long: `Remove a node from the hub permanently. Its name cannot be used again.
+
+The hub refuses if the remaining nodes could not survive another failure. For a failed node, use
+"entente hub replace" instead.`,
+		Args: cobra.ExactArgs(1),
 	}
-	f.add(c)
-	c.Flags().BoolVar(&r.Force, "force", false, "insist, where a refusal allows it; needs --reason")
-	c.Flags().StringVar(&r.Reason, "reason", "", "why; logged and kept")
-	return c
+	addYesFlag(c)
+	c.Flags().BoolVar(&req.Force, "force", false, "override the safety checks, unless the hub would lose its majority; needs --reason")
+	c.Flags().StringVar(&req.Reason, "reason", "", "reason for the removal, which the hub logs and stores")
+	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
+		req.Node = args[0]
+		if req.Force && req.Reason == "" {
+			return render.Usagef("--force needs --reason")
+		}
+		if err := confirm(c, "Remove node "+req.Node+" permanently?"); err != nil {
+			return err
+		}
+		if _, err := client.RemoveMember(c.Context(), req); err != nil {
+			return err
+		}
+		return render.Done(c, "removed node "+req.Node+"; stop it and delete its data directory", render.Command(c, membersCommand), nil)
+	})
 }
 
-func newHubReplace() *cobra.Command {
-	var f changeFlags
-	var r admin.Replace
+func newReplace() *cobra.Command {
+	req := &adminv1.ReplaceMemberRequest{}
+	var dryRun bool
 	c := &cobra.Command{
 		Use:   "replace NODE --by NEW | --cancel",
-		Short: "Put a new node in the place of a dead one",
-		Long: "Put a new node in the place of another: the new one joins, learns and votes before the old one is removed,\n" +
-			"so that no majority is ever in danger. Prints the plan first. --cancel takes it back, as long as NODE is there.",
+		Short: "Replace a node with a new one",
+		Long: `Replace a node, typically a failed one, with a new node that has a new name.
+
+The new node joins, catches up and becomes a voter before the old one is removed, so the hub never
+risks its majority. The command prints these steps first. If the new node has not joined yet, it
+changes nothing and prints the command that creates its join token.`,
 		Args: cobra.ExactArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			r.Node = args[0]
-			if (r.By != "") == r.Cancel {
-				return render.Usagef("either name the node that comes with --by NEW, or take that back with --cancel")
-			}
-			client, err := f.node.client()
-			if err != nil {
-				return err
-			}
-			r.DryRun = true
-			plan, err := client.Replace(c.Context(), r)
-			if err != nil {
-				return err
-			}
-			if !render.Structured(c) {
-				for i, step := range plan.Steps {
-					fmt.Fprintf(c.OutOrStdout(), "%d. %s\n", i+1, step)
-				}
-			}
-			next := f.node.at("entente hub token create " + r.By + " --replaces " + r.Node)
-			if r.Cancel {
-				next = ""
-			}
-			if f.dry || !plan.Joined {
-				return render.Done(c, "nothing is changed yet", next, plan)
-			}
-			if err := f.agreed(c, "Do that?"); err != nil {
-				return err
-			}
-			r.DryRun = false
-			if plan, err = client.Replace(c.Context(), r); err != nil {
-				return err
-			}
-			if r.Cancel {
-				return render.Done(c, "nobody takes the place of "+r.Node, f.node.at("entente hub members"), plan)
-			}
-			return render.Done(c, r.By+" takes the place of "+r.Node, f.node.at("entente hub members"), plan)
-		},
 	}
-	f.add(c)
-	c.Flags().StringVar(&r.By, "by", "", "the node that comes")
-	c.Flags().BoolVar(&r.Cancel, "cancel", false, "let nobody take the place of NODE any more")
-	c.Flags().BoolVarP(&f.dry, "dry-run", "n", false, "print the plan alone")
-	return c
+	addYesFlag(c)
+	c.Flags().StringVar(&req.Replacement, "by", "", "name of the new node")
+	c.Flags().BoolVar(&req.Cancel, "cancel", false, "cancel the pending replacement of NODE")
+	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "only print the steps")
+	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
+		if (req.Replacement != "") == req.Cancel {
+			return render.Usagef("use either --by NEW or --cancel")
+		}
+		req.Node, req.DryRun = args[0], true
+		plan, err := client.ReplaceMember(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		if !render.Structured(c) {
+			for i, step := range plan.Steps {
+				fmt.Fprintf(c.OutOrStdout(), "%d. %s\n", i+1, describeStep(step, req.Node, plan.NodeAlive))
+			}
+		}
+		switch {
+		case len(plan.Steps) == 0:
+			return render.Done(c, req.Node+" has no pending replacement", "", plan)
+		case plan.NeedsToken:
+			next := render.Command(c, "entente hub token create "+req.Replacement+" --replaces "+req.Node)
+			return render.Done(c, "nothing was changed: "+req.Replacement+" needs a join token", next, plan)
+		case dryRun:
+			return render.Done(c, "dry run: nothing was changed", "", plan)
+		}
+		if err := confirm(c, "Continue?"); err != nil {
+			return err
+		}
+		req.DryRun = false
+		if plan, err = client.ReplaceMember(c.Context(), req); err != nil {
+			return err
+		}
+		summary := req.Replacement + " is replacing " + req.Node
+		if req.Cancel {
+			summary = "canceled the replacement of " + req.Node
+		}
+		return render.Done(c, summary, render.Command(c, membersCommand), plan)
+	})
 }
 
-func newHubTransfer() *cobra.Command {
-	var f changeFlags
+// describeStep returns the text for one step in replacing the node old.
+func describeStep(step *adminv1.ReplacementStep, old string, oldAlive bool) string {
+	switch step.Action {
+	case adminv1.ReplacementStep_ACTION_JOIN:
+		return step.Node + " joins with a token and copies the hub's data"
+	case adminv1.ReplacementStep_ACTION_PROMOTE:
+		return step.Node + " becomes a voter once it has caught up"
+	case adminv1.ReplacementStep_ACTION_STEP_DOWN:
+		return step.Node + " transfers leadership"
+	case adminv1.ReplacementStep_ACTION_REMOVE:
+		if oldAlive {
+			return step.Node + " is removed permanently (it is still running)"
+		}
+		return step.Node + " is removed permanently (it is not responding)"
+	case adminv1.ReplacementStep_ACTION_CANCEL:
+		return step.Node + " no longer replaces " + old
+	default:
+		return step.Node + ": " + step.Action.String()
+	}
+}
+
+func newTransfer() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer [NODE]",
-		Short: "Hand leadership to a node, or to the one that is furthest along",
-		Long:  "Hand leadership to a node, or to the one that is furthest along, as before maintenance. Agents go on at the new leader by themselves.",
-		Args:  cobra.MaximumNArgs(1),
-		RunE: func(c *cobra.Command, args []string) error {
-			client, err := f.node.client()
-			if err != nil {
-				return err
-			}
-			var t admin.Transfer
-			if len(args) > 0 {
-				t.Node = args[0]
-			}
-			done, err := client.Transfer(c.Context(), t)
-			if err != nil {
-				return err
-			}
-			summary := done.From + " has handed over to " + done.To
-			if done.From == done.To {
-				summary = done.From + " leads already"
-			}
-			return render.Done(c, summary, f.node.at("entente hub members"), done)
-		},
+		Short: "Make another node the leader",
+		Long: `Make another node the leader, for example before maintenance. Without NODE, the hub picks the
+voter with the least lag. Agents reconnect to the new leader automatically.`,
+		Args: cobra.MaximumNArgs(1),
 	}
-	f.add(c)
-	return c
+	return new(nodeFlags).connect(c, func(client *admin.Client, args []string) error {
+		req := &adminv1.TransferLeadershipRequest{}
+		if len(args) > 0 {
+			req.Node = args[0]
+		}
+		resp, err := client.TransferLeadership(c.Context(), req)
+		if err != nil {
+			return err
+		}
+		summary := "transferred leadership from " + resp.OldLeader + " to " + resp.NewLeader
+		if resp.OldLeader == resp.NewLeader {
+			summary = resp.NewLeader + " is already the leader"
+		}
+		return render.Done(c, summary, render.Command(c, membersCommand), resp)
+	})
 }

@@ -15,66 +15,65 @@ import (
 
 // New returns "entente hub".
 func New() *cobra.Command {
-	c := cmdutil.NewGroup("hub", "Run a node of a hub, and administer it",
-		"Run a node of a hub, and administer it. Commands talk to a node's admin socket: that of hub.yaml here, of -f FILE, --socket or --context.")
-	c.AddCommand(newHubRun(), newHubMembers(), newHubDigest(), newHubSnapshot(), newHubInit(), newHubToken(), newHubJoin(),
-		newHubRemove(), newHubReplace(), newHubTransfer(), newHubRecover())
-	return c
+	return cmdutil.NewGroup("hub", "Run and administer a hub",
+		`Run and administer a hub, the cluster of one or more nodes that merges changes and
+distributes them to agents.
+
+Most commands call a running node through its admin socket. They use hub.yaml in the current
+directory, unless you select a node with -f, --socket or --context.`,
+		newInit(), newRun(), newJoin(), newToken(), newMembers(), newRemove(), newReplace(), newTransfer(),
+		newDigest(), newBackup(), newRecover())
 }
 
-func newHubRun() *cobra.Command {
+func newRun() *cobra.Command {
 	var file string
 	var logs cmdutil.LogFlags
 	c := &cobra.Command{
 		Use:   "run -f FILE",
-		Short: "Run a hub node until it is told to stop",
-		Long:  "Run a hub node until it is told to stop. Mistakes in its files are named by line and column before anything listens. A node that doubts\nits disk or its state stops itself and says why.",
-		Args:  cobra.NoArgs,
+		Short: "Run a hub node",
+		Long: `Run a hub node in the foreground until it receives SIGINT or SIGTERM.
+
+The configuration is validated before any port is opened. If the node detects disk corruption, or
+that its state differs from the other nodes', it prints the cause and exits.`,
+		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
 			log, err := logs.Logger(c.ErrOrStderr())
 			if err != nil {
 				return err
 			}
 			go cmdutil.TendMemory(c.Context())
-			registry := cmdutil.NewRegistry()
-			loaded, err := config.LoadHub(file, log, registry)
+			loaded, err := config.LoadHub(file, log, cmdutil.NewRegistry())
 			if err != nil {
 				return err
 			}
 			if err := loaded.Listen(); err != nil {
 				return render.EnvironmentError(err)
 			}
-			beside, err := cmdutil.ListenMetrics(loaded.Metrics)
+			metricsListener, err := cmdutil.ListenMetrics(loaded.Metrics)
 			if err != nil {
 				return err
 			}
-			failed := make(chan error, 1)
+			fatal := make(chan error, 1)
 			loaded.Config.SoftwareVersion = cmdutil.Software()
-			loaded.Config.OnFatal = func(err error) { failed <- err }
+			loaded.Config.OnFatal = func(err error) { fatal <- err }
 			h, err := hub.Open(c.Context(), loaded.Config)
 			if err != nil {
 				return err
 			}
-			log.Info("hub node runs", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes,
+			log.Info("hub node started", "agents", loaded.Config.AgentListener.Addr().String(), "nodes", loaded.Nodes,
 				"admin", loaded.Config.AdminSocket)
-			return cmdutil.RunWithMetrics(c.Context(), beside, h.Handler(), func(ctx context.Context) error {
-				return runHub(ctx, h, failed)
+			return cmdutil.RunWithMetrics(c.Context(), metricsListener, h.Handler(), func(ctx context.Context) error {
+				select {
+				case <-ctx.Done():
+					return h.Close()
+				case err := <-fatal: // no Close: after a fatal error, nothing more may be written
+					return fmt.Errorf("the node stopped itself: %w", err)
+				}
 			})
 		},
 	}
-	c.Flags().StringVarP(&file, "file", "f", "", "the node's configuration")
+	c.Flags().StringVarP(&file, "file", "f", "", "the node's config file")
 	cmdutil.RequireFlag(c, "file")
 	logs.Add(c, "info")
 	return c
-}
-
-// runHub closes h when ctx ends. A node that stopped itself is not closed: its
-// disk or its state is in doubt, and nothing more may be written.
-func runHub(ctx context.Context, h *hub.Hub, failed <-chan error) error {
-	select {
-	case <-ctx.Done():
-		return h.Close()
-	case err := <-failed:
-		return fmt.Errorf("the node stopped itself: %w", err)
-	}
 }

@@ -4,69 +4,87 @@ import (
 	"fmt"
 	"io"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/hub/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-func newHubMembers() *cobra.Command {
-	var node nodeFlag
+func newMembers() *cobra.Command {
 	c := &cobra.Command{
 		Use:   "members",
-		Short: "Show the nodes of a hub: who leads, who votes, who learns",
-		Long:  "Show the nodes of a hub as one of them sees it: who leads, who votes, who learns, how far each is, when its certificate ends, and how\nmany more may fail.",
-		Args:  cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			client, err := node.client()
-			if err != nil {
-				return err
-			}
-			members, err := client.Members(c.Context())
-			if err != nil {
-				return err
-			}
-			if render.Structured(c) {
-				return render.Print(c, members)
-			}
-			return writeMembers(c.OutOrStdout(), members, node.configuration())
-		},
+		Short: "List the nodes of the hub",
+		Long: `List the nodes of the hub, and show how many more can fail before it stops accepting writes.
+
+ROLE is leader, voter or learner (a new node that is still catching up). LAG is the number of log
+entries that a node is behind the leader.`,
+		Args: cobra.NoArgs,
 	}
-	node.add(c)
-	render.AddOutputFlag(c)
-	return c
+	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
+		resp, err := client.Members(c.Context())
+		if err != nil {
+			return err
+		}
+		return render.Show(c, resp, func(w io.Writer) error {
+			return writeMembers(w, resp, render.Command(c, "entente hub recover --dry-run"))
+		})
+	})
 }
 
-// writeMembers prints who belongs to the hub, and what to do if it takes nothing;
-// file is the configuration of the node that was asked.
-func writeMembers(w io.Writer, members admin.Members, file string) error {
-	t := render.NewTable(w, "NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERTIFICATE", "AGENTS", "REPLACES")
-	for _, m := range members.Members {
+// writeMembers prints the member table and the hub's health. It suggests
+// recoverCommand if there is no leader.
+func writeMembers(w io.Writer, resp *adminv1.ListMembersResponse, recoverCommand string) error {
+	t := render.NewTable(w, "NODE", "ROLE", "ALIVE", "LAG", "VERSION", "CERT EXPIRES", "AGENT ADDRESS", "REPLACES")
+	for _, m := range resp.Members {
 		alive, lag, expires := "-", "-", "-"
-		if m.Alive != nil && m.Lag != nil {
-			alive, lag = render.YesNo(*m.Alive), strconv.FormatUint(*m.Lag, 10)
+		if m.Alive != nil {
+			alive, lag = render.YesNo(m.GetAlive()), strconv.FormatUint(m.GetLag(), 10)
 		}
-		if m.CertificateExpires != nil {
-			expires = m.CertificateExpires.Format(time.DateOnly)
+		if m.CertificateExpireTime != nil {
+			expires = m.CertificateExpireTime.AsTime().Format(time.DateOnly)
 		}
-		t.Row(m.Node, m.Role, alive, lag, render.OrDash(m.Software), expires, render.OrDash(m.Agents), render.OrDash(m.Replaces))
+		role := strings.ToLower(strings.TrimPrefix(m.Role.String(), "MEMBER_ROLE_"))
+		t.Row(m.Name, role, alive, lag, render.OrDash(m.SoftwareVersion), expires, render.OrDash(m.AgentAddress), render.OrDash(m.Replaces))
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	switch tolerance := members.FailureTolerance; {
-	case members.Leader == "":
-		_, err := fmt.Fprintf(w, "hub %s: no leader known: the hub takes no writes\nnext: start the other nodes, else entente hub recover --dry-run -f %s\n",
-			members.Hub, file)
-		return err
-	case tolerance == nil:
-		_, err := fmt.Fprintf(w, "hub %s: %s leads and does not answer %s: how many more may fail is not known\nnext: try again, or ask at %s\n",
-			members.Hub, members.Leader, members.Node, members.Leader)
-		return err
+	switch resp.Health {
+	case adminv1.HubHealth_HUB_HEALTH_OK:
+		fmt.Fprintf(t, "hub %s: failure tolerance %d\n", resp.HubId, resp.GetFailureTolerance())
+	case adminv1.HubHealth_HUB_HEALTH_NO_LEADER:
+		fmt.Fprintf(t, "hub %s: no leader, so writes are rejected\n", resp.HubId)
+		fmt.Fprintln(t, "Start the other nodes. Only if they are permanently lost, stop this one and recover from it.")
+		render.Next(t, recoverCommand)
 	default:
-		_, err := fmt.Fprintf(w, "hub %s: %d more may fail\n", members.Hub, *tolerance)
-		return err
+		fmt.Fprintf(t, "hub %s: %s cannot reach leader %s; retry, or run this command on %[3]s\n", resp.HubId, resp.Node, resp.Leader)
 	}
+	return t.Flush()
+}
+
+func newDigest() *cobra.Command {
+	c := &cobra.Command{
+		Use:   "digest",
+		Short: "Show a checksum of each pact's data on one node",
+		Long: `Show a checksum of each pact's data on one node.
+
+The table is identical on nodes that have the same data, and before and after a restore once the
+agents have uploaded what the backup lacked. JSON output adds the epoch and log positions, which
+can differ. A register is one field of one record.`,
+		Args: cobra.NoArgs,
+	}
+	return new(nodeFlags).connect(c, func(client *admin.Client, _ []string) error {
+		resp, err := client.Digests(c.Context())
+		if err != nil {
+			return err
+		}
+		return render.Show(c, resp, func(w io.Writer) error {
+			t := render.NewTable(w, "PACT", "VERSION", "REGISTERS", "DIGEST")
+			for _, p := range resp.Pacts {
+				t.Row(p.Pact, p.Version, p.Registers, fmt.Sprintf("%.*s", shortDigest, p.Digest))
+			}
+			return t.Flush()
+		})
+	})
 }

@@ -4,42 +4,31 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/hub/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// The last lines say whether the hub works, and what to do if it does not.
-func TestMembersVerdict(t *testing.T) {
-	one := 1
-	for _, c := range []struct {
-		members admin.Members
-		want    string
-	}{
-		{admin.Members{Hub: "h", Leader: "n1", FailureTolerance: &one}, "hub h: 1 more may fail\n"},
-		{
-			admin.Members{Hub: "h", Node: "n1"},
-			"hub h: no leader known: the hub takes no writes\nnext: start the other nodes, else entente hub recover --dry-run -f n1/hub.yaml\n",
-		},
-		{
-			admin.Members{Hub: "h", Node: "n1", Leader: "n2"},
-			"hub h: n2 leads and does not answer n1: how many more may fail is not known\nnext: try again, or ask at n2\n",
+func TestMembersShowsHealth(t *testing.T) {
+	for want, resp := range map[string]*adminv1.ListMembersResponse{
+		"hub h: failure tolerance 1\n":      {Health: adminv1.HubHealth_HUB_HEALTH_OK, FailureTolerance: new(int32(1))},
+		"recover from it.\nnext: RECOVER\n": {Health: adminv1.HubHealth_HUB_HEALTH_NO_LEADER},
+		"hub h: n1 cannot reach leader n2; retry, or run this command on n2\n": {
+			Health: adminv1.HubHealth_HUB_HEALTH_LEADER_UNREACHABLE, Node: "n1", Leader: "n2",
 		},
 	} {
+		resp.HubId = "h"
 		var out strings.Builder
-		if err := writeMembers(&out, c.members, "n1/hub.yaml"); err != nil {
-			t.Fatal(err)
-		}
-		if _, said, _ := strings.Cut(out.String(), "\n"); said != c.want {
-			t.Errorf("%q, want %q", said, c.want)
+		if err := writeMembers(&out, resp, "RECOVER"); err != nil || !strings.HasSuffix(out.String(), want) {
+			t.Errorf("output %q, error %v; want suffix %q", out.String(), err, want)
 		}
 	}
 }
 
-// A successor is shown beside the node that it replaces.
-func TestMembersShowSuccessors(t *testing.T) {
+func TestMembersShowsReplacement(t *testing.T) {
 	var out strings.Builder
-	err := writeMembers(&out, admin.Members{Members: []admin.Member{{Node: "n4", Role: admin.RoleLearner, Replaces: "n2"}}}, "hub.yaml")
-	row := strings.Fields(strings.Split(out.String(), "\n")[1])
-	if err != nil || row[0] != "n4" || row[len(row)-1] != "n2" {
-		t.Errorf("%v, %v", row, err)
+	resp := &adminv1.ListMembersResponse{Members: []*adminv1.Member{{Name: "n4", Role: adminv1.MemberRole_MEMBER_ROLE_LEARNER, Replaces: "n2"}}}
+	err := writeMembers(&out, resp, "")
+	row := strings.Join(strings.Fields(strings.Split(out.String(), "\n")[1]), " ")
+	if want := "n4 learner - - - - - n2"; err != nil || row != want {
+		t.Errorf("row %q, error %v; want %q", row, err, want)
 	}
 }

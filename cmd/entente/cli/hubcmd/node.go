@@ -1,89 +1,85 @@
 package hubcmd
 
 import (
-	"cmp"
 	"errors"
+	"log/slog"
 	"os"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 	"github.com/entente-sync/entente/cmd/entente/config"
+	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/admin"
 )
 
-// nodeFlag names the hub node that a command talks to: by its socket, or by its
-// configuration, which says where the socket is.
-type nodeFlag struct {
+// nodeFlags select the running node that a command calls.
+type nodeFlags struct {
 	socket, file string
-	place        cmdutil.ContextFlag
+	context      cmdutil.ContextFlag
 }
 
-func (f *nodeFlag) add(c *cobra.Command) {
-	c.Flags().StringVar(&f.socket, "socket", "", "admin socket of the node (default: what its configuration says)")
-	c.Flags().StringVarP(&f.file, "file", "f", "", "the node's configuration (default: "+cmdutil.HubFile+")")
-	f.place.Add(c)
+// connect adds the flags and --output to c, and makes c call run with a client for
+// the selected node.
+func (f *nodeFlags) connect(c *cobra.Command, run func(client *admin.Client, args []string) error) *cobra.Command {
+	c.Flags().StringVar(&f.socket, "socket", "", "the node's admin socket (default: from its config file)")
+	c.Flags().StringVarP(&f.file, "file", "f", "", "the node's config file (default: "+cmdutil.HubFile+")")
+	f.context.Add(c)
 	for _, flag := range []string{"socket", "file", "context"} {
 		render.MarkSelector(c, "hub", flag, flag)
 	}
 	c.MarkFlagsMutuallyExclusive("socket", "file")
 	c.MarkFlagsMutuallyExclusive("context", "file")
-}
-
-// configuration is the node's file as an operator types it, FILE if it is not known.
-func (f *nodeFlag) configuration() string {
-	switch {
-	case f.file != "":
-		return f.file
-	case f.socket != "":
-		return "FILE"
-	}
-	return cmdutil.HubFile
-}
-
-// at is a command for the same node, to be typed next.
-func (f *nodeFlag) at(command string) string {
-	switch {
-	case f.file != "":
-		return command + " -f " + f.file
-	case f.socket != "":
-		return command + " --socket " + f.socket
-	case f.place.Name != "":
-		return command + " --context " + f.place.Name
-	}
-	return command
-}
-
-func (f *nodeFlag) client() (*admin.Client, error) {
-	if f.socket != "" {
-		return admin.NewClient(f.socket), nil
-	}
-	file := cmp.Or(f.file, cmdutil.HubFile)
-	if f.file == "" {
-		// What lies here is nearer than what was selected some day.
-		_, err := os.Stat(cmdutil.HubFile)
-		if missing := errors.Is(err, os.ErrNotExist); missing || f.place.Explicit() != "" {
-			return f.placed()
+	render.AddOutputFlag(c)
+	c.RunE = func(_ *cobra.Command, args []string) error {
+		socket, err := f.socketPath()
+		if err != nil {
+			return err
 		}
+		return run(admin.NewClient(socket), args)
 	}
-	socket, err := config.HubSocket(file)
-	if err != nil {
-		return nil, err
-	}
-	return admin.NewClient(socket), nil
+	return c
 }
 
-// placed is the client for the node of the context in use.
-func (f *nodeFlag) placed() (*admin.Client, error) {
-	place, name, err := f.place.Resolve()
+// socketPath prefers the flags, then hub.yaml in the current directory, then the saved context.
+func (f *nodeFlags) socketPath() (string, error) {
+	if f.socket != "" {
+		return f.socket, nil
+	}
+	if f.file != "" {
+		return config.HubSocket(f.file)
+	}
+	if _, err := os.Stat(cmdutil.HubFile); !errors.Is(err, os.ErrNotExist) && f.context.Explicit() == "" {
+		return config.HubSocket(cmdutil.HubFile)
+	}
+	target, name, err := f.context.Resolve()
 	switch {
 	case err != nil:
-		return nil, err
-	case place.Hub != "":
-		return admin.NewClient(place.Hub), nil
+		return "", err
+	case target.Hub != "":
+		return target.Hub, nil
 	case name != "":
-		return nil, render.Usagef("context %s names no hub, and none is named by -f FILE or --socket PATH", name)
+		return "", render.Usagef("context %s has no hub socket: add -f FILE or --socket PATH", name)
 	}
-	return nil, render.UsageError(errors.New("which node? There is no " + cmdutil.HubFile + " here: add -f FILE or --socket PATH"))
+	return "", render.Usagef("no node selected, and no %s in this directory: add -f FILE or --socket PATH", cmdutil.HubFile)
 }
+
+// addStoppedNodeFlag adds -f to a command that works on a stopped node's directory.
+func addStoppedNodeFlag(c *cobra.Command, file *string) {
+	c.Flags().StringVarP(file, "file", "f", cmdutil.HubFile, "the node's config file")
+	render.MarkSelector(c, "hub", "file", "file")
+}
+
+// loadStoppedNode reads a config file without opening any port.
+func loadStoppedNode(file string) (hub.Config, error) {
+	loaded, err := config.LoadHub(file, slog.New(slog.DiscardHandler), prometheus.NewRegistry())
+	if err != nil {
+		return hub.Config{}, err
+	}
+	return loaded.Config, nil
+}
+
+// runCommand returns the command line that starts a node.
+func runCommand(file string) string { return "entente hub run -f " + render.Quote(file) }

@@ -1,0 +1,91 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"io"
+
+	"connectrpc.com/connect"
+
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Client calls the admin API of one node.
+type Client struct {
+	adminv1.MemberServiceClient
+	adminv1.HubStateServiceClient
+}
+
+// NewClient returns a client for the socket at path. It connects on each call.
+func NewClient(path string) *Client {
+	c := adminrpc.NewClient(path, process)
+	return &Client{adminrpc.Bind(c, adminv1.NewMemberServiceClient), adminrpc.Bind(c, adminv1.NewHubStateServiceClient)}
+}
+
+// Members returns all pages of ListMembers as one response.
+func (c *Client) Members(ctx context.Context) (resp *adminv1.ListMembersResponse, err error) {
+	all, err := adminrpc.AllPages(func(token string) ([]*adminv1.Member, string, error) {
+		resp, err = c.ListMembers(ctx, &adminv1.ListMembersRequest{PageToken: token})
+		return resp.GetMembers(), resp.GetNextPageToken(), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	resp.Members = all
+	return resp, nil
+}
+
+// Digests returns all pages of ListPactDigests as one response.
+func (c *Client) Digests(ctx context.Context) (resp *adminv1.ListPactDigestsResponse, err error) {
+	all, err := adminrpc.AllPages(func(token string) ([]*adminv1.HubPactDigest, string, error) {
+		resp, err = c.ListPactDigests(ctx, &adminv1.ListPactDigestsRequest{PageSize: adminrpc.MaxPageSize, PageToken: token})
+		return resp.GetPacts(), resp.GetNextPageToken(), err
+	})
+	if err != nil {
+		return nil, err
+	}
+	resp.Pacts = all
+	return resp, nil
+}
+
+// OpenBackup returns a reader for the file that StreamBackup sends. The caller must close it.
+func (c *Client) OpenBackup(ctx context.Context) (io.ReadCloser, error) {
+	stream, err := c.StreamBackup(ctx, &adminv1.StreamBackupRequest{})
+	if err != nil {
+		return nil, err
+	}
+	// Receive the first chunk here, so that a refusal is not mistaken for a damaged file.
+	r := &chunkReader{stream: stream}
+	if err := r.receive(); err != nil {
+		_ = r.Close()
+		return nil, err
+	}
+	return r, nil
+}
+
+type chunkReader struct {
+	stream *connect.ServerStreamForClient[adminv1.StreamBackupResponse]
+	unread []byte
+}
+
+func (r *chunkReader) receive() error {
+	if !r.stream.Receive() {
+		return cmp.Or(r.stream.Err(), io.EOF)
+	}
+	r.unread = r.stream.Msg().Chunk
+	return nil
+}
+
+func (r *chunkReader) Read(p []byte) (int, error) {
+	for len(r.unread) == 0 {
+		if err := r.receive(); err != nil {
+			return 0, err
+		}
+	}
+	n := copy(p, r.unread)
+	r.unread = r.unread[n:]
+	return n, nil
+}
+
+func (r *chunkReader) Close() error { return r.stream.Close() }

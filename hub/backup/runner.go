@@ -1,0 +1,170 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"io"
+	"log/slog"
+	"sync"
+	"time"
+
+	"github.com/entente-sync/entente/hub/replica"
+)
+
+// minRunTimeout is the time that a scheduled backup may take, however short its interval.
+const minRunTimeout = 10 * time.Minute
+
+var errTooSlow = errors.New("the backup took longer than its interval")
+
+// Runner makes the backups of a running node, on request and on schedule. It is safe
+// for concurrent use.
+type Runner struct {
+	Replica *replica.Replica
+	// Node and Software are recorded in each backup's header.
+	Node, Software string
+	// Schedule is nil if there are no scheduled backups.
+	Schedule *Schedule
+	// CheckInterval is how often Run checks whether a backup is due.
+	CheckInterval time.Duration
+	// LeaderCheckInterval is how often a running backup checks that the node is still the leader.
+	LeaderCheckInterval time.Duration
+	Now                 func() time.Time
+	Log                 *slog.Logger
+
+	mu       sync.Mutex
+	newest   Info
+	failures uint64
+}
+
+// Stream writes the node's current state to w as an unencrypted backup. On the leader
+// it contains every op acknowledged before the call. A slow w does not block the node.
+func (r *Runner) Stream(ctx context.Context, w io.Writer) error {
+	header, body, err := r.export()
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return Write(w, header, nil, func(w io.Writer) error {
+		_, err := io.Copy(w, cancelableReader{ctx, body})
+		return err
+	})
+}
+
+// export is a Source for the replica's state.
+func (r *Runner) export() (Header, io.ReadCloser, error) {
+	uninitialized := &Error{Code: CodeUninitialized, Err: errors.New("the hub has no state yet")}
+	export, err := r.Replica.Export()
+	if errors.Is(err, replica.ErrNoState) {
+		return Header{}, nil, uninitialized
+	}
+	if err != nil {
+		return Header{}, nil, err
+	}
+	if export.Meta.Hub.IsZero() {
+		_ = export.Close() // nothing was read
+		return Header{}, nil, uninitialized
+	}
+	header := Header{
+		Hub: export.Meta.Hub, Epoch: export.Meta.Epoch, Index: export.Meta.Index, Term: export.Term,
+		Node: r.Node, Software: r.Software, Created: r.Now().UTC(), Voters: export.Voters,
+	}
+	return header, struct {
+		io.Reader
+		io.Closer
+	}{export.Body, export}, nil
+}
+
+// Run makes the scheduled backups whenever the node is the leader, until ctx ends. It
+// logs failures and retries with backoff. Without a schedule it returns immediately.
+func (r *Runner) Run(ctx context.Context) {
+	if r.Schedule == nil {
+		return
+	}
+	scheduler := &Scheduler{Schedule: *r.Schedule, Source: r.export}
+	wait := r.CheckInterval
+	for {
+		if scheduler.Hub, _ = r.Replica.State().Hub(); !scheduler.Hub.IsZero() && r.Replica.Leading() {
+			newest, err := r.runOnce(ctx, scheduler)
+			if ctx.Err() != nil {
+				return
+			}
+			changed := r.record(newest, err)
+			if err != nil {
+				wait = min(2*wait, max(scheduler.Interval/4, r.CheckInterval))
+				r.Log.Error("scheduled backup failed", "error", err, "retry_in", wait)
+			} else if wait = r.CheckInterval; changed {
+				r.Log.Info("newest backup", "name", newest.Name, "bytes", newest.Bytes, "verified", newest.Verified)
+			}
+		}
+		select {
+		case <-time.After(wait):
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// runOnce runs the scheduler until it finishes, the node loses leadership, or the
+// next backup is due.
+func (r *Runner) runOnce(ctx context.Context, scheduler *Scheduler) (*Info, error) {
+	ctx, cancelTimeout := context.WithTimeoutCause(ctx, max(scheduler.Interval, minRunTimeout), errTooSlow)
+	defer cancelTimeout()
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watcher sync.WaitGroup
+	defer watcher.Wait()
+	defer cancel(nil)
+	watcher.Go(func() {
+		for r.Replica.Leading() {
+			select {
+			case <-time.After(r.LeaderCheckInterval):
+			case <-ctx.Done():
+				return
+			}
+		}
+		cancel(replica.ErrNotLeader)
+	})
+	return scheduler.RunOnce(ctx, r.Now())
+}
+
+// record stores the outcome of runOnce and reports whether the newest backup changed.
+func (r *Runner) record(newest *Info, err error) (changed bool) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if err != nil {
+		r.failures++
+	}
+	if newest == nil || *newest == r.newest {
+		return false
+	}
+	r.newest = *newest
+	return true
+}
+
+// Status returns the newest scheduled backup that this node has seen as the leader,
+// which may be zero, and the number of failed attempts.
+func (r *Runner) Status() (newest Info, failures uint64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return r.newest, r.failures
+}
+
+// Interval returns the interval of the schedule, or 0 if there is none.
+func (r *Runner) Interval() time.Duration {
+	if r.Schedule == nil {
+		return 0
+	}
+	return r.Schedule.Interval
+}
+
+// cancelableReader fails once its context has ended.
+type cancelableReader struct {
+	ctx context.Context
+	r   io.Reader
+}
+
+func (c cancelableReader) Read(p []byte) (int, error) {
+	if err := context.Cause(c.ctx); err != nil {
+		return 0, err
+	}
+	return c.r.Read(p)
+}

@@ -1,0 +1,117 @@
+package cluster
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+)
+
+// bootstrap gives a new hub its ID and first epoch, and checks that an existing hub
+// matches the node's certificate.
+func (m *Manager) bootstrap(ctx context.Context) error {
+	stored, _ := m.replica.State().Hub()
+	if stored.IsZero() {
+		var raw [8]byte
+		for binary.LittleEndian.Uint64(raw[:]) == 0 {
+			if _, err := io.ReadFull(m.cfg.Random, raw[:]); err != nil {
+				return fmt.Errorf("generate epoch: %w", err)
+			}
+		}
+		epoch := crdt.Epoch(binary.LittleEndian.Uint64(raw[:]))
+		result, err := m.replica.Propose(ctx, &command.Bootstrap{Hub: m.cfg.HubID, Epoch: epoch})
+		if err != nil {
+			return err
+		}
+		if result.Reason != "" && result.Reason != state.ReasonBootstrapped {
+			return fmt.Errorf("bootstrap rejected: %s", result.Reason)
+		}
+		stored, _ = m.replica.State().Hub()
+	}
+	if stored != m.cfg.HubID {
+		return fmt.Errorf("the data directory belongs to hub %s, but the certificate to hub %s", stored, m.cfg.HubID)
+	}
+	return nil
+}
+
+// pactLoader activates the pacts in the node's configuration.
+type pactLoader struct {
+	m         *Manager
+	rejected  map[crdt.Pact]bool // not proposed again
+	postponed map[crdt.Pact]bool // waiting for an upgrade, and already logged
+}
+
+// load proposes each configured pact that is newer than the active version.
+func (l pactLoader) load(ctx context.Context) error {
+	log := l.m.cfg.Log
+	for _, p := range l.m.cfg.Pacts {
+		active, err := l.m.replica.State().Pact(p.Name)
+		newer := errors.Is(err, state.ErrPactUnknown) || err == nil && active.Pact.Version < p.Version
+		if !newer || l.rejected[p.Name] {
+			continue
+		}
+		result, err := l.m.replica.Propose(ctx, &command.PutPact{Document: p.Encode()})
+		switch {
+		case errors.Is(err, replica.ErrUnsupportedCommand):
+			if !l.postponed[p.Name] {
+				l.postponed[p.Name] = true
+				log.Info("configured pact is postponed until all nodes are upgraded", "pact", p.Name, "version", p.Version)
+			}
+		case err != nil:
+			return err
+		case result.Reason != "":
+			l.rejected[p.Name] = true
+			log.Warn("configured pact was rejected", "pact", p.Name, "version", p.Version,
+				"reason", result.Reason, "active_version", result.Version)
+		}
+	}
+	return nil
+}
+
+// usesClusterFile reports whether the configuration names no other node. On an empty
+// directory such a node would bootstrap the hub again unless a running peer stops it.
+// The cluster file covers the case that no peer is running.
+func (m *Manager) usesClusterFile() bool {
+	return m.cfg.ClusterFile != "" && len(m.cfg.Peers) <= 1 && len(m.cfg.Join) == 0
+}
+
+// CheckDirectory fails if the data directory is empty although the cluster file
+// records that the hub has other nodes. Call it before opening the replica.
+func (m *Manager) CheckDirectory() error {
+	if !m.usesClusterFile() || !replica.IsEmpty(m.cfg.Dir) {
+		return nil
+	}
+	if _, err := os.Stat(m.cfg.ClusterFile); err != nil {
+		return nil //nolint:nilerr // without the file there is no record of other nodes
+	}
+	lost := fmt.Errorf("%w: %s is empty, but this node's hub has other nodes", replica.ErrDirectoryLost, m.cfg.Dir)
+	return fmt.Errorf("%w\n  only if every node is lost and there is no backup: delete %s to start an empty hub",
+		replica.ExplainDirectoryLost(m.cfg.Self.Name, lost), m.cfg.ClusterFile)
+}
+
+// writeClusterFile writes the cluster file once the hub has a second member. It
+// returns false if it needs to be called again.
+func (m *Manager) writeClusterFile() (done bool) {
+	if !m.usesClusterFile() {
+		return true
+	}
+	if members, err := m.replica.Members(); err != nil || len(members) < 2 {
+		return false
+	}
+	if _, err := os.Stat(m.cfg.ClusterFile); err == nil {
+		return true
+	}
+	text := fmt.Sprintf("Node %s belongs to a hub of several nodes. While this file exists, it does not start on an empty data directory.\n", m.cfg.Self.Name)
+	if err := atomicfile.WriteFile(m.cfg.ClusterFile, []byte(text)); err != nil {
+		m.cfg.Log.Warn("cannot write the cluster file; an empty data directory is detected only while another node runs", "error", err)
+	}
+	return true
+}

@@ -1,0 +1,195 @@
+// Package cluster manages the nodes of a hub on top of a Raft replica. It bootstraps
+// a new hub, enrolls and removes nodes, keeps their addresses and versions in the
+// replicated state, and serves the node-to-node protocol other than Raft.
+//
+// The replica and the Manager refer to each other. Call New, pass the Manager's
+// NodeAddress, IsRemoved and HandleConn to replica.Open, then call Attach and Run.
+package cluster
+
+import (
+	"context"
+	"crypto"
+	"crypto/x509"
+	"io"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Config configures a Manager. Package hub documents the settings and their defaults.
+type Config struct {
+	Self        identity.Node
+	HubID       command.HubID
+	Dir         string
+	ClusterFile string
+	Peers       []Peer
+	Join        []string
+	// Advertise holds this node's own addresses. It is zero if the node has no node port.
+	Advertise Peer
+	Pacts     []*pact.Pact
+
+	SoftwareVersion string
+	FeatureVersion  command.FeatureVersion
+	// Certificate returns the node's current certificate.
+	Certificate func() *x509.Certificate
+	CA          []byte
+	Sign        SignFunc
+
+	ReconcileInterval time.Duration
+	Now               func() time.Time
+	Random            io.Reader
+	Log               *slog.Logger
+}
+
+// SignFunc issues a PEM certificate for a public key with the hub's CA.
+type SignFunc func(public crypto.PublicKey, id identity.Identity, hosts ...string) ([]byte, error)
+
+// Peer is a node's name and addresses.
+type Peer struct {
+	Name         string
+	NodeAddress  string // host:port for other nodes
+	AgentAddress string // host:port for agents
+}
+
+// Manager is one node's part in managing the cluster. It implements
+// adminv1.MemberServiceHandler and is safe for concurrent use.
+type Manager struct {
+	cfg      Config
+	replica  *replica.Replica
+	attached atomic.Bool // replica is set; connections can arrive earlier
+
+	// changeMu is held from checking a membership change until it is applied.
+	// Otherwise a concurrent check could count on a node that is being removed.
+	changeMu sync.Mutex
+
+	mu    sync.Mutex
+	dials map[string]int // dial attempts by node
+	// versions holds the feature versions that nodes have announced to this leader.
+	// The replicated state is not enough, because the leader needs them to decide
+	// whether it may propose the announcement itself.
+	versions map[string]command.FeatureVersion
+
+	nodeConns, anonymousConns *connQueue
+	enrollSlots               chan struct{}
+}
+
+// New returns a Manager that has no replica yet.
+func New(cfg Config) *Manager {
+	return &Manager{
+		cfg: cfg, dials: map[string]int{}, versions: map[string]command.FeatureVersion{},
+		nodeConns: newConnQueue(), anonymousConns: newConnQueue(), enrollSlots: make(chan struct{}, maxConcurrentEnrollments),
+	}
+}
+
+// Attach sets the replica. It must be called once, before Run and the service methods.
+func (m *Manager) Attach(r *replica.Replica) {
+	m.replica = r
+	m.attached.Store(true)
+}
+
+// Run serves other nodes and runs the background tasks until ctx ends.
+func (m *Manager) Run(ctx context.Context) {
+	var tasks sync.WaitGroup
+	tasks.Go(func() { m.serve(ctx, m.nodeConns, m.nodeHandler()) })
+	tasks.Go(func() { m.serve(ctx, m.anonymousConns, m.anonymousHandler()) })
+	if m.cfg.Advertise.NodeAddress != "" {
+		tasks.Go(func() { m.announceLoop(ctx) })
+	}
+	m.reconcileLoop(ctx)
+	tasks.Wait()
+}
+
+// reconcileLoop repeats the leader's idempotent tasks, because this node can become
+// the leader at any time and a proposal can be lost.
+func (m *Manager) reconcileLoop(ctx context.Context) {
+	tick := time.NewTicker(m.cfg.ReconcileInterval)
+	defer tick.Stop()
+	pacts := pactLoader{m: m, rejected: map[crdt.Pact]bool{}, postponed: map[crdt.Pact]bool{}}
+	clusterFileDone := false
+	for {
+		if !clusterFileDone {
+			clusterFileDone = m.writeClusterFile()
+		}
+		if err := m.updateFeatureVersion(); err != nil && ctx.Err() == nil {
+			m.cfg.Log.Debug("cannot read the members", "error", err)
+		}
+		if m.replica.Leading() {
+			if err := m.finishRemovals(ctx); err != nil {
+				m.cfg.Log.Debug("membership change is still pending", "error", err)
+			}
+			err := m.bootstrap(ctx)
+			if err == nil {
+				err = pacts.load(ctx)
+			}
+			if err != nil && ctx.Err() == nil && !isTemporary(err) {
+				m.cfg.Log.Error("cannot initialize the hub; retrying", "error", err)
+			}
+		}
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return
+		}
+	}
+}
+
+// membership returns the replicated record of nodes and tokens, which is empty before Attach.
+func (m *Manager) membership() *state.Membership {
+	if !m.attached.Load() {
+		return &state.Membership{}
+	}
+	return m.replica.State().Membership()
+}
+
+// isMember reports whether node is in the Raft configuration.
+func (m *Manager) isMember(node string) bool {
+	members, err := m.replica.Members()
+	_, found := findMember(members, node)
+	return err == nil && found
+}
+
+func findMember(members []replica.Member, node string) (replica.Member, bool) {
+	for _, member := range members {
+		if member.Node == node {
+			return member, true
+		}
+	}
+	return replica.Member{}, false
+}
+
+// remoteLeader returns the leader's name if it is another node, and "" otherwise.
+func (m *Manager) remoteLeader() string {
+	if leader := m.replica.Leader(); leader != m.cfg.Self.Name {
+		return leader
+	}
+	return ""
+}
+
+// proposeTimeout limits the wait for a membership command to be applied.
+const proposeTimeout = 10 * time.Second
+
+// propose commits a membership command. Unlike other commands, it is accepted while
+// the nodes' states diverge or disk space is low.
+func (m *Manager) propose(ctx context.Context, c command.Command) error {
+	if err := m.updateFeatureVersion(); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, proposeTimeout)
+	defer cancel()
+	result, err := m.replica.ProposeMembership(ctx, c)
+	if err != nil {
+		return replicaError(err)
+	}
+	if result.Reason != "" {
+		return reasonError(result.Reason, "")
+	}
+	return nil
+}

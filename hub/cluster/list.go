@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"context"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// listTimeout limits how long ListMembers waits for the leader.
+const listTimeout = 2 * time.Second
+
+// ListMembers implements adminv1.MemberServiceHandler.
+func (m *Manager) ListMembers(ctx context.Context, req *adminv1.ListMembersRequest) (*adminv1.ListMembersResponse, error) {
+	if leader := m.remoteLeader(); leader != "" && !isForwarded(ctx) {
+		if resp, err := m.client(leader, "", listTimeout).ListMembers(ctx, req); err == nil && resp.Leader == leader {
+			return resp, nil
+		}
+	}
+	members, err := m.replica.Members()
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.ListMembersResponse{HubId: m.cfg.Self.Hub, Node: m.cfg.Self.Name, Leader: m.replica.Leader()}
+	leading := m.replica.Leading() // only the leader tracks which nodes are alive
+	switch {
+	case leading:
+		view := replica.ClusterView{Members: members}
+		resp.Health, resp.FailureTolerance = adminv1.HubHealth_HUB_HEALTH_OK, new(int32(max(0, view.FaultTolerance())))
+	case resp.Leader == "":
+		resp.Health = adminv1.HubHealth_HUB_HEALTH_NO_LEADER
+	default:
+		resp.Health = adminv1.HubHealth_HUB_HEALTH_LEADER_UNREACHABLE
+	}
+	var all []*adminv1.Member
+	for _, member := range members {
+		out := &adminv1.Member{Name: member.Node, Role: adminv1.MemberRole_MEMBER_ROLE_LEARNER}
+		switch {
+		case member.Node == resp.Leader:
+			out.Role = adminv1.MemberRole_MEMBER_ROLE_LEADER
+		case member.Voter:
+			out.Role = adminv1.MemberRole_MEMBER_ROLE_VOTER
+		}
+		if leading {
+			out.Alive, out.Lag = &member.Alive, &member.Lag
+		}
+		if n, ok := m.membership().Node(member.Node); ok {
+			out.NodeAddress, out.AgentAddress, out.SoftwareVersion, out.Replaces = n.NodeAddress, n.AgentAddress, n.Software, n.Replaces
+			if n.ExpiresMillis > 0 {
+				out.CertificateExpireTime = timestamppb.New(time.UnixMilli(n.ExpiresMillis))
+			}
+		}
+		all = append(all, out)
+	}
+	resp.Members, resp.NextPageToken, err = adminrpc.Paginate(req, all, (*adminv1.Member).GetName)
+	return resp, err
+}

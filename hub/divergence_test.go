@@ -1,0 +1,84 @@
+//go:build integration
+
+package hub_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/hubtest"
+	"github.com/entente-sync/entente/hub/state"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// corrupt changes one register in a node's memory, where no checksum detects it.
+func corrupt(t *testing.T, h *hub.Hub, epoch crdt.Epoch) {
+	t.Helper()
+	rogue := outsider
+	rogue.Site = globex.Site
+	wrong := op(rogue, 1, "title")
+	wrong.Value = crdt.Plain(value.Text("corrupted"))
+	entry := command.Entry{
+		TimeMillis: time.Now().UnixMilli(), MaxDriftMillis: 1000, Commands: []command.Command{&command.Publish{
+			Site: rogue.Site, Agent: rogue.Name, Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{wrong},
+		}},
+	}
+	done, err := h.State().Prepare(entry) // blocks the node from applying log entries meanwhile
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer done()
+	result := h.State().Apply(h.State().Index()+1, entry)
+	if result.Skipped || len(result.Commands[0].Ops) != 1 || result.Commands[0].Ops[0].Outcome != state.OutcomeApplied {
+		t.Fatalf("%+v", result)
+	}
+}
+
+// With one node down and the other two diverged, the hub rejects writes. It must still accept the
+// membership changes with which an operator resolves the divergence.
+func TestRemovingNodesResolvesDivergence(t *testing.T) {
+	c := hubtest.StartStable(t, 3, tickets(), func(cfg *hub.Config) { cfg.Timing.AuditInterval = 50 * time.Millisecond })
+	ctx := t.Context()
+	p := newPublisher(c, acme)
+	if err := p.publish(ctx, 1, 10); err != nil {
+		t.Fatal(err)
+	}
+	awaitMembers(t, c, "three live nodes", func(m *adminv1.ListMembersResponse) bool { return tolerance(m) == 1 && allAnnounced(m) })
+	awaitEqualDigests(t, c)
+	right := c.Leader()
+	var wrong, missing *hubtest.Node
+	for _, n := range c.Nodes() {
+		switch {
+		case n == right:
+		case missing == nil:
+			missing = n
+		default:
+			wrong = n
+		}
+	}
+	missing.Kill()
+	corrupt(t, wrong.Hub(), p.epoch)
+	hubtest.Eventually(t, "the divergence to be detected", func() bool {
+		result, err := publishOnce(ctx, c.Client(right, acme), batch(acme, p.epoch, 11, 1))
+		return err == nil && result.Results[0].Reason == wire.ReasonHubReadonly
+	})
+	for _, n := range []*hubtest.Node{missing, wrong} {
+		req := &adminv1.RemoveMemberRequest{Node: n.Name, Force: true, Reason: "a test"}
+		hubtest.Eventually(t, "the removal of "+n.Name, func() bool {
+			leader := c.Leader()
+			if leader != right {
+				_, _ = leader.Hub().Cluster().TransferLeadership(ctx, &adminv1.TransferLeadershipRequest{Node: right.Name})
+				return false
+			}
+			return remove(ctx, leader, req) == nil
+		})
+	}
+	if err := p.publish(ctx, 11, 10); err != nil {
+		t.Fatal(err)
+	}
+}

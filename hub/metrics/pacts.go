@@ -1,0 +1,89 @@
+package metrics
+
+import (
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/fanout"
+)
+
+// maxPacts limits the values of the pact label. Pacts beyond it, in name order, are
+// reported together as "other".
+const maxPacts = 100
+
+// pactCollector reports each pact's size and the lag of its subscribers.
+type pactCollector struct {
+	src                                            Sources
+	head, registers, lagOffsets, lagTime, progress *prometheus.Desc
+}
+
+func newPactCollector(src Sources) pactCollector {
+	return pactCollector{
+		src:        src,
+		head:       newDesc("hub_pact_head_offset", "Last offset of the pact's feed on this node.", "pact"),
+		registers:  newDesc("hub_pact_registers", "Registers of the pact in the merged state.", "pact"),
+		lagOffsets: newDesc("lag_offsets", "Offsets not yet sent to the site's slowest subscriber on this node. Absent without a subscriber.", "pact", "site"),
+		lagTime:    newDesc("lag_seconds", "How long the site's slowest subscriber on this node has been behind. Absent without a subscriber.", "pact", "site"),
+		progress: newDesc("last_progress_timestamp_seconds",
+			"Time when this node last sent the site ops or a feed heartbeat, or 0. Use the maximum over all nodes.", "pact", "site"),
+	}
+}
+
+func (c pactCollector) Describe(out chan<- *prometheus.Desc) {
+	for _, d := range []*prometheus.Desc{c.head, c.registers, c.lagOffsets, c.lagTime, c.progress} {
+		out <- d
+	}
+}
+
+// pactSeries identifies a series. site is empty for metrics of a whole pact.
+type pactSeries struct {
+	desc *prometheus.Desc
+	pact crdt.Pact
+	site crdt.Site
+}
+
+func (c pactCollector) Collect(out chan<- prometheus.Metric) {
+	for s, v := range c.measure() {
+		if s.site == "" {
+			out <- gauge(s.desc, v, string(s.pact))
+		} else {
+			out <- gauge(s.desc, v, string(s.pact), string(s.site))
+		}
+	}
+}
+
+// measure returns all series. For "other", sizes are sums, and lag and progress are maxima.
+func (c pactCollector) measure() map[pactSeries]float64 {
+	lags := c.src.Fanout.Lags() // read before the heads, so that no sent offset is beyond its head
+	progress := c.src.Fanout.ProgressMillis()
+	_, digests := c.src.Replica.State().Digests()
+	values := map[pactSeries]float64{}
+	raise := func(s pactSeries, v float64) { values[s] = max(values[s], v) }
+	for i, d := range digests {
+		info, err := c.src.Replica.State().Pact(d.Pact)
+		if err != nil {
+			continue // a snapshot replaced the state meanwhile
+		}
+		name := d.Pact
+		if i >= maxPacts {
+			name = other
+		}
+		values[pactSeries{c.head, name, ""}] += float64(d.Head)
+		values[pactSeries{c.registers, name, ""}] += float64(d.Registers.Count())
+		for _, site := range info.Pact.Members {
+			member := fanout.Member{Pact: d.Pact, Site: site}
+			if i >= maxPacts {
+				site = other
+			}
+			raise(pactSeries{c.progress, name, site}, float64(progress[member])/1000)
+			if lag, subscribed := lags[member]; subscribed {
+				if lag.Sent >= d.Head {
+					lag = fanout.Lag{Sent: d.Head}
+				}
+				raise(pactSeries{c.lagOffsets, name, site}, float64(d.Head-lag.Sent))
+				raise(pactSeries{c.lagTime, name, site}, lag.Behind.Seconds())
+			}
+		}
+	}
+	return values
+}
