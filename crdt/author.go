@@ -7,16 +7,15 @@ import (
 	"strings"
 )
 
-// Author is who emits ops: one incarnation of one agent of one site. An agent
-// takes a new incarnation after every open that may have lost memory, so that
-// (pact, author, seq) names one op for ever.
+// Author identifies the emitter of an op: one incarnation of one agent of one site. An agent starts
+// a new incarnation whenever it may have lost state, so that (pact, author, seq) is never reused.
 type Author struct {
 	Site        Site
 	Agent       AgentName
 	Incarnation uint64
 }
 
-// Compare orders authors by site, agent, incarnation. It breaks ties of stamps.
+// Compare orders authors by site, agent and incarnation. It breaks ties between equal stamps.
 func (a Author) Compare(b Author) int {
 	if c := cmp.Compare(a.Site, b.Site); c != 0 {
 		return c
@@ -30,12 +29,12 @@ func (a Author) Compare(b Author) int {
 // IsZero reports whether a is unset.
 func (a Author) IsZero() bool { return a == Author{} }
 
-// String returns site/agent/incarnation, which ParseAuthor reads.
+// String returns "site/agent/incarnation", the form that ParseAuthor accepts.
 func (a Author) String() string {
 	return string(a.Site) + "/" + string(a.Agent) + "/" + strconv.FormatUint(a.Incarnation, 10)
 }
 
-// Validate reports the first malformed part; incarnations begin at 1.
+// Validate returns an error for the first malformed part. Incarnations start at 1.
 func (a Author) Validate() error {
 	if _, err := ParseSite(string(a.Site)); err != nil {
 		return err
@@ -49,7 +48,7 @@ func (a Author) Validate() error {
 	return nil
 }
 
-// ParseAuthor reads what Author.String writes.
+// ParseAuthor parses the result of Author.String.
 func ParseAuthor(s string) (Author, error) {
 	parts := strings.Split(s, "/")
 	if len(parts) != 3 {
@@ -57,26 +56,26 @@ func ParseAuthor(s string) (Author, error) {
 	}
 	n, err := strconv.ParseUint(parts[2], 10, 64)
 	if err != nil {
-		return Author{}, fmt.Errorf("%w: author %q: incarnation is no number", ErrName, clip(s))
+		return Author{}, fmt.Errorf("%w: author %q: incarnation is not a number", ErrName, clip(s))
 	}
 	a := Author{Site: Site(parts[0]), Agent: AgentName(parts[1]), Incarnation: n}
 	return a, a.Validate()
 }
 
-// Seq numbers the ops of one author in one pact, contiguously from 1.
-// Zero marks a register version that the hub derived, such as a conflict record.
+// Seq is the sequence number of an op among its author's ops in one pact, contiguous from 1. It is
+// zero in versions that the hub derives, such as conflict records.
 type Seq uint64
 
-// OpID names one op within a pact, for ever. The zero OpID names none.
+// OpID uniquely identifies an op within a pact. The zero OpID means no op.
 type OpID struct {
 	Author Author
 	Seq    Seq
 }
 
-// IsZero reports whether id names no op.
+// IsZero reports whether id is unset.
 func (id OpID) IsZero() bool { return id.Seq == 0 && id.Author.IsZero() }
 
-// ParseOpID reads what String writes.
+// ParseOpID parses the result of OpID.String.
 func ParseOpID(s string) (OpID, error) {
 	name, number, ok := strings.Cut(s, "#")
 	if !ok {
@@ -88,12 +87,12 @@ func ParseOpID(s string) (OpID, error) {
 	}
 	n, err := strconv.ParseUint(number, 10, 64)
 	if err != nil || n == 0 {
-		return OpID{}, fmt.Errorf("%w: op %q: seq is no number from 1 on", ErrName, clip(s))
+		return OpID{}, fmt.Errorf("%w: op %q: seq is not a positive number", ErrName, clip(s))
 	}
 	return OpID{Author: author, Seq: Seq(n)}, nil
 }
 
-// String returns author#seq.
+// String returns "author#seq".
 func (id OpID) String() string {
 	return id.Author.String() + "#" + strconv.FormatUint(uint64(id.Seq), 10)
 }

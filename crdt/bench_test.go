@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-// merge is what the hub does with every op once it is hashed.
+// merge holds the inputs of the merge that the hub performs for every op.
 type merge struct {
 	current, winner, loser crdt.Register
 	lineage                crdt.Lineage
@@ -24,7 +24,7 @@ func newMerge() *merge {
 	return m
 }
 
-var kept *crdt.Register
+var sink *crdt.Register
 
 func TestMergeCoreDoesNotAllocate(t *testing.T) {
 	m := newMerge()
@@ -39,7 +39,7 @@ func TestMergeCoreDoesNotAllocate(t *testing.T) {
 			if crdt.Classify(&m.current, op, m.lineage, m.preds) == 0 {
 				t.Fatal("no verdict")
 			}
-			kept = crdt.Join(&m.current, op)
+			sink = crdt.Join(&m.current, op)
 		}
 		_ = m.winner.Op.Digest()
 	})
@@ -52,11 +52,11 @@ func BenchmarkJoin(b *testing.B) {
 	m := newMerge()
 	b.ReportAllocs()
 	for b.Loop() {
-		kept = crdt.Join(&m.current, &m.winner)
+		sink = crdt.Join(&m.current, &m.winner)
 	}
 }
 
-// A tie of stamps and authors: the whole order is walked.
+// Stamps and authors are equal, so the digests are compared.
 func BenchmarkJoinTie(b *testing.B) {
 	m := newMerge()
 	twin := m.current.Op
@@ -64,11 +64,11 @@ func BenchmarkJoinTie(b *testing.B) {
 	tie := crdt.NewRegister(twin, crdt.Position{})
 	b.ReportAllocs()
 	for b.Loop() {
-		kept = crdt.Join(&m.current, &tie)
+		sink = crdt.Join(&m.current, &tie)
 	}
 }
 
-func BenchmarkJudge(b *testing.B) {
+func BenchmarkClassify(b *testing.B) {
 	m := newMerge()
 	for name, op := range map[string]*crdt.Register{"replace": &m.winner, "lost": &m.loser} {
 		b.Run(name, func(b *testing.B) {
@@ -112,7 +112,7 @@ func BenchmarkOpDecode(b *testing.B) {
 	b.SetBytes(int64(len(buf)))
 }
 
-func BenchmarkLostRecord(b *testing.B) {
+func BenchmarkConflictRecord(b *testing.B) {
 	m := newMerge()
 	b.ReportAllocs()
 	for b.Loop() {

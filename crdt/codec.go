@@ -7,20 +7,17 @@ import (
 	"fmt"
 )
 
-// OpFormat is the version byte of an op's canonical bytes. A reader refuses
-// every other one. Version 1 is the first.
+// OpFormat is the version byte of an op's canonical encoding. Decoding rejects any other.
 const OpFormat = 1
 
-// Errors of decoding, to be matched with errors.Is.
+// Decoding errors, to be matched with errors.Is.
 var (
 	ErrMalformed = errors.New("malformed bytes")
-	ErrNewer     = errors.New("format is newer than this program")
+	ErrNewer     = errors.New("format is newer than this version of Entente supports")
 )
 
-// AppendCanonical appends the canonical bytes of o to b: the format byte, then
-// the fields in declaration order; strings and bytes with a uvarint length,
-// numbers as uvarints, stamps and record ids in fixed width. There is exactly one
-// encoding of an op; its SHA-256 is the op's digest.
+// AppendCanonical appends the canonical encoding of o to b, as specified in docs/formats.md. An op
+// has exactly one encoding, whose SHA-256 is the op's digest.
 func (o *Op) AppendCanonical(b []byte) []byte {
 	b = append(b, OpFormat)
 	b = appendString(b, string(o.Key.Pact))
@@ -40,17 +37,16 @@ func (o *Op) AppendCanonical(b []byte) []byte {
 	return append(b, o.Value...)
 }
 
-// DecodeOp reads the canonical bytes of one op, all of b. The op's Value
-// aliases b. Any input gives an op or an error that wraps ErrMalformed or
-// ErrNewer; it never panics. Names are not checked: see Op.Validate.
+// DecodeOp decodes b, which must be exactly one canonical op. The op's Value aliases b. Errors wrap
+// ErrMalformed or ErrNewer; no input causes a panic. Names are not validated; see Op.Validate.
 func DecodeOp(b []byte) (Op, error) {
 	var o Op
 	err := (*Interner)(nil).DecodeOp(&o, b)
 	return o, err
 }
 
-// PactOf returns the name of the pact of an op in canonical bytes, which it aliases,
-// without reading more of it. ok is false if none is there.
+// PactOf returns the pact name of an encoded op without decoding the rest. The result aliases
+// canonical. ok is false if there is no name.
 func PactOf(canonical []byte) (name []byte, ok bool) {
 	if len(canonical) == 0 || canonical[0] == 0 || canonical[0] > OpFormat {
 		return nil, false
@@ -60,8 +56,8 @@ func PactOf(canonical []byte) (name []byte, ok bool) {
 	return name, len(name) > 0
 }
 
-// DecodeOp is the function DecodeOp, for many ops: it writes all of o, whose
-// strings it shares with ops that it has read before. After an error o is zero.
+// DecodeOp is like the function DecodeOp, but overwrites o and shares strings with earlier ops.
+// After an error, o is zero.
 func (n *Interner) DecodeOp(o *Op, b []byte) error {
 	if len(b) == 0 {
 		*o = Op{}
@@ -78,7 +74,7 @@ func (n *Interner) DecodeOp(o *Op, b []byte) error {
 	d := decoder{rest: b[1:]}
 	o.Key.Pact = n.pact(d.name(NameBytesMax + 1))
 	o.Key.Type = n.Type(d.name(TypeBytesMax))
-	if id := d.take(len(o.Key.Record)); id != nil {
+	if id := d.read(len(o.Key.Record)); id != nil {
 		o.Key.Record = RecordID(id)
 	}
 	o.Key.Field = n.Field(d.name(FieldBytesMax))
@@ -89,11 +85,11 @@ func (n *Interner) DecodeOp(o *Op, b []byte) error {
 	o.Base.Origin.Offset = Offset(d.uvarint(1<<64 - 1))
 	o.PactVersion = uint32(d.uvarint(1<<32 - 1))
 	o.Binding = uint32(d.uvarint(1<<32 - 1))
-	if c := d.take(1); c != nil {
+	if c := d.read(1); c != nil {
 		o.Evidence.Class = EvidenceClass(c[0])
 	}
 	o.Evidence.UncertaintyMillis = uint32(d.uvarint(1<<32 - 1))
-	o.Value = d.take(int(d.uvarint(uint64(o.Key.Field.ValueBytesMax()))))
+	o.Value = d.read(int(d.uvarint(uint64(o.Key.Field.ValueBytesMax()))))
 	if d.failed || len(d.rest) != 0 {
 		*o = Op{}
 		return fmt.Errorf("op: %w", ErrMalformed)
@@ -113,13 +109,13 @@ func appendID(b []byte, id OpID) []byte {
 	return binary.AppendUvarint(b, uint64(id.Seq))
 }
 
-// decoder reads canonical bytes; after the first failure it returns zeros.
+// decoder reads a canonical encoding. After the first failure, its methods return zero values.
 type decoder struct {
 	rest   []byte
 	failed bool
 }
 
-func (d *decoder) take(n int) []byte {
+func (d *decoder) read(n int) []byte {
 	if d.failed || n < 0 || n > len(d.rest) {
 		d.failed = true
 		return nil
@@ -130,16 +126,15 @@ func (d *decoder) take(n int) []byte {
 }
 
 func (d *decoder) fixed64() uint64 {
-	if b := d.take(8); b != nil {
+	if b := d.read(8); b != nil {
 		return binary.BigEndian.Uint64(b)
 	}
 	return 0
 }
 
-// uvarint refuses numbers above limit and encodings longer than needed, so
-// that one value has one encoding.
+// uvarint rejects numbers above limit and overlong encodings, so that each value has one encoding.
 func (d *decoder) uvarint(limit uint64) uint64 {
-	if len(d.rest) > 0 && d.rest[0] < 0x80 && !d.failed { // nearly all of them
+	if len(d.rest) > 0 && d.rest[0] < 0x80 && !d.failed { // fast path
 		v := uint64(d.rest[0])
 		d.rest = d.rest[1:]
 		d.failed = v > limit
@@ -158,20 +153,20 @@ func (d *decoder) longUvarint(limit uint64) uint64 {
 	return v
 }
 
-func (d *decoder) name(bytesMax int) []byte { return d.take(int(d.uvarint(uint64(bytesMax)))) }
+func (d *decoder) name(bytesMax int) []byte { return d.read(int(d.uvarint(uint64(bytesMax)))) }
 
-// id reads an op's name. Nearly always its author is the one read last, whose bytes
-// are then these: none begin like another's.
+// id reads an OpID. Its author is usually the one read last. A prefix comparison suffices to detect
+// that, because no author's encoding is a prefix of another's.
 func (d *decoder) id(n *Interner) (Author, Seq) {
-	if n != nil && len(n.said) > 0 && bytes.HasPrefix(d.rest, n.said) {
-		d.rest = d.rest[len(n.said):]
+	if n != nil && len(n.authorBytes) > 0 && bytes.HasPrefix(d.rest, n.authorBytes) {
+		d.rest = d.rest[len(n.authorBytes):]
 		return n.author, Seq(d.uvarint(1<<64 - 1))
 	}
 	begin := d.rest
 	site, agent := d.name(NameBytesMax), d.name(NameBytesMax)
 	author := n.Author(site, agent, d.uvarint(1<<64-1))
 	if n != nil && !d.failed && !author.IsZero() {
-		n.said, n.author = append(n.said[:0], begin[:len(begin)-len(d.rest)]...), author
+		n.authorBytes, n.author = append(n.authorBytes[:0], begin[:len(begin)-len(d.rest)]...), author
 	}
 	return author, Seq(d.uvarint(1<<64 - 1))
 }

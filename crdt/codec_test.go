@@ -17,7 +17,7 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-var update = flag.Bool("update", false, "write the golden files anew")
+var update = flag.Bool("update", false, "rewrite the golden files")
 
 type vector struct {
 	Name   string `json:"name"`
@@ -25,7 +25,7 @@ type vector struct {
 	Digest string `json:"digest"`
 }
 
-// The bytes of format 1 and their digests never change: they are in every log.
+// The encodings and digests of format 1 must never change, because they are stored in every log.
 func TestVectorsOfFormat1(t *testing.T) {
 	file := filepath.Join("testdata", "op-format-1.json")
 	var got []vector
@@ -68,7 +68,7 @@ func TestVectorsOfFormat1(t *testing.T) {
 	}
 }
 
-func TestOpFromTheFutureIsRefusedAsNewer(t *testing.T) {
+func TestDecodeOpRejectsNewerFormat(t *testing.T) {
 	b := crdttest.Vectors()[0].Op.AppendCanonical(nil)
 	for format := crdt.OpFormat + 1; format <= 255; format++ {
 		b[0] = byte(format)
@@ -82,7 +82,7 @@ func TestOpFromTheFutureIsRefusedAsNewer(t *testing.T) {
 	}
 }
 
-func TestOpComesBack(t *testing.T) {
+func TestOpRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		op := crdttest.WideOps().Draw(t, "op")
 		b := op.AppendCanonical(nil)
@@ -95,14 +95,14 @@ func TestOpComesBack(t *testing.T) {
 		}
 		if !bytes.Equal(back.AppendCanonical(nil), b) || back.Digest() != op.Digest() ||
 			back.Key != op.Key || back.ID() != op.ID() || back.Base != op.Base || back.Evidence != op.Evidence {
-			t.Fatalf("%+v came back as %+v", op, back)
+			t.Fatalf("%+v decoded as %+v", op, back)
 		}
 	})
 }
 
-// What was read before has no influence on what is read: ops of few authors and of many,
-// some cut off, are the same read in a row and each by itself.
-func TestOpsInARow(t *testing.T) {
+// Decoding with an Interner gives the same results as decoding each op alone, even if some ops are
+// truncated.
+func TestInternerDoesNotChangeResults(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var names crdt.Interner
 		for range rapid.IntRange(1, 20).Draw(t, "ops") {
@@ -115,13 +115,13 @@ func TestOpsInARow(t *testing.T) {
 			err := names.DecodeOp(&got, b)
 			want, alone := crdt.DecodeOp(b)
 			if (err == nil) != (alone == nil) || !reflect.DeepEqual(got, want) {
-				t.Fatalf("in a row %+v, %v; alone %+v, %v", got, err, want, alone)
+				t.Fatalf("with an Interner %+v, %v; alone %+v, %v", got, err, want, alone)
 			}
 		}
 	})
 }
 
-// Two ops that differ anywhere have different bytes: no field runs into the next.
+// Ops that differ in any field have different encodings.
 func TestOpBytesAreInjective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := crdttest.Ops().Draw(t, "a"), crdttest.Ops().Draw(t, "b")
@@ -133,7 +133,7 @@ func TestOpBytesAreInjective(t *testing.T) {
 	})
 }
 
-func TestCutAndPaddedOpsAreRefused(t *testing.T) {
+func TestDecodeOpRejectsTruncatedAndPaddedInput(t *testing.T) {
 	for _, v := range crdttest.Vectors() {
 		b := v.Op.AppendCanonical(nil)
 		for n := range b {
@@ -147,7 +147,7 @@ func TestCutAndPaddedOpsAreRefused(t *testing.T) {
 	}
 }
 
-func TestDecodeOpKeepsTheLimitOfValues(t *testing.T) {
+func TestDecodeOpEnforcesValueLimit(t *testing.T) {
 	op := crdttest.Op(1, "acme", 1, "")
 	for size, fits := range map[int]bool{crdt.ValueBytesMax: true, crdt.ValueBytesMax + 1: false} {
 		op.Value = make([]byte, size)
@@ -158,7 +158,7 @@ func TestDecodeOpKeepsTheLimitOfValues(t *testing.T) {
 	}
 }
 
-func TestValidateNamesWhatIsWrong(t *testing.T) {
+func TestValidateRejectsInvalidOps(t *testing.T) {
 	good := crdttest.Op(1, "acme", 1, "")
 	if err := good.Validate(); err != nil {
 		t.Fatal(err)
@@ -179,9 +179,9 @@ func TestValidateNamesWhatIsWrong(t *testing.T) {
 		"new evidence":    func(o *crdt.Op) { o.Evidence.Class = 5 },
 		"no value":        func(o *crdt.Op) { o.Value = nil },
 	}
-	for name, spoil := range bad {
+	for name, corrupt := range bad {
 		op := good
-		spoil(&op)
+		corrupt(&op)
 		if op.Validate() == nil {
 			t.Errorf("%s: accepted", name)
 		}
@@ -196,7 +196,7 @@ func FuzzDecodeOp(f *testing.F) {
 		op, err := crdt.DecodeOp(b)
 		if err != nil {
 			if !errors.Is(err, crdt.ErrMalformed) && !errors.Is(err, crdt.ErrNewer) {
-				t.Fatalf("an error of its own kind: %v", err)
+				t.Fatalf("unexpected kind of error: %v", err)
 			}
 			return
 		}

@@ -9,42 +9,42 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A counter is one register per author, <field>/<author>, that holds the sum of
-// everything the author moved, and <field>/~start, which a stocktake writes.
-// Nobody writes another author's share, so movements never conflict; only
-// two stocktakes do. Amounts are integers of the field's smallest unit.
+// A counter consists of one share register per author, <field>/<author>, which holds the sum of
+// that author's deltas, and a baseline register, <field>/~start, which sets an absolute value.
+// Authors write only their own shares, so deltas never conflict; only concurrent baselines do.
+// Amounts are integers in the field's smallest unit.
 
-// ErrOverflow means that an amount does not fit in 64 signed bits.
+// ErrOverflow means that an amount does not fit in an int64.
 var ErrOverflow = errors.New("counter overflows")
 
-const startName = "~start"
+const baselineName = "~start"
 
-// Baseline is what a stocktake found, and the shares that it had seen.
-// The zero Start is nothing, found before any movement.
+// Baseline sets a counter to an absolute value, such as the result of an inventory count. Seen
+// holds the shares that Total already includes. The zero Baseline is a total of 0 before any delta.
 type Baseline struct {
 	Total int64
 	Seen  map[Author]int64
 }
 
-// Counter is a counter's registers, read. The zero Counter is 0.
+// Counter holds the decoded registers of a counter. The zero Counter is 0.
 type Counter struct {
 	Baseline Baseline
-	Shares   map[Author]int64 // cumulative movement by author
+	Shares   map[Author]int64 // sum of each author's deltas
 }
 
-// BaselineField names the stocktake register of a counter.
-func BaselineField(counter Field) Field { return counter + "/" + startName }
+// BaselineField returns the name of a counter's baseline register.
+func BaselineField(counter Field) Field { return counter + "/" + baselineName }
 
-// ShareField names the register of one author's movements.
+// ShareField returns the name of the register that holds an author's share.
 func ShareField(counter Field, a Author) Field { return counter + "/" + Field(a.String()) }
 
-// BaselineOf returns the counter whose stocktake register f is.
+// BaselineOf returns the counter whose baseline register is f.
 func (f Field) BaselineOf() (counter Field, ok bool) {
-	name, ok := strings.CutSuffix(string(f), "/"+startName)
+	name, ok := strings.CutSuffix(string(f), "/"+baselineName)
 	return Field(name), ok && name != "" && !f.Reserved()
 }
 
-// ShareOf returns the counter and the author whose share f is.
+// ShareOf returns the counter and author whose share register is f.
 func (f Field) ShareOf() (counter Field, a Author, ok bool) {
 	name, rest, ok := strings.Cut(string(f), "/")
 	if !ok || name == "" || f.Reserved() {
@@ -57,43 +57,41 @@ func (f Field) ShareOf() (counter Field, a Author, ok bool) {
 	return Field(name), a, true
 }
 
-// Total returns Start.Total + Σ(moved − seen at the start). An author that the
-// stocktake had seen and whose share has not arrived here counts as unmoved
-// since. Errors: ErrOverflow.
+// Total returns Baseline.Total + Σ(share − share seen by the baseline), or ErrOverflow. A share
+// that the baseline has seen but that has not arrived here counts as unchanged.
 func (c *Counter) Total() (int64, error) {
-	var sum wide
+	var sum int128
 	sum.add(c.Baseline.Total)
-	for a, moved := range c.Shares {
-		sum.add(moved)
+	for a, share := range c.Shares {
+		sum.add(share)
 		sum.subtract(c.Baseline.Seen[a])
 	}
-	return sum.narrow()
+	return sum.toInt64()
 }
 
-// NewBaseline returns the Start that makes the total found, whatever has moved so
-// far; movements that are unseen here count on top of it.
-func (c *Counter) NewBaseline(found int64) Baseline {
-	s := Baseline{Total: found}
-	for a, seen := range c.Baseline.Seen { // shares that have not arrived here
-		s.see(a, seen)
+// NewBaseline returns the Baseline that sets the counter to total, given the shares known here.
+// Deltas that are not known yet will be added to it.
+func (c *Counter) NewBaseline(total int64) Baseline {
+	s := Baseline{Total: total}
+	for a, seen := range c.Baseline.Seen { // includes shares that have not arrived here
+		s.setSeen(a, seen)
 	}
-	for a, moved := range c.Shares {
-		s.see(a, moved)
+	for a, share := range c.Shares {
+		s.setSeen(a, share)
 	}
 	return s
 }
 
-// ShareAfter returns the new cumulative share of author after it moved by delta.
-// Errors: ErrOverflow.
+// ShareAfter returns author's share after adding delta, or ErrOverflow. It does not modify c.
 func (c *Counter) ShareAfter(author Author, delta int64) (int64, error) {
-	var sum wide
+	var sum int128
 	sum.add(c.Shares[author])
 	sum.add(delta)
-	return sum.narrow()
+	return sum.toInt64()
 }
 
-func (s *Baseline) see(a Author, cumulative int64) {
-	if cumulative == 0 { // as good as unseen; left out, so that s has one encoding
+func (s *Baseline) setSeen(a Author, cumulative int64) {
+	if cumulative == 0 { // omitted, so that s has one encoding
 		delete(s.Seen, a)
 		return
 	}
@@ -103,7 +101,7 @@ func (s *Baseline) see(a Author, cumulative int64) {
 	s.Seen[a] = cumulative
 }
 
-// ShareValue reads an author's share.
+// ShareValue decodes the value of a share register.
 func ShareValue(v value.Value) (int64, error) {
 	if v.Kind() != value.KindInt {
 		return 0, fmt.Errorf("counter share: %w: %s", ErrMalformed, v.Kind())
@@ -122,43 +120,42 @@ func (s Baseline) Value() value.Value {
 	return value.Map(map[string]value.Value{"found": value.Int(s.Total), "seen": value.Map(seen)})
 }
 
-// DecodeBaseline reads what Start.Value wrote and refuses everything else
-// with ErrMalformed.
+// DecodeBaseline decodes the result of Baseline.Value. Any other value gives ErrMalformed.
 func DecodeBaseline(v value.Value) (Baseline, error) {
-	found, _ := v.Get("found")
+	total, _ := v.Get("found")
 	seen, _ := v.Get("seen")
-	if v.Len() != 2 || found.Kind() != value.KindInt || seen.Kind() != value.KindMap {
-		return Baseline{}, fmt.Errorf("stocktake: %w: want found and seen", ErrMalformed)
+	if v.Len() != 2 || total.Kind() != value.KindInt || seen.Kind() != value.KindMap {
+		return Baseline{}, fmt.Errorf("counter baseline: %w: want keys found and seen", ErrMalformed)
 	}
-	s := Baseline{Total: found.AsInt()}
+	s := Baseline{Total: total.AsInt()}
 	for _, name := range seen.Keys() {
 		a, err := ParseAuthor(name)
 		n, _ := seen.Get(name)
 		if err != nil || a.String() != name || n.Kind() != value.KindInt || n.AsInt() == 0 {
-			return Baseline{}, fmt.Errorf("stocktake: %w: share of an author", ErrMalformed)
+			return Baseline{}, fmt.Errorf("counter baseline: %w: invalid share", ErrMalformed)
 		}
-		s.see(a, n.AsInt())
+		s.setSeen(a, n.AsInt())
 	}
 	return s, nil
 }
 
-// wide is a signed sum of 128 bits, so that no order of adding overflows.
-type wide struct {
+// int128 is a signed 128-bit sum, so that intermediate results cannot overflow.
+type int128 struct {
 	low  uint64
 	high int64
 }
 
-func (w *wide) add(n int64) {
+func (w *int128) add(n int64) {
 	low, carry := bits.Add64(w.low, uint64(n), 0)
 	w.low, w.high = low, w.high+n>>63+int64(carry)
 }
 
-func (w *wide) subtract(n int64) {
+func (w *int128) subtract(n int64) {
 	low, borrow := bits.Sub64(w.low, uint64(n), 0)
 	w.low, w.high = low, w.high-n>>63-int64(borrow)
 }
 
-func (w *wide) narrow() (int64, error) {
+func (w *int128) toInt64() (int64, error) {
 	n := int64(w.low)
 	if w.high != n>>63 {
 		return 0, ErrOverflow

@@ -13,23 +13,23 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Movements and stocktakes, in one place, against a plain number.
+// On a single replica, deltas and baselines behave like a plain integer.
 func TestCounterEqualsPlainNumber(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := crdt.Counter{Shares: map[crdt.Author]int64{}}
 		var plain int64
 		for range rapid.IntRange(0, 40).Draw(t, "steps") {
 			n := rapid.Int64Range(-1000, 1000).Draw(t, "n")
-			if rapid.IntRange(0, 5).Draw(t, "stocktake") == 0 {
+			if rapid.IntRange(0, 5).Draw(t, "baseline") == 0 {
 				c.Baseline, plain = c.NewBaseline(n), n
 				continue
 			}
 			a := crdttest.Authors().Draw(t, "author")
-			moved, err := c.ShareAfter(a, n)
+			share, err := c.ShareAfter(a, n)
 			if err != nil {
 				t.Fatal(err)
 			}
-			c.Shares[a] = moved
+			c.Shares[a] = share
 			plain += n
 		}
 		if got, err := c.Total(); err != nil || got != plain {
@@ -38,23 +38,23 @@ func TestCounterEqualsPlainNumber(t *testing.T) {
 	})
 }
 
-// Sites move at once and learn of each other in any order: all totals end equal,
-// and a movement that the stocktake had not seen counts on top of it.
+// Sites receive concurrent deltas in any order and reach the same total. A delta that the baseline
+// has not seen is added to it.
 func TestCountersConverge(t *testing.T) {
 	one := crdt.Author{Site: "acme", Agent: "one", Incarnation: 1}
 	two := crdt.Author{Site: "globex", Agent: "one", Incarnation: 1}
 	acme := crdt.Counter{Baseline: crdt.Baseline{Total: 100}, Shares: map[crdt.Author]int64{one: -7}}
-	start := acme.NewBaseline(90) // three had gone missing; globex's sale of 5 is unseen
-	whole := crdt.Counter{Baseline: start, Shares: map[crdt.Author]int64{one: -7, two: -5}}
+	baseline := acme.NewBaseline(90) // three items are missing; globex's sale of 5 is not known yet
+	whole := crdt.Counter{Baseline: baseline, Shares: map[crdt.Author]int64{one: -7, two: -5}}
 	if got, err := whole.Total(); err != nil || got != 85 {
 		t.Errorf("%d, %v; want 85", got, err)
 	}
-	late := crdt.Counter{Baseline: whole.NewBaseline(85), Shares: map[crdt.Author]int64{two: -5}} // acme's share not here yet
+	late := crdt.Counter{Baseline: whole.NewBaseline(85), Shares: map[crdt.Author]int64{two: -5}} // acme's share has not arrived
 	if got, err := late.Total(); err != nil || got != 85 {
-		t.Errorf("a share on its way counts as movement: %d, %v", got, err)
+		t.Errorf("a share that has not arrived changed the total: %d, %v", got, err)
 	}
 	if again := late.NewBaseline(85); !maps.Equal(again.Seen, whole.NewBaseline(85).Seen) {
-		t.Errorf("a stocktake forgot a share that is on its way: %v", again.Seen)
+		t.Errorf("the baseline dropped a share that has not arrived: %v", again.Seen)
 	}
 }
 
@@ -65,13 +65,13 @@ func TestCounterOverflowIsAnError(t *testing.T) {
 	if n, err := c.Total(); !errors.Is(err, crdt.ErrOverflow) {
 		t.Errorf("%d, %v", n, err)
 	}
-	c.Shares[two] = -1 // in whatever order they are added
+	c.Shares[two] = -1 // the order of addition does not matter
 	if n, err := c.Total(); err != nil || n != math.MaxInt64 {
 		t.Errorf("%d, %v", n, err)
 	}
 	c = crdt.Counter{Baseline: crdt.Baseline{Seen: map[crdt.Author]int64{one: math.MinInt64}}, Shares: map[crdt.Author]int64{one: 0}}
 	if n, err := c.Total(); !errors.Is(err, crdt.ErrOverflow) {
-		t.Errorf("minus the least: %d, %v", n, err)
+		t.Errorf("subtracting MinInt64: %d, %v", n, err)
 	}
 	c = crdt.Counter{Shares: map[crdt.Author]int64{one: math.MinInt64}}
 	if n, err := c.ShareAfter(one, -1); !errors.Is(err, crdt.ErrOverflow) {
@@ -79,7 +79,7 @@ func TestCounterOverflowIsAnError(t *testing.T) {
 	}
 }
 
-func TestStartComesBack(t *testing.T) {
+func TestBaselineRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := crdt.Baseline{
 			Total: rapid.Int64().Draw(t, "found"),
@@ -87,7 +87,7 @@ func TestStartComesBack(t *testing.T) {
 		}
 		back, err := crdt.DecodeBaseline(s.Value())
 		if err != nil || back.Total != s.Total || !maps.Equal(back.Seen, s.Seen) {
-			t.Fatalf("%+v came back as %+v, %v", s, back, err)
+			t.Fatalf("%+v decoded as %+v, %v", s, back, err)
 		}
 	})
 	share := func(author string, n value.Value) value.Value {
@@ -110,9 +110,8 @@ func TestStartComesBack(t *testing.T) {
 	}
 }
 
-// A share that moved there and back is 0 again; a second stocktake must not
-// remember what the first one saw of it.
-func TestStocktakeForgetsAShareThatWentBackToZero(t *testing.T) {
+// If a share has returned to 0, a second baseline must not keep the value that the first one saw.
+func TestBaselineDropsShareThatReturnedToZero(t *testing.T) {
 	one := crdt.Author{Site: "acme", Agent: "one", Incarnation: 1}
 	first := crdt.Counter{Shares: map[crdt.Author]int64{one: -1}}
 	second := crdt.Counter{Baseline: first.NewBaseline(5), Shares: map[crdt.Author]int64{one: 0}}

@@ -7,30 +7,28 @@ import (
 	"math/bits"
 )
 
-// Digest is the SHA-256 of an op's canonical bytes: it names the op's content
-// and is the last tie-break of the join.
+// Digest is the SHA-256 of an op's canonical encoding. It identifies the op's content and is the
+// final tie-breaker of the join.
 type Digest [sha256.Size]byte
 
 // String returns 64 hexadecimal digits.
 func (d Digest) String() string { return hex.EncodeToString(d[:]) }
 
-// Digest hashes the canonical bytes of o, without allocating while they are at
-// most 2 KiB.
+// Digest hashes the canonical encoding of o. It does not allocate for encodings up to 2 KiB.
 func (o *Op) Digest() Digest {
 	var buf [2048]byte
 	return sha256.Sum256(o.AppendCanonical(buf[:0]))
 }
 
-// Multiset is an order-free digest of a set of ops: the sum of their digests
-// modulo 2^256 (Bellare and Micciancio's AdHash, 1997), with their count. Equal
-// sets have equal multisets; it finds faults and missing keys, and does not
-// withstand somebody who may choose 2^80 ops. The zero Multiset is empty.
+// Multiset is an order-independent digest of a set of ops: their count and the sum of their digests
+// modulo 2^256 (AdHash; Bellare and Micciancio, 1997). It detects corruption and missing keys, but
+// does not resist an attacker who can choose among 2^80 ops. The zero Multiset is empty.
 type Multiset struct {
 	sum   [4]uint64
 	count uint64
 }
 
-// Add puts d in.
+// Add adds d to m.
 func (m *Multiset) Add(d Digest) {
 	var carry uint64
 	for i := range m.sum {
@@ -39,7 +37,7 @@ func (m *Multiset) Add(d Digest) {
 	m.count++
 }
 
-// Remove takes d out again; it must have been put in.
+// Remove removes d, which must have been added, from m.
 func (m *Multiset) Remove(d Digest) {
 	var borrow uint64
 	for i := range m.sum {
@@ -48,7 +46,7 @@ func (m *Multiset) Remove(d Digest) {
 	m.count--
 }
 
-// Count returns how many ops are in m.
+// Count returns the number of ops in m.
 func (m *Multiset) Count() uint64 { return m.count }
 
 // MultisetBytes is the length of an encoded Multiset.
@@ -64,7 +62,7 @@ func (m *Multiset) Bytes() [MultisetBytes]byte {
 	return out
 }
 
-// MultisetFrom decodes what Bytes wrote.
+// MultisetFrom decodes the result of Multiset.Bytes.
 func MultisetFrom(b [MultisetBytes]byte) Multiset {
 	var m Multiset
 	for i := range m.sum {
@@ -74,7 +72,7 @@ func MultisetFrom(b [MultisetBytes]byte) Multiset {
 	return m
 }
 
-// String is for people: the first 8 bytes of the sum in hexadecimal.
+// String returns the first 8 bytes of the sum in hexadecimal, for display.
 func (m *Multiset) String() string {
 	b := m.Bytes()
 	return hex.EncodeToString(b[:8])

@@ -1,17 +1,16 @@
-// Package crdt is the vocabulary of Entente and the only place where two
-// versions of a value are compared.
+// Package crdt defines Entente's replicated data types. It is the only place where two versions of
+// a value are compared.
 //
-// An [Op] assigns a value to one register, named by a [Key]. The join of two
-// ops on one register is the greater [Version] (stamp, author, digest): it is
-// commutative, associative and idempotent, never looks at the value, and so
-// works on values that the caller cannot read.
+// An [Op] assigns a value to the register named by a [Key]. [Join] merges two versions of a
+// register by choosing the greater (stamp, author, digest). It is commutative, associative and
+// idempotent. It never reads the value, so it also works on encrypted values.
 //
-// The join says which op stays. [Classify] says what becomes of the other one:
-// whether its author had seen the version that it replaces, or whether the two
-// are concurrent, so that the loser must be kept as a conflict record. The join
-// does not depend on the order of arrival; the verdict does. They are tested
-// apart: laws for [Join], a log-order oracle with true causality for [Classify].
+// [Classify] decides what happens to the other version. If the new op's author had seen it, it is
+// replaced. If the two are concurrent, the loser is kept as a [Conflict]. Unlike the join, this
+// verdict depends on the order of arrival, so only the hub computes it.
 //
-// The package is pure: no clock, randomness, goroutine, I/O or log, and it
-// imports the standard library only.
+// Sets, counters and the record's [Lifecycle] are built from registers. DESIGN.md in this directory
+// gives an overview.
+//
+// The package is deterministic: it uses no clock, randomness, goroutines, I/O or third-party code.
 package crdt

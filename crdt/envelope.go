@@ -7,27 +7,25 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// EnvelopeFormat is the version byte of the envelope around every value.
-// Layout: format, length of the key id (one byte), key id, body. An empty key id
-// means that the body is the canonical bytes of a value, readable by everybody.
-// Package seal makes the other kind.
+// EnvelopeFormat is the version byte of the envelope that wraps every value. It is followed by the
+// length of the key ID (one byte), the key ID and the body. If the key ID is empty, the body is an
+// unencrypted canonical value. Package seal creates encrypted envelopes.
 const EnvelopeFormat = 1
 
-// KeyIDBytesMax bounds the key id of an envelope.
+// KeyIDBytesMax limits the length of an envelope's key ID.
 const KeyIDBytesMax = 32
 
-// Errors of envelopes, to be matched with errors.Is; a newer format gives
-// ErrNewer.
+// Envelope errors, to be matched with errors.Is. A newer format gives ErrNewer.
 var (
 	ErrEnvelope = fmt.Errorf("value envelope: %w", ErrMalformed)
-	ErrSealed   = errors.New("value is sealed with a key that is not held here")
+	ErrSealed   = errors.New("value is sealed with a key that is not available")
 )
 
-// Plain wraps v unsealed.
+// Plain returns an unencrypted envelope of v.
 func Plain(v value.Value) []byte { return v.Append([]byte{EnvelopeFormat, 0}) }
 
-// OpenPlain reads what Plain wrote. A sealed envelope gives ErrSealed, a newer
-// one ErrNewer, anything else ErrMalformed.
+// OpenPlain decodes the result of Plain. A sealed envelope gives ErrSealed, a newer format
+// ErrNewer, and anything else ErrMalformed.
 func OpenPlain(envelope []byte) (value.Value, error) {
 	id, body, err := SplitEnvelope(envelope)
 	if err != nil {
@@ -43,7 +41,7 @@ func OpenPlain(envelope []byte) (value.Value, error) {
 	return v, nil
 }
 
-// SplitEnvelope returns the key id and the body, which aliases envelope.
+// SplitEnvelope returns the key ID and the body, which aliases envelope.
 func SplitEnvelope(envelope []byte) (keyID string, body []byte, err error) {
 	if len(envelope) == 0 {
 		return "", nil, fmt.Errorf("%w: empty", ErrEnvelope)

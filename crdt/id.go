@@ -7,61 +7,59 @@ import (
 	"strings"
 )
 
-// Limits of names, in bytes. They bound every key in memory and on disk.
+// Limits of names, in bytes. They bound the size of every key in memory and on disk.
 const (
 	NameBytesMax  = 63  // sites, agents, pacts
 	TypeBytesMax  = 63  // record types
-	FieldBytesMax = 255 // every register of a record, conflict records included
+	FieldBytesMax = 255 // any register, including conflict records
 
-	// OpFieldBytesMax bounds the field of an authored op, so that the op can
-	// become a conflict record: ~lost/<field>/<32 hexadecimal digits>.
-	OpFieldBytesMax = FieldBytesMax - len(lostPrefix) - 1 - lostHexDigits
+	// OpFieldBytesMax limits the field of an op that an agent emits. It leaves room for the name of
+	// a conflict record: ~lost/<field>/<32 hexadecimal digits>.
+	OpFieldBytesMax = FieldBytesMax - len(conflictPrefix) - 1 - conflictHexDigits
 
-	// PlainFieldBytesMax bounds the names of a pact's own fields (package pact says
-	// what else they may not be), so that every
-	// register made of one (set element, counter share of the longest author)
-	// stays within OpFieldBytesMax.
+	// PlainFieldBytesMax limits the field names that a pact declares, so that the registers derived
+	// from them (set elements, counter shares) stay within OpFieldBytesMax.
 	PlainFieldBytesMax = 63
 )
 
 // ErrName is wrapped by every error about a malformed name.
 var ErrName = errors.New("malformed name")
 
-// Site names one party of a pact: a company or a department.
-// Lower-case letters, digits and inner hyphens, at most [NameBytesMax] bytes.
+// Site is the name of a party to a pact, such as a company or department. It consists of lower-case
+// letters, digits and inner hyphens, and has at most [NameBytesMax] bytes.
 type Site string
 
-// AgentName names one agent within its site. Same alphabet as [Site].
+// AgentName is the name of an agent within its site. It has the syntax of [Site].
 type AgentName string
 
-// Pact names one agreement between sites. Same alphabet as [Site], and may
-// begin with '~' for pacts that the hub keeps for itself.
+// Pact is the name of an agreement between sites. It has the syntax of [Site], except that the
+// hub's internal pacts begin with '~'.
 type Pact string
 
-// Type names a record type of a pact, such as "ticket". Children of a log
-// field carry both names: "ticket.comments".
+// Type is the name of a pact's record type, such as "ticket". The type of a child record includes
+// its collection: "ticket.comments".
 type Type string
 
-// Field names one register within a record: a plain field ("title"), an
-// element of a set ("labels/<hash>"), a counter's share ("stock/<author>"), or a
-// reserved register, which begins with '~' ("~life").
+// Field is the name of a register within a record: a plain field ("title"), a set element
+// ("labels/<hash>"), a counter share ("stock/<author>"), or a reserved register, which begins with
+// '~' ("~life").
 type Field string
 
-// RecordID names one synced thing, for ever. It carries no meaning.
+// RecordID is the permanent, opaque identifier of a shared record.
 type RecordID [16]byte
 
-// ParseSite checks s as a site name.
+// ParseSite validates s as a site name.
 func ParseSite(s string) (Site, error) { return Site(s), checkName("site", s, NameBytesMax, false) }
 
-// ParseAgentName checks s as an agent name.
+// ParseAgentName validates s as an agent name.
 func ParseAgentName(s string) (AgentName, error) {
 	return AgentName(s), checkName("agent", s, NameBytesMax, false)
 }
 
-// ParsePact checks s as a pact name.
+// ParsePact validates s as a pact name.
 func ParsePact(s string) (Pact, error) { return Pact(s), checkName("pact", s, NameBytesMax, true) }
 
-// ParseType checks s as a record type: lower-case words joined by '_', '-' or '.'.
+// ParseType validates s as a record type: lower-case words joined by '_', '-' or '.'.
 func ParseType(s string) (Type, error) {
 	if !wellFormed(s, TypeBytesMax, "_-.") {
 		return "", fmt.Errorf("%w: record type %q", ErrName, clip(s))
@@ -69,7 +67,7 @@ func ParseType(s string) (Type, error) {
 	return Type(s), nil
 }
 
-// ParseField checks s as the name of a register within a record.
+// ParseField validates s as the name of a register within a record.
 func ParseField(s string) (Field, error) {
 	body := s
 	if len(body) > 0 && body[0] == '~' {
@@ -84,11 +82,11 @@ func ParseField(s string) (Field, error) {
 // Reserved reports whether f belongs to the protocol rather than to a pact.
 func (f Field) Reserved() bool { return len(f) > 0 && f[0] == '~' }
 
-// IsPart reports whether f names a register that others make up a field with: an
-// element of a set, or a share or stocktake of a counter.
+// IsPart reports whether f is one of several registers that form a field: a set element, or a
+// counter's share or baseline.
 func (f Field) IsPart() bool { return !f.Reserved() && strings.Contains(string(f), "/") }
 
-// ParseRecordID reads the 32 hexadecimal digits that [RecordID.String] writes.
+// ParseRecordID parses the result of [RecordID.String].
 func ParseRecordID(s string) (RecordID, error) {
 	var id RecordID
 	if len(s) != 2*len(id) {
@@ -100,10 +98,10 @@ func ParseRecordID(s string) (RecordID, error) {
 	return id, nil
 }
 
-// String returns 32 lower-case hexadecimal digits, which sort as the id does.
+// String returns 32 lower-case hexadecimal digits, which sort in the same order as the IDs.
 func (id RecordID) String() string { return hex.EncodeToString(id[:]) }
 
-// IsZero reports whether id is unset; the zero id never names a record.
+// IsZero reports whether id is unset. No record has the zero ID.
 func (id RecordID) IsZero() bool { return id == RecordID{} }
 
 func checkName(kind, s string, bytesMax int, tilde bool) error {
@@ -118,7 +116,7 @@ func checkName(kind, s string, bytesMax int, tilde bool) error {
 	return nil
 }
 
-// wellFormed reports whether s is 1..bytesMax bytes of [a-z0-9] and extra.
+// wellFormed reports whether s consists of 1 to bytesMax bytes from [a-z0-9] and extra.
 func wellFormed(s string, bytesMax int, extra string) bool {
 	if len(s) == 0 || len(s) > bytesMax {
 		return false
@@ -128,23 +126,14 @@ func wellFormed(s string, bytesMax int, extra string) bool {
 		if c >= 'a' && c <= 'z' || c >= '0' && c <= '9' {
 			continue
 		}
-		if !contains(extra, c) {
+		if strings.IndexByte(extra, c) < 0 {
 			return false
 		}
 	}
 	return true
 }
 
-func contains(set string, c byte) bool {
-	for i := 0; i < len(set); i++ {
-		if set[i] == c {
-			return true
-		}
-	}
-	return false
-}
-
-// clip bounds what an error message repeats of hostile input.
+// clip shortens untrusted input for an error message.
 func clip(s string) string {
 	const bytesMax = 80
 	if len(s) > bytesMax {

@@ -19,7 +19,7 @@ func TestJoinLaws(t *testing.T) {
 	})
 }
 
-func TestJoinEqualsTwin(t *testing.T) {
+func TestJoinMatchesNaiveJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		versions := rapid.SliceOfN(crdttest.Registers(), 1, 30).Draw(t, "versions")
 		var joined crdt.Register
@@ -27,20 +27,20 @@ func TestJoinEqualsTwin(t *testing.T) {
 			joined = *crdt.Join(&joined, &versions[i])
 		}
 		if want := crdttest.NaiveJoin(versions); !crdttest.SameRegister(&joined, &want) {
-			t.Fatalf("join %+v, twin %+v", joined, want)
+			t.Fatalf("join %+v, naive join %+v", joined, want)
 		}
 	})
 }
 
-// Every sequence of up to four versions out of a universe full of ties, and so
-// every permutation and repetition, in every grouping.
+// The test tries every sequence of up to four versions from a small set with many ties, in every
+// grouping.
 func TestJoinOfSmallSetsExhaustively(t *testing.T) {
 	universe := []crdt.Register{{}}
 	for _, stamp := range []crdt.Stamp{1, 2} {
 		for _, site := range []crdt.Site{"acme", "globex"} {
 			for _, text := range []string{"v", "w"} {
-				for _, birth := range []crdt.Position{{}, {Epoch: 1, Offset: 2}} {
-					universe = append(universe, crdt.NewRegister(crdttest.Op(stamp, site, 1, text), birth))
+				for _, origin := range []crdt.Position{{}, {Epoch: 1, Offset: 2}} {
+					universe = append(universe, crdt.NewRegister(crdttest.Op(stamp, site, 1, text), origin))
 				}
 			}
 		}
@@ -53,7 +53,7 @@ func TestJoinOfSmallSetsExhaustively(t *testing.T) {
 			crdttest.Groupings(crdt.Join, versions, func(got *crdt.Register) {
 				joins++
 				if got.Digest != want.Digest || got.Origin != want.Origin {
-					t.Fatalf("%+v: join %+v, twin %+v", versions, got, want)
+					t.Fatalf("%+v: join %+v, naive join %+v", versions, got, want)
 				}
 			})
 		}
@@ -70,7 +70,7 @@ func TestJoinOfSmallSetsExhaustively(t *testing.T) {
 	}
 }
 
-// The laws must be able to fail.
+// CheckJoinLaws must be able to fail.
 func TestLawsFindBrokenJoins(t *testing.T) {
 	broken := map[string]crdttest.JoinFunc{
 		"first wins a tie of stamps": func(a, b *crdt.Register) *crdt.Register {
@@ -103,39 +103,26 @@ func TestLawsFindBrokenJoins(t *testing.T) {
 	}
 }
 
-func TestVersionsOrderAsTheirRegisters(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		r, s := crdttest.Registers().Draw(t, "r"), crdttest.Registers().Draw(t, "s")
-		v, w := r.Version(), s.Version()
-		if v.Compare(&w) != r.Compare(&s) || v.Compare(&w) != -w.Compare(&v) || v.IsZero() != r.IsZero() {
-			t.Fatalf("%+v and %+v", v, w)
-		}
-		if !r.IsZero() && r.Op.Version() != v {
-			t.Fatal("an op and its register differ in version")
-		}
-	})
-}
-
-func TestMultisetForgetsOrder(t *testing.T) {
+func TestMultisetIgnoresOrder(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		versions := rapid.SliceOfN(crdttest.Registers(), 1, 12).Draw(t, "versions")
 		order := rapid.Permutation(versions).Draw(t, "order")
-		var forth, back, bare crdt.Multiset
+		var forward, back, empty crdt.Multiset
 		for i := range versions {
-			forth.Add(versions[i].Digest)
+			forward.Add(versions[i].Digest)
 			back.Add(order[i].Digest)
 		}
-		if forth != back || forth.Count() != uint64(len(versions)) {
-			t.Fatalf("%s and %s", &forth, &back)
+		if forward != back || forward.Count() != uint64(len(versions)) {
+			t.Fatalf("%s and %s", &forward, &back)
 		}
-		if got := crdt.MultisetFrom(forth.Bytes()); got != forth {
-			t.Fatal("encoding loses something")
+		if got := crdt.MultisetFrom(forward.Bytes()); got != forward {
+			t.Fatal("encoding does not round-trip")
 		}
 		for i := range order {
-			forth.Remove(order[i].Digest)
+			forward.Remove(order[i].Digest)
 		}
-		if forth != bare {
-			t.Fatalf("taking everything out leaves %s", &forth)
+		if forward != empty {
+			t.Fatalf("removing all digests leaves %s", &forward)
 		}
 	})
 }

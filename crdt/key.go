@@ -6,8 +6,7 @@ import (
 	"fmt"
 )
 
-// Key names one register: the only thing that is ever merged.
-// Keys are comparable and order by pact, type, record, field.
+// Key identifies a register, the unit of merging. Keys are comparable.
 type Key struct {
 	Pact   Pact
 	Type   Type
@@ -15,7 +14,7 @@ type Key struct {
 	Field  Field
 }
 
-// Compare orders keys so that the registers of one record are neighbours.
+// Compare orders keys by pact, type, record and field, so the registers of a record are adjacent.
 func (k Key) Compare(o Key) int {
 	if c := cmp.Compare(k.Pact, o.Pact); c != 0 {
 		return c
@@ -35,12 +34,12 @@ func (k Key) Sibling(f Field) Key {
 	return k
 }
 
-// String is for people and logs: pact/type/record/field.
+// String returns "pact/type/record/field", for display.
 func (k Key) String() string {
 	return fmt.Sprintf("%s/%s/%s/%s", k.Pact, k.Type, k.Record, k.Field)
 }
 
-// Validate reports the first part of k that is not well formed.
+// Validate returns an error for the first malformed part of k.
 func (k Key) Validate() error {
 	if _, err := ParsePact(string(k.Pact)); err != nil {
 		return err

@@ -2,13 +2,13 @@ package crdt
 
 import "fmt"
 
-// ValueBytesMax bounds the value of one authored op, its envelope included.
+// ValueBytesMax limits the value of an op that an agent emits, including its envelope.
 const ValueBytesMax = 64 << 10
 
-// ConflictBytesMax bounds the value of a conflict record, which holds a whole op.
-const ConflictBytesMax = ValueBytesMax + lostExtraBytesMax
+// ConflictBytesMax limits the value of a conflict record, which holds a whole op.
+const ConflictBytesMax = ValueBytesMax + conflictOverheadMax
 
-// ValueBytesMax bounds the value of an op on f: conflict records hold a whole op.
+// ValueBytesMax returns the size limit of the value of an op on f.
 func (f Field) ValueBytesMax() int {
 	if f.IsConflict() {
 		return ConflictBytesMax
@@ -16,25 +16,25 @@ func (f Field) ValueBytesMax() int {
 	return ValueBytesMax
 }
 
-// Base says what the user had before his eyes when he made the edit.
-// The zero Base says "nothing": the register was not shown.
+// Base identifies the version that an edit was made on. The zero Base means that the user had seen
+// no version of the register.
 type Base struct {
-	// Pred names the version that was shown, own unacknowledged ops included.
+	// Pred is that version's ID. It may be an unacknowledged op of the same agent.
 	Pred OpID
-	// Origin is where that version first became current. An op made on an own op
-	// of unknown position inherits that op's birth.
+	// Origin is the feed position at which that version first became current. If that is unknown,
+	// Origin is inherited from that version's base.
 	Origin Position
 }
 
-// EvidenceClass says how the time of an edit is known, best first.
+// EvidenceClass is the source of an edit's time. Lower classes are more precise.
 type EvidenceClass uint8
 
-// Evidence classes; zero is invalid, so that a forgotten one is found.
+// Evidence classes. Zero is invalid, so that an unset class is detected.
 const (
-	EvidenceHistory EvidenceClass = 1 // the system's own per-field history
+	EvidenceHistory EvidenceClass = 1 // the system's per-field history
 	EvidenceCommit  EvidenceClass = 2 // the commit time of the whole record
-	EvidenceWebhook EvidenceClass = 3 // when the system told us
-	EvidencePoll    EvidenceClass = 4 // when we looked: an upper bound
+	EvidenceWebhook EvidenceClass = 3 // the arrival of a webhook
+	EvidencePoll    EvidenceClass = 4 // the time of the poll, an upper bound
 )
 
 func (c EvidenceClass) String() string {
@@ -51,39 +51,31 @@ func (c EvidenceClass) String() string {
 	return fmt.Sprintf("evidence(%d)", uint8(c))
 }
 
-// Evidence is the quality of an op's stamp.
+// Evidence describes the precision of an op's stamp.
 type Evidence struct {
 	Class EvidenceClass
-	// UncertaintyMillis is how much earlier than the stamp the edit may have
-	// happened; the stamp is the upper bound of that interval.
+	// UncertaintyMillis is how much earlier than the stamp the edit may have happened.
 	UncertaintyMillis uint32
 }
 
-// Op is one assignment to one register. Ops are values: never change one that
-// has been numbered.
+// Op is an assignment to one register. An op must not be modified once it has a sequence number.
 type Op struct {
 	Key         Key
 	Stamp       Stamp
 	Author      Author
 	Seq         Seq
 	Base        Base
-	PactVersion uint32 // version of the pact that the op was made under
-	Binding     uint32 // revision of the author's binding that made it
+	PactVersion uint32 // version of the pact under which the op was emitted
+	Binding     uint32 // revision of the author's binding
 	Evidence    Evidence
-	Value       []byte // opaque; an envelope of package seal
+	Value       []byte // an envelope; see Plain and package seal
 }
 
-// ID names the op.
+// ID returns the op's ID.
 func (o *Op) ID() OpID { return OpID{Author: o.Author, Seq: o.Seq} }
 
-// Version returns what orders the op against others on its register.
-// It hashes the op: keep the result.
-func (o *Op) Version() Version {
-	return Version{Stamp: o.Stamp, Author: o.Author, Digest: o.Digest()}
-}
-
-// Validate reports the first part of o that no author may write. It does not
-// ask whether the pact allows it.
+// Validate returns an error if o is not an op that an agent may emit. It does not check the pact's
+// permissions.
 func (o *Op) Validate() error {
 	if err := o.Key.Validate(); err != nil {
 		return err
@@ -103,7 +95,7 @@ func (o *Op) Validate() error {
 	case o.Evidence.Class < EvidenceHistory || o.Evidence.Class > EvidencePoll:
 		return fmt.Errorf("op %s: unknown evidence class %d", o.ID(), o.Evidence.Class)
 	case len(o.Value) == 0:
-		return fmt.Errorf("op %s: no value (an empty one is an envelope of null)", o.ID())
+		return fmt.Errorf("op %s: missing value (encode an empty field as null)", o.ID())
 	case len(o.Value) > ValueBytesMax:
 		return fmt.Errorf("op %s: value of %d bytes, limit %d", o.ID(), len(o.Value), ValueBytesMax)
 	}

@@ -5,20 +5,19 @@ import (
 	"slices"
 )
 
-// Offset is a position in the feed of one pact; the first is 1, zero is
-// "before everything".
+// Offset is a position in the feed of one pact. The first is 1, and zero precedes all entries.
 type Offset uint64
 
-// Epoch names one uninterrupted life of a hub. It changes whenever a hub is
-// rebuilt or restored. Epochs are random, non-zero, and are not ordered.
+// Epoch identifies one uninterrupted history of a hub. It changes whenever the hub is rebuilt or
+// restored. Epochs are random, nonzero and unordered.
 type Epoch uint64
 
 // String returns 16 hexadecimal digits.
 func (e Epoch) String() string { return fmt.Sprintf("%016x", uint64(e)) }
 
-// Position is a place in a pact's feed. As a birth it says where a version
-// first became current; it never changes and travels with the version.
-// The zero Position is unknown: it covers nothing and nothing covers it.
+// Position is an offset in one epoch of a pact's feed. The position at which a version first became
+// current is its origin, which never changes and is replicated with the version. The zero Position
+// is unknown: it covers nothing, and nothing covers it.
 type Position struct {
 	Epoch  Epoch
 	Offset Offset
@@ -27,13 +26,12 @@ type Position struct {
 // IsZero reports whether p is unknown.
 func (p Position) IsZero() bool { return p == Position{} }
 
-// String returns epoch:offset.
+// String returns "epoch:offset".
 func (p Position) String() string { return fmt.Sprintf("%s:%d", p.Epoch, p.Offset) }
 
-// Fork records that epoch Child knew epoch Parent's feed up to and including
-// offset At, in one pact. From 0: Child began as a copy of it. Otherwise Child was
-// brought up to there by an offer, and only what was born in it at or after From
-// was judged against all of that.
+// Fork records that epoch Child includes a pact's feed of epoch Parent through offset At. If From
+// is 0, Child began as a copy of Parent. Otherwise Child caught up through a reseed, and only its
+// versions with origins at or after From were compared with all of that feed.
 type Fork struct {
 	Child  Epoch
 	Parent Epoch
@@ -41,42 +39,42 @@ type Fork struct {
 	From   Offset
 }
 
-// Lineage is the ancestry of a hub's epochs within one pact, oldest first.
-// The zero Lineage knows one epoch only: the current one. An epoch may have
-// several parents: whatever its members brought.
+// Lineage is the ancestry of a hub's epochs within one pact, oldest first. It is empty if there is
+// only one epoch. An epoch may have several parents, because members may reseed it from different
+// epochs.
 type Lineage []Fork
 
-// Covers reports whether a system that showed the version born at base had
-// also seen the version born at birth: same epoch and base not before it, or
-// birth in an ancestor epoch of base's and not after the fork.
-func (l Lineage) Covers(base, birth Position) bool {
+// Covers reports whether having seen the version at base implies having seen the version at origin.
+// That holds if both are in the same epoch and base is not earlier, or if origin is in an ancestor
+// of base's epoch and not after the fork.
+func (l Lineage) Covers(base, origin Position) bool {
 	switch {
-	case base.IsZero() || birth.IsZero():
+	case base.IsZero() || origin.IsZero():
 		return false
-	case base.Epoch == birth.Epoch:
-		return birth.Offset <= base.Offset
+	case base.Epoch == origin.Epoch:
+		return origin.Offset <= base.Offset
 	case len(l) == 0:
 		return false
 	}
-	var few [8]Position
-	reached := append(few[:0], base)
+	var buf [8]Position
+	reached := append(buf[:0], base)
 	for i := 0; i < len(reached); i++ {
 		at := reached[i]
 		for _, f := range l {
 			if f.Child != at.Epoch || f.From > at.Offset {
 				continue
 			}
-			if f.Parent == birth.Epoch && birth.Offset <= f.At {
+			if f.Parent == origin.Epoch && origin.Offset <= f.At {
 				return true
 			}
-			reached = reach(reached, Position{Epoch: f.Parent, Offset: f.At})
+			reached = addReached(reached, Position{Epoch: f.Parent, Offset: f.At})
 		}
 	}
 	return false
 }
 
-// reach adds p, unless as much of its epoch is reached already.
-func reach(reached []Position, p Position) []Position {
+// addReached appends p unless reached already includes at least as much of p's epoch.
+func addReached(reached []Position, p Position) []Position {
 	for _, r := range reached {
 		if r.Epoch == p.Epoch && r.Offset >= p.Offset {
 			return reached
@@ -85,8 +83,8 @@ func reach(reached []Position, p Position) []Position {
 	return append(reached, p)
 }
 
-// Canonical returns the oldest name of a place: what an epoch has of an older one,
-// because it began as a copy, stands there under the same offset.
+// Canonical returns p in the oldest epoch that contains it. An epoch that began as a copy has its
+// parent's entries at the same offsets.
 func (l Lineage) Canonical(p Position) Position {
 	for range len(l) {
 		i := slices.IndexFunc(l, func(f Fork) bool { return f.Child == p.Epoch && f.From == 0 && p.Offset <= f.At })

@@ -10,14 +10,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// A set is one register per element, named by the element's hash: adding and
-// removing different elements never conflicts. The register holds the element's
-// text while it is present and null when it is absent.
+// A set has one register per element, named by the element's hash, so changes to different elements
+// never conflict. The register holds the element's text if it is present, and null otherwise.
 
 const elementHexDigits = 32
 
-// ElementField names the register of one element of a set. The hash covers the
-// pact, so that one element has unrelated names in two pacts.
+// ElementField returns the name of the register of a set element. The hash includes the pact, so
+// the same element has unrelated names in different pacts.
 func ElementField(pact Pact, set Field, element string) Field {
 	b := append(make([]byte, 0, 256), "entente set element 1\x00"...)
 	b = appendString(b, string(pact))
@@ -27,8 +26,8 @@ func ElementField(pact Pact, set Field, element string) Field {
 	return set + "/" + Field(hex.EncodeToString(sum[:elementHexDigits/2]))
 }
 
-// ElementOf returns the set whose element f names. It looks at the shape only:
-// the pact says which fields are sets.
+// ElementOf returns the set whose element register is f. It checks only the syntax; the pact
+// defines which fields are sets.
 func (f Field) ElementOf() (set Field, ok bool) {
 	name, digits, ok := strings.Cut(string(f), "/")
 	if !ok || name == "" || f.Reserved() || !isLowerHex(digits, elementHexDigits) {
@@ -37,15 +36,14 @@ func (f Field) ElementOf() (set Field, ok bool) {
 	return Field(name), true
 }
 
-// Present is the value of an element that is in the set.
+// Present returns the value of an element that is in the set.
 func Present(element string) value.Value { return value.Text(element) }
 
-// Absent is the value of an element that was taken out.
+// Absent returns the value of an element that was removed.
 func Absent() value.Value { return value.Null() }
 
-// ElementValue reads the register of one element: its text, and whether it is
-// in the set. A text under another element's name, and any other kind, is refused
-// with ErrMalformed.
+// ElementValue decodes an element's register. It returns ErrMalformed if v is neither null nor the
+// text that the register's name was derived from.
 func ElementValue(key Key, v value.Value) (element string, present bool, err error) {
 	set, ok := key.Field.ElementOf()
 	switch {
@@ -54,18 +52,18 @@ func ElementValue(key Key, v value.Value) (element string, present bool, err err
 	case v.IsNull():
 		return "", false, nil
 	case v.Kind() != value.KindText || ElementField(key.Pact, set, v.AsText()) != key.Field:
-		return "", false, fmt.Errorf("set element %s: %w: value under a wrong name", key.Field, ErrMalformed)
+		return "", false, fmt.Errorf("set element %s: %w: the value does not match the register's name", key.Field, ErrMalformed)
 	}
 	return v.AsText(), true, nil
 }
 
-// SetDiff returns what turns the set `from` into `to`, each sorted and without
-// repetition.
+// SetDiff returns the elements to add to and remove from the set from to obtain to. Both results
+// are sorted and have no duplicates.
 func SetDiff(from, to []string) (added, removed []string) {
 	return without(to, from), without(from, to)
 }
 
-// without returns the elements of a that are not in b, sorted, each once.
+// without returns the distinct elements of a that are not in b, sorted.
 func without(a, b []string) []string {
 	skip := make(map[string]bool, len(b))
 	for _, e := range b {
@@ -85,8 +83,8 @@ func isLowerHex(s string, digits int) bool {
 	if len(s) != digits {
 		return false
 	}
-	for i := 0; i < len(s); i++ {
-		if !contains("0123456789abcdef", s[i]) {
+	for i := range len(s) {
+		if c := s[i]; (c < '0' || c > '9') && (c < 'a' || c > 'f') {
 			return false
 		}
 	}

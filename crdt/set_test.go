@@ -12,7 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The hash of an element names its register in every log: it never changes.
+// The hash must never change, because it names the element's register in every log.
 func TestElementFieldIsPinned(t *testing.T) {
 	const want = "labels/337eddb6526deba98364c3546e4ce020"
 	if got := crdt.ElementField("helpdesk", "labels", "urgent"); got != want {
@@ -52,7 +52,7 @@ func TestElementValue(t *testing.T) {
 	}
 }
 
-func TestSetChangeLeadsFromOneToTheOther(t *testing.T) {
+func TestSetDiffTransformsOneSetIntoTheOther(t *testing.T) {
 	some := rapid.SliceOf(rapid.SampledFrom([]string{"", "a", "b", "c", "d"}))
 	rapid.Check(t, func(t *rapid.T) {
 		from, to := some.Draw(t, "from"), some.Draw(t, "to")

@@ -5,9 +5,9 @@ import (
 	"time"
 )
 
-// Stamp is a 64-bit hybrid logical clock reading: 48 bits of Unix milliseconds,
-// then 16 bits of counter (Kulkarni et al., "Logical Physical Clocks", 2014).
-// It carries the time of the edit, not of its arrival. Zero means "never".
+// Stamp is a hybrid logical clock value: 48 bits of Unix milliseconds followed by a 16-bit counter
+// (Kulkarni et al., "Logical Physical Clocks", 2014). It holds the time of the edit, not of its
+// arrival. Zero means never.
 type Stamp uint64
 
 const (
@@ -15,7 +15,7 @@ const (
 	counterMax  = 1<<counterBits - 1
 	millisMax   = 1<<48 - 1
 
-	// StampMax is the greatest stamp there is; nothing can follow it.
+	// StampMax is the greatest stamp. It has no successor.
 	StampMax Stamp = 1<<64 - 1
 )
 
@@ -31,7 +31,7 @@ func StampOf(unixMillis int64, counter uint16) Stamp {
 	return Stamp(uint64(unixMillis)<<counterBits | uint64(counter))
 }
 
-// StampAt is StampOf for a time and counter zero.
+// StampAt returns the stamp for t with a zero counter.
 func StampAt(t time.Time) Stamp { return StampOf(t.UnixMilli(), 0) }
 
 // Millis returns the physical part in Unix milliseconds.
@@ -52,5 +52,5 @@ func (s Stamp) Next() (next Stamp, ok bool) {
 	return s + 1, true
 }
 
-// String is fixed-width and sorts as the stamp does: 16 hexadecimal digits.
+// String returns 16 hexadecimal digits, which sort in the same order as the stamps.
 func (s Stamp) String() string { return fmt.Sprintf("%016x", uint64(s)) }

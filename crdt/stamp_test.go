@@ -15,10 +15,10 @@ func TestStampKeepsItsParts(t *testing.T) {
 		millis, counter := rapid.Int64Range(0, 1<<48-1).Draw(t, "millis"), rapid.Uint16().Draw(t, "counter")
 		s := crdt.StampOf(millis, counter)
 		if s.Millis() != millis || s.Counter() != counter || !s.Time().Equal(time.UnixMilli(millis)) {
-			t.Fatalf("%d.%d came back as %d.%d", millis, counter, s.Millis(), s.Counter())
+			t.Fatalf("%d.%d decoded as %d.%d", millis, counter, s.Millis(), s.Counter())
 		}
 		if crdt.StampAt(s.Time()) != crdt.StampOf(millis, 0) {
-			t.Fatal("a stamp's time is another stamp")
+			t.Fatal("a stamp's time does not round-trip")
 		}
 		o := crdt.Stamp(rapid.Uint64().Draw(t, "other"))
 		if (s < o) != (s.String() < o.String()) {

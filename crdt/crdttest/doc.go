@@ -1,5 +1,4 @@
-// Package crdttest tests merging: generators, the laws of the join, a twin too
-// dumb to be wrong, a reference log with the conflict rule, a small world of
-// sites whose true causality is known, and vectors that pin the formats.
-// Only tests import it.
+// Package crdttest provides helpers for testing merges: generators, the laws of the join, a naive
+// reference join, a reference log that applies the conflict rule, a simulation that tracks true
+// causality, and test vectors for the encodings.
 package crdttest

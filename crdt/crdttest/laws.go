@@ -10,12 +10,12 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// JoinFunc is the shape of crdt.Join, so that a broken one can be put to the laws.
+// JoinFunc is the signature of crdt.Join. It lets tests check deliberately broken joins.
 type JoinFunc func(a, b *crdt.Register) *crdt.Register
 
-// CheckJoinLaws reports the first law of a join that a, b and c break: commutative,
-// associative, idempotent, an upper bound of both sides, never-written as
-// identity.
+// CheckJoinLaws returns an error for the first law that join violates on a, b and c. A join is
+// commutative, associative, idempotent, an upper bound of its arguments, and has the zero Register
+// as its identity.
 func CheckJoinLaws(join JoinFunc, a, b, c *crdt.Register) error {
 	var zero crdt.Register
 	laws := []struct {
@@ -36,32 +36,30 @@ func CheckJoinLaws(join JoinFunc, a, b, c *crdt.Register) error {
 	return nil
 }
 
-// SameRegister reports whether a and b are one version with one birth, byte for
-// byte.
+// SameRegister reports whether a and b have identical ops and origins.
 func SameRegister(a, b *crdt.Register) bool {
 	return a.Digest == b.Digest && a.Origin == b.Origin &&
 		bytes.Equal(a.Op.AppendCanonical(nil), b.Op.AppendCanonical(nil))
 }
 
-// NaiveJoin joins versions of one register the dumb way: it writes each as a string
-// that sorts as versions do, sorts, and takes the last, with the first birth
-// known of it.
+// NaiveJoin is a reference implementation of the join. It sorts the versions by a string encoding
+// and returns the last, with its lowest known origin.
 func NaiveJoin(versions []crdt.Register) crdt.Register {
 	type row struct {
-		order, birth string
+		order, origin string
 		register     crdt.Register
 	}
 	var rows []row
 	for _, r := range versions {
 		if r.Op.Stamp != 0 {
-			rows = append(rows, row{sortable(&r.Op), sortableBirth(r.Origin), r})
+			rows = append(rows, row{sortable(&r.Op), sortableOrigin(r.Origin), r})
 		}
 	}
 	if len(rows) == 0 {
 		return crdt.Register{}
 	}
 	slices.SortFunc(rows, func(a, b row) int {
-		return bytes.Compare([]byte(a.order+b.birth), []byte(b.order+a.birth)) // births downwards
+		return bytes.Compare([]byte(a.order+b.origin), []byte(b.order+a.origin)) // origins in descending order
 	})
 	return rows[len(rows)-1].register
 }
@@ -77,8 +75,8 @@ func sortable(o *crdt.Op) string {
 	return string(append(b, digest[:]...))
 }
 
-// sortableBirth puts an unknown birth behind every known one.
-func sortableBirth(p crdt.Position) string {
+// sortableOrigin sorts an unknown origin after all known ones.
+func sortableOrigin(p crdt.Position) string {
 	if p.IsZero() {
 		return string(bytes.Repeat([]byte{0xff}, 17))
 	}
@@ -86,8 +84,8 @@ func sortableBirth(p crdt.Position) string {
 	return string(binary.BigEndian.AppendUint64(b, uint64(p.Offset)))
 }
 
-// Groupings calls visit with the result of joining versions, in their order, in
-// every way that parentheses allow.
+// Groupings joins versions in order, in every possible parenthesization, and calls visit with each
+// result.
 func Groupings(join JoinFunc, versions []crdt.Register, visit func(*crdt.Register)) {
 	if len(versions) == 1 {
 		visit(&versions[0])

@@ -2,12 +2,11 @@ package crdttest
 
 import "github.com/entente-sync/entente/crdt"
 
-// ClassifyFunc is the shape of crdt.Classify, so that a broken one can be put to the
-// world.
+// ClassifyFunc is the signature of crdt.Classify. It lets tests simulate deliberately broken rules.
 type ClassifyFunc func(cur, op *crdt.Register, lineage crdt.Lineage, loserPreds []crdt.OpID) crdt.Verdict
 
-// Log is the reference for what a hub does with the ops of one register, in the
-// order of its log. It forgets nothing and is not made to be fast.
+// Log is a reference model of how a hub applies the ops of one register in log order. It keeps all
+// history and is not optimized.
 type Log struct {
 	Classify ClassifyFunc
 	Epoch    crdt.Epoch
@@ -16,35 +15,35 @@ type Log struct {
 
 	Current crdt.Register
 	Open    map[crdt.OpID]crdt.Register // losers of open conflict records
-	Closed  map[crdt.OpID]crdt.OpID     // losers of resolved ones, and what resolved them
-	answers map[crdt.OpID]Result
+	Closed  map[crdt.OpID]crdt.OpID     // losers of resolved conflict records -> the resolving op
+	results map[crdt.OpID]Result
 }
 
-// Result is what an op's author hears.
+// Result is the hub's response to an op.
 type Result struct {
 	Verdict crdt.Verdict
-	At      crdt.Position // the feed has passed the op once it has passed this
+	At      crdt.Position // a cursor at this position covers the op
 }
 
-// NewLog returns an empty log in epoch 1 under crdt.Classify.
+// NewLog returns an empty log in epoch 1 that uses crdt.Classify.
 func NewLog() *Log {
 	return &Log{
 		Classify: crdt.Classify, Epoch: 1,
 		Open:   map[crdt.OpID]crdt.Register{},
-		Closed: map[crdt.OpID]crdt.OpID{}, answers: map[crdt.OpID]Result{},
+		Closed: map[crdt.OpID]crdt.OpID{}, results: map[crdt.OpID]Result{},
 	}
 }
 
-// Apply puts the next op into the log. A known op gets the same answer again.
-// A conflict record gets its offset before the winner.
+// Apply appends an op to the log. A duplicate gets its original result. A conflict record gets an
+// earlier offset than its winner.
 func (l *Log) Apply(op crdt.Op) Result {
-	if answer, ok := l.answers[op.ID()]; ok {
-		return answer
+	if result, ok := l.results[op.ID()]; ok {
+		return result
 	}
 	r := crdt.NewRegister(op, crdt.Position{})
 	verdict := l.Classify(&l.Current, &r, l.Lineage, l.loserPreds())
 	if verdict == crdt.VerdictMalformed {
-		return l.answer(op, verdict)
+		return l.storeResult(op, verdict)
 	}
 	if _, open := l.Open[op.Base.Pred]; open {
 		delete(l.Open, op.Base.Pred)
@@ -53,34 +52,34 @@ func (l *Log) Apply(op crdt.Op) Result {
 	}
 	switch verdict {
 	case crdt.VerdictWon:
-		l.record(l.Current)
+		l.openConflict(l.Current)
 	case crdt.VerdictLost:
-		l.record(r)
+		l.openConflict(r)
 	}
 	if verdict.IsCurrent() {
 		l.Head++
 		r.Origin = crdt.Position{Epoch: l.Epoch, Offset: l.Head}
 		l.Current = r
 	}
-	return l.answer(op, verdict)
+	return l.storeResult(op, verdict)
 }
 
-// Rebuild begins a new epoch as a full copy of this one. Offsets go on from a
-// lower number, as they may: they mean nothing across epochs.
+// Rebuild starts a new epoch as a full copy of the current one. It lowers the head, which is
+// allowed because offsets are not comparable across epochs.
 func (l *Log) Rebuild() {
 	child := l.Epoch*31 + 7
 	l.Lineage = append(l.Lineage, crdt.Fork{Child: child, Parent: l.Epoch, At: l.Head})
 	l.Epoch, l.Head = child, l.Head/2
 }
 
-func (l *Log) record(loser crdt.Register) {
+func (l *Log) openConflict(loser crdt.Register) {
 	l.Head++
 	l.Open[loser.Op.ID()] = loser
 }
 
-func (l *Log) answer(op crdt.Op, v crdt.Verdict) Result {
+func (l *Log) storeResult(op crdt.Op, v crdt.Verdict) Result {
 	a := Result{Verdict: v, At: crdt.Position{Epoch: l.Epoch, Offset: l.Head}}
-	l.answers[op.ID()] = a
+	l.results[op.ID()] = a
 	return a
 }
 

@@ -8,14 +8,13 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// NamedOp is one op whose bytes are pinned in a golden file.
+// NamedOp is an op whose encoding is pinned in a golden file.
 type NamedOp struct {
 	Name string
 	Op   crdt.Op
 }
 
-// Vectors are ops that together reach every field, every kind of value, every
-// kind of register, and the limits.
+// Vectors returns ops that together cover every field, kind of value, kind of register, and limit.
 func Vectors() []NamedOp {
 	full := Op(crdt.StampOf(1_700_000_000_123, 45), "acme", 300, "Printer on fire")
 	full.Base = crdt.Base{

@@ -1,6 +1,6 @@
-// Package hlc makes stamps. It is a pure function of the edit's time and of
-// what the edit was made on: stamps are monotone per (register, author), not
-// per author, because they carry the time of the edit.
+// Package hlc computes hybrid logical clock stamps. A stamp is a pure function of the edit's time
+// and its base. Because stamps carry the time of the edit, they increase along the edits of one
+// register, but not across all ops of an author.
 package hlc
 
 import (
@@ -9,13 +9,13 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// ErrExhausted means that no stamp is left above the base.
-var ErrExhausted = errors.New("no stamp above the base")
+// ErrExhausted means that no stamp is greater than the base.
+var ErrExhausted = errors.New("no stamp is greater than the base")
 
-// Next returns the stamp of an edit made at editMillis (Unix milliseconds) on
-// top of version after (zero if on nothing). An edit time beyond nowMillis is
-// clamped to it: no system's clock may pull stamps into the future. The result is
-// always greater than after, so causality holds whatever the clocks say.
+// Next returns the stamp of an edit made at editMillis (Unix milliseconds) on a version with stamp
+// after, which is zero if there was none. Edit times are clamped to nowMillis, so that a system's
+// clock cannot push stamps into the future. The result is always greater than after, which
+// preserves causality regardless of the clocks.
 func Next(editMillis, nowMillis int64, after crdt.Stamp) (crdt.Stamp, error) {
 	at := crdt.StampOf(min(editMillis, nowMillis), 0)
 	if at > after && at != 0 {

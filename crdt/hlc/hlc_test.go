@@ -42,8 +42,8 @@ func TestNext(t *testing.T) {
 	}
 }
 
-// A stamp follows its base, never leaves the reserved range, and lies beyond
-// now only where the base already did.
+// A stamp is greater than its base, is never a reserved value, and is in the future only if its
+// base is.
 func TestNextLaws(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		edit, now := rapid.Int64().Draw(t, "edit"), rapid.Int64Range(0, 1<<48-1).Draw(t, "now")

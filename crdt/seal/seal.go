@@ -1,6 +1,5 @@
-// Package seal is the envelope around every value that leaves an agent: a
-// version, a key id, and bytes that only holders of that key can read. The hub
-// stores and merges envelopes without opening them.
+// Package seal encrypts values into envelopes that only holders of a key can read. The hub stores
+// and merges envelopes without opening them. See crdt.Plain for unencrypted envelopes.
 package seal
 
 import (
@@ -20,7 +19,7 @@ import (
 // Format is the version byte of an envelope; see crdt.EnvelopeFormat.
 const Format = crdt.EnvelopeFormat
 
-// KeyIDBytesMax bounds a key id.
+// KeyIDBytesMax limits the length of a key ID.
 const KeyIDBytesMax = crdt.KeyIDBytesMax
 
 // Errors, to be matched with errors.Is.
@@ -31,57 +30,54 @@ var (
 	ErrForged  = errors.New("sealed value does not belong to this op")
 )
 
-// Key seals the values of one class of fields. ID is public; Secret has 32
-// uniformly random bytes. Retire a key before it has sealed 2^32 values.
+// Key is an encryption key. ID is public, and Secret must be uniformly random. Retire a key before
+// it has sealed 2^32 values.
 type Key struct {
 	ID     string
 	Secret [32]byte
 }
 
-// String shows the id and hides the secret.
+// String returns the ID and hides the secret.
 func (k Key) String() string { return "key " + k.ID + " ***" }
 
-// Format keeps the secret out of every verb of package fmt.
+// Format hides the secret from every fmt verb.
 func (k Key) Format(f fmt.State, _ rune) { _, _ = f.Write([]byte(k.String())) }
 
-// MarshalText keeps it out of JSON, and so out of structured logs. A key is not
-// read back from there.
+// MarshalText hides the secret from JSON and structured logs. The result cannot be unmarshaled.
 func (k Key) MarshalText() ([]byte, error) { return []byte(k.String()), nil }
 
-// Plain wraps v unsealed.
+// Plain returns an unencrypted envelope of v.
 func Plain(v value.Value) []byte { return crdt.Plain(v) }
 
-// KeyID returns the id of the key that seals envelope, "" for a plain one.
+// KeyID returns the ID of the key that sealed envelope, or "" if it is unencrypted.
 func KeyID(envelope []byte) (string, error) {
 	id, _, err := crdt.SplitEnvelope(envelope)
 	return id, err
 }
 
-// OpenPlain reads a plain envelope; a sealed one gives ErrKey.
+// OpenPlain decodes an unencrypted envelope. A sealed one gives ErrKey.
 func OpenPlain(envelope []byte) (value.Value, error) { return crdt.OpenPlain(envelope) }
 
-// Seal encrypts v with AES-256-GCM, bound to everything in op but its value, so
-// that the envelope opens in no other op. The nonce is a MAC of that and of v, and
-// leads the body: the same content gives the same envelope, and two contents
-// never share a nonce, not even under one (author, seq). op.Value is ignored.
+// Seal encrypts v with AES-256-GCM. All fields of op except Value are authenticated, so the
+// envelope cannot be moved to another op. The nonce is a MAC of those fields and v. Sealing is
+// therefore deterministic, and different contents never share a nonce, even with the same author
+// and sequence number.
 //
-// Errors: ErrInvalid for an empty or overlong key id.
+// It returns ErrInvalid if the key ID is empty or too long.
 func Seal(k Key, op *crdt.Op, v value.Value) ([]byte, error) {
 	keys, err := k.derive()
 	if err != nil {
 		return nil, err
 	}
-	bound, plain := binding(k.ID, op), v.Canonical()
-	nonce := keys.nonce(bound, plain)
+	aad, plain := additionalData(k.ID, op), v.Canonical()
+	nonce := keys.nonce(aad, plain)
 	out := append([]byte{Format, byte(len(k.ID))}, k.ID...)
 	out = append(out, nonce...)
-	return keys.aead.Seal(out, nonce, plain, bound), nil
+	return keys.aead.Seal(out, nonce, plain, aad), nil
 }
 
-// Open reads what Seal made for op (op.Value is the envelope).
-//
-// Errors: ErrNewer, ErrInvalid, ErrKey for another key's envelope, ErrForged for
-// one that was made for another op or changed on its way.
+// Open decrypts op.Value. It returns ErrNewer or ErrInvalid for an unreadable envelope, ErrKey if
+// another key sealed it, and ErrForged if it was modified or sealed for another op.
 func Open(k Key, op *crdt.Op) (value.Value, error) {
 	id, body, err := crdt.SplitEnvelope(op.Value)
 	if err != nil {
@@ -97,16 +93,16 @@ func Open(k Key, op *crdt.Op) (value.Value, error) {
 	if len(body) < nonceBytes {
 		return value.Value{}, fmt.Errorf("%w: body of %d bytes", ErrInvalid, len(body))
 	}
-	plain, err := keys.aead.Open(nil, body[:nonceBytes], body[nonceBytes:], binding(k.ID, op))
+	plain, err := keys.aead.Open(nil, body[:nonceBytes], body[nonceBytes:], additionalData(k.ID, op))
 	if err != nil {
 		return value.Value{}, fmt.Errorf("%w: op %s", ErrForged, op.ID())
 	}
 	return value.Decode(plain)
 }
 
-// binding is the additional data: the op's canonical bytes with the key's id in
-// the place of the value.
-func binding(keyID string, op *crdt.Op) []byte {
+// additionalData returns the authenticated data: the op's canonical encoding with the key ID in
+// place of the value.
+func additionalData(keyID string, op *crdt.Op) []byte {
 	bare := *op
 	bare.Value = []byte(keyID)
 	return bare.AppendCanonical([]byte("entente value 1\x00"))
@@ -114,36 +110,36 @@ func binding(keyID string, op *crdt.Op) []byte {
 
 const nonceBytes = 12
 
-// keys are what a secret is stretched into: one use, one key.
-type keys struct {
+// derivedKeys holds the keys that are derived from a secret, one for each purpose.
+type derivedKeys struct {
 	aead     cipher.AEAD
 	nonceKey []byte
 }
 
-func (k Key) derive() (keys, error) {
+func (k Key) derive() (derivedKeys, error) {
 	if k.ID == "" || len(k.ID) > KeyIDBytesMax {
-		return keys{}, fmt.Errorf("%w: key id of %d bytes", ErrInvalid, len(k.ID))
+		return derivedKeys{}, fmt.Errorf("%w: key id of %d bytes", ErrInvalid, len(k.ID))
 	}
 	sealKey, err := hkdf.Key(sha256.New, k.Secret[:], nil, "entente seal 1 aead", 32)
 	if err != nil {
-		return keys{}, err
+		return derivedKeys{}, err
 	}
 	nonceKey, err := hkdf.Key(sha256.New, k.Secret[:], nil, "entente seal 1 nonce", 32)
 	if err != nil {
-		return keys{}, err
+		return derivedKeys{}, err
 	}
 	block, err := aes.NewCipher(sealKey)
 	if err != nil {
-		return keys{}, err
+		return derivedKeys{}, err
 	}
 	aead, err := cipher.NewGCM(block)
-	return keys{aead: aead, nonceKey: nonceKey}, err
+	return derivedKeys{aead: aead, nonceKey: nonceKey}, err
 }
 
-func (k keys) nonce(bound, plain []byte) []byte {
+func (k derivedKeys) nonce(aad, plain []byte) []byte {
 	mac := hmac.New(sha256.New, k.nonceKey)
-	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(len(bound))))
-	mac.Write(bound)
+	mac.Write(binary.BigEndian.AppendUint64(nil, uint64(len(aad))))
+	mac.Write(aad)
 	mac.Write(plain)
 	return mac.Sum(nil)[:nonceBytes]
 }

@@ -45,7 +45,7 @@ func sealed(t testing.TB, k seal.Key, op crdt.Op, v value.Value) crdt.Op {
 	return op
 }
 
-func TestSealedValueComesBack(t *testing.T) {
+func TestSealRoundTrip(t *testing.T) {
 	k, v := key("acme-1", 5), value.Text("4711")
 	op := sealed(t, k, linkOp(), v)
 	got, err := seal.Open(k, &op)
@@ -82,7 +82,7 @@ func TestEnvelopeOpensInNoOtherOp(t *testing.T) {
 		"incarnation":  func(o *crdt.Op) { o.Author.Incarnation++ },
 		"seq":          func(o *crdt.Op) { o.Seq++ },
 		"pred":         func(o *crdt.Op) { o.Base.Pred = o.ID() },
-		"birth":        func(o *crdt.Op) { o.Base.Origin.Offset++ },
+		"origin":       func(o *crdt.Op) { o.Base.Origin.Offset++ },
 		"pact version": func(o *crdt.Op) { o.PactVersion++ },
 		"binding":      func(o *crdt.Op) { o.Binding++ },
 		"evidence":     func(o *crdt.Op) { o.Evidence.Class = crdt.EvidencePoll },

@@ -7,8 +7,8 @@ import (
 	"unicode/utf8"
 )
 
-// Limits of a decoded value. What an author may write is smaller: see
-// crdt.ValueBytesMax; a conflict record holds a whole op.
+// Limits of a decoded value. BytesMax exceeds crdt.ValueBytesMax because a conflict record holds a
+// whole op.
 const (
 	DepthMax = 32
 	BytesMax = 68 << 10
@@ -17,8 +17,8 @@ const (
 // ErrMalformed is wrapped by every decoding error.
 var ErrMalformed = errors.New("malformed value")
 
-// Append appends the canonical bytes of v to b: the kind, then its content.
-// There is exactly one encoding of a value.
+// Append appends the canonical encoding of v to b: its kind, then its content. A value has exactly
+// one encoding.
 func (v Value) Append(b []byte) []byte {
 	b = append(b, byte(v.kind))
 	switch v.kind {
@@ -43,12 +43,11 @@ func (v Value) Append(b []byte) []byte {
 	return b
 }
 
-// Canonical returns the canonical bytes of v.
+// Canonical returns the canonical encoding of v.
 func (v Value) Canonical() []byte { return v.Append(nil) }
 
-// Decode reads the canonical bytes of one value, all of b. It refuses every
-// other encoding, depth beyond DepthMax, length beyond BytesMax, and kinds that it
-// does not know. It never panics.
+// Decode decodes b, which must be exactly one canonical value. It rejects other encodings, unknown
+// kinds, and values beyond DepthMax or BytesMax. It never panics.
 func Decode(b []byte) (Value, error) {
 	if len(b) > BytesMax {
 		return Value{}, fmt.Errorf("%w: %d bytes, limit %d", ErrMalformed, len(b), BytesMax)
@@ -92,7 +91,7 @@ func decode(b []byte, depth int) (v Value, rest []byte, ok bool) {
 
 func decodeMany(v Value, b []byte, depth int) (Value, []byte, bool) {
 	n, b, ok := uvarint(b)
-	if !ok || n > uint64(len(b)) { // each element takes a byte or more
+	if !ok || n > uint64(len(b)) { // each element takes at least one byte
 		return v, nil, false
 	}
 	for i := range n {

@@ -1,6 +1,6 @@
-// Package value holds the values that travel between systems, and their
-// canonical bytes: equal values have equal bytes, so that content can be
-// compared and hashed without knowing its type.
+// Package value defines the dynamically typed values that are synced between systems, and their
+// canonical encoding. Equal values have equal encodings, so they can be compared and hashed without
+// knowing their type.
 package value
 
 import (
@@ -12,15 +12,15 @@ import (
 	"unicode/utf8"
 )
 
-// Kind says what a Value holds.
+// Kind is the type of a Value.
 type Kind uint8
 
-// Kinds. The numbers are part of the canonical bytes and never change.
+// Kinds. The numbers are part of the canonical encoding and must not change.
 const (
-	KindNull    Kind = 0 // no value; what an emptied field holds
+	KindNull    Kind = 0 // an empty field
 	KindBool    Kind = 1
 	KindInt     Kind = 2 // 64 bits, signed
-	KindDecimal Kind = 3 // exact; see Decimal
+	KindDecimal Kind = 3 // exact; see ParseDecimal
 	KindText    Kind = 4 // valid UTF-8
 	KindBytes   Kind = 5
 	KindTime    Kind = 6 // Unix milliseconds, UTC
@@ -37,8 +37,8 @@ func (k Kind) String() string {
 	return "kind(" + strconv.Itoa(int(k)) + ")"
 }
 
-// Value is one immutable value. The zero Value is null. Treat slices that it
-// was built from, or that it hands out, as read-only.
+// Value is an immutable value. The zero Value is null. Slices that its methods return must not be
+// modified.
 type Value struct {
 	kind Kind
 	num  int64   // bool, int, time, date
@@ -76,7 +76,7 @@ func Bytes(b []byte) Value { return Value{kind: KindBytes, text: string(b)} }
 // Time returns t at millisecond precision, UTC.
 func Time(t time.Time) Value { return Value{kind: KindTime, num: t.UnixMilli()} }
 
-// Millis returns the time that lies ms milliseconds after 1970.
+// Millis returns the time with the given Unix milliseconds.
 func Millis(ms int64) Value { return Value{kind: KindTime, num: ms} }
 
 // Date returns the calendar date of t in t's own zone.
@@ -89,9 +89,8 @@ func Date(t time.Time) Value {
 // List returns a list of vs.
 func List(vs ...Value) Value { return Value{kind: KindList, list: slices.Clone(vs)} }
 
-// Map returns a map with the given entries; the order of m does not matter.
-// Invalid UTF-8 in keys is replaced as in Text; of two keys that become one, the
-// lesser original stays.
+// Map returns a map with the given entries. Invalid UTF-8 in keys is replaced as in Text; if that
+// makes two keys equal, the entry with the lesser original key is kept.
 func Map(m map[string]Value) Value {
 	names := make([]string, 0, len(m))
 	clean := true
@@ -121,7 +120,7 @@ func cleanMap(m map[string]Value, names []string) Value {
 	return Map(cleaned)
 }
 
-// Kind returns what v holds.
+// Kind returns the type of v.
 func (v Value) Kind() Kind { return v.kind }
 
 // IsNull reports whether v is the value of an empty field.
@@ -162,8 +161,8 @@ func (v Value) AsBytes() []byte {
 	return []byte(v.text)
 }
 
-// AsTime returns the time in UTC, or the zero time for another kind. A date is
-// its midnight.
+// AsTime returns the time in UTC, or the zero time for another kind. For a date it returns
+// midnight.
 func (v Value) AsTime() time.Time {
 	switch v.kind {
 	case KindTime:
@@ -174,13 +173,13 @@ func (v Value) AsTime() time.Time {
 	return time.Time{}
 }
 
-// Len returns the number of elements of a list or map, 0 for another kind.
+// Len returns the number of elements of a list or map, or 0 for another kind.
 func (v Value) Len() int { return len(v.list) }
 
 // At returns element i of a list; it panics outside 0..Len-1.
 func (v Value) At(i int) Value { return v.list[i] }
 
-// Keys returns the sorted keys of a map; read-only.
+// Keys returns the sorted keys of a map. The result must not be modified.
 func (v Value) Keys() []string { return v.keys }
 
 // Get returns the entry of a map under key, and whether there is one.
@@ -191,13 +190,13 @@ func (v Value) Get(key string) (Value, bool) {
 	return Value{}, false
 }
 
-// Equal reports whether v and w have the same canonical bytes.
+// Equal reports whether v and w have the same canonical encoding.
 func (v Value) Equal(w Value) bool {
 	return v.kind == w.kind && v.num == w.num && v.text == w.text &&
 		slices.Equal(v.keys, w.keys) && slices.EqualFunc(v.list, w.list, Value.Equal)
 }
 
-// String is for people: it is not parsed again. Field values are never logged.
+// String formats v for display. The result cannot be parsed, and field values must not be logged.
 func (v Value) String() string {
 	switch v.kind {
 	case KindNull:
@@ -230,9 +229,8 @@ func (v Value) String() string {
 	return "[" + strings.Join(parts, ", ") + "]"
 }
 
-// ParseDecimal reads an exact decimal such as "-12.50" into its canonical form
-// ("-12.5"): no exponent, no leading or trailing zeros, no "-0". At most 64
-// digits.
+// ParseDecimal parses an exact decimal of at most 64 digits, such as "-12.50", into its canonical
+// form ("-12.5"), which has no exponent, no leading or trailing zeros, and no "-0".
 func ParseDecimal(s string) (Value, bool) {
 	body, sign := s, ""
 	if strings.HasPrefix(body, "-") {

@@ -46,19 +46,19 @@ func anyValue(depth int) *rapid.Generator[value.Value] {
 
 func valid(s string) string { return strings.ToValidUTF8(s, "?") }
 
-func TestCanonicalBytesAreTheValue(t *testing.T) {
+func TestCanonicalEncodingRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		v, w := anyValue(3).Draw(t, "v"), anyValue(3).Draw(t, "w")
 		b := v.Canonical()
 		back, err := value.Decode(b)
 		if err != nil || !back.Equal(v) || !bytes.Equal(back.Canonical(), b) {
-			t.Fatalf("%s came back as %s, %v", v, back, err)
+			t.Fatalf("%s decoded as %s, %v", v, back, err)
 		}
 		if v.Equal(w) != bytes.Equal(b, w.Canonical()) {
-			t.Fatalf("%s and %s: equal %v, bytes say otherwise", v, w, v.Equal(w))
+			t.Fatalf("%s and %s: equal %v, but the encodings disagree", v, w, v.Equal(w))
 		}
 		if v.Equal(w) != w.Equal(v) || !v.Equal(v) {
-			t.Fatal("Equal is no equivalence")
+			t.Fatal("Equal is not an equivalence relation")
 		}
 	})
 }
@@ -115,7 +115,7 @@ func TestTextIsAlwaysUTF8(t *testing.T) {
 	}
 	m := value.Map(map[string]value.Value{"a\xffb": value.Null()})
 	if back, err := value.Decode(m.Canonical()); err != nil || !back.Equal(m) {
-		t.Errorf("a map with a broken key came back as %s, %v", back, err)
+		t.Errorf("a map with a broken key decoded as %s, %v", back, err)
 	}
 }
 
@@ -164,7 +164,7 @@ func FuzzDecode(f *testing.F) {
 		v, err := value.Decode(b)
 		if err != nil {
 			if !errors.Is(err, value.ErrMalformed) {
-				t.Fatalf("an error of its own kind: %v", err)
+				t.Fatalf("unexpected kind of error: %v", err)
 			}
 			return
 		}

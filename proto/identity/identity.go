@@ -1,11 +1,10 @@
-// Package identity reads who a peer is from the URI in its certificate:
+// Package identity parses a peer's identity from the URI in its certificate:
 //
-//	entente://agent/<site>/<agent>   an agent; may talk to hubs
-//	entente://node/<hub>/<node>      a node of a hub; serves agents, talks to nodes
+//	entente://agent/<site>/<agent>   an agent, which connects to hubs
+//	entente://node/<hub>/<node>      a hub node, which serves agents and other nodes
 //
-// A certificate has exactly one role. The two are different types here, so that
-// one cannot be taken for the other: an agent's certificate opens no node's port.
-// The package is pure; whether a certificate is valid is for crypto/tls to say.
+// A certificate has exactly one role. The roles are distinct types, so that an agent cannot be
+// mistaken for a node. The package does not verify certificates; crypto/tls does that.
 package identity
 
 import (
@@ -18,22 +17,22 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Scheme of every identity URI.
+// Scheme is the scheme of every identity URI.
 const Scheme = "entente"
 
 // Errors, to be matched with errors.Is.
 var (
-	ErrNone      = errors.New("certificate names no Entente identity")
-	ErrMany      = errors.New("certificate names more than one Entente identity")
-	ErrRole      = errors.New("certificate has another role")
+	ErrNone      = errors.New("certificate has no Entente identity")
+	ErrMany      = errors.New("certificate has more than one Entente identity")
+	ErrRole      = errors.New("certificate has the wrong role")
 	ErrMalformed = errors.New("malformed Entente identity")
 )
 
 // Identity is an Agent or a Node.
 type Identity interface {
-	// String returns the URI, which Parse reads.
+	// String returns the URI in the form that Parse accepts.
 	String() string
-	// URI is what goes into a certificate.
+	// URI returns the URI to put into a certificate.
 	URI() *url.URL
 	role() string
 }
@@ -52,7 +51,7 @@ type Agent struct {
 // Node is one node of one hub.
 type Node struct {
 	Hub  string // 32 hexadecimal digits
-	Name string // as an agent's name
+	Name string // same syntax as an agent name
 }
 
 func (a Agent) role() string { return roleAgent }
@@ -63,7 +62,7 @@ func (a Agent) URI() *url.URL { return uri(roleAgent, string(a.Site), string(a.N
 // String returns the URI as text.
 func (a Agent) String() string { return a.URI().String() }
 
-// Validate reports the first malformed name.
+// Validate returns an error for the first malformed name.
 func (a Agent) Validate() error {
 	if _, err := crdt.ParseSite(string(a.Site)); err != nil {
 		return fmt.Errorf("%w: %w", ErrMalformed, err)
@@ -82,9 +81,9 @@ func (n Node) URI() *url.URL { return uri(roleNode, n.Hub, n.Name) }
 // String returns the URI as text.
 func (n Node) String() string { return n.URI().String() }
 
-// Validate reports the first malformed part.
+// Validate returns an error for the first malformed part.
 func (n Node) Validate() error {
-	if !isHub(n.Hub) {
+	if !isHubID(n.Hub) {
 		return fmt.Errorf("%w: hub id of %d bytes, want 32 lower-case hexadecimal digits", ErrMalformed, len(n.Hub))
 	}
 	if _, err := crdt.ParseAgentName(n.Name); err != nil {
@@ -93,7 +92,7 @@ func (n Node) Validate() error {
 	return nil
 }
 
-// Parse reads the URI of either role, in its one spelling.
+// Parse parses the URI of either role. It accepts only the canonical form.
 func Parse(s string) (Identity, error) {
 	rest, ok := strings.CutPrefix(s, Scheme+"://")
 	parts := strings.Split(rest, "/")
@@ -117,8 +116,8 @@ func Parse(s string) (Identity, error) {
 	return nil, fmt.Errorf("%w: unknown role", ErrMalformed)
 }
 
-// FromCertificate returns whom c names: one URI of Scheme, no more. URIs of
-// other schemes do not count. c must have been verified already.
+// FromCertificate returns the identity in c, which must have exactly one URI with Scheme. Other
+// URIs are ignored. c must already be verified.
 func FromCertificate(c *x509.Certificate) (Identity, error) {
 	var found Identity
 	for _, u := range c.URIs {
@@ -139,10 +138,10 @@ func FromCertificate(c *x509.Certificate) (Identity, error) {
 	return found, nil
 }
 
-// AgentFromCertificate is FromCertificate where only an agent will do.
+// AgentFromCertificate is like FromCertificate but requires an agent.
 func AgentFromCertificate(c *x509.Certificate) (Agent, error) { return as[Agent](c, roleAgent) }
 
-// NodeFromCertificate is FromCertificate where only a node will do.
+// NodeFromCertificate is like FromCertificate but requires a node.
 func NodeFromCertificate(c *x509.Certificate) (Node, error) { return as[Node](c, roleNode) }
 
 func as[T Identity](c *x509.Certificate, role string) (T, error) {
@@ -162,7 +161,7 @@ func uri(role, a, b string) *url.URL {
 	return &url.URL{Scheme: Scheme, Host: role, Path: "/" + a + "/" + b}
 }
 
-func isHub(s string) bool {
+func isHubID(s string) bool {
 	if len(s) != 32 {
 		return false
 	}

@@ -14,7 +14,7 @@ const hub = "00112233445566778899aabbccddeeff"
 
 func TestRoundTrip(t *testing.T) {
 	for _, id := range []identity.Identity{
-		identity.Agent{Site: "acme", Name: "desk-1"},
+		identity.Agent{Site: "acme", Name: "main-1"},
 		identity.Node{Hub: hub, Name: "n1"},
 	} {
 		got, err := identity.Parse(id.String())
@@ -31,12 +31,12 @@ func TestRoundTrip(t *testing.T) {
 func TestParseRefuses(t *testing.T) {
 	for _, s := range []string{
 		"", "entente:", "entente://", "entente://agent", "entente://agent/acme", "entente://agent/acme/",
-		"entente://agent//desk", "entente://agent/acme/desk/", "entente://agent/acme/desk?x=1",
-		"entente://agent/acme/desk#f", "entente://user@agent/acme/desk", "entente://agent:1/acme/desk",
-		"entente://agent/Acme/desk", "entente://agent/acme/%64esk", "entente://hub/acme/desk",
-		"https://agent/acme/desk", "ENTENTE://agent/acme/desk",
+		"entente://agent//main", "entente://agent/acme/main/", "entente://agent/acme/main?x=1",
+		"entente://agent/acme/main#f", "entente://user@agent/acme/main", "entente://agent:1/acme/main",
+		"entente://agent/Acme/main", "entente://agent/acme/%6dain", "entente://hub/acme/main",
+		"https://agent/acme/main", "ENTENTE://agent/acme/main",
 		"entente://node/acme/n1", "entente://node/" + strings.ToUpper(hub) + "/n1", "entente://node/" + hub + "/",
-		"entente://agent/" + strings.Repeat("a", 64) + "/desk",
+		"entente://agent/" + strings.Repeat("a", 64) + "/main",
 	} {
 		if id, err := identity.Parse(s); !errors.Is(err, identity.ErrMalformed) {
 			t.Errorf("Parse(%q) = %v, %v; want ErrMalformed", s, id, err)
@@ -45,7 +45,7 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func TestCertificates(t *testing.T) {
-	agent := identity.Agent{Site: "acme", Name: "desk"}
+	agent := identity.Agent{Site: "acme", Name: "main"}
 	node := identity.Node{Hub: hub, Name: "n1"}
 	other := &url.URL{Scheme: "spiffe", Host: "example.org", Path: "/x"}
 	for _, c := range []struct {
@@ -80,7 +80,7 @@ func TestCertificates(t *testing.T) {
 }
 
 func FuzzParse(f *testing.F) {
-	f.Add("entente://agent/acme/desk")
+	f.Add("entente://agent/acme/main")
 	f.Add("entente://node/" + hub + "/n1")
 	f.Fuzz(func(t *testing.T, s string) {
 		if id, err := identity.Parse(s); err == nil && id.String() != s {

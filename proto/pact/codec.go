@@ -17,13 +17,13 @@ import (
 // its bytes are the same for ever.
 const Format = 4
 
-// DocumentBytesMax bounds a pact's canonical bytes.
+// DocumentBytesMax limits the size of a pact's canonical encoding.
 const DocumentBytesMax = 1 << 20
 
 // Errors of Decode, to be matched with errors.Is.
 var (
 	ErrMalformed = errors.New("malformed pact document")
-	ErrNewer     = errors.New("pact document is newer than this program")
+	ErrNewer     = errors.New("pact document has a newer format than this version of Entente supports")
 )
 
 // Encode returns the canonical bytes of a valid pact: the lowest format that can
@@ -124,9 +124,8 @@ func (f *Field) append(b []byte) []byte {
 	return binary.AppendUvarint(b, uint64(f.Since))
 }
 
-// Decode reads canonical bytes, all of b, into a pact that passed Validate. It
-// refuses every other encoding: an error wraps ErrNewer, ErrMalformed or
-// ErrInvalid. It never panics.
+// Decode decodes and validates b, which must be exactly one canonical pact. Errors wrap ErrNewer,
+// ErrMalformed or ErrInvalid. It never panics.
 func Decode(b []byte) (*Pact, error) {
 	switch {
 	case len(b) == 0 || b[0] == 0:
@@ -211,7 +210,7 @@ func putStrings[S ~string](b []byte, list []S) []byte {
 	return b
 }
 
-// decoder reads canonical bytes; after the first failure it returns zeros.
+// decoder reads a canonical encoding. After the first failure, its methods return zero values.
 type decoder struct {
 	rest   []byte
 	failed bool
@@ -227,7 +226,7 @@ func (d *decoder) uvarint(limit uint64) uint64 {
 	return n
 }
 
-// count reads the length of something whose elements take a byte or more each.
+// count reads the length of a list whose elements take at least one byte each.
 func (d *decoder) count() int { return int(d.uvarint(uint64(len(d.rest)))) }
 
 func (d *decoder) string() string {

@@ -1,7 +1,6 @@
-// Package pact is the agreement between sites as a pure model: record types,
-// typed fields, who may write which field, delete rights and limits. Hub and
-// agents check ops with the same functions. It reads no files: package pactfile
-// reads the YAML.
+// Package pact defines the agreement between sites: the record type, its typed fields, write and
+// delete permissions, and limits. The hub and the agents check ops with the same functions, such as
+// [Pact.CheckOp]. The package does no I/O; pact files are parsed elsewhere.
 package pact
 
 import (
@@ -10,22 +9,20 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Pact is one version of an agreement. A Pact that passed Validate is immutable.
+// Pact is one version of an agreement. It must not be modified after it has passed Validate.
 type Pact struct {
 	Name    crdt.Pact
-	Version uint32 // from 1, grows by one
+	Version uint32 // starts at 1 and increases by one
 	Members []crdt.Site
 	Record  crdt.Type
-	// Deletes lists the sites whose deletes travel.
+	// Deletes lists the sites whose deletes are synced.
 	Deletes []crdt.Site
 	Fields  []Field // sorted by name
 	Limits  Limits
-	// Key names the fields whose values together name a record (an SKU, a number),
-	// so that sites which hold the same thing meet in one record. Without it, ids are
-	// random.
+	// Key lists the fields that form the natural key, such as an SKU, so that sites with the same
+	// item share one record. Without a key, record IDs are random.
 	Key []crdt.Field
-	// Merges lists the sites that may say that two records are one, and take that
-	// back.
+	// Merges lists the sites that may merge two records and undo a merge.
 	Merges []crdt.Site
 }
 
@@ -33,29 +30,28 @@ type Pact struct {
 type Field struct {
 	Name crdt.Field
 	Type FieldType
-	// Values of an enum.
+	// Values lists the values of an enum.
 	Values []string
-	// Writers lists the sites that may write it; none means every member.
+	// Writers lists the sites that may write the field. Empty means every member.
 	Writers []crdt.Site
-	// MaxLength limits a text, in characters (Unicode code points); 0 means no limit.
-	// In any case a text has at most crdt.ValueBytesMax bytes.
+	// MaxLength limits a text, in Unicode code points; 0 means no limit. A text is also limited to
+	// crdt.ValueBytesMax bytes.
 	MaxLength int
 	Required  bool
 	Default   string
 	// Pattern is a regular expression (RE2) that text must match; "" means any.
 	Pattern string
-	// Conflict says who settles a conflict; "" means PolicyNewest.
+	// Conflict is the conflict policy; "" means PolicyNewest.
 	Conflict Policy
-	// Share names what of a person travels: "email".
+	// Share lists the attributes of a person that are synced. Only "email" is supported.
 	Share []string
-	// Withdraw lets who may write a log delete entries of it, whether or not
-	// deletes of records are granted.
+	// Withdraw lets the writers of a collection delete its entries, even if they may not delete
+	// records.
 	Withdraw bool
-	// Visibility is the class of a log's entries; "" means that each is shown as its
-	// author wrote it.
+	// Visibility applies to all entries of a collection; "" means that each entry keeps the
+	// visibility that its author chose.
 	Visibility Visibility
-	// Since is the pact version in which the field last changed: older ops on it
-	// are refused.
+	// Since is the pact version in which the field last changed. Ops of older versions are refused.
 	Since uint32
 }
 
@@ -73,12 +69,12 @@ const (
 	TypeDate     FieldType = "date"
 	TypeDateTime FieldType = "datetime"
 	TypePerson   FieldType = "person"
-	TypeRef      FieldType = "link"    // the id of another record of the pact
+	TypeRef      FieldType = "link"    // the ID of another record of the pact
 	TypeJSON     FieldType = "json"    // any value
-	TypeCounter  FieldType = "counter" // a register per author, and one of stocktakes
+	TypeCounter  FieldType = "counter" // a share per author and a baseline
 	TypeTextSet  FieldType = "set<text>"
-	TypeRefSet   FieldType = "set<link>" // elements are ids as text
-	// Logs: each entry is a child record.
+	TypeRefSet   FieldType = "set<link>" // elements are record IDs as text
+	// Child collections. Each entry is a child record.
 	TypeComments    FieldType = "collection<comment>"
 	TypeWorklogs    FieldType = "collection<worklog>"
 	TypeAttachments FieldType = "collection<attachment>"
@@ -92,26 +88,27 @@ func (t FieldType) IsCollection() bool {
 // IsSet reports whether fields of type t have a register for each element.
 func (t FieldType) IsSet() bool { return t == TypeTextSet || t == TypeRefSet }
 
-// IsRef reports whether fields of type t name other records of the pact.
+// IsRef reports whether fields of type t refer to other records of the pact.
 func (t FieldType) IsRef() bool { return t == TypeRef || t == TypeRefSet }
 
-// Visibility is a class of comments or attachments: who sees them inside the members'
-// systems. It keeps nothing that travels from any member, nor from the hub.
+// Visibility controls who sees comments or attachments inside the members' systems. It does not
+// hide synced data from any member or from the hub.
 type Visibility string
 
-// Classes.
+// Visibilities.
 const (
-	VisibilityPublic   Visibility = "public"   // internal entries never travel, whatever a binding says
-	VisibilityInternal Visibility = "internal" // every copy is internal, or is not written
+	VisibilityPublic   Visibility = "public"   // internal entries are never synced, regardless of the binding
+	VisibilityInternal Visibility = "internal" // every copy is written as internal, or not at all
 )
 
-// Visibilities lists the classes.
+// Visibilities returns all visibilities.
 func Visibilities() []Visibility { return []Visibility{VisibilityPublic, VisibilityInternal} }
 
-// HasVisibility reports whether entries of a log of type t can be internal.
+// HasVisibility reports whether entries of a collection of type t can be internal.
 func (t FieldType) HasVisibility() bool { return t == TypeComments || t == TypeAttachments }
 
-// Policy says who settles a conflict; the merge always keeps the newest.
+// Policy determines how agents resolve a conflict. The merge itself always keeps the newest
+// version.
 type Policy string
 
 // Policies.
@@ -123,7 +120,7 @@ const (
 	preferPrefix = "prefer "
 )
 
-// Prefer is the policy under which the edits of site win.
+// Prefer returns the policy under which the edits of site win.
 func Prefer(site crdt.Site) Policy { return preferPrefix + Policy(site) }
 
 // Preferred returns the site whose edits win under p; ok is false for other
@@ -133,24 +130,23 @@ func (p Policy) Preferred() (site crdt.Site, ok bool) {
 	return crdt.Site(name), ok
 }
 
-// Limits of one pact; zero fields mean the hub's own.
+// Limits holds the limits of one pact. A zero field means the hub's default.
 type Limits struct {
-	// OpsPerSecond and BytesPerSecond bound each member.
+	// OpsPerSecond and BytesPerSecond limit each member.
 	OpsPerSecond   int
 	BytesPerSecond int
-	// Records bounds how many records there are, child records included, and
-	// Registers how many registers, conflict records included.
+	// Records limits the number of records, including child records. Registers limits the number of
+	// registers, including conflict records.
 	Records   int
 	Registers int
-	// HistoryDays is how long versions are kept that were replaced; HistoryNone
-	// keeps none.
+	// HistoryDays is how long replaced versions are kept, or HistoryNone.
 	HistoryDays int
 }
 
-// HistoryNone as Limits.HistoryDays keeps no version that was replaced.
+// HistoryNone is the value of Limits.HistoryDays that keeps no replaced versions.
 const HistoryNone = -1
 
-// HistoryDaysMax bounds Limits.HistoryDays: a hundred years.
+// HistoryDaysMax limits Limits.HistoryDays to a hundred years.
 const HistoryDaysMax = 36_525
 
 // plain reports whether l has only what pacts of format 1 could say.

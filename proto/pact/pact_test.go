@@ -82,7 +82,7 @@ const share = "/acme/agent/1"
 
 const element = "/0123456789abcdef0123456789abcdef"
 
-// naive lists every register that a site may write, one by one.
+// naive enumerates the registers that a site may write.
 func naive(p *pact.Pact, site crdt.Site) map[string]uint32 {
 	allowed := map[string]uint32{}
 	if !slices.Contains(p.Members, site) {
@@ -131,19 +131,19 @@ func TestCheckOpAgreesWithNaiveEvaluator(t *testing.T) {
 			Key:    crdt.Key{Pact: "ops", Type: typ, Field: field},
 			Author: crdt.Author{Site: site, Agent: "agent", Incarnation: 1}, PactVersion: rapid.Uint32Range(0, 6).Draw(t, "at"),
 		}
-		life := crdt.Lifecycle{Deleted: rapid.Bool().Draw(t, "delete")}
+		lifecycle := crdt.Lifecycle{Deleted: rapid.Bool().Draw(t, "delete")}
 		op.Value = crdt.Plain(value.Text("x"))
 		if field == "~life" {
-			op.Value = life.Envelope()
+			op.Value = lifecycle.Envelope()
 		}
 		since, want := naive(p, site)[string(typ)+" "+string(field)]
 		want = want && op.PactVersion >= max(since, 1) && op.PactVersion <= p.Version
-		if field == "~life" && life.Deleted && !slices.Contains(p.Deletes, site) {
-			log, _ := p.Field(crdt.Field(strings.TrimPrefix(string(typ), "ticket.")))
-			want = want && log != nil && log.Withdraw
+		if field == "~life" && lifecycle.Deleted && !slices.Contains(p.Deletes, site) {
+			collection, _ := p.Field(crdt.Field(strings.TrimPrefix(string(typ), "ticket.")))
+			want = want && collection != nil && collection.Withdraw
 		}
 		if got := p.CheckOp(site, &op); (got == "") != want {
-			t.Fatalf("CheckOp(%s, %s) = %q, the naive evaluator says %v", site, op.Key, got, want)
+			t.Fatalf("CheckOp(%s, %s) = %q, the naive evaluator allows it: %v", site, op.Key, got, want)
 		}
 	})
 }
@@ -191,7 +191,7 @@ func TestReasons(t *testing.T) {
 	}
 }
 
-// TestReasonsAreKnownToWire: the codes travel, so package wire describes each.
+// The codes are sent to agents, so package wire must describe each.
 func TestReasonsAreKnownToWire(t *testing.T) {
 	for _, r := range []string{
 		pact.ReasonUnknown, pact.ReasonNotMember, pact.ReasonVersion, pact.ReasonType, pact.ReasonField,
@@ -203,7 +203,7 @@ func TestReasonsAreKnownToWire(t *testing.T) {
 	}
 }
 
-func TestCheckEntryAsksAboutTheLoser(t *testing.T) {
+func TestCheckFeedOpChecksTheLoser(t *testing.T) {
 	p := sample()
 	loser := crdt.Op{
 		Key: crdt.Key{Pact: "ops", Type: "ticket", Record: crdt.RecordID{1}, Field: "impact_note"}, Stamp: 5,
@@ -214,8 +214,8 @@ func TestCheckEntryAsksAboutTheLoser(t *testing.T) {
 	winner.Stamp, winner.Seq = 6, 2
 	check := func(o crdt.Op) string {
 		l, w := crdt.NewRegister(o, crdt.Position{}), crdt.NewRegister(winner, crdt.Position{})
-		lost := crdt.NewConflict(&l, &w)
-		record := lost.Op()
+		conflict := crdt.NewConflict(&l, &w)
+		record := conflict.Op()
 		return p.CheckFeedOp(&record)
 	}
 	if got := check(loser); got != "" {
@@ -223,7 +223,7 @@ func TestCheckEntryAsksAboutTheLoser(t *testing.T) {
 	}
 	loser.Author.Site = "acme"
 	if got := check(loser); got != pact.ReasonWriter {
-		t.Errorf("record of a loser that its author might not write: %q", got)
+		t.Errorf("record of a loser whose author lacks write permission: %q", got)
 	}
 	loser.Key.Field = "~lost/title" + element
 	if got := p.CheckFeedOp(&loser); got != pact.ReasonMalformed {
@@ -250,8 +250,8 @@ func TestEncodeIsCanonical(t *testing.T) {
 	})
 }
 
-// A class takes format 4, and a public log has no internal entries.
-func TestClasses(t *testing.T) {
+// Visibility survives encoding, and a public collection rejects internal entries.
+func TestVisibility(t *testing.T) {
 	for _, class := range pact.Visibilities() {
 		p := sample()
 		f, _ := p.Field("comments")
@@ -291,7 +291,7 @@ func TestDecodeRefuses(t *testing.T) {
 	}
 }
 
-// What was written once is read for ever, and written again as it was.
+// The encoding must not change, because stored documents are compared byte for byte.
 func TestFormats(t *testing.T) {
 	limited := sample()
 	limited.Limits = pact.Limits{OpsPerSecond: 500, BytesPerSecond: 1 << 20, Records: 7, Registers: 1 << 20, HistoryDays: 30}
@@ -394,7 +394,7 @@ func TestProblems(t *testing.T) {
 	}
 }
 
-// entry returns an entry of a log with those parts besides the common ones.
+// entry returns a collection entry with the given keys and values besides the common ones.
 func entry(parts ...any) value.Value {
 	m := map[string]value.Value{
 		"parent": value.Bytes(make([]byte, 16)), "at": value.Millis(1),

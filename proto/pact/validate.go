@@ -27,13 +27,13 @@ const (
 // ErrInvalid is wrapped by every error of Validate.
 var ErrInvalid = errors.New("invalid pact")
 
-// Problem is one fault of a pact, at a path such as "/fields/status/values".
+// Problem is a validation error at a path such as "/fields/status/values".
 type Problem struct {
 	Path    string
 	Message string
 }
 
-// Types lists every field type, in the order of their declaration.
+// Types returns all field types in declaration order.
 func Types() []FieldType {
 	return []FieldType{
 		TypeText, TypeRichText, TypeEnum, TypeNumber, TypeDecimal, TypeBool,
@@ -42,7 +42,7 @@ func Types() []FieldType {
 	}
 }
 
-// Validate reports the first problem.
+// Validate returns an error for the first problem.
 func (p *Pact) Validate() error {
 	if all := p.Problems(); len(all) > 0 {
 		return fmt.Errorf("%w: %s: %s", ErrInvalid, all[0].Path, all[0].Message)
@@ -50,12 +50,12 @@ func (p *Pact) Validate() error {
 	return nil
 }
 
-// Problems lists every fault, in the order of the declaration; none means that
-// the pact can be put in force.
+// Problems returns all validation errors in declaration order. A pact without problems can be
+// activated.
 func (p *Pact) Problems() []Problem {
 	var c collector
 	if _, err := crdt.ParsePact(string(p.Name)); err != nil || strings.HasPrefix(string(p.Name), "~") {
-		c.add("/metadata/name", "%q is no pact name: lower-case letters, digits, inner hyphens", clip(string(p.Name)))
+		c.add("/metadata/name", "%q is not a valid pact name: use lower-case letters, digits, inner hyphens", clip(string(p.Name)))
 	}
 	if p.Version == 0 {
 		c.add("/metadata/version", "versions begin at 1")
@@ -65,12 +65,12 @@ func (p *Pact) Problems() []Problem {
 	}
 	for _, site := range p.Members {
 		if _, err := crdt.ParseSite(string(site)); err != nil {
-			c.add("/members", "%q is no site name: lower-case letters, digits, inner hyphens", clip(string(site)))
+			c.add("/members", "%q is not a valid site name: use lower-case letters, digits, inner hyphens", clip(string(site)))
 		}
 	}
 	unique(&c, "/members", p.Members)
-	if !isWord(string(p.Record)) || strings.Contains(string(p.Record), ".") {
-		c.add("/record", "%q is no record type: lower-case letters, digits, '_' and '-'", clip(string(p.Record)))
+	if !isIdentifier(string(p.Record)) || strings.Contains(string(p.Record), ".") {
+		c.add("/record", "%q is not a valid record type: use lower-case letters, digits, '_' and '-'", clip(string(p.Record)))
 	}
 	c.sites(p, "/delete/grant", p.Deletes)
 	c.sites(p, "/merge/grant", p.Merges)
@@ -97,7 +97,7 @@ func (c *collector) add(path, format string, args ...any) {
 func (c *collector) limits(l Limits) {
 	for _, n := range []int{l.OpsPerSecond, l.BytesPerSecond, l.Records, l.Registers} {
 		if n < 0 || n > math.MaxInt32 {
-			c.add("/limits", "%d is no limit: 0 to %d, where 0 is the hub's own", n, math.MaxInt32)
+			c.add("/limits", "%d is out of range: use 1 to %d, or 0 for the hub's default", n, math.MaxInt32)
 		}
 	}
 	if l.HistoryDays < HistoryNone || l.HistoryDays > HistoryDaysMax {
@@ -105,11 +105,11 @@ func (c *collector) limits(l Limits) {
 	}
 }
 
-// sites checks a list of members.
+// sites checks that a list holds distinct members.
 func (c *collector) sites(p *Pact, path string, sites []crdt.Site) {
 	for _, site := range sites {
 		if !p.IsMember(site) {
-			c.add(path, "%q is no member", clip(string(site)))
+			c.add(path, "%q is not a member", clip(string(site)))
 		}
 	}
 	unique(c, path, sites)
@@ -126,8 +126,8 @@ func unique[S ~string](c *collector, path string, names []S) {
 
 func (c *collector) field(p *Pact, f *Field) {
 	path := "/fields/" + string(f.Name)
-	if !isWord(string(f.Name)) {
-		c.add("/fields", "%q is no field name: lower-case letters, digits, '_' and '-', at most %d bytes",
+	if !isIdentifier(string(f.Name)) {
+		c.add("/fields", "%q is not a valid field name: use lower-case letters, digits, '_' and '-', at most %d bytes",
 			clip(string(f.Name)), crdt.NameBytesMax)
 		return
 	}
@@ -136,7 +136,7 @@ func (c *collector) field(p *Pact, f *Field) {
 		return
 	}
 	if f.Withdraw && !f.Type.IsCollection() {
-		c.add(path+"/withdraw", "only entries of a log can be withdrawn")
+		c.add(path+"/withdraw", "withdraw applies only to comments, worklogs and attachments")
 	}
 	if f.Type.IsCollection() && len(p.EntriesType(f.Name)) > crdt.TypeBytesMax {
 		c.add(path, "%q is longer than %d bytes", p.EntriesType(f.Name), crdt.TypeBytesMax)
@@ -145,21 +145,20 @@ func (c *collector) field(p *Pact, f *Field) {
 	c.enum(path, f)
 	c.visibility(path+"/visibility", f)
 	if f.MaxLength < 0 || f.MaxLength > crdt.ValueBytesMax || f.MaxLength > 0 && !isText(f.Type) {
-		c.add(path+"/max", "only texts have a limit, of 1 to %d characters", crdt.ValueBytesMax)
+		c.add(path+"/max", "max applies only to text fields and must be 1 to %d characters", crdt.ValueBytesMax)
 	}
 	if f.Since > p.Version {
 		c.add(path+"/since", "version %d is after the pact's version %d", f.Since, p.Version)
 	}
 	c.policy(p, path+"/conflict", f)
 	if slices.ContainsFunc(f.Share, func(s string) bool { return s != "email" }) || len(f.Share) > 0 && f.Type != TypePerson {
-		c.add(path+"/share", "only a person has it, and only email may be shared")
+		c.add(path+"/share", "share applies only to person fields and supports only email")
 	}
 	unique(c, path+"/share", f.Share)
 	c.pattern(path, f)
 }
 
-// key checks the natural key: each of its fields is one register whose values
-// can be compared, and is never empty.
+// key checks the natural key. Each of its fields must be a required, comparable scalar.
 func (c *collector) key(p *Pact) {
 	if len(p.Key) > KeyFieldsMax {
 		c.add("/key", "%d fields; a key has at most %d", len(p.Key), KeyFieldsMax)
@@ -168,11 +167,11 @@ func (c *collector) key(p *Pact) {
 		f, ok := p.Field(name)
 		switch {
 		case !ok:
-			c.add("/key", "%q is no field of the pact", clip(string(name)))
+			c.add("/key", "%q is not a field of the pact", clip(string(name)))
 		case f.Type != TypeText && f.Type != TypeEnum && f.Type != TypeNumber && f.Type != TypePerson:
-			c.add("/key", "%s is %s; a key is made of text, enum, number and person", name, f.Type)
+			c.add("/key", "%s is %s; key fields must be text, enum, number or person", name, f.Type)
 		case !f.Required:
-			c.add("/key", "%s may be empty: state required: true", name)
+			c.add("/key", "key field %s must have required: true", name)
 		}
 	}
 	unique(c, "/key", p.Key)
@@ -181,7 +180,7 @@ func (c *collector) key(p *Pact) {
 func (c *collector) policy(p *Pact, path string, f *Field) {
 	if site, ok := f.Conflict.Preferred(); ok {
 		if !p.IsMember(site) {
-			c.add(path, "%q is no member", clip(string(site)))
+			c.add(path, "%q is not a member", clip(string(site)))
 		}
 		return
 	}
@@ -196,9 +195,9 @@ func (c *collector) visibility(path string, f *Field) {
 	switch {
 	case f.Visibility == "":
 	case !f.Type.HasVisibility():
-		c.add(path, "only comments and attachments have a class: nothing would hide this field from anybody")
+		c.add(path, "visibility applies only to comments and attachments; it cannot hide a field")
 	case !slices.Contains(Visibilities(), f.Visibility):
-		c.add(path, "unknown class %q; none keeps what travels from a member or from the hub", clip(string(f.Visibility)))
+		c.add(path, "unknown visibility %q: use public or internal; neither hides synced data from members or the hub", clip(string(f.Visibility)))
 	}
 }
 
@@ -236,7 +235,7 @@ func (c *collector) pattern(path string, f *Field) {
 	if f.Type != TypeEnum && f.Type != TypeText && f.Type != TypeRichText {
 		c.add(path+"/default", "only texts and enums have a default")
 	} else if err := CheckValue(f, value.Text(f.Default)); err != nil {
-		c.add(path+"/default", "the default does not fit: %s", err)
+		c.add(path+"/default", "invalid default: %s", err)
 	}
 }
 
@@ -244,8 +243,8 @@ func isText(t FieldType) bool {
 	return t == TypeText || t == TypeRichText || t == TypeTextSet
 }
 
-// isWord reports whether s is 1..63 bytes of [a-z0-9_-].
-func isWord(s string) bool {
+// isIdentifier reports whether s consists of 1 to 63 bytes from [a-z0-9_-].
+func isIdentifier(s string) bool {
 	if s == "" || len(s) > crdt.NameBytesMax {
 		return false
 	}

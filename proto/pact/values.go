@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// ValueError says why a value does not fit its field. It never repeats the
-// value, except enum labels, which are part of a pact's vocabulary.
+// ValueError describes why a value is invalid for its field. It never includes the value, except
+// for enum labels.
 type ValueError struct {
 	Field   crdt.Field
 	Message string
@@ -20,13 +20,13 @@ type ValueError struct {
 
 func (e *ValueError) Error() string { return fmt.Sprintf("field %s: %s", e.Field, e.Message) }
 
-// Checker checks values of one field. Safe for concurrent use.
+// Checker validates the values of one field. It is safe for concurrent use.
 type Checker struct {
 	field   *Field
 	pattern *regexp.Regexp // nil means any
 }
 
-// NewChecker prepares the check of f, a field of a valid pact.
+// NewChecker returns a Checker for f, a field of a valid pact.
 func NewChecker(f *Field) (Checker, error) {
 	c := Checker{field: f}
 	if f.Pattern == "" {
@@ -40,8 +40,8 @@ func NewChecker(f *Field) (Checker, error) {
 	return c, nil
 }
 
-// CheckValue reports a *ValueError if v does not fit f. To check many values
-// of one field, keep a Checker.
+// CheckValue returns a *ValueError if v is invalid for f. To check many values of one field, use a
+// Checker.
 func CheckValue(f *Field, v value.Value) error {
 	c, err := NewChecker(f)
 	if err != nil {
@@ -50,8 +50,8 @@ func CheckValue(f *Field, v value.Value) error {
 	return c.Check(v)
 }
 
-// CheckRegister is CheckValue for what stands in one register of f: an element of
-// a set, a share or a stocktake of a counter, or the value itself.
+// CheckRegister is like CheckValue for one register of f: a set element, a counter's share or
+// baseline, or the value itself.
 func CheckRegister(f *Field, key crdt.Key, v value.Value) error {
 	refuse := func(err error) error {
 		if err != nil {
@@ -75,8 +75,8 @@ func CheckRegister(f *Field, key crdt.Key, v value.Value) error {
 	return CheckValue(f, v)
 }
 
-// Check reports a *ValueError if v does not fit. Null fits every field that is
-// not required. Of a set it checks one element, of a log one child's entry.
+// Check returns a *ValueError if v is invalid. Null is valid unless the field is required. For a
+// set, v is one element, and for a collection, one entry.
 func (c Checker) Check(v value.Value) error {
 	if message := c.check(v); message != "" {
 		return &ValueError{Field: c.field.Name, Message: message}
@@ -84,7 +84,7 @@ func (c Checker) Check(v value.Value) error {
 	return nil
 }
 
-// kind returns what values of type t hold.
+// kind returns the kind of the values of type t.
 func (t FieldType) kind() (value.Kind, bool) {
 	switch t {
 	case TypeText, TypeRichText, TypeEnum, TypePerson, TypeTextSet, TypeRefSet:
@@ -111,7 +111,7 @@ func (c Checker) check(v value.Value) string {
 	f := c.field
 	if f.Visibility == VisibilityPublic {
 		if internal, _ := v.Get("internal"); internal.AsBool() {
-			return "the entry is internal, and the log is public"
+			return "the entry is internal, but the collection is public"
 		}
 	}
 	if v.IsNull() {
@@ -121,7 +121,7 @@ func (c Checker) check(v value.Value) string {
 		return ""
 	}
 	if f.Type == TypeJSON {
-		return "" // whose size the envelope bounds
+		return "" // the envelope limits its size
 	}
 	kind, ok := f.Type.kind()
 	if !ok || v.Kind() != kind {
@@ -142,15 +142,15 @@ func (c Checker) check(v value.Value) string {
 		}
 	case TypePerson:
 		if at := strings.IndexByte(text, '@'); at < 1 || at == len(text)-1 || text != strings.ToLower(text) {
-			return "is not a lower-case e-mail address"
+			return "is not a lower-case email address"
 		}
 	case TypeRef:
 		if len(v.AsBytes()) != len(crdt.RecordID{}) {
-			return "is not the id of a record"
+			return "is not a record ID"
 		}
 	case TypeRefSet:
 		if id, err := crdt.ParseRecordID(text); err != nil || id.String() != text {
-			return "is not the id of a record"
+			return "is not a record ID"
 		}
 	case TypeComments, TypeWorklogs, TypeAttachments:
 		return checkEntry(f.Type, v, f.MaxLength)
@@ -171,9 +171,8 @@ func checkLength(text string, maxLength int) string {
 	return ""
 }
 
-// entryParts are the parts that entries of a log have besides parent, author
-// and at. A comment and a worklog have a text; of an attachment the content lies
-// elsewhere, under its SHA-256.
+// entryParts lists the keys of each type of entry, besides parent, author and at. An attachment's
+// content is transferred separately, by its SHA-256.
 var entryParts = map[FieldType]map[string]value.Kind{
 	TypeComments: {"body": value.KindText, "internal": value.KindBool},
 	TypeWorklogs: {"body": value.KindText, "seconds": value.KindInt},
@@ -200,7 +199,7 @@ func checkEntry(t FieldType, v value.Value, maxLength int) string {
 		}
 	}
 	if v.Len() != len(parts)+3 {
-		return "lacks a part of its entry"
+		return "has an incomplete entry"
 	}
 	parent, _ := v.Get("parent")
 	author, _ := v.Get("author")
@@ -217,8 +216,7 @@ func checkEntry(t FieldType, v value.Value, maxLength int) string {
 	return ""
 }
 
-// checkAttachment refuses names that lead out of a directory, and sizes and
-// hashes that no content has.
+// checkAttachment rejects file names with path separators, and impossible sizes and hashes.
 func checkAttachment(v value.Value) string {
 	name, _ := v.Get("name")
 	size, _ := v.Get("bytes")
@@ -242,7 +240,7 @@ func isCommentAuthor(v value.Value) bool {
 	return v.Len() == 1 && name.Kind() == value.KindText
 }
 
-// clip bounds what a message repeats of foreign input.
+// clip shortens untrusted input for an error message.
 func clip(s string) string {
 	const bytesMax = 80
 	if len(s) > bytesMax {

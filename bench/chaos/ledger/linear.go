@@ -292,16 +292,16 @@ func (h *register) saw(s held, e *entry) (saw, may bool) {
 }
 
 func (h *register) greater(s held, e *entry) bool {
-	mine := crdt.Version{Stamp: e.op.Stamp, Author: e.op.Author, Digest: e.digest}
-	var theirs crdt.Version
+	mine := crdt.Register{Op: crdt.Op{Stamp: e.op.Stamp, Author: e.op.Author}, Digest: e.digest}
+	var theirs crdt.Register
 	switch s.cur {
 	case curNone:
 		return true
 	case curBefore:
-		theirs = crdt.Version{Stamp: h.before.Stamp, Author: h.before.ID.Author, Digest: h.before.Digest}
+		theirs = crdt.Register{Op: crdt.Op{Stamp: h.before.Stamp, Author: h.before.ID.Author}, Digest: h.before.Digest}
 	default:
 		c := h.ops[s.cur]
-		theirs = crdt.Version{Stamp: c.op.Stamp, Author: c.op.Author, Digest: c.digest}
+		theirs = crdt.Register{Op: crdt.Op{Stamp: c.op.Stamp, Author: c.op.Author}, Digest: c.digest}
 	}
 	return mine.Compare(&theirs) > 0
 }

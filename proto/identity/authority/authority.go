@@ -1,6 +1,6 @@
-// Package authority is the small certificate authority of one hub: it issues a
-// certificate for each node and each agent, with the identity in a URI (package
-// identity). It keeps nothing: callers store what Encode returns.
+// Package authority implements a hub's certificate authority. It issues certificates for nodes and
+// agents, with their identity in a URI (see package identity). It stores nothing; callers persist
+// the result of [Authority.Encode].
 package authority
 
 import (
@@ -22,42 +22,41 @@ import (
 	"github.com/entente-sync/entente/proto/identity"
 )
 
-// Lives of certificates. Enrolment with short-lived certificates will replace
-// the long ones.
+// Lifetimes of certificates.
 const (
 	RootLifetime = 10 * 365 * 24 * time.Hour
 	LeafLifetime = 365 * 24 * time.Hour
 
-	backdated = 5 * time.Minute // clocks differ
+	backdate = 5 * time.Minute // allows for clock skew
 )
 
-// ErrMalformed is wrapped by errors about bytes that are no authority.
+// ErrMalformed is wrapped by errors about invalid keys or certificates.
 var ErrMalformed = errors.New("malformed certificate authority")
 
-// Authority signs certificates. Guard its key: whoever holds it is every agent
-// and every node.
+// Authority signs certificates. Its key must be protected, because it can impersonate every agent
+// and node.
 type Authority struct {
 	cert *x509.Certificate
 	key  *ecdsa.PrivateKey
 	now  func() time.Time
 }
 
-// Pair is a certificate with its private key, both PEM.
+// Pair is a certificate and its private key, both PEM-encoded.
 type Pair struct {
 	CertPEM []byte
 	KeyPEM  []byte
 }
 
-// String keeps the key out of logs.
+// String hides the key from logs.
 func (Pair) String() string { return "certificate ***" }
 
-// Format keeps it out of every verb of package fmt.
+// Format hides the key from every fmt verb.
 func (p Pair) Format(w fmt.State, _ rune) { _, _ = io.WriteString(w, p.String()) }
 
-// MarshalText keeps it out of JSON, and so out of structured logs.
+// MarshalText hides the key from JSON and structured logs.
 func (p Pair) MarshalText() ([]byte, error) { return []byte(p.String()), nil }
 
-// New makes an authority with a new key. name is for people.
+// New creates an authority with a new key. name is its certificate's common name.
 func New(name string, now func() time.Time) (*Authority, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -70,7 +69,7 @@ func New(name string, now func() time.Time) (*Authority, error) {
 		IsCA:                  true,
 		MaxPathLenZero:        true,
 	}
-	if err := date(template, now(), RootLifetime); err != nil {
+	if err := setSerialAndValidity(template, now(), RootLifetime); err != nil {
 		return nil, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
@@ -84,7 +83,7 @@ func New(name string, now func() time.Time) (*Authority, error) {
 	return &Authority{cert: cert, key: key, now: now}, nil
 }
 
-// Load reads what Encode returned.
+// Load restores an authority from the result of Encode.
 func Load(p Pair, now func() time.Time) (*Authority, error) {
 	certBlock, _ := pem.Decode(p.CertPEM)
 	keyBlock, _ := pem.Decode(p.KeyPEM)
@@ -101,7 +100,7 @@ func Load(p Pair, now func() time.Time) (*Authority, error) {
 	}
 	key, ok := parsed.(*ecdsa.PrivateKey)
 	if !ok || !cert.IsCA || !key.PublicKey.Equal(cert.PublicKey) {
-		return nil, fmt.Errorf("%w: key and certificate are no authority", ErrMalformed)
+		return nil, fmt.Errorf("%w: not a CA certificate with its ECDSA key", ErrMalformed)
 	}
 	return &Authority{cert: cert, key: key, now: now}, nil
 }
@@ -119,8 +118,8 @@ func (a *Authority) Pool() *x509.CertPool {
 	return pool
 }
 
-// Issue makes a key and a certificate for id. A node serves, and is dialled at
-// hosts: DNS names or IP addresses.
+// Issue creates a key and a certificate for id. A node's certificate is also valid for serving at
+// hosts, which are DNS names or IP addresses.
 func (a *Authority) Issue(id identity.Identity, hosts ...string) (Pair, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -133,8 +132,8 @@ func (a *Authority) Issue(id identity.Identity, hosts ...string) (Pair, error) {
 	return encode(der, key)
 }
 
-// Sign makes a certificate, in PEM, for a key that somebody else holds. Whether
-// they do is for the caller to have checked.
+// Sign returns a PEM-encoded certificate for a public key. The caller must have verified that the
+// requester holds the private key.
 func (a *Authority) Sign(public crypto.PublicKey, id identity.Identity, hosts ...string) ([]byte, error) {
 	if key, ok := public.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
 		return nil, fmt.Errorf("%w: want an ECDSA key on P-256", ErrMalformed)
@@ -163,7 +162,7 @@ func (a *Authority) sign(public crypto.PublicKey, id identity.Identity, hosts ..
 			template.DNSNames = append(template.DNSNames, h)
 		}
 	}
-	if err := date(template, a.now(), LeafLifetime); err != nil {
+	if err := setSerialAndValidity(template, a.now(), LeafLifetime); err != nil {
 		return nil, err
 	}
 	der, err := x509.CreateCertificate(rand.Reader, template, a.cert, public, a.key)
@@ -173,13 +172,13 @@ func (a *Authority) sign(public crypto.PublicKey, id identity.Identity, hosts ..
 	return der, nil
 }
 
-func date(c *x509.Certificate, now time.Time, life time.Duration) error {
+func setSerialAndValidity(c *x509.Certificate, now time.Time, lifetime time.Duration) error {
 	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 127))
 	if err != nil {
 		return fmt.Errorf("authority: %w", err)
 	}
 	c.SerialNumber = serial
-	c.NotBefore, c.NotAfter = now.Add(-backdated), now.Add(life)
+	c.NotBefore, c.NotAfter = now.Add(-backdate), now.Add(lifetime)
 	return nil
 }
 

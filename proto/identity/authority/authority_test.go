@@ -34,7 +34,7 @@ func issue(t *testing.T, a *authority.Authority, id identity.Identity, hosts ...
 	return p
 }
 
-// handshake dials server with client's settings and returns whom the server saw.
+// handshake connects client to server and returns the identity that the server saw.
 func handshake(t *testing.T, server, client *tls.Config) (identity.Identity, error) {
 	t.Helper()
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
@@ -96,7 +96,7 @@ func TestNodeServesAgent(t *testing.T) {
 	}
 }
 
-func TestStrangersAndAgentsThatServeAreRefused(t *testing.T) {
+func TestHandshakeRejectsInvalidPeers(t *testing.T) {
 	a, other := newAuthority(t), newAuthority(t)
 	agent := identity.Agent{Site: "acme", Name: "a1"}
 	node := identity.Node{Hub: hub, Name: "n1"}
@@ -124,8 +124,7 @@ func TestStrangersAndAgentsThatServeAreRefused(t *testing.T) {
 	}
 }
 
-// A certificate whose year is over opens nothing; a renewed one of the same authority
-// does at once.
+// An expired certificate is rejected, and a renewed one from the same authority works immediately.
 func TestExpiredIsRefusedUntilItIsRenewed(t *testing.T) {
 	now := newAuthority(t)
 	pair, err := now.Encode()
@@ -146,13 +145,13 @@ func TestExpiredIsRefusedUntilItIsRenewed(t *testing.T) {
 	node, agent := identity.Node{Hub: hub, Name: "n1"}, identity.Agent{Site: "acme", Name: "a1"}
 	server := peer(issue(t, now, node, "127.0.0.1"))
 	if who, err := handshake(t, server, peer(issue(t, before, agent))); err == nil {
-		t.Errorf("%v was let in with an expired certificate", who)
+		t.Errorf("%v was accepted with an expired certificate", who)
 	}
 	if _, err := handshake(t, server, peer(issue(t, now, agent))); err != nil {
 		t.Errorf("with a renewed certificate: %v", err)
 	}
 	if _, err := handshake(t, peer(issue(t, before, node, "127.0.0.1")), peer(issue(t, now, agent))); err == nil {
-		t.Error("an agent believed a node with an expired certificate")
+		t.Error("an agent accepted a node with an expired certificate")
 	}
 }
 

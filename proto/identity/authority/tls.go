@@ -6,9 +6,8 @@ import (
 	"fmt"
 )
 
-// TLSConfig makes TLS settings for one certificate: TLS 1.3 only, the other side
-// must show a certificate of the authority whose certificate is rootPEM. The same
-// settings serve and dial. Which role the other side has is for the caller to check.
+// TLSConfig returns mutual TLS 1.3 settings that present p and require a peer certificate from the
+// authority rootPEM. They work for both servers and clients. The caller must check the peer's role.
 func TLSConfig(p Pair, rootPEM []byte) (*tls.Config, error) {
 	cert, err := tls.X509KeyPair(p.CertPEM, p.KeyPEM)
 	if err != nil {
@@ -16,7 +15,7 @@ func TLSConfig(p Pair, rootPEM []byte) (*tls.Config, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(rootPEM) {
-		return nil, fmt.Errorf("%w: no certificate to trust", ErrMalformed)
+		return nil, fmt.Errorf("%w: no CA certificate found", ErrMalformed)
 	}
 	return &tls.Config{
 		MinVersion:   tls.VersionTLS13,

@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// ErrNotClosed reports files that do not close: a disk that is gone or full. What was
-// synced is there at the next start.
-var ErrNotClosed = errors.New("the files do not close; what was synced is read at the next start")
+// ErrNotClosed means that closing timed out, usually because the disk is full or gone. Synced data
+// is recovered at the next start.
+var ErrNotClosed = errors.New("timed out closing the files; synced data is recovered at the next start")
 
-// CloseWithin calls shut, and gives up waiting for it after limit with ErrNotClosed:
-// a database that tries for ever to write its last table holds up no stop.
-func CloseWithin(limit time.Duration, shut func() error) error {
+// CloseWithin calls closeFn and returns ErrNotClosed if it takes longer than limit, so that a
+// database that retries its last flush forever cannot block shutdown.
+func CloseWithin(limit time.Duration, closeFn func() error) error {
 	ended := make(chan error, 1)
-	go func() { ended <- shut() }()
+	go func() { ended <- closeFn() }()
 	select {
 	case err := <-ended:
 		return err

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 )
 
-// MakeDirs makes root and directories in it, and their names durable: what is
-// synced in a directory whose own name is lost is lost with it. A name may be
-// there from a start that a power loss ended, so it is synced again at every one.
-func MakeDirs(root string, below ...string) error {
+// MakeDirs creates root and the named subdirectories and syncs their directory entries, without
+// which their synced files could be lost. It syncs existing directories too, because an earlier
+// call may have been interrupted by a power loss.
+func MakeDirs(root string, subdirs ...string) error {
 	root, err := filepath.Abs(root)
 	if err != nil {
 		return err
@@ -22,7 +22,7 @@ func MakeDirs(root string, below ...string) error {
 	if err := os.MkdirAll(root, 0o700); err != nil {
 		return err
 	}
-	for _, name := range below {
+	for _, name := range subdirs {
 		if err := os.MkdirAll(filepath.Join(root, name), 0o700); err != nil {
 			return err
 		}
@@ -31,7 +31,7 @@ func MakeDirs(root string, below ...string) error {
 		return err
 	}
 	for _, dir := range made {
-		// Where only an operator may look, only he made the directory.
+		// If this process cannot read the parent, it did not create the directory either.
 		if err := SyncDir(filepath.Dir(dir)); err != nil && !errors.Is(err, fs.ErrPermission) {
 			return err
 		}

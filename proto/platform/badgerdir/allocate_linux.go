@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// allocate sets blocks aside for the first bytes of a file, without changing its size.
+// allocate preallocates the first bytes of a file without changing its size.
 func allocate(path string, bytes int64) error {
 	f, err := os.OpenFile(path, os.O_WRONLY, 0)
 	if err != nil {

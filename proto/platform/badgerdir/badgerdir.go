@@ -1,16 +1,16 @@
-// Package badgerdir makes the directory of a Badger database one that opens after a crash
-// or a power loss. Badger v4.9.6 refuses three things that these leave, none of which is a
-// loss:
+// Package badgerdir repairs the directory of a Badger database after a crash or power loss, and
+// guards it against a full disk. Badger v4.9.6 refuses to open three states that a crash can leave,
+// although none of them loses data:
 //
-//   - a log of no length: it makes a log before it sizes it, and empties one before it
-//     removes it;
-//   - a manifest whose last change is torn;
-//   - a manifest that names a table which is not there. When a memory table is full, Badger
-//     writes it out as a table of level 0, syncs the manifest, and removes the memory
-//     table's log, without a sync of the directory (badger#2110). So where the table's name
-//     is lost, the removal is lost too, and the log brings everything back.
+//   - An empty log file. Badger creates a log before sizing it, and truncates a log before removing
+//     it.
+//   - A manifest whose last change is torn.
+//   - A manifest that lists a missing table. Badger flushes a full memtable to a level 0 table,
+//     syncs the manifest, and removes the memtable's log without syncing the directory
+//     (badger#2110). If the table's directory entry is lost, so is the removal, and the log
+//     restores the data.
 //
-// All of it is for a database without encryption and compression.
+// The package supports only databases without encryption and compression.
 package badgerdir
 
 import (
@@ -23,29 +23,29 @@ import (
 	"github.com/dgraph-io/badger/v4"
 )
 
-// ErrDamaged means that the directory lacks something that was on stable storage.
+// ErrDamaged means that the directory has lost data that was on stable storage.
 var ErrDamaged = errors.New("the database's files are damaged")
 
-// Repair is called before the database in dir is opened. It does nothing where there is none,
-// or where a process has it open. It takes on trust that logs hold what lost tables held:
-// the caller must be able to tell whether the database is whole.
+// Repair prepares the database in dir for opening. It does nothing if there is no database or a
+// process has it open. It assumes that the logs hold the data of missing tables, so the caller must
+// be able to verify that the database is complete.
 func Repair(dir string) error {
-	return mend(dir, func(_, _ []uint64) error { return nil })
+	return repair(dir, func(_, _ []uint64) error { return nil })
 }
 
-// RepairVerified is Mend for a caller who cannot tell. It reads every table, and returns
-// ErrDamaged, now and at each later call, if one does not match its checksums, or is lost
-// or unknown to the manifest without its log. The database must number its commits itself
-// (not managed mode), and no merge of its newest tables may leave nothing at all.
+// RepairVerified is like Repair for callers that cannot verify the database. It reads every table
+// and returns ErrDamaged, now and on later calls, if a table fails its checksums, or if it is
+// missing or unlisted and its log is gone. The database must not use managed mode, and a compaction
+// of its newest tables must never produce empty output.
 func RepairVerified(dir string) error {
-	tables, _ := tablesIn(dir) // before the manifest is looked for, which is older than each
+	tables, _ := tablesIn(dir) // listed first, because the manifest is created before any table
 	if _, err := os.Stat(filepath.Join(dir, badger.ManifestFilename)); errors.Is(err, fs.ErrNotExist) && len(tables) > 0 {
-		return fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would remove them all
+		return fmt.Errorf("%w: %s is missing", ErrDamaged, badger.ManifestFilename) // Badger would delete all tables
 	}
-	return mend(dir, func(tables, lost []uint64) error { return verify(dir, tables, lost) })
+	return repair(dir, func(tables, lost []uint64) error { return verify(dir, tables, lost) })
 }
 
-func mend(dir string, check func(tables, lost []uint64) error) error {
+func repair(dir string, check func(tables, lost []uint64) error) error {
 	f, err := os.OpenFile(filepath.Join(dir, badger.ManifestFilename), os.O_RDWR, 0)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -56,10 +56,10 @@ func mend(dir string, check func(tables, lost []uint64) error) error {
 	defer f.Close()
 	release, err := lock(dir)
 	if err != nil {
-		return nil //nolint:nilerr // Badger tries the same, and says who has it
+		return nil //nolint:nilerr // Badger takes the same lock and reports its holder
 	}
-	defer release() //nolint:errcheck // Badger finds a lock that stays
-	if err := cutTorn(f); err != nil {
+	defer release() //nolint:errcheck // Badger reports a lock that was not released
+	if err := truncateTorn(f); err != nil {
 		return err
 	}
 	manifest, end, err := badger.ReplayManifestFile(f, 0, badger.DefaultOptions(dir))
@@ -73,7 +73,7 @@ func mend(dir string, check func(tables, lost []uint64) error) error {
 	if err := check(tables, lost); err != nil {
 		return err
 	}
-	if err := forget(f, end, lost); err != nil {
+	if err := removeFromManifest(f, end, lost); err != nil {
 		return err
 	}
 	return removeEmptyLogs(dir)

@@ -44,9 +44,9 @@ func read(t *testing.T, dir string) files {
 	return all
 }
 
-// lives returns a database of two tables with a row each, the logs that these were made of,
-// and that of a third row.
-func lives(t *testing.T) (closed files, logs [3][]byte) {
+// buildDatabase returns a closed database with two tables of one row each, the logs that they were
+// flushed from, and the log of a third row.
+func buildDatabase(t *testing.T) (closed files, logs [3][]byte) {
 	t.Helper()
 	dir := t.TempDir()
 	for i := range logs {
@@ -59,33 +59,33 @@ func lives(t *testing.T) (closed files, logs [3][]byte) {
 	return closed, logs
 }
 
-func TestMendVerified(t *testing.T) {
+func TestRepairVerified(t *testing.T) {
 	const first, second, manifest = "000001.sst", "000002.sst", "MANIFEST"
-	closed, logs := lives(t)
+	closed, logs := buildDatabase(t)
 	flipped := func(name string, at int) []byte {
 		b := bytes.Clone(closed[name])
 		b[(at+len(b))%len(b)] ^= 4
 		return b
 	}
 	noise := bytes.Repeat([]byte{1}, 512-len(closed[manifest]))
-	// The manifest's last change, which names the second table, is 12 bytes long.
-	unnamed := slices.Concat(closed[manifest][:len(closed[manifest])-12], make([]byte, 12))
+	// The manifest's last change, which adds the second table, is 12 bytes long.
+	unlisted := slices.Concat(closed[manifest][:len(closed[manifest])-12], make([]byte, 12))
 	half := slices.Concat(closed[second][:60], make([]byte, len(closed[second])-60))
 	for name, c := range map[string]struct {
-		left    files // nil: gone
+		left    files // changes to the files; nil deletes a file
 		damaged bool
 	}{
 		"nothing":                           {},
-		"logs of no length":                 {left: files{"00001.mem": {}, "000009.vlog": {}}},
+		"empty logs":                        {left: files{"00001.mem": {}, "000009.vlog": {}}},
 		"a change without its end":          {left: files{manifest: slices.Concat(closed[manifest], noise, make([]byte, 9))}},
 		"a change without its beginning":    {left: files{manifest: slices.Concat(closed[manifest], make([]byte, len(noise)), noise)}},
 		"a table's log in its place":        {left: files{second: nil, "00001.mem": logs[1], "00002.mem": logs[2]}},
 		"two logs for two tables":           {left: files{first: nil, second: nil, "00001.mem": logs[0], "00002.mem": logs[1]}},
-		"a table that is not named yet":     {left: files{manifest: unnamed, "00001.mem": logs[1]}},
-		"tables of a merge under way":       {left: files{"000003.sst": closed[second], "000004.sst": half, "000005.sst": {}}},
-		"a table that is named no more":     {files{manifest: unnamed, "00002.mem": logs[2]}, true},
+		"a table that is not listed yet":    {left: files{manifest: unlisted, "00001.mem": logs[1]}},
+		"tables of a running compaction":    {left: files{"000003.sst": closed[second], "000004.sst": half, "000005.sst": {}}},
+		"a table that the manifest lost":    {files{manifest: unlisted, "00002.mem": logs[2]}, true},
 		"no manifest":                       {files{manifest: nil, "00002.mem": logs[2]}, true},
-		"a table of no length":              {files{first: {}}, true},
+		"an empty table":                    {files{first: {}}, true},
 		"a table without a log":             {files{second: nil}, true},
 		"a later log for a table":           {files{second: nil, "00002.mem": logs[2]}, true},
 		"a later log for an older table":    {files{first: nil, "00002.mem": logs[2]}, true},
@@ -93,7 +93,7 @@ func TestMendVerified(t *testing.T) {
 		"a bit of a table's rows":           {files{first: flipped(first, 40)}, true},
 		"a bit of a table's index":          {files{first: flipped(first, -30)}, true},
 		"a bit of a table's end":            {files{first: flipped(first, -3)}, true},
-		"a bit of the manifest's last word": {files{manifest: flipped(manifest, -1)}, true},
+		"a bit of the manifest's last byte": {files{manifest: flipped(manifest, -1)}, true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -122,7 +122,7 @@ func TestMendVerified(t *testing.T) {
 	}
 }
 
-// A second start must not take away the log that the first process is just making.
+// A second process must not remove the log that the first is creating.
 func TestAnOpenDatabaseIsLeftAlone(t *testing.T) {
 	dir := t.TempDir()
 	defer open(t, dir).Close()

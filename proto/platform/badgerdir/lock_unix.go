@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// lock takes the lock that Badger takes.
+// lock acquires Badger's directory lock.
 func lock(dir string) (release func() error, err error) {
 	d, err := os.Open(dir)
 	if err != nil {
@@ -17,6 +17,6 @@ func lock(dir string) (release func() error, err error) {
 	if err := syscall.Flock(int(d.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
 		return nil, errors.Join(err, d.Close())
 	}
-	// Closing is not enough: a child that is being started shares the descriptor.
+	// Closing is not enough, because a child process that is starting shares the descriptor.
 	return func() error { return errors.Join(syscall.Flock(int(d.Fd()), syscall.LOCK_UN), d.Close()) }, nil
 }

@@ -15,38 +15,38 @@ import (
 	"github.com/dgraph-io/badger/v4/table"
 )
 
-// A manifest (Badger's manifest.go, version 8 of the format) is a magic and sets of
-// changes, each behind a head of its length and CRC32C, big-endian.
+// A manifest (format version 8; see Badger's manifest.go) is a magic number followed by change
+// sets. Each has a header with its length and CRC32C, big-endian.
 const (
 	magicBytes  = 8
-	headBytes   = 8
+	headerBytes = 8
 	sectorBytes = 512
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// setBytes returns the length of the whole set of changes that b begins with, 0 if none.
-func setBytes(b []byte) int {
-	if len(b) < headBytes {
+// changeSetBytes returns the length of the complete change set at the start of b, or 0.
+func changeSetBytes(b []byte) int {
+	if len(b) < headerBytes {
 		return 0
 	}
-	n, set := int64(binary.BigEndian.Uint32(b)), b[headBytes:]
+	n, set := int64(binary.BigEndian.Uint32(b)), b[headerBytes:]
 	if n == 0 || n > int64(len(set)) || crc32.Checksum(set[:n], castagnoli) != binary.BigEndian.Uint32(b[4:]) {
 		return 0
 	}
-	return headBytes + int(n)
+	return headerBytes + int(n)
 }
 
-// cutTorn takes a last set of changes away of which a sector was never written. Nothing
-// rests on it, since its sync did not end. Whatever else is wrong stays.
-func cutTorn(f *os.File) error {
+// truncateTorn removes the last change set if one of its sectors was never written. Its sync did
+// not finish, so nothing depends on it. Other corruption is left in place.
+func truncateTorn(f *os.File) error {
 	b, err := os.ReadFile(f.Name())
 	if err != nil {
 		return err
 	}
-	end := magicBytes // of the last set that is whole
+	end := magicBytes // of the last complete change set
 	for at := end; at < len(b); at++ {
-		if n := setBytes(b[at:]); n > 0 {
+		if n := changeSetBytes(b[at:]); n > 0 {
 			end = at + n
 			at = end - 1
 		}
@@ -61,8 +61,8 @@ func cutTorn(f *os.File) error {
 	return nil
 }
 
-// tablesOf returns the tables of a manifest that are there, and those of level 0 that are
-// not. The names of all others were synced.
+// tablesOf returns the manifest's tables that exist, and its level 0 tables that are missing. Any
+// other missing table is an error, because its directory entry was synced.
 func tablesOf(dir string, m *badger.Manifest) (tables, lost []uint64, err error) {
 	for _, id := range slices.Sorted(maps.Keys(m.Tables)) {
 		_, err := os.Stat(table.NewFilename(id, dir))
@@ -80,17 +80,17 @@ func tablesOf(dir string, m *badger.Manifest) (tables, lost []uint64, err error)
 	return tables, lost, nil
 }
 
-// forget takes tables out of a manifest whose last set ends at end. The set is Badger's
-// message ManifestChangeSet: field 1 for each change, which has the table's id as field 1
-// and DELETE, which is 1, as field 2.
-func forget(f *os.File, end int64, tables []uint64) error {
+// removeFromManifest appends a change set that deletes tables to a manifest that ends at end. The
+// set is Badger's protobuf message ManifestChangeSet. Each change is in field 1, and has the
+// table's ID in field 1 and DELETE (1) in field 2.
+func removeFromManifest(f *os.File, end int64, tables []uint64) error {
 	if len(tables) == 0 {
 		return nil
 	}
 	var set []byte
 	for _, id := range tables {
 		change := append(binary.AppendUvarint([]byte{1 << 3}, id), 2<<3, 1)
-		set = append(append(set, 1<<3|2, byte(len(change))), change...) // always short
+		set = append(append(set, 1<<3|2, byte(len(change))), change...) // the length fits in one byte
 	}
 	b := binary.BigEndian.AppendUint32(nil, uint32(len(set)))
 	b = binary.BigEndian.AppendUint32(b, crc32.Checksum(set, castagnoli))

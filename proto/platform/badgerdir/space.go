@@ -19,15 +19,15 @@ var ErrDiskFull = errors.New("the disk is full")
 const (
 	// slackBytes covers one transaction and the small files of a database.
 	slackBytes = 8 << 20
-	// mergeBytesMax bounds what one compaction writes before it deletes its inputs.
-	mergeBytesMax = 384 << 20
+	// compactionBytesMax bounds the bytes that one compaction writes before it deletes its inputs.
+	compactionBytesMax = 384 << 20
 )
 
-// SpaceFunc has the signature of durable.Space, which tests replace.
+// SpaceFunc has the signature of atomicfile.Space, which tests replace.
 type SpaceFunc func(dir string) (free, total int64, err error)
 
-// NeededBytes returns the free space that the database in dir needs: for a transaction, for
-// writing its logs out as tables, and for merging its tables. dir need not exist.
+// NeededBytes returns the free space that the database in dir needs for a transaction, for flushing
+// its logs, and for a compaction. dir need not exist.
 func NeededBytes(dir string) int64 {
 	var logs, tables int64
 	files, _ := os.ReadDir(dir) // a new database has none
@@ -43,7 +43,7 @@ func NeededBytes(dir string) int64 {
 			tables += info.Size()
 		}
 	}
-	return slackBytes + logs + min(tables, mergeBytesMax)
+	return slackBytes + logs + min(tables, compactionBytesMax)
 }
 
 // CheckSpace returns an error that wraps ErrDiskFull unless need bytes are free on the volume
@@ -62,9 +62,9 @@ func CheckSpace(space SpaceFunc, dir string, need int64) error {
 	return fmt.Errorf("%w: %s has %d MiB free and needs %d MiB", ErrDiskFull, dir, free/mib, (need+mib-1)/mib)
 }
 
-// Guard checks the free space of an open database before each commit. Where the file system
-// can, it also allocates the log's blocks ahead, so that the commit succeeds even if another
-// process fills the volume right after the check. It is not safe for concurrent use.
+// Guard checks the free space of an open database before each commit. If the file system supports
+// it, Guard also preallocates the log's blocks, so that the commit succeeds even if another process
+// fills the volume right after the check. It is not safe for concurrent use.
 type Guard struct {
 	Dir   string
 	Space SpaceFunc
@@ -88,7 +88,7 @@ func (g *Guard) Reserve(files map[string]bool, bytes int64) error {
 			newest = name
 		}
 	}
-	if newest != g.log { // the previous commit began it
+	if newest != g.log { // the previous commit started a new log
 		g.log, g.written, g.allocated = newest, g.last, 0
 	}
 	end := g.written + bytes
@@ -102,7 +102,7 @@ func (g *Guard) Reserve(files map[string]bool, bytes int64) error {
 	if grows {
 		if err := allocate(filepath.Join(g.Dir, g.log), end+allocationStep); atomicfile.IsNoSpace(err) {
 			return fmt.Errorf("%w: %s: %w", ErrDiskFull, g.Dir, err)
-		} // after any other error, the check above has to do
+		} // after other errors, the check above must suffice
 		g.allocated = end + allocationStep
 	}
 	g.written, g.last = end, bytes

@@ -16,8 +16,9 @@ import (
 	"github.com/dgraph-io/ristretto/v2/z"
 )
 
-// verify reads the tables, since to Badger a damaged one just ends early, and wants a log
-// for each that is lost, the first of which begins with the commit after the tables' last.
+// verify checks the tables' checksums, because Badger treats a damaged table as ending early. It
+// also requires a log for each lost table, the first of which must start with the commit after the
+// last one in the tables.
 func verify(dir string, tables, lost []uint64) error {
 	var last uint64
 	for _, id := range tables {
@@ -31,21 +32,21 @@ func verify(dir string, tables, lost []uint64) error {
 	if err != nil {
 		return err
 	}
-	if err := verifyUnnamed(dir, slices.Max(append([]uint64{0}, tables...)), last, firsts); err != nil || len(lost) == 0 {
+	if err := verifyUnlisted(dir, slices.Max(append([]uint64{0}, tables...)), last, firsts); err != nil || len(lost) == 0 {
 		return err
 	}
 	at := slices.Index(firsts, last+1)
-	overtaken := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // its name would be lost, too
-	if overtaken || at < 0 || len(firsts[at:]) < len(lost) || slices.Contains(firsts[at:][:len(lost)], 0) {
-		return fmt.Errorf("%w: %s is missing, and no log has what it held", ErrDamaged, table.IDToFilename(lost[0]))
+	laterTableExists := slices.ContainsFunc(tables, func(id uint64) bool { return id > lost[0] }) // a later table would have been lost too
+	if laterTableExists || at < 0 || len(firsts[at:]) < len(lost) || slices.Contains(firsts[at:][:len(lost)], 0) {
+		return fmt.Errorf("%w: %s is missing, and no log has its data", ErrDamaged, table.IDToFilename(lost[0]))
 	}
 	return nil
 }
 
-// verifyUnnamed looks at the tables behind the newest that the manifest names, which Badger
-// will remove. One that is whole and has commits after last must still have its log:
-// otherwise the manifest has lost an end that was synced.
-func verifyUnnamed(dir string, newest, last uint64, firsts []uint64) error {
+// verifyUnlisted checks the tables that are newer than all in the manifest, which Badger will
+// delete. A complete one with commits after last must still have its log. Otherwise the manifest
+// has lost synced changes.
+func verifyUnlisted(dir string, newest, last uint64, firsts []uint64) error {
 	all, err := tablesIn(dir)
 	for _, id := range all {
 		if id <= newest {
@@ -53,7 +54,7 @@ func verifyUnnamed(dir string, newest, last uint64, firsts []uint64) error {
 		}
 		version, err := lastCommit(table.NewFilename(id, dir))
 		switch {
-		case errors.Is(err, ErrDamaged): // it was being written
+		case errors.Is(err, ErrDamaged): // it was still being written
 		case err != nil:
 			return err
 		case version > last && !slices.ContainsFunc(firsts, func(first uint64) bool { return 0 < first && first <= version }):
@@ -63,7 +64,7 @@ func verifyUnnamed(dir string, newest, last uint64, firsts []uint64) error {
 	return err
 }
 
-// tablesIn returns the tables that have a file in dir.
+// tablesIn returns the IDs of the table files in dir.
 func tablesIn(dir string) (tables []uint64, err error) {
 	files, err := os.ReadDir(dir)
 	for _, file := range files {
@@ -74,7 +75,7 @@ func tablesIn(dir string) (tables []uint64, err error) {
 	return tables, err
 }
 
-// lastCommit returns the newest version in a table that matches its checksums.
+// lastCommit verifies a table's checksums and returns its newest version.
 func lastCommit(path string) (version uint64, err error) {
 	if info, err := os.Stat(path); err == nil && info.Size() == 0 {
 		return 0, fmt.Errorf("%w: %s is empty", ErrDamaged, filepath.Base(path))
@@ -84,7 +85,7 @@ func lastCommit(path string) (version uint64, err error) {
 		return 0, err
 	}
 	defer func() {
-		if recover() != nil || err != nil { // Badger panics over most damage
+		if recover() != nil || err != nil { // Badger panics on most corruption
 			err = fmt.Errorf("%w: %s does not match its checksums", ErrDamaged, filepath.Base(path))
 		}
 		err = errors.Join(err, z.Munmap(file.Data), file.Fd.Close())
@@ -96,15 +97,15 @@ func lastCommit(path string) (version uint64, err error) {
 	return t.MaxVersion(), t.VerifyChecksum()
 }
 
-// A log (Badger's memtable.go) has a head of 20 bytes. An entry begins with two bytes of
-// flags, the lengths of key and value and a time as varints, and the key with its version.
+// A log (see Badger's memtable.go) has a 20-byte header. An entry starts with two bytes of flags,
+// then the key length, value length and expiry as varints, then the key with its version.
 const (
-	logExt       = ".mem"
-	logHeadBytes = 20
-	keyBytesMax  = 1 << 16
+	logExt         = ".mem"
+	logHeaderBytes = 20
+	keyBytesMax    = 1 << 16
 )
 
-// firstCommits returns firstCommit of each log in dir, the oldest first.
+// firstCommits returns the firstCommit of each log in dir, oldest first.
 func firstCommits(dir string) (firsts []uint64, err error) {
 	files, err := os.ReadDir(dir)
 	for _, file := range files {
@@ -119,7 +120,7 @@ func firstCommits(dir string) (firsts []uint64, err error) {
 	return firsts, err
 }
 
-// firstCommit returns the version of a log's first entry, 0 if it has none.
+// firstCommit returns the version of a log's first entry, or 0 if it is empty.
 func firstCommit(path string) (uint64, error) {
 	f, err := os.Open(path)
 	if err != nil {
@@ -127,7 +128,7 @@ func firstCommit(path string) (uint64, error) {
 	}
 	defer f.Close()
 	b := make([]byte, 3*binary.MaxVarintLen64+keyBytesMax)
-	if _, err := f.ReadAt(b, logHeadBytes+2); err != nil && !errors.Is(err, io.EOF) {
+	if _, err := f.ReadAt(b, logHeaderBytes+2); err != nil && !errors.Is(err, io.EOF) {
 		return 0, err
 	}
 	var head [3]uint64

@@ -1,5 +1,5 @@
-// Package porttest gives tests and measurements ports on loopback for servers that must
-// know their address before they start, or keep it over a restart.
+// Package porttest reserves loopback ports for test servers that must know their address before
+// they start, or keep it across a restart.
 package porttest
 
 import (
@@ -8,16 +8,16 @@ import (
 	"syscall"
 )
 
-// Reserve returns n addresses on 127.0.0.1 that the kernel gives to nobody else until
-// this process ends, neither for listening at port 0 nor for an outgoing connection. Any
-// process may listen there by number; while none does, connections are refused.
+// Reserve returns n addresses on 127.0.0.1 that the kernel will not assign as ephemeral ports until
+// this process exits. Any process may listen on them explicitly; until then, connections are
+// refused.
 //
-// Each costs a file descriptor: a socket that is bound and never listens, beside which
-// Linux lets a listener bind if both say SO_REUSEADDR (socket(7)), as Go's do.
+// Each address uses a file descriptor: a socket that is bound but never listens. Linux lets a
+// listener bind the same port if both set SO_REUSEADDR (see socket(7)), as Go's listeners do.
 func Reserve(n int) ([]string, error) {
 	addresses := make([]string, n)
 	for i := range addresses {
-		port, err := hold()
+		port, err := reservePort()
 		if err != nil {
 			return nil, fmt.Errorf("reserve a port: %w", err)
 		}
@@ -26,7 +26,7 @@ func Reserve(n int) ([]string, error) {
 	return addresses, nil
 }
 
-func hold() (port int, err error) {
+func reservePort() (port int, err error) {
 	fd, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
 	if err != nil {
 		return 0, err

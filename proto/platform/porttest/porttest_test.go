@@ -8,7 +8,7 @@ import (
 	"github.com/entente-sync/entente/proto/platform/porttest"
 )
 
-func TestReservedPortsGoToNobodyElse(t *testing.T) {
+func TestReservedPortsAreNotReassigned(t *testing.T) {
 	reserved, err := porttest.Reserve(200)
 	if err != nil {
 		t.Fatal(err)
@@ -24,13 +24,13 @@ func TestReservedPortsGoToNobodyElse(t *testing.T) {
 	for _, address := range slices.Concat(reserved, reserved) { // a start and a restart
 		listen(address)
 	}
-	for range 500 { // of ports that were merely free, about a dozen would come again
+	for range 500 { // without the reservation, about a dozen ports would be reused
 		if address := listen("127.0.0.1:0"); slices.Contains(reserved, address) {
-			t.Fatalf("%s was given away", address)
+			t.Fatalf("%s was reassigned", address)
 		}
 	}
 	if c, err := net.Dial("tcp", reserved[0]); err == nil {
 		c.Close()
-		t.Error("a connection is taken where nobody listens")
+		t.Error("a connection was accepted without a listener")
 	}
 }

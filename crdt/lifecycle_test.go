@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func anyLife() *rapid.Generator[crdt.Lifecycle] {
+func anyLifecycle() *rapid.Generator[crdt.Lifecycle] {
 	fields := rapid.SampledFrom([]crdt.Field{"title", "status", "labels/00112233445566778899aabbccddeeff", "stock/~start"})
 	return rapid.Custom(func(t *rapid.T) crdt.Lifecycle {
 		if rapid.Bool().Draw(t, "live") {
@@ -23,25 +23,25 @@ func anyLife() *rapid.Generator[crdt.Lifecycle] {
 	})
 }
 
-func TestLifeComesBack(t *testing.T) {
+func TestLifecycleRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		l := anyLife().Draw(t, "life")
+		l := anyLifecycle().Draw(t, "life")
 		back, err := crdt.DecodeLifecycle(l.Envelope())
 		if err != nil || !bytes.Equal(back.Envelope(), l.Envelope()) || back.Deleted != l.Deleted || len(back.Seen) != len(l.Seen) {
-			t.Fatalf("%+v came back as %+v, %v", l, back, err)
+			t.Fatalf("%+v decoded as %+v, %v", l, back, err)
 		}
 		for f, b := range l.Seen {
 			if back.Seen[f] != b {
-				t.Fatalf("%s: %+v came back as %+v", f, b, back.Seen[f])
+				t.Fatalf("%s: %+v decoded as %+v", f, b, back.Seen[f])
 			}
 		}
 	})
 	if v := (crdt.Lifecycle{}).Value(); v.AsText() != "live" {
-		t.Errorf("the zero Life is %s", v)
+		t.Errorf("the zero Lifecycle is %s", v)
 	}
 }
 
-func TestLifeRefuses(t *testing.T) {
+func TestLifecycleRejectsMalformedValues(t *testing.T) {
 	deleted := func(at value.Value) value.Value {
 		return value.Map(map[string]value.Value{
 			"state": value.Text("deleted"), "seen": value.Map(map[string]value.Value{"title": at}),
@@ -49,7 +49,7 @@ func TestLifeRefuses(t *testing.T) {
 	}
 	cases := map[string]value.Value{
 		"null":             value.Null(),
-		"another word":     value.Text("dead"),
+		"unknown state":    value.Text("dead"),
 		"live as a map":    value.Map(map[string]value.Value{"state": value.Text("live"), "seen": value.Map(nil)}),
 		"no seen":          value.Map(map[string]value.Value{"state": value.Text("deleted")}),
 		"seen as a list":   value.Map(map[string]value.Value{"state": value.Text("deleted"), "seen": value.List()}),
@@ -71,10 +71,10 @@ func TestLifeRefuses(t *testing.T) {
 	}
 }
 
-// Rule 9: a delete carries the position of each field shown; what it did not
-// see becomes a conflict record.
-func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
-	born := func(field crdt.Field, offset crdt.Offset) *crdt.Register {
+// A delete carries the version of each field that it had seen. The other versions become conflict
+// records.
+func TestDeleteReportsUnseenEdits(t *testing.T) {
+	register := func(field crdt.Field, offset crdt.Offset) *crdt.Register {
 		op := crdttest.Op(crdt.Stamp(offset), "globex", crdt.Seq(offset), "x")
 		op.Key.Field = field
 		r := crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: offset})
@@ -84,13 +84,13 @@ func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
 	own.Key.Field = "due"
 	ownRegister := crdt.NewRegister(own, crdt.Position{Epoch: 1, Offset: 7})
 	record := []*crdt.Register{
-		born("title", 3), born("status", 4), born("priority", 5), born("labels/00112233445566778899aabbccddeeff", 6),
-		&ownRegister, born(crdt.FieldLifecycle, 1), born(crdt.LinkField("acme", "redmine"), 2),
+		register("title", 3), register("status", 4), register("priority", 5), register("labels/00112233445566778899aabbccddeeff", 6),
+		&ownRegister, register(crdt.FieldLifecycle, 1), register(crdt.LinkField("acme", "redmine"), 2),
 		{},
 	}
 	at := func(o crdt.Offset) crdt.Base { return crdt.Base{Origin: crdt.Position{Epoch: 1, Offset: o}} }
 	del := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{
-		"title": at(3), "status": at(2), "due": {Pred: own.ID()}, // priority and the label were not shown
+		"title": at(3), "status": at(2), "due": {Pred: own.ID()}, // priority and the label were not seen
 	}}
 	var got []crdt.Field
 	for _, r := range del.Unseen(slices.Values(record), nil) {
@@ -100,14 +100,14 @@ func TestDeleteBuriesOnlyWhatItSaw(t *testing.T) {
 		t.Errorf("unseen %v, want %v", got, want)
 	}
 	if live := (crdt.Lifecycle{}); live.Unseen(slices.Values(record), nil) != nil {
-		t.Error("a live record buries something")
+		t.Error("a live record has unseen edits")
 	}
 	if len(del.Unseen(slices.Values(record), crdt.Lineage{{Child: 2, Parent: 1, At: 9}})) != 3 {
-		t.Error("a lineage without part in it changes the answer")
+		t.Error("an unrelated lineage changes the result")
 	}
 }
 
-func FuzzDecodeLife(f *testing.F) {
+func FuzzDecodeLifecycle(f *testing.F) {
 	f.Add(crdt.Lifecycle{}.Envelope())
 	for _, v := range crdttest.Vectors() {
 		if v.Op.Key.Field == crdt.FieldLifecycle {

@@ -11,8 +11,8 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// holds compares a directory's files and their content with what is wanted.
-func holds(t *testing.T, dir string, want map[string]string) {
+// wantFiles compares a directory's files and their content with want.
+func wantFiles(t *testing.T, dir string, want map[string]string) {
 	t.Helper()
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -36,7 +36,7 @@ func holds(t *testing.T, dir string, want map[string]string) {
 func TestWriteFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "CURRENT")
-	// What a crash left is taken over, however long it is.
+	// A longer temporary file that a crash left is overwritten.
 	if err := os.WriteFile(path+".new", []byte("half of something longer"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -44,7 +44,7 @@ func TestWriteFile(t *testing.T) {
 		if err := atomicfile.WriteFile(path, []byte(content)); err != nil {
 			t.Fatal(err)
 		}
-		holds(t, dir, map[string]string{"CURRENT": content})
+		wantFiles(t, dir, map[string]string{"CURRENT": content})
 	}
 	if info, err := os.Stat(path); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
@@ -54,8 +54,7 @@ func TestWriteFile(t *testing.T) {
 	}
 }
 
-// A name that cannot be taken: nothing is left aside.
-func TestRenameFails(t *testing.T) {
+func TestFailedRenameLeavesNoTempFile(t *testing.T) {
 	dir := t.TempDir()
 	path := filepath.Join(dir, "name")
 	if err := os.MkdirAll(filepath.Join(path, "below"), 0o700); err != nil {
@@ -64,13 +63,13 @@ func TestRenameFails(t *testing.T) {
 	if err := atomicfile.WriteFile(path, []byte("x")); err == nil {
 		t.Error("a directory was replaced by a file")
 	}
-	holds(t, dir, map[string]string{})
+	wantFiles(t, dir, map[string]string{})
 	if _, err := os.Stat(filepath.Join(path, "below")); err != nil {
 		t.Error(err)
 	}
 }
 
-// A write that fails, whether at its source or at the file: nothing is left.
+// The file is removed whether the source or the file fails.
 func TestFillFails(t *testing.T) {
 	broken := errors.New("broken")
 	text := func(w io.Writer) error {
@@ -85,7 +84,7 @@ func TestFillFails(t *testing.T) {
 		"the source fails after some bytes": {os.O_WRONLY, func(w io.Writer) error {
 			return errors.Join(text(w), broken)
 		}, broken},
-		"the file takes nothing": {os.O_RDONLY, text, nil},
+		"the file is read-only": {os.O_RDONLY, text, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -99,7 +98,7 @@ func TestFillFails(t *testing.T) {
 			if f.Fd() != ^uintptr(0) {
 				t.Error("the file is still open")
 			}
-			holds(t, dir, map[string]string{})
+			wantFiles(t, dir, map[string]string{})
 		})
 	}
 }
@@ -113,8 +112,7 @@ func TestSyncDir(t *testing.T) {
 	}
 }
 
-// TestRewrite: a file of somebody else keeps its mode and its links, and nothing is left
-// beside it.
+// Rewrite preserves the mode and symbolic links, and leaves no temporary file.
 func TestRewrite(t *testing.T) {
 	dir := t.TempDir()
 	path, link := filepath.Join(dir, "a.yaml"), filepath.Join(dir, "b.yaml")

@@ -1,16 +1,15 @@
 package crdt
 
-// Interner remembers names that were read lately, so that reading many ops makes
-// few strings: ops come in runs by few authors on few fields. It holds a bounded
-// number of them and has no influence on what is read. The zero Names is ready,
-// a nil one remembers nothing. It is for one goroutine.
+// Interner is a small cache of recently decoded names. It reduces allocations, because consecutive
+// ops tend to have the same authors and fields, and never changes the result of decoding. The zero
+// Interner is ready to use, and a nil pointer caches nothing. It is not safe for concurrent use.
 type Interner struct {
-	lastPact Pact
-	types    [4]Type
-	fields   [64]Field
-	authors  [8]Author // without incarnations
-	said     []byte    // canonical bytes of author
-	author   Author    // the one read last, of an op or of its predecessor
+	lastPact    Pact
+	types       [4]Type
+	fields      [64]Field
+	authors     [8]Author // without incarnations
+	authorBytes []byte    // canonical encoding of author
+	author      Author    // the author decoded last, of an op or its predecessor
 }
 
 func (n *Interner) pact(b []byte) Pact {
@@ -23,7 +22,7 @@ func (n *Interner) pact(b []byte) Pact {
 	return n.lastPact
 }
 
-// Type returns a record type of that name.
+// Type returns b as a Type.
 func (n *Interner) Type(b []byte) Type {
 	if n == nil {
 		return Type(b)
@@ -35,7 +34,7 @@ func (n *Interner) Type(b []byte) Type {
 	return *at
 }
 
-// Field returns a field of that name.
+// Field returns b as a Field.
 func (n *Interner) Field(b []byte) Field {
 	if n == nil {
 		return Field(b)
@@ -47,7 +46,7 @@ func (n *Interner) Field(b []byte) Field {
 	return *at
 }
 
-// Author returns an author of those names.
+// Author returns the Author with the given parts.
 func (n *Interner) Author(site, agent []byte, incarnation uint64) Author {
 	if n == nil {
 		return Author{Site: Site(site), Agent: AgentName(agent), Incarnation: incarnation}
@@ -59,7 +58,7 @@ func (n *Interner) Author(site, agent []byte, incarnation uint64) Author {
 	return Author{Site: at.Site, Agent: at.Agent, Incarnation: incarnation}
 }
 
-// slot spreads names over a table. Names that collide only displace each other.
+// slot is a cheap hash of a name. Colliding names only evict each other.
 func slot(b []byte) uint {
 	if len(b) == 0 {
 		return 0

@@ -8,56 +8,56 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// FieldLifecycle is the lifecycle register of a record. It never expires, and its
-// value is always in a plain envelope: the hub must read it.
+// FieldLifecycle is the register that marks a record as live or deleted. It never expires. Its
+// value is never encrypted, because the hub must read it.
 const FieldLifecycle Field = "~life"
 
-// Lifecycle is the value of a lifecycle register. The zero Life is live.
+// Lifecycle is the value of a lifecycle register. The zero Lifecycle is live.
 type Lifecycle struct {
 	Deleted bool
-	// Seen is, for a delete, what the deleting system showed of each field; a
-	// field that is missing was not shown. Nil or empty while live.
+	// Seen holds, for a delete, the version of each field that the deleting system had. It had no
+	// version of a missing field. Seen is empty for a live record.
 	Seen map[Field]Base
 }
 
 const (
-	lifeLive    = "live"
-	lifeDeleted = "deleted"
+	stateLive    = "live"
+	stateDeleted = "deleted"
 )
 
-// Value encodes l: the text "live", or a map {state: "deleted", seen: {field:
-// [epoch, offset]}}; where the shown version was the agent's own and not yet
-// acknowledged, [epoch, offset, site, agent, incarnation, seq].
+// Value encodes l as the text "live", or as a map {state: "deleted", seen: {field: [epoch,
+// offset]}}. If a base has a predecessor, such as the agent's own unacknowledged op, its list is
+// [epoch, offset, site, agent, incarnation, seq].
 func (l Lifecycle) Value() value.Value {
 	if !l.Deleted {
-		return value.Text(lifeLive)
+		return value.Text(stateLive)
 	}
 	seen := make(map[string]value.Value, len(l.Seen))
 	for f, b := range l.Seen {
-		at := []value.Value{number(uint64(b.Origin.Epoch)), number(uint64(b.Origin.Offset))}
+		at := []value.Value{uintValue(uint64(b.Origin.Epoch)), uintValue(uint64(b.Origin.Offset))}
 		if !b.Pred.IsZero() {
 			at = appendIDValues(at, b.Pred)
 		}
 		seen[string(f)] = value.List(at...)
 	}
 	return value.Map(map[string]value.Value{
-		"state": value.Text(lifeDeleted),
+		"state": value.Text(stateDeleted),
 		"seen":  value.Map(seen),
 	})
 }
 
-// Envelope is the value of an op on ~life.
+// Envelope returns l as the value of an op on FieldLifecycle.
 func (l Lifecycle) Envelope() []byte { return Plain(l.Value()) }
 
-// LifecycleOf reads what Life.Value wrote and refuses everything else with an error
-// that wraps ErrMalformed.
+// LifecycleOf decodes the result of Lifecycle.Value. Any other value gives an error that wraps
+// ErrMalformed.
 func LifecycleOf(v value.Value) (Lifecycle, error) {
-	if v.Kind() == value.KindText && v.AsText() == lifeLive {
+	if v.Kind() == value.KindText && v.AsText() == stateLive {
 		return Lifecycle{}, nil
 	}
 	state, _ := v.Get("state")
 	seen, _ := v.Get("seen")
-	if v.Len() != 2 || state.AsText() != lifeDeleted || seen.Kind() != value.KindMap {
+	if v.Len() != 2 || state.AsText() != stateDeleted || seen.Kind() != value.KindMap {
 		return Lifecycle{}, fmt.Errorf("%s: %w: neither live nor deleted", FieldLifecycle, ErrMalformed)
 	}
 	l := Lifecycle{Deleted: true}
@@ -79,7 +79,7 @@ func LifecycleOf(v value.Value) (Lifecycle, error) {
 	return l, nil
 }
 
-// DecodeLifecycle reads the value of an op on ~life.
+// DecodeLifecycle decodes the value of an op on FieldLifecycle.
 func DecodeLifecycle(envelope []byte) (Lifecycle, error) {
 	v, err := OpenPlain(envelope)
 	if err != nil {
@@ -88,16 +88,16 @@ func DecodeLifecycle(envelope []byte) (Lifecycle, error) {
 	return LifecycleOf(v)
 }
 
-// HasSeen reports whether the author of the delete had seen version r of one of
-// the record's fields.
+// HasSeen reports whether the author of the delete had seen version r of one of the record's
+// fields.
 func (l *Lifecycle) HasSeen(r *Register, lineage Lineage) bool {
 	base, ok := l.Seen[r.Op.Key.Field]
 	return ok && base.HasSeen(r, lineage)
 }
 
-// Unseen returns those of a record's registers that delete l would bury unseen,
-// in order of their fields: each becomes a conflict record. Reserved registers
-// hold no edits and don't count; neither does one that was never written.
+// Unseen returns the registers that the delete l had not seen, ordered by field. Each of them
+// becomes a conflict record. Reserved and unwritten registers are skipped, because they hold no
+// edits.
 func (l *Lifecycle) Unseen(registers iter.Seq[*Register], lineage Lineage) []*Register {
 	var unseen []*Register
 	for r := range registers {
@@ -114,8 +114,8 @@ func baseOf(v value.Value) (Base, bool) {
 	if v.Kind() != value.KindList || v.Len() != 2 && v.Len() != 6 {
 		return b, false
 	}
-	epoch, epochOK := numberOf(v.At(0))
-	offset, offsetOK := numberOf(v.At(1))
+	epoch, epochOK := uintOf(v.At(0))
+	offset, offsetOK := uintOf(v.At(1))
 	b.Origin = Position{Epoch: Epoch(epoch), Offset: Offset(offset)}
 	if v.Len() == 2 {
 		return b, epochOK && offsetOK
@@ -125,22 +125,22 @@ func baseOf(v value.Value) (Base, bool) {
 	return b, epochOK && offsetOK && predOK
 }
 
-// number stores 64 unsigned bits in a value's 64 signed ones.
-func number(n uint64) value.Value { return value.Int(int64(n)) }
+// uintValue stores a uint64 in an integer value, preserving its bits.
+func uintValue(n uint64) value.Value { return value.Int(int64(n)) }
 
-func numberOf(v value.Value) (uint64, bool) {
+func uintOf(v value.Value) (uint64, bool) {
 	return uint64(v.AsInt()), v.Kind() == value.KindInt
 }
 
 func appendIDValues(vs []value.Value, id OpID) []value.Value {
 	return append(vs, value.Text(string(id.Author.Site)), value.Text(string(id.Author.Agent)),
-		number(id.Author.Incarnation), number(uint64(id.Seq)))
+		uintValue(id.Author.Incarnation), uintValue(uint64(id.Seq)))
 }
 
-// idOf reads the four elements of list v from i on.
+// idOf decodes an OpID from the four elements of list v that start at i.
 func idOf(v value.Value, i int) (OpID, bool) {
-	incarnation, incarnationOK := numberOf(v.At(i + 2))
-	seq, seqOK := numberOf(v.At(i + 3))
+	incarnation, incarnationOK := uintOf(v.At(i + 2))
+	seq, seqOK := uintOf(v.At(i + 3))
 	id := OpID{
 		Author: Author{Site: Site(v.At(i).AsText()), Agent: AgentName(v.At(i + 1).AsText()), Incarnation: incarnation},
 		Seq:    Seq(seq),

@@ -2,12 +2,11 @@ package crdt
 
 import "strings"
 
-// FieldMergedInto is the register by which a record is joined to another one that was
-// found to be the same thing: it holds that one's id, which is the smaller, or null
-// where the two were told apart again.
+// FieldMergedInto is the register that merges a record into a duplicate of it. It holds the ID of
+// the merge target, which is the smaller of the two, or null after the merge was undone.
 const FieldMergedInto Field = "~same"
 
-// Prefixes of the registers that belong to one system of one site.
+// Prefixes of the registers that belong to one system or agent of one site.
 const (
 	linkPrefix     = "~link/"
 	numberPrefix   = "~number/"
@@ -17,19 +16,19 @@ const (
 	backfillPrefix = "~backfill/"
 )
 
-// LinkField names the register that ties a record to its local key in one
-// system of one site. Its value is sealed with the site's own key: nobody else
-// can read it, and a lost agent disk can be rebuilt without creating anything
-// twice. The system's name has the alphabet of [Site].
+// LinkField returns the register that links a record to its local key in one system of a site. Its
+// value is sealed with the site's own key. Other sites cannot read it, and an agent that lost its
+// store can restore its links without creating duplicates. The system name has the syntax of
+// [Site].
 func LinkField(site Site, system string) Field {
 	return linkPrefix + Field(site) + "/" + Field(system)
 }
 
-// LinkOf returns the site and system whose link f is.
+// LinkOf returns the site and system whose link register is f.
 func (f Field) LinkOf() (site Site, system string, ok bool) { return f.systemAfter(linkPrefix) }
 
-// NumberField names the register in which a system publishes its number and URL of a
-// record, as a list of two texts. Every member can read it.
+// NumberField returns the register in which a system publishes its number and URL of a record, as a
+// list of two texts. Every member can read it.
 func NumberField(site Site, system string) Field {
 	return numberPrefix + Field(site) + "/" + Field(system)
 }
@@ -37,14 +36,14 @@ func NumberField(site Site, system string) Field {
 // NumberOf returns the site and system whose number f holds.
 func (f Field) NumberOf() (site Site, system string, ok bool) { return f.systemAfter(numberPrefix) }
 
-// CutoffField names the register that describes the comments, attachments and worklogs
-// that another tool had synced before a system's record was linked.
+// CutoffField returns the register that describes the comments, attachments and worklogs that
+// another tool had synced before a system's record was linked.
 func CutoffField(site Site, system string) Field {
 	return cutoffPrefix + Field(site) + "/" + Field(system)
 }
 
-// AbsenceField names the register in which a site reports that one of its systems no
-// longer has a linked record. It is null while the system has the record.
+// AbsenceField returns the register in which a site reports that one of its systems no longer has a
+// linked record. It is null while the system has the record.
 func AbsenceField(site Site, system string) Field {
 	return absentPrefix + Field(site) + "/" + Field(system)
 }
@@ -52,9 +51,9 @@ func AbsenceField(site Site, system string) Field {
 // AbsenceOf returns the site and system whose absence f reports.
 func (f Field) AbsenceOf() (site Site, system string, ok bool) { return f.systemAfter(absentPrefix) }
 
-// HeldField names the register in which a system reports the received values of a record
-// that it cannot apply. It maps a field of the pact to the [OpID.String] of the held version.
-// An entry whose version is no longer the field's has no meaning.
+// HeldField returns the register in which a system reports the received values of a record that it
+// cannot apply. It maps a field of the pact to the [OpID.String] of the held version. An entry is
+// obsolete once the field has another version.
 func HeldField(site Site, system string) Field {
 	return heldPrefix + Field(site) + "/" + Field(system)
 }
@@ -62,13 +61,13 @@ func HeldField(site Site, system string) Field {
 // HeldOf returns the site and system whose holds f reports.
 func (f Field) HeldOf() (site Site, system string, ok bool) { return f.systemAfter(heldPrefix) }
 
-// BackfillField names the register that marks a record as shared by a backfill of one
-// agent. Its stamp separates the record's past from its live edits.
+// BackfillField returns the register that marks a record as shared by an agent's backfill. Its
+// stamp separates the record's past from its live edits.
 func BackfillField(site Site, agent AgentName) Field {
 	return backfillPrefix + Field(site) + "/" + Field(agent)
 }
 
-// Owner returns the only site that may write f, if f is one of the fields above.
+// Owner returns the only site that may write f, if f is a per-site register such as a link.
 func (f Field) Owner() (Site, bool) {
 	for _, prefix := range [...]string{linkPrefix, numberPrefix, cutoffPrefix, absentPrefix, heldPrefix, backfillPrefix} {
 		if site, _, ok := f.systemAfter(prefix); ok {
@@ -90,7 +89,7 @@ func (f Field) systemAfter(prefix string) (site Site, system string, ok bool) {
 	return Site(name), system, true
 }
 
-// LeaseRecord is the record that is none: its link registers (LinkField of a site and
-// an agent's name) say which incarnation of an agent works. Of two copies of one agent
-// the older one reads there that it is to stop.
+// LeaseRecord returns the ID of the pseudo-record that holds agent leases. Its link registers,
+// named by site and agent, hold each agent's active incarnation. If two copies of an agent run, the
+// older one sees the newer lease and stops.
 func LeaseRecord() RecordID { return RecordID([]byte("entente-lease-01")) }

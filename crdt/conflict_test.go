@@ -16,7 +16,7 @@ func version(t *rapid.T, label string) crdt.Register {
 	return crdt.NewRegister(crdttest.WideOps().Draw(t, label), crdt.Position{})
 }
 
-func TestLostComesBack(t *testing.T) {
+func TestConflictRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		loser, winner, resolver := version(t, "loser"), version(t, "winner"), version(t, "resolver")
 		open := crdt.NewConflict(&loser, &winner)
@@ -34,7 +34,7 @@ func TestLostComesBack(t *testing.T) {
 				t.Fatal(err)
 			}
 			if back.State != l.State || back.Winner != l.Winner || back.Resolver != l.Resolver || back.Loser.Digest() != loser.Digest {
-				t.Fatalf("%+v came back as %+v", l, back)
+				t.Fatalf("%+v decoded as %+v", l, back)
 			}
 			if op.Base.Pred != loser.Op.Base.Pred || op.Seq != 0 || op.Author != loser.Op.Author {
 				t.Fatalf("%+v does not derive from its loser", op)
@@ -43,7 +43,7 @@ func TestLostComesBack(t *testing.T) {
 	})
 }
 
-// Resolved wins every join, whoever won and whatever resolved it.
+// A resolved conflict record wins every join with an open one, regardless of winner and resolver.
 func TestResolvedWinsEveryJoin(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		loser := version(t, "loser")
@@ -61,7 +61,7 @@ func TestResolvedWinsEveryJoin(t *testing.T) {
 	})
 }
 
-func TestDecodeLostRefusesWhatDoesNotDerive(t *testing.T) {
+func TestDecodeConflictRejectsAlteredOps(t *testing.T) {
 	loser := crdt.NewRegister(crdttest.Op(5, "acme", 1, "lost"), crdt.Position{})
 	winner := crdt.NewRegister(crdttest.Op(6, "globex", 1, "won"), crdt.Position{})
 	l := crdt.NewConflict(&loser, &winner)
@@ -71,31 +71,30 @@ func TestDecodeLostRefusesWhatDoesNotDerive(t *testing.T) {
 	}
 	nested := crdt.NewConflict(&crdt.Register{Op: good, Digest: good.Digest()}, &winner)
 	cases := map[string]func(*crdt.Op){
-		"plain field":     func(o *crdt.Op) { o.Key.Field = "title" },
-		"another record":  func(o *crdt.Op) { o.Key.Record[3]++ },
-		"another digest":  func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("title", crdt.Digest{}) },
-		"another field":   func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("status", loser.Digest) },
-		"greater stamp":   func(o *crdt.Op) { o.Stamp++ },
-		"another author":  func(o *crdt.Op) { o.Author.Site = "globex" },
-		"a seq":           func(o *crdt.Op) { o.Seq = 1 },
-		"another base":    func(o *crdt.Op) { o.Base.Origin.Offset = 1 },
-		"null":            func(o *crdt.Op) { o.Value = crdt.Plain(value.Null()) },
-		"nested":          func(o *crdt.Op) { *o = nested.Op() },
-		"trailing byte":   func(o *crdt.Op) { o.Value = append(bytes.Clone(o.Value), 0) },
-		"unknown state":   func(o *crdt.Op) { o.Value = bytes.Replace(o.Value, []byte("open"), []byte("shut"), 1) },
-		"resolved by who": func(o *crdt.Op) { o.Value = bytes.Replace(o.Value, []byte("\x04open"), []byte("\x08resolved"), 1) },
+		"plain field":    func(o *crdt.Op) { o.Key.Field = "title" },
+		"another record": func(o *crdt.Op) { o.Key.Record[3]++ },
+		"another digest": func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("title", crdt.Digest{}) },
+		"another field":  func(o *crdt.Op) { o.Key.Field = crdt.ConflictField("status", loser.Digest) },
+		"greater stamp":  func(o *crdt.Op) { o.Stamp++ },
+		"another author": func(o *crdt.Op) { o.Author.Site = "globex" },
+		"a seq":          func(o *crdt.Op) { o.Seq = 1 },
+		"another base":   func(o *crdt.Op) { o.Base.Origin.Offset = 1 },
+		"null":           func(o *crdt.Op) { o.Value = crdt.Plain(value.Null()) },
+		"nested":         func(o *crdt.Op) { *o = nested.Op() },
+		"trailing byte":  func(o *crdt.Op) { o.Value = append(bytes.Clone(o.Value), 0) },
+		"unknown state":  func(o *crdt.Op) { o.Value = bytes.Replace(o.Value, []byte("open"), []byte("shut"), 1) },
+		"no resolver":    func(o *crdt.Op) { o.Value = bytes.Replace(o.Value, []byte("\x04open"), []byte("\x08resolved"), 1) },
 	}
-	for name, spoil := range cases {
+	for name, corrupt := range cases {
 		op := good
-		spoil(&op)
+		corrupt(&op)
 		if got, err := crdt.DecodeConflict(&op); !errors.Is(err, crdt.ErrMalformed) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
 }
 
-// The greatest op that may lose still fits into its record.
-func TestRecordOfTheGreatestOpFits(t *testing.T) {
+func TestLargestOpFitsInConflictRecord(t *testing.T) {
 	for _, v := range crdttest.Vectors() {
 		if v.Op.Seq == 0 {
 			continue
@@ -117,7 +116,7 @@ func TestRecordOfTheGreatestOpFits(t *testing.T) {
 	}
 }
 
-func FuzzDecodeLost(f *testing.F) {
+func FuzzDecodeConflict(f *testing.F) {
 	for _, v := range crdttest.Vectors() {
 		if v.Op.Key.Field.IsConflict() {
 			f.Add(v.Op.AppendCanonical(nil))

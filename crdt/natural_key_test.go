@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// The hash of a natural key names its record at every site: it never changes.
+// The hash must never change, because it identifies the record at every site.
 func TestNaturalIDIsPinned(t *testing.T) {
 	text := func(all ...string) (out []value.Value) {
 		for _, s := range all {
@@ -20,7 +20,7 @@ func TestNaturalIDIsPinned(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	if crdt.NaturalID("stock", "item", text(" AB-1\n")) != crdt.NaturalID("stock", "item", text("AB-1")) {
-		t.Error("space around a key makes another thing of it")
+		t.Error("space around a key changes the ID")
 	}
 	ids := map[crdt.RecordID]bool{}
 	for _, id := range []crdt.RecordID{

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// Key is the register that tests fall back to.
+// Key returns the default register key for tests.
 func Key() crdt.Key {
 	return crdt.Key{Pact: "helpdesk", Type: "ticket", Record: crdt.RecordID{0xaa, 15: 1}, Field: "title"}
 }
@@ -21,13 +21,12 @@ func Op(stamp crdt.Stamp, site crdt.Site, seq crdt.Seq, text string) crdt.Op {
 	}
 }
 
-// Names draws a well-formed name.
+// Names generates well-formed names.
 func Names() *rapid.Generator[string] {
 	return rapid.StringMatching(`[a-z0-9]([a-z0-9-]{0,20}[a-z0-9])?`)
 }
 
-// Authors draws from a few authors that differ in one part each, so that ties
-// are common.
+// Authors generates a few authors that differ in one part each, so that ties are common.
 func Authors() *rapid.Generator[crdt.Author] {
 	return rapid.SampledFrom([]crdt.Author{
 		{Site: "acme", Agent: "one", Incarnation: 1},
@@ -37,7 +36,7 @@ func Authors() *rapid.Generator[crdt.Author] {
 	})
 }
 
-// Positions draws births; a third are unknown.
+// Positions generates origins, a third of them unknown.
 func Positions() *rapid.Generator[crdt.Position] {
 	return rapid.Custom(func(t *rapid.T) crdt.Position {
 		if rapid.IntRange(0, 2).Draw(t, "known") == 0 {
@@ -50,10 +49,10 @@ func Positions() *rapid.Generator[crdt.Position] {
 	})
 }
 
-// Bases draws what an edit was made on.
+// Bases generates bases of edits.
 func Bases() *rapid.Generator[crdt.Base] {
 	return rapid.Custom(func(t *rapid.T) crdt.Base {
-		b := crdt.Base{Origin: Positions().Draw(t, "birth")}
+		b := crdt.Base{Origin: Positions().Draw(t, "origin")}
 		if rapid.Bool().Draw(t, "pred known") {
 			b.Pred = crdt.OpID{Author: Authors().Draw(t, "pred"), Seq: crdt.Seq(rapid.Uint64Min(1).Draw(t, "pred seq"))}
 		}
@@ -61,7 +60,7 @@ func Bases() *rapid.Generator[crdt.Base] {
 	})
 }
 
-// Ops draws valid ops of one register with many equal stamps and authors.
+// Ops generates valid ops on one register, with many equal stamps and authors.
 func Ops() *rapid.Generator[crdt.Op] {
 	return rapid.Custom(func(t *rapid.T) crdt.Op {
 		return crdt.Op{
@@ -81,7 +80,7 @@ func Ops() *rapid.Generator[crdt.Op] {
 	})
 }
 
-// WideOps draws valid ops of any register, with any stamp and seq.
+// WideOps generates valid ops on any register, with any stamp and sequence number.
 func WideOps() *rapid.Generator[crdt.Op] {
 	return rapid.Custom(func(t *rapid.T) crdt.Op {
 		o := Ops().Draw(t, "op")
@@ -103,13 +102,13 @@ func WideOps() *rapid.Generator[crdt.Op] {
 	})
 }
 
-// Registers draws versions of one register; some are the register never
-// written, some are repeated with another birth.
+// Registers generates versions of one register, including the zero Register and equal ops with
+// different origins.
 func Registers() *rapid.Generator[crdt.Register] {
 	return rapid.Custom(func(t *rapid.T) crdt.Register {
 		if rapid.IntRange(0, 9).Draw(t, "written") == 0 {
 			return crdt.Register{}
 		}
-		return crdt.NewRegister(Ops().Draw(t, "op"), Positions().Draw(t, "born"))
+		return crdt.NewRegister(Ops().Draw(t, "op"), Positions().Draw(t, "origin"))
 	})
 }

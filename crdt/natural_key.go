@@ -7,10 +7,9 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// NaturalID names the record that a natural key stands for (an SKU, a number), the
-// same at every site: two that both hold the thing meet in one record. values are
-// those of the pact's key fields, in their order; space around a text does not
-// count. A record whose key changes later keeps its id.
+// NaturalID returns the record ID for a natural key, such as an SKU. It is the same at every site,
+// so sites that have the same item share one record. values holds the pact's key fields in order;
+// space around texts is ignored. A record keeps its ID if its key changes later.
 func NaturalID(pact Pact, typ Type, values []value.Value) RecordID {
 	b := append(make([]byte, 0, 256), "entente natural key 1\x00"...)
 	b = appendString(b, string(pact))

@@ -10,8 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-// Every register that can be made of the longest names has a valid name, and so
-// has the conflict record of an op on it.
+// Every register derived from the longest names has a valid name, and so has its conflict record.
 func TestLongestNamesFit(t *testing.T) {
 	plain := crdt.Field(strings.Repeat("f", crdt.PlainFieldBytesMax))
 	name := strings.Repeat("n", crdt.NameBytesMax)
@@ -32,16 +31,16 @@ func TestLongestNamesFit(t *testing.T) {
 		if err := op.Validate(); err != nil {
 			t.Errorf("%d bytes: %v", len(f), err)
 		}
-		lost := crdt.ConflictField(f, op.Digest())
-		if _, err := crdt.ParseField(string(lost)); err != nil {
-			t.Errorf("conflict record of %d bytes: %v", len(lost), err)
+		conflict := crdt.ConflictField(f, op.Digest())
+		if _, err := crdt.ParseField(string(conflict)); err != nil {
+			t.Errorf("conflict record of %d bytes: %v", len(conflict), err)
 		}
-		if of, ok := lost.ConflictOf(); !ok || of != f {
+		if of, ok := conflict.ConflictOf(); !ok || of != f {
 			t.Errorf("the record of %s is read as one of %s", f, of)
 		}
 	}
 	if longest != crdt.OpFieldBytesMax || len(crdt.ConflictField(crdt.Field(strings.Repeat("x", longest)), crdt.Digest{})) != crdt.FieldBytesMax {
-		t.Errorf("the limits don't meet: %d", longest)
+		t.Errorf("the limits are inconsistent: %d", longest)
 	}
 	op := crdttest.Op(1, "acme", 1, "")
 	op.Key.Field = crdt.Field(strings.Repeat("x", crdt.OpFieldBytesMax+1))
@@ -50,13 +49,13 @@ func TestLongestNamesFit(t *testing.T) {
 	}
 }
 
-// No register's name is read as two kinds.
+// No register name parses as two kinds of register.
 func TestKindsOfRegistersAreDisjoint(t *testing.T) {
 	author := crdt.Author{Site: "acme", Agent: "one", Incarnation: 3}
 	element := crdt.ElementField("helpdesk", "labels", "urgent")
-	share, start := crdt.ShareField("stock", author), crdt.BaselineField("stock")
-	link, lost := crdt.LinkField("acme", "redmine"), crdt.ConflictField(element, crdt.Digest{7})
-	lostShare, lostStart := crdt.ConflictField(share, crdt.Digest{7}), crdt.ConflictField(start, crdt.Digest{7})
+	share, baseline := crdt.ShareField("stock", author), crdt.BaselineField("stock")
+	link, conflict := crdt.LinkField("acme", "redmine"), crdt.ConflictField(element, crdt.Digest{7})
+	conflictShare, conflictBaseline := crdt.ConflictField(share, crdt.Digest{7}), crdt.ConflictField(baseline, crdt.Digest{7})
 	kinds := func(f crdt.Field) (is []string) {
 		if _, ok := f.ElementOf(); ok {
 			is = append(is, "element")
@@ -65,19 +64,19 @@ func TestKindsOfRegistersAreDisjoint(t *testing.T) {
 			is = append(is, "share")
 		}
 		if _, ok := f.BaselineOf(); ok {
-			is = append(is, "start")
+			is = append(is, "baseline")
 		}
 		if _, _, ok := f.LinkOf(); ok {
 			is = append(is, "link")
 		}
 		if _, ok := f.ConflictOf(); ok {
-			is = append(is, "lost")
+			is = append(is, "conflict")
 		}
 		return is
 	}
 	want := map[crdt.Field]string{
-		"title": "", crdt.FieldLifecycle: "", element: "element", share: "share", start: "start", link: "link",
-		lost: "lost", lostShare: "lost", lostStart: "lost", "~link/acme": "", "~lost/title": "", "~lost/": "", "/x": "",
+		"title": "", crdt.FieldLifecycle: "", element: "element", share: "share", baseline: "baseline", link: "link",
+		conflict: "conflict", conflictShare: "conflict", conflictBaseline: "conflict", "~link/acme": "", "~lost/title": "", "~lost/": "", "/x": "",
 		"stock/acme/one/03": "", "stock/acme/one/0": "", "/~start": "", "~link/acme/redmine/x": "",
 	}
 	for f, kind := range want {
@@ -93,7 +92,7 @@ func TestKindsOfRegistersAreDisjoint(t *testing.T) {
 	}
 }
 
-func TestNamesComeBack(t *testing.T) {
+func TestNamesRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		a := crdttest.WideOps().Draw(t, "op").Author
 		if back, err := crdt.ParseAuthor(a.String()); err != nil || back != a {
@@ -117,14 +116,14 @@ func TestNamesComeBack(t *testing.T) {
 	}
 }
 
-func TestKeysOfOneRecordAreNeighbours(t *testing.T) {
+func TestKeysOfOneRecordAreAdjacent(t *testing.T) {
 	k := crdttest.Key()
 	other := k
 	other.Record[15]++
 	if !(k.Sibling("a").Compare(k.Sibling("b")) < 0 && k.Sibling("z").Compare(other.Sibling("a")) < 0) {
-		t.Error("a record's registers are torn apart")
+		t.Error("a record's registers are not adjacent")
 	}
 	if k.Compare(k) != 0 || other.Compare(k) != 1 {
-		t.Error("keys don't order")
+		t.Error("keys are ordered incorrectly")
 	}
 }

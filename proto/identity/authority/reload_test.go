@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-func TestRenewTakesOnlyASuccessor(t *testing.T) {
+func TestReloadAcceptsOnlyAValidSuccessor(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		check := func(err error) {
 			if err != nil {
@@ -37,28 +37,28 @@ func TestRenewTakesOnlyASuccessor(t *testing.T) {
 		files := make(chan authority.Pair, 1)
 		defer close(files)
 		authority.EnableReload(settings, func() (authority.Pair, error) { return <-files, nil }, slog.New(slog.NewTextHandler(&log, nil)))
-		shows := func(p authority.Pair) bool {
+		presents := func(p authority.Pair) bool {
 			got, err := settings.GetClientCertificate(nil)
 			want, _ := pem.Decode(p.CertPEM)
 			return err == nil && bytes.Equal(got.Leaf.Raw, want.Bytes)
 		}
 		for name, wrong := range map[string]authority.Pair{
 			"half replaced":     {CertPEM: next.CertPEM, KeyPEM: first.KeyPEM},
-			"another holder":    issue(ca, identity.Agent{Site: "globex", Name: "main"}),
+			"another identity":  issue(ca, identity.Agent{Site: "globex", Name: "main"}),
 			"another authority": issue(foreign, self),
 		} {
 			log.Reset()
 			for range 2 {
-				if files <- wrong; !shows(first) || strings.Count(log.String(), "WARN") != 1 {
-					t.Errorf("%s: taken, or not said once: %s", name, &log)
+				if files <- wrong; !presents(first) || strings.Count(log.String(), "WARN") != 1 {
+					t.Errorf("%s: accepted, or not logged exactly once: %s", name, &log)
 				}
 			}
 		}
-		if files <- next; !shows(next) {
-			t.Errorf("the successor is not taken: %s", &log)
+		if files <- next; !presents(next) {
+			t.Errorf("the successor was not loaded: %s", &log)
 		}
-		if !shows(next) {
-			t.Error("nothing is shown while the disk hangs")
+		if !presents(next) {
+			t.Error("no certificate is presented while the disk hangs")
 		}
 	})
 }
