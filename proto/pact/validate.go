@@ -171,7 +171,7 @@ func (c *collector) key(p *Pact) {
 		case f.Type != TypeText && f.Type != TypeEnum && f.Type != TypeNumber && f.Type != TypePerson:
 			c.add("/key", "%s is %s; key fields must be text, enum, number or person", name, f.Type)
 		case !f.Required:
-			c.add("/key", "key field %s must have required: true", name)
+			c.add("/key", "%s may be empty: add required: true", name)
 		}
 	}
 	unique(c, "/key", p.Key)

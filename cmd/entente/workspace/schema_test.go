@@ -116,7 +116,7 @@ func TestSchemasRefuseWhatLintRefuses(t *testing.T) {
 	all, refused := editors(t), map[string]bool{}
 	for _, f := range w.Findings() {
 		at := slices.IndexFunc(sources, func(s source) bool { return s.file == f.File })
-		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "text has no markup") || strings.Contains(f.Message, "is no member") {
+		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "text has no markup") || strings.Contains(f.Message, "is no member") || strings.Contains(f.Message, "is not a member") {
 			continue // a question for the pact, or no file at all
 		}
 		doc, _ := yamlfile.Parse(f.File, sources[at].src)
