@@ -1,6 +1,7 @@
 package pact
 
 import (
+	"cmp"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -10,12 +11,8 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Format is the newest version byte of a pact's canonical bytes. Format 2 added
-// the limits on bytes, registers and history; format 3 natural keys, merges,
-// withdrawals, preferred sites and the types that earlier ones cannot name; format 4
-// visibility classes. A pact is written in the lowest format that can say it, so that
-// its bytes are the same for ever.
-const Format = 4
+// Format is the version byte of a pact's canonical encoding. Decode rejects any other.
+const Format = 1
 
 // DocumentBytesMax limits the size of a pact's canonical encoding.
 const DocumentBytesMax = 1 << 20
@@ -26,101 +23,46 @@ var (
 	ErrNewer     = errors.New("pact document has a newer format than this version of Entente supports")
 )
 
-// Encode returns the canonical bytes of a valid pact: the lowest format that can
-// say it, then everything in declaration order, lists of sites sorted, ""
-// policies as newest. Equal agreements have equal bytes.
+// Encode returns the canonical encoding of a valid pact, as specified in docs/formats.md.
+// Lists of sites are sorted and default policies are spelled out, so equivalent pacts have
+// equal encodings.
 func (p *Pact) Encode() []byte {
-	b := []byte{1}
-	b = putString(b, string(p.Name))
+	b := []byte{Format}
+	b = appendString(b, string(p.Name))
 	b = binary.AppendUvarint(b, uint64(p.Version))
-	b = putStrings(b, sorted(p.Members))
-	b = putString(b, string(p.Record))
-	b = putStrings(b, sorted(p.Deletes))
-	b = binary.AppendUvarint(b, uint64(p.Limits.OpsPerSecond))
-	b = binary.AppendUvarint(b, uint64(p.Limits.Records))
+	b = appendStrings(b, sorted(p.Members))
+	b = appendString(b, string(p.Record))
+	b = appendStrings(b, sorted(p.Deletes))
+	b = appendStrings(b, sorted(p.Merges))
+	b = appendStrings(b, p.Key)
+	b = p.Limits.append(b)
 	b = binary.AppendUvarint(b, uint64(len(p.Fields)))
 	for i := range p.Fields {
 		b = p.Fields[i].append(b)
 	}
-	classed := slices.ContainsFunc(p.Fields, func(f Field) bool { return f.Visibility != "" })
-	switch {
-	case classed || !p.early():
-		b[0] = 3
-		b = p.Limits.append(b)
-		b = putStrings(b, p.Key)
-		b = putStrings(b, sorted(p.Merges))
-		for i := range p.Fields {
-			b = appendBool(b, p.Fields[i].Withdraw)
-		}
-	case !p.Limits.plain():
-		b[0] = 2
-		b = p.Limits.append(b)
-	}
-	if classed {
-		b[0] = 4
-		for i := range p.Fields {
-			b = putString(b, string(p.Fields[i].Visibility))
-		}
+	return b
+}
+
+func (l Limits) append(b []byte) []byte {
+	for _, n := range []int{l.OpsPerSecond, l.BytesPerSecond, l.Records, l.Registers, l.HistoryDays - HistoryNone} {
+		b = binary.AppendUvarint(b, uint64(n))
 	}
 	return b
 }
 
-// early reports whether p has only what formats 1 and 2 could say.
-func (p *Pact) early() bool {
-	return len(p.Key) == 0 && len(p.Merges) == 0 && !slices.ContainsFunc(p.Fields, func(f Field) bool {
-		_, prefers := f.Conflict.Preferred()
-		return f.Withdraw || prefers || f.Type.IsRef() || f.Type == TypeJSON || f.Type == TypeCounter ||
-			f.Type == TypeWorklogs || f.Type == TypeAttachments
-	})
-}
-
-func appendBool(b []byte, v bool) []byte {
-	if v {
-		return append(b, 1)
-	}
-	return append(b, 0)
-}
-
-// append appends what format 2 added.
-func (l Limits) append(b []byte) []byte {
-	b = binary.AppendUvarint(b, uint64(l.BytesPerSecond))
-	b = binary.AppendUvarint(b, uint64(l.Registers))
-	days := uint64(l.HistoryDays) + 1 // 0 is the hub's own, 1 none
-	if l.HistoryDays == 0 {
-		days = 0
-	} else if l.HistoryDays == HistoryNone {
-		days = 1
-	}
-	return binary.AppendUvarint(b, days)
-}
-
-func (d *decoder) limits(l *Limits) {
-	l.BytesPerSecond = int(d.uvarint(math.MaxInt32))
-	l.Registers = int(d.uvarint(math.MaxInt32))
-	switch days := int(d.uvarint(HistoryDaysMax + 1)); days {
-	case 0:
-	case 1:
-		l.HistoryDays = HistoryNone
-	default:
-		l.HistoryDays = days - 1
-	}
-}
-
 func (f *Field) append(b []byte) []byte {
-	b = putString(b, string(f.Name))
-	b = putString(b, string(f.Type))
-	b = putStrings(b, f.Values)
-	b = putStrings(b, sorted(f.Writers))
+	b = appendString(b, string(f.Name))
+	b = appendString(b, string(f.Type))
+	b = appendStrings(b, f.Values)
+	b = appendStrings(b, sorted(f.Writers))
 	b = binary.AppendUvarint(b, uint64(f.MaxLength))
 	b = appendBool(b, f.Required)
-	b = putString(b, f.Default)
-	b = putString(b, f.Pattern)
-	conflict := f.Conflict
-	if conflict == "" {
-		conflict = PolicyNewest
-	}
-	b = putString(b, string(conflict))
-	b = putStrings(b, sorted(f.Share))
+	b = appendString(b, f.Default)
+	b = appendString(b, f.Pattern)
+	b = appendString(b, string(cmp.Or(f.Conflict, PolicyNewest)))
+	b = appendStrings(b, sorted(f.Share))
+	b = appendBool(b, f.Withdraw)
+	b = appendString(b, string(f.Visibility))
 	return binary.AppendUvarint(b, uint64(f.Since))
 }
 
@@ -142,26 +84,14 @@ func Decode(b []byte) (*Pact, error) {
 		Members: readStrings[crdt.Site](&d),
 		Record:  crdt.Type(d.string()),
 		Deletes: readStrings[crdt.Site](&d),
-		Limits:  Limits{OpsPerSecond: int(d.uvarint(math.MaxInt32)), Records: int(d.uvarint(math.MaxInt32))},
+		Merges:  readStrings[crdt.Site](&d),
+		Key:     readStrings[crdt.Field](&d),
+		Limits:  d.limits(),
 	}
 	for range d.count() {
 		p.Fields = append(p.Fields, d.field())
 		if d.failed {
 			break
-		}
-	}
-	if b[0] > 1 {
-		d.limits(&p.Limits)
-	}
-	if b[0] > 2 {
-		p.Key, p.Merges = readStrings[crdt.Field](&d), readStrings[crdt.Site](&d)
-		for i := range p.Fields {
-			p.Fields[i].Withdraw = d.uvarint(1) == 1
-		}
-	}
-	if b[0] > 3 {
-		for i := range p.Fields {
-			p.Fields[i].Visibility = Visibility(d.string())
 		}
 	}
 	if d.failed || len(d.rest) != 0 {
@@ -176,19 +106,31 @@ func Decode(b []byte) (*Pact, error) {
 	return p, nil
 }
 
+func (d *decoder) limits() Limits {
+	return Limits{
+		OpsPerSecond:   int(d.uvarint(math.MaxInt32)),
+		BytesPerSecond: int(d.uvarint(math.MaxInt32)),
+		Records:        int(d.uvarint(math.MaxInt32)),
+		Registers:      int(d.uvarint(math.MaxInt32)),
+		HistoryDays:    int(d.uvarint(HistoryDaysMax-HistoryNone)) + HistoryNone,
+	}
+}
+
 func (d *decoder) field() Field {
 	return Field{
-		Name:      crdt.Field(d.string()),
-		Type:      FieldType(d.string()),
-		Values:    readStrings[string](d),
-		Writers:   readStrings[crdt.Site](d),
-		MaxLength: int(d.uvarint(math.MaxInt32)),
-		Required:  d.uvarint(1) == 1,
-		Default:   d.string(),
-		Pattern:   d.string(),
-		Conflict:  Policy(d.string()),
-		Share:     readStrings[string](d),
-		Since:     uint32(d.uvarint(math.MaxUint32)),
+		Name:       crdt.Field(d.string()),
+		Type:       FieldType(d.string()),
+		Values:     readStrings[string](d),
+		Writers:    readStrings[crdt.Site](d),
+		MaxLength:  int(d.uvarint(math.MaxInt32)),
+		Required:   d.uvarint(1) == 1,
+		Default:    d.string(),
+		Pattern:    d.string(),
+		Conflict:   Policy(d.string()),
+		Share:      readStrings[string](d),
+		Withdraw:   d.uvarint(1) == 1,
+		Visibility: Visibility(d.string()),
+		Since:      uint32(d.uvarint(math.MaxUint32)),
 	}
 }
 
@@ -198,14 +140,21 @@ func sorted[S ~string](names []S) []S {
 	return names
 }
 
-func putString(b []byte, s string) []byte {
+func appendBool(b []byte, v bool) []byte {
+	if v {
+		return append(b, 1)
+	}
+	return append(b, 0)
+}
+
+func appendString(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }
 
-func putStrings[S ~string](b []byte, list []S) []byte {
+func appendStrings[S ~string](b []byte, list []S) []byte {
 	b = binary.AppendUvarint(b, uint64(len(list)))
 	for _, s := range list {
-		b = putString(b, string(s))
+		b = appendString(b, string(s))
 	}
 	return b
 }

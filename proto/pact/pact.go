@@ -148,8 +148,3 @@ const HistoryNone = -1
 
 // HistoryDaysMax limits Limits.HistoryDays to a hundred years.
 const HistoryDaysMax = 36_525
-
-// plain reports whether l has only what pacts of format 1 could say.
-func (l Limits) plain() bool {
-	return l.BytesPerSecond == 0 && l.Registers == 0 && l.HistoryDays == 0
-}
