@@ -17,8 +17,8 @@ members: [acme, globex]
 record: item
 delete: {grant: []}
 fields:
-  parent: {type: link}
-  blocks: {type: set<link>}
+  parent: {type: ref}
+  blocks: {type: set<ref>}
 `
 
 const treeBinding = `apiVersion: entente/v1

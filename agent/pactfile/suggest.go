@@ -19,6 +19,7 @@ var synonyms = map[string]pact.FieldType{
 	"markdown": pact.TypeRichText, "html": pact.TypeRichText, "rich_text": pact.TypeRichText,
 	"select": pact.TypeEnum, "choice": pact.TypeEnum, "option": pact.TypeEnum, "status": pact.TypeEnum,
 	"int": pact.TypeNumber, "integer": pact.TypeNumber, "float": pact.TypeDecimal, "double": pact.TypeDecimal, "money": pact.TypeDecimal,
+	"link": pact.TypeRef, "reference": pact.TypeRef,
 	"boolean": pact.TypeBool, "timestamp": pact.TypeDateTime, "time": pact.TypeDateTime, "user": pact.TypePerson, "email": pact.TypePerson,
 	"set": pact.TypeTextSet, "list": pact.TypeTextSet, "tags": pact.TypeTextSet, "labels": pact.TypeTextSet, "array": pact.TypeTextSet,
 	"log": pact.TypeComments, "comment": pact.TypeComments, "comments": pact.TypeComments, "worklog": pact.TypeWorklogs,

@@ -22,7 +22,7 @@ type Lab struct{ plain, linked, keyed, staffed *agreed }
 // NewLab compiles the pact and the bindings.
 func NewLab() (*Lab, error) {
 	plain, err := load("", func(*vocabulary) string { return "" })
-	linked, linkedErr := load("  parent: {type: link}\n", func(v *vocabulary) string { return "  parent: " + v.parent + "\n" })
+	linked, linkedErr := load("  parent: {type: ref}\n", func(v *vocabulary) string { return "  parent: " + v.parent + "\n" })
 	keyed, keyedErr := load("  reference: {type: text, required: true}\nkey: [reference]\n", func(*vocabulary) string { return "  reference: reference\n" })
 	staffed, staffedErr := load("  assignee: {type: person, share: [email]}\n", func(*vocabulary) string { return "  assignee: {field: assignee, match_by: email}\n" })
 	return &Lab{plain, linked, keyed, staffed}, errors.Join(err, linkedErr, keyedErr, staffedErr)

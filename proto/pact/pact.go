@@ -69,11 +69,11 @@ const (
 	TypeDate     FieldType = "date"
 	TypeDateTime FieldType = "datetime"
 	TypePerson   FieldType = "person"
-	TypeRef      FieldType = "link"    // the ID of another record of the pact
+	TypeRef      FieldType = "ref"     // the ID of another record of the pact
 	TypeJSON     FieldType = "json"    // any value
 	TypeCounter  FieldType = "counter" // a share per author and a baseline
 	TypeTextSet  FieldType = "set<text>"
-	TypeRefSet   FieldType = "set<link>" // elements are record IDs as text
+	TypeRefSet   FieldType = "set<ref>" // elements are record IDs as text
 	// Child collections. Each entry is a child record.
 	TypeComments    FieldType = "collection<comment>"
 	TypeWorklogs    FieldType = "collection<worklog>"

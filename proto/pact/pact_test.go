@@ -100,7 +100,7 @@ func naive(p *pact.Pact, site crdt.Site) map[string]uint32 {
 			if writer {
 				allowed[child+" entry"], allowed[child+" ~life"] = f.Since, f.Since
 			}
-		} else if (f.Type == "set<text>" || f.Type == "set<link>") && writer {
+		} else if (f.Type == "set<text>" || f.Type == "set<ref>") && writer {
 			allowed["ticket "+string(f.Name)+element] = f.Since
 		} else if f.Type == "counter" && writer {
 			allowed["ticket "+string(f.Name)+"/~start"] = f.Since

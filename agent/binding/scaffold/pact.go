@@ -114,9 +114,9 @@ func typeOf(f *connectors.FieldSchema) string {
 	case connectors.FieldSet:
 		return "type: set<text>"
 	case connectors.FieldLink:
-		return "type: link"
+		return "type: ref"
 	case connectors.FieldLinks:
-		return "type: set<link>"
+		return "type: set<ref>"
 	case connectors.FieldText:
 		if f.Required {
 			return "type: text, required: true"

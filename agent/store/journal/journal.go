@@ -33,31 +33,31 @@ type Kind string
 
 // Kinds of events.
 const (
-	Edited           Kind = "edited"   // a local edit was emitted as an op
-	Received         Kind = "received" // a version arrived in the feed
-	Conflicted       Kind = "lost"     // a version lost to another and is kept as a conflict record
-	Resolved         Kind = "answered" // a conflict was resolved
-	Accepted         Kind = "accepted" // the hub accepted one of this agent's ops
-	Refused          Kind = "refused"  // the hub permanently refused one of this agent's ops
-	Writing          Kind = "writing"  // a write to the system began
-	Called           Kind = "called"   // the requests of a write and the system's responses
-	Confirmed        Kind = "shown"    // the written value was read back
-	Unchanged        Kind = "same"     // the system already had an equivalent value, so nothing was written
-	Echo             Kind = "echo"     // a local change was caused by the agent's own write and is not sent
-	Unsent           Kind = "unsent"   // a user edited a receive-only field; the edit is not sent
-	Failed           Kind = "failed"   // a write to the system failed
-	InDoubt          Kind = "doubt"    // a write may or may not have taken effect
-	Late             Kind = "late"     // a write with an ambiguous result took effect after its wait
-	Held             Kind = "held"     // a hold was opened
-	HoldClosed       Kind = "freed"    // a hold was closed
-	Shared           Kind = "born"     // a local record entered the pact
-	Created          Kind = "created"  // a record of the pact was created in the system
-	Undone           Kind = "undone"   // an operator undid a version
-	LeftScope        Kind = "left"     // the record no longer matches the binding and is not synced
-	ReenteredScope   Kind = "returned" // the record matches the binding again
-	DeletedElsewhere Kind = "ended"    // another site's delete was applied here
-	Linked           Kind = "tied"     // an operator linked or merged two records
-	Unlinked         Kind = "parted"   // an operator unlinked or split two records
+	Edited           Kind = "edited"            // a local edit was emitted as an op
+	Received         Kind = "received"          // a version arrived in the feed
+	Conflicted       Kind = "conflict"          // a version lost to another and is kept as a conflict record
+	Resolved         Kind = "resolved"          // a conflict was resolved
+	Accepted         Kind = "accepted"          // the hub accepted one of this agent's ops
+	Refused          Kind = "refused"           // the hub permanently refused one of this agent's ops
+	Writing          Kind = "writing"           // a write to the system began
+	Called           Kind = "called"            // the requests of a write and the system's responses
+	Confirmed        Kind = "confirmed"         // the written value was read back
+	Unchanged        Kind = "unchanged"         // the system already had an equivalent value, so nothing was written
+	Echo             Kind = "echo"              // a local change was caused by the agent's own write and is not sent
+	Unsent           Kind = "unsent"            // a user edited a receive-only field; the edit is not sent
+	Failed           Kind = "failed"            // a write to the system failed
+	InDoubt          Kind = "in_doubt"          // a write may or may not have taken effect
+	Late             Kind = "late"              // a write with an ambiguous result took effect after its wait
+	Held             Kind = "held"              // a hold was opened
+	HoldClosed       Kind = "hold_closed"       // a hold was closed
+	Shared           Kind = "shared"            // a local record entered the pact
+	Created          Kind = "created"           // a record of the pact was created in the system
+	Undone           Kind = "undone"            // an operator undid a version
+	LeftScope        Kind = "left_scope"        // the record no longer matches the binding and is not synced
+	ReenteredScope   Kind = "reentered_scope"   // the record matches the binding again
+	DeletedElsewhere Kind = "deleted_elsewhere" // another site's delete was applied here
+	Linked           Kind = "linked"            // an operator linked or merged two records
+	Unlinked         Kind = "unlinked"          // an operator unlinked or split two records
 )
 
 // Line is one event in a record's timeline.

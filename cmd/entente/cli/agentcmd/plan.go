@@ -287,8 +287,8 @@ func effectText(what, code string) string {
 
 // effectWords say what an effect is to a person.
 var effectWords = map[string]string{
-	"born": "enters the pact", "edited": "to the other sites", "writing": "to this system", "held": "held",
-	"left": "leaves the match", "returned": "shared again", "created": "created in this system", "refused": "refused by this system", "": "nothing",
+	"shared": "enters the pact", "edited": "to the other sites", "writing": "to this system", "held": "held",
+	"left_scope": "leaves the match", "reentered_scope": "shared again", "created": "created in this system", "refused": "refused by this system", "": "nothing",
 }
 
 func writeEffects(w io.Writer, all []admin.Effect) error {

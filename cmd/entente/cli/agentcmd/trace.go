@@ -156,7 +156,7 @@ func detail(l *admin.TraceLine) string {
 	}
 	if l.Base != "" {
 		word := "on"
-		if l.What == "lost" {
+		if l.What == "conflict" {
 			word = "to"
 		}
 		add("%s %s", word, l.Base)

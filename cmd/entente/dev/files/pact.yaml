@@ -14,5 +14,5 @@ fields:
   status:      {type: enum, values: [new, in_progress, on_hold, resolved, closed]}
   priority:    {type: enum, values: [high, normal, low], conflict: ask}   # the side that lost decides
   assignee:    {type: person, share: [email]}
-  parent:      {type: link}            # the ticket that this one is a part of, by its own number on each side
+  parent:      {type: ref}             # the ticket that this one is a part of, by its own number on each side
   comments:    {type: collection<comment>}
