@@ -14,6 +14,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica/failstop"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/hub/store"
 )
 
@@ -177,7 +178,7 @@ type pageSource struct {
 	latch *failstop.Latch
 }
 
-func (p pageSource) Page(name state.PageKey, index uint64) ([]byte, error) {
+func (p pageSource) Page(name table.PageKey, index uint64) ([]byte, error) {
 	data, err := p.Store.Page(name, index)
 	if err != nil && !errors.Is(err, state.ErrPageGone) && !errors.Is(err, store.ErrClosed) {
 		p.latch.Trip(err)

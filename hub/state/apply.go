@@ -11,46 +11,45 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Apply folds one entry of the log into the state and says what it did. Entries
-// come in ascending order of index; one at or below the applied index is
-// skipped, so that a log may be replayed from any point. What it refuses, it refuses
-// on every replica alike; how it can fail see Result.Err. It keeps copies of what
-// it needs of the entry.
+// Apply applies one log entry and returns the result of each command. Entries must come in
+// ascending order of index. An entry at or below the applied index is skipped, so the log can be
+// replayed from any point. Refusals are part of the result and are the same on every replica; see
+// Result.Err for the only failure. Apply does not retain the entry.
 func (m *Machine) Apply(index uint64, e command.Entry) (res Result) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	switch {
-	case m.torn != nil:
-		return Result{Err: m.torn}
+	case m.applyErr != nil:
+		return Result{Err: m.applyErr}
 	case index <= m.index:
 		return Result{Skipped: true}
 	}
 	defer func() {
 		if r := recover(); r != nil {
-			u, ok := r.(unread)
+			u, ok := r.(notPreloaded)
 			if !ok {
 				panic(r)
 			}
-			m.torn = fmt.Errorf("%w: %w", ErrPartialApply, u.err)
-			res = Result{Err: m.torn}
+			m.applyErr = fmt.Errorf("%w: %w", ErrPartialApply, u.err)
+			res = Result{Err: m.applyErr}
 		}
 	}()
 	m.index = index
-	m.tick(e.TimeMillis)
+	m.beginEntry(e.TimeMillis)
 	res = Result{Commands: make([]CommandResult, len(e.Commands))}
 	for i, c := range e.Commands {
-		res.Commands[i] = m.command(c, &e, &res)
+		res.Commands[i] = m.applyCommand(c, &e, &res)
 	}
 	slices.Sort(res.Advanced)
 	res.Advanced = slices.Compact(res.Advanced)
-	res.HistoryBytes = m.grown
+	res.HistoryBytes = m.historyBytes
 	return res
 }
 
-func (m *Machine) command(c command.Command, e *command.Entry, res *Result) CommandResult {
+func (m *Machine) applyCommand(c command.Command, e *command.Entry, res *Result) CommandResult {
 	switch c := c.(type) {
 	case *command.Bootstrap:
-		return CommandResult{Reason: m.found(c)}
+		return CommandResult{Reason: m.bootstrap(c)}
 	case *command.Fork:
 		return CommandResult{Reason: m.fork(c, res)}
 	case *command.PutPact:
@@ -60,27 +59,27 @@ func (m *Machine) command(c command.Command, e *command.Entry, res *Result) Comm
 	case *command.Tally:
 		return m.tally(c)
 	case *command.Audit:
-		m.auditIndex, m.auditPacts = m.index, m.sums()
+		m.auditIndex, m.auditPacts = m.index, m.digests()
 		return CommandResult{}
 	case *command.Node:
-		return CommandResult{Reason: m.node(c, e.TimeMillis)}
+		return CommandResult{Reason: m.applyNode(c, e.TimeMillis)}
 	case *command.Token:
-		return CommandResult{Reason: m.token(c, e.TimeMillis)}
+		return CommandResult{Reason: m.applyToken(c, e.TimeMillis)}
 	case *command.Reseed:
-		return m.offer(c, e, res)
+		return m.reseed(c, e, res)
 	case *command.AcceptPact:
-		return m.offerPact(c, res)
+		return m.acceptPact(c, res)
 	}
-	return CommandResult{Reason: ReasonNotBootstrapped} // unreachable: the codec knows no other
+	return CommandResult{Reason: ReasonNotBootstrapped} // unreachable: the decoder produces no other commands
 }
 
-// advance notes that the pact's row changes, and that its readers should look.
+// advance marks the pact's row as changed and reports the pact in res.Advanced.
 func (m *Machine) advance(name crdt.Pact, res *Result) {
-	m.dirty.pact(name)
+	m.dirty.markPact(name)
 	res.Advanced = append(res.Advanced, name)
 }
 
-func (m *Machine) found(c *command.Bootstrap) Reason {
+func (m *Machine) bootstrap(c *command.Bootstrap) Reason {
 	switch {
 	case !m.hub.IsZero():
 		return ReasonBootstrapped
@@ -91,7 +90,7 @@ func (m *Machine) found(c *command.Bootstrap) Reason {
 	return ""
 }
 
-// fork gives every feed a new epoch that continues the old one at its head.
+// fork starts a new epoch that continues every feed at its head.
 func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 	switch {
 	case m.hub.IsZero():
@@ -102,8 +101,8 @@ func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 		return ReasonMalformed
 	}
 	for name, p := range m.pacts {
-		known := p.lineage[max(0, len(p.lineage)-lineageMax+1):] // what is forgotten counts as not seen
-		p.lineage = append(slices.Clip(known), crdt.Fork{Child: c.Child, Parent: c.Parent, At: p.head})
+		recent := p.lineage[max(0, len(p.lineage)-maxLineage+1):] // a dropped fork counts as not seen
+		p.lineage = append(slices.Clip(recent), crdt.Fork{Child: c.Child, Parent: c.Parent, At: p.table.Head()})
 		m.advance(name, res)
 	}
 	m.epoch = c.Child
@@ -111,25 +110,25 @@ func (m *Machine) fork(c *command.Fork, res *Result) Reason {
 }
 
 func (m *Machine) putPact(c *command.PutPact, res *Result) CommandResult {
-	next, reason := m.readPact(c.Document)
+	next, reason := m.decodePact(c.Document)
 	if reason != "" {
 		return CommandResult{Reason: reason}
 	}
 	p, known := m.pacts[next.Name]
 	switch {
-	case !known: // at any version: what an operator configures, he vouches for
+	case !known: // an operator may introduce a pact at any version
 	case bytes.Equal(p.document, c.Document):
 		return CommandResult{Version: next.Version}
-	case next.Version != p.agreed.Version+1:
-		return CommandResult{Reason: ReasonPactVersion, Version: p.agreed.Version}
+	case next.Version != p.pact.Version+1:
+		return CommandResult{Reason: ReasonPactVersion, Version: p.pact.Version}
 	}
-	return m.install(next, c.Document, res)
+	return m.installPact(next, c.Document, res)
 }
 
-// offerPact puts a version in force that all its members hold. It may skip
-// versions that this hub has lost, and never goes back.
-func (m *Machine) offerPact(c *command.AcceptPact, res *Result) CommandResult {
-	next, reason := m.readPact(c.Document)
+// acceptPact installs a pact version that all members have accepted. It may skip versions that this
+// hub has lost, but never goes back.
+func (m *Machine) acceptPact(c *command.AcceptPact, res *Result) CommandResult {
+	next, reason := m.decodePact(c.Document)
 	if reason != "" {
 		return CommandResult{Reason: reason}
 	}
@@ -137,19 +136,19 @@ func (m *Machine) offerPact(c *command.AcceptPact, res *Result) CommandResult {
 	switch {
 	case known && bytes.Equal(p.document, c.Document):
 		return CommandResult{Version: next.Version}
-	case known && next.Version <= p.agreed.Version:
-		return CommandResult{Reason: ReasonPactVersion, Version: p.agreed.Version}
-	case !accepted(next, c.Sites) || known && !accepted(p.agreed, c.Sites):
+	case known && next.Version <= p.pact.Version:
+		return CommandResult{Reason: ReasonPactVersion, Version: p.pact.Version}
+	case !acceptedByAll(next, c.Sites) || known && !acceptedByAll(p.pact, c.Sites):
 		return CommandResult{Reason: ReasonUnaccepted}
 	}
-	return m.install(next, c.Document, res)
+	return m.installPact(next, c.Document, res)
 }
 
-func accepted(p *pact.Pact, by []crdt.Site) bool {
-	return !slices.ContainsFunc(p.Members, func(site crdt.Site) bool { return !slices.Contains(by, site) })
+func acceptedByAll(p *pact.Pact, sites []crdt.Site) bool {
+	return !slices.ContainsFunc(p.Members, func(site crdt.Site) bool { return !slices.Contains(sites, site) })
 }
 
-func (m *Machine) readPact(document []byte) (*pact.Pact, Reason) {
+func (m *Machine) decodePact(document []byte) (*pact.Pact, Reason) {
 	next, err := pact.Decode(document)
 	switch {
 	case m.hub.IsZero():
@@ -164,14 +163,14 @@ func (m *Machine) readPact(document []byte) (*pact.Pact, Reason) {
 	return next, ""
 }
 
-func (m *Machine) install(next *pact.Pact, document []byte, res *Result) CommandResult {
+func (m *Machine) installPact(next *pact.Pact, document []byte, res *Result) CommandResult {
 	p, known := m.pacts[next.Name]
 	if !known {
 		p = newPactState()
 		m.pacts[next.Name] = p
 	}
-	m.keepHistory(p, next.Limits.HistoryDays)
-	p.agreed, p.document = next, bytes.Clone(document)
+	m.configureHistory(p, next.Limits.HistoryDays)
+	p.pact, p.document = next, bytes.Clone(document)
 	m.advance(next.Name, res)
 	return CommandResult{Version: next.Version}
 }

@@ -4,30 +4,30 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// refusedRunsMax bounds what one author can make every replica remember.
-const refusedRunsMax = 4096
+// maxRefusedRanges limits the memory that one author can use on every replica.
+const maxRefusedRanges = 4096
 
-// author is what is remembered of one author: enough to answer every known seq
-// again, in bounded space.
+// author holds enough state to repeat the result of every processed seq, in bounded space.
 type author struct {
-	name    crdt.Author // the one copy of its strings
-	number  uint32      // of pactState.authors
-	seen    crdt.Seq
-	applied crdt.Seq
-	heard   crdt.Seq // newest among offered ops; what is above seen is not answered for
-	refused []RefusedRange
-	// past: a newer incarnation of the same agent was answered.
-	past  bool
-	dirty bool // is in the Machine's dirty list
+	name     crdt.Author
+	id       table.AuthorID
+	seen     crdt.Seq
+	applied  crdt.Seq
+	reseeded crdt.Seq // highest seq among reseeded ops; may exceed seen
+	refused  []RefusedRange
+	// superseded is set once an op of a newer incarnation of the same agent has been processed.
+	superseded bool
+	dirty      bool // listed in Machine.dirty
 }
 
 func (a *author) state() AuthorState {
-	return AuthorState{Author: a.name, Seen: a.seen, Applied: a.applied, Reseeded: a.heard}
+	return AuthorState{Author: a.name, Seen: a.seen, Applied: a.applied, Reseeded: a.reseeded}
 }
 
-// refusal returns why seq was refused, "" if it was applied.
+// refusal returns the reason why seq was refused, or "" if it was applied.
 func (a *author) refusal(seq crdt.Seq) Reason {
 	i, _ := slices.BinarySearchFunc(a.refused, seq, func(r RefusedRange, seq crdt.Seq) int {
 		if r.To < seq {
@@ -41,10 +41,10 @@ func (a *author) refusal(seq crdt.Seq) Reason {
 	return ""
 }
 
-// refuse consumes the next seq and returns by how much the runs grew. Beyond
-// refusedRunsMax the two oldest become one: an applied op between them would be
-// answered "refused" if it came again, which makes its agent send the change as a
-// new op: at worst a conflict too many.
+// refuse consumes the next seq and returns the number of seqs added to the refused ranges. At
+// maxRefusedRanges, the two oldest ranges are merged. If an applied op between them is resent, it
+// is reported as refused and its agent reissues the change, which at worst causes a spurious
+// conflict.
 func (a *author) refuse(reason Reason) uint64 {
 	a.seen++
 	n := len(a.refused)
@@ -52,17 +52,17 @@ func (a *author) refuse(reason Reason) uint64 {
 		a.refused[n-1].To = a.seen
 		return 1
 	}
-	grown := uint64(1)
-	if n == refusedRunsMax {
-		grown += uint64(a.refused[1].From - a.refused[0].To - 1)
+	historyBytes := uint64(1)
+	if n == maxRefusedRanges {
+		historyBytes += uint64(a.refused[1].From - a.refused[0].To - 1)
 		a.refused[1].From = a.refused[0].From
 		a.refused = slices.Delete(a.refused, 0, 1)
 	}
 	a.refused = append(a.refused, RefusedRange{From: a.seen, To: a.seen, Reason: reason})
-	return grown
+	return historyBytes
 }
 
-// refusals counts the seqs in runs.
+// refusals returns the number of seqs in the refused ranges.
 func (a *author) refusals() (n uint64) {
 	for _, r := range a.refused {
 		n += uint64(r.To-r.From) + 1

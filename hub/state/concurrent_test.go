@@ -7,12 +7,13 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // Readers follow the feed, and a checkpoint is folded, while Apply goes on: what
 // they hold is immutable, and the reader ends with the current versions.
 func TestReadersWhileApplying(t *testing.T) {
-	defer state.SetPageFull(1000)()
+	defer table.SetPageSizeForTest(1000)()
 	l := newDiskLog(t)
 	l.disk.shared = true
 	var wg sync.WaitGroup
@@ -82,7 +83,7 @@ func TestReadersWhileApplying(t *testing.T) {
 // A page loses its dead versions in a checkpoint; what dies after that was taken,
 // and before it is durable, stays dead.
 func TestDiesWhilePageIsRewritten(t *testing.T) {
-	defer state.SetPageFull(1000)()
+	defer table.SetPageSizeForTest(1000)()
 	l, twin := newDiskLog(t), newLog(t)
 	seq := crdt.Seq(0)
 	write := func(record byte) {

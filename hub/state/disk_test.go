@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // disk is a store in memory: what its checkpoints were, page by page.
@@ -17,7 +18,7 @@ type disk struct {
 	meta    state.Meta
 	pacts   map[crdt.Pact]state.PactRow
 	authors map[crdt.Author]state.AuthorRow
-	pages   map[state.PageKey][]written
+	pages   map[table.PageKey][]written
 	history []written        // messages, never removed
 	taken   []*state.Changes // not yet written
 	reads   int              // of pages
@@ -31,7 +32,7 @@ type written struct {
 func newDisk() *disk {
 	return &disk{
 		pacts: map[crdt.Pact]state.PactRow{}, authors: map[crdt.Author]state.AuthorRow{},
-		pages: map[state.PageKey][]written{},
+		pages: map[table.PageKey][]written{},
 	}
 }
 
@@ -82,7 +83,7 @@ func (d *disk) write(t tb, c *state.Changes) {
 	for _, r := range c.Authors {
 		d.authors[r.State.Author] = r
 	}
-	put := func(name state.PageKey, data []byte) {
+	put := func(name table.PageKey, data []byte) {
 		d.pages[name] = append(d.pages[name], written{c.Meta.Index, slices.Clone(data)})
 	}
 	for _, p := range c.Pages {
@@ -111,7 +112,7 @@ func (d *disk) write(t tb, c *state.Changes) {
 }
 
 // at returns a page as it was at a checkpoint.
-func (d *disk) at(name state.PageKey, index uint64) (data []byte) {
+func (d *disk) at(name table.PageKey, index uint64) (data []byte) {
 	for _, w := range d.pages[name] {
 		if w.index <= index {
 			data = w.data
@@ -120,7 +121,7 @@ func (d *disk) at(name state.PageKey, index uint64) (data []byte) {
 	return data
 }
 
-func (d *disk) Page(name state.PageKey, index uint64) ([]byte, error) {
+func (d *disk) Page(name table.PageKey, index uint64) ([]byte, error) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.reads++
@@ -174,11 +175,11 @@ func (d *disk) load(t tb) *state.Machine {
 	for _, r := range d.authors {
 		check(t, l.AddAuthor(&r))
 	}
-	var names []state.PageKey
+	var names []table.PageKey
 	for name := range d.pages {
 		names = append(names, name)
 	}
-	slices.SortFunc(names, func(a, b state.PageKey) int { return cmp.Compare(a.First, b.First) })
+	slices.SortFunc(names, func(a, b table.PageKey) int { return cmp.Compare(a.First, b.First) })
 	for _, name := range names {
 		if data := d.at(name, d.meta.Index); data != nil {
 			var page state.DecodedPage

@@ -1,152 +1,198 @@
 package state
 
 import (
-	"math"
+	"crypto/sha256"
+	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// feed is every version in the order of offsets, in pages.
-type feed struct {
-	pages []*page  // by number; nil: the number is free. Number 0 names none
-	order []placed // pages, ascending; those that are gone are swept later
-	holes int      // of order
-	free  []uint32 // numbers that are not in order
-	tail  uint32   // page that is appended to, 0 if there is none
-	busy  bool     // a page was filled: the next one will be
+// ErrPageGone is returned by a Source for a page that a later checkpoint has rewritten or removed.
+var ErrPageGone = errors.New("page is gone")
 
-	// What the next Changes shall take: pages that were appended to, those that
-	// shall lose their dead versions, and names of those that are no more.
-	fresh   []uint32
-	thin    []uint32
-	emptied []crdt.Offset
+// Source reads persisted data that a Machine no longer has in memory. The index arguments identify
+// a checkpoint. Implementations must be safe for concurrent use. Apply never calls a Source.
+type Source interface {
+	// Page returns the content of a page, which must not change afterwards, or ErrPageGone.
+	Page(key table.PageKey, index uint64) ([]byte, error)
+	// Pin keeps a checkpoint readable until release is called.
+	Pin(index uint64) (release func())
+	// ScanHistory calls visit with the HistoryVersion messages of a register in ascending order,
+	// starting at an offset, until visit returns false. A message is valid until visit returns.
+	// It may return ErrPageGone.
+	ScanHistory(key *crdt.Key, from crdt.Offset, index uint64, visit func(message []byte) (more bool, err error)) error
+	// ScanAllHistory is like ScanHistory for all registers.
+	ScanAllHistory(index uint64, visit func(message []byte) error) error
 }
 
-// placed is one page in the feed's order.
-type placed struct {
-	first  crdt.Offset
-	number uint32
+// reader reads one pact's data from a checkpoint, without holding the Machine's lock.
+type reader struct {
+	source Source
+	index  uint64
+	pact   crdt.Pact
 }
 
-// sweepMin keeps small feeds from being swept again and again.
-const sweepMin = 64
+// reader returns a reader for the current checkpoint. The caller must hold m.mu.
+func (m *Machine) reader(pact crdt.Pact) reader { return reader{m.source, m.savedIndex, pact} }
 
-// push appends a version, whose offset is above every other, and returns the
-// number of its page, and what it appended, which nothing changes any more.
-func (f *feed) push(e *entry) (uint32, []byte) {
-	g := f.appendable(e.offset)
-	g.reach(e)
-	n := f.tail
-	if !g.fresh {
-		g.fresh = true
-		f.fresh = append(f.fresh, n)
+// ReadPage implements table.PageReader.
+func (r *reader) ReadPage(first crdt.Offset) ([]byte, error) {
+	if r.source == nil {
+		return nil, fmt.Errorf("%w: page %d of pact %s is not in memory and there is no source", ErrDamaged, first, r.pact)
 	}
-	before := len(g.data)
-	g.data = appendEntry(g.data, e)
-	pushed := slices.Clip(g.data[before:])
-	if len(g.data) >= pageFull {
-		f.seal()
-		f.busy = true
-	}
-	return n, pushed
+	return r.source.Page(table.PageKey{Pact: r.pact, First: first}, r.index)
 }
 
-// appendable returns the page that a version at offset goes into.
-func (f *feed) appendable(offset crdt.Offset) *page {
-	if f.tail != 0 {
-		g := f.pages[f.tail]
-		if offset-g.first <= math.MaxUint32 {
-			return g
+// readRegister reads and decodes one version.
+func (r *reader) readRegister(ref table.EntryRef) (*StoredRegister, error) {
+	e, err := ref.Read(r)
+	if err != nil {
+		return nil, err
+	}
+	v := encodedRegister(&e)
+	return v.Decode(nil)
+}
+
+// maxRetries limits how often a read restarts because a checkpoint rewrote a page meanwhile. One or
+// two retries are enough unless the source has lost the page.
+const maxRetries = 10
+
+func retryIfPageGone[T any](read func() (T, error)) (T, error) {
+	for try := 0; ; try++ {
+		v, err := read()
+		if !errors.Is(err, ErrPageGone) || try == maxRetries {
+			return v, err
 		}
-		f.seal()
-	}
-	g := &page{first: offset}
-	if f.busy {
-		g.data = make([]byte, 0, pageBytes)
-	}
-	f.tail = f.place(g)
-	return g
-}
-
-// place puts a page behind every other and returns its number.
-func (f *feed) place(g *page) uint32 {
-	n := f.number()
-	f.pages[n] = g
-	f.order = append(f.order, placed{g.first, n})
-	return n
-}
-
-func (f *feed) number() uint32 {
-	if n := len(f.free); n > 0 {
-		number := f.free[n-1]
-		f.free = f.free[:n-1]
-		return number
-	}
-	if len(f.pages) == 0 {
-		f.pages = append(f.pages, nil)
-	}
-	f.pages = append(f.pages, nil)
-	return uint32(len(f.pages) - 1)
-}
-
-// seal ends the tail.
-func (f *feed) seal() {
-	if f.tail == 0 {
-		return
-	}
-	g := f.pages[f.tail]
-	g.sealed = true
-	n := f.tail
-	f.tail = 0
-	f.tidy(n, g)
-}
-
-// drop notes that the version at offset, which is in page number n, was
-// overwritten.
-func (f *feed) drop(n uint32, offset crdt.Offset) {
-	g := f.pages[n]
-	g.kill(offset)
-	if g.sealed {
-		f.tidy(n, g)
 	}
 }
 
-// tidy gives back a sealed page that is empty, and one that is half dead loses
-// its dead: here, as long as no Changes have it, and else by way of the next.
-func (f *feed) tidy(n uint32, g *page) {
+// EncodedRegister is the current version of a register, with its op still encoded. It is immutable.
+// Op may alias a whole page, so copy it to keep it for long.
+type EncodedRegister struct {
+	Op     []byte // canonical encoding
+	Offset crdt.Offset
+	Origin crdt.Position
+}
+
+func encodedRegister(e *table.Entry) EncodedRegister {
+	return EncodedRegister{Op: e.Op, Offset: e.Offset, Origin: e.Origin}
+}
+
+// StoredRegister is a decoded register and its feed offset. It is immutable.
+type StoredRegister struct {
+	Register crdt.Register
+	Offset   crdt.Offset
+}
+
+// Decode decodes and hashes the op. The value aliases v.Op, names may be nil, and an error wraps
+// ErrDamaged.
+func (v *EncodedRegister) Decode(names *crdt.Interner) (*StoredRegister, error) {
+	s := &StoredRegister{Offset: v.Offset}
+	if err := v.DecodeOp(names, &s.Register.Op); err != nil {
+		return nil, err
+	}
+	s.Register.Digest, s.Register.Origin = sha256.Sum256(v.Op), v.Origin
+	return s, nil
+}
+
+// DecodeOp is like Decode, but only decodes the op.
+func (v *EncodedRegister) DecodeOp(names *crdt.Interner, op *crdt.Op) error {
+	if err := names.DecodeOp(op, v.Op); err != nil {
+		return fmt.Errorf("%w: offset %d: %w", ErrDamaged, v.Offset, err)
+	}
+	return nil
+}
+
+// FeedBatch is one part of a feed.
+type FeedBatch struct {
+	Versions    []EncodedRegister // ascending by offset
+	Cursor      crdt.Position     // where to resume
+	Head        crdt.Offset
+	PactVersion uint32
+	Lineage     crdt.Lineage // immutable
+}
+
+// Decode decodes all versions of the batch.
+func (b *FeedBatch) Decode() ([]*StoredRegister, error) {
+	var names crdt.Interner
+	out := make([]*StoredRegister, len(b.Versions))
+	for i := range b.Versions {
+		var err error
+		if out[i], err = b.Versions[i].Decode(&names); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// Feed returns the current versions after a cursor, without decoding them. Overwritten versions are
+// skipped. The batch has at most maxEntries versions and maxBytes bytes of ops, but at least one
+// version if there is any.
+//
+// Offset 0 reads from the start, in any epoch. Any other cursor must be in the current epoch
+// (ErrEpoch) and not beyond the head (ErrCursor). Other errors are ErrPactUnknown and read errors.
+func (m *Machine) Feed(name crdt.Pact, after crdt.Position, maxEntries, maxBytes int) (FeedBatch, error) {
+	return retryIfPageGone(func() (FeedBatch, error) {
+		batch, views, r, err := m.viewFeed(name, after, maxEntries)
+		if err != nil {
+			return FeedBatch{}, err
+		}
+		if err := batch.fill(&r, views, after.Offset, maxEntries, maxBytes); err != nil {
+			return FeedBatch{}, err
+		}
+		return batch, nil
+	})
+}
+
+// viewFeed does the part of Feed that needs the lock. It returns a batch with its cursor at the
+// head, and the pages from which to fill it.
+func (m *Machine) viewFeed(name crdt.Pact, after crdt.Position, maxEntries int) (FeedBatch, []table.View, reader, error) {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	p, ok := m.pacts[name]
 	switch {
-	case g.live() == 0:
-		if g.taken {
-			f.emptied = append(f.emptied, g.first)
-		}
-		f.pages[n] = nil
-		f.holes++
-		f.sweep()
-	case 2*g.live() > g.count, g.thin:
-	case g.taken:
-		g.thin = true
-		f.thin = append(f.thin, n)
-	default:
-		if t, err := thin(g.data, g.first, g.dead); err == nil { // these bytes were made here
-			g.adopt(&t)
-		}
+	case !ok:
+		return FeedBatch{}, nil, reader{}, ErrPactUnknown
+	case after.Offset != 0 && after.Epoch != m.epoch:
+		return FeedBatch{}, nil, reader{}, ErrEpoch
+	case after.Offset > p.table.Head():
+		return FeedBatch{}, nil, reader{}, ErrCursor
 	}
+	batch := FeedBatch{
+		Cursor: crdt.Position{Epoch: m.epoch, Offset: p.table.Head()}, Head: p.table.Head(),
+		PactVersion: p.pact.Version, Lineage: slices.Clip(p.lineage),
+	}
+	return batch, p.table.Views(after.Offset, max(maxEntries, 1)), m.reader(name), nil
 }
 
-// sweep drops the pages that are gone from the order when they are more than half.
-func (f *feed) sweep() {
-	if f.holes <= sweepMin || f.holes <= len(f.order)/2 {
-		return
+// fill reads versions from views. If it reaches a limit, it moves the cursor to the last one read.
+func (b *FeedBatch) fill(r *reader, views []table.View, after crdt.Offset, maxEntries, maxBytes int) error {
+	live := 0
+	for i := range views {
+		live += views[i].Live
 	}
-	f.order = slices.DeleteFunc(f.order, func(o placed) bool {
-		if f.pages[o.number] != nil {
+	b.Versions = make([]EncodedRegister, 0, max(min(maxEntries, live), 1))
+	bytes := 0
+	visit := func(e *table.Entry) bool {
+		bytes += len(e.Op)
+		if n := len(b.Versions); n == cap(b.Versions) || n > 0 && bytes > maxBytes {
+			b.Cursor.Offset = b.Versions[n-1].Offset
 			return false
 		}
-		f.free = append(f.free, o.number)
+		b.Versions = append(b.Versions, encodedRegister(e))
 		return true
-	})
-	f.holes = 0
-	f.fresh = slices.DeleteFunc(f.fresh, func(n uint32) bool { return f.pages[n] == nil })
-	f.thin = slices.DeleteFunc(f.thin, func(n uint32) bool { return f.pages[n] == nil })
+	}
+	for i := range views {
+		more, err := views[i].Each(r, after, visit)
+		if err != nil {
+			return err
+		}
+		if !more {
+			break
+		}
+	}
+	return nil
 }

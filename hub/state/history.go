@@ -7,35 +7,29 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// DayMillis is what a day of a pact's history_days means.
+// DayMillis is the length of one day of a pact's history_days.
 const DayMillis int64 = 24 * 60 * 60 * 1000
 
-// Archive is history: messages HistoryVersion of storage.proto, in any order.
+// Archive is a set of HistoryVersion messages (see storage.proto) in no particular order.
 type Archive interface {
 	// Each calls visit with every message, which is valid until visit returns.
 	Each(visit func(message []byte) error) error
 }
 
-// messages is an Archive in memory.
-type messages [][]byte
+// memoryArchive is an Archive held in memory.
+type memoryArchive [][]byte
 
-// unsourced is the history of a state that has no source; nil if there is none.
-func (f *Snapshot) unsourced() Archive {
-	if f.Meta.ClockMillis == 0 || f.archive == nil && len(f.history) == 0 {
-		return nil
-	}
-	return unsourced{f}
-}
-
-type unsourced struct{ *Snapshot }
+// snapshotArchive presents the history of a Snapshot as an Archive.
+type snapshotArchive struct{ *Snapshot }
 
 // Each implements Archive.
-func (u unsourced) Each(visit func(message []byte) error) error { return u.ScanHistory(visit) }
+func (a snapshotArchive) Each(visit func(message []byte) error) error { return a.ScanHistory(visit) }
 
 // Each implements Archive.
-func (m messages) Each(visit func(message []byte) error) error {
+func (m memoryArchive) Each(visit func(message []byte) error) error {
 	for _, message := range m {
 		if err := visit(message); err != nil {
 			return err
@@ -44,98 +38,96 @@ func (m messages) Each(visit func(message []byte) error) error {
 	return nil
 }
 
-// PruneBound says what of a pact's history may go: versions whose successor is older
-// than Millis, and those at or below Head. The horizon of a pact never goes back, so
-// replicas that prune at different moments answer alike.
+// PruneBound describes the versions that may be deleted from a pact's history: those replaced
+// before Millis, and those at or below Head. The horizon never moves back, so replicas that prune
+// at different times still give the same answers.
 type PruneBound struct {
 	Pact   crdt.Pact
 	Millis int64
 	Head   crdt.Offset
 }
 
-// history is what one pact keeps of its versions until a checkpoint has them.
-// Versions in it are never read by the rule, nor counted in a digest.
+// history buffers the versions of one pact until a checkpoint has stored them. It affects neither
+// the merge rules nor the digests.
 type history struct {
-	since int64       // nothing is answered about times before: see horizon
-	head  crdt.Offset // newest when the history began: it has nothing up to there
+	since int64       // earliest time that can be queried; see horizon
+	head  crdt.Offset // head when the history started; it contains only later offsets
 	days  int64
 
-	fresh *keptSet   // since the Changes before
-	taken []*keptSet // by Changes that are not durable yet, oldest first
+	current *historySegment   // since the last TakeChanges
+	taken   []*historySegment // taken but not yet persisted, oldest first
 }
 
-// keptSet is the versions of one checkpoint interval. Apply appends; what is in it
-// does not change.
-type keptSet struct {
+// historySegment holds the versions of one checkpoint interval. It is append-only.
+type historySegment struct {
 	index    uint64 // of the Changes that took it
-	versions []kept
-	newest   map[uint32]uint32 // by row: its newest in versions, counted from 1
+	versions []historyEntry
+	newest   map[table.RowID]uint32 // 1-based index in versions of each register's newest version
 }
 
-// kept is one version of a register that became current.
-type kept struct {
-	message  []byte // as a page has it: tag, length, StoredRegister
-	at       int64
+// historyEntry is a version at the moment that it became current.
+type historyEntry struct {
+	message  []byte // encoded as a page entry
+	millis   int64
 	offset   crdt.Offset
-	replaced crdt.Offset // 0: it was the first
-	before   uint32      // in the same set: the register's version before, counted from 1; 0 is none
+	replaced crdt.Offset // 0 for the register's first version
+	prev     uint32      // 1-based index of the register's previous version in the segment, or 0
 }
 
-// keptBytes is about what a kept version costs beside its page's bytes.
-const keptBytes = 96
+// historyEntryBytes estimates the memory use of a historyEntry, excluding its message.
+const historyEntryBytes = 96
 
 func newHistory(since int64, head crdt.Offset, days int) *history {
-	return &history{since: since, head: head, days: int64(days), fresh: newKeptSet()}
+	return &history{since: since, head: head, days: int64(days), current: newHistorySegment()}
 }
 
-func newKeptSet() *keptSet { return &keptSet{newest: map[uint32]uint32{}} }
+func newHistorySegment() *historySegment { return &historySegment{newest: map[table.RowID]uint32{}} }
 
-// tick begins an entry.
-func (m *Machine) tick(millis int64) {
-	m.now, m.grown = millis, 0
-	if m.keepers > 0 {
+// beginEntry advances the clock to the time of the entry being applied.
+func (m *Machine) beginEntry(millis int64) {
+	m.now, m.historyBytes = millis, 0
+	if m.historyPacts > 0 {
 		m.clock = max(m.clock, millis)
 	}
 }
 
-// keepHistory begins or ends a pact's history as its next document says. Another
-// number of days does not bring back what may be gone.
-func (m *Machine) keepHistory(p *pactState, days int) {
+// configureHistory starts, stops or resizes a pact's history. Raising the number of days does not
+// move the horizon back, since older versions may already be pruned.
+func (m *Machine) configureHistory(p *pactState, days int) {
 	switch {
 	case days <= 0 && p.history != nil:
 		p.history = nil
-		if m.keepers--; m.keepers == 0 {
+		if m.historyPacts--; m.historyPacts == 0 {
 			m.clock = 0
 		}
 	case days > 0 && p.history == nil:
-		m.keepers++
+		m.historyPacts++
 		m.clock = max(m.clock, m.now, 1)
-		p.history = newHistory(m.clock, p.head, days)
+		p.history = newHistory(m.clock, p.table.Head(), days)
 	case days > 0:
 		p.history.since = p.history.horizon(m.clock)
 		p.history.days = int64(days)
 	}
 }
 
-// horizon is the oldest time that can be asked about. What was replaced before may
-// be gone.
+// horizon returns the earliest time that can be queried.
 func (h *history) horizon(clock int64) int64 { return max(h.since, clock-h.days*DayMillis) }
 
-// keep adds a version, which is in a row, and returns about what it costs.
-func (h *history) keep(row uint32, v kept) int {
-	s := h.fresh
-	v.before = s.newest[row]
+// add records a version of the register in row and returns its approximate memory use.
+func (h *history) add(row table.RowID, v historyEntry) int {
+	s := h.current
+	v.prev = s.newest[row]
 	s.versions = append(s.versions, v)
 	s.newest[row] = uint32(len(s.versions))
-	return len(v.message) + keptBytes
+	return len(v.message) + historyEntryBytes
 }
 
-// unsaved returns what no checkpoint has; h may be nil.
+// unsaved returns the versions that are not yet persisted. h may be nil.
 func (h *history) unsaved(pact crdt.Pact) (out []HistoryBatch) {
 	if h == nil {
 		return nil
 	}
-	for _, s := range append(slices.Clip(h.taken), h.fresh) {
+	for _, s := range append(slices.Clip(h.taken), h.current) {
 		if len(s.versions) > 0 {
 			out = append(out, HistoryBatch{pact, slices.Clip(s.versions)})
 		}
@@ -143,37 +135,37 @@ func (h *history) unsaved(pact crdt.Pact) (out []HistoryBatch) {
 	return out
 }
 
-// persisted forgets what is in the checkpoint of index; h may be nil.
-func (h *history) persisted(index uint64) {
+// markPersisted drops the versions that the checkpoint at index contains. h may be nil.
+func (h *history) markPersisted(index uint64) {
 	if h != nil {
-		h.taken = slices.DeleteFunc(h.taken, func(s *keptSet) bool { return s.index <= index })
+		h.taken = slices.DeleteFunc(h.taken, func(s *historySegment) bool { return s.index <= index })
 	}
 }
 
-// takeHistory adds what pacts keep, and may drop, to c.
+// takeHistory adds the new versions and the prune bounds of all pacts to c.
 func (m *Machine) takeHistory(c *Changes) {
-	if m.archive != nil && !m.archived && m.index > m.taken { // else a store would not write it
-		c.Archive, m.archived = m.archive, true
+	if m.archive != nil && !m.archiveTaken && m.index > m.takenIndex { // the store ignores changes without a new index
+		c.Archive, m.archiveTaken = m.archive, true
 	}
-	for _, name := range m.names() {
+	for _, name := range m.pactNames() {
 		h := m.pacts[name].history
 		if h == nil {
 			continue
 		}
 		c.PruneBounds = append(c.PruneBounds, PruneBound{name, h.horizon(m.clock), h.head})
-		if len(h.fresh.versions) == 0 {
+		if len(h.current.versions) == 0 {
 			continue
 		}
-		c.History = append(c.History, HistoryBatch{name, h.fresh.versions})
-		if m.source != nil { // else nobody tells when it is durable, nor reads it back
-			h.fresh.index = m.index
-			h.taken = append(h.taken, h.fresh)
+		c.History = append(c.History, HistoryBatch{name, h.current.versions})
+		if m.source != nil { // without a source, MarkPersisted never releases the segment
+			h.current.index = m.index
+			h.taken = append(h.taken, h.current)
 		}
-		h.fresh = newKeptSet()
+		h.current = newHistorySegment()
 	}
 }
 
-// PruneBound returns what may go of a pact's history; ok is false if all may.
+// PruneBound returns the prune bound of a pact. If ok is false, all of its history may be deleted.
 func (c *Changes) PruneBound(pact crdt.Pact) (cut PruneBound, ok bool) {
 	i, ok := slices.BinarySearchFunc(c.PruneBounds, pact, func(c PruneBound, pact crdt.Pact) int { return cmp.Compare(c.Pact, pact) })
 	if !ok {
@@ -182,18 +174,18 @@ func (c *Changes) PruneBound(pact crdt.Pact) (cut PruneBound, ok bool) {
 	return c.PruneBounds[i], true
 }
 
-// HistoryBatch is versions of one pact that join its history.
+// HistoryBatch holds new versions for the history of one pact.
 type HistoryBatch struct {
 	Pact     crdt.Pact
-	versions []kept
+	versions []historyEntry
 }
 
-// Each calls visit with each version's message (HistoryVersion of storage.proto),
-// in the order of offsets. The message is valid until visit returns.
-func (k *HistoryBatch) Each(visit func(message []byte) error) error {
+// Each calls visit with the HistoryVersion message of each version, in offset order. The message is
+// valid until visit returns.
+func (b *HistoryBatch) Each(visit func(message []byte) error) error {
 	var buf []byte
-	for i := range k.versions {
-		buf = k.versions[i].append(buf[:0])
+	for i := range b.versions {
+		buf = b.versions[i].append(buf[:0])
 		if err := visit(buf); err != nil {
 			return err
 		}
@@ -202,86 +194,86 @@ func (k *HistoryBatch) Each(visit func(message []byte) error) error {
 }
 
 const (
-	tagKeptAt       = 2 << 3 // of HistoryVersion, both varints; its first field is tagged as a page's entry
-	tagKeptReplaced = 3 << 3
+	tagHistoryMillis   = 2 << 3 // varint fields of HistoryVersion; field 1 is encoded like a page entry
+	tagHistoryReplaced = 3 << 3
 )
 
-// append appends the message.
-func (k *kept) append(b []byte) []byte {
-	b = append(b, k.message...)
-	if k.at > 0 {
-		b = binary.AppendUvarint(append(b, tagKeptAt), uint64(k.at))
+// append appends the HistoryVersion message.
+func (e *historyEntry) append(b []byte) []byte {
+	b = append(b, e.message...)
+	if e.millis > 0 {
+		b = binary.AppendUvarint(append(b, tagHistoryMillis), uint64(e.millis))
 	}
-	if k.replaced > 0 {
-		b = binary.AppendUvarint(append(b, tagKeptReplaced), uint64(k.replaced))
+	if e.replaced > 0 {
+		b = binary.AppendUvarint(append(b, tagHistoryReplaced), uint64(e.replaced))
 	}
 	return b
 }
 
-// HistoryVersion is a message of history, read.
+// HistoryVersion is a parsed HistoryVersion message.
 type HistoryVersion struct {
 	Millis   int64
 	Offset   crdt.Offset
-	Replaced crdt.Offset // 0: it was the register's first
+	Replaced crdt.Offset // 0 for the register's first version
 	op       []byte
-	birth    crdt.Position
+	origin   crdt.Position
 }
 
-// DecodeHistoryVersion reads a message HistoryVersion but for its op. It refuses, as damage,
-// every form that is not written here. The result aliases message.
+// DecodeHistoryVersion parses a HistoryVersion message without decoding its op. Any encoding that
+// this package does not produce is reported as ErrDamaged. The result aliases message.
 func DecodeHistoryVersion(message []byte) (HistoryVersion, error) {
-	e, rest, err := nextEntry(message)
+	e, rest, err := table.ParseEntry(message)
 	if err != nil {
 		return HistoryVersion{}, err
 	}
-	v := HistoryVersion{Offset: e.offset, op: e.op, birth: e.birth}
-	var at uint64
+	v := HistoryVersion{Offset: e.Offset, op: e.Op, origin: e.Origin}
+	var millis uint64
 	var ok bool
-	if len(rest) > 0 && rest[0] == tagKeptAt {
-		if at, rest, ok = number[uint64](rest, tagKeptAt); !ok || at == 0 || int64(at) < 0 {
-			return HistoryVersion{}, errKept
+	if len(rest) > 0 && rest[0] == tagHistoryMillis {
+		if millis, rest, ok = table.ParseVarintField[uint64](rest, tagHistoryMillis); !ok || millis == 0 || int64(millis) < 0 {
+			return HistoryVersion{}, errMalformedHistory
 		}
 	}
 	if len(rest) > 0 {
-		if v.Replaced, rest, ok = number[crdt.Offset](rest, tagKeptReplaced); !ok || v.Replaced == 0 {
-			return HistoryVersion{}, errKept
+		if v.Replaced, rest, ok = table.ParseVarintField[crdt.Offset](rest, tagHistoryReplaced); !ok || v.Replaced == 0 {
+			return HistoryVersion{}, errMalformedHistory
 		}
 	}
 	if len(rest) > 0 || v.Replaced >= v.Offset {
-		return HistoryVersion{}, errKept
+		return HistoryVersion{}, errMalformedHistory
 	}
-	v.Millis = int64(at)
+	v.Millis = int64(millis)
 	return v, nil
 }
 
-var errKept = fmt.Errorf("%w: a version of the history is malformed", ErrDamaged)
+var errMalformedHistory = fmt.Errorf("%w: malformed history version", ErrDamaged)
 
-// DecodeOp decodes the version's op, with names that several share.
+// DecodeOp decodes the version's op. names may be nil.
 func (v *HistoryVersion) DecodeOp(op *crdt.Op, names *crdt.Interner) error {
 	if err := names.DecodeOp(op, v.op); err != nil {
-		return fmt.Errorf("%w: version %d of the history: %w", ErrDamaged, v.Offset, err)
+		return fmt.Errorf("%w: history version at offset %d: %w", ErrDamaged, v.Offset, err)
 	}
 	return nil
 }
 
-// ScanHistory calls visit with every message of history, in any order. The message is
+// ScanHistory calls visit with every HistoryVersion message, in no particular order. The message is
 // valid until visit returns.
-func (f *Snapshot) ScanHistory(visit func(message []byte) error) error {
-	if f.Meta.ClockMillis == 0 {
-		return nil // no pact keeps any
+func (s *Snapshot) ScanHistory(visit func(message []byte) error) error {
+	if s.Meta.ClockMillis == 0 {
+		return nil // no pact keeps history
 	}
-	if f.archive != nil {
-		if err := f.archive.Each(visit); err != nil {
+	if s.archive != nil {
+		if err := s.archive.Each(visit); err != nil {
 			return err
 		}
 	}
-	if f.source != nil {
-		if err := f.source.ScanAllHistory(f.saved, visit); err != nil {
+	if s.source != nil {
+		if err := s.source.ScanAllHistory(s.saved, visit); err != nil {
 			return err
 		}
 	}
-	for i := range f.history {
-		if err := f.history[i].Each(visit); err != nil {
+	for i := range s.history {
+		if err := s.history[i].Each(visit); err != nil {
 			return err
 		}
 	}

@@ -1,7 +1,12 @@
-// Package state is the hub's merged state as a pure machine: Apply folds the
-// log into registers, feeds and author memories. It reads no clock, makes no
-// randomness, does no I/O, and depends on no map's order, so that every replica
-// that applied the same entries holds the same bytes.
+// Package state is the hub's replicated state machine. It merges the ops in the Raft log into
+// registers and conflict records, and serves feeds and history from the result.
+//
+// For each log entry, call [Machine.Prepare] and then [Machine.Apply]. Apply is deterministic: it
+// uses no clock, randomness, I/O or map order, so replicas that apply the same entries have the
+// same state. To write a checkpoint, call [Machine.TakeChanges], store the result, and pass it to
+// [Machine.MarkPersisted]. To start from a checkpoint, fill a [Loader] and call [Machine.Load].
+//
+// This package contains the rules. Package table stores the registers.
 package state
 
 import (
@@ -12,73 +17,71 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// MaxPacts bounds how many pacts one hub holds, so that an Audit fits an entry.
+// MaxPacts limits the number of pacts in a hub.
 const MaxPacts = 1024
 
-// Errors of reading, to be matched with errors.Is.
+// Errors returned by the read methods.
 var (
-	ErrPactUnknown = errors.New("pact is unknown")
-	ErrEpoch       = errors.New("cursor is of another epoch")
+	ErrPactUnknown = errors.New("unknown pact")
+	ErrEpoch       = errors.New("cursor belongs to another epoch")
 	ErrCursor      = errors.New("cursor is beyond the head")
 )
 
-// Machine is the state. One goroutine calls Apply, TakeChanges and Restore; every
-// other method may be called by any goroutine at any time and waits at most for
-// the entry that is being applied. The zero Machine is not usable: call New.
+// Machine is the state machine; create one with New. A single goroutine calls Apply, TakeChanges
+// and Restore. The read methods are safe for concurrent use and wait for at most one Apply.
 type Machine struct {
-	mu    sync.RWMutex // guards everything below against readers
+	mu    sync.RWMutex
 	index uint64
 	hub   command.HubID
 	epoch crdt.Epoch
 	pacts map[crdt.Pact]*pactState
 
-	roster *Membership // never nil
+	membership *Membership // never nil
 
 	auditIndex uint64
 	auditPacts []command.PactDigest
 
-	clock    int64   // greatest of the leaders' since a pact keeps history, in ms; 0 while none does
-	keepers  int     // pacts that keep history
-	now      int64   // clock of the entry that is applied, in ms
-	grown    int     // bytes that history holds on to because of that entry
-	archive  Archive // history of the image that this was restored from, while no source has it
-	archived bool    // Changes have taken it
+	clock        int64   // latest leader time in ms while any pact keeps history, else 0
+	historyPacts int     // number of pacts that keep history
+	now          int64   // time of the current entry in ms
+	historyBytes int     // memory that the current entry added to histories
+	archive      Archive // history of a restored image, until it is persisted
+	archiveTaken bool    // TakeChanges has returned archive
 
-	dirty dirty
-	taken uint64 // index of the newest Changes
+	dirty      dirty
+	takenIndex uint64 // index at the last TakeChanges
 
-	generation uint64  // counts Load and Restore
-	source     Source  // of pages that were given away; nil: none ever is
-	saved      uint64  // index of the checkpoint whose pages the given ones are
-	kept       []*page // that the source has too, oldest first
-	keptBytes  int
-	keptMax    int
+	generation uint64 // incremented by Load and Restore
+	source     Source // reads evicted pages; if nil, no page is evicted
+	savedIndex uint64 // index of the checkpoint from which evicted pages are read
+	cache      table.Cache
 
-	steady sync.Mutex // held while pages may not be given away; before mu
+	evictMu sync.Mutex // held from Prepare until done, to block eviction; acquired before mu
 
-	// Apply's alone.
-	warm    map[versionName][]byte // canonical ops that this entry may need: see Prepare
-	led     []led                  // what Prepare found of this entry
-	spotted []spot                 // memory of led
-	known   crdt.Interner
-	scratch version
-	torn    error // see Result.Err
+	// Used only by Prepare and Apply.
+	preloaded map[versionKey][]byte // canonical ops read from evicted pages
+	located   []locatedBatch        // lookups made by Prepare
+	locations []table.Location      // backing array of located
+	interner  crdt.Interner
+	scratch   version
+	applyErr  error // see Result.Err
 }
 
-// New returns the empty state, at index 0.
-func New() *Machine { return &Machine{pacts: map[crdt.Pact]*pactState{}, roster: &Membership{}} }
+// New returns an empty state at index 0.
+func New() *Machine { return &Machine{pacts: map[crdt.Pact]*pactState{}, membership: &Membership{}} }
 
-// Index returns the index of the newest applied entry; 0 before the first.
+// Index returns the index of the last applied entry, or 0.
 func (m *Machine) Index() uint64 {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.index
 }
 
-// Hub returns the hub's id and current epoch; zero before Found was applied.
+// Hub returns the hub's id and current epoch. Both are zero before Bootstrap.
 func (m *Machine) Hub() (command.HubID, crdt.Epoch) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -89,22 +92,22 @@ func (m *Machine) Hub() (command.HubID, crdt.Epoch) {
 func (m *Machine) Pacts() []crdt.Pact {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.names()
+	return m.pactNames()
 }
 
-func (m *Machine) names() []crdt.Pact { return slices.Sorted(maps.Keys(m.pacts)) }
+func (m *Machine) pactNames() []crdt.Pact { return slices.Sorted(maps.Keys(m.pacts)) }
 
-// PactInfo is where one pact stands. Everything in it is immutable.
+// PactInfo is the current status of a pact. Its contents are immutable.
 type PactInfo struct {
-	Pact     *pact.Pact // in force
-	Document []byte     // its canonical bytes
+	Pact     *pact.Pact // the active version
+	Document []byte     // its canonical encoding
 	Head     crdt.Offset
 	Epoch    crdt.Epoch
 	Lineage  crdt.Lineage
 	Digest   command.PactDigest
 }
 
-// Pact returns where the pact of that name stands.
+// Pact returns the status of a pact, or ErrPactUnknown.
 func (m *Machine) Pact(name crdt.Pact) (PactInfo, error) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -113,13 +116,12 @@ func (m *Machine) Pact(name crdt.Pact) (PactInfo, error) {
 		return PactInfo{}, ErrPactUnknown
 	}
 	return PactInfo{
-		Pact: p.agreed, Document: p.document, Head: p.head, Epoch: m.epoch,
-		Lineage: slices.Clip(p.lineage), Digest: p.sum(),
+		Pact: p.pact, Document: p.document, Head: p.table.Head(), Epoch: m.epoch,
+		Lineage: slices.Clip(p.lineage), Digest: p.digest(),
 	}, nil
 }
 
-// Authors returns every incarnation of one agent that the pact knows, oldest
-// first.
+// Authors returns every known incarnation of an agent in a pact, oldest first.
 func (m *Machine) Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) []AuthorState {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
@@ -128,7 +130,7 @@ func (m *Machine) Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) 
 		return nil
 	}
 	var out []AuthorState
-	for author, a := range p.byName {
+	for author, a := range p.authors {
 		if author.Site == site && author.Agent == agent {
 			out = append(out, a.state())
 		}
@@ -137,67 +139,48 @@ func (m *Machine) Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) 
 	return out
 }
 
-// Get returns the newest version of one register, nil if it was never written.
-// An error says that its page could not be read.
+// Get returns the current version of a register, or nil if it was never written. An error means
+// that its page could not be read.
 func (m *Machine) Get(key crdt.Key) (*StoredRegister, error) {
-	for try := 0; ; try++ {
-		s, err := m.get(key)
-		if !errors.Is(err, ErrPageGone) || try == triesMax {
-			return s, err
+	return retryIfPageGone(func() (*StoredRegister, error) {
+		ref, r, ok := m.refTo(&key)
+		if !ok {
+			return nil, nil
 		}
-	}
+		return r.readRegister(ref)
+	})
 }
 
-// triesMax bounds how often a reader asks anew for pages that are rewritten
-// meanwhile: once or twice, unless the source has lost them.
-const triesMax = 10
-
-func (m *Machine) get(key crdt.Key) (*StoredRegister, error) {
+func (m *Machine) refTo(key *crdt.Key) (ref table.EntryRef, r reader, ok bool) {
 	m.mu.RLock()
-	p, ok := m.pacts[key.Pact]
-	var at uint32
-	if ok {
-		at = p.at(p.find(key.Type, key.Record), p.fields.id(string(key.Field)))
+	defer m.mu.RUnlock()
+	if p := m.pacts[key.Pact]; p != nil {
+		if row := p.table.Locate(key).Row; row != 0 {
+			return p.table.Ref(row), m.reader(key.Pact), true
+		}
 	}
-	if at == 0 {
-		m.mu.RUnlock()
-		return nil, nil
-	}
-	offset, g := p.offset(at), p.feed.pages[p.rows.at(at).page]
-	first, data := g.first, g.data
-	r := m.reader(key.Pact)
-	m.mu.RUnlock()
-	data, err := r.bytes(first, data)
-	if err != nil {
-		return nil, err
-	}
-	e, err := findEntry(data, offset)
-	if err != nil {
-		return nil, err
-	}
-	v := EncodedRegister{Op: e.op, Offset: e.offset, Origin: e.birth}
-	return v.Decode(nil)
+	return ref, r, false
 }
 
 // Digests returns the applied index and the digest of every pact at it, sorted.
 func (m *Machine) Digests() (index uint64, pacts []command.PactDigest) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
-	return m.index, m.sums()
+	return m.index, m.digests()
 }
 
-// LastAudit returns what the newest Audit made this replica remember: the
-// content of the leader's next Audit. The index is 0 before the first one.
+// LastAudit returns the index and digests that the latest Audit recorded. The index is 0 before the
+// first one.
 func (m *Machine) LastAudit() (index uint64, pacts []command.PactDigest) {
 	m.mu.RLock()
 	defer m.mu.RUnlock()
 	return m.auditIndex, m.auditPacts
 }
 
-func (m *Machine) sums() []command.PactDigest {
+func (m *Machine) digests() []command.PactDigest {
 	out := make([]command.PactDigest, 0, len(m.pacts))
-	for _, name := range m.names() {
-		out = append(out, m.pacts[name].sum())
+	for _, name := range m.pactNames() {
+		out = append(out, m.pacts[name].digest())
 	}
 	return out
 }

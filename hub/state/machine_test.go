@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // Any history: the twin agrees, nothing is lost, a second machine is equal, the
@@ -20,7 +21,7 @@ import (
 func TestHistories(t *testing.T) {
 	t.Run("in memory", func(t *testing.T) { histories(t, newLog) })
 	t.Run("on disk", func(t *testing.T) {
-		defer state.SetPageFull(1000)() // a few versions
+		defer table.SetPageSizeForTest(1000)() // a few versions
 		histories(t, newDiskLog)
 	})
 }

@@ -2,242 +2,196 @@ package state
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// version is one version of a register with the bytes that stand for it.
+// version is a version of a register together with its encoded op.
 type version struct {
 	crdt.Register
-	canonical []byte // of Op; Digest is their SHA-256
+	canonical []byte
 }
 
-// derived makes the version that the hub itself writes.
-func derived(op crdt.Op) *version {
+func newVersion(op crdt.Op) *version {
 	canonical := op.AppendCanonical(nil)
 	return &version{crdt.Register{Op: op, Digest: sha256.Sum256(canonical)}, canonical}
 }
 
-// merge applies the conflict rule to a checked op, which leads to on. What has to be recorded gets
-// its offset before the winner, so the op's last effect is the newest offset.
-func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, on spot) (crdt.Offset, Reason) {
-	var life *crdt.Lifecycle
+// merge applies the merge rules to a validated op and returns the offset of its effect. Conflict
+// records get their offsets before the winner, so no reader sees a winner without them.
+func (m *Machine) merge(p *pactState, op *crdt.Op, canonical []byte, loc table.Location) (crdt.Offset, Reason) {
+	var lifecycle *crdt.Lifecycle
 	if op.Key.Field == crdt.FieldLifecycle {
 		l, err := crdt.DecodeLifecycle(op.Value)
 		if err != nil {
 			return 0, ReasonMalformed
 		}
-		life = &l
+		lifecycle = &l
 	}
 	v := &m.scratch
 	v.Op, v.Digest, v.Origin, v.canonical = *op, sha256.Sum256(canonical), crdt.Position{}, canonical
-	rec, field, at := on.rec, on.field, on.at
-	if at == 0 { // an op of the same entry may have made it
-		if rec == 0 {
-			rec = p.record(&op.Key)
-		}
-		if field == 0 {
-			field = p.fields.intern(string(op.Key.Field))
-		}
-		at = p.at(rec, field)
+	loc = p.table.Ensure(&op.Key, loc) // an earlier op of this entry may have created the register
+	var cur crdt.Register
+	if loc.Row != 0 && p.table.PredPending(loc.Row) {
+		cur = m.fullRegister(p, loc.Row) // Classify needs its base
+	} else {
+		cur = p.table.Header(loc.Row, op.Key.Field)
 	}
-	cur := m.judged(p, at, op.Key.Field)
-	verdict := crdt.Classify(&cur, &v.Register, p.lineage, p.preds(rec, field))
+	verdict := crdt.Classify(&cur, &v.Register, p.lineage, p.conflictPreds(loc))
 	if verdict == crdt.VerdictMalformed {
 		return 0, ReasonStampBase
 	}
-	if p.crowded(rec, v, life, verdict) {
+	if p.conflictExceedsQuota(loc.Record, v, lifecycle, verdict) {
 		return 0, ReasonQuotaRegisters
 	}
-	head := p.head
-	m.resolve(p, rec, field, &cur, v, verdict)
+	head := p.table.Head()
+	m.resolveConflict(p, loc, &cur, v, verdict)
 	switch verdict {
 	case crdt.VerdictLost:
-		m.lose(p, rec, &v.Register, &cur)
+		m.recordConflict(p, loc.Record, &v.Register, &cur)
 	case crdt.VerdictWon:
-		whole := m.whole(p, at)
-		m.lose(p, rec, &whole, &v.Register)
+		loser := m.fullRegister(p, loc.Row)
+		m.recordConflict(p, loc.Record, &loser, &v.Register)
 	}
 	if verdict.IsCurrent() {
-		m.bury(p, rec, v, life)
-		m.put(p, rec, field, at, v)
+		m.applyDeleteRule(p, loc.Record, v, lifecycle)
+		m.put(p, loc, v)
 	}
-	if p.head != head {
-		return p.head, ""
+	if p.table.Head() != head {
+		return p.table.Head(), ""
 	}
-	offset, _ := p.trace(rec, op.Key.Field, op.ID(), v.Digest)
+	offset, _ := p.effectOffset(loc, op, v.Digest)
 	return offset, ""
 }
 
-// judged returns the register in a row as far as the rule looks at it.
-func (m *Machine) judged(p *pactState, at uint32, field crdt.Field) crdt.Register {
-	if at != 0 && p.rows.at(at).author&rowPred != 0 {
-		return m.whole(p, at)
-	}
-	return p.header(at, field)
-}
-
-// bury records what is edited in a deleted record: the edits that a delete had
-// not seen, or an edit that arrives after one. life is what v says on ~life, nil
-// on any other field.
-func (m *Machine) bury(p *pactState, rec uint32, v *version, life *crdt.Lifecycle) {
-	record := p.records.rows.at(rec)
+// applyDeleteRule records conflicts between a delete and edits: for each edit that the delete v has
+// not seen, or for the edit v if its record is deleted. lifecycle is the value of v, or nil if v is
+// not on the lifecycle field.
+func (m *Machine) applyDeleteRule(p *pactState, rec table.RecordID, v *version, lifecycle *crdt.Lifecycle) {
 	switch {
-	case life != nil:
-		record.setDeleted(life.Deleted)
-		if life.Deleted {
-			for _, at := range p.unseen(record, life) {
-				whole := m.whole(p, at)
-				m.lose(p, rec, &whole, &v.Register)
+	case lifecycle != nil:
+		p.table.SetDeleted(rec, lifecycle.Deleted)
+		if lifecycle.Deleted {
+			for _, row := range p.unseenEdits(rec, lifecycle) {
+				edit := m.fullRegister(p, row)
+				m.recordConflict(p, rec, &edit, &v.Register)
 			}
 		}
-	case record.deleted() && !v.Op.Key.Field.Reserved():
-		delete := p.header(p.at(rec, p.fields.id(string(crdt.FieldLifecycle))), crdt.FieldLifecycle)
-		m.lose(p, rec, &v.Register, &delete)
+	case p.table.Deleted(rec) && !v.Op.Key.Field.Reserved():
+		tombstone := p.table.Header(p.table.Row(rec, crdt.FieldLifecycle), crdt.FieldLifecycle)
+		m.recordConflict(p, rec, &v.Register, &tombstone)
 	}
 }
 
-// unseen returns the rows that a delete buries unseen, in order of their fields.
-func (p *pactState) unseen(record *record, life *crdt.Lifecycle) []uint32 {
-	rows := map[crdt.Field]uint32{}
+// unseenEdits returns the rows of the versions that a delete has not seen, ordered by field.
+func (p *pactState) unseenEdits(rec table.RecordID, lifecycle *crdt.Lifecycle) []table.RowID {
+	rows := map[crdt.Field]table.RowID{}
 	headers := func(yield func(*crdt.Register) bool) {
-		for _, ref := range p.records.registers(record) {
-			field := crdt.Field(p.fields.text(ref.field))
-			r := p.header(ref.row, field)
-			rows[field] = ref.row
+		for field, row := range p.table.Registers(rec) {
+			r := p.table.Header(row, field)
+			rows[field] = row
 			if !yield(&r) {
 				return
 			}
 		}
 	}
-	var out []uint32
-	for _, r := range life.Unseen(headers, p.lineage) {
+	var out []table.RowID
+	for _, r := range lifecycle.Unseen(headers, p.lineage) {
 		out = append(out, rows[r.Op.Key.Field])
 	}
 	return out
 }
 
-// lose opens the conflict record of loser, which is whole. One that exists is
-// left as it is: it was opened for this very version.
-func (m *Machine) lose(p *pactState, rec uint32, loser, winner *crdt.Register) {
-	name := crdt.ConflictField(loser.Op.Key.Field, loser.Digest)
-	field := p.fields.intern(string(name))
-	if p.at(rec, field) != 0 {
-		return
+// recordConflict opens a conflict record for loser, which must be a full register, and returns its
+// row. If this version already has a conflict record, that is left unchanged.
+func (m *Machine) recordConflict(p *pactState, rec table.RecordID, loser, winner *crdt.Register) table.RowID {
+	loc := p.table.Sibling(rec, crdt.ConflictField(loser.Op.Key.Field, loser.Digest))
+	if loc.Row != 0 {
+		return loc.Row
 	}
-	lost := crdt.NewConflict(loser, winner)
-	at := m.put(p, rec, field, 0, derived(lost.Op()))
-	p.open(rec, conflict{
-		row: at, field: p.fields.intern(string(loser.Op.Key.Field)), loser: loser.Op.ID(), pred: loser.Op.Base.Pred,
-	})
+	conflict := crdt.NewConflict(loser, winner)
+	row := m.put(p, loc, newVersion(conflict.Op()))
+	p.table.OpenConflict(rec, row, &loser.Op)
+	return row
 }
 
-// resolve closes the record of the loser that v was made on: somebody who had
-// that version before his eyes has written since. A version that stays current
-// keeps its record, lest it be lost unrecorded later.
-func (m *Machine) resolve(p *pactState, rec, field uint32, cur *crdt.Register, v *version, verdict crdt.Verdict) {
+// resolveConflict resolves the conflict whose losing op is the predecessor of v, since a user has
+// seen that version and edited the field. If the losing op stays current, the conflict stays open:
+// a resolved record cannot be reopened, so the op could later be overwritten without a trace.
+func (m *Machine) resolveConflict(p *pactState, loc table.Location, cur *crdt.Register, v *version, verdict crdt.Verdict) {
 	pred := v.Op.Base.Pred
 	if pred.IsZero() || !cur.IsZero() && !verdict.IsCurrent() && cur.Op.ID() == pred {
 		return
 	}
-	open := p.opened(rec)
-	i := slices.IndexFunc(open, func(c conflict) bool { return c.field == field && c.loser == pred })
+	open := p.table.Conflicts(loc.Record)
+	i := slices.IndexFunc(open, func(c table.Conflict) bool { return c.Field == loc.Field && c.Loser == pred })
 	if i < 0 {
 		return
 	}
-	at := open[i].row
-	record := m.whole(p, at)
-	lost, err := crdt.DecodeConflict(&record.Op)
+	row := open[i].Row
+	record := m.fullRegister(p, row)
+	conflict, err := crdt.DecodeConflict(&record.Op)
 	if err != nil {
-		return // unreachable: only lose and Restore, which decodes, put one here
+		return // unreachable: every open conflict was created here or decoded before
 	}
-	p.shut(rec, at)
-	lost = lost.Resolved(&v.Register)
-	m.put(p, rec, p.fields.id(string(record.Op.Key.Field)), at, derived(lost.Op()))
+	p.table.CloseConflict(loc.Record, row)
+	conflict = conflict.Resolved(&v.Register)
+	m.put(p, p.table.Sibling(loc.Record, record.Op.Key.Field), newVersion(conflict.Op()))
 }
 
-// put makes v the newest version of its register, which is in row at (0: it is
-// new), at the next offset, and returns the row. It is born there, unless it was born somewhere
-// before.
-func (m *Machine) put(p *pactState, rec, field, at uint32, v *version) uint32 {
-	p.head++
+// put makes v the current version at the next offset and returns its row. That offset becomes the
+// origin of v unless it already has one.
+func (m *Machine) put(p *pactState, loc table.Location, v *version) table.RowID {
+	offset := p.table.Head() + 1
 	if v.Origin.IsZero() {
-		v.Origin = crdt.Position{Epoch: m.epoch, Offset: p.head}
+		v.Origin = crdt.Position{Epoch: m.epoch, Offset: offset}
 	}
-	page, pushed := p.feed.push(&entry{op: v.canonical, offset: p.head, birth: v.Origin})
-	at, replaced := p.place(rec, field, at)
+	row, replaced, entry := p.table.Append(loc, p.tableVersion(&v.Register, offset), v.canonical)
 	if p.history != nil {
-		m.grown += p.history.keep(at, kept{message: pushed, at: m.clock, offset: p.head, replaced: replaced})
+		m.historyBytes += p.history.add(row, historyEntry{message: entry, millis: m.clock, offset: offset, replaced: replaced})
 	}
-	p.fill(at, &v.Register, p.head, page)
-	p.registers.Add(v.Digest)
-	return at
+	return row
 }
 
-// place returns the row of a register without the version that stood there, and
-// where that was: at, or a new one if that is 0.
-func (p *pactState) place(rec, field, at uint32) (uint32, crdt.Offset) {
-	if at == 0 {
-		at, _ = p.rows.add()
-		p.records.put(p.records.rows.at(rec), field, at)
-		return at, 0
+// effectOffset returns the offset at which the effect of an applied op is now visible: the op
+// itself, its conflict record, or the newest version that followed it. It returns false if the op
+// cannot have been applied, because the register does not exist or another op has the same id.
+func (p *pactState) effectOffset(loc table.Location, op *crdt.Op, digest crdt.Digest) (crdt.Offset, bool) {
+	if loc.Row == 0 {
+		return 0, false
 	}
-	old, offset := p.rows.at(at), p.offset(at)
-	p.feed.drop(old.page, offset)
-	p.registers.Remove(old.digest)
-	return at, offset
+	id, offset := op.ID(), p.table.Offset(loc.Row)
+	if p.table.OpID(loc.Row) == id {
+		return offset, p.table.OpDigest(loc.Row) == digest
+	}
+	if row := p.table.Row(loc.Record, crdt.ConflictField(op.Key.Field, digest)); row != 0 {
+		return p.table.Offset(row), true
+	}
+	for _, c := range p.table.Conflicts(loc.Record) {
+		switch {
+		case c.Field != loc.Field:
+		case c.Loser == id:
+			return 0, false
+		case c.Pred == id:
+			offset = max(offset, p.table.Offset(c.Row))
+		}
+	}
+	return offset, true
 }
 
-// fill writes a row. The author is known: of a conflict record it is the loser's.
-func (p *pactState) fill(at uint32, r *crdt.Register, offset crdt.Offset, page uint32) {
-	row, g := p.rows.at(at), p.feed.pages[page]
-	wasApart := row.author&rowApart != 0
-	row.digest, row.stamp, row.seq = r.Digest, r.Op.Stamp, uint32(r.Op.Seq)
-	row.author, row.page, row.behind = p.author(r.Op.Author).number, page, uint32(offset-g.first)
-	switch here := (crdt.Position{Epoch: g.epoch, Offset: offset}); {
-	case r.Origin != here || r.Op.Seq > math.MaxUint32:
-		row.author |= rowApart
-		p.apart[at] = apart{r.Op.Seq, r.Origin}
-	case wasApart:
-		delete(p.apart, at)
-	}
-	if pred := r.Op.Base.Pred; !pred.IsZero() && !p.knows(pred) {
-		row.author |= rowPred
-	}
-}
-
-// whole returns the register in a row with all that belongs to it. What Apply
-// may ask for is in memory: Prepare has seen to that.
-func (m *Machine) whole(p *pactState, at uint32) crdt.Register {
-	op, err := m.opOf(p, at)
-	var r crdt.Register
+// fullRegister returns a register with its complete op. If Prepare failed to preload the op, which
+// is a bug, it panics with notPreloaded.
+func (m *Machine) fullRegister(p *pactState, row table.RowID) crdt.Register {
+	r := p.table.Header(row, "")
+	op, err := m.encodedOp(p, row)
 	if err == nil {
-		err = m.known.DecodeOp(&r.Op, op)
+		err = m.interner.DecodeOp(&r.Op, op)
 	}
-	if err != nil { // a fault of this package: these bytes were made here, or read by Prepare
-		panic(unread{fmt.Errorf("version %d of pact %s: %w", p.offset(at), p.agreed.Name, err)})
+	if err != nil {
+		panic(notPreloaded{fmt.Errorf("offset %d of pact %s: %w", p.table.Offset(row), p.pact.Name, err)})
 	}
-	r.Digest = p.rows.at(at).digest
-	_, r.Origin = p.born(at)
 	return r
-}
-
-var errCold = errors.New("its page is on disk, and it was not read")
-
-// opOf returns the canonical op in a row.
-func (m *Machine) opOf(p *pactState, at uint32) ([]byte, error) {
-	offset := p.offset(at)
-	if data := p.feed.pages[p.rows.at(at).page].data; data != nil {
-		e, err := findEntry(data, offset)
-		return e.op, err
-	}
-	op, ok := m.warm[versionName{p.agreed.Name, offset}]
-	if !ok {
-		return nil, errCold
-	}
-	return op, nil
 }

@@ -3,72 +3,115 @@ package state
 import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// lineageMax bounds the forks that a pact remembers; wire.MaxLineage is the same.
-const lineageMax = 1024
-
-// pactState is one pact: independent of every other.
+// pactState is the state of one pact. Pacts are independent of each other.
 type pactState struct {
-	agreed   *pact.Pact
+	pact     *pact.Pact // the active version
 	document []byte
 	lineage  crdt.Lineage
-	head     crdt.Offset // newest that was assigned
+	table    *table.Table
+	history  *history // nil if the pact keeps none
 
-	feed      feed
-	records   records
-	rows      slab[row]             // one for each register
-	apart     map[uint32]apart      // by row
-	conflicts map[uint32][]conflict // open ones of each record, in the order of opening
-	registers crdt.Multiset         // of every current version
-	types     names
-	fields    names
-	history   *history // nil: none is kept
+	authors    map[crdt.Author]*author
+	lastAuthor *author // result of the last lookup, since ops come in runs
 
-	authors []*author // by the number in a row; number 0 is nil
-	byName  map[crdt.Author]*author
-	recent  *author                 // the one found last: ops come in runs
-	own     map[crdt.Site]int       // authors of each site of whom an op was answered
-	newest  map[crdt.Author]*author // of each agent (incarnation 0), of whom an op was answered
-	heard   int                     // authors of whom none was: offers told of them
+	// An author is active once one of its seqs has been consumed. The others are known only from
+	// reseeded registers.
+	activeBySite    map[crdt.Site]int
+	newestActive    map[crdt.Author]*author // by agent: the key has incarnation 0
+	inactiveAuthors int
 
-	sumSeen    uint64 // see command.AuthorSum
-	sumRefused uint64
+	sumSeen, sumRefused uint64 // see command.AuthorSum
 }
 
 func newPactState() *pactState {
 	return &pactState{
-		conflicts: map[uint32][]conflict{}, apart: map[uint32]apart{}, authors: make([]*author, 1), byName: map[crdt.Author]*author{},
-		own: map[crdt.Site]int{}, newest: map[crdt.Author]*author{},
+		table: table.New(), authors: map[crdt.Author]*author{},
+		activeBySite: map[crdt.Site]int{}, newestActive: map[crdt.Author]*author{},
 	}
 }
 
-func (p *pactState) sum() command.PactDigest {
+func (p *pactState) digest() command.PactDigest {
 	return command.PactDigest{
-		Pact: p.agreed.Name, Version: p.agreed.Version, Head: p.head, Registers: p.registers,
-		Authors: command.AuthorSum{Count: uint64(len(p.byName)), Seen: p.sumSeen, Refused: p.sumRefused},
+		Pact: p.pact.Name, Version: p.pact.Version, Head: p.table.Head(), Registers: p.table.Digest(),
+		Authors: command.AuthorSum{Count: uint64(len(p.authors)), Seen: p.sumSeen, Refused: p.sumRefused},
 	}
 }
 
-// author returns what is known of the author of that name, nil if nothing.
-// Apply alone may call it.
+// author returns the named author, or nil. It updates lastAuthor, so readers must not call it.
 func (p *pactState) author(name crdt.Author) *author {
-	if p.recent != nil && p.recent.name == name {
-		return p.recent
+	if p.lastAuthor != nil && p.lastAuthor.name == name {
+		return p.lastAuthor
 	}
-	a, ok := p.byName[name]
+	a, ok := p.authors[name]
 	if ok {
-		p.recent = a
+		p.lastAuthor = a
 	}
 	return a
 }
 
-// newAuthor begins to remember an author, who is not known.
-func (p *pactState) newAuthor(name crdt.Author) *author {
-	a := &author{name: name, number: uint32(len(p.authors))}
-	p.authors = append(p.authors, a)
-	p.byName[name] = a
-	p.heard++
+// addAuthor adds an inactive author, which must not exist.
+func (p *pactState) addAuthor(name crdt.Author) *author {
+	a := &author{name: name, id: p.table.AddAuthor(name)}
+	p.authors[name] = a
+	p.inactiveAuthors++
 	return a
+}
+
+// activate marks an author as active and updates which incarnation of its agent is the newest.
+// It must be called before a.seen is raised.
+func (p *pactState) activate(a *author) {
+	if a.seen > 0 {
+		return
+	}
+	p.inactiveAuthors--
+	p.activeBySite[a.name.Site]++
+	agent := a.name
+	agent.Incarnation = 0
+	switch newest := p.newestActive[agent]; {
+	case newest == nil:
+		p.newestActive[agent] = a
+	case newest.name.Incarnation < a.name.Incarnation:
+		newest.superseded, p.newestActive[agent] = true, a
+	default:
+		a.superseded = true
+	}
+}
+
+// processed reports whether the op has been applied or refused.
+func (p *pactState) processed(id crdt.OpID) bool {
+	a := p.author(id.Author)
+	return a != nil && id.Seq <= a.seen
+}
+
+// tableVersion describes r for the table. Its author must exist. The author of a conflict record is
+// that of the losing op.
+func (p *pactState) tableVersion(r *crdt.Register, offset crdt.Offset) table.Version {
+	pred := r.Op.Base.Pred
+	return table.Version{
+		Register: r, Offset: offset, Author: p.author(r.Op.Author).id,
+		PredPending: !pred.IsZero() && !p.processed(pred),
+	}
+}
+
+// conflictPreds returns the predecessors of the losing ops in a register's open conflicts.
+func (p *pactState) conflictPreds(loc table.Location) []crdt.OpID {
+	var out []crdt.OpID
+	for _, c := range p.table.Conflicts(loc.Record) {
+		if c.Field == loc.Field {
+			out = append(out, c.Pred)
+		}
+	}
+	return out
+}
+
+// indexConflict updates the record's open conflicts from a loaded or reseeded conflict record.
+func (p *pactState) indexConflict(rec table.RecordID, row table.RowID, c *crdt.Conflict) {
+	p.table.CloseConflict(rec, row)
+	if c.State == crdt.ConflictOpen {
+		p.table.OpenConflict(rec, row, &c.Loser)
+	}
 }

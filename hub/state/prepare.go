@@ -9,57 +9,52 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// Prepare reads what Apply may need of pages that were given away, so that Apply
-// itself does no I/O: the versions that may become conflict records, and conflict
-// records that may be closed. The goroutine that applies calls it before each
-// Apply of the same entry, if the Machine has a Source, and calls done after it: no
-// page is given away in between. An error says that a page could not be read; the
-// entry must not be applied, and done is nil.
+// ErrPartialApply means that Apply stopped within an entry because it needed a version that Prepare
+// had not loaded. This is a bug. The stored state is intact, but the Machine must not be used.
+var ErrPartialApply = errors.New("log entry was only partly applied: a required version is not in memory")
+
+// notPreloaded is the panic value that Apply turns into ErrPartialApply.
+type notPreloaded struct{ err error }
+
+// Prepare loads the evicted versions that Apply may need for an entry, so that Apply does no I/O:
+// versions that may lose a conflict, and conflict records that may be resolved. If the Machine has
+// a Source, call Prepare before each Apply and done after it; no page is evicted in between. If a
+// page cannot be read, Prepare returns an error and the entry must not be applied.
 //
-// It looks at the state as it is before the entry. What the entry's own ops put
-// is in memory, so they make nothing else needed. One page is in memory at a time;
-// the versions that are needed stay until done: see DESIGN for how many that may be.
+// Prepare looks only at the state before the entry, since versions that the entry writes are in
+// memory. It reads one page at a time and retains at most three versions per op, plus the edits of
+// each deleted record.
 func (m *Machine) Prepare(e command.Entry) (done func(), err error) {
-	m.steady.Lock()
-	w := wanted{}
-	learned := false
+	m.evictMu.Lock()
+	set := preloadSet{}
+	lineageMayChange := false
 	for _, c := range e.Commands {
-		m.prepareCommand(c, w, learned)
+		m.prepareCommand(c, set, lineageMayChange)
 		switch c.(type) {
 		case *command.Reseed, *command.Fork:
-			learned = true
+			lineageMayChange = true
 		}
 	}
-	if err := m.read(w); err != nil {
-		m.cool()
+	if err := m.preload(set); err != nil {
+		m.finishEntry()
 		return nil, err
 	}
-	return m.cool, nil
+	return m.finishEntry, nil
 }
 
-func (m *Machine) cool() {
-	m.warm = nil
-	clear(m.led)
-	m.led, m.spotted = m.led[:0], m.spotted[:0]
-	m.steady.Unlock()
+func (m *Machine) finishEntry() {
+	m.preloaded = nil
+	clear(m.located)
+	m.located, m.locations = m.located[:0], m.locations[:0]
+	m.evictMu.Unlock()
 }
 
-// wanted is the versions that an entry may meet, by the page that the source has.
-type wanted map[PageKey][]crdt.Offset
-
-// add asks for the version in a row.
-func (w wanted) add(p *pactState, at uint32) {
-	if g := p.feed.pages[p.rows.at(at).page]; g.data == nil {
-		name := PageKey{p.agreed.Name, g.first}
-		w[name] = append(w[name], p.offset(at))
-	}
-}
-
-// prepareCommand adds what a command may meet. learned: commands before it in the
-// entry may change what hubs and members are known to have seen.
-func (m *Machine) prepareCommand(c command.Command, w wanted, learned bool) {
+// prepareCommand adds the versions that c may need to set. lineageMayChange means that an earlier
+// command of the entry may change which versions count as seen.
+func (m *Machine) prepareCommand(c command.Command, set preloadSet, lineageMayChange bool) {
 	if m.source == nil {
 		return
 	}
@@ -69,115 +64,148 @@ func (m *Machine) prepareCommand(c command.Command, w wanted, learned bool) {
 		if !ok {
 			return
 		}
-		for i, at := range m.ahead(p, c) {
-			op := &c.Ops[i]
-			if p.knows(op.ID()) {
-				continue // its answer is in the index
+		locs := m.locate(p, c)
+		m.locations = m.locations[:len(m.locations)+len(locs)]
+		m.located = append(m.located, locatedBatch{c, locs})
+		for i, loc := range locs {
+			if op := &c.Ops[i]; !p.processed(op.ID()) { // a duplicate needs only the index
+				set.addForOp(p, op, loc, crdt.Digest{}, lineageMayChange)
 			}
-			w.prepare(p, op, at, crdt.Digest{}, learned)
 		}
 	case *command.Reseed:
 		p, ok := m.pacts[c.Pact]
 		for i := 0; ok && i < len(c.Registers); i++ {
 			op := &c.Registers[i].Op
-			w.prepare(p, op, p.spot(&op.Key), op.Digest(), learned || len(c.Lineage) > 0)
+			set.addForOp(p, op, p.table.Locate(&op.Key), op.Digest(), lineageMayChange || len(c.Lineage) > 0)
 		}
 	}
 }
 
-// ErrPartialApply means that an entry was applied in part, because a version that it meets
-// was not read beforehand: a fault of this program, not of the data. The state on
-// disk is whole; the one in memory must not be used any more.
-var ErrPartialApply = errors.New("an entry met a version that is not in memory")
+// locatedBatch holds the lookups that Prepare made for a command, for reuse by Apply.
+type locatedBatch struct {
+	command   *command.Publish
+	locations []table.Location
+}
 
-// unread is what whole panics with, and Apply recovers.
-type unread struct{ err error }
-
-// prepare adds what op may meet where it leads. offered is its digest, if it is offered: a
-// register that stands here already meets nothing.
-func (w wanted) prepare(p *pactState, op *crdt.Op, on spot, offered crdt.Digest, learned bool) {
-	if on.rec == 0 {
-		return
-	}
-	record := p.records.rows.at(on.rec)
-	if on.at != 0 {
-		row := p.rows.at(on.at)
-		seen := row.author&rowPred == 0 && p.id(on.at) == op.Base.Pred && offered == crdt.Digest{}
-		if !seen && row.digest != offered {
-			w.add(p, on.at)
+// locate returns the location of each op of c. Unless Prepare has saved it, the result is in the
+// spare capacity of m.locations and is valid until the next call.
+func (m *Machine) locate(p *pactState, c *command.Publish) []table.Location {
+	for _, b := range m.located {
+		if b.command == c {
+			return b.locations
 		}
 	}
-	for _, c := range p.opened(on.rec) {
-		if c.field == on.field && c.loser == op.Base.Pred {
-			w.add(p, c.row)
+	m.locations = slices.Grow(m.locations, len(c.Ops))
+	locs := m.locations[len(m.locations):][:len(c.Ops)]
+	p.table.LocateBatch(locs, c.Ops)
+	return locs
+}
+
+// preloadSet lists the offsets to load from each evicted page.
+type preloadSet map[table.PageKey][]crdt.Offset
+
+func (s preloadSet) add(p *pactState, row table.RowID) {
+	if ref := p.table.Ref(row); ref.Evicted() {
+		key := table.PageKey{Pact: p.pact.Name, First: ref.Page}
+		s[key] = append(s[key], ref.Offset)
+	}
+}
+
+// addForOp adds the versions that merging op may need. reseeded is the digest of a reseeded op, and
+// zero for a published one.
+func (s preloadSet) addForOp(p *pactState, op *crdt.Op, loc table.Location, reseeded crdt.Digest, lineageMayChange bool) {
+	if loc.Record == 0 {
+		return
+	}
+	if loc.Row != 0 {
+		follows := !p.table.PredPending(loc.Row) && p.table.OpID(loc.Row) == op.Base.Pred && reseeded == crdt.Digest{}
+		if !follows && p.table.OpDigest(loc.Row) != reseeded {
+			s.add(p, loc.Row)
+		}
+	}
+	for _, c := range p.table.Conflicts(loc.Record) {
+		if c.Field == loc.Field && c.Loser == op.Base.Pred {
+			s.add(p, c.Row)
 		}
 	}
 	switch {
 	case op.Key.Field == crdt.FieldLifecycle:
-		w.buried(p, op, record, learned)
-	case record.deleted():
-		w.add(p, p.at(on.rec, p.fields.id(string(crdt.FieldLifecycle))))
+		s.addForDelete(p, op, loc.Record, lineageMayChange)
+	case p.table.Deleted(loc.Record):
+		s.add(p, p.table.Row(loc.Record, crdt.FieldLifecycle))
 	}
 }
 
-// buried adds what op, on ~life, may bury: what its delete has not seen as far as is
-// known before the entry, or every edit if that may change.
-func (w wanted) buried(p *pactState, op *crdt.Op, record *record, learned bool) {
-	life, err := crdt.DecodeLifecycle(op.Value)
+// addForDelete adds the edits that a lifecycle op may conflict with: those that it has not seen, or
+// all edits of the record if the lineage may change first.
+func (s preloadSet) addForDelete(p *pactState, op *crdt.Op, rec table.RecordID, lineageMayChange bool) {
+	lifecycle, err := crdt.DecodeLifecycle(op.Value)
 	switch {
-	case err != nil, !life.Deleted: // refused, or buries nothing
-	case learned:
-		for _, ref := range p.records.registers(record) {
-			if !crdt.Field(p.fields.text(ref.field)).Reserved() {
-				w.add(p, ref.row)
+	case err != nil, !lifecycle.Deleted: // will be refused, or is not a delete
+	case lineageMayChange:
+		for field, row := range p.table.Registers(rec) {
+			if !field.Reserved() {
+				s.add(p, row)
 			}
 		}
 	default:
-		for _, at := range p.unseen(record, &life) {
-			w.add(p, at)
+		for _, row := range p.unseenEdits(rec, &lifecycle) {
+			s.add(p, row)
 		}
 	}
 }
 
-// versionName names one version of a hub.
-type versionName struct {
+// versionKey identifies a version within a hub.
+type versionKey struct {
 	pact   crdt.Pact
 	offset crdt.Offset
 }
 
-// read brings the versions into memory, until done.
-func (m *Machine) read(w wanted) error {
-	byPlace := func(a, b PageKey) int { return cmp.Or(cmp.Compare(a.Pact, b.Pact), cmp.Compare(a.First, b.First)) }
-	for _, name := range slices.SortedFunc(maps.Keys(w), byPlace) {
-		data, err := m.source.Page(name, m.saved)
-		if errors.Is(err, ErrPageGone) { // the page is in the state's newest checkpoint
-			err = fmt.Errorf("%w: %w", ErrDamaged, err)
-		}
-		for _, offset := range w[name] {
-			if err != nil {
-				break
-			}
-			err = m.heat(versionName{name.Pact, offset}, data)
-		}
-		if err != nil {
-			return fmt.Errorf("read what an entry meets: page %d of pact %s: %w", name.First, name.Pact, err)
+func (m *Machine) preload(set preloadSet) error {
+	byKey := func(a, b table.PageKey) int {
+		return cmp.Or(cmp.Compare(a.Pact, b.Pact), cmp.Compare(a.First, b.First))
+	}
+	for _, key := range slices.SortedFunc(maps.Keys(set), byKey) {
+		if err := m.preloadPage(key, set[key]); err != nil {
+			return fmt.Errorf("read page %d of pact %s: %w", key.First, key.Pact, err)
 		}
 	}
 	return nil
 }
 
-// heat keeps a version of a page, and nothing else of it.
-func (m *Machine) heat(name versionName, page []byte) error {
-	if _, ok := m.warm[name]; ok {
-		return nil
+// preloadPage copies the ops at the given offsets from a page to m.preloaded.
+func (m *Machine) preloadPage(key table.PageKey, offsets []crdt.Offset) error {
+	data, err := m.source.Page(key, m.savedIndex)
+	if errors.Is(err, ErrPageGone) { // the newest checkpoint must contain the page
+		return fmt.Errorf("%w: %w", ErrDamaged, err)
 	}
-	e, err := findEntry(page, name.offset)
 	if err != nil {
 		return err
 	}
-	if m.warm == nil {
-		m.warm = map[versionName][]byte{}
+	if m.preloaded == nil {
+		m.preloaded = map[versionKey][]byte{}
 	}
-	m.warm[name] = slices.Clone(e.op)
+	slices.Sort(offsets)
+	for _, offset := range slices.Compact(offsets) {
+		e, err := table.FindEntry(data, offset)
+		if err != nil {
+			return err
+		}
+		m.preloaded[versionKey{key.Pact, offset}] = slices.Clone(e.Op)
+	}
 	return nil
+}
+
+// encodedOp returns the current op of a register from its page or from m.preloaded.
+func (m *Machine) encodedOp(p *pactState, row table.RowID) ([]byte, error) {
+	ref := p.table.Ref(row)
+	if !ref.Evicted() {
+		e, err := ref.Read(nil)
+		return e.Op, err
+	}
+	op, ok := m.preloaded[versionKey{p.pact.Name, ref.Offset}]
+	if !ok {
+		return nil, errors.New("its page is evicted and was not preloaded")
+	}
+	return op, nil
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // given is a log whose Machine has given a title away, and an entry whose op has
@@ -28,7 +29,7 @@ func given(t *testing.T) (*log, command.Entry) {
 // An entry that is applied though what it meets was not read is not answered, and
 // neither is any entry behind it, until another state is loaded.
 func TestTornEntry(t *testing.T) {
-	defer state.SetPageFull(1)()
+	defer table.SetPageSizeForTest(1)()
 	l, e := given(t)
 	for range 2 {
 		res := l.m.Apply(l.index+1, e)
@@ -44,7 +45,7 @@ func TestTornEntry(t *testing.T) {
 
 // A page that is not there any more is damage, and nothing of the entry happens.
 func TestPrepareWithoutThePage(t *testing.T) {
-	defer state.SetPageFull(1)()
+	defer table.SetPageSizeForTest(1)()
 	l, e := given(t)
 	clear(l.disk.pages)
 	if _, err := l.m.Prepare(e); !errors.Is(err, state.ErrDamaged) {
@@ -85,7 +86,7 @@ func born(offset crdt.Offset) crdt.Base {
 // Of a record that is deleted only what the delete has not seen is read, and nothing
 // for one that lives.
 func TestPrepareReadsWhatIsBuried(t *testing.T) {
-	defer state.SetPageFull(1)()
+	defer table.SetPageSizeForTest(1)()
 	all := map[crdt.Field]crdt.Base{"notes": born(1), "status": born(2), "title": born(3)}
 	for name, c := range map[string]struct {
 		life  crdt.Lifecycle
@@ -113,7 +114,7 @@ func TestPrepareReadsWhatIsBuried(t *testing.T) {
 // What a delete has seen may shrink within the entry, by an offer before it: its
 // newest fork stands for the one that knew.
 func TestPrepareAfterAnOffer(t *testing.T) {
-	defer state.SetPageFull(1)()
+	defer table.SetPageSizeForTest(1)()
 	l := newDiskLog(t)
 	for at := range crdt.Offset(8) { // as many as are kept
 		l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), crdt.Seq(at+1), key(2, "title"), 0, "the head moves"))

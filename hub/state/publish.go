@@ -5,37 +5,34 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/table"
 )
-
-// fieldBytesMax leaves room for the name of a field's conflict records, which
-// crdt.ConflictField makes.
-const fieldBytesMax = crdt.FieldBytesMax - len("~lost/") - len("/") - 32
 
 func (m *Machine) publish(c *command.Publish, e *command.Entry, res *Result) CommandResult {
 	out := CommandResult{Ops: make([]OpResult, len(c.Ops))}
-	p, reason := m.admit(c.Pact, c.Epoch, c.Site)
+	p, reason := m.pactForBatch(c.Pact, c.Epoch, c.Site)
 	if reason != "" {
-		return out.later(reason)
+		return out.retryAll(reason)
 	}
-	head, before := p.head, c.After
-	on := m.where(p, c)
+	head, prev := p.table.Head(), c.After
+	locs := m.locate(p, c)
 	i := 0
 	for op, canonical := range c.All() {
-		if i%fetchOps == 0 {
-			p.fetch(on[i:min(i+fetchOps, len(on))])
+		if i%table.PrefetchBatch == 0 {
+			p.table.Prefetch(locs[i:min(i+table.PrefetchBatch, len(locs))])
 		}
-		out.Ops[i] = m.op(p, c, op, canonical, on[i], before, e)
-		before = op.ID()
+		out.Ops[i] = m.publishOp(p, c, op, canonical, locs[i], prev, e)
+		prev = op.ID()
 		i++
 	}
-	if p.head != head {
-		m.advance(p.agreed.Name, res)
+	if p.table.Head() != head {
+		m.advance(p.pact.Name, res)
 	}
 	return out
 }
 
-// later answers everything with retry.
-func (r CommandResult) later(reason Reason) CommandResult {
+// retryAll sets the outcome of every op to OutcomeRetry.
+func (r CommandResult) retryAll(reason Reason) CommandResult {
 	for i := range r.Ops {
 		r.Ops[i] = OpResult{Outcome: OutcomeRetry, Reason: reason}
 	}
@@ -43,8 +40,8 @@ func (r CommandResult) later(reason Reason) CommandResult {
 	return r
 }
 
-// admit finds the pact of a batch, or says why none of the batch is taken.
-func (m *Machine) admit(name crdt.Pact, epoch crdt.Epoch, site crdt.Site) (*pactState, Reason) {
+// pactForBatch returns the pact of a batch, or the reason to reject the whole batch.
+func (m *Machine) pactForBatch(name crdt.Pact, epoch crdt.Epoch, site crdt.Site) (*pactState, Reason) {
 	p, ok := m.pacts[name]
 	switch {
 	case m.hub.IsZero():
@@ -53,16 +50,15 @@ func (m *Machine) admit(name crdt.Pact, epoch crdt.Epoch, site crdt.Site) (*pact
 		return nil, ReasonEpoch
 	case !ok:
 		return nil, ReasonPactUnknown
-	case !p.agreed.IsMember(site):
+	case !p.pact.IsMember(site):
 		return nil, ReasonNotMember
 	}
 	return p, ""
 }
 
-// op answers one op, which leads to on and whose predecessor in the agent's outbox
-// is before.
-func (m *Machine) op(
-	p *pactState, c *command.Publish, op *crdt.Op, canonical []byte, on spot, before crdt.OpID, e *command.Entry,
+// publishOp processes one op. prev is the op before it in the agent's outbox.
+func (m *Machine) publishOp(
+	p *pactState, c *command.Publish, op *crdt.Op, canonical []byte, loc table.Location, prev crdt.OpID, e *command.Entry,
 ) OpResult {
 	if op.Author.Site != c.Site || op.Author.Agent != c.Agent {
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonForged}
@@ -73,29 +69,28 @@ func (m *Machine) op(
 	case a != nil:
 		seen = a.seen
 	case op.Author.Validate() != nil:
-		return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed} // and no memory of such a name
-	}
-	if op.Seq == 0 {
-		return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed}
+		return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed} // an invalid author is not stored
 	}
 	switch {
+	case op.Seq == 0:
+		return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed}
 	case op.Seq <= seen:
-		return p.again(a, op, canonical)
-	case op.Seq != seen+1, !before.IsZero() && !p.knows(before):
+		return p.duplicateResult(a, op, canonical)
+	case op.Seq != seen+1, !prev.IsZero() && !p.processed(prev):
 		return OpResult{Outcome: OutcomeGap, Reason: ReasonGap}
-	case !p.mayAnswer(a, op.Author):
+	case !p.canActivate(a, op.Author.Site):
 		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
 	}
 	if a == nil {
-		a = p.newAuthor(op.Author)
+		a = p.addAuthor(op.Author)
 	}
-	p.answered(a)
-	m.dirty.author(p, a)
+	p.activate(a)
+	m.dirty.markAuthor(p, a)
 	p.sumSeen++
-	reason := p.check(c, a, op, e)
+	reason := p.validateOp(c, a, op, e)
 	var offset crdt.Offset
 	if reason == "" {
-		offset, reason = m.merge(p, op, canonical, on)
+		offset, reason = m.merge(p, op, canonical, loc)
 	}
 	if reason != "" {
 		p.sumRefused += a.refuse(reason)
@@ -106,68 +101,53 @@ func (m *Machine) op(
 	return OpResult{Outcome: OutcomeApplied, Offset: offset}
 }
 
-// knows reports whether the op of that name was answered for good.
-func (p *pactState) knows(id crdt.OpID) bool {
-	a := p.author(id.Author)
-	return a != nil && id.Seq <= a.seen
-}
-
-// again answers a seq that is known. Nothing is kept of an applied op but its
-// traces in the register, so the answer points at the newest of them; an op that
-// left no trace there, or whose name stands on other content, is another op under
-// a used name.
-func (p *pactState) again(a *author, op *crdt.Op, canonical []byte) OpResult {
+// duplicateResult returns the result for a seq that was already processed. Results of applied ops
+// are not stored, so it is derived from the register. If the register shows that this op cannot
+// have been applied, the author has reused the seq for a different op.
+func (p *pactState) duplicateResult(a *author, op *crdt.Op, canonical []byte) OpResult {
 	if reason := a.refusal(op.Seq); reason != "" {
 		return OpResult{Outcome: OutcomeRefused, Reason: reason}
 	}
-	rec := p.find(op.Key.Type, op.Key.Record)
-	if rec == 0 || op.Key.Pact != p.agreed.Name {
-		return OpResult{Outcome: OutcomeRefused, Reason: ReasonSeqReused}
-	}
-	offset, ok := p.trace(rec, op.Key.Field, op.ID(), sha256.Sum256(canonical))
-	if !ok {
+	offset, ok := p.effectOffset(p.table.Locate(&op.Key), op, sha256.Sum256(canonical))
+	if !ok || op.Key.Pact != p.pact.Name {
 		return OpResult{Outcome: OutcomeRefused, Reason: ReasonSeqReused}
 	}
 	return OpResult{Outcome: OutcomeApplied, Offset: offset}
 }
 
-// check says why op is refused whatever its register holds. What it answers
-// consumes the seq.
-func (p *pactState) check(c *command.Publish, a *author, op *crdt.Op, e *command.Entry) Reason {
-	if op.Key.Pact != c.Pact || len(op.Key.Field) > fieldBytesMax || !wellFormed(op) {
+// validateOp returns the reason to refuse a new op before merging it. A refusal consumes the seq.
+func (p *pactState) validateOp(c *command.Publish, a *author, op *crdt.Op, e *command.Entry) Reason {
+	if op.Key.Pact != c.Pact || len(op.Key.Field) > maxFieldBytes || !wellFormed(op) {
 		return ReasonMalformed
 	}
-	if a.past {
+	if a.superseded { // an outbox is sent in order, so this op comes from another copy of the agent
 		return ReasonSuperseded
 	}
-	if reason := p.agreed.CheckOp(c.Site, op); reason != "" {
+	if reason := p.pact.CheckOp(c.Site, op); reason != "" {
 		return Reason(reason)
 	}
 	switch {
-	case future(op.Stamp, e):
+	case exceedsDrift(op.Stamp, e):
 		return ReasonStampFuture
-	case op.Seq <= a.heard && p.standsOn(op):
+	case op.Seq <= a.reseeded && p.hasOtherOpWithID(op):
 		return ReasonSeqReused
 	}
-	if birth := op.Base.Origin; birth.Epoch == c.Epoch && birth.Offset > p.head {
-		return ReasonStampBase // nobody can have seen that
+	if origin := op.Base.Origin; origin.Epoch == c.Epoch && origin.Offset > p.table.Head() {
+		return ReasonStampBase // the base version does not exist yet
 	}
-	return p.room(op, p.registersMax())
+	return p.checkQuota(op, p.maxRegisters())
 }
 
-// future reports whether a stamp is further ahead of the leader than is allowed.
-func future(stamp crdt.Stamp, e *command.Entry) bool {
+// exceedsDrift reports whether a stamp is too far ahead of the leader's clock.
+func exceedsDrift(stamp crdt.Stamp, e *command.Entry) bool {
 	ahead := stamp.Millis() - e.TimeMillis
 	return stamp.Millis() > e.TimeMillis && (ahead < 0 || uint64(ahead) > e.MaxDriftMillis)
 }
 
-// standsOn reports whether the name of op stands on other content.
-func (p *pactState) standsOn(op *crdt.Op) bool {
-	at := p.at(p.find(op.Key.Type, op.Key.Record), p.fields.id(string(op.Key.Field)))
-	if at == 0 {
-		return false
-	}
-	return p.id(at) == op.ID() && p.rows.at(at).digest != op.Digest()
+// hasOtherOpWithID reports whether the register of op holds a different op with the same id.
+func (p *pactState) hasOtherOpWithID(op *crdt.Op) bool {
+	row := p.table.Locate(&op.Key).Row
+	return row != 0 && p.table.OpID(row) == op.ID() && p.table.OpDigest(row) != op.Digest()
 }
 
 func wellFormed(op *crdt.Op) bool {

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // offering is what an agent brings to a hub of another epoch: fixed at the
@@ -25,7 +26,7 @@ type offering struct {
 func TestRebuiltHubLosesNothing(t *testing.T) {
 	t.Run("in memory", func(t *testing.T) { rebuilt(t, newLog) })
 	t.Run("on disk", func(t *testing.T) {
-		defer state.SetPageFull(1000)()
+		defer table.SetPageSizeForTest(1000)()
 		rebuilt(t, newDiskLog)
 	})
 }
@@ -99,7 +100,7 @@ func TestOffersBringBackTheSame(t *testing.T) {
 
 // Whatever a few agents hold of several lives, the hub ends up with the join of it.
 func TestOffersJoin(t *testing.T) {
-	defer state.SetPageFull(1)()
+	defer table.SetPageSizeForTest(1)()
 	rapid.Check(t, func(t *rapid.T) {
 		l := newDiskLog(t)
 		var all []command.ReseedRegister

@@ -5,15 +5,15 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// Outcome of one op. The numbers equal those of package wire.
+// Outcome is the result of one op. The values equal those of package wire.
 type Outcome uint8
 
 // Outcomes.
 const (
-	OutcomeApplied Outcome = 1 // merged, as winner, loser or duplicate
-	OutcomeRefused Outcome = 2 // refused for good
-	OutcomeRetry   Outcome = 3 // not taken now; nothing consumed
-	OutcomeGap     Outcome = 4 // the predecessor is missing; nothing consumed
+	OutcomeApplied Outcome = 1 // merged, as the winner, the loser or a duplicate
+	OutcomeRefused Outcome = 2 // permanently refused
+	OutcomeRetry   Outcome = 3 // not processed; the seq is not consumed
+	OutcomeGap     Outcome = 4 // the previous op is missing; the seq is not consumed
 )
 
 func (o Outcome) String() string {
@@ -24,88 +24,81 @@ func (o Outcome) String() string {
 	return "unknown"
 }
 
-// Reason is the stable code of an outcome other than applied. Besides these,
-// every reason of package pact occurs. Codes are those of package wire.
+// Reason is the stable code of an outcome other than applied. Package wire describes all codes.
 type Reason string
 
-// Reasons of Apply itself.
+// Reasons that Apply returns, in addition to those of package pact.
 const (
 	ReasonMalformed       Reason = "op.malformed"      // consumes the seq
 	ReasonStampFuture     Reason = "stamp.future"      // consumes the seq
 	ReasonStampBase       Reason = "stamp.base"        // consumes the seq
-	ReasonForged          Reason = "author.forged"     // refused; consumes nothing of anybody
-	ReasonSeqReused       Reason = "seq.reused"        // refused; the seq belongs to another op
-	ReasonSuperseded      Reason = "author.superseded" // consumes the seq: see command.Publish.Sole
+	ReasonForged          Reason = "author.forged"     // refused without consuming a seq
+	ReasonSeqReused       Reason = "seq.reused"        // refused; another op has this seq
+	ReasonSuperseded      Reason = "author.superseded" // consumes the seq; a newer incarnation has published
 	ReasonGap             Reason = "seq.gap"
 	ReasonEpoch           Reason = "epoch.changed" // retry
 	ReasonPactUnknown     Reason = "pact.unknown"  // retry
 	ReasonNotMember       Reason = "pact.not_member"
-	ReasonPactVersion     Reason = "pact.version" // of a document: not the next version
-	ReasonPactInvalid     Reason = "pact.invalid" // of a document: unreadable
+	ReasonPactVersion     Reason = "pact.version" // the document is not the next version
+	ReasonPactInvalid     Reason = "pact.invalid" // the document cannot be decoded
 	ReasonPactNewer       Reason = "version.newer"
-	ReasonUnaccepted      Reason = "pact.unaccepted" // of an OfferPact: a member is missing
-	ReasonQuotaPacts      Reason = "quota.pacts"     // of a document: MaxPacts reached
+	ReasonUnaccepted      Reason = "pact.unaccepted" // a member has not accepted the document
+	ReasonQuotaPacts      Reason = "quota.pacts"     // MaxPacts reached
 	ReasonQuotaRecords    Reason = "quota.records"
-	ReasonQuotaAuthors    Reason = "quota.authors" // answered with retry: authorsMax or heardMax reached
+	ReasonQuotaAuthors    Reason = "quota.authors" // retry; maxSiteAuthors or maxReseededAuthors reached
 	ReasonQuotaRegisters  Reason = "quota.registers"
-	ReasonNotBootstrapped Reason = "hub.readonly" // no Found was applied yet
-	ReasonBootstrapped    Reason = "hub.founded"  // of a Found: the hub has an identity
+	ReasonNotBootstrapped Reason = "hub.readonly" // Bootstrap has not been applied
+	ReasonBootstrapped    Reason = "hub.founded"  // Bootstrap was already applied
 
-	// Of commands about nodes.
+	// Reasons for Node and Token commands.
 	ReasonNodeMalformed Reason = "node.malformed"
 	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeExists    Reason = "node.known"   // a node of that name has joined
-	ReasonNodeRemoved   Reason = "node.removed" // a name is not used again
+	ReasonNodeExists    Reason = "node.known"   // a node with this name has joined
+	ReasonNodeRemoved   Reason = "node.removed" // names of removed nodes cannot be reused
 	ReasonQuotaNodes    Reason = "quota.nodes"  // MaxNodes reached
 	ReasonTokenInvalid  Reason = "token.invalid"
 	ReasonQuotaTokens   Reason = "quota.tokens" // MaxTokens reached
 )
 
-// OpResult answers one op.
+// OpResult is the result of one op.
 type OpResult struct {
 	Outcome Outcome
 	Reason  Reason // empty if applied
-	// Offset is where the op's effect stands in the feed, if applied: the op
-	// itself, its conflict record, or the version that came after it. A subscriber
-	// whose cursor has passed it knows everything that became of the op.
+	// Offset is the feed position of an applied op's effect: the op itself, its conflict record, or
+	// a version that replaced it. A subscriber whose cursor has passed it has received the full
+	// effect of the op.
 	Offset crdt.Offset
 }
 
-// CommandResult answers one command.
+// CommandResult is the result of one command.
 type CommandResult struct {
-	// Reason why the command as a whole had no effect; empty if it had. The Ops of
-	// a Publish or Offer carry it too.
+	// Reason is set if the whole command was rejected. It is repeated in Ops.
 	Reason Reason
-	// Ops answers each op of a Publish, or each register of an Offer and behind
-	// them its end, in order.
+	// Ops has one result per op of a Publish, or per register of a Reseed followed by one for its
+	// end.
 	Ops []OpResult
-	// Version is the pact's version in force after a document that was not refused.
+	// Version is the active pact version after a PutPact or AcceptPact.
 	Version uint32
-	// Verdict is that of a Tally, 0 of every other command.
+	// Verdict is set only for a Tally.
 	Verdict command.Verdict
-	// Minority: what this replica remembers is not what the majority of a Tally
-	// does; it must stop.
+	// Minority means that this replica's digest differs from the majority in a Tally. The replica
+	// must stop.
 	Minority bool
-	// Compared reports whether an Audit or Tally was about what this replica
-	// remembers.
+	// Compared reports whether a Tally refers to the audit that this replica recorded.
 	Compared bool
 }
 
-// Result is what one entry did.
+// Result is the result of one log entry.
 type Result struct {
-	// Err says that a version which the entry meets was not in memory, though
-	// Prepare reads all of them. The entry has then had the first of its effects
-	// only: no answer to it may be given, and nothing be stored of the Machine, whose
-	// every later Apply says the same until another state is loaded. Nothing else is
-	// set.
+	// Err wraps ErrPartialApply, and no other field is set. The caller must not acknowledge the
+	// entry or store the state. Apply keeps returning the error until another state is loaded.
 	Err error
-	// Skipped: the entry's index is not above the applied one; it had no effect,
-	// and nothing else is set.
+	// Skipped means that the entry had already been applied. No other field is set.
 	Skipped  bool
-	Commands []CommandResult // one for each command, in order
-	// Advanced names the pacts whose head, document or epoch changed, sorted.
+	Commands []CommandResult // one per command
+	// Advanced lists the pacts whose head, document or epoch changed, sorted.
 	Advanced []crdt.Pact
-	// HistoryBytes is about how much memory the entry's versions take, until they
-	// are in a checkpoint, because pacts keep history.
+	// HistoryBytes estimates the memory that histories retain for this entry until the next
+	// checkpoint.
 	HistoryBytes int
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -186,7 +187,7 @@ func (w *writer) rows(c *state.Changes) error {
 	return w.history(c)
 }
 
-func (w *writer) page(name state.PageKey, data []byte) error {
+func (w *writer) page(name table.PageKey, data []byte) error {
 	key := pageKey(name)
 	at, err := w.files.add(key, data)
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // keptMax bounds the bytes of pages that a Machine keeps though they are stored:
@@ -87,7 +88,7 @@ func loadRows(db *badger.DB, ts uint64, meta *state.Meta) (*state.Image, error) 
 type loading struct {
 	key, row []byte
 	ts       uint64 // of the row
-	name     state.PageKey
+	name     table.PageKey
 	at       place
 	data     []byte
 	memory   []byte            // for data, unless that is in the row

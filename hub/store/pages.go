@@ -11,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // pageFormat is the format of a page's row that says where the page stands. Up to
@@ -52,7 +53,7 @@ func newPages() *pages {
 	return &pages{terms: map[crdt.Pact]map[crdt.Offset]stood{}, live: map[uint64]int64{}}
 }
 
-func (p *pages) set(name state.PageKey, term uint64, at place) {
+func (p *pages) set(name table.PageKey, term uint64, at place) {
 	p.remove(name)
 	of := p.terms[name.Pact]
 	if of == nil {
@@ -64,7 +65,7 @@ func (p *pages) set(name state.PageKey, term uint64, at place) {
 	p.live[at.file] += int64(at.size)
 }
 
-func (p *pages) remove(name state.PageKey) {
+func (p *pages) remove(name table.PageKey) {
 	if s, ok := p.terms[name.Pact][name.First]; ok {
 		delete(p.terms[name.Pact], name.First)
 		p.sum.remove(s.term)
@@ -118,7 +119,7 @@ func pageOf(files *pageFiles, key, row, memory []byte) ([]byte, error) {
 
 // Page implements state.Source. It waits for nothing but a database that is being
 // replaced.
-func (s *Store) Page(name state.PageKey, index uint64) ([]byte, error) {
+func (s *Store) Page(name table.PageKey, index uint64) ([]byte, error) {
 	s.reading.RLock()
 	defer s.reading.RUnlock()
 	if s.db == nil {
@@ -138,7 +139,7 @@ func (s *Store) Page(name state.PageKey, index uint64) ([]byte, error) {
 	return data, err
 }
 
-func readPage(db *badger.DB, files *pageFiles, name state.PageKey, ts uint64) (data []byte, err error) {
+func readPage(db *badger.DB, files *pageFiles, name table.PageKey, ts uint64) (data []byte, err error) {
 	defer rescue(&err)
 	txn := db.NewTransactionAt(ts, false)
 	defer txn.Discard()

@@ -7,6 +7,7 @@ import (
 	"os"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // ErrBadSnapshot is wrapped by what is wrong with a snapshot itself: nothing was
@@ -17,7 +18,7 @@ var ErrBadSnapshot = errors.New("the snapshot cannot be taken over")
 // whose pages source has. The snapshot is read once and never held: it is written to
 // a new database, which comes into force at once when all of it is checked and on
 // stable storage. An error that wraps ErrBadSnapshot left everything as it was; among
-// them is state.ErrUnordered, of a snapshot that only ReadSnapshot and Restore can
+// them is table.ErrUnordered, of a snapshot that only ReadSnapshot and Restore can
 // take over. After another one the caller must stop.
 func (s *Store) RestoreFrom(r io.Reader, m *state.Machine, source state.Source) error {
 	s.mu.Lock()
@@ -67,7 +68,7 @@ type receiving struct {
 	begun   bool
 	head    state.Image // everything but registers; the reader's until the first page
 	history spooler
-	paging  state.PageBuilder
+	paging  table.PageBuilder
 
 	loader *state.Loader
 	to     *beside
@@ -75,7 +76,7 @@ type receiving struct {
 
 // read reads all of a snapshot.
 func (in *receiving) read(r io.Reader, hand func(func(*loading)) error) error {
-	page := func(full *state.EncodedPage) error {
+	page := func(full *table.EncodedPage) error {
 		if full == nil {
 			return nil
 		}

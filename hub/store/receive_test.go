@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // TestRestoreFrom: a state that came as a snapshot is the one that was sent, in
@@ -144,7 +145,7 @@ func TestRestoreFromAnotherOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	to := mustOpen(t, t.TempDir())
-	if err := to.RestoreFrom(&b, state.New(), to); !errors.Is(err, state.ErrUnordered) || !errors.Is(err, ErrBadSnapshot) {
+	if err := to.RestoreFrom(&b, state.New(), to); !errors.Is(err, table.ErrUnordered) || !errors.Is(err, ErrBadSnapshot) {
 		t.Fatal(err)
 	}
 	if to.Index() != 0 {

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/codec"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -36,17 +37,17 @@ func authorKey(row *state.AuthorRow) []byte {
 }
 
 // pageKey keeps the pages of a pact in the order of their offsets.
-func pageKey(name state.PageKey) []byte {
+func pageKey(name table.PageKey) []byte {
 	b := append(append([]byte{kindPage}, name.Pact...), 0)
 	return codec.AppendFixed64(b, uint64(name.First))
 }
 
-func pageName(key []byte) (state.PageKey, bool) {
+func pageName(key []byte) (table.PageKey, bool) {
 	n := len(key) - 9
 	if n < 1 || key[0] != kindPage || key[n] != 0 {
-		return state.PageKey{}, false
+		return table.PageKey{}, false
 	}
-	return state.PageKey{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
+	return table.PageKey{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
 }
 
 // registerKey keeps the registers of one record together.

@@ -15,6 +15,7 @@ import (
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 var small = Options{MemTableBytes: 1 << 20}
@@ -231,15 +232,15 @@ func flipped(t *testing.T, from, file string, at int, want *state.Image) error {
 func TestMissingAndStaleRows(t *testing.T) {
 	for name, damage := range map[string]func(*testing.T, *Store, *state.Image){
 		"missing page": func(t *testing.T, s *Store, img *state.Image) {
-			erase(t, s, pageKey(state.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
+			erase(t, s, pageKey(table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
 		},
 		"page of another time": func(t *testing.T, s *Store, img *state.Image) {
-			name := state.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
+			name := table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
 			data := must(readPage(s.db, s.files, name, s.ts))
 			put(t, s, pageKey(name), append(header(0), data[:len(data)/2]...))
 		},
 		"page left over": func(t *testing.T, s *Store, img *state.Image) {
-			put(t, s, pageKey(state.PageKey{Pact: "tickets", First: 1 << 40}), header(0))
+			put(t, s, pageKey(table.PageKey{Pact: "tickets", First: 1 << 40}), header(0))
 		},
 		"missing author": func(t *testing.T, s *Store, img *state.Image) { erase(t, s, authorKey(&img.Authors[0])) },
 		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { erase(t, s, pactKey(img.Pacts[0].Pact)) },

@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/state/table"
 )
 
 // placeBytesMax bounds appendPlace.
@@ -47,12 +47,12 @@ func (w *writer) tidy() error {
 
 // in lists the pages in some files, file by file, so that what is moved frees whole
 // files.
-func (p *pages) in(files map[uint64]bool) (names []state.PageKey) {
+func (p *pages) in(files map[uint64]bool) (names []table.PageKey) {
 	var in []stood
 	for _, pact := range slices.Sorted(maps.Keys(p.terms)) {
 		for first, s := range p.terms[pact] {
 			if files[s.file] {
-				names, in = append(names, state.PageKey{Pact: pact, First: first}), append(in, s)
+				names, in = append(names, table.PageKey{Pact: pact, First: first}), append(in, s)
 			}
 		}
 	}
@@ -63,7 +63,7 @@ func (p *pages) in(files map[uint64]bool) (names []state.PageKey) {
 	slices.SortFunc(order, func(a, b int) int {
 		return cmp.Or(cmp.Compare(in[a].file, in[b].file), cmp.Compare(names[a].Pact, names[b].Pact), cmp.Compare(names[a].First, names[b].First))
 	})
-	out := make([]state.PageKey, len(names))
+	out := make([]table.PageKey, len(names))
 	for i, at := range order {
 		out[i] = names[at]
 	}

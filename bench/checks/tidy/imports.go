@@ -31,7 +31,7 @@ func Areas() []Area {
 func Layers() [][]string {
 	return [][]string{
 		{
-			"hub/near", "hub/codec", "hub/command", "hub/state", "hub/store", "hub/replica", "hub/backup",
+			"hub/codec", "hub/command", "hub/state", "hub/store", "hub/replica", "hub/backup",
 			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{

@@ -1,53 +1,50 @@
-package state
+package table
 
-import "github.com/entente-sync/entente/hub/near"
+import "github.com/entente-sync/entente/hub/state/table/prefetch"
 
-// index finds small numbers by hash: the directory of an extendible hash table
-// points to segments of fixed size, each split when it is full, so that growing
-// never moves more than one segment. It takes about 8 bytes a number and holds no
-// pointer to what it finds: the caller compares, and recomputes the hash of what
-// a split moves. Nothing is ever removed from it.
+// index is an extendible hash table of nonzero ids. Its directory points to fixed-size segments,
+// and a full segment is split, so growing never moves more than one segment. It uses about 8 bytes
+// per id and stores no keys: the caller compares candidates, and rehashes the ids that a split
+// moves. Ids are never removed.
 type index struct {
-	segments []segment // by the upper bits of the hash; several slots may share one's buckets
+	segments []segment // indexed by the upper bits of the hash; several entries may share buckets
 	bits     uint8     // len(segments) == 1<<bits
 	count    int
 }
 
-// segment is in the directory itself: whoever looks for a number reads one line of its
-// buckets and nothing else of it.
+// segment is stored by value in the directory, so that a lookup touches only one more cache line.
 type segment struct {
 	buckets []bucket
-	fill    *fill
+	meta    *segmentMeta
 }
 
-type fill struct {
+type segmentMeta struct {
 	used int
-	bits uint8 // of the hash, that all in the segment share
+	bits uint8 // number of upper hash bits that all ids in the segment share
 }
 
 func newSegment(bits uint8) segment {
-	return segment{make([]bucket, segmentBuckets), &fill{bits: bits}}
+	return segment{make([]bucket, segmentBuckets), &segmentMeta{bits: bits}}
 }
 
-// bucket is slots that a processor loads at once. A walk that reaches its end goes
-// on in the next one.
+// bucket is one cache line of slots. Linear probing continues in the next bucket.
 type bucket struct {
 	ids  [bucketSlots]uint32
-	tags [bucketSlots]uint8 // 0 is free
+	tags [bucketSlots]uint8 // 0 marks a free slot
 	_    [4]uint8
 }
 
 const (
 	bucketSlots    = 12
-	segmentBuckets = 76 // which the allocator has a size for
+	segmentBuckets = 76 // fills a size class of the Go allocator
 	segmentSlots   = segmentBuckets * bucketSlots
 	segmentFull    = segmentSlots * 13 / 16
 )
 
-// slot is where one number is in a segment.
+// slot is a position within a segment.
 type slot struct{ bucket, at uint32 }
 
-// slotOf returns where the walk for a hash begins.
+// slotOf returns the first slot to probe for a hash.
 func slotOf(h uint64) slot {
 	i := uint32(uint64(uint32(h)) * segmentSlots >> 32)
 	return slot{i / bucketSlots, i % bucketSlots}
@@ -59,7 +56,7 @@ func (s *slot) next() {
 	}
 }
 
-// probe walks over what may have one hash.
+// probe iterates over the candidate ids for one hash.
 type probe struct {
 	buckets []bucket
 	slot
@@ -68,7 +65,7 @@ type probe struct {
 
 func tagOf(h uint64) uint8 { return uint8(h) | 0x80 }
 
-// find begins the walk for a hash.
+// find starts a probe for a hash.
 func (x *index) find(h uint64) probe {
 	if len(x.segments) == 0 {
 		return probe{}
@@ -76,14 +73,14 @@ func (x *index) find(h uint64) probe {
 	return probe{buckets: x.segments[h>>(64-x.bits)].buckets, slot: slotOf(h), tag: tagOf(h)}
 }
 
-// fetch fetches what find will read first.
-func (x *index) fetch(h uint64) {
+// prefetch loads the bucket that find reads first.
+func (x *index) prefetch(h uint64) {
 	if len(x.segments) > 0 {
-		near.Fetch(&x.segments[h>>(64-x.bits)].buckets[slotOf(h).bucket])
+		prefetch.Fetch(&x.segments[h>>(64-x.bits)].buckets[slotOf(h).bucket])
 	}
 }
 
-// next returns the next number that may have the hash; 0 ends the walk.
+// next returns the next candidate id, or 0 if there are no more.
 func (p *probe) next() uint32 {
 	if len(p.buckets) == 0 {
 		return 0
@@ -102,7 +99,7 @@ func (p *probe) next() uint32 {
 	}
 }
 
-// add puts id in, which is not there. hash returns the hash of an id that is.
+// add inserts id, which must not be present. hash returns the hash of an existing id.
 func (x *index) add(h uint64, id uint32, hash func(id uint32) uint64) {
 	if len(x.segments) == 0 {
 		x.segments = []segment{newSegment(0)}
@@ -110,7 +107,7 @@ func (x *index) add(h uint64, id uint32, hash func(id uint32) uint64) {
 	x.count++
 	for {
 		s := x.segments[h>>(64-x.bits)]
-		if s.fill.used < segmentFull {
+		if s.meta.used < segmentFull {
 			s.put(h, id)
 			return
 		}
@@ -125,12 +122,12 @@ func (s segment) put(h uint64, id uint32) {
 	}
 	b := &s.buckets[at.bucket]
 	b.tags[at.at], b.ids[at.at] = tagOf(h), id
-	s.fill.used++
+	s.meta.used++
 }
 
-// split replaces s, where hash h belongs, by two segments that share one bit more.
+// split replaces s, the segment of hash h, by two segments that use one more hash bit.
 func (x *index) split(h uint64, s segment, hash func(id uint32) uint64) {
-	bits := s.fill.bits
+	bits := s.meta.bits
 	if bits == x.bits {
 		wider := make([]segment, 2*len(x.segments))
 		for i, t := range x.segments {
@@ -147,7 +144,7 @@ func (x *index) split(h uint64, s segment, hash func(id uint32) uint64) {
 			}
 		}
 	}
-	// The slots of s are those whose upper bits are its own.
+	// Replace the directory entries that pointed to s.
 	width := 1 << (x.bits - bits)
 	first := int(h>>(64-x.bits)) &^ (width - 1)
 	for i := range width {
@@ -155,7 +152,7 @@ func (x *index) split(h uint64, s segment, hash func(id uint32) uint64) {
 	}
 }
 
-// reserve makes room for about n numbers in an empty index.
+// reserve sizes an empty index for about n ids.
 func (x *index) reserve(n int) {
 	if x.count > 0 {
 		return

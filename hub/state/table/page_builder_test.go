@@ -1,4 +1,4 @@
-package state
+package table
 
 import (
 	"testing"
@@ -7,22 +7,21 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-// A page holds what its offsets can be told apart in, however little that is: an
-// old register may stand beside one that was written years later.
-func TestPagingOfDistantVersions(t *testing.T) {
+// Offsets within a page are 32-bit deltas, so a larger jump must start a new page.
+func TestPageBuilderSplitsDistantOffsets(t *testing.T) {
 	var p PageBuilder
 	pages := 0
 	for i, offset := range []crdt.Offset{1, 2, 1 << 33, 1<<33 + 1} {
 		op := crdttest.Op(1<<20, "acme", crdt.Seq(i+1), "x")
-		message, _, ok := delimited(appendEntry(nil, &entry{op: op.AppendCanonical(nil), offset: offset}), pageEntryTag)
+		message, _, ok := parseBytesField(appendEntry(nil, &Entry{Op: op.AppendCanonical(nil), Offset: offset}), pageEntryTag)
 		if !ok {
-			t.Fatal("no entry")
+			t.Fatal("cannot parse the encoded entry")
 		}
-		before, err := p.Add(message)
+		previous, err := p.Add(message)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if before != nil {
+		if previous != nil {
 			pages++
 		}
 	}

@@ -1,0 +1,58 @@
+package state
+
+import (
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/state/table"
+)
+
+// A feed batch respects the byte limit, but always contains at least one version.
+func TestFeedBatchByteLimit(t *testing.T) {
+	tab := table.New()
+	op := (&crdt.Op{Value: make([]byte, 100)}).AppendCanonical(nil)
+	for i := range byte(5) {
+		loc := tab.Ensure(&crdt.Key{Type: "ticket", Record: crdt.RecordID{i}, Field: "title"}, table.Location{})
+		tab.Append(loc, table.Version{Register: &crdt.Register{}, Offset: tab.Head() + 1}, op)
+	}
+	size := len(op)
+	for maxBytes, want := range map[int]int{0: 1, size - 1: 1, 2 * size: 2, 3*size - 1: 2, 10 * size: 5} {
+		b := FeedBatch{Cursor: crdt.Position{Offset: tab.Head()}}
+		err := b.fill(&reader{}, tab.Views(0, 100), 0, 100, maxBytes)
+		if err != nil || len(b.Versions) != want || b.Cursor.Offset != crdt.Offset(want) {
+			t.Errorf("limit %d: %d versions, cursor %d, %v; want %d", maxBytes, len(b.Versions), b.Cursor.Offset, err, want)
+		}
+	}
+}
+
+func TestRefusedRangesAreBounded(t *testing.T) {
+	a := &author{}
+	var sum uint64
+	for i := range 3 * maxRefusedRanges {
+		reason := ReasonMalformed
+		if i%2 == 0 {
+			reason = ReasonStampBase
+		}
+		sum += a.refuse(reason)
+		if i%3 == 0 {
+			a.seen++ // an applied op
+		}
+	}
+	if len(a.refused) != maxRefusedRanges || a.refusals() != sum {
+		t.Fatalf("%d ranges with %d seqs, want %d with %d", len(a.refused), a.refusals(), maxRefusedRanges, sum)
+	}
+	for i, r := range a.refused {
+		if r.From > r.To || i > 0 && r.From <= a.refused[i-1].To {
+			t.Fatalf("range %d (%+v) is empty or overlaps the previous one", i, r)
+		}
+	}
+	if a.refusal(1) == "" || a.refusal(a.seen+1) != "" {
+		t.Fatal("want the first seq to be refused and the next seq not")
+	}
+}
+
+func TestMaxFieldBytesLeavesSpaceForConflictName(t *testing.T) {
+	if n := len(crdt.ConflictField("", crdt.Digest{})); maxFieldBytes != crdt.FieldBytesMax-n {
+		t.Fatalf("maxFieldBytes = %d, but a conflict record's name adds %d bytes", maxFieldBytes, n)
+	}
+}

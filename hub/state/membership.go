@@ -1,0 +1,194 @@
+package state
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"slices"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/codec"
+	"github.com/entente-sync/entente/hub/command"
+)
+
+const (
+	// MaxNodes limits the nodes that have not been removed.
+	MaxNodes = 64
+	// maxRemovedNodes limits the removed nodes that are remembered.
+	maxRemovedNodes = 1024
+	// MaxTokens limits the unexpired join tokens.
+	MaxTokens = 64
+)
+
+// Membership is the replicated information about hub nodes that Raft does not have: who may join,
+// addresses, pending replacements and removals. Raft alone determines who votes. A Membership is
+// immutable; Apply replaces it.
+type Membership struct {
+	Nodes  []NodeState  // sorted by name
+	Tokens []TokenState // sorted by id
+}
+
+// NodeState describes one node. The name of a removed node is not reused, so its old disk and
+// certificate cannot rejoin.
+type NodeState struct {
+	Name string
+
+	// The node's latest announcement; empty before the first.
+	NodeAddress, AgentAddress string
+	Software                  string
+	FeatureVersion            command.FeatureVersion
+	ExpiresMillis             int64 // of its certificate
+
+	// Replaces is the node to remove once this one becomes a voter.
+	Replaces string
+
+	Removed       bool
+	RemovalReason string
+	// UpdatedMillis is the log time of the last change by an operator.
+	UpdatedMillis int64
+}
+
+// Announced reports whether the node has announced its addresses.
+func (n *NodeState) Announced() bool { return n.NodeAddress != "" }
+
+// TokenState is one join token.
+type TokenState struct {
+	ID            command.TokenID
+	Node          string
+	Replaces      string
+	SecretHash    [32]byte // SHA-256 of the secret
+	ExpiresMillis int64
+	KeyHash       [32]byte // SHA-256 of the key that redeemed the token, or zero
+}
+
+// Node looks up a node by name.
+func (ms *Membership) Node(name string) (NodeState, bool) {
+	if i, ok := ms.find(name); ok {
+		return ms.Nodes[i], true
+	}
+	return NodeState{}, false
+}
+
+// Token looks up a token by id. The caller must check whether it has expired.
+func (ms *Membership) Token(id command.TokenID) (TokenState, bool) {
+	i, ok := ms.findToken(id)
+	if !ok {
+		return TokenState{}, false
+	}
+	return ms.Tokens[i], true
+}
+
+// IsRemoved reports whether the named node was removed.
+func (ms *Membership) IsRemoved(name string) bool {
+	n, ok := ms.Node(name)
+	return ok && n.Removed
+}
+
+func (ms *Membership) find(name string) (int, bool) {
+	return slices.BinarySearchFunc(ms.Nodes, name, func(n NodeState, name string) int { return cmp.Compare(n.Name, name) })
+}
+
+func (ms *Membership) findToken(id command.TokenID) (int, bool) {
+	return slices.BinarySearchFunc(ms.Tokens, id, func(t TokenState, id command.TokenID) int { return slices.Compare(t.ID[:], id[:]) })
+}
+
+func (ms *Membership) isEmpty() bool { return len(ms.Nodes) == 0 && len(ms.Tokens) == 0 }
+
+// sum returns the digest that verifies a loaded membership, or zero if it is empty.
+func (ms *Membership) sum() (sum [sha256.Size]byte) {
+	if ms.isEmpty() {
+		return sum
+	}
+	var b []byte
+	for i := range ms.Nodes {
+		n := &ms.Nodes[i]
+		for _, s := range []string{n.Name, n.NodeAddress, n.AgentAddress, n.Software, n.Replaces, n.RemovalReason} {
+			b = codec.AppendBytes(b, s)
+		}
+		b = codec.AppendFixed64(append(b, byte(n.FeatureVersion), boolByte(n.Removed)), uint64(n.ExpiresMillis))
+		b = codec.AppendFixed64(b, uint64(n.UpdatedMillis))
+	}
+	b = append(b, 0) // separator; names are never empty
+	for i := range ms.Tokens {
+		t := &ms.Tokens[i]
+		b = append(append(append(b, t.ID[:]...), t.SecretHash[:]...), t.KeyHash[:]...)
+		b = codec.AppendBytes(codec.AppendBytes(b, t.Node), t.Replaces)
+		b = codec.AppendFixed64(b, uint64(t.ExpiresMillis))
+	}
+	return sha256.Sum256(b)
+}
+
+func boolByte(b bool) byte {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// valid reports whether node names are well formed and both lists are sorted and unique.
+func (ms *Membership) valid() bool {
+	for i := range ms.Nodes {
+		if !validNode(ms.Nodes[i].Name) || i > 0 && ms.Nodes[i-1].Name >= ms.Nodes[i].Name {
+			return false
+		}
+	}
+	for i := 1; i < len(ms.Tokens); i++ {
+		if slices.Compare(ms.Tokens[i-1].ID[:], ms.Tokens[i].ID[:]) >= 0 {
+			return false
+		}
+	}
+	return true
+}
+
+func validNode(name string) bool {
+	_, err := crdt.ParseAgentName(name) // node names follow the rules for agent names
+	return err == nil
+}
+
+// Membership returns the current membership.
+func (m *Machine) Membership() *Membership {
+	m.mu.RLock()
+	defer m.mu.RUnlock()
+	return m.membership
+}
+
+func (m *Machine) applyNode(c *command.Node, nowMillis int64) Reason {
+	if m.hub.IsZero() {
+		return ReasonNotBootstrapped
+	}
+	next := m.membership.clone()
+	reason := next.applyNode(c, nowMillis)
+	if reason == "" {
+		m.setMembership(next)
+	}
+	return reason
+}
+
+func (m *Machine) applyToken(c *command.Token, nowMillis int64) Reason {
+	if m.hub.IsZero() {
+		return ReasonNotBootstrapped
+	}
+	next := m.membership.clone()
+	next.Tokens = slices.DeleteFunc(next.Tokens, func(t TokenState) bool { return t.ExpiresMillis <= nowMillis })
+	var reason Reason
+	switch c.Action {
+	case command.TokenIssue:
+		reason = next.issue(c, nowMillis)
+	case command.TokenRedeem:
+		reason = next.redeem(c, nowMillis)
+	default:
+		reason = ReasonMalformed
+	}
+	if reason == "" {
+		m.setMembership(next)
+	}
+	return reason
+}
+
+func (m *Machine) setMembership(ms *Membership) {
+	m.membership = ms
+	m.dirty.membership = true
+}
+
+func (ms *Membership) clone() *Membership {
+	return &Membership{Nodes: slices.Clone(ms.Nodes), Tokens: slices.Clone(ms.Tokens)}
+}

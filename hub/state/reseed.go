@@ -1,0 +1,279 @@
+package state
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state/table"
+)
+
+// After a hub is restored from a backup or rebuilt, agents reseed it with the registers that they
+// read from earlier epochs. Reseeding is idempotent and consumes no seqs. The greater version of a
+// register wins, and the other becomes a conflict record only if no earlier hub had both.
+
+// reseeded is a reseeded register with its decoded value.
+type reseeded struct {
+	*command.ReseedRegister
+	authored  *crdt.Op        // the op that an agent wrote; for a conflict record, the losing op
+	conflict  *crdt.Conflict  // set for a conflict record
+	lifecycle *crdt.Lifecycle // set for a lifecycle register
+}
+
+func (m *Machine) reseed(c *command.Reseed, e *command.Entry, res *Result) CommandResult {
+	n := len(c.Registers)
+	out := CommandResult{Ops: make([]OpResult, n, n+1)}
+	if c.End != nil {
+		out.Ops = append(out.Ops, OpResult{})
+	}
+	p, reason := m.pactForBatch(c.Pact, c.Epoch, c.Site)
+	if reason != "" {
+		return out.retryAll(reason)
+	}
+	head := p.table.Head()
+	m.addAncestry(p, c.Lineage)
+	for i := range c.Registers {
+		out.Ops[i] = m.reseedRegister(p, &reseeded{ReseedRegister: &c.Registers[i]}, e)
+	}
+	if c.End != nil {
+		out.Ops[n] = m.finishReseed(p, c)
+	}
+	if p.table.Head() != head {
+		m.advance(p.pact.Name, res)
+	}
+	return out
+}
+
+func (m *Machine) reseedRegister(p *pactState, r *reseeded, e *command.Entry) OpResult {
+	if reason := p.decodeAndValidate(r, m.epoch, e); reason != "" {
+		return OpResult{Outcome: OutcomeRefused, Reason: reason}
+	}
+	if p.inactiveAuthors >= maxReseededAuthors && p.author(r.authored.Author) == nil {
+		return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
+	}
+	return OpResult{Outcome: OutcomeApplied, Offset: m.join(p, r)}
+}
+
+// decodeAndValidate decodes the value of r and returns the reason to refuse it, if any.
+func (p *pactState) decodeAndValidate(r *reseeded, epoch crdt.Epoch, e *command.Entry) Reason {
+	if r.Op.Key.Pact != p.pact.Name || r.Origin.Epoch == 0 || r.Origin.Offset == 0 {
+		return ReasonMalformed
+	}
+	switch err := r.decode(); {
+	case errors.Is(err, crdt.ErrNewer):
+		return ReasonPactNewer
+	case err != nil, len(r.authored.Key.Field) > maxFieldBytes, !wellFormed(r.authored), r.authored.Seq > maxSeq:
+		return ReasonMalformed
+	}
+	if reason := p.pact.CheckStoredOp(r.authored); reason != "" {
+		return Reason(reason)
+	}
+	if exceedsDrift(r.Op.Stamp, e) {
+		return ReasonStampFuture
+	}
+	if r.Origin.Epoch == epoch && !p.couldOriginateHere(r) {
+		return ReasonStampBase
+	}
+	return p.checkReseedQuota(r)
+}
+
+func (r *reseeded) decode() error {
+	r.authored = &r.Op
+	switch {
+	case r.Op.Key.Field.IsConflict():
+		conflict, err := crdt.DecodeConflict(&r.Op)
+		if err != nil {
+			return err
+		}
+		r.conflict, r.authored = &conflict, &conflict.Loser
+	case r.Op.Key.Field == crdt.FieldLifecycle:
+		lifecycle, err := crdt.DecodeLifecycle(r.Op.Value)
+		if err != nil {
+			return err
+		}
+		r.lifecycle = &lifecycle
+	}
+	return nil
+}
+
+// couldOriginateHere reports whether r can have its origin in the current epoch. Nothing of this
+// epoch has been lost, so r must be the current version or a lesser one.
+func (p *pactState) couldOriginateHere(r *reseeded) bool {
+	row := p.table.Locate(&r.Op.Key).Row
+	if r.Origin.Offset > p.table.Head() || row == 0 {
+		return false
+	}
+	cur, incoming := p.table.Header(row, r.Op.Key.Field), crdt.NewRegister(r.Op, r.Origin)
+	return incoming.Compare(&cur) <= 0
+}
+
+// join merges a validated register and returns the offset of its effect.
+func (m *Machine) join(p *pactState, r *reseeded) crdt.Offset {
+	m.recordReseededSeq(p, r.authored.ID())
+	loc := p.table.Ensure(&r.Op.Key, table.Location{})
+	v := newVersion(r.Op)
+	v.Origin = r.Origin
+	incoming := positioned{&v.Register, r.ReadAt}
+	if loc.Row != 0 {
+		cur := p.table.Header(loc.Row, r.Op.Key.Field)
+		order := v.Compare(&cur)
+		if r.conflict == nil && order != 0 {
+			cur = m.fullRegister(p, loc.Row)
+			switch local := m.position(p, loc.Row, &cur); {
+			case order < 0 && p.isNewConflict(loc, local, incoming):
+				return p.table.Offset(m.recordConflict(p, loc.Record, &v.Register, &cur))
+			case order > 0 && p.isNewConflict(loc, incoming, local):
+				m.recordConflict(p, loc.Record, &cur, &v.Register)
+			}
+		}
+		if order <= 0 {
+			return p.table.Offset(loc.Row)
+		}
+	}
+	if r.conflict != nil {
+		p.indexConflict(loc.Record, m.put(p, loc, v), r.conflict)
+	} else {
+		m.applyReseedDeleteRule(p, loc.Record, incoming, r.lifecycle)
+		m.put(p, loc, v)
+	}
+	return p.table.Head()
+}
+
+// positioned is a register with a feed position at which it was read. This may differ from its
+// origin.
+type positioned struct {
+	*crdt.Register
+	readAt crdt.Position
+}
+
+// position pairs r, the current version in row, with its position in this hub's feed.
+func (m *Machine) position(p *pactState, row table.RowID, r *crdt.Register) positioned {
+	return positioned{r, p.lineage.Canonical(crdt.Position{Epoch: m.epoch, Offset: p.table.Offset(row)})}
+}
+
+// alreadyMerged reports whether some hub had both versions. That hub created any conflict record
+// for them, and the record is reseeded like any other register.
+func (p *pactState) alreadyMerged(a, b positioned) bool {
+	for _, x := range [...]crdt.Position{a.Origin, a.readAt} {
+		for _, y := range [...]crdt.Position{b.Origin, b.readAt} {
+			if p.lineage.Covers(x, y) || p.lineage.Covers(y, x) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// isNewConflict reports whether loser needs a conflict record: the winner's author has not seen it,
+// no hub had both, and no edit in an open conflict was based on it.
+func (p *pactState) isNewConflict(loc table.Location, winner, loser positioned) bool {
+	return !crdt.HasSeen(&winner.Op, loser.Register, p.lineage) && !p.alreadyMerged(winner, loser) &&
+		!slices.Contains(p.conflictPreds(loc), loser.Op.ID())
+}
+
+// recordReseededSeq raises the highest reseeded seq of an author, adding the author if necessary.
+func (m *Machine) recordReseededSeq(p *pactState, id crdt.OpID) *author {
+	a := p.author(id.Author)
+	if a == nil {
+		a = p.addAuthor(id.Author)
+		m.dirty.markAuthor(p, a)
+	}
+	if id.Seq > a.reseeded {
+		p.sumSeen += uint64(id.Seq - a.reseeded)
+		a.reseeded = id.Seq
+		m.dirty.markAuthor(p, a)
+	}
+	return a
+}
+
+// applyReseedDeleteRule is like applyDeleteRule, but skips pairs of a delete and an edit that some
+// hub has already merged.
+func (m *Machine) applyReseedDeleteRule(p *pactState, rec table.RecordID, incoming positioned, lifecycle *crdt.Lifecycle) {
+	if lifecycle != nil {
+		p.table.SetDeleted(rec, lifecycle.Deleted)
+		for _, row := range p.unseenEdits(rec, lifecycle) { // empty unless this is a delete
+			edit := m.fullRegister(p, row)
+			if !p.alreadyMerged(m.position(p, row, &edit), incoming) {
+				m.recordConflict(p, rec, &edit, incoming.Register)
+			}
+		}
+		return
+	}
+	if !p.table.Deleted(rec) || incoming.Op.Key.Field.Reserved() {
+		return
+	}
+	row := p.table.Row(rec, crdt.FieldLifecycle)
+	tombstone := m.fullRegister(p, row)
+	l, err := crdt.DecodeLifecycle(tombstone.Op.Value)
+	if err == nil && !p.alreadyMerged(incoming, m.position(p, row, &tombstone)) && !l.HasSeen(incoming.Register, p.lineage) {
+		m.recordConflict(p, rec, incoming.Register, &tombstone)
+	}
+}
+
+// finishReseed completes an agent's reseed. The agent can then publish the ops that follow
+// End.After, and the state includes everything that the agent had read from earlier epochs.
+func (m *Machine) finishReseed(p *pactState, c *command.Reseed) OpResult {
+	if after := c.End.After; !after.IsZero() {
+		if after.Author.Site != c.Site || after.Author.Agent != c.Agent {
+			return OpResult{Outcome: OutcomeRefused, Reason: ReasonForged}
+		}
+		if after.Seq == 0 || after.Seq > maxSeq || after.Author.Validate() != nil {
+			return OpResult{Outcome: OutcomeRefused, Reason: ReasonMalformed}
+		}
+		if !p.canActivate(p.author(after.Author), c.Site) {
+			return OpResult{Outcome: OutcomeRetry, Reason: ReasonQuotaAuthors}
+		}
+		a := m.recordReseededSeq(p, after)
+		if after.Seq > a.seen {
+			p.activate(a)
+			p.sumSeen += uint64(after.Seq - a.seen)
+			a.seen = after.Seq
+			m.dirty.markAuthor(p, a)
+		}
+	}
+	next := crdt.Position{Epoch: m.epoch, Offset: p.table.Head() + 1}
+	for _, cursor := range c.End.Cursors {
+		if cursor.Epoch == 0 || cursor.Offset == 0 || cursor.Epoch == m.epoch || p.lineage.Covers(next, cursor) {
+			continue
+		}
+		p.addFork(crdt.Fork{Child: m.epoch, Parent: cursor.Epoch, At: cursor.Offset, From: next.Offset})
+		m.dirty.markPact(p.pact.Name)
+	}
+	return OpResult{Outcome: OutcomeApplied, Offset: p.table.Head()}
+}
+
+// addAncestry adds the forks between earlier epochs that an agent reports to the lineage.
+func (m *Machine) addAncestry(p *pactState, reported crdt.Lineage) {
+	var older crdt.Lineage
+	for _, f := range reported {
+		ancestor := f.Child != 0 && f.Parent != 0 && f.Child != f.Parent && f.Child != m.epoch && f.Parent != m.epoch
+		if ancestor && !slices.Contains(p.lineage, f) && !slices.Contains(older, f) &&
+			len(p.lineage)+len(older) < maxReseededForks {
+			older = append(older, f)
+		}
+	}
+	if len(older) > 0 {
+		p.lineage = slices.Concat(older, p.lineage)
+		m.dirty.markPact(p.pact.Name)
+	}
+}
+
+// addFork adds a fork to the lineage. At the limit, it replaces the newest fork between the same
+// epochs, so versions that relied on that fork no longer count as having seen its parent. Readers
+// share the lineage, so it is never modified in place.
+func (p *pactState) addFork(f crdt.Fork) {
+	count, last := 0, -1
+	for i, g := range p.lineage {
+		if g.Child == f.Child && g.Parent == f.Parent && g.From > 0 {
+			count, last = count+1, i
+		}
+	}
+	switch {
+	case count < maxForksPerEpoch && len(p.lineage) < maxReseededForks:
+		p.lineage = append(slices.Clip(p.lineage), f)
+	case last >= 0:
+		p.lineage = slices.Clone(p.lineage)
+		p.lineage[last] = f
+	}
+}
