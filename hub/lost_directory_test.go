@@ -12,6 +12,7 @@ import (
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -110,7 +111,7 @@ func TestFirstNodeDoesNotFoundItsHubAgain(t *testing.T) {
 	if err := os.RemoveAll(first.Dir); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.TryRestart(first); !errors.Is(err, replica.ErrDirectoryLost) || !replica.IsEmpty(first.Dir) {
+	if err := c.TryRestart(first); !errors.Is(err, replica.ErrDirectoryLost) || !recovery.IsEmpty(first.Dir) {
 		t.Fatalf("with the cluster file: %v", err)
 	}
 

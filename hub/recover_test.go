@@ -15,7 +15,7 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/hubtest"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
@@ -186,7 +186,7 @@ func TestInterruptedRecoveryCanBeResumed(t *testing.T) {
 		if err := os.WriteFile(filepath.Join(survivor.Dir, "recovering"), []byte(done.ArchiveDir), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := replica.OpenSurvivor(survivor.Dir, survivor.Name, 2<<20); !errors.Is(err, replica.ErrRecoveryIncomplete) {
+		if _, err := recovery.OpenSurvivor(survivor.Dir, 2<<20); !errors.Is(err, recovery.ErrRecoveryIncomplete) {
 			t.Fatalf("opening during the swap: %v", err)
 		}
 		if again, err := backup.Recover(recoveryOptions(t, c, survivor)); err != nil || !again.Resumed {

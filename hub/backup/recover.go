@@ -10,7 +10,8 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/fsm"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
 )
 
@@ -42,7 +43,7 @@ type RecoverResult struct {
 	Resumed bool
 
 	Hub     command.HubID
-	Members []replica.Member // as the node knows them
+	Members []recovery.Member // as the node knows them
 	// Epoch ends at entry Certain, the node's newest checkpoint: all of it was committed.
 	// Behind it the log holds Behind entries, up to Last of LastTerm, of which the
 	// node does not know whether the others acknowledged them. They stay.
@@ -70,15 +71,15 @@ const termsMargin = math.MaxUint64 - termStep
 // back.
 func Recover(r *RecoverOptions) (RecoverResult, error) {
 	if !r.DryRun {
-		if did, err := replica.FinishReplace(r.Dir); did || err != nil {
+		if did, err := recovery.FinishReplace(r.Dir); did || err != nil {
 			return RecoverResult{Resumed: did, Hub: r.Hub}, err
 		}
 	}
-	s, err := replica.OpenSurvivor(r.Dir, r.Node, r.MemTableBytes)
+	s, err := recovery.OpenSurvivor(r.Dir, r.MemTableBytes)
 	switch {
-	case errors.Is(err, replica.ErrInUse):
+	case errors.Is(err, recovery.ErrInUse):
 		return RecoverResult{}, fault(CodeNodeRunning, err)
-	case errors.Is(err, replica.ErrNoState):
+	case errors.Is(err, fsm.ErrNoState):
 		return RecoverResult{}, fault(CodeUninitialized, err)
 	case err != nil:
 		return RecoverResult{}, fmt.Errorf("recover: %w", err)
@@ -87,7 +88,7 @@ func Recover(r *RecoverOptions) (RecoverResult, error) {
 	return out, errors.Join(err, s.Close())
 }
 
-func (r *RecoverOptions) recover(s *replica.Survivor) (RecoverResult, error) {
+func (r *RecoverOptions) recover(s *recovery.Survivor) (RecoverResult, error) {
 	m := s.State
 	begun, err := begin(s, m)
 	if err != nil {
@@ -115,12 +116,12 @@ func (r *RecoverOptions) recover(s *replica.Survivor) (RecoverResult, error) {
 		return out, nil
 	}
 	out.ArchiveDir = "lost-" + out.Epoch.String()
-	return out, s.Replace(replica.SeedOptions{Node: r.Node, State: image, Term: s.Term + termStep, MemTableBytes: r.MemTableBytes}, out.ArchiveDir)
+	return out, s.Replace(recovery.SeedOptions{Node: r.Node, State: image, Term: s.Term + termStep, MemTableBytes: r.MemTableBytes}, out.ArchiveDir)
 }
 
 // begin applies what founds the hub, if no checkpoint holds that yet, and returns
 // the entry up to which it did.
-func begin(s *replica.Survivor, m *state.Machine) (index uint64, err error) {
+func begin(s *recovery.Survivor, m *state.Machine) (index uint64, err error) {
 	index = m.Index()
 	found := errors.New("founded")
 	err = s.ReplayLog(func(at uint64, e command.Entry) error {
@@ -147,8 +148,8 @@ func apply(m *state.Machine, index uint64, e command.Entry) error {
 }
 
 // accepts guards against the wrong node, and against a hub that needs no rescue.
-func (r *RecoverOptions) accepts(s *replica.Survivor, out *RecoverResult) error {
-	others := slices.ContainsFunc(s.Members, func(m replica.Member) bool { return m.Voter && m.Node != r.Node })
+func (r *RecoverOptions) accepts(s *recovery.Survivor, out *RecoverResult) error {
+	others := slices.ContainsFunc(s.Members, func(m recovery.Member) bool { return m.Voter && m.Node != r.Node })
 	switch {
 	case out.Hub.IsZero():
 		return fault(CodeUninitialized, errors.New("the node holds no hub"))
@@ -164,7 +165,7 @@ func (r *RecoverOptions) accepts(s *replica.Survivor, out *RecoverResult) error 
 
 // replay forks the state and applies what the log holds behind it, moved by the
 // entry of the fork.
-func (r *RecoverOptions) replay(s *replica.Survivor, m *state.Machine, begun uint64, out *RecoverResult) error {
+func (r *RecoverOptions) replay(s *recovery.Survivor, m *state.Machine, begun uint64, out *RecoverResult) error {
 	fork := command.Entry{Commands: []command.Command{&command.Fork{Parent: out.Epoch, Child: out.NewEpoch}}}
 	if result := m.Apply(begun+1, fork); result.Skipped || result.Commands[0].Reason != "" {
 		return fmt.Errorf("the state does not fork: %+v", result)
@@ -202,7 +203,7 @@ func carried(commands []command.Command, from, to crdt.Epoch) []command.Command 
 }
 
 // mayEnd asks whether the others are gone.
-func (r *RecoverOptions) mayEnd(roster *state.Membership, members []replica.Member) error {
+func (r *RecoverOptions) mayEnd(roster *state.Membership, members []recovery.Member) error {
 	if r.CheckPeerStopped == nil {
 		return nil
 	}
@@ -220,7 +221,7 @@ func (r *RecoverOptions) mayEnd(roster *state.Membership, members []replica.Memb
 
 // forget removes the others for good: whoever comes back under such a name is told
 // so, and ends.
-func (r *RecoverOptions) forget(m *state.Machine, members []replica.Member) {
+func (r *RecoverOptions) forget(m *state.Machine, members []recovery.Member) {
 	e := command.Entry{TimeMillis: r.Now().UnixMilli()}
 	for _, other := range members {
 		if other.Node != r.Node {

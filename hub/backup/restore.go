@@ -12,14 +12,14 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
 )
 
 // termStep lies between the terms of a hub and of the one restored from it: more
 // elections than any hub holds after a backup. An entry of a node that was
 // forgotten in the old cluster can then never be taken for one of the new.
-const termStep = replica.RestoreTermStep
+const termStep = recovery.RestoreTermStep
 
 // RestoreOptions is what a backup is restored into.
 type RestoreOptions struct {
@@ -85,10 +85,10 @@ func Restore(r io.Reader, to RestoreOptions) (RestoreResult, error) {
 	// Names of nodes and their tokens belong to the cluster that was: in this one
 	// nobody but this node has been anybody, and all may join under their old names.
 	img.Membership, img.Meta.MembershipDigest = nil, [sha256.Size]byte{}
-	err = replica.Seed(replica.SeedOptions{
+	err = recovery.Seed(recovery.SeedOptions{
 		Dir: to.Dir, Node: to.Node, State: img, Term: h.Term + termStep, MemTableBytes: to.MemTableBytes,
 	})
-	if errors.Is(err, replica.ErrNotEmpty) {
+	if errors.Is(err, recovery.ErrNotEmpty) {
 		return RestoreResult{}, fault(CodeNotEmpty, err)
 	}
 	if err != nil {

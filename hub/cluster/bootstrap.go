@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/recovery"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -86,7 +87,7 @@ func (m *Manager) usesClusterFile() bool {
 // CheckDirectory fails if the data directory is empty although the cluster file
 // records that the hub has other nodes. Call it before opening the replica.
 func (m *Manager) CheckDirectory() error {
-	if !m.usesClusterFile() || !replica.IsEmpty(m.cfg.Dir) {
+	if !m.usesClusterFile() || !recovery.IsEmpty(m.cfg.Dir) {
 		return nil
 	}
 	if _, err := os.Stat(m.cfg.ClusterFile); err != nil {

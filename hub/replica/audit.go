@@ -1,50 +1,46 @@
 package replica
 
 import (
-	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
-	"net"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/raft"
-
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// ErrDisputed reports that the nodes of this hub hold different states and none
-// of them is a majority's. Nothing was proposed, and nothing but orders about
-// members (Order) will be until a majority agrees: with a node that is started, or
-// a new one that joins. A directory is not emptied for that: its node would have
-// forgotten its votes.
-var ErrDisputed = errors.New("the hub's nodes hold different states and no majority agrees: it takes no writes; " +
-	"start the nodes that are missing; if they are lost for good, remove them, " +
-	"and let a node join under a new name in the place of the one whose state is wrong")
+// ErrDisputed reports that the nodes hold different states and none has a majority.
+// Nothing was proposed. Only ProposeMembership works until a majority agrees, after a
+// stopped node is started or a new one joins.
+var ErrDisputed = errors.New("the hub's nodes hold different states and no majority agrees, so writes are refused; " +
+	"start the stopped nodes; if they are permanently lost, remove them, " +
+	"and replace the node whose state is wrong with a new node under a new name")
 
-// MaxMissedAudits is how many audits in a row may pass this replica by before the
-// check counts as failed.
+// ErrDiverged reports that this replica's digest differs from the majority's at the same log index.
+var ErrDiverged = errors.New("this node's state differs from that of the other nodes")
+
+// MaxMissedAudits is the number of consecutive audits that a replica may miss before it
+// is unhealthy.
 const MaxMissedAudits = 3
 
-// An audit takes two steps. The entry Audit makes every replica remember its
-// digests; at the next interval the leader asks each member what it remembers, and
-// the entry Tally carries the answers. A replica that remembers something else
-// than the majority stops itself, the leader too, after handing over. Without a
-// majority nobody acks any more.
+// auditor holds the results of audits, which compare the replicas' states.
+//
+// An audit takes two log entries. At an Audit entry, every replica records its digests.
+// One interval later the leader queries all members for them and proposes the responses
+// as a Tally. A replica that differs from the majority stops. If there is no majority,
+// the hub is in dispute and acknowledges no ops.
 type auditor struct {
 	mu         sync.Mutex
-	dispute    dispute // guarded by mu, as is everything below
-	misses     int     // audits in a row that did not compare this replica
+	dispute    dispute
+	misses     int // consecutive audits that did not compare this replica
 	mismatches uint64
-	diverged   bool
+	diverged   bool // this replica differs from the majority
 }
 
-// err returns ErrDisputed while there is a dispute.
+// err returns the reason why ops may not be proposed, or nil.
 func (a *auditor) err() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -57,157 +53,77 @@ func (a *auditor) err() error {
 	return nil
 }
 
-// withholdsResult reports whether an answer is not to be given: what a state in doubt
-// says of anything but orders, which do not depend on it, and all that one says
-// which is known to be wrong.
-func (a *auditor) withholdsResult(order bool) bool {
+// withholdsResult reports whether a command's result must not be returned. A diverged
+// replica returns none. A disputed one returns only those of membership commands, which
+// do not depend on the disputed data.
+func (a *auditor) withholdsResult(membership bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return a.diverged || a.dispute.isOpen() && !order
+	return a.diverged || a.dispute.isOpen() && !membership
 }
 
-// audits runs until the replica is closed.
-func (r *Replica) audits() {
-	tick := time.NewTicker(r.cfg.AuditInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-			if r.leading.Load() {
-				r.audit()
-			}
-		case <-r.closing:
-			return
-		case <-r.stopped:
-			return
-		}
-	}
-}
-
-// audit counts what the members remember of the audit before and begins another.
-// Nobody waits for the outcome.
+// audit, on the leader, proposes the tally of the previous audit and starts the next one.
+// It does not wait for the results, and it also runs during a dispute, to end it.
 func (r *Replica) audit() {
+	if !r.leading.Load() {
+		return
+	}
 	if index, _ := r.state.LastAudit(); index != 0 {
-		votes, err := r.poll(index)
-		if err == nil {
-			err = r.start(&command.Tally{Index: index, Votes: votes})
-		}
-		if err != nil {
-			r.cfg.Log.Debug("audit is not counted", "error", err)
+		if err := r.proposeTally(index); err != nil {
+			r.cfg.Log.Debug("audit tally not proposed", "error", err)
 		}
 	}
-	if err := r.start(&command.Audit{}); err != nil {
+	if _, err := r.enqueue(&command.Audit{}, true); err != nil {
 		r.cfg.Log.Debug("audit not proposed", "error", err)
 	}
 }
 
-// start is Start for what a dispute must not keep from being settled.
-func (r *Replica) start(c command.Command) error {
-	_, err := r.enqueue(c, true)
+// proposeTally queries all members concurrently and proposes their responses.
+func (r *Replica) proposeTally(index uint64) error {
+	members, err := r.Members()
+	if err != nil {
+		return err
+	}
+	timeout := min(r.cfg.RPCTimeout, max(r.cfg.AuditInterval, time.Second))
+	votes := make([]command.Vote, len(members))
+	var queries sync.WaitGroup
+	for i, m := range members {
+		vote := &votes[i]
+		vote.Node, vote.Voter = m.Node, m.Voter
+		if m.Node == r.cfg.Node {
+			vote.Digest, vote.Answered = r.auditDigest(index)
+			continue
+		}
+		queries.Go(func() {
+			digest, err := r.transport.QueryAudit(m.Node, index, timeout)
+			if err != nil {
+				r.cfg.Log.Debug("audit query failed", "member", m.Node, "error", err)
+				return
+			}
+			vote.Digest, vote.Answered = digest, true
+		})
+	}
+	queries.Wait()
+	slices.SortFunc(votes, func(a, b command.Vote) int { return strings.Compare(a.Node, b.Node) })
+	_, err = r.enqueue(&command.Tally{Index: index, Votes: votes}, true)
 	return err
 }
 
-// poll asks every member at once.
-func (r *Replica) poll(index uint64) ([]command.Vote, error) {
-	members, err := r.Members()
-	if err != nil {
-		return nil, err
-	}
-	votes := make([]command.Vote, len(members))
-	var asking sync.WaitGroup
-	for i, m := range members {
-		votes[i] = command.Vote{Node: m.Node, Voter: m.Voter}
-		asking.Go(func() {
-			digest, err := r.ask(m.Node, index)
-			if err != nil {
-				r.cfg.Log.Debug("member is not audited", "member", m.Node, "error", err)
-				return
-			}
-			votes[i].Answered, votes[i].Digest = true, digest
-		})
-	}
-	asking.Wait()
-	slices.SortFunc(votes, func(a, b command.Vote) int { return strings.Compare(a.Node, b.Node) })
-	return votes, nil
-}
-
-// The question on a node's port: questionByte, which no request of raft begins
-// with, a version, the index. The answer: the version, whether the node remembers
-// that audit, the digest.
-const (
-	questionByte    = 0xAD
-	questionVersion = 1
-	questionBytes   = 1 + 1 + 8
-	answerBytes     = 1 + 1 + len(command.AuditDigest{})
-)
-
-func (r *Replica) ask(node string, index uint64) (digest command.AuditDigest, err error) {
-	if node == r.cfg.Node {
-		digest, ok := remembered(r.state, index)
-		if !ok {
-			return digest, errors.New("another audit was remembered since")
-		}
-		return digest, nil
-	}
-	timeout := min(r.cfg.RPCTimeout, max(r.cfg.AuditInterval, time.Second))
-	conn, err := r.stream.Dial(raft.ServerAddress(node), timeout)
-	if err != nil {
-		return digest, err
-	}
-	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
-		return digest, err
-	}
-	question := binary.BigEndian.AppendUint64([]byte{questionByte, questionVersion}, index)
-	if _, err := conn.Write(question); err != nil {
-		return digest, err
-	}
-	var answer [answerBytes]byte
-	if _, err := io.ReadFull(conn, answer[:]); err != nil {
-		return digest, err
-	}
-	if answer[0] != questionVersion || answer[1] != 1 {
-		return digest, fmt.Errorf("it does not remember the audit of entry %d", index)
-	}
-	copy(digest[:], answer[2:])
-	return digest, nil
-}
-
-// remembered returns what m remembers of the audit of entry index.
-func remembered(m *state.Machine, index uint64) (command.AuditDigest, bool) {
-	at, pacts := m.LastAudit()
-	if at != index {
+// auditDigest returns this replica's digest if its latest audit is the one at index.
+func (r *Replica) auditDigest(index uint64) (command.AuditDigest, bool) {
+	latest, pacts := r.state.LastAudit()
+	if latest != index {
 		return command.AuditDigest{}, false
 	}
 	return command.DigestOf(pacts), true
 }
 
-// answerQuestion answers the rest of a question, whose first byte was read.
-func answerQuestion(ctx context.Context, conn net.Conn, m *state.Machine) {
-	defer conn.Close()
-	if deadline, ok := ctx.Deadline(); ok {
-		if conn.SetDeadline(deadline) != nil {
-			return
-		}
-	}
-	var rest [questionBytes - 1]byte
-	if _, err := io.ReadFull(conn, rest[:]); err != nil || rest[0] != questionVersion {
-		return
-	}
-	answer := [answerBytes]byte{questionVersion}
-	if digest, ok := remembered(m, binary.BigEndian.Uint64(rest[1:])); ok {
-		answer[1] = 1
-		copy(answer[2:], digest[:])
-	}
-	_, _ = conn.Write(answer[:]) // who asks sees that it is cut off
-}
-
-// recordTally notes what a tally said. It is called by Apply's goroutine.
+// recordTally acts on an applied tally. It runs on the apply goroutine.
 func (r *Replica) recordTally(index uint64, c *command.Tally, result state.CommandResult) {
 	a := &r.auditor
 	a.mu.Lock()
-	was := a.dispute
-	a.dispute = was.withVerdict(index, result.Verdict)
+	before := a.dispute
+	a.dispute = before.withVerdict(index, result.Verdict)
 	a.misses++
 	if result.Compared && result.Verdict == command.VerdictAgreed {
 		a.misses = 0
@@ -215,34 +131,28 @@ func (r *Replica) recordTally(index uint64, c *command.Tally, result state.Comma
 	if c.Mismatch() {
 		a.mismatches++
 	}
-	now, expel := a.dispute, result.Minority && !a.diverged
-	a.diverged = a.diverged || expel
+	after, diverged := a.dispute, result.Minority && !a.diverged
+	a.diverged = a.diverged || diverged
 	a.mu.Unlock()
-	if was != now {
-		r.noteDispute(now)
+
+	if after != before {
+		if after.isOpen() {
+			r.cfg.Log.Error("the hub refuses writes", "error", ErrDisputed)
+		}
+		if err := after.save(r.log.Stable); err != nil {
+			r.cfg.Log.Error("cannot save the dispute", "error", err) // the latch has tripped
+		}
 	}
-	if expel {
-		go r.expel(fmt.Errorf("%w: audit of entry %d, counted in entry %d",
-			ErrDiverged, c.Index, index))
+	if diverged {
+		go r.stopDiverged(fmt.Errorf("%w: audit at entry %d, tallied at entry %d", ErrDiverged, c.Index, index))
 	}
 }
 
-// noteDispute keeps the word on disk: a restart settles nothing.
-func (r *Replica) noteDispute(d dispute) {
-	if d.isOpen() {
-		r.cfg.Log.Error("this hub takes no writes", "error", ErrDisputed)
-	}
-	if err := d.save(r.log.Stable); err != nil {
-		r.cfg.Log.Error("the dispute is not noted", "error", err) // the latch has tripped
-	}
-}
-
-// expel ends this node, whose state is not the hub's. Nobody is told anything
-// any more, and as leader it hands over first.
-func (r *Replica) expel(cause error) {
+// stopDiverged transfers leadership, if this node has it, and stops the replica.
+func (r *Replica) stopDiverged(cause error) {
 	r.leading.Store(false)
 	if err := r.TransferLeadership(); err != nil {
-		r.cfg.Log.Warn("leadership is not handed over", "error", err)
+		r.cfg.Log.Warn("leadership transfer failed", "error", err)
 	}
 	r.latch.Trip(cause)
 }

@@ -13,20 +13,19 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// corrupt changes one register in one node's memory, as a fault that no
-// checksum sees would: nobody else has it.
-func corrupt(t *testing.T, r *Replica) {
+// corruptState adds a register to one node's memory only, like a fault that no checksum detects.
+func corruptState(t *testing.T, r *Replica) {
 	t.Helper()
 	rogue := crdt.Author{Site: "globex", Agent: "rogue", Incarnation: 1}
-	op := publish(1, 1).Ops[0]
-	op.Author, op.Value = rogue, crdt.Plain(value.Text("not what it was"))
+	op := publishBatch(1, 1).Ops[0]
+	op.Author, op.Value = rogue, crdt.Plain(value.Text("corrupted"))
 	op.Stamp++
 	entry := command.Entry{
 		TimeMillis: time.Now().UnixMilli(), MaxDriftMillis: 1000, Commands: []command.Command{&command.Publish{
 			Site: rogue.Site, Agent: rogue.Agent, Pact: "tickets", Epoch: testEpoch, Ops: []crdt.Op{op},
 		}},
 	}
-	done, err := r.State().Prepare(entry) // keeps the node's own entries away
+	done, err := r.State().Prepare(entry) // blocks the node's own applies until done
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,17 +36,17 @@ func corrupt(t *testing.T, r *Replica) {
 		t.Fatalf("%+v", result)
 	}
 	if after, _ := r.State().Pact("tickets"); after.Digest == before.Digest {
-		t.Fatal("the digest is the same")
+		t.Fatal("the digest did not change")
 	}
 }
 
-func audited(cfg *Config) { cfg.AuditInterval = 50 * time.Millisecond }
+func withFastAudits(cfg *Config) { cfg.AuditInterval = 50 * time.Millisecond }
 
-// onlyExited waits until the named node has stopped itself, and looks that no
-// other one has.
-func (c *cluster) onlyExited(name string) {
+// waitOnlyDiverged waits until the named node has stopped with ErrDiverged, and checks that no other node
+// has stopped.
+func (c *cluster) waitOnlyDiverged(name string) {
 	c.t.Helper()
-	eventually(c.t, "end of "+name, func() bool { return c.exited(name) != nil })
+	eventually(c.t, "exit of "+name, func() bool { return c.exited(name) != nil })
 	for _, n := range c.names {
 		if err := c.exited(n); (err != nil) != (n == name) || err != nil && !errors.Is(err, ErrDiverged) {
 			c.t.Fatalf("%s: %v", n, err)
@@ -57,8 +56,8 @@ func (c *cluster) onlyExited(name string) {
 }
 
 func TestDivergedFollowerStops(t *testing.T) {
-	c := steadyCluster(t, 3, audited)
-	c.found()
+	c := newStableCluster(t, 3, withFastAudits)
+	c.bootstrap()
 	c.publish(1, 10)
 	leader := c.leader()
 	var follower *Replica
@@ -67,40 +66,40 @@ func TestDivergedFollowerStops(t *testing.T) {
 			follower = r
 		}
 	}
-	c.equal(10)
-	corrupt(t, follower)
-	c.onlyExited(follower.cfg.Node)
+	c.waitConverged(10)
+	corruptState(t, follower)
+	c.waitOnlyDiverged(follower.cfg.Node)
 	c.publish(11, 10)
-	c.equal(20)
+	c.waitConverged(20)
 }
 
-// The leader is not right because it leads.
+// The majority decides, even against the leader.
 func TestDivergedLeaderStops(t *testing.T) {
-	c := newCluster(t, 3, audited)
-	c.found()
+	c := newCluster(t, 3, withFastAudits)
+	c.bootstrap()
 	c.publish(1, 10)
 	leader := c.leader()
-	c.equal(10)
-	corrupt(t, leader)
-	c.onlyExited(leader.cfg.Node)
+	c.waitConverged(10)
+	corruptState(t, leader)
+	c.waitOnlyDiverged(leader.cfg.Node)
 	c.publish(11, 10)
-	c.equal(20)
+	c.waitConverged(20)
 }
 
-// Two of three nodes that differ: nobody can tell who is right, nobody stops, and
-// nobody acks, not even after a restart. The third one settles it.
+// When the only two running nodes differ, neither stops and neither accepts ops, even after a
+// restart. Starting the third node resolves the dispute.
 func TestDisputeStopsAcks(t *testing.T) {
-	c := newCluster(t, 3, audited)
-	c.found()
+	c := newCluster(t, 3, withFastAudits)
+	c.bootstrap()
 	c.publish(1, 10)
 	c.leader()
-	c.equal(10)
+	c.waitConverged(10)
 	c.stop("n3")
 	wrong := c.leader()
-	corrupt(t, wrong)
+	corruptState(t, wrong)
 	eventually(t, "dispute", func() bool {
 		r := c.leader()
-		_, err := r.ProposeAsync(publish(11, 1))
+		_, err := r.ProposeAsync(publishBatch(11, 1))
 		return errors.Is(err, ErrDisputed) && r.Status().Disputed
 	})
 	eventually(t, "dispute on both", func() bool {
@@ -121,26 +120,26 @@ func TestDisputeStopsAcks(t *testing.T) {
 	}
 	for _, r := range c.running() {
 		if !r.Status().Disputed {
-			t.Fatalf("%s forgot the dispute", r.cfg.Node)
+			t.Fatalf("%s lost the dispute in a restart", r.cfg.Node)
 		}
 	}
 	for _, name := range c.names {
 		if err := c.exited(name); err != nil {
-			t.Fatalf("%s stopped without being known to be wrong: %v", name, err)
+			t.Fatalf("%s stopped although no majority disagreed with it: %v", name, err)
 		}
 	}
 	if err := c.start("n3"); err != nil {
 		t.Fatal(err)
 	}
-	c.onlyExited(wrong.cfg.Node)
+	c.waitOnlyDiverged(wrong.cfg.Node)
 	c.publish(11, 10)
-	c.equal(20)
+	c.waitConverged(20)
 }
 
-// A node that starts applies the tallies behind its checkpoint once more. They
-// neither end a later dispute nor bring one back that was settled.
-func TestReplayedTalliesDecideNothing(t *testing.T) {
-	c := prepareCluster(t, 3, nil) // n1 is alone: raft applies nothing
+// A restarted node replays the tallies after its checkpoint. They must neither end a later dispute
+// nor reopen a resolved one.
+func TestReplayedTalliesDoNotChangeDispute(t *testing.T) {
+	c := prepareCluster(t, 3, nil) // n1 has no quorum, so Raft applies nothing
 	const agreed, disputed = command.VerdictAgreed, command.VerdictDisputed
 	log := []command.Verdict{agreed, disputed, disputed, agreed, agreed, disputed, agreed}
 	want := false
@@ -162,8 +161,7 @@ func TestReplayedTalliesDecideNothing(t *testing.T) {
 	}
 }
 
-// A replica that audits pass by says so, and stops saying so when it is compared.
-func TestUnauditedReplica(t *testing.T) {
+func TestMissedAuditsAreCounted(t *testing.T) {
 	r := &Replica{}
 	tally := func(verdict command.Verdict, compared bool) {
 		r.recordTally(1, &command.Tally{}, state.CommandResult{Verdict: verdict, Compared: compared})

@@ -2,36 +2,28 @@ package replica
 
 import (
 	"errors"
-	"time"
 
 	"github.com/hashicorp/raft"
 )
 
-// checkpointLoop writes a checkpoint after CheckpointBytes of commands, and at least every
-// CheckpointInterval if the state has changed.
-func (r *Replica) checkpoint() {
-	const looksPerInterval = 16
-	tick := time.NewTicker(max(r.cfg.CheckpointInterval/looksPerInterval, time.Millisecond))
-	defer tick.Stop()
-	looks, complained := 0, false
-	for {
-		select {
-		case <-tick.C:
-		case <-r.closing:
+// checkpointLoop writes a checkpoint after CheckpointBytes of commands, and at least
+// every CheckpointInterval if the state has changed.
+func (r *Replica) checkpointLoop() {
+	const checksPerInterval = 16
+	checks, failing := 0, false
+	r.every(r.cfg.CheckpointInterval/checksPerInterval, func() {
+		checks++
+		dirty := r.fsm.DirtyBytes()
+		if dirty == 0 || dirty < r.cfg.CheckpointBytes && checks < checksPerInterval {
 			return
 		}
-		looks++
-		bytes := r.fsm.dirtyBytes.Load()
-		if bytes == 0 || bytes < r.cfg.CheckpointBytes && looks < looksPerInterval {
-			continue
-		}
-		looks = 0
+		checks = 0
 		err := r.Checkpoint()
-		if err != nil && !complained && !errors.Is(err, raft.ErrRaftShutdown) {
-			r.cfg.Log.Warn("checkpoint put off", "error", err)
+		if err != nil && !failing && !errors.Is(err, raft.ErrRaftShutdown) {
+			r.cfg.Log.Warn("checkpoint failed; will retry", "error", err)
 		}
-		complained = err != nil
-	}
+		failing = err != nil
+	})
 }
 
 // Checkpoint writes the current state to the store and then truncates the log, keeping
@@ -39,13 +31,13 @@ func (r *Replica) checkpoint() {
 func (r *Replica) Checkpoint() error {
 	r.checkpointMu.Lock()
 	defer r.checkpointMu.Unlock()
-	if err := r.volume.CheckFits(r.volume.CheckpointBytes(r.fsm.dirtyBytes.Load(), r.fsm.State.CompactionBytes())); err != nil {
+	if err := r.volume.CheckFits(r.volume.CheckpointBytes(r.fsm.DirtyBytes(), r.fsm.State.CompactionBytes())); err != nil {
 		return err
 	}
 	// Decide now whether to truncate. Only a verified checkpoint may truncate the log, however much
 	// the log grows while the checkpoint is written.
 	truncate := r.log.Bytes() > r.cfg.TrailingBytes
-	r.fsm.verify.Store(truncate)
+	r.fsm.SetVerify(truncate)
 	config := r.raft.ReloadableConfig()
 	config.TrailingLogs = keepWholeLog
 	if truncate {

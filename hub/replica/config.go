@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -83,10 +84,9 @@ type Config struct {
 	BallastBytes int64
 
 	space         func(dir string) (free, total int64, err error)
-	spaceInterval time.Duration // between checks of free space
-	frameTimeout  time.Duration // see transport.Config.FrameTimeout
-	wrapWAL       func(WAL) WAL // see raftlog.Options.WrapWAL
-	vet           func() func(data []byte) error
+	spaceInterval time.Duration                 // between checks of free space
+	frameTimeout  time.Duration                 // see transport.Config.FrameTimeout
+	wrapWAL       func(raftlog.WAL) raftlog.WAL // see raftlog.Options.WrapWAL
 }
 
 // WithDefaults returns c with defaults in place of zero values.
@@ -95,31 +95,28 @@ type Config struct {
 // CommitTimeout determines how far a follower's feed lags, and the library's default of 50 ms is
 // too long.
 func (c Config) WithDefaults() Config {
-	set(&c.HeartbeatTimeout, 3*time.Second)
-	set(&c.LeaderLease, c.HeartbeatTimeout/2)
-	set(&c.CommitTimeout, 3*time.Millisecond)
-	set(&c.RPCTimeout, 10*time.Second)
-	set(&c.AuditInterval, time.Minute)
-	set(&c.ScrubInterval, time.Hour)
-	set(&c.ScrubBytesPerSecond, 8<<20)
-	set(&c.CheckpointInterval, 30*time.Second)
-	set(&c.CheckpointBytes, 64<<20)
-	set(&c.TrailingBytes, 64<<20)
-	set(&c.SegmentBytes, 64<<20)
-	set(&c.MaxInFlight, 8)
-	set(&c.QueueBytes, 64<<20)
-	set(&c.PactQueueBytes, 16<<20)
-	set(&c.PactFlightBytes, 128<<10)
-	set(&c.MaxDrift, time.Minute)
-	set(&c.FeatureVersion, command.CurrentFeatureVersion)
-	set(&c.DiskStall, 5*time.Second)
-	set(&c.BallastBytes, 256<<20)
-	set(&c.spaceInterval, lookEvery)
+	setDefault(&c.HeartbeatTimeout, 3*time.Second)
+	setDefault(&c.LeaderLease, c.HeartbeatTimeout/2)
+	setDefault(&c.CommitTimeout, 3*time.Millisecond)
+	setDefault(&c.RPCTimeout, 10*time.Second)
+	setDefault(&c.AuditInterval, time.Minute)
+	setDefault(&c.ScrubInterval, time.Hour)
+	setDefault(&c.ScrubBytesPerSecond, 8<<20)
+	setDefault(&c.CheckpointInterval, 30*time.Second)
+	setDefault(&c.CheckpointBytes, 64<<20)
+	setDefault(&c.TrailingBytes, 64<<20)
+	setDefault(&c.SegmentBytes, 64<<20)
+	setDefault(&c.MaxInFlight, 8)
+	setDefault(&c.QueueBytes, 64<<20)
+	setDefault(&c.PactQueueBytes, 16<<20)
+	setDefault(&c.PactFlightBytes, 128<<10)
+	setDefault(&c.MaxDrift, time.Minute)
+	setDefault(&c.FeatureVersion, command.CurrentFeatureVersion)
+	setDefault(&c.DiskStall, 5*time.Second)
+	setDefault(&c.BallastBytes, 256<<20)
+	setDefault(&c.spaceInterval, time.Second)
 	if c.space == nil {
 		c.space = atomicfile.Space
-	}
-	if c.wrapWAL == nil {
-		c.wrapWAL = func(w WAL) WAL { return w }
 	}
 	if c.Now == nil {
 		c.Now = time.Now
@@ -136,7 +133,7 @@ func (c Config) WithDefaults() Config {
 	return c
 }
 
-func set[T comparable](field *T, value T) {
+func setDefault[T comparable](field *T, value T) {
 	var zero T
 	if *field == zero {
 		*field = value
@@ -146,13 +143,13 @@ func set[T comparable](field *T, value T) {
 func (c *Config) validate() error {
 	switch {
 	case c.Hub == "" || c.Node == "":
-		return errors.New("replica: hub and node need names")
+		return errors.New("replica: Hub and Node are required")
 	case c.Dir == "":
-		return errors.New("replica: no directory")
+		return errors.New("replica: Dir is required")
 	case c.Listener == nil || c.AddressOf == nil:
-		return errors.New("replica: no listener or no way to find other nodes")
+		return errors.New("replica: Listener and AddressOf are required")
 	case c.Exit == nil:
-		return errors.New("replica: no Exit")
+		return errors.New("replica: Exit is required")
 	case c.LeaderLease > c.HeartbeatTimeout:
 		return fmt.Errorf("replica: leader lease %s is longer than the heartbeat timeout %s", c.LeaderLease, c.HeartbeatTimeout)
 	}
@@ -172,7 +169,7 @@ func (c *Config) RaftConfig() *raft.Config {
 		ElectionTimeout:          c.HeartbeatTimeout,
 		LeaderLeaseTimeout:       c.LeaderLease,
 		CommitTimeout:            c.CommitTimeout,
-		MaxAppendEntries:         MaxAppendEntries,
+		MaxAppendEntries:         transport.MaxAppendEntries,
 		BatchApplyCh:             true, // affects only the timeout of Apply, which is unused
 		ShutdownOnRemove:         false,
 		TrailingLogs:             keepWholeLog,
@@ -182,14 +179,4 @@ func (c *Config) RaftConfig() *raft.Config {
 		NoLegacyTelemetry:        true,
 		Logger:                   newLogger(c.Log, "raft"),
 	}
-}
-
-func membership(voters []string) raft.Configuration {
-	var members raft.Configuration
-	for _, node := range voters {
-		members.Servers = append(members.Servers, raft.Server{
-			Suffrage: raft.Voter, ID: raft.ServerID(node), Address: raft.ServerAddress(node),
-		})
-	}
-	return members
 }

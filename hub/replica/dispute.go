@@ -1,6 +1,9 @@
 package replica
 
-import "github.com/entente-sync/entente/hub/command"
+import (
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica/raftlog"
+)
 
 // dispute holds the log indexes of the tallies that began and ended the latest dispute (see
 // ErrDisputed). It is saved immediately, so it can be ahead of the checkpoint from which a
@@ -28,14 +31,14 @@ func (d dispute) withVerdict(index uint64, verdict command.Verdict) dispute {
 
 // save stores d. Successive values differ only in the greater index, so one write suffices and a
 // crash leaves the old value or the new one.
-func (d dispute) save(s *StableStore) error {
+func (d dispute) save(s *raftlog.StableStore) error {
 	if d.isOpen() {
 		return s.SetUint64(keyDisputeBegan, d.began)
 	}
 	return s.SetUint64(keyDisputeEnded, d.ended)
 }
 
-func loadDispute(s *StableStore) (d dispute, err error) {
+func loadDispute(s *raftlog.StableStore) (d dispute, err error) {
 	if d.began, err = s.GetUint64(keyDisputeBegan); err != nil {
 		return d, err
 	}

@@ -1,15 +1,15 @@
-// Package replica keeps one node's copy of the hub's state equal to its peers',
-// with hashicorp/raft and raft-wal.
+// Package replica replicates the hub's state across nodes with hashicorp/raft.
 //
-// What the parts that it is built on lack is put around them here, each in its
-// own file: a transport without the heartbeat fast path (transport.go), streams
-// that know a node by its certificate and name (stream.go), a log with checksums
-// and a poison latch (logstore.go, latch.go), votes written whole (stable.go),
-// snapshots that are the store's checkpoints (snapshots.go, checkpoint.go).
-// propose.go joins waiting commands into entries. DESIGN.md of package hub draws
-// the whole.
+// Open starts one node. On the leader, Propose queues a command, batches it with others
+// into a log entry, and returns its result once a majority has stored the entry and
+// this node has applied it. State reads the result on any node. The state on disk lags
+// behind the log: periodic checkpoints advance it, and a restart replays the rest.
 //
-// Durability: a command whose result was returned by Propose is on stable
-// storage of a majority. The state on disk lags behind the log and is brought
-// forward by checkpoints; on start the log behind the checkpoint is applied again.
+// A Replica also promotes learners, audits that all nodes hold the same state, scrubs
+// its disk, and gives up leadership when its disk is slow or full. On any fatal error
+// it stops permanently and calls Config.Exit.
+//
+// The subpackages supply Raft's dependencies and work around known library issues:
+// transport (network), raftlog (log, term and vote) and fsm (state machine and
+// snapshots). disk and failstop monitor the node; recovery rebuilds its directory offline.
 package replica

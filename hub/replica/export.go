@@ -5,16 +5,16 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/hashicorp/raft"
 
+	"github.com/entente-sync/entente/hub/replica/fsm"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/store"
 )
 
 // ErrNoState reports that the replica has no state to export yet.
-var ErrNoState = errors.New("this node holds no state yet")
+var ErrNoState = fsm.ErrNoState
 
 // Export is a replica's state in the snapshot format of hub/store, as used for backups.
 type Export struct {
@@ -39,7 +39,7 @@ func (r *Replica) Export() (*Export, error) {
 	if err := r.Checkpoint(); err != nil {
 		return nil, fmt.Errorf("checkpoint for an export: %w", err)
 	}
-	meta, data, err := r.snapshots.OpenNewest()
+	meta, data, err := r.fsm.Snapshots.OpenNewest()
 	if err != nil {
 		return nil, fmt.Errorf("export the state: %w", err)
 	}
@@ -55,29 +55,4 @@ func (r *Replica) Export() (*Export, error) {
 	}
 	e.Body = io.MultiReader(&prefix, data)
 	return e, nil
-}
-
-// OpenNewest combines List and Open, and retries if the snapshot is replaced between the two. It
-// returns ErrNoState if there is no snapshot.
-func (s *SnapshotStore) OpenNewest() (*raft.SnapshotMeta, io.ReadCloser, error) {
-	const maxTries = 10
-	for try := 1; ; try++ {
-		metas, err := s.List()
-		if err != nil {
-			return nil, nil, err
-		}
-		if len(metas) == 0 {
-			return nil, nil, ErrNoState
-		}
-		meta, data, err := s.Open(metas[0].ID)
-		if err == nil || try == maxTries {
-			return meta, data, err
-		}
-	}
-}
-
-// LastContact returns the time of the last message from the leader, or zero if there was none, and
-// whether this node is the leader.
-func (r *Replica) LastContact() (last time.Time, isLeader bool) {
-	return r.raft.LastContact(), r.raft.State() == raft.Leader
 }

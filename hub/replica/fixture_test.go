@@ -19,13 +19,13 @@ import (
 )
 
 const (
-	testEpoch crdt.Epoch = 0xe1
-	waitMax              = time.Minute
+	testEpoch   crdt.Epoch = 0xe1
+	testTimeout            = time.Minute
 )
 
 var author = crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
 
-func founding() []command.Command {
+func bootstrapCommands() []command.Command {
 	p := &pact.Pact{
 		Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
 		Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
@@ -33,8 +33,8 @@ func founding() []command.Command {
 	return []command.Command{&command.Bootstrap{Hub: command.HubID{1}, Epoch: testEpoch}, &command.PutPact{Document: p.Encode()}}
 }
 
-// publish is a batch of n ops from seq on, each on a record of its own.
-func publish(from crdt.Seq, n int) *command.Publish {
+// publishBatch returns a batch of n ops starting at sequence number from, each on its own record.
+func publishBatch(from crdt.Seq, n int) *command.Publish {
 	c := &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: testEpoch}
 	if from > 1 {
 		c.After = crdt.OpID{Author: author, Seq: from - 1}
@@ -50,13 +50,13 @@ func publish(from crdt.Seq, n int) *command.Publish {
 	return c
 }
 
-// cluster is a few replicas in this process, over TCP.
+// cluster is a set of replicas in this process, connected by TCP.
 type cluster struct {
-	advanced func([]crdt.Pact) // of every node that is started
+	onAdvance func([]crdt.Pact) // passed to Open
 
-	t     testing.TB
-	names []string
-	tune  func(*Config)
+	t         testing.TB
+	names     []string
+	configure func(*Config)
 
 	mu    sync.Mutex
 	dirs  map[string]string
@@ -65,21 +65,21 @@ type cluster struct {
 	exits map[string]error
 }
 
-func newCluster(t testing.TB, size int, tune func(*Config)) *cluster {
+func newCluster(t testing.TB, size int, configure func(*Config)) *cluster {
 	t.Helper()
-	c := prepareCluster(t, size, tune)
+	c := prepareCluster(t, size, configure)
 	c.startAll()
 	return c
 }
 
-// steadyCluster is newCluster for tests that count on who leads: n1 is elected at once
-// and stays in office on a busy machine too.
-func steadyCluster(t testing.TB, size int, tune func(*Config)) *cluster {
+// newStableCluster is newCluster for tests that need a stable leader. n1 is elected at once, and long
+// timeouts keep it leader on a busy machine.
+func newStableCluster(t testing.TB, size int, configure func(*Config)) *cluster {
 	t.Helper()
 	c := newCluster(t, size, func(cfg *Config) {
 		cfg.HeartbeatTimeout, cfg.RPCTimeout = 10*time.Second, 10*time.Second
-		if tune != nil {
-			tune(cfg)
+		if configure != nil {
+			configure(cfg)
 		}
 	})
 	if err := c.nodes["n1"].StartElection(); err != nil {
@@ -88,12 +88,12 @@ func steadyCluster(t testing.TB, size int, tune func(*Config)) *cluster {
 	return c
 }
 
-// prepareCluster leaves it to the caller to start the nodes.
-func prepareCluster(t testing.TB, size int, tune func(*Config)) *cluster {
+// prepareCluster is newCluster without starting the nodes.
+func prepareCluster(t testing.TB, size int, configure func(*Config)) *cluster {
 	t.Helper()
 	c := &cluster{
-		t: t, tune: tune, dirs: map[string]string{}, addrs: map[string]string{},
-		nodes: map[string]*Replica{}, exits: map[string]error{}, advanced: func([]crdt.Pact) {},
+		t: t, configure: configure, dirs: map[string]string{}, addrs: map[string]string{},
+		nodes: map[string]*Replica{}, exits: map[string]error{}, onAdvance: func([]crdt.Pact) {},
 	}
 	root := t.TempDir()
 	for i := range size {
@@ -118,7 +118,7 @@ func (c *cluster) startAll() {
 	}
 }
 
-// listen keeps a node's address for its later lives.
+// listen reuses a node's address across restarts.
 func (c *cluster) listen(name string) (net.Listener, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -154,14 +154,14 @@ func (c *cluster) start(name string) error {
 	cfg := Config{
 		Hub: "00112233445566778899aabbccddeeff", Node: name, Dir: c.dirs[name], Listener: listener,
 		AddressOf: c.address, Voters: c.names, SegmentBytes: 1 << 20, MemTableBytes: 1 << 20,
-		HeartbeatTimeout: 600 * time.Millisecond, RPCTimeout: 2 * time.Second, DiskStall: waitMax,
-		ReserveBytes: -1, BallastBytes: -1, // the machine's disk is none of a test's business
+		HeartbeatTimeout: 600 * time.Millisecond, RPCTimeout: 2 * time.Second, DiskStall: testTimeout,
+		ReserveBytes: -1, BallastBytes: -1, // independent of the machine's free space
 		Exit: func(err error) { c.mu.Lock(); defer c.mu.Unlock(); c.exits[name] = err },
 	}
-	if c.tune != nil {
-		c.tune(&cfg)
+	if c.configure != nil {
+		c.configure(&cfg)
 	}
-	r, err := Open(cfg, c.advanced)
+	r, err := Open(cfg, c.onAdvance)
 	if err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func (c *cluster) running() []*Replica {
 	return out
 }
 
-// leader waits for one.
+// leader waits for a leader and returns it.
 func (c *cluster) leader() *Replica {
 	c.t.Helper()
 	var leader *Replica
@@ -217,8 +217,8 @@ func (c *cluster) leader() *Replica {
 	return leader
 }
 
-// leaderAndOther returns the leader and the name of a node that follows it.
-func (c *cluster) leaderAndOther() (leader *Replica, other string) {
+// leaderAndFollower returns the leader and the name of a follower.
+func (c *cluster) leaderAndFollower() (leader *Replica, other string) {
 	c.t.Helper()
 	if leader = c.leader(); leader.cfg.Node == "n1" {
 		return leader, "n2"
@@ -226,8 +226,8 @@ func (c *cluster) leaderAndOther() (leader *Replica, other string) {
 	return leader, "n1"
 }
 
-// leaderBeside waits for a leader other than old.
-func (c *cluster) leaderBeside(old *Replica) *Replica {
+// leaderOtherThan waits for a leader other than old.
+func (c *cluster) leaderOtherThan(old *Replica) *Replica {
 	c.t.Helper()
 	var leader *Replica
 	eventually(c.t, "another leader", func() bool {
@@ -241,11 +241,11 @@ func (c *cluster) leaderBeside(old *Replica) *Replica {
 	return leader
 }
 
-// propose sends the same bytes to whoever leads until they are answered.
+// propose retries cmd on all nodes until one returns a result.
 func (c *cluster) propose(cmd command.Command) state.CommandResult {
 	c.t.Helper()
 	var result state.CommandResult
-	eventually(c.t, "an answer", func() bool {
+	eventually(c.t, "a result", func() bool {
 		for _, r := range c.running() {
 			ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
 			got, err := r.Propose(ctx, cmd)
@@ -260,19 +260,19 @@ func (c *cluster) propose(cmd command.Command) state.CommandResult {
 	return result
 }
 
-func (c *cluster) found() {
+func (c *cluster) bootstrap() {
 	c.t.Helper()
-	for _, cmd := range founding() {
+	for _, cmd := range bootstrapCommands() {
 		if res := c.propose(cmd); res.Reason != "" && res.Reason != state.ReasonBootstrapped {
-			c.t.Fatalf("founding: %s", res.Reason)
+			c.t.Fatalf("bootstrap: %s", res.Reason)
 		}
 	}
 }
 
-// publish sends ops until all of them are applied, and fails on anything else.
+// publish proposes ops and fails the test unless all of them are applied.
 func (c *cluster) publish(from crdt.Seq, n int) {
 	c.t.Helper()
-	res := c.propose(publish(from, n))
+	res := c.propose(publishBatch(from, n))
 	for i, op := range res.Ops {
 		if op.Outcome != state.OutcomeApplied {
 			c.t.Fatalf("op %d: %s %s", int(from)+i, op.Outcome, op.Reason)
@@ -283,10 +283,10 @@ func (c *cluster) publish(from crdt.Seq, n int) {
 	}
 }
 
-// equal waits until every running replica holds ops 1..seq, and compares digests.
-func (c *cluster) equal(seq crdt.Seq) {
+// waitConverged waits until every running replica holds ops 1..seq, and compares digests.
+func (c *cluster) waitConverged(seq crdt.Seq) {
 	c.t.Helper()
-	eventually(c.t, "equal replicas", func() bool {
+	eventually(c.t, "convergence", func() bool {
 		for _, r := range c.running() {
 			if authors := r.State().Authors("tickets", "acme", "main"); len(authors) != 1 || authors[0].Applied != seq {
 				return false
@@ -311,11 +311,18 @@ func (c *cluster) equal(seq crdt.Seq) {
 
 func eventually(t testing.TB, what string, ok func() bool) {
 	t.Helper()
-	deadline := time.Now().Add(waitMax)
+	deadline := time.Now().Add(testTimeout)
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("no %s within %s", what, waitMax)
+			t.Fatalf("waiting for %s: timed out after %s", what, testTimeout)
 		}
 		time.Sleep(5 * time.Millisecond)
 	}
 }
+
+// Files of fsm.SnapshotStore.
+const (
+	fileCheckpoint = "checkpoint.meta"
+	fileReceived   = "received.meta"
+	fileData       = "received.data"
+)

@@ -6,54 +6,54 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
 	"math"
 	"net"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/replica/raftlog"
+	"github.com/entente-sync/entente/hub/replica/transport"
 )
 
-// The library's heartbeat fast path breaks Raft (raft#695): the connection's
-// goroutine makes an old leader a follower of the new term while its main loop
-// still waits in the leader's loop. The next command that comes in there is
-// written as if this node led the new term: two entries of one index and term.
+// The library's heartbeat fast path violates Raft's safety (raft#695). The connection's goroutine
+// moves an old leader to the new term while its main loop still runs as leader. The next command is
+// then appended in the new term, giving two different entries with the same index and term.
 //
-// The interleaving is made by choosing which messages get through, not by luck;
-// the transport is the product's, over TCP, and the only difference between the
-// two runs is whether its wrapper is there.
-func TestHeartbeatsOfANewLeaderFindAnOldOne(t *testing.T) {
+// The test forces this interleaving by filtering messages. The two runs differ only in whether they
+// use transport.Transport or the library transport that it wraps.
+func TestHeartbeatFastPathDivergesLogs(t *testing.T) {
 	const rounds, tries = 3, 10
 	t.Run("without the fast path", func(t *testing.T) {
 		for range rounds {
-			if found := deposeOldLeader(t, func(own raftTransport) peerTransport { return own }); len(found) > 0 {
+			if found := deposeOldLeader(t, func(tr *transport.Transport) peerTransport { return tr }); len(found) > 0 {
 				t.Fatalf("the logs differ: %v", found)
 			}
 		}
 	})
 	t.Run("with the fast path", func(t *testing.T) {
 		for range tries {
-			if found := deposeOldLeader(t, func(own raftTransport) peerTransport { return own.NetworkTransport }); len(found) > 0 {
+			if found := deposeOldLeader(t, func(tr *transport.Transport) peerTransport { return tr.NetworkTransport }); len(found) > 0 {
 				t.Logf("found as expected: %v", found)
 				return
 			}
 		}
-		t.Fatalf("raft#695 was not found in %d rounds: this test proves nothing any more", tries)
+		t.Fatalf("raft#695 was not found in %d rounds: this test no longer reproduces it", tries)
 	})
 }
 
-// deposeOldLeader plays it once: an old leader is cut off, hears of its successor
-// by heartbeats only, is given a command, and is then healed. It returns where
-// the three nodes differ in the end.
-func deposeOldLeader(t *testing.T, wrap func(raftTransport) peerTransport) []string {
+// deposeOldLeader runs the scenario once. The leader is partitioned, receives only heartbeats from
+// its successor, is given a command, and is reconnected. It returns the differences between the
+// three nodes.
+func deposeOldLeader(t *testing.T, wrap func(*transport.Transport) peerTransport) []string {
 	t.Helper()
-	c := newRaftTrio(t, wrap)
+	c := newRaftCluster(t, wrap)
 	defer c.close()
 	old := c.nodes[0]
-	c.stand(old)
+	c.startElection(old)
 	c.makeLeader(old)
 	for i := range 5 {
 		if err := old.raft.Apply(fmt.Appendf(nil, "before %d", i), 0).Error(); err != nil {
@@ -62,13 +62,13 @@ func deposeOldLeader(t *testing.T, wrap func(raftTransport) peerTransport) []str
 	}
 	c.converge(old.raft.LastIndex())
 
-	c.only(func(from, to string, _ bool) bool { return from != old.name && to != old.name })
-	eventually(t, "silence of the old leader", func() bool { // an answer to it would depose it
+	c.setFilter(func(from, to string, _ bool) bool { return from != old.name && to != old.name })
+	eventually(t, "silence of the old leader", func() bool { // a response would make it step down
 		return min(time.Since(c.nodes[1].raft.LastContact()), time.Since(c.nodes[2].raft.LastContact())) > 100*time.Millisecond
 	})
-	c.stand(c.nodes[1])
+	c.startElection(c.nodes[1])
 	fresh := c.otherLeader(old)
-	c.only(func(from, to string, heartbeat bool) bool {
+	c.setFilter(func(from, to string, heartbeat bool) bool {
 		return from != old.name && to != old.name || from == fresh.name && heartbeat
 	})
 	eventually(t, "heartbeat at the old leader", func() bool {
@@ -81,21 +81,21 @@ func deposeOldLeader(t *testing.T, wrap func(raftTransport) peerTransport) []str
 		}
 	}
 	if err := late.Error(); !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, raft.ErrLeadershipLost) {
-		t.Fatalf("the old leader answers a late command with %v", err)
+		t.Fatalf("late command on the old leader: %v, want a leadership error", err)
 	}
-	c.only(func(string, string, bool) bool { return true })
+	c.setFilter(func(string, string, bool) bool { return true })
 	c.converge(fresh.raft.LastIndex())
 	return c.differences()
 }
 
-// peerTransport is what raft asks of a transport, pre-votes included.
+// peerTransport is a raft.Transport that supports pre-votes.
 type peerTransport interface {
 	raft.Transport
 	raft.WithPreVote
 }
 
-// raftTrio is three rafts on the product's transport and log, without the hub.
-type raftTrio struct {
+// raftCluster is three Raft nodes with this module's transport and log, but without a Replica.
+type raftCluster struct {
 	t     *testing.T
 	nodes []*raftNode
 
@@ -104,16 +104,16 @@ type raftTrio struct {
 }
 
 type raftNode struct {
-	name    string
-	raft    *raft.Raft
-	disk    *faultyLog
-	own     raftTransport
-	applied recorder
+	name      string
+	raft      *raft.Raft
+	log       *raftlog.Log
+	transport *transport.Transport
+	applied   recorder
 }
 
-func newRaftTrio(t *testing.T, wrap func(raftTransport) peerTransport) *raftTrio {
+func newRaftCluster(t *testing.T, wrap func(*transport.Transport) peerTransport) *raftCluster {
 	t.Helper()
-	c := &raftTrio{t: t, passes: func(string, string, bool) bool { return true }}
+	c := &raftCluster{t: t, passes: func(string, string, bool) bool { return true }}
 	names, addresses := []string{"n1", "n2", "n3"}, map[string]string{}
 	var listeners []net.Listener
 	for _, name := range names {
@@ -129,7 +129,7 @@ func newRaftTrio(t *testing.T, wrap func(raftTransport) peerTransport) *raftTrio
 			AddressOf:  func(node string) (string, error) { return addresses[node], nil },
 			RPCTimeout: 2 * time.Second,
 		}
-		if i == 0 { // stands for one that was suspended: nothing but a message wakes it
+		if i == 0 { // simulates a suspended node, which only a message wakes
 			cfg.HeartbeatTimeout = time.Minute
 			cfg.LeaderLease = time.Minute
 		}
@@ -138,66 +138,70 @@ func newRaftTrio(t *testing.T, wrap func(raftTransport) peerTransport) *raftTrio
 	return c
 }
 
-func (c *raftTrio) start(cfg Config, voters []string, wrap func(raftTransport) peerTransport) *raftNode {
+func (c *raftCluster) start(cfg Config, voters []string, wrap func(*transport.Transport) peerTransport) *raftNode {
 	c.t.Helper()
-	d, err := openDisk(c.t, c.t.TempDir())
+	log, err := raftlog.Open(c.t.TempDir(), raftlog.Options{SegmentBytes: 1 << 20})
 	if err != nil {
 		c.t.Fatal(err)
 	}
-	n := &raftNode{name: cfg.Node, disk: d, own: newTransport(newStreamLayer(&cfg, nil), cfg.RPCTimeout, new(atomic.Bool), slog.New(slog.DiscardHandler))}
-	filtered := &filter{peerTransport: wrap(n.own), from: n.name, trio: c}
+	n := &raftNode{name: cfg.Node, log: log, transport: transport.New(transport.Config{
+		Node: cfg.Node, Listener: cfg.Listener, AddressOf: cfg.AddressOf, RPCTimeout: cfg.RPCTimeout, Log: cfg.Log, RaftLog: hclog.NewNullLogger(),
+	})}
+	filtered := &filter{peerTransport: wrap(n.transport), from: n.name, cluster: c}
 	snapshots := raft.NewDiscardSnapshotStore()
-	if err := raft.BootstrapCluster(cfg.RaftConfig(), d.log, d.log.Stable, snapshots, filtered, membership(voters)); err != nil {
+	if err := raft.BootstrapCluster(cfg.RaftConfig(), log, log.Stable, snapshots, filtered, transport.Voters(voters...)); err != nil {
 		c.t.Fatal(err)
 	}
-	if n.raft, err = raft.NewRaft(cfg.RaftConfig(), &n.applied, d.log, d.log.Stable, snapshots, filtered); err != nil {
+	if n.raft, err = raft.NewRaft(cfg.RaftConfig(), &n.applied, log, log.Stable, snapshots, filtered); err != nil {
 		c.t.Fatal(err)
 	}
 	return n
 }
 
-func (c *raftTrio) close() {
+func (c *raftCluster) close() {
 	for _, n := range c.nodes {
 		if err := n.raft.Shutdown().Error(); err != nil {
 			c.t.Error(err)
 		}
-		if err := n.own.Close(); err != nil {
+		if err := n.transport.Close(); err != nil {
 			c.t.Error(err)
 		}
-		n.disk.close()
+		if err := n.log.Close(); err != nil {
+			c.t.Error(err)
+		}
 	}
 }
 
-// only lets those messages through, from now on.
-func (c *raftTrio) only(passes func(from, to string, heartbeat bool) bool) {
+// setFilter drops all future messages for which passes returns false.
+func (c *raftCluster) setFilter(passes func(from, to string, heartbeat bool) bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.passes = passes
 }
 
-// stand makes n stand for election now, in the name of the last node.
-func (c *raftTrio) stand(n *raftNode) {
+// startElection makes n start an election now, by a request from the last node.
+func (c *raftCluster) startElection(n *raftNode) {
 	by := c.nodes[2]
-	_ = by.own.TimeoutNow(raft.ServerID(n.name), raft.ServerAddress(n.name), // else somebody's timeout does it
+	_ = by.transport.TimeoutNow(raft.ServerID(n.name), raft.ServerAddress(n.name), // on failure, an election timeout has the same effect
 		&raft.TimeoutNowRequest{RPCHeader: headerOf(by.name)}, &raft.TimeoutNowResponse{})
 }
 
-func (c *raftTrio) makeLeader(want *raftNode) {
+func (c *raftCluster) makeLeader(want *raftNode) {
 	c.t.Helper()
 	eventually(c.t, "leadership of "+want.name, func() bool {
 		for _, n := range c.nodes {
 			if n.raft.State() == raft.Leader && n != want {
-				_ = n.raft.LeadershipTransferToServer(raft.ServerID(want.name), raft.ServerAddress(want.name)).Error() // tried again
+				_ = n.raft.LeadershipTransferToServer(raft.ServerID(want.name), raft.ServerAddress(want.name)).Error() // retried by eventually
 			}
 		}
 		return want.raft.State() == raft.Leader && want.raft.Barrier(time.Second).Error() == nil
 	})
 }
 
-func (c *raftTrio) otherLeader(old *raftNode) *raftNode {
+func (c *raftCluster) otherLeader(old *raftNode) *raftNode {
 	c.t.Helper()
 	var leader *raftNode
-	eventually(c.t, "a leader beside "+old.name, func() bool {
+	eventually(c.t, "a leader other than "+old.name, func() bool {
 		for _, n := range c.nodes {
 			if n != old && n.raft.State() == raft.Leader && n.raft.Barrier(time.Second).Error() == nil {
 				leader = n
@@ -209,11 +213,11 @@ func (c *raftTrio) otherLeader(old *raftNode) *raftNode {
 }
 
 // converge waits until every node has applied the command at index.
-func (c *raftTrio) converge(index uint64) {
+func (c *raftCluster) converge(index uint64) {
 	c.t.Helper()
 	eventually(c.t, "the same position of all nodes", func() bool {
 		for _, n := range c.nodes {
-			if n.applied.all()[index] == "" { // raft's applied index runs ahead of the machine
+			if n.applied.all()[index] == "" { // Raft's applied index is ahead of the FSM
 				return false
 			}
 		}
@@ -222,28 +226,27 @@ func (c *raftTrio) converge(index uint64) {
 }
 
 // differences lists violations of log matching and of state machine safety.
-func (c *raftTrio) differences() []string {
+func (c *raftCluster) differences() []string {
 	c.t.Helper()
-	var logs []*Log
+	var logs []*raftlog.Log
 	for _, n := range c.nodes {
-		logs = append(logs, n.disk.log)
+		logs = append(logs, n.log)
 	}
 	found := differences(c.t, logs, math.MaxUint64)
 	first := c.nodes[0].applied.all()
 	for _, n := range c.nodes[1:] {
-		own := n.applied.all()
+		tr := n.applied.all()
 		for index := range n.raft.AppliedIndex() + 1 {
-			if first[index] != own[index] {
-				found = append(found, fmt.Sprintf("at entry %d %s applied %q, %s %q", index, c.nodes[0].name, first[index], n.name, own[index]))
+			if first[index] != tr[index] {
+				found = append(found, fmt.Sprintf("at entry %d %s applied %q, %s %q", index, c.nodes[0].name, first[index], n.name, tr[index]))
 			}
 		}
 	}
 	return found
 }
 
-// differences compares the checksum, over index, term, type and content, of
-// every entry up to last that is in all the logs.
-func differences(t *testing.T, logs []*Log, last uint64) []string {
+// differences compares term, type and data of every entry up to last that all logs contain.
+func differences(t *testing.T, logs []*raftlog.Log, last uint64) []string {
 	t.Helper()
 	first := uint64(1)
 	for _, l := range logs {
@@ -259,17 +262,17 @@ func differences(t *testing.T, logs []*Log, last uint64) []string {
 	}
 	var found []string
 	for index := first; index <= last; index++ {
-		var seals [][checksumBytes]byte
+		var versions []string
 		for _, l := range logs {
 			var entry raft.Log
 			if err := l.GetLog(index, &entry); err != nil {
 				t.Fatal(err)
 			}
-			seals = append(seals, entryChecksum(&entry))
+			versions = append(versions, fmt.Sprintf("term %d, type %d, data %x", entry.Term, entry.Type, entry.Data))
 		}
-		for _, seal := range seals {
-			if seal != seals[0] {
-				found = append(found, fmt.Sprintf("entry %d differs: %x", index, seals))
+		for _, version := range versions {
+			if version != versions[0] {
+				found = append(found, fmt.Sprintf("entry %d differs: %q", index, versions))
 				break
 			}
 		}
@@ -277,20 +280,20 @@ func differences(t *testing.T, logs []*Log, last uint64) []string {
 	return found
 }
 
-// filter drops messages on their way out.
+// filter drops outgoing messages.
 type filter struct {
 	peerTransport
-	from string
-	trio *raftTrio
+	from    string
+	cluster *raftCluster
 }
 
-var errCut = errors.New("the network is cut here")
+var errPartitioned = errors.New("network partition")
 
 func (f *filter) check(to raft.ServerID, heartbeat bool) error {
-	f.trio.mu.Lock()
-	defer f.trio.mu.Unlock()
-	if !f.trio.passes(f.from, string(to), heartbeat) {
-		return errCut
+	f.cluster.mu.Lock()
+	defer f.cluster.mu.Unlock()
+	if !f.cluster.passes(f.from, string(to), heartbeat) {
+		return errPartitioned
 	}
 	return nil
 }
@@ -317,7 +320,7 @@ func (f *filter) RequestPreVote(id raft.ServerID, to raft.ServerAddress, req *ra
 	return f.peerTransport.RequestPreVote(id, to, req, resp)
 }
 
-// recorder remembers what was applied where.
+// recorder is an FSM that records the data applied at each index.
 type recorder struct {
 	mu      sync.Mutex
 	entries map[uint64]string

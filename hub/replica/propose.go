@@ -17,16 +17,16 @@ import (
 // again, later or to another node: ops are deduplicated by author and sequence number.
 var (
 	// ErrNotLeader reports that nothing was proposed because this node is not the leader.
-	ErrNotLeader = errors.New("this node does not lead")
+	ErrNotLeader = errors.New("this node is not the leader")
 	// ErrBusy reports that nothing was proposed because the pact's queue is full, or the whole
 	// queue is full and the pact is its largest user.
-	ErrBusy = errors.New("too many commands wait")
+	ErrBusy = errors.New("too many commands are queued")
 	// ErrOutcomeUnknown reports that the node lost leadership or stopped while the entry was in
 	// flight. The command may or may not be applied.
 	ErrOutcomeUnknown = errors.New("outcome of the proposed entry is unknown")
 	// ErrUnsupportedCommand reports that nothing was proposed because some member may not support
 	// the command, and would stop at it.
-	ErrUnsupportedCommand = errors.New("a member of the hub does not know this command yet: upgrade it")
+	ErrUnsupportedCommand = errors.New("a member of the hub does not support this command; upgrade it")
 )
 
 // MaxCommandBytes is the size up to which a command is sure to fit in one log entry.
@@ -92,11 +92,11 @@ func (r *Replica) enqueue(c command.Command, membership bool) (wait func(context
 		return nil, err
 	}
 	if needs := command.RequiredVersion(c); uint32(needs) > r.featureVersion.Load() {
-		return nil, fmt.Errorf("%w: %s, known to who speaks %d", ErrUnsupportedCommand, c.Kind(), needs)
+		return nil, fmt.Errorf("%w: %s requires feature version %d", ErrUnsupportedCommand, c.Kind(), needs)
 	}
 	encoded := command.EncodeCommand(c)
 	if len(encoded) > command.MaxEncodedBytes {
-		return nil, fmt.Errorf("%s command has %d bytes, an entry takes %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
+		return nil, fmt.Errorf("%s command has %d bytes, the limit is %d", c.Kind(), len(encoded), command.MaxEncodedBytes)
 	}
 	done := make(chan outcome, 1)
 	if err := r.queue.push(proposal{flow: command.FlowOf(c), encoded: encoded, membership: membership, done: done}); err != nil {
@@ -178,7 +178,7 @@ func (r *Replica) fillEntry(builder *command.Builder) (batch []proposal, more bo
 // resultLoop delivers results in log order, until proposeLoop has ended and no entry is in flight.
 func (r *Replica) resultLoop() {
 	for f := range r.inFlight {
-		err := r.awaitUnless(f.future, r.watchdog.stalls())
+		err := r.awaitUnless(f.future, r.watchdog.Stalled())
 		<-r.slots
 		r.queue.complete(f.proposals)
 		took := r.progress.recordResult(r.cfg.Now(), f.began)
@@ -210,7 +210,7 @@ func (r *Replica) awaitUnless(f raft.Future, stalls <-chan struct{}) error {
 	case err := <-done:
 		return err
 	case <-stalls:
-		return ErrDiskStalled
+		return disk.ErrStalled
 	case <-r.stopped:
 	case <-r.latch.Done():
 	}
@@ -218,7 +218,7 @@ func (r *Replica) awaitUnless(f raft.Future, stalls <-chan struct{}) error {
 }
 
 // errStateDisputed replaces a result that was computed from a disputed or diverged state.
-var errStateDisputed = errors.New("this node's state is in doubt")
+var errStateDisputed = errors.New("this node's state is disputed")
 
 func outcomeOf(i int, result state.Result, err error) outcome {
 	switch {

@@ -9,12 +9,13 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/replica/failstop"
 )
 
 func TestRestartKeepsEverything(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, nil)
-	c.found()
+	c.bootstrap()
 	c.publish(1, 50)
 	for range 2 {
 		c.stop("n1")
@@ -22,18 +23,17 @@ func TestRestartKeepsEverything(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.leader()
-		c.equal(50)
+		c.waitConverged(50)
 	}
-	c.publish(40, 20) // half of it again: each op counts once
-	c.equal(59)
+	c.publish(40, 20) // overlaps the earlier ops, which must not be applied twice
+	c.waitConverged(59)
 }
 
-// Checkpoints, log truncation and restarts in turn, so that the log begins in
-// the middle and the state comes from the store.
+// After a checkpoint has truncated the log, a restart loads the state from the store.
 func TestRestartFromCheckpoint(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, func(cfg *Config) { cfg.TrailingBytes = 1 })
-	c.found()
+	c.bootstrap()
 	var seq crdt.Seq
 	for range 3 {
 		for range 20 {
@@ -45,7 +45,7 @@ func TestRestartFromCheckpoint(t *testing.T) {
 			t.Fatal(err)
 		}
 		if first, err := r.log.FirstIndex(); err != nil || first < 10 {
-			t.Fatalf("log begins at %d, %v: it was not cut", first, err)
+			t.Fatalf("log begins at %d, %v: it was not truncated", first, err)
 		}
 		c.publish(seq+1, 1)
 		seq++
@@ -54,14 +54,14 @@ func TestRestartFromCheckpoint(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.leader()
-		c.equal(seq)
+		c.waitConverged(seq)
 	}
 }
 
 func TestLeaderLostMidStream(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, nil)
-	c.found()
+	c.bootstrap()
 	var seq crdt.Seq
 	for round := range 3 {
 		for i := range 40 {
@@ -71,7 +71,7 @@ func TestLeaderLostMidStream(t *testing.T) {
 			c.publish(seq+1, 8)
 			seq += 8
 		}
-		c.equal(seq)
+		c.waitConverged(seq)
 		for _, name := range c.names {
 			if _, running := c.nodes[name]; !running {
 				if err := c.start(name); err != nil {
@@ -80,20 +80,20 @@ func TestLeaderLostMidStream(t *testing.T) {
 			}
 		}
 	}
-	c.equal(seq)
+	c.waitConverged(seq)
 }
 
-// A follower that was away while the log was cut gets a snapshot.
+// A follower that was down while the log was truncated receives a snapshot.
 func TestFollowerCatchesUpBySnapshot(t *testing.T) {
 	t.Parallel()
-	c := steadyCluster(t, 3, func(cfg *Config) {
-		cfg.TrailingBytes, cfg.SegmentBytes = 1, 8<<10 // the log serves what its files still hold
+	c := newStableCluster(t, 3, func(cfg *Config) {
+		cfg.TrailingBytes, cfg.SegmentBytes = 1, 8<<10 // truncation removes only whole files
 	})
-	c.found()
+	c.bootstrap()
 	c.publish(1, 10)
-	c.equal(10)
-	_, away := c.leaderAndOther()
-	c.stop(away)
+	c.waitConverged(10)
+	_, down := c.leaderAndFollower()
+	c.stop(down)
 	for i := range 20 {
 		c.publish(crdt.Seq(11+10*i), 10)
 	}
@@ -103,45 +103,45 @@ func TestFollowerCatchesUpBySnapshot(t *testing.T) {
 		}
 	}
 	c.publish(211, 10)
-	if err := c.start(away); err != nil {
+	if err := c.start(down); err != nil {
 		t.Fatal(err)
 	}
-	c.equal(220)
-	if at := c.nodes[away].Status().Checkpoint; at < 20 {
-		t.Fatalf("checkpoint at %d: no snapshot was taken over", at)
+	c.waitConverged(220)
+	if at := c.nodes[down].Status().Checkpoint; at < 20 {
+		t.Fatalf("checkpoint at %d: no snapshot was installed", at)
 	}
-	c.stop(away)
-	if err := c.start(away); err != nil {
+	c.stop(down)
+	if err := c.start(down); err != nil {
 		t.Fatal(err)
 	}
 	c.publish(221, 10)
-	c.equal(230)
+	c.waitConverged(230)
 }
 
-// An audit that names other digests stops the replica.
-func TestAudit(t *testing.T) {
+// Audits leave identical replicas running, and stop one that has lost a register.
+func TestAuditStopsReplicaWithLostRegister(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 3, func(cfg *Config) { cfg.AuditInterval = 20 * time.Millisecond })
-	c.found()
+	c.bootstrap()
 	c.publish(1, 10)
 	eventually(t, "three audits", func() bool {
 		index, _ := c.leader().State().LastAudit()
 		return index > 8
 	})
-	c.equal(10)
+	c.waitConverged(10)
 	for _, name := range c.names {
 		if err := c.exited(name); err != nil {
 			t.Fatalf("%s stopped: %v", name, err)
 		}
 	}
-	// Loses a register behind raft's back.
+	// Remove a register without going through the log.
 	victim := c.running()[0]
 	if victim.Leading() {
 		victim = c.running()[1]
 	}
 	image := victim.State().Image()
 	other := newCluster(t, 1, nil)
-	other.found()
+	other.bootstrap()
 	other.publish(1, 9)
 	wrong := other.leader().State().Image()
 	wrong.Meta.Index, wrong.Meta.AuditIndex, wrong.Meta.AuditPacts = image.Meta.Index, 0, nil
@@ -151,29 +151,29 @@ func TestAudit(t *testing.T) {
 	eventually(t, "stop of the diverged replica", func() bool { return c.exited(victim.cfg.Node) != nil })
 }
 
-// The library's heartbeat fast path races with its main loop (raft#695): it must
-// never be armed, whoever arms it.
+// The library's heartbeat fast path races with its main loop (raft#695), so it must never be
+// enabled.
 func TestNoHeartbeatFastPath(t *testing.T) {
 	t.Parallel()
-	c := steadyCluster(t, 3, nil)
-	c.found()
+	c := newStableCluster(t, 3, nil)
+	c.bootstrap()
 	for _, r := range c.running() {
 		fast := reflect.ValueOf(r.transport.NetworkTransport).Elem().FieldByName("heartbeatFn")
 		if !fast.IsValid() {
-			t.Fatal("the library's field has another name now: look again at how it handles heartbeats")
+			t.Fatal("the library renamed heartbeatFn; review how it handles heartbeats")
 		}
 		if !fast.IsNil() {
-			t.Fatalf("%s answers heartbeats beside the main loop", r.cfg.Node)
+			t.Fatalf("%s has the heartbeat fast path enabled", r.cfg.Node)
 		}
 	}
 }
 
-// Raft leaves futures unanswered when it shuts down: stopping at any moment,
-// elections and full pipelines included, must end every wait.
+// Raft leaves futures incomplete when it shuts down. Close must still end every wait, even during
+// an election or with a full pipeline.
 func TestCloseAtAnyMoment(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, func(cfg *Config) { cfg.HeartbeatTimeout = 20 * time.Millisecond })
-	c.found()
+	c.bootstrap()
 	for round := range 15 {
 		r := c.running()[0]
 		if round%2 == 0 {
@@ -181,24 +181,24 @@ func TestCloseAtAnyMoment(t *testing.T) {
 		}
 		waits := make(chan error, 200)
 		for i := range cap(waits) {
-			wait, err := r.ProposeAsync(publish(crdt.Seq(1+i), 1))
+			wait, err := r.ProposeAsync(publishBatch(crdt.Seq(1+i), 1))
 			if err != nil {
 				waits <- err
 				continue
 			}
 			go func() { _, err := wait(t.Context()); waits <- err }()
 		}
-		time.Sleep(time.Duration(round) * time.Millisecond / 2) // somewhere into the work
+		time.Sleep(time.Duration(round) * time.Millisecond / 2) // close at a different point in each round
 		closed := make(chan struct{})
 		go func() { defer close(closed); c.stop("n1") }()
 		select {
 		case <-closed:
-		case <-time.After(waitMax):
+		case <-time.After(testTimeout):
 			t.Fatal("the replica does not close")
 		}
 		for range cap(waits) {
 			if err := <-waits; err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrNotLeader) {
-				t.Errorf("a wait ended with %v", err)
+				t.Errorf("a waexit error: %v, want ErrStalled", err)
 			}
 		}
 		if err := c.start("n1"); err != nil {
@@ -207,13 +207,31 @@ func TestCloseAtAnyMoment(t *testing.T) {
 	}
 }
 
-// A node that raft has deposed does not lead, however late its own loop hears of it.
-func TestOfficeEndsAtOnce(t *testing.T) {
+// Leading is false as soon as Raft has stepped down, even before leadershipLoop notices.
+func TestLeadingEndsWhenRaftStepsDown(t *testing.T) {
 	t.Parallel()
 	c := newCluster(t, 1, func(cfg *Config) { cfg.HeartbeatTimeout = time.Hour })
 	r := c.nodes["n1"]
 	r.leading.Store(true)
 	if s := r.Status(); s.Leading {
-		t.Errorf("it leads, and knows %q as the leader", s.Leader)
+		t.Errorf("Leading is true, but the leader is %q", s.Leader)
 	}
+}
+
+// A leader whose disk fails stops and accepts no commands, and another node takes over.
+func TestLeaderWithFailedDisk(t *testing.T) {
+	c := newCluster(t, 3, nil)
+	c.bootstrap()
+	c.publish(1, 10)
+	leader, errDisk := c.leader(), errors.New("input/output error")
+	leader.latch.Trip(errDisk)
+	c.publish(11, 10)
+	if err := c.exited(leader.cfg.Node); !errors.Is(err, errDisk) {
+		t.Fatalf("exit: %v", err)
+	}
+	if _, err := leader.ProposeAsync(publishBatch(21, 1)); !errors.Is(err, failstop.ErrStopped) {
+		t.Fatalf("a stopped leader accepted a command: %v", err)
+	}
+	c.stop(leader.cfg.Node)
+	c.waitConverged(20)
 }

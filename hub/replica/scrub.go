@@ -8,121 +8,99 @@ import (
 
 	"github.com/hashicorp/raft"
 
+	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// ErrScrubFailed is wrapped by what a scrub found: bytes on this node's disk are not
-// those that were written.
-var ErrScrubFailed = errors.New("the scrub found damage on this node's disk")
+// ErrScrubFailed is wrapped by the error with which a scrub stops the replica.
+var ErrScrubFailed = errors.New("the scrub found damaged data on this node's disk")
 
-// scrubStepBytes is read at once; the store's other work waits for that long.
-const scrubStepBytes = 1 << 20
-
-// scrubber is what is known of the scrubs of this node's life.
-type scrubber struct {
-	mu   sync.Mutex
-	last time.Time // when the newest one ended with everything whole; guarded by mu
-	rows uint64    // rows and log entries read; guarded by mu
-	bad  uint64    // scrubs that found damage; guarded by mu
-}
-
-func (s *scrubber) read(n int) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.rows += uint64(n)
-}
-
-// errClosing ends a scrub that nobody waits for any more.
 var errClosing = errors.New("the replica is closing")
 
-// scrub reads the checkpoint and the log back again and again, slowly: what
-// nobody reads rots unseen, and when it is needed the other copies may be gone.
-func (r *Replica) scrub() {
-	tick := time.NewTicker(r.cfg.ScrubInterval)
-	defer tick.Stop()
-	for {
-		select {
-		case <-tick.C:
-		case <-r.closing:
-			return
-		case <-r.stopped:
-			return
-		}
-		err := r.scrubOnce()
-		switch {
-		case errors.Is(err, store.ErrDamaged), errors.Is(err, ErrLogCorrupt):
-			r.scrubber.mu.Lock()
-			r.scrubber.bad++
-			r.scrubber.mu.Unlock()
-			r.latch.Trip(fmt.Errorf("%w: %w", ErrScrubFailed, err))
-			return
-		case err != nil:
-			r.cfg.Log.Debug("scrub put off", "error", err)
-		}
+// scrubStepBytes is how much a scrub reads at once. Checkpoints wait for one step.
+const scrubStepBytes = 1 << 20
+
+// scrubber slowly rereads the checkpoint and the log. Otherwise damage to rarely read
+// data would go unnoticed until it is needed, when the other copies may be gone.
+type scrubber struct {
+	cfg     *Config
+	store   *store.Store
+	log     *raftlog.Log
+	latch   *failstop.Latch
+	closing <-chan struct{}
+
+	mu      sync.Mutex
+	last    time.Time // end of the last scrub that found no damage
+	rows    uint64    // rows and log entries read
+	damaged uint64    // scrubs that found damage
+}
+
+// run performs one scrub, and trips the latch if it finds damage.
+func (s *scrubber) run() {
+	err := s.scrubStore()
+	if err == nil {
+		err = s.scrubLog()
+	}
+	switch {
+	case err == nil:
+		s.update(func() { s.last = s.cfg.Now() })
+	case errors.Is(err, store.ErrDamaged), errors.Is(err, raftlog.ErrCorrupt):
+		s.update(func() { s.damaged++ })
+		s.latch.Trip(fmt.Errorf("%w: %w", ErrScrubFailed, err))
+	default:
+		s.cfg.Log.Debug("scrub interrupted; will retry", "error", err)
 	}
 }
 
-func (r *Replica) scrubOnce() error {
-	if err := r.scrubStore(); err != nil {
-		return err
-	}
-	if err := r.scrubLog(); err != nil {
-		return err
-	}
-	r.scrubber.mu.Lock()
-	defer r.scrubber.mu.Unlock()
-	r.scrubber.last = r.cfg.Now()
-	return nil
+func (s *scrubber) update(change func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	change()
 }
 
-func (r *Replica) scrubStore() error {
-	c, err := r.store.BeginScrub()
+func (s *scrubber) scrubStore() error {
+	scrub, err := s.store.BeginScrub()
 	if err != nil {
 		return err
 	}
-	defer c.End()
+	defer scrub.End()
 	for {
-		rows, bytes, done, err := c.Step(scrubStepBytes)
-		r.scrubber.read(rows)
-		if err != nil || done {
+		rows, bytes, done, err := scrub.Step(scrubStepBytes)
+		s.update(func() { s.rows += uint64(rows) })
+		if err != nil {
 			return err
 		}
-		if err := r.pace(bytes); err != nil {
+		if done {
+			return nil
+		}
+		if err := s.throttle(bytes); err != nil {
 			return err
 		}
 	}
 }
 
-// scrubLog reads every entry with its checksum. Entries that were cut off
-// meanwhile are none of its business.
-func (r *Replica) scrubLog() error {
-	next, err := r.log.FirstIndex()
-	if err != nil {
-		return err
-	}
-	bytes := 0
-	for {
-		last, err := r.log.LastIndex()
-		if err != nil || next > last || next == 0 {
+// scrubLog verifies every entry, skipping those that are truncated meanwhile.
+func (s *scrubber) scrubLog() error {
+	for next, bytes := uint64(1), 0; ; next++ {
+		first, last, err := s.log.Bounds()
+		if err != nil {
 			return err
+		}
+		if next = max(next, first); next > last {
+			return nil
 		}
 		var entry raft.Log
-		err = r.log.Read(next, &entry)
+		err = s.log.Read(next, &entry)
 		if errors.Is(err, raft.ErrLogNotFound) {
-			first, err := r.log.FirstIndex()
-			if err != nil || first <= next {
-				return err // the end was cut; the next scrub sees what came in its place
-			}
-			next = first
 			continue
 		}
 		if err != nil {
 			return err
 		}
-		r.scrubber.read(1)
-		next++
+		s.update(func() { s.rows++ })
 		if bytes += len(entry.Data); bytes >= scrubStepBytes {
-			if err := r.pace(bytes); err != nil {
+			if err := s.throttle(bytes); err != nil {
 				return err
 			}
 			bytes = 0
@@ -130,15 +108,13 @@ func (r *Replica) scrubLog() error {
 	}
 }
 
-// pace waits for as long as bytes may take.
-func (r *Replica) pace(bytes int) error {
-	wait := time.NewTimer(time.Duration(float64(bytes) / float64(r.cfg.ScrubBytesPerSecond) * float64(time.Second)))
-	defer wait.Stop()
+// throttle sleeps for the time that reading bytes may take at ScrubBytesPerSecond.
+func (s *scrubber) throttle(bytes int) error {
 	select {
-	case <-wait.C:
+	case <-time.After(time.Duration(float64(bytes) / float64(s.cfg.ScrubBytesPerSecond) * float64(time.Second))):
 		return nil
-	case <-r.closing:
-	case <-r.stopped:
+	case <-s.closing:
+	case <-s.latch.Done():
 	}
 	return errClosing
 }

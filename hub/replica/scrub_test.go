@@ -13,17 +13,17 @@ import (
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/store"
 )
 
-func scrubbed(cfg *Config) {
+func withFastScrubs(cfg *Config) {
 	cfg.ScrubInterval, cfg.ScrubBytesPerSecond = 20*time.Millisecond, 1<<30
 }
 
-// A scrub of a whole node finds it whole, and says when.
-func TestScrubOfAWholeNode(t *testing.T) {
-	c := newCluster(t, 1, scrubbed)
-	c.found()
+func TestScrubPassesIntactNode(t *testing.T) {
+	c := newCluster(t, 1, withFastScrubs)
+	c.bootstrap()
 	c.publish(1, 50)
 	r := c.leader()
 	if err := r.Checkpoint(); err != nil {
@@ -38,14 +38,13 @@ func TestScrubOfAWholeNode(t *testing.T) {
 	}
 }
 
-// Bits of a checkpoint's files flip on the disk of a running node: the scrub
-// finds it, the node stops itself and says what to do.
-func TestScrubStopsARottenNode(t *testing.T) {
-	c := newCluster(t, 1, scrubbed)
-	c.found()
+// When bits flip in a running node's page files, the scrub stops the node.
+func TestScrubStopsDamagedNode(t *testing.T) {
+	c := newCluster(t, 1, withFastScrubs)
+	c.bootstrap()
 	long := crdt.Plain(value.Text(strings.Repeat("sentinel ", 2000)))
-	for seq := crdt.Seq(1); seq <= 400; seq += 8 { // more than the tables in memory hold
-		batch := publish(seq, 8)
+	for seq := crdt.Seq(1); seq <= 400; seq += 8 { // more than the memtables hold
+		batch := publishBatch(seq, 8)
 		for i := range batch.Ops {
 			batch.Ops[i].Value = long
 		}
@@ -56,11 +55,11 @@ func TestScrubStopsARottenNode(t *testing.T) {
 		t.Fatal(err)
 	}
 	part := int64(1)
-	eventually(t, "end of the node", func() bool {
+	eventually(t, "exit of the node", func() bool {
 		part++
 		files, _ := filepath.Glob(filepath.Join(c.dirs["n1"], "state", "state-*", "pages-*"))
 		for _, file := range files {
-			flip(file, part)
+			flipBit(file, part)
 		}
 		return c.exited("n1") != nil
 	})
@@ -72,12 +71,11 @@ func TestScrubStopsARottenNode(t *testing.T) {
 	}
 }
 
-// One bit of an old log entry flips: raft would find it only on the day when it
-// sends the entry to somebody.
+// Raft would notice a flipped bit in an old log entry only when it sends the entry to a peer.
 func TestScrubReadsTheLog(t *testing.T) {
-	c := newCluster(t, 1, scrubbed)
-	c.found()
-	batch := publish(1, 1)
+	c := newCluster(t, 1, withFastScrubs)
+	c.bootstrap()
+	batch := publishBatch(1, 1)
 	batch.Ops[0].Value = crdt.Plain(value.Text("sentinel-4711"))
 	c.propose(batch)
 	segments, err := filepath.Glob(filepath.Join(c.dirs["n1"], "log", "*.wal"))
@@ -107,14 +105,14 @@ func TestScrubReadsTheLog(t *testing.T) {
 	if !found {
 		t.Fatal("no segment holds the entry")
 	}
-	eventually(t, "end of the node", func() bool { return c.exited("n1") != nil })
-	if err := c.exited("n1"); !errors.Is(err, ErrLogCorrupt) || !errors.Is(err, ErrScrubFailed) {
+	eventually(t, "exit of the node", func() bool { return c.exited("n1") != nil })
+	if err := c.exited("n1"); !errors.Is(err, raftlog.ErrCorrupt) || !errors.Is(err, ErrScrubFailed) {
 		t.Fatal(err)
 	}
 }
 
-// flip flips a bit of a file at a part of its length, if it is still there.
-func flip(path string, part int64) {
+// flipBit flips one bit of a file, at offset size/part. It ignores a missing file.
+func flipBit(path string, part int64) {
 	file, err := os.OpenFile(path, os.O_RDWR, 0)
 	if err != nil {
 		return
@@ -127,6 +125,6 @@ func flip(path string, part int64) {
 	var b [1]byte
 	if _, err := file.ReadAt(b[:], info.Size()/part); err == nil {
 		b[0] ^= 4
-		_, _ = file.WriteAt(b[:], info.Size()/part) // the test fails if nothing is found
+		_, _ = file.WriteAt(b[:], info.Size()/part) // the test fails if no damage is detected
 	}
 }

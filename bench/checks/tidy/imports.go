@@ -31,7 +31,9 @@ func Areas() []Area {
 func Layers() [][]string {
 	return [][]string{
 		{
-			"hub/codec", "hub/command", "hub/state", "hub/store", "hub/replica", "hub/backup",
+			"hub/codec", "hub/command", "hub/state", "hub/store/pagefile", "hub/store",
+			"hub/replica/failstop", "hub/replica/disk", "hub/replica/raftlog", "hub/replica/transport", "hub/replica/fsm", "hub/replica/recovery",
+			"hub/replica", "hub/backup",
 			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
@@ -56,8 +58,8 @@ func Homes() []Home {
 	return []Home{
 		{Module + "/proto/entente/sync", []string{"proto/entente", "proto/wire"}},
 		{Module + "/bench", []string{"bench"}},
-		{"github.com/hashicorp/raft", []string{"hub/replica"}},
-		{"github.com/hashicorp/raft-wal", []string{"hub/replica"}},
+		{"github.com/hashicorp/raft", []string{"hub/replica", "bench/perf/hub/nodes"}},
+		{"github.com/hashicorp/raft-wal", []string{"hub/replica/raftlog"}},
 		{"github.com/dgraph-io/badger/v4", []string{"hub/store", "agent/store", "proto/platform/badgerdir"}},
 		{"filippo.io/age", []string{"hub/backup"}},
 		{"github.com/aws/aws-sdk-go-v2", []string{"hub/backup"}},

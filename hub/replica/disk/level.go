@@ -1,4 +1,3 @@
-// Package disk watches a hub node's volume.
 package disk
 
 import "errors"

@@ -1,4 +1,3 @@
-// Package transport connects hub nodes.
 package transport
 
 import (

@@ -3,10 +3,17 @@ package nodes
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
+	"io"
+	"os"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/failstop"
+	"github.com/entente-sync/entente/hub/replica/raftlog"
 	"github.com/entente-sync/entente/hub/replica/transport"
 	"github.com/entente-sync/entente/proto/identity"
 )
@@ -44,3 +51,59 @@ func ceilingConfig(loaded *config.Hub) (replica.Config, error) {
 		},
 	}, nil
 }
+
+// bareRaft runs Raft with a replica's log, transport and settings, but with a state
+// machine that does nothing. No hub can commit faster, so throughput is reported
+// relative to it.
+type bareRaft struct {
+	*raft.Raft
+	log *raftlog.Log
+}
+
+// openCeiling bootstraps a cluster of cfg.Voters in cfg.Dir, which must not hold a hub.
+func openCeiling(cfg replica.Config) (*bareRaft, error) {
+	cfg = cfg.WithDefaults()
+	if err := os.MkdirAll(cfg.Dir, 0o700); err != nil {
+		return nil, err
+	}
+	log, err := raftlog.Open(cfg.Dir, raftlog.Options{SegmentBytes: cfg.SegmentBytes, Latch: failstop.New(cfg.Exit)})
+	if err != nil {
+		return nil, err
+	}
+	r, err := startRaft(&cfg, log)
+	if err != nil {
+		return nil, errors.Join(err, log.Close())
+	}
+	return &bareRaft{r, log}, nil
+}
+
+func startRaft(cfg *replica.Config, log *raftlog.Log) (*raft.Raft, error) {
+	config, snapshots := cfg.RaftConfig(), raft.NewDiscardSnapshotStore()
+	network := transport.New(transport.Config{
+		Hub: cfg.Hub, Node: cfg.Node, Listener: cfg.Listener, AddressOf: cfg.AddressOf, Security: cfg.Security,
+		RPCTimeout: cfg.RPCTimeout, Log: cfg.Log, RaftLog: config.Logger,
+	})
+	cache, err := raft.NewLogCache(64, log)
+	if err != nil {
+		return nil, err
+	}
+	err = raft.BootstrapCluster(config, cache, log.Stable, snapshots, network, transport.Voters(cfg.Voters...))
+	if err != nil && !errors.Is(err, raft.ErrCantBootstrap) {
+		return nil, err
+	}
+	return raft.NewRaft(config, noopFSM{}, cache, log.Stable, snapshots, network)
+}
+
+func (n *bareRaft) isLeader() bool { return n.State() == raft.Leader }
+
+// close stops Raft, which closes the transport, and then the log.
+func (n *bareRaft) close() error { return errors.Join(n.Shutdown().Error(), n.log.Close()) }
+
+type noopFSM struct{}
+
+var _ raft.BatchingFSM = noopFSM{}
+
+func (noopFSM) Apply(*raft.Log) any                  { return nil }
+func (noopFSM) ApplyBatch(entries []*raft.Log) []any { return make([]any, len(entries)) }
+func (noopFSM) Snapshot() (raft.FSMSnapshot, error)  { return nil, errors.ErrUnsupported }
+func (noopFSM) Restore(r io.ReadCloser) error        { return r.Close() }

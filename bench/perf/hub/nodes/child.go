@@ -21,7 +21,6 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/config"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/command"
-	"github.com/entente-sync/entente/hub/replica"
 )
 
 // What a child is told through its environment.
@@ -98,13 +97,13 @@ func ceilingNode(ctx context.Context, file string) error {
 		return err
 	}
 	cfg.Exit = func(err error) { failed <- err }
-	node, err := replica.OpenCeiling(cfg)
+	node, err := openCeiling(cfg)
 	if err != nil {
 		return err
 	}
-	for !node.Leading() {
+	for !node.isLeader() {
 		if pause(ctx, 10*time.Millisecond) != nil {
-			return node.Close()
+			return node.close()
 		}
 	}
 	entry := ceilingEntry()
@@ -117,7 +116,7 @@ func ceilingNode(ctx context.Context, file string) error {
 	}
 	select {
 	case <-ctx.Done():
-		return node.Close()
+		return node.close()
 	case err := <-failed:
 		return err
 	}
@@ -136,7 +135,7 @@ func ceilingEntry() []byte {
 	return e.Encode()
 }
 
-func commit(node *replica.Ceiling, entry []byte, d time.Duration) ceilingResult {
+func commit(node *bareRaft, entry []byte, d time.Duration) ceilingResult {
 	var flying []func() error
 	began := time.Now()
 	done := 0
@@ -148,7 +147,7 @@ func commit(node *replica.Ceiling, entry []byte, d time.Duration) ceilingResult 
 			flying = flying[1:]
 			done++
 		}
-		flying = append(flying, node.Start(entry))
+		flying = append(flying, node.Apply(entry, 0).Error)
 	}
 	result := ceilingResult{Ops: done * workload.Batch, Elapsed: time.Since(began)}
 	for _, wait := range flying {

@@ -1,0 +1,295 @@
+package disk
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+)
+
+const (
+	fileBallast = "ballast"
+
+	reserveDivisor       = 10 // the default reserve is a tenth of the volume
+	maxDefaultReserve    = 10 << 30
+	defaultMemTableBytes = 16 << 20 // the default of hub/store
+	hysteresisDivisor    = 10       // returning to a better level takes an extra tenth of the reserve
+)
+
+// Volume keeps a node's disk from filling up. Badger writes through a memory map of a sparse file,
+// so a full disk kills the process with SIGBUS. Below the reserve no ops are admitted; below half
+// of it only Raft's small internal entries are written.
+//
+// If another process fills the disk anyway, Volume releases most of a preallocated ballast file so
+// that running writes can finish. It releases the rest at shutdown, when Badger flushes its
+// memtables.
+type Volume struct {
+	dir        string
+	space      func(dir string) (free, total int64, err error)
+	log        *slog.Logger
+	reserve    int64 // configured; 0 selects the default, negative disables monitoring
+	memTable   int64 // size of one Badger memtable
+	minReserve int64 // lower bound of the default reserve
+	segment    int64 // size of one log file
+	ballast    int64 // configured size of the ballast
+
+	mu          sync.Mutex   // serializes measure
+	ballastSize atomic.Int64 // current size of the ballast
+	free        atomic.Int64 // see FreeBytes
+	level       atomic.Int32
+	lastReserve atomic.Int64 // reserve at the last measurement
+	written     atomic.Int64 // bytes written since the last measurement
+}
+
+// Options configures a Volume.
+type Options struct {
+	// Dir is the node's data directory.
+	Dir string
+	// ReserveBytes is the free space below which the level is LevelLow. Zero selects a
+	// tenth of the volume, at most 10 GiB. Negative disables monitoring.
+	ReserveBytes int64
+	// BallastBytes is the size of the ballast file. Zero or negative means none.
+	BallastBytes int64
+	// The sizes of the node's writes set the lower bound of the default reserve.
+	MemTableBytes, SegmentBytes, CheckpointBytes int64
+	// Space measures the volume that contains dir.
+	Space func(dir string) (free, total int64, err error)
+	Log   *slog.Logger
+}
+
+// NewVolume returns a Volume at LevelOK. Call Open to take the first measurement.
+func NewVolume(o Options) *Volume {
+	memTable := cmp.Or(o.MemTableBytes, defaultMemTableBytes)
+	return &Volume{
+		dir: o.Dir, space: o.Space, log: o.Log, reserve: o.ReserveBytes, memTable: memTable, segment: o.SegmentBytes,
+		minReserve: 4*o.CheckpointBytes + 4*o.SegmentBytes + 16*memTable, ballast: max(0, o.BallastBytes),
+	}
+}
+
+// Unmonitored returns a Volume that allows every write.
+func Unmonitored() *Volume { return NewVolume(Options{ReserveBytes: -1}) }
+
+// Open creates the directory and the ballast. It returns ErrLow if the free space does not suffice
+// to start the node.
+func (v *Volume) Open() error {
+	if v.reserve < 0 {
+		return nil
+	}
+	if err := os.MkdirAll(v.dir, 0o700); err != nil {
+		return err
+	}
+	if info, err := os.Stat(v.ballastPath()); err == nil {
+		v.ballastSize.Store(info.Size())
+	}
+	free, total, err := v.space(v.dir)
+	if err != nil {
+		return err
+	}
+	if total == 0 {
+		return nil // a volume of unknown size is not monitored
+	}
+	need := min(v.startBytes(), v.reserveFor(total)/2)
+	if free < need && v.ballastSize.Load() > 0 {
+		v.shrinkBallast(0)
+		if free, _, err = v.space(v.dir); err != nil {
+			return err
+		}
+	}
+	if free < need {
+		return fmt.Errorf("%w: %d bytes are free in %s, starting needs %d", ErrLow, free, v.dir, need)
+	}
+	v.Refresh()
+	return nil
+}
+
+// Refresh measures the free space, and restores the ballast if there is room for it.
+func (v *Volume) Refresh() { v.measure(true) }
+
+// measure updates the level, and releases ballast if the volume is nearly full.
+func (v *Volume) measure(mayFill bool) {
+	if v.reserve < 0 {
+		return
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.written.Store(0)
+	free, total, err := v.space(v.dir)
+	if err != nil || total == 0 {
+		return // keep the previous level
+	}
+	reserve := v.reserveFor(total)
+	if keep := v.flushBytes(); free < reserve/2 && v.ballastSize.Load() > keep && free < v.startBytes() {
+		v.shrinkBallast(keep)
+		if free, _, err = v.space(v.dir); err != nil {
+			return
+		}
+	}
+	if missing := v.ballast - v.ballastSize.Load(); mayFill && missing > 0 && free >= missing+reserve {
+		if err := v.fillBallast(); err != nil {
+			v.log.Warn("cannot create the ballast file", "error", err)
+		} else {
+			free -= missing
+		}
+	}
+	free -= max(0, v.ballast-v.ballastSize.Load())
+	v.free.Store(free)
+	v.lastReserve.Store(reserve)
+	v.setLevel(levelFor(Level(v.level.Load()), free, reserve))
+}
+
+func (v *Volume) setLevel(level Level) {
+	if old := Level(v.level.Swap(int32(level))); old != level {
+		v.log.Warn("free disk space changed level", "now", level, "before", old, "free_bytes", v.free.Load(), "reserve_bytes", v.lastReserve.Load())
+	}
+}
+
+// levelFor classifies the free space, with hysteresis relative to the current level.
+func levelFor(now Level, free, reserve int64) Level {
+	slack := func(above Level) int64 {
+		if now > above {
+			return reserve / hysteresisDivisor
+		}
+		return 0
+	}
+	switch {
+	case free < reserve/2+slack(LevelLow):
+		return LevelReadOnly
+	case free < reserve+slack(LevelOK):
+		return LevelLow
+	}
+	return LevelOK
+}
+
+// reserveFor returns the reserve for a volume of the given size.
+func (v *Volume) reserveFor(total int64) int64 {
+	if v.reserve > 0 {
+		return v.reserve
+	}
+	return max(min(total/reserveDivisor, maxDefaultReserve), v.minReserve)
+}
+
+// FreeBytes returns the free space at the last measurement, less the space needed to
+// restore the ballast. It is 0 if the volume is not monitored.
+func (v *Volume) FreeBytes() int64 { return v.free.Load() }
+
+// Level returns the level at the last measurement.
+func (v *Volume) Level() Level { return Level(v.level.Load()) }
+
+// CheckAdmit returns ErrLow if no ops may be proposed.
+func (v *Volume) CheckAdmit() error {
+	if v.Level() == LevelOK {
+		return nil
+	}
+	return fmt.Errorf("%w: %d bytes are free, %d are required", ErrLow, v.free.Load(), v.lastReserve.Load())
+}
+
+// CheckStore returns ErrLow if no commands may be written.
+func (v *Volume) CheckStore() error {
+	if v.Level() < LevelReadOnly {
+		return nil
+	}
+	return fmt.Errorf("%w: %d bytes are free, %d are required", ErrLow, v.free.Load(), v.lastReserve.Load()/2)
+}
+
+// RecordWrite counts written bytes, and measures again after each sixteenth of the reserve.
+func (v *Volume) RecordWrite(bytes int64) {
+	if reserve := v.lastReserve.Load(); reserve > 0 && v.written.Add(bytes) > reserve/16 {
+		v.measure(false)
+	}
+}
+
+// CheckFits returns ErrLow unless there is room for the given bytes and for closing the store. The
+// write may use up the reserve, because only a checkpoint allows the log to be truncated.
+func (v *Volume) CheckFits(bytes int64) error {
+	if v.reserve < 0 {
+		return nil
+	}
+	free, total, err := v.space(v.dir)
+	if err != nil || total == 0 || free-bytes >= v.flushBytes() {
+		return nil // a volume of unknown size is not monitored
+	}
+	return fmt.Errorf("%w: %d bytes are free, %d are needed", ErrLow, free, bytes)
+}
+
+// CheckpointBytes estimates the space for a checkpoint, given the bytes of commands applied and of
+// pages to compact. History goes to Badger's log and tables; pages go to page files, along with as
+// many bytes of relocated pages; and Badger may compact its tables.
+func (v *Volume) CheckpointBytes(commands, compacted int64) int64 {
+	return 3*commands + 2*compacted + v.flushBytes() + v.compactionBytes()
+}
+
+// compactionBytes bounds the output of a Badger compaction, which can run at any time: a few tables
+// and those that they overlap, but no more than the whole database.
+func (v *Volume) compactionBytes() int64 {
+	return min(allocatedBytes(filepath.Join(v.dir, StateDir)), 16*v.memTable+128<<20)
+}
+
+// startBytes is the space needed for the next log file and for opening the store.
+func (v *Volume) startBytes() int64 { return v.segment + v.flushBytes() + v.compactionBytes() }
+
+func (v *Volume) ballastPath() string { return filepath.Join(v.dir, fileBallast) }
+
+// flushBytes bounds what Badger writes when it is opened or closed.
+func (v *Volume) flushBytes() int64 { return 4 * v.memTable }
+
+// shrinkBallast truncates the ballast to keep bytes.
+func (v *Volume) shrinkBallast(keep int64) {
+	err := os.Truncate(v.ballastPath(), keep)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		v.log.Error("cannot release the ballast file", "error", err)
+		return
+	}
+	v.log.Warn("the disk is full; released ballast", "bytes", v.ballastSize.Swap(keep)-keep)
+}
+
+// PrepareClose makes room for closing the store. If it returns ErrLow, the store must be left
+// unclosed.
+func (v *Volume) PrepareClose() error {
+	if v.reserve < 0 {
+		return nil
+	}
+	free, total, err := v.space(v.dir)
+	if err == nil && total > 0 && free < v.flushBytes() && v.ballastSize.Load() > 0 {
+		v.shrinkBallast(0)
+		free, total, err = v.space(v.dir)
+	}
+	if err == nil && total > 0 && free < v.flushBytes() {
+		return fmt.Errorf("%w: %d bytes are free; the store was not closed and will recover at the next start", ErrLow, free)
+	}
+	return nil
+}
+
+// fillBallast creates the ballast with allocated blocks, not as a sparse file.
+func (v *Volume) fillBallast() error {
+	file, err := os.OpenFile(v.ballastPath(), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	if err != nil {
+		return err
+	}
+	if err = preallocate(file, v.ballast); err != nil {
+		err = writeRandom(file, v.ballast)
+	}
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
+		return errors.Join(err, os.Remove(v.ballastPath()))
+	}
+	v.ballastSize.Store(v.ballast)
+	return nil
+}
+
+// writeRandom fills a file with incompressible bytes, for file systems that cannot preallocate.
+func writeRandom(file *os.File, bytes int64) error {
+	random := rand.NewChaCha8([32]byte{1})
+	chunk := make([]byte, 1<<20)
+	for at := int64(0); at < bytes; at += int64(len(chunk)) {
+		_, _ = random.Read(chunk) // cannot fail
+		if _, err := file.WriteAt(chunk[:min(int64(len(chunk)), bytes-at)], at); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,160 @@
+//go:build integration
+
+package replica
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/replica/fsm"
+)
+
+// writeReceivedSnapshot writes a snapshot of from into a stopped node's directory, as if the node had crashed after
+// receiving it and before installing it.
+func writeReceivedSnapshot(t *testing.T, from *Replica, dir string) {
+	t.Helper()
+	if err := from.Checkpoint(); err != nil {
+		t.Fatal(err)
+	}
+	meta, data, err := from.fsm.Snapshots.OpenNewest()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer data.Close()
+	to, err := fsm.OpenSnapshotStore(filepath.Join(dir, disk.SnapshotsDir), nil, disk.Unmonitored())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sink, err := to.Create(1, meta.Index, meta.Term, meta.Configuration, meta.ConfigurationIndex, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := io.Copy(sink, data); err != nil {
+		t.Fatal(err)
+	}
+	if err := sink.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A crash between receiving a snapshot and truncating the old log leaves a gap, after which the log
+// would refuse to append.
+func TestCrashBeforeTheOldLogIsRemoved(t *testing.T) {
+	c := newCluster(t, 3, nil)
+	c.bootstrap()
+	c.publish(1, 10)
+	c.waitConverged(10)
+	leader, down := c.leaderAndFollower()
+	c.stop(down)
+	for i := range 10 {
+		c.publish(crdt.Seq(11+10*i), 10)
+	}
+	writeReceivedSnapshot(t, leader, c.dirs[down])
+	c.publish(111, 10)
+	c.stop(leader.cfg.Node) // the next leader has no record of the follower's old log
+	for _, name := range []string{leader.cfg.Node, down} {
+		if err := c.start(name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.waitConverged(120)
+	c.stop(down)
+	if err := c.start(down); err != nil {
+		t.Fatal(err)
+	}
+	c.publish(121, 10)
+	c.waitConverged(130)
+	if err := c.exited(down); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A received snapshot that is older than the checkpoint must not be installed at the next start,
+// because it would roll the state back.
+func TestStaleSnapshotIsDiscarded(t *testing.T) {
+	c := newCluster(t, 1, nil)
+	c.bootstrap()
+	c.publish(1, 10)
+	old := c.leader()
+	side := t.TempDir()
+	writeReceivedSnapshot(t, old, side)
+	c.publish(11, 10)
+	if err := old.Checkpoint(); err != nil {
+		t.Fatal(err)
+	}
+	c.stop("n1")
+	for _, name := range []string{fileReceived, fileData} {
+		copyFile(t, filepath.Join(side, "snapshots", name), filepath.Join(c.dirs["n1"], "snapshots", name))
+	}
+	if err := c.start("n1"); err != nil {
+		t.Fatal(err)
+	}
+	c.publish(21, 1)
+	c.waitConverged(21)
+}
+
+// A checkpoint that was not meant to truncate the log is not verified, so it must not truncate the
+// log even if the log has grown meanwhile.
+func TestOnlyVerifiedCheckpointsTruncateLog(t *testing.T) {
+	c := newCluster(t, 1, nil)
+	c.bootstrap()
+	c.publish(1, 10)
+	r := c.leader()
+	if err := r.Checkpoint(); err != nil {
+		t.Fatal(err)
+	}
+	for i := range 10 { // as if during the checkpoint
+		c.publish(crdt.Seq(11+i), 1)
+	}
+	if err := r.raft.Snapshot().Error(); err != nil {
+		t.Fatal(err)
+	}
+	if first, err := r.log.FirstIndex(); err != nil || first != 1 {
+		t.Fatalf("the log begins at %d, %v", first, err)
+	}
+}
+
+func copyFile(t *testing.T, from, to string) {
+	t.Helper()
+	content, err := os.ReadFile(from)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(to, content, 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// A node that finds a damaged received snapshot at startup discards it and continues from its own
+// checkpoint and log.
+func TestDamagedSnapshotIsDiscarded(t *testing.T) {
+	c := newStableCluster(t, 3, nil)
+	c.bootstrap()
+	c.publish(1, 10)
+	c.waitConverged(10)
+	leader, down := c.leaderAndFollower()
+	c.stop(down)
+	c.publish(11, 10)
+	writeReceivedSnapshot(t, leader, c.dirs[down])
+	data := filepath.Join(c.dirs[down], "snapshots", fileData)
+	b, err := os.ReadFile(data)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b[len(b)/2] ^= 1
+	if err := os.WriteFile(data, b, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := c.start(down); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := os.Stat(data); !os.IsNotExist(err) {
+		t.Errorf("the snapshot is still there: %v", err)
+	}
+	c.publish(21, 1)
+	c.waitConverged(21)
+}

@@ -1,0 +1,214 @@
+// Package transport carries Raft messages between hub nodes, on the node port.
+//
+// New returns a raft.Transport that wraps the library's network transport and adds:
+//
+//   - Authentication by mutual TLS. A node's Raft address is its name, which is
+//     resolved at each dial, so network addresses never enter the log.
+//   - Size limits and validation of every inbound message before Raft decodes it.
+//   - A handshake before the first message, and the query that audits use.
+//   - Other protocols on the same port, selected by ALPN.
+package transport
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"log/slog"
+	"net"
+	"sync"
+	"time"
+
+	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
+
+	"github.com/entente-sync/entente/hub/command"
+)
+
+// Config configures a Transport.
+type Config struct {
+	// Hub and Node are the names in this node's certificate.
+	Hub, Node string
+	// Listener accepts connections on the node port. Close closes it.
+	Listener net.Listener
+	// AddressOf resolves a node name to host:port.
+	AddressOf func(node string) (string, error)
+	// Security configures TLS. Nil means plain TCP.
+	Security *Security
+	// RPCTimeout limits one request and its response.
+	RPCTimeout time.Duration
+	// FrameTimeout limits the time from the first to the last byte of an inbound
+	// message. Zero means RPCTimeout.
+	FrameTimeout time.Duration
+	// ValidateCommands refuses command entries that hub/command cannot decode.
+	ValidateCommands bool
+
+	Log     *slog.Logger
+	RaftLog hclog.Logger
+
+	// The remaining fields are optional.
+
+	// HandleProtocol receives the connections that negotiate ProtocolNode or
+	// ProtocolEnroll. It owns the connection and must not block.
+	HandleProtocol func(protocol string, conn *tls.Conn)
+	// IsRemoved reports whether a node was removed from the hub. Such a node cannot
+	// open Raft connections. Its open ones work as long as IsMember is true, so that
+	// a leader that is being removed can transfer leadership. Set both or neither.
+	IsRemoved, IsMember func(node string) bool
+	// Handshaker runs at the start of every Raft connection.
+	Handshaker Handshaker
+	// AuditDigest returns this node's digest for the audit at a log index, if it has one.
+	AuditDigest func(index uint64) (command.AuditDigest, bool)
+	// OnReplicated is called on the leader when a follower has stored a committed entry.
+	OnReplicated func(node string, index uint64)
+	// Muted makes AppendEntries fail while it returns true, so that followers elect
+	// another leader.
+	Muted func() bool
+}
+
+// Transport implements raft.Transport. It is safe for concurrent use.
+type Transport struct {
+	*raft.NetworkTransport
+	cfg    *Config
+	stream *streamLayer
+
+	mu        sync.Mutex
+	followers map[string]Follower
+}
+
+// New returns a Transport that accepts connections at once.
+func New(cfg Config) *Transport {
+	t := &Transport{cfg: &cfg, stream: newStreamLayer(&cfg), followers: map[string]Follower{}}
+	t.NetworkTransport = raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
+		Stream:                  t.stream,
+		MaxPool:                 3,
+		MaxRPCsInFlight:         1, // pipelining wedges a follower after a disk stall (raft#612)
+		Timeout:                 cfg.RPCTimeout,
+		Logger:                  cfg.RaftLog,
+		MsgpackUseNewTimeFormat: true,
+	})
+	return t
+}
+
+// Voters returns the Raft configuration in which all the given nodes vote.
+func Voters(nodes ...string) raft.Configuration {
+	var c raft.Configuration
+	for _, node := range nodes {
+		c.Servers = append(c.Servers, raft.Server{Suffrage: raft.Voter, ID: raft.ServerID(node), Address: raft.ServerAddress(node)})
+	}
+	return c
+}
+
+// SetHeartbeatHandler ignores the handler, which disables the library's heartbeat fast
+// path. That path runs on the connection's goroutine and races with the main loop over
+// term, log and commit index, which can violate log matching (raft#695, open in v1.7.3
+// and v1.8.0). Without it heartbeats wait behind disk writes, so election timeouts
+// must be several seconds.
+func (*Transport) SetHeartbeatHandler(func(raft.RPC)) {}
+
+var errMuted = errors.New("this node's disk is not responding, so it does not act as leader")
+
+// AppendEntries implements raft.Transport and records the follower's progress.
+func (t *Transport) AppendEntries(id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest,
+	resp *raft.AppendEntriesResponse,
+) error {
+	if t.cfg.Muted != nil && t.cfg.Muted() {
+		return errMuted
+	}
+	if err := checkResponse(t.NetworkTransport.AppendEntries(id, target, args, resp), &resp.Term); err != nil {
+		return err
+	}
+	var match uint64
+	if resp.Success {
+		match = args.PrevLogEntry // 0 in a heartbeat
+		if n := len(args.Entries); n > 0 {
+			match = args.Entries[n-1].Index
+		}
+	}
+	t.recordResponse(string(id), args.Term, match)
+	if t.cfg.OnReplicated != nil {
+		t.cfg.OnReplicated(string(id), min(match, args.LeaderCommitIndex))
+	}
+	return nil
+}
+
+// InstallSnapshot implements raft.Transport and records the follower's progress.
+func (t *Transport) InstallSnapshot(id raft.ServerID, target raft.ServerAddress, args *raft.InstallSnapshotRequest,
+	resp *raft.InstallSnapshotResponse, data io.Reader,
+) error {
+	err := checkResponse(t.NetworkTransport.InstallSnapshot(id, target, args, resp, data), &resp.Term)
+	if err == nil && resp.Success {
+		t.recordResponse(string(id), args.Term, args.LastLogIndex)
+	}
+	return err
+}
+
+// RequestVote implements raft.Transport.
+func (t *Transport) RequestVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest,
+	resp *raft.RequestVoteResponse,
+) error {
+	return checkResponse(t.NetworkTransport.RequestVote(id, target, args, resp), &resp.Term)
+}
+
+// RequestPreVote implements raft.WithPreVote.
+func (t *Transport) RequestPreVote(id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest,
+	resp *raft.RequestPreVoteResponse,
+) error {
+	return checkResponse(t.NetworkTransport.RequestPreVote(id, target, args, resp), &resp.Term)
+}
+
+// checkResponse returns err, unless the response's term is out of range. Then it
+// clears the term, which Raft would otherwise adopt, and returns an error about it.
+func checkResponse(err error, term *uint64) error {
+	if *term < MaxTerm {
+		return err
+	}
+	err = fmt.Errorf("response has invalid term %d", *term)
+	*term = 0
+	return err
+}
+
+// Follower is a follower's replication progress, which the Raft library does not expose.
+type Follower struct {
+	MatchIndex  uint64 // last entry known to match the leader's log
+	LastContact time.Time
+	term        uint64
+}
+
+// Follower returns the progress of node, and whether it has responded in the given term.
+func (t *Transport) Follower(node string, term uint64) (Follower, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f, ok := t.followers[node]
+	return f, ok && f.term == term
+}
+
+// recordResponse updates a follower's progress. Progress from another term is
+// discarded, because the follower's log may have been truncated since.
+func (t *Transport) recordResponse(node string, term, match uint64) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	f := t.followers[node]
+	if term != f.term {
+		f = Follower{term: term}
+	}
+	f.MatchIndex, f.LastContact = max(f.MatchIndex, match), time.Now()
+	t.followers[node] = f
+}
+
+// LeaderCommit returns the commit index in the latest message from a leader. Raft's own
+// commit index never exceeds the end of the local log, so it does not show the lag.
+func (t *Transport) LeaderCommit() uint64 { return t.stream.guard.leaderCommit.Load() }
+
+// Refusals returns the number of refused messages and connections for every refusal code.
+func (t *Transport) Refusals() map[string]uint64 { return t.stream.guard.refusals() }
+
+// Handshake connects to node only to run the Handshaker.
+func (t *Transport) Handshake(ctx context.Context, node string, timeout time.Duration) error {
+	conn, err := t.stream.dial(ctx, node, timeout)
+	if err != nil {
+		return err
+	}
+	return conn.Close()
+}
