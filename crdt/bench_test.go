@@ -59,9 +59,9 @@ func BenchmarkJoin(b *testing.B) {
 // Stamps and authors are equal, so the digests are compared.
 func BenchmarkJoinTie(b *testing.B) {
 	m := newMerge()
-	twin := m.current.Op
-	twin.Seq++
-	tie := crdt.NewRegister(twin, crdt.Position{})
+	other := m.current.Op
+	other.Seq++
+	tie := crdt.NewRegister(other, crdt.Position{})
 	b.ReportAllocs()
 	for b.Loop() {
 		sink = crdt.Join(&m.current, &tie)

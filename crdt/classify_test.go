@@ -301,8 +301,8 @@ func TestConcurrentOpsAreOrderedByStampAuthorDigest(t *testing.T) {
 			t.Errorf("%s does not decide", name)
 		}
 	}
-	twin := with(op, func(o *crdt.Op) { o.Seq = 2 })
-	won, lost := crdt.Classify(&low, &twin, nil, nil), crdt.Classify(&twin, &low, nil, nil)
+	other := with(op, func(o *crdt.Op) { o.Seq = 2 })
+	won, lost := crdt.Classify(&low, &other, nil, nil), crdt.Classify(&other, &low, nil, nil)
 	if won == lost || won != crdt.VerdictWon && won != crdt.VerdictLost {
 		t.Errorf("digest does not decide: %s and %s", won, lost)
 	}
