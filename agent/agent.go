@@ -197,9 +197,9 @@ func (a *Agent) work(opened core.Opened) error {
 
 // dispatch is the engine's sink. The core bounds what is under way per system.
 // Calls that a stopping agent is asked for wait for its next start.
-func (a *Agent) dispatch(effect core.Effect) {
+func (a *Agent) dispatch(eff core.Effect) {
 	stopping := a.runs.Err() != nil
-	switch e := effect.(type) {
+	switch e := eff.(type) {
 	case core.Publish:
 		a.uplink.Publish(e)
 	case core.Wake:

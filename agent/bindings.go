@@ -81,7 +81,7 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 			use = b
 		}
 		use, s.SchemaPending = a.forSystem(name, use)
-		s.Binding, s.OnInitialSync, s.Brakes = bound.Adapt(use), core.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakes(use)
+		s.Binding, s.OnInitialSync, s.Brakes = bound.Adapt(use), core.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakeLimits(use)
 		s.OnDelete, s.KeepOutOfScope = core.DeletePolicy(use.OnDelete()), use.KeepsLeavers()
 		s.ShareNumber, s.ShareHolds, s.Manual = use.SharesNumber(), use.SharesHolds(), use.Manual()
 		systems[name] = s

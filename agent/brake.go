@@ -174,8 +174,8 @@ func (a *Agent) tellBrake(e core.ResolveBrakeCommand) (core.ResolveBrakeResult, 
 		e.NowMillis = now
 		return e
 	})
-	for _, effect := range effects {
-		if answer, ok := effect.(core.ResolveBrakeResult); ok {
+	for _, eff := range effects {
+		if answer, ok := eff.(core.ResolveBrakeResult); ok {
 			return answer, err
 		}
 	}

@@ -250,8 +250,8 @@ func (c *Config) core() *core.Config {
 	return out
 }
 
-// brakes returns the limits that a binding states.
-func brakes(b *binding.Binding) map[core.BrakeKind]int {
+// brakeLimits returns the limits that a binding states.
+func brakeLimits(b *binding.Binding) map[core.BrakeKind]int {
 	out := map[core.BrakeKind]int{}
 	for kind, limit := range b.Brakes() {
 		out[core.BrakeKind(kind)] = limit

@@ -87,15 +87,15 @@ func (a *Agent) Holds() ([]admin.Hold, error) { return a.HoldsOf(admin.HoldsPick
 func (a *Agent) HoldsOf(pick admin.HoldsPicked) ([]admin.Hold, error) {
 	out := []admin.Hold{}
 	err := a.store.View(func(tx store.Tx) error {
-		holds, err := a.picked(tx, pick, nil)
+		held, err := a.picked(tx, pick, nil)
 		if err != nil {
 			return err
 		}
-		if len(holds) == 0 && pick.Record != "" {
+		if len(held) == 0 && pick.Record != "" {
 			return a.hasRecord(tx, pick.Record)
 		}
-		for i := range holds {
-			one, err := a.hold(tx, &holds[i])
+		for i := range held {
+			one, err := a.hold(tx, &held[i])
 			if err != nil {
 				return err
 			}
@@ -109,7 +109,7 @@ func (a *Agent) HoldsOf(pick admin.HoldsPicked) ([]admin.Hold, error) {
 // hasRecord refuses the name of a record that is neither held nor tied here: an empty list
 // would say that all is well.
 func (a *Agent) hasRecord(tx store.Tx, name string) error {
-	if holds, err := a.picked(tx, admin.HoldsPicked{Record: name}, nil); err != nil || len(holds) > 0 {
+	if held, err := a.picked(tx, admin.HoldsPicked{Record: name}, nil); err != nil || len(held) > 0 {
 		return err
 	}
 	found, err := a.find(tx, name)
@@ -157,25 +157,25 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	if err != nil {
 		return done, fmt.Errorf("%w: after: %w", admin.ErrInvalid, err)
 	}
-	var holds []core.Hold
+	var held []core.Hold
 	err = a.store.View(func(tx store.Tx) (err error) {
-		holds, err = a.picked(tx, v.Pick, after)
+		held, err = a.picked(tx, v.Pick, after)
 		return err
 	})
 	if err != nil {
 		return done, err
 	}
-	if len(holds) == core.HoldsMax {
-		done.Next = hex.EncodeToString(holds[len(holds)-1].Cursor())
+	if len(held) == core.HoldsMax {
+		done.Next = hex.EncodeToString(held[len(held)-1].Cursor())
 	}
-	if len(holds) == 0 && v.After == "" {
+	if len(held) == 0 && v.After == "" {
 		return done, &adminhttp.Error{
 			Status: http.StatusNotFound, Code: "hold.unknown", Message: "nothing that fits is held here; it may have been mended",
 			Next: "entente holds ls", Impact: adminhttp.Impact{Scope: "agent", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}
 	mayDuplicate := func(h core.Hold) bool { return h.Code == "link.unreadable" && h.Outgoing }
-	if v.Verb == "retry" && v.Pick.Record == "" && slices.ContainsFunc(holds, mayDuplicate) {
+	if v.Verb == "retry" && v.Pick.Record == "" && slices.ContainsFunc(held, mayDuplicate) {
 		return done, &adminhttp.Error{
 			Status: http.StatusConflict, Code: "link.unreadable",
 			Message: "these records may exist at the partner already, and a retry would create them a second time",
@@ -183,13 +183,13 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 			Impact:  adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}
-	done.Picked = len(holds)
+	done.Picked = len(held)
 	if v.DryRun {
 		return done, nil
 	}
 	var why core.Refusal
-	for i := range holds {
-		refused, err := a.handle(&holds[i], &v)
+	for i := range held {
+		refused, err := a.handle(&held[i], &v)
 		if err != nil {
 			return done, err
 		}

@@ -31,8 +31,8 @@ func (a *Agent) openNotes() {
 }
 
 // committed passes the feeds to the writers of notes.
-func (a *Agent) committed(event core.Event) {
-	if fed, ok := event.(core.FeedBatch); ok {
+func (a *Agent) committed(ev core.Event) {
+	if fed, ok := ev.(core.FeedBatch); ok {
 		for _, s := range a.systems {
 			s.notes.Fed(&fed)
 		}

@@ -24,14 +24,14 @@ import (
 type story struct {
 	pact     *pact.Pact
 	standing []crdt.Register
-	events   []event // oldest first
+	events   []timelineEvent // oldest first
 	known    map[crdt.OpID]crdt.Op
 	elements map[crdt.Field]string       // what the registers of sets stand for, where a version tells
 	rules    map[uint32]*binding.Binding // of this agent, by revision, as far as events name them
 }
 
-// event is a line of the journal, and the register or record that it is about.
-type event struct {
+// timelineEvent is a line of the journal, and the register or record that it is about.
+type timelineEvent struct {
 	journal.Line
 	key crdt.Key
 }
@@ -61,7 +61,7 @@ func (a *Agent) storyOf(tx store.Tx, key crdt.Key, sinceMillis int64) (*story, e
 	for i := 0; err == nil && i < len(records); i++ {
 		err = s.read(tx, records[i], key.Field, sinceMillis)
 	}
-	slices.SortStableFunc(s.events, func(a, b event) int { return cmp.Compare(a.AtMillis, b.AtMillis) })
+	slices.SortStableFunc(s.events, func(a, b timelineEvent) int { return cmp.Compare(a.AtMillis, b.AtMillis) })
 	s.events = s.events[max(0, len(s.events)-traceLinesMax):]
 	return s, errors.Join(err, a.findRules(tx, s))
 }
@@ -70,7 +70,7 @@ func (a *Agent) storyOf(tx store.Tx, key crdt.Key, sinceMillis int64) (*story, e
 func (s *story) read(tx store.Tx, record crdt.Key, field crdt.Field, sinceMillis int64) error {
 	writes := map[uint64]bool{} // that concern it
 	return journal.Scan(tx, record.Pact, record.Record, sinceMillis, func(l journal.Line) error {
-		e := event{l, record.Sibling(l.Field)}
+		e := timelineEvent{l, record.Sibling(l.Field)}
 		if of := s.pact.FieldOf(e.key); field != "" && of != field && (of != "" || l.Intent != 0 && !writes[l.Intent]) {
 			return nil
 		}
@@ -94,7 +94,7 @@ func (a *Agent) findRules(tx store.Tx, s *story) error {
 			return err
 		}
 		for _, v := range kept {
-			if s.rules[v.Revision] == nil && slices.ContainsFunc(s.events, func(e event) bool { return e.Binding == v.Revision }) {
+			if s.rules[v.Revision] == nil && slices.ContainsFunc(s.events, func(e timelineEvent) bool { return e.Binding == v.Revision }) {
 				s.rules[v.Revision], _ = binding.Load(fmt.Sprintf("%s@%d", v.File, v.Number), v.Source, a.config.Pacts...) // nil if it is of an older pact
 			}
 		}
@@ -113,14 +113,14 @@ func (s *story) learn(op *crdt.Op) {
 }
 
 // eventOf is a version as something that happened.
-func eventOf(what journal.Kind, atMillis int64, op *crdt.Op) event {
-	return event{journal.Line{
+func eventOf(what journal.Kind, atMillis int64, op *crdt.Op) timelineEvent {
+	return timelineEvent{journal.Line{
 		AtMillis: atMillis, Kind: what, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp, Evidence: op.Evidence, Binding: op.Binding,
 	}, op.Key}
 }
 
 // line makes an event one for people.
-func (s *story) line(e *event) admin.TraceLine {
+func (s *story) line(e *timelineEvent) admin.TraceLine {
 	field := s.pact.FieldOf(e.key)
 	out := admin.TraceLine{
 		At: time.UnixMilli(e.AtMillis).UTC(), What: string(e.Kind), System: e.System, Field: string(field), Part: s.part(e.key),

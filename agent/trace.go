@@ -237,7 +237,7 @@ func (a *Agent) addHistory(s *story, key crdt.Key, sinceMillis int64) (limit str
 			}
 		}
 	}
-	slices.SortStableFunc(s.events, func(a, b event) int { return cmp.Compare(a.AtMillis, b.AtMillis) })
+	slices.SortStableFunc(s.events, func(a, b timelineEvent) int { return cmp.Compare(a.AtMillis, b.AtMillis) })
 	return limit
 }
 

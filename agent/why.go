@@ -89,7 +89,7 @@ func living(p *pact.Pact, all []crdt.Register) []crdt.Register {
 // whyRegister adds a version that stands, and what lost in its register.
 func (a *Agent) whyRegister(tx store.Tx, s *story, op *crdt.Op, out *admin.Why) error {
 	e := eventOf(journal.Edited, op.Stamp.Millis(), op)
-	if i := slices.IndexFunc(s.events, func(e event) bool { return e.Op == op.ID() && e.By != "" }); i >= 0 {
+	if i := slices.IndexFunc(s.events, func(e timelineEvent) bool { return e.Op == op.ID() && e.By != "" }); i >= 0 {
 		e.By = s.events[i].By
 	}
 	line := s.line(&e)

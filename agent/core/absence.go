@@ -57,14 +57,14 @@ func decodeAbsence(r *crdt.Register) (a absence, absent bool) {
 // holdAbsent holds a linked record after a call failed with ClassNotFound or ClassDenied,
 // and reports that to the other sites. It returns false if there is no point in polling
 // the record, because its entries go to the record that it was merged into.
-func (s *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll bool, err error) {
+func (t *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll bool, err error) {
 	h := Hold{System: system, Record: sh.ID, Key: sh.Key, Code: codeNotFound, Outgoing: true, Message: fault.Message}
 	a := absence{merged: fault.MergedInto != ""}
 	switch {
 	case fault.Class == connectors.ClassDenied:
 		h.Code = codeDenied
 	case a.merged:
-		if a.survivor, err = s.recordMerge(system, sh, fault.MergedInto); err != nil {
+		if a.survivor, err = t.recordMerge(system, sh, fault.MergedInto); err != nil {
 			return false, err
 		}
 		h.Code = codeMergedHere
@@ -73,51 +73,51 @@ func (s *step) holdAbsent(system string, sh *shadow.Record, fault *Fault) (poll 
 			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
 		}
 	}
-	if err := s.openHold(h); err != nil {
+	if err := t.openHold(h); err != nil {
 		return false, err
 	}
-	return a.survivor.IsZero(), s.reportAbsent(system, sh.ID, a)
+	return a.survivor.IsZero(), t.reportAbsent(system, sh.ID, a)
 }
 
 // reportAbsent reports to the other sites that a record's edits no longer reach a system.
-func (s *step) reportAbsent(system string, id crdt.RecordID, a absence) error {
-	if err := s.rereadMergedInto(system, id); err != nil {
+func (t *step) reportAbsent(system string, id crdt.RecordID, a absence) error {
+	if err := t.rereadMergedInto(system, id); err != nil {
 		return err
 	}
-	return s.emitAbsence(system, id, a.value())
+	return t.emitAbsence(system, id, a.value())
 }
 
 // reportPresent withdraws the report of an absence, if there is one.
-func (s *step) reportPresent(v *recordCtx) error {
-	if err := s.forgetMerge(v.system, v.shadow.ID); err != nil {
+func (t *step) reportPresent(rc *recordCtx) error {
+	if err := t.forgetMerge(rc.system, rc.shadow.ID); err != nil {
 		return err
 	}
-	return s.emitAbsence(v.system, v.shadow.ID, value.Null())
+	return t.emitAbsence(rc.system, rc.shadow.ID, value.Null())
 }
 
 // emitAbsence sets a record's absence register unless it already has the value.
-func (s *step) emitAbsence(system string, id crdt.RecordID, val value.Value) error {
-	p := s.pactOf(system)
-	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.AbsenceField(s.cfg.Site, system)}
-	r, err := s.desiredRegister(key)
+func (t *step) emitAbsence(system string, id crdt.RecordID, val value.Value) error {
+	p := t.pactOf(system)
+	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.AbsenceField(t.cfg.Site, system)}
+	r, err := t.desiredRegister(key)
 	if err != nil {
 		return err
 	}
 	if current, _ := crdt.OpenPlain(r.Op.Value); current.Equal(val) { // null if unwritten
 		return nil
 	}
-	version, err := s.shadowVersionOf(&r)
+	version, err := t.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.emitOp(opSpec{key: key, value: val, system: system, base: version.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll}})
+	_, _, err = t.emitOp(opSpec{key: key, value: val, system: system, base: version.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll}})
 	return err
 }
 
 // receiveAbsence updates the holds for an absence register in all systems of its pact.
-func (s *step) receiveAbsence(key crdt.Key) error {
-	for _, system := range s.systemsOf(key.Pact) {
-		if err := s.updateAbsenceHold(system, key.Record, key.Field); err != nil {
+func (t *step) receiveAbsence(key crdt.Key) error {
+	for _, system := range t.systemsOf(key.Pact) {
+		if err := t.updateAbsenceHold(system, key.Record, key.Field); err != nil {
 			return err
 		}
 	}
@@ -125,18 +125,18 @@ func (s *step) receiveAbsence(key crdt.Key) error {
 }
 
 // openAbsenceHolds opens the holds of a record that starts to sync with a system.
-func (s *step) openAbsenceHolds(system string, id crdt.RecordID) error {
-	p := s.pactOf(system)
+func (t *step) openAbsenceHolds(system string, id crdt.RecordID) error {
+	p := t.pactOf(system)
 	if p == nil {
 		return nil
 	}
-	registers, err := inbox.OfRecord(s.tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	registers, err := inbox.OfRecord(t.tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
 	if err != nil {
 		return err
 	}
 	for i := range registers {
 		if f := registers[i].Op.Key.Field; isAbsence(f) {
-			if err := s.updateAbsenceHold(system, id, f); err != nil {
+			if err := t.updateAbsenceHold(system, id, f); err != nil {
 				return err
 			}
 		}
@@ -145,9 +145,9 @@ func (s *step) openAbsenceHolds(system string, id crdt.RecordID) error {
 }
 
 // closeAbsenceHolds closes the holds of a record that stops syncing with a system.
-func (s *step) closeAbsenceHolds(system string, id crdt.RecordID) error {
+func (t *step) closeAbsenceHolds(system string, id crdt.RecordID) error {
 	var fields []crdt.Field
-	err := s.tx.Scan(pack.Key(tableHold, system, string(id[:])), nil, func(_, b []byte) error {
+	err := t.tx.Scan(pack.Key(tableHold, system, string(id[:])), nil, func(_, b []byte) error {
 		h, err := decodeHold(b)
 		if isAbsence(h.Field) {
 			fields = append(fields, h.Field)
@@ -155,7 +155,7 @@ func (s *step) closeAbsenceHolds(system string, id crdt.RecordID) error {
 		return err
 	})
 	for _, f := range fields {
-		err = errors.Join(err, s.closeHold(system, id, f))
+		err = errors.Join(err, t.closeHold(system, id, f))
 	}
 	return err
 }
@@ -166,26 +166,26 @@ func isAbsence(f crdt.Field) bool {
 }
 
 // updateAbsenceHold opens or closes a system's hold for the absence register f.
-func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) error {
+func (t *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) error {
 	site, remoteSystem, _ := f.AbsenceOf()
-	p := s.pactOf(system)
+	p := t.pactOf(system)
 	if p == nil {
 		return nil
 	}
-	r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+	r, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
 	if err != nil {
 		return err
 	}
-	if site == s.cfg.Site && remoteSystem == system {
-		return s.restoreMerge(system, &r)
+	if site == t.cfg.Site && remoteSystem == system {
+		return t.restoreMerge(system, &r)
 	}
-	sh, err := s.loadShadow(system, id)
+	sh, err := t.loadShadow(system, id)
 	if err != nil {
 		return err
 	}
 	a, absent := decodeAbsence(&r)
 	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
-		return s.closeHold(system, id, f)
+		return t.closeHold(system, id, f)
 	}
 	h := Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: codeMergedElsewhere, Version: r.Op.ID()}
 	where := fmt.Sprintf("at %s (system %s) the record", site, remoteSystem)
@@ -197,7 +197,7 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		h.Message = where + " was merged into one that is not shared; edits and comments made here no longer reach it"
 	default:
 		name := a.survivor.String()
-		survivor, err := s.loadShadow(system, a.survivor)
+		survivor, err := t.loadShadow(system, a.survivor)
 		if err != nil {
 			return err
 		}
@@ -206,25 +206,25 @@ func (s *step) updateAbsenceHold(system string, id crdt.RecordID, f crdt.Field) 
 		}
 		h.Message = where + " was merged into the counterpart of " + name + "; new comments and files are added there, but field edits are not"
 	}
-	return s.openHold(h)
+	return t.openHold(h)
 }
 
 // isSynced reports whether sh, which may be nil, is a link over which edits are synced.
 func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Scope == shadow.InScope }
 
 // holdWriteNotFound holds a record whose create or update failed with ClassNotFound.
-func (s *step) holdWriteNotFound(e Written, in *intent) error {
-	sh, err := s.loadShadow(e.System, in.Record)
+func (t *step) holdWriteNotFound(e Written, in *intent) error {
+	sh, err := t.loadShadow(e.System, in.Record)
 	if err != nil {
 		return err
 	}
 	if sh == nil {
-		err = s.openHold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeNotFound, Outgoing: true, Message: e.Fault.Message})
+		err = t.openHold(Hold{System: e.System, Record: in.Record, Key: in.Key, Code: codeNotFound, Outgoing: true, Message: e.Fault.Message})
 	} else {
-		_, err = s.holdAbsent(e.System, sh, e.Fault)
+		_, err = t.holdAbsent(e.System, sh, e.Fault)
 	}
 	if err != nil {
 		return err
 	}
-	return s.backOffMissing(e.System, s.itemOfIntent(in), workState{}, s.cfg.backoffMax())
+	return t.backOffMissing(e.System, t.itemOfIntent(in), workState{}, t.cfg.MaxRetryDelay())
 }

@@ -16,17 +16,17 @@ import (
 const absentAtAcme = "~absent/acme/desk"
 
 // wantHeldKeys fails unless the site has exactly these holds, each given as "key code".
-func (s *site) wantHeldKeys(want ...string) (holds []core.Hold) {
+func (s *site) wantHeldKeys(want ...string) (held []core.Hold) {
 	s.w.t.Helper()
-	s.view(func(tx store.Tx) (err error) { holds, err = core.Holds(tx, ""); return err })
+	s.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, ""); return err })
 	var got []string
-	for _, h := range holds {
+	for _, h := range held {
 		got = append(got, string(h.Key)+" "+h.Code)
 	}
 	if slices.Sort(got); !slices.Equal(got, want) {
 		s.w.fatalf("%s holds %q, want %q", s.name, got, want)
 	}
-	return holds
+	return held
 }
 
 func TestPartnerSeesAMoveUntilTheRecordIsBack(t *testing.T) {

@@ -44,14 +44,14 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 }
 
 // buildLeaseValue returns the value that this agent's lease in a pact should have.
-func (s *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
+func (t *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
 	bySystem := tuple{}
-	for _, system := range s.systemsOf(name) {
-		p, _, err := PauseOf(s.tx, system)
+	for _, system := range t.systemsOf(name) {
+		p, _, err := PauseOf(t.tx, system)
 		if err != nil {
 			return value.Null(), err
 		}
-		notifier, parts := localNotifier(s.cfg, system), tuple{}
+		notifier, parts := localNotifier(t.cfg, system), tuple{}
 		if p.Notice != "" {
 			parts = tuple{"since": value.Int(p.SinceMillis), "until": value.Int(p.UntilMillis), "notice": value.Text(p.Notice)}
 		}
@@ -67,18 +67,18 @@ func (s *step) buildLeaseValue(name crdt.Pact) (value.Value, error) {
 
 // announcePauses emits the lease of a system's pact again if its value has changed. An agent that
 // does not own the lease yet publishes the value when it acquires the lease.
-func (s *step) announcePauses(system string) error {
-	p := s.pactOf(system)
+func (t *step) announcePauses(system string) error {
+	p := t.pactOf(system)
 	if p == nil {
 		return nil
 	}
-	r, err := s.desiredRegister(s.leaseKey(p.Name))
-	if err != nil || !s.ownsLease(&r) {
+	r, err := t.desiredRegister(t.leaseKey(p.Name))
+	if err != nil || !t.ownsLease(&r) {
 		return err
 	}
-	want, err := s.buildLeaseValue(p.Name)
+	want, err := t.buildLeaseValue(p.Name)
 	if err != nil || bytes.Equal(r.Op.Value, crdt.Plain(want)) {
 		return err
 	}
-	return s.emitLease(p.Name, &r, want)
+	return t.emitLease(p.Name, &r, want)
 }

@@ -32,37 +32,37 @@ func decodeAlertCount(b []byte) (int, error) {
 
 // adjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
 // the hold or its resolution, and 1 afterwards.
-func (s *step) adjustAlertCount(h *Hold, n int) error {
-	if _, resolved, err := ResolutionOf(s.tx, h); err != nil || resolved || h.Quiet {
+func (t *step) adjustAlertCount(h *Hold, n int) error {
+	if _, resolved, err := ResolutionOf(t.tx, h); err != nil || resolved || h.Quiet {
 		return err
 	}
 	row, old := pack.Key(tableAlertCount, h.System, h.Code), 0
-	b, ok, err := s.tx.Get(row)
+	b, ok, err := t.tx.Get(row)
 	if ok {
 		old, err = decodeAlertCount(b)
 	}
 	if err != nil {
 		return err
 	}
-	return s.putAlertCount(row, old+n)
+	return t.putAlertCount(row, old+n)
 }
 
-func (s *step) putAlertCount(row []byte, n int) error {
+func (t *step) putAlertCount(row []byte, n int) error {
 	w := pack.NewWriter(alertCountVersion)
 	w.Int(int64(n))
-	return s.tx.Set(row, w.Bytes())
+	return t.tx.Set(row, w.Bytes())
 }
 
 // rebuildAlertCounts recomputes the counts from all holds.
-func (s *step) rebuildAlertCounts() error {
-	groups, err := HoldGroups(s.tx)
+func (t *step) rebuildAlertCounts() error {
+	groups, err := HoldGroups(t.tx)
 	rows := map[string]int{}
 	for i := range groups {
 		c := &groups[i]
 		rows[string(pack.Key(tableAlertCount, c.System, c.Code))] += c.Holds - c.Quiet - c.Resolved
 	}
 	for _, row := range slices.Sorted(maps.Keys(rows)) {
-		err = errors.Join(err, s.putAlertCount([]byte(row), rows[row]))
+		err = errors.Join(err, t.putAlertCount([]byte(row), rows[row]))
 	}
 	return err
 }

@@ -23,46 +23,46 @@ const (
 )
 
 // belongsInBacklog reports whether an item that is enqueued now goes to the backlog.
-func (s *step) belongsInBacklog(system string, it workItem) (bool, error) {
-	st, err := loadSystemState(s.tx, system)
+func (t *step) belongsInBacklog(system string, it workItem) (bool, error) {
+	st, err := loadSystemState(t.tx, system)
 	if err != nil || st.Items <= backlogMin {
 		return false, err
 	}
 	if it.kind != itemKey {
 		return it.kind == itemRecord, nil
 	}
-	_, linked, err := s.recordByKey(system, connectors.Key(it.name))
+	_, linked, err := t.recordByKey(system, connectors.Key(it.name))
 	return !linked, err
 }
 
 // pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
 // item to start now, or else the one that is due first, with its due time.
-func (s *step) pickNextItem(system string, st *systemState) (workItem, int64, bool, error) {
-	live, liveDue, hasLive, err := s.nextWorkItem(tableDue, system)
+func (t *step) pickNextItem(system string, st *systemState) (workItem, int64, bool, error) {
+	live, liveDue, hasLive, err := t.nextWorkItem(tableDue, system)
 	if err != nil {
 		return workItem{}, 0, false, err
 	}
-	backlog, backlogDue, hasBacklog, err := s.nextWorkItem(tableBacklog, system)
+	backlog, backlogDue, hasBacklog, err := t.nextWorkItem(tableBacklog, system)
 	if err == nil && hasBacklog && backlog.kind == itemRecord {
-		hasBacklog, err = s.canStartCreate(system)
+		hasBacklog, err = t.canStartCreate(system)
 	}
 	switch {
-	case err != nil || !hasBacklog || hasLive && s.isNotYetDue(backlogDue) && (liveDue < backlogDue || !s.isNotYetDue(liveDue)):
+	case err != nil || !hasBacklog || hasLive && t.isNotYetDue(backlogDue) && (liveDue < backlogDue || !t.isNotYetDue(liveDue)):
 		return live, liveDue, hasLive, err
-	case !hasLive || s.isNotYetDue(liveDue):
+	case !hasLive || t.isNotYetDue(liveDue):
 		return backlog, backlogDue, true, nil
 	case st.Overtaken < maxBacklogSkips:
-		return live, liveDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken++ })
+		return live, liveDue, true, t.updateSystemState(system, func(st *systemState) { st.Overtaken++ })
 	}
-	return backlog, backlogDue, true, s.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
+	return backlog, backlogDue, true, t.updateSystemState(system, func(st *systemState) { st.Overtaken = 0 })
 }
 
 // canStartCreate reports false while a system that allows one create at a time has one in flight.
 // The backlog keeps its order meanwhile, and continues when the result arrives.
-func (s *step) canStartCreate(system string) (bool, error) {
-	if s.cfg.Systems[system].Capabilities.Correlation {
+func (t *step) canStartCreate(system string) (bool, error) {
+	if t.cfg.Systems[system].Capabilities.Correlation {
 		return true, nil
 	}
-	open, err := s.listIntents(system)
+	open, err := t.listIntents(system)
 	return !slices.ContainsFunc(open, func(in *intent) bool { return in.Kind == connectors.WriteCreate && in.awaitsDriver() }), err
 }

@@ -9,8 +9,8 @@ import (
 )
 
 // resetBackoff forgets the failed attempts of a queued item and makes it due now.
-func (s *step) resetBackoff(system string, it workItem) error {
-	k, queued, err := s.loadWork(system, it)
+func (t *step) resetBackoff(system string, it workItem) error {
+	k, queued, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -20,53 +20,53 @@ func (s *step) resetBackoff(system string, it workItem) error {
 	old := k
 	k.Attempts, k.Missing = 0, false
 	if !k.Issued {
-		k.DueMillis = s.now
+		k.DueMillis = t.now
 	}
-	return s.putWork(system, it, &old, &k)
+	return t.putWork(system, it, &old, &k)
 }
 
 // resetBackoffOfHold resets the backoff of everything that a hold may be waiting for:
 // the read or the create of its record, and the transfer of its file.
-func (s *step) resetBackoffOfHold(h *Hold) error {
-	if err := s.resetBackoff(h.System, recordItem(h.Record)); err != nil {
+func (t *step) resetBackoffOfHold(h *Hold) error {
+	if err := t.resetBackoff(h.System, recordItem(h.Record)); err != nil {
 		return err
 	}
 	key := h.Key
-	sh, err := s.loadShadow(h.System, h.Record)
+	sh, err := t.loadShadow(h.System, h.Record)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
 		key = sh.Key
 	}
-	parent, _, err := s.recordByKey(h.System, key)
+	parent, _, err := t.recordByKey(h.System, key)
 	if err != nil {
 		return err
 	}
-	return errors.Join(s.resetBackoff(h.System, keyItem(key)), s.resetBackoff(transferQueue(h.System), fetchFileItem(parent, h.Record)))
+	return errors.Join(t.resetBackoff(h.System, keyItem(key)), t.resetBackoff(transferQueue(h.System), fetchFileItem(parent, h.Record)))
 }
 
 // backOffMissing schedules the next read of a record that the system did not return. before is the
 // work state of the failed read.
-func (s *step) backOffMissing(system string, it workItem, before workState, wait time.Duration) error {
+func (t *step) backOffMissing(system string, it workItem, before workState, wait time.Duration) error {
 	if before.Requeue { // the record may have come back while it was read
 		wait = 0
 	}
-	if err := s.retryLater(system, it, before.Attempts, wait); err != nil {
+	if err := t.retryLater(system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := s.loadWork(system, it)
+	k, _, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	k.Missing = true
-	return s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
+	return t.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
 }
 
 // wakeMissing makes the read of a missing record due now, because a listing or a webhook
 // suggests that it is back. Reads that back off for another reason keep waiting.
-func (s *step) wakeMissing(system string, key connectors.Key) error {
-	k, _, err := s.loadWork(system, keyItem(key))
+func (t *step) wakeMissing(system string, key connectors.Key) error {
+	k, _, err := t.loadWork(system, keyItem(key))
 	if err != nil {
 		return err
 	}
@@ -74,42 +74,42 @@ func (s *step) wakeMissing(system string, key connectors.Key) error {
 		return nil
 	}
 	old := k
-	k.Missing, k.DueMillis = false, s.now
-	return s.putWork(system, keyItem(key), &old, &k)
+	k.Missing, k.DueMillis = false, t.now
+	return t.putWork(system, keyItem(key), &old, &k)
 }
 
 // readBackWithBackoff reads a record after an ambiguous write. That read repeats an update
 // that has not taken effect, so every read but the first is delayed.
-func (s *step) readBackWithBackoff(e Written, in *intent) error {
+func (t *step) readBackWithBackoff(e Written, in *intent) error {
 	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
-		return s.readBackWrite(e, in) // creates and new entries wait before their retry
+		return t.readBackWrite(e, in) // creates and new entries wait before their retry
 	}
 	it := keyItem(in.Key)
-	k, _, err := s.loadWork(e.System, it)
+	k, _, err := t.loadWork(e.System, it)
 	if err != nil {
 		return err
 	}
 	switch {
 	case k.Issued: // readBackWrite replaces the read in progress
 	case in.Attempts > 0:
-		return s.retryLater(e.System, it, in.Attempts, e.Fault.RetryAfter)
+		return t.retryLater(e.System, it, in.Attempts, e.Fault.RetryAfter)
 	case e.Record == nil:
-		return s.retryNow(e.System, it)
+		return t.retryNow(e.System, it)
 	}
-	s.attempts = in.Attempts + 1
-	return s.readBackWrite(e, in)
+	t.attempts = in.Attempts + 1
+	return t.readBackWrite(e, in)
 }
 
 // retryNow makes an item due at once, and counts one failed attempt.
-func (s *step) retryNow(system string, it workItem) error {
-	if err := s.enqueueNow(system, it); err != nil {
+func (t *step) retryNow(system string, it workItem) error {
+	if err := t.enqueueNow(system, it); err != nil {
 		return err
 	}
-	old, _, err := s.loadWork(system, it)
+	old, _, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	k := old
 	k.Attempts = max(k.Attempts, 1)
-	return s.putWork(system, it, &old, &k)
+	return t.putWork(system, it, &old, &k)
 }

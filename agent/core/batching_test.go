@@ -70,7 +70,7 @@ func (l *soloSite) move() {
 
 // wantSmallTxRead reads the record with a smallTxStore, and checks the number of new ops and of all
 // holds.
-func (l *soloSite) wantSmallTxRead(ops, holds int) {
+func (l *soloSite) wantSmallTxRead(ops, wantHolds int) {
 	l.w.t.Helper()
 	wide, before, held := l.store, l.unsent(), 0
 	l.store = smallTxStore{wide}
@@ -79,8 +79,8 @@ func (l *soloSite) wantSmallTxRead(ops, holds int) {
 	l.view(func(tx store.Tx) error {
 		return core.EachHold(tx, "desk", nil, func(core.Hold) error { held++; return nil })
 	})
-	if emitted := l.unsent() - before; emitted != ops || held != holds {
-		l.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, holds)
+	if emitted := l.unsent() - before; emitted != ops || held != wantHolds {
+		l.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)
 	}
 }
 

@@ -108,47 +108,47 @@ func brakeOf(tx store.Tx, system string, kind BrakeKind) (brakeState, error) {
 // applyBrake counts the change that h describes against a brake. If the brake stops the change,
 // applyBrake opens the hold and returns true. The hold stays until an operator resolves it: a brake
 // that reset itself would only spread the damage over the day.
-func (s *step) applyBrake(kind BrakeKind, h Hold) (bool, error) {
+func (t *step) applyBrake(kind BrakeKind, h Hold) (bool, error) {
 	h.Code = kind.Code()
-	if passed, err := s.useBrakePass(kind, &h); err != nil || passed {
+	if passed, err := t.useBrakePass(kind, &h); err != nil || passed {
 		return false, err
 	}
-	if old, ok, err := s.loadHold(h.System, h.Record, h.Field); err != nil {
+	if old, ok, err := t.loadHold(h.System, h.Record, h.Field); err != nil {
 		return false, err
 	} else if ok && old.Code == h.Code && old.Version == h.Version {
-		return true, s.openHold(h)
+		return true, t.openHold(h)
 	}
-	st, err := brakeOf(s.tx, h.System, kind)
+	st, err := brakeOf(t.tx, h.System, kind)
 	if err != nil {
 		return false, err
 	}
-	if exceeded, err := s.countAgainstBrake(h.System, kind, &st); err != nil || !exceeded {
+	if exceeded, err := t.countAgainstBrake(h.System, kind, &st); err != nil || !exceeded {
 		return false, err
 	}
-	return true, errors.Join(s.openHold(h), s.engageBrake(h.System, kind, &st))
+	return true, errors.Join(t.openHold(h), t.engageBrake(h.System, kind, &st))
 }
 
 // countAgainstBrake counts one change. It returns true, without counting, if the change must be
 // stopped.
-func (s *step) countAgainstBrake(system string, kind BrakeKind, st *brakeState) (exceeded bool, err error) {
+func (t *step) countAgainstBrake(system string, kind BrakeKind, st *brakeState) (exceeded bool, err error) {
 	if st.Engaged || kind == BrakeRestored {
 		return true, nil
 	}
-	if s.now-st.WindowStartMillis >= hourMillis || s.now < st.WindowStartMillis {
-		st.WindowStartMillis, st.Count, st.Limit = s.now, 0, 0
+	if t.now-st.WindowStartMillis >= hourMillis || t.now < st.WindowStartMillis {
+		st.WindowStartMillis, st.Count, st.Limit = t.now, 0, 0
 	}
-	limit, err := s.brakeLimit(system, kind, st)
+	limit, err := t.brakeLimit(system, kind, st)
 	if err != nil || st.Count >= limit {
 		return true, err
 	}
 	st.Count++
-	return false, s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
+	return false, t.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
 // brakeLimit returns the hourly limit of a brake. A limit that depends on the number of records is
 // cached in st for the rest of the window.
-func (s *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
-	switch configured := s.cfg.Systems[system].Brakes[kind]; {
+func (t *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64, error) {
+	switch configured := t.cfg.Systems[system].Brakes[kind]; {
 	case configured < 0:
 		return math.MaxUint64, nil
 	case configured > 0:
@@ -158,7 +158,7 @@ func (s *step) brakeLimit(system string, kind BrakeKind, st *brakeState) (uint64
 	case st.Count < minDeleteLimit:
 		return minDeleteLimit, nil
 	case st.Limit == 0:
-		linked, _, err := shadow.Count(s.tx, system)
+		linked, _, err := shadow.Count(t.tx, system)
 		if err != nil {
 			return 0, err
 		}
@@ -182,13 +182,13 @@ func RemainingCreates(tx store.Tx, cfg *Config, system string, nowMillis int64) 
 }
 
 // engageBrake engages a brake, which then stops all changes of its kind.
-func (s *step) engageBrake(system string, kind BrakeKind, st *brakeState) error {
+func (t *step) engageBrake(system string, kind BrakeKind, st *brakeState) error {
 	if st.Engaged {
 		return nil
 	}
-	st.Engaged, st.SinceMillis = true, s.now
-	s.addEffect(Notice{Kind: NoticeBraked, System: system, Pact: s.cfg.Systems[system].Binding.Pact(), Code: kind.Code()})
-	return s.tx.Set(brakeKey(system, kind), encodeBrake(*st))
+	st.Engaged, st.SinceMillis = true, t.now
+	t.addEffect(Notice{Kind: NoticeBraked, System: system, Pact: t.cfg.Systems[system].Binding.Pact(), Code: kind.Code()})
+	return t.tx.Set(brakeKey(system, kind), encodeBrake(*st))
 }
 
 // brakePass exempts a change that an operator released: it is neither counted nor stopped.
@@ -216,15 +216,15 @@ func brakePassKey(system string, record crdt.RecordID, field crdt.Field) []byte 
 
 // grantBrakePass exempts the change that h describes from a brake. The pass for an incoming version
 // stays until that version is written, because the write may fail.
-func (s *step) grantBrakePass(kind BrakeKind, h *Hold) error {
-	return s.tx.Set(brakePassKey(h.System, h.Record, h.Field), encodeBrakePass(brakePass{kind, h.Version}))
+func (t *step) grantBrakePass(kind BrakeKind, h *Hold) error {
+	return t.tx.Set(brakePassKey(h.System, h.Record, h.Field), encodeBrakePass(brakePass{kind, h.Version}))
 }
 
 // useBrakePass reports whether there is a pass for the change that h describes. It consumes the
 // pass of an outgoing change.
-func (s *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
+func (t *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
 	key := brakePassKey(h.System, h.Record, h.Field)
-	b, ok, err := s.tx.Get(key)
+	b, ok, err := t.tx.Get(key)
 	if err != nil || !ok {
 		return false, err
 	}
@@ -234,14 +234,14 @@ func (s *step) useBrakePass(kind BrakeKind, h *Hold) (bool, error) {
 	if !h.Outgoing {
 		return true, nil
 	}
-	return true, s.tx.Delete(key)
+	return true, t.tx.Delete(key)
 }
 
 // dropBrakePass deletes the pass of a change that has been applied.
-func (s *step) dropBrakePass(system string, record crdt.RecordID, field crdt.Field) error {
+func (t *step) dropBrakePass(system string, record crdt.RecordID, field crdt.Field) error {
 	key := brakePassKey(system, record, field)
-	if _, ok, err := s.tx.Get(key); err != nil || !ok {
+	if _, ok, err := t.tx.Get(key); err != nil || !ok {
 		return err
 	}
-	return s.tx.Delete(key)
+	return t.tx.Delete(key)
 }

@@ -63,8 +63,8 @@ func (s *site) resolveBrake(kind core.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
 	e := core.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
 	for range 100 {
-		for _, effect := range s.stepEffects(e) {
-			if result, ok := effect.(core.ResolveBrakeResult); ok {
+		for _, eff := range s.stepEffects(e) {
+			if result, ok := eff.(core.ResolveBrakeResult); ok {
 				done += result.Done
 				e.After = result.Next
 			}

@@ -118,7 +118,7 @@ type ResolveBrakeCommand struct {
 	BeforeMillis int64
 }
 
-func (e ResolveBrakeCommand) now() int64 { return e.NowMillis }
+func (e ResolveBrakeCommand) Now() int64 { return e.NowMillis }
 
 // ResolveBrakeResult is the result of a ResolveBrakeCommand.
 type ResolveBrakeResult struct {
@@ -128,13 +128,13 @@ type ResolveBrakeResult struct {
 
 func (ResolveBrakeResult) effect() {}
 
-func (s *step) handleResolveBrake(e ResolveBrakeCommand) error {
-	var holds []Hold
-	err := EachHold(s.tx, e.System, e.After, func(h Hold) error {
+func (t *step) handleResolveBrake(e ResolveBrakeCommand) error {
+	var held []Hold
+	err := EachHold(t.tx, e.System, e.After, func(h Hold) error {
 		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
 			return nil
 		}
-		if holds = append(holds, h); len(holds) == resolveBrakeBatch {
+		if held = append(held, h); len(held) == resolveBrakeBatch {
 			return store.ErrStop
 		}
 		return nil
@@ -143,28 +143,28 @@ func (s *step) handleResolveBrake(e ResolveBrakeCommand) error {
 		return err
 	}
 	result := ResolveBrakeResult{}
-	for i := range holds {
-		h := &holds[i]
-		if discarded, err := isHoldSkipped(s.tx, h); err != nil {
+	for i := range held {
+		h := &held[i]
+		if discarded, err := isHoldSkipped(t.tx, h); err != nil {
 			return err
 		} else if discarded {
 			continue
 		}
 		result.Done++
 		if e.Discard {
-			err = s.resolveHold(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
+			err = t.resolveHold(h, ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
 		} else {
-			err = s.handleReleaseHold(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
+			err = t.handleReleaseHold(ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
 		}
 		if err != nil {
 			return err
 		}
 	}
-	if len(holds) == resolveBrakeBatch {
-		result.Next = holds[len(holds)-1].Cursor()
-	} else if err := s.tx.Delete(brakeKey(e.System, e.Kind)); err != nil {
+	if len(held) == resolveBrakeBatch {
+		result.Next = held[len(held)-1].Cursor()
+	} else if err := t.tx.Delete(brakeKey(e.System, e.Kind)); err != nil {
 		return err
 	}
-	s.addEffect(result)
+	t.addEffect(result)
 	return nil
 }

@@ -134,13 +134,13 @@ func withoutCheckpoint(link value.Value) value.Value {
 
 // loadCheckpoint returns the record's link register and its checkpoint. The checkpoint is nil
 // if the register does not name this local record.
-func (s *step) loadCheckpoint(v *recordCtx) (crdt.Register, *checkpoint, error) {
-	r, err := s.desiredRegister(v.key(crdt.LinkField(s.cfg.Site, v.system)))
+func (t *step) loadCheckpoint(rc *recordCtx) (crdt.Register, *checkpoint, error) {
+	r, err := t.desiredRegister(rc.key(crdt.LinkField(t.cfg.Site, rc.system)))
 	if err != nil {
 		return r, nil, err
 	}
-	link, unreadable := seal.Open(s.linkKey(), &r.Op)
-	if key, unlinked := parseLinkValue(link); unreadable == nil && !unlinked && key == v.shadow.Key {
+	link, unreadable := seal.Open(t.linkKey(), &r.Op)
+	if key, unlinked := parseLinkValue(link); unreadable == nil && !unlinked && key == rc.shadow.Key {
 		return r, decodeCheckpoint(link), nil
 	}
 	return r, nil, nil
@@ -148,14 +148,14 @@ func (s *step) loadCheckpoint(v *recordCtx) (crdt.Register, *checkpoint, error) 
 
 // currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
 // whose local edit is held unpublished, so that a rebuilt store captures that edit again.
-func (s *step) currentCheckpoint(v *recordCtx) (*checkpoint, error) {
-	c := &checkpoint{mark: lastMark(v.rec.History), fields: map[string]checkpointField{}}
-	for _, f := range v.sys.Binding.Fields() {
-		sh := v.shadow.Fields[f]
+func (t *step) currentCheckpoint(rc *recordCtx) (*checkpoint, error) {
+	c := &checkpoint{mark: lastMark(rc.rec.History), fields: map[string]checkpointField{}}
+	for _, f := range rc.sys.Binding.Fields() {
+		sh := rc.shadow.Fields[f]
 		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.fields) >= maxCheckpointFields {
 			continue
 		}
-		h, held, err := s.loadHold(v.system, v.shadow.ID, f)
+		h, held, err := t.loadHold(rc.system, rc.shadow.ID, f)
 		if err != nil {
 			return nil, err
 		}
@@ -168,20 +168,20 @@ func (s *step) currentCheckpoint(v *recordCtx) (*checkpoint, error) {
 
 // saveCheckpoint publishes a new checkpoint if a rebuilt store would need it, or if force is
 // set. before holds the shadow's fields as they were before this read.
-func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, force bool) error {
-	link, saved, err := s.loadCheckpoint(v)
+func (t *step) saveCheckpoint(rc *recordCtx, before map[crdt.Field]shadow.Field, force bool) error {
+	link, saved, err := t.loadCheckpoint(rc)
 	if err != nil || saved == nil {
 		return err
 	}
-	current, err := s.currentCheckpoint(v)
+	current, err := t.currentCheckpoint(rc)
 	if err != nil {
 		return err
 	}
 	needed := force
-	for _, f := range v.sys.Binding.Fields() {
+	for _, f := range rc.sys.Binding.Fields() {
 		old, _ := saved.field(f)
 		fresh, ok := current.field(f)
-		sh := v.shadow.Fields[f]
+		sh := rc.shadow.Fields[f]
 		changed := sh.Version.ID != before[f].Version.ID || !equalTuple(sh.Observed, before[f].Observed)
 		if before[f].Observed == nil && fresh.shown == old.shown {
 			changed = false // the shadow was only rebuilt
@@ -189,7 +189,7 @@ func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, 
 		if needed || !ok || fresh == old || !changed && saved.fields != nil {
 			continue
 		}
-		explained, err := s.historyExplains(v, f, changed)
+		explained, err := t.historyExplains(rc, f, changed)
 		if err != nil {
 			return err
 		}
@@ -198,29 +198,29 @@ func (s *step) saveCheckpoint(v *recordCtx, before map[crdt.Field]shadow.Field, 
 	if !needed {
 		return nil
 	}
-	current.respelled = listRespellings(v)
-	if current.copies, err = s.keylessCopies(v); err != nil {
+	current.respelled = listRespellings(rc)
+	if current.copies, err = t.keylessCopies(rc); err != nil {
 		return err
 	}
-	base, err := s.shadowVersionOf(&link)
+	base, err := t.shadowVersionOf(&link)
 	if err != nil {
 		return err
 	}
 	// The stamp stays in the same millisecond, because it records when the record was linked.
-	_, _, err = s.emitOp(opSpec{
-		key: link.Op.Key, value: current.linkValue(v.shadow.Key), sealed: true, system: v.system, base: base.Base(), above: link.Op.Stamp,
+	_, _, err = t.emitOp(opSpec{
+		key: link.Op.Key, value: current.linkValue(rc.shadow.Key), sealed: true, system: rc.system, base: base.Base(), above: link.Op.Stamp,
 		when: editTime{at: time.UnixMilli(link.Op.Stamp.Millis()), class: crdt.EvidenceCommit},
 	})
 	return err
 }
 
 // listRespellings returns the value of checkpoint.respelled.
-func listRespellings(v *recordCtx) []respelling {
+func listRespellings(rc *recordCtx) []respelling {
 	var all []respelling
 	size := 0
-	for _, f := range v.sys.Binding.Fields() {
+	for _, f := range rc.sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, spellings := decodeElementValue(v.shadow.Fields[f].Observed[string(f)])
+		text, spellings := decodeElementValue(rc.shadow.Fields[f].Observed[string(f)])
 		for _, local := range spellings {
 			if r := (respelling{local: shortHash(string(set) + "/" + local), text: text}); element && local != text {
 				if size += len(r.local) + len(r.text); size > maxRespelledBytes {
@@ -234,13 +234,13 @@ func listRespellings(v *recordCtx) []respelling {
 }
 
 // keylessCopies returns the value of checkpoint.copies.
-func (s *step) keylessCopies(v *recordCtx) ([]string, error) {
-	links, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
+func (t *step) keylessCopies(rc *recordCtx) ([]string, error) {
+	links, err := shadow.EntryLinks(t.tx, rc.system, rc.shadow.ID, connectors.Comments)
 	if err != nil {
 		return nil, err
 	}
 	var copies []string
-	for _, c := range v.rec.Comments() {
+	for _, c := range rc.rec.Comments() {
 		if link, linked := links[c.Key]; linked && isKeylessOwnComment(connectors.Comments, &c) {
 			copies = append(copies, copyHash(c.Key, link.Child))
 		}
@@ -250,7 +250,7 @@ func (s *step) keylessCopies(v *recordCtx) ([]string, error) {
 
 // needsCheckpoint reports whether a rebuilt store could not recognize the result of a write to a
 // child collection: an update, a deletion, or a new comment without a correlation key.
-func needsCheckpoint(v *recordCtx, in *intent) bool {
+func needsCheckpoint(rc *recordCtx, in *intent) bool {
 	if in == nil {
 		return false
 	}
@@ -258,30 +258,30 @@ func needsCheckpoint(v *recordCtx, in *intent) bool {
 		return true
 	}
 	return in.Kind == connectors.WriteAddEntry && in.Collection == connectors.Comments &&
-		slices.ContainsFunc(v.rec.Comments(), func(c connectors.Entry) bool { return isKeylessOwnComment(in.Collection, &c) })
+		slices.ContainsFunc(rc.rec.Comments(), func(c connectors.Entry) bool { return isKeylessOwnComment(in.Collection, &c) })
 }
 
 // historyExplains reports whether a rebuilt store can recover the shadow of f from the
 // system's history alone: the value is the agent's own write, and reads back as it was written.
-func (s *step) historyExplains(v *recordCtx, f crdt.Field, changed bool) (bool, error) {
-	locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
-	if !historyCovers(&v.sys.Capabilities, locals) {
+func (t *step) historyExplains(rc *recordCtx, f crdt.Field, changed bool) (bool, error) {
+	locals, sh := rc.sys.Binding.Locals(f), rc.shadow.Fields[f]
+	if !historyCovers(&rc.sys.Capabilities, locals) {
 		return false, nil
 	}
-	if isCounter(v.pact, f) {
+	if isCounter(rc.pact, f) {
 		return true, nil // counters are recovered from their sum
 	}
-	if h := s.historySince(v, locals, ""); !h.wrote || h.edited {
+	if h := t.historySince(rc, locals, ""); !h.wrote || h.edited {
 		return false, nil
 	}
 	if !changed {
 		return true, nil // it was checked when it changed
 	}
-	want, err := s.desiredRegister(v.key(f))
+	want, err := t.desiredRegister(rc.key(f))
 	if err != nil {
 		return false, err
 	}
-	return want.Op.ID() != sh.Version.ID || v.mapsTo(f, sh.Observed, &want), nil
+	return want.Op.ID() != sh.Version.ID || rc.mapsTo(f, sh.Observed, &want), nil
 }
 
 // isCheckpoint reports whether an op only replaces the checkpoint of a link. Other sites cannot

@@ -71,44 +71,44 @@ func decodeDefendedEdit(b []byte) (*defendedEdit, error) {
 }
 
 // loadDefendedEdit returns the defended edit of a field, or a zero one.
-func (s *step) loadDefendedEdit(system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
-	b, ok, err := s.tx.Get(defendedEditKey(system, record, f))
+func (t *step) loadDefendedEdit(system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
+	b, ok, err := t.tx.Get(defendedEditKey(system, record, f))
 	if err != nil || !ok {
 		return &defendedEdit{}, err
 	}
 	return decodeDefendedEdit(b)
 }
 
-func (s *step) putDefendedEdit(system string, record crdt.RecordID, f crdt.Field, c *defendedEdit) error {
-	return s.tx.Set(defendedEditKey(system, record, f), encodeDefendedEdit(c))
+func (t *step) putDefendedEdit(system string, record crdt.RecordID, f crdt.Field, c *defendedEdit) error {
+	return t.tx.Set(defendedEditKey(system, record, f), encodeDefendedEdit(c))
 }
 
-func (s *step) dropDefendedEdit(system string, record crdt.RecordID, f crdt.Field) error {
-	return s.tx.Delete(defendedEditKey(system, record, f))
+func (t *step) dropDefendedEdit(system string, record crdt.RecordID, f crdt.Field) error {
+	return t.tx.Delete(defendedEditKey(system, record, f))
 }
 
 // recordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
 // it.
-func (s *step) recordDefendedEdit(v *recordCtx, field *pact.Field, op crdt.OpID, base shadow.Version) error {
+func (t *step) recordDefendedEdit(rc *recordCtx, field *pact.Field, op crdt.OpID, base shadow.Version) error {
 	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
 		return nil
 	}
 	next := &defendedEdit{Op: op}
 	if mergesText(field) && !base.ID.IsZero() {
-		old, err := s.loadDefendedEdit(v.system, v.shadow.ID, field.Name)
+		old, err := t.loadDefendedEdit(rc.system, rc.shadow.ID, field.Name)
 		if err != nil {
 			return err
 		}
 		if old.Op == base.ID {
 			next.Ancestors = old.Ancestors
 		}
-		ancestor, err := s.loadAncestorText(v, field.Name, base.ID)
+		ancestor, err := t.loadAncestorText(rc, field.Name, base.ID)
 		if err != nil {
 			return err
 		}
 		next.addAncestor(ancestor)
 	}
-	return s.putDefendedEdit(v.system, v.shadow.ID, field.Name, next)
+	return t.putDefendedEdit(rc.system, rc.shadow.ID, field.Name, next)
 }
 
 // mergesText reports whether conflicts of a field are resolved by a three-way text merge.
@@ -134,20 +134,20 @@ func (c *defendedEdit) addAncestor(ancestor ancestorText) {
 
 // loadAncestorText returns the text of the version id. It must be called before the shadow is
 // updated with the edit made on that version.
-func (s *step) loadAncestorText(v *recordCtx, f crdt.Field, id crdt.OpID) (ancestorText, error) {
+func (t *step) loadAncestorText(rc *recordCtx, f crdt.Field, id crdt.OpID) (ancestorText, error) {
 	out := ancestorText{ID: id}
-	r, err := inbox.Register(s.tx, v.key(f))
+	r, err := inbox.Register(t.tx, rc.key(f))
 	if err != nil {
 		return out, err
 	}
 	if r.Op.ID() == id {
-		if val, ok := readableValue(v.pact, &r); ok {
+		if val, ok := readableValue(rc.pact, &r); ok {
 			out.Origin, out.Text = r.Origin, val.AsText()
 			return out, nil
 		}
 	}
-	if observed := v.shadow.Fields[f].Observed; observed != nil {
-		if val, problem := v.sys.Binding.Get(f, observed); problem == nil {
+	if observed := rc.shadow.Fields[f].Observed; observed != nil {
+		if val, problem := rc.sys.Binding.Get(f, observed); problem == nil {
 			out.Text = val.AsText()
 		}
 	}
@@ -158,8 +158,8 @@ func (s *step) loadAncestorText(v *recordCtx, f crdt.Field, id crdt.OpID) (ances
 // reports false if none is certain. r descends from its predecessor. It descends from an older
 // version only if no conflict occurred in between, because later versions do not contain the text
 // of a conflict's loser.
-func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text string, ok bool, err error) {
-	feed, err := inbox.GetFeed(s.tx, r.Op.Key.Pact)
+func (t *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text string, ok bool, err error) {
+	feed, err := inbox.GetFeed(t.tx, r.Op.Key.Pact)
 	if err != nil {
 		return "", false, err
 	}
@@ -170,7 +170,7 @@ func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text strin
 		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
 			continue
 		}
-		conflicted, err := s.hasConflictSince(&ancestor, r)
+		conflicted, err := t.hasConflictSince(&ancestor, r)
 		return ancestor.Text, !conflicted, err
 	}
 	return "", false, nil
@@ -178,14 +178,14 @@ func (s *step) findCommonAncestor(c *defendedEdit, r *crdt.Register) (text strin
 
 // hasConflictSince reports whether a version of r's register may have lost a conflict between
 // ancestor and r.
-func (s *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool, error) {
-	all, err := ConflictsOf(s.tx, r.Op.Key)
+func (t *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool, error) {
+	all, err := ConflictsOf(t.tx, r.Op.Key)
 	for i := range all {
 		c := &all[i]
 		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
 			continue
 		}
-		record, err := inbox.Register(s.tx, r.Op.Key.Sibling(crdt.ConflictField(r.Op.Key.Field, c.Loser.Digest())))
+		record, err := inbox.Register(t.tx, r.Op.Key.Sibling(crdt.ConflictField(r.Op.Key.Field, c.Loser.Digest())))
 		if err != nil || record.Origin.Epoch != ancestor.Origin.Epoch || record.Origin.Offset > ancestor.Origin.Offset {
 			return true, err
 		}
@@ -194,8 +194,8 @@ func (s *step) hasConflictSince(ancestor *ancestorText, r *crdt.Register) (bool,
 }
 
 // replaceDefendedOp updates a defended edit after an op was reissued under another ID.
-func (s *step) replaceDefendedOp(system string, key crdt.Key, from, to crdt.OpID) error {
-	c, err := s.loadDefendedEdit(system, key.Record, key.Field)
+func (t *step) replaceDefendedOp(system string, key crdt.Key, from, to crdt.OpID) error {
+	c, err := t.loadDefendedEdit(system, key.Record, key.Field)
 	if err != nil || from.IsZero() {
 		return err
 	}
@@ -211,5 +211,5 @@ func (s *step) replaceDefendedOp(system string, key crdt.Key, from, to crdt.OpID
 	if !changed {
 		return nil
 	}
-	return s.putDefendedEdit(system, key.Record, key.Field, c)
+	return t.putDefendedEdit(system, key.Record, key.Field, c)
 }

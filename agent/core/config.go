@@ -161,14 +161,14 @@ type CollectionRule interface {
 	Body(author string, site crdt.Site, at time.Time, body string) string
 }
 
-func (c *Config) inFlightMax() int          { return orInt(c.InFlightMax, 8) }
-func (c *Config) backoffMin() time.Duration { return orDuration(c.BackoffMin, time.Second) }
-func (c *Config) backoffMax() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
-func (c *Config) minAmbiguousWait() time.Duration {
+func (c *Config) inFlightMax() int             { return orInt(c.InFlightMax, 8) }
+func (c *Config) MinRetryDelay() time.Duration { return orDuration(c.BackoffMin, time.Second) }
+func (c *Config) MaxRetryDelay() time.Duration { return orDuration(c.BackoffMax, 5*time.Minute) }
+func (c *Config) MinAmbiguousWaitOrDefault() time.Duration {
 	return orDuration(c.MinAmbiguousWait, 5*time.Second)
 }
-func (c *Config) echoWindow() time.Duration { return orDuration(c.EchoWindow, 10*time.Minute) }
-func (c *Config) journalRetention() time.Duration {
+func (c *Config) EchoWindowOrDefault() time.Duration { return orDuration(c.EchoWindow, 10*time.Minute) }
+func (c *Config) JournalRetentionOrDefault() time.Duration {
 	return orDuration(c.JournalRetention, 30*24*time.Hour)
 }
 

@@ -101,7 +101,7 @@ type RestoreCommand struct {
 	Op        crdt.OpID // the edit that lost
 }
 
-func (e RestoreCommand) now() int64 { return e.NowMillis }
+func (e RestoreCommand) Now() int64 { return e.NowMillis }
 
 // CommandResult is the result of an operator's command. The step of a command that documents this
 // result produces exactly one.
@@ -130,25 +130,25 @@ const (
 	refusedValue    = "conflict.unreadable"
 )
 
-func (s *step) handleRestore(e RestoreCommand) error {
-	result, err := s.restoreLosingEdit(e)
+func (t *step) handleRestore(e RestoreCommand) error {
+	result, err := t.restoreLosingEdit(e)
 	if err == nil {
-		s.addEffect(result)
+		t.addEffect(result)
 	}
 	return err
 }
 
-func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
+func (t *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	refuse := func(code, message string) (CommandResult, error) {
 		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
-	p := s.cfg.Pacts[e.Pact]
-	systems := s.systemsOf(e.Pact)
+	p := t.cfg.Pacts[e.Pact]
+	systems := t.systemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
 		return refuse(refusedUnknown, "this agent does not serve the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
-	c, found, err := s.findConflictByLoser(key, e.Op)
+	c, found, err := t.findConflictByLoser(key, e.Op)
 	switch {
 	case err != nil:
 		return CommandResult{}, err
@@ -159,14 +159,14 @@ func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	case c.State == crdt.ConflictResolved:
 		return refuse(refusedResolved, "somebody who had seen the lost value has written since: "+c.Resolver.ID.String())
 	}
-	val, refusal, err := s.validateRestoredValue(p, c.Loser.Key, c.Loser.Value)
+	val, refusal, err := t.validateRestoredValue(p, c.Loser.Key, c.Loser.Value)
 	if err != nil || refusal.Code != "" {
 		return CommandResult{Refusal: refusal}, err
 	}
 	if c.Restoring {
-		return s.pendingRestoreResult(key, e.Op)
+		return t.pendingRestoreResult(key, e.Op)
 	}
-	feed, err := inbox.GetFeed(s.tx, e.Pact)
+	feed, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil {
 		return CommandResult{}, err
 	}
@@ -175,7 +175,7 @@ func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	if !feed.CaughtUp || c.Current.IsZero() || c.Current.Origin.IsZero() {
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
-	op, ok, err := s.emitOp(opSpec{
+	op, ok, err := t.emitOp(opSpec{
 		key: key, value: val, system: systems[0], when: editTime{class: crdt.EvidenceCommit},
 		base: crdt.Base{Pred: e.Op, Origin: c.Current.Origin}, above: max(c.Current.Op.Stamp, c.Loser.Stamp),
 	})
@@ -185,13 +185,13 @@ func (s *step) restoreLosingEdit(e RestoreCommand) (CommandResult, error) {
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
-	s.addEffect(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
-	return CommandResult{Op: op.ID}, s.enqueueInOtherSystems("", e.Pact, e.Record)
+	t.addEffect(Notice{Kind: NoticeRestored, Pact: e.Pact, Record: e.Record, Field: e.Field})
+	return CommandResult{Op: op.ID}, t.enqueueInOtherSystems("", e.Pact, e.Record)
 }
 
 // findConflictByLoser returns the conflict that op lost.
-func (s *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
-	all, err := ConflictsOf(s.tx, key)
+func (t *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, error) {
+	all, err := ConflictsOf(t.tx, key)
 	for i := range all {
 		if all[i].Loser.ID() == op {
 			return all[i], err == nil, err
@@ -201,8 +201,8 @@ func (s *step) findConflictByLoser(key crdt.Key, op crdt.OpID) (Conflict, bool, 
 }
 
 // pendingRestoreResult returns the result for a restore whose op is in the outbox already.
-func (s *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResult, error) {
-	pending, err := outbox.Pending(s.tx, key)
+func (t *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResult, error) {
+	pending, err := outbox.Pending(t.tx, key)
 	a := CommandResult{AlreadyDone: true}
 	for i := range pending {
 		if pending[i].Op.Base.Pred == loser {
@@ -214,7 +214,7 @@ func (s *step) pendingRestoreResult(key crdt.Key, loser crdt.OpID) (CommandResul
 
 // validateRestoredValue decodes a value that an operator wants to put back. It returns a Refusal
 // unless this site may write the value to the field now.
-func (s *step) validateRestoredValue(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r Refusal, err error) {
+func (t *step) validateRestoredValue(p *pact.Pact, key crdt.Key, envelope []byte) (v value.Value, r Refusal, err error) {
 	refuse := func(code, message string) (value.Value, Refusal, error) {
 		return value.Value{}, Refusal{Code: code, Message: message}, nil
 	}
@@ -222,10 +222,10 @@ func (s *step) validateRestoredValue(p *pact.Pact, key crdt.Key, envelope []byte
 	if !ok {
 		return refuse(refusedKind, "this is no value of a field; look at the record on both sides")
 	}
-	if !field.MayWrite(s.cfg.Site) {
+	if !field.MayWrite(t.cfg.Site) {
 		return refuse(pact.ReasonWriter, "the pact does not let this site write the field")
 	}
-	life, err := s.desiredRegister(key.Sibling(crdt.FieldLifecycle))
+	life, err := t.desiredRegister(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return v, r, err
 	}

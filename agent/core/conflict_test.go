@@ -28,8 +28,8 @@ func (s *site) runRestoreCommand(e core.RestoreCommand) (result core.CommandResu
 	s.w.t.Helper()
 	e.NowMillis = s.clock()
 	results := 0
-	for _, effect := range s.stepEffects(e) {
-		if a, ok := effect.(core.CommandResult); ok {
+	for _, eff := range s.stepEffects(e) {
+		if a, ok := eff.(core.CommandResult); ok {
 			result = a
 			results++
 		}

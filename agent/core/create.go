@@ -17,157 +17,157 @@ import (
 // syncRemoteRecord handles a record from the feed that may have no local key yet, and creates it
 // once it is live and complete. attempts counts earlier failures. absent is a create that was just
 // proven not to have happened, or nil.
-func (s *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
-	sh, err := s.loadShadow(system, id)
-	if err = errors.Join(err, s.resumeMergeCopy(s.pactOf(system), id)); err != nil {
+func (t *step) syncRemoteRecord(system string, id crdt.RecordID, attempts uint64, absent *intent) error {
+	sh, err := t.loadShadow(system, id)
+	if err = errors.Join(err, t.resumeMergeCopy(t.pactOf(system), id)); err != nil {
 		return err
 	}
 	if sh != nil {
-		return s.revisitLinked(system, sh)
+		return t.revisitLinked(system, sh)
 	}
-	if waits, err := s.deferCreateAfterRestart(system, id); err != nil || waits {
+	if waits, err := t.deferCreateAfterRestart(system, id); err != nil || waits {
 		return err
 	}
-	in, err := s.loadIntent(system, id)
+	in, err := t.loadIntent(system, id)
 	if err != nil {
 		return err
 	}
 	if in != nil {
-		return s.resolveAmbiguousCreate(system, in, attempts)
+		return t.resolveAmbiguousCreate(system, in, attempts)
 	}
-	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
-	if target, _, err := s.mergeTargetOf(v.pact, id); err != nil || !target.IsZero() {
+	rc := &recordCtx{system: system, sys: t.cfg.Systems[system], pact: t.pactOf(system), rec: &connectors.Record{}}
+	if target, _, err := t.mergeTargetOf(rc.pact, id); err != nil || !target.IsZero() {
 		return err // merged into another record
 	}
-	if busy, err := s.hasOpenKeylessCreate(system); err != nil {
+	if busy, err := t.hasOpenKeylessCreate(system); err != nil {
 		return err
 	} else if busy {
-		return s.enqueueAt(system, recordItem(id), s.now+s.cfg.backoffMin().Milliseconds())
+		return t.enqueueAt(system, recordItem(id), t.now+t.cfg.MinRetryDelay().Milliseconds())
 	}
-	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
-	if err != nil || life.IsZero() || v.pact.CheckFeedOp(&life.Op) != "" {
+	life, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	if err != nil || life.IsZero() || rc.pact.CheckFeedOp(&life.Op) != "" {
 		return err
 	}
 	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
-		return s.closeHoldWithCode(system, id, BrakeCreateIn.Code())
+		return t.closeHoldWithCode(system, id, BrakeCreateIn.Code())
 	}
-	if blocked, err := s.checkEarlierLink(v, id, &life); err != nil || blocked {
+	if blocked, err := t.checkEarlierLink(rc, id, &life); err != nil || blocked {
 		return err
 	}
-	if known, err := s.deferCreateOnKeyMatch(v, id, life.Op.ID(), attempts); err != nil || known {
+	if known, err := t.deferCreateOnKeyMatch(rc, id, life.Op.ID(), attempts); err != nil || known {
 		return err
 	}
-	in, err = s.planCreate(v, id)
+	in, err = t.planCreate(rc, id)
 	if err != nil || in == nil {
 		return err
 	}
 	if absent == nil || !absent.MayExist { // otherwise it passed the brake before the lookup
-		if stopped, err := s.applyBrake(BrakeCreateIn, Hold{
+		if stopped, err := t.applyBrake(BrakeCreateIn, Hold{
 			System: system, Record: id, Version: life.Op.ID(),
 			Message: "more records were to be created here within an hour than the brake allows",
 		}); err != nil || stopped {
 			return err
 		}
 	}
-	if h, ok, err := s.loadHold(system, id, ""); err != nil {
+	if h, ok, err := t.loadHold(system, id, ""); err != nil {
 		return err
 	} else if ok && h.Code != codeCreateRefused {
-		err = s.closeHold(system, id, "")
+		err = t.closeHold(system, id, "")
 		if err != nil {
 			return err
 		}
 	} else if ok {
 		return nil // the system rejected the create; wait for ReleaseHoldCommand
 	}
-	s.attempts = attempts
+	t.attempts = attempts
 	if absent != nil {
-		return s.startCreate(v, in)
+		return t.startCreate(rc, in)
 	}
-	return s.createOrLookUp(v, in, &life)
+	return t.createOrLookUp(rc, in, &life)
 }
 
 // createOrLookUp creates a record, but first looks for it if the store may have lost the memory of
 // an earlier create.
-func (s *step) createOrLookUp(v *recordCtx, in *intent, life *crdt.Register) error {
-	if mayExist, err := s.mayPredateRestore(life); err != nil {
+func (t *step) createOrLookUp(rc *recordCtx, in *intent, life *crdt.Register) error {
+	if mayExist, err := t.mayPredateRestore(life); err != nil {
 		return err
 	} else if mayExist {
 		in.MayExist = true
-		return errors.Join(s.addIntent(v.system, in), s.markInDoubt(v.system, in), s.enqueueNow(v.system, recordItem(in.Record)))
+		return errors.Join(t.addIntent(rc.system, in), t.markInDoubt(rc.system, in), t.enqueueNow(rc.system, recordItem(in.Record)))
 	}
-	if older, err := s.predatesStart(v, life); err != nil {
+	if older, err := t.predatesStart(rc, life); err != nil {
 		return err
 	} else if older {
-		return s.lookUpBeforeCreate(v.system, in)
+		return t.lookUpBeforeCreate(rc.system, in)
 	}
-	return s.startCreate(v, in)
+	return t.startCreate(rc, in)
 }
 
 // checkEarlierLink reports whether a record without a shadow must not be created: it went out of
 // scope here, an operator unlinked it, or its link names a local record that this store cannot
 // identify. The last case opens a hold. A link to an unused key means that the record was deleted
 // here, and does not prevent the create.
-func (s *step) checkEarlierLink(v *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
-	r, err := s.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(s.cfg.Site, v.system)))
+func (t *step) checkEarlierLink(rc *recordCtx, id crdt.RecordID, life *crdt.Register) (bool, error) {
+	r, err := t.desiredRegister(life.Op.Key.Sibling(crdt.LinkField(t.cfg.Site, rc.system)))
 	if err != nil || r.IsZero() || isNullLink(&r) {
 		return !r.IsZero(), err
 	}
 	message := "the record is tied to a local one by a link that this store cannot read"
-	switch s.linkStateOf(&r) {
+	switch t.linkStateOf(&r) {
 	case linkStateUnlinked:
-		return true, s.closeHoldWithCode(v.system, id, codeLinkUnreadable)
+		return true, t.closeHoldWithCode(rc.system, id, codeLinkUnreadable)
 	case linkStateLinked:
-		key, err := seal.Open(s.linkKey(), &r.Op)
+		key, err := seal.Open(t.linkKey(), &r.Op)
 		if err != nil {
 			return false, err
 		}
-		if _, taken, err := s.recordByKey(v.system, connectors.Key(withoutCheckpoint(key).AsText())); err != nil || !taken {
+		if _, taken, err := t.recordByKey(rc.system, connectors.Key(withoutCheckpoint(key).AsText())); err != nil || !taken {
 			return false, err
 		}
 		message = "the record's local key " + key.AsText() + " belongs to another record now; run entente record link if it exists under another key"
 	}
-	return true, s.openHold(Hold{System: v.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
+	return true, t.openHold(Hold{System: rc.system, Record: id, Code: codeLinkUnreadable, Version: life.Op.ID(), Message: message})
 }
 
 // hasOpenKeylessCreate reports whether a system without correlation keys has an open create. Such a
 // system gets one create at a time, so that an unknown record of the agent's account can be
 // attributed to it even after it was edited. An ambiguous create stops counting once a listing
 // would have included it, so that other records do not share its wait.
-func (s *step) hasOpenKeylessCreate(system string) (bool, error) {
-	if s.cfg.Systems[system].Capabilities.Correlation {
+func (t *step) hasOpenKeylessCreate(system string) (bool, error) {
+	if t.cfg.Systems[system].Capabilities.Correlation {
 		return false, nil
 	}
-	st, err := loadSystemState(s.tx, system)
+	st, err := loadSystemState(t.tx, system)
 	if err != nil {
 		return false, err
 	}
-	open, err := s.listIntents(system)
+	open, err := t.listIntents(system)
 	return slices.ContainsFunc(open, func(in *intent) bool {
-		visible := s.cfg.visibleBy(system, in)
-		overdue := in.ambiguous() && visible <= st.ListedMillis && visible < s.ambiguityDeadline(system, in)
+		visible := t.cfg.visibleBy(system, in)
+		overdue := in.ambiguous() && visible <= st.ListedMillis && visible < t.ambiguityDeadline(system, in)
 		return in.Kind == connectors.WriteCreate && in.Key == "" && !in.MayExist && !overdue
 	}), err
 }
 
 // startCreate starts the write of a planned create.
-func (s *step) startCreate(v *recordCtx, in *intent) error {
+func (t *step) startCreate(rc *recordCtx, in *intent) error {
 	writes := tuple{}
-	maps.Copy(writes, v.sys.Binding.OnCreate())
+	maps.Copy(writes, rc.sys.Binding.OnCreate())
 	for _, f := range sortedFields(in.Fields) {
 		maps.Copy(writes, in.Fields[f].Writes)
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
-	collapseSets(v, &w)
-	if v.sys.Capabilities.Correlation {
+	collapseSets(rc, &w)
+	if rc.sys.Capabilities.Correlation {
 		w.Correlation = in.Record.String()
 	}
-	return s.startWrite(v.system, in, w)
+	return t.startWrite(rc.system, in, w)
 }
 
 // mayPredateRestore reports whether a record may have been created here during the time that a
 // restored or rebuilt store has lost. life is its lifecycle register.
-func (s *step) mayPredateRestore(life *crdt.Register) (bool, error) {
-	f, err := inbox.GetFeed(s.tx, life.Op.Key.Pact)
+func (t *step) mayPredateRestore(life *crdt.Register) (bool, error) {
+	f, err := inbox.GetFeed(t.tx, life.Op.Key.Pact)
 	if f.RestoreHead == 0 {
 		return false, err
 	}
@@ -176,33 +176,33 @@ func (s *step) mayPredateRestore(life *crdt.Register) (bool, error) {
 
 // planCreate returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
-func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
-	if err := s.expandSets(v, id); err != nil {
+func (t *step) planCreate(rc *recordCtx, id crdt.RecordID) (*intent, error) {
+	if err := t.expandSets(rc, id); err != nil {
 		return nil, err
 	}
 	in := &intent{Kind: connectors.WriteCreate, Record: id, Fields: map[crdt.Field]intentField{}}
-	b := v.sys.Binding
+	b := rc.sys.Binding
 	receives := false
 	for _, f := range b.Fields() {
 		if !b.Receives(f) {
 			continue
 		}
 		receives = true
-		if isCounter(v.pact, f) {
-			if err := s.planCounterCreate(v, id, f, in); err != nil {
+		if isCounter(rc.pact, f) {
+			if err := t.planCounterCreate(rc, id, f, in); err != nil {
 				return nil, err
 			}
 			continue
 		}
-		field, ok := v.pact.FieldForRegister(f)
+		field, ok := rc.pact.FieldForRegister(f)
 		if !ok {
 			continue
 		}
-		r, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: f})
+		r, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id, Field: f})
 		if err != nil {
 			return nil, err
 		}
-		deferred, err := s.isFieldDeferred(v.system, id, f)
+		deferred, err := t.isFieldDeferred(rc.system, id, f)
 		if err != nil {
 			return nil, err
 		}
@@ -210,7 +210,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			continue
 		}
 		required := field.Required && !field.Type.IsRef() // a create never waits for another record
-		val, code, message := checkRegister(v.pact, &r)
+		val, code, message := checkRegister(rc.pact, &r)
 		if code == "register.empty" && !required {
 			continue
 		}
@@ -222,7 +222,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 				code, message, quiet = problem.Code, problem.Message, problem.Keep
 			}
 		}
-		if h, refused, err := s.rejectionHold(v.system, &r); err != nil {
+		if h, refused, err := t.rejectionHold(rc.system, &r); err != nil {
 			return nil, err
 		} else if refused && code == "" {
 			code, message, quiet = h.Code, h.Message, h.Quiet
@@ -231,8 +231,8 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 			if code == "register.empty" {
 				return nil, nil // a required field has not arrived yet
 			}
-			if err := s.openHold(Hold{
-				System: v.system, Record: id, Field: f, Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
+			if err := t.openHold(Hold{
+				System: rc.system, Record: id, Field: f, Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
 			}); err != nil || required {
 				return nil, err
 			}
@@ -241,7 +241,7 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // transitions start from the system's initial status
 			continue
 		}
-		version, err := s.shadowVersionOf(&r)
+		version, err := t.shadowVersionOf(&r)
 		if err != nil {
 			return nil, err
 		}
@@ -254,68 +254,68 @@ func (s *step) planCreate(v *recordCtx, id crdt.RecordID) (*intent, error) {
 }
 
 // rejectionHold returns the hold that blocks the version in r, if there is one.
-func (s *step) rejectionHold(system string, r *crdt.Register) (h Hold, refused bool, err error) {
-	h, ok, err := s.loadHold(system, r.Op.Key.Record, r.Op.Key.Field)
+func (t *step) rejectionHold(system string, r *crdt.Register) (h Hold, refused bool, err error) {
+	h, ok, err := t.loadHold(system, r.Op.Key.Record, r.Op.Key.Field)
 	if err != nil || !ok || r.IsZero() || h.Version != r.Op.ID() {
 		return h, false, err
 	}
-	refused, err = s.holdBlocksVersion(&h, r.Op.ID())
+	refused, err = t.holdBlocksVersion(&h, r.Op.ID())
 	return h, refused, err
 }
 
 // resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
 // if the record is still absent after the system's staleness bound.
-func (s *step) resolveAmbiguousCreate(system string, in *intent, attempts uint64) error {
+func (t *step) resolveAmbiguousCreate(system string, in *intent, attempts uint64) error {
 	if in.awaitsDriver() {
 		return nil // wait for the result
 	}
 	if in.State == stateDone {
-		return s.enqueueNow(system, keyItem(in.Key))
+		return t.enqueueNow(system, keyItem(in.Key))
 	}
-	if err := s.clampIntentTime(system, in); err != nil {
+	if err := t.clampIntentTime(system, in); err != nil {
 		return err
 	}
-	if s.cfg.Systems[system].Capabilities.Correlation {
+	if t.cfg.Systems[system].Capabilities.Correlation {
 		in.Attempts = attempts
-		return s.startLookUp(system, in)
+		return t.startLookUp(system, in)
 	}
-	if absent, err := s.listingProvesAbsence(system, in); err != nil || !absent {
-		wait := max(s.ambiguityDeadline(system, in)-s.now, s.cfg.backoffMin().Milliseconds())
-		return errors.Join(err, s.enqueueAt(system, recordItem(in.Record), s.now+wait))
+	if absent, err := t.listingProvesAbsence(system, in); err != nil || !absent {
+		wait := max(t.ambiguityDeadline(system, in)-t.now, t.cfg.MinRetryDelay().Milliseconds())
+		return errors.Join(err, t.enqueueAt(system, recordItem(in.Record), t.now+wait))
 	}
-	return s.retryCreate(system, in)
+	return t.retryCreate(system, in)
 }
 
 // startLookUp searches for the result of a create by its correlation key.
-func (s *step) startLookUp(system string, in *intent) error {
-	in.State, in.CalledMillis = stateLookingUp, s.now
-	s.addEffect(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
-	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callFind)), s.saveIntent(system, in))
+func (t *step) startLookUp(system string, in *intent) error {
+	in.State, in.CalledMillis = stateLookingUp, t.now
+	t.addEffect(Find{System: system, Intent: in.ID, Correlation: in.Record.String()})
+	return errors.Join(t.addInFlight(system, t.cfg.cost(system, callFind)), t.saveIntent(system, in))
 }
 
 // retryCreate abandons a create that is proven not to have happened, and starts over.
-func (s *step) retryCreate(system string, in *intent) error {
-	if err := s.abandonIntent(system, in); err != nil {
+func (t *step) retryCreate(system string, in *intent) error {
+	if err := t.abandonIntent(system, in); err != nil {
 		return err
 	}
-	return s.syncRemoteRecord(system, in.Record, in.Attempts, in)
+	return t.syncRemoteRecord(system, in.Record, in.Attempts, in)
 }
 
 // listingProvesAbsence reports whether a create without a correlation key has certainly not
 // happened: a complete listing started after the deadline, and every unlinked record in it was read
 // (see findOwnCreate).
-func (s *step) listingProvesAbsence(system string, in *intent) (bool, error) {
-	st, err := loadSystemState(s.tx, system)
-	if err != nil || st.ListedMillis < s.ambiguityDeadline(system, in) || st.ListedMillis > s.now {
+func (t *step) listingProvesAbsence(system string, in *intent) (bool, error) {
+	st, err := loadSystemState(t.tx, system)
+	if err != nil || st.ListedMillis < t.ambiguityDeadline(system, in) || st.ListedMillis > t.now {
 		return false, err // too early, or the clock went back
 	}
-	unread, err := s.hasUnreadUnlinked(system)
+	unread, err := t.hasUnreadUnlinked(system)
 	return !unread, err
 }
 
 // hasUnreadUnlinked reports whether the read of an unlinked local record is queued.
-func (s *step) hasUnreadUnlinked(system string) (waits bool, err error) {
-	return waits, s.tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
+func (t *step) hasUnreadUnlinked(system string) (waits bool, err error) {
+	return waits, t.tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 2)
 		if err != nil {
 			return err
@@ -324,7 +324,7 @@ func (s *step) hasUnreadUnlinked(system string) (waits bool, err error) {
 		if err != nil || it.kind != itemKey {
 			return err
 		}
-		if _, known, err := s.recordByKey(system, connectors.Key(it.name)); err != nil || known {
+		if _, known, err := t.recordByKey(system, connectors.Key(it.name)); err != nil || known {
 			return err
 		}
 		waits = true
@@ -342,12 +342,12 @@ const keylessStalenessFactor = 3
 const minStoredBytesPerSecond = 1 << 20
 
 // ambiguityDeadline returns the time from which a write that is not visible counts as failed.
-func (s *step) ambiguityDeadline(system string, in *intent) int64 { return s.cfg.retryAt(system, in) }
+func (t *step) ambiguityDeadline(system string, in *intent) int64 { return t.cfg.retryAt(system, in) }
 
 // visibleBy returns the time by which a write is visible if it took effect at once.
 func (c *Config) visibleBy(system string, in *intent) int64 {
 	caps := c.Systems[system].Capabilities
-	stale := max(caps.MaxStaleness, c.minAmbiguousWait())
+	stale := max(caps.MaxStaleness, c.MinAmbiguousWaitOrDefault())
 	if in.Kind == connectors.WriteCreate && !caps.Correlation {
 		stale *= keylessStalenessFactor
 	}
@@ -355,96 +355,96 @@ func (c *Config) visibleBy(system string, in *intent) int64 {
 }
 
 // handleFound handles the result of a lookup by correlation key.
-func (s *step) handleFound(e Found) error {
-	system, in, err := s.loadIntentByID(e.Intent)
+func (t *step) handleFound(e Found) error {
+	system, in, err := t.loadIntentByID(e.Intent)
 	if err != nil || in == nil || in.State != stateLookingUp || system != e.System {
 		return err
 	}
 	in.State = stateInDoubt
-	if err := errors.Join(s.addInFlight(system, -s.cfg.cost(system, callFind)), s.saveIntent(system, in)); err != nil {
+	if err := errors.Join(t.addInFlight(system, -t.cfg.cost(system, callFind)), t.saveIntent(system, in)); err != nil {
 		return err
 	}
 	it := recordItem(in.Record)
-	if e.Fault != nil && in.isPrecaution() && s.pactOf(system) != nil {
-		return s.failPrecautionLookup(e, in)
+	if e.Fault != nil && in.isPrecaution() && t.pactOf(system) != nil {
+		return t.failPrecautionLookup(e, in)
 	}
 	if e.Fault != nil {
-		return s.retryLater(system, it, in.Attempts, e.Fault.RetryAfter)
+		return t.retryLater(system, it, in.Attempts, e.Fault.RetryAfter)
 	}
-	if s.pactOf(system) == nil {
-		return s.enqueueNow(system, it)
+	if t.pactOf(system) == nil {
+		return t.enqueueNow(system, it)
 	}
 	for _, key := range e.Keys {
-		if _, taken, err := s.recordByKey(system, key); err != nil {
+		if _, taken, err := t.recordByKey(system, key); err != nil {
 			return err
 		} else if taken {
 			continue // a user's copy of a record has the same correlation key
 		}
-		if err := s.linkCreatedRecord(system, in, key); err != nil {
+		if err := t.linkCreatedRecord(system, in, key); err != nil {
 			return err
 		}
-		in.State, in.SinceMillis = stateDone, s.now
-		return errors.Join(s.saveIntent(system, in), s.enqueueNow(system, keyItem(key)))
+		in.State, in.SinceMillis = stateDone, t.now
+		return errors.Join(t.saveIntent(system, in), t.enqueueNow(system, keyItem(key)))
 	}
 	// Use the start time of the lookup, because its result may be stale.
-	if in.CalledMillis > s.now {
-		return s.enqueueAt(system, it, s.now+s.cfg.backoffMin().Milliseconds()) // the clock went back
+	if in.CalledMillis > t.now {
+		return t.enqueueAt(system, it, t.now+t.cfg.MinRetryDelay().Milliseconds()) // the clock went back
 	}
-	if wait := s.ambiguityDeadline(system, in) - in.CalledMillis; wait > 0 {
-		return s.enqueueAt(system, it, s.now+min(wait, max(s.cfg.backoffMin().Milliseconds(), wait/4)))
+	if wait := t.ambiguityDeadline(system, in) - in.CalledMillis; wait > 0 {
+		return t.enqueueAt(system, it, t.now+min(wait, max(t.cfg.MinRetryDelay().Milliseconds(), wait/4)))
 	}
-	return s.retryCreate(system, in)
+	return t.retryCreate(system, in)
 }
 
 // linkCreatedRecord links a record to the local key that the agent's create returned. Without a
 // key, the create is in doubt.
-func (s *step) linkCreatedRecord(system string, in *intent, key connectors.Key) error {
+func (t *step) linkCreatedRecord(system string, in *intent, key connectors.Key) error {
 	if key == "" {
 		in.State = stateInDoubt
 		return nil
 	}
 	in.Key = key
-	generation := s.self.Generation
+	generation := t.self.Generation
 	if in.MayExist {
 		generation = 0 // ops may have been lost: see mayBeUnpublishedEdit
 	}
-	if err := s.unlinkReusedKey(system, key, in.Record); err != nil {
+	if err := t.unlinkReusedKey(system, key, in.Record); err != nil {
 		return err
 	}
-	sh, err := s.linkRecord(system, in.Record, key, generation)
+	sh, err := t.linkRecord(system, in.Record, key, generation)
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(s.dropBrakePass(system, in.Record, ""), s.enqueueIfMerged(system, in.Record)); err != nil {
+	if err := errors.Join(t.dropBrakePass(system, in.Record, ""), t.enqueueIfMerged(system, in.Record)); err != nil {
 		return err
 	}
-	return s.emitLink(system, sh.ID, key)
+	return t.emitLink(system, sh.ID, key)
 }
 
 // emitLink publishes a record's local key in its sealed link register.
-func (s *step) emitLink(system string, id crdt.RecordID, key connectors.Key) error {
-	return s.emitLinkValue(system, id, value.Text(string(key)))
+func (t *step) emitLink(system string, id crdt.RecordID, key connectors.Key) error {
+	return t.emitLinkValue(system, id, value.Text(string(key)))
 }
 
 // emitLinkValue sets the link register of a record, unless only the checkpoint would change. See
 // linkStateOf for the values.
-func (s *step) emitLinkValue(system string, id crdt.RecordID, link value.Value) error {
-	p := s.pactOf(system)
-	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)}
-	r, err := s.desiredRegister(key)
+func (t *step) emitLinkValue(system string, id crdt.RecordID, link value.Value) error {
+	p := t.pactOf(system)
+	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(t.cfg.Site, system)}
+	r, err := t.desiredRegister(key)
 	if err != nil {
 		return err
 	}
-	if old, err := seal.Open(s.linkKey(), &r.Op); err == nil && withoutCheckpoint(old).Equal(withoutCheckpoint(link)) {
+	if old, err := seal.Open(t.linkKey(), &r.Op); err == nil && withoutCheckpoint(old).Equal(withoutCheckpoint(link)) {
 		return nil
-	} else if err := s.preserveUnlink(system, old); err != nil {
+	} else if err := t.preserveUnlink(system, old); err != nil {
 		return err
 	}
-	base, err := s.shadowVersionOf(&r)
+	base, err := t.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.emitOp(opSpec{
+	_, _, err = t.emitOp(opSpec{
 		key: key, value: link, sealed: true, system: system,
 		base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})

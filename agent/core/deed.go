@@ -28,19 +28,19 @@ type PlannedAction struct {
 }
 
 // collectPlannedActions adds the ops, journal lines and writes of a dry run to out.
-func (s *step) collectPlannedActions(system string, out *PreviewResult) error {
-	p := s.pactOf(system)
-	for i := range s.emitted {
-		out.Actions = append(out.Actions, actionOfOp(p, &s.emitted[i]))
+func (t *step) collectPlannedActions(system string, out *PreviewResult) error {
+	p := t.pactOf(system)
+	for i := range t.emitted {
+		out.Actions = append(out.Actions, actionOfOp(p, &t.emitted[i]))
 	}
-	for _, rec := range s.lines {
+	for _, rec := range t.lines {
 		for i := range rec.lines {
 			l := &rec.lines[i]
 			d := PlannedAction{Kind: l.Kind, Field: p.FieldOf(crdt.Key{Field: l.Field}), Register: l.Field, Code: l.Code, Outgoing: true}
 			switch l.Kind {
 			case journal.Shared, journal.LeftScope, journal.ReenteredScope:
 			case journal.Held:
-				h, open, err := s.loadHold(system, rec.record, l.Field)
+				h, open, err := t.loadHold(system, rec.record, l.Field)
 				if err != nil {
 					return err
 				}
@@ -51,13 +51,13 @@ func (s *step) collectPlannedActions(system string, out *PreviewResult) error {
 			out.Actions = append(out.Actions, d)
 		}
 	}
-	for _, e := range s.effects {
+	for _, e := range t.effects {
 		if w, ok := e.(Write); ok {
-			_, in, err := s.loadIntentByID(w.Intent)
+			_, in, err := t.loadIntentByID(w.Intent)
 			if err != nil {
 				return err
 			}
-			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, s.actionsOfWrite(&w, in)...)
+			out.Writes, out.Actions = append(out.Writes, w.Write), append(out.Actions, t.actionsOfWrite(&w, in)...)
 		}
 	}
 	return nil
@@ -87,13 +87,13 @@ func EntryText(entry value.Value) string {
 	return cmp.Or(body.AsText(), name.AsText())
 }
 
-func (s *step) actionsOfWrite(w *Write, in *intent) (out []PlannedAction) {
+func (t *step) actionsOfWrite(w *Write, in *intent) (out []PlannedAction) {
 	if in.Kind == connectors.WriteCreate {
 		return []PlannedAction{{Kind: journal.Created, Value: new(value.Map(w.Write.Fields))}}
 	}
 	if in.isEntryWrite() {
 		d := PlannedAction{Kind: journal.Writing, Value: new(value.Text(cmp.Or(in.Entry.Body, in.Entry.Name)))}
-		for _, rule := range s.cfg.Systems[w.System].Binding.Collections() {
+		for _, rule := range t.cfg.Systems[w.System].Binding.Collections() {
 			if rule.Collection() == in.Collection {
 				d.Field = rule.Field()
 			}
@@ -107,7 +107,7 @@ func (s *step) actionsOfWrite(w *Write, in *intent) (out []PlannedAction) {
 		} else if in.appliesDelete() {
 			v = value.Map(w.Write.Fields)
 		}
-		out = append(out, PlannedAction{Kind: journal.Writing, Field: s.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
+		out = append(out, PlannedAction{Kind: journal.Writing, Field: t.pactOf(w.System).FieldOf(crdt.Key{Field: f}), Register: f, Value: &v})
 	}
 	return out
 }

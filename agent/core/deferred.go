@@ -14,26 +14,26 @@ import (
 const codeDeferred = "create.deferred"
 
 // canDeferField reports whether a rejected write is a create that can be repeated without f.
-func (s *step) canDeferField(system string, in *intent, f crdt.Field) bool {
-	field, ok := s.pactOf(system).Field(f)
+func (t *step) canDeferField(system string, in *intent, f crdt.Field) bool {
+	field, ok := t.pactOf(system).Field(f)
 	return ok && field.Type == pact.TypeEnum && in.Kind == connectors.WriteCreate && len(in.Fields) > 1
 }
 
 // deferFields repeats a rejected create without the given fields.
-func (s *step) deferFields(e Written, in *intent, fields ...crdt.Field) error {
+func (t *step) deferFields(e Written, in *intent, fields ...crdt.Field) error {
 	for _, f := range fields {
-		if err := s.openHold(Hold{
+		if err := t.openHold(Hold{
 			System: e.System, Record: in.Record, Field: f, Code: codeDeferred, Quiet: true, Version: in.Fields[f].Version.ID,
 			Message: "the field is set after the create, because the system rejected it there: " + e.Fault.Message,
 		}); err != nil {
 			return err
 		}
 	}
-	return s.enqueueNow(e.System, s.itemOfIntent(in))
+	return t.enqueueNow(e.System, t.itemOfIntent(in))
 }
 
 // isFieldDeferred reports whether f is left out of the create of a record.
-func (s *step) isFieldDeferred(system string, id crdt.RecordID, f crdt.Field) (bool, error) {
-	h, _, err := s.loadHold(system, id, f)
+func (t *step) isFieldDeferred(system string, id crdt.RecordID, f crdt.Field) (bool, error) {
+	h, _, err := t.loadHold(system, id, f)
 	return h.Code == codeDeferred, err
 }

@@ -14,52 +14,52 @@ import (
 // debounceEdit reports whether an observed change of f must still wait, and if so enqueues a read
 // for the end of the wait. Initial sync and recovery do not wait, because the evidence that they
 // use is gone by the next read.
-func (s *step) debounceEdit(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
-	debounce, sh := v.sys.Binding.Debounce(f), v.shadow.Fields[f]
-	if debounce == 0 || sh.Observed == nil || s.isEchoOfOwnWrite(v, f, sh, observed) {
+func (t *step) debounceEdit(rc *recordCtx, f crdt.Field, observed tuple) (bool, error) {
+	debounce, sh := rc.sys.Binding.Debounce(f), rc.shadow.Fields[f]
+	if debounce == 0 || sh.Observed == nil || t.isEchoOfOwnWrite(rc, f, sh, observed) {
 		return false, nil
 	}
-	if d := sh.Debounce; d == nil || d.Digest != digest(observed) || d.SeenMillis > s.now {
-		sh.Debounce = &shadow.Debounce{Digest: digest(observed), SeenMillis: s.now, BeforeMillis: v.shadow.Updated, UpdatedMillis: millis(v.rec.Updated)}
-		v.shadow.Fields[f] = sh
-		s.markShadowDirty(v.system, v.shadow)
+	if d := sh.Debounce; d == nil || d.Digest != digest(observed) || d.SeenMillis > t.now {
+		sh.Debounce = &shadow.Debounce{Digest: digest(observed), SeenMillis: t.now, BeforeMillis: rc.shadow.Updated, UpdatedMillis: millis(rc.rec.Updated)}
+		rc.shadow.Fields[f] = sh
+		t.markShadowDirty(rc.system, rc.shadow)
 	}
 	since := sh.Debounce.SeenMillis
-	if at := v.editTimeOf(f, observed).at; !at.IsZero() {
-		since = min(since, at.Add(-v.clockAhead).UnixMilli())
+	if at := rc.editTimeOf(f, observed).at; !at.IsZero() {
+		since = min(since, at.Add(-rc.clockAhead).UnixMilli())
 	}
 	due := since + debounce.Milliseconds()
-	if due <= s.now {
+	if due <= t.now {
 		return false, nil
 	}
-	v.debounced = append(v.debounced, f)
-	return true, s.enqueueAt(v.system, keyItem(v.rec.Key), due)
+	rc.debounced = append(rc.debounced, f)
+	return true, t.enqueueAt(rc.system, keyItem(rc.rec.Key), due)
 }
 
 // editTimeOf returns when the observed values of f were set. Changes to other fields during the
 // debounce time do not make them newer.
-func (v *recordCtx) editTimeOf(f crdt.Field, observed tuple) editTime {
-	rec, before := v.rec, v.shadow.Updated
-	if d := v.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(observed) {
+func (rc *recordCtx) editTimeOf(f crdt.Field, observed tuple) editTime {
+	rec, before := rc.rec, rc.shadow.Updated
+	if d := rc.shadow.Fields[f].Debounce; d != nil && d.UpdatedMillis != 0 && d.Digest == digest(observed) {
 		then := *rec
 		then.Updated = time.UnixMilli(d.UpdatedMillis)
 		rec, before = &then, d.BeforeMillis
 	}
-	return estimateEditTime(&v.sys.Capabilities, rec, v.sys.Binding.Locals(f), observed, before)
+	return estimateEditTime(&rc.sys.Capabilities, rec, rc.sys.Binding.Locals(f), observed, before)
 }
 
 // debounceDeadline returns when the given fields of an unlinked record will have been unchanged for
 // their debounce times, according to the system's timestamps. It ignores a timestamp that is
 // further in the future than the debounce time.
-func (s *step) debounceDeadline(v *recordCtx, fields []crdt.Field) (dueMillis int64) {
-	b := v.sys.Binding
+func (t *step) debounceDeadline(rc *recordCtx, fields []crdt.Field) (dueMillis int64) {
+	b := rc.sys.Binding
 	for _, f := range fields {
 		debounce := b.Debounce(f).Milliseconds()
 		if debounce == 0 {
 			continue
 		}
-		at := estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), v.rec.Fields, 0).at
-		if since := at.Add(-v.clockAhead).UnixMilli(); !at.IsZero() && since <= s.now+debounce {
+		at := estimateEditTime(&rc.sys.Capabilities, rc.rec, b.Locals(f), rc.rec.Fields, 0).at
+		if since := at.Add(-rc.clockAhead).UnixMilli(); !at.IsZero() && since <= t.now+debounce {
 			dueMillis = max(dueMillis, since+debounce)
 		}
 	}

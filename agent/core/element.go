@@ -135,14 +135,14 @@ func (u *expandedBinding) ensureElement(f crdt.Field) *setElement {
 }
 
 // addShadowElements adds the elements that the shadow has.
-func (u *expandedBinding) addShadowElements(v *recordCtx) {
-	if v.shadow == nil {
+func (u *expandedBinding) addShadowElements(rc *recordCtx) {
+	if rc.shadow == nil {
 		return
 	}
-	for _, f := range slices.Sorted(maps.Keys(v.shadow.Fields)) {
+	for _, f := range slices.Sorted(maps.Keys(rc.shadow.Fields)) {
 		if e := u.ensureElement(f); e != nil {
-			e.set.synced = e.set.synced || !v.recreated
-			text, items := decodeElementValue(v.shadow.Fields[f].Observed[string(f)])
+			e.set.synced = e.set.synced || !rc.recreated
+			text, items := decodeElementValue(rc.shadow.Fields[f].Observed[string(f)])
 			if e.oldItems = append(e.oldItems, items...); e.text == "" {
 				e.text = text
 			}
@@ -151,7 +151,7 @@ func (u *expandedBinding) addShadowElements(v *recordCtx) {
 }
 
 // addObservedElements adds the elements for the observed items, and fills boundSet.owner.
-func (u *expandedBinding) addObservedElements(v *recordCtx) {
+func (u *expandedBinding) addObservedElements(rc *recordCtx) {
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
 		set := u.sets[name]
 		if len(set.items) > maxSetElements {
@@ -168,7 +168,7 @@ func (u *expandedBinding) addObservedElements(v *recordCtx) {
 				}
 				text = read[0]
 			}
-			f := crdt.ElementField(v.pact.Name, name, text)
+			f := crdt.ElementField(rc.pact.Name, name, text)
 			e := u.ensureElement(f)
 			e.text, e.problem = text, problem
 			set.owner[item] = f

@@ -46,28 +46,28 @@ const clampReportThreshold = 5 * time.Second
 
 // emitOp assigns a stamp and a sequence number and appends the op to the outbox. If the op cannot
 // be stamped or is too large, emitOp opens a hold and returns false.
-func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
-	now := s.now - s.self.AheadMillis
+func (t *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
+	now := t.now - t.self.AheadMillis
 	at := now
 	if !d.when.at.IsZero() {
-		at = d.when.at.Add(-d.ahead).UnixMilli() - s.self.AheadMillis
+		at = d.when.at.Add(-d.ahead).UnixMilli() - t.self.AheadMillis
 	}
 	stamp, err := hlc.Next(at, now, d.above)
 	if err != nil {
-		return v, false, s.openHold(Hold{
+		return v, false, t.openHold(Hold{
 			System: d.system, Record: d.key.Record, Field: d.key.Field, Code: "stamp.exhausted",
 			Message: "no stamp is left above the version that was edited", Outgoing: true,
 		})
 	}
 	op := crdt.Op{
-		Key: d.key, Stamp: stamp, Author: s.author(), Base: d.base,
-		PactVersion: s.cfg.Pacts[d.key.Pact].Version,
-		Binding:     s.cfg.Systems[d.system].Binding.Revision(),
+		Key: d.key, Stamp: stamp, Author: t.author(), Base: d.base,
+		PactVersion: t.cfg.Pacts[d.key.Pact].Version,
+		Binding:     t.cfg.Systems[d.system].Binding.Revision(),
 		Evidence:    crdt.Evidence{Class: d.when.class, UncertaintyMillis: uint32(min(max(d.when.uncertainty.Milliseconds(), 0), 1<<32-1))},
 	}
 	finish := func(op *crdt.Op) (err error) {
 		if d.sealed {
-			op.Value, err = seal.Seal(s.linkKey(), op, d.value)
+			op.Value, err = seal.Seal(t.linkKey(), op, d.value)
 		}
 		return err
 	}
@@ -75,30 +75,30 @@ func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
 		op.Value = seal.Plain(d.value)
 	}
 	if len(op.Value) > crdt.ValueBytesMax {
-		return v, false, s.openHold(Hold{
+		return v, false, t.openHold(Hold{
 			System: d.system, Record: d.key.Record, Field: d.key.Field, Code: "op.oversize",
 			Message: fmt.Sprintf("the value has %d bytes, limit %d", len(op.Value), crdt.ValueBytesMax), Outgoing: true,
 		})
 	}
-	op, err = s.appendToOutbox(op, finish)
+	op, err = t.appendToOutbox(op, finish)
 	if err != nil {
 		return v, false, err
 	}
-	s.requestPublish(d.key.Pact, false)
+	t.requestPublish(d.key.Pact, false)
 	version := shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: d.base.Origin}
 	if isCheckpoint(&op) {
 		return version, true, nil
 	}
-	if s.collectOps {
-		s.emitted = append(s.emitted, op)
+	if t.collectOps {
+		t.emitted = append(t.emitted, op)
 	}
 	note := ""
 	if ahead := time.Duration(at-now) * time.Millisecond; ahead > clampReportThreshold {
 		d.code = cmp.Or(d.code, "stamp.clamped")
 		note = fmt.Sprintf("the system dates it %s ahead; it counts as made now", ahead.Round(time.Second))
-		s.addEffect(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
+		t.addEffect(Notice{Kind: NoticeClamped, System: d.system, Pact: d.key.Pact, Record: d.key.Record, Field: d.key.Field})
 	}
-	s.addJournalLine(d.key.Pact, d.key.Record, journal.Line{
+	t.addJournalLine(d.key.Pact, d.key.Record, journal.Line{
 		Kind: journal.Edited, System: d.system, Field: d.key.Field, Op: op.ID(), Base: op.Base.Pred, Stamp: op.Stamp,
 		Evidence: op.Evidence, Binding: op.Binding, By: d.when.by, Code: d.code, Note: note,
 	})
@@ -106,12 +106,12 @@ func (s *step) emitOp(d opSpec) (v shadow.Version, ok bool, err error) {
 }
 
 // enqueueInOtherSystems enqueues a record in all systems of a pact except from.
-func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.RecordID) error {
-	for _, system := range s.systemsOf(name) {
+func (t *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.RecordID) error {
+	for _, system := range t.systemsOf(name) {
 		if system == from {
 			continue
 		}
-		sh, err := s.loadShadow(system, record)
+		sh, err := t.loadShadow(system, record)
 		if err != nil {
 			return err
 		}
@@ -119,7 +119,7 @@ func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.Re
 		if sh != nil {
 			it = keyItem(sh.Key)
 		}
-		if err := s.enqueueNow(system, it); err != nil {
+		if err := t.enqueueNow(system, it); err != nil {
 			return err
 		}
 	}
@@ -127,11 +127,11 @@ func (s *step) enqueueInOtherSystems(from string, name crdt.Pact, record crdt.Re
 }
 
 // fillVersionOrigin sets the origin of a version if the feed has delivered it since.
-func (s *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
+func (t *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
 	if v.ID.IsZero() {
 		return v, nil
 	}
-	r, err := inbox.Register(s.tx, key)
+	r, err := inbox.Register(t.tx, key)
 	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
 		v.Origin = r.Origin
 	}
@@ -139,37 +139,37 @@ func (s *step) fillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version
 }
 
 // shadowVersionOf returns the version in r in the form that a shadow stores.
-func (s *step) shadowVersionOf(r *crdt.Register) (shadow.Version, error) {
+func (t *step) shadowVersionOf(r *crdt.Register) (shadow.Version, error) {
 	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
 	if !v.Origin.IsZero() {
 		return v, nil
 	}
 	v.Origin = r.Op.Base.Origin // a pending op inherits the origin of its base
-	return s.fillVersionOrigin(r.Op.Key, v)
+	return t.fillVersionOrigin(r.Op.Key, v)
 }
 
 // calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
 // hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
 // if unknown.
-func (s *step) calibrateClock(hubMillis int64) error {
-	if ahead := max(s.now-hubMillis, 0); hubMillis > 0 && ahead < s.self.AheadMillis {
-		s.self.AheadMillis = ahead
-		return s.saveIdentity()
+func (t *step) calibrateClock(hubMillis int64) error {
+	if ahead := max(t.now-hubMillis, 0); hubMillis > 0 && ahead < t.self.AheadMillis {
+		t.self.AheadMillis = ahead
+		return t.saveIdentity()
 	}
 	return nil
 }
 
 // handleAcked applies the hub's results for published ops.
-func (s *step) handleAcked(e Acked) error {
-	f, err := inbox.GetFeed(s.tx, e.Pact)
+func (t *step) handleAcked(e Acked) error {
+	f, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch {
 		return err
 	}
-	if err := s.calibrateClock(e.HubMillis); err != nil {
+	if err := t.calibrateClock(e.HubMillis); err != nil {
 		return err
 	}
 	for _, result := range e.Results {
-		entry, ok, err := outbox.Find(s.tx, e.Pact, result.Op)
+		entry, ok, err := outbox.Find(t.tx, e.Pact, result.Op)
 		if err != nil {
 			return err
 		}
@@ -179,41 +179,41 @@ func (s *step) handleAcked(e Acked) error {
 		switch result.Outcome {
 		case OutcomeApplied:
 			if !entry.Acked && !isCheckpoint(&entry.Op) {
-				s.addJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
+				t.addJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
 			}
-			err = errors.Join(outbox.Ack(s.tx, entry, result.Offset), s.wakeAwaitingRecord(&entry))
+			err = errors.Join(outbox.Ack(t.tx, entry, result.Offset), t.wakeAwaitingRecord(&entry))
 		case OutcomeRefused:
-			err = s.handleRefusedOp(entry, result.Reason, e.HubMillis)
+			err = t.handleRefusedOp(entry, result.Reason, e.HubMillis)
 		default:
-			s.requestPublish(e.Pact, true)
+			t.requestPublish(e.Pact, true)
 		}
 		if err != nil {
 			return err
 		}
 	}
-	return s.trimOutbox(&f, e.Pact)
+	return t.trimOutbox(&f, e.Pact)
 }
 
 // trimOutbox removes the acknowledged ops that the feed has covered. It waits until the feed is
 // caught up: before that, the version that replaced an op may still lie ahead, and losing the hub
 // would lose both.
-func (s *step) trimOutbox(f *inbox.Feed, name crdt.Pact) error {
+func (t *step) trimOutbox(f *inbox.Feed, name crdt.Pact) error {
 	if f.Offset < f.Head {
 		return nil
 	}
-	more, err := outbox.DropCovered(s.tx, name, f.Offset)
+	more, err := outbox.DropCovered(t.tx, name, f.Offset)
 	if more {
-		s.addEffect(Wake{AtMillis: s.now})
+		t.addEffect(Wake{AtMillis: t.now})
 	}
 	return err
 }
 
 // trimOutboxes continues the trimming that did not fit in earlier steps.
-func (s *step) trimOutboxes() error {
-	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
-		f, err := inbox.GetFeed(s.tx, name)
+func (t *step) trimOutboxes() error {
+	for _, name := range slices.Sorted(maps.Keys(t.cfg.Pacts)) {
+		f, err := inbox.GetFeed(t.tx, name)
 		if err == nil && f.CaughtUp {
-			err = s.trimOutbox(&f, name)
+			err = t.trimOutbox(&f, name)
 		}
 		if err != nil {
 			return err
@@ -224,26 +224,26 @@ func (s *step) trimOutboxes() error {
 
 // handleRefusedOp drops an op that the hub refused permanently. If a later op was made on it, that
 // op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
-func (s *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) error {
+func (t *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) error {
 	const superseded = "author.superseded"
-	if reason == superseded && e.Op.Author == s.author() {
-		return s.markSuperseded(s.self.Incarnation + 1)
+	if reason == superseded && e.Op.Author == t.author() {
+		return t.markSuperseded(t.self.Incarnation + 1)
 	}
 	if e.Op.Key.Record == crdt.LeaseRecord() {
-		return s.dropRefusedLease(e, reason)
+		return t.dropRefusedLease(e, reason)
 	}
-	s.addEffect(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
-	s.addJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
-	pending, err := outbox.Pending(s.tx, e.Op.Key)
+	t.addEffect(Notice{Kind: NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
+	t.addJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
+	pending, err := outbox.Pending(t.tx, e.Op.Key)
 	if err != nil {
 		return err
 	}
-	if err := s.dropFromOutbox(e); err != nil {
+	if err := t.dropFromOutbox(e); err != nil {
 		return err
 	}
 	base := e.Base()
 	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
-	if cur, err := s.desiredRegister(e.Op.Key); err != nil {
+	if cur, err := t.desiredRegister(e.Op.Key); err != nil {
 		return err
 	} else if cur.Op.ID() == base.Pred {
 		onBase.Stamp = cur.Op.Stamp
@@ -251,51 +251,51 @@ func (s *step) handleRefusedOp(e outbox.Entry, reason string, hubMillis int64) e
 	for _, later := range pending {
 		if later.Base().Pred == e.Op.ID() {
 			return errors.Join(
-				outbox.Rebase(s.tx, later, base),
-				s.replaceVersion(e.Op.Key, e.Op.ID(), onBase))
+				outbox.Rebase(t.tx, later, base),
+				t.replaceVersion(e.Op.Key, e.Op.ID(), onBase))
 		}
 	}
 	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded {
-		reissued, ok, err := s.restampOp(e, reason, hubMillis)
+		reissued, ok, err := t.restampOp(e, reason, hubMillis)
 		if err != nil {
 			return err
 		}
 		if ok {
-			return s.replaceVersion(e.Op.Key, e.Op.ID(), reissued)
+			return t.replaceVersion(e.Op.Key, e.Op.ID(), reissued)
 		}
 	}
-	for _, system := range s.systemsOf(e.Op.Key.Pact) {
-		sh, err := s.loadShadow(system, e.Op.Key.Record)
+	for _, system := range t.systemsOf(e.Op.Key.Pact) {
+		sh, err := t.loadShadow(system, e.Op.Key.Record)
 		if err != nil {
 			return err
 		}
 		if sh != nil && sh.Fields[e.Op.Key.Field].Version.ID != e.Op.ID() && !e.Op.Key.Field.Reserved() {
 			continue // another system made the edit
 		}
-		if err := s.openHold(Hold{
+		if err := t.openHold(Hold{
 			System: system, Record: e.Op.Key.Record, Field: visibleField(e.Op.Key.Field), Code: reason,
 			Message: "the hub refused this change", Outgoing: true, Version: e.Op.ID(),
 		}); err != nil {
 			return err
 		}
 	}
-	return s.replaceVersion(e.Op.Key, e.Op.ID(), onBase)
+	return t.replaceVersion(e.Op.Key, e.Op.ID(), onBase)
 }
 
 // restampOp reissues a refused op with a stamp that is above its base and not later than the hub's
 // clock. It returns false if a retry is pointless.
-func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
-	if ahead := s.now - hubMillis; hubMillis > 0 && ahead > s.self.AheadMillis {
-		s.self.AheadMillis = ahead
-		if err := s.saveIdentity(); err != nil {
+func (t *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
+	if ahead := t.now - hubMillis; hubMillis > 0 && ahead > t.self.AheadMillis {
+		t.self.AheadMillis = ahead
+		if err := t.saveIdentity(); err != nil {
 			return shadow.Version{}, false, err
 		}
 	}
-	above, err := s.baseStampBound(&e)
+	above, err := t.baseStampBound(&e)
 	if err != nil {
 		return shadow.Version{}, false, err
 	}
-	now := s.now - s.self.AheadMillis
+	now := t.now - t.self.AheadMillis
 	stamp, err := hlc.Next(e.Op.Stamp.Millis(), now, above)
 	if err != nil {
 		return shadow.Version{}, false, nil
@@ -303,70 +303,70 @@ func (s *step) restampOp(e outbox.Entry, reason string, hubMillis int64) (shadow
 	if stamp == e.Op.Stamp && reason != "seq.reused" && reason != "author.superseded" {
 		// The same stamp is worth retrying only if the base is a pending op whose own refusal is
 		// still to come. That op will have been restamped by the next refusal.
-		if pending, err := outbox.Pending(s.tx, e.Op.Key); err != nil || len(pending) == 0 {
+		if pending, err := outbox.Pending(t.tx, e.Op.Key); err != nil || len(pending) == 0 {
 			return shadow.Version{}, false, err
 		}
 	}
-	reissued, err := s.reissueOp(e.Op, e.Base(), stamp)
+	reissued, err := t.reissueOp(e.Op, e.Base(), stamp)
 	return reissued, err == nil, err
 }
 
 // baseStampBound returns an upper bound for the stamps of the versions that the author of an op had
 // seen.
-func (s *step) baseStampBound(e *outbox.Entry) (crdt.Stamp, error) {
+func (t *step) baseStampBound(e *outbox.Entry) (crdt.Stamp, error) {
 	base := e.Base()
-	cur, err := s.desiredRegister(e.Op.Key)
+	cur, err := t.desiredRegister(e.Op.Key)
 	if err != nil {
 		return 0, err
 	}
-	if saw, err := s.baseCovers(base, &cur); err != nil || saw {
+	if saw, err := t.baseCovers(base, &cur); err != nil || saw {
 		return cur.Op.Stamp, err
 	}
 	if base.Pred.IsZero() {
 		return 0, nil
 	}
-	if own, ok, err := outbox.Find(s.tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
+	if own, ok, err := outbox.Find(t.tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
 		return own.Op.Stamp, err
 	}
 	// The base's stamp is not stored. It is below the op's, and not above its successor's.
-	received, err := inbox.Register(s.tx, e.Op.Key)
+	received, err := inbox.Register(t.tx, e.Op.Key)
 	return min(received.Op.Stamp, e.Op.Stamp-1), err
 }
 
 // reissueOp appends a copy of a dropped op to the outbox, under the current incarnation.
-func (s *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
+func (t *step) reissueOp(old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
 	op := old
 	op.Stamp, op.Base = stamp, base
-	if counter, author, share := old.Key.Field.ShareOf(); share && author != s.author() {
+	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.author() {
 		var err error
-		if op, err = s.moveToOwnShare(old, counter, stamp); err != nil {
+		if op, err = t.moveToOwnShare(old, counter, stamp); err != nil {
 			return shadow.Version{}, err
 		}
 		base = op.Base
 	}
-	op.Author, op.Seq = s.author(), 0
+	op.Author, op.Seq = t.author(), 0
 	var finish func(*crdt.Op) error
-	if id, err := seal.KeyID(old.Value); err == nil && id == s.linkKey().ID {
+	if id, err := seal.KeyID(old.Value); err == nil && id == t.linkKey().ID {
 		finish = func(op *crdt.Op) error { // a sealed value is bound to its op
-			v, err := seal.Open(s.linkKey(), &old)
+			v, err := seal.Open(t.linkKey(), &old)
 			if err == nil {
-				op.Value, err = seal.Seal(s.linkKey(), op, v)
+				op.Value, err = seal.Seal(t.linkKey(), op, v)
 			}
 			return err
 		}
 	}
-	op, err := s.appendToOutbox(op, finish)
+	op, err := t.appendToOutbox(op, finish)
 	if err != nil {
 		return shadow.Version{}, err
 	}
-	s.requestPublish(op.Key.Pact, false)
+	t.requestPublish(op.Key.Pact, false)
 	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
 }
 
 // replaceVersion replaces a version in the shadows, defended edits and intents that refer to it.
-func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) error {
-	for _, system := range s.systemsOf(key.Pact) {
-		sh, err := s.loadShadow(system, key.Record)
+func (t *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) error {
+	for _, system := range t.systemsOf(key.Pact) {
+		sh, err := t.loadShadow(system, key.Record)
 		if err != nil {
 			return err
 		}
@@ -374,12 +374,12 @@ func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) e
 			f := sh.Fields[key.Field]
 			f.Version = to
 			sh.Fields[key.Field] = f
-			s.markShadowDirty(system, sh)
+			t.markShadowDirty(system, sh)
 		}
-		if err := s.replaceDefendedOp(system, key, from, to.ID); err != nil {
+		if err := t.replaceDefendedOp(system, key, from, to.ID); err != nil {
 			return err
 		}
-		in, err := s.loadIntent(system, key.Record)
+		in, err := t.loadIntent(system, key.Record)
 		if err != nil {
 			return err
 		}
@@ -389,7 +389,7 @@ func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) e
 		f := in.Fields[key.Field]
 		f.Version = to
 		in.Fields[key.Field] = f
-		if err := s.saveIntent(system, in); err != nil {
+		if err := t.saveIntent(system, in); err != nil {
 			return err
 		}
 	}
@@ -397,10 +397,10 @@ func (s *step) replaceVersion(key crdt.Key, from crdt.OpID, to shadow.Version) e
 }
 
 // baseCovers reports whether the author of an edit on base had seen the version in r.
-func (s *step) baseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
+func (t *step) baseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
 	if r.IsZero() {
 		return false, nil
 	}
-	f, err := inbox.GetFeed(s.tx, r.Op.Key.Pact)
+	f, err := inbox.GetFeed(t.tx, r.Op.Key.Pact)
 	return base.HasSeen(r, f.Lineage), err
 }

@@ -76,33 +76,33 @@ const secondsTolerance = 60
 
 // entryMatches reports whether the local entry c is the result of writing d. It ignores changes to
 // white space, line ends, and the spelling of the binding's markup.
-func (v *recordCtx) entryMatches(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
+func (rc *recordCtx) entryMatches(collection connectors.Collection, c *connectors.Entry, d *connectors.EntryInput) bool {
 	diff := c.Seconds - d.Seconds
-	same := trimText(c.Body) == trimText(d.Body) || slices.ContainsFunc(v.sys.Binding.Collections(), func(rule CollectionRule) bool {
+	same := trimText(c.Body) == trimText(d.Body) || slices.ContainsFunc(rc.sys.Binding.Collections(), func(rule CollectionRule) bool {
 		return rule.Collection() == collection && (rule.Text(c.Body, c.Format) == rule.Text(d.Body, "") || differsOnlyInURLs(rule, c.Body, d.Body))
 	})
 	return same && -secondsTolerance < diff && diff < secondsTolerance &&
 		c.Bytes == d.Bytes && normalizeText(value.Text(c.Name)).Equal(normalizeText(value.Text(d.Name)))
 }
 
-func (v *recordCtx) childKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
-	return crdt.Key{Pact: v.pact.Name, Type: v.pact.EntriesType(field), Record: child, Field: register}
+func (rc *recordCtx) childKey(field crdt.Field, child crdt.RecordID, register crdt.Field) crdt.Key {
+	return crdt.Key{Pact: rc.pact.Name, Type: rc.pact.EntriesType(field), Record: child, Field: register}
 }
 
 // loadEntries returns the pact's entries in one collection of a record, including deleted ones,
 // oldest first.
-func (s *step) loadEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
-	children, err := inbox.Children(s.tx, v.pact.Name, v.shadow.ID)
+func (t *step) loadEntries(rc *recordCtx, rule CollectionRule) ([]entry, error) {
+	children, err := inbox.Children(t.tx, rc.pact.Name, rc.shadow.ID)
 	if err != nil {
 		return nil, err
 	}
-	out, err := s.mergedEntries(v, rule)
+	out, err := t.mergedEntries(rc, rule)
 	if err != nil {
 		return nil, err
 	}
 	out = slices.Grow(out, len(children))
 	for _, child := range children {
-		e, ok, err := s.loadEntry(v, rule, child)
+		e, ok, err := t.loadEntry(rc, rule, child)
 		if err != nil {
 			return nil, err
 		}
@@ -121,27 +121,27 @@ func (s *step) loadEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
 
 // loadEntry reads one entry. ok is false if it is incomplete, violates the pact, or belongs to
 // another collection or record.
-func (s *step) loadEntry(v *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
-	field, ok := v.pact.Field(rule.Field())
+func (t *step) loadEntry(rc *recordCtx, rule CollectionRule, child crdt.RecordID) (e entry, ok bool, err error) {
+	field, ok := rc.pact.Field(rule.Field())
 	if !ok {
 		return e, false, nil
 	}
-	at := v.childKey(rule.Field(), child, pact.FieldEntry)
-	r, err := s.desiredRegister(at)
+	at := rc.childKey(rule.Field(), child, pact.FieldEntry)
+	r, err := t.desiredRegister(at)
 	if err != nil {
 		return e, false, err
 	}
-	life, err := s.desiredRegister(at.Sibling(crdt.FieldLifecycle))
+	life, err := t.desiredRegister(at.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return e, false, err
 	}
-	val, isReadable := readableValue(v.pact, &r)
+	val, isReadable := readableValue(rc.pact, &r)
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	if !isReadable || lifeErr != nil || v.pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
+	if !isReadable || lifeErr != nil || rc.pact.CheckFeedOp(&life.Op) != "" || pact.CheckValue(field, val) != nil {
 		return e, false, nil
 	}
 	parent, _ := val.Get("parent")
-	if owned, err := s.ownsEntry(v, parent.AsBytes()); err != nil || !owned {
+	if owned, err := t.ownsEntry(rc, parent.AsBytes()); err != nil || !owned {
 		return e, false, err
 	}
 	e = decodeEntry(child, &r, val)

@@ -12,7 +12,7 @@ import (
 // may go backward, which costs precision but loses no data. The caller must not modify an event
 // until Step returns.
 type Event interface {
-	now() int64
+	Now() int64
 }
 
 // Opened must be the first event after the store is opened, and is sent once. Reads and lookups
@@ -220,16 +220,16 @@ type ReleaseHoldCommand struct {
 	Field     crdt.Field // "" for the hold of the whole record
 }
 
-func (e Opened) now() int64             { return e.NowMillis }
-func (e Handshake) now() int64          { return e.NowMillis }
-func (e FeedBatch) now() int64          { return e.NowMillis }
-func (e ReseedAcked) now() int64        { return e.NowMillis }
-func (e Acked) now() int64              { return e.NowMillis }
-func (e Listed) now() int64             { return e.NowMillis }
-func (e Hinted) now() int64             { return e.NowMillis }
-func (e Observed) now() int64           { return e.NowMillis }
-func (e ReadFailed) now() int64         { return e.NowMillis }
-func (e Written) now() int64            { return e.NowMillis }
-func (e Found) now() int64              { return e.NowMillis }
-func (e Woken) now() int64              { return e.NowMillis }
-func (e ReleaseHoldCommand) now() int64 { return e.NowMillis }
+func (e Opened) Now() int64             { return e.NowMillis }
+func (e Handshake) Now() int64          { return e.NowMillis }
+func (e FeedBatch) Now() int64          { return e.NowMillis }
+func (e ReseedAcked) Now() int64        { return e.NowMillis }
+func (e Acked) Now() int64              { return e.NowMillis }
+func (e Listed) Now() int64             { return e.NowMillis }
+func (e Hinted) Now() int64             { return e.NowMillis }
+func (e Observed) Now() int64           { return e.NowMillis }
+func (e ReadFailed) Now() int64         { return e.NowMillis }
+func (e Written) Now() int64            { return e.NowMillis }
+func (e Found) Now() int64              { return e.NowMillis }
+func (e Woken) Now() int64              { return e.NowMillis }
+func (e ReleaseHoldCommand) Now() int64 { return e.NowMillis }

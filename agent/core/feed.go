@@ -24,66 +24,66 @@ func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
 // feedCaughtUp reports whether the feed was read up to the last known head. Only then can an
 // unknown record of the agent's account be treated as new, because the store may be stale without
 // any sign of it.
-func (s *step) feedCaughtUp(name crdt.Pact) (bool, error) {
-	f, err := inbox.GetFeed(s.tx, name)
+func (t *step) feedCaughtUp(name crdt.Pact) (bool, error) {
+	f, err := inbox.GetFeed(t.tx, name)
 	return f.Offset >= f.Head, err
 }
 
 // handleOpened starts a new incarnation and recovers the work that was in flight.
-func (s *step) handleOpened(e Opened) error {
-	restartMillis := s.now
-	if s.self.Incarnation == 0 {
+func (t *step) handleOpened(e Opened) error {
+	restartMillis := t.now
+	if t.self.Incarnation == 0 {
 		restartMillis = 0
-		s.self.Seed, s.self.Generation = e.Entropy, 1
+		t.self.Seed, t.self.Generation = e.Entropy, 1
 		if e.Recovery != [32]byte{} {
-			s.self.Seed, s.self.Generation = e.Recovery, 2
+			t.self.Seed, t.self.Generation = e.Recovery, 2
 		}
 	}
-	if s.self.Superseded != 0 && !e.TakeOver {
-		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, s.self.Superseded)
+	if t.self.Superseded != 0 && !e.TakeOver {
+		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, t.self.Superseded)
 	}
-	supersededBy := s.self.Superseded
-	s.self.Leased, s.self.Superseded = 0, 0
+	supersededBy := t.self.Superseded
+	t.self.Leased, t.self.Superseded = 0, 0
 	nonce := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := errors.Join(s.startIncarnation(supersededBy, nonce), s.rebuildAlertCounts()); err != nil {
+	if err := errors.Join(t.startIncarnation(supersededBy, nonce), t.rebuildAlertCounts()); err != nil {
 		return err
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.cfg.Pacts)) {
-		f, err := inbox.GetFeed(s.tx, name)
+	for _, name := range slices.Sorted(maps.Keys(t.cfg.Pacts)) {
+		f, err := inbox.GetFeed(t.tx, name)
 		if err != nil {
 			return err
 		}
 		f.Head = inbox.HeadUnknown
 		f.RestartMillis = restartMillis
-		if err := s.reindexIfKeyChanged(s.cfg.Pacts[name], &f); err != nil {
+		if err := t.reindexIfKeyChanged(t.cfg.Pacts[name], &f); err != nil {
 			return err
 		}
-		if err := inbox.PutFeed(s.tx, name, f); err != nil {
+		if err := inbox.PutFeed(t.tx, name, f); err != nil {
 			return err
 		}
 	}
-	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		if err := s.noteConnected(system, restartMillis == 0 && s.self.Generation > 1); err != nil {
+	for _, system := range slices.Sorted(maps.Keys(t.cfg.Systems)) {
+		if err := t.noteConnected(system, restartMillis == 0 && t.self.Generation > 1); err != nil {
 			return err
 		}
-		if err := s.requeueJobReads(system); err != nil {
+		if err := t.requeueJobReads(system); err != nil {
 			return err
 		}
-		if err := errors.Join(s.requeueIssued(system), s.requeueIssued(transferQueue(system)), shadow.InitCount(s.tx, system)); err != nil {
+		if err := errors.Join(t.requeueIssued(system), t.requeueIssued(transferQueue(system)), shadow.InitCount(t.tx, system)); err != nil {
 			return err
 		}
-		open, err := s.listIntents(system)
+		open, err := t.listIntents(system)
 		if err != nil {
 			return err
 		}
 		for _, in := range open {
 			if in.deletesDuplicate() {
-				err = s.deleteIntent(system, in) // the next read deletes it again if it still exists
+				err = t.deleteIntent(system, in) // the next read deletes it again if it still exists
 			} else if in.awaitsDriver() {
-				err = s.markInDoubt(system, in)
+				err = t.markInDoubt(system, in)
 			}
 			if err == nil {
-				err = s.enqueueNow(system, s.itemOfIntent(in))
+				err = t.enqueueNow(system, t.itemOfIntent(in))
 			}
 			if err != nil {
 				return err
@@ -94,18 +94,18 @@ func (s *step) handleOpened(e Opened) error {
 }
 
 // itemOfIntent returns the work item that determines the outcome of a write.
-func (s *step) itemOfIntent(in *intent) workItem {
+func (t *step) itemOfIntent(in *intent) workItem {
 	if in.Key == "" {
 		return recordItem(in.Record)
 	}
 	return keyItem(in.Key)
 }
 
-func (s *step) handleHandshake(e Handshake) error {
-	if err := s.calibrateClock(e.HubMillis); err != nil {
+func (t *step) handleHandshake(e Handshake) error {
+	if err := t.calibrateClock(e.HubMillis); err != nil {
 		return err
 	}
-	f, err := inbox.GetFeed(s.tx, e.Pact)
+	f, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil {
 		return err
 	}
@@ -113,22 +113,22 @@ func (s *step) handleHandshake(e Handshake) error {
 	for _, a := range e.Authors {
 		known = max(known, a.Author.Incarnation)
 	}
-	stale, err := s.hubHasUnknownOps(e, f.HandledIncarnation)
+	stale, err := t.hubHasUnknownOps(e, f.HandledIncarnation)
 	if err != nil {
 		return err
 	}
-	if stale && s.isSupersededBy(known, &f) {
-		return s.markSuperseded(known)
+	if stale && t.isSupersededBy(known, &f) {
+		return t.markSuperseded(known)
 	}
 	first := !f.HeadKnown()
 	renewed, newEpoch := stale, f.Epoch != e.Epoch
 	switch {
 	case newEpoch:
 		if f.Epoch != 0 {
-			s.addEffect(Notice{Kind: NoticeNewEpoch, Pact: e.Pact})
+			t.addEffect(Notice{Kind: NoticeNewEpoch, Pact: e.Pact})
 		}
 		renewed = f.Epoch != 0
-		if f = feedForNewEpoch(&f, &e); !renewed && s.self.Generation > 1 {
+		if f = feedForNewEpoch(&f, &e); !renewed && t.self.Generation > 1 {
 			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
 		}
 	case stale:
@@ -137,19 +137,19 @@ func (s *step) handleHandshake(e Handshake) error {
 		f.Offset, f.CaughtUp = 0, false
 	}
 	if stale {
-		s.self.Leased = 0 // the lease was based on stale state; acquire it again
+		t.self.Leased = 0 // the lease was based on stale state; acquire it again
 		f.HandledIncarnation = known
-		if err := s.markStoreStale(e.Pact, &f, e.Head); err != nil {
+		if err := t.markStoreStale(e.Pact, &f, e.Head); err != nil {
 			return err
 		}
 	}
 	if renewed || stale {
-		if err := s.renewIncarnation(known); err != nil {
+		if err := t.renewIncarnation(known); err != nil {
 			return err
 		}
 	}
 	if newEpoch {
-		if err := s.reopenOutbox(e); err != nil {
+		if err := t.reopenOutbox(e); err != nil {
 			return err
 		}
 	}
@@ -158,16 +158,16 @@ func (s *step) handleHandshake(e Handshake) error {
 	}
 	f.Head, f.Lineage = e.Head, e.Lineage
 	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
-	s.requestPublish(e.Pact, true)
-	return errors.Join(inbox.PutFeed(s.tx, e.Pact, f), s.acquireLease(e.Pact, &f))
+	t.requestPublish(e.Pact, true)
+	return errors.Join(inbox.PutFeed(t.tx, e.Pact, f), t.acquireLease(e.Pact, &f))
 }
 
 // reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
 // unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
 // refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
 // the new incarnation.
-func (s *step) reopenOutbox(e Handshake) error {
-	all, err := outbox.List(s.tx, e.Pact)
+func (t *step) reopenOutbox(e Handshake) error {
+	all, err := outbox.List(t.tx, e.Pact)
 	if err != nil {
 		return err
 	}
@@ -189,39 +189,39 @@ func (s *step) reopenOutbox(e Handshake) error {
 		if to, ok := renamed[base.Pred]; ok {
 			base.Pred = to
 		}
-		if err := s.dropFromOutbox(entry); err != nil {
+		if err := t.dropFromOutbox(entry); err != nil {
 			return err
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
 			// Another member may reseed this delta, so reissuing it could count it twice.
-			if err := s.resetCounterShadows(op.Key, counter); err != nil {
+			if err := t.resetCounterShadows(op.Key, counter); err != nil {
 				return err
 			}
 			continue
 		}
-		reissued, err := s.reissueOp(op, base, op.Stamp)
+		reissued, err := t.reissueOp(op, base, op.Stamp)
 		if err != nil {
 			return err
 		}
 		renamed[op.ID()] = reissued.ID
-		if err := s.replaceVersion(op.Key, op.ID(), reissued); err != nil {
+		if err := t.replaceVersion(op.Key, op.ID(), reissued); err != nil {
 			return err
 		}
 	}
-	return outbox.ResetAcks(s.tx, e.Pact)
+	return outbox.ResetAcks(t.tx, e.Pact)
 }
 
-func (s *step) handleFeedBatch(e FeedBatch) error {
-	f, err := inbox.GetFeed(s.tx, e.Pact)
+func (t *step) handleFeedBatch(e FeedBatch) error {
+	f, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
 		return err // another epoch, a duplicate, or a batch during a reseed
 	}
-	if cloned, err := s.hasClonedOps(&e); err != nil {
+	if cloned, err := t.hasClonedOps(&e); err != nil {
 		return err
 	} else if cloned {
-		return s.markSuperseded(s.self.Incarnation)
+		return t.markSuperseded(t.self.Incarnation)
 	}
-	if err := s.detectForgottenOps(&e, &f); err != nil {
+	if err := t.detectForgottenOps(&e, &f); err != nil {
 		return err
 	}
 	for i := range e.Entries {
@@ -229,7 +229,7 @@ func (s *step) handleFeedBatch(e FeedBatch) error {
 		if r.Op.Key.Pact != e.Pact {
 			continue // a correct hub never sends this
 		}
-		if err := s.receiveRegister(r, f.CaughtUp); err != nil {
+		if err := t.receiveRegister(r, f.CaughtUp); err != nil {
 			return err
 		}
 	}
@@ -241,78 +241,78 @@ func (s *step) handleFeedBatch(e FeedBatch) error {
 	if e.Lineage != nil {
 		f.Lineage = e.Lineage
 	}
-	if err := inbox.PutFeed(s.tx, e.Pact, f); err != nil {
+	if err := inbox.PutFeed(t.tx, e.Pact, f); err != nil {
 		return err
 	}
-	return errors.Join(s.trimOutbox(&f, e.Pact), s.acquireLease(e.Pact, &f))
+	return errors.Join(t.trimOutbox(&f, e.Pact), t.acquireLease(e.Pact, &f))
 }
 
 // receiveRegister stores one register from the feed and enqueues the work that it may cause.
 // caughtUp means that the feed had been read to its head before.
-func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
+func (t *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 	key := r.Op.Key
-	undeleted, err := s.isUndelete(r)
+	undeleted, err := t.isUndelete(r)
 	if err != nil {
 		return err
 	}
 	var old crdt.Register // this agent's own merge was applied when it was emitted
 	if key.Field == crdt.FieldMergedInto {
-		if old, err = s.desiredRegister(key); err != nil {
+		if old, err = t.desiredRegister(key); err != nil {
 			return err
 		}
 	}
-	changed, err := inbox.Put(s.tx, r)
+	changed, err := inbox.Put(t.tx, r)
 	if err != nil {
 		return err
 	}
 	if changed && caughtUp {
-		s.journalReceived(r)
+		t.journalReceived(r)
 	}
-	p := s.cfg.Pacts[key.Pact]
+	p := t.cfg.Pacts[key.Pact]
 	if key.Field.IsConflict() && changed {
-		return s.receiveConflict(r)
+		return t.receiveConflict(r)
 	}
 	if p == nil || key.Field.IsConflict() {
 		return nil
 	}
 	if key.Type != p.Record {
-		return s.receiveChild(p, r)
+		return t.receiveChild(p, r)
 	}
 	if changed || !caughtUp {
-		if err := s.indexNaturalKey(p, r); err != nil {
+		if err := t.indexNaturalKey(p, r); err != nil {
 			return err
 		}
 	}
 	if key.Record == crdt.LeaseRecord() {
-		return s.receiveLease(r)
+		return t.receiveLease(r)
 	}
 	if isAbsence(key.Field) {
-		return s.receiveAbsence(key)
+		return t.receiveAbsence(key)
 	}
 	if site, system, ok := key.Field.LinkOf(); ok {
-		if _, bound := s.cfg.Systems[system]; !bound || site != s.cfg.Site {
+		if _, bound := t.cfg.Systems[system]; !bound || site != t.cfg.Site {
 			return nil
 		}
-		return s.restoreLink(system, key)
+		return t.restoreLink(system, key)
 	}
 	if _, owned := key.Field.Owner(); owned {
 		return nil // numbers, cutoffs and hold reports change nothing in a system
 	}
 	if key.Field == crdt.FieldMergedInto {
-		return s.syncMergeState(p, key.Record, changed && old.Op.ID() != r.Op.ID())
+		return t.syncMergeState(p, key.Record, changed && old.Op.ID() != r.Op.ID())
 	}
-	if target, _, err := s.mergeTargetOf(p, key.Record); err != nil {
+	if target, _, err := t.mergeTargetOf(p, key.Record); err != nil {
 		return err
 	} else if !target.IsZero() { // the author had not seen the merge
-		return s.copyToMergeTarget(p, key.Record, target, false)
+		return t.copyToMergeTarget(p, key.Record, target, false)
 	}
-	for _, system := range s.systemsOf(key.Pact) {
+	for _, system := range t.systemsOf(key.Pact) {
 		if undeleted && changed {
-			if err := s.unlinkIfDetached(system, key.Record); err != nil {
+			if err := t.unlinkIfDetached(system, key.Record); err != nil {
 				return err
 			}
 		}
-		if err := s.enqueueIfOutdated(system, r, changed); err != nil {
+		if err := t.enqueueIfOutdated(system, r, changed); err != nil {
 			return err
 		}
 	}
@@ -320,11 +320,11 @@ func (s *step) receiveRegister(r *crdt.Register, caughtUp bool) error {
 }
 
 // isUndelete reports whether r marks a record as live that the inbox has as deleted.
-func (s *step) isUndelete(r *crdt.Register) (bool, error) {
+func (t *step) isUndelete(r *crdt.Register) (bool, error) {
 	if r.Op.Key.Field != crdt.FieldLifecycle {
 		return false, nil
 	}
-	old, err := inbox.Register(s.tx, r.Op.Key)
+	old, err := inbox.Register(t.tx, r.Op.Key)
 	if err != nil || old.IsZero() {
 		return false, err
 	}
@@ -338,18 +338,18 @@ func (s *step) isUndelete(r *crdt.Register) (bool, error) {
 
 // unlinkIfDetached drops the link of an undeleted record whose local copy was deleted, so that the
 // record is created again.
-func (s *step) unlinkIfDetached(system string, id crdt.RecordID) error {
-	sh, err := s.loadShadow(system, id)
+func (t *step) unlinkIfDetached(system string, id crdt.RecordID) error {
+	sh, err := t.loadShadow(system, id)
 	if err != nil || sh == nil || !sh.Detached {
 		return err
 	}
-	return s.unlinkRecord(system, sh)
+	return t.unlinkRecord(system, sh)
 }
 
 // receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
 // each system whose copy is missing or outdated.
-func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
-	content, err := inbox.Register(s.tx, r.Op.Key.Sibling(pact.FieldEntry))
+func (t *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
+	content, err := inbox.Register(t.tx, r.Op.Key.Sibling(pact.FieldEntry))
 	if err != nil {
 		return err
 	}
@@ -358,31 +358,31 @@ func (s *step) receiveChild(p *pact.Pact, r *crdt.Register) error {
 		return nil
 	}
 	key := r.Op.Key
-	if err := inbox.AddChild(s.tx, key.Pact, parent, key.Record); err != nil {
+	if err := inbox.AddChild(t.tx, key.Pact, parent, key.Record); err != nil {
 		return err
 	}
-	life, err := inbox.Register(s.tx, key.Sibling(crdt.FieldLifecycle))
+	life, err := inbox.Register(t.tx, key.Sibling(crdt.FieldLifecycle))
 	if err != nil || life.IsZero() {
 		return err
 	}
-	for _, system := range s.systemsOf(key.Pact) {
-		parent, err := s.survivorOf(system, parent)
+	for _, system := range t.systemsOf(key.Pact) {
+		parent, err := t.survivorOf(system, parent)
 		if err != nil {
 			return err
 		}
-		sh, err := s.loadShadow(system, parent)
+		sh, err := t.loadShadow(system, parent)
 		if err != nil {
 			return err
 		}
 		if sh == nil {
 			continue // the entry is written after its parent is created
 		}
-		if changed, err := s.childNeedsSync(system, parent, &content, &life); err != nil {
+		if changed, err := t.childNeedsSync(system, parent, &content, &life); err != nil {
 			return err
 		} else if !changed {
 			continue
 		}
-		if err := s.enqueueNow(system, keyItem(sh.Key)); err != nil {
+		if err := t.enqueueNow(system, keyItem(sh.Key)); err != nil {
 			return err
 		}
 	}
@@ -408,26 +408,26 @@ func entryParent(p *pact.Pact, r *crdt.Register) (crdt.RecordID, bool) {
 
 // enqueueIfOutdated enqueues a record in a system unless its shadow already has the version in r. A
 // changed register also closes the hold of a rejected create.
-func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) error {
+func (t *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) error {
 	key := r.Op.Key
-	sh, err := s.loadShadow(system, key.Record)
+	sh, err := t.loadShadow(system, key.Record)
 	if err != nil {
 		return err
 	}
 	if sh == nil {
-		life, err := s.desiredRegister(key.Sibling(crdt.FieldLifecycle))
+		life, err := t.desiredRegister(key.Sibling(crdt.FieldLifecycle))
 		if err != nil || life.IsZero() {
 			return err // the record is incomplete
 		}
-		if h, ok, err := s.loadHold(system, key.Record, ""); err != nil {
+		if h, ok, err := t.loadHold(system, key.Record, ""); err != nil {
 			return err
 		} else if ok && changed && h.Code == codeCreateRefused {
-			if err := s.closeHold(system, key.Record, ""); err != nil {
+			if err := t.closeHold(system, key.Record, ""); err != nil {
 				return err
 			}
 		}
-		ageMillis := s.now - s.self.AheadMillis - life.Op.Stamp.Millis()
-		return s.enqueueItem(system, recordItem(key.Record), s.now, ageMillis < maxFreshAge.Milliseconds(), causeOther)
+		ageMillis := t.now - t.self.AheadMillis - life.Op.Stamp.Millis()
+		return t.enqueueItem(system, recordItem(key.Record), t.now, ageMillis < maxFreshAge.Milliseconds(), causeOther)
 	}
 	f, observed := sh.Fields[key.Field]
 	if observed && f.Version.ID == r.Op.ID() {
@@ -436,27 +436,27 @@ func (s *step) enqueueIfOutdated(system string, r *crdt.Register, changed bool) 
 		}
 		f.Version.Origin = r.Origin
 		sh.Fields[key.Field] = f
-		s.markShadowDirty(system, sh)
-		return s.enqueueIfConflicted(system, sh, key)
+		t.markShadowDirty(system, sh)
+		return t.enqueueIfConflicted(system, sh, key)
 	}
 	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
-		if held, err := s.lifecycleNeedsRead(system, r); err != nil || !held {
+		if held, err := t.lifecycleNeedsRead(system, r); err != nil || !held {
 			return err
 		}
 	}
 	if key.Field != crdt.FieldLifecycle && sh.Scope != shadow.InScope {
 		return nil
 	}
-	return s.enqueueNow(system, keyItem(sh.Key))
+	return t.enqueueNow(system, keyItem(sh.Key))
 }
 
 // lifecycleNeedsRead reports whether a lifecycle register requires action on a linked record: it is
 // a delete, or it may end the record's hold.
-func (s *step) lifecycleNeedsRead(system string, r *crdt.Register) (bool, error) {
+func (t *step) lifecycleNeedsRead(system string, r *crdt.Register) (bool, error) {
 	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
 		return true, nil
 	}
-	_, held, err := s.loadHold(system, r.Op.Key.Record, "")
+	_, held, err := t.loadHold(system, r.Op.Key.Record, "")
 	return held, err
 }
 

@@ -28,17 +28,17 @@ func enclosesEntry(collection connectors.Collection, c *connectors.Entry, d *con
 
 // findEnclosedEntry returns the unlinked entry of another site with the longest text that c
 // contains, or nil. It finds the copies that were written before a store was lost.
-func (s *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
-	if s.self.Generation == 1 || !isKeylessOwnComment(l.rule.Collection(), c) {
+func (t *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked []*entry) (best *entry) {
+	if t.self.Generation == 1 || !isKeylessOwnComment(l.rule.Collection(), c) {
 		return nil
 	}
 	body, longest := normalizedBody(c.Body), 0
 	for _, e := range unlinked {
 		input := entryInputOf(l.rule, e)
-		if e.site != s.cfg.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
+		if e.site != t.cfg.Site && best == nil && isTruncatedCopy(l.rule.Collection(), c, &input) {
 			best = e
 		}
-		if words := normalizedBody(input.Body); e.site != s.cfg.Site && len(words) > longest && strings.Contains(body, words) {
+		if words := normalizedBody(input.Body); e.site != t.cfg.Site && len(words) > longest && strings.Contains(body, words) {
 			best, longest = e, len(words)
 		}
 	}
@@ -47,10 +47,10 @@ func (s *step) findEnclosedEntry(l *collectionCtx, c *connectors.Entry, unlinked
 
 // addedAfterDeletion reports whether c was added after e was deleted. If c were linked as a copy of
 // e, it would be deleted too.
-func (s *step) addedAfterDeletion(v *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
+func (t *step) addedAfterDeletion(rc *recordCtx, l *collectionCtx, c *connectors.Entry, e *entry) (bool, error) {
 	if !e.deleted {
 		return false, nil
 	}
-	life, err := s.desiredRegister(v.childKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
-	return c.At.Add(-v.clockAhead).UnixMilli()-s.self.AheadMillis > life.Op.Stamp.Millis(), err
+	life, err := t.desiredRegister(rc.childKey(l.rule.Field(), e.child, crdt.FieldLifecycle))
+	return c.At.Add(-rc.clockAhead).UnixMilli()-t.self.AheadMillis > life.Op.Stamp.Millis(), err
 }

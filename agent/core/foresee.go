@@ -18,31 +18,31 @@ type DryRunResult struct {
 // DryRunCommand evaluates a command that produces a CommandResult, without writing to tx. rec is
 // the affected local record, or nil. ahead is how far the system's clock is ahead.
 func DryRunCommand(tx store.Tx, cfg *Config, ev Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
-	s, err := newDryRun(tx, cfg, ev.now())
+	t, err := newDryRun(tx, cfg, ev.Now())
 	if err != nil {
 		return out, err
 	}
-	if err := s.dispatchEvent(ev); err != nil {
+	if err := t.dispatchEvent(ev); err != nil {
 		return out, err
 	}
-	for _, e := range s.effects {
+	for _, e := range t.effects {
 		if a, ok := e.(CommandResult); ok {
 			out.Result = a
 		}
 	}
 	if rec != nil && out.Result == (CommandResult{}) {
-		if err := s.ingestRecord(system, rec, ahead); err != nil {
+		if err := t.ingestRecord(system, rec, ahead); err != nil {
 			return out, err
 		}
 	}
-	if s.refErr != nil {
-		return out, s.refErr
+	if t.refErr != nil {
+		return out, t.refErr
 	}
-	for _, e := range s.effects {
+	for _, e := range t.effects {
 		if w, ok := e.(Write); ok {
 			out.Writes = append(out.Writes, w.Write)
 		}
 	}
-	out.Ops = s.emitted
+	out.Ops = t.emitted
 	return out, nil
 }

@@ -12,12 +12,12 @@ import (
 // for causeHint is dropped at the first read that does not find it. Any other reason to read it
 // restores the retries.
 
-func (s *step) handleHinted(e Hinted) error {
-	if _, ok := s.cfg.Systems[e.System]; !ok {
+func (t *step) handleHinted(e Hinted) error {
+	if _, ok := t.cfg.Systems[e.System]; !ok {
 		return nil
 	}
 	for _, key := range e.Keys {
-		if err := s.enqueueNamed(e.System, key, e.Revisions[key], causeHint); err != nil {
+		if err := t.enqueueNamed(e.System, key, e.Revisions[key], causeHint); err != nil {
 			return err
 		}
 	}
@@ -25,11 +25,11 @@ func (s *step) handleHinted(e Hinted) error {
 }
 
 // enqueueNamed enqueues a read of a key that a webhook or an operator named.
-func (s *step) enqueueNamed(system string, key connectors.Key, revision string, cause readCause) error {
-	if err := s.wakeMissing(system, key); err != nil {
+func (t *step) enqueueNamed(system string, key connectors.Key, revision string, cause readCause) error {
+	if err := t.wakeMissing(system, key); err != nil {
 		return err
 	}
-	return s.enqueueRevision(system, key, revision, true, cause)
+	return t.enqueueRevision(system, key, revision, true, cause)
 }
 
 // next returns the cause of a read that repeats one with cause c.
@@ -42,14 +42,14 @@ func (c readCause) next() readCause {
 
 // retryRead schedules the next attempt of a read whose failure leaves open whether the record
 // exists. before is the work state of that read.
-func (s *step) retryRead(system string, it workItem, before workState, wait time.Duration) error {
-	if err := s.retryLater(system, it, before.Attempts, wait); err != nil {
+func (t *step) retryRead(system string, it workItem, before workState, wait time.Duration) error {
+	if err := t.retryLater(system, it, before.Attempts, wait); err != nil {
 		return err
 	}
-	k, _, err := s.loadWork(system, it)
+	k, _, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	k.Cause = before.Cause.next()
-	return s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
+	return t.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
 }

@@ -81,8 +81,8 @@ func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
 	return pack.Key(tableHold, system, string(record[:]), string(field))
 }
 
-func (s *step) loadHold(system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
-	return HoldOf(s.tx, system, record, field)
+func (t *step) loadHold(system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
+	return HoldOf(t.tx, system, record, field)
 }
 
 // HoldOf returns the hold of a field, or of the whole record if field is "".
@@ -97,22 +97,22 @@ func HoldOf(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) 
 
 // openHold opens a hold, replacing any on the same field. The opening time is kept if the code is
 // unchanged.
-func (s *step) openHold(h Hold) error {
-	old, ok, err := s.loadHold(h.System, h.Record, h.Field)
+func (t *step) openHold(h Hold) error {
+	old, ok, err := t.loadHold(h.System, h.Record, h.Field)
 	if h.SinceMillis = old.SinceMillis; ok && h == old {
 		return nil // skip the write: every read finds the hold again, and a record may have thousands
 	}
-	s.usedBytes += opOverheadBytes
+	t.usedBytes += opOverheadBytes
 	if ok {
-		err = s.adjustAlertCount(&old, -1)
+		err = t.adjustAlertCount(&old, -1)
 	}
 	if err != nil {
 		return err
 	}
-	h.SinceMillis = s.now
+	h.SinceMillis = t.now
 	var reopened bool
 	if ok && (old.Code != h.Code || old.Version != h.Version) {
-		if reopened, err = s.dropResolution(h.System, h.Record, h.Field); err != nil {
+		if reopened, err = t.dropResolution(h.System, h.Record, h.Field); err != nil {
 			return err
 		}
 	}
@@ -121,47 +121,47 @@ func (s *step) openHold(h Hold) error {
 		h.SinceMillis = old.SinceMillis
 	}
 	if !same || reopened {
-		s.journalHold(journal.Held, &h)
+		t.journalHold(journal.Held, &h)
 	}
 	if (!same || reopened || old.Quiet) && !h.Quiet {
-		s.addEffect(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		t.addEffect(Notice{Kind: NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	if h.isUnapplied() && (!old.isUnapplied() || old.Version != h.Version) {
-		s.addEffect(Notice{Kind: NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		t.addEffect(Notice{Kind: NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
 	if !same && h.Outgoing && h.Code == codeFileSize {
-		s.addEffect(Notice{Kind: NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+		t.addEffect(Notice{Kind: NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
-	return errors.Join(s.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), s.adjustAlertCount(&h, 1))
+	return errors.Join(t.tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), t.adjustAlertCount(&h, 1))
 }
 
 // closeHold closes a hold, if there is one.
-func (s *step) closeHold(system string, record crdt.RecordID, field crdt.Field) error {
-	h, ok, err := s.loadHold(system, record, field)
+func (t *step) closeHold(system string, record crdt.RecordID, field crdt.Field) error {
+	h, ok, err := t.loadHold(system, record, field)
 	if err != nil || !ok {
 		return err
 	}
-	if err := s.adjustAlertCount(&h, -1); err != nil {
+	if err := t.adjustAlertCount(&h, -1); err != nil {
 		return err
 	}
-	s.usedBytes += opOverheadBytes
-	s.journalHold(journal.HoldClosed, &h)
+	t.usedBytes += opOverheadBytes
+	t.journalHold(journal.HoldClosed, &h)
 	if !h.Quiet {
-		s.addEffect(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
+		t.addEffect(Notice{Kind: NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
-	if _, err := s.dropResolution(system, record, field); err != nil {
+	if _, err := t.dropResolution(system, record, field); err != nil {
 		return err
 	}
-	return s.tx.Delete(holdKey(system, record, field))
+	return t.tx.Delete(holdKey(system, record, field))
 }
 
 // closeHoldWithCode closes the hold of a whole record if it has the given code.
-func (s *step) closeHoldWithCode(system string, record crdt.RecordID, code string) error {
-	h, ok, err := s.loadHold(system, record, "")
+func (t *step) closeHoldWithCode(system string, record crdt.RecordID, code string) error {
+	h, ok, err := t.loadHold(system, record, "")
 	if err != nil || !ok || h.Code != code {
 		return err
 	}
-	return s.closeHold(system, record, "")
+	return t.closeHold(system, record, "")
 }
 
 func encodeHold(h Hold) []byte {

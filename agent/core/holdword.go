@@ -79,7 +79,7 @@ type ResolveHoldCommand struct {
 	By, Reason string
 }
 
-func (e ResolveHoldCommand) now() int64 { return e.NowMillis }
+func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
 
 // Codes of refusals of a ResolveHoldCommand.
 const (
@@ -87,82 +87,82 @@ const (
 	refusedWholeRecord = "hold.not_skippable"
 )
 
-func (s *step) handleResolveHold(e ResolveHoldCommand) error {
-	h, ok, err := s.loadHold(e.System, e.Record, e.Field)
+func (t *step) handleResolveHold(e ResolveHoldCommand) error {
+	h, ok, err := t.loadHold(e.System, e.Record, e.Field)
 	switch {
 	case err != nil:
 		return err
 	case !ok:
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHold, Message: "nothing is held there; it may have been mended"}})
 		return nil
 	}
-	if skipped, err := isHoldSkipped(s.tx, &h); err != nil {
+	if skipped, err := isHoldSkipped(t.tx, &h); err != nil {
 		return err
 	} else if skipped && !e.Skip { // acknowledging does not undo a skip
-		s.addEffect(CommandResult{AlreadyDone: true})
+		t.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	}
 	if _, braked := brakeKindOf(&h); e.Skip && h.Field == "" && !braked && h.Code != codeDeletedElsewhere {
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedWholeRecord, Message: "a whole record is held, which cannot be skipped"}})
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedWholeRecord, Message: "a whole record is held, which cannot be skipped"}})
 		return nil
 	}
 	if e.Skip && isConflictHold(&h) {
-		busy, err := s.concedeConflict(&h)
+		busy, err := t.concedeConflict(&h)
 		result := CommandResult{}
 		if busy {
 			result.Refusal = Refusal{Code: refusedBusy, Message: "what stands in the field is still on its way between this agent and the hub", Temporary: true}
 		}
-		s.addEffect(result)
+		t.addEffect(result)
 		return err
 	}
-	s.addEffect(CommandResult{})
-	return s.resolveHold(&h, e)
+	t.addEffect(CommandResult{})
+	return t.resolveHold(&h, e)
 }
 
 // resolveHold skips or acknowledges a hold, depending on e.Skip.
-func (s *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
+func (t *step) resolveHold(h *Hold, e ResolveHoldCommand) error {
 	kind, _ := brakeKindOf(h)
 	ofEntry := h.Field != "" && (kind == BrakeDeleteOut || kind == BrakeRestored) // only the hold keeps the deletion of an entry from being sent
 	switch {
 	case e.Skip && kind == BrakeDeleteOut && !ofEntry:
-		return s.detachRecord(h)
+		return t.detachRecord(h)
 	case e.Skip && (kind == BrakeDeleteIn || h.Code == codeDeletedElsewhere):
-		return s.keepLocalRecord(h)
+		return t.keepLocalRecord(h)
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
-		w := Resolution{Skip: e.Skip, AtMillis: s.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
-		if err := errors.Join(s.adjustAlertCount(h, -1), s.tx.Set(resolutionKey(h.System, h.Record, h.Field), encodeResolution(w))); err != nil {
+		w := Resolution{Skip: e.Skip, AtMillis: t.now, By: e.By, Reason: e.Reason, code: h.Code, version: h.Version}
+		if err := errors.Join(t.adjustAlertCount(h, -1), t.tx.Set(resolutionKey(h.System, h.Record, h.Field), encodeResolution(w))); err != nil {
 			return err
 		}
-	} else if err := s.closeHold(h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
+	} else if err := t.closeHold(h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused
 		return err
 	}
 	if !e.Skip || !h.Outgoing {
 		return nil
 	}
-	sh, err := s.loadShadow(h.System, h.Record)
+	sh, err := t.loadShadow(h.System, h.Record)
 	if err != nil || sh == nil {
 		return err
 	}
-	return s.enqueueNow(h.System, keyItem(sh.Key))
+	return t.enqueueNow(h.System, keyItem(sh.Key))
 }
 
 // dropResolution deletes the resolution of a hold, and reports whether there was one.
-func (s *step) dropResolution(system string, record crdt.RecordID, field crdt.Field) (bool, error) {
+func (t *step) dropResolution(system string, record crdt.RecordID, field crdt.Field) (bool, error) {
 	key := resolutionKey(system, record, field)
-	if _, ok, err := s.tx.Get(key); err != nil || !ok {
+	if _, ok, err := t.tx.Get(key); err != nil || !ok {
 		return false, err
 	}
-	return true, s.tx.Delete(key)
+	return true, t.tx.Delete(key)
 }
 
 // discardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
 // incoming writes resume. It runs after captureFields, so an edit that has become valid is still
 // sent.
-func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
+func (t *step) discardSkippedEdits(rc *recordCtx, in *intent) error {
 	var resolutions []Resolution
 	var fields []crdt.Field
-	err := s.tx.Scan(pack.Key(tableResolution, v.system, string(v.shadow.ID[:])), nil, func(key, b []byte) error {
+	err := t.tx.Scan(pack.Key(tableResolution, rc.system, string(rc.shadow.ID[:])), nil, func(key, b []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
@@ -180,21 +180,21 @@ func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
 				continue // confirm the open write first
 			}
 		}
-		h, ok, err := s.loadHold(v.system, v.shadow.ID, f)
+		h, ok, err := t.loadHold(rc.system, rc.shadow.ID, f)
 		if err != nil {
 			return err
 		}
-		observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+		observed, complete := tupleOf(rc.rec.Fields, rc.sys.Binding.Locals(f))
 		if !ok || !h.Outgoing || !resolutions[i].Skip || !resolutions[i].appliesTo(&h) || !complete {
 			continue
 		}
 		if kind, _ := brakeKindOf(&h); kind == BrakeChangeOut || h.Code == codeUnrecognized {
-			err = s.revertToPactValue(v, f, observed)
+			err = t.revertToPactValue(rc, f, observed)
 		} else {
-			v.shadow.Fields[f] = shadow.Field{Observed: observed, Version: v.shadow.Fields[f].Version}
-			s.markShadowDirty(v.system, v.shadow)
+			rc.shadow.Fields[f] = shadow.Field{Observed: observed, Version: rc.shadow.Fields[f].Version}
+			t.markShadowDirty(rc.system, rc.shadow)
 		}
-		if err := errors.Join(err, s.closeHold(v.system, v.shadow.ID, f)); err != nil {
+		if err := errors.Join(err, t.closeHold(rc.system, rc.shadow.ID, f)); err != nil {
 			return err
 		}
 	}
@@ -203,31 +203,31 @@ func (s *step) discardSkippedEdits(v *recordCtx, in *intent) error {
 
 // revertToPactValue clears the version in a field's shadow and exempts the pact's version from the
 // brake, so that it overwrites the discarded local value.
-func (s *step) revertToPactValue(v *recordCtx, f crdt.Field, observed tuple) error {
-	v.shadow.Fields[f] = shadow.Field{Observed: observed}
-	s.markShadowDirty(v.system, v.shadow)
-	want, err := s.desiredRegister(v.key(f))
+func (t *step) revertToPactValue(rc *recordCtx, f crdt.Field, observed tuple) error {
+	rc.shadow.Fields[f] = shadow.Field{Observed: observed}
+	t.markShadowDirty(rc.system, rc.shadow)
+	want, err := t.desiredRegister(rc.key(f))
 	if err != nil || want.IsZero() {
 		return err
 	}
-	return s.grantBrakePass(BrakeChangeIn, &Hold{System: v.system, Record: v.shadow.ID, Field: f, Version: want.Op.ID()})
+	return t.grantBrakePass(BrakeChangeIn, &Hold{System: rc.system, Record: rc.shadow.ID, Field: f, Version: want.Op.ID()})
 }
 
 // detachRecord keeps a local deletion from being sent. The record stays live in the pact and is no
 // longer synced here.
-func (s *step) detachRecord(h *Hold) error {
-	sh, err := s.loadShadow(h.System, h.Record)
+func (t *step) detachRecord(h *Hold) error {
+	sh, err := t.loadShadow(h.System, h.Record)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
 		sh.Detached = true
-		s.markShadowDirty(h.System, sh)
-		if err := s.reportAbsent(h.System, sh.ID, absence{}); err != nil {
+		t.markShadowDirty(h.System, sh)
+		if err := t.reportAbsent(h.System, sh.ID, absence{}); err != nil {
 			return err
 		}
 	}
-	return s.closeHold(h.System, h.Record, h.Field)
+	return t.closeHold(h.System, h.Record, h.Field)
 }
 
 // HoldGroup summarizes the holds of one system that have the same field, code and direction.

@@ -36,17 +36,17 @@ type identity struct {
 	LeaseRefused uint64
 }
 
-func (s *step) loadIdentity() (known bool, err error) {
-	b, ok, err := s.tx.Get(pack.Key(tableIdentity))
+func (t *step) loadIdentity() (known bool, err error) {
+	b, ok, err := t.tx.Get(pack.Key(tableIdentity))
 	if err != nil || !ok {
 		return false, err
 	}
-	s.self, err = decodeIdentity(b)
+	t.self, err = decodeIdentity(b)
 	return true, err
 }
 
-func (s *step) saveIdentity() error {
-	return s.tx.Set(pack.Key(tableIdentity), encodeIdentity(&s.self))
+func (t *step) saveIdentity() error {
+	return t.tx.Set(pack.Key(tableIdentity), encodeIdentity(&t.self))
 }
 
 func encodeIdentity(id *identity) []byte {
@@ -86,8 +86,8 @@ func Incarnation(tx store.Tx) (uint64, error) {
 	return id.Incarnation, err
 }
 
-func (s *step) author() crdt.Author {
-	return crdt.Author{Site: s.cfg.Site, Agent: s.cfg.Agent, Incarnation: s.self.Incarnation}
+func (t *step) author() crdt.Author {
+	return crdt.Author{Site: t.cfg.Site, Agent: t.cfg.Agent, Incarnation: t.self.Incarnation}
 }
 
 // nonceBits is the number of low bits of an incarnation that are chosen at random when the store is
@@ -97,15 +97,15 @@ const nonceBits = 16
 // startIncarnation moves to the smallest incarnation that ends in nonce, exceeds both the current
 // one and known, and whose high bits are at least the Unix time. Copies of one store with different
 // nonces therefore never use the same incarnation, regardless of their clocks.
-func (s *step) startIncarnation(known uint64, nonce uint16) error {
-	least := max(s.self.Incarnation+1, known+1, uint64(max(s.now/1000, 0))<<nonceBits)
-	s.self.Incarnation = least + uint64(nonce-uint16(least))
-	return s.saveIdentity()
+func (t *step) startIncarnation(known uint64, nonce uint16) error {
+	least := max(t.self.Incarnation+1, known+1, uint64(max(t.now/1000, 0))<<nonceBits)
+	t.self.Incarnation = least + uint64(nonce-uint16(least))
+	return t.saveIdentity()
 }
 
 // renewIncarnation starts an incarnation above known, with the same nonce.
-func (s *step) renewIncarnation(known uint64) error {
-	return s.startIncarnation(known, uint16(s.self.Incarnation))
+func (t *step) renewIncarnation(known uint64) error {
+	return t.startIncarnation(known, uint16(t.self.Incarnation))
 }
 
 // RecoveryKey returns the secret from which a lost store can be rebuilt. Passed as Opened.Recovery,
@@ -119,28 +119,28 @@ func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
 	return id.Seed, err == nil, err
 }
 
-func (s *step) deriveFromSeed(purpose string, parts ...string) []byte {
-	mac := hmac.New(sha256.New, s.self.Seed[:])
+func (t *step) deriveFromSeed(purpose string, parts ...string) []byte {
+	mac := hmac.New(sha256.New, t.self.Seed[:])
 	mac.Write(pack.Key(0, append([]string{purpose}, parts...)...))
 	return mac.Sum(nil)
 }
 
 // recordID derives a record ID from a local key. It is the same after a restart and in every copy
 // of the store.
-func (s *step) recordID(system string, key connectors.Key) crdt.RecordID {
-	return crdt.RecordID(s.deriveFromSeed("record", system, string(key))[:16])
+func (t *step) recordID(system string, key connectors.Key) crdt.RecordID {
+	return crdt.RecordID(t.deriveFromSeed("record", system, string(key))[:16])
 }
 
 // entryID derives the ID of the child record for a local entry.
-func (s *step) entryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
+func (t *step) entryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
 	purpose := string(collection)
 	if collection == connectors.Comments {
 		purpose = "comment"
 	}
-	return crdt.RecordID(s.deriveFromSeed(purpose, system, string(key), entry)[:16])
+	return crdt.RecordID(t.deriveFromSeed(purpose, system, string(key), entry)[:16])
 }
 
 // linkKey returns the key that seals link registers.
-func (s *step) linkKey() seal.Key {
-	return seal.Key{ID: "link", Secret: [32]byte(s.deriveFromSeed("link"))}
+func (t *step) linkKey() seal.Key {
+	return seal.Key{ID: "link", Secret: [32]byte(t.deriveFromSeed("link"))}
 }

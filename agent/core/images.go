@@ -33,8 +33,8 @@ const digestMissingImages = "unlinked"
 
 // recordBinding returns a system's binding for rec, which may be nil, without the wrappers for sets
 // and references.
-func (s *step) recordBinding(system string, rec *connectors.Record) Binding {
-	b := s.cfg.Systems[system].Binding
+func (t *step) recordBinding(system string, rec *connectors.Record) Binding {
+	b := t.cfg.Systems[system].Binding
 	if images, ok := b.(ImageBinding); ok && rec != nil && len(rec.Attachments()) > 0 {
 		return images.ForAttachments(rec.Attachments())
 	}
@@ -56,42 +56,42 @@ func differsOnlyInURLs(rule CollectionRule, a, b string) bool {
 // planImageLinks returns the write that adds URLs to the images of a field that already has the
 // version in r. Like a revert, it keeps the version and counts toward maxReverts, which ends the
 // attempts if the system rejects or ignores it.
-func (s *step) planImageLinks(v *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
-	sh := v.shadow.Fields[f]
-	field, known := v.pact.Field(f)
+func (t *step) planImageLinks(rc *recordCtx, f crdt.Field, observed tuple, r *crdt.Register) (w intentField, ok bool, err error) {
+	sh := rc.shadow.Fields[f]
+	field, known := rc.pact.Field(f)
 	if !known || field.Type != pact.TypeRichText || sh.Reverts >= maxReverts || !equalTuple(observed, sh.Observed) {
 		return w, false, nil
 	}
-	images, ok := s.recordBinding(v.system, v.rec).(ImageBinding)
-	if !ok || len(v.rec.Attachments()) == 0 {
+	images, ok := t.recordBinding(rc.system, rc.rec).(ImageBinding)
+	if !ok || len(rc.rec.Attachments()) == 0 {
 		return w, false, nil
 	}
-	val, _ := readableValue(v.pact, r) // null if it is unreadable, which has no images
-	writes := images.LinkImages(f, val, v.rec.Fields)
+	val, _ := readableValue(rc.pact, r) // null if it is unreadable, which has no images
+	writes := images.LinkImages(f, val, rc.rec.Fields)
 	if len(writes) == 0 {
 		return w, false, nil
 	}
-	if _, held, err := s.loadHold(v.system, v.shadow.ID, f); err != nil || held {
+	if _, held, err := t.loadHold(rc.system, rc.shadow.ID, f); err != nil || held {
 		return w, false, err
 	}
 	sh.Reverts++
-	v.shadow.Fields[f] = sh
-	s.markShadowDirty(v.system, v.shadow)
+	rc.shadow.Fields[f] = sh
+	t.markShadowDirty(rc.system, rc.shadow)
 	return intentField{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
 // writeImagesFirst starts to sync the attachments that a new comment displays, and reports
 // whether the comment must wait for that. It does not wait for a file that is unknown or
 // held, or after a failed attempt.
-func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *entry) (wait bool, err error) {
-	names, rule := imageNames(comments, comment), s.attachmentRule(v.system)
-	if len(names) == 0 || rule == nil || !rule.Receives() || !v.sys.Capabilities.Collections[connectors.Attachments].Add {
+func (t *step) writeImagesFirst(rc *recordCtx, comments CollectionRule, comment *entry) (wait bool, err error) {
+	names, rule := imageNames(comments, comment), t.attachmentRule(rc.system)
+	if len(names) == 0 || rule == nil || !rule.Receives() || !rc.sys.Capabilities.Collections[connectors.Attachments].Add {
 		return false, nil
 	}
-	if s.attempts > 0 || v.entryFailed || s.collectOps { // a dry run downloads nothing
+	if t.attempts > 0 || rc.entryFailed || t.collectOps { // a dry run downloads nothing
 		return false, nil
 	}
-	files, err := s.loadEntries(v, rule)
+	files, err := t.loadEntries(rc, rule)
 	if err != nil {
 		return false, err
 	}
@@ -100,10 +100,10 @@ func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *
 		if file.deleted || !slices.Contains(names, file.text("name")) {
 			continue
 		}
-		if opened, err := s.reconcileEntry(v, rule, file); err != nil || opened {
+		if opened, err := t.reconcileEntry(rc, rule, file); err != nil || opened {
 			return opened, err
 		}
-		download, queued, err := s.loadWork(transferQueue(v.system), fetchFileItem(v.shadow.ID, file.child))
+		download, queued, err := t.loadWork(transferQueue(rc.system), fetchFileItem(rc.shadow.ID, file.child))
 		if err != nil {
 			return false, err
 		}
@@ -114,36 +114,36 @@ func (s *step) writeImagesFirst(v *recordCtx, comments CollectionRule, comment *
 
 // markCommentsMissingImages schedules an update of the copied comments that were written before
 // the attachment that the write in has just added, and that display it.
-func (s *step) markCommentsMissingImages(v *recordCtx, in *intent) error {
-	if in.Collection != connectors.Attachments || !v.sys.Capabilities.Collections[connectors.Comments].Update {
+func (t *step) markCommentsMissingImages(rc *recordCtx, in *intent) error {
+	if in.Collection != connectors.Attachments || !rc.sys.Capabilities.Collections[connectors.Comments].Update {
 		return nil
 	}
-	rules := v.sys.Binding.Collections()
+	rules := rc.sys.Binding.Collections()
 	at := slices.IndexFunc(rules, func(rule CollectionRule) bool { return rule.Collection() == connectors.Comments })
 	if at < 0 {
 		return nil
 	}
 	rule := rules[at]
-	links, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, connectors.Comments)
+	links, err := shadow.EntryLinks(t.tx, rc.system, rc.shadow.ID, connectors.Comments)
 	if err != nil {
 		return err
 	}
-	for _, c := range v.rec.Comments() {
+	for _, c := range rc.rec.Comments() {
 		link, linked := links[c.Key]
-		if !linked || link.Duplicate || s.isLocalOriginal(v, &link) {
+		if !linked || link.Duplicate || t.isLocalOriginal(rc, &link) {
 			continue
 		}
-		e, ok, err := s.loadEntry(v, rule, link.Child)
+		e, ok, err := t.loadEntry(rc, rule, link.Child)
 		if err != nil {
 			return err
 		}
-		if !ok || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || s.budgetExhausted() {
+		if !ok || !slices.Contains(imageNames(rule, &e), in.Entry.Name) || t.budgetExhausted() {
 			continue
 		}
 		// A comment that displays an older file of that name keeps it.
-		if countAttachmentsNamed(v.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, &e).Body) {
+		if countAttachmentsNamed(rc.rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, &e).Body) {
 			link.SharedDigest = digestMissingImages
-			if err := s.putEntryLink(v, &link); err != nil {
+			if err := t.putEntryLink(rc, &link); err != nil {
 				return err
 			}
 		}

@@ -74,16 +74,16 @@ type intentField struct {
 // awaitsDriver reports whether a write or lookup is in flight.
 func (in *intent) awaitsDriver() bool { return in.State == stateInFlight || in.State == stateLookingUp }
 
-func (s *step) loadIntent(system string, record crdt.RecordID) (*intent, error) {
-	b, ok, err := s.tx.Get(pack.Key(tableIntent, system, string(record[:])))
+func (t *step) loadIntent(system string, record crdt.RecordID) (*intent, error) {
+	b, ok, err := t.tx.Get(pack.Key(tableIntent, system, string(record[:])))
 	if err != nil || !ok {
 		return nil, err
 	}
 	return decodeIntent(b)
 }
 
-func (s *step) loadIntentByID(id IntentID) (system string, in *intent, err error) {
-	b, ok, err := s.tx.Get(pack.Key(tableIntentID, pack.Ordered(uint64(id))))
+func (t *step) loadIntentByID(id IntentID) (system string, in *intent, err error) {
+	b, ok, err := t.tx.Get(pack.Key(tableIntentID, pack.Ordered(uint64(id))))
 	if err != nil || !ok {
 		return "", nil, err
 	}
@@ -92,74 +92,74 @@ func (s *step) loadIntentByID(id IntentID) (system string, in *intent, err error
 	if err := r.Close("intent index"); err != nil {
 		return "", nil, err
 	}
-	in, err = s.loadIntent(system, record)
+	in, err = t.loadIntent(system, record)
 	return system, in, err
 }
 
 // startWrite stores a new intent and adds its Write effect.
-func (s *step) startWrite(system string, in *intent, w connectors.Write) error {
-	return s.startUnguardedWrite(system, in, w, nil)
+func (t *step) startWrite(system string, in *intent, w connectors.Write) error {
+	return t.startUnguardedWrite(system, in, w, nil)
 }
 
 // startUnguardedWrite is startWrite for a write that may have unguarded fields.
-func (s *step) startUnguardedWrite(system string, in *intent, w connectors.Write, u *Unguarded) error {
-	if err := s.addIntent(system, in); err != nil {
+func (t *step) startUnguardedWrite(system string, in *intent, w connectors.Write, u *Unguarded) error {
+	if err := t.addIntent(system, in); err != nil {
 		return err
 	}
 	var err error
-	if w.Quiet, err = s.isQuietWrite(system, in); err != nil {
+	if w.Quiet, err = t.isQuietWrite(system, in); err != nil {
 		return err
 	}
-	s.addEffect(Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
-	s.journalWrite(system, in, journal.Writing, nil)
-	return s.addInFlight(system, s.cfg.cost(system, callWrite))
+	t.addEffect(Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
+	t.journalWrite(system, in, journal.Writing, nil)
+	return t.addInFlight(system, t.cfg.cost(system, callWrite))
 }
 
 // addIntent assigns an ID to a new intent and stores it.
-func (s *step) addIntent(system string, in *intent) error {
-	s.self.NextIntent++
-	in.ID, in.State, in.CalledMillis, in.Attempts = s.self.NextIntent, stateInFlight, s.now, s.attempts
+func (t *step) addIntent(system string, in *intent) error {
+	t.self.NextIntent++
+	in.ID, in.State, in.CalledMillis, in.Attempts = t.self.NextIntent, stateInFlight, t.now, t.attempts
 	idx := pack.NewWriter(intentVersion)
 	idx.String(system)
 	idx.Record(in.Record)
 	return errors.Join(
-		s.saveIdentity(),
-		s.tx.Set(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID))), idx.Bytes()),
-		s.saveIntent(system, in))
+		t.saveIdentity(),
+		t.tx.Set(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID))), idx.Bytes()),
+		t.saveIntent(system, in))
 }
 
-func (s *step) saveIntent(system string, in *intent) error {
-	return s.tx.Set(pack.Key(tableIntent, system, string(in.Record[:])), encodeIntent(in))
+func (t *step) saveIntent(system string, in *intent) error {
+	return t.tx.Set(pack.Key(tableIntent, system, string(in.Record[:])), encodeIntent(in))
 }
 
 // deleteIntent removes an intent from the store.
-func (s *step) deleteIntent(system string, in *intent) error {
+func (t *step) deleteIntent(system string, in *intent) error {
 	return errors.Join(
-		s.tx.Delete(pack.Key(tableIntent, system, string(in.Record[:]))),
-		s.tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
+		t.tx.Delete(pack.Key(tableIntent, system, string(in.Record[:]))),
+		t.tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
 }
 
 // markInDoubt records that a write has an ambiguous result.
-func (s *step) markInDoubt(system string, in *intent) error {
-	in.State, in.SinceMillis = stateInDoubt, s.now
-	s.addEffect(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
-	s.journalWrite(system, in, journal.InDoubt, nil)
-	return s.saveIntent(system, in)
+func (t *step) markInDoubt(system string, in *intent) error {
+	in.State, in.SinceMillis = stateInDoubt, t.now
+	t.addEffect(Notice{Kind: NoticeInDoubt, System: system, Record: in.Record})
+	t.journalWrite(system, in, journal.InDoubt, nil)
+	return t.saveIntent(system, in)
 }
 
 // clampIntentTime restarts the wait of an intent that began in the future. The clock went back, so
 // the elapsed time is unknown.
-func (s *step) clampIntentTime(system string, in *intent) error {
-	if in.SinceMillis <= s.now {
+func (t *step) clampIntentTime(system string, in *intent) error {
+	if in.SinceMillis <= t.now {
 		return nil
 	}
-	in.SinceMillis = s.now
-	return s.saveIntent(system, in)
+	in.SinceMillis = t.now
+	return t.saveIntent(system, in)
 }
 
 // listIntents returns all intents of a system, ordered by record.
-func (s *step) listIntents(system string) ([]*intent, error) {
-	return scanIntents(s.tx, pack.Key(tableIntent, system))
+func (t *step) listIntents(system string) ([]*intent, error) {
+	return scanIntents(t.tx, pack.Key(tableIntent, system))
 }
 
 func scanIntents(tx store.Tx, prefix []byte) ([]*intent, error) {

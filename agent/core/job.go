@@ -130,8 +130,8 @@ func (c *JobCount) Add(o JobCount) {
 	c.Failed += o.Failed
 }
 
-// add counts one record.
-func (c *JobCount) add(f ingestOutcome) {
+// AddOutcome counts one record.
+func (c *JobCount) AddOutcome(f ingestOutcome) {
 	switch {
 	case f.shared:
 		c.Entered++
@@ -161,8 +161,8 @@ func JobOf(tx store.Tx, system string) (j Job, ok bool, err error) {
 	return j, err == nil, err
 }
 
-func (s *step) saveJob(system string, j *Job) error {
-	return s.tx.Set(pack.Key(tableJob, system), encodeJob(j))
+func (t *step) saveJob(system string, j *Job) error {
+	return t.tx.Set(pack.Key(tableJob, system), encodeJob(j))
 }
 
 func encodeJob(j *Job) []byte {
@@ -253,8 +253,8 @@ func jobItemKey(system string, key connectors.Key) []byte {
 	return pack.Key(tableJobQueue, system, string(key))
 }
 
-func (s *step) loadJobItem(system string, key connectors.Key) (q jobItem, ok bool, err error) {
-	b, ok, err := s.tx.Get(jobItemKey(system, key))
+func (t *step) loadJobItem(system string, key connectors.Key) (q jobItem, ok bool, err error) {
+	b, ok, err := t.tx.Get(jobItemKey(system, key))
 	if err != nil || !ok {
 		return q, false, err
 	}
@@ -311,10 +311,10 @@ type List struct {
 	Cursor connectors.Cursor
 }
 
-func (e StartJobCommand) now() int64    { return e.NowMillis }
-func (e SetJobStateCommand) now() int64 { return e.NowMillis }
-func (e RereadFeed) now() int64         { return e.NowMillis }
-func (e JobListed) now() int64          { return e.NowMillis }
+func (e StartJobCommand) Now() int64    { return e.NowMillis }
+func (e SetJobStateCommand) Now() int64 { return e.NowMillis }
+func (e RereadFeed) Now() int64         { return e.NowMillis }
+func (e JobListed) Now() int64          { return e.NowMillis }
 func (List) effect()                    {}
 
 // Codes of refusals of job commands.
@@ -330,57 +330,57 @@ func JobRunningRefusal() Refusal {
 	return Refusal{Code: refusedJobRunning, Message: "the system has a job that did not end"}
 }
 
-func (s *step) handleStartJob(e StartJobCommand) error {
-	if s.pactOf(e.System) == nil {
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+func (t *step) handleStartJob(e StartJobCommand) error {
+	if t.pactOf(e.System) == nil {
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
-	old, _, err := JobOf(s.tx, e.System)
+	old, _, err := JobOf(t.tx, e.System)
 	if err != nil {
 		return err
 	}
-	inFlight, waiting, err := s.countJobItems(e.System)
+	inFlight, waiting, err := t.countJobItems(e.System)
 	switch {
 	case err != nil:
 		return err
 	case e.Kind == JobRebind && (old.Open() || waiting):
-		s.addEffect(CommandResult{})
+		t.addEffect(CommandResult{})
 		old.RebindPending = true
-		return s.saveJob(e.System, &old)
+		return t.saveJob(e.System, &old)
 	case old.Open():
-		s.addEffect(CommandResult{Refusal: JobRunningRefusal()})
+		t.addEffect(CommandResult{Refusal: JobRunningRefusal()})
 		return nil
 	case waiting:
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobRunning, Message: "what the last job left is being cleared", Temporary: true}})
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobRunning, Message: "what the last job left is being cleared", Temporary: true}})
 		return nil
 	}
-	s.addEffect(CommandResult{})
+	t.addEffect(CommandResult{})
 	j := &Job{
 		Kind: e.Kind, State: JobRunning, DryRun: e.DryRun, SinceMillis: e.SinceMillis, Filter: e.Filter, Rate: e.Rate, By: e.By,
-		StartedMillis: s.now, RunMillis: s.now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != JobRebind,
+		StartedMillis: t.now, RunMillis: t.now, Total: inFlight, RebindPending: old.RebindPending && e.Kind != JobRebind,
 	}
 	if e.Key != "" {
 		j.TotalFinal = true
-		if err := s.addJobItem(e.System, j, e.Key); err != nil {
+		if err := t.addJobItem(e.System, j, e.Key); err != nil {
 			return err
 		}
 	}
-	return s.saveJob(e.System, j)
+	return t.saveJob(e.System, j)
 }
 
-func (s *step) handleRereadFeed(e RereadFeed) error {
-	f, err := inbox.GetFeed(s.tx, e.Pact)
+func (t *step) handleRereadFeed(e RereadFeed) error {
+	f, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil || f.Epoch == 0 || f.Reseed.Active {
 		return err // the cursor is at the start already
 	}
 	f.Offset, f.CaughtUp = 0, false
-	return inbox.PutFeed(s.tx, e.Pact, f)
+	return inbox.PutFeed(t.tx, e.Pact, f)
 }
 
 // countJobItems counts a job's reads in flight. It stops at the first item whose read has not
 // started, and then reports waiting.
-func (s *step) countJobItems(system string) (inFlight uint64, waiting bool, err error) {
-	err = s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(_, b []byte) error {
+func (t *step) countJobItems(system string) (inFlight uint64, waiting bool, err error) {
+	err = t.tx.Scan(pack.Key(tableJobQueue, system), nil, func(_, b []byte) error {
 		q, err := decodeJobItem(b)
 		if err == nil && !q.issued {
 			waiting = true
@@ -392,26 +392,26 @@ func (s *step) countJobItems(system string) (inFlight uint64, waiting bool, err 
 	return inFlight, waiting, err
 }
 
-func (s *step) handleSetJobState(e SetJobStateCommand) error {
-	j, ok, err := JobOf(s.tx, e.System)
+func (t *step) handleSetJobState(e SetJobStateCommand) error {
+	j, ok, err := JobOf(t.tx, e.System)
 	if err != nil {
 		return err
 	}
 	switch {
 	case !ok:
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoJob, Message: "the system never had a job"}})
 		return nil
 	case j.State == e.State:
-		s.addEffect(CommandResult{AlreadyDone: true})
+		t.addEffect(CommandResult{AlreadyDone: true})
 		return nil
 	case !j.Open():
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobEnded, Message: "the job has ended"}})
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedJobEnded, Message: "the job has ended"}})
 		return nil
 	}
-	s.addEffect(CommandResult{})
-	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, s.now, "", 0
+	t.addEffect(CommandResult{})
+	j.State, j.RunMillis, j.WaitReason, j.WaitUntilMillis = e.State, t.now, "", 0
 	if e.State == JobCanceled {
-		j.EndedMillis = s.now
+		j.EndedMillis = t.now
 	}
-	return s.saveJob(e.System, &j)
+	return t.saveJob(e.System, &j)
 }

@@ -19,8 +19,8 @@ func (s *site) job() (j core.Job) {
 
 func (s *site) runCommand(ev core.Event) core.CommandResult {
 	s.w.t.Helper()
-	for _, effect := range s.stepEffects(ev) {
-		if a, ok := effect.(core.CommandResult); ok {
+	for _, eff := range s.stepEffects(ev) {
+		if a, ok := eff.(core.CommandResult); ok {
 			return a
 		}
 	}

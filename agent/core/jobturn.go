@@ -21,94 +21,94 @@ const rebindDelayMillis = 5000
 
 // advanceJob continues the job of a system. It runs after all due live work has started, so an edit
 // waits only for the job's reads in flight.
-func (s *step) advanceJob(system string) error {
-	j, ok, err := JobOf(s.tx, system)
+func (t *step) advanceJob(system string) error {
+	j, ok, err := JobOf(t.tx, system)
 	if err != nil || !ok {
 		return err
 	}
 	switch j.State {
 	case JobRunning:
 	case JobCanceled:
-		return errors.Join(s.clearJobItems(system), s.startPendingRebind(system, &j))
+		return errors.Join(t.clearJobItems(system), t.startPendingRebind(system, &j))
 	case JobDone:
-		return s.startPendingRebind(system, &j)
+		return t.startPendingRebind(system, &j)
 	default:
 		return nil
 	}
 	old := encodeJob(&j)
-	if err := errors.Join(s.fillJobQueue(system, &j), s.startJobReads(system, &j)); err != nil {
+	if err := errors.Join(t.fillJobQueue(system, &j), t.startJobReads(system, &j)); err != nil {
 		return err
 	}
 	if string(encodeJob(&j)) == string(old) {
 		return nil
 	}
-	return errors.Join(s.saveJob(system, &j), s.startPendingRebind(system, &j))
+	return errors.Join(t.saveJob(system, &j), t.startPendingRebind(system, &j))
 }
 
 // startPendingRebind starts the rebind that waits for j, once j has ended.
-func (s *step) startPendingRebind(system string, j *Job) error {
+func (t *step) startPendingRebind(system string, j *Job) error {
 	if !j.RebindPending || j.Open() {
 		return nil
 	}
-	if due := j.EndedMillis + rebindDelayMillis; s.isNotYetDue(due) {
-		s.addEffect(Wake{AtMillis: due})
+	if due := j.EndedMillis + rebindDelayMillis; t.isNotYetDue(due) {
+		t.addEffect(Wake{AtMillis: due})
 		return nil
 	}
-	if inFlight, waiting, err := s.countJobItems(system); err != nil || waiting || inFlight > 0 {
+	if inFlight, waiting, err := t.countJobItems(system); err != nil || waiting || inFlight > 0 {
 		return err
 	}
-	s.addEffect(Wake{AtMillis: s.now})
-	return s.saveJob(system, &Job{Kind: JobRebind, State: JobRunning, StartedMillis: s.now, RunMillis: s.now})
+	t.addEffect(Wake{AtMillis: t.now})
+	return t.saveJob(system, &Job{Kind: JobRebind, State: JobRunning, StartedMillis: t.now, RunMillis: t.now})
 }
 
 // restartJobClock excludes the time since RunMillis, in which the job could not run, from its rate.
-func (s *step) restartJobClock(system string) error {
-	j, _, err := JobOf(s.tx, system)
+func (t *step) restartJobClock(system string) error {
+	j, _, err := JobOf(t.tx, system)
 	if err != nil || !j.Open() {
 		return err
 	}
-	j.RunMillis = s.now
-	return s.saveJob(system, &j)
+	j.RunMillis = t.now
+	return t.saveJob(system, &j)
 }
 
 // clearCanceledJob clears the queue of a canceled job. It runs even in a paused system, so that the
 // next job can be started during the pause.
-func (s *step) clearCanceledJob(system string) error {
-	j, _, err := JobOf(s.tx, system)
+func (t *step) clearCanceledJob(system string) error {
+	j, _, err := JobOf(t.tx, system)
 	if err != nil || j.State != JobCanceled {
 		return err
 	}
-	return s.clearJobItems(system)
+	return t.clearJobItems(system)
 }
 
 // clearJobItems removes one page of items whose reads have not started.
-func (s *step) clearJobItems(system string) error {
+func (t *step) clearJobItems(system string) error {
 	var keys [][]byte
-	err := s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(key, b []byte) error {
+	err := t.tx.Scan(pack.Key(tableJobQueue, system), nil, func(key, b []byte) error {
 		q, err := decodeJobItem(b)
 		if err != nil || q.issued {
 			return err
 		}
 		if keys = append(keys, key); len(keys) == jobPageSize {
-			s.addEffect(Wake{AtMillis: s.now})
+			t.addEffect(Wake{AtMillis: t.now})
 			return store.ErrStop
 		}
 		return nil
 	})
 	for _, key := range keys {
-		err = errors.Join(err, s.tx.Delete(key))
+		err = errors.Join(err, t.tx.Delete(key))
 	}
 	return err
 }
 
 // fillJobQueue requests or adds the next page of a job's records.
-func (s *step) fillJobQueue(system string, j *Job) error {
-	if j.TotalFinal || j.listing || s.isJobWaiting(j) && j.WaitReason != waitReasonRate {
+func (t *step) fillJobQueue(system string, j *Job) error {
+	if j.TotalFinal || j.listing || t.isJobWaiting(j) && j.WaitReason != waitReasonRate {
 		return nil
 	}
 	if j.Kind == JobBackfill || j.Kind == JobRebind && !j.listingDone {
 		j.listing = true
-		s.addEffect(List{System: system, Job: j.StartedMillis, Cursor: connectors.Cursor(j.cursor)})
+		t.addEffect(List{System: system, Job: j.StartedMillis, Cursor: connectors.Cursor(j.cursor)})
 		return nil
 	}
 	var after *connectors.Key
@@ -117,7 +117,7 @@ func (s *step) fillJobQueue(system string, j *Job) error {
 		after = &key
 	}
 	var keys []connectors.Key
-	err := shadow.Keys(s.tx, system, after, func(key connectors.Key) error {
+	err := shadow.Keys(t.tx, system, after, func(key connectors.Key) error {
 		if keys = append(keys, key); len(keys) == jobPageSize {
 			return store.ErrStop
 		}
@@ -127,12 +127,12 @@ func (s *step) fillJobQueue(system string, j *Job) error {
 		return err
 	}
 	for _, key := range keys {
-		if done, err := s.isRebound(system, j, key); err != nil {
+		if done, err := t.isRebound(system, j, key); err != nil {
 			return err
 		} else if done {
 			continue
 		}
-		if err := s.addJobItem(system, j, key); err != nil {
+		if err := t.addJobItem(system, j, key); err != nil {
 			return err
 		}
 	}
@@ -141,40 +141,40 @@ func (s *step) fillJobQueue(system string, j *Job) error {
 		return nil
 	}
 	j.cursor = []byte(keys[len(keys)-1])
-	s.addEffect(Wake{AtMillis: s.now})
+	t.addEffect(Wake{AtMillis: t.now})
 	return nil
 }
 
-func (s *step) addJobItem(system string, j *Job, key connectors.Key) error {
-	if _, exists, err := s.loadJobItem(system, key); err != nil || exists {
+func (t *step) addJobItem(system string, j *Job, key connectors.Key) error {
+	if _, exists, err := t.loadJobItem(system, key); err != nil || exists {
 		return err
 	}
 	j.Total++
-	return s.tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{}))
+	return t.tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{}))
 }
 
 // handleJobListed handles a page of the listing of a job or sweep.
-func (s *step) handleJobListed(e JobListed) error {
+func (t *step) handleJobListed(e JobListed) error {
 	if e.Job == 0 {
-		return s.handleSweepPage(e)
+		return t.handleSweepPage(e)
 	}
-	j, ok, err := JobOf(s.tx, e.System)
+	j, ok, err := JobOf(t.tx, e.System)
 	if err != nil || !ok || j.StartedMillis != e.Job || !j.listing {
 		return err
 	}
 	j.listing = false
 	if j.Open() {
 		if e.Fault != nil {
-			s.backOffJob(&j, e.Fault)
+			t.backOffJob(&j, e.Fault)
 			if e.Fault.Class == connectors.ClassCursorExpired {
 				j.cursor = nil
 			}
 		} else {
-			if err := s.noteBackfillJob(e.System, &j); err != nil {
+			if err := t.noteBackfillJob(e.System, &j); err != nil {
 				return err
 			}
 			for _, item := range e.Items {
-				if err := s.addJobItem(e.System, &j, item.Key); err != nil {
+				if err := t.addJobItem(e.System, &j, item.Key); err != nil {
 					return err
 				}
 			}
@@ -184,7 +184,7 @@ func (s *step) handleJobListed(e JobListed) error {
 			}
 		}
 	}
-	return s.saveJob(e.System, &j)
+	return t.saveJob(e.System, &j)
 }
 
 // waitReasonRate is the WaitReason of a job that waits because of its Rate.
@@ -195,18 +195,18 @@ const maxJobWait = 24 * time.Hour
 
 // isJobWaiting reports whether a job has to wait. An impossibly long wait means that the clock went
 // back, and is ignored.
-func (s *step) isJobWaiting(j *Job) bool {
+func (t *step) isJobWaiting(j *Job) bool {
 	longest := maxJobWait
 	if j.WaitReason == waitReasonRate {
 		longest = time.Second
 	}
-	return j.WaitUntilMillis > s.now && j.WaitUntilMillis <= s.now+longest.Milliseconds()
+	return j.WaitUntilMillis > t.now && j.WaitUntilMillis <= t.now+longest.Milliseconds()
 }
 
 // backOffJob makes a job wait after a failed call.
-func (s *step) backOffJob(j *Job, f *Fault) {
+func (t *step) backOffJob(j *Job, f *Fault) {
 	j.WaitReason = "system." + string(f.Class)
-	j.WaitUntilMillis = s.now + min(max(s.cfg.backoffMin(), f.RetryAfter), maxJobWait).Milliseconds()
+	j.WaitUntilMillis = t.now + min(max(t.cfg.MinRetryDelay(), f.RetryAfter), maxJobWait).Milliseconds()
 	if f.Class != connectors.ClassThrottled {
 		j.RunMillis = j.WaitUntilMillis
 	}
@@ -214,48 +214,48 @@ func (s *step) backOffJob(j *Job, f *Fault) {
 
 // startJobReads starts reads for queued items as far as the limits allow, and ends the job when
 // none is left.
-func (s *step) startJobReads(system string, j *Job) error {
+func (t *step) startJobReads(system string, j *Job) error {
 	for {
-		if s.isJobWaiting(j) {
-			s.addEffect(Wake{AtMillis: j.WaitUntilMillis})
+		if t.isJobWaiting(j) {
+			t.addEffect(Wake{AtMillis: j.WaitUntilMillis})
 			return nil
 		}
 		j.WaitReason, j.WaitUntilMillis = "", 0
-		key, waiting, inFlight, err := s.nextJobItem(system)
+		key, waiting, inFlight, err := t.nextJobItem(system)
 		if err != nil {
 			return err
 		}
 		if !waiting {
 			if inFlight == 0 && j.TotalFinal {
-				j.State, j.EndedMillis = JobDone, s.now
+				j.State, j.EndedMillis = JobDone, t.now
 			}
 			return nil
 		}
-		st, err := loadSystemState(s.tx, system)
+		st, err := loadSystemState(t.tx, system)
 		if err != nil {
 			return err
 		}
-		if inFlight >= max(s.cfg.window(system, callRead)/2, 1) || st.InFlight >= s.cfg.capacity(system) {
+		if inFlight >= max(t.cfg.window(system, callRead)/2, 1) || st.InFlight >= t.cfg.capacity(system) {
 			return nil // the next result advances the job
 		}
 		if inFlight == 0 && j.Count.Done() == 0 { // exclude any wait for the feed from the rate
-			j.RunMillis = s.now
+			j.RunMillis = t.now
 		}
-		if err := s.startJobRead(system, j, key); err != nil {
+		if err := t.startJobRead(system, j, key); err != nil {
 			return err
 		}
 		if j.Rate > 0 {
-			j.WaitReason, j.WaitUntilMillis = waitReasonRate, s.now+int64(999/j.Rate)+1 // round up to stay within the rate
+			j.WaitReason, j.WaitUntilMillis = waitReasonRate, t.now+int64(999/j.Rate)+1 // round up to stay within the rate
 		}
 	}
 }
 
 // nextJobItem returns the first unstarted item among those with the fewest failures, and the number
 // of reads in flight before it.
-func (s *step) nextJobItem(system string) (key connectors.Key, waiting bool, inFlight int, err error) {
+func (t *step) nextJobItem(system string) (key connectors.Key, waiting bool, inFlight int, err error) {
 	var fewest uint64
 	seen := 0
-	err = s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
+	err = t.tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
 		q, err := decodeJobItem(row)
 		if err != nil {
 			return err
@@ -280,91 +280,91 @@ func (s *step) nextJobItem(system string) (key connectors.Key, waiting bool, inF
 }
 
 // startJobRead starts the read of one item, or joins a read that is queued already.
-func (s *step) startJobRead(system string, j *Job, key connectors.Key) error {
+func (t *step) startJobRead(system string, j *Job, key connectors.Key) error {
 	it := keyItem(key)
-	_, queued, err := s.loadWork(system, it)
+	_, queued, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
-	busy, err := s.writeInFlight(system, key)
+	busy, err := t.writeInFlight(system, key)
 	if err != nil {
 		return err
 	}
-	q, _, err := s.loadJobItem(system, key)
+	q, _, err := t.loadJobItem(system, key)
 	if err != nil {
 		return err
 	}
 	q.issued, q.dryRun = true, j.DryRun
 	if queued || busy {
-		err = s.enqueueNow(system, it)
+		err = t.enqueueNow(system, it)
 	} else {
 		q.jobOnly = true
-		s.addEffect(Read{System: system, Key: key, Priority: connectors.PriorityBackfill})
-		err = errors.Join(s.addInFlight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, nil, &workState{DueMillis: s.now, Issued: true}))
+		t.addEffect(Read{System: system, Key: key, Priority: connectors.PriorityBackfill})
+		err = errors.Join(t.addInFlight(system, t.cfg.cost(system, callRead)), t.putWork(system, it, nil, &workState{DueMillis: t.now, Issued: true}))
 	}
-	return errors.Join(err, s.tx.Set(jobItemKey(system, key), encodeJobItem(q)))
+	return errors.Join(err, t.tx.Set(jobItemKey(system, key), encodeJobItem(q)))
 }
 
 // finishJobRead processes and counts a record that a job is waiting for. It reports whether the
 // caller has nothing left to do with the record.
-func (s *step) finishJobRead(e *Observed) (handled bool, err error) {
-	q, ok, err := s.loadJobItem(e.System, e.Record.Key)
+func (t *step) finishJobRead(e *Observed) (handled bool, err error) {
+	q, ok, err := t.loadJobItem(e.System, e.Record.Key)
 	if err != nil || !ok || !q.issued {
 		return false, err
 	}
-	j, _, err := JobOf(s.tx, e.System)
+	j, _, err := JobOf(t.tx, e.System)
 	if err != nil {
 		return false, err
 	}
-	if err := s.tx.Delete(jobItemKey(e.System, e.Record.Key)); err != nil {
+	if err := t.tx.Delete(jobItemKey(e.System, e.Record.Key)); err != nil {
 		return false, err
 	}
 	var f ingestOutcome
-	excluded, err := s.isExcludedByJob(e, &j)
+	excluded, err := t.isExcludedByJob(e, &j)
 	switch {
 	case err != nil:
 		return false, err
 	case excluded && q.jobOnly:
 		handled = true
 	case q.dryRun:
-		f, err = s.forkDryRun().ingestForJob(e, j.Kind == JobBackfill && !excluded)
+		f, err = t.forkDryRun().ingestForJob(e, j.Kind == JobBackfill && !excluded)
 		handled = q.jobOnly
 	default:
-		f, err = s.ingestForJob(e, j.Kind == JobBackfill && j.Open() && !excluded)
+		f, err = t.ingestForJob(e, j.Kind == JobBackfill && j.Open() && !excluded)
 		handled = true
 	}
 	if err != nil {
 		return handled, err
 	}
 	if j.Open() {
-		j.Count.add(f)
+		j.Count.AddOutcome(f)
 		j.Writes.Add(f.writes)
-		j.addActiveTime(s.now)
+		j.addActiveTime(t.now)
 	}
-	return handled, s.saveJob(e.System, &j)
+	return handled, t.saveJob(e.System, &j)
 }
 
 // ingestForJob syncs a record for a job. If chosen is set, the record may be shared even if it is
 // older than System.BackfillBefore.
-func (s *step) ingestForJob(e *Observed, chosen bool) (ingestOutcome, error) {
+func (t *step) ingestForJob(e *Observed, chosen bool) (ingestOutcome, error) {
 	if chosen {
-		if err := s.selectForBackfill(e.System, &e.Record); err != nil {
+		if err := t.selectForBackfill(e.System, &e.Record); err != nil {
 			return ingestOutcome{}, err
 		}
 	}
-	return s.ingestAndReport(e.System, &e.Record, e.ClockAhead)
+	return t.ingestAndReport(e.System, &e.Record, e.ClockAhead)
 }
 
 // isExcludedByJob reports whether the job's SinceMillis or Filter excludes an unlinked record.
-func (s *step) isExcludedByJob(e *Observed, j *Job) (bool, error) {
-	_, linked, err := s.recordByKey(e.System, e.Record.Key)
+func (t *step) isExcludedByJob(e *Observed, j *Job) (bool, error) {
+	_, linked, err := t.recordByKey(e.System, e.Record.Key)
 	if err != nil || linked {
 		return false, err
 	}
 	if j.SinceMillis > 0 && millis(e.Record.Updated) < j.SinceMillis {
 		return true, nil
 	}
-	filter := s.cfg.Systems[e.System].Filter
+	filter := t.cfg.Systems[e.System].Filter
 	if j.Filter == "" || filter == nil {
 		return false, nil
 	}
@@ -374,61 +374,61 @@ func (s *step) isExcludedByJob(e *Observed, j *Job) (bool, error) {
 
 // failJobRead handles a failed read that a job is waiting for. It reports whether the failure
 // concerns only the job, so that the caller need not retry.
-func (s *step) failJobRead(e *ReadFailed) (jobOnly bool, err error) {
-	q, ok, err := s.loadJobItem(e.System, e.Key)
+func (t *step) failJobRead(e *ReadFailed) (jobOnly bool, err error) {
+	q, ok, err := t.loadJobItem(e.System, e.Key)
 	if err != nil || !ok || !q.issued {
 		return false, err
 	}
-	j, _, err := JobOf(s.tx, e.System)
+	j, _, err := JobOf(t.tx, e.System)
 	if err != nil {
 		return false, err
 	}
-	st, err := loadSystemState(s.tx, e.System)
+	st, err := loadSystemState(t.tx, e.System)
 	if err != nil {
 		return false, err
 	}
 	class := e.Fault.Class
 	if q.failures == 0 || class == connectors.ClassThrottled {
-		q.failedMillis = s.now
+		q.failedMillis = t.now
 	}
 	// If a record keeps failing while listings succeed, the fault is specific to that record.
-	permanent := e.oversize || q.failures >= maxUnlinkedReads && st.ListedMillis > q.failedMillis+s.cfg.backoffMax().Milliseconds()
+	permanent := e.oversize || q.failures >= maxUnlinkedReads && st.ListedMillis > q.failedMillis+t.cfg.MaxRetryDelay().Milliseconds()
 	if class == connectors.ClassNotFound || class == connectors.ClassDenied || permanent || !j.Open() {
 		if j.Open() {
 			j.Count.Failed++
-			j.addActiveTime(s.now)
+			j.addActiveTime(t.now)
 		}
-		err = s.tx.Delete(jobItemKey(e.System, e.Key))
+		err = t.tx.Delete(jobItemKey(e.System, e.Key))
 		jobOnly = q.jobOnly && (q.dryRun || !j.Open())
 	} else {
-		s.backOffJob(&j, &e.Fault)
-		err = s.tx.Set(jobItemKey(e.System, e.Key), encodeJobItem(jobItem{failures: q.failures + 1, failedMillis: q.failedMillis}))
+		t.backOffJob(&j, &e.Fault)
+		err = t.tx.Set(jobItemKey(e.System, e.Key), encodeJobItem(jobItem{failures: q.failures + 1, failedMillis: q.failedMillis}))
 		jobOnly = q.jobOnly
 	}
-	return jobOnly, errors.Join(err, s.saveJob(e.System, &j))
+	return jobOnly, errors.Join(err, t.saveJob(e.System, &j))
 }
 
 // shareJobRead records that a job's read is now also needed for live work, so its result must be
 // synced.
-func (s *step) shareJobRead(system string, key connectors.Key) error {
-	q, ok, err := s.loadJobItem(system, key)
+func (t *step) shareJobRead(system string, key connectors.Key) error {
+	q, ok, err := t.loadJobItem(system, key)
 	if err != nil || !ok || !q.jobOnly {
 		return err
 	}
 	q.jobOnly = false
-	return s.tx.Set(jobItemKey(system, key), encodeJobItem(q))
+	return t.tx.Set(jobItemKey(system, key), encodeJobItem(q))
 }
 
 // requeueJobReads requeues the reads that a job had in flight before a restart. Reads that only the
 // job needed leave the work queue, because a dry run must not sync them.
-func (s *step) requeueJobReads(system string) error {
-	j, ok, err := JobOf(s.tx, system)
+func (t *step) requeueJobReads(system string) error {
+	j, ok, err := JobOf(t.tx, system)
 	if err != nil || !ok {
 		return err
 	}
 	jobOnly := map[connectors.Key]bool{}
 	var issued []connectors.Key
-	err = s.tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
+	err = t.tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
 		q, err := decodeJobItem(row)
 		if err != nil || !q.issued {
 			return err
@@ -446,21 +446,21 @@ func (s *step) requeueJobReads(system string) error {
 	}
 	for _, key := range issued {
 		if jobOnly[key] {
-			k, ok, err := s.loadWork(system, keyItem(key))
+			k, ok, err := t.loadWork(system, keyItem(key))
 			if err != nil {
 				return err
 			}
 			if ok && k.Issued && !k.Requeue && !k.Stale {
-				err = s.putWork(system, keyItem(key), &k, nil)
+				err = t.putWork(system, keyItem(key), &k, nil)
 			}
 			if err != nil {
 				return err
 			}
 		}
-		if err := s.tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{})); err != nil {
+		if err := t.tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{})); err != nil {
 			return err
 		}
 	}
-	j.listing, j.RunMillis = false, s.now
-	return s.saveJob(system, &j)
+	j.listing, j.RunMillis = false, t.now
+	return t.saveJob(system, &j)
 }

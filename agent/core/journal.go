@@ -20,55 +20,55 @@ type recordLines struct {
 
 // addJournalLine buffers a journal line until flushJournal. A failed step or a dry run stores no
 // lines.
-func (s *step) addJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Line) {
+func (t *step) addJournalLine(name crdt.Pact, record crdt.RecordID, l journal.Line) {
 	if name == "" || record.IsZero() {
 		return
 	}
-	for i := range s.lines {
-		if at := &s.lines[i]; at.record == record && at.pact == name {
+	for i := range t.lines {
+		if at := &t.lines[i]; at.record == record && at.pact == name {
 			at.lines = append(at.lines, l)
 			return
 		}
 	}
-	s.lines = append(s.lines, recordLines{name, record, []journal.Line{l}})
+	t.lines = append(t.lines, recordLines{name, record, []journal.Line{l}})
 }
 
 // journalField adds a journal line about one field of the record.
-func (v *recordCtx) journalField(s *step, f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
-	s.addJournalLine(v.pact.Name, v.shadow.ID, journal.Line{
-		Kind: kind, System: v.system, Field: f, Op: op, Binding: v.sys.Binding.Revision(), Code: code,
+func (rc *recordCtx) journalField(t *step, f crdt.Field, kind journal.Kind, op crdt.OpID, code string) {
+	t.addJournalLine(rc.pact.Name, rc.shadow.ID, journal.Line{
+		Kind: kind, System: rc.system, Field: f, Op: op, Binding: rc.sys.Binding.Revision(), Code: code,
 	})
 }
 
 // journalWrite adds journal lines about the progress of a write.
-func (s *step) journalWrite(system string, in *intent, kind journal.Kind, fault *Fault) {
-	sys, ok := s.cfg.Systems[system]
+func (t *step) journalWrite(system string, in *intent, kind journal.Kind, fault *Fault) {
+	sys, ok := t.cfg.Systems[system]
 	if !ok {
 		return
 	}
 	l := journal.Line{Kind: kind, System: system, Intent: uint64(in.ID), Binding: sys.Binding.Revision(), Note: in.Kind.String()}
 	if fault != nil {
 		l.Code, l.Note = "system."+string(fault.Class), fault.Message
-		l.Field = s.pactFieldOfLocal(in, fault.Field)
+		l.Field = t.pactFieldOfLocal(in, fault.Field)
 	}
 	name := sys.Binding.Pact()
 	if in.isEntryWrite() {
-		s.addJournalLine(name, in.Child, l)
+		t.addJournalLine(name, in.Child, l)
 		return
 	}
 	if kind != journal.Writing || len(in.Fields) == 0 {
-		s.addJournalLine(name, in.Record, l)
+		t.addJournalLine(name, in.Record, l)
 		return
 	}
 	for _, f := range sortedFields(in.Fields) {
 		at := l
 		at.Field, at.Op, at.Stamp = f, in.Fields[f].Version.ID, in.Fields[f].Version.Stamp
-		s.addJournalLine(name, in.Record, at)
+		t.addJournalLine(name, in.Record, at)
 	}
 }
 
 // journalCalls adds a journal line with the API requests of a write, if the driver reported them.
-func (s *step) journalCalls(e *Written, in *intent) {
+func (t *step) journalCalls(e *Written, in *intent) {
 	if e.Calls == "" {
 		return
 	}
@@ -76,11 +76,11 @@ func (s *step) journalCalls(e *Written, in *intent) {
 	if in.isEntryWrite() {
 		record = in.Child
 	}
-	s.addJournalLine(s.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
+	t.addJournalLine(t.pactOf(e.System).Name, record, journal.Line{Kind: journal.Called, System: e.System, Intent: uint64(in.ID), Note: e.Calls})
 }
 
 // pactFieldOfLocal returns the pact's field for which a write sets the given local field, or "".
-func (s *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
+func (t *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
 	for _, f := range sortedFields(in.Fields) {
 		if _, ok := in.Fields[f].Writes[local]; ok && local != "" {
 			return f
@@ -91,7 +91,7 @@ func (s *step) pactFieldOfLocal(in *intent, local string) crdt.Field {
 
 // journalReceived adds a journal line for a new version in the feed. It is not called before the
 // feed has first caught up; the hub's history covers those versions.
-func (s *step) journalReceived(r *crdt.Register) {
+func (t *step) journalReceived(r *crdt.Register) {
 	key, system := r.Op.Key, ""
 	if _, of, ok := key.Field.LinkOf(); ok {
 		system = of
@@ -105,14 +105,14 @@ func (s *step) journalReceived(r *crdt.Register) {
 		if l.State == crdt.ConflictResolved {
 			line.Kind, line.Base = journal.Resolved, l.Resolver.ID
 		}
-		s.addJournalLine(key.Pact, key.Record, line)
+		t.addJournalLine(key.Pact, key.Record, line)
 		return
 	}
-	if r.Op.Author.Site == s.cfg.Site && r.Op.Author.Agent == s.cfg.Agent {
+	if r.Op.Author.Site == t.cfg.Site && r.Op.Author.Agent == t.cfg.Agent {
 		return // journaled when it was emitted
 	}
 	if site, of, link := key.Field.LinkOf(); link && isNullLink(r) {
-		s.addJournalLine(key.Pact, key.Record, journal.Line{
+		t.addJournalLine(key.Pact, key.Record, journal.Line{
 			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
 		})
 		return
@@ -120,15 +120,15 @@ func (s *step) journalReceived(r *crdt.Register) {
 	if isCheckpoint(&r.Op) {
 		return
 	}
-	s.addJournalLine(key.Pact, key.Record, journal.Line{
+	t.addJournalLine(key.Pact, key.Record, journal.Line{
 		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
 		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
 	})
 }
 
 // journalHold adds a journal line for the opening or closing of a hold.
-func (s *step) journalHold(kind journal.Kind, h *Hold) {
-	sys, ok := s.cfg.Systems[h.System]
+func (t *step) journalHold(kind journal.Kind, h *Hold) {
+	sys, ok := t.cfg.Systems[h.System]
 	if !ok {
 		return
 	}
@@ -136,14 +136,14 @@ func (s *step) journalHold(kind journal.Kind, h *Hold) {
 	if kind == journal.Held {
 		l.Note = h.Message
 	}
-	s.addJournalLine(sys.Binding.Pact(), h.Record, l)
+	t.addJournalLine(sys.Binding.Pact(), h.Record, l)
 }
 
 // flushJournal stores the lines of this step.
-func (s *step) flushJournal() error {
-	for i := range s.lines {
-		at := &s.lines[i]
-		if err := journal.Add(s.tx, at.pact, at.record, s.now, at.lines); err != nil {
+func (t *step) flushJournal() error {
+	for i := range t.lines {
+		at := &t.lines[i]
+		if err := journal.Add(t.tx, at.pact, at.record, t.now, at.lines); err != nil {
 			return err
 		}
 	}
@@ -151,17 +151,17 @@ func (s *step) flushJournal() error {
 }
 
 // handleWoken does the periodic work.
-func (s *step) handleWoken() error {
-	for _, system := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		if err := s.advanceSweep(system); err != nil {
+func (t *step) handleWoken() error {
+	for _, system := range slices.Sorted(maps.Keys(t.cfg.Systems)) {
+		if err := t.advanceSweep(system); err != nil {
 			return err
 		}
 	}
-	if err := s.trimOutboxes(); err != nil {
+	if err := t.trimOutboxes(); err != nil {
 		return err
 	}
-	if err := s.advanceRefRewrite(); err != nil {
+	if err := t.advanceRefRewrite(); err != nil {
 		return err
 	}
-	return journal.Prune(s.tx, s.now-s.cfg.journalRetention().Milliseconds(), journalPruneMax)
+	return journal.Prune(t.tx, t.now-t.cfg.JournalRetentionOrDefault().Milliseconds(), journalPruneMax)
 }

@@ -14,13 +14,13 @@ import (
 // the current one again.
 
 // equivalent reports whether two local values of f differ at most by a system's normalization.
-func (v *recordCtx) equivalent(f crdt.Field, a, b tuple) bool {
-	return equalNormalized(a, b, slices.Collect(maps.Keys(a))) || v.sameRichText(f, a, b)
+func (rc *recordCtx) equivalent(f crdt.Field, a, b tuple) bool {
+	return equalNormalized(a, b, slices.Collect(maps.Keys(a))) || rc.sameRichText(f, a, b)
 }
 
 // writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
-func (v *recordCtx) writerOf(f crdt.Field, observed tuple, writes ...*intent) (match *intent) {
+func (rc *recordCtx) writerOf(f crdt.Field, observed tuple, writes ...*intent) (match *intent) {
 	for _, in := range writes {
 		if !in.updates(f) {
 			continue
@@ -29,7 +29,7 @@ func (v *recordCtx) writerOf(f crdt.Field, observed tuple, writes ...*intent) (m
 		if equalTuple(observed, want) {
 			return in
 		}
-		if match == nil && v.equivalent(f, observed, want) {
+		if match == nil && rc.equivalent(f, observed, want) {
 			match = in
 		}
 	}
@@ -46,9 +46,9 @@ func (in *intent) updates(f crdt.Field) bool {
 }
 
 // unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
-func (v *recordCtx) unconfirmedUpdate(f crdt.Field) *intent {
-	if i := slices.IndexFunc(v.unconfirmed, func(in *intent) bool { return in.updates(f) }); i >= 0 {
-		return v.unconfirmed[i]
+func (rc *recordCtx) unconfirmedUpdate(f crdt.Field) *intent {
+	if i := slices.IndexFunc(rc.unconfirmed, func(in *intent) bool { return in.updates(f) }); i >= 0 {
+		return rc.unconfirmed[i]
 	}
 	return nil
 }
@@ -56,60 +56,60 @@ func (v *recordCtx) unconfirmedUpdate(f crdt.Field) *intent {
 // conditionFails reports whether the system would now reject an unconfirmed update because of its
 // Write.IfRevision. With a history the update is kept, because a system may check the revision long
 // before it commits, and the history distinguishes a late write from an edit.
-func (v *recordCtx) conditionFails(late *intent) bool {
-	c := &v.sys.Capabilities
+func (rc *recordCtx) conditionFails(late *intent) bool {
+	c := &rc.sys.Capabilities
 	return late.Kind == connectors.WriteUpdate && c.Conditional && !c.History &&
-		late.Revision != "" && v.rec.Revision != "" && late.Revision != v.rec.Revision
+		late.Revision != "" && rc.rec.Revision != "" && late.Revision != rc.rec.Revision
 }
 
 // newChanges returns the history since the record was last captured. ok is false if the
 // history does not have all changes of locals in that time.
-func (v *recordCtx) newChanges(locals []string) (changes []connectors.Change, ok bool) {
+func (rc *recordCtx) newChanges(locals []string) (changes []connectors.Change, ok bool) {
 	at := -1
-	if v.shadow.HistoryID != "" {
-		at = slices.IndexFunc(v.rec.History, func(h connectors.Change) bool { return h.ID == v.shadow.HistoryID })
+	if rc.shadow.HistoryID != "" {
+		at = slices.IndexFunc(rc.rec.History, func(h connectors.Change) bool { return h.ID == rc.shadow.HistoryID })
 	}
-	return v.rec.History[at+1:], historyCovers(&v.sys.Capabilities, locals) && (at >= 0 || v.shadow.HistoryID == "")
+	return rc.rec.History[at+1:], historyCovers(&rc.sys.Capabilities, locals) && (at >= 0 || rc.shadow.HistoryID == "")
 }
 
 // saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
 // visible. except lists fields that count as not visible in any case.
-func (s *step) saveUnconfirmedUpdate(v *recordCtx, in *intent, except []crdt.Field) error {
+func (t *step) saveUnconfirmedUpdate(rc *recordCtx, in *intent, except []crdt.Field) error {
 	late := *in
 	late.Fields = maps.Clone(in.Fields)
 	maps.DeleteFunc(late.Fields, func(f crdt.Field, w intentField) bool {
-		locals := v.sys.Binding.Locals(f)
+		locals := rc.sys.Binding.Locals(f)
 		if slices.Contains(except, f) {
 			return false
 		}
-		if t := traceWrite(&v.sys.Capabilities, v.rec.History, in.Mark, locals, w.Before); t.complete {
-			return t.wrote
+		if trace := traceWrite(&rc.sys.Capabilities, rc.rec.History, in.Mark, locals, w.Before); trace.complete {
+			return trace.wrote
 		}
-		observed, complete := tupleOf(v.rec.Fields, locals)
-		return complete && !equalTuple(observed, w.Before) && v.writerOf(f, observed, in) != nil
+		observed, complete := tupleOf(rc.rec.Fields, locals)
+		return complete && !equalTuple(observed, w.Before) && rc.writerOf(f, observed, in) != nil
 	})
 	if len(late.Fields) == 0 {
 		return nil
 	}
-	return s.saveUnconfirmed(v.system, &late)
+	return t.saveUnconfirmed(rc.system, &late)
 }
 
 // detectLateUpdates looks for the effects of unconfirmed updates. It runs before the open write in,
 // which may be nil, is confirmed, and removes the fields that it decides from in.
-func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
+func (t *step) detectLateUpdates(rc *recordCtx, in *intent) error {
 	if in != nil && in.awaitsDriver() {
 		return nil
 	}
 	var overwritten []crdt.Field
-	for _, f := range v.sys.Binding.Fields() {
-		if v.unconfirmedUpdate(f) == nil || isCounter(v.pact, f) || v.shadow.Fields[f].Observed == nil {
+	for _, f := range rc.sys.Binding.Fields() {
+		if rc.unconfirmedUpdate(f) == nil || isCounter(rc.pact, f) || rc.shadow.Fields[f].Observed == nil {
 			continue
 		}
-		detect := s.captureLateByValue
-		if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok {
-			detect = s.captureLateByHistory
+		detect := t.captureLateByValue
+		if _, ok := rc.newChanges(rc.sys.Binding.Locals(f)); ok {
+			detect = t.captureLateByHistory
 		}
-		found, err := detect(v, in, f)
+		found, err := detect(rc, in, f)
 		if err != nil {
 			return err
 		}
@@ -121,7 +121,7 @@ func (s *step) detectLateUpdates(v *recordCtx, in *intent) error {
 		return nil
 	}
 	if in.ambiguous() {
-		if err := s.saveUnconfirmedUpdate(v, in, overwritten); err != nil {
+		if err := t.saveUnconfirmedUpdate(rc, in, overwritten); err != nil {
 			return err
 		}
 	}
@@ -163,116 +163,116 @@ func afterChanges(before tuple, changes []connectors.Change) tuple {
 
 // captureLateByHistory reports whether the history has a change of f by the agent's account that
 // the open write does not explain. If so, it captures the edits that were overwritten.
-func (s *step) captureLateByHistory(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
-	locals, observed := v.sys.Binding.Locals(f), v.shadow.Fields[f].Observed
-	changes, _ := v.newChanges(locals)
+func (t *step) captureLateByHistory(rc *recordCtx, in *intent, f crdt.Field) (bool, error) {
+	locals, observed := rc.sys.Binding.Locals(f), rc.shadow.Fields[f].Observed
+	changes, _ := rc.newChanges(locals)
 	runs := ownWrites(changes, locals)
 	if len(runs) == 0 {
 		return false, nil
 	}
-	writes := append([]*intent{in}, v.unconfirmed...)
+	writes := append([]*intent{in}, rc.unconfirmed...)
 	if len(runs) == 1 && in.updates(f) {
-		if writer := v.writerOf(f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
+		if writer := rc.writerOf(f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
 			return false, nil
 		}
 	}
-	late := v.unconfirmedUpdate(f)
+	late := rc.unconfirmedUpdate(f)
 	for _, run := range runs {
-		t := traceWrite(&v.sys.Capabilities, run, "", locals, observed)
-		if t.overwritten != nil {
-			if err := s.captureOverwritten(v, f, t); err != nil {
+		trace := traceWrite(&rc.sys.Capabilities, run, "", locals, observed)
+		if trace.overwritten != nil {
+			if err := t.captureOverwritten(rc, f, trace); err != nil {
 				return false, err
 			}
 		}
 		observed = afterChanges(observed, run)
 		var w intentField // without a version, reconcile writes the register again
-		if writer := v.writerOf(f, observed, writes...); writer != nil {
+		if writer := rc.writerOf(f, observed, writes...); writer != nil {
 			w = writer.Fields[f]
 			if writer != in {
 				late = writer
 			}
 		}
-		if err := s.recordReadBack(v, f, w, observed, millis(t.at)); err != nil {
+		if err := t.recordReadBack(rc, f, w, observed, millis(trace.at)); err != nil {
 			return false, err
 		}
 	}
-	return true, s.confirmLateField(v, late, f)
+	return true, t.confirmLateField(rc, late, f)
 }
 
 // captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
 // that the open write sets. captureLateValue then decides the field.
-func (s *step) captureLateByValue(v *recordCtx, in *intent, f crdt.Field) (bool, error) {
-	observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+func (t *step) captureLateByValue(rc *recordCtx, in *intent, f crdt.Field) (bool, error) {
+	observed, complete := tupleOf(rc.rec.Fields, rc.sys.Binding.Locals(f))
 	if !complete || !in.updates(f) {
 		return false, nil
 	}
-	if writer := v.writerOf(f, observed, append([]*intent{in}, v.unconfirmed...)...); writer == nil || writer == in {
+	if writer := rc.writerOf(f, observed, append([]*intent{in}, rc.unconfirmed...)...); writer == nil || writer == in {
 		return false, nil
 	}
 	w := in.Fields[f]
 	if in.State != stateDone {
 		return !equalTuple(observed, w.Before), nil
 	}
-	return true, s.recordReadBack(v, f, w, overlay(w.Before, w.Writes), s.systemNow(v.clockAhead))
+	return true, t.recordReadBack(rc, f, w, overlay(w.Before, w.Writes), t.systemNow(rc.clockAhead))
 }
 
 // captureLateValue handles a changed field without a history that has the value of an
 // unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
 // Any other value could also be a user's choice, and is held.
-func (s *step) captureLateValue(v *recordCtx, f crdt.Field, observed tuple) (bool, error) {
-	if _, ok := v.newChanges(v.sys.Binding.Locals(f)); ok || v.shadow.Fields[f].Observed == nil {
+func (t *step) captureLateValue(rc *recordCtx, f crdt.Field, observed tuple) (bool, error) {
+	if _, ok := rc.newChanges(rc.sys.Binding.Locals(f)); ok || rc.shadow.Fields[f].Observed == nil {
 		return false, nil // Observed is nil after the hold was released
 	}
-	late := v.writerOf(f, observed, v.unconfirmed...)
+	late := rc.writerOf(f, observed, rc.unconfirmed...)
 	if late == nil {
 		return false, nil
 	}
-	field, _ := v.pact.Field(f)
-	if v.sys.Binding.Sends(f) && (field == nil || field.Type != pact.TypeText && field.Type != pact.TypeRichText) {
+	field, _ := rc.pact.Field(f)
+	if rc.sys.Binding.Sends(f) && (field == nil || field.Type != pact.TypeText && field.Type != pact.TypeRichText) {
 		// The next read must find the write again, or it would export the value.
-		late.Revision, late.SinceMillis = "", s.now
-		if err := s.saveUnconfirmed(v.system, late); err != nil {
+		late.Revision, late.SinceMillis = "", t.now
+		if err := t.saveUnconfirmed(rc.system, late); err != nil {
 			return false, err
 		}
-		return true, s.holdLocalEdit(v, f, codeUnrecognized,
+		return true, t.holdLocalEdit(rc, f, codeUnrecognized,
 			"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
 	}
-	if err := s.recordReadBack(v, f, late.Fields[f], observed, s.systemNow(v.clockAhead)); err != nil {
+	if err := t.recordReadBack(rc, f, late.Fields[f], observed, t.systemNow(rc.clockAhead)); err != nil {
 		return false, err
 	}
-	return true, s.confirmLateField(v, late, f)
+	return true, t.confirmLateField(rc, late, f)
 }
 
 // confirmLateField removes a field that took effect from an unconfirmed update.
-func (s *step) confirmLateField(v *recordCtx, late *intent, f crdt.Field) error {
-	s.reportLateWrite(v, v.shadow.ID, f, "a write that had timed out took effect")
+func (t *step) confirmLateField(rc *recordCtx, late *intent, f crdt.Field) error {
+	t.reportLateWrite(rc, rc.shadow.ID, f, "a write that had timed out took effect")
 	if delete(late.Fields, f); len(late.Fields) == 0 {
-		return s.dropUnconfirmed(v, late)
+		return t.dropUnconfirmed(rc, late)
 	}
-	return s.saveUnconfirmed(v.system, late)
+	return t.saveUnconfirmed(rc.system, late)
 }
 
 // holdLateDelete keeps the deletion of a record that was restored at another site from being
 // exported if an unconfirmed delete may have caused it.
-func (s *step) holdLateDelete(v *recordCtx) (held bool, err error) {
-	writes, err := s.unconfirmedWrites(v.system, v.shadow.ID)
+func (t *step) holdLateDelete(rc *recordCtx) (held bool, err error) {
+	writes, err := t.unconfirmedWrites(rc.system, rc.shadow.ID)
 	if err != nil {
 		return false, err
 	}
-	return s.holdUnrecognized(Hold{
-		System: v.system, Record: v.shadow.ID, Key: v.shadow.Key,
+	return t.holdUnrecognized(Hold{
+		System: rc.system, Record: rc.shadow.ID, Key: rc.shadow.Key,
 		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
-	}, slices.ContainsFunc(writes, func(in *intent) bool { return in.Kind == connectors.WriteDelete && !s.unconfirmedExpired(v, in) }))
+	}, slices.ContainsFunc(writes, func(in *intent) bool { return in.Kind == connectors.WriteDelete && !t.unconfirmedExpired(rc, in) }))
 }
 
 // mayBeLateDelta reports whether an unconfirmed update moves the counter f by the given amount.
-func (v *recordCtx) mayBeLateDelta(f crdt.Field, delta int64) bool {
-	return slices.ContainsFunc(v.unconfirmed, func(late *intent) bool {
+func (rc *recordCtx) mayBeLateDelta(f crdt.Field, delta int64) bool {
+	return slices.ContainsFunc(rc.unconfirmed, func(late *intent) bool {
 		if !late.updates(f) {
 			return false
 		}
-		before, _ := v.sys.Binding.Get(f, late.Fields[f].Before)
-		after, _ := v.sys.Binding.Get(f, late.Fields[f].Writes)
+		before, _ := rc.sys.Binding.Get(f, late.Fields[f].Before)
+		after, _ := rc.sys.Binding.Get(f, late.Fields[f].Writes)
 		return after.AsInt()-before.AsInt() == delta
 	})
 }

@@ -73,11 +73,11 @@ func (l *CounterLedger) CheckUndo(op crdt.OpID) Refusal {
 }
 
 // checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
-func (s *step) checkDeltaUndo(share crdt.Key, op crdt.OpID) (Refusal, error) {
-	if feed, err := inbox.GetFeed(s.tx, share.Pact); err != nil || !feed.CaughtUp {
+func (t *step) checkDeltaUndo(share crdt.Key, op crdt.OpID) (Refusal, error) {
+	if feed, err := inbox.GetFeed(t.tx, share.Pact); err != nil || !feed.CaughtUp {
 		return Refusal{Code: refusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err
 	}
-	l, err := LoadCounterLedger(s.tx, s.cfg, share)
+	l, err := LoadCounterLedger(t.tx, t.cfg, share)
 	if err != nil {
 		return Refusal{}, err
 	}

@@ -16,32 +16,32 @@ type SyncRequested struct {
 	Key       connectors.Key
 }
 
-func (e SyncRequested) now() int64 { return e.NowMillis }
+func (e SyncRequested) Now() int64 { return e.NowMillis }
 
-func (s *step) handleSyncRequested(e SyncRequested) error {
-	if s.pactOf(e.System) == nil {
+func (t *step) handleSyncRequested(e SyncRequested) error {
+	if t.pactOf(e.System) == nil {
 		return nil
 	}
-	if err := s.tx.Set(pack.Key(tableSelected, e.System, string(e.Key)), []byte{selectedVersion}); err != nil {
+	if err := t.tx.Set(pack.Key(tableSelected, e.System, string(e.Key)), []byte{selectedVersion}); err != nil {
 		return err
 	}
-	return s.enqueueNamed(e.System, e.Key, "", causeOther)
+	return t.enqueueNamed(e.System, e.Key, "", causeOther)
 }
 
 // awaitsRequest reports whether an unlinked record of a manual system must stay unshared. An
 // existing link register of id shows that it was requested before the store was lost.
-func (s *step) awaitsRequest(v *recordCtx, id crdt.RecordID, naturalKey bool) (bool, error) {
-	if !v.sys.Manual {
+func (t *step) awaitsRequest(rc *recordCtx, id crdt.RecordID, naturalKey bool) (bool, error) {
+	if !rc.sys.Manual {
 		return false, nil
 	}
-	_, requested, err := s.tx.Get(pack.Key(tableSelected, v.system, string(v.rec.Key)))
+	_, requested, err := t.tx.Get(pack.Key(tableSelected, rc.system, string(rc.rec.Key)))
 	if err != nil {
 		return false, err
 	}
 	if requested || naturalKey { // another local record may have had the same natural key
 		return !requested, nil
 	}
-	link, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, v.system)})
+	link, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id, Field: crdt.LinkField(t.cfg.Site, rc.system)})
 	return link.IsZero(), err
 }
 

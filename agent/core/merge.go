@@ -27,7 +27,7 @@ type MergeCommand struct {
 	oversize bool // too large for one transaction; see OversizeFallback
 }
 
-func (e MergeCommand) now() int64 { return e.NowMillis }
+func (e MergeCommand) Now() int64 { return e.NowMillis }
 
 // Codes of refusals of a MergeCommand.
 const (
@@ -40,19 +40,19 @@ const (
 // has a local record too.
 const codeMerged = "record.merged"
 
-func (s *step) handleMerge(e MergeCommand) error {
-	refusal, already, err := s.applyMerge(e)
+func (t *step) handleMerge(e MergeCommand) error {
+	refusal, already, err := t.applyMerge(e)
 	if err == nil {
-		s.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
+		t.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
 	}
 	return err
 }
 
-func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
+func (t *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	refuse := func(code, message string) (Refusal, bool, error) {
 		return Refusal{Code: code, Message: message}, false, nil
 	}
-	p, systems := s.cfg.Pacts[e.Pact], s.systemsOf(e.Pact)
+	p, systems := t.cfg.Pacts[e.Pact], t.systemsOf(e.Pact)
 	target, source := e.First, e.Second
 	if bytes.Compare(target[:], source[:]) > 0 {
 		target, source = source, target
@@ -60,21 +60,21 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	switch {
 	case p == nil || len(systems) == 0:
 		return refuse(refusedNoRecord, "this agent does not serve the pact")
-	case !slices.Contains(p.Merges, s.cfg.Site):
+	case !slices.Contains(p.Merges, t.cfg.Site):
 		return refuse(refusedMergeDenied, "the pact does not let this site join records: merge: {grant: [...]}")
 	case e.oversize:
 		return refuse(codeRecordOversize, "the two hold more than the agent can store in one step: shorten their longest texts first")
 	case target == source:
 		return refuse(refusedSameRecord, "that is one record already")
 	}
-	if r, err = s.checkMergeable(p, systems, target, source); err != nil || r.Code != "" {
+	if r, err = t.checkMergeable(p, systems, target, source); err != nil || r.Code != "" {
 		return r, false, err
 	}
-	current, _, err := s.mergeTargetOf(p, source)
+	current, _, err := t.mergeTargetOf(p, source)
 	if err != nil {
 		return r, false, err
 	}
-	targetOfTarget, _, err := s.mergeTargetOf(p, target)
+	targetOfTarget, _, err := t.mergeTargetOf(p, target)
 	switch {
 	case err != nil:
 		return r, false, err
@@ -90,15 +90,15 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 		val = value.Null()
 	}
 	at := crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: crdt.FieldMergedInto}
-	was, err := s.desiredRegister(at)
+	was, err := t.desiredRegister(at)
 	if err != nil {
 		return r, false, err
 	}
-	base, err := s.shadowVersionOf(&was)
+	base, err := t.shadowVersionOf(&was)
 	if err != nil {
 		return r, false, err
 	}
-	if _, _, err := s.emitOp(opSpec{
+	if _, _, err := t.emitOp(opSpec{
 		key: at, value: val, system: systems[0], base: base.Base(), above: was.Op.Stamp, when: editTime{class: crdt.EvidenceCommit},
 	}); err != nil {
 		return r, false, err
@@ -107,18 +107,18 @@ func (s *step) applyMerge(e MergeCommand) (r Refusal, already bool, err error) {
 	if e.Unmerge {
 		line = journal.Line{Kind: journal.Unlinked, Note: "told apart from " + target.String()}
 	}
-	s.addJournalLine(p.Name, source, line)
+	t.addJournalLine(p.Name, source, line)
 	if !e.Unmerge {
-		err = s.copyToMergeTarget(p, source, target, true)
+		err = t.copyToMergeTarget(p, source, target, true)
 	}
-	return r, false, errors.Join(err, s.syncMergeState(p, source, true))
+	return r, false, errors.Join(err, t.syncMergeState(p, source, true))
 }
 
 // checkMergeable returns the reason why the records cannot be merged or unmerged now, or the zero
 // Refusal.
-func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.RecordID) (r Refusal, err error) {
+func (t *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.RecordID) (r Refusal, err error) {
 	for _, id := range both {
-		life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
+		life, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldLifecycle})
 		if err != nil {
 			return r, err
 		}
@@ -126,7 +126,7 @@ func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.Recor
 			return Refusal{Code: refusedNoRecord, Message: "the pact has no record " + id.String() + ", or it is deleted"}, nil
 		}
 		for _, system := range systems {
-			if in, err := s.loadIntent(system, id); err != nil {
+			if in, err := t.loadIntent(system, id); err != nil {
 				return r, err
 			} else if in != nil {
 				return Refusal{Code: refusedWriteOpen, Message: "a write of the record is under way", Temporary: true}, nil
@@ -137,11 +137,11 @@ func (s *step) checkMergeable(p *pact.Pact, systems []string, both ...crdt.Recor
 }
 
 // mergeTargetOf returns the record that id is merged into, or zero, and whether id was ever merged.
-func (s *step) mergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
+func (t *step) mergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
 	if len(p.Merges) == 0 {
 		return target, false, nil
 	}
-	r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldMergedInto})
+	r, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldMergedInto})
 	if err != nil || r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
 		return target, false, err
 	}
@@ -154,24 +154,24 @@ func (s *step) mergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.Record
 
 // syncMergeState updates the local links after a record's merge register changed. An unmerge is
 // applied only if isNew is set, because an operator may have unlinked the record since.
-func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) error {
-	target, everMerged, err := s.mergeTargetOf(p, source)
+func (t *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) error {
+	target, everMerged, err := t.mergeTargetOf(p, source)
 	if err != nil || !everMerged || target.IsZero() && !isNew {
 		return err
 	}
 	if target.IsZero() {
-		return s.unmergeRecord(p, source)
+		return t.unmergeRecord(p, source)
 	}
-	if err := s.copyToMergeTarget(p, source, target, false); err != nil {
+	if err := t.copyToMergeTarget(p, source, target, false); err != nil {
 		return err
 	}
-	for _, system := range s.systemsOf(p.Name) {
-		if err := s.relinkToMergeTarget(system, source, target); err != nil {
+	for _, system := range t.systemsOf(p.Name) {
+		if err := t.relinkToMergeTarget(system, source, target); err != nil {
 			return err
 		}
-		more, err := s.wakePendingRefs(system, "r"+string(source[:]))
+		more, err := t.wakePendingRefs(system, "r"+string(source[:]))
 		if err == nil && more { // nothing else would wake the remaining references
-			err = s.startRefRewrite(p, source)
+			err = t.startRefRewrite(p, source)
 		}
 		if err != nil {
 			return err
@@ -184,55 +184,55 @@ func (s *step) syncMergeState(p *pact.Pact, source crdt.RecordID, isNew bool) er
 // That includes later edits by sites that had not received the merge. seen is set for the
 // command itself, because the operator has seen the values being replaced. Later replacements
 // create conflict records.
-func (s *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
-	if ours, err := s.mergedByThisAgent(p, source); err != nil || !ours {
+func (t *step) copyToMergeTarget(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+	if ours, err := t.mergedByThisAgent(p, source); err != nil || !ours {
 		return err
 	}
-	return errors.Join(s.copyMergedFields(p, source, target, seen), s.enqueueInOtherSystems("", p.Name, target))
+	return errors.Join(t.copyMergedFields(p, source, target, seen), t.enqueueInOtherSystems("", p.Name, target))
 }
 
 // resumeMergeCopy continues a copy that copyMergedFields left unfinished, if id is a merge source.
-func (s *step) resumeMergeCopy(p *pact.Pact, id crdt.RecordID) error {
-	target, _, err := s.mergeTargetOf(p, id)
+func (t *step) resumeMergeCopy(p *pact.Pact, id crdt.RecordID) error {
+	target, _, err := t.mergeTargetOf(p, id)
 	if err != nil || target.IsZero() {
 		return err
 	}
-	if ours, err := s.mergedByThisAgent(p, id); err != nil || !ours {
+	if ours, err := t.mergedByThisAgent(p, id); err != nil || !ours {
 		return err
 	}
-	before := s.usedBytes
-	if err := s.copyMergedFields(p, id, target, false); err != nil || s.usedBytes == before {
+	before := t.usedBytes
+	if err := t.copyMergedFields(p, id, target, false); err != nil || t.usedBytes == before {
 		return err
 	}
-	return s.enqueueInOtherSystems("", p.Name, target)
+	return t.enqueueInOtherSystems("", p.Name, target)
 }
 
-func (s *step) mergedByThisAgent(p *pact.Pact, source crdt.RecordID) (bool, error) {
-	same, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: crdt.FieldMergedInto})
-	return s.isOwnAuthor(same.Op.Author) && len(s.systemsOf(p.Name)) > 0, err
+func (t *step) mergedByThisAgent(p *pact.Pact, source crdt.RecordID) (bool, error) {
+	same, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: crdt.FieldMergedInto})
+	return t.isOwnAuthor(same.Op.Author) && len(t.systemsOf(p.Name)) > 0, err
 }
 
 // copyMergedFields emits the source's newer values for the target, all in this step if seen is set.
 // Otherwise it works in batches, and only after the feed has caught up, because values that were
 // already copied follow the merge in the feed.
-func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
-	feed, err := inbox.GetFeed(s.tx, p.Name)
+func (t *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+	feed, err := inbox.GetFeed(t.tx, p.Name)
 	if err != nil {
 		return err
 	}
-	system := s.systemsOf(p.Name)[0]
+	system := t.systemsOf(p.Name)[0]
 	for i := range p.Fields {
 		f := &p.Fields[i]
-		if f.Type.IsCollection() || !f.MayWrite(s.cfg.Site) {
+		if f.Type.IsCollection() || !f.MayWrite(t.cfg.Site) {
 			continue
 		}
 		at := crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: f.Name}
-		theirs, err := s.desiredRegister(at)
+		theirs, err := t.desiredRegister(at)
 		if err != nil {
 			return err
 		}
 		at.Record = target
-		ours, err := s.desiredRegister(at)
+		ours, err := t.desiredRegister(at)
 		if err != nil {
 			return err
 		}
@@ -241,20 +241,20 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
 			continue
 		}
-		if !seen && (!feed.CaughtUp || s.budgetExhausted()) {
-			return s.enqueueAt(system, recordItem(source), s.now+s.cfg.backoffMin().Milliseconds())
+		if !seen && (!feed.CaughtUp || t.budgetExhausted()) {
+			return t.enqueueAt(system, recordItem(source), t.now+t.cfg.MinRetryDelay().Milliseconds())
 		}
-		s.usedBytes += opOverheadBytes + len(theirs.Op.Value)
-		base, err := s.shadowVersionOf(&ours)
+		t.usedBytes += opOverheadBytes + len(theirs.Op.Value)
+		base, err := t.shadowVersionOf(&ours)
 		if err != nil {
 			return err
 		}
 		if !seen && (!known || !current.Equal(val)) {
 			base = shadow.Version{}
 		}
-		if _, _, err := s.emitOp(opSpec{
+		if _, _, err := t.emitOp(opSpec{
 			key: at, value: val, system: system, base: base.Base(), above: max(ours.Op.Stamp, theirs.Op.Stamp),
-			when: editTime{at: time.UnixMilli(theirs.Op.Stamp.Millis() + s.self.AheadMillis), class: theirs.Op.Evidence.Class},
+			when: editTime{at: time.UnixMilli(theirs.Op.Stamp.Millis() + t.self.AheadMillis), class: theirs.Op.Evidence.Class},
 		}); err != nil {
 			return err
 		}
@@ -264,50 +264,50 @@ func (s *step) copyMergedFields(p *pact.Pact, source, target crdt.RecordID, seen
 
 // relinkToMergeTarget links the local record of a merge source to the target. If the target already
 // has a local record, the source's is unlinked and held.
-func (s *step) relinkToMergeTarget(system string, source, target crdt.RecordID) error {
-	sh, err := s.loadShadow(system, source)
+func (t *step) relinkToMergeTarget(system string, source, target crdt.RecordID) error {
+	sh, err := t.loadShadow(system, source)
 	if err != nil {
 		return err
 	}
-	if h, held, err := s.loadHold(system, source, ""); err != nil || sh == nil && held && h.Code == codeMerged {
+	if h, held, err := t.loadHold(system, source, ""); err != nil || sh == nil && held && h.Code == codeMerged {
 		return err
 	} else if sh == nil { // a hold on its create is obsolete
-		return s.closeHold(system, source, "")
+		return t.closeHold(system, source, "")
 	}
-	in, err := s.loadIntent(system, source)
+	in, err := t.loadIntent(system, source)
 	if err != nil {
 		return err
 	}
-	targetShadow, err := s.loadShadow(system, target)
+	targetShadow, err := t.loadShadow(system, target)
 	if err != nil {
 		return err
 	}
-	create, err := s.loadIntent(system, target) // can only be a create if the target is unlinked
+	create, err := t.loadIntent(system, target) // can only be a create if the target is unlinked
 	if err != nil {
 		return err
 	}
 	if in != nil && in.awaitsDriver() || targetShadow == nil && create != nil {
-		return s.enqueueAt(system, recordItem(source), s.now+s.cfg.backoffMin().Milliseconds())
+		return t.enqueueAt(system, recordItem(source), t.now+t.cfg.MinRetryDelay().Milliseconds())
 	}
 	key := sh.Key
 	if targetShadow != nil {
-		return errors.Join(s.suspendLink(system, sh), s.emitUnlink(system, source, key), s.openHold(Hold{
+		return errors.Join(t.suspendLink(system, sh), t.emitUnlink(system, source, key), t.openHold(Hold{
 			System: system, Record: source, Key: key, Code: codeMerged, Outgoing: true,
 			Message: "this record and " + string(targetShadow.Key) + " are one thing; nothing travels from this one: close or delete it by hand",
 		}))
 	}
 	if in != nil {
-		err = s.deleteIntent(system, in)
+		err = t.deleteIntent(system, in)
 	}
-	if err := errors.Join(err, s.unlinkRecord(system, sh), s.emitUnlink(system, source, key)); err != nil {
+	if err := errors.Join(err, t.unlinkRecord(system, sh), t.emitUnlink(system, source, key)); err != nil {
 		return err
 	}
-	current, err := s.linkRecord(system, target, key, s.self.Generation)
+	current, err := t.linkRecord(system, target, key, t.self.Generation)
 	if err != nil {
 		return err
 	}
 	current.Matched = matchedOnce(sh)
-	return errors.Join(s.emitLink(system, target, key), s.enqueueNow(system, keyItem(key)))
+	return errors.Join(t.emitLink(system, target, key), t.enqueueNow(system, keyItem(key)))
 }
 
 // matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
@@ -316,60 +316,60 @@ func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.Scope == shad
 
 // enqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
 // open when the merge arrived.
-func (s *step) enqueueIfMerged(system string, id crdt.RecordID) error {
-	target, _, err := s.mergeTargetOf(s.pactOf(system), id)
+func (t *step) enqueueIfMerged(system string, id crdt.RecordID) error {
+	target, _, err := t.mergeTargetOf(t.pactOf(system), id)
 	if err != nil || target.IsZero() {
 		return err
 	}
-	return s.enqueueNow(system, recordItem(id))
+	return t.enqueueNow(system, recordItem(id))
 }
 
 // revisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
 // write.
-func (s *step) revisitLinked(system string, sh *shadow.Record) error {
-	target, _, err := s.mergeTargetOf(s.pactOf(system), sh.ID)
+func (t *step) revisitLinked(system string, sh *shadow.Record) error {
+	target, _, err := t.mergeTargetOf(t.pactOf(system), sh.ID)
 	if err != nil || target.IsZero() {
-		return errors.Join(err, s.enqueueNow(system, keyItem(sh.Key)))
+		return errors.Join(err, t.enqueueNow(system, keyItem(sh.Key)))
 	}
-	return s.relinkToMergeTarget(system, sh.ID, target)
+	return t.relinkToMergeTarget(system, sh.ID, target)
 }
 
 // unmergeRecord gives a former merge source its own local record in every system again.
-func (s *step) unmergeRecord(p *pact.Pact, id crdt.RecordID) error {
-	for _, system := range s.systemsOf(p.Name) {
-		if err := s.restoreUnmergedLink(p, system, id); err != nil {
+func (t *step) unmergeRecord(p *pact.Pact, id crdt.RecordID) error {
+	for _, system := range t.systemsOf(p.Name) {
+		if err := t.restoreUnmergedLink(p, system, id); err != nil {
 			return err
 		}
 	}
-	return s.startRefRewrite(p, id)
+	return t.startRefRewrite(p, id)
 }
 
 // restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its
 // create.
-func (s *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID) error {
-	key, ok, err := s.unlinkedKeyOf(p, system, id)
+func (t *step) restoreUnmergedLink(p *pact.Pact, system string, id crdt.RecordID) error {
+	key, ok, err := t.unlinkedKeyOf(p, system, id)
 	if err != nil || !ok {
-		return errors.Join(err, s.enqueueNow(system, recordItem(id)))
+		return errors.Join(err, t.enqueueNow(system, recordItem(id)))
 	}
 	in := false
-	if other, taken, err := s.recordByKey(system, key); err != nil {
+	if other, taken, err := t.recordByKey(system, key); err != nil {
 		return err
 	} else if taken { // the target took over this local record, and now needs a new one
-		sh, err := s.loadShadow(system, other)
+		sh, err := t.loadShadow(system, other)
 		if err != nil {
 			return err
 		}
 		in = matchedOnce(sh)
 		if err := errors.Join(
-			s.unlinkRecord(system, sh), s.emitLinkValue(system, other, value.Text("")), s.enqueueNow(system, recordItem(other)), s.startRefRewrite(p, other),
+			t.unlinkRecord(system, sh), t.emitLinkValue(system, other, value.Text("")), t.enqueueNow(system, recordItem(other)), t.startRefRewrite(p, other),
 		); err != nil {
 			return err
 		}
 	}
-	current, err := s.resumeLink(system, id, key)
+	current, err := t.resumeLink(system, id, key)
 	if err != nil {
 		return err
 	}
 	current.Matched = current.Matched || in
-	return errors.Join(s.tx.Delete(unlinkedKey(system, key)), s.emitLink(system, id, key), s.enqueueNow(system, keyItem(key)))
+	return errors.Join(t.tx.Delete(unlinkedKey(system, key)), t.emitLink(system, id, key), t.enqueueNow(system, keyItem(key)))
 }

@@ -19,44 +19,44 @@ const maxUnreadWait = time.Hour
 
 // deferDeleteIfMoving reports whether a deleted record may still appear under another key. If so,
 // it holds the delete and schedules another read.
-func (s *step) deferDeleteIfMoving(v *recordCtx) (bool, error) {
-	if len(v.pact.Key) == 0 {
+func (t *step) deferDeleteIfMoving(rc *recordCtx) (bool, error) {
+	if len(rc.pact.Key) == 0 {
 		return false, nil
 	}
-	h, _, err := s.loadHold(v.system, v.shadow.ID, "")
+	h, _, err := t.loadHold(rc.system, rc.shadow.ID, "")
 	if err != nil || h.Code == BrakeDeleteOut.Code() { // the wait is already over
 		return false, err
 	}
-	stale := max(v.sys.Capabilities.MaxStaleness, s.cfg.minAmbiguousWait())
-	if h.Code != codeMaybeMoved || h.SinceMillis > s.now { // or the clock stepped back
-		return true, errors.Join(s.closeHoldWithCode(v.system, v.shadow.ID, codeMaybeMoved), s.openHold(Hold{
-			System: v.system, Record: v.shadow.ID, Key: v.shadow.Key, Code: codeMaybeMoved, Outgoing: true, Quiet: true,
+	stale := max(rc.sys.Capabilities.MaxStaleness, t.cfg.MinAmbiguousWaitOrDefault())
+	if h.Code != codeMaybeMoved || h.SinceMillis > t.now { // or the clock stepped back
+		return true, errors.Join(t.closeHoldWithCode(rc.system, rc.shadow.ID, codeMaybeMoved), t.openHold(Hold{
+			System: rc.system, Record: rc.shadow.ID, Key: rc.shadow.Key, Code: codeMaybeMoved, Outgoing: true, Quiet: true,
 			Message: "the record was deleted here; that travels unless the next listing shows it under another key",
-		}), s.retryLater(v.system, keyItem(v.shadow.Key), 0, stale))
+		}), t.retryLater(rc.system, keyItem(rc.shadow.Key), 0, stale))
 	}
-	if done, err := s.pollListingProcessed(v.system, h.SinceMillis+stale.Milliseconds()); err != nil || !done {
-		return true, errors.Join(err, s.retryLater(v.system, keyItem(v.shadow.Key), s.attempts, 0))
+	if done, err := t.pollListingProcessed(rc.system, h.SinceMillis+stale.Milliseconds()); err != nil || !done {
+		return true, errors.Join(err, t.retryLater(rc.system, keyItem(rc.shadow.Key), t.attempts, 0))
 	}
-	return false, s.closeHold(v.system, v.shadow.ID, "")
+	return false, t.closeHold(rc.system, rc.shadow.ID, "")
 }
 
 // pollListingProcessed reports whether a listing that started at or after sinceMillis is complete
 // and all its unlinked records have been read. Thousands of deletes may call it, so it caches the
 // result and scans the queue at most once per minimum backoff.
-func (s *step) pollListingProcessed(system string, sinceMillis int64) (bool, error) {
-	st, err := loadSystemState(s.tx, system)
-	since := func(from, at int64) bool { return from <= at && at <= s.now }
+func (t *step) pollListingProcessed(system string, sinceMillis int64) (bool, error) {
+	st, err := loadSystemState(t.tx, system)
+	since := func(from, at int64) bool { return from <= at && at <= t.now }
 	switch {
 	case err != nil || !since(sinceMillis, st.ListedMillis):
 		return false, err
-	case since(sinceMillis, st.ProcessedMillis) || s.now-sinceMillis > maxUnreadWait.Milliseconds():
+	case since(sinceMillis, st.ProcessedMillis) || t.now-sinceMillis > maxUnreadWait.Milliseconds():
 		return true, nil
-	case since(s.now-s.cfg.backoffMin().Milliseconds(), st.CheckedMillis):
+	case since(t.now-t.cfg.MinRetryDelay().Milliseconds(), st.CheckedMillis):
 		return false, nil
 	}
-	unread, err := s.hasUnreadUnlinked(system)
-	return !unread, errors.Join(err, s.updateSystemState(system, func(st *systemState) {
-		if st.CheckedMillis = s.now; !unread {
+	unread, err := t.hasUnreadUnlinked(system)
+	return !unread, errors.Join(err, t.updateSystemState(system, func(st *systemState) {
+		if st.CheckedMillis = t.now; !unread {
 			st.ProcessedMillis = st.ListedMillis
 		}
 	}))

@@ -22,27 +22,27 @@ const (
 
 // localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
 // has no natural key or the record lacks part of it.
-func (s *step) localNaturalKey(v *recordCtx) (natural crdt.RecordID, ok bool) {
-	values := make([]value.Value, 0, len(v.pact.Key))
-	for _, f := range v.pact.Key {
-		observed, complete := tupleOf(v.rec.Fields, v.sys.Binding.Locals(f))
+func (t *step) localNaturalKey(rc *recordCtx) (natural crdt.RecordID, ok bool) {
+	values := make([]value.Value, 0, len(rc.pact.Key))
+	for _, f := range rc.pact.Key {
+		observed, complete := tupleOf(rc.rec.Fields, rc.sys.Binding.Locals(f))
 		if !complete {
 			return natural, false
 		}
-		val, problem := v.sys.Binding.Get(f, observed)
+		val, problem := rc.sys.Binding.Get(f, observed)
 		if problem != nil || val.IsNull() {
 			return natural, false
 		}
 		values = append(values, val)
 	}
-	return crdt.NaturalID(v.pact.Name, v.pact.Record, values), len(values) > 0
+	return crdt.NaturalID(rc.pact.Name, rc.pact.Record, values), len(values) > 0
 }
 
 // sharedNaturalKey is like localNaturalKey for the current values of a shared record.
-func (s *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
+func (t *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
 	values := make([]value.Value, 0, len(p.Key))
 	for _, f := range p.Key {
-		r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+		r, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
 		if err != nil {
 			return natural, false, err
 		}
@@ -56,27 +56,27 @@ func (s *step) sharedNaturalKey(p *pact.Pact, id crdt.RecordID) (natural crdt.Re
 }
 
 // indexNaturalKey indexes a record by its natural key if r is part of that key.
-func (s *step) indexNaturalKey(p *pact.Pact, r *crdt.Register) error {
+func (t *step) indexNaturalKey(p *pact.Pact, r *crdt.Register) error {
 	if !slices.Contains(p.Key, r.Op.Key.Field) {
 		return nil
 	}
-	natural, ok, err := s.sharedNaturalKey(p, r.Op.Key.Record)
+	natural, ok, err := t.sharedNaturalKey(p, r.Op.Key.Record)
 	if err != nil || !ok {
 		return err
 	}
-	return inbox.IndexNaturalKey(s.tx, p.Name, natural, r.Op.Key.Record)
+	return inbox.IndexNaturalKey(t.tx, p.Name, natural, r.Op.Key.Record)
 }
 
 // reindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of its natural
 // key changed, so that every record is indexed again. The caller stores f.
-func (s *step) reindexIfKeyChanged(p *pact.Pact, f *inbox.Feed) error {
-	changed, err := inbox.SetKeyFields(s.tx, p.Name, p.Key)
+func (t *step) reindexIfKeyChanged(p *pact.Pact, f *inbox.Feed) error {
+	changed, err := inbox.SetKeyFields(t.tx, p.Name, p.Key)
 	if err != nil || !changed {
 		return err
 	}
 	f.Offset, f.CaughtUp = 0, false
-	for _, system := range s.systemsOf(p.Name) {
-		err = errors.Join(err, s.updateSystemState(system, func(st *systemState) {
+	for _, system := range t.systemsOf(p.Name) {
+		err = errors.Join(err, t.updateSystemState(system, func(st *systemState) {
 			st.Cursor, st.ListedMillis, st.InitialScanDone = nil, 0, false
 		}))
 	}
@@ -84,8 +84,8 @@ func (s *step) reindexIfKeyChanged(p *pact.Pact, f *inbox.Feed) error {
 }
 
 // recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
-func (s *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
-	known, err := inbox.ByNaturalKey(s.tx, p.Name, natural)
+func (t *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
+	known, err := inbox.ByNaturalKey(t.tx, p.Name, natural)
 	if err != nil {
 		return nil, err
 	}
@@ -93,7 +93,7 @@ func (s *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.Recor
 	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
 	var out []crdt.RecordID
 	for _, id := range slices.Compact(known) {
-		has, ok, err := s.sharedNaturalKey(p, id)
+		has, ok, err := t.sharedNaturalKey(p, id)
 		if err != nil {
 			return nil, err
 		}
@@ -108,17 +108,17 @@ func (s *step) recordsWithKey(p *pact.Pact, natural crdt.RecordID) ([]crdt.Recor
 // one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
 // is derived from the key. It is own instead if the record has no natural key, or if the derived ID
 // belongs to a record whose key has since changed.
-func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
-	natural, ok := s.localNaturalKey(v)
+func (t *step) matchByKey(rc *recordCtx, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
+	natural, ok := t.localNaturalKey(rc)
 	if !ok {
 		return own, false, nil
 	}
-	all, err := s.recordsWithKey(v.pact, natural)
+	all, err := t.recordsWithKey(rc.pact, natural)
 	if err != nil {
 		return own, false, err
 	}
 	if len(all) == 0 {
-		life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: natural, Field: crdt.FieldLifecycle})
+		life, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: natural, Field: crdt.FieldLifecycle})
 		if err != nil || !life.IsZero() {
 			return own, false, err
 		}
@@ -126,14 +126,14 @@ func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, kn
 	}
 	best, rank := all[0], 0
 	for _, id := range all {
-		sh, err := s.loadShadow(v.system, id)
+		sh, err := t.loadShadow(rc.system, id)
 		if err != nil {
 			return own, false, err
 		}
 		score := 1
 		if sh == nil {
 			score = 3
-		} else if gone, err := s.isLocalRecordGone(v.system, sh); err != nil {
+		} else if gone, err := t.isLocalRecordGone(rc.system, sh); err != nil {
 			return own, false, err
 		} else if gone {
 			score = 2
@@ -146,200 +146,200 @@ func (s *step) matchByKey(v *recordCtx, own crdt.RecordID) (id crdt.RecordID, kn
 }
 
 // isLocalRecordGone reports whether a linked local record is known to be deleted or missing.
-func (s *step) isLocalRecordGone(system string, sh *shadow.Record) (bool, error) {
-	h, ok, err := s.loadHold(system, sh.ID, "")
+func (t *step) isLocalRecordGone(system string, sh *shadow.Record) (bool, error) {
+	h, ok, err := t.loadHold(system, sh.ID, "")
 	return sh.Detached || ok && (h.Code == codeNotFound || h.Code == codeMaybeMoved), err
 }
 
 // linkByNaturalKey links a local record to the shared record id, which has the same natural key. If
 // id is linked to another existing record, it opens a hold instead.
-func (s *step) linkByNaturalKey(v *recordCtx, id crdt.RecordID) error {
-	in, err := s.loadIntent(v.system, id)
+func (t *step) linkByNaturalKey(rc *recordCtx, id crdt.RecordID) error {
+	in, err := t.loadIntent(rc.system, id)
 	if err != nil {
 		return err
 	}
 	if in != nil && (in.awaitsDriver() || in.Kind == connectors.WriteCreate) { // the write may be creating a second record
-		return errors.Join(s.indexUnlinked(v, false), s.enqueueAt(v.system, keyItem(v.rec.Key), s.now+s.cfg.backoffMin().Milliseconds()))
+		return errors.Join(t.indexUnlinked(rc, false), t.enqueueAt(rc.system, keyItem(rc.rec.Key), t.now+t.cfg.MinRetryDelay().Milliseconds()))
 	}
-	sh, err := s.loadShadow(v.system, id)
+	sh, err := t.loadShadow(rc.system, id)
 	if err != nil {
 		return err
 	}
 	if sh != nil {
-		if gone, err := s.isLocalRecordGone(v.system, sh); err != nil {
+		if gone, err := t.isLocalRecordGone(rc.system, sh); err != nil {
 			return err
 		} else if !gone {
-			return errors.Join(s.indexUnlinked(v, false), s.enqueueNow(v.system, keyItem(sh.Key)), s.openHold(Hold{
-				System: v.system, Record: s.recordID(v.system, v.rec.Key), Key: v.rec.Key, Number: v.rec.Number,
+			return errors.Join(t.indexUnlinked(rc, false), t.enqueueNow(rc.system, keyItem(sh.Key)), t.openHold(Hold{
+				System: rc.system, Record: t.recordID(rc.system, rc.rec.Key), Key: rc.rec.Key, Number: rc.rec.Number,
 				Code: codeDuplicateKey, Outgoing: true,
 				Message: "another record here, " + string(sh.Key) + ", has the same key; nothing travels from this one",
 			}))
 		}
 	}
-	return s.linkAsReplacement(v, id, sh)
+	return t.linkAsReplacement(rc, id, sh)
 }
 
 // linkAsReplacement links a local record to a shared record that has no existing local record. old
 // is the shadow of the previous local record, or nil.
-func (s *step) linkAsReplacement(v *recordCtx, id crdt.RecordID, old *shadow.Record) error {
-	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+func (t *step) linkAsReplacement(rc *recordCtx, id crdt.RecordID, old *shadow.Record) error {
+	life, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return err
 	}
 	l, lifeErr := crdt.DecodeLifecycle(life.Op.Value)
-	falseDelete := old != nil && s.isOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
-	revived := lifeErr == nil && l.Deleted && (falseDelete || s.createdAfter(v, &life))
+	falseDelete := old != nil && t.isOwnAuthor(life.Op.Author) // a move whose old key was read first, and treated as a delete
+	revived := lifeErr == nil && l.Deleted && (falseDelete || t.createdAfter(rc, &life))
 	moved := false
 	switch {
 	case old != nil:
-		v.shadow = old
-		if more, err := s.moveCollections(v); err != nil || more {
-			return errors.Join(err, s.indexUnlinked(v, false))
+		rc.shadow = old
+		if more, err := t.moveCollections(rc); err != nil || more {
+			return errors.Join(err, t.indexUnlinked(rc, false))
 		}
-		if moved, err = s.inheritLink(v, old); err == nil && !moved {
-			err = s.resetRecreatedShadow(v, revived)
+		if moved, err = t.inheritLink(rc, old); err == nil && !moved {
+			err = t.resetRecreatedShadow(rc, revived)
 		}
 	case revived:
-		v.shadow, err = s.linkRecord(v.system, id, v.rec.Key, s.self.Generation)
+		rc.shadow, err = t.linkRecord(rc.system, id, rc.rec.Key, t.self.Generation)
 	default:
-		return s.linkExistingRecord(v, id)
+		return t.linkExistingRecord(rc, id)
 	}
 	switch {
 	case err != nil:
 		return err
 	case revived && !moved:
-		return s.reviveRecord(v, &life)
+		return t.reviveRecord(rc, &life)
 	case revived:
-		err = s.emitUndelete(v, &life)
+		err = t.emitUndelete(rc, &life)
 	}
-	return errors.Join(err, s.emitLink(v.system, id, v.rec.Key), s.syncRecord(v))
+	return errors.Join(err, t.emitLink(rc.system, id, rc.rec.Key), t.syncRecord(rc))
 }
 
 // createdAfter reports whether a local record was created after the version r. If the system has no
 // creation times, as in a SQL table, the last change counts.
-func (s *step) createdAfter(v *recordCtx, r *crdt.Register) bool {
-	created := cmp.Or(millis(v.rec.Created), millis(v.rec.Updated))
-	return created != 0 && created-v.clockAhead.Milliseconds()-s.self.AheadMillis > r.Op.Stamp.Millis()
+func (t *step) createdAfter(rc *recordCtx, r *crdt.Register) bool {
+	created := cmp.Or(millis(rc.rec.Created), millis(rc.rec.Updated))
+	return created != 0 && created-rc.clockAhead.Milliseconds()-t.self.AheadMillis > r.Op.Stamp.Millis()
 }
 
 // unlinkRecord deletes a record's link and shadow, and closes its holds.
-func (s *step) unlinkRecord(system string, sh *shadow.Record) error {
-	return errors.Join(shadow.Unlink(s.tx, system, sh), s.cleanUpAfterUnlink(system, sh))
+func (t *step) unlinkRecord(system string, sh *shadow.Record) error {
+	return errors.Join(shadow.Unlink(t.tx, system, sh), t.cleanUpAfterUnlink(system, sh))
 }
 
 // cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
-func (s *step) cleanUpAfterUnlink(system string, sh *shadow.Record) error {
-	if c := s.shadows[shadowKey{system, sh.ID}]; c != nil {
+func (t *step) cleanUpAfterUnlink(system string, sh *shadow.Record) error {
+	if c := t.shadows[shadowKey{system, sh.ID}]; c != nil {
 		c.record, c.dirty = nil, false
 	}
-	err := s.tx.Delete(suspendedIntentKey(system, sh.ID))
+	err := t.tx.Delete(suspendedIntentKey(system, sh.ID))
 	for f := range sh.Fields { // order is irrelevant: each hold has its own row
-		err = errors.Join(err, s.closeHold(system, sh.ID, f))
+		err = errors.Join(err, t.closeHold(system, sh.ID, f))
 	}
-	return errors.Join(err, s.closeHold(system, sh.ID, ""), s.stopSyncing(system, sh.ID))
+	return errors.Join(err, t.closeHold(system, sh.ID, ""), t.stopSyncing(system, sh.ID))
 }
 
 // reviveRecord undeletes a shared record because a new local record has its natural key. It emits
 // every mapped field, including empty ones, on top of the known versions, so that no value of the
 // deleted record survives.
-func (s *step) reviveRecord(v *recordCtx, life *crdt.Register) error {
-	id := v.shadow.ID
-	deleteVersion, err := s.shadowVersionOf(life)
+func (t *step) reviveRecord(rc *recordCtx, life *crdt.Register) error {
+	id := rc.shadow.ID
+	deleteVersion, err := t.shadowVersionOf(life)
 	if err != nil {
 		return err
 	}
-	if _, _, err := s.emitOp(opSpec{ // first, because the hub treats an edit of a deleted record as a conflict
-		key: v.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: v.system, ahead: v.clockAhead,
-		base: deleteVersion.Base(), above: life.Op.Stamp, when: editTime{at: v.rec.Created, class: crdt.EvidenceHistory},
+	if _, _, err := t.emitOp(opSpec{ // first, because the hub treats an edit of a deleted record as a conflict
+		key: rc.key(crdt.FieldLifecycle), value: crdt.Lifecycle{}.Value(), system: rc.system, ahead: rc.clockAhead,
+		base: deleteVersion.Base(), above: life.Op.Stamp, when: editTime{at: rc.rec.Created, class: crdt.EvidenceHistory},
 	}); err != nil {
 		return err
 	}
-	if err := s.expandSets(v, id); err != nil {
+	if err := t.expandSets(rc, id); err != nil {
 		return err
 	}
-	if in, err := s.loadIntent(v.system, id); err != nil {
+	if in, err := t.loadIntent(rc.system, id); err != nil {
 		return err
 	} else if in != nil {
-		if _, err := s.confirmWrite(v, in); err != nil {
+		if _, err := t.confirmWrite(rc, in); err != nil {
 			return err
 		}
 	}
-	b := v.sys.Binding
+	b := rc.sys.Binding
 	for _, f := range b.Fields() {
-		observed, ok := tupleOf(v.rec.Fields, b.Locals(f))
-		if !ok || !b.Sends(f) || isCounter(v.pact, f) { // counters go through the initial sync
+		observed, ok := tupleOf(rc.rec.Fields, b.Locals(f))
+		if !ok || !b.Sends(f) || isCounter(rc.pact, f) { // counters go through the initial sync
 			continue
 		}
 		if _, problem := b.Get(f, observed); problem != nil {
-			if err := s.holdLocalEdit(v, f, problem.Code, problem.Message, problem.Keep); err != nil {
+			if err := t.holdLocalEdit(rc, f, problem.Code, problem.Message, problem.Keep); err != nil {
 				return err
 			}
 			continue
 		}
-		was, err := s.desiredRegister(v.key(f))
+		was, err := t.desiredRegister(rc.key(f))
 		if err != nil {
 			return err
 		}
-		version, err := s.shadowVersionOf(&was)
+		version, err := t.shadowVersionOf(&was)
 		if err != nil {
 			return err
 		}
-		if before := v.shadow.Fields[f]; before.Observed != nil { // no local user has seen later versions
+		if before := rc.shadow.Fields[f]; before.Observed != nil { // no local user has seen later versions
 			version = before.Version
 		}
-		if err := s.emitInitialField(v, f, observed, editBase{version: version, above: was.Op.Stamp}, estimateEditTime(&v.sys.Capabilities, v.rec, b.Locals(f), observed, 0)); err != nil {
+		if err := t.emitInitialField(rc, f, observed, editBase{version: version, above: was.Op.Stamp}, estimateEditTime(&rc.sys.Capabilities, rc.rec, b.Locals(f), observed, 0)); err != nil {
 			return err
 		}
 	}
-	if err := s.emitLink(v.system, id, v.rec.Key); err != nil {
+	if err := t.emitLink(rc.system, id, rc.rec.Key); err != nil {
 		return err
 	}
-	s.addEffect(Notice{Kind: NoticeShared, System: v.system, Pact: v.pact.Name, Record: id})
-	v.journalField(s, "", journal.Shared, crdt.OpID{}, "")
-	return errors.Join(s.enqueueInOtherSystems(v.system, v.pact.Name, id), s.syncRecord(v))
+	t.addEffect(Notice{Kind: NoticeShared, System: rc.system, Pact: rc.pact.Name, Record: id})
+	rc.journalField(t, "", journal.Shared, crdt.OpID{}, "")
+	return errors.Join(t.enqueueInOtherSystems(rc.system, rc.pact.Name, id), t.syncRecord(rc))
 }
 
 // indexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
 // record was deleted, it enqueues the shared records that have the old key.
-func (s *step) indexUnlinked(v *recordCtx, outOfScope bool) error {
-	if len(v.pact.Key) == 0 {
+func (t *step) indexUnlinked(rc *recordCtx, outOfScope bool) error {
+	if len(rc.pact.Key) == 0 {
 		return nil
 	}
-	was, had, err := shadow.DropUnlinked(s.tx, v.system, v.rec.Key)
+	was, had, err := shadow.DropUnlinked(t.tx, rc.system, rc.rec.Key)
 	if err != nil {
 		return err
 	}
-	natural, ok := s.localNaturalKey(v)
-	if ok && !v.rec.Deleted {
-		if err := shadow.PutUnlinked(s.tx, v.system, natural, shadow.Unlinked{Key: v.rec.Key, OutOfScope: outOfScope}); err != nil {
+	natural, ok := t.localNaturalKey(rc)
+	if ok && !rc.rec.Deleted {
+		if err := shadow.PutUnlinked(t.tx, rc.system, natural, shadow.Unlinked{Key: rc.rec.Key, OutOfScope: outOfScope}); err != nil {
 			return err
 		}
 	}
-	if !had || ok && was == natural && !v.rec.Deleted {
+	if !had || ok && was == natural && !rc.rec.Deleted {
 		return nil
 	}
-	return s.enqueueUnlinkedWithKey(v.system, v.pact, was)
+	return t.enqueueUnlinkedWithKey(rc.system, rc.pact, was)
 }
 
 // enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
-func (s *step) enqueueUnlinkedWithKey(system string, p *pact.Pact, natural crdt.RecordID) error {
-	all, err := s.recordsWithKey(p, natural)
+func (t *step) enqueueUnlinkedWithKey(system string, p *pact.Pact, natural crdt.RecordID) error {
+	all, err := t.recordsWithKey(p, natural)
 	for i := 0; err == nil && i < len(all); i++ {
 		var sh *shadow.Record
-		if sh, err = s.loadShadow(system, all[i]); err == nil && sh == nil {
-			err = s.enqueueNow(system, recordItem(all[i]))
+		if sh, err = t.loadShadow(system, all[i]); err == nil && sh == nil {
+			err = t.enqueueNow(system, recordItem(all[i]))
 		}
 	}
 	return err
 }
 
 // findReplacement returns an unlinked local record in scope that has the natural key of id.
-func (s *step) findReplacement(system string, p *pact.Pact, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
-	natural, ok, err := s.sharedNaturalKey(p, id)
+func (t *step) findReplacement(system string, p *pact.Pact, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
+	natural, ok, err := t.sharedNaturalKey(p, id)
 	if err != nil || !ok {
 		return "", false, err
 	}
-	all, err := shadow.ListUnlinked(s.tx, system, natural)
+	all, err := shadow.ListUnlinked(t.tx, system, natural)
 	for _, st := range all {
 		if !st.OutOfScope {
 			return st.Key, true, err
@@ -351,32 +351,32 @@ func (s *step) findReplacement(system string, p *pact.Pact, id crdt.RecordID) (k
 // awaitInitialScan postpones a record until the system's existing records may have been read. The
 // wait is a millisecond per queued item, so that a small first load is not delayed and a large one
 // is not slowed down by retries.
-func (s *step) awaitInitialScan(system string, id crdt.RecordID) error {
-	st, err := loadSystemState(s.tx, system)
+func (t *step) awaitInitialScan(system string, id crdt.RecordID) error {
+	st, err := loadSystemState(t.tx, system)
 	if err != nil {
 		return err
 	}
-	wait := max(min(int64(st.Items), s.cfg.backoffMax().Milliseconds()/10), s.cfg.backoffMin().Milliseconds())
-	return s.enqueueAt(system, recordItem(id), s.now+wait)
+	wait := max(min(int64(st.Items), t.cfg.MaxRetryDelay().Milliseconds()/10), t.cfg.MinRetryDelay().Milliseconds())
+	return t.enqueueAt(system, recordItem(id), t.now+wait)
 }
 
 // deferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
 // record may have the same natural key. If so, it schedules a retry or opens a hold.
-func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
-	if len(v.pact.Key) == 0 {
+func (t *step) deferCreateOnKeyMatch(rc *recordCtx, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
+	if len(rc.pact.Key) == 0 {
 		return false, nil
 	}
-	natural, ok, err := s.sharedNaturalKey(v.pact, id)
+	natural, ok, err := t.sharedNaturalKey(rc.pact, id)
 	if err != nil || !ok {
 		return false, err
 	}
-	if all, err := s.pollInitialScan(v.system); err != nil || !all {
-		return true, errors.Join(err, s.awaitInitialScan(v.system, id))
+	if all, err := t.pollInitialScan(rc.system); err != nil || !all {
+		return true, errors.Join(err, t.awaitInitialScan(rc.system, id))
 	}
 	held := func(code, message string) (bool, error) {
-		return true, s.openHold(Hold{System: v.system, Record: id, Code: code, Message: message, Version: life})
+		return true, t.openHold(Hold{System: rc.system, Record: id, Code: code, Message: message, Version: life})
 	}
-	unlinked, err := shadow.ListUnlinked(s.tx, v.system, natural)
+	unlinked, err := shadow.ListUnlinked(t.tx, rc.system, natural)
 	if err != nil {
 		return false, err
 	}
@@ -385,11 +385,11 @@ func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.O
 		if st.OutOfScope {
 			return held(codeKeyOutOfScope, "record "+string(st.Key)+" here has the same key, and the binding keeps it out")
 		}
-		return true, errors.Join(s.enqueueNow(v.system, keyItem(st.Key)), s.retryLater(v.system, recordItem(id), attempts, 0))
+		return true, errors.Join(t.enqueueNow(rc.system, keyItem(st.Key)), t.retryLater(rc.system, recordItem(id), attempts, 0))
 	}
-	all, err := s.recordsWithKey(v.pact, natural)
+	all, err := t.recordsWithKey(rc.pact, natural)
 	for i := 0; err == nil && i < len(all); i++ {
-		if sh, err := s.loadShadow(v.system, all[i]); err != nil {
+		if sh, err := t.loadShadow(rc.system, all[i]); err != nil {
 			return false, err
 		} else if sh != nil && all[i] != id {
 			return held(codeDuplicateKey, "record "+string(sh.Key)+" here has the same key, and is another record of the pact")
@@ -400,22 +400,22 @@ func (s *step) deferCreateOnKeyMatch(v *recordCtx, id crdt.RecordID, life crdt.O
 
 // pollInitialScan reports whether every record of the system's first listing has been read, and
 // stores a positive result.
-func (s *step) pollInitialScan(system string) (bool, error) {
-	st, err := loadSystemState(s.tx, system)
+func (t *step) pollInitialScan(system string) (bool, error) {
+	st, err := loadSystemState(t.tx, system)
 	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
 		return st.InitialScanDone, err
 	}
-	if all, err := s.hasUnreadUnlinked(system); err != nil || all {
+	if all, err := t.hasUnreadUnlinked(system); err != nil || all {
 		return false, err
 	}
-	return true, s.updateSystemState(system, func(st *systemState) { st.InitialScanDone = true })
+	return true, t.updateSystemState(system, func(st *systemState) { st.InitialScanDone = true })
 }
 
 // forgetUnlinked removes an unlinked local record that no longer exists from the natural key index.
-func (s *step) forgetUnlinked(system string, key connectors.Key) error {
-	natural, had, err := shadow.DropUnlinked(s.tx, system, key)
+func (t *step) forgetUnlinked(system string, key connectors.Key) error {
+	natural, had, err := shadow.DropUnlinked(t.tx, system, key)
 	if err != nil || !had {
 		return err
 	}
-	return s.enqueueUnlinkedWithKey(system, s.pactOf(system), natural)
+	return t.enqueueUnlinkedWithKey(system, t.pactOf(system), natural)
 }

@@ -53,10 +53,10 @@ func outgoingWrites(b Binding, rec *connectors.Record) WriteCount {
 }
 
 // incomingWrites counts the writes that copy a record of the pact to a system.
-func (s *step) incomingWrites(v *recordCtx) (WriteCount, error) {
+func (t *step) incomingWrites(rc *recordCtx) (WriteCount, error) {
 	count := WriteCount{Records: 1}
-	for _, rule := range v.sys.Binding.Collections() {
-		entries, err := s.loadEntries(v, rule)
+	for _, rule := range rc.sys.Binding.Collections() {
+		entries, err := t.loadEntries(rc, rule)
 		if err != nil {
 			return count, err
 		}

@@ -9,10 +9,10 @@ import (
 
 // saveNumber stores the number of a linked record in its shadow. A read without a number,
 // such as that of a deleted record, keeps the last one.
-func (s *step) saveNumber(v *recordCtx) {
-	if v.rec.Number != "" && v.rec.Number != v.shadow.Number {
-		v.shadow.Number = v.rec.Number
-		s.markShadowDirty(v.system, v.shadow)
+func (t *step) saveNumber(rc *recordCtx) {
+	if rc.rec.Number != "" && rc.rec.Number != rc.shadow.Number {
+		rc.shadow.Number = rc.rec.Number
+		t.markShadowDirty(rc.system, rc.shadow)
 	}
 }
 

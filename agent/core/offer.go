@@ -105,8 +105,8 @@ func feedForNewEpoch(f *inbox.Feed, e *Handshake) inbox.Feed {
 }
 
 // handleReseedAcked records the hub's acknowledgment of a reseed part.
-func (s *step) handleReseedAcked(e ReseedAcked) error {
-	f, err := inbox.GetFeed(s.tx, e.Pact)
+func (t *step) handleReseedAcked(e ReseedAcked) error {
+	f, err := inbox.GetFeed(t.tx, e.Pact)
 	if err != nil || f.Epoch != e.Epoch || !f.Reseed.Active || bytes.Compare(e.Next, f.Reseed.Next) < 0 {
 		return err // from another epoch, or a duplicate
 	}
@@ -115,7 +115,7 @@ func (s *step) handleReseedAcked(e ReseedAcked) error {
 	f.Reseed.Next = e.Next
 	if e.Done {
 		f.Reseed = inbox.Reseed{Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused}
-		s.requestPublish(e.Pact, true)
+		t.requestPublish(e.Pact, true)
 	}
-	return inbox.PutFeed(s.tx, e.Pact, f)
+	return inbox.PutFeed(t.tx, e.Pact, f)
 }

@@ -19,46 +19,46 @@ const refusedNoHandshake = "agent.hub_unreachable"
 // refuseBeforeHandshake refuses a command that would emit an op before the first handshake, and
 // reports whether it did. After such an op, hubHasUnknownOps could not detect the ops of earlier
 // incarnations.
-func (s *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
+func (t *step) refuseBeforeHandshake(ev Event) (refused bool, err error) {
 	var p *pact.Pact
 	switch e := ev.(type) {
 	case LinkCommand:
-		p = s.pactOf(e.System)
+		p = t.pactOf(e.System)
 	case PairCommand:
-		p = s.pactOf(e.System)
+		p = t.pactOf(e.System)
 	case ExcludeCommand:
-		p = s.pactOf(e.System)
+		p = t.pactOf(e.System)
 	case MergeCommand:
-		p = s.cfg.Pacts[e.Pact]
+		p = t.cfg.Pacts[e.Pact]
 	case RestoreCommand:
-		p = s.cfg.Pacts[e.Pact]
+		p = t.cfg.Pacts[e.Pact]
 	case UndoCommand:
-		p = s.cfg.Pacts[e.Pact]
+		p = t.cfg.Pacts[e.Pact]
 	case ResolveHoldCommand:
-		if h, _, err := s.loadHold(e.System, e.Record, e.Field); err != nil || !e.Skip || !isConflictHold(&h) {
+		if h, _, err := t.loadHold(e.System, e.Record, e.Field); err != nil || !e.Skip || !isConflictHold(&h) {
 			return false, err
 		}
-		p = s.pactOf(e.System)
+		p = t.pactOf(e.System)
 	}
 	if p == nil {
 		return false, nil
 	}
-	if f, err := inbox.GetFeed(s.tx, p.Name); err != nil || f.HeadKnown() {
+	if f, err := inbox.GetFeed(t.tx, p.Name); err != nil || f.HeadKnown() {
 		return false, err
 	}
-	s.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
+	t.addEffect(CommandResult{Refusal: Refusal{Code: refusedNoHandshake, Message: "no hub has answered for this pact since the agent started", Temporary: true}})
 	return true, nil
 }
 
 // hubHasUnknownOps reports whether the hub has ops of this agent that the outbox never numbered. It
 // ignores incarnations up to handled.
-func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
-	st, err := outbox.GetState(s.tx, e.Pact)
+func (t *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
+	st, err := outbox.GetState(t.tx, e.Pact)
 	if err != nil {
 		return false, err
 	}
 	for _, a := range e.Authors {
-		own := a.Author.Site == s.cfg.Site && a.Author.Agent == s.cfg.Agent
+		own := a.Author.Site == t.cfg.Site && a.Author.Agent == t.cfg.Agent
 		known := max(a.Seen, a.Reseeded)
 		if !own || known == 0 || a.Author.Incarnation <= handled {
 			continue
@@ -73,25 +73,25 @@ func (s *step) hubHasUnknownOps(e Handshake, handled uint64) (bool, error) {
 
 // markStoreStale starts a new generation, which invalidates all shadows. Records in the feed up to
 // head may already have been created locally. The caller stores f.
-func (s *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
-	s.addEffect(Notice{Kind: NoticeStaleStore, Pact: name})
-	s.self.Generation++
+func (t *step) markStoreStale(name crdt.Pact, f *inbox.Feed, head crdt.Offset) error {
+	t.addEffect(Notice{Kind: NoticeStaleStore, Pact: name})
+	t.self.Generation++
 	f.RestoreHead = head
-	return errors.Join(s.dropCountersFromCreates(name), s.saveIdentity())
+	return errors.Join(t.dropCountersFromCreates(name), t.saveIdentity())
 }
 
 // detectForgottenOps checks a batch, before it is applied, for forgotten ops that the handshake did
 // not reveal. This incarnation may have emitted their counter deltas a second time.
-func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
+func (t *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 	found := false
 	for i := range e.Entries {
 		r := &e.Entries[i]
 		if !f.CaughtUp && r.Op.Author.Incarnation <= f.HandledIncarnation {
 			continue // the handshake covered that incarnation, and nothing was captured since
 		}
-		forgotten, err := s.isForgottenOp(e.Pact, r)
+		forgotten, err := t.isForgottenOp(e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
-			err = s.resetCounterShadows(r.Op.Key, counter)
+			err = t.resetCounterShadows(r.Op.Key, counter)
 		}
 		if err != nil {
 			return err
@@ -101,19 +101,19 @@ func (s *step) detectForgottenOps(e *FeedBatch, f *inbox.Feed) error {
 	if !found {
 		return nil
 	}
-	return s.markStoreStale(e.Pact, f, max(e.Head, e.Cursor.Offset))
+	return t.markStoreStale(e.Pact, f, max(e.Head, e.Cursor.Offset))
 }
 
 // isForgottenOp reports whether an earlier incarnation emitted r and this store has no record of
 // it. A known op stays in the outbox until it has appeared in the feed.
-func (s *step) isForgottenOp(name crdt.Pact, r *crdt.Register) (bool, error) {
+func (t *step) isForgottenOp(name crdt.Pact, r *crdt.Register) (bool, error) {
 	key, by := r.Op.Key, r.Op.Author
-	if !s.isOwnAuthor(by) || by.Incarnation >= s.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
+	if !t.isOwnAuthor(by) || by.Incarnation >= t.self.Incarnation || key.Pact != name || key.Field.IsConflict() || key.Record == crdt.LeaseRecord() {
 		return false, nil
 	}
-	if _, waits, err := outbox.Find(s.tx, name, r.Op.ID()); err != nil || waits {
+	if _, waits, err := outbox.Find(t.tx, name, r.Op.ID()); err != nil || waits {
 		return false, err
 	}
-	stored, err := inbox.Register(s.tx, key)
+	stored, err := inbox.Register(t.tx, key)
 	return r.Compare(&stored) > 0, err
 }

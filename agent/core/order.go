@@ -14,25 +14,25 @@ const minClockCorrection = 2 * time.Second
 // sort by it, so it is at least a millisecond after that of the preceding entry of this
 // site. That keeps the source order when a system reports only whole seconds, and when
 // the estimate of its clock changes between two reads.
-func (s *step) entryTime(v *recordCtx, l *collectionCtx, c *connectors.Entry) (time.Time, error) {
+func (t *step) entryTime(rc *recordCtx, l *collectionCtx, c *connectors.Entry) (time.Time, error) {
 	at := c.At
-	if v.clockAhead.Abs() >= minClockCorrection {
-		at = at.Add(-v.clockAhead)
+	if rc.clockAhead.Abs() >= minClockCorrection {
+		at = at.Add(-rc.clockAhead)
 	}
 	for i := l.position - 1; i >= l.searched && !at.IsZero(); i-- {
 		before := &l.observed[i]
 		if diff := c.At.Sub(before.At); diff < 0 || diff > maxOrphanTimeDiff {
 			break
 		}
-		child := s.childIDOf(v, l, before)
+		child := t.childIDOf(rc, l, before)
 		if link, linked := l.entryLinks[before.Key]; linked && !entryKeyReused(&link, before) {
 			child = link.Child
 		}
-		e, sent, err := s.loadEntry(v, l.rule, child)
+		e, sent, err := t.loadEntry(rc, l.rule, child)
 		if err != nil {
 			return at, err
 		}
-		if sent && e.site == s.cfg.Site {
+		if sent && e.site == t.cfg.Site {
 			return time.UnixMilli(max(at.UnixMilli(), e.atMillis+1)), nil
 		}
 	}

@@ -18,21 +18,21 @@ const maxOrphanTimeDiff = time.Minute
 
 // adoptOrphans links orphans to the matching local entries, even if those have become internal. in
 // is the record's open intent, or nil.
-func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
-	st, err := loadSystemState(s.tx, v.system)
+func (t *step) adoptOrphans(rc *recordCtx, l *collectionCtx, in *intent) error {
+	st, err := loadSystemState(t.tx, rc.system)
 	if err != nil {
 		return err
 	}
 	// Without its recovery key, a new store derives other ids for the same entries.
-	if len(v.pact.Key) == 0 && !st.LinksUnreadable {
+	if len(rc.pact.Key) == 0 && !st.LinksUnreadable {
 		return nil
 	}
-	storeLost := s.self.Generation > 1 || st.LinksUnreadable
-	unsent, shared, err := s.unsentEntries(v, l)
+	storeLost := t.self.Generation > 1 || st.LinksUnreadable
+	unsent, shared, err := t.unsentEntries(rc, l)
 	if err != nil || len(unsent) == 0 {
 		return err
 	}
-	known, err := s.loadEntries(v, l.rule)
+	known, err := t.loadEntries(rc, l.rule)
 	if err != nil {
 		return err
 	}
@@ -40,12 +40,12 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 	for _, link := range l.entryLinks {
 		wasOriginal[link.Child] = wasOriginal[link.Child] || link.CreatedHere
 	}
-	for i := 0; i < len(known) && !s.budgetExhausted(); i++ {
+	for i := 0; i < len(known) && !t.budgetExhausted(); i++ {
 		e := &known[i]
-		if e.deleted || e.site != s.cfg.Site || shared[e.child] || in != nil && in.Child == e.child {
+		if e.deleted || e.site != t.cfg.Site || shared[e.child] || in != nil && in.Child == e.child {
 			continue
 		}
-		if err := s.adoptOrphan(v, l, e, unsent[digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
+		if err := t.adoptOrphan(rc, l, e, unsent[digest(e.content)], wasOriginal[e.child], storeLost); err != nil {
 			return err
 		}
 	}
@@ -54,20 +54,20 @@ func (s *step) adoptOrphans(v *recordCtx, l *collectionCtx, in *intent) error {
 
 // adoptOrphan links e, unless it is linked, to the first unlinked entry of sameContent. Author and
 // time must match too, unless an old link shows that e was a local original.
-func (s *step) adoptOrphan(v *recordCtx, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) error {
+func (t *step) adoptOrphan(rc *recordCtx, l *collectionCtx, e *entry, sameContent []*connectors.Entry, wasOriginal, storeLost bool) error {
 	at := slices.IndexFunc(sameContent, func(c *connectors.Entry) bool {
-		diff := c.At.Add(-v.clockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
+		diff := c.At.Add(-rc.clockAhead).Sub(time.UnixMilli(e.atMillis)).Abs()
 		return l.isUnlinked(c) && (wasOriginal || storeLost && c.Author.Name == e.author && diff <= maxOrphanTimeDiff)
 	})
 	if at < 0 {
 		return nil
 	}
-	if _, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, e.child); err != nil || linked {
+	if _, linked, err := shadow.EntryLinkOf(t.tx, rc.system, rc.shadow.ID, e.child); err != nil || linked {
 		return err
 	}
 	link := shadow.EntryLink{Collection: l.rule.Collection(), Key: sameContent[at].Key, Child: e.child, AtMillis: millis(sameContent[at].At), CreatedHere: true}
 	l.entryLinks[link.Key] = link
-	return s.putEntryLink(v, &link)
+	return t.putEntryLink(rc, &link)
 }
 
 func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
@@ -78,7 +78,7 @@ func (l *collectionCtx) isUnlinked(c *connectors.Entry) bool {
 // unsentEntries classifies the unlinked entries that users wrote. shared has the IDs of those that
 // are already shared under their current keys. unsent has the others by content digest. An internal
 // entry is also listed, last, under the digest that it would have if it were public.
-func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool, err error) {
+func (t *step) unsentEntries(rc *recordCtx, l *collectionCtx) (unsent map[string][]*connectors.Entry, shared map[crdt.RecordID]bool, err error) {
 	unsent, shared = map[string][]*connectors.Entry{}, map[crdt.RecordID]bool{}
 	var internal []*connectors.Entry
 	for i := range l.observed {
@@ -86,8 +86,8 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 		if c.Author.Self || !l.isUnlinked(c) {
 			continue
 		}
-		child := s.childIDOf(v, l, c)
-		if _, shared[child], err = s.loadEntry(v, l.rule, child); err != nil {
+		child := t.childIDOf(rc, l, c)
+		if _, shared[child], err = t.loadEntry(rc, l.rule, child); err != nil {
 			return nil, nil, err
 		} else if shared[child] {
 			continue
@@ -108,10 +108,10 @@ func (s *step) unsentEntries(v *recordCtx, l *collectionCtx) (unsent map[string]
 
 // mayBeUnreadLocalFile reports whether a shared file of this site may be a local file that is still
 // queued for reading.
-func (s *step) mayBeUnreadLocalFile(v *recordCtx, e *entry) (bool, error) {
-	for i := range v.rec.Attachments() {
-		if c := &v.rec.Attachments()[i]; e.site == s.cfg.Site && sanitizeFileName(c.Name) == e.text("name") {
-			if _, listed, err := s.loadWork(transferQueue(v.system), readFileItem(v.shadow.Key, c.Key)); err != nil || listed {
+func (t *step) mayBeUnreadLocalFile(rc *recordCtx, e *entry) (bool, error) {
+	for i := range rc.rec.Attachments() {
+		if c := &rc.rec.Attachments()[i]; e.site == t.cfg.Site && sanitizeFileName(c.Name) == e.text("name") {
+			if _, listed, err := t.loadWork(transferQueue(rc.system), readFileItem(rc.shadow.Key, c.Key)); err != nil || listed {
 				return listed, err
 			}
 		}

@@ -46,10 +46,10 @@ func decodeMismatchCount(b []byte) (mismatchCount, error) {
 // countReadBackMismatch counts an unexplained read-back. Above the limit it holds the field and
 // reports true, because two systems that normalize a value differently would update each other
 // forever.
-func (s *step) countReadBackMismatch(v *recordCtx, f crdt.Field, w intentField) (bool, error) {
-	at := mismatchKey(v.system, v.shadow.ID, f)
-	n := mismatchCount{SinceMillis: s.now}
-	b, ok, err := s.tx.Get(at)
+func (t *step) countReadBackMismatch(rc *recordCtx, f crdt.Field, w intentField) (bool, error) {
+	at := mismatchKey(rc.system, rc.shadow.ID, f)
+	n := mismatchCount{SinceMillis: t.now}
+	b, ok, err := t.tx.Get(at)
 	if err != nil {
 		return false, err
 	}
@@ -58,22 +58,22 @@ func (s *step) countReadBackMismatch(v *recordCtx, f crdt.Field, w intentField) 
 		if err != nil {
 			return false, err
 		}
-		if age := s.now - was.SinceMillis; age >= 0 && age < loopWindow.Milliseconds() {
+		if age := t.now - was.SinceMillis; age >= 0 && age < loopWindow.Milliseconds() {
 			n = was
 		}
 	}
 	n.Count++
-	if err := s.tx.Set(at, encodeMismatchCount(n)); err != nil || n.Count <= maxMismatches {
+	if err := t.tx.Set(at, encodeMismatchCount(n)); err != nil || n.Count <= maxMismatches {
 		return false, err
 	}
-	return true, s.openHold(Hold{
-		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: BrakeSyncLoop.Code(), Outgoing: true, Version: w.Version.ID,
+	return true, t.openHold(Hold{
+		System: rc.system, Record: rc.shadow.ID, Field: f, Key: rc.shadow.Key, Code: BrakeSyncLoop.Code(), Outgoing: true, Version: w.Version.ID,
 		Message: "the system answers each write of this field with another value; it is left as it is until a person edits or releases it",
 	})
 }
 
 // resetLoopDetection clears a field's loop counters and enqueues its record, so that it syncs
 // again.
-func (s *step) resetLoopDetection(system string, record crdt.RecordID, f crdt.Field, key connectors.Key) error {
-	return errors.Join(s.tx.Delete(mismatchKey(system, record, f)), s.tx.Delete(syncLoopKey(system, record, f)), s.enqueueAt(system, keyItem(key), s.now))
+func (t *step) resetLoopDetection(system string, record crdt.RecordID, f crdt.Field, key connectors.Key) error {
+	return errors.Join(t.tx.Delete(mismatchKey(system, record, f)), t.tx.Delete(syncLoopKey(system, record, f)), t.enqueueAt(system, keyItem(key), t.now))
 }

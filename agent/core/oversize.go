@@ -27,14 +27,14 @@ func OversizeFallback(ev Event) Event {
 }
 
 // holdOversize holds a record until a later read fits in a transaction.
-func (s *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error {
+func (t *step) holdOversize(e *ReadFailed, id crdt.RecordID, linked bool) error {
 	if !linked {
-		id = s.recordID(e.System, e.Key)
+		id = t.recordID(e.System, e.Key)
 	}
-	if h, _, err := s.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
+	if h, _, err := t.loadHold(e.System, id, ""); err != nil || h.Code == BrakeRestored.Code() {
 		return err // keep that hold and its resolution
 	}
-	return s.openHold(Hold{
+	return t.openHold(Hold{
 		System: e.System, Record: id, Key: e.Key, Code: codeRecordOversize, Outgoing: true,
 		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
 	})

@@ -37,53 +37,53 @@ type ExcludeCommand struct {
 	Record crdt.RecordID
 }
 
-func (e PairCommand) now() int64    { return e.NowMillis }
-func (e ExcludeCommand) now() int64 { return e.NowMillis }
+func (e PairCommand) Now() int64    { return e.NowMillis }
+func (e ExcludeCommand) Now() int64 { return e.NowMillis }
 
 // cutoffMargin covers coarse timestamps and clock skew. Entries this close to the moment
 // of linking are identified by id, so that a comment made just after it is never skipped.
 const cutoffMargin = 10 * time.Minute
 
-func (s *step) handlePair(e PairCommand) error {
-	refusal, already, err := s.applyLink(LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
+func (t *step) handlePair(e PairCommand) error {
+	refusal, already, err := t.applyLink(LinkCommand{NowMillis: e.NowMillis, System: e.System, Record: e.Record, Key: e.Key})
 	if err != nil {
 		return err
 	}
-	s.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
+	t.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
 	if refusal.Code != "" || already {
 		return nil
 	}
-	sh, err := s.loadShadow(e.System, e.Record)
+	sh, err := t.loadShadow(e.System, e.Record)
 	if err != nil {
 		return err
 	}
-	v := &recordCtx{system: e.System, sys: s.cfg.Systems[e.System], pact: s.pactOf(e.System), shadow: sh}
-	cutoff, err := s.cutoffValue(v, e)
+	rc := &recordCtx{system: e.System, sys: t.cfg.Systems[e.System], pact: t.pactOf(e.System), shadow: sh}
+	cutoff, err := t.cutoffValue(rc, e)
 	if err != nil {
 		return err
 	}
-	return s.setRegister(v, crdt.CutoffField(s.cfg.Site, v.system), cutoff)
+	return t.setRegister(rc, crdt.CutoffField(t.cfg.Site, rc.system), cutoff)
 }
 
 // cutoffValue returns the value of a cutoff register: a time in milliseconds, followed by the IDs
 // of the later entries that exist already. The hub stores it, so it survives the loss of the
 // agent's store.
-func (s *step) cutoffValue(v *recordCtx, e PairCommand) (value.Value, error) {
+func (t *step) cutoffValue(rc *recordCtx, e PairCommand) (value.Value, error) {
 	if e.SinceMillis != 0 {
 		return value.List(value.Int(e.SinceMillis)), nil
 	}
-	before := s.now - cutoffMargin.Milliseconds()
+	before := t.now - cutoffMargin.Milliseconds()
 	list := []value.Value{value.Int(before)}
 	add := func(child crdt.RecordID, atMillis int64) {
 		if atMillis >= before {
 			list = append(list, value.Bytes(child[:]))
 		}
 	}
-	for _, rule := range v.sys.Binding.Collections() {
+	for _, rule := range rc.sys.Binding.Collections() {
 		for _, c := range e.Entries[rule.Collection()] {
-			add(s.entryID(v.system, e.Key, rule.Collection(), c.Key), millis(c.At)-e.ClockAhead.Milliseconds())
+			add(t.entryID(rc.system, e.Key, rule.Collection(), c.Key), millis(c.At)-e.ClockAhead.Milliseconds())
 		}
-		shared, err := s.loadEntries(v, rule)
+		shared, err := t.loadEntries(rc, rule)
 		if err != nil {
 			return value.Value{}, err
 		}
@@ -95,8 +95,8 @@ func (s *step) cutoffValue(v *recordCtx, e PairCommand) (value.Value, error) {
 }
 
 // beforeCutoff reports whether another tool synced an entry before its record was paired.
-func (s *step) beforeCutoff(v *recordCtx, child crdt.RecordID, atMillis int64) (bool, error) {
-	r, err := s.desiredRegister(v.key(crdt.CutoffField(s.cfg.Site, v.system)))
+func (t *step) beforeCutoff(rc *recordCtx, child crdt.RecordID, atMillis int64) (bool, error) {
+	r, err := t.desiredRegister(rc.key(crdt.CutoffField(t.cfg.Site, rc.system)))
 	if err != nil || r.IsZero() {
 		return false, err
 	}
@@ -112,58 +112,58 @@ func (s *step) beforeCutoff(v *recordCtx, child crdt.RecordID, atMillis int64) (
 	return atMillis < list.At(0).AsInt(), nil
 }
 
-func (s *step) handleExclude(e ExcludeCommand) error {
-	if s.pactOf(e.System) == nil {
-		s.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
+func (t *step) handleExclude(e ExcludeCommand) error {
+	if t.pactOf(e.System) == nil {
+		t.addEffect(CommandResult{Refusal: Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}})
 		return nil
 	}
-	_, linked, err := s.recordByKey(e.System, e.Key)
+	_, linked, err := t.recordByKey(e.System, e.Key)
 	if err != nil {
 		return err
 	}
-	s.addEffect(CommandResult{AlreadyDone: linked})
+	t.addEffect(CommandResult{AlreadyDone: linked})
 	if linked {
 		return nil
 	}
-	sh, err := s.loadShadow(e.System, e.Record)
+	sh, err := t.loadShadow(e.System, e.Record)
 	if err != nil {
 		return err
 	}
-	in, err := s.loadIntent(e.System, e.Record)
+	in, err := t.loadIntent(e.System, e.Record)
 	if err != nil {
 		return err
 	}
 	if e.Record.IsZero() || sh != nil || in != nil {
-		return s.emitUnlink(e.System, s.unlinkMarkerID(e.System, e.Key), e.Key)
+		return t.emitUnlink(e.System, t.unlinkMarkerID(e.System, e.Key), e.Key)
 	}
-	return s.emitUnlink(e.System, e.Record, e.Key)
+	return t.emitUnlink(e.System, e.Record, e.Key)
 }
 
 // publishNumber keeps the number register of a linked record up to date.
-func (s *step) publishNumber(v *recordCtx) error {
-	if !v.sys.ShareNumber {
+func (t *step) publishNumber(rc *recordCtx) error {
+	if !rc.sys.ShareNumber {
 		return nil
 	}
-	number := value.List(value.Text(cmp.Or(v.rec.Number, string(v.rec.Key))), value.Text(v.rec.URL))
-	return s.setRegister(v, crdt.NumberField(s.cfg.Site, v.system), number)
+	number := value.List(value.Text(cmp.Or(rc.rec.Number, string(rc.rec.Key))), value.Text(rc.rec.URL))
+	return t.setRegister(rc, crdt.NumberField(t.cfg.Site, rc.system), number)
 }
 
 // setRegister emits an op for a register that only this system writes, unless it has
 // that value.
-func (s *step) setRegister(v *recordCtx, f crdt.Field, val value.Value) error {
-	r, err := s.desiredRegister(v.key(f))
+func (t *step) setRegister(rc *recordCtx, f crdt.Field, val value.Value) error {
+	r, err := t.desiredRegister(rc.key(f))
 	if err != nil {
 		return err
 	}
 	if old, err := crdt.OpenPlain(r.Op.Value); err == nil && old.Equal(val) {
 		return nil
 	}
-	base, err := s.shadowVersionOf(&r)
+	base, err := t.shadowVersionOf(&r)
 	if err != nil {
 		return err
 	}
-	_, _, err = s.emitOp(opSpec{
-		key: v.key(f), value: val, system: v.system, base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
+	_, _, err = t.emitOp(opSpec{
+		key: rc.key(f), value: val, system: rc.system, base: base.Base(), above: r.Op.Stamp, when: editTime{class: crdt.EvidencePoll},
 	})
 	return err
 }

@@ -38,8 +38,8 @@ type ResumeCommand struct {
 	System    string
 }
 
-func (e PauseCommand) now() int64  { return e.NowMillis }
-func (e ResumeCommand) now() int64 { return e.NowMillis }
+func (e PauseCommand) Now() int64  { return e.NowMillis }
+func (e ResumeCommand) Now() int64 { return e.NowMillis }
 
 // PauseOf returns the pause of a system; ok is false while it is not paused.
 func PauseOf(tx store.Tx, system string) (p Pause, ok bool, err error) {
@@ -70,25 +70,25 @@ func decodePause(b []byte) (Pause, error) {
 	return p, r.Close("pause")
 }
 
-func (s *step) handlePause(e PauseCommand) error {
-	p, wasPaused, err := PauseOf(s.tx, e.System)
+func (t *step) handlePause(e PauseCommand) error {
+	p, wasPaused, err := PauseOf(t.tx, e.System)
 	if err != nil {
 		return err
 	}
 	if !wasPaused {
-		p.SinceMillis = s.now
+		p.SinceMillis = t.now
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
-	s.addEffect(CommandResult{AlreadyDone: wasPaused})
-	return errors.Join(s.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), s.announcePauses(e.System))
+	t.addEffect(CommandResult{AlreadyDone: wasPaused})
+	return errors.Join(t.tx.Set(pack.Key(tablePause, e.System), encodePause(p)), t.announcePauses(e.System))
 }
 
 // applyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
-func (s *step) applyInitialPauses(all []PauseCommand) error {
+func (t *step) applyInitialPauses(all []PauseCommand) error {
 	for _, e := range all {
-		p, wasPaused, err := PauseOf(s.tx, e.System)
+		p, wasPaused, err := PauseOf(t.tx, e.System)
 		if err == nil && (!wasPaused || p.UntilMillis != 0) {
-			err = s.handlePause(e)
+			err = t.handlePause(e)
 		}
 		if err != nil {
 			return err
@@ -97,46 +97,46 @@ func (s *step) applyInitialPauses(all []PauseCommand) error {
 	return nil
 }
 
-func (s *step) handleResume(e ResumeCommand) error {
-	_, wasPaused, err := PauseOf(s.tx, e.System)
+func (t *step) handleResume(e ResumeCommand) error {
+	_, wasPaused, err := PauseOf(t.tx, e.System)
 	if err != nil {
 		return err
 	}
-	s.addEffect(CommandResult{AlreadyDone: !wasPaused})
-	return errors.Join(s.tx.Delete(pack.Key(tablePause, e.System)), s.restartJobClock(e.System), s.announcePauses(e.System))
+	t.addEffect(CommandResult{AlreadyDone: !wasPaused})
+	return errors.Join(t.tx.Delete(pack.Key(tablePause, e.System)), t.restartJobClock(e.System), t.announcePauses(e.System))
 }
 
 // refreshPause ends a system's pause if it has expired, and reports whether the system is still
 // paused.
-func (s *step) refreshPause(system string) (bool, error) {
-	p, ok, err := PauseOf(s.tx, system)
+func (t *step) refreshPause(system string) (bool, error) {
+	p, ok, err := PauseOf(t.tx, system)
 	if err != nil || !ok || p.UntilMillis == 0 {
 		return ok, err
 	}
-	if s.now < p.UntilMillis {
-		s.addEffect(Wake{AtMillis: p.UntilMillis})
+	if t.now < p.UntilMillis {
+		t.addEffect(Wake{AtMillis: p.UntilMillis})
 		return true, nil
 	}
-	s.addEffect(Notice{Kind: NoticeResumed, System: system})
-	return false, errors.Join(s.tx.Delete(pack.Key(tablePause, system)), s.restartJobClock(system))
+	t.addEffect(Notice{Kind: NoticeResumed, System: system})
+	return false, errors.Join(t.tx.Delete(pack.Key(tablePause, system)), t.restartJobClock(system))
 }
 
 // deferIfPaused rewrites the result of a call that returns to a paused system, so that the call
 // ends and its record is read again after the pause. Other events are returned unchanged.
-func (s *step) deferIfPaused(ev Event) (Event, error) {
+func (t *step) deferIfPaused(ev Event) (Event, error) {
 	unavailable := Fault{Class: connectors.ClassUnavailable, Message: "the system is paused"}
 	switch e := ev.(type) {
 	case Observed:
-		if paused, err := s.refreshPause(e.System); err != nil || paused {
+		if paused, err := t.refreshPause(e.System); err != nil || paused {
 			return ReadFailed{NowMillis: e.NowMillis, System: e.System, Key: e.Record.Key, Fault: unavailable}, err
 		}
 	case Written:
-		if paused, err := s.refreshPause(e.System); err != nil || paused {
+		if paused, err := t.refreshPause(e.System); err != nil || paused {
 			e.Record = nil
 			return e, err
 		}
 	case Found:
-		if paused, err := s.refreshPause(e.System); err != nil || paused {
+		if paused, err := t.refreshPause(e.System); err != nil || paused {
 			e.Keys, e.Fault = nil, &unavailable
 			return e, err
 		}

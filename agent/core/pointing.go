@@ -50,16 +50,16 @@ type refBinding struct {
 
 // wrapRefBinding wraps v's binding in a refBinding if it maps references. id is the ID that v's
 // record has or will have.
-func (s *step) wrapRefBinding(v *recordCtx, id crdt.RecordID) {
-	if _, wrapped := v.sys.Binding.(*refBinding); wrapped {
+func (t *step) wrapRefBinding(rc *recordCtx, id crdt.RecordID) {
+	if _, wrapped := rc.sys.Binding.(*refBinding); wrapped {
 		return
 	}
-	v.hasRefs = slices.ContainsFunc(v.sys.Binding.Fields(), func(f crdt.Field) bool {
-		field, ok := v.pact.Field(f)
+	rc.hasRefs = slices.ContainsFunc(rc.sys.Binding.Fields(), func(f crdt.Field) bool {
+		field, ok := rc.pact.Field(f)
 		return ok && field.Type.IsRef()
 	})
-	if v.hasRefs {
-		v.sys.Binding = &refBinding{Binding: v.sys.Binding, s: s, pact: v.pact, system: v.system, record: id}
+	if rc.hasRefs {
+		rc.sys.Binding = &refBinding{Binding: rc.sys.Binding, s: t, pact: rc.pact, system: rc.system, record: id}
 	}
 }
 
@@ -161,12 +161,12 @@ func (p *refBinding) resolveID(id crdt.RecordID) (connectors.Key, *Problem) {
 
 // refTargetOf returns the ID to use in a reference to a local key, or zero. A merge source keeps
 // its own ID, because the merge may be undone.
-func (s *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
-	id, ok, err := s.recordByKey(system, key)
+func (t *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id crdt.RecordID, err error) {
+	id, ok, err := t.recordByKey(system, key)
 	if err != nil || ok {
 		return id, err
 	}
-	b, ok, err := s.tx.Get(unlinkedKey(system, key))
+	b, ok, err := t.tx.Get(unlinkedKey(system, key))
 	if err != nil || !ok {
 		return id, err
 	}
@@ -175,19 +175,19 @@ func (s *step) refTargetOf(p *pact.Pact, system string, key connectors.Key) (id 
 	if err != nil {
 		return crdt.RecordID{}, err
 	}
-	if mergeTarget, _, err := s.mergeTargetOf(p, id); err != nil || mergeTarget.IsZero() {
+	if mergeTarget, _, err := t.mergeTargetOf(p, id); err != nil || mergeTarget.IsZero() {
 		return crdt.RecordID{}, err
 	}
 	return id, nil
 }
 
 // liveKeyOf returns a record's local key, or "" if it is unlinked or the local record is gone.
-func (s *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error) {
-	sh, err := s.loadShadow(system, id)
+func (t *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error) {
+	sh, err := t.loadShadow(system, id)
 	if err != nil || sh == nil {
 		return "", err
 	}
-	if gone, err := s.isLocalRecordGone(system, sh); err != nil || gone {
+	if gone, err := t.isLocalRecordGone(system, sh); err != nil || gone {
 		return "", err
 	}
 	return sh.Key, nil
@@ -195,19 +195,19 @@ func (s *step) liveKeyOf(system string, id crdt.RecordID) (connectors.Key, error
 
 // addPendingRef stores that record has a reference that waits for target, which is "r" plus an ID
 // or "k" plus a local key.
-func (s *step) addPendingRef(system, target string, record crdt.RecordID) error {
+func (t *step) addPendingRef(system, target string, record crdt.RecordID) error {
 	key := pack.Key(tablePendingRef, system, target, string(record[:]))
-	if _, known, err := s.tx.Get(key); err != nil || known {
+	if _, known, err := t.tx.Get(key); err != nil || known {
 		return err
 	}
-	return s.tx.Set(key, pack.NewWriter(pendingRefVersion).Bytes())
+	return t.tx.Set(key, pack.NewWriter(pendingRefVersion).Bytes())
 }
 
 // wakePendingRefs enqueues up to maxRefWakeups records whose references wait for target. more
 // reports whether others remain.
-func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
+func (t *step) wakePendingRefs(system, target string) (more bool, err error) {
 	var keys [][]byte
-	err = s.tx.Scan(pack.Key(tablePendingRef, system, target), nil, func(key, _ []byte) error {
+	err = t.tx.Scan(pack.Key(tablePendingRef, system, target), nil, func(key, _ []byte) error {
 		if more = len(keys) == maxRefWakeups; more {
 			return store.ErrStop
 		}
@@ -220,9 +220,9 @@ func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 			return more, err
 		}
 		// A record without a shadow resolves its references when it is created.
-		sh, shErr := s.loadShadow(system, crdt.RecordID([]byte(parts[2])))
-		if err = errors.Join(shErr, s.tx.Delete(key)); err == nil && sh != nil {
-			err = s.enqueueNow(system, keyItem(sh.Key))
+		sh, shErr := t.loadShadow(system, crdt.RecordID([]byte(parts[2])))
+		if err = errors.Join(shErr, t.tx.Delete(key)); err == nil && sh != nil {
+			err = t.enqueueNow(system, keyItem(sh.Key))
 		}
 		if err != nil {
 			return more, err
@@ -232,17 +232,17 @@ func (s *step) wakePendingRefs(system, target string) (more bool, err error) {
 }
 
 // wakeReferrers enqueues the records whose references wait for v's record, by key or by ID.
-func (s *step) wakeReferrers(v *recordCtx) error {
-	if !v.hasRefs {
+func (t *step) wakeReferrers(rc *recordCtx) error {
+	if !rc.hasRefs {
 		return nil
 	}
-	byKey, err := s.wakePendingRefs(v.system, "k"+string(v.shadow.Key))
+	byKey, err := t.wakePendingRefs(rc.system, "k"+string(rc.shadow.Key))
 	if err != nil {
 		return err
 	}
-	byID, err := s.wakePendingRefs(v.system, "r"+string(v.shadow.ID[:]))
+	byID, err := t.wakePendingRefs(rc.system, "r"+string(rc.shadow.ID[:]))
 	if err == nil && (byKey || byID) {
-		err = s.enqueueNow(v.system, keyItem(v.shadow.Key))
+		err = t.enqueueNow(rc.system, keyItem(rc.shadow.Key))
 	}
 	return err
 }
@@ -250,30 +250,30 @@ func (s *step) wakeReferrers(v *recordCtx) error {
 // holdUnmappableEdit holds a local edit that the binding cannot map. The hold of an unresolved
 // reference is quiet, unless other sites still have the previous reference or the hold blocks a
 // newer remote version.
-func (s *step) holdUnmappableEdit(v *recordCtx, f crdt.Field, p *Problem) error {
-	if p.Code != codeRefUnresolved || !v.sys.Binding.Receives(f) {
-		return s.holdLocalEdit(v, f, p.Code, p.Message, p.Keep)
+func (t *step) holdUnmappableEdit(rc *recordCtx, f crdt.Field, p *Problem) error {
+	if p.Code != codeRefUnresolved || !rc.sys.Binding.Receives(f) {
+		return t.holdLocalEdit(rc, f, p.Code, p.Message, p.Keep)
 	}
-	want, err := s.desiredRegister(v.key(f))
+	want, err := t.desiredRegister(rc.key(f))
 	if err != nil {
 		return err
 	}
-	seen := v.shadow.Fields[f].Version
+	seen := rc.shadow.Fields[f].Version
 	if want.IsZero() || want.Op.ID() == seen.ID || isOlderThan(&want, seen.Stamp, seen.ID.Author) {
-		if previous, ok := readableValue(v.pact, &want); ok && !previous.IsNull() && !f.IsPart() {
-			return s.holdLocalEdit(v, f, p.Code, p.Message+", so the other sites still have the previous link", false)
+		if previous, ok := readableValue(rc.pact, &want); ok && !previous.IsNull() && !f.IsPart() {
+			return t.holdLocalEdit(rc, f, p.Code, p.Message+", so the other sites still have the previous link", false)
 		}
-		return s.holdLocalEdit(v, f, p.Code, p.Message, p.Keep)
+		return t.holdLocalEdit(rc, f, p.Code, p.Message, p.Keep)
 	}
-	return s.holdLocalEdit(v, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
+	return t.holdLocalEdit(rc, f, p.Code, p.Message+", and a newer value from elsewhere waits behind it", false)
 }
 
 // holdBlocksVersion reports whether h prevents writing the version op. An unresolved incoming
 // reference is retried at every read, unless an operator skipped it.
-func (s *step) holdBlocksVersion(h *Hold, op crdt.OpID) (bool, error) {
+func (t *step) holdBlocksVersion(h *Hold, op crdt.OpID) (bool, error) {
 	if h.Outgoing || h.Version != op || h.Code != codeRefUnresolved {
 		return h.Outgoing || h.Version == op, nil
 	}
-	w, known, err := ResolutionOf(s.tx, h)
+	w, known, err := ResolutionOf(t.tx, h)
 	return known && w.Skip, err
 }

@@ -15,10 +15,10 @@ import (
 )
 
 // forkDryRun returns a copy of the step whose writes and effects are discarded.
-func (s *step) forkDryRun() *step {
+func (t *step) forkDryRun() *step {
 	return &step{
-		tx: &overlayTx{base: s.tx, changed: map[string][]byte{}}, cfg: s.cfg, now: s.now, self: s.self,
-		shadows: map[shadowKey]*cachedShadow{}, attempts: s.attempts, readStart: s.readStart,
+		tx: &overlayTx{base: t.tx, changed: map[string][]byte{}}, cfg: t.cfg, now: t.now, self: t.self,
+		shadows: map[shadowKey]*cachedShadow{}, attempts: t.attempts, readStart: t.readStart,
 	}
 }
 
@@ -40,69 +40,69 @@ type PreviewResult struct {
 // Preview returns what syncing a record would do under cfg, which may have a different binding from
 // the active one. It only reads tx. clockAhead is how far the system's clock is ahead of nowMillis.
 func Preview(tx store.Tx, cfg *Config, nowMillis int64, system string, rec *connectors.Record, clockAhead time.Duration) (PreviewResult, error) {
-	s, err := newDryRun(tx, cfg, nowMillis)
+	t, err := newDryRun(tx, cfg, nowMillis)
 	if err != nil {
 		return PreviewResult{}, err
 	}
-	return s.previewRecord(system, rec, clockAhead)
+	return t.previewRecord(system, rec, clockAhead)
 }
 
 // PreviewChanges is like Preview, but covers only the changes since the record was last synced, as
 // if cfg's binding had been active then.
 func PreviewChanges(tx store.Tx, cfg *Config, e *Observed) (PreviewResult, error) {
-	s, err := newDryRun(tx, cfg, e.NowMillis)
+	t, err := newDryRun(tx, cfg, e.NowMillis)
 	if err != nil {
 		return PreviewResult{}, err
 	}
-	id, _, err := s.recordByKey(e.System, e.Record.Key)
+	id, _, err := t.recordByKey(e.System, e.Record.Key)
 	if err != nil {
 		return PreviewResult{}, err
 	}
-	if sh, err := s.loadShadow(e.System, id); err != nil {
+	if sh, err := t.loadShadow(e.System, id); err != nil {
 		return PreviewResult{}, err
 	} else if sh != nil {
 		sh.Binding = cfg.Systems[e.System].Binding.Revision()
 	}
-	return s.previewRecord(e.System, &e.Record, e.ClockAhead)
+	return t.previewRecord(e.System, &e.Record, e.ClockAhead)
 }
 
 // PreviewCreate returns how a shared record would be created in a system, assuming that no local
 // record matches it.
 func PreviewCreate(tx store.Tx, cfg *Config, nowMillis int64, system string, id crdt.RecordID) (out PreviewResult, err error) {
-	s, err := newDryRun(tx, cfg, nowMillis)
+	t, err := newDryRun(tx, cfg, nowMillis)
 	if err != nil {
 		return out, err
 	}
-	v := &recordCtx{system: system, sys: cfg.Systems[system], pact: s.pactOf(system), rec: &connectors.Record{}}
-	if needed, err := s.needsCreate(v, id); err != nil || !needed {
+	rc := &recordCtx{system: system, sys: cfg.Systems[system], pact: t.pactOf(system), rec: &connectors.Record{}}
+	if needed, err := t.needsCreate(rc, id); err != nil || !needed {
 		return out, err
 	}
-	in, err := s.planCreate(v, id)
+	in, err := t.planCreate(rc, id)
 	if err == nil && in != nil {
-		err = s.startCreate(v, in)
+		err = t.startCreate(rc, in)
 	}
 	if err == nil && in != nil {
-		v.shadow = &shadow.Record{ID: id}
-		out.In, err = s.incomingWrites(v)
+		rc.shadow = &shadow.Record{ID: id}
+		out.In, err = t.incomingWrites(rc)
 	}
 	out.Record = id
-	err = errors.Join(err, s.refErr, s.collectPlannedActions(system, &out))
+	err = errors.Join(err, t.refErr, t.collectPlannedActions(system, &out))
 	return out, err
 }
 
 // needsCreate reports whether a shared record is live and was never linked in v's system.
-func (s *step) needsCreate(v *recordCtx, id crdt.RecordID) (bool, error) {
-	if sh, err := s.loadShadow(v.system, id); err != nil || sh != nil {
+func (t *step) needsCreate(rc *recordCtx, id crdt.RecordID) (bool, error) {
+	if sh, err := t.loadShadow(rc.system, id); err != nil || sh != nil {
 		return false, err
 	}
-	if target, _, err := s.mergeTargetOf(v.pact, id); err != nil || !target.IsZero() {
+	if target, _, err := t.mergeTargetOf(rc.pact, id); err != nil || !target.IsZero() {
 		return false, err
 	}
-	life, err := s.desiredRegister(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	life, err := t.desiredRegister(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if l, unreadable := crdt.DecodeLifecycle(life.Op.Value); err != nil || unreadable != nil || l.Deleted {
 		return false, err
 	}
-	linked, err := s.checkEarlierLink(v, id, &life)
+	linked, err := t.checkEarlierLink(rc, id, &life)
 	return !linked, err
 }
 
@@ -133,25 +133,25 @@ func RecordOfIntent(tx store.Tx, id IntentID) (crdt.RecordID, error) {
 
 // newDryRun returns a step that keeps its writes in memory and collects the ops that it emits.
 func newDryRun(tx store.Tx, cfg *Config, nowMillis int64) (*step, error) {
-	s := &step{tx: &overlayTx{base: tx, changed: map[string][]byte{}}, cfg: cfg, now: nowMillis, shadows: map[shadowKey]*cachedShadow{}, collectOps: true}
-	if known, err := s.loadIdentity(); err != nil || !known {
+	t := &step{tx: &overlayTx{base: tx, changed: map[string][]byte{}}, cfg: cfg, now: nowMillis, shadows: map[shadowKey]*cachedShadow{}, collectOps: true}
+	if known, err := t.loadIdentity(); err != nil || !known {
 		return nil, cmp.Or(err, ErrUnopened)
 	}
-	return s, nil
+	return t, nil
 }
 
-func (s *step) previewRecord(system string, rec *connectors.Record, clockAhead time.Duration) (out PreviewResult, err error) {
-	if out.Busy, err = s.writeInFlight(system, rec.Key); err != nil || out.Busy {
+func (t *step) previewRecord(system string, rec *connectors.Record, clockAhead time.Duration) (out PreviewResult, err error) {
+	if out.Busy, err = t.writeInFlight(system, rec.Key); err != nil || out.Busy {
 		return out, err
 	}
-	f, err := s.ingestAndReport(system, rec, clockAhead)
+	f, err := t.ingestAndReport(system, rec, clockAhead)
 	if err != nil {
 		return out, err
 	}
-	out.add(f)
+	out.AddOutcome(f)
 	out.Out = f.writes
-	out.Record, _, err = s.recordByKey(system, rec.Key)
-	err = errors.Join(err, s.collectPlannedActions(system, &out))
+	out.Record, _, err = t.recordByKey(system, rec.Key)
+	err = errors.Join(err, t.collectPlannedActions(system, &out))
 	return out, err
 }
 
@@ -162,15 +162,15 @@ type ingestOutcome struct {
 }
 
 // ingestAndReport calls ingestRecord and returns its outcome.
-func (s *step) ingestAndReport(system string, rec *connectors.Record, clockAhead time.Duration) (out ingestOutcome, err error) {
-	if _, out.linkedBefore, err = s.recordByKey(system, rec.Key); err != nil {
+func (t *step) ingestAndReport(system string, rec *connectors.Record, clockAhead time.Duration) (out ingestOutcome, err error) {
+	if _, out.linkedBefore, err = t.recordByKey(system, rec.Key); err != nil {
 		return out, err
 	}
-	before := len(s.effects)
-	if err := errors.Join(s.ingestRecord(system, rec, clockAhead), s.refErr); err != nil {
+	before := len(t.effects)
+	if err := errors.Join(t.ingestRecord(system, rec, clockAhead), t.refErr); err != nil {
 		return out, err
 	}
-	for _, e := range s.effects[before:] {
+	for _, e := range t.effects[before:] {
 		switch e := e.(type) {
 		case Write:
 			out.changed = true
@@ -181,9 +181,9 @@ func (s *step) ingestAndReport(system string, rec *connectors.Record, clockAhead
 		}
 	}
 	if out.shared {
-		out.writes = outgoingWrites(s.cfg.Systems[system].Binding, rec)
+		out.writes = outgoingWrites(t.cfg.Systems[system].Binding, rec)
 	}
-	_, out.linked, err = s.recordByKey(system, rec.Key)
+	_, out.linked, err = t.recordByKey(system, rec.Key)
 	return out, err
 }
 

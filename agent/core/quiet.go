@@ -25,30 +25,30 @@ type backfillTimes struct {
 	beforeMillis int64
 }
 
-func (s *step) loadBackfillTimes(system string) (t backfillTimes, ok bool, err error) {
-	b, ok, err := s.tx.Get(pack.Key(tableBackfill, system))
+func (t *step) loadBackfillTimes(system string) (times backfillTimes, ok bool, err error) {
+	b, ok, err := t.tx.Get(pack.Key(tableBackfill, system))
 	if err != nil {
-		return t, false, err
+		return times, false, err
 	}
 	if !ok {
-		return t, false, nil
+		return times, false, nil
 	}
 	r := pack.NewReader(b, backfillTimesVersion)
-	t = backfillTimes{connectedMillis: r.Int(), beforeMillis: r.Int()}
-	return t, true, r.Close("backfill times")
+	times = backfillTimes{connectedMillis: r.Int(), beforeMillis: r.Int()}
+	return times, true, r.Close("backfill times")
 }
 
-func (s *step) putBackfillTimes(system string, t backfillTimes) error {
+func (t *step) putBackfillTimes(system string, times backfillTimes) error {
 	w := pack.NewWriter(backfillTimesVersion)
-	w.Int(t.connectedMillis)
-	w.Int(t.beforeMillis)
-	return s.tx.Set(pack.Key(tableBackfill, system), w.Bytes())
+	w.Int(times.connectedMillis)
+	w.Int(times.beforeMillis)
+	return t.tx.Set(pack.Key(tableBackfill, system), w.Bytes())
 }
 
 // noteConnected starts the first load of a system, unless it is known. A store that
 // replaces a lost one has no first load: the changes that it missed were live edits.
-func (s *step) noteConnected(system string, replacesLostStore bool) error {
-	t, known, err := s.loadBackfillTimes(system)
+func (t *step) noteConnected(system string, replacesLostStore bool) error {
+	times, known, err := t.loadBackfillTimes(system)
 	if err != nil {
 		return err
 	}
@@ -56,70 +56,70 @@ func (s *step) noteConnected(system string, replacesLostStore bool) error {
 		return nil
 	}
 	if !replacesLostStore {
-		t = backfillTimes{connectedMillis: s.now, beforeMillis: s.now}
+		times = backfillTimes{connectedMillis: t.now, beforeMillis: t.now}
 	}
-	return s.putBackfillTimes(system, t)
+	return t.putBackfillTimes(system, times)
 }
 
 // noteBackfillJob makes the records that a job shares count as a backfill, except those
 // that changed since the last poll.
-func (s *step) noteBackfillJob(system string, j *Job) error {
+func (t *step) noteBackfillJob(system string, j *Job) error {
 	if j.DryRun {
 		return nil
 	}
-	st, err := loadSystemState(s.tx, system)
+	st, err := loadSystemState(t.tx, system)
 	if err != nil {
 		return err
 	}
-	t, _, err := s.loadBackfillTimes(system)
+	times, _, err := t.loadBackfillTimes(system)
 	if err != nil {
 		return err
 	}
-	t.beforeMillis = max(t.beforeMillis, min(j.StartedMillis, st.ListedMillis))
-	return s.putBackfillTimes(system, t)
+	times.beforeMillis = max(times.beforeMillis, min(j.StartedMillis, st.ListedMillis))
+	return t.putBackfillTimes(system, times)
 }
 
 // markBackfill marks a record that is being shared, unless a live edit caused that.
-func (s *step) markBackfill(v *recordCtx) error {
-	t, _, err := s.loadBackfillTimes(v.system)
+func (t *step) markBackfill(rc *recordCtx) error {
+	times, _, err := t.loadBackfillTimes(rc.system)
 	if err != nil {
 		return err
 	}
-	updatedMillis := millis(v.rec.Updated)
-	if v.clockAhead.Abs() >= minClockCorrection {
-		updatedMillis -= v.clockAhead.Milliseconds()
+	updatedMillis := millis(rc.rec.Updated)
+	if rc.clockAhead.Abs() >= minClockCorrection {
+		updatedMillis -= rc.clockAhead.Milliseconds()
 	}
-	if v.rec.Updated.IsZero() || updatedMillis >= t.beforeMillis {
+	if rc.rec.Updated.IsZero() || updatedMillis >= times.beforeMillis {
 		return nil
 	}
-	key := v.key(crdt.BackfillField(s.cfg.Site, s.cfg.Agent))
-	r, err := s.desiredRegister(key)
+	key := rc.key(crdt.BackfillField(t.cfg.Site, t.cfg.Agent))
+	r, err := t.desiredRegister(key)
 	if err != nil {
 		return err
 	}
 	if !r.IsZero() {
 		return nil
 	}
-	_, _, err = s.emitOp(opSpec{key: key, value: value.Bool(true), system: v.system, when: editTime{class: crdt.EvidencePoll}})
+	_, _, err = t.emitOp(opSpec{key: key, value: value.Bool(true), system: rc.system, when: editTime{class: crdt.EvidencePoll}})
 	return err
 }
 
 // isQuietWrite reports whether a write contains only backfilled content.
-func (s *step) isQuietWrite(system string, in *intent) (bool, error) {
-	p := s.pactOf(system)
-	life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
+func (t *step) isQuietWrite(system string, in *intent) (bool, error) {
+	p := t.pactOf(system)
+	life, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: in.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return false, err
 	}
-	mark, err := s.desiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
+	mark, err := t.desiredRegister(life.Op.Key.Sibling(crdt.BackfillField(life.Op.Author.Site, life.Op.Author.Agent)))
 	if err != nil {
 		return false, err
 	}
-	t, _, err := s.loadBackfillTimes(system)
+	times, _, err := t.loadBackfillTimes(system)
 	if err != nil {
 		return false, err
 	}
-	pastMillis := max(mark.Op.Stamp.Millis(), t.connectedMillis-s.self.AheadMillis-1)
+	pastMillis := max(mark.Op.Stamp.Millis(), times.connectedMillis-t.self.AheadMillis-1)
 	switch in.Kind {
 	case connectors.WriteCreate:
 		return life.Op.Stamp.Millis() <= pastMillis, nil

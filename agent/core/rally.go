@@ -62,48 +62,48 @@ func decodeSyncLoop(b []byte) (syncLoopState, error) {
 // detectSyncLoop counts an edit that reacts to the agent's write, holds it if it is part of a loop,
 // and reports whether it is held. The hold lasts until the field changes again or an operator
 // resolves it.
-func (s *step) detectSyncLoop(v *recordCtx, f crdt.Field, observed tuple, val value.Value, when editTime) (held bool, err error) {
-	sh, at := v.shadow.Fields[f], syncLoopKey(v.system, v.shadow.ID, f)
+func (t *step) detectSyncLoop(rc *recordCtx, f crdt.Field, observed tuple, val value.Value, when editTime) (held bool, err error) {
+	sh, at := rc.shadow.Fields[f], syncLoopKey(rc.system, rc.shadow.ID, f)
 	if sh.WroteMillis == 0 || sh.EchoObserved == digest(observed) { // countReadBackMismatch handles read-backs
 		return false, nil
 	}
 	var r syncLoopState
-	b, known, err := s.tx.Get(at)
+	b, known, err := t.tx.Get(at)
 	if known {
 		r, err = decodeSyncLoop(b)
 	}
 	hasHold := false
 	if known && err == nil {
-		_, hasHold, err = s.loadHold(v.system, v.shadow.ID, f)
+		_, hasHold, err = t.loadHold(rc.system, rc.shadow.ID, f)
 	}
 	switch {
 	case err != nil:
 		return false, err
-	case known && r.Written == sh.Version.Stamp && (hasHold || s.isQuickReaction(v, &sh, when)): // already counted
-	case s.isQuickReaction(v, &sh, when):
-		field, ok := v.pact.Field(f)
+	case known && r.Written == sh.Version.Stamp && (hasHold || t.isQuickReaction(rc, &sh, when)): // already counted
+	case t.isQuickReaction(rc, &sh, when):
+		field, ok := rc.pact.Field(f)
 		text := ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
 		text = text && when.class != crdt.EvidenceHistory // a named user may well tick one checkbox after another
 		var endless bool
 		if r, endless = r.advance(sh.Version.Stamp, val, text); endless {
 			r.HeldDigest = digest(observed)
 		}
-		err = s.tx.Set(at, encodeSyncLoop(r))
+		err = t.tx.Set(at, encodeSyncLoop(r))
 	case known:
-		return false, s.tx.Delete(at)
+		return false, t.tx.Delete(at)
 	}
 	if r.HeldDigest != digest(observed) {
 		return false, err
 	}
-	return true, errors.Join(err, s.holdLocalEdit(v, f, BrakeSyncLoop.Code(),
+	return true, errors.Join(err, t.holdLocalEdit(rc, f, BrakeSyncLoop.Code(),
 		"each write of this field is answered at once by an edit, round after round; this one waits until a person edits or releases it", false))
 }
 
 // isQuickReaction reports whether an edit came soon after the agent wrote the field.
-func (s *step) isQuickReaction(v *recordCtx, sh *shadow.Field, when editTime) bool {
+func (t *step) isQuickReaction(rc *recordCtx, sh *shadow.Field, when editTime) bool {
 	at := millis(when.at)
 	if at == 0 {
-		at = s.systemNow(v.clockAhead)
+		at = t.systemNow(rc.clockAhead)
 	}
 	return at-sh.WroteMillis <= maxReactionDelay.Milliseconds()
 }

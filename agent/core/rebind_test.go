@@ -149,8 +149,8 @@ func TestRebindOfManyRecords(t *testing.T) {
 	before := len(acme.pending())
 	for i := range n {
 		ev := core.Observed{NowMillis: acme.clock(), System: "desk", Record: connectors.Record{Key: key(i), Revision: "r", Fields: observed}}
-		for _, effect := range acme.stepEffects(ev) {
-			switch e := effect.(type) {
+		for _, eff := range acme.stepEffects(ev) {
+			switch e := eff.(type) {
 			case core.Wake:
 			default:
 				t.Fatalf("record %d: %T %+v", i, e, e)

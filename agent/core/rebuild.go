@@ -18,58 +18,58 @@ import (
 
 // discardStaleShadow drops a record's field shadows, and its open field write, if they date from
 // before the store was restored from a backup.
-func (s *step) discardStaleShadow(v *recordCtx) error {
-	if v.shadow.Generation == 0 || v.shadow.Generation >= s.self.Generation {
+func (t *step) discardStaleShadow(rc *recordCtx) error {
+	if rc.shadow.Generation == 0 || rc.shadow.Generation >= t.self.Generation {
 		return nil
 	}
-	unchanged := v.rec.Revision != "" && v.rec.Revision == v.shadow.Revision
-	for f, sh := range v.shadow.Fields { // in any order
+	unchanged := rc.rec.Revision != "" && rc.rec.Revision == rc.shadow.Revision
+	for f, sh := range rc.shadow.Fields { // in any order
 		switch {
-		case !isCounter(v.pact, visibleField(f)):
-			delete(v.shadow.Fields, f)
+		case !isCounter(rc.pact, visibleField(f)):
+			delete(rc.shadow.Fields, f)
 		case !unchanged:
-			v.shadow.Fields[f] = shadow.Field{Version: sh.Version} // releasing a hold needs the version
+			rc.shadow.Fields[f] = shadow.Field{Version: sh.Version} // releasing a hold needs the version
 		}
 	}
-	v.shadow.Generation = 0
-	s.markShadowDirty(v.system, v.shadow)
-	in, err := s.loadIntent(v.system, v.shadow.ID)
+	rc.shadow.Generation = 0
+	t.markShadowDirty(rc.system, rc.shadow)
+	in, err := t.loadIntent(rc.system, rc.shadow.ID)
 	if err != nil {
 		return err
 	}
 	if in != nil && !in.awaitsDriver() && !in.isEntryWrite() && !in.appliesDelete() {
-		if err := s.deleteIntent(v.system, in); err != nil {
+		if err := t.deleteIntent(rc.system, in); err != nil {
 			return err
 		}
 	}
-	if err := s.unlinkMissingCopies(v); err != nil {
+	if err := t.unlinkMissingCopies(rc); err != nil {
 		return err
 	}
-	return s.expandSets(v, v.shadow.ID)
+	return t.expandSets(rc, rc.shadow.ID)
 }
 
 // unlinkMissingCopies unlinks the copies of entries that the system no longer has. The agent may
 // have deleted them itself, so they are written again if their originals exist.
-func (s *step) unlinkMissingCopies(v *recordCtx) error {
-	for _, rule := range v.sys.Binding.Collections() {
+func (t *step) unlinkMissingCopies(rc *recordCtx) error {
+	for _, rule := range rc.sys.Binding.Collections() {
 		collection := rule.Collection()
-		if !v.sys.Capabilities.Collections[collection].Complete || slices.Contains(v.rec.Partial, collection) {
+		if !rc.sys.Capabilities.Collections[collection].Complete || slices.Contains(rc.rec.Partial, collection) {
 			continue
 		}
-		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, collection)
+		entryLinks, err := shadow.EntryLinks(t.tx, rc.system, rc.shadow.ID, collection)
 		if err != nil {
 			return err
 		}
-		for _, observed := range v.rec.Children[collection] {
+		for _, observed := range rc.rec.Children[collection] {
 			delete(entryLinks, observed.Key)
 		}
 		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
 			link := entryLinks[key]
-			if s.budgetExhausted() || link.Gone || link.ObservedDigest == "" || s.isLocalOriginal(v, &link) {
+			if t.budgetExhausted() || link.Gone || link.ObservedDigest == "" || t.isLocalOriginal(rc, &link) {
 				continue
 			}
-			s.usedBytes += opOverheadBytes
-			if err := shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &link); err != nil {
+			t.usedBytes += opOverheadBytes
+			if err := shadow.UnlinkEntry(t.tx, rc.system, rc.shadow.ID, &link); err != nil {
 				return err
 			}
 		}
@@ -79,8 +79,8 @@ func (s *step) unlinkMissingCopies(v *recordCtx) error {
 
 // recoverField decides whether a field without a shadow is outdated or was edited, and
 // captures the edit. It returns false if neither the checkpoint nor the history has evidence.
-func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) (decided bool, err error) {
-	saved, err := s.savedCheckpoint(v)
+func (t *step) recoverField(rc *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) (decided bool, err error) {
+	saved, err := t.savedCheckpoint(rc)
 	if err != nil {
 		return false, err
 	}
@@ -90,12 +90,12 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 	}
 	edited := known && was.shown != shortHash(digest(observed))
 	sawWant := known && was.isReadBackOf(&want.Op)
-	if locals := v.sys.Binding.Locals(f); historyCovers(&v.sys.Capabilities, locals) {
+	if locals := rc.sys.Binding.Locals(f); historyCovers(&rc.sys.Capabilities, locals) {
 		mark := ""
 		if known {
 			mark = saved.mark
 		}
-		h := s.historySince(v, locals, mark)
+		h := t.historySince(rc, locals, mark)
 		if h.wrote {
 			known, edited = true, h.edited
 		} else if _, element := f.ElementOf(); element && !h.edited {
@@ -104,7 +104,7 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 		for i := range h.later {
 			// The state at the checkpoint is known by its version, not by its value.
 			if i > 0 || h.wrote || !known {
-				sawWant = sawWant || v.mapsTo(f, initialValues(h.later[i:], locals, observed), want)
+				sawWant = sawWant || rc.mapsTo(f, initialValues(h.later[i:], locals, observed), want)
 			}
 		}
 		if !known && sawWant {
@@ -115,53 +115,53 @@ func (s *step) recoverField(v *recordCtx, f crdt.Field, observed tuple, val valu
 		return false, nil
 	}
 	if !edited {
-		return true, s.restoreShadowField(v, f, observed, was, want)
+		return true, t.restoreShadowField(rc, f, observed, was, want)
 	}
 	var base shadow.Version
 	if sawWant && !want.IsZero() {
-		if base, err = s.shadowVersionOf(want); err != nil {
+		if base, err = t.shadowVersionOf(want); err != nil {
 			return false, err
 		}
 	}
-	return true, s.captureEdit(v, f, observed, val, editBase{version: base}, when)
+	return true, t.captureEdit(rc, f, observed, val, editBase{version: base}, when)
 }
 
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
 // value of want, reconcile then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
-func (s *step) restoreShadowField(v *recordCtx, f crdt.Field, observed tuple, was checkpointField, want *crdt.Register) error {
+func (t *step) restoreShadowField(rc *recordCtx, f crdt.Field, observed tuple, was checkpointField, want *crdt.Register) error {
 	if was.shown != shortHash(digest(observed)) {
-		s.setShadowField(v, f, observed, shadow.Version{})
-		return s.closeCaptureHold(v, f, false)
+		t.setShadowField(rc, f, observed, shadow.Version{})
+		return t.closeCaptureHold(rc, f, false)
 	}
 	if was.isReadBackOf(&want.Op) {
-		if err := s.adoptRegister(v, f, observed, want); err != nil {
+		if err := t.adoptRegister(rc, f, observed, want); err != nil {
 			return err
 		}
-		return s.closeCaptureHold(v, f, false)
+		return t.closeCaptureHold(rc, f, false)
 	}
-	conflicts, err := ConflictsOf(s.tx, v.key(f))
+	open, err := ConflictsOf(t.tx, rc.key(f))
 	if err != nil {
 		return err
 	}
-	s.setShadowField(v, f, observed, shadow.Version{})
-	field, ok := v.pact.Field(f)
-	for i := range conflicts {
-		if loser := &conflicts[i].Loser; ok && conflicts[i].State == crdt.ConflictOpen && s.isOwnAuthor(loser.Author) && was.isReadBackOf(loser) {
-			s.setShadowField(v, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
-			return s.recordDefendedEdit(v, field, loser.ID(), shadow.Version{})
+	t.setShadowField(rc, f, observed, shadow.Version{})
+	field, ok := rc.pact.Field(f)
+	for i := range open {
+		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && t.isOwnAuthor(loser.Author) && was.isReadBackOf(loser) {
+			t.setShadowField(rc, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
+			return t.recordDefendedEdit(rc, field, loser.ID(), shadow.Version{})
 		}
 	}
-	return s.closeCaptureHold(v, f, false)
+	return t.closeCaptureHold(rc, f, false)
 }
 
 // recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
 // shared elements. Otherwise an element that was removed elsewhere would look like a new one.
-func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
-	if v.shadow == nil || v.shadow.Generation != 0 {
+func (t *step) recoverRespellings(u *expandedBinding, rc *recordCtx) error {
+	if rc.shadow == nil || rc.shadow.Generation != 0 {
 		return nil
 	}
-	saved, err := s.savedCheckpoint(v)
+	saved, err := t.savedCheckpoint(rc)
 	if err != nil {
 		return err
 	}
@@ -170,7 +170,7 @@ func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
 			local := shortHash(string(name) + "/" + observed)
 			for _, r := range saved.respelled {
 				if r.local == local {
-					e := u.ensureElement(crdt.ElementField(v.pact.Name, name, r.text))
+					e := u.ensureElement(crdt.ElementField(rc.pact.Name, name, r.text))
 					e.text, e.oldItems = r.text, append(e.oldItems, observed)
 				}
 			}
@@ -180,31 +180,31 @@ func (s *step) recoverRespellings(u *expandedBinding, v *recordCtx) error {
 }
 
 // savedCheckpoint returns the record's checkpoint, which may be empty, and caches it in v.
-func (s *step) savedCheckpoint(v *recordCtx) (*checkpoint, error) {
-	if v.checkpoint != nil {
-		return v.checkpoint, nil
+func (t *step) savedCheckpoint(rc *recordCtx) (*checkpoint, error) {
+	if rc.checkpoint != nil {
+		return rc.checkpoint, nil
 	}
-	_, saved, err := s.loadCheckpoint(v)
+	_, saved, err := t.loadCheckpoint(rc)
 	if err != nil {
 		return nil, err
 	}
 	if saved == nil {
 		saved = &checkpoint{}
 	}
-	v.checkpoint = saved
+	rc.checkpoint = saved
 	return saved, nil
 }
 
 // recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
-func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
-	if v.shadow.Generation >= s.self.Generation {
+func (t *step) recoverSeen(rc *recordCtx, seen map[crdt.Field]crdt.Base) error {
+	if rc.shadow.Generation >= t.self.Generation {
 		return nil
 	}
-	saved, err := s.savedCheckpoint(v)
+	saved, err := t.savedCheckpoint(rc)
 	if err != nil {
 		return err
 	}
-	registers, err := inbox.OfRecord(s.tx, v.key(""))
+	registers, err := inbox.OfRecord(t.tx, rc.key(""))
 	if err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
 		r := &registers[i]
 		f := r.Op.Key.Field
 		was, _ := saved.field(f)
-		ownCount := visibleField(f) != f && s.isOwnAuthor(r.Op.Author) && len(s.systemsOf(v.pact.Name)) == 1
+		ownCount := visibleField(f) != f && t.isOwnAuthor(r.Op.Author) && len(t.systemsOf(rc.pact.Name)) == 1
 		if was.isReadBackOf(&r.Op) || ownCount {
 			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
 		}
@@ -223,14 +223,14 @@ func (s *step) recoverSeen(v *recordCtx, seen map[crdt.Field]crdt.Base) error {
 // replayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
-func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
-	if v.released || len(v.rec.History) == 0 || lastMark(v.rec.History) == v.shadow.HistoryID {
+func (t *step) replayForgottenWrites(rc *recordCtx, open *intent) error {
+	if rc.released || len(rc.rec.History) == 0 || lastMark(rc.rec.History) == rc.shadow.HistoryID {
 		return nil
 	}
-	for _, f := range v.sys.Binding.Fields() {
-		locals, sh := v.sys.Binding.Locals(f), v.shadow.Fields[f]
-		observed, complete := tupleOf(v.rec.Fields, locals)
-		if sh.Observed == nil || !complete || isCounter(v.pact, f) || !historyCovers(&v.sys.Capabilities, locals) {
+	for _, f := range rc.sys.Binding.Fields() {
+		locals, sh := rc.sys.Binding.Locals(f), rc.shadow.Fields[f]
+		observed, complete := tupleOf(rc.rec.Fields, locals)
+		if sh.Observed == nil || !complete || isCounter(rc.pact, f) || !historyCovers(&rc.sys.Capabilities, locals) {
 			continue
 		}
 		if open != nil {
@@ -238,22 +238,22 @@ func (s *step) replayForgottenWrites(v *recordCtx, open *intent) error {
 				continue
 			}
 		}
-		h := s.historySince(v, locals, v.shadow.HistoryID)
+		h := t.historySince(rc, locals, rc.shadow.HistoryID)
 		written := initialValues(h.later, locals, observed)
 		if !h.wrote || h.created || len(h.later) == 0 || equalTuple(written, sh.Observed) {
 			continue
 		}
-		want, err := s.desiredRegister(v.key(f))
+		want, err := t.desiredRegister(rc.key(f))
 		if err != nil {
 			return err
 		}
-		if v.mapsTo(f, written, &want) {
-			if sh.Version, err = s.shadowVersionOf(&want); err != nil {
+		if rc.mapsTo(f, written, &want) {
+			if sh.Version, err = t.shadowVersionOf(&want); err != nil {
 				return err
 			}
 		}
-		v.shadow.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
-		s.markShadowDirty(v.system, v.shadow)
+		rc.shadow.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: millis(h.wroteAt)}
+		t.markShadowDirty(rc.system, rc.shadow)
 	}
 	return nil
 }
@@ -271,23 +271,23 @@ type fieldHistory struct {
 
 // historySince summarizes the changes of locals after the history entry mark. If mark is
 // empty or unknown, it begins with the record's creation.
-func (s *step) historySince(v *recordCtx, locals []string, mark string) fieldHistory {
+func (t *step) historySince(rc *recordCtx, locals []string, mark string) fieldHistory {
 	start := 0
 	if mark != "" {
-		start = 1 + slices.IndexFunc(v.rec.History, func(c connectors.Change) bool { return c.ID == mark })
+		start = 1 + slices.IndexFunc(rc.rec.History, func(c connectors.Change) bool { return c.ID == mark })
 	}
 	var h fieldHistory
-	if start == 0 && v.rec.CreatedBy.Self {
-		h = fieldHistory{wrote: true, created: true, wroteAt: v.rec.Created}
+	if start == 0 && rc.rec.CreatedBy.Self {
+		h = fieldHistory{wrote: true, created: true, wroteAt: rc.rec.Created}
 	}
-	for i, c := range v.rec.History[start:] {
+	for i, c := range rc.rec.History[start:] {
 		switch {
 		case !slices.Contains(locals, c.Field):
 		case c.Actor.Self:
 			h = fieldHistory{wrote: true, wroteAt: c.At}
 		default:
-			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= s.cfg.echoWindow() &&
-				(normalizeText(c.Old).Equal(normalizeText(c.New)) || followsOwnWrite(v.rec, start+i))
+			reaction := h.wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.cfg.EchoWindowOrDefault() &&
+				(normalizeText(c.Old).Equal(normalizeText(c.New)) || followsOwnWrite(rc.rec, start+i))
 			h.later, h.edited = append(h.later, c), h.edited || !reaction
 		}
 	}
@@ -295,11 +295,11 @@ func (s *step) historySince(v *recordCtx, locals []string, mark string) fieldHis
 }
 
 // mapsTo reports whether local values of f map to the value of r.
-func (v *recordCtx) mapsTo(f crdt.Field, local tuple, r *crdt.Register) bool {
-	wanted, ok := readableValue(v.pact, r)
+func (rc *recordCtx) mapsTo(f crdt.Field, local tuple, r *crdt.Register) bool {
+	wanted, ok := readableValue(rc.pact, r)
 	if !ok {
 		return false
 	}
-	val, problem := v.sys.Binding.Get(f, local)
+	val, problem := rc.sys.Binding.Get(f, local)
 	return problem == nil && val.Equal(wanted)
 }

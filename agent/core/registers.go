@@ -12,8 +12,8 @@ import (
 // RegistersOf returns the registers of a record's fields, including unacknowledged local ops:
 // scalars, the parts of sets and counters, and the content and lifecycle of each child entry.
 func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
-	s, record := &step{tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
-	out, err := s.partRegisters(record)
+	t, record := &step{tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
+	out, err := t.partRegisters(record)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +34,7 @@ func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, 
 		}
 	}
 	for _, key := range keys {
-		r, err := s.desiredRegister(key)
+		r, err := t.desiredRegister(key)
 		if err != nil {
 			return nil, err
 		}

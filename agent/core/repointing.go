@@ -51,24 +51,24 @@ func decodeRefRewrite(b []byte) (refRewrite, error) {
 
 // startRefRewrite schedules rewriting all references to a record whose local key may have changed.
 // Later steps do the work, since it may exceed one transaction.
-func (s *step) startRefRewrite(p *pact.Pact, id crdt.RecordID) error {
+func (t *step) startRefRewrite(p *pact.Pact, id crdt.RecordID) error {
 	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsRef() }) {
 		return nil
 	}
-	s.addEffect(Wake{AtMillis: s.now})
+	t.addEffect(Wake{AtMillis: t.now})
 	scan := refRewrite{Pact: p.Name, Record: id}
-	return s.tx.Set(scan.key(), encodeRefRewrite(scan))
+	return t.tx.Set(scan.key(), encodeRefRewrite(scan))
 }
 
 // advanceRefRewrite processes one batch of the first pending rewrite of an active pact.
-func (s *step) advanceRefRewrite() error {
+func (t *step) advanceRefRewrite() error {
 	var scan refRewrite
 	var p *pact.Pact
-	err := s.tx.Scan(pack.Key(tableRefRewrite), nil, func(_, b []byte) (err error) {
+	err := t.tx.Scan(pack.Key(tableRefRewrite), nil, func(_, b []byte) (err error) {
 		if scan, err = decodeRefRewrite(b); err != nil {
 			return err
 		}
-		if p = s.cfg.Pacts[scan.Pact]; p != nil {
+		if p = t.cfg.Pacts[scan.Pact]; p != nil {
 			return store.ErrStop
 		}
 		return nil
@@ -76,26 +76,26 @@ func (s *step) advanceRefRewrite() error {
 	if err != nil || p == nil {
 		return err
 	}
-	s.addEffect(Wake{AtMillis: s.now})
-	refs, next, err := s.nextRefsTo(p, scan)
+	t.addEffect(Wake{AtMillis: t.now})
+	refs, next, err := t.nextRefsTo(p, scan)
 	for i := 0; err == nil && i < len(refs); i++ { // clear the shadow's version, so that reconcile writes the field
-		err = errors.Join(s.replaceVersion(refs[i].Key, refs[i].ID(), shadow.Version{}), s.enqueueInAllSystems(refs[i].Key))
+		err = errors.Join(t.replaceVersion(refs[i].Key, refs[i].ID(), shadow.Version{}), t.enqueueInAllSystems(refs[i].Key))
 	}
 	if scan.From = next; next == "" {
-		return errors.Join(err, s.tx.Delete(scan.key()))
+		return errors.Join(err, t.tx.Delete(scan.key()))
 	}
-	return errors.Join(err, s.tx.Set(scan.key(), encodeRefRewrite(scan)))
+	return errors.Join(err, t.tx.Set(scan.key(), encodeRefRewrite(scan)))
 }
 
 // nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its
 // end.
-func (s *step) nextRefsTo(p *pact.Pact, scan refRewrite) (refs []crdt.Op, next string, err error) {
+func (t *step) nextRefsTo(p *pact.Pact, scan refRewrite) (refs []crdt.Op, next string, err error) {
 	var from []byte
 	if scan.From != "" {
 		from = []byte(scan.From)
 	}
 	reads, single, element := 0, value.Bytes(scan.Record[:]), crdt.Present(scan.Record.String())
-	err = inbox.Scan(s.tx, p.Name, from, func(key []byte, r crdt.Register) error {
+	err = inbox.Scan(t.tx, p.Name, from, func(key []byte, r crdt.Register) error {
 		if reads++; reads > maxRefRewriteReads || len(refs) == maxRefRewrites {
 			next = string(key)
 			return store.ErrStop

@@ -15,10 +15,10 @@ import (
 func (s *site) resolveHold(field string, skip bool) core.CommandResult {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, effect := range s.stepEffects(core.ResolveHoldCommand{
+	for _, eff := range s.stepEffects(core.ResolveHoldCommand{
 		NowMillis: s.clock(), System: "desk", Record: h.Record, Field: crdt.Field(field), Skip: skip, By: "ana", Reason: "why",
 	}) {
-		if a, ok := effect.(core.CommandResult); ok {
+		if a, ok := eff.(core.CommandResult); ok {
 			return a
 		}
 	}

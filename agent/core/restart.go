@@ -13,13 +13,13 @@ import (
 // created is looked up before it is created, if the system has correlation keys.
 
 // predatesStart reports whether a record needs that lookup. life is its lifecycle register.
-func (s *step) predatesStart(v *recordCtx, life *crdt.Register) (bool, error) {
-	f, err := inbox.GetFeed(s.tx, v.pact.Name)
+func (t *step) predatesStart(rc *recordCtx, life *crdt.Register) (bool, error) {
+	f, err := inbox.GetFeed(t.tx, rc.pact.Name)
 	switch {
-	case err != nil || f.RestartMillis == 0 || !v.sys.Capabilities.Correlation:
+	case err != nil || f.RestartMillis == 0 || !rc.sys.Capabilities.Correlation:
 		return false, err
-	case s.isOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
-		return life.Op.Author != s.author() || life.Op.Stamp.Millis()+s.self.AheadMillis <= f.RestartMillis, nil
+	case t.isOwnAuthor(life.Op.Author): // from another system of this agent; the store may have forgotten sharing it too
+		return life.Op.Author != t.author() || life.Op.Stamp.Millis()+t.self.AheadMillis <= f.RestartMillis, nil
 	}
 	return life.Origin.Epoch != f.Epoch || life.Origin.Offset <= f.FirstHead, nil // other epochs are older
 }
@@ -27,34 +27,34 @@ func (s *step) predatesStart(v *recordCtx, life *crdt.Register) (bool, error) {
 // deferCreateAfterRestart postpones a record that predates the start until the system's search
 // includes everything created before it, and reports whether it did. Newer records are created at
 // once.
-func (s *step) deferCreateAfterRestart(system string, id crdt.RecordID) (bool, error) {
-	c, name := s.cfg.Systems[system].Capabilities, s.pactOf(system).Name
+func (t *step) deferCreateAfterRestart(system string, id crdt.RecordID) (bool, error) {
+	c, name := t.cfg.Systems[system].Capabilities, t.pactOf(system).Name
 	if !c.Correlation || c.MaxStaleness == 0 {
 		return false, nil
 	}
-	f, err := inbox.GetFeed(s.tx, name)
-	if err != nil || f.RestartMillis == 0 || s.now >= f.RestartMillis+c.MaxStaleness.Milliseconds() {
+	f, err := inbox.GetFeed(t.tx, name)
+	if err != nil || f.RestartMillis == 0 || t.now >= f.RestartMillis+c.MaxStaleness.Milliseconds() {
 		return false, err
 	}
-	v := &recordCtx{system: system, sys: s.cfg.Systems[system], pact: s.pactOf(system)}
-	life, err := s.desiredRegister(crdt.Key{Pact: name, Type: v.pact.Record, Record: id, Field: crdt.FieldLifecycle})
+	rc := &recordCtx{system: system, sys: t.cfg.Systems[system], pact: t.pactOf(system)}
+	life, err := t.desiredRegister(crdt.Key{Pact: name, Type: rc.pact.Record, Record: id, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return false, err
 	}
-	if older, err := s.predatesStart(v, &life); err != nil || !older {
+	if older, err := t.predatesStart(rc, &life); err != nil || !older {
 		return false, err
 	}
-	if f.RestartMillis > s.now { // the clock stepped back
-		f.RestartMillis = s.now
-		err = inbox.PutFeed(s.tx, name, f)
+	if f.RestartMillis > t.now { // the clock stepped back
+		f.RestartMillis = t.now
+		err = inbox.PutFeed(t.tx, name, f)
 	}
-	return true, errors.Join(err, s.enqueueAt(system, recordItem(id), f.RestartMillis+c.MaxStaleness.Milliseconds()))
+	return true, errors.Join(err, t.enqueueAt(system, recordItem(id), f.RestartMillis+c.MaxStaleness.Milliseconds()))
 }
 
 // lookUpBeforeCreate stores the intent of a planned create and starts a precautionary lookup.
-func (s *step) lookUpBeforeCreate(system string, in *intent) error {
+func (t *step) lookUpBeforeCreate(system string, in *intent) error {
 	in.MayExist = true
-	return errors.Join(s.addIntent(system, in), s.startLookUp(system, in))
+	return errors.Join(t.addIntent(system, in), t.startLookUp(system, in))
 }
 
 // isPrecaution reports whether the create was never in doubt, so that the first lookup result is
@@ -64,10 +64,10 @@ func (in *intent) isPrecaution() bool { return in.MayExist && in.SinceMillis == 
 // failPrecautionLookup treats a failed precautionary lookup like a failed create. The record is
 // held or retried, and the intent is deleted, so that intents do not pile up while a system is
 // down.
-func (s *step) failPrecautionLookup(e Found, in *intent) error {
-	it, err := recordItem(in.Record), s.deleteIntent(e.System, in)
+func (t *step) failPrecautionLookup(e Found, in *intent) error {
+	it, err := recordItem(in.Record), t.deleteIntent(e.System, in)
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
-		return errors.Join(err, s.handleWriteRejected(Written{System: e.System, Fault: e.Fault}, in, it))
+		return errors.Join(err, t.handleWriteRejected(Written{System: e.System, Fault: e.Fault}, in, it))
 	}
-	return errors.Join(err, s.retryLater(e.System, it, in.Attempts, e.Fault.RetryAfter))
+	return errors.Join(err, t.retryLater(e.System, it, in.Attempts, e.Fault.RetryAfter))
 }

@@ -31,12 +31,12 @@ func entryKeyReused(link *shadow.EntryLink, c *connectors.Entry) bool {
 
 // eachEntryLink calls fn for the entry links of a record's collections in key order, with the
 // observed entry or nil.
-func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry) error) error {
-	for _, rule := range v.sys.Binding.Collections() {
-		entryLinks, err := shadow.EntryLinks(s.tx, v.system, v.shadow.ID, rule.Collection())
-		observed := slices.Clone(v.rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
+func (t *step) eachEntryLink(rc *recordCtx, fn func(*collectionCtx, *shadow.EntryLink, *connectors.Entry) error) error {
+	for _, rule := range rc.sys.Binding.Collections() {
+		entryLinks, err := shadow.EntryLinks(t.tx, rc.system, rc.shadow.ID, rule.Collection())
+		observed := slices.Clone(rc.rec.Children[rule.Collection()]) // cloned: a stored hash may belong to the key's previous file
 		if err == nil && rule.Collection() == connectors.Attachments {
-			err = s.fillFileSums(v.system, v.shadow.Key, observed)
+			err = t.fillFileSums(rc.system, rc.shadow.Key, observed)
 		}
 		if err != nil {
 			return err
@@ -49,7 +49,7 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 		for _, key := range slices.Sorted(maps.Keys(entryLinks)) {
 			link := entryLinks[key]
 			c := linkedEntry(byKey[key], &link)
-			if c == nil && (link.Gone || link.MissingMillis != 0 || slices.Contains(v.rec.Partial, link.Collection)) {
+			if c == nil && (link.Gone || link.MissingMillis != 0 || slices.Contains(rc.rec.Partial, link.Collection)) {
 				continue // already known to be missing, or not read
 			}
 			if err := fn(l, &link, c); err != nil {
@@ -61,8 +61,8 @@ func (s *step) eachEntryLink(v *recordCtx, fn func(*collectionCtx, *shadow.Entry
 }
 
 // collectionsDiffer reports whether a linked entry is missing, has changed or has reappeared.
-func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
-	err = s.eachEntryLink(v, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+func (t *step) collectionsDiffer(rc *recordCtx) (differ bool, err error) {
+	err = t.eachEntryLink(rc, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
 		differ = differ || c == nil || link.Gone || link.ObservedDigest != "" && link.ObservedDigest != digest(entryContent(link.Collection, c))
 		return nil
 	})
@@ -75,23 +75,23 @@ func (s *step) collectionsDiffer(v *recordCtx) (differ bool, err error) {
 //
 // more reports that only one batch was done and another read is queued. The caller must not process
 // the record further.
-func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) {
+func (t *step) relinkEntries(rc *recordCtx, discard bool) (more bool, err error) {
 	changed := 0
-	err = s.eachEntryLink(v, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+	err = t.eachEntryLink(rc, func(l *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
 		if more = changed == maxEntryRelinks; more {
 			return nil
 		}
 		was := *link
-		link.CreatedHere = s.isLocalOriginal(v, link)
+		link.CreatedHere = t.isLocalOriginal(rc, link)
 		if c == nil {
 			changed++
-			return s.relinkByContent(v, l, *link)
+			return t.relinkByContent(rc, l, *link)
 		}
 		observed := digest(entryContent(link.Collection, c))
 		switch sends, _ := l.rule.Sends(*c); {
 		case link.ObservedDigest == observed && !link.Gone:
 		case !link.CreatedHere:
-			if current, linked, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, link.Child); err != nil {
+			if current, linked, err := shadow.EntryLinkOf(t.tx, rc.system, rc.shadow.ID, link.Child); err != nil {
 				return err
 			} else if linked && current.Key != link.Key && linkedEntry(l.observed, &current) != nil {
 				return nil // the entry has a newer copy
@@ -99,46 +99,46 @@ func (s *step) relinkEntries(v *recordCtx, discard bool) (more bool, err error) 
 			link.ObservedDigest, link.SharedDigest, link.Gone, link.MissingMillis = observed, "", false, 0
 		case discard && sends:
 			link.ObservedDigest, link.Gone, link.MissingMillis = observed, false, 0
-			if err := s.closeHold(v.system, link.Child, l.rule.Field()); err != nil {
+			if err := t.closeHold(rc.system, link.Child, l.rule.Field()); err != nil {
 				return err
 			}
 		}
 		if *link != was {
 			changed++
-		} else if current, _, err := shadow.EntryLinkOf(s.tx, v.system, v.shadow.ID, link.Child); err != nil || current == was {
+		} else if current, _, err := shadow.EntryLinkOf(t.tx, rc.system, rc.shadow.ID, link.Child); err != nil || current == was {
 			return err
 		}
-		return shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, link)
+		return shadow.PutEntryLink(t.tx, rc.system, rc.shadow.ID, link)
 	})
 	if err != nil || !more {
 		return false, err
 	}
-	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
+	return true, t.enqueueNow(rc.system, keyItem(rc.rec.Key))
 }
 
 // moveCollections calls relinkEntries for a record under a new key, and then moves its file hashes
 // and holds. more is as for relinkEntries.
-func (s *step) moveCollections(v *recordCtx) (more bool, err error) {
-	if more, err := s.relinkEntries(v, false); err != nil || more {
+func (t *step) moveCollections(rc *recordCtx) (more bool, err error) {
+	if more, err := t.relinkEntries(rc, false); err != nil || more {
 		return more, err
 	}
-	if err := errors.Join(s.copyFileSums(v), s.moveEntryHolds(v)); err != nil || !s.budgetExhausted() {
+	if err := errors.Join(t.copyFileSums(rc), t.moveEntryHolds(rc)); err != nil || !t.budgetExhausted() {
 		return false, err
 	}
-	return true, s.enqueueNow(v.system, keyItem(v.rec.Key))
+	return true, t.enqueueNow(rc.system, keyItem(rc.rec.Key))
 }
 
 // relinkByContent moves the link of a missing entry to an unlinked entry with the same content, or
 // else deletes it.
-func (s *step) relinkByContent(v *recordCtx, l *collectionCtx, link shadow.EntryLink) error {
+func (t *step) relinkByContent(rc *recordCtx, l *collectionCtx, link shadow.EntryLink) error {
 	old := link
 	if old.AtMillis == 0 {
 		old.AtMillis = -1 // any later entry with this key is a different one
 	}
 	err := errors.Join(
-		shadow.UnlinkEntry(s.tx, v.system, v.shadow.ID, &old), s.closeHold(v.system, link.Child, ""), s.closeHold(v.system, link.Child, l.rule.Field()))
+		shadow.UnlinkEntry(t.tx, rc.system, rc.shadow.ID, &old), t.closeHold(rc.system, link.Child, ""), t.closeHold(rc.system, link.Child, l.rule.Field()))
 	if link.Collection == connectors.Attachments { // a later file with this key is a different one
-		err = errors.Join(err, s.tx.Delete(pack.Key(tableFileSum, v.system, string(v.shadow.Key), link.Key)))
+		err = errors.Join(err, t.tx.Delete(pack.Key(tableFileSum, rc.system, string(rc.shadow.Key), link.Key)))
 	}
 	delete(l.entryLinks, link.Key)
 	if l.byContent == nil {
@@ -152,7 +152,7 @@ func (s *step) relinkByContent(v *recordCtx, l *collectionCtx, link shadow.Entry
 		if _, linked := l.entryLinks[c.Key]; !linked {
 			link.Key, link.AtMillis = c.Key, millis(c.At)
 			l.entryLinks[c.Key] = link
-			return errors.Join(err, shadow.PutEntryLink(s.tx, v.system, v.shadow.ID, &link))
+			return errors.Join(err, shadow.PutEntryLink(t.tx, rc.system, rc.shadow.ID, &link))
 		}
 	}
 	return err

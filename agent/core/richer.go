@@ -9,12 +9,12 @@ import (
 // mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
 // value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
 // val, the value mapped from the local fields alone.
-func mergeLossyEdit(v *recordCtx, f crdt.Field, sh shadow.Field, observed tuple, val value.Value, want *crdt.Register) (value.Value, *Problem) {
-	m, ok := v.sys.Binding.(Merger)
-	if !ok || v.hasUnmappedPerson(f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
+func mergeLossyEdit(rc *recordCtx, f crdt.Field, sh shadow.Field, observed tuple, val value.Value, want *crdt.Register) (value.Value, *Problem) {
+	m, ok := rc.sys.Binding.(Merger)
+	if !ok || rc.hasUnmappedPerson(f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
-	had, ok := readableValue(v.pact, want)
+	had, ok := readableValue(rc.pact, want)
 	if !ok {
 		return val, nil
 	}

@@ -28,59 +28,59 @@ const codeSetOversize = "set.oversize"
 
 // expandSets gives v a field for each set element of the record id, if the binding has sets. It may
 // be called again after the shadow has changed.
-func (s *step) expandSets(v *recordCtx, id crdt.RecordID) error {
-	if u, expanded := v.sys.Binding.(*expandedBinding); expanded {
-		v.sys, v.rec = u.sys, u.rec
+func (t *step) expandSets(rc *recordCtx, id crdt.RecordID) error {
+	if u, expanded := rc.sys.Binding.(*expandedBinding); expanded {
+		rc.sys, rc.rec = u.sys, u.rec
 	}
-	s.wrapRefBinding(v, id)
-	u := &expandedBinding{Binding: v.sys.Binding, sys: v.sys, rec: v.rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
-	for _, f := range v.sys.Binding.Fields() {
-		field, ok := v.pact.Field(f)
+	t.wrapRefBinding(rc, id)
+	u := &expandedBinding{Binding: rc.sys.Binding, sys: rc.sys, rec: rc.rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	for _, f := range rc.sys.Binding.Fields() {
+		field, ok := rc.pact.Field(f)
 		if !ok || !field.Type.IsSet() {
 			u.fields = append(u.fields, f)
 			continue
 		}
 		local := u.Binding.Locals(f)[0]
-		observed, complete := v.rec.Fields[local]
+		observed, complete := rc.rec.Fields[local]
 		u.sets[f] = &boundSet{
 			name: f, local: local, items: textsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
-			writable: v.sys.Capabilities.Conditional || slices.Contains(v.sys.Capabilities.Deltas, local),
-			synced:   v.syncedBefore(),
+			writable: rc.sys.Capabilities.Conditional || slices.Contains(rc.sys.Capabilities.Deltas, local),
+			synced:   rc.syncedBefore(),
 		}
 	}
 	if len(u.sets) == 0 {
 		return nil
 	}
-	if err := errors.Join(s.addSharedElements(u, v, id), s.addIntentElements(u, v, id)); err != nil {
+	if err := errors.Join(t.addSharedElements(u, rc, id), t.addIntentElements(u, rc, id)); err != nil {
 		return err
 	}
-	if err := s.recoverRespellings(u, v); err != nil {
+	if err := t.recoverRespellings(u, rc); err != nil {
 		return err
 	}
-	u.addShadowElements(v)
-	u.addObservedElements(v)
+	u.addShadowElements(rc)
+	u.addObservedElements(rc)
 	u.fields = append(u.fields, slices.Sorted(maps.Keys(u.elements))...)
-	u.matchItems(v.sys.Capabilities.Normalizes)
+	u.matchItems(rc.sys.Capabilities.Normalizes)
 	slices.Sort(u.fields)
-	v.rec, v.sys = u.expandRecord(v.sys.Capabilities)
+	rc.rec, rc.sys = u.expandRecord(rc.sys.Capabilities)
 	return nil
 }
 
 // syncedBefore reports whether the record was synced under this binding before. It is always false
 // in a system without update times and revisions.
-func (v *recordCtx) syncedBefore() bool {
-	return v.shadow != nil && v.shadow.Binding == v.sys.Binding.Revision() && (v.shadow.Updated != 0 || v.shadow.Revision != "")
+func (rc *recordCtx) syncedBefore() bool {
+	return rc.shadow != nil && rc.shadow.Binding == rc.sys.Binding.Revision() && (rc.shadow.Updated != 0 || rc.shadow.Revision != "")
 }
 
 // addSharedElements adds the elements that have a register, including removed ones.
-func (s *step) addSharedElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
-	parts, err := s.partRegisters(crdt.Key{Pact: v.pact.Name, Type: v.pact.Record, Record: id})
+func (t *step) addSharedElements(u *expandedBinding, rc *recordCtx, id crdt.RecordID) error {
+	parts, err := t.partRegisters(crdt.Key{Pact: rc.pact.Name, Type: rc.pact.Record, Record: id})
 	for i := range parts {
 		e := u.ensureElement(parts[i].Op.Key.Field)
 		if e == nil {
 			continue
 		}
-		if val, ok := readableValue(v.pact, &parts[i]); ok && !val.IsNull() {
+		if val, ok := readableValue(rc.pact, &parts[i]); ok && !val.IsNull() {
 			e.text, e.present, e.set.present = val.AsText(), true, true
 			e.localForm, _ = u.localFormOf(e.set, e.text)
 		}
@@ -89,8 +89,8 @@ func (s *step) addSharedElements(u *expandedBinding, v *recordCtx, id crdt.Recor
 }
 
 // addIntentElements adds the elements of the open intent.
-func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.RecordID) error {
-	in, err := s.loadIntent(v.system, id)
+func (t *step) addIntentElements(u *expandedBinding, rc *recordCtx, id crdt.RecordID) error {
+	in, err := t.loadIntent(rc.system, id)
 	if err != nil || in == nil {
 		return err
 	}
@@ -111,8 +111,8 @@ func (s *step) addIntentElements(u *expandedBinding, v *recordCtx, id crdt.Recor
 // collapseSets combines the elements of a write into a delta if the system supports that, and
 // otherwise into the whole set. replaces reports that a whole set is written, so the write must be
 // conditional on the revision.
-func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
-	u, ok := v.sys.Binding.(*expandedBinding)
+func collapseSets(rc *recordCtx, w *connectors.Write) (replaces bool) {
+	u, ok := rc.sys.Binding.(*expandedBinding)
 	if !ok {
 		return false
 	}
@@ -155,20 +155,20 @@ func collapseSets(v *recordCtx, w *connectors.Write) (replaces bool) {
 
 // updateOversizeSetHolds holds each set that is too large, and closes the hold of one that no
 // longer is.
-func (s *step) updateOversizeSetHolds(v *recordCtx) error {
-	u, ok := v.sys.Binding.(*expandedBinding)
+func (t *step) updateOversizeSetHolds(rc *recordCtx) error {
+	u, ok := rc.sys.Binding.(*expandedBinding)
 	if !ok {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
-		h, held, err := s.loadHold(v.system, v.shadow.ID, name)
+		h, held, err := t.loadHold(rc.system, rc.shadow.ID, name)
 		switch tooLarge := len(textsOf(u.rec.Fields[u.sets[name].local])) > maxSetElements; {
 		case err != nil:
 			return err
 		case tooLarge:
-			err = s.holdLocalEdit(v, name, codeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
+			err = t.holdLocalEdit(rc, name, codeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
 		case held && h.Code == codeSetOversize:
-			err = s.closeHold(v.system, v.shadow.ID, name)
+			err = t.closeHold(rc.system, rc.shadow.ID, name)
 		}
 		if err != nil {
 			return err
@@ -179,46 +179,46 @@ func (s *step) updateOversizeSetHolds(v *recordCtx) error {
 
 // initialSyncElement syncs an element that has no shadow. The result is the union of both sets,
 // unless System.OnInitialSync prefers a side whose set is not empty.
-func (s *step) initialSyncElement(v *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) error {
-	u, ok := v.sys.Binding.(*expandedBinding)
+func (t *step) initialSyncElement(rc *recordCtx, f crdt.Field, observed tuple, val value.Value, want *crdt.Register, when editTime) error {
+	u, ok := rc.sys.Binding.(*expandedBinding)
 	if !ok || val.IsNull() && want.IsZero() {
-		s.setShadowField(v, f, observed, shadow.Version{})
-		return s.closeCaptureHold(v, f, false)
+		t.setShadowField(rc, f, observed, shadow.Version{})
+		return t.closeCaptureHold(rc, f, false)
 	}
 	parent := u.elements[f].set
 	both := parent.present && len(parent.items) > 0
 	local := !val.IsNull() && want.IsZero()
-	policy := v.sys.OnInitialSync
-	if _, seen := v.shadow.Fields[f]; parent.synced && !seen || v.shadow.Generation == 0 && policy != InitialSyncHold {
+	policy := rc.sys.OnInitialSync
+	if _, seen := rc.shadow.Fields[f]; parent.synced && !seen || rc.shadow.Generation == 0 && policy != InitialSyncHold {
 		policy = InitialSyncNewest // this store or a lost one synced the set before, so a difference is an edit
 	}
 	switch {
 	case both && policy == InitialSyncHold:
-		return s.holdLocalEdit(v, f, "initial_sync.mismatch", "both sides had a set when they first met, and one lacks this element", false)
+		return t.holdLocalEdit(rc, f, "initial_sync.mismatch", "both sides had a set when they first met, and one lacks this element", false)
 	case both && policy == InitialSyncLocal:
 		local = true
 	case both && policy == InitialSyncPact && want.IsZero():
 		val = crdt.Absent() // emit the removal, so that reconcile removes it locally
 	case !want.IsZero() && policy != InitialSyncPact:
 		// Only the history can prove that a user added or removed it after the shared version.
-		last, changed := lastChange(v.rec.History, v.sys.Binding.Locals(f))
-		at := last.At.Add(-v.clockAhead).UnixMilli() - s.self.AheadMillis
+		last, changed := lastChange(rc.rec.History, rc.sys.Binding.Locals(f))
+		at := last.At.Add(-rc.clockAhead).UnixMilli() - t.self.AheadMillis
 		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
 	}
 	if !local {
-		s.setShadowField(v, f, observed, shadow.Version{}) // reconcile writes the shared value
+		t.setShadowField(rc, f, observed, shadow.Version{}) // reconcile writes the shared value
 		return nil
 	}
-	version, err := s.shadowVersionOf(want)
+	version, err := t.shadowVersionOf(want)
 	if err != nil {
 		return err
 	}
 	if !val.IsNull() || !want.IsZero() {
-		return s.captureEdit(v, f, observed, val, editBase{version: version}, when)
+		return t.captureEdit(rc, f, observed, val, editBase{version: version}, when)
 	}
-	if _, _, err := s.emitEdit(v, f, val, editBase{}, when); err != nil {
+	if _, _, err := t.emitEdit(rc, f, val, editBase{}, when); err != nil {
 		return err
 	}
-	s.setShadowField(v, f, observed, shadow.Version{})
+	t.setShadowField(rc, f, observed, shadow.Version{})
 	return nil
 }

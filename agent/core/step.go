@@ -26,11 +26,11 @@ var (
 // such as a failing or corrupt store, the caller must roll tx back. Step is deterministic: the same
 // store, configuration and event give the same writes and effects.
 func Step(tx store.Tx, cfg *Config, ev Event) ([]Effect, error) {
-	s := &step{tx: tx, cfg: cfg, now: ev.now(), shadows: map[shadowKey]*cachedShadow{}}
-	if err := s.runEvent(ev); err != nil {
+	t := &step{tx: tx, cfg: cfg, now: ev.Now(), shadows: map[shadowKey]*cachedShadow{}}
+	if err := t.runEvent(ev); err != nil {
 		return nil, fmt.Errorf("agent core: %T: %w", ev, err)
 	}
-	return s.effects, nil
+	return t.effects, nil
 }
 
 // step holds the state of one call of Step.
@@ -70,165 +70,165 @@ type cachedShadow struct {
 	dirty  bool
 }
 
-func (s *step) runEvent(ev Event) error {
-	known, err := s.loadIdentity()
+func (t *step) runEvent(ev Event) error {
+	known, err := t.loadIdentity()
 	if err != nil {
 		return err
 	}
 	if opened, ok := ev.(Opened); ok {
-		err = errors.Join(s.handleOpened(opened), s.applyInitialPauses(opened.Pauses))
+		err = errors.Join(t.handleOpened(opened), t.applyInitialPauses(opened.Pauses))
 	} else if !known {
 		return ErrUnopened
-	} else if s.self.Superseded != 0 {
-		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, s.self.Superseded)
+	} else if t.self.Superseded != 0 {
+		return fmt.Errorf("%w: its incarnation is %d", ErrSuperseded, t.self.Superseded)
 	} else {
-		err = s.dispatchEvent(ev)
+		err = t.dispatchEvent(ev)
 	}
-	if err = errors.Join(err, s.refErr); err != nil {
+	if err = errors.Join(err, t.refErr); err != nil {
 		return err
 	}
-	if s.self.Superseded != 0 { // discard all other effects
-		s.effects = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: s.now}}
-		return errors.Join(s.flushShadows(), s.flushJournal())
+	if t.self.Superseded != 0 { // discard all other effects
+		t.effects = []Effect{Notice{Kind: NoticeSuperseded}, Wake{AtMillis: t.now}}
+		return errors.Join(t.flushShadows(), t.flushJournal())
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.cfg.Systems)) {
-		paused, err := s.refreshPause(name)
+	for _, name := range slices.Sorted(maps.Keys(t.cfg.Systems)) {
+		paused, err := t.refreshPause(name)
 		switch {
 		case err != nil:
 		case paused:
-			err = s.clearCanceledJob(name)
+			err = t.clearCanceledJob(name)
 		default:
-			err = errors.Join(s.scheduleWork(name), s.scheduleTransfers(name))
+			err = errors.Join(t.scheduleWork(name), t.scheduleTransfers(name))
 		}
 		if err != nil {
 			return err
 		}
 	}
-	for _, name := range slices.Sorted(maps.Keys(s.publish)) {
-		s.addEffect(Publish{Pact: name, Rewind: s.publish[name]})
+	for _, name := range slices.Sorted(maps.Keys(t.publish)) {
+		t.addEffect(Publish{Pact: name, Rewind: t.publish[name]})
 	}
-	return errors.Join(s.flushShadows(), s.flushJournal())
+	return errors.Join(t.flushShadows(), t.flushJournal())
 }
 
-func (s *step) dispatchEvent(ev Event) error {
-	ev, err := s.deferIfPaused(ev)
+func (t *step) dispatchEvent(ev Event) error {
+	ev, err := t.deferIfPaused(ev)
 	if err != nil {
 		return err
 	}
-	if refused, err := s.refuseBeforeHandshake(ev); err != nil || refused {
+	if refused, err := t.refuseBeforeHandshake(ev); err != nil || refused {
 		return err
 	}
 	switch e := ev.(type) {
 	case Handshake:
-		return s.handleHandshake(e)
+		return t.handleHandshake(e)
 	case FeedBatch:
-		return s.handleFeedBatch(e)
+		return t.handleFeedBatch(e)
 	case ReseedAcked:
-		return s.handleReseedAcked(e)
+		return t.handleReseedAcked(e)
 	case Acked:
-		return s.handleAcked(e)
+		return t.handleAcked(e)
 	case Listed:
-		return s.handleListed(e)
+		return t.handleListed(e)
 	case Hinted:
-		return s.handleHinted(e)
+		return t.handleHinted(e)
 	case SyncRequested:
-		return s.handleSyncRequested(e)
+		return t.handleSyncRequested(e)
 	case Observed:
-		return s.handleObserved(e)
+		return t.handleObserved(e)
 	case ReadFailed:
-		return s.handleReadFailed(e)
+		return t.handleReadFailed(e)
 	case Written:
-		return s.handleWritten(e)
+		return t.handleWritten(e)
 	case Found:
-		return s.handleFound(e)
+		return t.handleFound(e)
 	case AttachmentRead:
-		return s.handleAttachmentRead(e)
+		return t.handleAttachmentRead(e)
 	case AttachmentFetched:
-		return s.handleAttachmentFetched(e)
+		return t.handleAttachmentFetched(e)
 	case ReleaseHoldCommand:
-		return s.handleReleaseHold(e)
+		return t.handleReleaseHold(e)
 	case StartJobCommand:
-		return s.handleStartJob(e)
+		return t.handleStartJob(e)
 	case SetJobStateCommand:
-		return s.handleSetJobState(e)
+		return t.handleSetJobState(e)
 	case RereadFeed:
-		return s.handleRereadFeed(e)
+		return t.handleRereadFeed(e)
 	case JobListed:
-		return s.handleJobListed(e)
+		return t.handleJobListed(e)
 	case ResolveHoldCommand:
-		return s.handleResolveHold(e)
+		return t.handleResolveHold(e)
 	case ResolveBrakeCommand:
-		return s.handleResolveBrake(e)
+		return t.handleResolveBrake(e)
 	case RestoreCommand:
-		return s.handleRestore(e)
+		return t.handleRestore(e)
 	case UndoCommand:
-		return s.handleUndo(e)
+		return t.handleUndo(e)
 	case LinkCommand:
-		return s.handleLink(e)
+		return t.handleLink(e)
 	case PairCommand:
-		return s.handlePair(e)
+		return t.handlePair(e)
 	case ExcludeCommand:
-		return s.handleExclude(e)
+		return t.handleExclude(e)
 	case MergeCommand:
-		return s.handleMerge(e)
+		return t.handleMerge(e)
 	case PauseCommand:
-		return s.handlePause(e)
+		return t.handlePause(e)
 	case ResumeCommand:
-		return s.handleResume(e)
+		return t.handleResume(e)
 	case Woken:
-		return s.handleWoken()
+		return t.handleWoken()
 	}
 	return fmt.Errorf("%w: %T", ErrUnknownEvent, ev)
 }
 
-func (s *step) addEffect(e Effect) { s.effects = append(s.effects, e) }
+func (t *step) addEffect(e Effect) { t.effects = append(t.effects, e) }
 
 // requestPublish adds a Publish effect for a pact at the end of the step.
-func (s *step) requestPublish(name crdt.Pact, rewind bool) {
-	if s.publish == nil {
-		s.publish = map[crdt.Pact]bool{}
+func (t *step) requestPublish(name crdt.Pact, rewind bool) {
+	if t.publish == nil {
+		t.publish = map[crdt.Pact]bool{}
 	}
-	s.publish[name] = s.publish[name] || rewind
+	t.publish[name] = t.publish[name] || rewind
 }
 
 // loadShadow returns the cached shadow of a record in a system, or nil if it is not linked. Call
 // markShadowDirty after changing it.
-func (s *step) loadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
+func (t *step) loadShadow(system string, id crdt.RecordID) (*shadow.Record, error) {
 	at := shadowKey{system, id}
-	if c, ok := s.shadows[at]; ok {
+	if c, ok := t.shadows[at]; ok {
 		return c.record, nil
 	}
-	r, ok, err := shadow.Get(s.tx, system, id)
+	r, ok, err := shadow.Get(t.tx, system, id)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
 		r = nil
 	}
-	s.shadows[at] = &cachedShadow{record: r}
-	s.shadowOrder = append(s.shadowOrder, at)
+	t.shadows[at] = &cachedShadow{record: r}
+	t.shadowOrder = append(t.shadowOrder, at)
 	return r, nil
 }
 
 // markShadowDirty marks r to be stored at the end of the step.
-func (s *step) markShadowDirty(system string, r *shadow.Record) {
+func (t *step) markShadowDirty(system string, r *shadow.Record) {
 	at := shadowKey{system, r.ID}
-	c, ok := s.shadows[at]
+	c, ok := t.shadows[at]
 	if !ok {
 		c = &cachedShadow{}
-		s.shadows[at] = c
-		s.shadowOrder = append(s.shadowOrder, at)
+		t.shadows[at] = c
+		t.shadowOrder = append(t.shadowOrder, at)
 	}
 	c.record, c.dirty = r, true
 }
 
-func (s *step) flushShadows() error {
-	for _, at := range s.shadowOrder {
-		c := s.shadows[at]
+func (t *step) flushShadows() error {
+	for _, at := range t.shadowOrder {
+		c := t.shadows[at]
 		if !c.dirty {
 			continue
 		}
-		if err := shadow.Put(s.tx, at.system, c.record); err != nil {
+		if err := shadow.Put(t.tx, at.system, c.record); err != nil {
 			return err
 		}
 	}
@@ -237,20 +237,20 @@ func (s *step) flushShadows() error {
 
 // linkRecord creates a shadow and closes the holds that the two records had while unlinked. The
 // shadow is stored at once, so that a lookup by key finds it within this step.
-func (s *step) linkRecord(system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
+func (t *step) linkRecord(system string, id crdt.RecordID, key connectors.Key, generation uint64) (*shadow.Record, error) {
 	r := &shadow.Record{
-		ID: id, Key: key, Generation: generation, Binding: s.cfg.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
+		ID: id, Key: key, Generation: generation, Binding: t.cfg.Systems[system].Binding.Revision(), Fields: map[crdt.Field]shadow.Field{},
 	}
-	s.markShadowDirty(system, r)
-	_, _, err := shadow.DropUnlinked(s.tx, system, key)
-	return r, errors.Join(err, s.closeHold(system, id, ""), s.closeHold(system, s.recordID(system, key), ""), shadow.Put(s.tx, system, r),
-		s.openAbsenceHolds(system, id))
+	t.markShadowDirty(system, r)
+	_, _, err := shadow.DropUnlinked(t.tx, system, key)
+	return r, errors.Join(err, t.closeHold(system, id, ""), t.closeHold(system, t.recordID(system, key), ""), shadow.Put(t.tx, system, r),
+		t.openAbsenceHolds(system, id))
 }
 
 // systemsOf returns the names of the systems bound to a pact, sorted.
-func (s *step) systemsOf(name crdt.Pact) []string {
+func (t *step) systemsOf(name crdt.Pact) []string {
 	var out []string
-	for system, sys := range s.cfg.Systems {
+	for system, sys := range t.cfg.Systems {
 		if sys.Binding.Pact() == name {
 			out = append(out, system)
 		}
@@ -260,10 +260,10 @@ func (s *step) systemsOf(name crdt.Pact) []string {
 }
 
 // pactOf returns the pact of a system, nil if this site has not accepted it.
-func (s *step) pactOf(system string) *pact.Pact {
-	sys, ok := s.cfg.Systems[system]
+func (t *step) pactOf(system string) *pact.Pact {
+	sys, ok := t.cfg.Systems[system]
 	if !ok {
 		return nil
 	}
-	return s.cfg.Pacts[sys.Binding.Pact()]
+	return t.cfg.Pacts[sys.Binding.Pact()]
 }

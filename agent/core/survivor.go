@@ -26,68 +26,68 @@ const survivorVersion = 1
 
 // recordMerge notes that a record was merged into the one with the local key into. It
 // returns the survivor, or zero if that is not synced.
-func (s *step) recordMerge(system string, merged *shadow.Record, into connectors.Key) (crdt.RecordID, error) {
+func (t *step) recordMerge(system string, merged *shadow.Record, into connectors.Key) (crdt.RecordID, error) {
 	var none crdt.RecordID
-	if err := s.forgetMerge(system, merged.ID); err != nil {
+	if err := t.forgetMerge(system, merged.ID); err != nil {
 		return none, err
 	}
-	id, _, err := s.recordByKey(system, into)
+	id, _, err := t.recordByKey(system, into)
 	if err != nil {
 		return none, err
 	}
-	survivor, err := s.loadShadow(system, id)
+	survivor, err := t.loadShadow(system, id)
 	if err != nil {
 		return none, err
 	}
-	h, _, err := s.loadHold(system, id, "")
+	h, _, err := t.loadHold(system, id, "")
 	if err != nil {
 		return none, err
 	}
 	if !isSynced(survivor) || id == merged.ID || h.Code == codeNotFound || h.Code == codeDenied {
 		return none, nil
 	}
-	in, err := s.loadIntent(system, merged.ID)
+	in, err := t.loadIntent(system, merged.ID)
 	if err != nil {
 		return none, err
 	}
 	// No read can confirm this write. If it added an entry, matchOwnEntry finds that in the
 	// survivor.
 	if in != nil && !in.awaitsDriver() {
-		if err := s.deleteIntent(system, in); err != nil {
+		if err := t.deleteIntent(system, in); err != nil {
 			return none, err
 		}
 	}
-	if err := s.putMerge(system, merged.ID, id); err != nil {
+	if err := t.putMerge(system, merged.ID, id); err != nil {
 		return none, err
 	}
-	return id, s.enqueueNow(system, keyItem(into))
+	return id, t.enqueueNow(system, keyItem(into))
 }
 
 // putMerge stores the survivor of a merged record.
-func (s *step) putMerge(system string, merged, survivor crdt.RecordID) error {
-	if err := s.forgetMerge(system, merged); err != nil {
+func (t *step) putMerge(system string, merged, survivor crdt.RecordID) error {
+	if err := t.forgetMerge(system, merged); err != nil {
 		return err
 	}
 	w := pack.NewWriter(survivorVersion)
 	w.Record(survivor)
 	return errors.Join(
-		s.tx.Set(pack.Key(tableSurvivor, system, string(merged[:])), w.Bytes()),
-		s.tx.Set(pack.Key(tableMergedIn, system, string(survivor[:]), string(merged[:])), []byte{survivorVersion}))
+		t.tx.Set(pack.Key(tableSurvivor, system, string(merged[:])), w.Bytes()),
+		t.tx.Set(pack.Key(tableMergedIn, system, string(survivor[:]), string(merged[:])), []byte{survivorVersion}))
 }
 
 // restoreMerge gives a rebuilt store the merge that its own absence register reports. It
 // must be known before the survivor is read, or the copies there would count as new.
-func (s *step) restoreMerge(system string, r *crdt.Register) error {
+func (t *step) restoreMerge(system string, r *crdt.Register) error {
 	a, _ := decodeAbsence(r)
-	if r.Op.Author == s.author() || a.survivor.IsZero() || a.survivor == r.Op.Key.Record {
+	if r.Op.Author == t.author() || a.survivor.IsZero() || a.survivor == r.Op.Key.Record {
 		return nil
 	}
-	return s.putMerge(system, r.Op.Key.Record, a.survivor)
+	return t.putMerge(system, r.Op.Key.Record, a.survivor)
 }
 
 // forgetMerge removes the note that a record was merged, if there is one.
-func (s *step) forgetMerge(system string, id crdt.RecordID) error {
-	survivor, err := s.survivorOf(system, id)
+func (t *step) forgetMerge(system string, id crdt.RecordID) error {
+	survivor, err := t.survivorOf(system, id)
 	if err != nil {
 		return err
 	}
@@ -95,13 +95,13 @@ func (s *step) forgetMerge(system string, id crdt.RecordID) error {
 		return nil
 	}
 	return errors.Join(
-		s.tx.Delete(pack.Key(tableSurvivor, system, string(id[:]))),
-		s.tx.Delete(pack.Key(tableMergedIn, system, string(survivor[:]), string(id[:]))))
+		t.tx.Delete(pack.Key(tableSurvivor, system, string(id[:]))),
+		t.tx.Delete(pack.Key(tableMergedIn, system, string(survivor[:]), string(id[:]))))
 }
 
 // survivorOf returns the record that id was merged into, or id itself.
-func (s *step) survivorOf(system string, id crdt.RecordID) (crdt.RecordID, error) {
-	b, ok, err := s.tx.Get(pack.Key(tableSurvivor, system, string(id[:])))
+func (t *step) survivorOf(system string, id crdt.RecordID) (crdt.RecordID, error) {
+	b, ok, err := t.tx.Get(pack.Key(tableSurvivor, system, string(id[:])))
 	if err != nil {
 		return id, err
 	}
@@ -114,12 +114,12 @@ func (s *step) survivorOf(system string, id crdt.RecordID) (crdt.RecordID, error
 }
 
 // currentKey returns the local key under which a record's entries are found now.
-func (s *step) currentKey(system string, sh *shadow.Record) (connectors.Key, error) {
-	id, err := s.survivorOf(system, sh.ID)
+func (t *step) currentKey(system string, sh *shadow.Record) (connectors.Key, error) {
+	id, err := t.survivorOf(system, sh.ID)
 	if err != nil {
 		return "", err
 	}
-	survivor, err := s.loadShadow(system, id)
+	survivor, err := t.loadShadow(system, id)
 	if !isSynced(survivor) {
 		return sh.Key, err
 	}
@@ -127,8 +127,8 @@ func (s *step) currentKey(system string, sh *shadow.Record) (connectors.Key, err
 }
 
 // mergedInto returns the records that were merged into a survivor.
-func (s *step) mergedInto(system string, survivor crdt.RecordID) (ids []crdt.RecordID, err error) {
-	err = s.tx.Scan(pack.Key(tableMergedIn, system, string(survivor[:])), nil, func(key, _ []byte) error {
+func (t *step) mergedInto(system string, survivor crdt.RecordID) (ids []crdt.RecordID, err error) {
+	err = t.tx.Scan(pack.Key(tableMergedIn, system, string(survivor[:])), nil, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
@@ -144,20 +144,20 @@ func (s *step) mergedInto(system string, survivor crdt.RecordID) (ids []crdt.Rec
 
 // rereadMergedInto queues a read of the records that were merged into one that stopped
 // syncing. The reads find their new survivor, or that there is none.
-func (s *step) rereadMergedInto(system string, survivor crdt.RecordID) error {
-	ids, err := s.mergedInto(system, survivor)
+func (t *step) rereadMergedInto(system string, survivor crdt.RecordID) error {
+	ids, err := t.mergedInto(system, survivor)
 	if err != nil {
 		return err
 	}
 	for _, id := range ids {
-		sh, err := s.loadShadow(system, id)
+		sh, err := t.loadShadow(system, id)
 		if err != nil {
 			return err
 		}
 		if sh == nil {
 			continue
 		}
-		if err := errors.Join(s.forgetMerge(system, id), s.enqueueNow(system, keyItem(sh.Key))); err != nil {
+		if err := errors.Join(t.forgetMerge(system, id), t.enqueueNow(system, keyItem(sh.Key))); err != nil {
 			return err
 		}
 	}
@@ -166,41 +166,41 @@ func (s *step) rereadMergedInto(system string, survivor crdt.RecordID) error {
 
 // stopSyncing ends the absence holds and the merges of a record that is deleted, unlinked or out of
 // scope.
-func (s *step) stopSyncing(system string, id crdt.RecordID) error {
-	return errors.Join(s.closeAbsenceHolds(system, id), s.forgetMerge(system, id), s.rereadMergedInto(system, id))
+func (t *step) stopSyncing(system string, id crdt.RecordID) error {
+	return errors.Join(t.closeAbsenceHolds(system, id), t.forgetMerge(system, id), t.rereadMergedInto(system, id))
 }
 
 // ownsEntry reports whether an entry with the given parent belongs in v's collections.
-func (s *step) ownsEntry(v *recordCtx, parent []byte) (bool, error) {
-	if len(parent) != len(v.shadow.ID) {
+func (t *step) ownsEntry(rc *recordCtx, parent []byte) (bool, error) {
+	if len(parent) != len(rc.shadow.ID) {
 		return false, nil
 	}
-	if crdt.RecordID(parent) == v.shadow.ID {
+	if crdt.RecordID(parent) == rc.shadow.ID {
 		return true, nil
 	}
-	survivor, err := s.survivorOf(v.system, crdt.RecordID(parent))
-	return survivor == v.shadow.ID, err
+	survivor, err := t.survivorOf(rc.system, crdt.RecordID(parent))
+	return survivor == rc.shadow.ID, err
 }
 
 // mergedEntries returns the entries of the records that were merged into v's.
-func (s *step) mergedEntries(v *recordCtx, rule CollectionRule) ([]entry, error) {
-	ids, err := s.mergedInto(v.system, v.shadow.ID)
+func (t *step) mergedEntries(rc *recordCtx, rule CollectionRule) ([]entry, error) {
+	ids, err := t.mergedInto(rc.system, rc.shadow.ID)
 	if err != nil {
 		return nil, err
 	}
 	var out []entry
 	for _, id := range ids {
-		from := &recordCtx{system: v.system, sys: v.sys, pact: v.pact, shadow: &shadow.Record{ID: id}}
-		children, err := inbox.Children(s.tx, v.pact.Name, id)
+		from := &recordCtx{system: rc.system, sys: rc.sys, pact: rc.pact, shadow: &shadow.Record{ID: id}}
+		children, err := inbox.Children(t.tx, rc.pact.Name, id)
 		if err != nil {
 			return nil, err
 		}
 		for _, child := range children {
-			e, ok, err := s.loadEntry(from, rule, child)
+			e, ok, err := t.loadEntry(from, rule, child)
 			if err != nil {
 				return nil, err
 			}
-			old, err := s.beforeCutoff(from, child, e.atMillis)
+			old, err := t.beforeCutoff(from, child, e.atMillis)
 			if err != nil {
 				return nil, err
 			}
@@ -214,60 +214,60 @@ func (s *step) mergedEntries(v *recordCtx, rule CollectionRule) ([]entry, error)
 
 // skipCarriedEntry reports whether a merge carried c into v's record after it was synced
 // as part of the merged record. An entry that was not synced yet is new to the survivor.
-func (s *step) skipCarriedEntry(v *recordCtx, l *collectionCtx, c *connectors.Entry) (bool, error) {
+func (t *step) skipCarriedEntry(rc *recordCtx, l *collectionCtx, c *connectors.Entry) (bool, error) {
 	if c.MergedFrom == "" {
 		return false, nil
 	}
-	id, _, err := s.recordByKey(v.system, c.MergedFrom)
+	id, _, err := t.recordByKey(rc.system, c.MergedFrom)
 	if err != nil {
 		return false, err
 	}
-	sh, err := s.loadShadow(v.system, id)
+	sh, err := t.loadShadow(rc.system, id)
 	if err != nil {
 		return false, err
 	}
-	child := s.childIDOf(v, l, c)
+	child := t.childIDOf(rc, l, c)
 	if sh != nil {
-		if err := s.discoverMerge(v.system, sh); err != nil {
+		if err := t.discoverMerge(rc.system, sh); err != nil {
 			return false, err
 		}
-		if linked, err := shadow.HasEntryLink(s.tx, v.system, id, l.rule.Collection(), c.Key); err != nil || linked {
+		if linked, err := shadow.HasEntryLink(t.tx, rc.system, id, l.rule.Collection(), c.Key); err != nil || linked {
 			return true, err
 		}
-		from := &recordCtx{system: v.system, sys: v.sys, pact: v.pact, shadow: sh}
-		if old, err := s.beforeCutoff(from, child, millis(c.At)-v.clockAhead.Milliseconds()); err != nil || old {
+		from := &recordCtx{system: rc.system, sys: rc.sys, pact: rc.pact, shadow: sh}
+		if old, err := t.beforeCutoff(from, child, millis(c.At)-rc.clockAhead.Milliseconds()); err != nil || old {
 			return true, err
 		}
 	}
 	if c.Author.Self { // a copy, which is never exported
-		_, err := s.matchOwnEntry(v, l, c)
+		_, err := t.matchOwnEntry(rc, l, c)
 		return true, err
 	}
-	r, err := s.desiredRegister(v.childKey(l.rule.Field(), child, pact.FieldEntry))
+	r, err := t.desiredRegister(rc.childKey(l.rule.Field(), child, pact.FieldEntry))
 	if err != nil {
 		return false, err
 	}
-	parent, exported := entryParent(v.pact, &r)
-	if !exported || parent == v.shadow.ID {
+	parent, exported := entryParent(rc.pact, &r)
+	if !exported || parent == rc.shadow.ID {
 		return false, nil
 	}
-	if _, linked, err := shadow.EntryLinkOf(s.tx, v.system, parent, child); err != nil || linked {
+	if _, linked, err := shadow.EntryLinkOf(t.tx, rc.system, parent, child); err != nil || linked {
 		return true, err
 	}
 	// The entry link was lost with a store. Without it, the entry would be written back as a copy.
-	s.usedBytes += opOverheadBytes
-	return true, shadow.PutEntryLink(s.tx, v.system, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), CreatedHere: true})
+	t.usedBytes += opOverheadBytes
+	return true, shadow.PutEntryLink(t.tx, rc.system, parent, &shadow.EntryLink{Collection: l.rule.Collection(), Key: c.Key, Child: child, AtMillis: millis(c.At), CreatedHere: true})
 }
 
 // discoverMerge queues a read of a record whose entries appear in another, unless the
 // merge is known. A system need not list a merged record as changed.
-func (s *step) discoverMerge(system string, sh *shadow.Record) error {
-	survivor, err := s.survivorOf(system, sh.ID)
+func (t *step) discoverMerge(system string, sh *shadow.Record) error {
+	survivor, err := t.survivorOf(system, sh.ID)
 	if err != nil {
 		return err
 	}
 	if survivor != sh.ID || !isSynced(sh) {
 		return nil
 	}
-	return errors.Join(s.wakeMissing(system, sh.Key), s.enqueueNow(system, keyItem(sh.Key)))
+	return errors.Join(t.wakeMissing(system, sh.Key), t.enqueueNow(system, keyItem(sh.Key)))
 }

@@ -71,96 +71,96 @@ func decodeSweep(b []byte) (sweepState, error) {
 	return state, r.Close("sweep")
 }
 
-func (s *step) loadSweep(system string) (state sweepState, ok bool, err error) {
-	b, ok, err := s.tx.Get(pack.Key(tableSweep, system))
+func (t *step) loadSweep(system string) (state sweepState, ok bool, err error) {
+	b, ok, err := t.tx.Get(pack.Key(tableSweep, system))
 	if ok {
 		state, err = decodeSweep(b)
 	}
 	return state, ok, err
 }
 
-func (s *step) saveSweep(system string, state sweepState) error {
-	s.addEffect(Wake{AtMillis: state.DueMillis})
-	return s.tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
+func (t *step) saveSweep(system string, state sweepState) error {
+	t.addEffect(Wake{AtMillis: state.DueMillis})
+	return t.tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
 }
 
 // advanceSweep processes the next batch or page of a system's sweep, if it is due.
-func (s *step) advanceSweep(system string) error {
-	intervalMillis := orDuration(s.cfg.Systems[system].SweepInterval, DefaultSweepInterval).Milliseconds()
-	state, ok, err := s.loadSweep(system)
+func (t *step) advanceSweep(system string) error {
+	intervalMillis := orDuration(t.cfg.Systems[system].SweepInterval, DefaultSweepInterval).Milliseconds()
+	state, ok, err := t.loadSweep(system)
 	switch {
 	case err != nil:
 		return err
-	case !ok || state.DueMillis > s.now+intervalMillis: // the clock stepped back, or the interval was shortened
-		state.DueMillis = s.now + intervalMillis
-		return s.saveSweep(system, state)
+	case !ok || state.DueMillis > t.now+intervalMillis: // the clock stepped back, or the interval was shortened
+		state.DueMillis = t.now + intervalMillis
+		return t.saveSweep(system, state)
 	case state.Scanning || state.CheckingLinked:
-		s.addEffect(Wake{AtMillis: max(state.DueMillis, s.now+sweepPaceMillis)})
+		t.addEffect(Wake{AtMillis: max(state.DueMillis, t.now+sweepPaceMillis)})
 	}
-	if state.DueMillis > s.now {
+	if state.DueMillis > t.now {
 		return nil
 	}
-	mayWait := s.now-state.DueMillis < intervalMillis // one record may fail forever
-	if waits, err := s.readOutstanding(system, state.After); err != nil || waits && mayWait {
+	mayWait := t.now-state.DueMillis < intervalMillis // one record may fail forever
+	if waits, err := t.readOutstanding(system, state.After); err != nil || waits && mayWait {
 		return err
 	}
 	if !state.Scanning && !state.CheckingLinked {
-		state.Scanning, state.ScanMillis = true, s.now
+		state.Scanning, state.ScanMillis = true, t.now
 	}
 	// A scan that keeps failing must not prevent the second phase.
-	if state.Scanning && (state.LastPage || s.now-state.ScanMillis >= intervalMillis) && len(state.Pending) == 0 {
+	if state.Scanning && (state.LastPage || t.now-state.ScanMillis >= intervalMillis) && len(state.Pending) == 0 {
 		state = sweepState{CheckingLinked: true}
 	}
 	switch {
 	case state.CheckingLinked:
-		err = s.sweepLinked(system, &state, intervalMillis)
+		err = t.sweepLinked(system, &state, intervalMillis)
 	case len(state.Pending) > 0:
-		err = s.sweepPending(system, &state)
+		err = t.sweepPending(system, &state)
 	default: // a page that fails, or is lost with the process, is requested again
-		state.After, state.DueMillis = "", s.now+s.cfg.backoffMax().Milliseconds()
-		s.addEffect(List{System: system, Cursor: state.Cursor})
+		state.After, state.DueMillis = "", t.now+t.cfg.MaxRetryDelay().Milliseconds()
+		t.addEffect(List{System: system, Cursor: state.Cursor})
 	}
 	if err != nil {
 		return err
 	}
-	return s.saveSweep(system, state)
+	return t.saveSweep(system, state)
 }
 
 // startSweep starts a sweep now, unless one is running.
-func (s *step) startSweep(system string) error {
-	state, _, err := s.loadSweep(system)
+func (t *step) startSweep(system string) error {
+	state, _, err := t.loadSweep(system)
 	if err != nil {
 		return err
 	}
 	if state.Scanning || state.CheckingLinked {
 		return nil
 	}
-	return s.saveSweep(system, sweepState{DueMillis: s.now})
+	return t.saveSweep(system, sweepState{DueMillis: t.now})
 }
 
 // sweepBatch returns how many records a sweep queues at a time: as many as one
 // call reads.
-func (s *step) sweepBatch(system string) int {
-	return min(max(s.cfg.Systems[system].Capabilities.ReadBatch, 1), maxBatch)
+func (t *step) sweepBatch(system string) int {
+	return min(max(t.cfg.Systems[system].Capabilities.ReadBatch, 1), maxBatch)
 }
 
 // sweepPending queues the next records from the scan.
-func (s *step) sweepPending(system string, state *sweepState) error {
-	n := min(s.sweepBatch(system), len(state.Pending))
+func (t *step) sweepPending(system string, state *sweepState) error {
+	n := min(t.sweepBatch(system), len(state.Pending))
 	for _, key := range state.Pending[:n] {
-		if err := s.enqueueSweepRead(system, key); err != nil {
+		if err := t.enqueueSweepRead(system, key); err != nil {
 			return err
 		}
 	}
-	state.After, state.Pending, state.DueMillis, state.ScanMillis = state.Pending[n-1], state.Pending[n:], s.now+sweepPaceMillis, s.now
+	state.After, state.Pending, state.DueMillis, state.ScanMillis = state.Pending[n-1], state.Pending[n:], t.now+sweepPaceMillis, t.now
 	return nil
 }
 
 // sweepLinked queues the next linked records that the scan did not list, and ends
 // the sweep after the last one.
-func (s *step) sweepLinked(system string, state *sweepState, intervalMillis int64) error {
+func (t *step) sweepLinked(system string, state *sweepState, intervalMillis int64) error {
 	var keys []connectors.Key
-	err := shadow.Keys(s.tx, system, &state.After, func(key connectors.Key) error {
+	err := shadow.Keys(t.tx, system, &state.After, func(key connectors.Key) error {
 		if keys = append(keys, key); len(keys) == maxSweepSkips {
 			return store.ErrStop
 		}
@@ -169,20 +169,20 @@ func (s *step) sweepLinked(system string, state *sweepState, intervalMillis int6
 	if err != nil {
 		return err
 	}
-	state.DueMillis = s.now + sweepPaceMillis
-	room := s.sweepBatch(system)
+	state.DueMillis = t.now + sweepPaceMillis
+	room := t.sweepBatch(system)
 	for _, key := range keys {
 		state.After = key
 		mark := pack.Key(tableVerified, system, string(key))
-		_, verified, err := s.tx.Get(mark)
+		_, verified, err := t.tx.Get(mark)
 		if err != nil {
 			return err
 		}
 		if verified {
-			err = s.tx.Delete(mark)
+			err = t.tx.Delete(mark)
 		} else {
 			room--
-			err = s.enqueueSweepRead(system, key)
+			err = t.enqueueSweepRead(system, key)
 		}
 		if err != nil {
 			return err
@@ -192,15 +192,15 @@ func (s *step) sweepLinked(system string, state *sweepState, intervalMillis int6
 		}
 	}
 	if len(keys) < maxSweepSkips {
-		*state = sweepState{DueMillis: s.now + intervalMillis}
+		*state = sweepState{DueMillis: t.now + intervalMillis}
 	}
 	return nil
 }
 
 // handleSweepPage processes a page of the sweep's scan. If the system rejects the scan, the sweep
 // continues with the linked records.
-func (s *step) handleSweepPage(e JobListed) error {
-	state, _, err := s.loadSweep(e.System)
+func (t *step) handleSweepPage(e JobListed) error {
+	state, _, err := t.loadSweep(e.System)
 	if err != nil {
 		return err
 	}
@@ -210,11 +210,11 @@ func (s *step) handleSweepPage(e JobListed) error {
 	if f := e.Fault; f != nil {
 		transient := []connectors.Class{connectors.ClassUnavailable, connectors.ClassThrottled, connectors.ClassUnauthenticated}
 		state.LastPage = !slices.Contains(transient, f.Class)
-		state.DueMillis = max(state.DueMillis, s.now+f.RetryAfter.Milliseconds())
-		return s.saveSweep(e.System, state)
+		state.DueMillis = max(state.DueMillis, t.now+f.RetryAfter.Milliseconds())
+		return t.saveSweep(e.System, state)
 	}
 	for _, ref := range e.Items {
-		known, err := s.markVerified(e.System, ref)
+		known, err := t.markVerified(e.System, ref)
 		if err != nil {
 			return err
 		}
@@ -222,51 +222,51 @@ func (s *step) handleSweepPage(e JobListed) error {
 			state.Pending = append(state.Pending, ref.Key)
 		}
 	}
-	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = s.now+sweepPaceMillis, s.now, e.Next, !e.More
-	return s.saveSweep(e.System, state)
+	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = t.now+sweepPaceMillis, t.now, e.Next, !e.More
+	return t.saveSweep(e.System, state)
 }
 
 // markVerified marks a scanned record if it is linked, so that the second phase
 // passes over it. It reports whether the record's revision is known.
-func (s *step) markVerified(system string, ref connectors.Item) (known bool, err error) {
-	_, linked, err := s.recordByKey(system, ref.Key)
+func (t *step) markVerified(system string, ref connectors.Item) (known bool, err error) {
+	_, linked, err := t.recordByKey(system, ref.Key)
 	if err != nil {
 		return false, err
 	}
 	if !linked {
 		return false, nil
 	}
-	if err := s.tx.Set(pack.Key(tableVerified, system, string(ref.Key)), []byte{sweepVersion}); err != nil {
+	if err := t.tx.Set(pack.Key(tableVerified, system, string(ref.Key)), []byte{sweepVersion}); err != nil {
 		return false, err
 	}
-	return s.isKnownRevision(system, ref)
+	return t.isKnownRevision(system, ref)
 }
 
 // readOutstanding reports whether a record has a pending read and no hold. The sweep waits for that
 // read, so that it builds no backlog in a system that is down, paused or busy.
-func (s *step) readOutstanding(system string, key connectors.Key) (bool, error) {
-	if _, waits, err := s.loadWork(system, keyItem(key)); err != nil || !waits {
+func (t *step) readOutstanding(system string, key connectors.Key) (bool, error) {
+	if _, waits, err := t.loadWork(system, keyItem(key)); err != nil || !waits {
 		return false, err
 	}
-	id, _, err := s.recordByKey(system, key)
+	id, _, err := t.recordByKey(system, key)
 	if err != nil {
 		return false, err
 	}
-	_, held, err := s.loadHold(system, id, "")
+	_, held, err := t.loadHold(system, id, "")
 	return !held, err
 }
 
 // enqueueSweepRead enqueues a read of a record, unless it is detached or out of scope.
-func (s *step) enqueueSweepRead(system string, key connectors.Key) error {
-	id, _, err := s.recordByKey(system, key)
+func (t *step) enqueueSweepRead(system string, key connectors.Key) error {
+	id, _, err := t.recordByKey(system, key)
 	if err != nil {
 		return err
 	}
-	if sh, err := s.loadShadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
+	if sh, err := t.loadShadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
 		return err
 	}
-	if k, queued, err := s.loadWork(system, keyItem(key)); err != nil || queued && k.Revision == "" {
+	if k, queued, err := t.loadWork(system, keyItem(key)); err != nil || queued && k.Revision == "" {
 		return err
 	}
-	return s.enqueueItem(system, keyItem(key), s.now, false, causeSweep)
+	return t.enqueueItem(system, keyItem(key), t.now, false, causeSweep)
 }

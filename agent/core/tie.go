@@ -31,7 +31,7 @@ type LinkCommand struct {
 	Unlink    bool
 }
 
-func (e LinkCommand) now() int64 { return e.NowMillis }
+func (e LinkCommand) Now() int64 { return e.NowMillis }
 
 // Codes of refusals of a LinkCommand.
 const (
@@ -42,24 +42,24 @@ const (
 	refusedNotLinked     = "link.not_linked"
 )
 
-func (s *step) handleLink(e LinkCommand) error {
-	refusal, already, err := s.applyLink(e)
+func (t *step) handleLink(e LinkCommand) error {
+	refusal, already, err := t.applyLink(e)
 	if err == nil {
-		s.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
+		t.addEffect(CommandResult{Refusal: refusal, AlreadyDone: already})
 	}
 	return err
 }
 
-func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
-	p := s.pactOf(e.System)
+func (t *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
+	p := t.pactOf(e.System)
 	if p == nil {
 		return Refusal{Code: refusedSystem, Message: "this agent has no such system, or its pact is not in force"}, false, nil
 	}
-	sh, err := s.loadShadow(e.System, e.Record)
+	sh, err := t.loadShadow(e.System, e.Record)
 	if err != nil {
 		return r, false, err
 	}
-	in, err := s.loadIntent(e.System, e.Record)
+	in, err := t.loadIntent(e.System, e.Record)
 	if err != nil {
 		return r, false, err
 	}
@@ -67,13 +67,13 @@ func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
 		return Refusal{Code: refusedWriteOpen, Message: "a write of the record is under way", Temporary: true}, false, nil
 	}
 	if e.Unlink {
-		return s.applyUnlink(e, sh)
+		return t.applyUnlink(e, sh)
 	}
-	life, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: e.Record, Field: crdt.FieldLifecycle})
+	life, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: e.Record, Field: crdt.FieldLifecycle})
 	if err != nil {
 		return r, false, err
 	}
-	other, taken, err := s.recordByKey(e.System, e.Key)
+	other, taken, err := t.recordByKey(e.System, e.Key)
 	if err != nil {
 		return r, false, err
 	}
@@ -90,69 +90,69 @@ func (s *step) applyLink(e LinkCommand) (r Refusal, already bool, err error) {
 	case taken:
 		return Refusal{Code: refusedAlreadyLinked, Message: "the local record is " + other.String() + " already: unlink it first, or merge the two"}, false, nil
 	}
-	if sh, err = s.linkRecord(e.System, e.Record, e.Key, s.self.Generation); err != nil {
+	if sh, err = t.linkRecord(e.System, e.Record, e.Key, t.self.Generation); err != nil {
 		return r, false, err
 	}
-	s.addJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "tied to " + string(e.Key)})
+	t.addJournalLine(p.Name, e.Record, journal.Line{Kind: journal.Linked, System: e.System, Note: "tied to " + string(e.Key)})
 	return r, false, errors.Join(
-		shadow.ReattachEntries(s.tx, e.System, sh), s.clearUnlink(e.System, e.Key), s.emitLink(e.System, e.Record, e.Key), s.enqueueNow(e.System, keyItem(e.Key)))
+		shadow.ReattachEntries(t.tx, e.System, sh), t.clearUnlink(e.System, e.Key), t.emitLink(e.System, e.Record, e.Key), t.enqueueNow(e.System, keyItem(e.Key)))
 }
 
 // applyUnlink unlinks a record from its local record.
-func (s *step) applyUnlink(e LinkCommand, sh *shadow.Record) (r Refusal, already bool, err error) {
+func (t *step) applyUnlink(e LinkCommand, sh *shadow.Record) (r Refusal, already bool, err error) {
 	if sh == nil || e.Key != "" && sh.Key != e.Key {
 		return Refusal{Code: refusedNotLinked, Message: "the two are not tied"}, false, nil
 	}
 	key := sh.Key
-	s.addJournalLine(s.pactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "told apart from " + string(key)})
-	return r, false, errors.Join(s.unlinkKeepingEntries(e.System, sh), s.emitUnlink(e.System, e.Record, key))
+	t.addJournalLine(t.pactOf(e.System).Name, e.Record, journal.Line{Kind: journal.Unlinked, System: e.System, Note: "told apart from " + string(key)})
+	return r, false, errors.Join(t.unlinkKeepingEntries(e.System, sh), t.emitUnlink(e.System, e.Record, key))
 }
 
 // unlinkKeepingEntries is like unlinkRecord but keeps the entry links. If the records are linked
 // again, those reveal which entries were deleted meanwhile.
-func (s *step) unlinkKeepingEntries(system string, sh *shadow.Record) error {
-	return errors.Join(shadow.UnlinkKeepingEntries(s.tx, system, sh), s.cleanUpAfterUnlink(system, sh))
+func (t *step) unlinkKeepingEntries(system string, sh *shadow.Record) error {
+	return errors.Join(shadow.UnlinkKeepingEntries(t.tx, system, sh), t.cleanUpAfterUnlink(system, sh))
 }
 
 // emitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
 // linking them again automatically.
-func (s *step) emitUnlink(system string, id crdt.RecordID, key connectors.Key) error {
-	return errors.Join(s.markUnlinked(system, id, key), s.emitLinkValue(system, id, value.List(value.Text(string(key)))),
-		s.stopSyncing(system, id), s.emitAbsence(system, id, value.Null()))
+func (t *step) emitUnlink(system string, id crdt.RecordID, key connectors.Key) error {
+	return errors.Join(t.markUnlinked(system, id, key), t.emitLinkValue(system, id, value.List(value.Text(string(key)))),
+		t.stopSyncing(system, id), t.emitAbsence(system, id, value.Null()))
 }
 
 // unlinkMarkerID returns the ID of a placeholder record. Its link register keeps a local key marked
 // as unlinked after the original record's register is overwritten.
-func (s *step) unlinkMarkerID(system string, key connectors.Key) crdt.RecordID {
-	return crdt.RecordID(s.deriveFromSeed("apart", system, string(key))[:16])
+func (t *step) unlinkMarkerID(system string, key connectors.Key) crdt.RecordID {
+	return crdt.RecordID(t.deriveFromSeed("apart", system, string(key))[:16])
 }
 
 // preserveUnlink copies the link value old, which is about to be overwritten, to the key's marker
 // record if it still marks a key as unlinked.
-func (s *step) preserveUnlink(system string, old value.Value) error {
+func (t *step) preserveUnlink(system string, old value.Value) error {
 	key, unlinked := parseLinkValue(old)
 	if !unlinked {
 		return nil
 	}
-	if still, err := s.isMarkedUnlinked(system, key); err != nil || !still {
+	if still, err := t.isMarkedUnlinked(system, key); err != nil || !still {
 		return err
 	}
-	if _, taken, err := s.recordByKey(system, key); err != nil || taken {
+	if _, taken, err := t.recordByKey(system, key); err != nil || taken {
 		return err
 	}
-	return s.emitLinkValue(system, s.unlinkMarkerID(system, key), old)
+	return t.emitLinkValue(system, t.unlinkMarkerID(system, key), old)
 }
 
 // clearUnlink removes a local key's unlinked mark from the store and from its marker record.
-func (s *step) clearUnlink(system string, key connectors.Key) error {
-	id := s.unlinkMarkerID(system, key)
-	if err := s.tx.Delete(unlinkedKey(system, key)); err != nil {
+func (t *step) clearUnlink(system string, key connectors.Key) error {
+	id := t.unlinkMarkerID(system, key)
+	if err := t.tx.Delete(unlinkedKey(system, key)); err != nil {
 		return err
 	}
-	if _, kept, err := s.unlinkedKeyOf(s.pactOf(system), system, id); err != nil || !kept {
+	if _, kept, err := t.unlinkedKeyOf(t.pactOf(system), system, id); err != nil || !kept {
 		return err
 	}
-	return s.emitLinkValue(system, id, value.Text(""))
+	return t.emitLinkValue(system, id, value.Text(""))
 }
 
 // parseLinkValue returns the local key in a decrypted link value, or "", and whether it is marked
@@ -164,10 +164,10 @@ func parseLinkValue(v value.Value) (key connectors.Key, unlinked bool) {
 	return connectors.Key(withoutCheckpoint(v).AsText()), false
 }
 
-func (s *step) markUnlinked(system string, id crdt.RecordID, key connectors.Key) error {
+func (t *step) markUnlinked(system string, id crdt.RecordID, key connectors.Key) error {
 	w := pack.NewWriter(unlinkedVersion)
 	w.Record(id)
-	return s.tx.Set(unlinkedKey(system, key), w.Bytes())
+	return t.tx.Set(unlinkedKey(system, key), w.Bytes())
 }
 
 func unlinkedKey(system string, key connectors.Key) []byte {
@@ -175,18 +175,18 @@ func unlinkedKey(system string, key connectors.Key) []byte {
 }
 
 // isMarkedUnlinked reports whether a local record was explicitly unlinked.
-func (s *step) isMarkedUnlinked(system string, key connectors.Key) (bool, error) {
-	_, ok, err := s.tx.Get(unlinkedKey(system, key))
+func (t *step) isMarkedUnlinked(system string, key connectors.Key) (bool, error) {
+	_, ok, err := t.tx.Get(unlinkedKey(system, key))
 	return ok, err
 }
 
 // hasLiveLink reports whether a record is linked to a local record that is not known to be gone.
-func (s *step) hasLiveLink(system string, id crdt.RecordID) (bool, error) {
-	sh, err := s.loadShadow(system, id)
+func (t *step) hasLiveLink(system string, id crdt.RecordID) (bool, error) {
+	sh, err := t.loadShadow(system, id)
 	if err != nil || sh == nil {
 		return false, err
 	}
-	gone, err := s.isLocalRecordGone(system, sh)
+	gone, err := t.isLocalRecordGone(system, sh)
 	return !gone, err
 }
 
@@ -212,11 +212,11 @@ const (
 	linkStateUnreadable                  // this store cannot decrypt it
 )
 
-func (s *step) linkStateOf(r *crdt.Register) linkState {
+func (t *step) linkStateOf(r *crdt.Register) linkState {
 	if r.IsZero() {
 		return linkStateNone
 	}
-	v, err := seal.Open(s.linkKey(), &r.Op)
+	v, err := seal.Open(t.linkKey(), &r.Op)
 	switch {
 	case err != nil:
 		return linkStateUnreadable
@@ -227,12 +227,12 @@ func (s *step) linkStateOf(r *crdt.Register) linkState {
 }
 
 // unlinkedKeyOf returns the local key that a record's link register marks as unlinked.
-func (s *step) unlinkedKeyOf(p *pact.Pact, system string, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
-	r, err := s.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(s.cfg.Site, system)})
-	if err != nil || s.linkStateOf(&r) != linkStateUnlinked {
+func (t *step) unlinkedKeyOf(p *pact.Pact, system string, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
+	r, err := t.desiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.LinkField(t.cfg.Site, system)})
+	if err != nil || t.linkStateOf(&r) != linkStateUnlinked {
 		return "", false, err
 	}
-	v, err := seal.Open(s.linkKey(), &r.Op)
+	v, err := seal.Open(t.linkKey(), &r.Op)
 	key, ok = parseLinkValue(v)
 	return key, ok, err
 }

@@ -22,38 +22,38 @@ func tombstoneKey(system string, key connectors.Key) []byte {
 
 // saveTombstone stores a listed deletion and makes the key due for a read, even if
 // earlier reads failed and it is backing off.
-func (s *step) saveTombstone(system string, listed connectors.Item) error {
+func (t *step) saveTombstone(system string, listed connectors.Item) error {
 	w := pack.NewWriter(tombstoneVersion)
 	w.Int(millis(listed.Deleted.At))
-	if err := s.tx.Set(tombstoneKey(system, listed.Key), w.Bytes()); err != nil {
+	if err := t.tx.Set(tombstoneKey(system, listed.Key), w.Bytes()); err != nil {
 		return err
 	}
 	it := keyItem(listed.Key)
-	k, queued, err := s.loadWork(system, it)
+	k, queued, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	if !queued || k.Issued {
-		return s.enqueueNow(system, it)
+		return t.enqueueNow(system, it)
 	}
-	return s.putWork(system, it, &k, &workState{DueMillis: s.now})
+	return t.putWork(system, it, &k, &workState{DueMillis: t.now})
 }
 
 // dropTombstone removes the tombstone of a key, if there is one.
-func (s *step) dropTombstone(system string, key connectors.Key) error {
-	_, ok, err := s.tx.Get(tombstoneKey(system, key))
+func (t *step) dropTombstone(system string, key connectors.Key) error {
+	_, ok, err := t.tx.Get(tombstoneKey(system, key))
 	if err != nil {
 		return err
 	}
 	if !ok {
 		return nil
 	}
-	return s.tx.Delete(tombstoneKey(system, key))
+	return t.tx.Delete(tombstoneKey(system, key))
 }
 
 // deletedRecord returns a deleted record for a key with a tombstone, or nil if the key has none.
-func (s *step) deletedRecord(system string, key connectors.Key) (*connectors.Record, error) {
-	b, ok, err := s.tx.Get(tombstoneKey(system, key))
+func (t *step) deletedRecord(system string, key connectors.Key) (*connectors.Record, error) {
+	b, ok, err := t.tx.Get(tombstoneKey(system, key))
 	if err != nil {
 		return nil, err
 	}
@@ -65,16 +65,16 @@ func (s *step) deletedRecord(system string, key connectors.Key) (*connectors.Rec
 	if err := r.Close("tombstone"); err != nil {
 		return nil, err
 	}
-	id, linked, err := s.recordByKey(system, key)
+	id, linked, err := t.recordByKey(system, key)
 	if err != nil {
 		return nil, err
 	}
 	rec := &connectors.Record{Key: key, Deleted: true}
 	if !linked {
 		// Nothing refers to this key, so it is not read again.
-		return rec, s.dropTombstone(system, key)
+		return rec, t.dropTombstone(system, key)
 	}
-	sh, err := s.loadShadow(system, id)
+	sh, err := t.loadShadow(system, id)
 	if err != nil {
 		return nil, err
 	}

@@ -30,38 +30,38 @@ const minTruncatedBytes = 32
 
 // truncaterOf returns v's binding, without the wrappers for sets and references, if it is a
 // Truncater.
-func (s *step) truncaterOf(v *recordCtx) (Truncater, bool) {
-	t, ok := s.recordBinding(v.system, v.rec).(Truncater)
-	return t, ok
+func (t *step) truncaterOf(rc *recordCtx) (Truncater, bool) {
+	truncater, ok := t.recordBinding(rc.system, rc.rec).(Truncater)
+	return truncater, ok
 }
 
 // isTruncationOf reports whether observed is the text full without its end.
-func (s *step) isTruncationOf(v *recordCtx, f crdt.Field, full value.Value, observed tuple) bool {
-	t, ok := s.truncaterOf(v)
-	return ok && t.Truncated(f, full, observed)
+func (t *step) isTruncationOf(rc *recordCtx, f crdt.Field, full value.Value, observed tuple) bool {
+	truncater, ok := t.truncaterOf(rc)
+	return ok && truncater.Truncated(f, full, observed)
 }
 
 // truncatedBySystem reports whether the system truncated the text that was written.
-func (s *step) truncatedBySystem(v *recordCtx, f crdt.Field, written, observed tuple) bool {
-	locals := v.sys.Binding.Locals(f)
+func (t *step) truncatedBySystem(rc *recordCtx, f crdt.Field, written, observed tuple) bool {
+	locals := rc.sys.Binding.Locals(f)
 	if len(locals) != 1 || len(observed[locals[0]].AsText()) < minTruncatedBytes {
 		return false
 	}
-	full, problem := v.sys.Binding.Get(f, written)
-	return problem == nil && s.isTruncationOf(v, f, full, observed)
+	full, problem := rc.sys.Binding.Get(f, written)
+	return problem == nil && t.isTruncationOf(rc, f, full, observed)
 }
 
 // storedBeforeEdit returns what the system stored of a write that a user has edited since: the
 // truncated text if the history has one, and otherwise written.
-func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple {
-	locals := v.sys.Binding.Locals(f)
-	stored := initialValues(v.rec.History, locals, written)
-	for _, c := range v.rec.History {
+func (t *step) storedBeforeEdit(rc *recordCtx, f crdt.Field, written tuple) tuple {
+	locals := rc.sys.Binding.Locals(f)
+	stored := initialValues(rc.rec.History, locals, written)
+	for _, c := range rc.rec.History {
 		if c.Actor.Self && slices.Contains(locals, c.Field) {
 			stored[c.Field] = c.New
 		}
 	}
-	if s.truncatedBySystem(v, f, written, stored) {
+	if t.truncatedBySystem(rc, f, written, stored) {
 		return stored
 	}
 	return written
@@ -70,28 +70,28 @@ func (s *step) storedBeforeEdit(v *recordCtx, f crdt.Field, written tuple) tuple
 // restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
 // stored. If the current version exceeds the system's declared limit, no user there has seen its
 // end, which is therefore kept. Otherwise the result is val.
-func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, val value.Value) (value.Value, error) {
-	t, ok := s.truncaterOf(v)
+func (t *step) restoreTruncatedEnd(rc *recordCtx, f crdt.Field, observed tuple, val value.Value) (value.Value, error) {
+	truncater, ok := t.truncaterOf(rc)
 	if !ok || val.Kind() != value.KindText {
 		return val, nil
 	}
-	current, err := s.desiredRegister(v.key(f))
+	current, err := t.desiredRegister(rc.key(f))
 	if err != nil {
 		return val, err
 	}
-	full, ok := readableValue(v.pact, &current)
-	if sh := v.shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
+	full, ok := readableValue(rc.pact, &current)
+	if sh := rc.shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
 		return val, nil // mergeLossyEdit has the exact base
 	}
-	short, ok := t.Shortened(f, full)
+	short, ok := truncater.Shortened(f, full)
 	if !ok {
 		return val, nil
 	}
-	local := v.sys.Binding.Locals(f)[0]
-	if t.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
+	local := rc.sys.Binding.Locals(f)[0]
+	if truncater.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
 		return full, nil
 	}
-	if merged, problem := t.Merge(f, full, short, observed); problem == nil {
+	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
 		return merged, nil
 	}
 	return val, nil
@@ -99,19 +99,19 @@ func (s *step) restoreTruncatedEnd(v *recordCtx, f crdt.Field, observed tuple, v
 
 // emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
 // can create the record. The field itself stays held.
-func (s *step) emitClipped(v *recordCtx, f crdt.Field, observed tuple, when editTime) error {
-	t, ok := s.truncaterOf(v)
-	if field, known := v.pact.Field(f); !ok || !known || !field.Required || slices.Contains(v.pact.Key, f) {
+func (t *step) emitClipped(rc *recordCtx, f crdt.Field, observed tuple, when editTime) error {
+	truncater, ok := t.truncaterOf(rc)
+	if field, known := rc.pact.Field(f); !ok || !known || !field.Required || slices.Contains(rc.pact.Key, f) {
 		return nil
 	}
-	val, ok := t.Clipped(f, observed)
+	val, ok := truncater.Clipped(f, observed)
 	if !ok {
 		return nil
 	}
-	version, sent, err := s.emitEdit(v, f, val, editBase{}, when)
+	version, sent, err := t.emitEdit(rc, f, val, editBase{}, when)
 	if sent {
-		v.shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
-		s.markShadowDirty(v.system, v.shadow)
+		rc.shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
+		t.markShadowDirty(rc.system, rc.shadow)
 	}
 	return err
 }

@@ -27,7 +27,7 @@ func (h *Hold) isUnapplied() bool {
 // UnappliedHolds returns the holds of the received values that the system or the binding cannot
 // accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
 func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]Hold, error) {
-	var holds []Hold
+	var held []Hold
 	err := tx.Scan(pack.Key(tableHold, system, string(sh.ID[:])), nil, func(_, b []byte) error {
 		h, err := decodeHold(b)
 		if err != nil {
@@ -35,42 +35,42 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 		}
 		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
 		if _, known := p.Field(h.Field); known && h.isUnapplied() && !isCounter(p, h.Field) && sh.Fields[h.Field].Version.ID != h.Version {
-			holds = append(holds, h)
+			held = append(held, h)
 		}
 		return nil
 	})
-	return holds, err
+	return held, err
 }
 
 // publishHolds keeps the [crdt.HeldField] of a linked record up to date. An entry does not
 // end with its hold, but when the version arrives, so a failed retry emits no op.
-func (s *step) publishHolds(v *recordCtx) error {
-	if !v.sys.ShareHolds {
+func (t *step) publishHolds(rc *recordCtx) error {
+	if !rc.sys.ShareHolds {
 		return nil
 	}
-	holds, err := UnappliedHolds(s.tx, v.pact, v.system, v.shadow)
+	held, err := UnappliedHolds(t.tx, rc.pact, rc.system, rc.shadow)
 	if err != nil {
 		return err
 	}
-	register := crdt.HeldField(s.cfg.Site, v.system)
-	r, err := s.desiredRegister(v.key(register))
+	register := crdt.HeldField(t.cfg.Site, rc.system)
+	r, err := t.desiredRegister(rc.key(register))
 	if err != nil {
 		return err
 	}
-	if r.IsZero() && len(holds) == 0 {
+	if r.IsZero() && len(held) == 0 {
 		return nil
 	}
 	versions := map[string]value.Value{}
-	for i := range v.pact.Fields {
-		f := v.pact.Fields[i].Name
-		if old := heldVersion(&r, f); old != "" && old != v.shadow.Fields[f].Version.ID.String() {
+	for i := range rc.pact.Fields {
+		f := rc.pact.Fields[i].Name
+		if old := heldVersion(&r, f); old != "" && old != rc.shadow.Fields[f].Version.ID.String() {
 			versions[string(f)] = value.Text(old)
 		}
 	}
-	for i := range holds {
-		versions[string(holds[i].Field)] = value.Text(holds[i].Version.String())
+	for i := range held {
+		versions[string(held[i].Field)] = value.Text(held[i].Version.String())
 	}
-	return s.setRegister(v, register, value.Map(versions))
+	return t.setRegister(rc, register, value.Map(versions))
 }
 
 // heldVersion returns the text that a [crdt.HeldField] has for f, or "" if it has none or is malformed.
@@ -98,7 +98,7 @@ func RemoteHolds(tx store.Tx, p *pact.Pact, key crdt.Key) ([]RemoteHold, error) 
 	if err != nil {
 		return nil, err
 	}
-	var holds []RemoteHold
+	var held []RemoteHold
 	for i := range registers {
 		site, system, ok := registers[i].Op.Key.Field.HeldOf()
 		if !ok || site != registers[i].Op.Author.Site {
@@ -107,9 +107,9 @@ func RemoteHolds(tx store.Tx, p *pact.Pact, key crdt.Key) ([]RemoteHold, error) 
 		for j := range registers {
 			op := &registers[j].Op
 			if _, known := p.Field(op.Key.Field); known && heldVersion(&registers[i], op.Key.Field) == op.ID().String() {
-				holds = append(holds, RemoteHold{Site: site, System: system, Op: *op})
+				held = append(held, RemoteHold{Site: site, System: system, Op: *op})
 			}
 		}
 	}
-	return holds, nil
+	return held, nil
 }

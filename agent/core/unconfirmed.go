@@ -85,44 +85,44 @@ func unconfirmedKey(system string, in *intent) []byte {
 }
 
 // unconfirmedWrites returns the unconfirmed writes of a record, oldest first.
-func (s *step) unconfirmedWrites(system string, record crdt.RecordID) ([]*intent, error) {
-	return scanIntents(s.tx, pack.Key(tableUnconfirmed, system, string(record[:])))
+func (t *step) unconfirmedWrites(system string, record crdt.RecordID) ([]*intent, error) {
+	return scanIntents(t.tx, pack.Key(tableUnconfirmed, system, string(record[:])))
 }
 
 // saveUnconfirmed stores an unconfirmed write.
-func (s *step) saveUnconfirmed(system string, in *intent) error {
-	return s.tx.Set(unconfirmedKey(system, in), encodeIntent(in))
+func (t *step) saveUnconfirmed(system string, in *intent) error {
+	return t.tx.Set(unconfirmedKey(system, in), encodeIntent(in))
 }
 
 // dropUnconfirmed deletes an unconfirmed write that took effect or no longer can.
-func (s *step) dropUnconfirmed(v *recordCtx, late *intent) error {
-	v.unconfirmed = slices.DeleteFunc(slices.Clone(v.unconfirmed), func(in *intent) bool { return in == late })
-	return s.tx.Delete(unconfirmedKey(v.system, late))
+func (t *step) dropUnconfirmed(rc *recordCtx, late *intent) error {
+	rc.unconfirmed = slices.DeleteFunc(slices.Clone(rc.unconfirmed), func(in *intent) bool { return in == late })
+	return t.tx.Delete(unconfirmedKey(rc.system, late))
 }
 
 // abandonIntent closes an intent whose effect is not visible. An ambiguous one becomes an
 // unconfirmed write.
-func (s *step) abandonIntent(system string, in *intent) error {
+func (t *step) abandonIntent(system string, in *intent) error {
 	if in.ambiguous() {
-		if err := s.saveUnconfirmed(system, in); err != nil {
+		if err := t.saveUnconfirmed(system, in); err != nil {
 			return err
 		}
 	}
-	return s.deleteIntent(system, in)
+	return t.deleteIntent(system, in)
 }
 
 // unconfirmedExpired reports whether an unconfirmed write is too old to take effect.
-func (s *step) unconfirmedExpired(v *recordCtx, late *intent) bool {
-	return s.now > late.SinceMillis+(v.sys.AmbiguousWait+unconfirmedRetention).Milliseconds()
+func (t *step) unconfirmedExpired(rc *recordCtx, late *intent) bool {
+	return t.now > late.SinceMillis+(rc.sys.AmbiguousWait+unconfirmedRetention).Milliseconds()
 }
 
 // expireUnconfirmed deletes the unconfirmed writes of a record that can no longer take
 // effect. It runs after capture, so that an agent that was stopped for long still sees them once.
-func (s *step) expireUnconfirmed(v *recordCtx) error {
+func (t *step) expireUnconfirmed(rc *recordCtx) error {
 	var errs []error
-	for _, late := range v.unconfirmed {
-		if s.unconfirmedExpired(v, late) || v.conditionFails(late) {
-			errs = append(errs, s.dropUnconfirmed(v, late))
+	for _, late := range rc.unconfirmed {
+		if t.unconfirmedExpired(rc, late) || rc.conditionFails(late) {
+			errs = append(errs, t.dropUnconfirmed(rc, late))
 		}
 	}
 	return errors.Join(errs...)
@@ -130,17 +130,17 @@ func (s *step) expireUnconfirmed(v *recordCtx) error {
 
 // holdUnrecognized opens h, a hold on a record or entry that may be a late write, if suspect
 // is set or the hold is open already. It reports false once an operator has released the hold.
-func (s *step) holdUnrecognized(h Hold, suspect bool) (held bool, err error) {
+func (t *step) holdUnrecognized(h Hold, suspect bool) (held bool, err error) {
 	h.Code, h.Outgoing = codeUnrecognized, true
-	old, _, err := s.loadHold(h.System, h.Record, h.Field)
+	old, _, err := t.loadHold(h.System, h.Record, h.Field)
 	if err != nil {
 		return false, err
 	}
 	if !suspect && old.Code != codeUnrecognized {
 		return false, nil
 	}
-	if released, err := s.useBrakePass(passKindLink, &h); err != nil || released {
+	if released, err := t.useBrakePass(passKindLink, &h); err != nil || released {
 		return false, err
 	}
-	return true, s.openHold(h)
+	return true, t.openHold(h)
 }

@@ -23,49 +23,49 @@ type UndoCommand struct {
 	Note  string // for the journal
 }
 
-func (e UndoCommand) now() int64 { return e.NowMillis }
+func (e UndoCommand) Now() int64 { return e.NowMillis }
 
 // refusedFieldChanged means that the field has a newer version.
 const refusedFieldChanged = "undo.changed"
 
-func (s *step) handleUndo(e UndoCommand) error {
-	answer, err := s.applyUndo(e)
+func (t *step) handleUndo(e UndoCommand) error {
+	answer, err := t.applyUndo(e)
 	if err == nil {
-		s.addEffect(answer)
+		t.addEffect(answer)
 	}
 	return err
 }
 
-func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
+func (t *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	refuse := func(code, message string) (CommandResult, error) {
 		return CommandResult{Refusal: Refusal{Code: code, Message: message, Temporary: code == refusedBusy}}, nil
 	}
-	p := s.cfg.Pacts[e.Pact]
-	systems := s.systemsOf(e.Pact)
+	p := t.cfg.Pacts[e.Pact]
+	systems := t.systemsOf(e.Pact)
 	if p == nil || len(systems) == 0 {
 		return refuse(refusedUnknown, "this agent does not serve the pact")
 	}
 	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
 	counter, _, share := e.Field.ShareOf()
 	if share {
-		if refusal, err := s.checkDeltaUndo(key, e.Op); err != nil || refusal.Code != "" {
+		if refusal, err := t.checkDeltaUndo(key, e.Op); err != nil || refusal.Code != "" {
 			return CommandResult{Refusal: refusal}, err
 		}
-		key.Field = crdt.ShareField(counter, s.author())
+		key.Field = crdt.ShareField(counter, t.author())
 	}
-	r, own, err := Desired(s.tx, key)
+	r, own, err := Desired(t.tx, key)
 	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
 	switch {
 	case err != nil:
 		return CommandResult{}, err
 	case share:
 		had, _ := readableValue(p, &r)
-		c := crdt.Counter{Shares: map[crdt.Author]int64{s.author(): had.AsInt()}}
-		sum, overflow := c.ShareAfter(s.author(), -e.Delta)
+		c := crdt.Counter{Shares: map[crdt.Author]int64{t.author(): had.AsInt()}}
+		sum, overflow := c.ShareAfter(t.author(), -e.Delta)
 		if overflow != nil {
 			return refuse("counter.overflow", overflow.Error())
 		}
-		on, err := s.shadowVersionOf(&r)
+		on, err := t.shadowVersionOf(&r)
 		if err != nil {
 			return CommandResult{}, err
 		}
@@ -75,11 +75,11 @@ func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	case own || r.Origin.IsZero():
 		return refuse(refusedBusy, "what stands in the field is still on its way between this agent and the hub")
 	}
-	val, refusal, err := s.validateRestoredValue(p, key, e.Value)
+	val, refusal, err := t.validateRestoredValue(p, key, e.Value)
 	if err != nil || refusal.Code != "" {
 		return CommandResult{Refusal: refusal}, err
 	}
-	version, ok, err := s.emitOp(opSpec{
+	version, ok, err := t.emitOp(opSpec{
 		key: key, value: val, system: systems[0], when: editTime{class: crdt.EvidenceCommit},
 		base: base, above: r.Op.Stamp,
 	})
@@ -89,6 +89,6 @@ func (s *step) applyUndo(e UndoCommand) (CommandResult, error) {
 	if !ok {
 		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
 	}
-	s.addJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
-	return CommandResult{Op: version.ID}, s.enqueueInOtherSystems("", e.Pact, e.Record)
+	t.addJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	return CommandResult{Op: version.ID}, t.enqueueInOtherSystems("", e.Pact, e.Record)
 }

@@ -17,12 +17,12 @@ type Unguarded struct {
 }
 
 // unguardedFields returns the unguarded fields of w, or nil if the system guards all of them.
-func (v *recordCtx) unguardedFields(w *connectors.Write) *Unguarded {
+func (rc *recordCtx) unguardedFields(w *connectors.Write) *Unguarded {
 	var u *Unguarded
 	for name := range w.Fields {
-		if read, ok := v.rec.Fields[name]; ok && !v.sys.Capabilities.Guards(name) {
+		if read, ok := rc.rec.Fields[name]; ok && !rc.sys.Capabilities.Guards(name) {
 			if u == nil {
-				u = &Unguarded{Fields: map[string]value.Value{}, ReadAt: v.rec.ReadAt}
+				u = &Unguarded{Fields: map[string]value.Value{}, ReadAt: rc.rec.ReadAt}
 			}
 			u.Fields[name] = read
 		}

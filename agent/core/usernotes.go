@@ -40,8 +40,8 @@ func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
 // HeldEntry returns the index in entries of the entry that the hold h is about, or -1. entries is a
 // collection of the local record h.Key, which is linked to parent.
 func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, collection connectors.Collection, entries []connectors.Entry) (int, error) {
-	s := &step{tx: tx}
-	if _, err := s.loadIdentity(); err != nil {
+	t := &step{tx: tx}
+	if _, err := t.loadIdentity(); err != nil {
 		return -1, err
 	}
 	link, linked, err := shadow.EntryLinkOf(tx, h.System, parent, h.Record)
@@ -49,7 +49,7 @@ func HeldEntry(tx store.Tx, h *Hold, parent crdt.RecordID, collection connectors
 		return -1, err
 	}
 	return slices.IndexFunc(entries, func(c connectors.Entry) bool {
-		return linked && link.Key == c.Key || s.entryID(h.System, h.Key, collection, c.Key) == h.Record
+		return linked && link.Key == c.Key || t.entryID(h.System, h.Key, collection, c.Key) == h.Record
 	}), nil
 }
 

@@ -19,20 +19,20 @@ const codeStuck = "value.stuck"
 
 // nextTransition returns the next write on the path to the version toward, whose final values are
 // goal, and records it in the shadow. A path never visits a status twice, so it always ends.
-func (s *step) nextTransition(v *recordCtx, f crdt.Field, toward crdt.OpID, goal tuple) (tuple, *Problem) {
-	b := v.sys.Binding
+func (t *step) nextTransition(rc *recordCtx, f crdt.Field, toward crdt.OpID, goal tuple) (tuple, *Problem) {
+	b := rc.sys.Binding
 	if !b.UsesTransitions(f) {
 		return goal, nil
 	}
-	sh, local := v.shadow.Fields[f], b.Locals(f)[0]
+	sh, local := rc.shadow.Fields[f], b.Locals(f)[0]
 	path := &shadow.Transition{Target: toward}
 	if sh.Transition != nil && sh.Transition.Target == toward {
 		path.Visited = sh.Transition.Visited
 	}
-	if current := v.rec.Fields[local]; !slices.ContainsFunc(path.Visited, current.Equal) {
+	if current := rc.rec.Fields[local]; !slices.ContainsFunc(path.Visited, current.Equal) {
 		path.Visited = append(slices.Clip(path.Visited), current)
 	}
-	writes, problem := b.NextTransition(f, goal, v.rec, path.Visited)
+	writes, problem := b.NextTransition(f, goal, rc.rec, path.Visited)
 	switch {
 	case problem != nil:
 		path.Visited = nil // a retry may take any path
@@ -41,22 +41,22 @@ func (s *step) nextTransition(v *recordCtx, f crdt.Field, toward crdt.OpID, goal
 	}
 	if sh.Transition != nil || !path.Via.IsNull() {
 		sh.Transition = path
-		v.shadow.Fields[f] = sh
-		s.markShadowDirty(v.system, v.shadow)
+		rc.shadow.Fields[f] = sh
+		t.markShadowDirty(rc.system, rc.shadow)
 	}
-	return changedValues(writes, v.rec.Fields), problem
+	return changedValues(writes, rc.rec.Fields), problem
 }
 
 // atIntermediateStatus reports whether local has the intermediate status that the latest transition
 // of f leads to.
-func (v *recordCtx) atIntermediateStatus(f crdt.Field, local tuple) bool {
-	path := v.shadow.Fields[f].Transition
-	return path != nil && !path.Via.IsNull() && path.Via.Equal(v.statusValue(f, local))
+func (rc *recordCtx) atIntermediateStatus(f crdt.Field, local tuple) bool {
+	path := rc.shadow.Fields[f].Transition
+	return path != nil && !path.Via.IsNull() && path.Via.Equal(rc.statusValue(f, local))
 }
 
 // statusValue returns the status in local, or null if the active binding does not map f.
-func (v *recordCtx) statusValue(f crdt.Field, local tuple) value.Value {
-	if locals := v.sys.Binding.Locals(f); len(locals) > 0 {
+func (rc *recordCtx) statusValue(f crdt.Field, local tuple) value.Value {
+	if locals := rc.sys.Binding.Locals(f); len(locals) > 0 {
 		return local[locals[0]]
 	}
 	return value.Null()
@@ -64,39 +64,39 @@ func (v *recordCtx) statusValue(f crdt.Field, local tuple) value.Value {
 
 // recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
 // atMillis on the system's clock.
-func (s *step) recordIntermediateStatus(v *recordCtx, f crdt.Field, observed tuple, atMillis int64) {
-	sh := v.shadow.Fields[f]
+func (t *step) recordIntermediateStatus(rc *recordCtx, f crdt.Field, observed tuple, atMillis int64) {
+	sh := rc.shadow.Fields[f]
 	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
 		sh.Observed = observed
 	}
 	sh.WroteMillis = atMillis
-	v.shadow.Fields[f] = sh
-	s.markShadowDirty(v.system, v.shadow)
-	v.journalField(s, f, journal.Echo, sh.Transition.Target, "echo.transition")
+	rc.shadow.Fields[f] = sh
+	t.markShadowDirty(rc.system, rc.shadow)
+	rc.journalField(t, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
 // transitionReverted reports whether the field is back at a visited status without a user's edit in
 // the history.
-func (v *recordCtx) transitionReverted(f crdt.Field, observed tuple, t writeTrace) bool {
-	path := v.shadow.Fields[f].Transition
-	return path != nil && !t.editedBefore && !t.editedAfter && slices.ContainsFunc(path.Visited, v.statusValue(f, observed).Equal)
+func (rc *recordCtx) transitionReverted(f crdt.Field, observed tuple, t writeTrace) bool {
+	path := rc.shadow.Fields[f].Transition
+	return path != nil && !t.editedBefore && !t.editedAfter && slices.ContainsFunc(path.Visited, rc.statusValue(f, observed).Equal)
 }
 
 // holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
 // so that a retry may take the same path.
-func (s *step) holdStuckTransition(v *recordCtx, f crdt.Field, w intentField, observed tuple) error {
-	s.recordIntermediateStatus(v, f, observed, s.systemNow(v.clockAhead))
-	sh := v.shadow.Fields[f]
+func (t *step) holdStuckTransition(rc *recordCtx, f crdt.Field, w intentField, observed tuple) error {
+	t.recordIntermediateStatus(rc, f, observed, t.systemNow(rc.clockAhead))
+	sh := rc.shadow.Fields[f]
 	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
-	v.shadow.Fields[f] = sh
-	return s.openHold(Hold{
-		System: v.system, Record: v.shadow.ID, Field: f, Key: v.shadow.Key, Code: codeStuck, Version: w.Version.ID,
+	rc.shadow.Fields[f] = sh
+	return t.openHold(Hold{
+		System: rc.system, Record: rc.shadow.ID, Field: f, Key: rc.shadow.Key, Code: codeStuck, Version: w.Version.ID,
 		Message: "the system took a transition, and shows an earlier status of the way again",
 	})
 }
 
 // isInitialStatus reports whether observed is the status at which the transition path of a record
 // created by the agent starts: the one in on_create, or any if that sets none.
-func (v *recordCtx) isInitialStatus(f crdt.Field, observed tuple) bool {
-	return v.sys.Binding.UsesTransitions(f) && equalTuple(observed, overlay(observed, v.sys.Binding.OnCreate()))
+func (rc *recordCtx) isInitialStatus(f crdt.Field, observed tuple) bool {
+	return rc.sys.Binding.UsesTransitions(f) && equalTuple(observed, overlay(observed, rc.sys.Binding.OnCreate()))
 }

@@ -158,18 +158,18 @@ func loadSystemState(tx store.Tx, system string) (systemState, error) {
 	return decodeSystem(b)
 }
 
-func (s *step) updateSystemState(system string, change func(*systemState)) error {
-	st, err := loadSystemState(s.tx, system)
+func (t *step) updateSystemState(system string, change func(*systemState)) error {
+	st, err := loadSystemState(t.tx, system)
 	if err != nil {
 		return err
 	}
 	change(&st)
-	return s.tx.Set(pack.Key(tableSystem, system), encodeSystem(st))
+	return t.tx.Set(pack.Key(tableSystem, system), encodeSystem(st))
 }
 
 // addInFlight adds n to a system's count of calls in flight.
-func (s *step) addInFlight(system string, n int) error {
-	return s.updateSystemState(system, func(st *systemState) { st.InFlight = max(0, st.InFlight+n) })
+func (t *step) addInFlight(system string, n int) error {
+	return t.updateSystemState(system, func(st *systemState) { st.InFlight = max(0, st.InFlight+n) })
 }
 
 func encodeWork(k workState) []byte {
@@ -196,8 +196,8 @@ func decodeWork(b []byte) (workState, error) {
 	return k, r.Close("work")
 }
 
-func (s *step) loadWork(system string, it workItem) (workState, bool, error) {
-	b, ok, err := s.tx.Get(pack.Key(tableWork, system, it.String()))
+func (t *step) loadWork(system string, it workItem) (workState, bool, error) {
+	b, ok, err := t.tx.Get(pack.Key(tableWork, system, it.String()))
 	if err != nil || !ok {
 		return workState{}, false, err
 	}
@@ -215,41 +215,41 @@ func dueKey(system string, k *workState, it workItem) []byte {
 
 // putWork stores k as the state of an item, or deletes the item if k is nil. old is its previous
 // state, or nil.
-func (s *step) putWork(system string, it workItem, old *workState, k *workState) error {
+func (t *step) putWork(system string, it workItem, old *workState, k *workState) error {
 	var errs []error
 	if old != nil && !old.Issued {
-		errs = append(errs, s.tx.Delete(dueKey(system, old, it)))
+		errs = append(errs, t.tx.Delete(dueKey(system, old, it)))
 	}
 	if old == nil {
-		errs = append(errs, s.updateSystemState(system, func(st *systemState) { st.Items++ }))
+		errs = append(errs, t.updateSystemState(system, func(st *systemState) { st.Items++ }))
 	}
 	if k == nil {
-		errs = append(errs, s.updateSystemState(system, func(st *systemState) { st.Items-- }))
-		return errors.Join(append(errs, s.tx.Delete(pack.Key(tableWork, system, it.String())))...)
+		errs = append(errs, t.updateSystemState(system, func(st *systemState) { st.Items-- }))
+		return errors.Join(append(errs, t.tx.Delete(pack.Key(tableWork, system, it.String())))...)
 	}
 	if !k.Issued {
 		var err error
-		k.InBacklog, err = s.belongsInBacklog(system, it)
+		k.InBacklog, err = t.belongsInBacklog(system, it)
 		if k.InBacklog && k.fresh {
-			k.DueMillis = min(k.DueMillis, s.now-freshHeadStart.Milliseconds())
+			k.DueMillis = min(k.DueMillis, t.now-freshHeadStart.Milliseconds())
 		}
-		errs = append(errs, err, s.tx.Set(dueKey(system, k, it), []byte{workVersion}))
+		errs = append(errs, err, t.tx.Set(dueKey(system, k, it), []byte{workVersion}))
 	}
-	return errors.Join(append(errs, s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
+	return errors.Join(append(errs, t.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
 }
 
 // enqueueNow queues an item as due now, unless it is backing off.
-func (s *step) enqueueNow(system string, it workItem) error { return s.enqueueAt(system, it, s.now) }
+func (t *step) enqueueNow(system string, it workItem) error { return t.enqueueAt(system, it, t.now) }
 
 // enqueueAt queues an item for dueMillis, unless it is backing off or due earlier.
-func (s *step) enqueueAt(system string, it workItem, dueMillis int64) error {
-	return s.enqueueItem(system, it, dueMillis, false, causeOther)
+func (t *step) enqueueAt(system string, it workItem, dueMillis int64) error {
+	return t.enqueueItem(system, it, dueMillis, false, causeOther)
 }
 
 // enqueueItem is enqueueAt with the fresh flag and the cause of [workState].
-func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bool, cause readCause) error {
-	dueMillis = min(dueMillis, s.latestDueTime())
-	k, ok, err := s.loadWork(system, it)
+func (t *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bool, cause readCause) error {
+	dueMillis = min(dueMillis, t.latestDueTime())
+	k, ok, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -257,17 +257,17 @@ func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bo
 		if k.Revision = ""; mixed {
 			k.Cause = causeOther
 		}
-		if err := s.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k)); err != nil {
+		if err := t.tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k)); err != nil {
 			return err
 		}
 	}
 	switch {
 	case !ok:
-		return s.putWork(system, it, nil, &workState{DueMillis: dueMillis, fresh: fresh, Cause: cause})
+		return t.putWork(system, it, nil, &workState{DueMillis: dueMillis, fresh: fresh, Cause: cause})
 	case k.Issued:
 		old := k
 		k.Requeue = true
-		return s.putWork(system, it, &old, &k)
+		return t.putWork(system, it, &old, &k)
 	case k.Attempts > 0 || k.DueMillis <= dueMillis:
 		if !k.InBacklog || it.kind != itemKey && !fresh {
 			return nil
@@ -276,13 +276,13 @@ func (s *step) enqueueItem(system string, it workItem, dueMillis int64, fresh bo
 	}
 	old := k
 	k.DueMillis, k.fresh = dueMillis, fresh && k.Attempts == 0
-	return s.putWork(system, it, &old, &k)
+	return t.putWork(system, it, &old, &k)
 }
 
 // retryLater queues a failed item with exponential backoff, but at least wait from now. attempts is
 // the number of its earlier failures.
-func (s *step) retryLater(system string, it workItem, attempts uint64, wait time.Duration) error {
-	k, ok, err := s.loadWork(system, it)
+func (t *step) retryLater(system string, it workItem, attempts uint64, wait time.Duration) error {
+	k, ok, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
@@ -290,95 +290,95 @@ func (s *step) retryLater(system string, it workItem, attempts uint64, wait time
 	if ok {
 		old = &k
 	}
-	backoff := min(s.cfg.backoffMin()<<min(attempts, 20), s.cfg.backoffMax())
-	due := min(s.now+max(max(backoff, wait).Milliseconds(), 1), s.latestDueTime())
-	return s.putWork(system, it, old, &workState{DueMillis: due, Attempts: attempts + 1})
+	backoff := min(t.cfg.MinRetryDelay()<<min(attempts, 20), t.cfg.MaxRetryDelay())
+	due := min(t.now+max(max(backoff, wait).Milliseconds(), 1), t.latestDueTime())
+	return t.putWork(system, it, old, &workState{DueMillis: due, Attempts: attempts + 1})
 }
 
 // finishRead removes an item whose Read has returned, or makes it due now if it is stale or was
 // enqueued again. It returns the item's previous state.
-func (s *step) finishRead(system string, it workItem) (workState, error) {
-	k, ok, err := s.loadWork(system, it)
+func (t *step) finishRead(system string, it workItem) (workState, error) {
+	k, ok, err := t.loadWork(system, it)
 	if err != nil || !ok || !k.Issued {
 		return k, err
 	}
-	if err := s.addInFlight(system, -s.cfg.cost(system, callRead)); err != nil {
+	if err := t.addInFlight(system, -t.cfg.cost(system, callRead)); err != nil {
 		return k, err
 	}
 	old := k
 	switch {
 	case k.Stale:
-		return k, s.putWork(system, it, &old, &workState{DueMillis: s.now})
+		return k, t.putWork(system, it, &old, &workState{DueMillis: t.now})
 	case k.Requeue:
-		return k, s.putWork(system, it, &old, &workState{DueMillis: s.now, Revision: k.Revision, Cause: k.Cause.next()})
+		return k, t.putWork(system, it, &old, &workState{DueMillis: t.now, Revision: k.Revision, Cause: k.Cause.next()})
 	}
-	return k, s.putWork(system, it, &old, nil)
+	return k, t.putWork(system, it, &old, nil)
 }
 
 // invalidateRead marks a record's Read in flight as stale, because newer data was ingested.
-func (s *step) invalidateRead(system string, key connectors.Key) error {
-	k, ok, err := s.loadWork(system, keyItem(key))
+func (t *step) invalidateRead(system string, key connectors.Key) error {
+	k, ok, err := t.loadWork(system, keyItem(key))
 	if err != nil || !ok || !k.Issued {
 		return err
 	}
 	old := k
 	k.Stale = true
-	return s.putWork(system, keyItem(key), &old, &k)
+	return t.putWork(system, keyItem(key), &old, &k)
 }
 
 // scheduleWork starts a system's due items, up to its capacity.
-func (s *step) scheduleWork(system string) error {
-	feed, err := inbox.GetFeed(s.tx, s.cfg.Systems[system].Binding.Pact())
-	if err != nil || !feed.Ready() || s.pactOf(system) == nil || s.cfg.Systems[system].SchemaPending {
+func (t *step) scheduleWork(system string) error {
+	feed, err := inbox.GetFeed(t.tx, t.cfg.Systems[system].Binding.Pact())
+	if err != nil || !feed.Ready() || t.pactOf(system) == nil || t.cfg.Systems[system].SchemaPending {
 		return err
 	}
 	for range maxStartsPerStep {
-		st, err := loadSystemState(s.tx, system)
-		if err != nil || st.InFlight >= s.cfg.capacity(system) {
+		st, err := loadSystemState(t.tx, system)
+		if err != nil || st.InFlight >= t.cfg.capacity(system) {
 			return err // the next result triggers scheduling again
 		}
-		it, due, ok, err := s.pickNextItem(system, &st)
+		it, due, ok, err := t.pickNextItem(system, &st)
 		if err != nil {
 			return err
 		}
-		notDue := s.isNotYetDue(due)
+		notDue := t.isNotYetDue(due)
 		if ok && notDue {
-			s.addEffect(Wake{AtMillis: due})
+			t.addEffect(Wake{AtMillis: due})
 		}
 		if !ok || notDue {
-			return s.advanceJob(system)
+			return t.advanceJob(system)
 		}
-		if err := s.startWorkItem(system, it); err != nil {
+		if err := t.startWorkItem(system, it); err != nil {
 			return err
 		}
 	}
-	s.addEffect(Wake{AtMillis: s.now})
+	t.addEffect(Wake{AtMillis: t.now})
 	return nil
 }
 
 // latestDueTime returns the latest time for which an item is scheduled; see maxDelay.
-func (s *step) latestDueTime() int64 { return s.now + maxDelay.Milliseconds() }
+func (t *step) latestDueTime() int64 { return t.now + maxDelay.Milliseconds() }
 
 // isNotYetDue reports whether an item with this due time must still wait.
-func (s *step) isNotYetDue(dueMillis int64) bool {
-	return dueMillis > s.now && dueMillis <= s.latestDueTime()
+func (t *step) isNotYetDue(dueMillis int64) bool {
+	return dueMillis > t.now && dueMillis <= t.latestDueTime()
 }
 
 // nextWorkItem returns a due item of tableDue or tableBacklog, or else the one that is due next.
 // Items beyond latestDueTime sort last but are due, and earlier items may depend on them.
-func (s *step) nextWorkItem(table byte, system string) (it workItem, due int64, ok bool, err error) {
-	if it, due, ok, err = s.firstWorkItemFrom(table, system, nil); err != nil || !ok || !s.isNotYetDue(due) {
+func (t *step) nextWorkItem(table byte, system string) (it workItem, due int64, ok bool, err error) {
+	if it, due, ok, err = t.firstWorkItemFrom(table, system, nil); err != nil || !ok || !t.isNotYetDue(due) {
 		return it, due, ok, err
 	}
-	beyond := pack.Key(table, system, pack.Ordered(uint64(s.latestDueTime()+1)))
-	if late, lateDue, found, err := s.firstWorkItemFrom(table, system, beyond); err != nil || found {
+	beyond := pack.Key(table, system, pack.Ordered(uint64(t.latestDueTime()+1)))
+	if late, lateDue, found, err := t.firstWorkItemFrom(table, system, beyond); err != nil || found {
 		return late, lateDue, found, err
 	}
 	return it, due, true, nil
 }
 
-func (s *step) firstWorkItemFrom(table byte, system string, from []byte) (it workItem, due int64, ok bool, err error) {
-	err = s.tx.Scan(pack.Key(table, system), from, func(key, _ []byte) error {
+func (t *step) firstWorkItemFrom(table byte, system string, from []byte) (it workItem, due int64, ok bool, err error) {
+	err = t.tx.Scan(pack.Key(table, system), from, func(key, _ []byte) error {
 		parts, err := pack.Parts(key, 3)
 		if err != nil {
 			return err
@@ -395,44 +395,44 @@ func (s *step) firstWorkItemFrom(table byte, system string, from []byte) (it wor
 	return it, due, ok, err
 }
 
-func (s *step) startWorkItem(system string, it workItem) error {
-	k, _, err := s.loadWork(system, it)
+func (t *step) startWorkItem(system string, it workItem) error {
+	k, _, err := t.loadWork(system, it)
 	if err != nil {
 		return err
 	}
 	old := k
 	if it.kind == itemRecord {
-		if err := s.putWork(system, it, &old, nil); err != nil {
+		if err := t.putWork(system, it, &old, nil); err != nil {
 			return err
 		}
-		before := len(s.effects)
-		if err := s.syncRemoteRecord(system, crdt.RecordID([]byte(it.name)), k.Attempts, nil); err != nil {
+		before := len(t.effects)
+		if err := t.syncRemoteRecord(system, crdt.RecordID([]byte(it.name)), k.Attempts, nil); err != nil {
 			return err
 		}
-		for i, effect := range s.effects[before:] {
-			if w, ok := effect.(Write); ok {
-				w.Priority = k.priority(s.now)
-				s.effects[before+i] = w
+		for i, eff := range t.effects[before:] {
+			if w, ok := eff.(Write); ok {
+				w.Priority = k.priority(t.now)
+				t.effects[before+i] = w
 			}
 		}
 		return nil
 	}
-	if busy, err := s.writeInFlight(system, connectors.Key(it.name)); err != nil {
+	if busy, err := t.writeInFlight(system, connectors.Key(it.name)); err != nil {
 		return err
 	} else if busy { // a read concurrent with a write may return the state before or after it
-		k.DueMillis = s.now + s.cfg.backoffMin().Milliseconds()
-		return s.putWork(system, it, &old, &k)
+		k.DueMillis = t.now + t.cfg.MinRetryDelay().Milliseconds()
+		return t.putWork(system, it, &old, &k)
 	}
-	known, err := s.isKnownRevision(system, connectors.Item{Key: connectors.Key(it.name), Revision: k.Revision})
+	known, err := t.isKnownRevision(system, connectors.Item{Key: connectors.Key(it.name), Revision: k.Revision})
 	if err != nil {
 		return err
 	}
 	if known {
-		return s.putWork(system, it, &old, nil)
+		return t.putWork(system, it, &old, nil)
 	}
-	s.addEffect(Read{System: system, Key: connectors.Key(it.name), Priority: k.priority(s.now), Listed: k.Cause == causeListing})
-	k.Issued, k.Requeue, k.Stale, k.DueMillis, k.Revision = true, false, false, s.now, ""
-	return errors.Join(s.addInFlight(system, s.cfg.cost(system, callRead)), s.putWork(system, it, &old, &k))
+	t.addEffect(Read{System: system, Key: connectors.Key(it.name), Priority: k.priority(t.now), Listed: k.Cause == causeListing})
+	k.Issued, k.Requeue, k.Stale, k.DueMillis, k.Revision = true, false, false, t.now, ""
+	return errors.Join(t.addInFlight(system, t.cfg.cost(system, callRead)), t.putWork(system, it, &old, &k))
 }
 
 // priority returns the priority of the call that starts k. A fresh item in the
@@ -448,34 +448,34 @@ func (k *workState) priority(nowMillis int64) connectors.Priority {
 }
 
 // writeInFlight reports whether a write to a local record is in flight.
-func (s *step) writeInFlight(system string, key connectors.Key) (bool, error) {
-	id, linked, err := s.recordByKey(system, key)
+func (t *step) writeInFlight(system string, key connectors.Key) (bool, error) {
+	id, linked, err := t.recordByKey(system, key)
 	if err != nil || !linked {
 		return false, err
 	}
-	in, err := s.loadIntent(system, id)
+	in, err := t.loadIntent(system, id)
 	return in != nil && in.awaitsDriver(), err
 }
 
 // requeueIssued makes all items that were in flight due again, and recounts the queue.
-func (s *step) requeueIssued(system string) error {
+func (t *step) requeueIssued(system string) error {
 	all := 0
-	issued, err := s.listWorkItems(system, func(_ workItem, k workState) bool { all++; return k.Issued })
+	issued, err := t.listWorkItems(system, func(_ workItem, k workState) bool { all++; return k.Issued })
 	if err != nil {
 		return err
 	}
 	for _, it := range issued {
-		if err := s.putWork(system, it, &workState{Issued: true}, &workState{DueMillis: s.now}); err != nil {
+		if err := t.putWork(system, it, &workState{Issued: true}, &workState{DueMillis: t.now}); err != nil {
 			return err
 		}
 	}
-	return s.updateSystemState(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
+	return t.updateSystemState(system, func(st *systemState) { st.InFlight, st.Items = 0, all })
 }
 
 // listWorkItems returns a system's items for which wanted returns true.
-func (s *step) listWorkItems(system string, wanted func(workItem, workState) bool) ([]workItem, error) {
+func (t *step) listWorkItems(system string, wanted func(workItem, workState) bool) ([]workItem, error) {
 	var out []workItem
-	err := s.tx.Scan(pack.Key(tableWork, system), nil, func(key, b []byte) error {
+	err := t.tx.Scan(pack.Key(tableWork, system), nil, func(key, b []byte) error {
 		k, err := decodeWork(b)
 		if err != nil {
 			return err

@@ -43,14 +43,14 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	conflicts, err := core.ConflictsOf(tx, p.keyOf(it.record))
+	open, err := core.ConflictsOf(tx, p.keyOf(it.record))
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(conflicts, func(a, b core.Conflict) int { return cmp.Compare(b.Loser.Stamp, a.Loser.Stamp) })
+	slices.SortFunc(open, func(a, b core.Conflict) int { return cmp.Compare(b.Loser.Stamp, a.Loser.Stamp) })
 	noted := map[crdt.Field]bool{} // only the newest edit of a field gets a note
-	for i := range conflicts {
-		c, f := &conflicts[i], conflicts[i].Loser.Key.Field
+	for i := range open {
+		c, f := &open[i], open[i].Loser.Key.Field
 		if noted[f] || !p.isFinal(c) {
 			continue
 		}
@@ -176,16 +176,16 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 			return p.heldFieldNote(&h, field.Name, why, rec), nil
 		}
 	case why == disputed:
-		conflicts, err := core.ConflictsOf(tx, p.keyOf(sh.ID).Sibling(h.Field))
+		open, err := core.ConflictsOf(tx, p.keyOf(sh.ID).Sibling(h.Field))
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(conflicts, func(c core.Conflict) bool { return c.Loser.ID() == h.Version })
+		i := slices.IndexFunc(open, func(c core.Conflict) bool { return c.Loser.ID() == h.Version })
 		if i < 0 {
 			return nil, nil
 		}
 		t.perHour = conflictNotesPerHour
-		t.compose = func(*connectors.Record) (*note, error) { return disputeNote(p.clash(&conflicts[i], "")), nil }
+		t.compose = func(*connectors.Record) (*note, error) { return disputeNote(p.clash(&open[i], "")), nil }
 	}
 	return p.ifPending(tx, t)
 }

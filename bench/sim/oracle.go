@@ -161,12 +161,12 @@ func (f *final) linked(d *desk) {
 			f.links[d][id], f.ids[place{d, key}] = key, id
 			return nil
 		}
-		holds, err := core.Holds(tx, d.name)
+		held, err := core.Holds(tx, d.name)
 		if err != nil {
 			return err
 		}
 		for _, key := range d.sys.Keys() {
-			if slices.ContainsFunc(holds, func(h core.Hold) bool { return h.Key == key && f.holdsOnlyCopy(d, &h) }) {
+			if slices.ContainsFunc(held, func(h core.Hold) bool { return h.Key == key && f.holdsOnlyCopy(d, &h) }) {
 				continue
 			}
 			if err := link(key, false); err != nil {
@@ -198,12 +198,12 @@ func (f *final) gone(d *desk) []place {
 func (f *final) held(d *desk) {
 	f.holds[d] = map[heldAt]core.Hold{}
 	d.agent.view(func(tx store.Tx) error {
-		holds, err := core.Holds(tx, d.name)
+		held, err := core.Holds(tx, d.name)
 		if err != nil {
 			return err
 		}
 		gone := 0
-		for _, h := range holds {
+		for _, h := range held {
 			f.holds[d][heldAt{h.Record, h.Field}] = h
 			key := f.links[d][h.Record]
 			ok := false

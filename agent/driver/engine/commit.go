@@ -93,15 +93,15 @@ func (e *Engine) run(tx *countingTx, c *call) (err error) {
 		return nil
 	}
 	c.readsStarted = true
-	for _, effect := range c.effects {
-		if isRead(effect) {
-			e.config.Sink(effect)
+	for _, eff := range c.effects {
+		if isRead(eff) {
+			e.config.Sink(eff)
 		}
 	}
 	return nil
 }
 
-func isRead(effect core.Effect) bool { _, is := effect.(core.Read); return is }
+func isRead(eff core.Effect) bool { _, is := eff.(core.Read); return is }
 
 // finish passes the effects of calls to the sink and wakes their callers. An error stops the
 // engine.
@@ -120,9 +120,9 @@ func (e *Engine) finish(calls []*call, err error) {
 			if e.config.Committed != nil {
 				e.config.Committed(c.event)
 			}
-			for _, effect := range c.effects {
-				if !c.readsStarted || !isRead(effect) {
-					e.config.Sink(effect)
+			for _, eff := range c.effects {
+				if !c.readsStarted || !isRead(eff) {
+					e.config.Sink(eff)
 				}
 			}
 		}

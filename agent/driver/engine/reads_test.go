@@ -26,8 +26,8 @@ func (stubBinding) Collections() []core.CollectionRule { return nil }
 // newReadingEngine returns an engine that responds to a hint with a read.
 func newReadingEngine(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
 	t.Helper()
-	e := open(d, func(effect core.Effect) {
-		if r, ok := effect.(core.Read); ok {
+	e := open(d, func(eff core.Effect) {
+		if r, ok := eff.(core.Read); ok {
 			read(r.Key)
 		}
 	})

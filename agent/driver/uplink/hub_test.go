@@ -216,8 +216,8 @@ func (a *agent) fill(pact crdt.Pact, n int) {
 }
 
 func (a *agent) Step(build func(int64) core.Event) error {
-	event := build(time.Now().UnixMilli())
-	if _, event := event.(core.FeedBatch); event {
+	ev := build(time.Now().UnixMilli())
+	if _, ev := ev.(core.FeedBatch); ev {
 		time.Sleep(a.feedDelay)
 	}
 	a.mu.Lock()
@@ -225,8 +225,8 @@ func (a *agent) Step(build func(int64) core.Event) error {
 	if a.fail != nil {
 		return a.fail
 	}
-	a.events = append(a.events, event)
-	switch e := event.(type) {
+	a.events = append(a.events, ev)
+	switch e := ev.(type) {
 	case core.ReseedAcked:
 		a.reseeds[e.Pact] = a.reseeds[e.Pact][1:]
 	case core.Handshake:

@@ -71,9 +71,9 @@ func TestFeedReachesTheCore(t *testing.T) {
 		return heartbeat(ctx, s, batch)
 	}
 	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
-		event := eventsOf[core.FeedBatch](w.agent)
-		if len(event) != 2 || len(event[0].Entries) != 1 || event[0].Cursor.Offset != 8 || event[0].Head != 10 {
-			t.Fatalf("event %+v", event)
+		ev := eventsOf[core.FeedBatch](w.agent)
+		if len(ev) != 2 || len(ev[0].Entries) != 1 || ev[0].Cursor.Offset != 8 || ev[0].Head != 10 {
+			t.Fatalf("event %+v", ev)
 		}
 		if at := w.loop.Status().Pacts[bugs]; at.Cursor != 8 || at.Head != 10 {
 			t.Errorf("status %+v", at)

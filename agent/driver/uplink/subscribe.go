@@ -60,16 +60,16 @@ func (l *Loop) feed(pact crdt.Pact, batch *wire.FeedBatch) error {
 			bytes += wire.OpBytes(&rest[n].Register.Op)
 			n++
 		}
-		event := core.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
-		for i := range event.Entries {
-			event.Entries[i] = rest[i].Register
+		ev := core.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
+		for i := range ev.Entries {
+			ev.Entries[i] = rest[i].Register
 		}
 		if n < len(rest) {
-			event.Cursor.Offset = rest[n-1].Offset
+			ev.Cursor.Offset = rest[n-1].Offset
 		}
 		err := l.config.Engine.Step(func(now int64) core.Event {
-			event.NowMillis = now
-			return event
+			ev.NowMillis = now
+			return ev
 		})
 		if err != nil {
 			return err

@@ -13,8 +13,8 @@ import (
 type feedRecorder struct{ events []core.FeedBatch }
 
 func (e *feedRecorder) Step(build func(int64) core.Event) error {
-	if event, ok := build(1).(core.FeedBatch); ok {
-		e.events = append(e.events, event)
+	if ev, ok := build(1).(core.FeedBatch); ok {
+		e.events = append(e.events, ev)
 	}
 	return nil
 }
@@ -38,18 +38,18 @@ func TestLargeFeedBatchIsSplit(t *testing.T) {
 		t.Fatal(err)
 	}
 	total := 0
-	for i, event := range engine.events {
+	for i, ev := range engine.events {
 		bytes := 0
-		for j := range event.Entries {
-			bytes += wire.OpBytes(&event.Entries[j].Op)
+		for j := range ev.Entries {
+			bytes += wire.OpBytes(&ev.Entries[j].Op)
 		}
-		total += len(event.Entries)
+		total += len(ev.Entries)
 		want := crdt.Position{Epoch: 7, Offset: crdt.Offset(1000 + total - 1)}
 		if i == len(engine.events)-1 {
 			want = batch.Cursor
 		}
-		if bytes > chunkBytesMax || len(event.Entries) > chunkEntriesMax || event.Cursor != want || event.Head != 3000 {
-			t.Errorf("chunk %d: %d entries, %d bytes, cursor %v, want %v", i, len(event.Entries), bytes, event.Cursor, want)
+		if bytes > chunkBytesMax || len(ev.Entries) > chunkEntriesMax || ev.Cursor != want || ev.Head != 3000 {
+			t.Errorf("chunk %d: %d entries, %d bytes, cursor %v, want %v", i, len(ev.Entries), bytes, ev.Cursor, want)
 		}
 	}
 	if total != 600 || len(engine.events) < 3 {
