@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/driver/poller"
@@ -67,11 +68,11 @@ type system struct {
 }
 
 // count counts what a notice tells of.
-func (s *system) count(kind core.NoticeKind) {
+func (s *system) count(kind effect.NoticeKind) {
 	switch kind {
-	case core.NoticeEdit, core.NoticeShared:
+	case effect.NoticeEdit, effect.NoticeShared:
 		s.sent.Add(1)
-	case core.NoticeUpdated, core.NoticeCreated, core.NoticeEntryWritten:
+	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
 		s.written.Add(1)
 	}
 }
@@ -132,7 +133,7 @@ func assemble(c Config) (*Agent, error) {
 // Run works until ctx ends, which is a graceful stop and returns nil, or until
 // the store fails or its disk is full (see Service). Writes under way get ten seconds to finish.
 func (a *Agent) Run(ctx context.Context) error {
-	var opened core.Opened
+	var opened event.Opened
 	if _, err := io.ReadFull(a.config.Random, opened.Entropy[:]); err != nil {
 		return fmt.Errorf("agent: no randomness: %w", err)
 	}
@@ -148,8 +149,8 @@ func (a *Agent) Run(ctx context.Context) error {
 
 // work begins everything. It runs within the group, so that the effects of its
 // first step may join.
-func (a *Agent) work(opened core.Opened) error {
-	err := a.engine.Step(func(now int64) core.Event {
+func (a *Agent) work(opened event.Opened) error {
+	err := a.engine.Step(func(now int64) event.Event {
 		opened.NowMillis = now
 		return opened
 	})
@@ -197,29 +198,29 @@ func (a *Agent) work(opened core.Opened) error {
 
 // dispatch is the engine's sink. The core bounds what is under way per system.
 // Calls that a stopping agent is asked for wait for its next start.
-func (a *Agent) dispatch(eff core.Effect) {
+func (a *Agent) dispatch(eff effect.Effect) {
 	stopping := a.runs.Err() != nil
 	switch e := eff.(type) {
-	case core.Publish:
+	case effect.Publish:
 		a.uplink.Publish(e)
-	case core.Wake:
+	case effect.Wake:
 		a.waker.ask(e.AtMillis)
-	case core.Notice:
+	case effect.Notice:
 		a.metrics.notice(e)
 		if s := a.systems[e.System]; s != nil {
 			s.count(e.Kind)
 			s.notes.Notice(e)
 		}
 		a.logNotice(e)
-	case core.Read:
+	case effect.Read:
 		if s := a.systems[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.capture.Read(a.runs, e) })
 		}
-	case core.List:
+	case effect.List:
 		if s := a.systems[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.capture.List(a.runs, e) })
 		}
-	case core.Write:
+	case effect.Write:
 		// While stopping, apply reports the write as not sent. Otherwise it would be
 		// ambiguous at the next start, which holds a counter that changed meanwhile.
 		// A create can be looked up, and reporting it would release the next one.
@@ -232,22 +233,22 @@ func (a *Agent) dispatch(eff core.Effect) {
 				return s.apply.Write(a.runs, e)
 			})
 		}
-	case core.ReadAttachment:
+	case effect.ReadAttachment:
 		if a.courier != nil && !stopping {
 			a.group.Go(func() error { return a.courier.Download(a.runs, e) })
 		}
-	case core.FetchAttachment:
+	case effect.FetchAttachment:
 		if a.courier != nil && !stopping {
 			a.group.Go(func() error { return a.courier.Fetch(a.runs, e) })
 		}
-	case core.Find:
+	case effect.Find:
 		if s := a.systems[e.System]; s != nil && !stopping {
 			a.group.Go(func() error { return s.apply.Find(a.runs, e) })
 		}
 	}
 }
 
-func (a *Agent) logNotice(n core.Notice) {
+func (a *Agent) logNotice(n effect.Notice) {
 	attrs := []any{"kind", string(n.Kind)}
 	if n.System != "" {
 		attrs = append(attrs, "system", n.System)
@@ -262,10 +263,10 @@ func (a *Agent) logNotice(n core.Notice) {
 		attrs = append(attrs, "code", n.Code)
 	}
 	switch n.Kind {
-	case core.NoticeHoldOpened, core.NoticeRefused, core.NoticeInDoubt, core.NoticeStaleStore, core.NoticeNewEpoch, core.NoticeBraked, core.NoticeSuperseded,
-		core.NoticeUnsent, core.NoticeClamped, core.NoticeLateWrite:
+	case effect.NoticeHoldOpened, effect.NoticeRefused, effect.NoticeInDoubt, effect.NoticeStaleStore, effect.NoticeNewEpoch, effect.NoticeBraked, effect.NoticeSuperseded,
+		effect.NoticeUnsent, effect.NoticeClamped, effect.NoticeLateWrite:
 		a.config.Log.Warn("sync", attrs...)
-	case core.NoticeRestored, core.NoticeResumed:
+	case effect.NoticeRestored, effect.NoticeResumed:
 		a.config.Log.Info("sync", attrs...)
 	default:
 		a.config.Log.Debug("sync", attrs...)

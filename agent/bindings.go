@@ -7,7 +7,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
 )
@@ -72,7 +73,7 @@ func (a *Agent) binding(system string) *binding.Binding {
 }
 
 // coreWith is the core's configuration with one binding replaced; nil replaces none.
-func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
+func (a *Agent) coreWith(system string, b *binding.Binding) *model.Config {
 	out := a.config.core()
 	systems := maps.Clone(out.Systems)
 	for name, s := range systems {
@@ -81,8 +82,8 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 			use = b
 		}
 		use, s.SchemaPending = a.forSystem(name, use)
-		s.Binding, s.OnInitialSync, s.Brakes = bound.Adapt(use), core.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakeLimits(use)
-		s.OnDelete, s.KeepOutOfScope = core.DeletePolicy(use.OnDelete()), use.KeepsLeavers()
+		s.Binding, s.OnInitialSync, s.Brakes = bound.Adapt(use), model.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakeLimits(use)
+		s.OnDelete, s.KeepOutOfScope = model.DeletePolicy(use.OnDelete()), use.KeepsLeavers()
 		s.ShareNumber, s.ShareHolds, s.Manual = use.SharesNumber(), use.SharesHolds(), use.Manual()
 		systems[name] = s
 	}
@@ -93,7 +94,7 @@ func (a *Agent) coreWith(system string, b *binding.Binding) *core.Config {
 // compareAgain has the records of a system compared under the binding in force: now, or
 // when its job has ended.
 func (a *Agent) compareAgain(system, by string) error {
-	return a.engine.Step(func(now int64) core.Event {
-		return core.StartJobCommand{NowMillis: now, System: system, Kind: core.JobRebind, By: by}
+	return a.engine.Step(func(now int64) event.Event {
+		return event.StartJobCommand{NowMillis: now, System: system, Kind: model.JobRebind, By: by}
 	})
 }

@@ -7,7 +7,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
@@ -18,33 +21,33 @@ const brakeSample = 10
 // brakeWords say for people what a brake stops, and what a word on it does.
 type brakeWords struct{ stops, release, discard string }
 
-var brakeSays = map[core.BrakeKind]brakeWords{
-	core.BrakeDeleteOut: {
+var brakeSays = map[model.BrakeKind]brakeWords{
+	model.BrakeDeleteOut: {
 		"deletions made here", "deleted in the pact, for every member",
 		"live on in the pact; here they stay deleted and are tied to nothing",
 	},
-	core.BrakeCreateOut: {
+	model.BrakeCreateOut: {
 		"new records of this system", "enter the pact, and are created at every member", "stay at home; holds retry lets one in later",
 	},
-	core.BrakeChangeOut: {
+	model.BrakeChangeOut: {
 		"edits made here", "travel as edits; an edit made elsewhere since is a conflict and kept",
 		"given up: what the pact has is written over them here; comments stay at home",
 	},
-	core.BrakeDeleteIn: {
+	model.BrakeDeleteIn: {
 		"deletions made elsewhere", "carried out here, as the binding says", "the records live on here alone: nothing travels to them or from them",
 	},
-	core.BrakeCreateIn: {
+	model.BrakeCreateIn: {
 		"new records from elsewhere", "created here", "not created here; holds retry creates one later",
 	},
-	core.BrakeChangeIn: {
+	model.BrakeChangeIn: {
 		"edits from elsewhere", "written here", "not written here, until a newer version comes",
 	},
-	core.BrakeRestored: {
+	model.BrakeRestored: {
 		"records that went back to an older state, as in a system restored from a backup",
 		"what they show now travels as edits; an edit made elsewhere since is a conflict and kept",
 		"given up: what the pact has is written over them here",
 	},
-	core.BrakeSyncLoop: {
+	model.BrakeSyncLoop: {
 		"fields whose system answers each write with another value", "they travel again", "left as they are until a newer version comes",
 	},
 }
@@ -59,9 +62,9 @@ func (a *Agent) Brakes() ([]admin.Brake, error) {
 	return out, err
 }
 
-func (a *Agent) brakes() (all []core.Brake, err error) {
+func (a *Agent) brakes() (all []brakes.Brake, err error) {
 	return all, a.store.View(func(tx store.Tx) (err error) {
-		all, err = core.Brakes(tx, a.systemNames())
+		all, err = brakes.List(tx, a.systemNames())
 		return err
 	})
 }
@@ -75,7 +78,7 @@ func (a *Agent) systemNames() []string {
 	return names
 }
 
-func (a *Agent) brake(b *core.Brake) admin.Brake {
+func (a *Agent) brake(b *brakes.Brake) admin.Brake {
 	return admin.Brake{
 		Here: string(a.config.Site), System: b.System, Pact: string(a.pactOf(b.System)), Kind: string(b.Kind),
 		Since: time.UnixMilli(b.SinceMillis).UTC(), Waiting: b.Waiting, Left: b.Discarded, Stops: brakeSays[b.Kind].stops,
@@ -96,7 +99,7 @@ func (a *Agent) planBrake(n admin.BrakeNamed) (out admin.BrakePlan, newestMillis
 	}
 	out = admin.BrakePlan{Brake: a.brake(&b), First: []admin.Hold{}}
 	err = a.store.View(func(tx store.Tx) error {
-		braked, err := core.BrakeContentsOf(tx, n.System, b.Kind, brakeSample)
+		braked, err := brakes.ContentsOf(tx, n.System, b.Kind, brakeSample)
 		if err != nil {
 			return err
 		}
@@ -115,14 +118,14 @@ func (a *Agent) planBrake(n admin.BrakeNamed) (out admin.BrakePlan, newestMillis
 	return out, newestMillis, err
 }
 
-func (a *Agent) brakeNamed(n admin.BrakeNamed) (core.Brake, error) {
+func (a *Agent) brakeNamed(n admin.BrakeNamed) (brakes.Brake, error) {
 	all, err := a.brakes()
 	if err != nil {
-		return core.Brake{}, err
+		return brakes.Brake{}, err
 	}
-	i := slices.IndexFunc(all, func(b core.Brake) bool { return b.System == n.System && string(b.Kind) == n.Kind })
+	i := slices.IndexFunc(all, func(b brakes.Brake) bool { return b.System == n.System && string(b.Kind) == n.Kind })
 	if i < 0 {
-		return core.Brake{}, &adminhttp.Error{
+		return brakes.Brake{}, &adminhttp.Error{
 			Status: http.StatusNotFound, Code: "brake.unknown", Message: "no such brake is engaged here, and it holds nothing",
 			Next: "entente brakes ls", Impact: adminhttp.Impact{Scope: "agent", Who: "you", Retried: "no", Lost: "no"},
 		}
@@ -146,8 +149,8 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 			Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no, queued"},
 		}
 	}
-	e := core.ResolveBrakeCommand{
-		System: v.System, Kind: core.BrakeKind(v.Kind), Discard: v.Verb == "discard", By: v.By, Reason: v.Reason,
+	e := event.ResolveBrakeCommand{
+		System: v.System, Kind: model.BrakeKind(v.Kind), Discard: v.Verb == "discard", By: v.By, Reason: v.Reason,
 	}
 	if v.Plan != "" {
 		e.BeforeMillis = newestMillis + 1
@@ -169,15 +172,15 @@ func (a *Agent) TellBrake(v admin.BrakeVerb) (done admin.BrakeDone, err error) {
 }
 
 // tellBrake handles one portion.
-func (a *Agent) tellBrake(e core.ResolveBrakeCommand) (core.ResolveBrakeResult, error) {
-	effects, err := a.engine.StepWithEffects(func(now int64) core.Event {
+func (a *Agent) tellBrake(e event.ResolveBrakeCommand) (effect.ResolveBrakeResult, error) {
+	effects, err := a.engine.StepWithEffects(func(now int64) event.Event {
 		e.NowMillis = now
 		return e
 	})
 	for _, eff := range effects {
-		if answer, ok := eff.(core.ResolveBrakeResult); ok {
+		if answer, ok := eff.(effect.ResolveBrakeResult); ok {
 			return answer, err
 		}
 	}
-	return core.ResolveBrakeResult{}, err
+	return effect.ResolveBrakeResult{}, err
 }

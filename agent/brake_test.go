@@ -9,20 +9,20 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/proto/adminhttp"
 )
 
 // Every kind of brake has its words, and no other has.
 func TestBrakesHaveWords(t *testing.T) {
-	for _, kind := range core.BrakeKinds() {
+	for _, kind := range model.BrakeKinds() {
 		if says := brakeSays[kind]; says.stops == "" || says.release == "" || says.discard == "" {
 			t.Errorf("%s has no words", kind)
 		}
 	}
-	if len(brakeSays) != len(core.BrakeKinds()) {
-		t.Errorf("%d words for %d kinds", len(brakeSays), len(core.BrakeKinds()))
+	if len(brakeSays) != len(model.BrakeKinds()) {
+		t.Errorf("%d words for %d kinds", len(brakeSays), len(model.BrakeKinds()))
 	}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/mirror"
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/driver/uplink"
@@ -39,7 +39,7 @@ const (
 	DefaultAmbiguousWait = 2 * time.Minute
 	// IdlePollFactor times System.Poll is the default of System.IdlePoll.
 	IdlePollFactor = 12
-	SweepDefault   = core.DefaultSweepInterval
+	SweepDefault   = model.DefaultSweepInterval
 )
 
 // Config is all that an agent needs. Dir, Site, Name, Hub, Dial, Pacts and
@@ -228,17 +228,17 @@ func (c *Config) setDefaults() {
 }
 
 // core returns what the pure part needs to know.
-func (c *Config) core() *core.Config {
-	out := &core.Config{
+func (c *Config) core() *model.Config {
+	out := &model.Config{
 		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalKeep,
-		Systems: make(map[string]core.System, len(c.Systems)),
+		Systems: make(map[string]model.System, len(c.Systems)),
 		Pacts:   make(map[crdt.Pact]*pact.Pact, len(c.Pacts)),
 	}
 	for _, p := range c.Pacts {
 		out.Pacts[p.Name] = p
 	}
 	for _, s := range c.Systems {
-		out.Systems[s.Name] = core.System{
+		out.Systems[s.Name] = model.System{
 			Capabilities:   s.capabilities(),
 			Concurrency:    s.Concurrency,
 			AmbiguousWait:  s.AmbiguousWait,
@@ -251,10 +251,10 @@ func (c *Config) core() *core.Config {
 }
 
 // brakeLimits returns the limits that a binding states.
-func brakeLimits(b *binding.Binding) map[core.BrakeKind]int {
-	out := map[core.BrakeKind]int{}
+func brakeLimits(b *binding.Binding) map[model.BrakeKind]int {
+	out := map[model.BrakeKind]int{}
 	for kind, limit := range b.Brakes() {
-		out[core.BrakeKind(kind)] = limit
+		out[model.BrakeKind(kind)] = limit
 	}
 	return out
 }

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -65,13 +67,13 @@ func (a *Agent) hasField(tx store.Tx, record, field string) error {
 
 // conflictsAsked returns the conflicts of the pacts, or of one record. Those of a record
 // are read from that record: a pact's list is bounded, and may end before it.
-func (a *Agent) conflictsAsked(tx store.Tx, asked *admin.ConflictsAsked) (out []core.Conflict, err error) {
+func (a *Agent) conflictsAsked(tx store.Tx, asked *admin.ConflictsAsked) (out []conflicts.Conflict, err error) {
 	if asked.Record == "" {
 		for _, p := range a.config.Pacts {
 			if asked.Pact != "" && asked.Pact != string(p.Name) {
 				continue
 			}
-			some, err := core.Conflicts(tx, p.Name, asked.All)
+			some, err := conflicts.List(tx, p.Name, asked.All)
 			if err != nil {
 				return nil, err
 			}
@@ -91,14 +93,14 @@ func (a *Agent) conflictsAsked(tx store.Tx, asked *admin.ConflictsAsked) (out []
 			continue
 		}
 		for _, typ := range typesOf(a.pact(at.pact)) {
-			some, err := core.ConflictsOf(tx, crdt.Key{Pact: at.pact, Type: typ, Record: at.record})
+			some, err := conflicts.OfRegister(tx, crdt.Key{Pact: at.pact, Type: typ, Record: at.record})
 			if err != nil {
 				return nil, err
 			}
 			out = append(out, some...)
 		}
 	}
-	return slices.DeleteFunc(out, func(c core.Conflict) bool { return !asked.All && c.State != crdt.ConflictOpen }), nil
+	return slices.DeleteFunc(out, func(c conflicts.Conflict) bool { return !asked.All && c.State != crdt.ConflictOpen }), nil
 }
 
 // typesOf lists what an id may name in a pact: a record, or an entry of one of its logs.
@@ -112,7 +114,7 @@ func typesOf(p *pact.Pact) []crdt.Type {
 	return types
 }
 
-func (a *Agent) conflict(tx store.Tx, c *core.Conflict) (admin.Conflict, error) {
+func (a *Agent) conflict(tx store.Tx, c *conflicts.Conflict) (admin.Conflict, error) {
 	key := c.Loser.Key
 	out := admin.Conflict{
 		Here: string(a.config.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: c.State.String(),
@@ -163,7 +165,7 @@ func namePersons(tx store.Tx, key crdt.Key, c *admin.Conflict) error {
 
 // orderUncertain reports whether each of the two edits may have been the first. Of a winner
 // that was replaced only the journal has the evidence; without it, its stamp counts as exact.
-func orderUncertain(tx store.Tx, c *core.Conflict) (uncertain bool, err error) {
+func orderUncertain(tx store.Tx, c *conflicts.Conflict) (uncertain bool, err error) {
 	var won crdt.Evidence
 	if c.Current.Op.ID() == c.Winner.ID {
 		won = c.Current.Op.Evidence
@@ -282,8 +284,8 @@ func (a *Agent) Restore(r admin.Restore) (admin.Restoration, error) {
 	if err != nil {
 		return admin.Restoration{}, err
 	}
-	answer, err := a.ask(func(now int64) core.Event {
-		return core.RestoreCommand{NowMillis: now, Pact: at.pact, Record: at.record, Field: field, Op: op}
+	answer, err := a.ask(func(now int64) event.Event {
+		return event.RestoreCommand{NowMillis: now, Pact: at.pact, Record: at.record, Field: field, Op: op}
 	})
 	if err != nil {
 		return admin.Restoration{}, err
@@ -299,18 +301,18 @@ func (a *Agent) Restore(r admin.Restore) (admin.Restoration, error) {
 }
 
 // ask steps a person's word and returns what became of it.
-func (a *Agent) ask(build func(now int64) core.Event) (core.CommandResult, error) {
+func (a *Agent) ask(build func(now int64) event.Event) (effect.CommandResult, error) {
 	effects, err := a.engine.StepWithEffects(build)
 	for _, e := range effects {
-		if answer, ok := e.(core.CommandResult); ok {
+		if answer, ok := e.(effect.CommandResult); ok {
 			return answer, err
 		}
 	}
-	return core.CommandResult{}, err
+	return effect.CommandResult{}, err
 }
 
 // refusal makes an error of a refusal; next is what to type.
-func refusal(r core.Refusal, scope, next string) error {
+func refusal(r effect.Refusal, scope, next string) error {
 	e := &adminhttp.Error{
 		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: next,
 		Impact: adminhttp.Impact{Scope: scope, Who: "you", Retried: "no", Lost: "no, the lost value is kept"},

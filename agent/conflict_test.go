@@ -4,7 +4,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -33,13 +34,13 @@ func TestOrderIsUncertainWhereSpansOverlap(t *testing.T) {
 		winner := crdt.Register{Op: crdt.Op{Key: key, Author: by, Seq: 2, Stamp: 1100 * milli, Evidence: tc.won}}
 		lost := crdt.NewConflict(&crdt.Register{Op: crdt.Op{Key: key, Stamp: 1000 * milli, Evidence: tc.lost}}, &winner)
 		err := store.NewMemory().Update(func(tx store.Tx) error {
-			if got, err := orderUncertain(tx, &core.Conflict{Conflict: lost, Current: winner}); err != nil || got != tc.want {
+			if got, err := orderUncertain(tx, &conflicts.Conflict{Conflict: lost, Current: winner}); err != nil || got != tc.want {
 				t.Errorf("%s: %v, %v", name, got, err)
 			}
 			if err := journal.Add(tx, key.Pact, key.Record, 1, []journal.Line{{Kind: journal.Edited, Op: winner.Op.ID(), Evidence: tc.won}}); err != nil {
 				return err
 			}
-			got, err := orderUncertain(tx, &core.Conflict{Conflict: lost})
+			got, err := orderUncertain(tx, &conflicts.Conflict{Conflict: lost})
 			if got != tc.want {
 				t.Errorf("%s, after the winner was replaced: %v", name, got)
 			}
@@ -57,7 +58,7 @@ func TestConflictsOfARecordBehindTheList(t *testing.T) {
 	defer stop()
 	var last crdt.RecordID
 	err := a.store.Update(func(tx store.Tx) error {
-		for i := range core.ConflictsMax + 1 {
+		for i := range conflicts.ListMax + 1 {
 			last = crdt.RecordID{1, byte(i >> 8), byte(i)}
 			loser := crdt.Register{Op: crdttest.Op(crdt.StampOf(1000, 0), "globex", 1, "printer")}
 			loser.Op.Key = crdt.Key{Pact: "tickets", Type: "ticket", Record: last, Field: "title"}
@@ -73,7 +74,7 @@ func TestConflictsOfARecordBehindTheList(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all, err := a.Conflicts(admin.ConflictsAsked{}); err != nil || len(all) != admin.ListMax || core.HoldsMax != admin.ListMax {
+	if all, err := a.Conflicts(admin.ConflictsAsked{}); err != nil || len(all) != admin.ListMax || holds.ListMax != admin.ListMax {
 		t.Errorf("%d of the pact, %v", len(all), err)
 	}
 	if all, err := a.Conflicts(admin.ConflictsAsked{Record: last.String()}); err != nil || len(all) != 1 {

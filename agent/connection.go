@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/mirror"
 	"github.com/entente-sync/entente/agent/driver/poller"
@@ -66,9 +67,9 @@ func (a *Agent) readSelection(system string) connectors.Selection {
 	if a.systems[system].draft.Load() != nil {
 		return connectors.Selection{}
 	}
-	var job core.Job
+	var job jobs.Job
 	err := a.store.View(func(tx store.Tx) (err error) {
-		job, _, err = core.JobOf(tx, system)
+		job, _, err = jobs.Get(tx, system)
 		return err
 	})
 	sel := a.binding(system).Selection()
@@ -103,8 +104,8 @@ func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
 		if len(keys) == 0 {
 			continue
 		}
-		if err := a.engine.Step(func(now int64) core.Event {
-			return core.Hinted{NowMillis: now, System: s.Name, Keys: keys, Revisions: revisions}
+		if err := a.engine.Step(func(now int64) event.Event {
+			return event.Hinted{NowMillis: now, System: s.Name, Keys: keys, Revisions: revisions}
 		}); err != nil {
 			return err
 		}

@@ -9,7 +9,10 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -120,33 +123,33 @@ func (a *Agent) compareRead(system string, rec connectors.Record, ahead time.Dur
 		return
 	}
 	a.engine.Flush()
-	read := core.Observed{System: system, Record: rec, ClockAhead: ahead}
-	a.compare(system, rec.Key, func(tx store.Tx, cfg *core.Config, now int64) (core.PreviewResult, error) {
+	read := event.Observed{System: system, Record: rec, ClockAhead: ahead}
+	a.compare(system, rec.Key, func(tx store.Tx, cfg *model.Config, now int64) (dryrun.Result, error) {
 		read.NowMillis = now
-		return core.PreviewChanges(tx, cfg, &read)
+		return dryrun.PreviewChanges(tx, cfg, &read)
 	})
 }
 
 // compareCreate shows a draft a record that is about to be created: no read comes before.
-func (a *Agent) compareCreate(system string, intent core.IntentID) {
-	a.compare(system, "", func(tx store.Tx, cfg *core.Config, now int64) (core.PreviewResult, error) {
-		id, err := core.RecordOfIntent(tx, intent)
+func (a *Agent) compareCreate(system string, intent model.IntentID) {
+	a.compare(system, "", func(tx store.Tx, cfg *model.Config, now int64) (dryrun.Result, error) {
+		id, err := intents.RecordOf(tx, intent)
 		if err != nil {
-			return core.PreviewResult{}, err
+			return dryrun.Result{}, err
 		}
-		return core.PreviewCreate(tx, cfg, now, system, id)
+		return dryrun.PreviewCreate(tx, cfg, now, system, id)
 	})
 }
 
 // compare notes what a system's draft and its binding make of one record. Nothing that
 // goes wrong with a draft stops the agent.
-func (a *Agent) compare(system string, key connectors.Key, preview func(store.Tx, *core.Config, int64) (core.PreviewResult, error)) {
+func (a *Agent) compare(system string, key connectors.Key, preview func(store.Tx, *model.Config, int64) (dryrun.Result, error)) {
 	s := a.systems[system]
 	d := s.draft.Load()
 	if d == nil {
 		return
 	}
-	var drafted, now core.PreviewResult
+	var drafted, now dryrun.Result
 	at := a.config.Now().UnixMilli()
 	err := a.store.View(func(tx store.Tx) (err error) {
 		if drafted, err = preview(tx, a.coreWith(system, d.binding), at); err == nil {

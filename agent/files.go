@@ -1,7 +1,7 @@
 package agent
 
 import (
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/driver/transfer"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/store"
@@ -41,9 +41,9 @@ func (a *Agent) openFiles() (*spool.Spool, error) {
 type attachments struct{ agent *Agent }
 
 // LookupAttachment implements courier.Memory.
-func (m attachments) LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (at core.AttachmentLocation, ok bool, err error) {
+func (m attachments) LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (at children.AttachmentLocation, ok bool, err error) {
 	err = m.agent.store.View(func(tx store.Tx) error {
-		at, ok, err = core.LocateAttachment(tx, m.agent.engine.Core(), entry, sum, site)
+		at, ok, err = children.LocateAttachment(tx, m.agent.engine.Core(), entry, sum, site)
 		return err
 	})
 	return at, ok, err

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -21,7 +23,7 @@ import (
 func (a *Agent) Causes() ([]admin.Cause, error) {
 	out := []admin.Cause{}
 	err := a.store.View(func(tx store.Tx) error {
-		causes, err := core.HoldGroups(tx)
+		causes, err := holds.Groups(tx)
 		if err != nil {
 			return err
 		}
@@ -49,13 +51,13 @@ func stops(outgoing bool) string {
 	return "in"
 }
 
-func (a *Agent) hold(tx store.Tx, h *core.Hold) (admin.Hold, error) {
+func (a *Agent) hold(tx store.Tx, h *holds.Hold) (admin.Hold, error) {
 	out := admin.Hold{
 		System: h.System, Pact: string(a.pactOf(h.System)), Record: h.Record.String(),
 		Key: string(h.Key), Field: string(h.Field), Code: h.Code, Message: h.Message,
 		Since: time.UnixMilli(h.SinceMillis).UTC(), Keep: h.Quiet, Stops: stops(h.Outgoing),
 	}
-	number, err := core.LocalNumber(tx, h)
+	number, err := holds.LocalNumber(tx, h)
 	if err != nil {
 		return out, err
 	}
@@ -70,7 +72,7 @@ func (a *Agent) hold(tx store.Tx, h *core.Hold) (admin.Hold, error) {
 			out.Element = v.AsText()
 		}
 	}
-	word, ok, err := core.ResolutionOf(tx, h)
+	word, ok, err := holds.ResolutionOf(tx, h)
 	if err == nil && ok {
 		out.Word = &admin.HoldWord{Verb: "ack", At: time.UnixMilli(word.AtMillis).UTC(), By: word.By, Reason: word.Reason}
 		if word.Skip {
@@ -125,13 +127,13 @@ func (a *Agent) hasRecord(tx store.Tx, name string) error {
 }
 
 // picked returns the holds that fit behind a place, at most core.HoldsMax.
-func (a *Agent) picked(tx store.Tx, pick admin.HoldsPicked, after []byte) (out []core.Hold, err error) {
-	err = core.EachHold(tx, pick.System, after, func(h core.Hold) error {
+func (a *Agent) picked(tx store.Tx, pick admin.HoldsPicked, after []byte) (out []holds.Hold, err error) {
+	err = holds.Each(tx, pick.System, after, func(h holds.Hold) error {
 		if pick.Code != "" && pick.Code != h.Code || pick.Field != "" && pick.Field != string(h.Field) {
 			return nil
 		}
 		if pick.Record != "" && pick.Record != h.Record.String() && pick.Record != string(h.Key) {
-			number, err := core.LocalNumber(tx, &h)
+			number, err := holds.LocalNumber(tx, &h)
 			if err != nil {
 				return err
 			}
@@ -139,7 +141,7 @@ func (a *Agent) picked(tx store.Tx, pick admin.HoldsPicked, after []byte) (out [
 				return nil
 			}
 		}
-		if out = append(out, h); len(out) == core.HoldsMax {
+		if out = append(out, h); len(out) == holds.ListMax {
 			return store.ErrStop
 		}
 		return nil
@@ -157,7 +159,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	if err != nil {
 		return done, fmt.Errorf("%w: after: %w", admin.ErrInvalid, err)
 	}
-	var held []core.Hold
+	var held []holds.Hold
 	err = a.store.View(func(tx store.Tx) (err error) {
 		held, err = a.picked(tx, v.Pick, after)
 		return err
@@ -165,7 +167,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	if err != nil {
 		return done, err
 	}
-	if len(held) == core.HoldsMax {
+	if len(held) == holds.ListMax {
 		done.Next = hex.EncodeToString(held[len(held)-1].Cursor())
 	}
 	if len(held) == 0 && v.After == "" {
@@ -174,7 +176,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 			Next: "entente holds ls", Impact: adminhttp.Impact{Scope: "agent", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}
-	mayDuplicate := func(h core.Hold) bool { return h.Code == "link.unreadable" && h.Outgoing }
+	mayDuplicate := func(h holds.Hold) bool { return h.Code == "link.unreadable" && h.Outgoing }
 	if v.Verb == "retry" && v.Pick.Record == "" && slices.ContainsFunc(held, mayDuplicate) {
 		return done, &adminhttp.Error{
 			Status: http.StatusConflict, Code: "link.unreadable",
@@ -187,7 +189,7 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	if v.DryRun {
 		return done, nil
 	}
-	var why core.Refusal
+	var why effect.Refusal
 	for i := range held {
 		refused, err := a.handle(&held[i], &v)
 		if err != nil {
@@ -218,17 +220,17 @@ func (a *Agent) HandleHolds(v admin.HoldVerb) (done admin.HoldsHandled, err erro
 	return done, nil
 }
 
-func (a *Agent) handle(h *core.Hold, v *admin.HoldVerb) (refused core.Refusal, err error) {
+func (a *Agent) handle(h *holds.Hold, v *admin.HoldVerb) (refused effect.Refusal, err error) {
 	if v.Verb == "retry" {
 		if h.IsMerged() && !a.gone(h) {
-			return core.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not say that it is gone", h.Key, h.System)}, nil
+			return effect.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not say that it is gone", h.Key, h.System)}, nil
 		}
-		return refused, a.engine.Step(func(now int64) core.Event {
-			return core.ReleaseHoldCommand{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
+		return refused, a.engine.Step(func(now int64) event.Event {
+			return event.ReleaseHoldCommand{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
 		})
 	}
-	answer, err := a.ask(func(now int64) core.Event {
-		return core.ResolveHoldCommand{
+	answer, err := a.ask(func(now int64) event.Event {
+		return event.ResolveHoldCommand{
 			NowMillis: now, System: h.System, Record: h.Record, Field: h.Field, Skip: v.Verb == "skip", By: v.By, Reason: v.Reason,
 		}
 	})
@@ -236,7 +238,7 @@ func (a *Agent) handle(h *core.Hold, v *admin.HoldVerb) (refused core.Refusal, e
 }
 
 // gone reports whether the system says that the local record of a hold is no more.
-func (a *Agent) gone(h *core.Hold) bool {
+func (a *Agent) gone(h *holds.Hold) bool {
 	s := a.systems[h.System]
 	if s == nil {
 		return true
@@ -250,7 +252,7 @@ func (a *Agent) gone(h *core.Hold) bool {
 	return rec.Deleted
 }
 
-func mergedRefusal(r core.Refusal) error {
+func mergedRefusal(r effect.Refusal) error {
 	return &adminhttp.Error{
 		Status: http.StatusConflict, Code: r.Code, Message: r.Message,
 		Next:   "delete it and try again; or close it, and type entente holds ack --code " + r.Code,
@@ -267,10 +269,10 @@ func (a *Agent) Release(r admin.Release) error {
 	if a.systems[r.System] == nil {
 		return fmt.Errorf("%w: no system %q", admin.ErrInvalid, r.System)
 	}
-	var h core.Hold
+	var h holds.Hold
 	var held bool
 	err = a.store.View(func(tx store.Tx) (err error) {
-		h, held, err = core.HoldOf(tx, r.System, record, crdt.Field(r.Field))
+		h, held, err = holds.Get(tx, r.System, record, crdt.Field(r.Field))
 		return err
 	})
 	if err != nil || !held {

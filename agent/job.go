@@ -10,7 +10,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -32,7 +37,7 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 	out, cfg := []admin.Job{}, a.coreWith("", nil)
 	err := a.store.View(func(tx store.Tx) error {
 		for _, s := range a.config.Systems {
-			j, ok, err := core.JobOf(tx, s.Name)
+			j, ok, err := jobs.Get(tx, s.Name)
 			if err != nil {
 				return err
 			}
@@ -43,18 +48,18 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 			if err != nil {
 				return err
 			}
-			_, paused, err := core.PauseOf(tx, s.Name)
+			_, paused, err := pauses.Get(tx, s.Name)
 			if err != nil {
 				return err
 			}
 			one := a.job(&s, &j, feed.Ready(), paused)
 			if j.DryRun { // which takes each record by itself, and so engages no brake
-				left, err := core.RemainingCreates(tx, cfg, s.Name, a.config.Now().UnixMilli())
+				left, err := brakes.RemainingCreates(tx, cfg, s.Name, a.config.Now().UnixMilli())
 				if err != nil {
 					return err
 				}
 				one.BeyondBrake = j.Count.Entered - min(j.Count.Entered, left)
-				if one.Warnings, err = plan.NotificationWarnings(tx, cfg, s.Name, core.WriteCount{}, j.Writes); err != nil {
+				if one.Warnings, err = plan.NotificationWarnings(tx, cfg, s.Name, model.WriteCount{}, j.Writes); err != nil {
 					return err
 				}
 			}
@@ -65,27 +70,27 @@ func (a *Agent) Jobs() ([]admin.Job, error) {
 	return out, err
 }
 
-func (a *Agent) job(s *System, j *core.Job, met, paused bool) admin.Job {
+func (a *Agent) job(s *System, j *jobs.Job, met, paused bool) admin.Job {
 	c := j.Count
 	out := admin.Job{
 		Here: string(a.config.Site), System: s.Name, Pact: string(s.Binding.Pact()), Kind: "backfill", DryRun: j.DryRun, Filter: j.Filter,
-		State: map[core.JobState]string{
-			core.JobRunning: "running", core.JobPaused: "paused", core.JobDone: "done", core.JobCanceled: "cancelled",
+		State: map[model.JobState]string{
+			model.JobRunning: "running", model.JobPaused: "paused", model.JobDone: "done", model.JobCanceled: "cancelled",
 		}[j.State],
 		Since: unixTime(j.SinceMillis), Rate: j.Rate, By: j.By, Started: time.UnixMilli(j.StartedMillis).UTC(), Ended: unixTime(j.EndedMillis),
 		Done: c.Done(), Total: j.Total, Listing: !j.TotalFinal, Count: admin.Counts(c), PerSecond: j.PerSecond(), Followed: j.RebindPending,
 	}
 	switch j.Kind {
-	case core.JobResync:
+	case model.JobResync:
 		out.Kind = "resync"
-	case core.JobRebind:
+	case model.JobRebind:
 		out.Kind = "rebind"
 	}
 	if left, ok := j.ETAMillis(a.config.Now().UnixMilli()); ok && met && !paused {
 		out.ETASeconds = new((left + 500) / 1000)
 	}
 	switch {
-	case j.State != core.JobRunning:
+	case j.State != model.JobRunning:
 	case paused:
 		out.Waits = "system.paused"
 	case !met:
@@ -127,7 +132,7 @@ func (a *Agent) StartJob(j admin.JobStart) ([]admin.Job, error) {
 		}
 	}
 	for _, s := range systems {
-		answer, err := a.ask(func(now int64) core.Event {
+		answer, err := a.ask(func(now int64) event.Event {
 			e := started
 			e.NowMillis, e.System, e.Key = now, s.name, s.key
 			return e
@@ -147,10 +152,10 @@ func (a *Agent) StartJob(j admin.JobStart) ([]admin.Job, error) {
 func (a *Agent) jobless(systems []target) error {
 	return a.store.View(func(tx store.Tx) error {
 		for _, s := range systems {
-			if j, _, err := core.JobOf(tx, s.name); err != nil {
+			if j, _, err := jobs.Get(tx, s.name); err != nil {
 				return err
 			} else if j.Open() {
-				return jobRefusal(core.JobRunningRefusal(), s.name)
+				return jobRefusal(jobs.RunningRefusal(), s.name)
 			}
 		}
 		return nil
@@ -166,12 +171,12 @@ func (a *Agent) jobsOf(systems ...target) ([]admin.Job, error) {
 }
 
 // jobEvent checks what is asked of a job.
-func (a *Agent) jobEvent(j *admin.JobStart) (core.StartJobCommand, error) {
-	e := core.StartJobCommand{Kind: core.JobBackfill, Filter: j.Filter, Rate: j.Rate, DryRun: j.DryRun, By: j.By}
+func (a *Agent) jobEvent(j *admin.JobStart) (event.StartJobCommand, error) {
+	e := event.StartJobCommand{Kind: model.JobBackfill, Filter: j.Filter, Rate: j.Rate, DryRun: j.DryRun, By: j.By}
 	switch j.Kind {
 	case "backfill":
 	case "resync":
-		e.Kind = core.JobResync
+		e.Kind = model.JobResync
 	default:
 		return e, fmt.Errorf("%w: no job %q (known: backfill, resync)", admin.ErrInvalid, j.Kind)
 	}
@@ -289,7 +294,7 @@ func (a *Agent) reread(systems []target) error {
 				continue
 			}
 			done[s.pact] = true
-			if err := a.engine.Step(func(now int64) core.Event { return core.RereadFeed{NowMillis: now, Pact: s.pact} }); err != nil {
+			if err := a.engine.Step(func(now int64) event.Event { return event.RereadFeed{NowMillis: now, Pact: s.pact} }); err != nil {
 				return err
 			}
 		}
@@ -306,8 +311,8 @@ func (a *Agent) reread(systems []target) error {
 
 // TellJob implements admin.Agent.
 func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
-	state, ok := map[string]core.JobState{
-		"pause": core.JobPaused, "resume": core.JobRunning, "cancel": core.JobCanceled,
+	state, ok := map[string]model.JobState{
+		"pause": model.JobPaused, "resume": model.JobRunning, "cancel": model.JobCanceled,
 	}[t.Verb]
 	if !ok {
 		return nil, fmt.Errorf("%w: no verb %q (known: pause, resume, cancel)", admin.ErrInvalid, t.Verb)
@@ -315,8 +320,8 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 	if a.systems[t.System] == nil {
 		return nil, noSuch("system", t.System)
 	}
-	answer, err := a.ask(func(now int64) core.Event {
-		return core.SetJobStateCommand{NowMillis: now, System: t.System, State: state}
+	answer, err := a.ask(func(now int64) event.Event {
+		return event.SetJobStateCommand{NowMillis: now, System: t.System, State: state}
 	})
 	if err != nil {
 		return nil, err
@@ -329,10 +334,10 @@ func (a *Agent) TellJob(t admin.JobTell) ([]admin.Job, error) {
 }
 
 func noSuch(what, name string) error {
-	return jobRefusal(core.Refusal{Code: "job.system", Message: fmt.Sprintf("this agent has no %s %q", what, name)}, "")
+	return jobRefusal(effect.Refusal{Code: "job.system", Message: fmt.Sprintf("this agent has no %s %q", what, name)}, "")
 }
 
-func jobRefusal(r core.Refusal, system string) error {
+func jobRefusal(r effect.Refusal, system string) error {
 	e := &adminhttp.Error{
 		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: "entente backfill status",
 		Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
@@ -351,20 +356,20 @@ func jobRefusal(r core.Refusal, system string) error {
 
 // filter evaluates the filters of jobs, each compiled once. Jobs are few: one text
 // is kept.
-func filter() core.Filter {
+func filter() model.Filter {
 	var text string
 	var compiled *binding.Filter
-	return func(source string, local map[string]value.Value) (bool, *core.Problem) {
+	return func(source string, local map[string]value.Value) (bool, *model.Problem) {
 		if compiled == nil || text != source {
 			f, err := binding.NewFilter(source)
 			if err != nil {
-				return false, &core.Problem{Code: "job.filter", Message: err.Error()}
+				return false, &model.Problem{Code: "job.filter", Message: err.Error()}
 			}
 			text, compiled = source, f
 		}
 		passes, p := compiled.Passes(local)
 		if p != nil {
-			return false, &core.Problem{Code: p.Code, Message: p.Message}
+			return false, &model.Problem{Code: p.Code, Message: p.Message}
 		}
 		return passes, nil
 	}

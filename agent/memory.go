@@ -2,6 +2,9 @@ package agent
 
 import (
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -11,7 +14,7 @@ import (
 )
 
 // The hub tells of as many incarnations as the core counts on.
-var _ = [1]struct{}{}[core.MaxHandshakeAuthors-wire.MaxReportedAuthors]
+var _ = [1]struct{}{}[event.MaxHandshakeAuthors-wire.MaxReportedAuthors]
 
 // memory reads from the store what the loops need.
 type memory struct{ store store.Store }
@@ -19,7 +22,7 @@ type memory struct{ store store.Store }
 // Incarnation implements uplink.Store.
 func (m memory) Incarnation() (n uint64, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		n, err = core.Incarnation(tx)
+		n, err = txn.Incarnation(tx)
 		return err
 	})
 	return n, err
@@ -39,10 +42,10 @@ func (m memory) FeedCursor(pact crdt.Pact) (at crdt.Position, err error) {
 // one predecessor.
 func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		if open, err := core.ReseedOpen(tx, pact); err != nil || open {
+		if open, err := hubsync.ReseedOpen(tx, pact); err != nil || open {
 			return err // what older epochs had comes first
 		}
-		if by, err := core.SupersededBy(tx); err != nil || by != 0 {
+		if by, err := txn.SupersededBy(tx); err != nil || by != 0 {
 			return err // another copy speaks
 		}
 		entries, err := outbox.Unacked(tx, pact, from, opsMax)
@@ -64,9 +67,9 @@ func (m memory) Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (afte
 }
 
 // NextReseed implements uplink.Store.
-func (m memory) NextReseed(pact crdt.Pact) (part core.ReseedPart, open bool, err error) {
+func (m memory) NextReseed(pact crdt.Pact) (part hubsync.ReseedPart, open bool, err error) {
 	err = m.store.View(func(tx store.Tx) error {
-		part, open, err = core.NextReseedPart(tx, pact, wire.MaxBatchOps, wire.MaxBatchBytes, wire.OpBytes)
+		part, open, err = hubsync.NextReseedPart(tx, pact, wire.MaxBatchOps, wire.MaxBatchBytes, wire.OpBytes)
 		return err
 	})
 	return part, open, err

@@ -7,6 +7,12 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 )
@@ -77,7 +83,7 @@ func (m *metrics) withdraw(r prometheus.Registerer) {
 	r.Unregister(m.notices)
 }
 
-func (m *metrics) notice(n core.Notice) {
+func (m *metrics) notice(n effect.Notice) {
 	m.notices.WithLabelValues(n.System, string(n.Kind)).Inc()
 }
 
@@ -141,7 +147,7 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 			return err
 		}
 		gauge(m.outbox, float64(state.Len), string(p.Name))
-		offer, err := core.ReseedStatusOf(tx, p.Name)
+		offer, err := hubsync.ReseedStatusOf(tx, p.Name)
 		if err != nil {
 			return err
 		}
@@ -157,7 +163,7 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 		}
 		gauge(m.linked, float64(st.Linked), s.Name)
 		gauge(m.detached, float64(st.Detached), s.Name)
-		_, paused, err := core.PauseOf(tx, s.Name)
+		_, paused, err := pauses.Get(tx, s.Name)
 		if err != nil {
 			return err
 		}
@@ -166,7 +172,7 @@ func (m *metrics) collectStore(tx store.Tx, gauge func(*prometheus.Desc, float64
 		gauge(m.intents, float64(st.Intents), s.Name)
 		gauge(m.doubt, float64(st.InDoubt), s.Name)
 	}
-	holds, err := core.CountAlertingHolds(tx)
+	holds, err := holds.CountAlerting(tx)
 	if err != nil {
 		return err
 	}
@@ -185,10 +191,10 @@ func one(holds bool) float64 {
 // collectBrakes shows every kind of brake for every pact, engaged or not.
 func (m *metrics) collectBrakes(tx store.Tx, gauge func(*prometheus.Desc, float64, ...string)) error {
 	for _, p := range m.agent.config.Pacts {
-		for _, kind := range core.BrakeKinds() {
+		for _, kind := range model.BrakeKinds() {
 			engaged := 0.0
 			for _, s := range m.agent.config.Systems {
-				stops, err := core.IsBraking(tx, s.Name, kind)
+				stops, err := brakes.IsBraking(tx, s.Name, kind)
 				if err != nil {
 					return err
 				}

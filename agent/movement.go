@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/operator"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -23,9 +24,9 @@ func (s *selection) mayHaveMoved(op *crdt.Op) bool {
 // movements asks the hub for the selected movements of one share. It leaves out those that
 // were taken back, and those that did it unless their undo is named.
 func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out []back, err error) {
-	var ledger *core.CounterLedger
+	var ledger *operator.CounterLedger
 	if err := a.store.View(func(tx store.Tx) (err error) {
-		ledger, err = core.LoadCounterLedger(tx, a.engine.Core(), share.key)
+		ledger, err = operator.LoadCounterLedger(tx, a.engine.Core(), share.key)
 		return err
 	}); err != nil {
 		return nil, err
@@ -42,7 +43,7 @@ func (a *Agent) movements(ctx context.Context, sel *selection, share back) (out 
 		b.stands, b.value, b.moved = v.Register.Op, v.Register.Op.Value, sum.AsInt()-before
 		before = sum.AsInt()
 		switch refused := ledger.CheckUndo(b.stands.ID()).Code; {
-		case !sel.takes(&b.stands, b.by), refused == core.RefusedAlreadyUndone, sel.ops == nil && ledger.IsReversal(b.stands.ID()):
+		case !sel.takes(&b.stands, b.by), refused == effect.RefusedAlreadyUndone, sel.ops == nil && ledger.IsReversal(b.stands.ID()):
 			continue
 		case i == 0 && (v.Replaced != 0 || v.Millis == 0):
 			b.code, b.moved = "undo.history_expired", 0

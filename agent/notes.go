@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/notes"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -31,8 +31,8 @@ func (a *Agent) openNotes() {
 }
 
 // committed passes the feeds to the writers of notes.
-func (a *Agent) committed(ev core.Event) {
-	if fed, ok := ev.(core.FeedBatch); ok {
+func (a *Agent) committed(ev event.Event) {
+	if fed, ok := ev.(event.FeedBatch); ok {
 		for _, s := range a.systems {
 			s.notes.Fed(&fed)
 		}

@@ -8,7 +8,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/pairing"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -74,9 +75,9 @@ func (a *Agent) applyPairs(ctx context.Context, plan *pairing.Plan) error {
 		if row.Event.Key == "" || row.Already {
 			continue
 		}
-		answer, err := a.ask(func(now int64) core.Event {
+		answer, err := a.ask(func(now int64) event.Event {
 			if row.Code != "" {
-				return core.ExcludeCommand{NowMillis: now, System: row.Event.System, Key: row.Event.Key, Record: row.Event.Record}
+				return event.ExcludeCommand{NowMillis: now, System: row.Event.System, Key: row.Event.Key, Record: row.Event.Record}
 			}
 			e := row.Event
 			e.NowMillis = now
@@ -105,7 +106,7 @@ func pairingError(r admin.PairsRequest, err error) error {
 	case errors.Is(err, pairing.ErrNoField):
 		e.Code, e.Message = "link.field", fmt.Sprintf("no record of system %s has a value in field %q", r.System, r.Field)
 		e.Next = "use the local field's name, as a binding writes it"
-	case errors.Is(err, core.ErrFeedBehind):
+	case errors.Is(err, pipeline.ErrFeedBehind):
 		e.Status, e.Code, e.Next = http.StatusServiceUnavailable, "link.busy", "try again in a moment; entente status shows the connection to the hub"
 	case fromConnector:
 		e.Status, e.Code, e.Next = http.StatusServiceUnavailable, "link.read_failed", "entente doctor; then try again"
@@ -123,8 +124,8 @@ func (a *Agent) findByNumber(tx store.Tx, number string) (found []place, err err
 		if !a.binding(s.Name).SharesNumber() {
 			continue
 		}
-		numbers, err := core.Numbers(tx, s.Binding.Pact())
-		if err != nil && !errors.Is(err, core.ErrFeedBehind) {
+		numbers, err := pipeline.Numbers(tx, s.Binding.Pact())
+		if err != nil && !errors.Is(err, pipeline.ErrFeedBehind) {
 			return nil, err
 		}
 		for _, n := range numbers {

@@ -10,7 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
@@ -85,7 +86,7 @@ func TestMetrics(t *testing.T) {
 	for _, f := range families {
 		series += len(f.GetMetric())
 	}
-	most := 18 + 2 + len(core.BrakeKinds()) // one each, and the kinds of events that a birth makes
+	most := 18 + 2 + len(model.BrakeKinds()) // one each, and the kinds of events that a birth makes
 	if series > most {
 		t.Errorf("%d series, want at most %d", series, most)
 	}
@@ -197,8 +198,8 @@ func seqs(ops []crdt.Op) string {
 func TestLogNotice(t *testing.T) {
 	var log strings.Builder
 	a := &Agent{config: Config{Log: slog.New(slog.NewTextHandler(&log, &slog.HandlerOptions{Level: slog.LevelDebug}))}}
-	a.logNotice(core.Notice{Kind: core.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
-	a.logNotice(core.Notice{Kind: core.NoticeEdit, System: "desk"})
+	a.logNotice(effect.Notice{Kind: effect.NoticeHoldOpened, System: "desk", Pact: "tickets", Record: crdt.RecordID{1}, Field: "title", Code: "value.unmapped"})
+	a.logNotice(effect.Notice{Kind: effect.NoticeEdit, System: "desk"})
 	for _, want := range []string{"level=WARN msg=sync kind=held system=desk pact=tickets record=", "field=title code=value.unmapped", "level=DEBUG msg=sync kind=edit system=desk\n"} {
 		if !strings.Contains(log.String(), want) {
 			t.Errorf("no %q in\n%s", want, log.String())

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/adminhttp"
 	"github.com/entente-sync/entente/proto/pact"
@@ -36,11 +38,11 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 		}
 	}
 	for _, s := range systems {
-		_, err := a.ask(func(now int64) core.Event {
+		_, err := a.ask(func(now int64) event.Event {
 			if v.Verb == "resume" {
-				return core.ResumeCommand{NowMillis: now, System: s.Name}
+				return event.ResumeCommand{NowMillis: now, System: s.Name}
 			}
-			return core.PauseCommand{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason, Notice: v.Notice}
+			return event.PauseCommand{NowMillis: now, System: s.Name, UntilMillis: untilMillis, By: v.By, Reason: v.Reason, Notice: v.Notice}
 		})
 		if err != nil {
 			return nil, err
@@ -51,12 +53,12 @@ func (a *Agent) Pause(v admin.PauseVerb) ([]admin.Pause, error) {
 }
 
 // firstPauses are those that the agent is to begin with.
-func (a *Agent) firstPauses() (out []core.PauseCommand) {
+func (a *Agent) firstPauses() (out []event.PauseCommand) {
 	if a.config.PausedBy == "" {
 		return nil
 	}
 	for _, s := range a.config.Systems {
-		out = append(out, core.PauseCommand{System: s.Name, By: a.config.PausedBy, Reason: "the agent was started paused"})
+		out = append(out, event.PauseCommand{System: s.Name, By: a.config.PausedBy, Reason: "the agent was started paused"})
 	}
 	return out
 }
@@ -93,7 +95,7 @@ func (a *Agent) paused() ([]admin.Pause, error) {
 
 // pauseOf returns the pause of a system, nil while it is not paused.
 func (a *Agent) pauseOf(tx store.Tx, s *System) (*admin.Pause, error) {
-	p, ok, err := core.PauseOf(tx, s.Name)
+	p, ok, err := pauses.Get(tx, s.Name)
 	if err != nil || !ok {
 		return nil, err
 	}
@@ -105,7 +107,7 @@ func (a *Agent) pauseOf(tx store.Tx, s *System) (*admin.Pause, error) {
 
 // pausedElsewhere lists the pauses that other agents of a pact have told of.
 func (a *Agent) pausedElsewhere(tx store.Tx, of *pact.Pact) (out []admin.Pause, err error) {
-	all, err := core.AnnouncedPauses(tx, of, a.config.Now().UnixMilli())
+	all, err := hubsync.AnnouncedPauses(tx, of, a.config.Now().UnixMilli())
 	for _, p := range all {
 		one := admin.Pause{
 			Here: string(p.Author.Site), System: p.System, Pact: string(of.Name),

@@ -12,7 +12,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
@@ -205,7 +205,7 @@ func (a *Agent) request(run *planRun) (r plan.Request, limits []string, err erro
 		}
 	}
 	err = a.store.View(func(tx store.Tx) (err error) {
-		_, r.Paused, err = core.PauseOf(tx, r.System)
+		_, r.Paused, err = pauses.Get(tx, r.System)
 		return err
 	})
 	return r, limits, err

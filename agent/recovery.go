@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -84,7 +84,7 @@ func (a *Agent) keepRecovery() error {
 
 func (a *Agent) seed() (key [32]byte, known bool, err error) {
 	err = a.store.View(func(tx store.Tx) (err error) {
-		key, known, err = core.RecoveryKey(tx)
+		key, known, err = txn.RecoveryKey(tx)
 		return err
 	})
 	return key, known, err
@@ -96,7 +96,7 @@ func (c *Config) told(err error) error {
 		return fmt.Errorf("%w: %w. The systems and the hub still have their data: check the disk, then start the agent with its "+
 			"recovery_key file, which moves %s aside and rebuilds it, or put a backup in its place", ErrDamaged, err, filepath.Join(c.Dir, "store"))
 	}
-	if !errors.Is(err, core.ErrSuperseded) {
+	if !errors.Is(err, txn.ErrSuperseded) {
 		return err
 	}
 	return fmt.Errorf("%w: another copy of agent %s/%s runs and has taken over; this one does nothing any more. "+

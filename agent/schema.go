@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -39,7 +39,7 @@ func (a *Agent) watchSchema(ctx context.Context, s *System) {
 		}
 		a.gates[s.Connection].Report(err)
 		wait := schemaInterval
-		if fault := core.FaultOf(err); fault != nil {
+		if fault := model.FaultOf(err); fault != nil {
 			a.systems[s.Name].failures.Record(fault)
 			a.config.Log.Warn("cannot load the system's fields; retrying", "system", s.Name, "error", err)
 			wait = max(backoff.Next(), fault.RetryAfter)

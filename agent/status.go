@@ -8,6 +8,10 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -29,7 +33,7 @@ func (a *Agent) Status() (admin.Status, error) {
 		status.Hub.Epoch = up.Epoch.String()
 	}
 	err := a.store.View(func(tx store.Tx) (err error) {
-		if status.Incarnation, err = core.Incarnation(tx); err != nil {
+		if status.Incarnation, err = txn.Incarnation(tx); err != nil {
 			return err
 		}
 		for _, p := range a.config.Pacts {
@@ -41,7 +45,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			if err != nil {
 				return err
 			}
-			offer, err := core.ReseedStatusOf(tx, p.Name)
+			offer, err := hubsync.ReseedStatusOf(tx, p.Name)
 			if err != nil {
 				return err
 			}
@@ -67,7 +71,7 @@ func (a *Agent) Status() (admin.Status, error) {
 			}
 			status.Systems = append(status.Systems, one)
 		}
-		status.Holds, err = core.CountAlertingHolds(tx)
+		status.Holds, err = holds.CountAlerting(tx)
 		return err
 	})
 	return status, err
@@ -88,7 +92,7 @@ func (a *Agent) systemStatus(tx store.Tx, s *System) (admin.SystemStatus, error)
 	if err != nil {
 		return admin.SystemStatus{}, err
 	}
-	waiting, err := core.WaitingWrites(tx, a.engine.Core(), s.Name)
+	waiting, err := intents.WaitingWrites(tx, a.engine.Core(), s.Name)
 	if err != nil {
 		return admin.SystemStatus{}, err
 	}

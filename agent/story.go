@@ -10,7 +10,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/revision"
@@ -39,7 +40,7 @@ type timelineEvent struct {
 // storyOf reads the story of a record from a time on; of one field, if key names one.
 func (a *Agent) storyOf(tx store.Tx, key crdt.Key, sinceMillis int64) (*story, error) {
 	s := &story{pact: a.pact(key.Pact), known: map[crdt.OpID]crdt.Op{}, elements: map[crdt.Field]string{}}
-	all, err := core.RegistersOf(tx, s.pact, key.Record)
+	all, err := txn.RegistersOf(tx, s.pact, key.Record)
 	if err != nil {
 		return nil, err
 	}
@@ -171,7 +172,7 @@ func shownVersion(p *pact.Pact, op *crdt.Op) admin.Version {
 	case deleted(op):
 		*out.Value = "(deleted)"
 	case op.Key.Type != p.Record && op.Key.Field == pact.FieldEntry:
-		*out.Value = core.EntryText(v)
+		*out.Value = dryrun.EntryText(v)
 	case share:
 		*out.Value = fmt.Sprintf("%+d in all", v.AsInt())
 	case start:

@@ -12,7 +12,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/lookup"
 	"github.com/entente-sync/entente/agent/notes"
@@ -53,7 +60,7 @@ func (a *Agent) Sync(ctx context.Context, r admin.SyncRequest) (admin.SyncResult
 		out.State = admin.SyncNotShared
 		return out, nil
 	}
-	if err := a.engine.Step(func(now int64) core.Event { return core.SyncRequested{NowMillis: now, System: s.Name, Key: rec.Key} }); err != nil {
+	if err := a.engine.Step(func(now int64) event.Event { return event.SyncRequested{NowMillis: now, System: s.Name, Key: rec.Key} }); err != nil {
 		return out, err
 	}
 	a.config.Log.Info("audit: sync of one record requested", "system", s.Name, "key", out.Key, "by", r.By, "reason", r.Reason)
@@ -106,11 +113,11 @@ func linkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Recor
 
 // whyNotShared returns the reason why a request cannot sync a record, or "". sh may be nil.
 func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record, sh *shadow.Record) (string, error) {
-	_, paused, err := core.PauseOf(tx, system)
+	_, paused, err := pauses.Get(tx, system)
 	if err != nil {
 		return "", err
 	}
-	_, apart, err := core.UnlinkedFrom(tx, system, rec.Key)
+	_, apart, err := links.UnlinkedFrom(tx, system, rec.Key)
 	if err != nil {
 		return "", err
 	}
@@ -142,7 +149,7 @@ func sendsContent(b *binding.Binding) bool {
 // syncProgress sets the state and the reason of out.
 func (a *Agent) syncProgress(tx store.Tx, s *System, out *admin.SyncResult) error {
 	key := connectors.Key(out.Key)
-	reading, err := core.ReadPending(tx, s.Name, key)
+	reading, err := queue.ReadPending(tx, s.Name, key)
 	if err != nil {
 		return err
 	}
@@ -153,7 +160,7 @@ func (a *Agent) syncProgress(tx store.Tx, s *System, out *admin.SyncResult) erro
 	var writing bool
 	var unsent []outbox.Entry
 	if sh != nil {
-		if writing, err = core.WriteOpen(tx, s.Name, sh.ID); err != nil {
+		if writing, err = intents.WriteOpen(tx, s.Name, sh.ID); err != nil {
 			return err
 		}
 		if unsent, err = outbox.PendingOf(tx, a.recordKey(s, sh.ID)); err != nil {
@@ -183,7 +190,7 @@ func (a *Agent) recordKey(s *System, id crdt.RecordID) crdt.Key {
 
 // describeSynced adds the record's holds and partners to out.
 func (a *Agent) describeSynced(tx store.Tx, s *System, out *admin.SyncResult) error {
-	err := core.EachHold(tx, s.Name, nil, func(h core.Hold) error {
+	err := holds.Each(tx, s.Name, nil, func(h holds.Hold) error {
 		if string(h.Key) != out.Key || h.Quiet && !h.Outgoing {
 			return nil
 		}
@@ -198,7 +205,7 @@ func (a *Agent) describeSynced(tx store.Tx, s *System, out *admin.SyncResult) er
 	if err != nil {
 		return err
 	}
-	numbers, err := core.NumbersOf(tx, a.recordKey(s, id))
+	numbers, err := pipeline.NumbersOf(tx, a.recordKey(s, id))
 	for _, n := range numbers {
 		if link, ok := notes.LinkOf(n); ok && (n.Site != a.config.Site || n.System != s.Name) {
 			out.Partners = append(out.Partners, admin.Partner{Title: link.Title(), URL: link.URL})
@@ -240,7 +247,7 @@ func (a *Agent) lookUp(ctx context.Context, s *System, name string) (*connectors
 	case err != nil:
 		return nil, &adminhttp.Error{
 			Status: http.StatusServiceUnavailable, Code: "link.read_failed",
-			Message: fmt.Sprintf("cannot read %q from system %s: %s", name, s.Name, core.FaultOf(err).Message),
+			Message: fmt.Sprintf("cannot read %q from system %s: %s", name, s.Name, model.FaultOf(err).Message),
 			Next:    "entente doctor; then try again", Impact: adminhttp.Impact{Scope: "system", Who: "you", Retried: "no", Lost: "no"},
 		}
 	}

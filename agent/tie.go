@@ -12,6 +12,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -23,7 +26,7 @@ type tie struct {
 	at     place
 	system *System
 	other  string // local key, or record id
-	event  func(now int64) core.Event
+	event  func(now int64) event.Event
 	record *connectors.Record // the local one, as it is now; nil for none
 	ahead  time.Duration
 }
@@ -125,8 +128,8 @@ func (a *Agent) tieOf(ctx context.Context, asked *admin.TieAsked) (*tie, error) 
 			return nil, err
 		}
 		t.other = two.record.String()
-		t.event = func(now int64) core.Event {
-			return core.MergeCommand{NowMillis: now, Pact: at.pact, First: at.record, Second: two.record, Unmerge: asked.Verb == "split"}
+		t.event = func(now int64) event.Event {
+			return event.MergeCommand{NowMillis: now, Pact: at.pact, First: at.record, Second: two.record, Unmerge: asked.Verb == "split"}
 		}
 		return t, nil
 	}
@@ -142,7 +145,7 @@ func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
 			return err
 		}
 		for _, s := range a.config.Systems {
-			id, ok, err := core.UnlinkedFrom(tx, s.Name, connectors.Key(name))
+			id, ok, err := links.UnlinkedFrom(tx, s.Name, connectors.Key(name))
 			if err != nil {
 				return err
 			}
@@ -163,8 +166,8 @@ func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
 
 // linkOf reads the local record that is to be tied, which must be there.
 func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
-	t.event = func(now int64) core.Event {
-		return core.LinkCommand{NowMillis: now, System: t.system.Name, Record: t.at.record, Key: connectors.Key(t.other), Unlink: apart}
+	t.event = func(now int64) event.Event {
+		return event.LinkCommand{NowMillis: now, System: t.system.Name, Record: t.at.record, Key: connectors.Key(t.other), Unlink: apart}
 	}
 	if apart {
 		return nil
@@ -177,7 +180,7 @@ func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
 		}
 	}
 	if err != nil || rec.Deleted {
-		return tieRefusal(core.Refusal{Code: "link.unknown_local", Message: fmt.Sprintf("system %s does not show a record %q", t.system.Name, t.other)})
+		return tieRefusal(effect.Refusal{Code: "link.unknown_local", Message: fmt.Sprintf("system %s does not show a record %q", t.system.Name, t.other)})
 	}
 	t.record = &rec
 	if c, ok := t.system.Object.(connectors.Clocked); ok {
@@ -186,7 +189,7 @@ func (a *Agent) linkOf(ctx context.Context, t *tie, apart bool) error {
 	return nil
 }
 
-func tieRefusal(r core.Refusal) error {
+func tieRefusal(r effect.Refusal) error {
 	e := &adminhttp.Error{
 		Status: http.StatusConflict, Code: r.Code, Message: r.Message, Next: "entente record trace RECORD shows what the record is tied to",
 		Impact: adminhttp.Impact{Scope: "record", Who: "you", Retried: "no", Lost: "no"},

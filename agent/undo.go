@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -336,8 +336,8 @@ func (a *Agent) putBack(sel *selection, all []back, out *admin.Undo) error {
 		if b.code != "" {
 			continue
 		}
-		answer, err := a.ask(func(now int64) core.Event {
-			return core.UndoCommand{
+		answer, err := a.ask(func(now int64) event.Event {
+			return event.UndoCommand{
 				NowMillis: now, Pact: sel.pact.Name, Record: b.key.Record, Field: b.key.Field, Op: b.stands.ID(), Value: b.value, Delta: b.moved,
 				Note: strings.TrimSpace(sel.asked.By + " " + sel.asked.Reason),
 			}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 )
 
 // wokenEvery bounds how long an agent sleeps whatever the core asked for: clocks
@@ -14,11 +14,11 @@ const wokenEvery = 30 * time.Second
 // waker sends Woken at the earliest time that the core named.
 type waker struct {
 	now  func() time.Time
-	step func(func(nowMillis int64) core.Event) error
+	step func(func(nowMillis int64) event.Event) error
 	asks chan int64
 }
 
-func newWaker(now func() time.Time, step func(func(int64) core.Event) error) *waker {
+func newWaker(now func() time.Time, step func(func(int64) event.Event) error) *waker {
 	return &waker{now: now, step: step, asks: make(chan int64, 1)}
 }
 
@@ -49,7 +49,7 @@ func (w *waker) run(ctx context.Context) error {
 			next = min(next, at)
 		case <-timer.C:
 			next = w.now().Add(wokenEvery).UnixMilli()
-			if err := w.step(func(now int64) core.Event { return core.Woken{NowMillis: now} }); err != nil {
+			if err := w.step(func(now int64) event.Event { return event.Woken{NowMillis: now} }); err != nil {
 				return err
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 )
 
 // wakings runs a waker for a while of virtual time and returns when it woke,
@@ -22,8 +22,8 @@ func wakings(t *testing.T, skew *time.Duration, during func(w *waker)) (at []int
 			}
 			return time.Now()
 		}
-		w := newWaker(now, func(build func(int64) core.Event) error {
-			if _, ok := build(1).(core.Woken); !ok {
+		w := newWaker(now, func(build func(int64) event.Event) error {
+			if _, ok := build(1).(event.Woken); !ok {
 				t.Error("another event than Woken")
 			}
 			at = append(at, int(time.Since(began).Seconds()))
@@ -103,7 +103,7 @@ func TestWakerClockSetBack(t *testing.T) {
 func TestWakerEndsWithTheEngine(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		broken := errors.New("no space left")
-		w := newWaker(time.Now, func(func(int64) core.Event) error { return broken })
+		w := newWaker(time.Now, func(func(int64) event.Event) error { return broken })
 		if err := w.run(t.Context()); !errors.Is(err, broken) {
 			t.Errorf("got %v", err)
 		}

@@ -10,7 +10,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -44,7 +47,7 @@ func (a *Agent) why(tx store.Tx, key crdt.Key, out *admin.Why) error {
 	if err != nil {
 		return err
 	}
-	if r, _, err := core.Desired(tx, key); err != nil {
+	if r, _, err := txn.Desired(tx, key); err != nil {
 		return err
 	} else if key.Field.Reserved() && !r.IsZero() {
 		s.standing = append(s.standing, r)
@@ -98,12 +101,12 @@ func (a *Agent) whyRegister(tx store.Tx, s *story, op *crdt.Op, out *admin.Why) 
 	} else {
 		out.Parts = append(out.Parts, line)
 	}
-	_, pending, err := core.Desired(tx, op.Key)
+	_, pending, err := txn.Desired(tx, op.Key)
 	if err = errors.Join(err, a.nameLink(tx, op.Key.Pact, op.Key.Field, line.Version.Value)); err != nil {
 		return err
 	}
 	out.Pending = out.Pending || pending
-	all, err := core.ConflictsOf(tx, op.Key)
+	all, err := conflicts.OfRegister(tx, op.Key)
 	for i := 0; err == nil && i < len(all); i++ {
 		var one admin.Conflict
 		one, err = a.conflict(tx, &all[i])
@@ -120,7 +123,7 @@ func whole(tx store.Tx, p *pact.Pact, key crdt.Key, parts []admin.TraceLine) (st
 	case field.Type.IsCollection():
 		return fmt.Sprintf("%d entries", len(parts)), nil
 	case field.Type == pact.TypeCounter:
-		n, known, err := core.CounterTotal(tx, p, key.Record, key.Field)
+		n, known, err := fields.CounterTotal(tx, p, key.Record, key.Field)
 		if !known {
 			return "not known", err
 		}
@@ -160,7 +163,7 @@ func (a *Agent) whySystem(tx store.Tx, s *story, system string, key crdt.Key) (a
 		}
 	}
 	for _, at := range append(places, key.Sibling("")) {
-		h, held, err := core.HoldOf(tx, system, at.Record, at.Field)
+		h, held, err := holds.Get(tx, system, at.Record, at.Field)
 		if err != nil {
 			return out, err
 		}
@@ -187,7 +190,7 @@ func (a *Agent) shows(tx store.Tx, s *story, system string, sh *shadow.Record, f
 			same = has
 		case field.Type == pact.TypeCounter:
 			var total int64
-			total, same, err = core.CounterTotal(tx, s.pact, sh.ID, f)
+			total, same, err = fields.CounterTotal(tx, s.pact, sh.ID, f)
 			n, _ := a.binding(system).Get(f, sh.Fields[f].Observed)
 			has, same = !n.IsNull(), same && n.AsInt() == total
 		}

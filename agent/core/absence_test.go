@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -16,9 +16,9 @@ import (
 const absentAtAcme = "~absent/acme/desk"
 
 // wantHeldKeys fails unless the site has exactly these holds, each given as "key code".
-func (s *site) wantHeldKeys(want ...string) (held []core.Hold) {
+func (s *site) wantHeldKeys(want ...string) (held []holds.Hold) {
 	s.w.t.Helper()
-	s.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, ""); return err })
+	s.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, ""); return err })
 	var got []string
 	for _, h := range held {
 		got = append(got, string(h.Key)+" "+h.Code)

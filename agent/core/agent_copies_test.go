@@ -5,7 +5,9 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -27,18 +29,18 @@ type fencingHub struct {
 	newest    uint64 // the newest incarnation seen
 }
 
-func (h *fencingHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
+func (h *fencingHub) publish(e outbox.Entry, nowMillis int64) event.OpResult {
 	id := e.Op.ID()
 	was, known := h.published[id]
 	switch {
 	case known && h.refused[id] == "" && was.Digest() != e.Op.Digest():
-		return core.OpResult{Op: id, Outcome: core.OutcomeRefused, Reason: "seq.reused"}
+		return event.OpResult{Op: id, Outcome: event.OutcomeRefused, Reason: "seq.reused"}
 	case id.Author.Incarnation < h.newest && id.Seq == h.authors[id.Author]+1:
 		h.authors[id.Author]++
-		return h.refuse(core.OpResult{Op: id}, "author.superseded")
+		return h.refuse(event.OpResult{Op: id}, "author.superseded")
 	}
 	result := h.modelHub.publish(e, nowMillis)
-	if result.Outcome != core.OutcomeGap {
+	if result.Outcome != event.OutcomeGap {
 		h.published[id], h.newest = e.Op, max(h.newest, id.Author.Incarnation)
 	}
 	return result
@@ -57,7 +59,7 @@ func firstCopy(t *testing.T, seed uint64) *agentCopy {
 	sales := tickets()
 	sales.Name = "sales"
 	c.cfg.Pacts["sales"] = sales
-	c.cfg.Systems["crm"] = core.System{Capabilities: memory.All(), Binding: salesBinding{}}
+	c.cfg.Systems["crm"] = model.System{Capabilities: memory.All(), Binding: salesBinding{}}
 	for _, name := range bothPacts {
 		c.hubs[name] = &fencingHub{modelHub: newHub(), published: map[crdt.OpID]crdt.Op{}}
 	}
@@ -75,12 +77,12 @@ func (c *agentCopy) clone() *agentCopy {
 
 func (c *agentCopy) start(nonce byte) {
 	c.tasks, c.results, c.handshakes = nil, nil, 0
-	c.step(core.Opened{NowMillis: c.w.now, Entropy: [32]byte{nonce}, TakeOver: true})
+	c.step(event.Opened{NowMillis: c.w.now, Entropy: [32]byte{nonce}, TakeOver: true})
 }
 
 func (c *agentCopy) stopped() bool {
 	var by uint64
-	c.view(func(tx store.Tx) (err error) { by, err = core.SupersededBy(tx); return err })
+	c.view(func(tx store.Tx) (err error) { by, err = txn.SupersededBy(tx); return err })
 	return by != 0
 }
 
@@ -107,19 +109,19 @@ func (c *agentCopy) stepUplink() {
 		c.handshakes++
 		name = bothPacts[len(bothPacts)-c.handshakes]
 		h = c.hubs[name]
-		e := core.Handshake{NowMillis: w.now, Pact: name, Epoch: h.epoch, Head: h.head}
+		e := event.Handshake{NowMillis: w.now, Pact: name, Epoch: h.epoch, Head: h.head}
 		for _, a := range sortedAuthors(h.authors) {
-			e.Authors = append(e.Authors, core.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
+			e.Authors = append(e.Authors, event.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
 		}
 		c.step(e)
 	case w.rng.IntN(2) == 0:
 		var at crdt.Position
-		c.view(func(tx store.Tx) (err error) { at, err = core.Cursor(tx, name); return err })
+		c.view(func(tx store.Tx) (err error) { at, err = txn.Cursor(tx, name); return err })
 		c.step(h.feed(name, at, 1+w.rng.IntN(6), w.now))
 	default:
 		var batch []outbox.Entry
 		c.view(func(tx store.Tx) (err error) { batch, err = outbox.Unacked(tx, name, 0, 1+w.rng.IntN(6)); return err })
-		e := core.Acked{NowMillis: w.now, Pact: name, Epoch: h.epoch}
+		e := event.Acked{NowMillis: w.now, Pact: name, Epoch: h.epoch}
 		for _, entry := range batch {
 			e.Results = append(e.Results, h.publish(entry, w.now))
 		}

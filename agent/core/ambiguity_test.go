@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -27,7 +28,7 @@ func shareUnprocessed(from, to *site, pairs ...string) {
 }
 
 // runUntilResult runs a site until the next result to deliver has type E.
-func runUntilResult[E core.Event](t *testing.T, s *site) {
+func runUntilResult[E event.Event](t *testing.T, s *site) {
 	t.Helper()
 	for range 100 {
 		if len(s.results) > 0 {
@@ -36,7 +37,7 @@ func runUntilResult[E core.Event](t *testing.T, s *site) {
 			}
 		}
 		if !s.work() {
-			s.step(core.Woken{NowMillis: s.w.now})
+			s.step(event.Woken{NowMillis: s.w.now})
 		}
 		s.w.now += 100
 	}
@@ -50,7 +51,7 @@ func TestDelayedLookupResultDoesNotProveAbsence(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1},
 		memory.Fault{Kind: memory.Lag, Duration: 25 * time.Second})
 	shareUnprocessed(acme, globex, "title", "second", "status", "open")
-	runUntilResult[core.Found](t, globex)
+	runUntilResult[event.Found](t, globex)
 	w.now += 60_000
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteCreate, 1)
@@ -63,7 +64,7 @@ func TestCreateWithoutCorrelationIsMatchedByAccount(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallCreate}, Times: 1})
 	shareUnprocessed(acme, globex, "title", "second", "status", "open")
 	acme.sys.Create("jane", fields("title", "third", "status", "open"), time.Time{})
-	runUntilResult[core.Written](t, globex)
+	runUntilResult[event.Written](t, globex)
 	keys := globex.sys.Keys()
 	globex.edit(keys[len(keys)-1], "title", "changed", "status", "done")
 	w.runUntilIdle()
@@ -83,7 +84,7 @@ func TestDeclaredNormalizationIsNotAnEdit(t *testing.T) {
 	})
 	fold := memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormFold}
 	globex.sys.SetFaults(fold)
-	globex.cfg.Systems = map[string]core.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
+	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	acme.edit(a, "description", "It **Smokes**")
 	w.runUntilIdle()
 	globex.wantField(b, "description", "it **smokes**")
@@ -120,12 +121,12 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 	if len(all) != 2 {
 		t.Fatalf("%d pending ops, want 2", len(all))
 	}
-	var results []core.OpResult
+	var results []event.OpResult
 	for _, e := range acme.outbox() {
 		results = append(results, w.hub.publish(e, w.now))
 	}
 	for _, r := range slices.Backward(results) {
-		acme.step(core.Acked{NowMillis: acme.clock(), HubMillis: w.now, Pact: "ops", Epoch: w.hub.epoch, Results: []core.OpResult{r}})
+		acme.step(event.Acked{NowMillis: acme.clock(), HubMillis: w.now, Pact: "ops", Epoch: w.hub.epoch, Results: []event.OpResult{r}})
 		if h := acme.holds(); len(h) > 0 {
 			t.Fatalf("held: %v", h)
 		}
@@ -138,7 +139,7 @@ func TestRefusalsOutOfOrderHoldNothing(t *testing.T) {
 // punctuation.
 func TestUnchangedValueDoesNotConfirmAWrite(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil, memory.Fault{Kind: memory.Normalise, Field: "description", Form: memory.FormTrim})
-	globex.cfg.Systems = map[string]core.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
+	globex.cfg.Systems = map[string]model.System{"desk": {Capabilities: globex.sys.Capabilities(), Binding: testBinding{}}}
 	globex.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Class: connectors.ClassAmbiguous, Calls: []memory.Call{memory.CallUpdate}, Times: 1,
 	})

@@ -9,7 +9,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -27,23 +30,23 @@ type fakeTransfers struct {
 	evictions int               // number of contents to evict from the spool before they are written
 }
 
-func (c *fakeTransfers) readAttachment(s *site, e core.ReadAttachment) core.Event {
+func (c *fakeTransfers) readAttachment(s *site, e effect.ReadAttachment) event.Event {
 	from, err := s.conn.(connectors.Downloader).Download(s.w.t.Context(), e.Key, e.Attachment)
 	if err != nil {
-		return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: core.FaultOf(err)}
+		return event.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Fault: model.FaultOf(err)}
 	}
 	b, err := io.ReadAll(from)
 	sum := sha256.Sum256(b)
 	if err == nil {
 		c.bySum[sum] = b
 	}
-	return core.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sum, Bytes: int64(len(b)), Fault: core.FaultOf(err)}
+	return event.AttachmentRead{System: e.System, Key: e.Key, Attachment: e.Attachment, Sum: sum, Bytes: int64(len(b)), Fault: model.FaultOf(err)}
 }
 
-func (c *fakeTransfers) fetchAttachment(e core.FetchAttachment) core.Event {
-	out := core.AttachmentFetched{System: e.System, Entry: e.Entry, Parent: e.Parent}
+func (c *fakeTransfers) fetchAttachment(e effect.FetchAttachment) event.Event {
+	out := event.AttachmentFetched{System: e.System, Entry: e.Entry, Parent: e.Parent}
 	if c.offline || c.bySum[e.Sum] == nil {
-		out.Fault = &core.Fault{Class: connectors.ClassUnavailable, Message: "the sender is offline"}
+		out.Fault = &model.Fault{Class: connectors.ClassUnavailable, Message: "the sender is offline"}
 		return out
 	}
 	c.spooled[e.Sum] = true
@@ -51,7 +54,7 @@ func (c *fakeTransfers) fetchAttachment(e core.FetchAttachment) core.Event {
 }
 
 // fillContent sets the content of an attachment's write.
-func (c *fakeTransfers) fillContent(w *connectors.Write) *core.Fault {
+func (c *fakeTransfers) fillContent(w *connectors.Write) *model.Fault {
 	if w.Collection != files || w.Kind != connectors.WriteAddEntry {
 		return nil
 	}
@@ -60,7 +63,7 @@ func (c *fakeTransfers) fillContent(w *connectors.Write) *core.Fault {
 		delete(c.spooled, w.Entry.Sum)
 	}
 	if !c.spooled[w.Entry.Sum] {
-		return &core.Fault{Class: connectors.ClassUnavailable, Message: "it has left the spool"}
+		return &model.Fault{Class: connectors.ClassUnavailable, Message: "it has left the spool"}
 	}
 	w.Entry.Content = bytes.NewReader(c.bySum[w.Entry.Sum])
 	return nil
@@ -108,8 +111,8 @@ func TestFileIDDoesNotCollideWithLocalKey(t *testing.T) {
 			rec.SetEntries(connectors.Attachments, nil)
 		}
 	}
-	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{rec.Key}})
-	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
+	acme.step(event.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{rec.Key}})
+	acme.step(event.Observed{NowMillis: w.now, System: "desk", Record: rec})
 	if rec.Key == a || acme.recordOf(rec.Key).IsZero() {
 		t.Error("the record was not shared")
 	}
@@ -232,10 +235,10 @@ func TestLocateAttachment(t *testing.T) {
 	}{
 		"a member": {sum, "globex", true}, "a nonmember": {sum, "initech", false}, "another content": {[32]byte{1}, "globex", false},
 	} {
-		var at core.AttachmentLocation
+		var at children.AttachmentLocation
 		var ok bool
 		w.must(acme.store.View(func(tx store.Tx) (err error) {
-			at, ok, err = core.LocateAttachment(tx, acme.cfg, entry, c.sum, c.site)
+			at, ok, err = children.LocateAttachment(tx, acme.cfg, entry, c.sum, c.site)
 			return err
 		}))
 		if ok != c.ok || ok && (at.Key != a || at.Attachment != file) {

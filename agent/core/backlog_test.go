@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -33,7 +36,7 @@ func TestLiveEditsOvertakeBulkLoad(t *testing.T) {
 	acme.createAndList(n)
 	acme.edit(a, "title", "live")
 	acme.list()
-	for acme.countNotices(core.NoticeEdit) == 0 && acme.work() {
+	for acme.countNotices(effect.NoticeEdit) == 0 && acme.work() {
 	}
 	if st := acme.status(); st.Linked > n/2 {
 		t.Errorf("the edit was read after the bulk load: %+v", st)
@@ -88,7 +91,7 @@ func TestNewRecordOvertakesBulkLoad(t *testing.T) {
 		}
 		id := acme.recordOf(second)
 		made := func() bool {
-			return slices.ContainsFunc(globex.notices, func(n core.Notice) bool { return n.Kind == core.NoticeCreated && n.Record == id })
+			return slices.ContainsFunc(globex.notices, func(n effect.Notice) bool { return n.Kind == effect.NoticeCreated && n.Record == id })
 		}
 		for !made() && globex.work() {
 			w.now++
@@ -105,7 +108,7 @@ func TestConstantEditsDoNotStarveBulkLoad(t *testing.T) {
 	w, acme, _, _, _ := newSharedTicket(t, nil)
 	acme.createAndList(40)
 	w.runUntilIdle()
-	busy := core.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
+	busy := event.Hinted{NowMillis: w.now, System: "desk", Keys: acme.sys.Keys()}
 	acme.step(busy)
 	acme.createAndList(5)
 	for range 200 {
@@ -153,7 +156,7 @@ func (w *world) checkAlertCounts() {
 			want += c.Holds - c.Quiet - c.Resolved
 		}
 		s.view(func(tx store.Tx) error {
-			n, err := core.CountAlertingHolds(tx)
+			n, err := holds.CountAlerting(tx)
 			if n != want {
 				return fmt.Errorf("%d holds are alerting, but the count is %d", want, n)
 			}

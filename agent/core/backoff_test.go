@@ -3,7 +3,7 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -14,7 +14,7 @@ func (w *world) runSeconds(seconds int) {
 	for range seconds {
 		w.now += 1000
 		for _, s := range w.sites {
-			s.step(core.Woken{NowMillis: s.clock()})
+			s.step(event.Woken{NowMillis: s.clock()})
 			s.list()
 			for s.feed() || s.publish() || s.work() {
 			}
@@ -40,7 +40,7 @@ func TestRecordThatMovesBackSyncsAtOnce(t *testing.T) {
 		"retry": func(s *site, _ connectors.Key) { s.retryHold("") },
 		"poll":  func(s *site, _ connectors.Key) { s.list() },
 		"webhook": func(s *site, key connectors.Key) {
-			s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
+			s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -86,7 +86,7 @@ func TestListingKeepsTheBackoffOfFailingReads(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil, memory.Fault{Kind: memory.FailBefore, Calls: []memory.Call{memory.CallRead}})
 	for range 60 {
 		acme.edit(a, "title", "again")
-		acme.step(core.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{a}})
+		acme.step(event.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{a}})
 		w.runSeconds(1)
 	}
 	if reads := acme.sys.Counts().Calls[memory.CallRead]; reads > 10 {

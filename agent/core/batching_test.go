@@ -7,7 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
@@ -39,7 +42,7 @@ func (l *soloSite) readUntilDone() {
 				l.w.fatalf("the record is read endlessly")
 			}
 			_, ev := l.site.read(l.key)()
-			again = slices.Contains(l.stepEffects(l.withCurrentTime(ev)), core.Effect(core.Read{System: "desk", Key: l.key}))
+			again = slices.Contains(l.stepEffects(l.withCurrentTime(ev)), effect.Effect(effect.Read{System: "desk", Key: l.key}))
 		}
 	}
 }
@@ -77,7 +80,7 @@ func (l *soloSite) wantSmallTxRead(ops, wantHolds int) {
 	l.readUntilDone()
 	l.store = wide
 	l.view(func(tx store.Tx) error {
-		return core.EachHold(tx, "desk", nil, func(core.Hold) error { held++; return nil })
+		return holds.Each(tx, "desk", nil, func(holds.Hold) error { held++; return nil })
 	})
 	if emitted := l.unsent() - before; emitted != ops || held != wantHolds {
 		l.w.t.Errorf("%d ops and %d holds, want %d and %d", emitted, held, ops, wantHolds)
@@ -94,9 +97,9 @@ func (l *soloSite) unsent() (n int) {
 }
 
 func TestDeletedEntriesAreBatched(t *testing.T) {
-	for kept, kind := range []core.BrakeKind{core.BrakeRestored, core.BrakeDeleteOut} {
+	for kept, kind := range []model.BrakeKind{model.BrakeRestored, model.BrakeDeleteOut} {
 		l := newSoloSite(t)
-		l.setBrakeLimit(core.BrakeDeleteOut, 1)
+		l.setBrakeLimit(model.BrakeDeleteOut, 1)
 		l.addManyComments("jane", l.key, "#")
 		l.readUntilDone()
 		l.deleteComments(kept)
@@ -124,7 +127,7 @@ func TestNewFilesAreBatched(t *testing.T) {
 func TestMovedFilesAreBatched(t *testing.T) {
 	l := newSoloSite(t)
 	for _, file := range append(l.addManyFiles(), l.addManyFiles()...) {
-		l.step(core.AttachmentRead{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
+		l.step(event.AttachmentRead{NowMillis: l.clock(), System: "desk", Key: l.key, Attachment: file, Sum: sha256.Sum256([]byte("x")), Bytes: 1})
 	}
 	l.readUntilDone()
 	l.move()
@@ -157,6 +160,6 @@ func TestUnwritableEntriesAreBatched(t *testing.T) {
 	}
 	field, _ := l.cfg.Pacts["ops"].Field("comments")
 	field.Visibility = pact.VisibilityInternal
-	l.configure(func(sys *core.System) { setInternal(&sys.Capabilities, false) })
+	l.configure(func(sys *model.System) { setInternal(&sys.Capabilities, false) })
 	l.wantSmallTxRead(0, manyEntries)
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -59,7 +59,7 @@ func (b testBinding) Sends(f crdt.Field) bool        { return !slices.Contains(b
 func (b testBinding) Receives(f crdt.Field) bool     { return !slices.Contains(b.sendOnly, f) }
 func (testBinding) OnCreate() map[string]value.Value { return nil }
 
-func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
+func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
 	v := local[b.Locals(f)[0]]
 	if f == "labels" {
 		return withoutPrivate(v), nil
@@ -73,7 +73,7 @@ func (b testBinding) Get(f crdt.Field, local map[string]value.Value) (value.Valu
 	}
 	to, ok := table[v.AsText()]
 	if !ok {
-		return v, &core.Problem{Code: "value.unmapped", Message: "no row for this status"}
+		return v, &model.Problem{Code: "value.unmapped", Message: "no row for this status"}
 	}
 	return value.Text(to), nil
 }
@@ -89,19 +89,19 @@ func withoutPrivate(labels value.Value) value.Value {
 	return value.List(out...)
 }
 
-func (b testBinding) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *core.Problem) {
+func (b testBinding) Put(f crdt.Field, v value.Value, _ map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if f == "labels" {
 		v = withoutPrivate(v)
 	}
 	return map[string]value.Value{b.Locals(f)[0]: v}, nil
 }
 
-func (b testBinding) InScope(local map[string]value.Value) (bool, *core.Problem) {
+func (b testBinding) InScope(local map[string]value.Value) (bool, *model.Problem) {
 	return b.inScope == nil || b.inScope(local), nil
 }
 
-func (testBinding) Collections() []core.CollectionRule {
-	return []core.CollectionRule{testCollection(connectors.Comments), testCollection(connectors.Worklogs), testCollection(connectors.Attachments)}
+func (testBinding) Collections() []model.CollectionRule {
+	return []model.CollectionRule{testCollection(connectors.Comments), testCollection(connectors.Worklogs), testCollection(connectors.Attachments)}
 }
 
 // testCollection is the rule for a child collection. Its field in the pact has the same name,
@@ -122,9 +122,9 @@ func (l testCollection) Field() crdt.Field {
 }
 
 // Sends returns a Problem for a comment whose body is "?".
-func (testCollection) Sends(c connectors.Entry) (bool, *core.Problem) {
+func (testCollection) Sends(c connectors.Entry) (bool, *model.Problem) {
 	if c.Body == "?" {
-		return false, &core.Problem{Code: "value.expression", Message: "send: the expression failed on this value"}
+		return false, &model.Problem{Code: "value.expression", Message: "send: the expression failed on this value"}
 	}
 	return !c.Internal, nil
 }
@@ -142,6 +142,6 @@ func (testBinding) Debounce(crdt.Field) time.Duration                          {
 func (testBinding) UsesNumberOrURL(crdt.Field) bool                            { return false }
 func (testBinding) WithNumberAndURL(rec *connectors.Record) *connectors.Record { return rec }
 
-func (testBinding) NextTransition(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *core.Problem) {
+func (testBinding) NextTransition(_ crdt.Field, goal map[string]value.Value, _ *connectors.Record, _ []value.Value) (map[string]value.Value, *model.Problem) {
 	return goal, nil
 }

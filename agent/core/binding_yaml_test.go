@@ -7,7 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -180,7 +180,7 @@ func TestEditOfAOneWayFieldIsReported(t *testing.T) {
 	globex.edit(b, "title", "mine")
 	w.runUntilIdle()
 	acme.wantField(a, "title", "scanner")
-	if got := slices.DeleteFunc(globex.notices, func(n core.Notice) bool { return n.Kind != core.NoticeUnsent }); len(got) != 1 {
+	if got := slices.DeleteFunc(globex.notices, func(n effect.Notice) bool { return n.Kind != effect.NoticeUnsent }); len(got) != 1 {
 		t.Errorf("reported: %v", got)
 	}
 }

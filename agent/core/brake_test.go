@@ -5,7 +5,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -37,17 +41,17 @@ func newManyTickets(t *testing.T, n int, change func(*connectors.Capabilities)) 
 }
 
 // setBrakeLimit sets the hourly limit of one brake, and resets the others to their defaults.
-func (s *site) setBrakeLimit(kind core.BrakeKind, n int) {
+func (s *site) setBrakeLimit(kind model.BrakeKind, n int) {
 	sys := s.cfg.Systems["desk"]
-	sys.Brakes = map[core.BrakeKind]int{kind: n}
+	sys.Brakes = map[model.BrakeKind]int{kind: n}
 	s.cfg.Systems["desk"] = sys
 }
 
 // brakeStatus returns the status of a brake. It is zero if the brake is not engaged and has no
 // holds.
-func (s *site) brakeStatus(kind core.BrakeKind) (found core.Brake) {
+func (s *site) brakeStatus(kind model.BrakeKind) (found brakes.Brake) {
 	s.view(func(tx store.Tx) error {
-		all, err := core.Brakes(tx, []string{"desk"})
+		all, err := brakes.List(tx, []string{"desk"})
 		for _, b := range all {
 			if b.Kind == kind {
 				found = b
@@ -59,12 +63,12 @@ func (s *site) brakeStatus(kind core.BrakeKind) (found core.Brake) {
 }
 
 // resolveBrake releases or discards all holds of a brake, and returns their number.
-func (s *site) resolveBrake(kind core.BrakeKind, discard bool) (done int) {
+func (s *site) resolveBrake(kind model.BrakeKind, discard bool) (done int) {
 	s.w.t.Helper()
-	e := core.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
+	e := event.ResolveBrakeCommand{NowMillis: s.clock(), System: "desk", Kind: kind, Discard: discard, By: "ana"}
 	for range 100 {
 		for _, eff := range s.stepEffects(e) {
-			if result, ok := eff.(core.ResolveBrakeResult); ok {
+			if result, ok := eff.(effect.ResolveBrakeResult); ok {
 				done += result.Done
 				e.After = result.Next
 			}
@@ -119,13 +123,13 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if n := acme.countDeleted(keys); n != 10 {
 				t.Fatalf("%d deletes were synced", n)
 			}
-			if b := acme.brakeStatus(core.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
+			if b := acme.brakeStatus(model.BrakeDeleteOut); b.Waiting != 20 || b.SinceMillis == 0 {
 				t.Fatalf("brake %+v", b)
 			}
 			acme.edit(keys[0], "title", "alive")
 			w.runUntilIdle()
 			globex.wantField(globex.sys.Keys()[0], "title", "alive")
-			if n := acme.resolveBrake(core.BrakeDeleteOut, discard); n != 20 {
+			if n := acme.resolveBrake(model.BrakeDeleteOut, discard); n != 20 {
 				t.Errorf("resolved %d holds, want 20", n)
 			}
 			w.runUntilIdle()
@@ -136,7 +140,7 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 			if n := acme.countDeleted(keys); n != want {
 				t.Errorf("%d deletes were synced, want %d", n, want)
 			}
-			if b := acme.brakeStatus(core.BrakeDeleteOut); b != (core.Brake{}) {
+			if b := acme.brakeStatus(model.BrakeDeleteOut); b != (brakes.Brake{}) {
 				t.Errorf("brake %+v after resolving the brake", b)
 			}
 			globex.edit(globex.sys.Keys()[30], "title", "goes on") // a detached record is not created again
@@ -149,12 +153,12 @@ func TestBrakeStopsMassDeletion(t *testing.T) {
 }
 
 func TestBrakeStopsMassCreation(t *testing.T) {
-	for _, kind := range []core.BrakeKind{core.BrakeCreateOut, core.BrakeCreateIn} {
+	for _, kind := range []model.BrakeKind{model.BrakeCreateOut, model.BrakeCreateIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, nil)
 				at := globex
-				if kind == core.BrakeCreateOut {
+				if kind == model.BrakeCreateOut {
 					at = acme
 				}
 				at.setBrakeLimit(kind, 4) // including the existing ticket
@@ -185,12 +189,12 @@ func TestBrakeStopsMassCreation(t *testing.T) {
 }
 
 func TestBrakeStopsMassChange(t *testing.T) {
-	for _, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+	for _, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		for _, discard := range []bool{false, true} {
 			t.Run(fmt.Sprint(kind, " discard ", discard), func(t *testing.T) {
 				w, acme, globex, keys := newManyTickets(t, 8, nil)
 				at := globex
-				if kind == core.BrakeChangeOut {
+				if kind == model.BrakeChangeOut {
 					at = acme
 				}
 				at.setBrakeLimit(kind, 3)
@@ -217,7 +221,7 @@ func TestBrakeStopsMassChange(t *testing.T) {
 				if n := arrived(); n != 3 || at.brakeStatus(kind).Waiting != 6 || len(globex.sys.Keys()) != 10 {
 					t.Fatalf("%d changes arrived, brake %+v", n, at.brakeStatus(kind))
 				}
-				if kind == core.BrakeChangeOut { // incoming changes have their own brake
+				if kind == model.BrakeChangeOut { // incoming changes have their own brake
 					acme.wantField(keys[8], "description", "the other way")
 				}
 				at.resolveBrake(kind, discard)
@@ -231,7 +235,7 @@ func TestBrakeStopsMassChange(t *testing.T) {
 				}
 				for i, key := range keys { // both sites agree, after a discard or a release
 					counterpart, _ := globex.sys.Get(theirs[i])
-					if rec, _ := acme.sys.Get(key); kind == core.BrakeChangeOut && !rec.Fields["status"].Equal(counterpart.Fields["status"]) {
+					if rec, _ := acme.sys.Get(key); kind == model.BrakeChangeOut && !rec.Fields["status"].Equal(counterpart.Fields["status"]) {
 						t.Errorf("acme's ticket %d has status %s", i, rec.Fields["status"])
 					}
 				}
@@ -278,10 +282,10 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					t.Errorf("globex has %d tickets", len(globex.sys.Keys()))
 				}
 				globex.wantField(globex.sys.Keys()[5], "title", "made since")
-				if b := acme.brakeStatus(core.BrakeRestored); b.Waiting != 3 {
+				if b := acme.brakeStatus(model.BrakeRestored); b.Waiting != 3 {
 					t.Fatalf("brake %+v, holds %+v", b, acme.holds())
 				}
-				acme.resolveBrake(core.BrakeRestored, discard)
+				acme.resolveBrake(model.BrakeRestored, discard)
 				w.runUntilIdle()
 				for i := range 3 {
 					want := "newest"
@@ -294,7 +298,7 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 					globex.wantField(theirs[i], "title", want)
 					acme.wantField(keys[i], "title", want)
 				}
-				if b := acme.brakeStatus(core.BrakeRestored); b != (core.Brake{}) {
+				if b := acme.brakeStatus(model.BrakeRestored); b != (brakes.Brake{}) {
 					t.Errorf("brake %+v after resolving the brake", b)
 				}
 			})
@@ -304,10 +308,10 @@ func TestRestoredSystemIsHeld(t *testing.T) {
 
 // ackAll acknowledges every hold.
 func (s *site) ackAll() {
-	var all []core.Hold
-	s.view(func(tx store.Tx) (err error) { all, err = core.Holds(tx, ""); return err })
+	var all []holds.Hold
+	s.view(func(tx store.Tx) (err error) { all, err = holds.List(tx, ""); return err })
 	for _, h := range all {
-		s.runCommand(core.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+		s.runCommand(event.ResolveHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
 }
 
@@ -315,21 +319,21 @@ func (s *site) ackAll() {
 func TestAckDoesNotResolveBrake(t *testing.T) {
 	for _, discard := range []bool{false, true} {
 		w, acme, globex, _ := newManyTickets(t, 1, nil)
-		acme.setBrakeLimit(core.BrakeCreateOut, 1)
+		acme.setBrakeLimit(model.BrakeCreateOut, 1)
 		for i := range 5 {
 			acme.sys.Create("jane", fields("title", fmt.Sprint("script ", i), "status", "new"), time.Time{})
 		}
 		w.runUntilIdle()
 		acme.ackAll()
-		if b := acme.brakeStatus(core.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
+		if b := acme.brakeStatus(model.BrakeCreateOut); b.Waiting != 5 || b.Discarded != 0 {
 			t.Errorf("after the ack: %+v", b)
 		}
-		if done := acme.resolveBrake(core.BrakeCreateOut, discard); done != 5 {
+		if done := acme.resolveBrake(model.BrakeCreateOut, discard); done != 5 {
 			t.Fatalf("discard %v: resolved %d holds, want 5", discard, done)
 		}
 		w.runUntilIdle()
 		acme.ackAll()
-		acme.resolveBrake(core.BrakeCreateOut, false)
+		acme.resolveBrake(model.BrakeCreateOut, false)
 		w.runUntilIdle()
 		if got, want := len(globex.sys.Keys()), map[bool]int{false: 7, true: 2}[discard]; got != want {
 			t.Errorf("discard %v: globex has %d tickets, want %d", discard, got, want)
@@ -340,7 +344,7 @@ func TestAckDoesNotResolveBrake(t *testing.T) {
 // Holds that a brake opens after the operator reviewed its contents are not released.
 func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 	w, acme, globex, _ := newManyTickets(t, 1, nil)
-	acme.setBrakeLimit(core.BrakeCreateOut, 1)
+	acme.setBrakeLimit(model.BrakeCreateOut, 1)
 	script := func(n int) {
 		for range n {
 			acme.sys.Create("jane", fields("title", "script", "status", "new"), time.Time{})
@@ -348,16 +352,16 @@ func TestBrakeReleaseExcludesNewerHolds(t *testing.T) {
 		w.runUntilIdle()
 	}
 	script(3)
-	var plan core.BrakeContents
+	var plan brakes.Contents
 	acme.view(func(tx store.Tx) (err error) {
-		plan, err = core.BrakeContentsOf(tx, "desk", core.BrakeCreateOut, 0)
+		plan, err = brakes.ContentsOf(tx, "desk", model.BrakeCreateOut, 0)
 		return err
 	})
 	w.now += 1000
 	script(4)
-	acme.step(core.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: core.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
+	acme.step(event.ResolveBrakeCommand{NowMillis: acme.clock(), System: "desk", Kind: model.BrakeCreateOut, BeforeMillis: plan.NewestMillis + 1})
 	w.runUntilIdle()
-	if b, got := acme.brakeStatus(core.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
+	if b, got := acme.brakeStatus(model.BrakeCreateOut), len(globex.sys.Keys()); plan.Count != 3 || b.Waiting != 4 || got != 2+3 {
 		t.Errorf("%d reviewed, %d held, globex has %d", plan.Count, b.Waiting, got)
 	}
 }

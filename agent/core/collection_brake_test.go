@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -24,8 +25,8 @@ func (s *site) addRobotComments(key connectors.Key, n int) (first string) {
 
 // eachChangeBrake runs a test with a limit of 2 on acme's outgoing changes, and then on globex's
 // incoming changes.
-func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, kind core.BrakeKind)) {
-	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, kind model.BrakeKind)) {
+	for i, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
 			w, _, _, _, _ := newSharedTicket(t, nil)
 			w.sites[i].setBrakeLimit(kind, 2)
@@ -35,7 +36,7 @@ func eachChangeBrake(t *testing.T, test func(t *testing.T, w *world, at *site, k
 }
 
 func TestFloodOfCommentsIsBraked(t *testing.T) {
-	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind core.BrakeKind) {
+	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind model.BrakeKind) {
 		acme, globex := w.sites[0], w.sites[1]
 		first := acme.addRobotComments("1", 5)
 		acme.editEntry("1", comments, connectors.EntryInput{Key: first, Body: "changed"})
@@ -45,14 +46,14 @@ func TestFloodOfCommentsIsBraked(t *testing.T) {
 		}
 		w.runUntilIdle()
 		globex.wantEntries("1", comments, "changed", "1", "2", "3", "4")
-		if b := at.brakeStatus(kind); b != (core.Brake{}) {
+		if b := at.brakeStatus(kind); b != (brakes.Brake{}) {
 			t.Errorf("brake %+v after the release", b)
 		}
 	})
 }
 
 func TestDiscardedCommentsAreNotSynced(t *testing.T) {
-	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind core.BrakeKind) {
+	eachChangeBrake(t, func(t *testing.T, w *world, at *site, kind model.BrakeKind) {
 		const many = 300 // more than fit in one step
 		w.sites[0].addRobotComments("1", many)
 		if n := at.resolveBrake(kind, true); n != many-2 {
@@ -64,7 +65,7 @@ func TestDiscardedCommentsAreNotSynced(t *testing.T) {
 }
 
 func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
-	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ core.BrakeKind) {
+	eachChangeBrake(t, func(_ *testing.T, w *world, _ *site, _ model.BrakeKind) {
 		acme := w.sites[0]
 		acme.addRobotComments(acme.sys.Create("jane", fields("title", "old"), time.Time{}), 4)
 		w.sites[1].wantEntries("2", comments, "0", "1", "2", "3")
@@ -73,17 +74,17 @@ func TestCommentsOfAFirstLoadAreNotBraked(t *testing.T) {
 
 func TestDiscardedCommentDeleteIsNotSent(t *testing.T) {
 	_, acme, globex, a, b := newSharedTicket(t, nil)
-	acme.setBrakeLimit(core.BrakeDeleteOut, 1)
+	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
 	one, two := acme.comment(a, "one", false), acme.comment(a, "two", false)
 	acme.deleteEntry(a, comments, one)
 	acme.deleteEntry(a, comments, two)
-	acme.resolveBrake(core.BrakeDeleteOut, true)
+	acme.resolveBrake(model.BrakeDeleteOut, true)
 	acme.comment(a, "three", false)
 	globex.wantEntries(b, comments, "two", "three")
 }
 
 func TestBrakedCommentsStayHeldInAMove(t *testing.T) {
-	for i, kind := range []core.BrakeKind{core.BrakeChangeOut, core.BrakeChangeIn} {
+	for i, kind := range []model.BrakeKind{model.BrakeChangeOut, model.BrakeChangeIn} {
 		t.Run(string(kind), func(t *testing.T) {
 			w, acme, globex := newKeyedWorld(t, 1, nil)
 			keys := []connectors.Key{acme.createRecord("k1", "old"), "1"}

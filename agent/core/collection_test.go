@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -100,7 +102,7 @@ func TestPartialCollectionDeletesNothing(t *testing.T) {
 	readTwice := func() {
 		for range 2 {
 			acme.w.now += 60_000
-			acme.step(core.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
+			acme.step(event.Observed{NowMillis: acme.clock(), System: "desk", Record: rec})
 		}
 	}
 	rec.Partial = []connectors.Collection{comments}
@@ -129,7 +131,7 @@ func TestCommentDeleteWithoutGrantIsNotSynced(t *testing.T) {
 	}
 	acme.editEntry(a, comments, connectors.EntryInput{Key: two, Body: "secret", Internal: true})
 	globex.wantEntries(b, comments, "smokes", "burns", "rings")
-	if alerting := acme.countNotices(core.NoticeHoldOpened); alerting != 1 {
+	if alerting := acme.countNotices(effect.NoticeHoldOpened); alerting != 1 {
 		t.Errorf("%d alerting holds, want 1 for the internal comment that other sites keep", alerting)
 	}
 }
@@ -199,14 +201,14 @@ func TestSuddenlyEmptyCollectionIsBraked(t *testing.T) {
 	w.must(acme.sys.DeleteEntry(a, comments, one))
 	acme.deleteEntry(a, comments, two)
 	globex.wantEntries(b, comments, "smokes", "burns")
-	if b := acme.brakeStatus(core.BrakeRestored); b.Waiting != 2 {
+	if b := acme.brakeStatus(model.BrakeRestored); b.Waiting != 2 {
 		t.Fatalf("brake %+v", b)
 	}
 	acme.comment(a, "new", false) // does not release the brake
 	acme.observe(a)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "smokes", "burns", "new")
-	acme.resolveBrake(core.BrakeRestored, false)
+	acme.resolveBrake(model.BrakeRestored, false)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "new")
 }

@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -124,8 +125,8 @@ func (s *site) openConflictValues() (out []string) {
 func (s *site) skipHold(field string) {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, e := range s.stepEffects(core.ResolveHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
-		if answer, ok := e.(core.CommandResult); ok && answer.Refusal.Code != "" {
+	for _, e := range s.stepEffects(event.ResolveHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field, Skip: true}) {
+		if answer, ok := e.(effect.CommandResult); ok && answer.Refusal.Code != "" {
 			s.w.fatalf("%s: skip %s: %+v", s.name, field, answer.Refusal)
 		}
 	}
@@ -133,7 +134,7 @@ func (s *site) skipHold(field string) {
 
 func (s *site) retryHold(field string) {
 	h := s.holds()[field]
-	s.step(core.ReleaseHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field})
+	s.step(event.ReleaseHoldCommand{NowMillis: s.clock(), System: "desk", Record: h.Record, Field: h.Field})
 }
 
 const threeLines = "Printer on floor 3\nSmokes since noon\nCall Bob"

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -13,23 +15,23 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func (s *site) conflicts(all bool) (out []core.Conflict) {
-	s.view(func(tx store.Tx) (err error) { out, err = core.Conflicts(tx, "ops", all); return err })
+func (s *site) conflicts(all bool) (out []conflicts.Conflict) {
+	s.view(func(tx store.Tx) (err error) { out, err = conflicts.List(tx, "ops", all); return err })
 	return out
 }
 
 // restore restores the losing value of a conflict, as an operator at this site would.
-func (s *site) restore(c *core.Conflict) core.CommandResult {
+func (s *site) restore(c *conflicts.Conflict) effect.CommandResult {
 	s.w.t.Helper()
-	return s.runRestoreCommand(core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
+	return s.runRestoreCommand(event.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: c.Loser.Key.Field, Op: c.Loser.ID()})
 }
 
-func (s *site) runRestoreCommand(e core.RestoreCommand) (result core.CommandResult) {
+func (s *site) runRestoreCommand(e event.RestoreCommand) (result effect.CommandResult) {
 	s.w.t.Helper()
 	e.NowMillis = s.clock()
 	results := 0
 	for _, eff := range s.stepEffects(e) {
-		if a, ok := eff.(core.CommandResult); ok {
+		if a, ok := eff.(effect.CommandResult); ok {
 			result = a
 			results++
 		}
@@ -104,7 +106,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 		if now := s.conflicts(false); len(now) != 1 || !now[0].Restoring {
 			t.Errorf("%s: pending: %+v", s.name, now)
 		}
-		if again := s.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
+		if again := s.restore(&c); again != (effect.CommandResult{AlreadyDone: true, Op: first.Op}) {
 			t.Errorf("%s: pending, repeated: %+v", s.name, again)
 		}
 		w.runUntilIdle()
@@ -117,7 +119,7 @@ func TestRestoreOnEitherSide(t *testing.T) {
 			if all := other.conflicts(true); len(all) != 1 || all[0].State != crdt.ConflictResolved || all[0].Resolver.ID != first.Op {
 				t.Errorf("%s: %+v", other.name, all)
 			}
-			if again := other.restore(&c); again != (core.CommandResult{AlreadyDone: true, Op: first.Op}) {
+			if again := other.restore(&c); again != (effect.CommandResult{AlreadyDone: true, Op: first.Op}) {
 				t.Errorf("%s, repeated: %+v", other.name, again)
 			}
 			if n := len(other.pending()); n != 0 {
@@ -155,19 +157,19 @@ func TestRestoreAgainstAnUnseenEdit(t *testing.T) {
 }
 
 func TestRestoreIsRefused(t *testing.T) {
-	for code, invalidate := range map[string]func(*site, connectors.Key, *core.RestoreCommand){
-		"conflict.unknown": func(_ *site, _ connectors.Key, e *core.RestoreCommand) { e.Op.Seq += 1000 },
-		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *core.RestoreCommand) {
+	for code, invalidate := range map[string]func(*site, connectors.Key, *event.RestoreCommand){
+		"conflict.unknown": func(_ *site, _ connectors.Key, e *event.RestoreCommand) { e.Op.Seq += 1000 },
+		pact.ReasonWriter: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
 			p := tickets()
 			p.Fields[5].Writers = []crdt.Site{"globex"}
 			s.cfg.Pacts["ops"] = p
 		},
-		pact.ReasonValue: func(s *site, _ connectors.Key, _ *core.RestoreCommand) {
+		pact.ReasonValue: func(s *site, _ connectors.Key, _ *event.RestoreCommand) {
 			p := tickets()
 			p.Fields[5].MaxLength = 2
 			s.cfg.Pacts["ops"] = p
 		},
-		"conflict.busy": func(s *site, a connectors.Key, _ *core.RestoreCommand) {
+		"conflict.busy": func(s *site, a connectors.Key, _ *event.RestoreCommand) {
 			s.edit(a, "title", "newest")
 			s.observe(a)
 		},
@@ -175,7 +177,7 @@ func TestRestoreIsRefused(t *testing.T) {
 		t.Run(code, func(t *testing.T) {
 			w, acme, _, a, _ := newConflict(t)
 			c := acme.conflicts(false)[0]
-			e := core.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
+			e := event.RestoreCommand{Pact: "ops", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}
 			invalidate(acme, a, &e)
 			before := len(acme.pending())
 			result := acme.runRestoreCommand(e)
@@ -195,7 +197,7 @@ func TestRestoreIsRefused(t *testing.T) {
 func TestRestoreInUnknownPactIsRefused(t *testing.T) {
 	_, acme, _, _, _ := newConflict(t)
 	c := acme.conflicts(false)[0]
-	if a := acme.runRestoreCommand(core.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
+	if a := acme.runRestoreCommand(event.RestoreCommand{Pact: "other", Record: c.Loser.Key.Record, Field: "title", Op: c.Loser.ID()}); a.Refusal.Code != "conflict.unknown" {
 		t.Errorf("%+v", a)
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -34,7 +36,7 @@ func (w *world) checkStock(k worldConfig) {
 	held := map[crdt.RecordID]bool{}
 	for _, s := range w.sites {
 		s.view(func(tx store.Tx) error {
-			holds, err := core.Holds(tx, "")
+			holds, err := holds.List(tx, "")
 			for _, h := range holds {
 				held[h.Record] = held[h.Record] || h.Field == "stock"
 			}
@@ -134,7 +136,7 @@ func TestAmbiguousCounterWriteIsProvenOrHeld(t *testing.T) {
 				}
 				if held {
 					globex.wantStock(b, 13)
-					globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
+					globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
 					w.runUntilIdle()
 				}
 				acme.wantStock(a, 13)
@@ -165,7 +167,7 @@ func TestLostStoreHoldsCounterThatDiffers(t *testing.T) {
 			t.Fatalf("holds %+v", acme.holds())
 		}
 		globex.wantStock(b, 10)
-		acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
+		acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "stock"})
 		w.runUntilIdle()
 		globex.wantStock(b, n)
 		acme.wantStock(a, n)
@@ -188,10 +190,10 @@ func (counterBinding) Locals(f crdt.Field) []string {
 // If both systems have a number at initial sync, the policy decides. Without a policy the field is
 // held.
 func TestCounterInitialSync(t *testing.T) {
-	for policy, want := range map[core.InitialSyncPolicy]int64{core.InitialSyncLocal: 8, core.InitialSyncPact: 10, "": 0} {
+	for policy, want := range map[model.InitialSyncPolicy]int64{model.InitialSyncLocal: 8, model.InitialSyncPact: 10, "": 0} {
 		w, acme, globex := newKeyedWorld(t, 1, nil)
-		other := map[core.InitialSyncPolicy]core.InitialSyncPolicy{core.InitialSyncLocal: core.InitialSyncPact, core.InitialSyncPact: core.InitialSyncLocal}[policy]
-		for s, p := range map[*site]core.InitialSyncPolicy{acme: policy, globex: other} {
+		other := map[model.InitialSyncPolicy]model.InitialSyncPolicy{model.InitialSyncLocal: model.InitialSyncPact, model.InitialSyncPact: model.InitialSyncLocal}[policy]
+		for s, p := range map[*site]model.InitialSyncPolicy{acme: policy, globex: other} {
 			sys := s.cfg.Systems["desk"]
 			sys.Binding, sys.OnInitialSync = counterBinding{}, p
 			s.cfg.Systems["desk"] = sys

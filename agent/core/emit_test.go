@@ -3,15 +3,15 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // deliverAck gives the agent the hub's result for one op.
-func (s *site) deliverAck(r core.OpResult) {
-	s.step(core.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch, Results: []core.OpResult{r}})
+func (s *site) deliverAck(r event.OpResult) {
+	s.step(event.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch, Results: []event.OpResult{r}})
 }
 
 func TestOpOnRefusedOpIsRebased(t *testing.T) {

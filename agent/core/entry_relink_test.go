@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -74,7 +74,7 @@ func TestLargeCollectionIsRelinkedInBatches(t *testing.T) {
 				acme.sys.Restore(backup)
 				acme.observe(a)
 				acme.addManyComments("jane", a, "#")
-				acme.resolveBrake(core.BrakeRestored, change == "discarded")
+				acme.resolveBrake(model.BrakeRestored, change == "discarded")
 			}
 			w.runUntilIdle()
 			if emitted := w.hub.head - before; emitted > 10 {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -94,7 +94,7 @@ func TestFieldsAreTriedOneByOneWhenNoneIsNamed(t *testing.T) {
 	}
 	refuse := func() { // remove the field name from rejections
 		for i, ev := range globex.results {
-			if e, ok := ev.(core.Written); ok && e.Fault != nil && e.Fault.Class == connectors.ClassInvalid {
+			if e, ok := ev.(event.Written); ok && e.Fault != nil && e.Fault.Class == connectors.ClassInvalid {
 				e.Fault.Field = ""
 				globex.results[i] = e
 			}
@@ -143,7 +143,7 @@ func TestReleasedHoldIsTriedAgain(t *testing.T) {
 	w.runUntilIdle()
 	h := globex.holds()["title"]
 	globex.sys.SetFaults()
-	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field})
+	globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field})
 	w.runUntilIdle()
 	globex.wantField(b, "title", "second")
 }
@@ -178,13 +178,13 @@ func TestOneCommentAfterALostResponse(t *testing.T) {
 // restored hub has.
 func TestTruncatedAuthorListReissuesNothing(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	for i := range core.MaxHandshakeAuthors + 2 {
+	for i := range event.MaxHandshakeAuthors + 2 {
 		acme.restart()
 		acme.edit(a, "title", strconv.Itoa(i))
 		w.runUntilIdle()
 	}
 	described := acme.register(a, "description").Op.ID()
-	if n := len(w.hub.authors); n <= core.MaxHandshakeAuthors {
+	if n := len(w.hub.authors); n <= event.MaxHandshakeAuthors {
 		t.Fatalf("the hub knows %d authors", n)
 	}
 	w.restoreHub(w.hub.clone())

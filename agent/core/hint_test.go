@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -12,12 +12,12 @@ import (
 func TestReadsOfAnUnlinkedKeyThatIsNotFound(t *testing.T) {
 	const key, withRetries = connectors.Key("999"), 11
 	hint := func(s *site) {
-		s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
+		s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	}
 	list := func(s *site) {
-		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Items: []connectors.Item{{Key: key}}})
+		s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: []connectors.Item{{Key: key}}})
 	}
-	request := func(s *site) { s.step(core.SyncRequested{NowMillis: s.clock(), System: "desk", Key: key}) }
+	request := func(s *site) { s.step(event.SyncRequested{NowMillis: s.clock(), System: "desk", Key: key}) }
 	throttle := func(s *site) {
 		s.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	}
@@ -58,7 +58,7 @@ func TestPollFindsARecordThatItsHintMissed(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Calls: []memory.Call{memory.CallRead}, Times: 1})
 	key := acme.sys.Create("jane", fields("title", "scanner", "status", "new"), time.Time{})
-	acme.step(core.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}})
+	acme.step(event.Hinted{NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}})
 	acme.runWithoutPolling(1)
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 2 {

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -27,7 +28,7 @@ func eachImageFormat(t *testing.T, test func(w *world, acme, globex *site, forma
 				Name: "globex", Format: format, AttachmentURL: filesURL, Now: func() time.Time { return time.UnixMilli(w.now).UTC() },
 			})
 			globex.conn = globex.sys.Connector()
-			globex.cfg.Systems["desk"] = core.System{Capabilities: globex.sys.Capabilities()}
+			globex.cfg.Systems["desk"] = model.System{Capabilities: globex.sys.Capabilities()}
 			globex.loadBinding(rules, connectors.FieldSchema{Name: "description", Kind: connectors.FieldRichText, Format: format})
 			test(w, acme, globex, markup.Format(format))
 			if holds := len(acme.holds()) + len(globex.holds()); holds > 0 || len(w.losers()) > 0 {
@@ -79,7 +80,7 @@ func TestImageURLsSurviveALostStore(t *testing.T) {
 		before := globex.writes
 		w.now += 60_000
 		globex.store = newStore()
-		globex.step(core.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
+		globex.step(event.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
 		globex.handshake()
 		w.runUntilIdle()
 		if globex.writes != before || acme.writes != 0 {

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -13,9 +13,9 @@ import (
 
 // runInitialSync lets globex match a record that acme has shared. globex's title is older or newer
 // than acme's.
-func runInitialSync(t *testing.T, policy core.InitialSyncPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
+func runInitialSync(t *testing.T, policy model.InitialSyncPolicy, older bool) (w *world, acme, globex *site, a, b connectors.Key) {
 	w, acme, globex = newKeyedWorld(t, 1, nil)
-	globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
+	globex.configure(func(sys *model.System) { sys.OnInitialSync = policy })
 	if older {
 		b, a = globex.createRecord("k", "globex"), acme.createRecord("k", "acme")
 	} else {
@@ -31,10 +31,10 @@ func runInitialSync(t *testing.T, policy core.InitialSyncPolicy, older bool) (w 
 
 func TestInitialSyncDecidesWithoutConflict(t *testing.T) {
 	for _, tc := range []struct {
-		policy core.InitialSyncPolicy
+		policy model.InitialSyncPolicy
 		older  bool
 		want   string
-	}{{core.InitialSyncNewest, true, "acme"}, {core.InitialSyncNewest, false, "globex"}, {core.InitialSyncLocal, true, "globex"}, {core.InitialSyncPact, false, "acme"}} {
+	}{{model.InitialSyncNewest, true, "acme"}, {model.InitialSyncNewest, false, "globex"}, {model.InitialSyncLocal, true, "globex"}, {model.InitialSyncPact, false, "acme"}} {
 		w, acme, globex, a, b := runInitialSync(t, tc.policy, tc.older)
 		acme.wantField(a, "title", tc.want)
 		globex.wantField(b, "title", tc.want)
@@ -46,7 +46,7 @@ func TestInitialSyncDecidesWithoutConflict(t *testing.T) {
 
 func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
 	for _, way := range []string{"edit here", "skip", "edit there"} {
-		w, acme, globex, a, b := runInitialSync(t, core.InitialSyncHold, false)
+		w, acme, globex, a, b := runInitialSync(t, model.InitialSyncHold, false)
 		globex.wantField(b, "title", "globex")
 		if h := globex.holds(); len(h) != 1 || h["title"].Code != "initial_sync.mismatch" {
 			t.Fatalf("holds %+v", h)
@@ -72,9 +72,9 @@ func TestInitialSyncHoldClosesWhenValuesAgree(t *testing.T) {
 
 // runConcurrentCreate lets both sites share the same natural key before either has seen the
 // other's. acme's title is older. The seed determines the order of delivery.
-func runConcurrentCreate(t *testing.T, seed uint64, policy core.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
+func runConcurrentCreate(t *testing.T, seed uint64, policy model.InitialSyncPolicy) (w *world, acme, globex *site, a, b connectors.Key) {
 	w, acme, globex = newKeyedWorld(t, seed, nil)
-	acme.configure(func(sys *core.System) { sys.OnInitialSync = policy })
+	acme.configure(func(sys *model.System) { sys.OnInitialSync = policy })
 	w.runUntilIdle()
 	a, b = acme.createRecord("k", "acme"), globex.createRecord("k", "globex")
 	w.now += 1000
@@ -98,7 +98,7 @@ func (s *site) conflictFields() (out []crdt.Field) {
 
 func TestInitialSyncPolicyDecidesConcurrentCreate(t *testing.T) {
 	for seed := range uint64(20) {
-		for policy, want := range map[core.InitialSyncPolicy]string{core.InitialSyncLocal: "acme", core.InitialSyncPact: "globex"} {
+		for policy, want := range map[model.InitialSyncPolicy]string{model.InitialSyncLocal: "acme", model.InitialSyncPact: "globex"} {
 			_, acme, globex, a, b := runConcurrentCreate(t, seed, policy)
 			acme.wantField(a, "title", want)
 			globex.wantField(b, "title", want)
@@ -111,7 +111,7 @@ func TestInitialSyncPolicyDecidesConcurrentCreate(t *testing.T) {
 
 func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
 	for seed := range uint64(40) {
-		w, acme, globex, a, b := runConcurrentCreate(t, seed, core.InitialSyncHold)
+		w, acme, globex, a, b := runConcurrentCreate(t, seed, model.InitialSyncHold)
 		acme.wantField(a, "title", "acme")
 		globex.wantField(b, "title", "globex")
 		if h := acme.holds(); len(h) != 1 || h["title"].Code != "conflict.ask" {
@@ -140,7 +140,7 @@ func TestInitialSyncPolicyHoldsConcurrentCreate(t *testing.T) {
 // An edit that a rebuilt store emits without a base must not be mistaken for a concurrent create.
 func TestInitialSyncPolicyDoesNotRevertLaterEdit(t *testing.T) {
 	w, acme, globex := newKeyedWorld(t, 1, nil)
-	acme.configure(func(sys *core.System) { sys.OnInitialSync = core.InitialSyncLocal })
+	acme.configure(func(sys *model.System) { sys.OnInitialSync = model.InitialSyncLocal })
 	a := acme.createRecord("k", "acme")
 	w.runUntilIdle()
 	globex.edit(globex.counterpart(acme, a), "title", "later")
@@ -154,7 +154,7 @@ func TestInitialSyncPolicyDoesNotRevertLaterEdit(t *testing.T) {
 func TestOldRecordIsLinkedByKeyBeforeBackfill(t *testing.T) {
 	w, acme, globex := newKeyedWorld(t, 1, nil)
 	b := globex.createRecord("k", "old")
-	globex.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1) })
+	globex.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1) })
 	w.runUntilIdle()
 	acme.createRecord("k", "new")
 	w.runUntilIdle()
@@ -187,11 +187,11 @@ func TestFieldClearedDuringStoreLossIsSynced(t *testing.T) {
 }
 
 func TestInitialSyncPolicyIgnoresLaterElements(t *testing.T) {
-	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold} {
+	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold} {
 		for name, had := range map[string][]string{"beside another": {"one"}, "the first ones": nil} {
 			t.Run(string(policy)+", "+name, func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, nil)
-				globex.configure(func(s *core.System) { s.OnInitialSync = policy })
+				globex.configure(func(s *model.System) { s.OnInitialSync = policy })
 				acme.setLabels(a, had...)
 				w.runUntilIdle()
 				acme.setLabels(a, append(had, "theirs")...)

@@ -5,44 +5,48 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-func (s *site) job() (j core.Job) {
-	s.view(func(tx store.Tx) (err error) { j, _, err = core.JobOf(tx, "desk"); return err })
+func (s *site) job() (j jobs.Job) {
+	s.view(func(tx store.Tx) (err error) { j, _, err = jobs.Get(tx, "desk"); return err })
 	return j
 }
 
-func (s *site) runCommand(ev core.Event) core.CommandResult {
+func (s *site) runCommand(ev event.Event) effect.CommandResult {
 	s.w.t.Helper()
 	for _, eff := range s.stepEffects(ev) {
-		if a, ok := eff.(core.CommandResult); ok {
+		if a, ok := eff.(effect.CommandResult); ok {
 			return a
 		}
 	}
 	s.w.fatalf("no CommandResult for %T", ev)
-	return core.CommandResult{}
+	return effect.CommandResult{}
 }
 
-func (s *site) startJob(kind core.JobKind, change func(*core.StartJobCommand)) {
+func (s *site) startJob(kind model.JobKind, change func(*event.StartJobCommand)) {
 	s.w.t.Helper()
-	e := core.StartJobCommand{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
+	e := event.StartJobCommand{NowMillis: s.clock(), System: "desk", Kind: kind, By: "ana"}
 	if change != nil {
 		change(&e)
 	}
-	if a := s.runCommand(e); a != (core.CommandResult{}) {
+	if a := s.runCommand(e); a != (effect.CommandResult{}) {
 		s.w.fatalf("start: %+v", a)
 	}
 }
 
-func (s *site) wantJobCounts(want core.JobCount) {
+func (s *site) wantJobCounts(want pipeline.Counts) {
 	s.w.t.Helper()
 	j := s.job()
-	if j.Count != want || j.State != core.JobDone || j.Total != want.Done() || !j.TotalFinal {
+	if j.Count != want || j.State != model.JobDone || j.Total != want.Done() || !j.TotalFinal {
 		s.w.fatalf("job %+v, want %+v", j, want)
 	}
 }
@@ -73,15 +77,15 @@ func newBackfillWorld(t *testing.T, n int) (w *world, acme, globex *site) {
 
 func TestBackfillSharesPreviouslyExcludedRecords(t *testing.T) {
 	w, acme, globex := newBackfillWorld(t, 12)
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Entered: 12, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Entered: 12, Unchanged: 1})
 	if got := len(globex.sys.Keys()); got != 13 {
 		t.Errorf("globex has %d records", got)
 	}
-	acme.startJob(core.JobBackfill, nil) // a second run creates no duplicates
+	acme.startJob(model.JobBackfill, nil) // a second run creates no duplicates
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Unchanged: 13})
+	acme.wantJobCounts(pipeline.Counts{Unchanged: 13})
 	if got := len(globex.sys.Keys()); got != 13 || len(acme.sys.Keys()) != 13 {
 		t.Errorf("%d and %d records", len(acme.sys.Keys()), got)
 	}
@@ -92,18 +96,18 @@ func TestDryRunWritesNothing(t *testing.T) {
 	w, acme, globex := newBackfillWorld(t, 7)
 	before, notices := acme.sys.Counts(), len(acme.notices)
 	head := w.hub.head
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Entered: 7, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Entered: 7, Unchanged: 1})
 	if len(globex.sys.Keys()) != 1 || w.hub.head != head || len(acme.pending()) != 0 || len(acme.notices) != notices {
 		t.Errorf("the dry run had effects: hub head went from %d to %d", head, w.hub.head)
 	}
 	if after := acme.sys.Counts(); fmt.Sprint(after.Kinds) != fmt.Sprint(before.Kinds) {
 		t.Errorf("writes %v to %v", before.Kinds, after.Kinds)
 	}
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Entered: 7, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Entered: 7, Unchanged: 1})
 }
 
 func TestSinceAndFilterExcludeRecords(t *testing.T) {
@@ -111,17 +115,17 @@ func TestSinceAndFilterExcludeRecords(t *testing.T) {
 	w.now += 3_600_000
 	late := acme.sys.Keys()[1]
 	sys := acme.cfg.Systems["desk"]
-	sys.Filter = func(source string, local map[string]value.Value) (bool, *core.Problem) {
+	sys.Filter = func(source string, local map[string]value.Value) (bool, *model.Problem) {
 		return local["title"].AsText() == source, nil
 	}
 	acme.cfg.Systems["desk"] = sys
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.SinceMillis = w.now - 1000 })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = w.now - 1000 })
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Unchanged: 1, Left: 4})
+	acme.wantJobCounts(pipeline.Counts{Unchanged: 1, Left: 4})
 	rec, _ := acme.sys.Get(late)
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Filter = rec.Fields["title"].AsText() })
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Entered: 1, Unchanged: 1, Left: 3})
+	acme.wantJobCounts(pipeline.Counts{Entered: 1, Unchanged: 1, Left: 3})
 	if len(globex.sys.Keys()) != 2 {
 		t.Errorf("globex has %d records", len(globex.sys.Keys()))
 	}
@@ -132,7 +136,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 	for kill := 1; kill < 40; kill += 3 {
 		for _, dry := range []bool{false, true} {
 			w, acme, globex := newBackfillWorld(t, 9)
-			acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = dry })
+			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = dry })
 			for range kill {
 				if !acme.work() {
 					break
@@ -141,7 +145,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 			acme.crashes++
 			acme.restart()
 			w.runUntilIdle()
-			acme.wantJobCounts(core.JobCount{Entered: 9, Unchanged: 1})
+			acme.wantJobCounts(pipeline.Counts{Entered: 9, Unchanged: 1})
 			if got, want := len(globex.sys.Keys()), map[bool]int{false: 10, true: 1}[dry]; got != want {
 				t.Fatalf("crashed after %d, dry %v: globex has %d records", kill, dry, got)
 			}
@@ -152,7 +156,7 @@ func TestBackfillSurvivesCrashes(t *testing.T) {
 // An edit is synced at once while a job waits for its rate limit.
 func TestLiveEditsOvertakeAJob(t *testing.T) {
 	_, acme, globex := newBackfillWorld(t, 30)
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 	for acme.work() {
 	}
 	key := acme.sys.Keys()[0]
@@ -164,7 +168,7 @@ func TestLiveEditsOvertakeAJob(t *testing.T) {
 	}
 	globex.wantField(globex.sys.Keys()[0], "title", "live")
 	j := acme.job()
-	if j.State != core.JobRunning || j.WaitReason != "job.rate" || j.Count.Done() > 5 || !j.TotalFinal && j.Total == 0 {
+	if j.State != model.JobRunning || j.WaitReason != "job.rate" || j.Count.Done() > 5 || !j.TotalFinal && j.Total == 0 {
 		t.Errorf("job %+v", j)
 	}
 }
@@ -174,54 +178,54 @@ func TestJobWaitsForItsSystem(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead},
 	})
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	for acme.work() {
 	}
-	if j := acme.job(); j.State != core.JobRunning || j.WaitReason != "system.throttled" || j.WaitUntilMillis <= acme.clock() || j.Count.Done() != 0 {
+	if j := acme.job(); j.State != model.JobRunning || j.WaitReason != "system.throttled" || j.WaitUntilMillis <= acme.clock() || j.Count.Done() != 0 {
 		t.Errorf("job %+v", j)
 	}
 	acme.sys.SetFaults()
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Entered: 3, Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Entered: 3, Unchanged: 1})
 }
 
 func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 	w, acme, globex := newBackfillWorld(t, 6)
-	setState := func(state core.JobState) core.CommandResult {
-		return acme.runCommand(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
+	setState := func(state model.JobState) effect.CommandResult {
+		return acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: state})
 	}
-	if a := setState(core.JobPaused); a.Refusal.Code != "job.unknown" {
+	if a := setState(model.JobPaused); a.Refusal.Code != "job.unknown" {
 		t.Errorf("%+v", a)
 	}
-	acme.startJob(core.JobBackfill, nil)
-	if a := acme.runCommand(core.StartJobCommand{NowMillis: acme.clock(), System: "desk", Kind: core.JobResync}); a.Refusal.Code != "job.running" {
+	acme.startJob(model.JobBackfill, nil)
+	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "desk", Kind: model.JobResync}); a.Refusal.Code != "job.running" {
 		t.Errorf("%+v", a)
 	}
-	if a := acme.runCommand(core.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: core.JobResync}); a.Refusal.Code != "job.system" {
+	if a := acme.runCommand(event.StartJobCommand{NowMillis: acme.clock(), System: "none", Kind: model.JobResync}); a.Refusal.Code != "job.system" {
 		t.Errorf("%+v", a)
 	}
-	if setState(core.JobPaused) != (core.CommandResult{}) || setState(core.JobPaused) != (core.CommandResult{AlreadyDone: true}) {
+	if setState(model.JobPaused) != (effect.CommandResult{}) || setState(model.JobPaused) != (effect.CommandResult{AlreadyDone: true}) {
 		t.Error("pause")
 	}
 	w.runUntilIdle()
-	if j := acme.job(); j.State != core.JobPaused || j.Count.Done() != 0 || len(globex.sys.Keys()) != 1 {
+	if j := acme.job(); j.State != model.JobPaused || j.Count.Done() != 0 || len(globex.sys.Keys()) != 1 {
 		t.Errorf("paused: %+v", j)
 	}
-	if setState(core.JobRunning) != (core.CommandResult{}) {
+	if setState(model.JobRunning) != (effect.CommandResult{}) {
 		t.Error("resume")
 	}
 	acme.work()
 	acme.work()
-	if setState(core.JobCanceled) != (core.CommandResult{}) || setState(core.JobRunning).Refusal.Code != "job.ended" {
+	if setState(model.JobCanceled) != (effect.CommandResult{}) || setState(model.JobRunning).Refusal.Code != "job.ended" {
 		t.Error("cancel")
 	}
 	w.runUntilIdle()
-	if j := acme.job(); j.State != core.JobCanceled || j.EndedMillis == 0 {
+	if j := acme.job(); j.State != model.JobCanceled || j.EndedMillis == 0 {
 		t.Errorf("canceled: %+v", j)
 	}
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	if j := acme.job(); j.State != core.JobDone || j.Count.Entered+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
+	if j := acme.job(); j.State != model.JobDone || j.Count.Entered+j.Count.Unchanged != j.Total || len(globex.sys.Keys()) != 7 {
 		t.Errorf("again: %+v", j)
 	}
 }
@@ -230,27 +234,27 @@ func TestJobIsPausedResumedAndCanceled(t *testing.T) {
 func TestResyncEmitsOnlyDifferences(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	ops := w.hub.head
-	acme.startJob(core.JobResync, nil)
+	acme.startJob(model.JobResync, nil)
 	w.runUntilIdle()
-	acme.wantJobCounts(core.JobCount{Unchanged: 1})
+	acme.wantJobCounts(pipeline.Counts{Unchanged: 1})
 	if w.hub.head != ops {
 		t.Errorf("%d ops", w.hub.head-ops)
 	}
 	acme.edit(a, "title", "unseen")
-	acme.startJob(core.JobResync, func(e *core.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.JobResync, func(e *event.StartJobCommand) { e.DryRun = true })
 	for acme.work() {
 	}
-	acme.wantJobCounts(core.JobCount{Changed: 1})
+	acme.wantJobCounts(pipeline.Counts{Changed: 1})
 	globex.wantField(b, "title", "printer")
-	acme.startJob(core.JobResync, nil)
+	acme.startJob(model.JobResync, nil)
 	for acme.work() || acme.publish() || globex.feed() || globex.work() {
 	}
-	acme.wantJobCounts(core.JobCount{Changed: 1})
+	acme.wantJobCounts(pipeline.Counts{Changed: 1})
 	globex.wantField(b, "title", "unseen")
 	w.runUntilIdle()
 }
 
-func (s *site) configure(change func(*core.System)) {
+func (s *site) configure(change func(*model.System)) {
 	sys := s.cfg.Systems["desk"]
 	change(&sys)
 	s.cfg.Systems["desk"] = sys
@@ -272,7 +276,7 @@ func TestETAIgnoresInterruptions(t *testing.T) {
 		},
 	} {
 		w, acme, _ := newBackfillWorld(t, 79)
-		acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+		acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 		acme.runWithoutPolling(4)
 		stop(acme)
 		acme.runWithoutPolling(4)
@@ -287,8 +291,8 @@ func TestETAIgnoresInterruptions(t *testing.T) {
 
 func TestRateOfAJobBeginsWithItsFirstRead(t *testing.T) {
 	w, acme, _ := newBackfillWorld(t, 9)
-	acme.step(core.RereadFeed{NowMillis: w.now, Pact: "ops"})
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+	acme.step(event.RereadFeed{NowMillis: w.now, Pact: "ops"})
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 	w.now += time.Hour.Milliseconds()
 	for acme.feed() || acme.work() {
 	}
@@ -303,30 +307,30 @@ func TestJobSkipsRecordThatAlwaysFails(t *testing.T) {
 	acme.sys.SetFaults(memory.Fault{
 		Kind: memory.FailBefore, Share: 1, Class: connectors.ClassUnavailable, Key: acme.sys.Keys()[1], Calls: []memory.Call{memory.CallRead},
 	})
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 	acme.runWithoutPolling(400)
-	if j := acme.job(); !j.Open() || j.Count != (core.JobCount{Entered: 4, Unchanged: 1}) {
+	if j := acme.job(); !j.Open() || j.Count != (pipeline.Counts{Entered: 4, Unchanged: 1}) {
 		t.Fatalf("while the whole system may be down: %+v", j)
 	}
 	acme.list()
 	acme.runWithoutPolling(2)
-	acme.wantJobCounts(core.JobCount{Entered: 4, Unchanged: 1, Failed: 1})
+	acme.wantJobCounts(pipeline.Counts{Entered: 4, Unchanged: 1, Failed: 1})
 }
 
 func TestRebindRunsAfterCurrentJob(t *testing.T) {
 	for _, cancel := range []bool{false, true} {
 		w, acme, globex := newBackfillWorld(t, 3)
-		acme.startJob(core.JobResync, nil)
-		acme.startJob(core.JobRebind, nil)
+		acme.startJob(model.JobResync, nil)
+		acme.startJob(model.JobRebind, nil)
 		acme.restart()
-		if j := acme.job(); j.Kind != core.JobResync || !j.RebindPending {
+		if j := acme.job(); j.Kind != model.JobResync || !j.RebindPending {
 			t.Fatalf("%+v", j)
 		}
 		if cancel {
-			acme.runCommand(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
+			acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: model.JobCanceled})
 		}
 		w.runUntilIdle()
-		if j := acme.job(); j.Kind != core.JobRebind || j.State != core.JobDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
+		if j := acme.job(); j.Kind != model.JobRebind || j.State != model.JobDone || j.RebindPending || len(globex.sys.Keys()) != 4 {
 			t.Errorf("canceled %v: %+v", cancel, j)
 		}
 	}
@@ -344,23 +348,23 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 			t.Fatalf("after %s globex has %d records, want %d", after, n, want)
 		}
 	}
-	acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1000) })
+	acme.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now + 1000) })
 	acme.createAndList(2)
 	since := w.now + 1
 	acme.createAndList(3)
 	shared("a listing", 0)
 	w.now += dayMillis
 	acme.runWithoutPolling(20)
-	acme.startJob(core.JobRebind, nil)
+	acme.startJob(model.JobRebind, nil)
 	shared("a sweep and a rebind", 0)
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 	shared("a dry run", 0)
-	acme.wantJobCounts(core.JobCount{Entered: 5})
-	acme.setBrakeLimit(core.BrakeCreateOut, 2)
-	acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.SinceMillis = since })
+	acme.wantJobCounts(pipeline.Counts{Entered: 5})
+	acme.setBrakeLimit(model.BrakeCreateOut, 2)
+	acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.SinceMillis = since })
 	shared("a backfill", 2)
-	acme.wantJobCounts(core.JobCount{Entered: 2, Held: 1, Left: 2})
-	acme.resolveBrake(core.BrakeCreateOut, false)
+	acme.wantJobCounts(pipeline.Counts{Entered: 2, Held: 1, Left: 2})
+	acme.resolveBrake(model.BrakeCreateOut, false)
 	shared("a release", 3)
 	acme.edit(acme.sys.Keys()[0], "title", "of today")
 	shared("an edit", 4)
@@ -369,14 +373,14 @@ func TestOldRecordsWaitForBackfill(t *testing.T) {
 // runRandomJobCommand starts, pauses, resumes or cancels a job at a random site.
 func (w *world) runRandomJobCommand() {
 	s := w.sites[w.rng.IntN(len(w.sites))]
-	kind := core.JobBackfill + core.JobKind(w.rng.IntN(2))
+	kind := model.JobBackfill + model.JobKind(w.rng.IntN(2))
 	switch w.rng.IntN(4) {
 	case 0:
-		s.runCommand(core.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: core.JobRunning + core.JobState(w.rng.IntN(2))})
+		s.runCommand(event.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: model.JobRunning + model.JobState(w.rng.IntN(2))})
 	case 1:
-		s.runCommand(core.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: core.JobCanceled})
+		s.runCommand(event.SetJobStateCommand{NowMillis: s.clock(), System: "desk", State: model.JobCanceled})
 	default:
-		s.runCommand(core.StartJobCommand{
+		s.runCommand(event.StartJobCommand{
 			NowMillis: s.clock(), System: "desk", Kind: kind, DryRun: w.rng.IntN(2) == 0, Rate: uint64(w.rng.IntN(4)),
 		})
 	}
@@ -385,15 +389,15 @@ func (w *world) runRandomJobCommand() {
 // A job that is canceled while its system is paused does not block the next job.
 func TestCanceledJobInPausedSystemDoesNotBlockNext(t *testing.T) {
 	w, acme, _ := newBackfillWorld(t, 5)
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
-	acme.startJob(core.JobResync, func(e *core.StartJobCommand) { e.Rate = 1 })
+	acme.startJob(model.JobResync, func(e *event.StartJobCommand) { e.Rate = 1 })
 	acme.pause(0)
-	acme.runCommand(core.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: core.JobCanceled})
-	acme.startJob(core.JobBackfill, nil)
+	acme.runCommand(event.SetJobStateCommand{NowMillis: acme.clock(), System: "desk", State: model.JobCanceled})
+	acme.startJob(model.JobBackfill, nil)
 	acme.resume()
 	w.runUntilIdle()
-	if j := acme.job(); j.Kind != core.JobBackfill || j.State != core.JobDone {
+	if j := acme.job(); j.Kind != model.JobBackfill || j.State != model.JobDone {
 		t.Errorf("%+v", j)
 	}
 }

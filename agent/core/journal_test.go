@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
@@ -39,7 +39,7 @@ func TestJournalRecordsEachStageOfAnEdit(t *testing.T) {
 		t.Errorf("globex's journal has %q, want %q", got, want)
 	}
 	for _, s := range []*site{acme, globex} {
-		s.step(core.Woken{NowMillis: s.clock() + 31*24*3600*1000})
+		s.step(event.Woken{NowMillis: s.clock() + 31*24*3600*1000})
 		if got := s.journal(a, "title"); len(got) != 0 && s == acme {
 			t.Errorf("after a month the journal still has %q", got)
 		}

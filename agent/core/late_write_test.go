@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -31,7 +32,7 @@ func newLateWriteWorld(t *testing.T, change func(*connectors.Capabilities), call
 func (w *world) runFor(d time.Duration) {
 	for end := w.now + d.Milliseconds(); w.now < end; w.now += 2000 {
 		for _, s := range w.sites {
-			s.step(core.Woken{NowMillis: s.clock()})
+			s.step(event.Woken{NowMillis: s.clock()})
 			s.list()
 			for s.feed() || s.publish() || s.work() {
 				continue
@@ -65,12 +66,12 @@ func (s *site) wantHoldCodes(want ...string) {
 
 func (s *site) retryHolds() {
 	for _, h := range s.holds() {
-		s.step(core.ReleaseHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
+		s.step(event.ReleaseHoldCommand{NowMillis: s.clock(), System: h.System, Record: h.Record, Field: h.Field})
 	}
 }
 
-func (s *site) waitingWrites() (all []core.WaitingWrite) {
-	s.view(func(tx store.Tx) (err error) { all, err = core.WaitingWrites(tx, s.cfg, "desk"); return err })
+func (s *site) waitingWrites() (all []intents.WaitingWrite) {
+	s.view(func(tx store.Tx) (err error) { all, err = intents.WaitingWrites(tx, s.cfg, "desk"); return err })
 	return all
 }
 
@@ -344,7 +345,7 @@ func TestLateStatusWithoutHistoryIsHeld(t *testing.T) {
 			acme.wantField(a, "status", "done")
 			globex.wantHoldCodes("write.unrecognized")
 			if h := globex.holds()["status"]; want == "done" {
-				globex.step(core.ResolveHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
+				globex.step(event.ResolveHoldCommand{NowMillis: w.now, System: h.System, Record: h.Record, Field: h.Field, Skip: true})
 			} else {
 				globex.retryHolds()
 			}

@@ -4,21 +4,22 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) link(record crdt.RecordID, key connectors.Key) core.CommandResult {
+func (s *site) link(record crdt.RecordID, key connectors.Key) effect.CommandResult {
 	s.w.t.Helper()
-	return s.runCommand(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key})
+	return s.runCommand(event.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key})
 }
 
-func (s *site) unlink(record crdt.RecordID, key connectors.Key) core.CommandResult {
+func (s *site) unlink(record crdt.RecordID, key connectors.Key) effect.CommandResult {
 	s.w.t.Helper()
-	return s.runCommand(core.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: true})
+	return s.runCommand(event.LinkCommand{NowMillis: s.clock(), System: "desk", Record: record, Key: key, Unlink: true})
 }
 
 // wantNoCreatesOrDeletes fails if an agent created or deleted a record since the counts were reset.
@@ -35,7 +36,7 @@ func (w *world) wantNoCreatesOrDeletes() {
 func TestUnlinkAndLinkAgain(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	id := acme.recordOf(a)
-	if got := acme.unlink(id, a); got != (core.CommandResult{}) {
+	if got := acme.unlink(id, a); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
@@ -55,7 +56,7 @@ func TestUnlinkAndLinkAgain(t *testing.T) {
 	if got := acme.unlink(id, a); got.Refusal.Code != "link.not_linked" {
 		t.Errorf("second unlink: %+v", got)
 	}
-	if got := acme.link(id, a); got != (core.CommandResult{}) {
+	if got := acme.link(id, a); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
@@ -73,11 +74,11 @@ func TestInvalidLinkCommandsAreRefused(t *testing.T) {
 	w.runUntilIdle()
 	id, second := acme.recordOf(a), acme.recordOf(other)
 	head := w.hub.head
-	for want, got := range map[string]core.CommandResult{
+	for want, got := range map[string]effect.CommandResult{
 		"link.unknown_record": acme.link(crdt.RecordID{7}, "99"),
 		"link.already_linked": acme.link(id, other),
 		"link.not_linked":     acme.unlink(id, other),
-		"merge.denied":        acme.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
+		"merge.denied":        acme.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: id, Second: second}),
 	} {
 		if got.Refusal.Code != want {
 			t.Errorf("%+v, want %s", got, want)
@@ -110,8 +111,8 @@ func TestMergeAndItsUndo(t *testing.T) {
 	for _, s := range w.sites {
 		s.sys.ResetCounts()
 	}
-	merge := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two}
-	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
+	merge := event.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two}
+	if got := globex.runCommand(merge); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
 	if got := globex.runCommand(merge); !got.AlreadyDone {
@@ -130,7 +131,7 @@ func TestMergeAndItsUndo(t *testing.T) {
 	globex.wantField(globexSource, "title", "the printer")
 	w.wantNoCreatesOrDeletes()
 	merge.Unmerge = true
-	if got := globex.runCommand(merge); got != (core.CommandResult{}) {
+	if got := globex.runCommand(merge); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
 	w.runUntilIdle()
@@ -159,7 +160,7 @@ func TestEditOfMergeSourceIsCopiedToTarget(t *testing.T) {
 	}
 	acme.edit(source, "title", "late")
 	acme.observe(source)
-	globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
+	globex.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 	w.runUntilIdle()
 	acme.wantField(target, "title", "late")
 }
@@ -179,7 +180,7 @@ func TestMergeDuringACreate(t *testing.T) {
 			for !acme.hasOpenIntent() && acme.feed() {
 				continue
 			}
-			globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
+			globex.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two})
 			for globex.publish() || acme.feed() {
 				continue
 			}
@@ -204,7 +205,7 @@ func TestRereadUnmergeDoesNotUndoUnlink(t *testing.T) {
 	}
 	acme.unlink(acme.recordOf(keys[1]), keys[1])
 	w.runUntilIdle()
-	acme.step(core.RereadFeed{NowMillis: w.now, Pact: "ops"})
+	acme.step(event.RereadFeed{NowMillis: w.now, Pact: "ops"})
 	if w.runUntilIdle(); !acme.recordOf(keys[1]).IsZero() {
 		t.Error("the unlinked record was linked again")
 	}
@@ -249,7 +250,7 @@ func TestMergeDoesNotShareOutOfScopeRecord(t *testing.T) {
 			if acme.recordOf(keys[1]).String() < acme.recordOf(keys[0]).String() {
 				slices.Reverse(keys)
 			}
-			merge := core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(keys[0]), Second: acme.recordOf(keys[1])}
+			merge := event.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(keys[0]), Second: acme.recordOf(keys[1])}
 			acme.unlink(merge.First, "")
 			if leaves == "before the undo" {
 				acme.runCommand(merge)

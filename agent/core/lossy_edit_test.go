@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -12,7 +12,7 @@ import (
 // plainTextBinding is for a system that stores descriptions without asterisks.
 type plainTextBinding struct{ testBinding }
 
-func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
+func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if f != "description" {
 		return b.testBinding.Put(f, v, local)
 	}
@@ -20,7 +20,7 @@ func (b plainTextBinding) Put(f crdt.Field, v value.Value, local map[string]valu
 }
 
 // Merge changes the first word that differs.
-func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *core.Problem) {
+func (b plainTextBinding) Merge(f crdt.Field, had value.Value, before, after map[string]value.Value) (value.Value, *model.Problem) {
 	if f != "description" {
 		return b.Get(f, after)
 	}

@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors"
@@ -14,10 +16,10 @@ import (
 // loseStore restarts the agent with an empty store and its recovery key.
 func (s *site) loseStore() {
 	var key [32]byte
-	s.view(func(tx store.Tx) (err error) { key, _, err = core.RecoveryKey(tx); return err })
+	s.view(func(tx store.Tx) (err error) { key, _, err = txn.RecoveryKey(tx); return err })
 	s.w.now += 1000
 	s.store, s.tasks, s.results = newStore(), nil, nil
-	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{9}, Recovery: key})
+	s.step(event.Opened{NowMillis: s.clock(), Entropy: [32]byte{9}, Recovery: key})
 	s.handshake()
 }
 
@@ -82,12 +84,12 @@ func TestLostStoreDoesNotRecreateDeletedCopy(t *testing.T) {
 
 // Rebuilding a link is not an initial sync, so the initial sync policy must not revert any edit.
 func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
-	for _, policy := range []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact} {
+	for _, policy := range []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
 			acme.setLabels(a, "one", "two")
 			w.runUntilIdle()
-			globex.configure(func(sys *core.System) { sys.OnInitialSync = policy })
+			globex.configure(func(sys *model.System) { sys.OnInitialSync = policy })
 			acme.edit(a, "title", "newer")
 			acme.setLabels(a, "added there", "two")
 			acme.readAndPublish(a)
@@ -105,7 +107,7 @@ func TestLostStoreIgnoresInitialSyncPolicy(t *testing.T) {
 func TestLostStoreDoesNotTreatNullLinkAsUnreadable(t *testing.T) {
 	for _, keys := range []bool{true, false} {
 		w, acme, globex, a, b := newScopedWorld(t)
-		acme.configure(func(sys *core.System) { sys.Capabilities.Correlation = keys })
+		acme.configure(func(sys *model.System) { sys.Capabilities.Correlation = keys })
 		acme.setInScope(a, false)
 		w.runUntilIdle()
 		acme.loseStore()
@@ -137,7 +139,7 @@ func TestLostStoreDoesNotDuplicateOutOfScopeCopy(t *testing.T) {
 func TestLostStoreDoesNotRepeatDeleteComment(t *testing.T) {
 	for _, internal := range []bool{true, false} {
 		w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { setInternal(c, internal) })
-		allowDeletes(w, core.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
+		allowDeletes(w, model.DeletePolicy{Comment: "gone", Set: fields("status", "done")}, "acme")
 		w.must(acme.sys.Delete(a))
 		w.runUntilIdle()
 		globex.loseStore()

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -70,10 +72,10 @@ func (s *site) wantWrites(kind connectors.WriteKind, want int) {
 	}
 }
 
-func (s *site) holds() map[string]core.Hold {
-	out := map[string]core.Hold{}
+func (s *site) holds() map[string]holds.Hold {
+	out := map[string]holds.Hold{}
 	s.view(func(tx store.Tx) error {
-		all, err := core.Holds(tx, "")
+		all, err := holds.List(tx, "")
 		for _, h := range all {
 			out[string(h.Field)] = h
 		}
@@ -109,7 +111,7 @@ func (s *site) register(key connectors.Key, f crdt.Field) *crdt.Register {
 
 // observe makes the agent read one record now. Resulting writes are not executed.
 func (s *site) observe(key connectors.Key) {
-	s.step(core.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
+	s.step(event.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
 	for range 2 {
 		s.work()
 	}
@@ -131,7 +133,7 @@ func (s *site) doTask() {
 // runUntilWrite runs one agent until a write is about to be executed.
 func (s *site) runUntilWrite(key connectors.Key) {
 	s.w.t.Helper()
-	s.step(core.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
+	s.step(event.Hinted{NowMillis: s.w.now, System: "desk", Keys: []connectors.Key{key}})
 	before := s.writes
 	for s.feed() {
 	}

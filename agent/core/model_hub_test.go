@@ -3,7 +3,8 @@ package core_test
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -60,18 +61,18 @@ func (h *modelHub) put(r crdt.Register) {
 	h.regs[r.Op.Key], h.offsets[r.Op.Key] = &r, h.head
 }
 
-func (h *modelHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
+func (h *modelHub) publish(e outbox.Entry, nowMillis int64) event.OpResult {
 	op := e.Op
 	seen := h.authors[op.Author]
-	out := core.OpResult{Op: op.ID(), Outcome: core.OutcomeApplied, Offset: h.head}
+	out := event.OpResult{Op: op.ID(), Outcome: event.OutcomeApplied, Offset: h.head}
 	switch {
 	case op.Seq <= seen:
 		if reason := h.refused[op.ID()]; reason != "" {
-			out.Outcome, out.Reason = core.OutcomeRefused, reason
+			out.Outcome, out.Reason = event.OutcomeRefused, reason
 		}
 		return out
 	case op.Seq != seen+1, !e.After.IsZero() && h.authors[e.After.Author] < e.After.Seq:
-		out.Outcome = core.OutcomeGap
+		out.Outcome = event.OutcomeGap
 		return out
 	}
 	h.authors[op.Author] = op.Seq
@@ -85,9 +86,9 @@ func (h *modelHub) publish(e outbox.Entry, nowMillis int64) core.OpResult {
 	return out
 }
 
-func (h *modelHub) refuse(out core.OpResult, reason string) core.OpResult {
+func (h *modelHub) refuse(out event.OpResult, reason string) event.OpResult {
 	h.refused[out.Op] = reason
-	out.Outcome, out.Reason = core.OutcomeRefused, reason
+	out.Outcome, out.Reason = event.OutcomeRefused, reason
 	return out
 }
 
@@ -145,7 +146,7 @@ func (h *modelHub) recordConflict(loser, winner *crdt.Register) {
 
 // reseed joins the registers of a part, and records the seq from which the agent's outbox
 // continues.
-func (h *modelHub) reseed(part *core.ReseedPart) {
+func (h *modelHub) reseed(part *hubsync.ReseedPart) {
 	for _, r := range part.Registers {
 		if cur := h.regs[r.Op.Key]; cur == nil || r.Compare(cur) > 0 {
 			h.put(r)
@@ -157,7 +158,7 @@ func (h *modelHub) reseed(part *core.ReseedPart) {
 }
 
 // feed returns up to max registers after cursor.
-func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64) core.FeedBatch {
+func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64) event.FeedBatch {
 	var keys []crdt.Key
 	for k, at := range h.offsets {
 		if at > cursor.Offset {
@@ -165,7 +166,7 @@ func (h *modelHub) feed(pact crdt.Pact, cursor crdt.Position, max int, now int64
 		}
 	}
 	slices.SortFunc(keys, func(a, b crdt.Key) int { return int(h.offsets[a]) - int(h.offsets[b]) })
-	f := core.FeedBatch{NowMillis: now, Pact: pact, Head: h.head, Cursor: crdt.Position{Epoch: h.epoch, Offset: h.head}}
+	f := event.FeedBatch{NowMillis: now, Pact: pact, Head: h.head, Cursor: crdt.Position{Epoch: h.epoch, Offset: h.head}}
 	if len(keys) > max {
 		keys = keys[:max]
 		f.Cursor.Offset = h.offsets[keys[max-1]]

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -20,7 +20,7 @@ func newDeleteSyncWorld(t *testing.T) (w *world, acme, globex *site, a connector
 		s.cfg.Pacts["ops"].Deletes = []crdt.Site{"acme"}
 	}
 	sys := globex.cfg.Systems["desk"]
-	sys.OnDelete = core.DeletePolicy{Delete: true}
+	sys.OnDelete = model.DeletePolicy{Delete: true}
 	globex.cfg.Systems["desk"] = sys
 	a = acme.createRecord("k1", "one")
 	w.runUntilIdle()
@@ -71,12 +71,12 @@ func TestDeferredDeleteIsBraked(t *testing.T) {
 	w, acme, globex, a := newDeleteSyncWorld(t)
 	other := acme.createRecord("k2", "two")
 	w.runUntilIdle()
-	acme.setBrakeLimit(core.BrakeDeleteOut, 1)
+	acme.setBrakeLimit(model.BrakeDeleteOut, 1)
 	w.must(acme.sys.Delete(a))
 	w.must(acme.sys.Delete(other))
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 1)
-	acme.resolveBrake(core.BrakeDeleteOut, false)
+	acme.resolveBrake(model.BrakeDeleteOut, false)
 	w.runUntilIdle()
 	globex.wantWrites(connectors.WriteDelete, 2)
 }

@@ -6,7 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -40,7 +42,7 @@ func keyedTickets() *pact.Pact {
 	return p
 }
 
-func (s *site) setBinding(b core.Binding) {
+func (s *site) setBinding(b model.Binding) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
@@ -59,14 +61,14 @@ func (keyedBinding) Locals(f crdt.Field) []string {
 	return []string{string(f)}
 }
 
-func (b keyedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
+func (b keyedBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
 	if f == "sku" {
 		return local["assignee"], nil
 	}
 	return b.testBinding.Get(f, local)
 }
 
-func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *core.Problem) {
+func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Value) (map[string]value.Value, *model.Problem) {
 	if f == "sku" {
 		return map[string]value.Value{"assignee": v}, nil
 	}
@@ -76,7 +78,7 @@ func (b keyedBinding) Put(f crdt.Field, v value.Value, local map[string]value.Va
 // loseStoreAndKey restarts the agent with an empty store and without its recovery key.
 func (s *site) loseStoreAndKey() {
 	s.store, s.tasks, s.results = store.NewMemory(), nil, nil
-	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{99}})
+	s.step(event.Opened{NowMillis: s.clock(), Entropy: [32]byte{99}})
 	s.handshake()
 }
 
@@ -94,7 +96,7 @@ func (s *site) recordOf(key connectors.Key) (id crdt.RecordID) {
 // holdOn returns the code of the hold of a local record.
 func (s *site) holdOn(key connectors.Key) (code string) {
 	s.view(func(tx store.Tx) error {
-		all, err := core.Holds(tx, "desk")
+		all, err := holds.List(tx, "desk")
 		for _, h := range all {
 			if h.Key == key && h.Field == "" {
 				code = h.Code
@@ -397,7 +399,7 @@ func TestRandomNaturalKeys(t *testing.T) {
 				s.restart()
 			default:
 				w.now += int64(w.rng.IntN(1500))
-				s.step(core.Woken{NowMillis: s.clock()})
+				s.step(event.Woken{NowMillis: s.clock()})
 			}
 		}
 		w.clearFaults()

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -26,8 +27,8 @@ func TestLongOutboxDrainsWithoutHeartbeats(t *testing.T) {
 		}
 	}
 	effects := acme.stepEffects(w.hub.feed("ops", crdt.Position{Epoch: w.hub.epoch}, int(w.hub.head), acme.clock()))
-	for slices.Contains(effects, core.Effect(core.Wake{AtMillis: acme.clock()})) {
-		effects = acme.stepEffects(core.Woken{NowMillis: acme.clock()})
+	for slices.Contains(effects, effect.Effect(effect.Wake{AtMillis: acme.clock()})) {
+		effects = acme.stepEffects(event.Woken{NowMillis: acme.clock()})
 	}
 	acme.view(func(tx store.Tx) error {
 		left, err := outbox.List(tx, "ops")

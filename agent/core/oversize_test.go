@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -62,9 +63,9 @@ func (b extraFieldsBinding) Fields() []crdt.Field { return append(b.testBinding.
 func TestOversizeMergeIsRefused(t *testing.T) {
 	w, acme, merge := newLargeMerge(t)
 	pending := len(acme.pending())
-	effects, err := acme.sizeLimitedEngine().StepWithEffects(func(int64) core.Event { return merge })
+	effects, err := acme.sizeLimitedEngine().StepWithEffects(func(int64) event.Event { return merge })
 	w.must(err)
-	if a, _ := effects[0].(core.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != pending {
+	if a, _ := effects[0].(effect.CommandResult); a.Refusal.Code != "record.oversize" || len(acme.pending()) != pending {
 		t.Errorf("result %+v, %d new ops", a, len(acme.pending())-pending)
 	}
 }
@@ -85,12 +86,12 @@ func TestLostStoreResumesLargeMerge(t *testing.T) {
 			e := acme.sizeLimitedEngine()
 			for cursor := (crdt.Position{Epoch: w.hub.epoch}); cursor.Offset < w.hub.head; {
 				ev := w.hub.feed("ops", cursor, 1, acme.clock())
-				w.must(e.Step(func(int64) core.Event { return ev }))
+				w.must(e.Step(func(int64) event.Event { return ev }))
 				cursor = ev.Cursor
 			}
 			for range 10 {
 				w.now += 1000
-				w.must(e.Step(func(now int64) core.Event { return core.Woken{NowMillis: now} }))
+				w.must(e.Step(func(now int64) event.Event { return event.Woken{NowMillis: now} }))
 			}
 			copied := 0
 			for _, e := range acme.pending() {
@@ -107,7 +108,7 @@ func TestLostStoreResumesLargeMerge(t *testing.T) {
 
 // newLargeMerge returns a merge whose source has more data than one transaction of a
 // sizeLimitedStore.
-func newLargeMerge(t *testing.T) (*world, *site, core.MergeCommand) {
+func newLargeMerge(t *testing.T) (*world, *site, event.MergeCommand) {
 	t.Helper()
 	w, acme, _, one, _ := newSharedTicket(t, nil)
 	two := acme.createRecord("", "second")
@@ -124,9 +125,9 @@ func newLargeMerge(t *testing.T) (*world, *site, core.MergeCommand) {
 	}
 	p.Merges, desk.Binding = []crdt.Site{"acme"}, b
 	acme.cfg.Systems["desk"] = desk
-	acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{two}})
-	acme.step(core.Observed{NowMillis: w.now, System: "desk", Record: rec})
-	return w, acme, core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(one), Second: acme.recordOf(two)}
+	acme.step(event.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{two}})
+	acme.step(event.Observed{NowMillis: w.now, System: "desk", Record: rec})
+	return w, acme, event.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(one), Second: acme.recordOf(two)}
 }
 
 func (s *site) sizeLimitedEngine() *engine.Engine {
@@ -152,11 +153,11 @@ func (s *site) makeOversize(key connectors.Key) {
 // readThroughEngine reads a record and passes all results to an engine with a sizeLimitedStore.
 func (s *site) readThroughEngine(key connectors.Key) {
 	e := s.sizeLimitedEngine()
-	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
+	s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 	for len(s.tasks) > 0 {
 		_, ev := s.tasks[0]()
 		s.tasks = s.tasks[1:]
-		s.w.must(e.Step(func(int64) core.Event { return s.withCurrentTime(ev) }))
+		s.w.must(e.Step(func(int64) event.Event { return s.withCurrentTime(ev) }))
 	}
 }
 

@@ -4,7 +4,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -16,7 +19,7 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 	t.Helper()
 	w = newWorld(t, 1, memory.All())
 	acme, globex = w.sites[0], w.sites[1]
-	acme.configure(func(s *core.System) { s.ShareNumber = true })
+	acme.configure(func(s *model.System) { s.ShareNumber = true })
 	globex.pause(0)
 	a = acme.sys.Create("jane", fields("title", "printer"), time.Time{})
 	b = globex.sys.Create("old tool", fields("title", "printer"), time.Time{})
@@ -32,17 +35,17 @@ func newSyncedByOtherTool(t *testing.T) (w *world, acme, globex *site, a, b conn
 // pair links b to the only record whose number a partner has published.
 func (s *site) pair(b connectors.Key, sinceMillis int64) {
 	s.w.t.Helper()
-	var numbers []core.Number
+	var numbers []pipeline.Number
 	s.view(func(tx store.Tx) (err error) {
-		numbers, err = core.Numbers(tx, "ops")
+		numbers, err = pipeline.Numbers(tx, "ops")
 		return err
 	})
 	if len(numbers) != 1 || numbers[0].Site != "acme" || numbers[0].Number == "" {
 		s.w.t.Fatalf("numbers = %+v, want one from acme", numbers)
 	}
 	rec, _ := s.sys.Get(b)
-	e := core.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
-	if got := s.runCommand(e); got != (core.CommandResult{}) {
+	e := event.PairCommand{NowMillis: s.clock(), System: "desk", Record: numbers[0].Record, Key: b, Entries: rec.Children, SinceMillis: sinceMillis}
+	if got := s.runCommand(e); got != (effect.CommandResult{}) {
 		s.w.t.Fatalf("pair = %+v, want success", got)
 	}
 }
@@ -94,7 +97,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 	w, acme, globex, _, b := newSyncedByOtherTool(t)
 	globex.pair(b, 0)
 	other := globex.sys.Create("old tool", fields("title", "partner unknown"), time.Time{})
-	globex.runCommand(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
+	globex.runCommand(event.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: other})
 	globex.resume()
 	w.runUntilIdle()
 	globex.store = newStore()
@@ -108,7 +111,7 @@ func TestExcludedRecordStaysOutAfterStoreLoss(t *testing.T) {
 
 func TestExcludedPairIsCreatedOnNeitherSide(t *testing.T) {
 	w, acme, globex, a, b := newSyncedByOtherTool(t)
-	globex.runCommand(core.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
+	globex.runCommand(event.ExcludeCommand{NowMillis: globex.clock(), System: "desk", Key: b, Record: acme.recordOf(a)})
 	globex.resume()
 	w.runUntilIdle()
 	globex.pair(b, 0)

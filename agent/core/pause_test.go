@@ -5,22 +5,25 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 )
 
-func (s *site) pause(until int64) core.CommandResult {
-	return s.runCommand(core.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
+func (s *site) pause(until int64) effect.CommandResult {
+	return s.runCommand(event.PauseCommand{NowMillis: s.clock(), System: "desk", UntilMillis: until, By: "ana", Reason: "migration"})
 }
 
-func (s *site) resume() core.CommandResult {
-	return s.runCommand(core.ResumeCommand{NowMillis: s.clock(), System: "desk"})
+func (s *site) resume() effect.CommandResult {
+	return s.runCommand(event.ResumeCommand{NowMillis: s.clock(), System: "desk"})
 }
 
-func (s *site) paused() (p core.Pause, ok bool) {
-	s.view(func(tx store.Tx) (err error) { p, ok, err = core.PauseOf(tx, "desk"); return err })
+func (s *site) paused() (p pauses.Pause, ok bool) {
+	s.view(func(tx store.Tx) (err error) { p, ok, err = pauses.Get(tx, "desk"); return err })
 	return p, ok
 }
 
@@ -88,7 +91,7 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if a := acme.pause(0); !a.AlreadyDone {
 			t.Error("second pause does not report AlreadyDone")
 		}
-		want := core.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
+		want := pauses.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
 		if p, ok := acme.paused(); !ok || p != want {
 			t.Errorf("paused %v %+v, want %+v", ok, p, want)
 		}
@@ -109,15 +112,15 @@ func TestPauseEndsAtItsTime(t *testing.T) {
 	acme := w.sites[0]
 	acme.pause(acme.clock() + 60_000)
 	w.now += 59_999
-	acme.step(core.Woken{NowMillis: acme.clock()})
+	acme.step(event.Woken{NowMillis: acme.clock()})
 	if _, ok := acme.paused(); !ok {
 		t.Fatal("the pause ended early")
 	}
 	before := len(acme.notices)
 	w.now++
-	acme.step(core.Woken{NowMillis: acme.clock()})
-	acme.step(core.Woken{NowMillis: acme.clock()})
-	if _, ok := acme.paused(); ok || len(acme.notices) != before+1 || acme.notices[before].Kind != core.NoticeResumed {
+	acme.step(event.Woken{NowMillis: acme.clock()})
+	acme.step(event.Woken{NowMillis: acme.clock()})
+	if _, ok := acme.paused(); ok || len(acme.notices) != before+1 || acme.notices[before].Kind != effect.NoticeResumed {
 		t.Errorf("paused %v, notices %v", ok, acme.notices[before:])
 	}
 }
@@ -129,7 +132,7 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 		w.runUntilIdle()
 		got := ""
 		globex.view(func(tx store.Tx) error {
-			all, err := core.AnnouncedPauses(tx, globex.cfg.Pacts["ops"], atMillis)
+			all, err := hubsync.AnnouncedPauses(tx, globex.cfg.Pacts["ops"], atMillis)
 			for _, a := range all {
 				got += a.By + a.Reason + a.Notice
 			}
@@ -141,14 +144,14 @@ func TestPauseIsAnnouncedOnlyWithANotice(t *testing.T) {
 	}
 	acme.pause(0)
 	wantAnnounced(0, "")
-	acme.runCommand(core.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
+	acme.runCommand(event.PauseCommand{NowMillis: acme.clock(), System: "desk", By: "ana", Reason: "ours", Notice: "soon"})
 	wantAnnounced(0, "soon")
 	acme.restart()
 	wantAnnounced(0, "soon")
 	acme.resume()
 	wantAnnounced(0, "")
 	until := acme.clock() + 1000
-	acme.runCommand(core.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
+	acme.runCommand(event.PauseCommand{NowMillis: acme.clock(), System: "desk", UntilMillis: until, Notice: "a second"})
 	wantAnnounced(until-1, "a second")
 	wantAnnounced(until, "")
 }

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
@@ -73,14 +74,14 @@ func TestFirstLoadOfALaterMemberIsQuiet(t *testing.T) {
 
 func TestBackfillJobIsQuietButSharingAnOldRecordNotifies(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
+	acme.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 	acme.oldTicket(time.Second)
 	escalated := acme.oldTicket(time.Second)
 	w.runUntilIdle()
 	acme.edit(escalated, "title", "urgent again")
 	w.runUntilIdle()
 	globex.wantNotifications(6, 6)
-	acme.startJob(core.JobBackfill, nil)
+	acme.startJob(model.JobBackfill, nil)
 	w.runUntilIdle()
 	globex.wantNotifications(6, 0)
 }
@@ -110,15 +111,15 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			w := newWorld(t, 1, tc.caps)
 			acme := w.sites[0]
 			w.sites = w.sites[:tc.sites]
-			acme.configure(func(sys *core.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
+			acme.configure(func(sys *model.System) { sys.BackfillBefore = time.UnixMilli(w.now) })
 			acme.oldTicket(time.Hour)
 			w.runUntilIdle()
-			acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.DryRun = true })
+			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 			w.runUntilIdle()
 			var got []string
 			writes := acme.job().Writes
 			acme.view(func(tx store.Tx) (err error) {
-				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", core.WriteCount{}, writes)
+				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", model.WriteCount{}, writes)
 				return err
 			})
 			if !slices.Equal(got, tc.want) {

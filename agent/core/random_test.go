@@ -9,7 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -181,7 +182,7 @@ func runWorld(t *testing.T, k worldConfig, seed uint64) {
 	before := w.writes()
 	for _, s := range w.sites { // reading everything again must write nothing
 		for _, key := range s.sys.Keys() {
-			s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
+			s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: []connectors.Key{key}})
 		}
 	}
 	w.runUntilIdle()
@@ -251,7 +252,7 @@ func (w *world) checkInvariants(k worldConfig) {
 			if all, err := outbox.List(tx, "ops"); err != nil || len(all) > 0 {
 				w.fatalf("%s: outbox has %d ops when idle (%v)", s.name, len(all), err)
 			}
-			holds, err := core.Holds(tx, "")
+			holds, err := holds.List(tx, "")
 			for _, h := range holds {
 				if h.Code != "counter.ambiguous" && (k.policy == "" || h.Code != "conflict.ask" && h.Code != "conflict.merge") {
 					w.fatalf("%s: hold when idle: %+v (%v)", s.name, h, err)
@@ -288,7 +289,7 @@ func (w *world) checkRecord(tx store.Tx, s *site, key connectors.Key) {
 		if r == nil {
 			w.fatalf("%s: %s has no register %s", s.name, key, f)
 		}
-		if h, held, err := core.HoldOf(tx, "desk", id, f); held || err != nil {
+		if h, held, err := holds.Get(tx, "desk", id, f); held || err != nil {
 			w.logf("%s holds %s: %+v (%v)", s.name, f, h, err)
 			continue
 		}

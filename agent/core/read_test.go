@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -60,7 +61,7 @@ func TestDeleteBeforeReadBackClosesIntent(t *testing.T) {
 			continue
 		}
 		w.now += 10_000
-		globex.step(core.Woken{NowMillis: globex.clock()})
+		globex.step(event.Woken{NowMillis: globex.clock()})
 	}
 	globex.wantWrites(connectors.WriteUpdate, 1)
 	globex.view(func(tx store.Tx) error {

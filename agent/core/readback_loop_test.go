@@ -4,7 +4,7 @@ import (
 	"context"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -52,7 +52,7 @@ func TestReadBackLoopHoldsOneField(t *testing.T) {
 	for _, s := range w.sites {
 		s.conn = s.sys.Connector()
 	}
-	heldAt.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
+	heldAt.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: "description"})
 	w.runUntilIdle()
 	if _, ok := heldAt.holds()["description"]; ok {
 		t.Error("the field is still held after the release")

@@ -8,7 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -25,9 +27,9 @@ func (s *site) rebind(b testBinding) {
 	sys := s.cfg.Systems["desk"]
 	sys.Binding = b
 	s.cfg.Systems["desk"] = sys
-	s.startJob(core.JobRebind, nil)
+	s.startJob(model.JobRebind, nil)
 	s.w.runUntilIdle()
-	if j := s.job(); j.State != core.JobDone {
+	if j := s.job(); j.State != model.JobDone {
 		s.w.fatalf("rebind job = %+v, want done", j)
 	}
 }
@@ -97,8 +99,8 @@ func TestRebindSharesRecordsThatEnterScope(t *testing.T) {
 // statusOnly maps only the status, to keep a test with many records fast.
 type statusOnly struct{ testBinding }
 
-func (statusOnly) Fields() []crdt.Field               { return []crdt.Field{"status"} }
-func (statusOnly) Collections() []core.CollectionRule { return nil }
+func (statusOnly) Fields() []crdt.Field                { return []crdt.Field{"status"} }
+func (statusOnly) Collections() []model.CollectionRule { return nil }
 
 // Rebinding many records to an equivalent binding causes no op and no write.
 func TestRebindOfManyRecords(t *testing.T) {
@@ -148,10 +150,10 @@ func TestRebindOfManyRecords(t *testing.T) {
 	acme.cfg.Systems["desk"] = sys
 	before := len(acme.pending())
 	for i := range n {
-		ev := core.Observed{NowMillis: acme.clock(), System: "desk", Record: connectors.Record{Key: key(i), Revision: "r", Fields: observed}}
+		ev := event.Observed{NowMillis: acme.clock(), System: "desk", Record: connectors.Record{Key: key(i), Revision: "r", Fields: observed}}
 		for _, eff := range acme.stepEffects(ev) {
 			switch e := eff.(type) {
-			case core.Wake:
+			case effect.Wake:
 			default:
 				t.Fatalf("record %d: %T %+v", i, e, e)
 			}

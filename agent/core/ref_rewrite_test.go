@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -22,14 +23,14 @@ func TestRefsAreRewrittenInBatches(t *testing.T) {
 	if slices.Compare(one[:], two[:]) > 0 {
 		source = 0
 	}
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 	w.runUntilIdle()
 	for range children {
 		acme.sys.Create("jane", fields("title", "child", "parent", string(keys[source])), time.Time{})
 	}
 	w.runUntilIdle()
-	globex.step(core.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
-	globex.step(core.Woken{NowMillis: globex.clock()})
+	globex.step(event.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
+	globex.step(event.Woken{NowMillis: globex.clock()})
 	globex.view(func(tx store.Tx) error {
 		st, err := core.StatusOf(tx, "desk")
 		if st.Reads > children/2 {
@@ -77,7 +78,7 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 				slices.Reverse(keys[:2])
 				slices.Reverse(copies[:2])
 			}
-			acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
+			acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 			w.runUntilIdle()
 			n := 1
 			if tc.both {
@@ -92,7 +93,7 @@ func TestSetRefsAreRewrittenAfterUnmerge(t *testing.T) {
 				w.runUntilIdle()
 				globex.wantBlocks(copies[2], copies[1])
 			}
-			globex.step(core.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
+			globex.step(event.MergeCommand{NowMillis: globex.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
 			w.runUntilIdle()
 			acme.wantBlocks(keys[2], keys[:n]...)
 			globex.wantBlocks(copies[2], copies[:n]...)
@@ -126,13 +127,13 @@ func TestSetRefFollowsRecreatedMergeTarget(t *testing.T) {
 		w.runUntilIdle()
 		target = acme.recordOf(late)
 	}
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: target, Second: source})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: target, Second: source})
 	acme.setBlocks(keys[2], late)
 	w.runUntilIdle()
 	globex.wantBlocks(copies[2], copies[1])
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: target, Second: source, Unmerge: true})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: target, Second: source, Unmerge: true})
 	w.runUntilIdle()
 	acme.wantBlocks(keys[2], late)
 	own := globex.counterparts(acme, []connectors.Key{late})

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -216,7 +218,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	if !h.Quiet || strings.Contains(h.Message, string(secret)) {
 		t.Fatalf("holds %+v", h)
 	}
-	alerts := acme.countNotices(core.NoticeHoldOpened)
+	alerts := acme.countNotices(effect.NoticeHoldOpened)
 	globex.edit(b, "parent", string(b))
 	w.runUntilIdle()
 	acme.observe(a)
@@ -224,7 +226,7 @@ func TestUnresolvedRefAlertsWhenItBlocksAnUpdate(t *testing.T) {
 	if h := acme.holds()["parent"]; h.Code != "ref.unresolved" || h.Quiet || !h.Outgoing {
 		t.Errorf("holds %+v", h)
 	}
-	if n := acme.countNotices(core.NoticeHoldOpened) - alerts; n != 1 {
+	if n := acme.countNotices(effect.NoticeHoldOpened) - alerts; n != 1 {
 		t.Errorf("%d hold notices, want 1", n)
 	}
 	acme.skipHold("parent")
@@ -310,7 +312,7 @@ func TestSkippedRefIsNotWrittenLater(t *testing.T) {
 	acme.edit(a, "parent", string(late))
 	w.runUntilIdle()
 	h := globex.holds()["parent"]
-	globex.step(core.ResolveHoldCommand{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: "parent", Skip: true, By: "bob"})
+	globex.step(event.ResolveHoldCommand{NowMillis: globex.clock(), System: "desk", Record: h.Record, Field: "parent", Skip: true, By: "bob"})
 	globex.sys.SetFaults()
 	acme.edit(late, "title", "at last")
 	w.runUntilIdle()
@@ -356,7 +358,7 @@ func TestAllPendingRefsFollowAMerge(t *testing.T) {
 		acme.sys.Create("jane", fields("title", "child", "parent", string(late)), time.Time{})
 	}
 	w.runUntilIdle()
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: acme.recordOf(late)})
 	for acme.publish() || globex.feed() {
 		continue
 	}
@@ -388,7 +390,7 @@ func TestRefFollowsAMerge(t *testing.T) {
 		s.cfg.Pacts["ops"] = &p
 	}
 	one, two := acme.recordOf(keys[0]), acme.recordOf(keys[1])
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two})
 	w.runUntilIdle()
 	target, source := 0, 1
 	if slices.Compare(one[:], two[:]) > 0 {
@@ -397,7 +399,7 @@ func TestRefFollowsAMerge(t *testing.T) {
 	acme.edit(keys[2], "parent", string(keys[source]))
 	w.runUntilIdle()
 	globex.wantField(copies[2], "parent", string(copies[target]))
-	acme.step(core.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
+	acme.step(event.MergeCommand{NowMillis: acme.clock(), Pact: "ops", First: one, Second: two, Unmerge: true})
 	w.runUntilIdle()
 	acme.wantField(keys[2], "parent", string(keys[source]))
 	globex.wantField(copies[2], "parent", string(copies[source]))

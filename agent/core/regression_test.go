@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -82,7 +83,7 @@ func TestReissuedStampStaysAboveItsBase(t *testing.T) {
 func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 	for _, acked := range []bool{false, true} {
 		w, acme, globex, a, b := newSharedTicket(t, nil)
-		allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+		allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 		globex.edit(b, "title", "older")
 		acme.edit(a, "title", "newer")
 		acme.readAndPublish(a)
@@ -100,7 +101,7 @@ func TestDeleteIsHeldAfterLosingLocalEdit(t *testing.T) {
 
 func TestOwnDeleteOpensNoHold(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	w.must(acme.sys.Delete(a))
 	w.runUntilIdle()
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
@@ -127,7 +128,7 @@ func TestReenteringScopeSurvivesAFailedRead(t *testing.T) {
 
 func TestMoveSyncsWhenOldKeyIsReadFirst(t *testing.T) {
 	w, acme, globex := newKeyedWorld(t, 1, nil)
-	allowDeletes(w, core.DeletePolicy{}, "acme")
+	allowDeletes(w, model.DeletePolicy{}, "acme")
 	old := acme.createRecord("b-1", "bolt")
 	w.runUntilIdle()
 	acme.createRecord("b-1", "moved")
@@ -163,7 +164,7 @@ func TestRestoredBrakeResolutionSurvivesAFailedRead(t *testing.T) {
 	acme.sys.Restore(backup)
 	acme.observe(a)
 	acme.sys.SetFaults(memory.Fault{Kind: memory.Hidden, Share: 1})
-	acme.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeRestored, Discard: true})
+	acme.step(event.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: model.BrakeRestored, Discard: true})
 	acme.runWithoutPolling(1)
 	acme.sys.SetFaults()
 	w.runUntilIdle()
@@ -186,7 +187,7 @@ func TestLabelRemovedDuringStoreLossIsSynced(t *testing.T) {
 // trimmingBinding trims the whitespace around labels, as real bindings do.
 type trimmingBinding struct{ testBinding }
 
-func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *core.Problem) {
+func (b trimmingBinding) Get(f crdt.Field, local map[string]value.Value) (value.Value, *model.Problem) {
 	v, problem := b.testBinding.Get(f, local)
 	if f == "labels" {
 		v = listOf(strings.Fields(strings.Join(texts(v), " "))...)

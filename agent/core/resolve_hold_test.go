@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -12,26 +14,26 @@ import (
 )
 
 // resolveHold acknowledges or skips the hold of a field.
-func (s *site) resolveHold(field string, skip bool) core.CommandResult {
+func (s *site) resolveHold(field string, skip bool) effect.CommandResult {
 	s.w.t.Helper()
 	h := s.holds()[field]
-	for _, eff := range s.stepEffects(core.ResolveHoldCommand{
+	for _, eff := range s.stepEffects(event.ResolveHoldCommand{
 		NowMillis: s.clock(), System: "desk", Record: h.Record, Field: crdt.Field(field), Skip: skip, By: "ana", Reason: "why",
 	}) {
-		if a, ok := eff.(core.CommandResult); ok {
+		if a, ok := eff.(effect.CommandResult); ok {
 			return a
 		}
 	}
 	s.w.fatalf("no CommandResult")
-	return core.CommandResult{}
+	return effect.CommandResult{}
 }
 
-func (s *site) holdGroups() (out []core.HoldGroup) {
-	s.view(func(tx store.Tx) (err error) { out, err = core.HoldGroups(tx); return err })
+func (s *site) holdGroups() (out []holds.Group) {
+	s.view(func(tx store.Tx) (err error) { out, err = holds.Groups(tx); return err })
 	return out
 }
 
-func (s *site) countNotices(kind core.NoticeKind) (n int) {
+func (s *site) countNotices(kind effect.NoticeKind) (n int) {
 	for _, notice := range s.notices {
 		if notice.Kind == kind {
 			n++
@@ -45,7 +47,7 @@ func TestAckedHoldStays(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.resolveHold("status", false); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("status", false); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	acme.edit(a, "title", "second")
@@ -58,7 +60,7 @@ func TestAckedHoldStays(t *testing.T) {
 	}
 	h := acme.holds()["status"]
 	acme.view(func(tx store.Tx) error {
-		res, ok, err := core.ResolutionOf(tx, &h)
+		res, ok, err := holds.ResolutionOf(tx, &h)
 		if !ok || res.Skip || res.By != "ana" || res.Reason != "why" || res.AtMillis == 0 {
 			t.Errorf("%+v %v", res, ok)
 		}
@@ -79,7 +81,7 @@ func TestSkippedEditIsNotSent(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
 	acme.edit(a, "status", "escalated")
 	w.runUntilIdle()
-	if got := acme.resolveHold("status", true); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("status", true); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	w.runUntilIdle()
@@ -116,7 +118,7 @@ func TestSkippedVersionIsNotWritten(t *testing.T) {
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "second")
 	w.runUntilIdle()
-	if got := globex.resolveHold("title", true); got != (core.CommandResult{}) {
+	if got := globex.resolveHold("title", true); got != (effect.CommandResult{}) {
 		t.Fatalf("%+v", got)
 	}
 	globex.sys.SetFaults()
@@ -126,14 +128,14 @@ func TestSkippedVersionIsNotWritten(t *testing.T) {
 	if groups := globex.holdGroups(); len(groups) != 1 || groups[0].Resolved != 1 || groups[0].Outgoing {
 		t.Errorf("%+v", groups)
 	}
-	before := globex.countNotices(core.NoticeHoldOpened)
+	before := globex.countNotices(effect.NoticeHoldOpened)
 	globex.sys.SetFaults(memory.Fault{Kind: memory.Refuse, Field: "title"})
 	acme.edit(a, "title", "third")
 	w.runUntilIdle()
 	if groups := globex.holdGroups(); len(groups) != 1 || groups[0].Resolved != 0 { // another version is a new hold
 		t.Errorf("%+v", groups)
 	}
-	if globex.countNotices(core.NoticeHoldOpened) == before {
+	if globex.countNotices(effect.NoticeHoldOpened) == before {
 		t.Error("the new hold produced no notice")
 	}
 	globex.sys.SetFaults()
@@ -155,7 +157,7 @@ func TestInvalidResolutionIsRefused(t *testing.T) {
 	if got := acme.resolveHold("", true); got.Refusal.Code != "hold.not_skippable" {
 		t.Errorf("%+v", got)
 	}
-	if got := acme.resolveHold("", false); got != (core.CommandResult{}) {
+	if got := acme.resolveHold("", false); got != (effect.CommandResult{}) {
 		t.Errorf("%+v", got)
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -57,14 +59,14 @@ func TestUndetectedStaleStoreLooksUpOwnRecords(t *testing.T) {
 	acme.cfg.Systems["other"] = acme.cfg.Systems["desk"]
 	acme.restart()
 	for _, key := range []connectors.Key{before, acme.createRecord("", "after it")} {
-		acme.step(core.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{key}})
+		acme.step(event.Hinted{NowMillis: w.now, System: "desk", Keys: []connectors.Key{key}})
 		_, read := acme.read(key)()
 		var finds, writes bool
 		for _, e := range acme.stepEffects(acme.withCurrentTime(read)) {
 			switch e.(type) {
-			case core.Find:
+			case effect.Find:
 				finds = true
-			case core.Write:
+			case effect.Write:
 				writes = true
 			}
 		}
@@ -94,7 +96,7 @@ func TestUndetectedStaleStoreAddsNoDuplicateComment(t *testing.T) {
 func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 	for keys, want := range map[bool]int{true: 1, false: 0} {
 		_, acme, globex, _, _ := newSharedTicket(t, func(c *connectors.Capabilities) { c.Correlation = keys })
-		acme.setBrakeLimit(core.BrakeCreateIn, 2)
+		acme.setBrakeLimit(model.BrakeCreateIn, 2)
 		globex.createAndPublish("before the start")
 		acme.restart()
 		acme.applyFeedOnly()
@@ -107,7 +109,7 @@ func TestRestartCostsOneLookUpForEachRecordThatWaited(t *testing.T) {
 			t.Errorf("with keys %v: %d lookups, want %d", keys, got, want)
 		}
 		for _, n := range acme.notices {
-			if n.Kind == core.NoticeInDoubt {
+			if n.Kind == effect.NoticeInDoubt {
 				t.Errorf("with keys %v: %+v", keys, n)
 			}
 		}

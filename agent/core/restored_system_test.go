@@ -3,7 +3,7 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -21,7 +21,7 @@ func TestRestoredSystemGetsItsCommentsBack(t *testing.T) {
 		if again := acme.comment(a, "since", false); again != lost {
 			t.Fatalf("key %s, want %s again", again, lost)
 		}
-		acme.resolveBrake(core.BrakeRestored, discard)
+		acme.resolveBrake(model.BrakeRestored, discard)
 		w.runUntilIdle()
 		acme.wantEntries(a, comments, "since", "mine", "theirs")
 		globex.wantEntries(b, comments, "mine", "theirs", "since")
@@ -37,7 +37,7 @@ func TestReleasedRestoredValueIsSentEvenIfAgentWroteIt(t *testing.T) {
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(core.BrakeRestored, false)
+	acme.resolveBrake(model.BrakeRestored, false)
 	w.runUntilIdle()
 	globex.wantField(b, "title", "old")
 }
@@ -49,7 +49,7 @@ func TestDiscardedRestoredCommentIsNotSent(t *testing.T) {
 	acme.editEntry(a, comments, connectors.EntryInput{Key: entry, Body: "enough"})
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(core.BrakeRestored, true)
+	acme.resolveBrake(model.BrakeRestored, true)
 	w.runUntilIdle()
 	globex.wantEntries(b, comments, "enough")
 }
@@ -65,7 +65,7 @@ func TestDiscardRemovesLabelsThatPactLacks(t *testing.T) {
 	w.runUntilIdle()
 	acme.sys.Restore(backup)
 	acme.observe(a)
-	acme.resolveBrake(core.BrakeRestored, true)
+	acme.resolveBrake(model.BrakeRestored, true)
 	w.runUntilIdle()
 	acme.wantLabels(a)
 	globex.wantLabels(b)

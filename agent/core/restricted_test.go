@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -130,7 +131,7 @@ func TestRestrictionDuringAWrite(t *testing.T) {
 
 func TestDeletionOfARestrictedRecordStaysLocal(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, nil)
-	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	acme.restrict(a, true)
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))
@@ -154,7 +155,7 @@ func TestFileOfARestrictedRecordIsNotServed(t *testing.T) {
 		acme.restrict(a, restricted)
 		w.runUntilIdle()
 		acme.view(func(tx store.Tx) error {
-			_, served, err := core.LocateAttachment(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
+			_, served, err := children.LocateAttachment(tx, acme.cfg, entry, sha256.Sum256([]byte("the plan")), "globex")
 			if served == restricted {
 				t.Errorf("restricted: %t, served: %t", restricted, served)
 			}

@@ -4,7 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -110,7 +111,7 @@ func TestEditsWhileOutOfScopeConflict(t *testing.T) {
 func TestDeleteOfOutOfScopeRecordIsNotSynced(t *testing.T) {
 	for _, lost := range []bool{false, true} {
 		w, acme, globex, a, _ := newScopedWorld(t)
-		allowDeletes(w, core.DeletePolicy{Delete: true}, "acme", "globex")
+		allowDeletes(w, model.DeletePolicy{Delete: true}, "acme", "globex")
 		acme.setInScope(a, false)
 		w.runUntilIdle()
 		if lost {
@@ -135,7 +136,7 @@ func (s *site) linked(key connectors.Key) (id crdt.RecordID, ok bool) {
 }
 
 // allowDeletes lets the given sites delete records, and sets the delete policy of every system.
-func allowDeletes(w *world, policy core.DeletePolicy, sites ...crdt.Site) {
+func allowDeletes(w *world, policy model.DeletePolicy, sites ...crdt.Site) {
 	for _, s := range w.sites {
 		p := *s.cfg.Pacts["ops"]
 		p.Deletes = sites
@@ -147,19 +148,19 @@ func allowDeletes(w *world, policy core.DeletePolicy, sites ...crdt.Site) {
 }
 
 func TestOnDelete(t *testing.T) {
-	closes := core.DeletePolicy{Comment: "deleted by the partner", Set: fields("status", "done")}
+	closes := model.DeletePolicy{Comment: "deleted by the partner", Set: fields("status", "done")}
 	for name, tc := range map[string]struct {
-		policy   core.DeletePolicy
+		policy   model.DeletePolicy
 		faults   []memory.Fault
 		keys     int
 		status   string
 		comments int
 	}{
-		"ignored":                  {policy: core.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
+		"ignored":                  {policy: model.DeletePolicy{Ignore: true}, keys: 1, status: "new"},
 		"closed":                   {policy: closes, keys: 1, status: "done", comments: 1},
 		"closed, ambiguous writes": {policy: closes, faults: flakyFaults, keys: 1, status: "done", comments: 1},
-		"deleted":                  {policy: core.DeletePolicy{Delete: true}},
-		"deleted, ambiguous writes": {policy: core.DeletePolicy{Delete: true}, faults: []memory.Fault{
+		"deleted":                  {policy: model.DeletePolicy{Delete: true}},
+		"deleted, ambiguous writes": {policy: model.DeletePolicy{Delete: true}, faults: []memory.Fault{
 			{Kind: memory.FailAfter, Calls: []memory.Call{memory.CallDelete}, Times: 1},
 		}},
 	} {
@@ -205,7 +206,7 @@ func (w *world) runWithCrashes(n int) {
 			s.feed()
 		case 15, 16, 17, 18:
 			w.now += int64(w.rng.IntN(1500))
-			s.step(core.Woken{NowMillis: s.clock()})
+			s.step(event.Woken{NowMillis: s.clock()})
 		default:
 			s.work()
 		}
@@ -238,7 +239,7 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)
-			allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+			allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 			w.must(acme.sys.Delete(a))
 			edit(w, globex, b)
 			w.runUntilIdle()
@@ -256,7 +257,7 @@ func TestDeleteAgainstUnseenEditIsHeld(t *testing.T) {
 
 // Restoring a deleted record brings it back at every site, exactly once.
 func TestUndeleteIsSynced(t *testing.T) {
-	for name, policy := range map[string]core.DeletePolicy{
+	for name, policy := range map[string]model.DeletePolicy{
 		"held": {}, "ignored": {Ignore: true}, "deleted": {Delete: true}, "closed": {Set: fields("status", "done")},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -281,20 +282,20 @@ func TestUndeleteIsSynced(t *testing.T) {
 
 func TestBrakeOnDeletesIn(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
-	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	for range 20 {
 		acme.sys.Create("jane", fields("title", "one of many", "status", "new"), time.Time{})
 	}
 	w.runUntilIdle()
 	sys := acme.cfg.Systems["desk"]
-	sys.Brakes = map[core.BrakeKind]int{core.BrakeDeleteOut: -1}
+	sys.Brakes = map[model.BrakeKind]int{model.BrakeDeleteOut: -1}
 	acme.cfg.Systems["desk"] = sys
 	acme.sys.DeleteAll()
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 11 { // 10 of the 21 deletes pass the brake
 		t.Fatalf("globex has %d tickets", n)
 	}
-	globex.step(core.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: core.BrakeDeleteIn})
+	globex.step(event.ResolveBrakeCommand{NowMillis: w.now, System: "desk", Kind: model.BrakeDeleteIn})
 	w.runUntilIdle()
 	if n := len(globex.sys.Keys()); n != 0 || len(globex.holds()) > 0 {
 		t.Errorf("released: globex has %d tickets, holds %+v", n, globex.holds())

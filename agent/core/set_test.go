@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -240,8 +240,8 @@ func TestOneElementIsHeldAlone(t *testing.T) {
 
 // An operator relinks two records whose labels both changed while they were unlinked.
 func TestSetInitialSync(t *testing.T) {
-	for policy, want := range map[core.InitialSyncPolicy][]string{
-		"": {"both", "here", "there"}, core.InitialSyncLocal: {"both", "here"}, core.InitialSyncPact: {"both", "there"},
+	for policy, want := range map[model.InitialSyncPolicy][]string{
+		"": {"both", "here", "there"}, model.InitialSyncLocal: {"both", "here"}, model.InitialSyncPact: {"both", "there"},
 	} {
 		t.Run(string(policy), func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, nil)

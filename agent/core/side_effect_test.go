@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -92,7 +92,7 @@ func TestSideEffectOfAnyWriteIsReverted(t *testing.T) {
 					acme.comment(a, "hello", false)
 					if h, held := globex.holds()[field]; held && call == memory.CallCreate && rule.User != "" {
 						// The history makes it look as if the create had stored that value.
-						globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+						globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 						w.runUntilIdle()
 					}
 					w.wantEverywhere(a, b, "status", "open")
@@ -206,7 +206,7 @@ func TestPersistentRuleOpensAHold(t *testing.T) {
 			if h := globex.holds()["status"]; byHand {
 				globex.edit(b, "status", "done")
 			} else {
-				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
 			w.runUntilIdle()
 			w.wantEverywhere(a, b, "status", "done")

@@ -3,7 +3,9 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/outbox"
 	"github.com/entente-sync/entente/crdt"
@@ -29,9 +31,9 @@ func TestStaleStoreCountsNothingTwice(t *testing.T) {
 			lostOps := acme.outbox()
 			acme.store = backup
 			desk := acme.cfg.Systems["desk"]
-			desk.OnInitialSync = core.InitialSyncPact // must not apply to an ambiguous number
+			desk.OnInitialSync = model.InitialSyncPact // must not apply to an ambiguous number
 			acme.cfg.Systems["desk"] = desk
-			acme.step(core.Opened{NowMillis: w.now})
+			acme.step(event.Opened{NowMillis: w.now})
 			for _, action := range order {
 				map[string]func(){
 					"ops":       func() { w.publishWithoutAcks(lostOps) },
@@ -42,10 +44,10 @@ func TestStaleStoreCountsNothingTwice(t *testing.T) {
 			}
 			w.runUntilIdle()
 			acme.wantStock(a, 9)
-			var held []core.Hold
-			acme.view(func(tx store.Tx) (err error) { held, err = core.Holds(tx, "desk"); return err })
+			var held []holds.Hold
+			acme.view(func(tx store.Tx) (err error) { held, err = holds.List(tx, "desk"); return err })
 			for _, h := range held { // an ambiguous number needs an operator
-				acme.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				acme.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			}
 			w.runUntilIdle()
 			acme.wantStock(a, 9)
@@ -63,7 +65,7 @@ func TestStaleStoreWithRestoredHubCountsNothingTwice(t *testing.T) {
 	acme.setStock(a, 9)
 	w.runUntilIdle()
 	acme.store = backup
-	acme.step(core.Opened{NowMillis: w.now})
+	acme.step(event.Opened{NowMillis: w.now})
 	w.restoreHub(hub)
 	w.runUntilIdle()
 	acme.wantStock(a, 9)
@@ -80,7 +82,7 @@ func (w *world) publishWithoutAcks(entries []outbox.Entry) {
 // Before a handshake the store may be stale, so the agent only queues the listed keys.
 func TestNothingIsReadBeforeHandshake(t *testing.T) {
 	w, acme, _, a, _ := newSharedTicket(t, nil)
-	acme.step(core.Opened{NowMillis: w.now})
+	acme.step(event.Opened{NowMillis: w.now})
 	acme.edit(a, "title", "second")
 	acme.list()
 	if len(acme.tasks) != 0 {
@@ -106,15 +108,15 @@ func TestCommandsAreRefusedBeforeHandshake(t *testing.T) {
 			backup := acme.store.(*store.Memory).Clone()
 			acme.setStock(a, 9)
 			w.runUntilIdle()
-			command := map[string]core.Event{
-				"unlink":        core.LinkCommand{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Unlink: true},
-				"merge":         core.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(second), Second: acme.recordOf(third)},
-				"undo":          core.UndoCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: current.ID(), Value: lost.Value},
-				"restore-value": core.RestoreCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
-				"skip":          core.ResolveHoldCommand{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
+			command := map[string]event.Event{
+				"unlink":        event.LinkCommand{NowMillis: w.now, System: "desk", Record: acme.recordOf(second), Unlink: true},
+				"merge":         event.MergeCommand{NowMillis: w.now, Pact: "ops", First: acme.recordOf(second), Second: acme.recordOf(third)},
+				"undo":          event.UndoCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: current.ID(), Value: lost.Value},
+				"restore-value": event.RestoreCommand{NowMillis: w.now, Pact: "ops", Record: lost.Key.Record, Field: "title", Op: lost.ID()},
+				"skip":          event.ResolveHoldCommand{NowMillis: w.now, System: "desk", Record: lost.Key.Record, Field: "title", Skip: true},
 			}[verb]
 			acme.store = backup
-			acme.step(core.Opened{NowMillis: w.now})
+			acme.step(event.Opened{NowMillis: w.now})
 			if got := acme.runCommand(command).Refusal; got.Code != "agent.hub_unreachable" || !got.Temporary {
 				t.Errorf("before the handshake: %+v", got)
 			}

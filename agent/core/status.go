@@ -1,6 +1,8 @@
 package core
 
 import (
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -21,7 +23,7 @@ type SystemStatus struct {
 
 // SourceCursor returns the cursor at which a system's next listing starts.
 func SourceCursor(tx store.Tx, system string) (connectors.Cursor, error) {
-	st, err := loadSystemState(tx, system)
+	st, err := queue.LoadSystemState(tx, system)
 	return st.Cursor, err
 }
 
@@ -30,22 +32,22 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if st.Linked, st.Detached, err = shadow.Count(tx, system); err != nil {
 		return st, err
 	}
-	files, err := loadSystemState(tx, transferQueue(system))
+	files, err := queue.LoadSystemState(tx, queue.TransferQueue(system))
 	if err != nil {
 		return st, err
 	}
-	records, err := loadSystemState(tx, system)
+	records, err := queue.LoadSystemState(tx, system)
 	if err != nil {
 		return st, err
 	}
 	st.Files, st.Reads = files.Items, records.Items
-	err = tx.Scan(pack.Key(tableIntent, system), nil, func(_, b []byte) error {
-		in, err := decodeIntent(b)
+	err = tx.Scan(pack.Key(intents.TableIntent, system), nil, func(_, b []byte) error {
+		in, err := intents.Decode(b)
 		if err != nil {
 			return err
 		}
 		st.Intents++
-		if in.State == stateInDoubt || in.State == stateLookingUp {
+		if in.State == intents.StateInDoubt || in.State == intents.StateLookingUp {
 			st.InDoubt++
 		}
 		return nil

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
@@ -204,7 +204,7 @@ func TestRecoveryKeepsACommentEditBackToItsOlderText(t *testing.T) {
 
 func TestRecoveryPublishesADeleteWithoutConflicts(t *testing.T) {
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	allowDeletes(w, core.DeletePolicy{Delete: true}, "acme")
+	allowDeletes(w, model.DeletePolicy{Delete: true}, "acme")
 	acme.edit(a, "title", "v1")
 	w.runUntilIdle()
 	w.must(acme.sys.Delete(a))

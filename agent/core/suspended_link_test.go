@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -60,7 +62,7 @@ func newMergeableRecords(t *testing.T) (w *world, acme, globex *site, keys []con
 		keys[0], keys[1] = keys[1], keys[0]
 	}
 	return w, acme, globex, keys, func(undo bool) {
-		if got := globex.runCommand(core.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: undo}); got != (core.CommandResult{}) {
+		if got := globex.runCommand(event.MergeCommand{NowMillis: w.now, Pact: "ops", First: one, Second: two, Unmerge: undo}); got != (effect.CommandResult{}) {
 			t.Fatalf("result = %+v, want success", got)
 		}
 	}
@@ -140,7 +142,7 @@ func TestOwnUnmergeInFeedDoesNotUndoUnlink(t *testing.T) {
 	merge(false)
 	w.runUntilIdle()
 	merge(true)
-	if got := acme.unlink(acme.recordOf(keys[1]), keys[1]); got != (core.CommandResult{}) {
+	if got := acme.unlink(acme.recordOf(keys[1]), keys[1]); got != (effect.CommandResult{}) {
 		t.Fatalf("result = %+v, want success", got)
 	}
 	for acme.publish() {

@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -17,7 +19,7 @@ const dayMillis = int64(24 * time.Hour / time.Millisecond)
 func (s *site) runWithoutPolling(seconds int) {
 	for range seconds {
 		s.w.now += 1000
-		s.step(core.Woken{NowMillis: s.clock()})
+		s.step(event.Woken{NowMillis: s.clock()})
 		for s.work() {
 		}
 	}
@@ -74,7 +76,7 @@ func TestSweepSkipsARecordThatAlwaysFails(t *testing.T) {
 func TestSweepFindsARecordThatWasNeverListed(t *testing.T) {
 	w, acme, globex, _, _ := newSharedTicket(t, nil)
 	acme.setScope(func(local map[string]value.Value) bool { return local["title"].AsText() != "private" })
-	acme.configure(func(sys *core.System) { sys.SweepInterval = time.Hour })
+	acme.configure(func(sys *model.System) { sys.SweepInterval = time.Hour })
 	for _, title := range []string{"private", "a", "b", "c", "d", "e"} {
 		acme.sys.Create("jane", fields("title", title, "status", "new"), time.Time{})
 	}

@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -95,10 +96,10 @@ func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 			switch action {
 			case "release":
 				want = "xgagag"
-				globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+				globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			case "skip":
 				want = "xgaga"
-				globex.resolveBrake(core.BrakeSyncLoop, true)
+				globex.resolveBrake(model.BrakeSyncLoop, true)
 			case "edit":
 				want = "by hand"
 				globex.edit(b, "description", want)

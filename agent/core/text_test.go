@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
@@ -83,7 +83,7 @@ func TestTruncationIsNotSentBackAfterStoreLoss(t *testing.T) {
 				w.runUntilIdle()
 				w.now += 60_000
 				globex.store = newStore()
-				globex.step(core.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
+				globex.step(event.Opened{NowMillis: globex.clock(), Entropy: [32]byte{9}, Recovery: [32]byte{byte(len(globex.name))}})
 				globex.handshake()
 				w.runUntilIdle()
 				acme.wantField(a, "title", full)

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -24,7 +24,7 @@ func TestFutureEditIsClampedAndReported(t *testing.T) {
 	if !slices.ContainsFunc(acme.journalLines(a), func(l journal.Line) bool { return strings.Contains(l.Note, "1h0m0s ahead") }) {
 		t.Errorf("the journal has %+v", acme.journalLines(a))
 	}
-	if n := acme.countNotices(core.NoticeClamped); n != 1 {
+	if n := acme.countNotices(effect.NoticeClamped); n != 1 {
 		t.Errorf("%d notices, want 1", n)
 	}
 }

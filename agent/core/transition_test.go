@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -53,7 +53,7 @@ func TestIntermediateStatusesAreNeverSent(t *testing.T) {
 						globex.restart()
 					}
 					w.now += 500
-					globex.step(core.Woken{NowMillis: w.now})
+					globex.step(event.Woken{NowMillis: w.now})
 					_ = globex.feed() || globex.publish() || globex.work()
 				}
 			}
@@ -86,7 +86,7 @@ func TestBlockedTransitionPathIsHeld(t *testing.T) {
 			}
 			globex.sys.SetFaults()
 			globex.sys.SetWorkflows(nil)
-			globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+			globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			w.runUntilIdle()
 			globex.wantField(b, "status", "done")
 			w.wantNoStatusFromGlobex(a)
@@ -107,7 +107,7 @@ func TestStuckTransitionPathRestartsOnRetry(t *testing.T) {
 		t.Fatalf("held as %q", h.Code)
 	}
 	globex.sys.SetFaults()
-	globex.step(core.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
+	globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 	w.runUntilIdle()
 	globex.wantField(b, "status", "done")
 	w.wantNoStatusFromGlobex(a)

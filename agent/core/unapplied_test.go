@@ -4,7 +4,8 @@ import (
 	"maps"
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/connectors"
@@ -19,15 +20,15 @@ import (
 func rejectedTitle(t *testing.T) (w *world, acme, globex *site, report crdt.Key) {
 	t.Helper()
 	w, acme, globex, a, _ := newSharedTicket(t, nil)
-	globex.configure(func(s *core.System) { s.ShareHolds = true })
+	globex.configure(func(s *model.System) { s.ShareHolds = true })
 	globex.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Class: connectors.ClassInvalid, Calls: []memory.Call{memory.CallUpdate}})
 	acme.edit(a, "title", "scanner")
 	w.runSeconds(5)
 	return w, acme, globex, crdt.Key{Pact: "ops", Type: tickets().Record, Record: globex.holds()["title"].Record, Field: crdt.HeldField("globex", "desk")}
 }
 
-func (s *site) remoteHolds(key crdt.Key) (holds []core.RemoteHold) {
-	s.view(func(tx store.Tx) (err error) { holds, err = core.RemoteHolds(tx, tickets(), key); return err })
+func (s *site) remoteHolds(key crdt.Key) (holds []pipeline.RemoteHold) {
+	s.view(func(tx store.Tx) (err error) { holds, err = pipeline.RemoteHolds(tx, tickets(), key); return err })
 	return holds
 }
 

@@ -3,7 +3,7 @@ package core_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
@@ -16,7 +16,7 @@ func TestUndoIsAnEditOnTheCurrentVersion(t *testing.T) {
 	globex.edit(b, "title", "wrong")
 	w.runUntilIdle()
 	current := acme.register(a, "title").Op
-	cmd := core.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: current.ID(), Value: before.Value}
+	cmd := event.UndoCommand{NowMillis: acme.clock(), Pact: "ops", Record: before.Key.Record, Field: "title", Op: current.ID(), Value: before.Value}
 
 	old := cmd
 	old.Op = before.ID()
@@ -61,7 +61,7 @@ func TestCounterDeltaIsUndoneOnce(t *testing.T) {
 			op := acme.register(a, crdt.ShareField("stock", author)).Op
 			undo := func(s *site) string {
 				defer w.runUntilIdle()
-				return s.runCommand(core.UndoCommand{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: -3}).Refusal.Code
+				return s.runCommand(event.UndoCommand{NowMillis: s.clock(), Pact: "ops", Record: op.Key.Record, Field: op.Key.Field, Op: op.ID(), Delta: -3}).Refusal.Code
 			}
 			backup, who := acme.store.(*store.Memory).Clone(), acme
 			if code := undo(acme); code != "" {

@@ -4,19 +4,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 )
 
 // startReads starts reads whose results the test supplies.
 func (s *site) startReads(keys ...connectors.Key) {
-	s.step(core.Hinted{NowMillis: s.clock(), System: "desk", Keys: keys})
+	s.step(event.Hinted{NowMillis: s.clock(), System: "desk", Keys: keys})
 	s.tasks = nil
 }
 
 func (s *site) failReadThrottled(key connectors.Key, wait time.Duration) {
-	s.step(core.ReadFailed{NowMillis: s.clock(), System: "desk", Key: key, Fault: core.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
+	s.step(event.ReadFailed{NowMillis: s.clock(), System: "desk", Key: key, Fault: model.Fault{Class: connectors.ClassThrottled, RetryAfter: wait}})
 }
 
 // Work scheduled by a clock that was years ahead sorts last in the queue, but is due.
@@ -42,7 +45,7 @@ func TestLongRetryAfterIsRespected(t *testing.T) {
 	acme.startReads(a)
 	acme.failReadThrottled(a, 24*time.Hour)
 	w.now += time.Hour.Milliseconds()
-	if acme.step(core.Woken{NowMillis: acme.clock()}); len(acme.tasks) > 0 {
+	if acme.step(event.Woken{NowMillis: acme.clock()}); len(acme.tasks) > 0 {
 		t.Error("the system was read again within an hour")
 	}
 }
@@ -55,7 +58,7 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 				acme.sys.SetFaults(memory.Fault{Kind: memory.FailBefore, Share: 1, Class: connectors.ClassThrottled, Calls: []memory.Call{memory.CallRead}})
 			}
 			w.clockAhead = ahead.Milliseconds()
-			acme.startJob(core.JobBackfill, func(e *core.StartJobCommand) { e.Rate = 1 })
+			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.Rate = 1 })
 			for acme.work() {
 				continue
 			}
@@ -65,7 +68,7 @@ func TestJobResumesAfterClockCorrection(t *testing.T) {
 			w.clockAhead = 0
 			acme.sys.SetFaults()
 			w.runUntilIdle()
-			acme.wantJobCounts(core.JobCount{Entered: 3, Unchanged: 1})
+			acme.wantJobCounts(pipeline.Counts{Entered: 3, Unchanged: 1})
 		})
 	}
 }
@@ -86,19 +89,19 @@ func TestHintsForOneRevisionCauseOneRead(t *testing.T) {
 			_, acme, _, key, _ := newSharedTicket(t, nil)
 			acme.edit(key, "title", "edited")
 			record, _ := acme.sys.Get(key)
-			var effects []core.Effect
+			var effects []effect.Effect
 			for _, revision := range test.hints {
 				if revision == "current" {
 					revision = record.Revision
 				}
-				effects = append(effects, acme.stepEffects(core.Hinted{
+				effects = append(effects, acme.stepEffects(event.Hinted{
 					NowMillis: acme.clock(), System: "desk", Keys: []connectors.Key{key}, Revisions: map[connectors.Key]string{key: revision},
 				})...)
 			}
-			effects = append(effects, acme.stepEffects(core.Observed{NowMillis: acme.clock(), System: "desk", Record: record})...)
+			effects = append(effects, acme.stepEffects(event.Observed{NowMillis: acme.clock(), System: "desk", Record: record})...)
 			reads := 0
 			for _, e := range effects {
-				if _, ok := e.(core.Read); ok {
+				if _, ok := e.(effect.Read); ok {
 					reads++
 				}
 			}

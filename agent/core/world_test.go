@@ -10,6 +10,10 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -50,22 +54,22 @@ type edit struct {
 }
 
 // task is one pending driver call. It returns either a follow-up call or a result event.
-type task func() (task, core.Event)
+type task func() (task, event.Event)
 
 // site is an agent with its driver and one system.
 type site struct {
 	w       *world
 	name    crdt.Site
 	store   store.Store
-	cfg     *core.Config
+	cfg     *model.Config
 	sys     *memory.System
 	conn    memory.Client
 	skew    time.Duration
 	tasks   []task
-	results []core.Event
+	results []event.Event
 	sent    uint64
 	crashes int
-	notices []core.Notice
+	notices []effect.Notice
 	writes  int
 	lists   int // pages that jobs and sweeps requested
 }
@@ -83,9 +87,9 @@ func newWorld(t *testing.T, seed uint64, caps connectors.Capabilities, faults ..
 			Now: func() time.Time { return time.UnixMilli(w.now).Add(s.skew).UTC() },
 		})
 		s.conn = s.sys.Connector()
-		s.cfg = &core.Config{
+		s.cfg = &model.Config{
 			Site: name, Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"ops": tickets()},
-			Systems: map[string]core.System{"desk": {Capabilities: s.sys.Capabilities(), Binding: testBinding{}}},
+			Systems: map[string]model.System{"desk": {Capabilities: s.sys.Capabilities(), Binding: testBinding{}}},
 		}
 		w.sites = append(w.sites, s)
 		s.restart()
@@ -121,19 +125,19 @@ func (s *site) systemClockAhead() time.Duration {
 // restart starts the agent on its store, dropping all pending calls and results.
 func (s *site) restart() {
 	s.tasks, s.results, s.sent = nil, nil, 0
-	s.step(core.Opened{NowMillis: s.clock(), Entropy: [32]byte{byte(len(s.name))}})
+	s.step(event.Opened{NowMillis: s.clock(), Entropy: [32]byte{byte(len(s.name))}})
 	s.handshake()
 }
 
 func (s *site) handshake() {
 	h := s.w.hub
-	e := core.Handshake{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: h.epoch, Head: h.head, Lineage: h.lineage}
+	e := event.Handshake{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: h.epoch, Head: h.head, Lineage: h.lineage}
 	for _, a := range sortedAuthors(h.authors) {
 		if a.Site == s.name {
-			e.Authors = append(e.Authors, core.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
+			e.Authors = append(e.Authors, event.AuthorState{Author: a, Seen: h.authors[a], Applied: h.authors[a]})
 		}
 	}
-	e.Authors = e.Authors[max(0, len(e.Authors)-core.MaxHandshakeAuthors):]
+	e.Authors = e.Authors[max(0, len(e.Authors)-event.MaxHandshakeAuthors):]
 	s.sent = 0
 	s.step(e)
 	s.reseed()
@@ -142,10 +146,10 @@ func (s *site) handshake() {
 // reseed uploads the agent's state if the hub is in a new epoch.
 func (s *site) reseed() {
 	for {
-		var part core.ReseedPart
+		var part hubsync.ReseedPart
 		var open bool
 		s.view(func(tx store.Tx) (err error) {
-			part, open, err = core.NextReseedPart(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
+			part, open, err = hubsync.NextReseedPart(tx, "ops", 1+s.w.rng.IntN(4), 1<<20, func(*crdt.Op) int { return 1 })
 			return err
 		})
 		if !open {
@@ -153,7 +157,7 @@ func (s *site) reseed() {
 		}
 		s.w.hub.reseed(&part)
 		if s.w.rng.IntN(8) > 0 { // otherwise the acknowledgment is lost
-			s.step(core.ReseedAcked{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Accepted: len(part.Registers), Done: part.End})
+			s.step(event.ReseedAcked{NowMillis: s.clock(), Pact: "ops", Epoch: s.w.hub.epoch, Next: part.Next, Accepted: len(part.Registers), Done: part.End})
 		}
 	}
 }
@@ -168,10 +172,10 @@ func sortedAuthors(m map[crdt.Author]crdt.Seq) []crdt.Author {
 }
 
 // step processes one event and executes its effects, as the engine does.
-func (s *site) step(ev core.Event) { s.stepEffects(ev) }
+func (s *site) step(ev event.Event) { s.stepEffects(ev) }
 
 // stepEffects is like step, but also returns the effects.
-func (s *site) stepEffects(ev core.Event) (effects []core.Effect) {
+func (s *site) stepEffects(ev event.Event) (effects []effect.Effect) {
 	err := s.store.Update(func(tx store.Tx) (err error) {
 		effects, err = core.Step(tx, s.cfg, ev)
 		return err
@@ -187,38 +191,38 @@ func (s *site) stepEffects(ev core.Event) (effects []core.Effect) {
 	return effects
 }
 
-func describeEvent(ev core.Event) string {
+func describeEvent(ev event.Event) string {
 	switch e := ev.(type) {
-	case core.Observed:
+	case event.Observed:
 		return fmt.Sprintf("Observed %s %s %v", e.Record.Key, e.Record.Revision, e.Record.Fields)
-	case core.FeedBatch:
+	case event.FeedBatch:
 		var b strings.Builder
 		for _, r := range e.Entries {
 			fmt.Fprintf(&b, " %s/%s=%s", r.Op.Key.Record.String()[:4], r.Op.Key.Field, r.Op.ID())
 		}
 		return fmt.Sprintf("FeedBatch to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
-	case core.Written:
+	case event.Written:
 		return fmt.Sprintf("Written %d %+v fault %+v record %v", e.Intent, e.Receipt, e.Fault, e.Record != nil)
 	}
 	return fmt.Sprintf("%T %+v", ev, ev)
 }
 
-func (s *site) execute(e core.Effect) {
+func (s *site) execute(e effect.Effect) {
 	switch e := e.(type) {
-	case core.Publish:
+	case effect.Publish:
 		if e.Rewind {
 			s.sent = 0
 		}
-	case core.Read:
+	case effect.Read:
 		s.tasks = append(s.tasks, s.read(e.Key))
-	case core.Write:
-		s.tasks = append(s.tasks, func() (task, core.Event) {
+	case effect.Write:
+		s.tasks = append(s.tasks, func() (task, event.Event) {
 			s.writes++
 			if fault := s.w.transfers.fillContent(&e.Write); fault != nil {
-				return nil, core.Written{System: "desk", Intent: e.Intent, Fault: fault}
+				return nil, event.Written{System: "desk", Intent: e.Intent, Fault: fault}
 			}
 			r, err := s.conn.WriteOne(context.Background(), e.Write)
-			w := core.Written{System: "desk", Intent: e.Intent, Receipt: r, Fault: core.FaultOf(err), ClockAhead: s.systemClockAhead()}
+			w := event.Written{System: "desk", Intent: e.Intent, Receipt: r, Fault: model.FaultOf(err), ClockAhead: s.systemClockAhead()}
 			if w.Fault != nil && w.Fault.Class != connectors.ClassAmbiguous {
 				return nil, w
 			}
@@ -229,67 +233,67 @@ func (s *site) execute(e core.Effect) {
 			if key == "" || s.w.rng.IntN(5) == 0 {
 				return nil, w
 			}
-			return func() (task, core.Event) {
+			return func() (task, event.Event) {
 				if rec, err := s.conn.ReadOne(context.Background(), key); err == nil {
 					w.Record = &rec
 				}
 				return nil, w
 			}, nil
 		})
-	case core.ReadAttachment:
-		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.transfers.readAttachment(s, e) })
-	case core.FetchAttachment:
-		s.tasks = append(s.tasks, func() (task, core.Event) { return nil, s.w.transfers.fetchAttachment(e) })
-	case core.Find:
-		s.tasks = append(s.tasks, func() (task, core.Event) {
+	case effect.ReadAttachment:
+		s.tasks = append(s.tasks, func() (task, event.Event) { return nil, s.w.transfers.readAttachment(s, e) })
+	case effect.FetchAttachment:
+		s.tasks = append(s.tasks, func() (task, event.Event) { return nil, s.w.transfers.fetchAttachment(e) })
+	case effect.Find:
+		s.tasks = append(s.tasks, func() (task, event.Event) {
 			keys, err := s.sys.Connector().Find(context.Background(), e.Correlation)
-			return nil, core.Found{System: "desk", Intent: e.Intent, Keys: keys, Fault: core.FaultOf(err)}
+			return nil, event.Found{System: "desk", Intent: e.Intent, Keys: keys, Fault: model.FaultOf(err)}
 		})
-	case core.List:
-		s.tasks = append(s.tasks, func() (task, core.Event) {
+	case effect.List:
+		s.tasks = append(s.tasks, func() (task, event.Event) {
 			s.lists++
 			page, err := s.conn.List(context.Background(), e.Cursor, 1+s.w.rng.IntN(5))
-			return nil, core.JobListed{
-				System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err),
+			return nil, event.JobListed{
+				System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err),
 			}
 		})
-	case core.Notice:
+	case effect.Notice:
 		s.notices = append(s.notices, e)
 	}
 }
 
 func (s *site) read(key connectors.Key) task {
-	return func() (task, core.Event) {
+	return func() (task, event.Event) {
 		rec, err := s.conn.ReadOne(context.Background(), key)
 		if err != nil {
-			return nil, core.ReadFailed{System: "desk", Key: key, Fault: *core.FaultOf(err)}
+			return nil, event.ReadFailed{System: "desk", Key: key, Fault: *model.FaultOf(err)}
 		}
-		return nil, core.Observed{System: "desk", Record: rec, ClockAhead: s.systemClockAhead()}
+		return nil, event.Observed{System: "desk", Record: rec, ClockAhead: s.systemClockAhead()}
 	}
 }
 
 // withCurrentTime returns a result event with its time set to the agent's clock.
-func (s *site) withCurrentTime(ev core.Event) core.Event {
+func (s *site) withCurrentTime(ev event.Event) event.Event {
 	switch e := ev.(type) {
-	case core.Observed:
+	case event.Observed:
 		e.NowMillis = s.clock()
 		return e
-	case core.JobListed:
+	case event.JobListed:
 		e.NowMillis = s.clock()
 		return e
-	case core.ReadFailed:
+	case event.ReadFailed:
 		e.NowMillis = s.clock()
 		return e
-	case core.Written:
+	case event.Written:
 		e.NowMillis = s.clock()
 		return e
-	case core.Found:
+	case event.Found:
 		e.NowMillis = s.clock()
 		return e
-	case core.AttachmentRead:
+	case event.AttachmentRead:
 		e.NowMillis = s.clock()
 		return e
-	case core.AttachmentFetched:
+	case event.AttachmentFetched:
 		e.NowMillis = s.clock()
 		return e
 	}
@@ -326,7 +330,7 @@ func (s *site) list() {
 	s.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, "desk"); return err })
 	page, err := s.conn.List(context.Background(), cursor, 1+s.w.rng.IntN(5))
 	if err == nil {
-		s.step(core.Listed{NowMillis: s.clock(), System: "desk", Items: page.Items, Next: page.Next, More: page.More})
+		s.step(event.Listed{NowMillis: s.clock(), System: "desk", Items: page.Items, Next: page.Next, More: page.More})
 	}
 }
 
@@ -359,7 +363,7 @@ func (s *site) publish() bool {
 	if len(batch) == 0 {
 		return false
 	}
-	ev := core.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch}
+	ev := event.Acked{NowMillis: s.clock(), HubMillis: s.w.now, Pact: "ops", Epoch: s.w.hub.epoch}
 	for _, e := range batch {
 		s.sent = e.Position + 1
 		ev.Results = append(ev.Results, s.w.hub.publish(e, s.w.now))
@@ -458,7 +462,7 @@ func (w *world) runRandomSteps(n int, crashes bool) {
 			s.handshake() // reconnect
 		default:
 			w.now += int64(w.rng.IntN(1500))
-			s.step(core.Woken{NowMillis: s.clock()})
+			s.step(event.Woken{NowMillis: s.clock()})
 		}
 	}
 }
@@ -479,7 +483,7 @@ func (w *world) runUntilIdle() {
 		}
 		w.now += 3000
 		for _, s := range w.sites {
-			s.step(core.Woken{NowMillis: s.clock()})
+			s.step(event.Woken{NowMillis: s.clock()})
 			busy = busy || len(s.tasks) > 0 || s.hasPendingWork()
 		}
 		if quiet++; busy {

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -43,11 +45,11 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	open, err := core.ConflictsOf(tx, p.keyOf(it.record))
+	open, err := conflicts.OfRegister(tx, p.keyOf(it.record))
 	if err != nil {
 		return nil, err
 	}
-	slices.SortFunc(open, func(a, b core.Conflict) int { return cmp.Compare(b.Loser.Stamp, a.Loser.Stamp) })
+	slices.SortFunc(open, func(a, b conflicts.Conflict) int { return cmp.Compare(b.Loser.Stamp, a.Loser.Stamp) })
 	noted := map[crdt.Field]bool{} // only the newest edit of a field gets a note
 	for i := range open {
 		c, f := &open[i], open[i].Loser.Key.Field
@@ -86,7 +88,7 @@ func (p *planner) planConflicts(tx store.Tx, it item) (*task, error) {
 
 // isFinal reports whether c is an open conflict of this site that no policy answers or
 // holds, and whose field now has another value.
-func (p *planner) isFinal(c *core.Conflict) bool {
+func (p *planner) isFinal(c *conflicts.Conflict) bool {
 	field, ok := p.config.Pact.Field(c.Loser.Key.Field)
 	if !ok || c.State != crdt.ConflictOpen || c.Restoring || c.Loser.Author.Site != p.config.Site || c.Winner.Field != field.Name {
 		return false
@@ -119,7 +121,7 @@ func valueOf(op *crdt.Op) value.Value {
 	return v
 }
 
-func (p *planner) clash(c *core.Conflict, by string) clash {
+func (p *planner) clash(c *conflicts.Conflict, by string) clash {
 	f := c.Loser.Key.Field
 	return clash{
 		op: c.Loser.ID(), field: p.label(f), by: by, partner: c.Current.Op.Author.Site,
@@ -129,7 +131,7 @@ func (p *planner) clash(c *core.Conflict, by string) clash {
 
 // planHold returns the note of a local edit that is held.
 func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
-	h, held, err := core.HoldOf(tx, p.config.System, it.record, it.field)
+	h, held, err := holds.Get(tx, p.config.System, it.record, it.field)
 	if err != nil {
 		return nil, err
 	}
@@ -176,11 +178,11 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 			return p.heldFieldNote(&h, field.Name, why, rec), nil
 		}
 	case why == disputed:
-		open, err := core.ConflictsOf(tx, p.keyOf(sh.ID).Sibling(h.Field))
+		open, err := conflicts.OfRegister(tx, p.keyOf(sh.ID).Sibling(h.Field))
 		if err != nil {
 			return nil, err
 		}
-		i := slices.IndexFunc(open, func(c core.Conflict) bool { return c.Loser.ID() == h.Version })
+		i := slices.IndexFunc(open, func(c conflicts.Conflict) bool { return c.Loser.ID() == h.Version })
 		if i < 0 {
 			return nil, nil
 		}
@@ -190,17 +192,17 @@ func (p *planner) planHold(tx store.Tx, it item) (*task, error) {
 	return p.ifPending(tx, t)
 }
 
-func (p *planner) heldFieldNote(h *core.Hold, f crdt.Field, why explanation, rec *connectors.Record) *note {
+func (p *planner) heldFieldNote(h *holds.Hold, f crdt.Field, why explanation, rec *connectors.Record) *note {
 	if _, problem := p.binding.Get(f, p.binding.WithNumberAndURL(rec).Fields); problem == nil && strings.HasPrefix(h.Code, "value.") {
 		return nil // the user has corrected it
 	}
 	return heldNote(string(f), "The change to "+p.label(f), p.showLocal(f, rec.Fields), why)
 }
 
-func (p *planner) heldEntryNote(h *core.Hold, parent crdt.RecordID, log connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
+func (p *planner) heldEntryNote(h *holds.Hold, parent crdt.RecordID, log connectors.Collection, why explanation, rec *connectors.Record) (*note, error) {
 	i := -1
 	err := p.config.Store.View(func(tx store.Tx) (err error) {
-		i, err = core.HeldEntry(tx, h, parent, log, rec.Children[log])
+		i, err = children.HeldEntry(tx, h, parent, log, rec.Children[log])
 		return err
 	})
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/notemark"
@@ -87,7 +87,7 @@ func (w *Writer) execute(ctx context.Context, tasks []*task, b *binding.Binding)
 		if failure != nil && ctx.Err() == nil {
 			w.config.Log.Debug("cannot write a link or note; retrying", "system", w.config.System, "key", string(t.key), "error", failure)
 			w.backOff(t.item)
-			retry.Sleep(ctx, max(w.backoff.Next(), core.FaultOf(failure).RetryAfter))
+			retry.Sleep(ctx, max(w.backoff.Next(), model.FaultOf(failure).RetryAfter))
 			return nil
 		}
 		w.backoff.Reset()

@@ -3,7 +3,10 @@ package notes
 import (
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
@@ -79,7 +82,7 @@ func (w *Writer) signal() {
 }
 
 // Fed must be called after a slice of a feed is committed. It does not block.
-func (w *Writer) Fed(e *core.FeedBatch) {
+func (w *Writer) Fed(e *event.FeedBatch) {
 	if w == nil || e.Pact != w.config.Pact.Name {
 		return
 	}
@@ -101,24 +104,24 @@ func (w *Writer) Fed(e *core.FeedBatch) {
 }
 
 // Notice must be called with each notice of the core about the system. It does not block.
-func (w *Writer) Notice(n core.Notice) {
+func (w *Writer) Notice(n effect.Notice) {
 	if w == nil {
 		return
 	}
-	if n.Kind == core.NoticeUnapplied || n.Kind == core.NoticeCreated { // a create leaves out the fields that are held
+	if n.Kind == effect.NoticeUnapplied || n.Kind == effect.NoticeCreated { // a create leaves out the fields that are held
 		w.enqueue(item{kind: kindUnapplied, record: n.Record})
 	}
 	switch {
-	case n.Kind == core.NoticeShared, n.Kind == core.NoticeCreated:
+	case n.Kind == effect.NoticeShared, n.Kind == effect.NoticeCreated:
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.lastNewRecord = time.Now()
-	case n.Kind == core.NoticeHoldClosed && n.Field == "":
+	case n.Kind == effect.NoticeHoldClosed && n.Field == "":
 		w.enqueue(item{kind: kindLinks, record: n.Record})
 		w.enqueue(item{kind: kindConflicts, record: n.Record})
 		w.enqueue(item{kind: kindUnapplied, record: n.Record})
 		w.enqueue(item{kind: kindRemoteHolds, record: n.Record})
-	case n.Kind == core.NoticeHoldOpened && n.Field != "", n.Kind == core.NoticeOversize:
+	case n.Kind == effect.NoticeHoldOpened && n.Field != "", n.Kind == effect.NoticeOversize:
 		w.enqueue(item{kind: kindHold, record: n.Record, field: n.Field})
 	}
 }
@@ -269,7 +272,7 @@ func (w *Writer) scanRemoteHolds(tx store.Tx, record crdt.RecordID) error {
 	if !w.config.Settings().Edits {
 		return nil
 	}
-	holds, err := core.RemoteHolds(tx, w.config.Pact, crdt.Key{Pact: w.config.Pact.Name, Type: w.config.Pact.Record, Record: record})
+	holds, err := pipeline.RemoteHolds(tx, w.config.Pact, crdt.Key{Pact: w.config.Pact.Name, Type: w.config.Pact.Record, Record: record})
 	if len(holds) > 0 {
 		w.enqueue(item{kind: kindRemoteHolds, record: record})
 	}
@@ -278,7 +281,7 @@ func (w *Writer) scanRemoteHolds(tx store.Tx, record crdt.RecordID) error {
 
 // scanEdits enqueues the holds and conflicts of one record, or of all for the zero id.
 func (w *Writer) scanEdits(tx store.Tx, only crdt.RecordID) error {
-	err := core.EachHold(tx, w.config.System, nil, func(h core.Hold) error {
+	err := holds.Each(tx, w.config.System, nil, func(h holds.Hold) error {
 		switch {
 		case h.Field == "", !only.IsZero() && h.Record != only:
 		case h.Outgoing:

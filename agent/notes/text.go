@@ -8,7 +8,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/markup"
@@ -216,17 +217,17 @@ var explanations = map[string]explanation{
 	"op.oversize": unfit, "set.oversize": unfit, "counter.overflow": unfit,
 	codeFileSize: tooLarge,
 	"value.type": misconfigured, "value.expression": misconfigured, pact.ReasonField: misconfigured, pact.ReasonVersion: misconfigured,
-	pact.ReasonWriter:          readOnly,
-	core.BrakeChangeOut.Code(): braked,
-	"initial_sync.mismatch":    differs,
-	"conflict.ask":             disputed, "conflict.merge": disputed,
+	pact.ReasonWriter:           readOnly,
+	model.BrakeChangeOut.Code(): braked,
+	"initial_sync.mismatch":     differs,
+	"conflict.ask":              disputed, "conflict.merge": disputed,
 }
 
 const codeFileSize = "attachment.size"
 
 // explain reports false for a hold that gets no note. A quiet hold is intended by the
 // binding, but a user cannot know that a file was left out.
-func explain(h *core.Hold) (explanation, bool) {
+func explain(h *holds.Hold) (explanation, bool) {
 	why, ok := explanations[h.Code]
 	return why, ok && h.Outgoing && (!h.Quiet || h.Code == codeFileSize)
 }

@@ -4,7 +4,8 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -22,7 +23,7 @@ func (p *planner) planUnapplied(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	holds, err := core.UnappliedHolds(tx, p.config.Pact, p.config.System, sh)
+	holds, err := pipeline.UnappliedHolds(tx, p.config.Pact, p.config.System, sh)
 	if err != nil {
 		return nil, err
 	}
@@ -61,7 +62,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	if sh == nil || !p.notesEdits() {
 		return nil, nil
 	}
-	holds, err := core.RemoteHolds(tx, p.config.Pact, p.keyOf(sh.ID))
+	holds, err := pipeline.RemoteHolds(tx, p.config.Pact, p.keyOf(sh.ID))
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +99,7 @@ func (p *planner) planRemoteHolds(tx store.Tx, it item) (*task, error) {
 	return nil, nil
 }
 
-func unappliedNote(h *core.Hold, field string, from crdt.Site, text string) *note {
+func unappliedNote(h *holds.Hold, field string, from crdt.Site, text string) *note {
 	reason, action := misconfigured.reason, "enter the value here by hand, or ask your administrator to check the sync."
 	var message []block
 	switch {
@@ -121,7 +122,7 @@ func unappliedNote(h *core.Hold, field string, from crdt.Site, text string) *not
 	return &note{notemark.New(notemark.Edit, "unapplied", h.Version.String()), append(blocks, paragraph("What to do: %s", action))}
 }
 
-func remoteHoldNote(h *core.RemoteHold, field, partner, text string) *note {
+func remoteHoldNote(h *pipeline.RemoteHold, field, partner, text string) *note {
 	return &note{notemark.New(notemark.Edit, "remote", string(h.Site), h.Op.ID().String()), []block{
 		paragraph("**%s.** Their system could not take the value, and the two tickets now differ.",
 			markup.Literal("The change to "+field+" did not reach "+partner)),

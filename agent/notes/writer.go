@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
@@ -140,7 +142,7 @@ func (w *Writer) round(ctx context.Context) (bool, error) {
 
 // ready reports whether the system may be written, and the store is up to date.
 func (p *planner) ready(tx store.Tx) (bool, error) {
-	_, paused, err := core.PauseOf(tx, p.config.System)
+	_, paused, err := pauses.Get(tx, p.config.System)
 	if err != nil {
 		return false, err
 	}
@@ -170,11 +172,11 @@ func (w *Writer) lock(t *task) (unlock func(), free bool, err error) {
 	w.writingKey, w.written = t.key, written
 	w.mu.Unlock()
 	err = w.config.Store.View(func(tx store.Tx) error {
-		_, paused, err := core.PauseOf(tx, w.config.System)
+		_, paused, err := pauses.Get(tx, w.config.System)
 		if err != nil {
 			return err
 		}
-		open, err := core.WriteOpen(tx, w.config.System, t.record)
+		open, err := intents.WriteOpen(tx, w.config.System, t.record)
 		free = !paused && !open
 		return err
 	})
@@ -234,7 +236,7 @@ func (p *planner) synced(tx store.Tx, record crdt.RecordID) (*shadow.Record, err
 	if !linked || sh.Detached || sh.Scope != shadow.InScope {
 		return nil, nil
 	}
-	_, held, err := core.HoldOf(tx, p.config.System, record, "")
+	_, held, err := holds.Get(tx, p.config.System, record, "")
 	if held {
 		return nil, err
 	}

@@ -16,6 +16,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -32,7 +35,7 @@ const (
 // Request is the input of [New].
 type Request struct {
 	admin.PairsRequest // with System set
-	Config             *core.Config
+	Config             *model.Config
 	Store              store.Store
 	Source             connectors.Source
 	Now                func() time.Time
@@ -49,7 +52,7 @@ type Plan struct {
 type Row struct {
 	admin.PairResult
 	// Event links the pair. Its Key or Record is zero if that side was not found.
-	Event core.PairCommand
+	Event event.PairCommand
 }
 
 func (r *Row) fail(code, format string, args ...any) {
@@ -92,9 +95,9 @@ func Normalize(number string) string {
 }
 
 func (p *planner) indexPartners() error {
-	var numbers []core.Number
+	var numbers []pipeline.Number
 	err := p.Store.View(func(tx store.Tx) (err error) {
-		numbers, err = core.Numbers(tx, p.Config.Systems[p.System].Binding.Pact())
+		numbers, err = pipeline.Numbers(tx, p.Config.Systems[p.System].Binding.Pact())
 		return err
 	})
 	if err != nil {
@@ -147,8 +150,8 @@ func (p *planner) resolve(pair admin.Pair, rec *connectors.Record) (Row, error) 
 }
 
 // event returns the Paired event of a local record, without the partner's record.
-func (p *planner) event(rec *connectors.Record) core.PairCommand {
-	e := core.PairCommand{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
+func (p *planner) event(rec *connectors.Record) event.PairCommand {
+	e := event.PairCommand{NowMillis: p.Now().UnixMilli(), System: p.System, Key: rec.Key, Entries: map[connectors.Collection][]connectors.Entry{}}
 	if !p.Since.IsZero() {
 		e.SinceMillis = p.Since.UnixMilli()
 	}

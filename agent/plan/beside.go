@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/store/pack"
@@ -65,9 +65,9 @@ func BesideOf(tx store.Tx, system string) (*Beside, error) {
 
 // Pair lays two previews of one record side by side. What both do pairs up first, then
 // what they do to the same field.
-func Pair(key connectors.Key, atMillis int64, draft, now *core.PreviewResult) (out []Edit) {
-	told := func(p *core.PreviewResult) []core.PlannedAction {
-		return slices.DeleteFunc(slices.Clone(p.Actions), func(d core.PlannedAction) bool { return d.Internal })
+func Pair(key connectors.Key, atMillis int64, draft, now *dryrun.Result) (out []Edit) {
+	told := func(p *dryrun.Result) []dryrun.PlannedAction {
+		return slices.DeleteFunc(slices.Clone(p.Actions), func(d dryrun.PlannedAction) bool { return d.Internal })
 	}
 	left := told(draft)
 	for _, d := range told(now) {
@@ -89,7 +89,7 @@ func Pair(key connectors.Key, atMillis int64, draft, now *core.PreviewResult) (o
 	return out
 }
 
-func verdictOf(d *core.PlannedAction) Verdict {
+func verdictOf(d *dryrun.PlannedAction) Verdict {
 	v := Verdict{What: d.Kind, Code: d.Code}
 	if d.Value != nil {
 		v.Value = *d.Value

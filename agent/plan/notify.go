@@ -4,15 +4,15 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 )
 
 // NotificationWarnings returns one warning for each system that would notify its users of
 // a backfill. in counts the writes to the named system, and out the writes that copy its
 // records to each of the others. The warnings include untrusted text from other sites.
-func NotificationWarnings(tx store.Tx, cfg *core.Config, system string, in, out core.WriteCount) ([]string, error) {
-	notifiers, unknown, err := core.Notifiers(tx, cfg, cfg.Systems[system].Binding.Pact())
+func NotificationWarnings(tx store.Tx, cfg *model.Config, system string, in, out model.WriteCount) ([]string, error) {
+	notifiers, unknown, err := model.Notifiers(tx, cfg, cfg.Systems[system].Binding.Pact())
 	if err != nil {
 		return nil, err
 	}
@@ -39,7 +39,7 @@ func NotificationWarnings(tx store.Tx, cfg *core.Config, system string, in, out 
 
 // describeWrites returns a text such as "each of about 4 writes (1 record, 3 comments)".
 // The number is an estimate, because a status may take further writes.
-func describeWrites(c core.WriteCount) string {
+func describeWrites(c model.WriteCount) string {
 	var parts []string
 	add := func(n uint64, noun string) {
 		if n == 1 {

@@ -13,7 +13,9 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
 	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -26,7 +28,7 @@ const ExamplesMax = 3
 
 // Outcome is what a draft would do.
 type Outcome struct {
-	Count core.JobCount
+	Count pipeline.Counts
 	// Busy records have a write under way: what would become of them is not known.
 	Busy uint64
 	// Effects by kind, field and code, sorted.
@@ -37,7 +39,7 @@ type Outcome struct {
 	Asked uint64
 	// In counts the writes that would create records in the system, and Out those that
 	// would create its records in each other system.
-	In, Out core.WriteCount
+	In, Out model.WriteCount
 	// Warnings are those of NotificationWarnings.
 	Warnings []string
 	// Past is the replay of the log; nil if none was asked for.
@@ -74,7 +76,7 @@ type Side struct {
 }
 
 // add counts a deed; born says that its record is new to the pact.
-func (s *Side) add(p *pact.Pact, d *core.PlannedAction, born bool) {
+func (s *Side) add(p *pact.Pact, d *dryrun.PlannedAction, born bool) {
 	field, known := p.Field(d.Field)
 	switch {
 	case d.Internal:
@@ -119,7 +121,7 @@ func NewTally(p *pact.Pact) *Tally {
 // Add takes in, once for each key, what would become of a record under the draft, and
 // what will without it: only the difference is the draft's. before has the values that
 // stand in registers of the pact.
-func (t *Tally) Add(key connectors.Key, draft, now *core.PreviewResult, before map[crdt.Field]*value.Value) {
+func (t *Tally) Add(key connectors.Key, draft, now *dryrun.Result, before map[crdt.Field]*value.Value) {
 	if draft.Busy || now.Busy {
 		t.out.Busy++
 		return
@@ -130,13 +132,13 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.PreviewResult, before m
 	sum := digest(draft.Actions)
 	if sum == digest(now.Actions) {
 		if len(draft.Actions) == 0 || draft.Unchanged+draft.Left > 0 {
-			t.out.Count.Add(draft.JobCount)
+			t.out.Count.Add(draft.Counts)
 		} else {
 			t.out.Count.Unchanged++ // it happens anyway
 		}
 		return
 	}
-	t.out.Count.Add(draft.JobCount)
+	t.out.Count.Add(draft.Counts)
 	t.out.In.Add(draft.In)
 	if now.Entered == 0 {
 		t.out.Out.Add(draft.Out)
@@ -157,7 +159,7 @@ func (t *Tally) Add(key connectors.Key, draft, now *core.PreviewResult, before m
 }
 
 // digest names what would happen to a record.
-func digest(deeds []core.PlannedAction) [sha256.Size]byte {
+func digest(deeds []dryrun.PlannedAction) [sha256.Size]byte {
 	var text []byte
 	for i := range deeds {
 		d := &deeds[i]
@@ -169,7 +171,7 @@ func digest(deeds []core.PlannedAction) [sha256.Size]byte {
 	return sha256.Sum256(text)
 }
 
-func (t *Tally) effect(d *core.PlannedAction, e Example) {
+func (t *Tally) effect(d *dryrun.PlannedAction, e Example) {
 	at := effectKey{d.Kind, d.Field, d.Code, d.Internal}
 	have := t.effects[at]
 	if have == nil {

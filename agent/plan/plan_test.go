@@ -13,6 +13,8 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/agent/plan"
 	"github.com/entente-sync/entente/agent/store"
@@ -56,14 +58,14 @@ func (b *bench) binding(table, match string) *binding.Binding {
 	return out
 }
 
-func (b *bench) config(of *binding.Binding) *core.Config {
-	return &core.Config{
+func (b *bench) config(of *binding.Binding) *model.Config {
+	return &model.Config{
 		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"tickets": b.pact},
-		Systems: map[string]core.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: bound.Adapt(of)}},
+		Systems: map[string]model.System{"desk": {Capabilities: b.sys.Capabilities(), Binding: bound.Adapt(of)}},
 	}
 }
 
-func (b *bench) step(cfg *core.Config, ev core.Event) {
+func (b *bench) step(cfg *model.Config, ev event.Event) {
 	if err := b.store.Update(func(tx store.Tx) error {
 		_, err := core.Step(tx, cfg, ev)
 		return err
@@ -73,14 +75,14 @@ func (b *bench) step(cfg *core.Config, ev core.Event) {
 }
 
 // takeIn shows every record of the system to the core.
-func (b *bench) takeIn(cfg *core.Config) {
+func (b *bench) takeIn(cfg *model.Config) {
 	for _, key := range b.sys.Keys() {
 		rec, err := b.sys.Connector().ReadOne(context.Background(), key)
 		if err != nil {
 			b.t.Fatal(err)
 		}
 		b.now += 10
-		b.step(cfg, core.Observed{NowMillis: b.now, System: "desk", Record: rec})
+		b.step(cfg, event.Observed{NowMillis: b.now, System: "desk", Record: rec})
 	}
 }
 
@@ -152,7 +154,7 @@ func TestApplyDoesWhatThePlanShowed(t *testing.T) {
 		}
 		before, draft := draw("before"), draw("draft")
 		now, then := b.config(before), b.config(draft)
-		b.step(now, core.Opened{NowMillis: b.now})
+		b.step(now, event.Opened{NowMillis: b.now})
 		b.takeIn(now)
 		rows := b.dump()
 		out, err := plan.Run(context.Background(), plan.Request{

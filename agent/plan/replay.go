@@ -7,7 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
@@ -38,7 +40,7 @@ func (r *Request) replay(ctx context.Context, into *Comparison, rec *connectors.
 	if err := r.Store.View(func(tx store.Tx) error {
 		id, linked, err := shadow.ByKey(tx, r.System, rec.Key)
 		if p.linked = linked; linked {
-			standing, err = core.RegistersOf(tx, r.pact(), id)
+			standing, err = txn.RegistersOf(tx, r.pact(), id)
 		}
 		return err
 	}); err != nil {
@@ -67,7 +69,7 @@ func (r *Request) replay(ctx context.Context, into *Comparison, rec *connectors.
 }
 
 // compare has both bindings judge one edit.
-func (p past) compare(f crdt.Field, at time.Time, judge func(core.System) Verdict) {
+func (p past) compare(f crdt.Field, at time.Time, judge func(model.System) Verdict) {
 	p.into.add(Edit{Key: p.rec.Key, Field: f, AtMillis: at.UnixMilli(), Now: judge(p.Now.Systems[p.System]), Draft: judge(p.Draft.Systems[p.System])})
 }
 
@@ -77,7 +79,7 @@ func (p past) history(since time.Time) {
 	maps.Copy(local, p.rec.Fields)
 	edited := func(at time.Time, changed func(local string) bool) {
 		for _, field := range p.pact().Fields {
-			p.compare(field.Name, at, func(s core.System) Verdict {
+			p.compare(field.Name, at, func(s model.System) Verdict {
 				if !slices.ContainsFunc(s.Binding.Locals(field.Name), changed) {
 					return Verdict{}
 				}
@@ -116,7 +118,7 @@ func (p past) entries(since time.Time) {
 			if e.Author.Self || e.At.Before(since) {
 				continue
 			}
-			p.compare(field.Name, e.At, func(s core.System) Verdict {
+			p.compare(field.Name, e.At, func(s model.System) Verdict {
 				rule := logRule(s.Binding, field.Name)
 				if rule == nil || !p.shared(&s, p.rec.Fields) {
 					return Verdict{}
@@ -141,7 +143,7 @@ func (p past) version(op *crdt.Op) {
 		v = value.List(v)
 	}
 	if op.Author.Site != p.Now.Site || op.Author.Agent != p.Now.Agent {
-		p.compare(field.Name, op.Stamp.Time(), func(s core.System) Verdict { return p.written(&s, field, op.Author.Site, v) })
+		p.compare(field.Name, op.Stamp.Time(), func(s model.System) Verdict { return p.written(&s, field, op.Author.Site, v) })
 		return
 	}
 	b := p.Now.Systems[p.System].Binding
@@ -152,7 +154,7 @@ func (p past) version(op *crdt.Op) {
 		local := map[string]value.Value{}
 		maps.Copy(local, p.rec.Fields)
 		maps.Copy(local, shown)
-		p.compare(field.Name, op.Stamp.Time(), func(s core.System) Verdict { return p.sent(&s, field.Name, local) })
+		p.compare(field.Name, op.Stamp.Time(), func(s model.System) Verdict { return p.sent(&s, field.Name, local) })
 	}
 }
 
@@ -162,7 +164,7 @@ func verbatim(field *pact.Field, v value.Value) bool {
 }
 
 // written is what becomes of a value that another site said.
-func (p past) written(s *core.System, field *pact.Field, from crdt.Site, v value.Value) Verdict {
+func (p past) written(s *model.System, field *pact.Field, from crdt.Site, v value.Value) Verdict {
 	switch rule := logRule(s.Binding, field.Name); {
 	case !p.shared(s, p.rec.Fields):
 		return Verdict{}
@@ -170,7 +172,7 @@ func (p past) written(s *core.System, field *pact.Field, from crdt.Site, v value
 		author, _ := v.Get("author")
 		name, _ := author.Get("name")
 		at, _ := v.Get("at")
-		return verdict(journal.Writing, value.Text(rule.Body(name.AsText(), from, at.AsTime(), core.EntryText(v))), nil)
+		return verdict(journal.Writing, value.Text(rule.Body(name.AsText(), from, at.AsTime(), dryrun.EntryText(v))), nil)
 	case rule != nil || !s.Binding.Receives(field.Name):
 		return Verdict{}
 	case verbatim(field, v):
@@ -181,7 +183,7 @@ func (p past) written(s *core.System, field *pact.Field, from crdt.Site, v value
 }
 
 // sent is what becomes of a field that was edited to show local.
-func (p past) sent(s *core.System, f crdt.Field, local map[string]value.Value) Verdict {
+func (p past) sent(s *model.System, f crdt.Field, local map[string]value.Value) Verdict {
 	if !s.Binding.Sends(f) || !p.shared(s, local) {
 		return Verdict{}
 	}
@@ -192,7 +194,7 @@ func (p past) sent(s *core.System, f crdt.Field, local map[string]value.Value) V
 }
 
 // shared reports whether a record that shows local takes part under a binding.
-func (p past) shared(s *core.System, local map[string]value.Value) bool {
+func (p past) shared(s *model.System, local map[string]value.Value) bool {
 	if s.Binding.IsRestricted(p.rec) {
 		return false
 	}
@@ -202,7 +204,7 @@ func (p past) shared(s *core.System, local map[string]value.Value) bool {
 	return in || p.rec.CreatedBy.Self || p.linked && s.KeepOutOfScope
 }
 
-func verdict(what journal.Kind, v value.Value, problem *core.Problem) Verdict {
+func verdict(what journal.Kind, v value.Value, problem *model.Problem) Verdict {
 	if problem != nil && !problem.Clear {
 		return Verdict{What: journal.Held, Code: problem.Code}
 	}
@@ -210,7 +212,7 @@ func verdict(what journal.Kind, v value.Value, problem *core.Problem) Verdict {
 }
 
 // logRule returns the rule of a log, nil if b has none.
-func logRule(b core.Binding, f crdt.Field) core.CollectionRule {
+func logRule(b model.Binding, f crdt.Field) model.CollectionRule {
 	for _, rule := range b.Collections() {
 		if rule.Field() == f {
 			return rule

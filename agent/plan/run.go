@@ -7,7 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
@@ -22,7 +25,7 @@ import (
 // Request says what to plan.
 type Request struct {
 	System     string
-	Draft, Now *core.Config // with the draft, and as it is in force
+	Draft, Now *model.Config // with the draft, and as it is in force
 	Connector  connectors.Source
 	Store      store.Store
 	Clock      func() time.Time
@@ -130,17 +133,17 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	var draft, now core.PreviewResult
+	var draft, now dryrun.Result
 	var before map[crdt.Field]*value.Value
 	err = r.Store.View(func(tx store.Tx) (err error) {
 		at, ahead := r.Clock().UnixMilli(), poller.ClockOffset(r.Connector)
-		if draft, err = core.Preview(tx, r.Draft, at, r.System, &rec, ahead); err != nil {
+		if draft, err = dryrun.Preview(tx, r.Draft, at, r.System, &rec, ahead); err != nil {
 			return err
 		}
 		if before, err = r.before(tx, &draft); err != nil || r.Paused {
 			return err
 		}
-		now, err = core.Preview(tx, r.Now, at, r.System, &rec, ahead)
+		now, err = dryrun.Preview(tx, r.Now, at, r.System, &rec, ahead)
 		return err
 	})
 	if err == nil && digest(draft.Actions) != digest(now.Actions) {
@@ -157,7 +160,7 @@ func (r *Request) one(ctx context.Context, t *Tally, key connectors.Key) error {
 func (r *Request) coming(ctx context.Context, t *Tally) error {
 	var ids []crdt.RecordID
 	if err := r.Store.View(func(tx store.Tx) (err error) {
-		ids, err = core.QueuedRecords(tx, r.System)
+		ids, err = queue.QueuedRecords(tx, r.System)
 		return err
 	}); err != nil {
 		return err
@@ -166,9 +169,9 @@ func (r *Request) coming(ctx context.Context, t *Tally) error {
 		if t.met[id] {
 			continue
 		}
-		var draft core.PreviewResult
+		var draft dryrun.Result
 		err := r.Store.View(func(tx store.Tx) (err error) {
-			draft, err = core.PreviewCreate(tx, r.Draft, r.Clock().UnixMilli(), r.System, id)
+			draft, err = dryrun.PreviewCreate(tx, r.Draft, r.Clock().UnixMilli(), r.System, id)
 			return err
 		})
 		if err = cmp.Or(err, ctx.Err()); err == nil {
@@ -177,14 +180,14 @@ func (r *Request) coming(ctx context.Context, t *Tally) error {
 		if err != nil {
 			return err
 		}
-		t.Add(connectors.Key(id.String()), &draft, &core.PreviewResult{}, nil)
+		t.Add(connectors.Key(id.String()), &draft, &dryrun.Result{}, nil)
 	}
 	return nil
 }
 
 // dryRun asks a system that can tell whether it would take the writes of p, and adds
 // its refusals to the deeds.
-func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.PreviewResult) error {
+func (r *Request) dryRun(ctx context.Context, t *Tally, p *dryrun.Result) error {
 	system, can := r.Connector.(connectors.DryRunner)
 	for _, w := range p.Writes {
 		if !can || w.Kind != connectors.WriteCreate && w.Kind != connectors.WriteUpdate {
@@ -196,8 +199,8 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.PreviewResult) e
 		switch connectors.ClassOf(err) {
 		case "":
 		case connectors.ClassInvalid, connectors.ClassDenied, connectors.ClassNotFound:
-			fault, b := core.FaultOf(err), r.Draft.Systems[r.System].Binding
-			d := core.PlannedAction{Kind: journal.Refused, Code: "system." + string(fault.Class), Value: new(value.Text(fault.Message))}
+			fault, b := model.FaultOf(err), r.Draft.Systems[r.System].Binding
+			d := dryrun.PlannedAction{Kind: journal.Refused, Code: "system." + string(fault.Class), Value: new(value.Text(fault.Message))}
 			for _, f := range b.Fields() {
 				if slices.Contains(b.Locals(f), fault.Field) {
 					d.Field = f
@@ -212,13 +215,13 @@ func (r *Request) dryRun(ctx context.Context, t *Tally, p *core.PreviewResult) e
 }
 
 // before returns the values that stand in the registers which p would edit.
-func (r *Request) before(tx store.Tx, p *core.PreviewResult) (map[crdt.Field]*value.Value, error) {
+func (r *Request) before(tx store.Tx, p *dryrun.Result) (map[crdt.Field]*value.Value, error) {
 	out, of := map[crdt.Field]*value.Value{}, r.pact()
 	for _, d := range p.Actions {
 		if d.Kind != journal.Edited {
 			continue
 		}
-		now, _, err := core.Desired(tx, crdt.Key{Pact: of.Name, Type: of.Record, Record: p.Record, Field: d.Register})
+		now, _, err := txn.Desired(tx, crdt.Key{Pact: of.Name, Type: of.Record, Record: p.Record, Field: d.Register})
 		if err != nil {
 			return nil, err
 		}

@@ -9,6 +9,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -21,7 +24,7 @@ const agentName crdt.AgentName = "main"
 // thing at a time, when the scheduler says so.
 type agent struct {
 	w       *world
-	cfg     *core.Config
+	cfg     *model.Config
 	store   store.Store
 	desks   []*desk
 	skew    time.Duration
@@ -42,7 +45,7 @@ type task func() (next task, done *answer)
 
 // answer is an event that waits to be stepped.
 type answer struct {
-	event func(nowMillis int64) core.Event
+	event func(nowMillis int64) event.Event
 	after func() // once it is committed, may be nil
 }
 
@@ -50,13 +53,13 @@ type answer struct {
 var errCrash = errors.New("crash")
 
 func newAgent(w *world, site crdt.Site, desks []*desk, skew time.Duration) *agent {
-	a := &agent{w: w, store: store.NewMemory(), desks: desks, skew: skew, cfg: &core.Config{
+	a := &agent{w: w, store: store.NewMemory(), desks: desks, skew: skew, cfg: &model.Config{
 		Site: site, Agent: agentName, Pacts: map[crdt.Pact]*pact.Pact{pactName: w.agreed.pact},
-		Systems: map[string]core.System{}, BackoffMax: 4 * time.Second,
+		Systems: map[string]model.System{}, BackoffMax: 4 * time.Second,
 	}}
 	for _, d := range desks {
 		d.agent = a
-		a.cfg.Systems[d.name] = core.System{
+		a.cfg.Systems[d.name] = model.System{
 			Capabilities: d.sys.Capabilities(), Binding: bound.Adapt(d.binding), OnDelete: d.ending(), Brakes: w.brakes(),
 			AmbiguousWait: w.plan.ambiguousWait(),
 		}
@@ -82,7 +85,7 @@ func (a *agent) open() {
 	if a.recovery != [32]byte{} {
 		entropy[0]++
 	}
-	a.step(core.Opened{NowMillis: a.clock(), Entropy: entropy, Recovery: a.recovery})
+	a.step(event.Opened{NowMillis: a.clock(), Entropy: entropy, Recovery: a.recovery})
 }
 
 func (a *agent) crash(where string) {
@@ -92,9 +95,9 @@ func (a *agent) crash(where string) {
 }
 
 // step runs one event as the engine does; it reports whether it was committed.
-func (a *agent) step(ev core.Event) bool {
+func (a *agent) step(ev event.Event) bool {
 	t := a.w.trace
-	var effects []core.Effect
+	var effects []effect.Effect
 	a.w.steps++
 	dies := a.w.stormy(a.w.plan.crashes, 250) || a.w.stormy(a.w.plan.crashes && a.w.plan.torn, 40)
 	err := a.store.Update(func(tx store.Tx) (err error) {
@@ -135,20 +138,20 @@ func (a *agent) desk(system string) *desk {
 	return a.desks[i]
 }
 
-func (a *agent) do(e core.Effect) {
+func (a *agent) do(e effect.Effect) {
 	switch e := e.(type) {
-	case core.Publish:
+	case effect.Publish:
 		if a.session != nil && e.Rewind {
 			a.session.rewind()
 		}
-	case core.Read:
+	case effect.Read:
 		a.tasks = append(a.tasks, a.desk(e.System).read(e.Key))
-	case core.Write:
+	case effect.Write:
 		a.ordered++
 		a.tasks = append(a.tasks, a.desk(e.System).write(e))
-	case core.List:
+	case effect.List:
 		a.tasks = append(a.tasks, a.desk(e.System).page(e))
-	case core.Find:
+	case effect.Find:
 		a.tasks = append(a.tasks, a.desk(e.System).find(e))
 	}
 }
@@ -185,7 +188,7 @@ func (a *agent) list(d *desk, limit int) {
 	a.view(func(tx store.Tx) (err error) { cursor, err = core.SourceCursor(tx, d.name); return err })
 	page, err := d.conn.List(context.Background(), cursor, limit)
 	if err == nil {
-		a.step(core.Listed{NowMillis: a.clock(), System: d.name, Items: page.Items, Next: page.Next, More: page.More})
+		a.step(event.Listed{NowMillis: a.clock(), System: d.name, Items: page.Items, Next: page.Next, More: page.More})
 	}
 }
 

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -67,14 +69,14 @@ func (d *desk) read(key connectors.Key) task {
 	return func() (task, *answer) {
 		rec, err := d.call().ReadOne(context.Background(), key)
 		if err != nil {
-			fault := *core.FaultOf(err)
-			return nil, &answer{event: func(now int64) core.Event {
-				return core.ReadFailed{NowMillis: now, System: d.name, Key: key, Fault: fault}
+			fault := *model.FaultOf(err)
+			return nil, &answer{event: func(now int64) event.Event {
+				return event.ReadFailed{NowMillis: now, System: d.name, Key: key, Fault: fault}
 			}}
 		}
 		ahead := d.ahead()
-		return nil, &answer{after: d.learns(&rec), event: func(now int64) core.Event {
-			return core.Observed{NowMillis: now, System: d.name, Record: rec, ClockAhead: ahead}
+		return nil, &answer{after: d.learns(&rec), event: func(now int64) event.Event {
+			return event.Observed{NowMillis: now, System: d.name, Record: rec, ClockAhead: ahead}
 		}}
 	}
 }
@@ -92,7 +94,7 @@ func (d *desk) learns(rec *connectors.Record) func() {
 func (d *desk) texts() []string { return []string{d.words.title, d.words.description} }
 
 // write makes a write, and then reads the record back, which may fail.
-func (d *desk) write(e core.Write) task {
+func (d *desk) write(e effect.Write) task {
 	return func() (task, *answer) {
 		d.writes++
 		if d.w.apart == (place{d, e.Write.Key}) {
@@ -102,14 +104,14 @@ func (d *desk) write(e core.Write) task {
 		e.Write.Fields = d.spelled(e.Write.Fields)
 		receipt, err := d.call().WriteOne(context.Background(), e.Write)
 		d.ranOver(&e.Write, &before)
-		fault := core.FaultOf(err)
+		fault := model.FaultOf(err)
 		if d.w.trace.keep {
 			d.w.trace.logf(d.w.nowMillis, "%s write %d: %+v, fault %+v", d.at(e.Write.Key), e.Intent, receipt, fault)
 		}
 		ahead := d.ahead()
 		var back *connectors.Record
-		done := &answer{event: func(now int64) core.Event {
-			return core.Written{
+		done := &answer{event: func(now int64) event.Event {
+			return event.Written{
 				NowMillis: now, System: e.System, Intent: e.Intent, Receipt: receipt, Fault: fault,
 				Record: back, ClockAhead: ahead,
 			}
@@ -176,20 +178,20 @@ func (d *desk) remembers(field string) bool {
 }
 
 // page answers the listing of a sweep.
-func (d *desk) page(e core.List) task {
+func (d *desk) page(e effect.List) task {
 	return func() (task, *answer) {
 		page, err := d.conn.List(context.Background(), e.Cursor, 0)
-		return nil, &answer{event: func(now int64) core.Event {
-			return core.JobListed{NowMillis: now, System: d.name, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: core.FaultOf(err)}
+		return nil, &answer{event: func(now int64) event.Event {
+			return event.JobListed{NowMillis: now, System: d.name, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: model.FaultOf(err)}
 		}}
 	}
 }
 
-func (d *desk) find(e core.Find) task {
+func (d *desk) find(e effect.Find) task {
 	return func() (task, *answer) {
 		keys, err := d.conn.Find(context.Background(), e.Correlation)
-		return nil, &answer{event: func(now int64) core.Event {
-			return core.Found{NowMillis: now, System: d.name, Intent: e.Intent, Keys: keys, Fault: core.FaultOf(err)}
+		return nil, &answer{event: func(now int64) event.Event {
+			return event.Found{NowMillis: now, System: d.name, Intent: e.Intent, Keys: keys, Fault: model.FaultOf(err)}
 		}}
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"math/rand/v2"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
@@ -67,7 +69,7 @@ func (p *plan) losses(rng *rand.Rand) {
 // loseDisk starts an agent with nothing but its recovery key.
 func (a *agent) loseDisk() {
 	a.w.trace.logf(a.w.nowMillis, "%s loses its disk", a.site())
-	a.view(func(tx store.Tx) (err error) { a.recovery, _, err = core.RecoveryKey(tx); return err })
+	a.view(func(tx store.Tx) (err error) { a.recovery, _, err = txn.RecoveryKey(tx); return err })
 	a.replaceDisk(store.NewMemory())
 }
 
@@ -136,7 +138,7 @@ func (w *world) hear() {
 func (w *world) lookAgain() {
 	for _, d := range w.desks {
 		if d.plan.renamed != "" {
-			d.agent.step(core.Hinted{NowMillis: d.agent.clock(), System: d.name, Keys: d.sys.Keys()})
+			d.agent.step(event.Hinted{NowMillis: d.agent.clock(), System: d.name, Keys: d.sys.Keys()})
 		}
 	}
 }
@@ -150,11 +152,11 @@ func (w *world) clear(d *desk) {
 }
 
 // brakes are the limits of a system's agent.
-func (w *world) brakes() map[core.BrakeKind]int {
+func (w *world) brakes() map[model.BrakeKind]int {
 	if !w.plan.worse.cleared {
 		return nil
 	}
-	return map[core.BrakeKind]int{core.BrakeDeleteOut: clearedLimit}
+	return map[model.BrakeKind]int{model.BrakeDeleteOut: clearedLimit}
 }
 
 // call is the system's connector as its schema is today: a renamed field is neither

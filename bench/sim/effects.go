@@ -7,13 +7,13 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
 )
 
 // addEffect adds an effect of the core to the effect hash. The hash covers values only, not the
 // names of types and fields, so a refactoring that keeps the behavior keeps the hash.
-func (t *trace) addEffect(e core.Effect) {
-	if n, ok := e.(core.Notice); ok {
+func (t *trace) addEffect(e effect.Effect) {
+	if n, ok := e.(effect.Notice); ok {
 		n.Kind, n.Code = "", "" // names, not behavior
 		e = n
 	}

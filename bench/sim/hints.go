@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -25,5 +25,5 @@ func (w *world) hint() {
 	i := w.rng.IntN(len(w.hints))
 	p := w.hints[i]
 	w.hints = slices.Delete(w.hints, i, i+1)
-	p.desk.agent.step(core.Hinted{NowMillis: p.desk.agent.clock(), System: p.desk.name, Keys: []connectors.Key{p.key}})
+	p.desk.agent.step(event.Hinted{NowMillis: p.desk.agent.clock(), System: p.desk.name, Keys: []connectors.Key{p.key}})
 }

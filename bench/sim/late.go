@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -87,7 +87,7 @@ func (f *final) isLateDuplicate(d *desk, rec *connectors.Record) bool {
 
 // holdsOnlyCopy reports whether h holds the result of a late create whose other copy a user
 // deleted. The agent must neither export nor delete it: the user may have meant to keep it.
-func (f *final) holdsOnlyCopy(d *desk, h *core.Hold) bool {
+func (f *final) holdsOnlyCopy(d *desk, h *holds.Hold) bool {
 	held, _ := d.sys.Get(h.Key)
 	return h.Code == "write.duplicate" && held.Correlation != "" && slices.ContainsFunc(f.gone(d), func(p place) bool {
 		other, _ := d.sys.Get(p.key)

@@ -1,7 +1,7 @@
 package sim
 
 import (
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -59,7 +59,7 @@ func (f *final) parentOf(id crdt.RecordID) (parent crdt.RecordID) {
 
 // loose reports whether a hold of a link is explained: the record was deleted, or what
 // it names was, here or elsewhere, maybe before anybody heard of it.
-func (f *final) loose(d *desk, h *core.Hold) bool {
+func (f *final) loose(d *desk, h *holds.Hold) bool {
 	if h.Field != "parent" {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -25,7 +26,7 @@ type final struct {
 	links     map[*desk]map[crdt.RecordID]connectors.Key // shown and deleted ones
 	ids       map[place]crdt.RecordID
 	focus     []crdt.RecordID // where people work in a sequel
-	holds     map[*desk]map[heldAt]core.Hold
+	holds     map[*desk]map[heldAt]holds.Hold
 }
 
 type heldAt struct {
@@ -37,7 +38,7 @@ type heldAt struct {
 func (w *world) atRest() *final {
 	f := &final{
 		world: w, registers: map[crdt.Key]*crdt.Register{}, deleted: map[crdt.RecordID]bool{},
-		links: map[*desk]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*desk]map[heldAt]core.Hold{},
+		links: map[*desk]map[crdt.RecordID]connectors.Key{}, ids: map[place]crdt.RecordID{}, holds: map[*desk]map[heldAt]holds.Hold{},
 	}
 	stored := w.hub.machine.Image().Registers
 	if w.second != nil {
@@ -161,12 +162,12 @@ func (f *final) linked(d *desk) {
 			f.links[d][id], f.ids[place{d, key}] = key, id
 			return nil
 		}
-		held, err := core.Holds(tx, d.name)
+		held, err := holds.List(tx, d.name)
 		if err != nil {
 			return err
 		}
 		for _, key := range d.sys.Keys() {
-			if slices.ContainsFunc(held, func(h core.Hold) bool { return h.Key == key && f.holdsOnlyCopy(d, &h) }) {
+			if slices.ContainsFunc(held, func(h holds.Hold) bool { return h.Key == key && f.holdsOnlyCopy(d, &h) }) {
 				continue
 			}
 			if err := link(key, false); err != nil {
@@ -196,9 +197,9 @@ func (f *final) gone(d *desk) []place {
 
 // held reads a system's holds, and reports those that nothing explains.
 func (f *final) held(d *desk) {
-	f.holds[d] = map[heldAt]core.Hold{}
+	f.holds[d] = map[heldAt]holds.Hold{}
 	d.agent.view(func(tx store.Tx) error {
-		held, err := core.Holds(tx, d.name)
+		held, err := holds.List(tx, d.name)
 		if err != nil {
 			return err
 		}
@@ -431,7 +432,7 @@ func (f *final) durable() {
 }
 
 // missingElsewhere reports whether the system that a hold names has no copy of the record.
-func (f *final) missingElsewhere(h *core.Hold) bool {
+func (f *final) missingElsewhere(h *holds.Hold) bool {
 	site, system, _ := h.Field.AbsenceOf()
 	return slices.ContainsFunc(f.desks, func(d *desk) bool {
 		key, linked := f.links[d][h.Record]

@@ -5,7 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -80,7 +81,7 @@ func (f *final) tie(p place, id crdt.RecordID, apart bool) (doubted bool) {
 	d := p.desk
 	for range 2 {
 		doubted = d.holds(id, "counter.ambiguous")
-		d.agent.step(core.LinkCommand{NowMillis: d.agent.clock(), System: d.name, Record: id, Key: p.key, Unlink: apart})
+		d.agent.step(event.LinkCommand{NowMillis: d.agent.clock(), System: d.name, Record: id, Key: p.key, Unlink: apart})
 		linked := false
 		d.agent.view(func(tx store.Tx) (err error) { _, linked, err = shadow.ByKey(tx, d.name, p.key); return err })
 		if linked != apart {
@@ -135,17 +136,17 @@ func (f *final) judgeApart(before *truth, edits []edit) *final {
 func (f *final) meet(at *final, before *truth) {
 	p, id, d := f.apart, f.unlinked, f.apart.desk
 	sys := d.agent.cfg.Systems[d.name]
-	sys.OnInitialSync = []core.InitialSyncPolicy{core.InitialSyncNewest, core.InitialSyncLocal, core.InitialSyncPact, core.InitialSyncHold}[f.rng.IntN(4)]
+	sys.OnInitialSync = []model.InitialSyncPolicy{model.InitialSyncNewest, model.InitialSyncLocal, model.InitialSyncPact, model.InitialSyncHold}[f.rng.IntN(4)]
 	d.agent.cfg.Systems[d.name] = sys
 	f.logf(p, "is to meet by %s", sys.OnInitialSync)
 	rec, _ := d.sys.Get(p.key)
-	if f.parting = (parting{}); sys.OnInitialSync == core.InitialSyncHold {
+	if f.parting = (parting{}); sys.OnInitialSync == model.InitialSyncHold {
 		f.asked = p
 	}
 	at.numbersMeet(p, rec.Fields[d.words.stock], before.moved[p], sys.OnInitialSync)
 	at.labelsMeet(p, &rec, sys.OnInitialSync)
 	for _, name := range d.texts() {
-		f.truth.again[saying{d.agent, marker(rec.Fields[name])}] = sys.OnInitialSync != core.InitialSyncPact
+		f.truth.again[saying{d.agent, marker(rec.Fields[name])}] = sys.OnInitialSync != model.InitialSyncPact
 	}
 	f.tie(p, id, false)
 	focus := f.focus
@@ -156,7 +157,7 @@ func (f *final) meet(at *final, before *truth) {
 }
 
 // textsMet checks which texts stand now that rec has met the pact f. Whoever linked the two has seen the others.
-func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy core.InitialSyncPolicy) {
+func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy model.InitialSyncPolicy) {
 	id := f.ids[p]
 	for _, field := range []crdt.Field{"title", "description"} {
 		local := rec.Fields[p.desk.binding.Locals(field)[0]]
@@ -164,9 +165,9 @@ func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy cor
 		want := theirs
 		switch {
 		case local.IsNull():
-		case policy == core.InitialSyncLocal, theirs == "" && policy == core.InitialSyncHold, got == ours && (policy == core.InitialSyncNewest || theirs == ""):
+		case policy == model.InitialSyncLocal, theirs == "" && policy == model.InitialSyncHold, got == ours && (policy == model.InitialSyncNewest || theirs == ""):
 			want = ours
-		case policy == core.InitialSyncHold:
+		case policy == model.InitialSyncHold:
 			ours = "" // held, or the same
 		}
 		if got != want {
@@ -180,19 +181,19 @@ func (f *final) textsMet(now *final, p place, rec *connectors.Record, policy cor
 
 // numbersMeet tells the truth what becomes of the movements at p, of which the pact has shared.
 // Where a person is asked, all of them still count.
-func (f *final) numbersMeet(p place, shown value.Value, shared int64, policy core.InitialSyncPolicy) {
+func (f *final) numbersMeet(p place, shown value.Value, shared int64, policy model.InitialSyncPolicy) {
 	moved := f.truth.moved
 	more := shown.AsInt() - (f.movedIn(f.ids[p]) - moved[p] + shared)
 	switch {
-	case more == 0 || shown.IsNull() || policy == core.InitialSyncPact:
+	case more == 0 || shown.IsNull() || policy == model.InitialSyncPact:
 		moved[p] = shared
-	case policy == core.InitialSyncLocal: // a stocktake
+	case policy == model.InitialSyncLocal: // a stocktake
 		moved[p] = shared + more
 	}
 }
 
 // labelsMeet tells the truth what becomes of the labels in which rec and the pact f differ.
-func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.InitialSyncPolicy) {
+func (f *final) labelsMeet(p place, rec *connectors.Record, policy model.InitialSyncPolicy) {
 	id, d := f.ids[p], p.desk
 	tags := slices.DeleteFunc(slices.Clone(f.truth.tags), func(t *tag) bool { return f.ids[t.place] != id })
 	both := rec.Fields[d.words.labels].Len() > 0 && slices.ContainsFunc(tags, func(t *tag) bool { return f.labelled(id, t) })
@@ -202,11 +203,11 @@ func (f *final) labelsMeet(p place, rec *connectors.Record, policy core.InitialS
 		switch {
 		case here == there:
 			continue
-		case both && policy == core.InitialSyncLocal:
+		case both && policy == model.InitialSyncLocal:
 			stays = here
-		case both && policy == core.InitialSyncHold:
+		case both && policy == model.InitialSyncHold:
 			stays, t.raced = there, true // held, until one of the sets is empty
-		case policy == core.InitialSyncPact && (both || there), there && !d.remembers(d.words.labels):
+		case policy == model.InitialSyncPact && (both || there), there && !d.remembers(d.words.labels):
 			stays = there
 		}
 		if t.taken, f.truth.again[saying{d.agent, t.id}] = nil, here; !stays {

@@ -3,7 +3,7 @@ package sim
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -34,7 +34,7 @@ func (w *world) assign(p place) {
 
 // unassignable reports whether a hold is of a person who has no account in d, and whom the pact
 // still names, unless the record is deleted.
-func (f *final) unassignable(d *desk, h *core.Hold) bool {
+func (f *final) unassignable(d *desk, h *holds.Hold) bool {
 	if h.Field != assignee {
 		return false
 	}

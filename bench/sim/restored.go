@@ -6,7 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
@@ -34,13 +35,13 @@ func (f *final) restored(d *desk) {
 	f.trace.logf(f.nowMillis, "%s goes back to work: discard %v", d, discard)
 	for i, now := range d.records() {
 		p := place{d, now.Key}
-		held := d.holds(f.ids[p], core.BrakeRestored.Code())
+		held := d.holds(f.ids[p], model.BrakeRestored.Code())
 		if held {
 			f.judgeFields(p, &before[i], &now, truth, discard)
 		}
 		pact.judgeComments(p, &now, truth, held, discard)
 	}
-	d.agent.step(core.ResolveBrakeCommand{NowMillis: d.agent.clock(), System: d.name, Kind: core.BrakeRestored, Discard: discard})
+	d.agent.step(event.ResolveBrakeCommand{NowMillis: d.agent.clock(), System: d.name, Kind: model.BrakeRestored, Discard: discard})
 	f.storm(d)
 	f.storm(nil)
 	f.overnight(d) // listings skip what has a number that was given out before

@@ -6,7 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -113,8 +115,8 @@ func (f *final) overnight(idle *desk) {
 // holds reports whether a whole record is held with a code.
 func (d *desk) holds(id crdt.RecordID, code string) (held bool) {
 	d.agent.view(func(tx store.Tx) error {
-		all, err := core.Holds(tx, d.name)
-		held = slices.ContainsFunc(all, func(h core.Hold) bool { return h.Record == id && h.Code == code })
+		all, err := holds.List(tx, d.name)
+		held = slices.ContainsFunc(all, func(h holds.Hold) bool { return h.Record == id && h.Code == code })
 		return err
 	})
 	return held
@@ -123,7 +125,7 @@ func (d *desk) holds(id crdt.RecordID, code string) (held bool) {
 // desired returns a register as an agent knows it; zero if it knows none.
 func (a *agent) desired(id crdt.RecordID, field crdt.Field) (r crdt.Register) {
 	a.view(func(tx store.Tx) (err error) {
-		r, _, err = core.Desired(tx, crdt.Key{Pact: pactName, Type: a.w.agreed.pact.Record, Record: id, Field: field})
+		r, _, err = txn.Desired(tx, crdt.Key{Pact: pactName, Type: a.w.agreed.pact.Record, Record: id, Field: field})
 		return err
 	})
 	return r
@@ -247,7 +249,7 @@ func (f *final) join(apart bool) {
 	for range 2 {
 		was := a.desired(f.follower, crdt.FieldMergedInto)
 		saw := []crdt.Register{a.desired(f.leader, "title"), a.desired(f.leader, "description")}
-		a.step(core.MergeCommand{NowMillis: a.clock(), Pact: pactName, First: f.leader, Second: f.follower, Unmerge: apart})
+		a.step(event.MergeCommand{NowMillis: a.clock(), Pact: pactName, First: f.leader, Second: f.follower, Unmerge: apart})
 		for i := range saw {
 			op := &saw[i].Op
 			if v, err := crdt.OpenPlain(op.Value); err == nil && a.desired(f.follower, op.Key.Field).Op.Stamp > op.Stamp {

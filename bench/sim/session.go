@@ -3,7 +3,9 @@ package sim
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -19,7 +21,7 @@ type session struct {
 	generation int    // grows with each rewind
 	up         []sent
 	down       []reply
-	feed       []core.FeedBatch
+	feed       []event.FeedBatch
 	cursor     crdt.Position // of the hub's side of the subscription
 }
 
@@ -49,19 +51,19 @@ func (s *session) rewind() {
 // connect greets the hub and subscribes where the store says.
 func (a *agent) connect() {
 	info, authors := a.w.hub.greet(a)
-	e := core.Handshake{
+	e := event.Handshake{
 		NowMillis: a.clock(), HubMillis: a.w.nowMillis, Pact: pactName,
 		Epoch: info.Epoch, Head: info.Head, Lineage: info.Lineage,
 	}
 	for _, s := range authors {
-		e.Authors = append(e.Authors, core.AuthorState(s))
+		e.Authors = append(e.Authors, event.AuthorState(s))
 	}
 	a.session = nil
 	if !a.step(e) {
 		return
 	}
 	s := &session{epoch: info.Epoch}
-	a.view(func(tx store.Tx) (err error) { s.cursor, err = core.Cursor(tx, pactName); return err })
+	a.view(func(tx store.Tx) (err error) { s.cursor, err = txn.Cursor(tx, pactName); return err })
 	a.session = s
 }
 
@@ -118,10 +120,10 @@ func (a *agent) bring() bool {
 	if a.session == nil {
 		return false
 	}
-	var part core.ReseedPart
+	var part hubsync.ReseedPart
 	open := false
 	a.view(func(tx store.Tx) (err error) {
-		part, open, err = core.NextReseedPart(tx, pactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
+		part, open, err = hubsync.NextReseedPart(tx, pactName, 1+a.w.rng.IntN(8), 1<<20, wire.OpBytes)
 		return err
 	})
 	if !open {
@@ -136,7 +138,7 @@ func (a *agent) bring() bool {
 	}
 	for range 1 + a.w.rng.IntN(2)*a.w.rng.IntN(2) {
 		result := a.w.hub.offer(a.site(), o)
-		ev := core.ReseedAcked{NowMillis: a.clock(), Pact: pactName, Epoch: a.session.epoch, Next: part.Next}
+		ev := event.ReseedAcked{NowMillis: a.clock(), Pact: pactName, Epoch: a.session.epoch, Next: part.Next}
 		for i, r := range result.Results {
 			switch {
 			case r.Outcome == wire.OutcomeRetry && r.Reason == wire.ReasonEpochChanged:
@@ -165,7 +167,7 @@ func (a *agent) bring() bool {
 
 // offering reports whether the hub is to be brought something first.
 func (a *agent) offering() (open bool) {
-	a.view(func(tx store.Tx) (err error) { open, err = core.ReseedOpen(tx, pactName); return err })
+	a.view(func(tx store.Tx) (err error) { open, err = hubsync.ReseedOpen(tx, pactName); return err })
 	return open
 }
 
@@ -207,7 +209,7 @@ func (a *agent) answered() bool {
 	}
 	var r reply
 	r, s.down = pick(a.w, s.down)
-	ev := core.Acked{NowMillis: a.clock(), HubMillis: r.result.TimeMillis, Pact: pactName, Epoch: s.epoch}
+	ev := event.Acked{NowMillis: a.clock(), HubMillis: r.result.TimeMillis, Pact: pactName, Epoch: s.epoch}
 	for i, res := range r.result.Results {
 		again := res.Outcome == wire.OutcomeRetry || res.Outcome == wire.OutcomeGap
 		if again && res.Reason == wire.ReasonEpochChanged {
@@ -217,8 +219,8 @@ func (a *agent) answered() bool {
 		if again && r.generation != s.generation {
 			continue
 		}
-		ev.Results = append(ev.Results, core.OpResult{
-			Op: r.batch.Ops[i].ID(), Outcome: core.Outcome(res.Outcome), Reason: string(res.Reason), Offset: res.Offset,
+		ev.Results = append(ev.Results, event.OpResult{
+			Op: r.batch.Ops[i].ID(), Outcome: event.Outcome(res.Outcome), Reason: string(res.Reason), Offset: res.Offset,
 		})
 	}
 	if len(ev.Results) > 0 {
@@ -244,7 +246,7 @@ func (a *agent) push() bool {
 		return false
 	}
 	s.cursor = slice.Cursor
-	ev := core.FeedBatch{Pact: pactName, Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
+	ev := event.FeedBatch{Pact: pactName, Cursor: slice.Cursor, Head: slice.Head, Lineage: slice.Lineage}
 	for _, e := range entries {
 		ev.Entries = append(ev.Entries, e.Register)
 	}
@@ -261,7 +263,7 @@ func (a *agent) fed() bool {
 	ev := s.feed[0]
 	s.feed = s.feed[1:]
 	if a.w.stormy(a.w.plan.network, 10) {
-		s.feed = append([]core.FeedBatch{ev}, s.feed...)
+		s.feed = append([]event.FeedBatch{ev}, s.feed...)
 	}
 	ev.NowMillis = a.clock()
 	a.step(ev)

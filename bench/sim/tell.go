@@ -4,43 +4,44 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 )
 
 // tell puts an event or an effect of an agent in words.
 func (w *world) tell(a *agent, x any) string {
 	switch e := x.(type) {
-	case core.Opened:
+	case event.Opened:
 		return "Opened"
-	case core.Observed:
+	case event.Observed:
 		d := a.desk(e.System)
 		return fmt.Sprintf("Observed %s %s %v, %d comments", d.at(e.Record.Key), e.Record.Revision, e.Record.Fields, len(e.Record.Comments()))
-	case core.ReadFailed:
+	case event.ReadFailed:
 		return fmt.Sprintf("Missing %s %+v", a.desk(e.System).at(e.Key), e.Fault)
-	case core.Listed:
+	case event.Listed:
 		var b strings.Builder
 		for _, r := range e.Items {
 			fmt.Fprintf(&b, " %s%s", a.desk(e.System).at(r.Key), r.Revision)
 		}
 		return "Listed" + b.String()
-	case core.Read:
+	case effect.Read:
 		return "Read " + a.desk(e.System).at(e.Key)
-	case core.Write:
+	case effect.Write:
 		return fmt.Sprintf("Write %d %s %s %v %s", e.Intent, e.Write.Kind, a.desk(e.System).at(e.Write.Key), e.Write.Fields, e.Write.Correlation)
-	case core.Written:
+	case event.Written:
 		d := a.desk(e.System)
 		text := fmt.Sprintf("Written %d %s fault %+v, receipt %+v", e.Intent, d.at(e.Receipt.Key), e.Fault, e.Receipt)
 		if e.Record != nil {
 			text += fmt.Sprintf(", read back %s %s %v", d.at(e.Record.Key), e.Record.Revision, e.Record.Fields)
 		}
 		return text
-	case core.FeedBatch:
+	case event.FeedBatch:
 		var b strings.Builder
 		for _, r := range e.Entries {
 			fmt.Fprintf(&b, " %s/%s=%s@%d.%d", short(r.Op.Key.Record), r.Op.Key.Field, r.Op.ID(), r.Origin.Epoch, r.Origin.Offset)
 		}
 		return fmt.Sprintf("Fed to %d of %d:%s", e.Cursor.Offset, e.Head, b.String())
-	case core.Notice:
+	case effect.Notice:
 		return fmt.Sprintf("Notice %s %s %s %s %s", e.Kind, e.System, short(e.Record), e.Field, e.Code)
 	}
 	return fmt.Sprintf("%T %+v", x, x)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
@@ -18,7 +18,7 @@ import (
 type terms struct {
 	policy pact.Policy // on conflicts of titles and descriptions; "" leaves them to time
 	// endings say by system what becomes of records that acme deleted; none asks.
-	endings []core.DeletePolicy
+	endings []model.DeletePolicy
 	leaves  bool // people take records out of the match of their binding for a time
 	links   bool // people say which record belongs to which
 }
@@ -37,7 +37,7 @@ func drawTerms(seed uint64, p *plan) (t terms) {
 	}
 	t.leaves = rng.IntN(2) == 0
 	for range p.desks {
-		t.endings = append(t.endings, []core.DeletePolicy{
+		t.endings = append(t.endings, []model.DeletePolicy{
 			{}, {Ignore: true}, {Delete: true}, {Comment: "deleted elsewhere"}, {Comment: "closed elsewhere", Set: map[string]value.Value{}},
 		}[rng.IntN(5)])
 	}
@@ -80,11 +80,11 @@ func (a *agreed) under(policy pact.Policy) *agreed {
 }
 
 // ending is what a system does with what was deleted elsewhere.
-func (d *desk) ending() core.DeletePolicy {
+func (d *desk) ending() model.DeletePolicy {
 	t := &d.w.plan.terms
 	i := slices.Index(d.w.desks, d)
 	if i < 0 || i >= len(t.endings) {
-		return core.DeletePolicy{}
+		return model.DeletePolicy{}
 	}
 	e := t.endings[i]
 	if e.Set != nil {

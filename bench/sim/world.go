@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -294,7 +295,7 @@ func (w *world) happen(a *agent, k int) {
 		w.restartHub()
 	default:
 		w.pass(int64(w.rng.IntN(1500)))
-		a.step(core.Woken{NowMillis: a.clock()})
+		a.step(event.Woken{NowMillis: a.clock()})
 	}
 }
 
@@ -377,7 +378,7 @@ func (w *world) rest() {
 		w.pass(roundMillis)
 		waiting := w.writesPending()
 		for _, a := range w.agents {
-			a.step(core.Woken{NowMillis: a.clock()})
+			a.step(event.Woken{NowMillis: a.clock()})
 			waiting = waiting || a.waiting()
 		}
 		if quiet++; waiting || w.activity() != before {
@@ -422,7 +423,7 @@ func (w *world) sweep() {
 	before := w.activity()
 	for _, d := range w.desks {
 		for _, key := range d.sys.Keys() {
-			d.agent.step(core.Hinted{NowMillis: d.agent.clock(), System: d.name, Keys: []connectors.Key{key}})
+			d.agent.step(event.Hinted{NowMillis: d.agent.clock(), System: d.name, Keys: []connectors.Key{key}})
 		}
 	}
 	w.rest()

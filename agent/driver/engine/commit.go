@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/store"
 )
 
@@ -31,7 +33,7 @@ func (e *Engine) commitQueued() {
 			n, splittable, err = e.commitBatch(n / 2)
 		}
 		if c := e.pending[0]; errors.Is(err, store.ErrTooBig) && !c.readsStarted {
-			if smaller := core.OversizeFallback(c.event); smaller != nil {
+			if smaller := event.OversizeFallback(c.event); smaller != nil {
 				c.event = smaller
 				continue
 			}
@@ -101,7 +103,7 @@ func (e *Engine) run(tx *countingTx, c *call) (err error) {
 	return nil
 }
 
-func isRead(eff core.Effect) bool { _, is := eff.(core.Read); return is }
+func isRead(eff effect.Effect) bool { _, is := eff.(effect.Read); return is }
 
 // finish passes the effects of calls to the sink and wakes their callers. An error stops the
 // engine.

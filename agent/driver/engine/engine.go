@@ -10,7 +10,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
 )
 
@@ -20,17 +22,17 @@ var ErrStopped = errors.New("agent engine stopped")
 
 // Sink receives the effects of a step. It gets reads as soon as the step has run, before View shows
 // its writes, and the other effects in order after the commit. It must not block or call Step.
-type Sink func(core.Effect)
+type Sink func(effect.Effect)
 
 // Config configures an Engine.
 type Config struct {
 	Store store.Store
-	Core  *core.Config
+	Core  *model.Config
 	Now   func() time.Time
 	Sink  Sink
 	// Committed, if not nil, is called with each event after its step is committed. It must not
 	// block or call Step.
-	Committed func(core.Event)
+	Committed func(event.Event)
 }
 
 // Engine runs the core. It is safe for concurrent use.
@@ -50,9 +52,9 @@ type Engine struct {
 
 // call is a pending call of Step.
 type call struct {
-	build        func(nowMillis int64) core.Event
-	event        core.Event // nil until build is called
-	effects      []core.Effect
+	build        func(nowMillis int64) event.Event
+	event        event.Event // nil until build is called
+	effects      []effect.Effect
 	readsStarted bool // its reads were started before the commit
 	err          error
 	done         chan struct{} // closed when effects and err are final
@@ -66,13 +68,13 @@ func New(c Config) *Engine {
 // Step calls build with the current time, passes the event to the core, commits the result and
 // sends the effects to the sink. An error leaves the store unchanged and stops the engine
 // permanently, because the same event would fail again.
-func (e *Engine) Step(build func(nowMillis int64) core.Event) error {
+func (e *Engine) Step(build func(nowMillis int64) event.Event) error {
 	_, err := e.StepWithEffects(build)
 	return err
 }
 
 // StepWithEffects is like Step but also returns the effects, which the sink has already received.
-func (e *Engine) StepWithEffects(build func(nowMillis int64) core.Event) ([]core.Effect, error) {
+func (e *Engine) StepWithEffects(build func(nowMillis int64) event.Event) ([]effect.Effect, error) {
 	c := &call{build: build, done: make(chan struct{})}
 	e.mu.Lock()
 	e.queue = append(e.queue, c)
@@ -100,7 +102,7 @@ func (e *Engine) Failed() bool {
 
 // Configure replaces the core's configuration, starting with the next step. c must not be modified
 // afterward.
-func (e *Engine) Configure(c *core.Config) {
+func (e *Engine) Configure(c *model.Config) {
 	e.turn <- struct{}{}
 	defer func() { <-e.turn }()
 	e.mu.Lock()
@@ -109,7 +111,7 @@ func (e *Engine) Configure(c *core.Config) {
 }
 
 // Core returns the core's current configuration, which must not be modified.
-func (e *Engine) Core() *core.Config {
+func (e *Engine) Core() *model.Config {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.config.Core

@@ -12,7 +12,10 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/store"
 )
@@ -48,27 +51,27 @@ func (d *disk) commits() int {
 	return d.committed
 }
 
-func opened(now int64) core.Event { return core.Opened{NowMillis: now, Entropy: [32]byte{1}} }
-func woken(now int64) core.Event  { return core.Woken{NowMillis: now} }
+func opened(now int64) event.Event { return event.Opened{NowMillis: now, Entropy: [32]byte{1}} }
+func woken(now int64) event.Event  { return event.Woken{NowMillis: now} }
 
 // handshake returns an event that has one effect, a Publish.
-func handshake(now int64) core.Event {
-	return core.Handshake{NowMillis: now, Pact: "helpdesk", Epoch: 1}
+func handshake(now int64) event.Event {
+	return event.Handshake{NowMillis: now, Pact: "helpdesk", Epoch: 1}
 }
 
 func open(d *disk, sink engine.Sink) *engine.Engine {
-	return engine.New(engine.Config{Store: d, Core: &core.Config{Site: "acme", Agent: "main"}, Now: time.Now, Sink: sink})
+	return engine.New(engine.Config{Store: d, Core: &model.Config{Site: "acme", Agent: "main"}, Now: time.Now, Sink: sink})
 }
 
 func TestStepCommits(t *testing.T) {
 	d := &disk{Store: store.NewMemory()}
-	e := open(d, func(core.Effect) {})
+	e := open(d, func(effect.Effect) {})
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
 	}
 	var incarnation uint64
 	err := e.View(func(tx store.Tx) (err error) {
-		incarnation, err = core.Incarnation(tx)
+		incarnation, err = txn.Incarnation(tx)
 		return err
 	})
 	if steps, stuck := e.Progress(); err != nil || incarnation == 0 || steps != 1 || stuck != 0 || e.Failed() {
@@ -78,8 +81,8 @@ func TestStepCommits(t *testing.T) {
 
 // Core may be called concurrently with Configure.
 func TestConfigureConcurrentlyWithCore(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
-	next := &core.Config{Site: "acme", Agent: "main"}
+	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	next := &model.Config{Site: "acme", Agent: "main"}
 	var readers sync.WaitGroup
 	readers.Go(func() {
 		for e.Core() != next {
@@ -95,7 +98,7 @@ func TestConfigureConcurrentlyWithCore(t *testing.T) {
 func TestEffectsFollowTheCommit(t *testing.T) {
 	d := &disk{Store: store.NewMemory()}
 	effects, before := 0, 0
-	e := open(d, func(core.Effect) {
+	e := open(d, func(effect.Effect) {
 		if effects++; d.commits() == before {
 			t.Error("an effect before its commit")
 		}
@@ -116,7 +119,7 @@ func TestErrorStopsEnginePermanently(t *testing.T) {
 	full := errors.New("no space left")
 	d := &disk{Store: store.NewMemory()}
 	effects := 0
-	e := open(d, func(core.Effect) { effects++ })
+	e := open(d, func(effect.Effect) { effects++ })
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
 	}
@@ -139,14 +142,14 @@ func TestErrorStopsEnginePermanently(t *testing.T) {
 }
 
 func TestStepBeforeOpenFails(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
-	if err := e.Step(woken); !errors.Is(err, core.ErrUnopened) {
+	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
+	if err := e.Step(woken); !errors.Is(err, txn.ErrUnopened) {
 		t.Errorf("got %v", err)
 	}
 }
 
 func TestWait(t *testing.T) {
-	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
+	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	if err := e.Wait(ctx); err != nil {
@@ -158,7 +161,7 @@ func TestWait(t *testing.T) {
 func TestProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		d := &disk{Store: store.NewMemory(), hang: time.Minute}
-		e := open(d, func(core.Effect) {})
+		e := open(d, func(effect.Effect) {})
 		done := make(chan error, 1)
 		go func() { done <- e.Step(opened) }()
 		time.Sleep(40 * time.Second)
@@ -176,14 +179,14 @@ func TestProgress(t *testing.T) {
 
 func TestConcurrentSteps(t *testing.T) {
 	inside := 0
-	e := open(&disk{Store: store.NewMemory()}, func(core.Effect) {})
+	e := open(&disk{Store: store.NewMemory()}, func(effect.Effect) {})
 	if err := e.Step(opened); err != nil {
 		t.Fatal(err)
 	}
 	var group sync.WaitGroup
 	for range 8 {
 		group.Go(func() {
-			err := e.Step(func(now int64) core.Event { inside++; return woken(now) })
+			err := e.Step(func(now int64) event.Event { inside++; return woken(now) })
 			if err != nil {
 				t.Error(err)
 			}
@@ -201,7 +204,7 @@ func TestQueuedStepsShareACommit(t *testing.T) {
 	for _, bad := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {
 			d := &disk{Store: store.NewMemory()}
-			e := open(d, func(core.Effect) {})
+			e := open(d, func(effect.Effect) {})
 			if err := e.Step(opened); err != nil {
 				t.Fatal(err)
 			}
@@ -212,7 +215,7 @@ func TestQueuedStepsShareACommit(t *testing.T) {
 			for i := range errs {
 				group.Go(func() {
 					time.Sleep(time.Duration(i) * time.Millisecond)
-					errs[i] = e.Step(func(now int64) core.Event {
+					errs[i] = e.Step(func(now int64) event.Event {
 						order = append(order, i)
 						if bad && i == 7 {
 							return unknownEvent{}
@@ -238,4 +241,4 @@ func TestQueuedStepsShareACommit(t *testing.T) {
 }
 
 // unknownEvent is an event that the core rejects.
-type unknownEvent struct{ core.Woken }
+type unknownEvent struct{ event.Woken }

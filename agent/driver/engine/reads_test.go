@@ -8,7 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/engine"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
@@ -18,16 +20,16 @@ import (
 )
 
 // stubBinding is the binding of a system whose reads are never answered.
-type stubBinding struct{ core.Binding }
+type stubBinding struct{ model.Binding }
 
-func (stubBinding) Pact() crdt.Pact                    { return "helpdesk" }
-func (stubBinding) Collections() []core.CollectionRule { return nil }
+func (stubBinding) Pact() crdt.Pact                     { return "helpdesk" }
+func (stubBinding) Collections() []model.CollectionRule { return nil }
 
 // newReadingEngine returns an engine that responds to a hint with a read.
 func newReadingEngine(t *testing.T, d *disk, read func(connectors.Key)) *engine.Engine {
 	t.Helper()
-	e := open(d, func(eff core.Effect) {
-		if r, ok := eff.(core.Read); ok {
+	e := open(d, func(eff effect.Effect) {
+		if r, ok := eff.(effect.Read); ok {
 			read(r.Key)
 		}
 	})
@@ -35,16 +37,16 @@ func newReadingEngine(t *testing.T, d *disk, read func(connectors.Key)) *engine.
 	if err := errors.Join(e.Step(opened), d.Store.Update(caughtUp)); err != nil {
 		t.Fatal(err)
 	}
-	e.Configure(&core.Config{
+	e.Configure(&model.Config{
 		Site: "acme", Agent: "main", Pacts: map[crdt.Pact]*pact.Pact{"helpdesk": {Name: "helpdesk"}},
-		Systems: map[string]core.System{"tracker": {Binding: stubBinding{}}},
+		Systems: map[string]model.System{"tracker": {Binding: stubBinding{}}},
 	})
 	return e
 }
 
 func hint(t *testing.T, e *engine.Engine, key connectors.Key) {
-	err := e.Step(func(now int64) core.Event {
-		return core.Hinted{NowMillis: now, System: "tracker", Keys: []connectors.Key{key}}
+	err := e.Step(func(now int64) event.Event {
+		return event.Hinted{NowMillis: now, System: "tracker", Keys: []connectors.Key{key}}
 	})
 	if err != nil {
 		t.Error(err)

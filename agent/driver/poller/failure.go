@@ -4,7 +4,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/model"
 )
 
 // Failures holds the last failed call to a system, for status output. The system's read and write
@@ -17,11 +17,11 @@ type Failures struct {
 // Failure is a failed call. It may have been retried since.
 type Failure struct {
 	At    time.Time
-	Fault core.Fault
+	Fault model.Fault
 }
 
 // Record stores fault as the last failure. It does nothing if f or fault is nil.
-func (f *Failures) Record(fault *core.Fault) {
+func (f *Failures) Record(fault *model.Fault) {
 	if f != nil && fault != nil {
 		f.last.Store(&Failure{f.Now(), *fault})
 	}

@@ -11,7 +11,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/batcher"
 	"github.com/entente-sync/entente/agent/driver/retry"
@@ -21,7 +23,7 @@ import (
 // Engine is the part of the agent's engine that the loop uses. Step blocks until
 // its event is on stable storage.
 type Engine interface {
-	Step(build func(nowMillis int64) core.Event) error
+	Step(build func(nowMillis int64) event.Event) error
 }
 
 // Cursors returns the committed cursor of a system's change stream.
@@ -76,7 +78,7 @@ type Loop struct {
 	listFailure atomic.Pointer[connectors.Error]
 	missing     atomic.Pointer[[]string] // see MissingFields
 	hint        chan struct{}
-	reads       [connectors.PrioritySweep + 1]batcher.Batcher[core.Read] // by priority
+	reads       [connectors.PrioritySweep + 1]batcher.Batcher[effect.Read] // by priority
 }
 
 // New returns a loop that is not running yet.
@@ -137,7 +139,7 @@ func (l *Loop) Run(ctx context.Context) error {
 		case !errors.As(err, &failure):
 			return err
 		case failure.Class == connectors.ClassCursorExpired && !p.loading:
-			l.config.Failures.Record(core.FaultOf(err))
+			l.config.Failures.Record(model.FaultOf(err))
 			l.config.Log.Warn("the cursor expired; listing all records again", "system", l.config.System, "error", err)
 			p.rescan = true
 		default:
@@ -151,7 +153,7 @@ func (l *Loop) Run(ctx context.Context) error {
 // backOff records a failed listing and waits before the next attempt.
 func (l *Loop) backOff(ctx context.Context, failure *connectors.Error, wait time.Duration) {
 	l.listFailure.Store(failure)
-	l.config.Failures.Record(core.FaultOf(failure))
+	l.config.Failures.Record(model.FaultOf(failure))
 	if failure.Class == connectors.ClassUnauthenticated && l.config.Gate != nil {
 		l.config.Log.Warn("authentication failed; the connection is paused until the credentials work",
 			"system", l.config.System, "error", failure)
@@ -216,12 +218,12 @@ func (l *Loop) changes(ctx context.Context, cursor connectors.Cursor) (connector
 // commit passes a page to the core. The cursor advances with the last part of it.
 func (l *Loop) commit(cursor connectors.Cursor, page *connectors.Page, took time.Duration, rescan bool) error {
 	for rest := page.Items; ; {
-		e := core.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Elapsed: took, Rescan: rescan}
+		e := event.Listed{System: l.config.System, Items: rest, Next: page.Next, More: page.More, Elapsed: took, Rescan: rescan}
 		last := len(rest) <= maxItemsPerStep
 		if !last {
 			e.Items, e.Next, e.More, rest = slices.Clip(rest[:maxItemsPerStep]), cursor, true, rest[maxItemsPerStep:]
 		}
-		err := l.config.Engine.Step(func(now int64) core.Event {
+		err := l.config.Engine.Step(func(now int64) event.Event {
 			e.NowMillis = now
 			return e
 		})

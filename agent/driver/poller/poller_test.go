@@ -15,7 +15,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -31,7 +33,7 @@ type fake struct {
 	mu      sync.Mutex
 	cursor  connectors.Cursor
 	cursors []string // cursors passed to Changes
-	events  []core.Event
+	events  []event.Event
 	fail    error // returned by Step
 }
 
@@ -60,7 +62,7 @@ func (d *fake) Cursor(string) (connectors.Cursor, error) {
 	return d.cursor, nil
 }
 
-func (d *fake) Step(build func(int64) core.Event) error {
+func (d *fake) Step(build func(int64) event.Event) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.fail != nil {
@@ -68,7 +70,7 @@ func (d *fake) Step(build func(int64) core.Event) error {
 	}
 	e := build(time.Now().UnixMilli())
 	d.events = append(d.events, e)
-	if listed, ok := e.(core.Listed); ok {
+	if listed, ok := e.(event.Listed); ok {
 		d.cursor = listed.Next
 	}
 	return nil
@@ -81,7 +83,7 @@ func (d *fake) calls() []string {
 	return slices.Clone(d.cursors)
 }
 
-func (d *fake) received() []core.Event {
+func (d *fake) received() []event.Event {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Clone(d.events)
@@ -132,7 +134,7 @@ func TestListingResumesFromCommittedCursor(t *testing.T) {
 		if want := []string{"", "a"}; !slices.Equal(d.calls(), want) {
 			t.Fatalf("listed from %q, want %q", d.calls(), want)
 		}
-		if first := d.received()[0].(core.Listed); first.System != "tracker" || len(first.Items) != 2 || !first.More || first.NowMillis == 0 {
+		if first := d.received()[0].(event.Listed); first.System != "tracker" || len(first.Items) != 2 || !first.More || first.NowMillis == 0 {
 			t.Errorf("event %+v", first)
 		}
 		if l.ListedUnix() != time.Now().Unix() {
@@ -249,27 +251,27 @@ func TestRead(t *testing.T) {
 	throttled := &connectors.Error{Class: connectors.ClassThrottled, RetryAfter: time.Minute, Message: "slow down"}
 	for name, c := range map[string]struct {
 		err  error
-		want core.Fault
+		want model.Fault
 	}{
-		"throttled":   {throttled, core.Fault{Class: connectors.ClassThrottled, RetryAfter: time.Minute, Message: "slow down"}},
-		"other error": {errors.New("odd"), *core.FaultOf(errors.New("odd"))},
+		"throttled":   {throttled, model.Fault{Class: connectors.ClassThrottled, RetryAfter: time.Minute, Message: "slow down"}},
+		"other error": {errors.New("odd"), *model.FaultOf(errors.New("odd"))},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := &fake{read: func(context.Context) (connectors.Record, error) { return connectors.Record{}, c.err }}
-			if err := d.loop(nil).Read(t.Context(), core.Read{System: "tracker", Key: "7"}); err != nil {
+			if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"}); err != nil {
 				t.Fatal(err)
 			}
-			got := d.received()[0].(core.ReadFailed)
+			got := d.received()[0].(event.ReadFailed)
 			if got.Key != "7" || got.System != "tracker" || got.Fault != c.want || got.NowMillis == 0 {
 				t.Errorf("event %+v", got)
 			}
 		})
 	}
 	d := &fake{ahead: time.Hour, read: func(context.Context) (connectors.Record, error) { return record, nil }}
-	if err := d.loop(nil).Read(t.Context(), core.Read{System: "tracker", Key: "7"}); err != nil {
+	if err := d.loop(nil).Read(t.Context(), effect.Read{System: "tracker", Key: "7"}); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.received()[0].(core.Observed); got.Record.Revision != "r1" || got.ClockAhead != time.Hour {
+	if got := d.received()[0].(event.Observed); got.Record.Revision != "r1" || got.ClockAhead != time.Hour {
 		t.Errorf("event %+v", got)
 	}
 }
@@ -282,7 +284,7 @@ func TestCanceledReadProducesNoEvent(t *testing.T) {
 		<-ctx.Done()
 		return connectors.Record{}, ctx.Err()
 	}}
-	if err := d.loop(nil).Read(ctx, core.Read{System: "tracker", Key: "7"}); err != nil || len(d.received()) != 0 {
+	if err := d.loop(nil).Read(ctx, effect.Read{System: "tracker", Key: "7"}); err != nil || len(d.received()) != 0 {
 		t.Errorf("%v, events %+v", err, d.received())
 	}
 }

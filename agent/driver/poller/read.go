@@ -9,19 +9,21 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/connectors"
 )
 
 // Read performs a read that the core requested and passes it the result. The read
 // may join a batch that another call of Read completes. A read that is cut off by
 // the end of ctx gets no answer; the core requests it again at the next start.
-func (l *Loop) Read(ctx context.Context, r core.Read) error {
+func (l *Loop) Read(ctx context.Context, r effect.Read) error {
 	if record := l.config.Listed.take(r.Key); record != nil && r.Listed {
 		l.config.Listed.Invalidate(r.Key)
 		return l.answer(r, connectors.ReadResult{Record: *record})
 	}
-	return l.reads[r.Priority].Add(r, func(batch []core.Read) error {
+	return l.reads[r.Priority].Add(r, func(batch []effect.Read) error {
 		keys := make([]connectors.Key, len(batch))
 		for i, r := range batch {
 			keys[i] = r.Key
@@ -67,14 +69,14 @@ func ReadAll(ctx context.Context, source connectors.Source, keys []connectors.Ke
 	return results
 }
 
-func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
+func (l *Loop) answer(r effect.Read, result connectors.ReadResult) error {
 	ahead := ClockOffset(l.config.Connector)
-	if fault := core.FaultOf(result.Err); fault != nil {
+	if fault := model.FaultOf(result.Err); fault != nil {
 		if fault.Class != connectors.ClassNotFound { // normal after a delete; otherwise the core opens a hold
 			l.config.Failures.Record(fault)
 		}
-		return l.config.Engine.Step(func(now int64) core.Event {
-			return core.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
+		return l.config.Engine.Step(func(now int64) event.Event {
+			return event.ReadFailed{NowMillis: now, System: r.System, Key: r.Key, Fault: *fault, Priority: r.Priority, ClockAhead: ahead}
 		})
 	}
 	if !result.Record.Deleted {
@@ -89,8 +91,8 @@ func (l *Loop) answer(r core.Read, result connectors.ReadResult) error {
 	if l.config.OnRead != nil {
 		l.config.OnRead(r.System, result.Record, ahead)
 	}
-	return l.config.Engine.Step(func(now int64) core.Event {
-		return core.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
+	return l.config.Engine.Step(func(now int64) event.Event {
+		return event.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
 	})
 }
 
@@ -104,7 +106,7 @@ func (l *Loop) MissingFields() []string {
 }
 
 // List scans one page for a job or a sweep and passes it to the core.
-func (l *Loop) List(ctx context.Context, e core.List) error {
+func (l *Loop) List(ctx context.Context, e effect.List) error {
 	priority := connectors.PriorityBackfill
 	if e.Job == 0 {
 		priority = connectors.PrioritySweep
@@ -118,12 +120,12 @@ func (l *Loop) List(ctx context.Context, e core.List) error {
 	if err == nil {
 		err = checkPage(e.Cursor, &page)
 	}
-	var fault *core.Fault
+	var fault *model.Fault
 	if err != nil {
-		fault = core.FaultOf(asConnectorError(e.System, err))
+		fault = model.FaultOf(asConnectorError(e.System, err))
 	}
-	return l.config.Engine.Step(func(now int64) core.Event {
-		return core.JobListed{
+	return l.config.Engine.Step(func(now int64) event.Event {
+		return event.JobListed{
 			NowMillis: now, System: e.System, Job: e.Job, Items: page.Items, Next: page.Next, More: page.More, Fault: fault,
 		}
 	})

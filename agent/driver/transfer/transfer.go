@@ -15,7 +15,10 @@ import (
 
 	"google.golang.org/grpc"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/connectors"
@@ -28,12 +31,12 @@ import (
 // Engine is the part of the agent's engine that the Service uses. Step blocks until its event is on
 // stable storage.
 type Engine interface {
-	Step(build func(nowMillis int64) core.Event) error
+	Step(build func(nowMillis int64) event.Event) error
 }
 
 // Store finds the local attachment of an entry, if the given site may have it.
 type Store interface {
-	LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (core.AttachmentLocation, bool, error)
+	LookupAttachment(entry crdt.Key, sum [32]byte, site crdt.Site) (children.AttachmentLocation, bool, error)
 }
 
 // Config configures a Service. All fields are required.
@@ -165,24 +168,24 @@ func (c *Service) openContent(ctx context.Context, w wire.BlobRequest) (io.ReadC
 }
 
 // Download copies a local attachment into the spool and reports its hash and size to the core.
-func (c *Service) Download(ctx context.Context, t core.ReadAttachment) error {
+func (c *Service) Download(ctx context.Context, t effect.ReadAttachment) error {
 	sum, bytes, fault := c.download(ctx, t.System, t.Key, t.Attachment, t.BytesMax)
 	if ctx.Err() != nil {
 		return nil // requested again at the next start
 	}
-	return c.config.Engine.Step(func(now int64) core.Event {
-		return core.AttachmentRead{NowMillis: now, System: t.System, Key: t.Key, Attachment: t.Attachment, Sum: sum, Bytes: bytes, Fault: fault}
+	return c.config.Engine.Step(func(now int64) event.Event {
+		return event.AttachmentRead{NowMillis: now, System: t.System, Key: t.Key, Attachment: t.Attachment, Sum: sum, Bytes: bytes, Fault: fault}
 	})
 }
 
-func (c *Service) download(ctx context.Context, system string, key connectors.Key, attachment string, limit int64) (spool.Sum, int64, *core.Fault) {
+func (c *Service) download(ctx context.Context, system string, key connectors.Key, attachment string, limit int64) (spool.Sum, int64, *model.Fault) {
 	from, ok := c.config.Systems[system].(connectors.Downloader)
 	if !ok {
-		return spool.Sum{}, 0, &core.Fault{Class: connectors.ClassDenied, Message: "the connector cannot download"}
+		return spool.Sum{}, 0, &model.Fault{Class: connectors.ClassDenied, Message: "the connector cannot download"}
 	}
 	content, err := from.Download(ctx, key, attachment)
 	if err != nil {
-		return spool.Sum{}, 0, core.FaultOf(err)
+		return spool.Sum{}, 0, model.FaultOf(err)
 	}
 	defer content.Close()
 	sum, bytes, err := c.config.Spool.Add(content, limit)
@@ -198,22 +201,22 @@ func (c *Service) logFull(err error) {
 }
 
 // faultOf classifies an error of the spool. Only an oversized file is a permanent fault.
-func faultOf(err error) *core.Fault {
+func faultOf(err error) *model.Fault {
 	var failure *connectors.Error
 	switch {
 	case err == nil:
 		return nil
 	case errors.As(err, &failure):
-		return core.FaultOf(err)
+		return model.FaultOf(err)
 	case errors.Is(err, spool.ErrOversize):
-		return &core.Fault{Class: connectors.ClassInvalid, Message: "the file exceeds the size limit of the binding or of the agent's spool"}
+		return &model.Fault{Class: connectors.ClassInvalid, Message: "the file exceeds the size limit of the binding or of the agent's spool"}
 	}
-	return &core.Fault{Class: connectors.ClassUnavailable, Message: err.Error()}
+	return &model.Fault{Class: connectors.ClassUnavailable, Message: err.Error()}
 }
 
 // Fetch copies another site's attachment into the spool through the hub, and reports the outcome to
 // the core.
-func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
+func (c *Service) Fetch(ctx context.Context, e effect.FetchAttachment) error {
 	err := c.config.Spool.Receive(e.Sum, e.Bytes, func(from int64, to io.Writer) error {
 		client := c.client.Load()
 		if client == nil {
@@ -229,7 +232,7 @@ func (c *Service) Fetch(ctx context.Context, e core.FetchAttachment) error {
 	if reason := wire.ReasonOf(err); reason != "" && fault != nil {
 		fault.Message = string(reason) + ": " + wire.Describe(reason).Text
 	}
-	return c.config.Engine.Step(func(now int64) core.Event {
-		return core.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}
+	return c.config.Engine.Step(func(now int64) event.Event {
+		return event.AttachmentFetched{NowMillis: now, System: e.System, Entry: e.Entry, Parent: e.Parent, Fault: fault}
 	})
 }

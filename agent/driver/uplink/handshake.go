@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -125,13 +125,13 @@ func (l *Loop) refusals() string {
 	return strings.Join(all, "; ")
 }
 
-func handshakeEvent(w *wire.HandshakeResponse, p *wire.PactState) func(int64) core.Event {
-	authors := make([]core.AuthorState, len(p.Authors))
+func handshakeEvent(w *wire.HandshakeResponse, p *wire.PactState) func(int64) event.Event {
+	authors := make([]event.AuthorState, len(p.Authors))
 	for i, a := range p.Authors {
-		authors[i] = core.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded}
+		authors[i] = event.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded}
 	}
-	return func(now int64) core.Event {
-		return core.Handshake{
+	return func(now int64) event.Event {
+		return event.Handshake{
 			NowMillis: now, HubMillis: w.TimeMillis, Pact: p.Pact,
 			Epoch: w.Epoch, Head: p.Head, Lineage: p.Lineage, Authors: authors,
 		}

@@ -18,7 +18,9 @@ import (
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/test/bufconn"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
@@ -181,10 +183,10 @@ type agent struct {
 	mu           sync.Mutex
 	outboxes     map[crdt.Pact][]crdt.Op
 	acked        map[opKey]bool
-	events       []core.Event
+	events       []event.Event
 	feedDelay    time.Duration // duration of a FeedBatch step
 	pendingCount int           // calls of Pending for helpdesk
-	reseeds      map[crdt.Pact][]core.ReseedPart
+	reseeds      map[crdt.Pact][]hubsync.ReseedPart
 }
 
 // opKey identifies an op across outboxes.
@@ -202,7 +204,7 @@ type config = uplink.Config
 // put adds n ops to an outbox and signals the loop.
 func (a *agent) put(pact crdt.Pact, n int) {
 	a.fill(pact, n)
-	a.loop.Publish(core.Publish{Pact: pact})
+	a.loop.Publish(effect.Publish{Pact: pact})
 }
 
 func (a *agent) fill(pact crdt.Pact, n int) {
@@ -215,9 +217,9 @@ func (a *agent) fill(pact crdt.Pact, n int) {
 	}
 }
 
-func (a *agent) Step(build func(int64) core.Event) error {
+func (a *agent) Step(build func(int64) event.Event) error {
 	ev := build(time.Now().UnixMilli())
-	if _, ev := ev.(core.FeedBatch); ev {
+	if _, ev := ev.(event.FeedBatch); ev {
 		time.Sleep(a.feedDelay)
 	}
 	a.mu.Lock()
@@ -227,16 +229,16 @@ func (a *agent) Step(build func(int64) core.Event) error {
 	}
 	a.events = append(a.events, ev)
 	switch e := ev.(type) {
-	case core.ReseedAcked:
+	case event.ReseedAcked:
 		a.reseeds[e.Pact] = a.reseeds[e.Pact][1:]
-	case core.Handshake:
-		a.loop.Publish(core.Publish{Pact: e.Pact, Rewind: true})
-	case core.Acked:
+	case event.Handshake:
+		a.loop.Publish(effect.Publish{Pact: e.Pact, Rewind: true})
+	case event.Acked:
 		for _, r := range e.Results {
-			if r.Outcome == core.OutcomeApplied || r.Outcome == core.OutcomeRefused {
+			if r.Outcome == event.OutcomeApplied || r.Outcome == event.OutcomeRefused {
 				a.acked[opKey{e.Pact, r.Op}] = true
 			} else {
-				a.loop.Publish(core.Publish{Pact: e.Pact, Rewind: true})
+				a.loop.Publish(effect.Publish{Pact: e.Pact, Rewind: true})
 			}
 		}
 	}
@@ -268,12 +270,12 @@ func (a *agent) Pending(pact crdt.Pact, from uint64, _, _ int) (after crdt.OpID,
 	return after, ops, next, nil
 }
 
-func (a *agent) NextReseed(pact crdt.Pact) (core.ReseedPart, bool, error) {
+func (a *agent) NextReseed(pact crdt.Pact) (hubsync.ReseedPart, bool, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	parts := a.reseeds[pact]
 	if len(parts) == 0 {
-		return core.ReseedPart{}, false, nil
+		return hubsync.ReseedPart{}, false, nil
 	}
 	return parts[0], true, nil
 }
@@ -296,7 +298,7 @@ func (a *agent) waiting() int {
 	return n
 }
 
-func eventsOf[E core.Event](a *agent) (out []E) {
+func eventsOf[E event.Event](a *agent) (out []E) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for _, e := range a.events {

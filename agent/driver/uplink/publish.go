@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -226,7 +226,7 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 	p.loop.mu.Lock()
 	stale := p.senders[s.pact].generation != s.generation || p.loop.rewind[s.pact]
 	p.loop.mu.Unlock()
-	acked := core.Acked{HubMillis: result.TimeMillis, Pact: s.pact, Epoch: p.epoch}
+	acked := event.Acked{HubMillis: result.TimeMillis, Pact: s.pact, Epoch: p.epoch}
 	var delayed wire.Reason // reason for the first deferred op
 	progress := false
 	for i, r := range result.Results {
@@ -246,8 +246,8 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 		} else if delayed == "" {
 			delayed = cmp.Or(r.Reason, wire.ReasonSeqGap)
 		}
-		acked.Results = append(acked.Results, core.OpResult{
-			Op: s.ops[i], Outcome: core.Outcome(r.Outcome),
+		acked.Results = append(acked.Results, event.OpResult{
+			Op: s.ops[i], Outcome: event.Outcome(r.Outcome),
 			Reason: string(r.Reason), Offset: r.Offset,
 		})
 	}
@@ -255,7 +255,7 @@ func (p *publisher) handleResult(s sentBatch, result *wire.BatchResult) error {
 		return nil
 	}
 	p.updateBackoff(s.pact, progress, delayed, result.RetryAfter) // before the core requests a rewind
-	return local(p.loop.config.Engine.Step(func(now int64) core.Event {
+	return local(p.loop.config.Engine.Step(func(now int64) event.Event {
 		acked.NowMillis = now
 		return acked
 	}))

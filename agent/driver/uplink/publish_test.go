@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -31,7 +31,7 @@ func TestBatchesAreSentInOrder(t *testing.T) {
 		w.put(helpdesk, 1)
 		synctest.Wait()
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 4<5-5", "bugs 0<1-1", "helpdesk 5<6-6")
-		for _, e := range eventsOf[core.Acked](w.agent) {
+		for _, e := range eventsOf[event.Acked](w.agent) {
 			if e.Epoch != 1 || e.HubMillis != 1000 || e.NowMillis == 0 {
 				t.Errorf("the core received %+v", e)
 			}
@@ -40,12 +40,12 @@ func TestBatchesAreSentInOrder(t *testing.T) {
 }
 
 func TestOutcomesReachTheCore(t *testing.T) {
-	for from, want := range map[wire.Outcome]core.Outcome{
-		wire.OutcomeApplied: core.OutcomeApplied, wire.OutcomeRefused: core.OutcomeRefused,
-		wire.OutcomeRetry: core.OutcomeRetry, wire.OutcomeGap: core.OutcomeGap,
+	for from, want := range map[wire.Outcome]event.Outcome{
+		wire.OutcomeApplied: event.OutcomeApplied, wire.OutcomeRefused: event.OutcomeRefused,
+		wire.OutcomeRetry: event.OutcomeRetry, wire.OutcomeGap: event.OutcomeGap,
 	} {
-		if core.Outcome(from) != want {
-			t.Errorf("outcome %d of the wire is %d, want %d", from, core.Outcome(from), want)
+		if event.Outcome(from) != want {
+			t.Errorf("outcome %d of the wire is %d, want %d", from, event.Outcome(from), want)
 		}
 	}
 }
@@ -134,8 +134,8 @@ func TestGapRewindsOnce(t *testing.T) {
 		wantSent(t, w, "helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 4<5-6",
 			"helpdesk 0<1-2", "helpdesk 2<3-4", "helpdesk 4<5-6")
 		gaps := 0
-		for _, e := range eventsOf[core.Acked](w.agent) {
-			if e.Results[0].Outcome == core.OutcomeGap {
+		for _, e := range eventsOf[event.Acked](w.agent) {
+			if e.Results[0].Outcome == event.OutcomeGap {
 				gaps++
 			}
 		}
@@ -294,7 +294,7 @@ func TestMismatchedResultIsDiscarded(t *testing.T) {
 				time.Sleep(time.Second)
 				synctest.Wait()
 				wantSent(t, w, "helpdesk 0<1-1", "helpdesk 0<1-1")
-				if n := len(eventsOf[core.Acked](w.agent)); n != 1 {
+				if n := len(eventsOf[event.Acked](w.agent)); n != 1 {
 					t.Errorf("the core received %d results", n)
 				}
 			})

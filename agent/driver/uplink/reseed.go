@@ -8,7 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -91,7 +92,7 @@ func sendReseedBatch(stream *wire.ReseedClient, part wire.ReseedBatch) (wire.Bat
 	return result, err
 }
 
-func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart) wire.ReseedBatch {
+func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *hubsync.ReseedPart) wire.ReseedBatch {
 	o := wire.ReseedBatch{ID: id, Pact: pact, Epoch: epoch, Lineage: part.OldLineage, Registers: make([]wire.ReseedRegister, len(part.Registers))}
 	for i := range part.Registers {
 		o.Registers[i] = wire.ReseedRegister{Op: part.Registers[i].Op, Origin: part.Registers[i].Origin}
@@ -104,8 +105,8 @@ func newReseedBatch(id uint64, pact crdt.Pact, epoch crdt.Epoch, part *core.Rese
 
 // handleReseedResult passes the result of a part to the core. It returns false and a delay if the
 // part must be sent again.
-func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *core.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
-	ev := core.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
+func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *hubsync.ReseedPart, result *wire.BatchResult) (bool, time.Duration, error) {
+	ev := event.ReseedAcked{Pact: pact, Epoch: epoch, Next: part.Next}
 	for i, r := range result.Results {
 		end := i == len(part.Registers)
 		switch {
@@ -130,7 +131,7 @@ func (l *Loop) handleReseedResult(pact crdt.Pact, epoch crdt.Epoch, part *core.R
 		}
 	}
 	l.updatePact(pact, func(at *PactStatus) { at.Delayed = "" })
-	return true, 0, local(l.config.Engine.Step(func(now int64) core.Event {
+	return true, 0, local(l.config.Engine.Step(func(now int64) event.Event {
 		ev.NowMillis = now
 		return ev
 	}))

@@ -10,7 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/wire"
@@ -18,9 +19,9 @@ import (
 
 // partsOf splits a reseed of n registers of helpdesk into parts of two. The last part ends the
 // reseed.
-func partsOf(n int) (parts []core.ReseedPart) {
+func partsOf(n int) (parts []hubsync.ReseedPart) {
 	for from := 0; from < n; from += 2 {
-		part := core.ReseedPart{Next: []byte{byte(from + 2)}}
+		part := hubsync.ReseedPart{Next: []byte{byte(from + 2)}}
 		for i := from; i < min(from+2, n); i++ {
 			op := crdttest.Op(crdt.StampOf(1000, uint16(i)), "acme", crdt.Seq(i+1), "held")
 			op.Key.Pact = helpdesk
@@ -36,7 +37,7 @@ func partsOf(n int) (parts []core.ReseedPart) {
 
 // withReseed prepares an agent that has n registers to upload.
 func withReseed(n int) func(*config, *agent) {
-	return func(_ *config, a *agent) { a.reseeds = map[crdt.Pact][]core.ReseedPart{helpdesk: partsOf(n)} }
+	return func(_ *config, a *agent) { a.reseeds = map[crdt.Pact][]hubsync.ReseedPart{helpdesk: partsOf(n)} }
 }
 
 // received records the parts that a scripted hub receives, in order.
@@ -120,7 +121,7 @@ func TestReseedPrecedesTheFeed(t *testing.T) {
 			t.Errorf("the end marker has cursors %v", cursors)
 		}
 		var count int
-		events := eventsOf[core.ReseedAcked](w.agent)
+		events := eventsOf[event.ReseedAcked](w.agent)
 		for _, e := range events {
 			count += e.Accepted
 		}
@@ -177,7 +178,7 @@ func TestReseedCountsRefusedRegisters(t *testing.T) {
 		return out
 	})}
 	withLoop(t, h, withReseed(3), func(t *testing.T, w *fixture) {
-		events := eventsOf[core.ReseedAcked](w.agent)
+		events := eventsOf[event.ReseedAcked](w.agent)
 		if len(events) != 2 || events[0].Accepted != 1 || events[0].Refused != 1 || events[1].Accepted != 1 || !events[1].Done {
 			t.Errorf("the core received %+v", events)
 		}
@@ -227,7 +228,7 @@ func TestReseedErrorEndsTheSession(t *testing.T) {
 				if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, tc.want) {
 					t.Errorf("status %+v, want %q", s, tc.want)
 				}
-				if events := eventsOf[core.ReseedAcked](w.agent); len(events) != 0 {
+				if events := eventsOf[event.ReseedAcked](w.agent); len(events) != 0 {
 					t.Errorf("the core received %+v", events)
 				}
 				time.Sleep(time.Minute)
@@ -270,7 +271,7 @@ func TestReseedRejectsOversizedRegister(t *testing.T) {
 	prepare := func(_ *config, a *agent) {
 		part := partsOf(1)[0]
 		part.Registers[0].Op.Value = make([]byte, crdt.ValueBytesMax+1)
-		a.reseeds = map[crdt.Pact][]core.ReseedPart{helpdesk: {part}}
+		a.reseeds = map[crdt.Pact][]hubsync.ReseedPart{helpdesk: {part}}
 	}
 	withLoop(t, h, prepare, func(t *testing.T, w *fixture) {
 		if s := w.loop.Status(); !strings.Contains(s.Problem, string(wire.ReasonOpOversize)) || len(r.parts()) != 0 {

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/crdttest"
 	"github.com/entente-sync/entente/proto/wire"
@@ -26,13 +26,13 @@ func TestHandshakeReachesTheCore(t *testing.T) {
 		return nil
 	}}
 	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
-		handshakes := eventsOf[core.Handshake](w.agent)
+		handshakes := eventsOf[event.Handshake](w.agent)
 		if len(handshakes) != 2 {
 			t.Fatalf("handshakes for %d pacts", len(handshakes))
 		}
 		g := handshakes[0]
 		if g.Pact != helpdesk || g.Epoch != 1 || g.HubMillis != 1000 || g.Head != 9 ||
-			!slices.Equal(g.Authors, []core.AuthorState{{Author: author, Seen: 5, Applied: 4}}) {
+			!slices.Equal(g.Authors, []event.AuthorState{{Author: author, Seen: 5, Applied: 4}}) {
 			t.Errorf("event %+v", g)
 		}
 	})
@@ -71,7 +71,7 @@ func TestFeedReachesTheCore(t *testing.T) {
 		return heartbeat(ctx, s, batch)
 	}
 	withLoop(t, h, nil, func(t *testing.T, w *fixture) {
-		ev := eventsOf[core.FeedBatch](w.agent)
+		ev := eventsOf[event.FeedBatch](w.agent)
 		if len(ev) != 2 || len(ev[0].Entries) != 1 || ev[0].Cursor.Offset != 8 || ev[0].Head != 10 {
 			t.Fatalf("event %+v", ev)
 		}
@@ -249,7 +249,7 @@ func TestPactWithDifferentDocumentIsExcluded(t *testing.T) {
 		if at := s.Pacts[helpdesk]; !s.Connected || at.Refused != "pact.version: the hub has version 4, this site accepted version 3" {
 			t.Errorf("status %+v", s)
 		}
-		if handshakes := eventsOf[core.Handshake](w.agent); len(handshakes) != 1 || handshakes[0].Pact != bugs {
+		if handshakes := eventsOf[event.Handshake](w.agent); len(handshakes) != 1 || handshakes[0].Pact != bugs {
 			t.Errorf("the core received %+v", handshakes)
 		}
 		if text := log.String(); strings.Count(text, "level=ERROR") != 1 || !strings.Contains(text, "version 4") {
@@ -283,7 +283,7 @@ func TestAllPactsRefused(t *testing.T) {
 		if s.Connected || !strings.Contains(s.Problem, want) || s.Pacts[bugs].Refused == "" {
 			t.Errorf("status %+v", s)
 		}
-		if n := h.handshakeCount(); n < 15 || n > 60 || len(eventsOf[core.Handshake](w.agent)) != 0 {
+		if n := h.handshakeCount(); n < 15 || n > 60 || len(eventsOf[event.Handshake](w.agent)) != 0 {
 			t.Errorf("%d handshakes in 5 minutes", n)
 		}
 		member.Store(true)

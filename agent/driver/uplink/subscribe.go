@@ -7,7 +7,7 @@ import (
 	"io"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -60,14 +60,14 @@ func (l *Loop) feed(pact crdt.Pact, batch *wire.FeedBatch) error {
 			bytes += wire.OpBytes(&rest[n].Register.Op)
 			n++
 		}
-		ev := core.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
+		ev := event.FeedBatch{Pact: pact, Entries: make([]crdt.Register, n), Cursor: batch.Cursor, Head: batch.Head, Lineage: batch.Lineage}
 		for i := range ev.Entries {
 			ev.Entries[i] = rest[i].Register
 		}
 		if n < len(rest) {
 			ev.Cursor.Offset = rest[n-1].Offset
 		}
-		err := l.config.Engine.Step(func(now int64) core.Event {
+		err := l.config.Engine.Step(func(now int64) event.Event {
 			ev.NowMillis = now
 			return ev
 		})

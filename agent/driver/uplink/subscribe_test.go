@@ -4,16 +4,16 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
 // feedRecorder is an engine that records feed events.
-type feedRecorder struct{ events []core.FeedBatch }
+type feedRecorder struct{ events []event.FeedBatch }
 
-func (e *feedRecorder) Step(build func(int64) core.Event) error {
-	if ev, ok := build(1).(core.FeedBatch); ok {
+func (e *feedRecorder) Step(build func(int64) event.Event) error {
+	if ev, ok := build(1).(event.FeedBatch); ok {
 		e.events = append(e.events, ev)
 	}
 	return nil

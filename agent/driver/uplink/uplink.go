@@ -16,7 +16,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	"google.golang.org/grpc"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/hubsync"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/wire"
@@ -25,7 +27,7 @@ import (
 // Engine is the part of the agent's engine that the loop uses. Step blocks until its event is on
 // stable storage.
 type Engine interface {
-	Step(build func(nowMillis int64) core.Event) error
+	Step(build func(nowMillis int64) event.Event) error
 }
 
 // Store is the part of the agent's store that the loop reads.
@@ -40,7 +42,7 @@ type Store interface {
 	Pending(pact crdt.Pact, from uint64, opsMax, bytesMax int) (after crdt.OpID, ops []crdt.Op, next uint64, err error)
 	// NextReseed returns the next part to upload to a hub with a new epoch. active is false if no
 	// reseed is in progress. Pending returns nothing during a reseed.
-	NextReseed(pact crdt.Pact) (part core.ReseedPart, active bool, err error)
+	NextReseed(pact crdt.Pact) (part hubsync.ReseedPart, active bool, err error)
 }
 
 // Dialer connects to one node of the hub. The loop closes the connection.
@@ -119,7 +121,7 @@ func New(c Config) *Loop {
 }
 
 // Publish signals that a pact's outbox has ops to send. It does not block.
-func (l *Loop) Publish(p core.Publish) {
+func (l *Loop) Publish(p effect.Publish) {
 	l.mu.Lock()
 	l.rewind[p.Pact] = l.rewind[p.Pact] || p.Rewind
 	l.mu.Unlock()

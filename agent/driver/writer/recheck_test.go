@@ -10,7 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/writer"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -77,15 +78,15 @@ func TestUnguardedWriteFollowsAFreshRead(t *testing.T) {
 				if test.throttled {
 					d.Read(t.Context(), []connectors.Key{"2"}, connectors.Selection{})
 				}
-				err = writer.New(writer.Config{System: "tracker", Connector: d, Engine: d}).Write(t.Context(), core.Write{
+				err = writer.New(writer.Config{System: "tracker", Connector: d, Engine: d}).Write(t.Context(), effect.Write{
 					Write:     connectors.Write{Kind: connectors.WriteUpdate, Key: "1"},
-					Unguarded: &core.Unguarded{Fields: map[string]value.Value{"title": value.Text("read")}, ReadAt: d.start.Add(-test.queued)},
+					Unguarded: &effect.Unguarded{Fields: map[string]value.Value{"title": value.Text("read")}, ReadAt: d.start.Add(-test.queued)},
 				})
 				if err != nil {
 					t.Fatal(err)
 				}
 				var class connectors.Class
-				if fault := d.events[0].(core.Written).Fault; fault != nil {
+				if fault := d.events[0].(event.Written).Fault; fault != nil {
 					class = fault.Class
 				}
 				if class != test.class || !slices.Equal(d.calls, test.want) {

@@ -13,7 +13,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/batcher"
 	"github.com/entente-sync/entente/agent/driver/poller"
@@ -25,7 +27,7 @@ import (
 // Engine is the part of the agent's engine that the loop uses. Step blocks until
 // its event is on stable storage.
 type Engine interface {
-	Step(build func(nowMillis int64) core.Event) error
+	Step(build func(nowMillis int64) event.Event) error
 }
 
 // Config configures the loop of one system.
@@ -53,7 +55,7 @@ type Config struct {
 // Loop writes to one system. Its methods are safe for concurrent use.
 type Loop struct {
 	config Config
-	writes [connectors.PrioritySweep + 1]batcher.Batcher[core.Write] // by priority
+	writes [connectors.PrioritySweep + 1]batcher.Batcher[effect.Write] // by priority
 }
 
 // New returns a loop.
@@ -76,16 +78,16 @@ func New(c Config) *Loop {
 // afterward. The write may join a batch that another call of Write completes. If
 // ctx has ended, a create is left for the next start and any other write is
 // reported as not sent.
-func (l *Loop) Write(ctx context.Context, w core.Write) error {
+func (l *Loop) Write(ctx context.Context, w effect.Write) error {
 	if ctx.Err() != nil && w.Write.Kind == connectors.WriteCreate {
 		return nil
 	}
-	return l.writes[w.Priority].Add(w, func(batch []core.Write) error {
+	return l.writes[w.Priority].Add(w, func(batch []effect.Write) error {
 		return l.writeBatch(connectors.WithPriority(ctx, w.Priority), batch)
 	})
 }
 
-func (l *Loop) writeBatch(ctx context.Context, batch []core.Write) error {
+func (l *Loop) writeBatch(ctx context.Context, batch []effect.Write) error {
 	waited := l.config.Gate.Wait(ctx)
 	call, cancel := graceful(ctx, l.config.Grace)
 	defer cancel()
@@ -157,7 +159,7 @@ func (l *Loop) send(ctx context.Context, writes []connectors.Write) []connectors
 
 // readBack sets Record in the results of the writes that took effect, may have, or found a changed
 // record. If the read fails, the core requests another.
-func (l *Loop) readBack(ctx context.Context, batch []core.Write, results []connectors.WriteResult, sel connectors.Selection) {
+func (l *Loop) readBack(ctx context.Context, batch []effect.Write, results []connectors.WriteResult, sel connectors.Selection) {
 	var keys []connectors.Key
 	var indexes []int
 	for i := range results {
@@ -182,18 +184,18 @@ func (l *Loop) readBack(ctx context.Context, batch []core.Write, results []conne
 }
 
 // answer passes the results to the core. Concurrent steps share one transaction.
-func (l *Loop) answer(batch []core.Write, results []connectors.WriteResult, calls string) error {
+func (l *Loop) answer(batch []effect.Write, results []connectors.WriteResult, calls string) error {
 	ahead := poller.ClockOffset(l.config.Connector)
 	var steps errgroup.Group
 	for i, w := range batch {
-		result, fault := results[i], core.FaultOf(results[i].Err)
+		result, fault := results[i], model.FaultOf(results[i].Err)
 		if fault != nil && (fault.Class != connectors.ClassNotFound || w.Write.Kind != connectors.WriteDelete) { // otherwise it is already deleted
 			l.config.Failures.Record(fault)
 		}
 		l.config.Listed.Invalidate(cmp.Or(w.Write.Key, result.Key))
 		steps.Go(func() error {
-			return l.config.Engine.Step(func(now int64) core.Event {
-				return core.Written{
+			return l.config.Engine.Step(func(now int64) event.Event {
+				return event.Written{
 					NowMillis: now, System: w.System, Intent: w.Intent, Receipt: result.Receipt, Fault: fault,
 					Record: result.Record, ClockAhead: ahead, Calls: describeCalls(calls, &w.Write),
 				}
@@ -215,7 +217,7 @@ func describeCalls(calls string, w *connectors.Write) string {
 }
 
 // Find looks up a correlation key and passes the result to the core.
-func (l *Loop) Find(ctx context.Context, f core.Find) error {
+func (l *Loop) Find(ctx context.Context, f effect.Find) error {
 	var keys []connectors.Key
 	err := error(&connectors.Error{
 		Class: connectors.ClassInvalid, System: f.System, Op: "find",
@@ -229,9 +231,9 @@ func (l *Loop) Find(ctx context.Context, f core.Find) error {
 	if ctx.Err() != nil {
 		return nil
 	}
-	fault := core.FaultOf(err)
-	return l.config.Engine.Step(func(now int64) core.Event {
-		return core.Found{NowMillis: now, System: f.System, Intent: f.Intent, Keys: keys, Fault: fault}
+	fault := model.FaultOf(err)
+	return l.config.Engine.Step(func(now int64) event.Event {
+		return event.Found{NowMillis: now, System: f.System, Intent: f.Intent, Keys: keys, Fault: fault}
 	})
 }
 

@@ -9,7 +9,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/driver/writer"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
@@ -24,7 +26,7 @@ type fake struct {
 	reads     []connectors.Key // keys that were read
 	failReads bool
 
-	events []core.Event
+	events []event.Event
 	fail   error // returned by Step
 }
 
@@ -48,7 +50,7 @@ func (d *fake) readOne(ctx context.Context, key connectors.Key, _ connectors.Sel
 
 func (d *fake) ClockOffset() (time.Duration, bool) { return time.Minute, true }
 
-func (d *fake) Step(build func(int64) core.Event) error {
+func (d *fake) Step(build func(int64) event.Event) error {
 	if d.fail == nil {
 		d.events = append(d.events, build(1))
 	}
@@ -105,10 +107,10 @@ func TestReadBack(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := &fake{write: c.do}
-			if err := d.loop().Write(t.Context(), core.Write{System: "tracker", Intent: 3, Write: c.write}); err != nil {
+			if err := d.loop().Write(t.Context(), effect.Write{System: "tracker", Intent: 3, Write: c.write}); err != nil {
 				t.Fatal(err)
 			}
-			got := d.events[0].(core.Written)
+			got := d.events[0].(event.Written)
 			if got.System != "tracker" || got.Intent != 3 || got.NowMillis != 1 || got.ClockAhead != time.Minute {
 				t.Errorf("event %+v", got)
 			}
@@ -131,11 +133,11 @@ func TestReadBack(t *testing.T) {
 
 func TestFaultHasAllDetails(t *testing.T) {
 	d := &fake{write: fails(connectors.ClassInvalid)}
-	if err := d.loop().Write(t.Context(), core.Write{Write: update}); err != nil {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); err != nil {
 		t.Fatal(err)
 	}
-	want := core.Fault{Class: connectors.ClassInvalid, Field: "status", Message: "no", RetryAfter: time.Second}
-	if got := d.events[0].(core.Written).Fault; *got != want {
+	want := model.Fault{Class: connectors.ClassInvalid, Field: "status", Message: "no", RetryAfter: time.Second}
+	if got := d.events[0].(event.Written).Fault; *got != want {
 		t.Errorf("fault %+v, want %+v", *got, want)
 	}
 }
@@ -143,17 +145,17 @@ func TestFaultHasAllDetails(t *testing.T) {
 // A failed read-back does not fail the write.
 func TestReadBackFails(t *testing.T) {
 	d := &fake{failReads: true, write: func(context.Context) (connectors.Receipt, error) { return connectors.Receipt{Key: "7"}, nil }}
-	if err := d.loop().Write(t.Context(), core.Write{Write: update}); err != nil {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); err != nil {
 		t.Fatal(err)
 	}
-	if got := d.events[0].(core.Written); got.Fault != nil || got.Record != nil {
+	if got := d.events[0].(event.Written); got.Fault != nil || got.Record != nil {
 		t.Errorf("event %+v", got)
 	}
 }
 
 func TestFailedStepIsReturned(t *testing.T) {
 	d := &fake{fail: errors.New("no space left"), write: fails(connectors.ClassInvalid)}
-	if err := d.loop().Write(t.Context(), core.Write{Write: update}); !errors.Is(err, d.fail) {
+	if err := d.loop().Write(t.Context(), effect.Write{Write: update}); !errors.Is(err, d.fail) {
 		t.Errorf("got %v", err)
 	}
 }
@@ -167,10 +169,10 @@ func TestWriteFinishesWithinGrace(t *testing.T) {
 			time.Sleep(9 * time.Second)
 			return connectors.Receipt{Key: "7"}, call.Err()
 		}}
-		if err := d.loop().Write(ctx, core.Write{Write: update}); err != nil {
+		if err := d.loop().Write(ctx, effect.Write{Write: update}); err != nil {
 			t.Fatal(err)
 		}
-		if got := d.events[0].(core.Written); got.Fault != nil || got.Record == nil {
+		if got := d.events[0].(event.Written); got.Fault != nil || got.Record == nil {
 			t.Errorf("event %+v", got)
 		}
 	})
@@ -186,13 +188,13 @@ func TestWriteBeyondGraceIsAmbiguous(t *testing.T) {
 			<-call.Done()
 			return connectors.Receipt{}, call.Err()
 		}}
-		if err := d.loop().Write(ctx, core.Write{Write: update}); err != nil {
+		if err := d.loop().Write(ctx, effect.Write{Write: update}); err != nil {
 			t.Fatal(err)
 		}
 		if took := time.Since(began); took != 10*time.Second {
 			t.Errorf("took %s", took)
 		}
-		if got := d.events[0].(core.Written); got.Fault == nil || got.Fault.Class != connectors.ClassAmbiguous || got.Record != nil {
+		if got := d.events[0].(event.Written); got.Fault == nil || got.Fault.Class != connectors.ClassAmbiguous || got.Record != nil {
 			t.Errorf("event %+v", got)
 		}
 	})
@@ -207,20 +209,20 @@ func TestNoWriteStartsAfterShutdown(t *testing.T) {
 		t.Error("a write began")
 		return connectors.Receipt{}, nil
 	}}
-	if err := d.loop().Write(ctx, core.Write{Write: connectors.Write{Kind: connectors.WriteCreate}}); err != nil || len(d.events) != 0 {
+	if err := d.loop().Write(ctx, effect.Write{Write: connectors.Write{Kind: connectors.WriteCreate}}); err != nil || len(d.events) != 0 {
 		t.Fatalf("create: %v, events %+v", err, d.events)
 	}
-	if err := d.loop().Write(ctx, core.Write{Write: update}); err != nil || len(d.events) != 1 {
+	if err := d.loop().Write(ctx, effect.Write{Write: update}); err != nil || len(d.events) != 1 {
 		t.Fatalf("update: %v, events %+v", err, d.events)
 	}
-	if e, ok := d.events[0].(core.Written); !ok || e.Fault == nil || e.Fault.Class != connectors.ClassUnavailable {
+	if e, ok := d.events[0].(event.Written); !ok || e.Fault == nil || e.Fault.Class != connectors.ClassUnavailable {
 		t.Errorf("update: event %+v", d.events[0])
 	}
 }
 
 func TestFind(t *testing.T) {
 	d := &fake{}
-	request := core.Find{System: "tracker", Intent: 4, Correlation: "c"}
+	request := effect.Find{System: "tracker", Intent: 4, Correlation: "c"}
 	if err := d.loop().Find(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
@@ -231,7 +233,7 @@ func TestFind(t *testing.T) {
 	if err := loop.Find(t.Context(), request); err != nil {
 		t.Fatal(err)
 	}
-	unable, found := d.events[0].(core.Found), d.events[1].(core.Found)
+	unable, found := d.events[0].(event.Found), d.events[1].(event.Found)
 	if unable.Fault == nil || unable.Fault.Class != connectors.ClassInvalid || unable.Fault.Message == "" {
 		t.Errorf("connector without Find: %+v", unable)
 	}

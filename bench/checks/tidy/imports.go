@@ -41,6 +41,13 @@ func Layers() [][]string {
 			"agent/driver/retry", "agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/admin",
 			"agent/pairing", "agent/lookup", "agent/notes", "agent/driver/webhook", "agent",
 		},
+		{
+			"agent/core/model", "agent/core/effect", "agent/core/event", "agent/core/txn", "agent/core/checkpoint", "agent/core/queue",
+			"agent/core/holds", "agent/core/brakes", "agent/core/intents", "agent/core/ops", "agent/core/record", "agent/core/refs",
+			"agent/core/conflicts", "agent/core/loops", "agent/core/fields", "agent/core/links", "agent/core/children", "agent/core/lifecycle",
+			"agent/core/creates", "agent/core/pipeline", "agent/core/dryrun", "agent/core/jobs", "agent/core/pauses", "agent/core/hubsync",
+			"agent/core/operator",
+		},
 		{"crdt/value", "crdt", "crdt/hlc", "crdt/seal", "crdt/crdttest"},
 		{"connectors/markup", "connectors", "connectors/kit/httpx", "connectors/memory", "connectors/conformance", "connectors/all"},
 	}

@@ -1,0 +1,102 @@
+package brakes
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pack"
+)
+
+// Brake is the status of one brake of a system.
+type Brake struct {
+	System  string
+	Kind    model.BrakeKind
+	Engaged bool // new changes are held too
+	// SinceMillis is when the brake engaged. Waiting counts its holds, acknowledged or not, except
+	// those in Discarded, which stay open after an operator discarded the change.
+	SinceMillis        int64
+	Waiting, Discarded int
+	Example            holds.Hold // the oldest hold; zero if there is none
+}
+
+// List returns the brakes of the given systems that are engaged or have holds. It reads every
+// hold.
+func List(tx store.Tx, systems []string) ([]Brake, error) {
+	groups, err := holds.Groups(tx)
+	if err != nil {
+		return nil, err
+	}
+	var out []Brake
+	for _, system := range systems {
+		for _, kind := range model.BrakeKinds() {
+			st, err := brakeOf(tx, system, kind)
+			if err != nil {
+				return nil, err
+			}
+			b := Brake{System: system, Kind: kind, Engaged: st.Engaged, SinceMillis: st.SinceMillis}
+			for i := range groups {
+				c := &groups[i]
+				if c.System != system || c.Code != kind.Code() {
+					continue
+				}
+				if b.Waiting+b.Discarded == 0 || c.OldestMillis < b.Example.SinceMillis {
+					b.Example = c.Example
+				}
+				b.Waiting, b.Discarded = b.Waiting+c.Holds-c.Skipped-c.Quiet, b.Discarded+c.Skipped+c.Quiet
+			}
+			if !st.Engaged {
+				b.SinceMillis = b.Example.SinceMillis
+			}
+			if st.Engaged || b.Waiting+b.Discarded > 0 {
+				out = append(out, b)
+			}
+		}
+	}
+	return out, nil
+}
+
+// IsBraking reports whether a brake is engaged or has alerting holds. It does not read the holds.
+func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
+	st, err := brakeOf(tx, system, kind)
+	if err != nil || st.Engaged {
+		return st.Engaged, err
+	}
+	n, err := holds.CountAlerting(tx, system, kind.Code())
+	return n > 0, err
+}
+
+// Contents summarizes the holds of one brake, without the discarded ones.
+type Contents struct {
+	Digest string // identifies this exact set of holds and versions
+	Count  int
+	Sample []holds.Hold // the first holds in key order
+	// NewestMillis is when the newest hold was opened.
+	NewestMillis int64
+}
+
+// ContentsOf returns the contents of a brake, with at most sample holds in Sample.
+func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (out Contents, err error) {
+	sum := sha256.New()
+	err = holds.Each(tx, system, nil, func(h holds.Hold) error {
+		if h.Code != kind.Code() {
+			return nil
+		}
+		if discarded, err := holds.IsSkipped(tx, &h); err != nil || discarded {
+			return err
+		}
+		if out.Count++; out.Count <= sample {
+			out.Sample = append(out.Sample, h)
+		}
+		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
+		w := pack.NewWriter(brakeVersion)
+		w.OpID(h.Version)
+		sum.Write(h.Cursor())
+		sum.Write(w.Bytes())
+		return nil
+	})
+	out.Digest = hex.EncodeToString(sum.Sum(nil)[:6])
+	return out, err
+}

@@ -1,0 +1,351 @@
+package children
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// The content of an attachment never passes through the core. A local file is read once
+// (effect.ReadAttachment), because its entry includes the SHA-256. A remote file is fetched
+// (effect.FetchAttachment) before it is written. Only the entry itself waits for a transfer; the record
+// and its other entries do not.
+
+const (
+	tableFileSum     = 'S' // system, local key, attachment -> SHA-256 and size
+	tableFetchedFile = 'G' // system, child -> marker that the content is in the spool
+)
+
+const fileSumVersion = 1
+
+// maxTransfersInFlight limits the concurrent transfers per system.
+const maxTransfersInFlight = 2
+
+// fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
+func fillFileSums(t *txn.Txn, system string, key connectors.Key, observed []connectors.Entry) error {
+	for i := range observed {
+		b, ok, err := t.Tx.Get(pack.Key(tableFileSum, system, string(key), observed[i].Key))
+		if err != nil {
+			return err
+		}
+		if !ok {
+			continue
+		}
+		r := pack.NewReader(b, fileSumVersion)
+		copy(observed[i].Sum[:], r.String())
+		observed[i].Bytes = r.Int()
+		if err := r.Close("sum of an attachment"); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// copyFileSums copies the stored sums to the new key of a moved record, as far as the step's budget
+// allows. The old rows stay, because entries are compared with them until the link moves.
+func copyFileSums(t *txn.Txn, rc *record.Context) error {
+	return eachEntryLink(t, rc, func(_ *collectionCtx, link *shadow.EntryLink, c *connectors.Entry) error {
+		if c == nil || link.Collection != connectors.Attachments || t.BudgetExhausted() {
+			return nil
+		}
+		b, ok, err := t.Tx.Get(pack.Key(tableFileSum, rc.System, string(rc.Shadow.Key), link.Key))
+		if err != nil || !ok {
+			return err
+		}
+		row := pack.Key(tableFileSum, rc.System, string(rc.Rec.Key), link.Key)
+		if old, _, err := t.Tx.Get(row); err != nil || bytes.Equal(old, b) {
+			return err
+		}
+		t.UsedBytes += txn.OpOverheadBytes
+		return t.Tx.Set(row, bytes.Clone(b))
+	})
+}
+
+// requestFileSum reports whether a local attachment cannot be emitted yet because its sum is
+// unknown. It then enqueues the read, or opens a hold if the file is too large.
+func requestFileSum(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry) (bool, error) {
+	if rule.Collection() != connectors.Attachments || c.Sum != [32]byte{} {
+		return false, nil
+	}
+	child := t.EntryID(rc.System, rc.Shadow.Key, rule.Collection(), c.Key)
+	if c.Bytes > rule.BytesMax() {
+		return true, holdEntry(t, rc, rule, child, holds.CodeFileSize, "the file is larger than the binding lets leave", true)
+	}
+	if h, held, err := holds.Load(t, rc.System, child, rule.Field()); err != nil || held && h.Code == holds.CodeFileSize {
+		return true, err
+	}
+	return true, enqueueTransfer(t, rc.System, queue.ReadFileItem(rc.Shadow.Key, c.Key))
+}
+
+// enqueueTransfer enqueues a transfer unless it is queued already.
+func enqueueTransfer(t *txn.Txn, system string, it queue.Item) error {
+	_, queued, err := queue.Load(t, queue.TransferQueue(system), it)
+	if err != nil || queued {
+		return err
+	}
+	t.UsedBytes += txn.OpOverheadBytes
+	return queue.EnqueueNow(t, queue.TransferQueue(system), it)
+}
+
+// ensureFileFetched reports whether the content of an entry is ready to be written. If not, it
+// enqueues the fetch, or opens a hold if the file is too large.
+func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry) (bool, error) {
+	if rule.Collection() != connectors.Attachments {
+		return true, nil
+	}
+	if e.content["bytes"].AsInt() > rule.BytesMax() {
+		return false, holds.Open(t, holds.Hold{
+			System: rc.System, Record: e.child, Key: rc.Shadow.Key, Code: holds.CodeFileSize, Version: e.version, Quiet: true,
+			Message: "the file is larger than the binding lets in",
+		})
+	}
+	if waits, err := mayBeUnreadLocalFile(t, rc, e); err != nil || waits {
+		return false, err
+	}
+	_, fetched, err := t.Tx.Get(pack.Key(tableFetchedFile, rc.System, string(e.child[:])))
+	if err != nil || fetched {
+		return fetched, err
+	}
+	return false, enqueueTransfer(t, rc.System, queue.FetchFileItem(rc.Shadow.ID, e.child))
+}
+
+// ClearFetchedFile drops the marker for the content of a write, which was written or must be
+// fetched again.
+func ClearFetchedFile(t *txn.Txn, system string, in *intents.Intent) error {
+	if in.Collection != connectors.Attachments {
+		return nil
+	}
+	return t.Tx.Delete(pack.Key(tableFetchedFile, system, string(in.Child[:])))
+}
+
+// attachmentRule returns a system's rule for attachments, or nil.
+func attachmentRule(t *txn.Txn, system string) model.CollectionRule {
+	for _, rule := range t.Config.Systems[system].Binding.Collections() {
+		if rule.Collection() == connectors.Attachments {
+			return rule
+		}
+	}
+	return nil
+}
+
+// ScheduleTransfers starts the due transfers of a system.
+func ScheduleTransfers(t *txn.Txn, system string) error {
+	rule, queueName := attachmentRule(t, system), queue.TransferQueue(system)
+	if rule == nil || t.PactOf(system) == nil {
+		return nil
+	}
+	if feed, err := inbox.GetFeed(t.Tx, t.PactOf(system).Name); err != nil || !feed.HeadKnown() {
+		return err
+	}
+	for range queue.MaxStartsPerStep {
+		st, err := queue.LoadSystemState(t.Tx, queueName)
+		if err != nil || st.InFlight >= maxTransfersInFlight {
+			return err
+		}
+		it, due, ok, err := queue.NextItem(t, queue.TableDue, queueName)
+		if err != nil || !ok {
+			return err
+		}
+		if queue.IsNotYetDue(t, due) {
+			t.AddEffect(effect.Wake{AtMillis: due})
+			return nil
+		}
+		if err := startTransfer(t, system, rule, it); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return nil
+}
+
+func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it queue.Item) error {
+	queueName := queue.TransferQueue(system)
+	k, _, err := queue.Load(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	old := k
+	eff, err := transferEffect(t, system, rule, it)
+	if err != nil || eff == nil {
+		return errors.Join(err, queue.Put(t, queueName, it, &old, nil))
+	}
+	k.Issued, k.Requeue, k.Stale, k.DueMillis = true, false, false, t.Now
+	t.AddEffect(eff)
+	return errors.Join(queue.AddInFlight(t, queueName, 1), queue.Put(t, queueName, it, &old, &k))
+}
+
+// transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
+func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it queue.Item) (effect.Effect, error) {
+	if it.Kind == queue.ItemReadFile {
+		parts, err := pack.Parts([]byte(it.Name), 2)
+		if err != nil {
+			return nil, err
+		}
+		return effect.ReadAttachment{System: system, Key: connectors.Key(parts[0]), Attachment: parts[1], BytesMax: rule.BytesMax()}, nil
+	}
+	rc := &record.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system), Shadow: &shadow.Record{ID: crdt.RecordID([]byte(it.Name[:16]))}}
+	child := crdt.RecordID([]byte(it.Name[16:]))
+	e, ok, err := loadEntry(t, rc, rule, child)
+	if err != nil || !ok || e.Deleted {
+		return nil, err
+	}
+	return effect.FetchAttachment{
+		System: system, Entry: rc.ChildKey(rule.Field(), child, pact.FieldEntry), Parent: rc.Shadow.ID,
+		Sum: [32]byte(e.content["sha256"].AsBytes()), Bytes: e.content["bytes"].AsInt(),
+	}, nil
+}
+
+// HandleAttachmentRead stores the sum of a local attachment, and enqueues its record so that the
+// entry is emitted.
+func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	it, queueName := queue.ReadFileItem(e.Key, e.Attachment), queue.TransferQueue(e.System)
+	k, err := queue.FinishRead(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	if e.Fault == nil {
+		w := pack.NewWriter(fileSumVersion)
+		w.String(string(e.Sum[:]))
+		w.Int(e.Bytes)
+		return errors.Join(
+			t.Tx.Set(pack.Key(tableFileSum, e.System, string(e.Key), e.Attachment), w.Bytes()),
+			queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key)))
+	}
+	rule := attachmentRule(t, e.System)
+	switch {
+	case rule == nil:
+		return nil
+	case e.Fault.Class == connectors.ClassNotFound: // the file was deleted meanwhile
+		return queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key))
+	case e.Fault.Class == connectors.ClassInvalid:
+		return holds.Open(t, holds.Hold{
+			System: e.System, Record: t.EntryID(e.System, e.Key, rule.Collection(), e.Attachment), Field: rule.Field(), Key: e.Key,
+			Code: holds.CodeFileSize, Message: e.Fault.Message, Outgoing: true, Quiet: true,
+		})
+	}
+	return queue.RetryLater(t, queueName, it, k.Attempts, e.Fault.RetryAfter)
+}
+
+// HandleAttachmentFetched marks a content as fetched, or opens a quiet hold and schedules a retry.
+func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	child := e.Entry.Record
+	it, queueName := queue.FetchFileItem(e.Parent, child), queue.TransferQueue(e.System)
+	k, err := queue.FinishRead(t, queueName, it)
+	if err != nil {
+		return err
+	}
+	sh, err := t.LoadShadow(e.System, e.Parent)
+	if err != nil || sh == nil {
+		return err
+	}
+	if e.Fault == nil {
+		return errors.Join(
+			t.Tx.Set(pack.Key(tableFetchedFile, e.System, string(child[:])), []byte{fileSumVersion}),
+			holds.CloseWithCode(t, e.System, child, holds.CodeFileUnavailable),
+			queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key)))
+	}
+	if k.Attempts == 0 { // a comment may be waiting for this file
+		if err := queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	r, err := t.DesiredRegister(e.Entry)
+	if err != nil {
+		return err
+	}
+	return errors.Join(
+		holds.Open(t, holds.Hold{
+			System: e.System, Record: child, Key: sh.Key, Code: holds.CodeFileUnavailable, Message: e.Fault.Message, Quiet: true, Version: r.Op.ID(),
+		}),
+		queue.RetryLater(t, queueName, it, k.Attempts, e.Fault.RetryAfter))
+}
+
+// sanitizeFileName replaces path separators and control characters, and limits the length.
+func sanitizeFileName(name string) string {
+	name = strings.Map(func(r rune) rune {
+		if r < ' ' || r == '/' || r == '\\' || r == 0x7f {
+			return '_'
+		}
+		return r
+	}, strings.ToValidUTF8(name, "_"))
+	if len(name) > pact.AttachmentNameBytesMax { // keep the end, which has the extension
+		name = strings.ToValidUTF8(name[len(name)-pact.AttachmentNameBytesMax:], "")
+	}
+	if name == "" {
+		return "file"
+	}
+	return name
+}
+
+// AttachmentLocation identifies a local attachment.
+type AttachmentLocation struct {
+	System     string
+	Key        connectors.Key
+	Attachment string
+	BytesMax   int64
+}
+
+// LocateAttachment returns the local attachment to serve when site requests the content of an
+// entry. ok is false if there is no such attachment with that sum, or if site may not read it.
+func LocateAttachment(tx store.Tx, cfg *model.Config, entry crdt.Key, sum [32]byte, site crdt.Site) (at AttachmentLocation, ok bool, err error) {
+	t := txn.New(tx, cfg, 0)
+	p := cfg.Pacts[entry.Pact]
+	if p == nil || !p.IsMember(site) || !p.HasAttachments(entry.Type) || entry.Field != pact.FieldEntry {
+		return at, false, nil
+	}
+	r, err := t.DesiredRegister(entry)
+	if err != nil || r.IsZero() {
+		return at, false, err
+	}
+	val, isReadable := txn.ReadableValue(p, &r)
+	parent, _ := val.Get("parent")
+	if !isReadable || len(parent.AsBytes()) != len(crdt.RecordID{}) {
+		return at, false, nil
+	}
+	id := crdt.RecordID(parent.AsBytes())
+	for _, system := range t.SystemsOf(entry.Pact) {
+		rule := attachmentRule(t, system)
+		if rule == nil || p.EntriesType(rule.Field()) != entry.Type {
+			continue
+		}
+		rc := &record.Context{System: system, Sys: cfg.Systems[system], Pact: p, Shadow: &shadow.Record{ID: id}}
+		e, complete, err := loadEntry(t, rc, rule, entry.Record)
+		if err != nil || !complete || e.Deleted || string(e.content["sha256"].AsBytes()) != string(sum[:]) {
+			return at, false, err
+		}
+		link, hasLink, err := shadow.EntryLinkOf(tx, system, id, entry.Record)
+		if err != nil {
+			return at, false, err
+		}
+		if sh, linked, err := shadow.Get(tx, system, id); err != nil {
+			return at, false, err
+		} else if hasLink && linked && link.Key != "" && sh.Scope != shadow.Restricted {
+			key, err := links.CurrentKey(t, system, sh)
+			return AttachmentLocation{system, key, link.Key, rule.BytesMax()}, err == nil, err
+		}
+	}
+	return at, false, nil
+}

@@ -1,0 +1,284 @@
+package children
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// An entry has a single writer: changes and deletes sync only from the system in which it was
+// created. Its copies in other systems follow it.
+
+// isLocalOriginal reports whether the linked local entry is the original of its child record, as
+// opposed to a copy.
+func isLocalOriginal(t *txn.Txn, rc *record.Context, link *shadow.EntryLink) bool {
+	if link.AtMillis != 0 {
+		return link.CreatedHere // the ID check would mistake a copy for a lost original whose key it reuses
+	}
+	return link.CreatedHere || t.EntryID(rc.System, rc.Shadow.Key, link.Collection, link.Key) == link.Child
+}
+
+// compareEntry captures changes of an entry that is already linked.
+func compareEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent, c *connectors.Entry, link *shadow.EntryLink) error {
+	observed := model.Digest(entryContent(link.Collection, c))
+	original, stale := isLocalOriginal(t, rc, link), rc.Shadow.Generation == 0
+	if link.ObservedDigest == observed && link.MissingMillis == 0 && !link.Gone && (!stale || !original) || in != nil && in.Child == link.Child {
+		return nil // unchanged, or left to the confirmation of its open write
+	}
+	if link.Gone && !original {
+		return nil // a stale read of a copy that the agent deleted
+	}
+	e, ok, err := loadEntry(t, rc, l.rule, link.Child)
+	if err != nil || !ok {
+		return err
+	}
+	link.MissingMillis, link.Gone, link.AtMillis = 0, false, model.Millis(c.At)
+	if link.CreatedHere = original; original {
+		return captureEntryChange(t, rc, l.rule, c, &e, link)
+	}
+	input := entryInputOf(l.rule, &e)
+	if link.ObservedDigest != "" && !entryMatches(rc, link.Collection, c, &input) {
+		if stale { // it may be the agent's own update
+			return linkEntry(t, rc, l, c, link.Child, "")
+		}
+		if late, err := undoLateEntryUpdate(t, rc, l.rule.Field(), c, link); err != nil || late {
+			return err
+		}
+		return holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "somebody changed the copy of an entry from elsewhere; that stays here", true)
+	}
+	if link.SharedDigest == "" || entryMatches(rc, link.Collection, c, &input) {
+		link.SharedDigest = model.Digest(e.content)
+	}
+	link.ObservedDigest = observed
+	return errors.Join(putEntryLink(t, rc, link), holds.Close(t, rc.System, link.Child, l.rule.Field()))
+}
+
+// captureEntryChange emits the update or withdrawal of an original entry. e is its shared version.
+func captureEntryChange(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry, e *entry, link *shadow.EntryLink) error {
+	sends, problem := rule.Sends(*c)
+	content := sharedEntryContent(rule, c)
+	changed := model.Digest(content) != model.Digest(e.content)
+	switch {
+	case problem != nil:
+		return holdEntry(t, rc, rule, e.child, problem.Code, problem.Message, problem.Keep)
+	case !sends && !e.Deleted: // it became internal, or the binding no longer sends such entries
+		if done, err := emitEntryDelete(t, rc, rule, e, model.BrakeDeleteOut, true); err != nil || !done {
+			return err
+		}
+	case sends && (changed || e.Deleted):
+		if done, err := emitEntryUpdate(t, rc, rule, c, e, content, changed); err != nil || !done {
+			return err
+		}
+	}
+	t.UsedBytes += len(c.Body)
+	link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(link.Collection, c)), model.Digest(content)
+	return errors.Join(putEntryLink(t, rc, link), holds.Close(t, rc.System, e.child, rule.Field()))
+}
+
+// emitEntryUpdate emits the new content of an entry, and undeletes the entry if it was deleted. It
+// reports false if the update is held or not permitted.
+func emitEntryUpdate(t *txn.Txn, rc *record.Context, rule model.CollectionRule, c *connectors.Entry, e *entry, content model.Tuple, changed bool) (bool, error) {
+	field, ok := rc.Pact.Field(rule.Field())
+	if !ok || !field.MayWrite(t.Config.Site) {
+		return false, nil
+	}
+	at, when := rc.ChildKey(rule.Field(), e.child, pact.FieldEntry), entryEditTime(rc, c.Edited)
+	if changed {
+		previous, err := t.DesiredRegister(at)
+		if err != nil {
+			return false, err
+		}
+		whole, _ := txn.ReadableValue(rc.Pact, &previous)
+		parts := maps.Clone(content)
+		for _, part := range whole.Keys() {
+			if isImmutablePart(part) {
+				parts[part], _ = whole.Get(part)
+			}
+		}
+		val := value.Map(parts)
+		if err := pact.CheckValue(field, val); err != nil {
+			return false, holdEntry(t, rc, rule, e.child, pact.ReasonValue, err.Error(), false)
+		}
+		if stopped, err := brakeOutgoingEntry(t, rc, rule, e.child); err != nil || stopped {
+			return false, err
+		}
+		if ok, err := emitEntryRegister(t, rc, &previous, val, when); err != nil || !ok {
+			return false, err
+		}
+	}
+	if e.Deleted {
+		life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
+		if err != nil {
+			return false, err
+		}
+		if ok, err := emitEntryRegister(t, rc, &life, crdt.Lifecycle{}.Value(), when); err != nil || !ok {
+			return false, err
+		}
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: e.child, Field: rule.Field()})
+	return true, queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
+}
+
+// emitEntryRegister emits an op for a register of an original entry, replacing previous. A version
+// from another site is not used as the base, because no local user has seen it. It reports false if
+// the op is held.
+func emitEntryRegister(t *txn.Txn, rc *record.Context, previous *crdt.Register, val value.Value, when model.EditTime) (bool, error) {
+	version, err := t.ShadowVersionOf(previous)
+	if err != nil {
+		return false, err
+	}
+	if previous.Op.Author.Site != t.Config.Site {
+		version = shadow.Version{}
+	}
+	_, ok, err := ops.Emit(t, ops.Spec{
+		Key: previous.Op.Key, Value: val, System: rc.System, Base: version.Base(), Above: previous.Op.Stamp, When: when, Ahead: rc.ClockAhead,
+	})
+	return ok, err
+}
+
+// entryEditTime returns when an entry was changed or deleted: the time that the system reports, or
+// else an estimate since the previous read of the record.
+func entryEditTime(rc *record.Context, edited time.Time) model.EditTime {
+	switch updated := model.Millis(rc.Rec.Updated); {
+	case !edited.IsZero():
+		return model.EditTime{At: edited, Class: crdt.EvidenceHistory}
+	case updated > rc.Shadow.Updated && rc.Shadow.Updated > 0:
+		return model.EditTime{At: rc.Rec.Updated, Class: crdt.EvidenceCommit, Uncertainty: time.Duration(updated-rc.Shadow.Updated) * time.Millisecond}
+	}
+	return model.EditTime{Class: crdt.EvidencePoll}
+}
+
+// emitEntryDelete emits the delete of an entry that was deleted locally or, if hidden is set,
+// became internal. done is false if the delete is held.
+func emitEntryDelete(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, brake model.BrakeKind, hidden bool) (done bool, err error) {
+	field, ok := rc.Pact.Field(rule.Field())
+	if !ok || !field.MayWrite(t.Config.Site) || !field.Withdraw && !rc.Pact.MayDelete(t.Config.Site) {
+		message := "it was deleted here; the pact does not let that travel"
+		if hidden {
+			message = "it is not for others any more; the pact does not let it be taken back from them"
+		}
+		return false, holdEntry(t, rc, rule, e.child, holds.CodeEntryDeleteDenied, message, !hidden)
+	}
+	if h, _, err := holds.Load(t, rc.System, e.child, rule.Field()); err != nil {
+		return false, err
+	} else if h.Code == model.BrakeRestored.Code() && !hidden {
+		brake = model.BrakeRestored // only an operator can release this hold
+	}
+	if stopped, err := brakes.Apply(t, brake, holds.Hold{
+		System: rc.System, Record: e.child, Field: rule.Field(), Key: rc.Shadow.Key, Outgoing: true, Version: e.version,
+		Message: "more was deleted here at once than the brake lets travel",
+	}); err != nil || stopped {
+		return false, err
+	}
+	at := rc.ChildKey(rule.Field(), e.child, pact.FieldEntry)
+	content, err := t.DesiredRegister(at)
+	if err != nil {
+		return false, err
+	}
+	seen, err := t.ShadowVersionOf(&content)
+	if err != nil {
+		return false, err
+	}
+	life, err := t.DesiredRegister(at.Sibling(crdt.FieldLifecycle))
+	if err != nil {
+		return false, err
+	}
+	deleted := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{pact.FieldEntry: seen.Base()}}
+	if ok, err := emitEntryRegister(t, rc, &life, deleted.Value(), entryEditTime(rc, time.Time{})); err != nil || !ok {
+		return false, err
+	}
+	return true, queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
+}
+
+// captureMissingEntries handles linked entries that are no longer in their collection.
+func captureMissingEntries(t *txn.Txn, rc *record.Context, l *collectionCtx, in *intents.Intent) error {
+	if collection := l.rule.Collection(); len(l.entryLinks) == 0 || !rc.Sys.Capabilities.Collections[collection].Complete || slices.Contains(rc.Rec.Partial, collection) {
+		return nil
+	}
+	present := make(map[string]bool, len(l.observed))
+	for i := range l.observed {
+		present[l.observed[i].Key] = true
+	}
+	known := 0
+	var missing []shadow.EntryLink
+	for _, key := range slices.Sorted(maps.Keys(l.entryLinks)) {
+		link := l.entryLinks[key]
+		if link.Gone || link.ObservedDigest == "" {
+			continue
+		}
+		if known++; !present[key] && (in == nil || in.Child != link.Child) {
+			missing = append(missing, link)
+		}
+	}
+	brake := model.BrakeDeleteOut
+	if known > 1 && len(missing) == known {
+		brake = model.BrakeRestored // users rarely delete every entry; the account may have lost read access
+	}
+	for i := range missing {
+		if t.BudgetExhausted() && i < len(missing)-1 { // a single remaining entry would escape the check above
+			return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
+		}
+		if err := captureMissingEntry(t, rc, l, &missing[i], brake); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// captureMissingEntry treats an entry as deleted once it is missing from two complete reads that
+// started at least the system's staleness bound apart.
+func captureMissingEntry(t *txn.Txn, rc *record.Context, l *collectionCtx, link *shadow.EntryLink, brake model.BrakeKind) error {
+	if link.MissingMillis == 0 || link.MissingMillis > t.Now {
+		link.MissingMillis = t.Now
+		if err := putEntryLink(t, rc, link); err != nil {
+			return err
+		}
+	}
+	readStart := t.Now
+	if t.ReadStart > 0 {
+		readStart = min(readStart, t.ReadStart)
+	}
+	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinAmbiguousWaitOrDefault()).Milliseconds()
+	if confirmAt := link.MissingMillis + stale; readStart < confirmAt {
+		return queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), confirmAt)
+	}
+	e, ok, err := loadEntry(t, rc, l.rule, link.Child)
+	if err != nil {
+		return err
+	}
+	link.Gone = true
+	switch {
+	case link.Duplicate:
+		err = holds.Close(t, rc.System, link.Child, "")
+	case !ok:
+	case isLocalOriginal(t, rc, link):
+		if !e.Deleted {
+			if done, err := emitEntryDelete(t, rc, l.rule, &e, brake, false); err != nil || !done {
+				return err
+			}
+		}
+		err = holds.Close(t, rc.System, link.Child, l.rule.Field())
+	case e.Deleted: // a user deleted the copy that the agent could not
+		t.UsedBytes += txn.OpOverheadBytes
+		return errors.Join(shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, link), holds.Close(t, rc.System, link.Child, ""))
+	default:
+		err = holdEntry(t, rc, l.rule, link.Child, holds.CodeEntryCopyChanged, "somebody deleted the copy of an entry from elsewhere; that stays here", true)
+	}
+	return errors.Join(err, putEntryLink(t, rc, link))
+}

@@ -1,0 +1,304 @@
+package children
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Reconcile writes remote entries to a record's child collections, oldest first. It
+// starts at most one write.
+func Reconcile(t *txn.Txn, rc *record.Context) error {
+	if t.BudgetExhausted() { // entries that capture has not reached would look missing
+		return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
+	}
+	for _, rule := range rc.Sys.Binding.Collections() {
+		if !rule.Receives() || !rc.Sys.Capabilities.Collections[rule.Collection()].Add {
+			continue
+		}
+		known, err := LoadEntries(t, rc, rule)
+		if err != nil {
+			return err
+		}
+		for i := range known {
+			if last, err := reconcileEntry(t, rc, rule, &known[i]); err != nil || last {
+				return err
+			}
+			if t.BudgetExhausted() { // continue in another transaction
+				return queue.EnqueueNow(t, rc.System, queue.KeyItem(rc.Rec.Key))
+			}
+		}
+	}
+	return nil
+}
+
+// reconcileEntry starts the write that one entry needs, if any. last means that no further entry
+// may be processed in this step.
+func reconcileEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry) (last bool, err error) {
+	link, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, e.child)
+	if err != nil {
+		return false, err
+	}
+	w := connectors.Write{Key: rc.Rec.Key, Collection: rule.Collection(), Entry: entryInputOf(rule, e)}
+	if !linked {
+		if e.Deleted {
+			return false, nil
+		}
+		if old, err := links.BeforeCutoff(t, rc, e.child, e.atMillis); err != nil || old {
+			return false, err
+		}
+		w.Kind, w.Correlation = connectors.WriteAddEntry, e.child.String()
+	} else {
+		observed := rc.Rec.Children[rule.Collection()]
+		at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == link.Key })
+		if link.Key == "" || link.Gone || link.ObservedDigest == "" || at < 0 || isLocalOriginal(t, rc, &link) {
+			return false, nil // no copy to write to, or the entry is the original
+		}
+		w.Entry.Key, w.Entry.Internal = link.Key, w.Entry.Internal || observed[at].Internal // a copy that a user made internal stays internal
+		switch {
+		case e.Deleted:
+			w.Kind = connectors.WriteDeleteEntry
+		case link.SharedDigest == model.Digest(e.content):
+			return false, nil
+		default:
+			w.Kind = connectors.WriteUpdateEntry
+		}
+	}
+	if held, err := holdUnwritableEntry(t, rc, rule, e, &w); err != nil || held {
+		return false, err
+	}
+	if w.Kind == connectors.WriteAddEntry {
+		if available, err := ensureFileFetched(t, rc, rule, e); err != nil || !available {
+			return false, err
+		}
+		if wait, err := writeImagesFirst(t, rc, rule, e); err != nil || wait {
+			return wait, err
+		}
+	}
+	if stopped, err := brakeIncomingEntry(t, rc, e, w.Kind); err != nil || stopped {
+		return false, err
+	}
+	in := &intents.Intent{
+		Kind: w.Kind, Record: rc.Shadow.ID, Child: e.child, Key: rc.Rec.Key, Revision: rc.Rec.Revision,
+		Mark: LastEntryKey(rc.Rec.Children[rule.Collection()]), Collection: rule.Collection(), Entry: w.Entry, ContentDigest: model.Digest(e.content), EntryVersion: e.version,
+	}
+	return true, intents.StartWrite(t, rc.System, in, w)
+}
+
+// holdUnwritableEntry holds an entry write that the system cannot perform, and reports whether the
+// write is held. A hold on an older version of the entry is evaluated again.
+func holdUnwritableEntry(t *txn.Txn, rc *record.Context, rule model.CollectionRule, e *entry, w *connectors.Write) (bool, error) {
+	if h, held, err := holds.Load(t, rc.System, e.child, ""); err != nil || held && h.Version == e.version {
+		return held, err
+	}
+	if _, held, err := holds.Load(t, rc.System, e.child, rule.Field()); err != nil || held && w.Kind == connectors.WriteUpdateEntry {
+		return held, err // never overwrite a copy that a user changed
+	}
+	h := holds.Hold{System: rc.System, Record: e.child, Key: rc.Shadow.Key, Version: e.version}
+	c := rc.Sys.Capabilities.Collections[w.Collection]
+	switch {
+	case w.Kind == connectors.WriteDeleteEntry && !c.Delete:
+		h.Code, h.Message = holds.CodeEntryDeleteUnsupported, "its author took it back; this system does not let the agent delete the copy: do it by hand"
+	case w.Kind == connectors.WriteUpdateEntry && !c.Update:
+		h.Code, h.Message, h.Quiet = holds.CodeEntryUpdateUnsupported, "its author changed it; this system does not let the agent change the copy", true
+	case w.Kind != connectors.WriteDeleteEntry && e.internal() && !c.Internal:
+		h.Code, h.Message = holds.CodeEntryInternal, "it is internal, and this system cannot keep it so"
+	case w.Kind != connectors.WriteDeleteEntry && w.Entry.Body == "" && e.text("body") != "":
+		h.Code, h.Message = holds.CodeTooComplex, "its text cannot be converted to this system's format; ask its author to simplify it"
+	default:
+		return false, nil
+	}
+	return true, holds.Open(t, h)
+}
+
+func LastEntryKey(observed []connectors.Entry) string {
+	if len(observed) == 0 {
+		return ""
+	}
+	return observed[len(observed)-1].Key
+}
+
+// mayBeAddedBy reports whether the write in may have added c. Either c has its correlation key, or
+// c is by the agent's account, follows the entries that existed before the write, and has equal,
+// enclosing or truncated content.
+func mayBeAddedBy(rc *record.Context, in *intents.Intent, c *connectors.Entry) bool {
+	if c.Correlation != "" && c.Correlation == in.Child.String() {
+		return true
+	}
+	return c.Author.Self && isAfterMark(rc.Rec.Children[in.Collection], in.Mark, c.Key) &&
+		(entryMatches(rc, in.Collection, c, &in.Entry) || enclosesEntry(in.Collection, c, &in.Entry) || isTruncatedCopy(in.Collection, c, &in.Entry))
+}
+
+// isAfterMark reports whether the entry key follows the entry mark. If mark is gone, every entry
+// does.
+func isAfterMark(observed []connectors.Entry, mark, key string) bool {
+	at := func(k string) int {
+		return slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == k })
+	}
+	return at(key) > at(mark)
+}
+
+// ConfirmWrite determines the outcome of an entry write. It returns the intent if that stays
+// open.
+func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+	rc.EntryFailed = true // reset by finishEntryWrite
+	if in.Kind == connectors.WriteAddEntry {
+		return confirmEntryAdd(t, rc, in)
+	}
+	link, linked, err := shadow.EntryLinkOf(t.Tx, rc.System, rc.Shadow.ID, in.Child)
+	if err != nil || !linked {
+		return nil, errors.Join(err, intents.Delete(t, rc.System, in))
+	}
+	observed := rc.Rec.Children[in.Collection]
+	at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == in.Entry.Key })
+	switch {
+	case in.Kind == connectors.WriteDeleteEntry && (at < 0 || in.State == intents.StateDone):
+		err = shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &link)
+	case in.Kind == connectors.WriteUpdateEntry && at >= 0 && (in.State == intents.StateDone || entryMatches(rc, in.Collection, &observed[at], &in.Entry)):
+		link.ObservedDigest, link.SharedDigest = model.Digest(entryContent(in.Collection, &observed[at])), in.ContentDigest
+		err = shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link)
+	default:
+		return nil, intents.Abandon(t, rc.System, in) // it had no effect, and is safe to repeat
+	}
+	return nil, errors.Join(err, finishEntryWrite(t, rc, in))
+}
+
+// finishEntryWrite closes the intent of an entry write that took effect.
+func finishEntryWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+	rc.EntryFailed = false
+	fields.ResetReverts(rc)
+	t.AddEffect(effect.Notice{Kind: effect.NoticeEntryWritten, System: rc.System, Pact: rc.Pact.Name, Record: in.Child})
+	return errors.Join(holds.Close(t, rc.System, in.Child, ""), brakes.DropPass(t, rc.System, in.Child, ""), ClearFetchedFile(t, rc.System, in), intents.Delete(t, rc.System, in))
+}
+
+// confirmEntryAdd looks for the entry that a write should have added. It returns the intent if that
+// stays open.
+func confirmEntryAdd(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.Intent, error) {
+	key, observed := in.Receipt.Entry, rc.Rec.Children[in.Collection]
+	entryLinks, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, in.Collection)
+	if err != nil {
+		return nil, err
+	}
+	var unrecognized []string // new entries by the agent's account with other content
+	for i := range observed {
+		c := &observed[i]
+		if key != "" {
+			break
+		}
+		link, linked := entryLinks[c.Key]
+		switch {
+		case linked && !entryKeyReused(&link, c), addedEarlier(rc, in, c):
+		case mayBeAddedBy(rc, in, c):
+			key = c.Key
+		case c.Author.Self && isAfterMark(observed, in.Mark, c.Key):
+			unrecognized = append(unrecognized, c.Key)
+		}
+	}
+	if key == "" && in.State == intents.StateDone && len(unrecognized) == 1 {
+		key = unrecognized[0] // the system rewrote it beyond recognition
+	}
+	if err := intents.ClampTime(t, rc.System, in); err != nil {
+		return nil, err
+	}
+	wait := intents.AmbiguityDeadline(t, rc.System, in) - t.Now
+	if t.ReadStart > 0 && t.ReadStart <= t.Now {
+		wait = intents.AmbiguityDeadline(t, rc.System, in) - t.ReadStart // the data may be as old as the start of the read
+	}
+	switch {
+	case key == "" && wait > 0:
+		at := t.Now + min(wait, max(t.Config.MinRetryDelay().Milliseconds(), wait/4))
+		return in, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), at)
+	case key == "" && in.State == intents.StateInDoubt:
+		rc.Unconfirmed = append(rc.Unconfirmed, in)
+		return nil, intents.Abandon(t, rc.System, in) // reconcile adds it again
+	}
+	// A successful write is not repeated, even if the system never returned the entry.
+	link := shadow.EntryLink{Collection: in.Collection, Key: key, Child: in.Child, SharedDigest: in.ContentDigest}
+	if at := slices.IndexFunc(observed, func(c connectors.Entry) bool { return c.Key == key }); at >= 0 {
+		link.ObservedDigest, link.AtMillis = model.Digest(entryContent(in.Collection, &observed[at])), model.Millis(observed[at].At)
+	}
+	if err := markCommentsMissingImages(t, rc, in); err != nil {
+		return nil, err
+	}
+	return nil, errors.Join(shadow.PutEntryLink(t.Tx, rc.System, rc.Shadow.ID, &link), finishEntryWrite(t, rc, in))
+}
+
+// HoldRejectedEntry holds an entry write that the system rejected, until the entry changes again.
+// It enqueues a read of the record, so that later entries are written.
+func HoldRejectedEntry(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	link, _, err := shadow.EntryLinkOf(t.Tx, e.System, in.Record, in.Child)
+	if err != nil {
+		return err
+	}
+	if err := queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in)); err != nil {
+		return err
+	}
+	if link.Duplicate {
+		return holdDuplicateEntry(t, e.System, in.Key, &link, "the system refused the delete: "+e.Fault.Message)
+	}
+	return holds.Open(t, holds.Hold{
+		System: e.System, Record: in.Child, Key: in.Key, Code: "system." + string(e.Fault.Class), Message: e.Fault.Message,
+		Version: in.EntryVersion,
+	})
+}
+
+// ChildNeedsSync reports whether a system must read the parent again to sync a child record.
+func ChildNeedsSync(t *txn.Txn, system string, parent crdt.RecordID, content *crdt.Register, life *crdt.Register) (bool, error) {
+	link, linked, err := shadow.EntryLinkOf(t.Tx, system, parent, content.Op.Key.Record)
+	if err != nil || !linked {
+		return true, err
+	}
+	if l, err := crdt.DecodeLifecycle(life.Op.Value); err != nil || l.Deleted {
+		return !link.Gone, nil
+	}
+	val, err := crdt.OpenPlain(content.Op.Value)
+	if err != nil || link.SharedDigest == "" {
+		return false, nil
+	}
+	e := decodeEntry(content.Op.Key.Record, content, val)
+	return link.Gone || link.SharedDigest != model.Digest(e.content), nil
+}
+
+// WriteEntriesFirst opens the write of a pending comment or file ahead of a pending enum,
+// and reports whether it did. The enum is often a status: an entry may reopen the ticket,
+// or a closed ticket may refuse it. After a failed write, fields go first again, so that
+// one bad entry does not block them.
+func WriteEntriesFirst(t *txn.Txn, rc *record.Context) (opened bool, err error) {
+	if t.Attempts > 0 || rc.EntryFailed || len(rc.Sys.Binding.Collections()) == 0 {
+		return false, nil
+	}
+	pending := len(rc.Reverts) > 0
+	for _, f := range rc.Sys.Binding.Fields() {
+		if field, ok := rc.Pact.Field(f); pending || !ok || field.Type != pact.TypeEnum {
+			continue
+		}
+		r, err := t.DesiredRegister(rc.Key(f))
+		if err != nil {
+			return false, err
+		}
+		pending = r.Op.ID() != rc.Shadow.Fields[f].Version.ID
+	}
+	if !pending {
+		return false, nil
+	}
+	if err := Reconcile(t, rc); err != nil {
+		return false, err
+	}
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	return in != nil, err
+}

@@ -1,0 +1,225 @@
+package conflicts
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const tableDefendedEdit = 'C' // system, record, field -> defendedEdit
+
+const defendedEditVersion = 1
+
+// defendedEdit is the newest local edit of a field whose conflict policy is not "newest", or the op
+// that has since replaced it on the edit's behalf. Conflict policies act only for this edit; an
+// older edit that lost stays a conflict.
+type defendedEdit struct {
+	Op crdt.OpID
+	// Merges counts the consecutive text merges made for the edit.
+	Merges uint64
+	// Restates is the version whose value Op repeats, or zero if Op has a value of its own. If Op
+	// loses to an author who had seen that version, nothing is lost.
+	Restates crdt.Base
+	// Ancestors are the versions that Op descends from, oldest first. They are kept only for fields
+	// with the merge policy.
+	Ancestors []ancestorText
+}
+
+// ancestorText is the text of an ancestor version. Origin is set only if the version was seen as
+// current in the feed.
+type ancestorText struct {
+	ID     crdt.OpID
+	Origin crdt.Position
+	Text   string
+}
+
+// Limits of defendedEdit.Ancestors.
+const (
+	maxAncestors     = 8
+	maxAncestorBytes = 192 << 10
+)
+
+func defendedEditKey(system string, record crdt.RecordID, f crdt.Field) []byte {
+	return pack.Key(tableDefendedEdit, system, string(record[:]), string(f))
+}
+
+func encodeDefendedEdit(c *defendedEdit) []byte {
+	w := pack.NewWriter(defendedEditVersion)
+	w.OpID(c.Op)
+	w.Uint(c.Merges)
+	w.Base(c.Restates)
+	w.Uint(uint64(len(c.Ancestors)))
+	for _, ancestor := range c.Ancestors {
+		w.OpID(ancestor.ID)
+		w.Position(ancestor.Origin)
+		w.String(ancestor.Text)
+	}
+	return w.Bytes()
+}
+
+func decodeDefendedEdit(b []byte) (*defendedEdit, error) {
+	r := pack.NewReader(b, defendedEditVersion)
+	c := &defendedEdit{Op: r.OpID(), Merges: r.Uint(), Restates: r.Base()}
+	for range r.Count() {
+		c.Ancestors = append(c.Ancestors, ancestorText{ID: r.OpID(), Origin: r.Position(), Text: r.String()})
+	}
+	return c, r.Close("claim")
+}
+
+// loadDefendedEdit returns the defended edit of a field, or a zero one.
+func loadDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
+	b, ok, err := t.Tx.Get(defendedEditKey(system, record, f))
+	if err != nil || !ok {
+		return &defendedEdit{}, err
+	}
+	return decodeDefendedEdit(b)
+}
+
+func putDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, c *defendedEdit) error {
+	return t.Tx.Set(defendedEditKey(system, record, f), encodeDefendedEdit(c))
+}
+
+func dropDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) error {
+	return t.Tx.Delete(defendedEditKey(system, record, f))
+}
+
+// RecordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs
+// it.
+func RecordDefendedEdit(t *txn.Txn, rc *record.Context, field *pact.Field, op crdt.OpID, base shadow.Version) error {
+	if field.Conflict == "" || field.Conflict == pact.PolicyNewest {
+		return nil
+	}
+	next := &defendedEdit{Op: op}
+	if mergesText(field) && !base.ID.IsZero() {
+		old, err := loadDefendedEdit(t, rc.System, rc.Shadow.ID, field.Name)
+		if err != nil {
+			return err
+		}
+		if old.Op == base.ID {
+			next.Ancestors = old.Ancestors
+		}
+		ancestor, err := loadAncestorText(t, rc, field.Name, base.ID)
+		if err != nil {
+			return err
+		}
+		next.addAncestor(ancestor)
+	}
+	return putDefendedEdit(t, rc.System, rc.Shadow.ID, field.Name, next)
+}
+
+// mergesText reports whether conflicts of a field are resolved by a three-way text merge.
+func mergesText(f *pact.Field) bool {
+	return f.Conflict == pact.PolicyMerge && (f.Type == pact.TypeText || f.Type == pact.TypeRichText)
+}
+
+// addAncestor appends an ancestor and enforces the limits. The oldest is dropped last, because a
+// site that was offline for long is most likely to have seen it.
+func (c *defendedEdit) addAncestor(ancestor ancestorText) {
+	c.Ancestors = append(c.Ancestors, ancestor)
+	size := func() (n int) {
+		for i := range c.Ancestors {
+			n += len(c.Ancestors[i].Text)
+		}
+		return n
+	}
+	for len(c.Ancestors) > maxAncestors || len(c.Ancestors) > 1 && size() > maxAncestorBytes {
+		at := min(1, len(c.Ancestors)-2)
+		c.Ancestors = slices.Delete(c.Ancestors, at, at+1)
+	}
+}
+
+// loadAncestorText returns the text of the version id. It must be called before the shadow is
+// updated with the edit made on that version.
+func loadAncestorText(t *txn.Txn, rc *record.Context, f crdt.Field, id crdt.OpID) (ancestorText, error) {
+	out := ancestorText{ID: id}
+	r, err := inbox.Register(t.Tx, rc.Key(f))
+	if err != nil {
+		return out, err
+	}
+	if r.Op.ID() == id {
+		if val, ok := txn.ReadableValue(rc.Pact, &r); ok {
+			out.Origin, out.Text = r.Origin, val.AsText()
+			return out, nil
+		}
+	}
+	if observed := rc.Shadow.Fields[f].Observed; observed != nil {
+		if val, problem := rc.Sys.Binding.Get(f, observed); problem == nil {
+			out.Text = val.AsText()
+		}
+	}
+	return out, nil
+}
+
+// findCommonAncestor returns the newest text that both c and the version r descend from, and
+// reports false if none is certain. r descends from its predecessor. It descends from an older
+// version only if no conflict occurred in between, because later versions do not contain the text
+// of a conflict's loser.
+func findCommonAncestor(t *txn.Txn, c *defendedEdit, r *crdt.Register) (text string, ok bool, err error) {
+	feed, err := inbox.GetFeed(t.Tx, r.Op.Key.Pact)
+	if err != nil {
+		return "", false, err
+	}
+	for _, ancestor := range slices.Backward(c.Ancestors) {
+		if ancestor.ID == r.Op.Base.Pred {
+			return ancestor.Text, true, nil
+		}
+		if !feed.Lineage.Covers(r.Op.Base.Origin, ancestor.Origin) {
+			continue
+		}
+		conflicted, err := hasConflictSince(t, &ancestor, r)
+		return ancestor.Text, !conflicted, err
+	}
+	return "", false, nil
+}
+
+// hasConflictSince reports whether a version of r's register may have lost a conflict between
+// ancestor and r.
+func hasConflictSince(t *txn.Txn, ancestor *ancestorText, r *crdt.Register) (bool, error) {
+	all, err := OfRegister(t.Tx, r.Op.Key)
+	for i := range all {
+		c := &all[i]
+		if c.Winner.ID == r.Op.ID() || c.Winner.ID == ancestor.ID {
+			continue
+		}
+		record, err := inbox.Register(t.Tx, r.Op.Key.Sibling(crdt.ConflictField(r.Op.Key.Field, c.Loser.Digest())))
+		if err != nil || record.Origin.Epoch != ancestor.Origin.Epoch || record.Origin.Offset > ancestor.Origin.Offset {
+			return true, err
+		}
+	}
+	return false, err
+}
+
+// ReplaceDefendedOp updates a defended edit after an op was reissued under another ID.
+func ReplaceDefendedOp(t *txn.Txn, system string, key crdt.Key, from, to crdt.OpID) error {
+	c, err := loadDefendedEdit(t, system, key.Record, key.Field)
+	if err != nil || from.IsZero() {
+		return err
+	}
+	changed := c.Op == from
+	if changed {
+		c.Op = to
+	}
+	for i := range c.Ancestors {
+		if c.Ancestors[i].ID == from {
+			c.Ancestors[i].ID, changed = to, true
+		}
+	}
+	if !changed {
+		return nil
+	}
+	return putDefendedEdit(t, system, key.Record, key.Field, c)
+}
+
+// seenByWinner reports whether the op that won over a restatement was based on the restated
+// version.
+func (c *defendedEdit) seenByWinner(conflict *Conflict) bool {
+	base := conflict.Current.Op.Base
+	return base.Pred == c.Restates.Pred ||
+		conflict.Current.Op.ID() == conflict.Winner.ID && base.Origin.Epoch == c.Restates.Origin.Epoch && base.Origin.Offset >= c.Restates.Origin.Offset
+}

@@ -1,0 +1,335 @@
+package conflicts
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/threeway"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Journal codes for the ops that resolve a conflict.
+const (
+	reasonPreferred = "conflict.preferred"
+	reasonMerged    = "conflict.merged"
+	reasonSame      = "conflict.same"
+)
+
+// maxTextMerges limits how often one edit is merged while other sites keep writing. After that the
+// field is held.
+const maxTextMerges = 3
+
+// Receive enqueues a record when a conflict that this agent's edit lost opens or closes.
+func Receive(t *txn.Txn, r *crdt.Register) error {
+	l, err := crdt.DecodeConflict(&r.Op)
+	p := t.Config.Pacts[r.Op.Key.Pact]
+	if err != nil || p == nil || r.Op.Key.Type != p.Record || !t.IsOwnAuthor(l.Loser.Author) {
+		return nil
+	}
+	if field, ok := p.Field(l.Loser.Key.Field); ok && newestWins(field) && l.State != crdt.ConflictOpen { // ApplyPolicies closes the holds of other policies
+		err = closeConflictHolds(t, &l.Loser)
+	}
+	return errors.Join(err, queue.EnqueueInAllSystems(t, r.Op.Key))
+}
+
+// EnqueueIfConflicted enqueues a read of a record that has open conflicts. Call it when a version's
+// origin becomes known, because applyConflictPolicy waits for that.
+func EnqueueIfConflicted(t *txn.Txn, system string, sh *shadow.Record, key crdt.Key) error {
+	open, err := inbox.ConflictsOf(t.Tx, key)
+	if err != nil || len(open) == 0 {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
+}
+
+// newestWins reports whether a field's conflicts are left to the hub, where the newest edit wins.
+func newestWins(f *pact.Field) bool { return f.Conflict == "" || f.Conflict == pact.PolicyNewest }
+
+// ApplyPolicies applies the pact's policies to the open conflicts that this agent's edits
+// lost. The hub knows nothing of policies: each resolution is an ordinary op.
+func ApplyPolicies(t *txn.Txn, rc *record.Context) error {
+	open, err := inbox.ConflictsOf(t.Tx, rc.Key(crdt.FieldLifecycle))
+	if err != nil {
+		return err
+	}
+	waiting := map[crdt.OpID]bool{}
+	for i := range open {
+		c, ok, err := Decode(t.Tx, &open[i])
+		if err != nil {
+			return err
+		}
+		if !ok || !t.IsOwnAuthor(c.Loser.Author) {
+			continue
+		}
+		waiting[c.Loser.ID()] = true
+		if err := applyConflictPolicy(t, rc, &c); err != nil {
+			return err
+		}
+	}
+	for _, f := range rc.Sys.Binding.Fields() {
+		if field, ok := rc.Pact.Field(f); !ok || newestWins(field) {
+			continue
+		}
+		h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+		if err == nil && ok && holds.IsConflict(&h) && !waiting[h.Version] { // the conflict has been resolved
+			err = holds.Close(t, rc.System, rc.Shadow.ID, f)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyConflictPolicy applies a field's policy to one conflict that this agent's edit lost.
+func applyConflictPolicy(t *txn.Txn, rc *record.Context, c *Conflict) error {
+	cur := &c.Current
+	if c.Winner.Field != c.Loser.Key.Field || cur.Origin.IsZero() || cur.Op.ID() == c.Loser.ID() || cur.Op.Stamp < c.Winner.Stamp {
+		return nil // lost to a delete, or the current version is still in flight
+	}
+	mine, refusal, err := ValidateRestoredValue(t, rc.Pact, c.Loser.Key, c.Loser.Value)
+	if err != nil || refusal.Code != "" {
+		return err
+	}
+	theirs, ok := txn.ReadableValue(rc.Pact, cur)
+	if !ok {
+		return nil
+	}
+	defended, err := loadDefendedEdit(t, rc.System, rc.Shadow.ID, c.Loser.Key.Field)
+	if err != nil {
+		return err
+	}
+	isDefended, restates := defended.Op == c.Loser.ID(), !defended.Restates.Pred.IsZero()
+	if mine.Equal(theirs) || isDefended && restates && defended.seenByWinner(c) {
+		return restateWinner(t, rc, c, defended) // equal values are no conflict
+	}
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, c.Loser.Key.Field)
+	if err != nil || held && h.Outgoing && !holds.IsConflict(&h) {
+		return err
+	}
+	if concurrent, err := isConcurrentCreate(t, rc, &c.Loser, &cur.Op); err != nil {
+		return err
+	} else if concurrent {
+		return resolveConcurrentCreate(t, rc, c, mine)
+	}
+	if !isDefended || restates {
+		return nil
+	}
+	field, _ := rc.Pact.Field(c.Loser.Key.Field)
+	preferred, prefers := field.Conflict.Preferred()
+	switch {
+	case prefers && preferred == t.Config.Site && cur.Op.Author.Site != preferred:
+		return emitPreferred(t, rc, c, mine, c.Loser.Base.Origin)
+	case field.Conflict == pact.PolicyAsk:
+		return holdConflict(t, rc, c, holds.CodeConflictAsk, "an edit made elsewhere at the same time is newer; a person decides which one stands")
+	case mergesText(field):
+		return mergeText(t, rc, c, defended, mine.AsText(), theirs.AsText())
+	case field.Conflict == pact.PolicyMerge:
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "both sides changed the field, and only texts can be merged")
+	}
+	return nil
+}
+
+// holdConflict holds a field whose local edit lost, so that it is not overwritten until the
+// conflict is resolved.
+func holdConflict(t *txn.Txn, rc *record.Context, c *Conflict, code, message string) error {
+	return holds.Open(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: c.Loser.Key.Field, Key: rc.Shadow.Key, Code: code, Message: message,
+		Outgoing: true, Version: c.Loser.ID(),
+	})
+}
+
+// emitPreferred emits the preferred site's edit again with a stamp above the winner's. Unless seen
+// covers the winner, the hub keeps the winner in a conflict record.
+func emitPreferred(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value, seen crdt.Position) error {
+	op, ok, err := ops.Emit(t, ops.Spec{
+		Key: c.Loser.Key, Value: mine, System: rc.System, When: model.EditTime{Class: crdt.EvidenceCommit}, Code: reasonPreferred,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: seen}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+	})
+	if err != nil || !ok {
+		return err
+	}
+	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Loser.ID() {
+		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed, op)
+	}
+	return finishConflict(t, rc, c, &defendedEdit{Op: op.ID})
+}
+
+// mergeText does a three-way merge of the losing text and the current one. It holds the field if
+// their common ancestor is unknown or the changes overlap.
+func mergeText(t *txn.Txn, rc *record.Context, c *Conflict, defended *defendedEdit, mine, theirs string) error {
+	if defended.Merges >= maxTextMerges {
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, fmt.Sprintf("the text was merged %d times, and others go on writing it", defended.Merges))
+	}
+	base, ok, err := findCommonAncestor(t, defended, &c.Current)
+	if err != nil {
+		return err
+	}
+	if !ok {
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "both sides changed the text, and the one that both began with is not known here")
+	}
+	merged, overlaps := threeway.Merge(base, mine, theirs)
+	if len(overlaps) > 0 { // a system may have changed line endings and whitespace throughout
+		merged, overlaps = threeway.Merge(model.TrimText(base), model.TrimText(mine), model.TrimText(theirs))
+	}
+	if len(overlaps) > 0 {
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "both sides changed the same words, at "+formatLines(overlaps))
+	}
+	if merged == theirs {
+		return restateWinner(t, rc, c, defended)
+	}
+	val := value.Text(merged)
+	field, _ := rc.Pact.Field(c.Loser.Key.Field)
+	if err := pact.CheckValue(field, val); err != nil {
+		return holdConflict(t, rc, c, holds.CodeConflictMerge, "the merged text does not fit: "+err.Error())
+	}
+	op, ok, err := ops.Emit(t, ops.Spec{
+		Key: c.Loser.Key, Value: val, System: rc.System, When: model.EditTime{Class: crdt.EvidenceCommit}, Code: reasonMerged,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, Above: max(c.Current.Op.Stamp, c.Loser.Stamp),
+	})
+	if err != nil || !ok {
+		return err
+	}
+	next := &defendedEdit{Op: op.ID, Merges: defended.Merges + 1, Ancestors: defended.Ancestors}
+	next.addAncestor(ancestorText{ID: c.Current.Op.ID(), Origin: c.Current.Origin, Text: theirs})
+	return finishConflict(t, rc, c, next)
+}
+
+// formatLines lists the first few line numbers for a message.
+func formatLines(lines []int) string {
+	const maxLines = 3
+	var text []string
+	for _, line := range lines[:min(len(lines), maxLines)] {
+		text = append(text, fmt.Sprint("line ", line))
+	}
+	if len(lines) > maxLines {
+		text = append(text, "and more")
+	}
+	return strings.Join(text, ", ")
+}
+
+// restateWinner closes a conflict whose loser equals the winner or was given up. It emits the
+// current value again, based on both versions. The op has the lowest possible stamp, so that it
+// never wins over a real edit.
+func restateWinner(t *txn.Txn, rc *record.Context, c *Conflict, defended *defendedEdit) error {
+	val, ok := txn.ReadableValue(rc.Pact, &c.Current)
+	if !ok || c.Current.Origin.IsZero() {
+		return nil
+	}
+	op, ok, err := ops.Emit(t, ops.Spec{
+		Key: c.Loser.Key, Value: val, System: rc.System, When: model.EditTime{At: time.UnixMilli(0), Class: crdt.EvidenceCommit}, Code: reasonSame,
+		Base: crdt.Base{Pred: c.Loser.ID(), Origin: c.Current.Origin}, Above: c.Current.Op.Stamp,
+	})
+	if err != nil || !ok {
+		return err
+	}
+	if sh := rc.Shadow.Fields[c.Loser.Key.Field]; sh.Version.ID == c.Current.Op.ID() {
+		record.SetShadowField(t, rc, c.Loser.Key.Field, sh.Observed, op)
+	}
+	next := &defendedEdit{Op: op.ID, Restates: crdt.Base{Pred: c.Current.Op.ID(), Origin: c.Current.Origin}}
+	if defended.Op == c.Current.Op.ID() { // the current version is itself a defended local edit
+		next = defended
+		next.Op = op.ID
+	}
+	return finishConflict(t, rc, c, next)
+}
+
+// finishConflict stores the field's new defended edit and closes its conflict hold.
+func finishConflict(t *txn.Txn, rc *record.Context, c *Conflict, next *defendedEdit) error {
+	f := c.Loser.Key.Field
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+	if err == nil && held && holds.IsConflict(&h) {
+		err = holds.Close(t, rc.System, rc.Shadow.ID, f)
+	}
+	return errors.Join(err, putDefendedEdit(t, rc.System, rc.Shadow.ID, f, next), queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID))
+}
+
+// Concede gives up the local edit behind a conflict hold. The current version is accepted
+// and the conflict closes at every site. If that version is still in flight, it changes nothing and
+// reports busy.
+func Concede(t *txn.Txn, h *holds.Hold) (busy bool, err error) {
+	sh, err := t.LoadShadow(h.System, h.Record)
+	p := t.PactOf(h.System)
+	if err != nil || sh == nil || p == nil {
+		return false, err
+	}
+	rc := &record.Context{System: h.System, Sys: t.Config.Systems[h.System], Pact: p, Shadow: sh}
+	c, found, err := findConflictByLoser(t, rc.Key(h.Field), h.Version)
+	switch {
+	case err != nil:
+		return false, err
+	case found && c.State == crdt.ConflictOpen && c.Current.Origin.IsZero():
+		return true, nil
+	case found && c.State == crdt.ConflictOpen:
+		err = restateWinner(t, rc, &c, &defendedEdit{})
+	default:
+		err = dropDefendedEdit(t, h.System, h.Record, h.Field)
+	}
+	return false, errors.Join(err, holds.Close(t, h.System, h.Record, h.Field), queue.EnqueueNow(t, h.System, queue.KeyItem(sh.Key)))
+}
+
+// CloseIfAgreed closes the conflict of a field in which a user has entered the winning value.
+func CloseIfAgreed(t *txn.Txn, rc *record.Context, f crdt.Field) error {
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+	if err != nil || !held || !holds.IsConflict(&h) {
+		return err
+	}
+	busy, err := Concede(t, &h)
+	if busy {
+		err = dropDefendedEdit(t, rc.System, rc.Shadow.ID, f)
+	}
+	return err
+}
+
+// When two sites concurrently share records with the same natural key, the hub keeps the newer
+// value of each field. The losing site then applies its System.OnInitialSync.
+
+// isConcurrentCreate reports whether System.OnInitialSync, not time, decides between a local op and
+// a remote version. That requires that neither has a base and both predate the local link, so that
+// neither author can have seen the other.
+func isConcurrentCreate(t *txn.Txn, rc *record.Context, mine, theirs *crdt.Op) (bool, error) {
+	if len(rc.Pact.Key) == 0 || rc.Sys.OnInitialSync == "" || rc.Sys.OnInitialSync == model.InitialSyncNewest || mine.Key.Field.IsPart() || model.IsCounter(rc.Pact, mine.Key.Field) ||
+		mine.Base != (crdt.Base{}) || theirs.Base != (crdt.Base{}) || rc.Shadow.Fields[mine.Key.Field].Version.ID != mine.ID() {
+		return false, nil
+	}
+	link, err := t.DesiredRegister(rc.Key(crdt.LinkField(t.Config.Site, rc.System)))
+	return max(mine.Stamp, theirs.Stamp).Millis() <= link.Op.Stamp.Millis(), err
+}
+
+// resolveConcurrentCreate applies System.OnInitialSync to the conflict of a concurrent create.
+func resolveConcurrentCreate(t *txn.Txn, rc *record.Context, c *Conflict, mine value.Value) error {
+	switch rc.Sys.OnInitialSync {
+	case model.InitialSyncLocal:
+		return emitPreferred(t, rc, c, mine, c.Current.Origin)
+	case model.InitialSyncHold:
+		return holdConflict(t, rc, c, holds.CodeConflictAsk, "both sides had a value when they first met; a person decides which one stands")
+	default:
+		return restateWinner(t, rc, c, &defendedEdit{})
+	}
+}
+
+// closeConflictHolds closes the holds of a losing edit whose conflict has been resolved.
+func closeConflictHolds(t *txn.Txn, loser *crdt.Op) error {
+	for _, system := range t.SystemsOf(loser.Key.Pact) {
+		h, _, err := holds.Load(t, system, loser.Key.Record, loser.Key.Field)
+		if err == nil && holds.IsConflict(&h) && h.Version == loser.ID() {
+			err = holds.Close(t, system, h.Record, h.Field)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

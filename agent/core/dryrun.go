@@ -1,0 +1,53 @@
+package core
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// DryRunResult describes what a command would do.
+type DryRunResult struct {
+	Result effect.CommandResult
+	Ops    []crdt.Op          // the ops that would be published
+	Writes []connectors.Write // the writes that would be made to the system
+}
+
+// DryRunCommand evaluates a command that produces a effect.CommandResult, without writing to tx. rec is
+// the affected local record, or nil. ahead is how far the system's clock is ahead.
+func DryRunCommand(tx store.Tx, cfg *model.Config, ev event.Event, system string, rec *connectors.Record, ahead time.Duration) (out DryRunResult, err error) {
+	t, err := txn.NewDryRun(tx, cfg, ev.Now())
+	if err != nil {
+		return out, err
+	}
+	if err := dispatchEvent(t, ev); err != nil {
+		return out, err
+	}
+	for _, e := range t.Effects {
+		if a, ok := e.(effect.CommandResult); ok {
+			out.Result = a
+		}
+	}
+	if rec != nil && out.Result == (effect.CommandResult{}) {
+		if err := pipeline.IngestRecord(t, system, rec, ahead); err != nil {
+			return out, err
+		}
+	}
+	if t.RefErr != nil {
+		return out, t.RefErr
+	}
+	for _, e := range t.Effects {
+		if w, ok := e.(effect.Write); ok {
+			out.Writes = append(out.Writes, w.Write)
+		}
+	}
+	out.Ops = t.Emitted
+	return out, nil
+}

@@ -1,0 +1,183 @@
+package event
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// ResolveBrakeCommand releases or discards the changes that a brake holds. One event handles one
+// batch and produces a effect.ResolveBrakeResult with the cursor for the next. The last batch disengages
+// the brake.
+type ResolveBrakeCommand struct {
+	NowMillis  int64
+	System     string
+	Kind       model.BrakeKind
+	Discard    bool
+	After      []byte // effect.ResolveBrakeResult.Next of the previous batch
+	By, Reason string
+	// BeforeMillis, if not 0, excludes holds that were opened at or after that time. The brake
+	// keeps opening holds between batches, and the operator has not reviewed those.
+	BeforeMillis int64
+}
+
+func (e ResolveBrakeCommand) Now() int64 { return e.NowMillis }
+
+// RestoreCommand restores the value of an edit that lost a conflict. It emits an op based on both
+// the current version and the loser, which closes the conflict. It produces a effect.CommandResult.
+type RestoreCommand struct {
+	NowMillis int64
+	Pact      crdt.Pact
+	Record    crdt.RecordID
+	Field     crdt.Field
+	Op        crdt.OpID // the edit that lost
+}
+
+func (e RestoreCommand) Now() int64 { return e.NowMillis }
+
+// ReleaseHoldCommand retries a held field or record after an operator fixed the cause. It is not an
+// error if the hold no longer exists.
+type ReleaseHoldCommand struct {
+	NowMillis int64
+	System    string
+	Record    crdt.RecordID
+	Field     crdt.Field // "" for the hold of the whole record
+}
+
+func (e ReleaseHoldCommand) Now() int64 { return e.NowMillis }
+
+// ResolveHoldCommand acknowledges or skips a hold whose cause is not fixed. An acknowledged hold
+// stays open but stops alerting. With Skip, the held change is discarded: an incoming version is
+// ignored until a newer one arrives, and a local edit stays unsent until the field is overwritten
+// or edited again. It produces a effect.CommandResult.
+type ResolveHoldCommand struct {
+	NowMillis  int64
+	System     string
+	Record     crdt.RecordID
+	Field      crdt.Field // "" for the hold of the whole record
+	Skip       bool
+	By, Reason string
+}
+
+func (e ResolveHoldCommand) Now() int64 { return e.NowMillis }
+
+// StartJobCommand starts a job. A rebind that cannot start now runs after the current job. It
+// produces a effect.CommandResult.
+type StartJobCommand struct {
+	NowMillis   int64
+	System      string
+	Kind        model.JobKind
+	SinceMillis int64
+	Filter      string // must be valid
+	Rate        uint64
+	DryRun      bool
+	By          string
+	Key         connectors.Key // the only record to read; "" means all
+}
+
+// SetJobStateCommand pauses, resumes (model.JobRunning) or cancels a job. It is not an error if the job
+// is in that state already. It produces a effect.CommandResult.
+type SetJobStateCommand struct {
+	NowMillis int64
+	System    string
+	State     model.JobState
+}
+
+func (e StartJobCommand) Now() int64    { return e.NowMillis }
+func (e SetJobStateCommand) Now() int64 { return e.NowMillis }
+
+// MergeCommand merges two records of a pact at an operator's request, or undoes that if Unmerge is
+// set. The record with the smaller ID is the merge target. It takes over the newer field values of
+// the other, the merge source, which stops syncing. Nothing is created or deleted in any system.
+// The result is a [effect.CommandResult].
+type MergeCommand struct {
+	NowMillis     int64
+	Pact          crdt.Pact
+	First, Second crdt.RecordID
+	Unmerge       bool
+
+	Oversize bool // too large for one transaction; see OversizeFallback
+}
+
+func (e MergeCommand) Now() int64 { return e.NowMillis }
+
+// PairCommand links a local record to a shared record that another tool kept in sync with it. Their
+// fields are compared as for [LinkCommand]. Their existing comments, attachments and worklogs are
+// not synced, because that tool has copied them. The result is a [effect.CommandResult].
+type PairCommand struct {
+	NowMillis int64
+	System    string
+	Record    crdt.RecordID
+	Key       connectors.Key
+	// Entries are the local record's. Only their Key and At are used.
+	Entries    map[connectors.Collection][]connectors.Entry
+	ClockAhead time.Duration // of the system's clock
+	// SinceMillis, unless zero, is when the other tool stopped. Later entries are synced.
+	SinceMillis int64
+}
+
+// ExcludeCommand keeps an unlinked local record out of the pact until it is linked. The result is a
+// [effect.CommandResult].
+type ExcludeCommand struct {
+	NowMillis int64
+	System    string
+	Key       connectors.Key
+	// Record, unless zero, is the partner's record that Key may belong to. It is not created here.
+	Record crdt.RecordID
+}
+
+func (e PairCommand) Now() int64    { return e.NowMillis }
+func (e ExcludeCommand) Now() int64 { return e.NowMillis }
+
+// PauseCommand pauses a system. If it is already paused, the pause keeps its start time and takes
+// the other values. The result is a [effect.CommandResult].
+type PauseCommand struct {
+	NowMillis   int64
+	System      string
+	UntilMillis int64
+	By, Reason  string
+	Notice      string
+}
+
+// ResumeCommand ends a system's pause. The result is a [effect.CommandResult].
+type ResumeCommand struct {
+	NowMillis int64
+	System    string
+}
+
+func (e PauseCommand) Now() int64  { return e.NowMillis }
+func (e ResumeCommand) Now() int64 { return e.NowMillis }
+
+// LinkCommand links a shared record to a local one at an operator's request, or unlinks them if
+// Unlink is set. Nothing is created or deleted. Linked records go through an initial sync; unlinked
+// ones stay as they are. The result is a [effect.CommandResult].
+type LinkCommand struct {
+	NowMillis int64
+	System    string
+	Record    crdt.RecordID
+	Key       connectors.Key // with Unlink, "" means the currently linked key
+	Unlink    bool
+}
+
+func (e LinkCommand) Now() int64 { return e.NowMillis }
+
+// UndoCommand sets a field back to an earlier value at an operator's request. It emits an op based
+// on the undone version, and is refused if that version is no longer current. The result is a
+// [effect.CommandResult].
+type UndoCommand struct {
+	NowMillis int64
+	Pact      crdt.Pact
+	Record    crdt.RecordID
+	Field     crdt.Field
+	Op        crdt.OpID // the current version, which is undone
+	Value     []byte    // envelope of the earlier value
+	// Delta replaces Value if Field is a share of a counter. It is the amount that Op added. If the
+	// [operator.CounterLedger] allows it, Delta is subtracted from this agent's share, regardless of later
+	// deltas.
+	Delta int64
+	Note  string // for the journal
+}
+
+func (e UndoCommand) Now() int64 { return e.NowMillis }

@@ -1,0 +1,268 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// An update sets values, so it is retried at once. If the first attempt takes effect later, it
+// can overwrite a newer value. The shadow then gets the old version back, and reconcile writes
+// the current one again.
+
+// Equivalent reports whether two local values of f differ at most by a system's normalization.
+func Equivalent(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
+	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameRichText(rc, f, a, b)
+}
+
+// writerOf returns the update among writes that sets f to observed, or nil. An exact match is
+// preferred, and then the first one. Elements of writes may be nil.
+func writerOf(rc *record.Context, f crdt.Field, observed model.Tuple, writes ...*intents.Intent) (match *intents.Intent) {
+	for _, in := range writes {
+		if !in.Updates(f) {
+			continue
+		}
+		want := model.Overlay(observed, in.Fields[f].Writes)
+		if model.EqualTuple(observed, want) {
+			return in
+		}
+		if match == nil && Equivalent(rc, f, observed, want) {
+			match = in
+		}
+	}
+	return match
+}
+
+// unconfirmedUpdate returns the oldest unconfirmed update of f, or nil.
+func unconfirmedUpdate(rc *record.Context, f crdt.Field) *intents.Intent {
+	if i := slices.IndexFunc(rc.Unconfirmed, func(in *intents.Intent) bool { return in.Updates(f) }); i >= 0 {
+		return rc.Unconfirmed[i]
+	}
+	return nil
+}
+
+// newChanges returns the history since the record was last captured. ok is false if the
+// history does not have all changes of locals in that time.
+func newChanges(rc *record.Context, locals []string) (changes []connectors.Change, ok bool) {
+	at := -1
+	if rc.Shadow.HistoryID != "" {
+		at = slices.IndexFunc(rc.Rec.History, func(h connectors.Change) bool { return h.ID == rc.Shadow.HistoryID })
+	}
+	return rc.Rec.History[at+1:], model.HistoryCovers(&rc.Sys.Capabilities, locals) && (at >= 0 || rc.Shadow.HistoryID == "")
+}
+
+// saveUnconfirmedUpdate keeps the fields of an ambiguous update whose new values are not
+// visible. except lists fields that count as not visible in any case.
+func saveUnconfirmedUpdate(t *txn.Txn, rc *record.Context, in *intents.Intent, except []crdt.Field) error {
+	late := *in
+	late.Fields = maps.Clone(in.Fields)
+	maps.DeleteFunc(late.Fields, func(f crdt.Field, w intents.Field) bool {
+		locals := rc.Sys.Binding.Locals(f)
+		if slices.Contains(except, f) {
+			return false
+		}
+		if trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before); trace.Complete {
+			return trace.Wrote
+		}
+		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
+		return complete && !model.EqualTuple(observed, w.Before) && writerOf(rc, f, observed, in) != nil
+	})
+	if len(late.Fields) == 0 {
+		return nil
+	}
+	return intents.SaveUnconfirmed(t, rc.System, &late)
+}
+
+// DetectLateUpdates looks for the effects of unconfirmed updates. It runs before the open write in,
+// which may be nil, is confirmed, and removes the fields that it decides from in.
+func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+	if in != nil && in.AwaitsDriver() {
+		return nil
+	}
+	var overwritten []crdt.Field
+	for _, f := range rc.Sys.Binding.Fields() {
+		if unconfirmedUpdate(rc, f) == nil || model.IsCounter(rc.Pact, f) || rc.Shadow.Fields[f].Observed == nil {
+			continue
+		}
+		detect := captureLateByValue
+		if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok {
+			detect = captureLateByHistory
+		}
+		found, err := detect(t, rc, in, f)
+		if err != nil {
+			return err
+		}
+		if found && in.Updates(f) {
+			overwritten = append(overwritten, f)
+		}
+	}
+	if in == nil || in.Kind != connectors.WriteUpdate || in.AppliesDelete() {
+		return nil
+	}
+	if in.Ambiguous() {
+		if err := saveUnconfirmedUpdate(t, rc, in, overwritten); err != nil {
+			return err
+		}
+	}
+	for _, f := range overwritten {
+		delete(in.Fields, f)
+	}
+	return nil
+}
+
+// ownWrites splits the changes of locals after each run of changes by the agent's account,
+// and drops what follows the last run.
+func ownWrites(changes []connectors.Change, locals []string) (runs [][]connectors.Change) {
+	start, end := 0, 0
+	for i, c := range changes {
+		switch {
+		case !slices.Contains(locals, c.Field), c.Actor.Automation:
+		case c.Actor.Self:
+			end = i + 1
+		case end > start:
+			runs, start = append(runs, changes[start:end]), end
+		}
+	}
+	if end > start {
+		runs = append(runs, changes[start:end])
+	}
+	return runs
+}
+
+// afterChanges returns before with the new values of changes.
+func afterChanges(before model.Tuple, changes []connectors.Change) model.Tuple {
+	out := maps.Clone(before)
+	for _, c := range changes {
+		if _, ok := out[c.Field]; ok {
+			out[c.Field] = c.New
+		}
+	}
+	return out
+}
+
+// captureLateByHistory reports whether the history has a change of f by the agent's account that
+// the open write does not explain. If so, it captures the edits that were overwritten.
+func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) (bool, error) {
+	locals, observed := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f].Observed
+	changes, _ := newChanges(rc, locals)
+	runs := ownWrites(changes, locals)
+	if len(runs) == 0 {
+		return false, nil
+	}
+	writes := append([]*intents.Intent{in}, rc.Unconfirmed...)
+	if len(runs) == 1 && in.Updates(f) {
+		if writer := writerOf(rc, f, afterChanges(observed, runs[0]), writes...); writer == nil || writer == in {
+			return false, nil
+		}
+	}
+	late := unconfirmedUpdate(rc, f)
+	for _, run := range runs {
+		trace := model.TraceWrite(&rc.Sys.Capabilities, run, "", locals, observed)
+		if trace.Overwritten != nil {
+			if err := captureOverwritten(t, rc, f, trace); err != nil {
+				return false, err
+			}
+		}
+		observed = afterChanges(observed, run)
+		var w intents.Field // without a version, reconcile writes the register again
+		if writer := writerOf(rc, f, observed, writes...); writer != nil {
+			w = writer.Fields[f]
+			if writer != in {
+				late = writer
+			}
+		}
+		if err := recordReadBack(t, rc, f, w, observed, model.Millis(trace.At)); err != nil {
+			return false, err
+		}
+	}
+	return true, confirmLateField(t, rc, late, f)
+}
+
+// captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
+// that the open write sets. captureLateValue then decides the field.
+func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) (bool, error) {
+	observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+	if !complete || !in.Updates(f) {
+		return false, nil
+	}
+	if writer := writerOf(rc, f, observed, append([]*intents.Intent{in}, rc.Unconfirmed...)...); writer == nil || writer == in {
+		return false, nil
+	}
+	w := in.Fields[f]
+	if in.State != intents.StateDone {
+		return !model.EqualTuple(observed, w.Before), nil
+	}
+	return true, recordReadBack(t, rc, f, w, model.Overlay(w.Before, w.Writes), t.SystemNow(rc.ClockAhead))
+}
+
+// captureLateValue handles a changed field without a history that has the value of an
+// unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
+// Any other value could also be a user's choice, and is held.
+func captureLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
+	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields[f].Observed == nil {
+		return false, nil // Observed is nil after the hold was released
+	}
+	late := writerOf(rc, f, observed, rc.Unconfirmed...)
+	if late == nil {
+		return false, nil
+	}
+	field, _ := rc.Pact.Field(f)
+	if rc.Sys.Binding.Sends(f) && (field == nil || field.Type != pact.TypeText && field.Type != pact.TypeRichText) {
+		// The next read must find the write again, or it would export the value.
+		late.Revision, late.SinceMillis = "", t.Now
+		if err := intents.SaveUnconfirmed(t, rc.System, late); err != nil {
+			return false, err
+		}
+		return true, record.HoldLocalEdit(t, rc, f, holds.CodeUnrecognized,
+			"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
+	}
+	if err := recordReadBack(t, rc, f, late.Fields[f], observed, t.SystemNow(rc.ClockAhead)); err != nil {
+		return false, err
+	}
+	return true, confirmLateField(t, rc, late, f)
+}
+
+// confirmLateField removes a field that took effect from an unconfirmed update.
+func confirmLateField(t *txn.Txn, rc *record.Context, late *intents.Intent, f crdt.Field) error {
+	record.ReportLateWrite(t, rc, rc.Shadow.ID, f, "a write that had timed out took effect")
+	if delete(late.Fields, f); len(late.Fields) == 0 {
+		return record.DropUnconfirmed(t, rc, late)
+	}
+	return intents.SaveUnconfirmed(t, rc.System, late)
+}
+
+// HoldLateDelete keeps the deletion of a record that was restored at another site from being
+// exported if an unconfirmed delete may have caused it.
+func HoldLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
+	writes, err := intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	return brakes.HoldUnrecognized(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
+		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
+	}, slices.ContainsFunc(writes, func(in *intents.Intent) bool {
+		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
+	}))
+}
+
+// mayBeLateDelta reports whether an unconfirmed update moves the counter f by the given amount.
+func mayBeLateDelta(rc *record.Context, f crdt.Field, delta int64) bool {
+	return slices.ContainsFunc(rc.Unconfirmed, func(late *intents.Intent) bool {
+		if !late.Updates(f) {
+			return false
+		}
+		before, _ := rc.Sys.Binding.Get(f, late.Fields[f].Before)
+		after, _ := rc.Sys.Binding.Get(f, late.Fields[f].Writes)
+		return after.AsInt()-before.AsInt() == delta
+	})
+}

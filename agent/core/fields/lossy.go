@@ -1,0 +1,134 @@
+package fields
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// mergeLossyEdit returns the pact value of an edit in a system that cannot represent the whole
+// value. It applies the edit to the shadow's version if that is still current. Otherwise it returns
+// val, the value mapped from the local fields alone.
+func mergeLossyEdit(rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple, val value.Value, want *crdt.Register) (value.Value, *model.Problem) {
+	m, ok := rc.Sys.Binding.(model.Merger)
+	if !ok || HasUnmappedPerson(rc, f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
+		return val, nil
+	}
+	had, ok := txn.ReadableValue(rc.Pact, want)
+	if !ok {
+		return val, nil
+	}
+	return m.Merge(f, had, sh.Observed, observed)
+}
+
+// MinTruncatedBytes is the shortest text that is taken for the result of an undeclared
+// limit. A shorter one is more likely a user's edit.
+const MinTruncatedBytes = 32
+
+// truncaterOf returns v's binding, without the wrappers for sets and references, if it is a
+// Truncater.
+func truncaterOf(t *txn.Txn, rc *record.Context) (model.Truncater, bool) {
+	truncater, ok := RecordBinding(t, rc.System, rc.Rec).(model.Truncater)
+	return truncater, ok
+}
+
+// isTruncationOf reports whether observed is the text full without its end.
+func isTruncationOf(t *txn.Txn, rc *record.Context, f crdt.Field, full value.Value, observed model.Tuple) bool {
+	truncater, ok := truncaterOf(t, rc)
+	return ok && truncater.Truncated(f, full, observed)
+}
+
+// truncatedBySystem reports whether the system truncated the text that was written.
+func truncatedBySystem(t *txn.Txn, rc *record.Context, f crdt.Field, written, observed model.Tuple) bool {
+	locals := rc.Sys.Binding.Locals(f)
+	if len(locals) != 1 || len(observed[locals[0]].AsText()) < MinTruncatedBytes {
+		return false
+	}
+	full, problem := rc.Sys.Binding.Get(f, written)
+	return problem == nil && isTruncationOf(t, rc, f, full, observed)
+}
+
+// storedBeforeEdit returns what the system stored of a write that a user has edited since: the
+// truncated text if the history has one, and otherwise written.
+func storedBeforeEdit(t *txn.Txn, rc *record.Context, f crdt.Field, written model.Tuple) model.Tuple {
+	locals := rc.Sys.Binding.Locals(f)
+	stored := model.InitialValues(rc.Rec.History, locals, written)
+	for _, c := range rc.Rec.History {
+		if c.Actor.Self && slices.Contains(locals, c.Field) {
+			stored[c.Field] = c.New
+		}
+	}
+	if truncatedBySystem(t, rc, f, written, stored) {
+		return stored
+	}
+	return written
+}
+
+// restoreTruncatedEnd returns the value of a local text whose base version is unknown or no longer
+// stored. If the current version exceeds the system's declared limit, no user there has seen its
+// end, which is therefore kept. Otherwise the result is val.
+func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value) (value.Value, error) {
+	truncater, ok := truncaterOf(t, rc)
+	if !ok || val.Kind() != value.KindText {
+		return val, nil
+	}
+	current, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return val, err
+	}
+	full, ok := txn.ReadableValue(rc.Pact, &current)
+	if sh := rc.Shadow.Fields[f]; !ok || sh.Observed != nil && sh.Version.ID == current.Op.ID() {
+		return val, nil // mergeLossyEdit has the exact base
+	}
+	short, ok := truncater.Shortened(f, full)
+	if !ok {
+		return val, nil
+	}
+	local := rc.Sys.Binding.Locals(f)[0]
+	if truncater.Truncated(f, full, observed) && 2*len(observed[local].AsText()) >= len(short[local].AsText()) {
+		return full, nil
+	}
+	if merged, problem := truncater.Merge(f, full, short, observed); problem == nil {
+		return merged, nil
+	}
+	return val, nil
+}
+
+// EmitClipped sends the start of a required text that exceeds the pact's max, so that other sites
+// can create the record. The field itself stays held.
+func EmitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when model.EditTime) error {
+	truncater, ok := truncaterOf(t, rc)
+	if field, known := rc.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(rc.Pact.Key, f) {
+		return nil
+	}
+	val, ok := truncater.Clipped(f, observed)
+	if !ok {
+		return nil
+	}
+	version, sent, err := EmitEdit(t, rc, f, val, EditBase{}, when)
+	if sent {
+		rc.Shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	return err
+}
+
+// DigestMissingImages replaces the digest in the entry link of a comment that lacks the URL of an
+// image. It equals no real digest, so the comment is updated.
+const DigestMissingImages = "unlinked"
+
+// RecordBinding returns a system's binding for rec, which may be nil, without the wrappers for sets
+// and references.
+func RecordBinding(t *txn.Txn, system string, rec *connectors.Record) model.Binding {
+	b := t.Config.Systems[system].Binding
+	if images, ok := b.(model.ImageBinding); ok && rec != nil && len(rec.Attachments()) > 0 {
+		return images.ForAttachments(rec.Attachments())
+	}
+	return b
+}

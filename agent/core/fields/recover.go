@@ -1,0 +1,235 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// recoverField decides whether a field without a shadow is outdated or was edited, and
+// captures the edit. It returns false if neither the checkpoint nor the history has evidence.
+func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when model.EditTime) (decided bool, err error) {
+	saved, err := record.SavedCheckpoint(t, rc)
+	if err != nil {
+		return false, err
+	}
+	was, known := saved.Field(f)
+	if was.Stamp > want.Op.Stamp {
+		return false, nil // the hub refused or lost that version
+	}
+	edited := known && was.Shown != checkpoint.ShortHash(model.Digest(observed))
+	sawWant := known && was.IsReadBackOf(&want.Op)
+	if locals := rc.Sys.Binding.Locals(f); model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+		mark := ""
+		if known {
+			mark = saved.Mark
+		}
+		h := HistorySince(t, rc, locals, mark)
+		if h.Wrote {
+			known, edited = true, h.Edited
+		} else if _, element := f.ElementOf(); element && !h.Edited {
+			edited = false // only the system's normalized form of it was forgotten
+		}
+		for i := range h.later {
+			// The state at the checkpoint is known by its version, not by its value.
+			if i > 0 || h.Wrote || !known {
+				sawWant = sawWant || MapsTo(rc, f, model.InitialValues(h.later[i:], locals, observed), want)
+			}
+		}
+		if !known && sawWant {
+			known, edited = true, true
+		}
+	}
+	if !known {
+		return false, nil
+	}
+	if !edited {
+		return true, restoreShadowField(t, rc, f, observed, was, want)
+	}
+	var base shadow.Version
+	if sawWant && !want.IsZero() {
+		if base, err = t.ShadowVersionOf(want); err != nil {
+			return false, err
+		}
+	}
+	return true, captureEdit(t, rc, f, observed, val, EditBase{Version: base}, when)
+}
+
+// restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
+// value of want, reconcile then writes that. If it has this agent's losing edit of an open
+// conflict, the pact's conflict policy applies to that edit again.
+func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, was checkpoint.Field, want *crdt.Register) error {
+	if was.Shown != checkpoint.ShortHash(model.Digest(observed)) {
+		record.SetShadowField(t, rc, f, observed, shadow.Version{})
+		return closeCaptureHold(t, rc, f, false)
+	}
+	if was.IsReadBackOf(&want.Op) {
+		if err := record.AdoptRegister(t, rc, f, observed, want); err != nil {
+			return err
+		}
+		return closeCaptureHold(t, rc, f, false)
+	}
+	open, err := conflicts.OfRegister(t.Tx, rc.Key(f))
+	if err != nil {
+		return err
+	}
+	record.SetShadowField(t, rc, f, observed, shadow.Version{})
+	field, ok := rc.Pact.Field(f)
+	for i := range open {
+		if loser := &open[i].Loser; ok && open[i].State == crdt.ConflictOpen && t.IsOwnAuthor(loser.Author) && was.IsReadBackOf(loser) {
+			record.SetShadowField(t, rc, f, observed, shadow.Version{ID: loser.ID(), Stamp: loser.Stamp, Origin: loser.Base.Origin})
+			return conflicts.RecordDefendedEdit(t, rc, field, loser.ID(), shadow.Version{})
+		}
+	}
+	return closeCaptureHold(t, rc, f, false)
+}
+
+// RecoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
+func RecoverSeen(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) error {
+	if rc.Shadow.Generation >= t.Self.Generation {
+		return nil
+	}
+	saved, err := record.SavedCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
+	if err != nil {
+		return err
+	}
+	for i := range registers {
+		r := &registers[i]
+		f := r.Op.Key.Field
+		was, _ := saved.Field(f)
+		ownCount := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
+		if was.IsReadBackOf(&r.Op) || ownCount {
+			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
+		}
+	}
+	return nil
+}
+
+// ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
+// does not know. The hub cannot detect a stale store if the agent only applied changes after the
+// copy was taken. Without this, a user who set a field back would look like no change at all.
+func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent) error {
+	if rc.Released || len(rc.Rec.History) == 0 || model.LastMark(rc.Rec.History) == rc.Shadow.HistoryID {
+		return nil
+	}
+	for _, f := range rc.Sys.Binding.Fields() {
+		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
+		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
+		if sh.Observed == nil || !complete || model.IsCounter(rc.Pact, f) || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+			continue
+		}
+		if open != nil {
+			if _, writing := open.Fields[f]; writing {
+				continue
+			}
+		}
+		h := HistorySince(t, rc, locals, rc.Shadow.HistoryID)
+		written := model.InitialValues(h.later, locals, observed)
+		if !h.Wrote || h.created || len(h.later) == 0 || model.EqualTuple(written, sh.Observed) {
+			continue
+		}
+		want, err := t.DesiredRegister(rc.Key(f))
+		if err != nil {
+			return err
+		}
+		if MapsTo(rc, f, written, &want) {
+			if sh.Version, err = t.ShadowVersionOf(&want); err != nil {
+				return err
+			}
+		}
+		rc.Shadow.Fields[f] = shadow.Field{Observed: written, Version: sh.Version, WroteMillis: model.Millis(h.wroteAt)}
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	return nil
+}
+
+// fieldHistory summarizes the history of one field.
+type fieldHistory struct {
+	Wrote   bool // the agent's account set the field
+	created bool // it did so only by creating the record
+	wroteAt time.Time
+	// later holds the changes after that write, or all changes if there was none.
+	later []connectors.Change
+	// Edited is set if one of them is more than an automation's reaction to the write.
+	Edited bool
+}
+
+// HistorySince summarizes the changes of locals after the history entry mark. If mark is
+// empty or unknown, it begins with the record's creation.
+func HistorySince(t *txn.Txn, rc *record.Context, locals []string, mark string) fieldHistory {
+	start := 0
+	if mark != "" {
+		start = 1 + slices.IndexFunc(rc.Rec.History, func(c connectors.Change) bool { return c.ID == mark })
+	}
+	var h fieldHistory
+	if start == 0 && rc.Rec.CreatedBy.Self {
+		h = fieldHistory{Wrote: true, created: true, wroteAt: rc.Rec.Created}
+	}
+	for i, c := range rc.Rec.History[start:] {
+		switch {
+		case !slices.Contains(locals, c.Field):
+		case c.Actor.Self:
+			h = fieldHistory{Wrote: true, wroteAt: c.At}
+		default:
+			reaction := h.Wrote && c.Actor.Automation && c.At.Sub(h.wroteAt) <= t.Config.EchoWindowOrDefault() &&
+				(model.NormalizeText(c.Old).Equal(model.NormalizeText(c.New)) || model.FollowsOwnWrite(rc.Rec, start+i))
+			h.later, h.Edited = append(h.later, c), h.Edited || !reaction
+		}
+	}
+	return h
+}
+
+// MapsTo reports whether local values of f map to the value of r.
+func MapsTo(rc *record.Context, f crdt.Field, local model.Tuple, r *crdt.Register) bool {
+	wanted, ok := txn.ReadableValue(rc.Pact, r)
+	if !ok {
+		return false
+	}
+	val, problem := rc.Sys.Binding.Get(f, local)
+	return problem == nil && val.Equal(wanted)
+}
+
+// ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
+// since the record was last read. The field then goes through initial sync, so a column that is
+// dropped and added again clears nothing elsewhere.
+func ForgetRecreatedFields(t *txn.Txn, rc *record.Context) error {
+	known, newest := rc.Shadow.FieldSerial, 0
+	for _, serial := range rc.Rec.FieldSerials { // in any order
+		newest = max(newest, serial)
+	}
+	if newest == known {
+		return nil
+	}
+	rc.Shadow.FieldSerial = newest
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+	if known == 0 {
+		return nil
+	}
+	b := t.Config.Systems[rc.System].Binding
+	for _, f := range b.Fields() {
+		if slices.ContainsFunc(b.Locals(f), func(name string) bool { return rc.Rec.FieldSerials[name] > known }) {
+			for _, name := range slices.Collect(maps.Keys(rc.Shadow.Fields)) { // in any order
+				if set, _ := name.ElementOf(); name == f || set == f {
+					delete(rc.Shadow.Fields, name)
+				}
+			}
+		}
+	}
+	return ExpandSets(t, rc, rc.Shadow.ID)
+}

@@ -1,0 +1,253 @@
+package fields
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// A set is one local field, but one register per element. ExpandSets presents each element as a
+// separate field, named after its register. All rules for scalar fields (echoes, ambiguous writes,
+// holds, brakes, undo) then apply to elements, and other code need not know about sets.
+// CollapseSets combines the element writes again.
+//
+// Systems normalize elements, so one local item may represent several registers, and several items
+// one register. An element's field is null if the element is absent, and otherwise its shared text.
+// If the local items differ from that text, the field is a list of the text followed by the items.
+
+// maxSetElements limits the elements of one set in one record. A larger set is held.
+const maxSetElements = 1000
+
+// ExpandSets gives v a field for each set element of the record id, if the binding has sets. It may
+// be called again after the shadow has changed.
+func ExpandSets(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
+	if u, expanded := rc.Sys.Binding.(*expandedBinding); expanded {
+		rc.Sys, rc.Rec = u.sys, u.rec
+	}
+	refs.WrapBinding(t, rc, id)
+	u := &expandedBinding{Binding: rc.Sys.Binding, sys: rc.Sys, rec: rc.Rec, elements: map[crdt.Field]*setElement{}, sets: map[crdt.Field]*boundSet{}}
+	for _, f := range rc.Sys.Binding.Fields() {
+		field, ok := rc.Pact.Field(f)
+		if !ok || !field.Type.IsSet() {
+			u.fields = append(u.fields, f)
+			continue
+		}
+		local := u.Binding.Locals(f)[0]
+		observed, complete := rc.Rec.Fields[local]
+		u.sets[f] = &boundSet{
+			name: f, local: local, items: model.TextsOf(observed), observed: complete, refs: field.Type.IsRef(), owner: map[string]crdt.Field{},
+			writable: rc.Sys.Capabilities.Conditional || slices.Contains(rc.Sys.Capabilities.Deltas, local),
+			synced:   syncedBefore(rc),
+		}
+	}
+	if len(u.sets) == 0 {
+		return nil
+	}
+	if err := errors.Join(addSharedElements(t, u, rc, id), addIntentElements(t, u, rc, id)); err != nil {
+		return err
+	}
+	if err := recoverRespellings(t, u, rc); err != nil {
+		return err
+	}
+	u.addShadowElements(rc)
+	u.addObservedElements(rc)
+	u.fields = append(u.fields, slices.Sorted(maps.Keys(u.elements))...)
+	u.matchItems(rc.Sys.Capabilities.Normalizes)
+	slices.Sort(u.fields)
+	rc.Rec, rc.Sys = u.expandRecord(rc.Sys.Capabilities)
+	return nil
+}
+
+// syncedBefore reports whether the record was synced under this binding before. It is always false
+// in a system without update times and revisions.
+func syncedBefore(rc *record.Context) bool {
+	return rc.Shadow != nil && rc.Shadow.Binding == rc.Sys.Binding.Revision() && (rc.Shadow.Updated != 0 || rc.Shadow.Revision != "")
+}
+
+// addSharedElements adds the elements that have a register, including removed ones.
+func addSharedElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+	parts, err := t.PartRegisters(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id})
+	for i := range parts {
+		e := u.ensureElement(parts[i].Op.Key.Field)
+		if e == nil {
+			continue
+		}
+		if val, ok := txn.ReadableValue(rc.Pact, &parts[i]); ok && !val.IsNull() {
+			e.text, e.present, e.set.present = val.AsText(), true, true
+			e.localForm, _ = u.localFormOf(e.set, e.text)
+		}
+	}
+	return err
+}
+
+// addIntentElements adds the elements of the open intent.
+func addIntentElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id crdt.RecordID) error {
+	in, err := intents.Load(t, rc.System, id)
+	if err != nil || in == nil {
+		return err
+	}
+	for _, f := range intents.SortedFields(in.Fields) {
+		if e := u.ensureElement(f); e != nil {
+			e.set.synced = e.set.synced || in.Kind == connectors.WriteCreate
+			e.written = in.State == intents.StateDone || in.Kind == connectors.WriteCreate
+			if text, forms := DecodeElementValue(in.Fields[f].Writes[string(f)]); !e.present && len(forms) > 0 { // removed since
+				e.text, e.localForm = text, forms[0]
+			} else if e.set.refs { // its target may have another key by now
+				e.oldItems = forms
+			}
+		}
+	}
+	return nil
+}
+
+// CollapseSets combines the elements of a write into a delta if the system supports that, and
+// otherwise into the whole set. replaces reports that a whole set is written, so the write must be
+// conditional on the revision.
+func CollapseSets(rc *record.Context, w *connectors.Write) (replaces bool) {
+	u, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok {
+		return false
+	}
+	changed := map[string]*connectors.Delta{}
+	for _, name := range slices.Sorted(maps.Keys(w.Fields)) {
+		e := u.elements[crdt.Field(name)]
+		if e == nil {
+			continue
+		}
+		d := changed[e.set.local]
+		if d == nil {
+			d = &connectors.Delta{}
+			changed[e.set.local] = d
+		}
+		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
+			d.Add = append(d.Add, forms...)
+			for _, observed := range outdatedRefItems(u, crdt.Field(name)) {
+				if !u.isItemNeeded(e.set, observed) {
+					d.Remove = append(d.Remove, observed)
+				}
+			}
+		} else {
+			d.Remove = append(d.Remove, e.items...)
+		}
+		delete(w.Fields, name)
+	}
+	for _, local := range slices.Sorted(maps.Keys(changed)) {
+		d := changed[local]
+		if w.Kind == connectors.WriteUpdate && slices.Contains(u.sys.Capabilities.Deltas, local) {
+			if w.Deltas == nil {
+				w.Deltas = map[string]connectors.Delta{}
+			}
+			w.Deltas[local] = *d
+			continue
+		}
+		w.Fields[local], replaces = d.Apply(u.rec.Fields[local]), true
+	}
+	return replaces
+}
+
+// updateOversizeSetHolds holds each set that is too large, and closes the hold of one that no
+// longer is.
+func updateOversizeSetHolds(t *txn.Txn, rc *record.Context) error {
+	u, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok {
+		return nil
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
+		h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, name)
+		switch tooLarge := len(model.TextsOf(u.rec.Fields[u.sets[name].local])) > maxSetElements; {
+		case err != nil:
+			return err
+		case tooLarge:
+			err = record.HoldLocalEdit(t, rc, name, holds.CodeSetOversize, fmt.Sprintf("the system shows more than %d elements", maxSetElements), false)
+		case held && h.Code == holds.CodeSetOversize:
+			err = holds.Close(t, rc.System, rc.Shadow.ID, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// initialSyncElement syncs an element that has no shadow. The result is the union of both sets,
+// unless System.OnInitialSync prefers a side whose set is not empty.
+func initialSyncElement(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when model.EditTime) error {
+	u, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok || val.IsNull() && want.IsZero() {
+		record.SetShadowField(t, rc, f, observed, shadow.Version{})
+		return closeCaptureHold(t, rc, f, false)
+	}
+	parent := u.elements[f].set
+	both := parent.present && len(parent.items) > 0
+	local := !val.IsNull() && want.IsZero()
+	policy := rc.Sys.OnInitialSync
+	if _, seen := rc.Shadow.Fields[f]; parent.synced && !seen || rc.Shadow.Generation == 0 && policy != model.InitialSyncHold {
+		policy = model.InitialSyncNewest // this store or a lost one synced the set before, so a difference is an edit
+	}
+	switch {
+	case both && policy == model.InitialSyncHold:
+		return record.HoldLocalEdit(t, rc, f, "initial_sync.mismatch", "both sides had a set when they first met, and one lacks this element", false)
+	case both && policy == model.InitialSyncLocal:
+		local = true
+	case both && policy == model.InitialSyncPact && want.IsZero():
+		val = crdt.Absent() // emit the removal, so that reconcile removes it locally
+	case !want.IsZero() && policy != model.InitialSyncPact:
+		// Only the history can prove that a user added or removed it after the shared version.
+		last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+		at := last.At.Add(-rc.ClockAhead).UnixMilli() - t.Self.AheadMillis
+		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
+	}
+	if !local {
+		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // reconcile writes the shared value
+		return nil
+	}
+	version, err := t.ShadowVersionOf(want)
+	if err != nil {
+		return err
+	}
+	if !val.IsNull() || !want.IsZero() {
+		return captureEdit(t, rc, f, observed, val, EditBase{Version: version}, when)
+	}
+	if _, _, err := EmitEdit(t, rc, f, val, EditBase{}, when); err != nil {
+		return err
+	}
+	record.SetShadowField(t, rc, f, observed, shadow.Version{})
+	return nil
+}
+
+// recoverRespellings restores, for a rebuilt record, which local set items are normalized forms of
+// shared elements. Otherwise an element that was removed elsewhere would look like a new one.
+func recoverRespellings(t *txn.Txn, u *expandedBinding, rc *record.Context) error {
+	if rc.Shadow == nil || rc.Shadow.Generation != 0 {
+		return nil
+	}
+	saved, err := record.SavedCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(u.sets)) {
+		for _, observed := range u.sets[name].items {
+			local := checkpoint.ShortHash(string(name) + "/" + observed)
+			for _, r := range saved.Respelled {
+				if r.Local == local {
+					e := u.ensureElement(crdt.ElementField(rc.Pact.Name, name, r.Text))
+					e.text, e.oldItems = r.Text, append(e.oldItems, observed)
+				}
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,99 @@
+package fields
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// nextTransition returns the next write on the path to the version toward, whose final values are
+// goal, and records it in the shadow. A path never visits a status twice, so it always ends.
+func nextTransition(t *txn.Txn, rc *record.Context, f crdt.Field, toward crdt.OpID, goal model.Tuple) (model.Tuple, *model.Problem) {
+	b := rc.Sys.Binding
+	if !b.UsesTransitions(f) {
+		return goal, nil
+	}
+	sh, local := rc.Shadow.Fields[f], b.Locals(f)[0]
+	path := &shadow.Transition{Target: toward}
+	if sh.Transition != nil && sh.Transition.Target == toward {
+		path.Visited = sh.Transition.Visited
+	}
+	if current := rc.Rec.Fields[local]; !slices.ContainsFunc(path.Visited, current.Equal) {
+		path.Visited = append(slices.Clip(path.Visited), current)
+	}
+	writes, problem := b.NextTransition(f, goal, rc.Rec, path.Visited)
+	switch {
+	case problem != nil:
+		path.Visited = nil // a retry may take any path
+	case !writes[local].Equal(goal[local]):
+		path.Via = writes[local]
+	}
+	if sh.Transition != nil || !path.Via.IsNull() {
+		sh.Transition = path
+		rc.Shadow.Fields[f] = sh
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	return model.ChangedValues(writes, rc.Rec.Fields), problem
+}
+
+// atIntermediateStatus reports whether local has the intermediate status that the latest transition
+// of f leads to.
+func atIntermediateStatus(rc *record.Context, f crdt.Field, local model.Tuple) bool {
+	path := rc.Shadow.Fields[f].Transition
+	return path != nil && !path.Via.IsNull() && path.Via.Equal(statusValue(rc, f, local))
+}
+
+// statusValue returns the status in local, or null if the active binding does not map f.
+func statusValue(rc *record.Context, f crdt.Field, local model.Tuple) value.Value {
+	if locals := rc.Sys.Binding.Locals(f); len(locals) > 0 {
+		return local[locals[0]]
+	}
+	return value.Null()
+}
+
+// recordIntermediateStatus stores observed in the shadow as an intermediate status, written at
+// atMillis on the system's clock.
+func recordIntermediateStatus(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, atMillis int64) {
+	sh := rc.Shadow.Fields[f]
+	if sh.Transition.Target != sh.Version.ID { // the shadow of a revert keeps its goal
+		sh.Observed = observed
+	}
+	sh.WroteMillis = atMillis
+	rc.Shadow.Fields[f] = sh
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+	rc.JournalField(t, f, journal.Echo, sh.Transition.Target, "echo.transition")
+}
+
+// transitionReverted reports whether the field is back at a visited status without a user's edit in
+// the history.
+func transitionReverted(rc *record.Context, f crdt.Field, observed model.Tuple, t model.WriteTrace) bool {
+	path := rc.Shadow.Fields[f].Transition
+	return path != nil && !t.EditedBefore && !t.EditedAfter && slices.ContainsFunc(path.Visited, statusValue(rc, f, observed).Equal)
+}
+
+// holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,
+// so that a retry may take the same path.
+func holdStuckTransition(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, observed model.Tuple) error {
+	recordIntermediateStatus(t, rc, f, observed, t.SystemNow(rc.ClockAhead))
+	sh := rc.Shadow.Fields[f]
+	sh.Transition = &shadow.Transition{Target: sh.Transition.Target, Via: sh.Transition.Via}
+	rc.Shadow.Fields[f] = sh
+	return holds.Open(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Code: holds.CodeStuck, Version: w.Version.ID,
+		Message: "the system took a transition, and shows an earlier status of the way again",
+	})
+}
+
+// isInitialStatus reports whether observed is the status at which the transition path of a record
+// created by the agent starts: the one in on_create, or any if that sets none.
+func isInitialStatus(rc *record.Context, f crdt.Field, observed model.Tuple) bool {
+	return rc.Sys.Binding.UsesTransitions(f) && model.EqualTuple(observed, model.Overlay(observed, rc.Sys.Binding.OnCreate()))
+}

@@ -1,0 +1,66 @@
+package core
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/creates"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// handleFound handles the result of a lookup by correlation key.
+func handleFound(t *txn.Txn, e event.Found) error {
+	system, in, err := intents.LoadByID(t, e.Intent)
+	if err != nil || in == nil || in.State != intents.StateLookingUp || system != e.System {
+		return err
+	}
+	in.State = intents.StateInDoubt
+	if err := errors.Join(queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallFind)), intents.Save(t, system, in)); err != nil {
+		return err
+	}
+	it := queue.RecordItem(in.Record)
+	if e.Fault != nil && in.IsPrecaution() && t.PactOf(system) != nil {
+		return failPrecautionLookup(t, e, in)
+	}
+	if e.Fault != nil {
+		return queue.RetryLater(t, system, it, in.Attempts, e.Fault.RetryAfter)
+	}
+	if t.PactOf(system) == nil {
+		return queue.EnqueueNow(t, system, it)
+	}
+	for _, key := range e.Keys {
+		if _, taken, err := t.RecordByKey(system, key); err != nil {
+			return err
+		} else if taken {
+			continue // a user's copy of a record has the same correlation key
+		}
+		if err := creates.LinkCreatedRecord(t, system, in, key); err != nil {
+			return err
+		}
+		in.State, in.SinceMillis = intents.StateDone, t.Now
+		return errors.Join(intents.Save(t, system, in), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	}
+	// Use the start time of the lookup, because its result may be stale.
+	if in.CalledMillis > t.Now {
+		return queue.EnqueueAt(t, system, it, t.Now+t.Config.MinRetryDelay().Milliseconds()) // the clock went back
+	}
+	if wait := intents.AmbiguityDeadline(t, system, in) - in.CalledMillis; wait > 0 {
+		return queue.EnqueueAt(t, system, it, t.Now+min(wait, max(t.Config.MinRetryDelay().Milliseconds(), wait/4)))
+	}
+	return creates.Retry(t, system, in)
+}
+
+// failPrecautionLookup treats a failed precautionary lookup like a failed create. The record is
+// held or retried, and the intent is deleted, so that intents do not pile up while a system is
+// down.
+func failPrecautionLookup(t *txn.Txn, e event.Found, in *intents.Intent) error {
+	it, err := queue.RecordItem(in.Record), intents.Delete(t, e.System, in)
+	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
+		return errors.Join(err, handleWriteRejected(t, event.Written{System: e.System, Fault: e.Fault}, in, it))
+	}
+	return errors.Join(err, queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter))
+}

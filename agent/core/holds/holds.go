@@ -1,0 +1,266 @@
+package holds
+
+import (
+	"bytes"
+	"cmp"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+const TableHold = 'h' // system, record, field -> Hold
+
+const holdVersion = 2
+
+// ListMax limits the result of Holds.
+const ListMax = 1000
+
+// Hold is a field, or a whole record if Field is empty, whose syncing is stopped. It blocks nothing
+// else.
+type Hold struct {
+	System string
+	Record crdt.RecordID
+	Field  crdt.Field
+	Key    connectors.Key // local key, "" if there is none yet
+	// Number is Record.Number of an unlinked record, which has no shadow. See LocalNumber.
+	Number string
+	// Code is stable, such as "value.unmapped", "system.invalid" or a hub's reason. Message is for
+	// operators and contains no field value.
+	Code, Message string
+	SinceMillis   int64
+	// Outgoing means that a local edit is held. Incoming writes to the field wait too, so that the
+	// edit is not overwritten. Otherwise an incoming version is held until a newer one replaces it.
+	Outgoing bool
+	// Quiet means that the local value is kept and the hold does not alert.
+	Quiet bool
+	// Version is the held incoming version, or this agent's op that the hub refused.
+	Version crdt.OpID
+}
+
+// List returns up to ListMax holds of a system, or of all systems if system is "".
+func List(tx store.Tx, system string) (out []Hold, err error) {
+	return out, Each(tx, system, nil, func(h Hold) error {
+		if out = append(out, h); len(out) >= ListMax {
+			return store.ErrStop
+		}
+		return nil
+	})
+}
+
+// Each calls fn for each hold of a system, or of all systems if system is "", ordered by record
+// and field. It starts after the given Hold.Cursor, if not nil, and stops when fn returns
+// store.ErrStop.
+func Each(tx store.Tx, system string, after []byte, fn func(Hold) error) error {
+	prefix := pack.Key(TableHold)
+	if system != "" {
+		prefix = pack.Key(TableHold, system)
+	}
+	if after != nil {
+		after = append(bytes.Clone(after), 0)
+	}
+	return tx.Scan(prefix, after, func(_, b []byte) error {
+		h, err := Decode(b)
+		if err != nil {
+			return err
+		}
+		return fn(h)
+	})
+}
+
+// IsMerged reports whether h belongs to a local record that a merge left unlinked. No read reopens
+// such a hold.
+func (h *Hold) IsMerged() bool { return h.Code == CodeMerged }
+
+// Cursor returns the value for Each to continue after h.
+func (h *Hold) Cursor() []byte { return holdKey(h.System, h.Record, h.Field) }
+
+func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
+	return pack.Key(TableHold, system, string(record[:]), string(field))
+}
+
+func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
+	return Get(t.Tx, system, record, field)
+}
+
+// Get returns the hold of a field, or of the whole record if field is "".
+func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
+	b, ok, err := tx.Get(holdKey(system, record, field))
+	if err != nil || !ok {
+		return Hold{}, false, err
+	}
+	h, err := Decode(b)
+	return h, err == nil, err
+}
+
+// Open opens a hold, replacing any on the same field. The opening time is kept if the code is
+// unchanged.
+func Open(t *txn.Txn, h Hold) error {
+	old, ok, err := Load(t, h.System, h.Record, h.Field)
+	if h.SinceMillis = old.SinceMillis; ok && h == old {
+		return nil // skip the write: every read finds the hold again, and a record may have thousands
+	}
+	t.UsedBytes += txn.OpOverheadBytes
+	if ok {
+		err = AdjustAlertCount(t, &old, -1)
+	}
+	if err != nil {
+		return err
+	}
+	h.SinceMillis = t.Now
+	var reopened bool
+	if ok && (old.Code != h.Code || old.Version != h.Version) {
+		if reopened, err = dropResolution(t, h.System, h.Record, h.Field); err != nil {
+			return err
+		}
+	}
+	same := ok && old.Code == h.Code
+	if same {
+		h.SinceMillis = old.SinceMillis
+	}
+	if !same || reopened {
+		journalHold(t, journal.Held, &h)
+	}
+	if (!same || reopened || old.Quiet) && !h.Quiet {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldOpened, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+	}
+	if h.IsUnapplied() && (!old.IsUnapplied() || old.Version != h.Version) {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeUnapplied, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+	}
+	if !same && h.Outgoing && h.Code == CodeFileSize {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
+	}
+	return errors.Join(t.Tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), AdjustAlertCount(t, &h, 1))
+}
+
+// Close closes a hold, if there is one.
+func Close(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
+	h, ok, err := Load(t, system, record, field)
+	if err != nil || !ok {
+		return err
+	}
+	if err := AdjustAlertCount(t, &h, -1); err != nil {
+		return err
+	}
+	t.UsedBytes += txn.OpOverheadBytes
+	journalHold(t, journal.HoldClosed, &h)
+	if !h.Quiet {
+		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
+	}
+	if _, err := dropResolution(t, system, record, field); err != nil {
+		return err
+	}
+	return t.Tx.Delete(holdKey(system, record, field))
+}
+
+// CloseWithCode closes the hold of a whole record if it has the given code.
+func CloseWithCode(t *txn.Txn, system string, record crdt.RecordID, code string) error {
+	h, ok, err := Load(t, system, record, "")
+	if err != nil || !ok || h.Code != code {
+		return err
+	}
+	return Close(t, system, record, "")
+}
+
+func encodeHold(h Hold) []byte {
+	w := pack.NewWriter(holdVersion)
+	w.String(h.System)
+	w.Record(h.Record)
+	w.String(string(h.Field))
+	w.String(string(h.Key))
+	w.String(h.Code)
+	w.String(h.Message)
+	w.Int(h.SinceMillis)
+	w.Bool(h.Outgoing)
+	w.Bool(h.Quiet)
+	w.OpID(h.Version)
+	w.String(h.Number)
+	return w.Bytes()
+}
+
+func Decode(b []byte) (Hold, error) {
+	r := pack.NewReader(b, holdVersion)
+	h := Hold{System: r.String(), Record: r.Record(), Field: crdt.Field(r.String())}
+	h.Key = connectors.Key(r.String())
+	h.Code, h.Message = r.String(), r.String()
+	h.SinceMillis = r.Int()
+	h.Outgoing, h.Quiet = r.Bool(), r.Bool()
+	h.Version = r.OpID()
+	if len(b) > 0 && b[0] > 1 {
+		h.Number = r.String()
+	}
+	return h, r.Close("hold")
+}
+
+// BrakeKindOf returns the brake that opened a hold. It reports false for other holds.
+func BrakeKindOf(h *Hold) (model.BrakeKind, bool) {
+	kind, ok := strings.CutPrefix(h.Code, model.BrakePrefix)
+	return model.BrakeKind(kind), ok
+}
+
+// journalHold adds a journal line for the opening or closing of a hold.
+func journalHold(t *txn.Txn, kind journal.Kind, h *Hold) {
+	sys, ok := t.Config.Systems[h.System]
+	if !ok {
+		return
+	}
+	l := journal.Line{Kind: kind, System: h.System, Field: h.Field, Op: h.Version, Code: h.Code, Binding: sys.Binding.Revision()}
+	if kind == journal.Held {
+		l.Note = h.Message
+	}
+	t.AddJournalLine(sys.Binding.Pact(), h.Record, l)
+}
+
+// LocalNumber returns the number that users see ("OPS-12") of the local record of h, as
+// last read. It returns "" if that record has no number or was never read.
+func LocalNumber(tx store.Tx, h *Hold) (string, error) {
+	id, linked, err := shadow.ByKey(tx, h.System, h.Key) // h.Record may be a comment or a file
+	if err != nil {
+		return "", err
+	}
+	if !linked {
+		return h.Number, nil
+	}
+	sh, ok, err := shadow.Get(tx, h.System, id)
+	if err != nil {
+		return "", err
+	}
+	if !ok {
+		return h.Number, nil
+	}
+	return cmp.Or(sh.Number, h.Number), nil
+}
+
+// BlocksVersion reports whether h prevents writing the version op. An unresolved incoming
+// reference is retried at every read, unless an operator skipped it.
+func BlocksVersion(t *txn.Txn, h *Hold, op crdt.OpID) (bool, error) {
+	if h.Outgoing || h.Version != op || h.Code != CodeRefUnresolved {
+		return h.Outgoing || h.Version == op, nil
+	}
+	w, known, err := ResolutionOf(t.Tx, h)
+	return known && w.Skip, err
+}
+
+// IsConflict reports whether a hold is about a conflict.
+func IsConflict(h *Hold) bool { return h.Code == CodeConflictAsk || h.Code == CodeConflictMerge }
+
+// unappliedCodes are the holds in which the system or the binding cannot take a received
+// value. Holds that only wait, such as a brake's, are not among them.
+var unappliedCodes = []string{
+	"system.invalid", "system.denied", "value.no_path", CodeStuck, CodeOverridden,
+	"value.unmapped", "value.type", "value.invalid", "value.expression", "value.size", CodeTooComplex,
+}
+
+// IsUnapplied reports whether h holds a received value of a field for one of those reasons.
+func (h *Hold) IsUnapplied() bool {
+	return !h.Outgoing && !h.Quiet && h.Field != "" && !h.Field.IsPart() && slices.Contains(unappliedCodes, h.Code)
+}

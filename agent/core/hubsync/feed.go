@@ -1,0 +1,391 @@
+package hubsync
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+func HandleHandshake(t *txn.Txn, e event.Handshake) error {
+	if err := calibrateClock(t, e.HubMillis); err != nil {
+		return err
+	}
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	var known uint64 // the newest incarnation that the hub has seen
+	for _, a := range e.Authors {
+		known = max(known, a.Author.Incarnation)
+	}
+	stale, err := hubHasUnknownOps(t, e, f.HandledIncarnation)
+	if err != nil {
+		return err
+	}
+	if stale && isSupersededBy(t, known, &f) {
+		return markSuperseded(t, known)
+	}
+	first := !f.HeadKnown()
+	renewed, newEpoch := stale, f.Epoch != e.Epoch
+	switch {
+	case newEpoch:
+		if f.Epoch != 0 {
+			t.AddEffect(effect.Notice{Kind: effect.NoticeNewEpoch, Pact: e.Pact})
+		}
+		renewed = f.Epoch != 0
+		if f = feedForNewEpoch(&f, &e); !renewed && t.Self.Generation > 1 {
+			f.RestoreHead = max(e.Head, 1) // the lost store may have created records without publishing their links
+		}
+	case stale:
+		// Read the feed from the start. Nothing may be captured while the store is older than the
+		// ops that this agent has published.
+		f.Offset, f.CaughtUp = 0, false
+	}
+	if stale {
+		t.Self.Leased = 0 // the lease was based on stale state; acquire it again
+		f.HandledIncarnation = known
+		if err := markStoreStale(t, e.Pact, &f, e.Head); err != nil {
+			return err
+		}
+	}
+	if renewed || stale {
+		if err := t.RenewIncarnation(known); err != nil {
+			return err
+		}
+	}
+	if newEpoch {
+		if err := reopenOutbox(t, e); err != nil {
+			return err
+		}
+	}
+	if first {
+		f.FirstHead = e.Head
+	}
+	f.Head, f.Lineage = e.Head, e.Lineage
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head && !f.Reseed.Active
+	t.RequestPublish(e.Pact, true)
+	return errors.Join(inbox.PutFeed(t.Tx, e.Pact, f), acquireLease(t, e.Pact, &f))
+}
+
+// reopenOutbox prepares the outbox for a hub with a new epoch. Pending ops are published again
+// unchanged, continuing from the seqs at the end of the reseed. The exception is a gap left by a
+// refused op that this hub never saw. Nothing can fill it, so all ops after it are reissued under
+// the new incarnation.
+func reopenOutbox(t *txn.Txn, e event.Handshake) error {
+	all, err := outbox.List(t.Tx, e.Pact)
+	if err != nil {
+		return err
+	}
+	seen := map[crdt.Author]crdt.Seq{}
+	for _, a := range e.Authors {
+		seen[a.Author] = a.Seen
+	}
+	gap := len(all)
+	for i := 1; i < len(all); i++ {
+		before := all[i].After
+		if before != all[i-1].Op.ID() && seen[before.Author] < before.Seq {
+			gap = i
+			break
+		}
+	}
+	renamed := map[crdt.OpID]crdt.OpID{}
+	for _, entry := range all[gap:] {
+		op, base := entry.Op, entry.Base()
+		if to, ok := renamed[base.Pred]; ok {
+			base.Pred = to
+		}
+		if err := dropFromOutbox(t, entry); err != nil {
+			return err
+		}
+		if counter, _, share := op.Key.Field.ShareOf(); share {
+			// Another member may reseed this delta, so reissuing it could count it twice.
+			if err := fields.ResetCounterShadows(t, op.Key, counter); err != nil {
+				return err
+			}
+			continue
+		}
+		reissued, err := reissueOp(t, op, base, op.Stamp)
+		if err != nil {
+			return err
+		}
+		renamed[op.ID()] = reissued.ID
+		if err := fields.ReplaceVersion(t, op.Key, op.ID(), reissued); err != nil {
+			return err
+		}
+	}
+	return outbox.ResetAcks(t.Tx, e.Pact)
+}
+
+func HandleFeedBatch(t *txn.Txn, e event.FeedBatch) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch != e.Cursor.Epoch || e.Cursor.Offset < f.Offset || f.Reseed.Active {
+		return err // another epoch, a duplicate, or a batch during a reseed
+	}
+	if cloned, err := hasClonedOps(t, &e); err != nil {
+		return err
+	} else if cloned {
+		return markSuperseded(t, t.Self.Incarnation)
+	}
+	if err := detectForgottenOps(t, &e, &f); err != nil {
+		return err
+	}
+	for i := range e.Entries {
+		r := &e.Entries[i]
+		if r.Op.Key.Pact != e.Pact {
+			continue // a correct hub never sends this
+		}
+		if err := receiveRegister(t, r, f.CaughtUp); err != nil {
+			return err
+		}
+	}
+	f.Offset, f.Head = e.Cursor.Offset, max(e.Head, e.Cursor.Offset)
+	f.CaughtUp = f.CaughtUp || f.Offset >= f.Head
+	if f.Offset >= f.Head {
+		f.CompleteThrough = f.Offset
+	}
+	if e.Lineage != nil {
+		f.Lineage = e.Lineage
+	}
+	if err := inbox.PutFeed(t.Tx, e.Pact, f); err != nil {
+		return err
+	}
+	return errors.Join(trimOutbox(t, &f, e.Pact), acquireLease(t, e.Pact, &f))
+}
+
+// receiveRegister stores one register from the feed and enqueues the work that it may cause.
+// caughtUp means that the feed had been read to its head before.
+func receiveRegister(t *txn.Txn, r *crdt.Register, caughtUp bool) error {
+	key := r.Op.Key
+	undeleted, err := isUndelete(t, r)
+	if err != nil {
+		return err
+	}
+	var old crdt.Register // this agent's own merge was applied when it was emitted
+	if key.Field == crdt.FieldMergedInto {
+		if old, err = t.DesiredRegister(key); err != nil {
+			return err
+		}
+	}
+	changed, err := inbox.Put(t.Tx, r)
+	if err != nil {
+		return err
+	}
+	if changed && caughtUp {
+		journalReceived(t, r)
+	}
+	p := t.Config.Pacts[key.Pact]
+	if key.Field.IsConflict() && changed {
+		return conflicts.Receive(t, r)
+	}
+	if p == nil || key.Field.IsConflict() {
+		return nil
+	}
+	if key.Type != p.Record {
+		return receiveChild(t, p, r)
+	}
+	if changed || !caughtUp {
+		if err := links.IndexNaturalKey(t, p, r); err != nil {
+			return err
+		}
+	}
+	if key.Record == crdt.LeaseRecord() {
+		return receiveLease(t, r)
+	}
+	if links.IsAbsence(key.Field) {
+		return links.ReceiveAbsence(t, key)
+	}
+	if site, system, ok := key.Field.LinkOf(); ok {
+		if _, bound := t.Config.Systems[system]; !bound || site != t.Config.Site {
+			return nil
+		}
+		return links.RestoreLink(t, system, key)
+	}
+	if _, owned := key.Field.Owner(); owned {
+		return nil // numbers, cutoffs and hold reports change nothing in a system
+	}
+	if key.Field == crdt.FieldMergedInto {
+		return links.SyncMergeState(t, p, key.Record, changed && old.Op.ID() != r.Op.ID())
+	}
+	if target, _, err := t.MergeTargetOf(p, key.Record); err != nil {
+		return err
+	} else if !target.IsZero() { // the author had not seen the merge
+		return links.CopyToMergeTarget(t, p, key.Record, target, false)
+	}
+	for _, system := range t.SystemsOf(key.Pact) {
+		if undeleted && changed {
+			if err := links.UnlinkIfDetached(t, system, key.Record); err != nil {
+				return err
+			}
+		}
+		if err := enqueueIfOutdated(t, system, r, changed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// isUndelete reports whether r marks a record as live that the inbox has as deleted.
+func isUndelete(t *txn.Txn, r *crdt.Register) (bool, error) {
+	if r.Op.Key.Field != crdt.FieldLifecycle {
+		return false, nil
+	}
+	old, err := inbox.Register(t.Tx, r.Op.Key)
+	if err != nil || old.IsZero() {
+		return false, err
+	}
+	before, err := crdt.DecodeLifecycle(old.Op.Value)
+	if err != nil || !before.Deleted {
+		return false, nil
+	}
+	now, err := crdt.DecodeLifecycle(r.Op.Value)
+	return err == nil && !now.Deleted, nil
+}
+
+// receiveChild indexes a child record. Once it is complete, receiveChild enqueues its parent in
+// each system whose copy is missing or outdated.
+func receiveChild(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
+	content, err := inbox.Register(t.Tx, r.Op.Key.Sibling(pact.FieldEntry))
+	if err != nil {
+		return err
+	}
+	parent, ok := children.EntryParent(p, &content)
+	if !ok {
+		return nil
+	}
+	key := r.Op.Key
+	if err := inbox.AddChild(t.Tx, key.Pact, parent, key.Record); err != nil {
+		return err
+	}
+	life, err := inbox.Register(t.Tx, key.Sibling(crdt.FieldLifecycle))
+	if err != nil || life.IsZero() {
+		return err
+	}
+	for _, system := range t.SystemsOf(key.Pact) {
+		parent, err := links.SurvivorOf(t, system, parent)
+		if err != nil {
+			return err
+		}
+		sh, err := t.LoadShadow(system, parent)
+		if err != nil {
+			return err
+		}
+		if sh == nil {
+			continue // the entry is written after its parent is created
+		}
+		if changed, err := children.ChildNeedsSync(t, system, parent, &content, &life); err != nil {
+			return err
+		} else if !changed {
+			continue
+		}
+		if err := queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// enqueueIfOutdated enqueues a record in a system unless its shadow already has the version in r. A
+// changed register also closes the hold of a rejected create.
+func enqueueIfOutdated(t *txn.Txn, system string, r *crdt.Register, changed bool) error {
+	key := r.Op.Key
+	sh, err := t.LoadShadow(system, key.Record)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		life, err := t.DesiredRegister(key.Sibling(crdt.FieldLifecycle))
+		if err != nil || life.IsZero() {
+			return err // the record is incomplete
+		}
+		if h, ok, err := holds.Load(t, system, key.Record, ""); err != nil {
+			return err
+		} else if ok && changed && h.Code == holds.CodeCreateRefused {
+			if err := holds.Close(t, system, key.Record, ""); err != nil {
+				return err
+			}
+		}
+		ageMillis := t.Now - t.Self.AheadMillis - life.Op.Stamp.Millis()
+		return queue.EnqueueItem(t, system, queue.RecordItem(key.Record), t.Now, ageMillis < queue.MaxFreshAge.Milliseconds(), queue.CauseOther)
+	}
+	f, observed := sh.Fields[key.Field]
+	if observed && f.Version.ID == r.Op.ID() {
+		if f.Version.Origin == r.Origin {
+			return nil
+		}
+		f.Version.Origin = r.Origin
+		sh.Fields[key.Field] = f
+		t.MarkShadowDirty(system, sh)
+		return conflicts.EnqueueIfConflicted(t, system, sh, key)
+	}
+	if key.Field == crdt.FieldLifecycle && sh.Scope == shadow.InScope {
+		if held, err := lifecycleNeedsRead(t, system, r); err != nil || !held {
+			return err
+		}
+	}
+	if key.Field != crdt.FieldLifecycle && sh.Scope != shadow.InScope {
+		return nil
+	}
+	return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
+}
+
+// lifecycleNeedsRead reports whether a lifecycle register requires action on a linked record: it is
+// a delete, or it may end the record's hold.
+func lifecycleNeedsRead(t *txn.Txn, system string, r *crdt.Register) (bool, error) {
+	if l, err := crdt.DecodeLifecycle(r.Op.Value); err != nil || l.Deleted {
+		return true, nil
+	}
+	_, held, err := holds.Load(t, system, r.Op.Key.Record, "")
+	return held, err
+}
+
+// journalReceived adds a journal line for a new version in the feed. It is not called before the
+// feed has first caught up; the hub's history covers those versions.
+func journalReceived(t *txn.Txn, r *crdt.Register) {
+	key, system := r.Op.Key, ""
+	if _, of, ok := key.Field.LinkOf(); ok {
+		system = of
+	}
+	if of, lost := key.Field.ConflictOf(); lost {
+		l, err := crdt.DecodeConflict(&r.Op)
+		if err != nil {
+			return
+		}
+		line := journal.Line{Kind: journal.Conflicted, Field: of, Op: l.Loser.ID(), Base: l.Winner.ID, Stamp: l.Loser.Stamp, Evidence: l.Loser.Evidence}
+		if l.State == crdt.ConflictResolved {
+			line.Kind, line.Base = journal.Resolved, l.Resolver.ID
+		}
+		t.AddJournalLine(key.Pact, key.Record, line)
+		return
+	}
+	if r.Op.Author.Site == t.Config.Site && r.Op.Author.Agent == t.Config.Agent {
+		return // journaled when it was emitted
+	}
+	if site, of, link := key.Field.LinkOf(); link && checkpoint.IsNullLink(r) {
+		t.AddJournalLine(key.Pact, key.Record, journal.Line{
+			Kind: journal.LeftScope, Code: "record.out_of_scope", Note: "at " + string(site) + ", in " + of + ": edits made there stay there, and ours are not shown there",
+		})
+		return
+	}
+	if checkpoint.IsCheckpointOp(&r.Op) {
+		return
+	}
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{
+		Kind: journal.Received, System: system, Field: key.Field, Op: r.Op.ID(), Base: r.Op.Base.Pred, Stamp: r.Op.Stamp,
+		Evidence: r.Op.Evidence, Binding: r.Op.Binding,
+	})
+}

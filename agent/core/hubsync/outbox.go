@@ -1,0 +1,245 @@
+package hubsync
+
+import (
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/hlc"
+	"github.com/entente-sync/entente/crdt/seal"
+)
+
+// calibrateClock lowers the stored clock correction when the agent's clock is less far ahead of the
+// hub's than before. Otherwise edits would be backdated forever. hubMillis is the hub's clock, or 0
+// if unknown.
+func calibrateClock(t *txn.Txn, hubMillis int64) error {
+	if ahead := max(t.Now-hubMillis, 0); hubMillis > 0 && ahead < t.Self.AheadMillis {
+		t.Self.AheadMillis = ahead
+		return t.SaveIdentity()
+	}
+	return nil
+}
+
+// HandleAcked applies the hub's results for published ops.
+func HandleAcked(t *txn.Txn, e event.Acked) error {
+	f, err := inbox.GetFeed(t.Tx, e.Pact)
+	if err != nil || f.Epoch != e.Epoch {
+		return err
+	}
+	if err := calibrateClock(t, e.HubMillis); err != nil {
+		return err
+	}
+	for _, result := range e.Results {
+		entry, ok, err := outbox.Find(t.Tx, e.Pact, result.Op)
+		if err != nil {
+			return err
+		}
+		if !ok {
+			continue
+		}
+		switch result.Outcome {
+		case event.OutcomeApplied:
+			if !entry.Acked && !checkpoint.IsCheckpointOp(&entry.Op) {
+				t.AddJournalLine(e.Pact, entry.Op.Key.Record, journal.Line{Kind: journal.Accepted, Field: entry.Op.Key.Field, Op: result.Op, Stamp: entry.Op.Stamp})
+			}
+			err = errors.Join(outbox.Ack(t.Tx, entry, result.Offset), conflicts.WakeAwaitingRecord(t, &entry))
+		case event.OutcomeRefused:
+			err = handleRefusedOp(t, entry, result.Reason, e.HubMillis)
+		default:
+			t.RequestPublish(e.Pact, true)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return trimOutbox(t, &f, e.Pact)
+}
+
+// trimOutbox removes the acknowledged ops that the feed has covered. It waits until the feed is
+// caught up: before that, the version that replaced an op may still lie ahead, and losing the hub
+// would lose both.
+func trimOutbox(t *txn.Txn, f *inbox.Feed, name crdt.Pact) error {
+	if f.Offset < f.Head {
+		return nil
+	}
+	more, err := outbox.DropCovered(t.Tx, name, f.Offset)
+	if more {
+		t.AddEffect(effect.Wake{AtMillis: t.Now})
+	}
+	return err
+}
+
+// TrimOutboxes continues the trimming that did not fit in earlier steps.
+func TrimOutboxes(t *txn.Txn) error {
+	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
+		f, err := inbox.GetFeed(t.Tx, name)
+		if err == nil && f.CaughtUp {
+			err = trimOutbox(t, &f, name)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// handleRefusedOp drops an op that the hub refused permanently. If a later op was made on it, that
+// op is rebased. Otherwise the value is reissued with a corrected stamp, or held for an operator.
+func handleRefusedOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) error {
+	const superseded = "author.superseded"
+	if reason == superseded && e.Op.Author == t.Author() {
+		return markSuperseded(t, t.Self.Incarnation+1)
+	}
+	if e.Op.Key.Record == crdt.LeaseRecord() {
+		return dropRefusedLease(t, e, reason)
+	}
+	t.AddEffect(effect.Notice{Kind: effect.NoticeRefused, Pact: e.Op.Key.Pact, Record: e.Op.Key.Record, Field: e.Op.Key.Field, Code: reason})
+	t.AddJournalLine(e.Op.Key.Pact, e.Op.Key.Record, journal.Line{Kind: journal.Refused, Field: e.Op.Key.Field, Op: e.Op.ID(), Stamp: e.Op.Stamp, Code: reason})
+	pending, err := outbox.Pending(t.Tx, e.Op.Key)
+	if err != nil {
+		return err
+	}
+	if err := dropFromOutbox(t, e); err != nil {
+		return err
+	}
+	base := e.Base()
+	onBase := shadow.Version{ID: base.Pred, Origin: base.Origin}
+	if cur, err := t.DesiredRegister(e.Op.Key); err != nil {
+		return err
+	} else if cur.Op.ID() == base.Pred {
+		onBase.Stamp = cur.Op.Stamp
+	}
+	for _, later := range pending {
+		if later.Base().Pred == e.Op.ID() {
+			return errors.Join(
+				outbox.Rebase(t.Tx, later, base),
+				fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase))
+		}
+	}
+	if reason == "stamp.future" || reason == "stamp.base" || reason == "seq.reused" || reason == superseded {
+		reissued, ok, err := restampOp(t, e, reason, hubMillis)
+		if err != nil {
+			return err
+		}
+		if ok {
+			return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), reissued)
+		}
+	}
+	for _, system := range t.SystemsOf(e.Op.Key.Pact) {
+		sh, err := t.LoadShadow(system, e.Op.Key.Record)
+		if err != nil {
+			return err
+		}
+		if sh != nil && sh.Fields[e.Op.Key.Field].Version.ID != e.Op.ID() && !e.Op.Key.Field.Reserved() {
+			continue // another system made the edit
+		}
+		if err := holds.Open(t, holds.Hold{
+			System: system, Record: e.Op.Key.Record, Field: model.VisibleField(e.Op.Key.Field), Code: reason,
+			Message: "the hub refused this change", Outgoing: true, Version: e.Op.ID(),
+		}); err != nil {
+			return err
+		}
+	}
+	return fields.ReplaceVersion(t, e.Op.Key, e.Op.ID(), onBase)
+}
+
+// restampOp reissues a refused op with a stamp that is above its base and not later than the hub's
+// clock. It returns false if a retry is pointless.
+func restampOp(t *txn.Txn, e outbox.Entry, reason string, hubMillis int64) (shadow.Version, bool, error) {
+	if ahead := t.Now - hubMillis; hubMillis > 0 && ahead > t.Self.AheadMillis {
+		t.Self.AheadMillis = ahead
+		if err := t.SaveIdentity(); err != nil {
+			return shadow.Version{}, false, err
+		}
+	}
+	above, err := baseStampBound(t, &e)
+	if err != nil {
+		return shadow.Version{}, false, err
+	}
+	now := t.Now - t.Self.AheadMillis
+	stamp, err := hlc.Next(e.Op.Stamp.Millis(), now, above)
+	if err != nil {
+		return shadow.Version{}, false, nil
+	}
+	if stamp == e.Op.Stamp && reason != "seq.reused" && reason != "author.superseded" {
+		// The same stamp is worth retrying only if the base is a pending op whose own refusal is
+		// still to come. That op will have been restamped by the next refusal.
+		if pending, err := outbox.Pending(t.Tx, e.Op.Key); err != nil || len(pending) == 0 {
+			return shadow.Version{}, false, err
+		}
+	}
+	reissued, err := reissueOp(t, e.Op, e.Base(), stamp)
+	return reissued, err == nil, err
+}
+
+// baseStampBound returns an upper bound for the stamps of the versions that the author of an op had
+// seen.
+func baseStampBound(t *txn.Txn, e *outbox.Entry) (crdt.Stamp, error) {
+	base := e.Base()
+	cur, err := t.DesiredRegister(e.Op.Key)
+	if err != nil {
+		return 0, err
+	}
+	if saw, err := t.BaseCovers(base, &cur); err != nil || saw {
+		return cur.Op.Stamp, err
+	}
+	if base.Pred.IsZero() {
+		return 0, nil
+	}
+	if own, ok, err := outbox.Find(t.Tx, e.Op.Key.Pact, base.Pred); err != nil || ok {
+		return own.Op.Stamp, err
+	}
+	// The base's stamp is not stored. It is below the op's, and not above its successor's.
+	received, err := inbox.Register(t.Tx, e.Op.Key)
+	return min(received.Op.Stamp, e.Op.Stamp-1), err
+}
+
+// reissueOp appends a copy of a dropped op to the outbox, under the current incarnation.
+func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shadow.Version, error) {
+	op := old
+	op.Stamp, op.Base = stamp, base
+	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.Author() {
+		var err error
+		if op, err = fields.MoveToOwnShare(t, old, counter, stamp); err != nil {
+			return shadow.Version{}, err
+		}
+		base = op.Base
+	}
+	op.Author, op.Seq = t.Author(), 0
+	var finish func(*crdt.Op) error
+	if id, err := seal.KeyID(old.Value); err == nil && id == t.LinkKey().ID {
+		finish = func(op *crdt.Op) error { // a sealed value is bound to its op
+			v, err := seal.Open(t.LinkKey(), &old)
+			if err == nil {
+				op.Value, err = seal.Seal(t.LinkKey(), op, v)
+			}
+			return err
+		}
+	}
+	op, err := ops.AppendToOutbox(t, op, finish)
+	if err != nil {
+		return shadow.Version{}, err
+	}
+	t.RequestPublish(op.Key.Pact, false)
+	return shadow.Version{ID: op.ID(), Stamp: op.Stamp, Origin: base.Origin}, nil
+}
+
+// dropFromOutbox removes an op that will never appear in the feed.
+func dropFromOutbox(t *txn.Txn, e outbox.Entry) error {
+	delete(t.PendingOps, e.Op.Key.Sibling(""))
+	return errors.Join(outbox.Drop(t.Tx, e), conflicts.WakeAwaitingRecord(t, &e))
+}

@@ -1,0 +1,358 @@
+package intents
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const (
+	TableIntent   = 'i' // system, record -> intent
+	tableIntentID = 'j' // intent id -> system, record
+)
+
+// Version 2 added the collection and the entry's digest and version. Version 3 added the name and
+// size of an attachment.
+const intentVersion = 3
+
+// intentState is the progress of a write.
+type intentState uint64
+
+const (
+	StateInFlight  intentState = 1 // the driver has not answered; the write may have happened
+	StateDone      intentState = 2 // the write succeeded, but the record was not read back yet
+	StateInDoubt   intentState = 3 // the result is ambiguous
+	StateLookingUp intentState = 4 // ambiguous, with a lookup in flight
+)
+
+// Intent is a write that is not confirmed yet. It is stored before the write starts. A record has
+// at most one per system.
+type Intent struct {
+	ID     model.IntentID
+	Kind   connectors.WriteKind
+	State  intentState
+	Record crdt.RecordID
+	Child  crdt.RecordID // set for a write of an entry
+	Key    connectors.Key
+	// Revision and Mark are from the read before the write. Mark is the ID of the newest history
+	// entry, or the key of the newest entry in the collection being written.
+	Revision, Mark string
+	// CalledMillis is when the write or its last lookup started.
+	CalledMillis int64
+	// SinceMillis is when the write became ambiguous, or began to wait for its read-back.
+	SinceMillis int64
+	// Attempts counts the earlier attempts that failed temporarily.
+	Attempts uint64
+	Receipt  connectors.Receipt
+	// MayExist marks a create that was not sent, because an earlier one that the store has lost may
+	// have happened. A record found for it goes through initial sync.
+	MayExist bool
+	Fields   map[crdt.Field]Field
+	// For a write of an entry: the collection, the input, a digest of the pact's content that the
+	// input represents, and the version that caused the write.
+	Collection    connectors.Collection
+	Entry         connectors.EntryInput
+	ContentDigest string
+	EntryVersion  crdt.OpID
+}
+
+// Field is one field of a write.
+type Field struct {
+	Before  map[string]value.Value // local values when the write was planned; nil for a create
+	Writes  map[string]value.Value
+	Version shadow.Version // the version being written
+}
+
+// AwaitsDriver reports whether a write or lookup is in flight.
+func (in *Intent) AwaitsDriver() bool { return in.State == StateInFlight || in.State == StateLookingUp }
+
+func Load(t *txn.Txn, system string, record crdt.RecordID) (*Intent, error) {
+	b, ok, err := t.Tx.Get(pack.Key(TableIntent, system, string(record[:])))
+	if err != nil || !ok {
+		return nil, err
+	}
+	return Decode(b)
+}
+
+func LoadByID(t *txn.Txn, id model.IntentID) (system string, in *Intent, err error) {
+	b, ok, err := t.Tx.Get(pack.Key(tableIntentID, pack.Ordered(uint64(id))))
+	if err != nil || !ok {
+		return "", nil, err
+	}
+	r := pack.NewReader(b, intentVersion)
+	system, record := r.String(), r.Record()
+	if err := r.Close("intent index"); err != nil {
+		return "", nil, err
+	}
+	in, err = Load(t, system, record)
+	return system, in, err
+}
+
+// StartWrite stores a new intent and adds its Write effect.
+func StartWrite(t *txn.Txn, system string, in *Intent, w connectors.Write) error {
+	return StartUnguardedWrite(t, system, in, w, nil)
+}
+
+// StartUnguardedWrite is StartWrite for a write that may have unguarded fields.
+func StartUnguardedWrite(t *txn.Txn, system string, in *Intent, w connectors.Write, u *effect.Unguarded) error {
+	if err := Add(t, system, in); err != nil {
+		return err
+	}
+	var err error
+	if w.Quiet, err = isQuietWrite(t, system, in); err != nil {
+		return err
+	}
+	t.AddEffect(effect.Write{System: system, Intent: in.ID, Write: w, Unguarded: u})
+	JournalWrite(t, system, in, journal.Writing, nil)
+	return queue.AddInFlight(t, system, t.Config.Cost(system, model.CallWrite))
+}
+
+// Add assigns an ID to a new intent and stores it.
+func Add(t *txn.Txn, system string, in *Intent) error {
+	t.Self.NextIntent++
+	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, t.Attempts
+	idx := pack.NewWriter(intentVersion)
+	idx.String(system)
+	idx.Record(in.Record)
+	return errors.Join(
+		t.SaveIdentity(),
+		t.Tx.Set(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID))), idx.Bytes()),
+		Save(t, system, in))
+}
+
+func Save(t *txn.Txn, system string, in *Intent) error {
+	return t.Tx.Set(pack.Key(TableIntent, system, string(in.Record[:])), Encode(in))
+}
+
+// Delete removes an intent from the store.
+func Delete(t *txn.Txn, system string, in *Intent) error {
+	return errors.Join(
+		t.Tx.Delete(pack.Key(TableIntent, system, string(in.Record[:]))),
+		t.Tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
+}
+
+// MarkInDoubt records that a write has an ambiguous result.
+func MarkInDoubt(t *txn.Txn, system string, in *Intent) error {
+	in.State, in.SinceMillis = StateInDoubt, t.Now
+	t.AddEffect(effect.Notice{Kind: effect.NoticeInDoubt, System: system, Record: in.Record})
+	JournalWrite(t, system, in, journal.InDoubt, nil)
+	return Save(t, system, in)
+}
+
+// ClampTime restarts the wait of an intent that began in the future. The clock went back, so
+// the elapsed time is unknown.
+func ClampTime(t *txn.Txn, system string, in *Intent) error {
+	if in.SinceMillis <= t.Now {
+		return nil
+	}
+	in.SinceMillis = t.Now
+	return Save(t, system, in)
+}
+
+// List returns all intents of a system, ordered by record.
+func List(t *txn.Txn, system string) ([]*Intent, error) {
+	return Scan(t.Tx, pack.Key(TableIntent, system))
+}
+
+func Scan(tx store.Tx, prefix []byte) ([]*Intent, error) {
+	var out []*Intent
+	err := tx.Scan(prefix, nil, func(_, b []byte) error {
+		in, err := Decode(b)
+		out = append(out, in)
+		return err
+	})
+	return out, err
+}
+
+func Encode(in *Intent) []byte {
+	w := pack.NewWriter(intentVersion)
+	w.Uint(uint64(in.ID))
+	w.Uint(uint64(in.Kind))
+	w.Uint(uint64(in.State))
+	w.Record(in.Record)
+	w.Record(in.Child)
+	w.String(string(in.Key))
+	w.String(in.Revision)
+	w.String(in.Mark)
+	w.Int(in.CalledMillis)
+	w.Int(in.SinceMillis)
+	w.Uint(in.Attempts)
+	w.String(string(in.Receipt.Key))
+	w.String(in.Receipt.Revision)
+	w.String(in.Receipt.Entry)
+	w.Bool(in.MayExist)
+	w.String(in.Entry.Body)
+	names := SortedFields(in.Fields)
+	w.Uint(uint64(len(names)))
+	for _, name := range names {
+		f := in.Fields[name]
+		w.String(string(name))
+		w.Values(f.Before)
+		w.Values(f.Writes)
+		w.OpID(f.Version.ID)
+		w.Uint(uint64(f.Version.Stamp))
+		w.Position(f.Version.Origin)
+	}
+	w.String(string(in.Collection))
+	w.String(in.Entry.Key)
+	w.Int(model.Millis(in.Entry.At))
+	w.Bool(in.Entry.Internal)
+	w.Int(in.Entry.Seconds)
+	w.String(in.ContentDigest)
+	w.OpID(in.EntryVersion)
+	w.String(in.Entry.Name)
+	w.Int(in.Entry.Bytes)
+	return w.Bytes()
+}
+
+func Decode(b []byte) (*Intent, error) {
+	r := pack.NewReader(b, intentVersion)
+	in := &Intent{
+		ID:     model.IntentID(r.Uint()),
+		Kind:   connectors.WriteKind(r.Uint()),
+		State:  intentState(r.Uint()),
+		Record: r.Record(),
+		Child:  r.Record(),
+		Key:    connectors.Key(r.String()),
+	}
+	in.Revision, in.Mark = r.String(), r.String()
+	in.CalledMillis, in.SinceMillis = r.Int(), r.Int()
+	in.Attempts = r.Uint()
+	in.Receipt.Key = connectors.Key(r.String())
+	in.Receipt.Revision, in.Receipt.Entry = r.String(), r.String()
+	in.MayExist = r.Bool()
+	in.Entry.Body = r.String()
+	in.Fields = map[crdt.Field]Field{}
+	for range r.Count() {
+		name := crdt.Field(r.String())
+		f := Field{Before: r.Values(), Writes: r.Values()}
+		f.Version.ID = r.OpID()
+		f.Version.Stamp = crdt.Stamp(r.Uint())
+		f.Version.Origin = r.Position()
+		in.Fields[name] = f
+	}
+	if len(b) > 0 && b[0] > 1 { // added in version 2
+		in.Collection, in.Entry.Key = connectors.Collection(r.String()), r.String()
+		if at := r.Int(); at != 0 {
+			in.Entry.At = time.UnixMilli(at).UTC()
+		}
+		in.Entry.Internal, in.Entry.Seconds = r.Bool(), r.Int()
+		in.ContentDigest, in.EntryVersion = r.String(), r.OpID()
+	}
+	if len(b) > 0 && b[0] > 2 {
+		in.Entry.Name, in.Entry.Bytes = r.String(), r.Int()
+	}
+	err := r.Close("intent")
+	if err == nil && (in.State < StateInFlight || in.State > StateLookingUp) {
+		err = fmt.Errorf("intent: %w: state %d", pack.ErrCorrupt, in.State)
+	}
+	return in, err
+}
+
+// Updates reports whether in, which may be nil, is an update of f.
+func (in *Intent) Updates(f crdt.Field) bool {
+	if in == nil || in.Kind != connectors.WriteUpdate {
+		return false
+	}
+	_, ok := in.Fields[f]
+	return ok
+}
+
+// IsPrecaution reports whether the create was never in doubt, so that the first lookup result is
+// conclusive.
+func (in *Intent) IsPrecaution() bool { return in.MayExist && in.SinceMillis == 0 }
+
+// waitsBeforeRetry reports whether in is an ambiguous write that makes a duplicate if it
+// takes effect twice.
+func (in *Intent) waitsBeforeRetry(c *connectors.Capabilities) bool {
+	if !in.Ambiguous() {
+		return false
+	}
+	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteCreate && !c.IdempotentCreate
+}
+
+// Ambiguous reports whether in was sent and has no known result.
+func (in *Intent) Ambiguous() bool {
+	return !in.MayExist && (in.State == StateInDoubt || in.State == StateLookingUp)
+}
+
+// CanStartCreate reports false while a system that allows one create at a time has one in flight.
+// The backlog keeps its order meanwhile, and continues when the result arrives.
+func CanStartCreate(t *txn.Txn, system string) (bool, error) {
+	if t.Config.Systems[system].Capabilities.Correlation {
+		return true, nil
+	}
+	open, err := List(t, system)
+	return !slices.ContainsFunc(open, func(in *Intent) bool { return in.Kind == connectors.WriteCreate && in.AwaitsDriver() }), err
+}
+
+// AppliesDelete reports whether a write carries out the delete policy.
+func (in *Intent) AppliesDelete() bool {
+	_, ends := in.Fields[crdt.FieldLifecycle]
+	return ends
+}
+
+// WorkItemOf returns the work item that determines the outcome of a write.
+func WorkItemOf(t *txn.Txn, in *Intent) queue.Item {
+	if in.Key == "" {
+		return queue.RecordItem(in.Record)
+	}
+	return queue.KeyItem(in.Key)
+}
+
+// DeletesDuplicate reports whether in was opened by creates.removeDuplicate.
+func (in *Intent) DeletesDuplicate() bool {
+	return in.Kind == connectors.WriteDelete && !in.AppliesDelete()
+}
+
+// IsEntryWrite reports whether the intent writes a child entry.
+func (in *Intent) IsEntryWrite() bool {
+	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
+}
+
+// RecordOf returns the record of an open intent, or zero if the intent is not open.
+func RecordOf(tx store.Tx, id model.IntentID) (crdt.RecordID, error) {
+	_, in, err := LoadByID((&txn.Txn{Tx: tx}), id)
+	if in == nil {
+		return crdt.RecordID{}, err
+	}
+	return in.Record, err
+}
+
+func SortedFields(m map[crdt.Field]Field) []crdt.Field {
+	names := make([]crdt.Field, 0, len(m))
+	for f := range m {
+		names = append(names, f)
+	}
+	slices.Sort(names)
+	return names
+}
+
+// WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
+func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
+	_, open, err := tx.Get(pack.Key(TableIntent, system, string(record[:])))
+	return open, err
+}
+
+// WriteInFlight reports whether a write to a local record is in flight.
+func WriteInFlight(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	id, linked, err := t.RecordByKey(system, key)
+	if err != nil || !linked {
+		return false, err
+	}
+	in, err := Load(t, system, id)
+	return in != nil && in.AwaitsDriver(), err
+}

@@ -1,0 +1,110 @@
+package intents
+
+import (
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// A write with an ambiguous result can take effect at any later time, for example when a gateway
+// timed out and the system still has the request in its queue. Two rules cover that:
+//
+//   - A write that is not idempotent is retried only after System.AmbiguousWait.
+//   - An ambiguous write whose effect was not seen is kept as an unconfirmed write, so that the
+//     effect is recognized as the agent's own when it appears.
+
+const TableUnconfirmed = '~' // system, record, intent id -> intent
+
+// UnconfirmedRetention is how long after System.AmbiguousWait an unconfirmed write is kept.
+const UnconfirmedRetention = 24 * time.Hour
+
+// WaitingWrite is an ambiguous write that is retried unless its effect appears first.
+type WaitingWrite struct {
+	Record     crdt.RecordID
+	Key        connectors.Key // "" for a create
+	Kind       connectors.WriteKind
+	Collection connectors.Collection // "" for a create
+	// RetryMillis is the earliest time of the retry, on the agent's clock.
+	RetryMillis int64
+}
+
+// WaitingWrites returns the ambiguous writes of a system that wait for their retry, in the
+// order of their records.
+func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrite, error) {
+	open, err := Scan(tx, pack.Key(TableIntent, system))
+	if err != nil {
+		return nil, err
+	}
+	caps := cfg.Systems[system].Capabilities
+	var out []WaitingWrite
+	for _, in := range open {
+		if in.waitsBeforeRetry(&caps) {
+			out = append(out, WaitingWrite{Record: in.Record, Key: in.Key, Kind: in.Kind, Collection: in.Collection, RetryMillis: retryAt(cfg, system, in)})
+		}
+	}
+	return out, nil
+}
+
+func UnconfirmedKey(system string, in *Intent) []byte {
+	return pack.Key(TableUnconfirmed, system, string(in.Record[:]), pack.Ordered(uint64(in.ID)))
+}
+
+// UnconfirmedWrites returns the unconfirmed writes of a record, oldest first.
+func UnconfirmedWrites(t *txn.Txn, system string, record crdt.RecordID) ([]*Intent, error) {
+	return Scan(t.Tx, pack.Key(TableUnconfirmed, system, string(record[:])))
+}
+
+// SaveUnconfirmed stores an unconfirmed write.
+func SaveUnconfirmed(t *txn.Txn, system string, in *Intent) error {
+	return t.Tx.Set(UnconfirmedKey(system, in), Encode(in))
+}
+
+// Abandon closes an intent whose effect is not visible. An ambiguous one becomes an
+// unconfirmed write.
+func Abandon(t *txn.Txn, system string, in *Intent) error {
+	if in.Ambiguous() {
+		if err := SaveUnconfirmed(t, system, in); err != nil {
+			return err
+		}
+	}
+	return Delete(t, system, in)
+}
+
+// keylessStalenessFactor multiplies the staleness bound for a create without a correlation key. A
+// listing has a record only at the position of its newest change, so each edit hides it for one
+// more bound.
+const keylessStalenessFactor = 3
+
+// minStoredBytesPerSecond is the slowest assumed rate at which a system stores a fully received
+// file. It keeps storing the file after the sender has crashed or timed out.
+const minStoredBytesPerSecond = 1 << 20
+
+// AmbiguityDeadline returns the time from which a write that is not visible counts as failed.
+func AmbiguityDeadline(t *txn.Txn, system string, in *Intent) int64 {
+	return retryAt(t.Config, system, in)
+}
+
+// VisibleBy returns the time by which a write is visible if it took effect at once.
+func VisibleBy(c *model.Config, system string, in *Intent) int64 {
+	caps := c.Systems[system].Capabilities
+	stale := max(caps.MaxStaleness, c.MinAmbiguousWaitOrDefault())
+	if in.Kind == connectors.WriteCreate && !caps.Correlation {
+		stale *= keylessStalenessFactor
+	}
+	return in.SinceMillis + stale.Milliseconds() + in.Entry.Bytes*1000/minStoredBytesPerSecond
+}
+
+// retryAt returns the time from which a write that is not visible counts as failed.
+func retryAt(c *model.Config, system string, in *Intent) int64 {
+	sys := c.Systems[system]
+	at := VisibleBy(c, system, in)
+	if in.waitsBeforeRetry(&sys.Capabilities) {
+		at = max(at, in.SinceMillis+sys.AmbiguousWait.Milliseconds())
+	}
+	return at
+}

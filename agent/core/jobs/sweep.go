@@ -1,0 +1,274 @@
+package jobs
+
+import (
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+)
+
+const tableSweep = 'W' // system -> sweepState
+
+const sweepVersion = 1
+
+// sweepPaceMillis is the least time between two calls of a sweep.
+const sweepPaceMillis = 1000
+
+// tableVerified marks the linked records that the running sweep has already checked.
+const tableVerified = 'm' // system, key -> nothing
+
+// maxSweepSkips limits how many verified records one step passes over.
+const maxSweepSkips = 256
+
+// sweepState is the progress of a sweep, which finds what the change stream missed: a skipped
+// change or record, a deleted record, a restored backup. A sweep first scans the system and reads
+// the records whose revision is not known. It then reads the linked records that the scan did not
+// list.
+type sweepState struct {
+	DueMillis int64          // of the next record or page
+	After     connectors.Key // the last record that was queued or passed over
+	// Scanning is set in the first phase, and CheckingLinked in the second.
+	Scanning, CheckingLinked bool
+	// Pending holds the keys from the last page that still have to be read. Cursor is
+	// the next page, unless LastPage is set.
+	Pending  []connectors.Key
+	Cursor   connectors.Cursor
+	LastPage bool
+	// ScanMillis is when the first phase last made progress.
+	ScanMillis int64
+}
+
+func encodeSweep(state sweepState) []byte {
+	w := pack.NewWriter(sweepVersion)
+	w.Int(state.DueMillis)
+	w.String(string(state.After))
+	w.Int(state.ScanMillis)
+	w.Bool(state.Scanning)
+	w.Bool(state.CheckingLinked)
+	w.Bool(state.LastPage)
+	w.String(string(state.Cursor))
+	w.Uint(uint64(len(state.Pending)))
+	for _, key := range state.Pending {
+		w.String(string(key))
+	}
+	return w.Bytes()
+}
+
+func decodeSweep(b []byte) (sweepState, error) {
+	r := pack.NewReader(b, sweepVersion)
+	state := sweepState{DueMillis: r.Int(), After: connectors.Key(r.String())}
+	state.ScanMillis = r.Int()
+	state.Scanning, state.CheckingLinked, state.LastPage, state.Cursor = r.Bool(), r.Bool(), r.Bool(), connectors.Cursor(r.String())
+	for range r.Count() {
+		state.Pending = append(state.Pending, connectors.Key(r.String()))
+	}
+	return state, r.Close("sweep")
+}
+
+func loadSweep(t *txn.Txn, system string) (state sweepState, ok bool, err error) {
+	b, ok, err := t.Tx.Get(pack.Key(tableSweep, system))
+	if ok {
+		state, err = decodeSweep(b)
+	}
+	return state, ok, err
+}
+
+func saveSweep(t *txn.Txn, system string, state sweepState) error {
+	t.AddEffect(effect.Wake{AtMillis: state.DueMillis})
+	return t.Tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
+}
+
+// AdvanceSweep processes the next batch or page of a system's sweep, if it is due.
+func AdvanceSweep(t *txn.Txn, system string) error {
+	intervalMillis := model.OrDuration(t.Config.Systems[system].SweepInterval, model.DefaultSweepInterval).Milliseconds()
+	state, ok, err := loadSweep(t, system)
+	switch {
+	case err != nil:
+		return err
+	case !ok || state.DueMillis > t.Now+intervalMillis: // the clock stepped back, or the interval was shortened
+		state.DueMillis = t.Now + intervalMillis
+		return saveSweep(t, system, state)
+	case state.Scanning || state.CheckingLinked:
+		t.AddEffect(effect.Wake{AtMillis: max(state.DueMillis, t.Now+sweepPaceMillis)})
+	}
+	if state.DueMillis > t.Now {
+		return nil
+	}
+	mayWait := t.Now-state.DueMillis < intervalMillis // one record may fail forever
+	if waits, err := readOutstanding(t, system, state.After); err != nil || waits && mayWait {
+		return err
+	}
+	if !state.Scanning && !state.CheckingLinked {
+		state.Scanning, state.ScanMillis = true, t.Now
+	}
+	// A scan that keeps failing must not prevent the second phase.
+	if state.Scanning && (state.LastPage || t.Now-state.ScanMillis >= intervalMillis) && len(state.Pending) == 0 {
+		state = sweepState{CheckingLinked: true}
+	}
+	switch {
+	case state.CheckingLinked:
+		err = sweepLinked(t, system, &state, intervalMillis)
+	case len(state.Pending) > 0:
+		err = sweepPending(t, system, &state)
+	default: // a page that fails, or is lost with the process, is requested again
+		state.After, state.DueMillis = "", t.Now+t.Config.MaxRetryDelay().Milliseconds()
+		t.AddEffect(effect.List{System: system, Cursor: state.Cursor})
+	}
+	if err != nil {
+		return err
+	}
+	return saveSweep(t, system, state)
+}
+
+// StartSweep starts a sweep now, unless one is running.
+func StartSweep(t *txn.Txn, system string) error {
+	state, _, err := loadSweep(t, system)
+	if err != nil {
+		return err
+	}
+	if state.Scanning || state.CheckingLinked {
+		return nil
+	}
+	return saveSweep(t, system, sweepState{DueMillis: t.Now})
+}
+
+// sweepBatch returns how many records a sweep queues at a time: as many as one
+// call reads.
+func sweepBatch(t *txn.Txn, system string) int {
+	return min(max(t.Config.Systems[system].Capabilities.ReadBatch, 1), model.MaxBatch)
+}
+
+// sweepPending queues the next records from the scan.
+func sweepPending(t *txn.Txn, system string, state *sweepState) error {
+	n := min(sweepBatch(t, system), len(state.Pending))
+	for _, key := range state.Pending[:n] {
+		if err := enqueueSweepRead(t, system, key); err != nil {
+			return err
+		}
+	}
+	state.After, state.Pending, state.DueMillis, state.ScanMillis = state.Pending[n-1], state.Pending[n:], t.Now+sweepPaceMillis, t.Now
+	return nil
+}
+
+// sweepLinked queues the next linked records that the scan did not list, and ends
+// the sweep after the last one.
+func sweepLinked(t *txn.Txn, system string, state *sweepState, intervalMillis int64) error {
+	var keys []connectors.Key
+	err := shadow.Keys(t.Tx, system, &state.After, func(key connectors.Key) error {
+		if keys = append(keys, key); len(keys) == maxSweepSkips {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	state.DueMillis = t.Now + sweepPaceMillis
+	room := sweepBatch(t, system)
+	for _, key := range keys {
+		state.After = key
+		mark := pack.Key(tableVerified, system, string(key))
+		_, verified, err := t.Tx.Get(mark)
+		if err != nil {
+			return err
+		}
+		if verified {
+			err = t.Tx.Delete(mark)
+		} else {
+			room--
+			err = enqueueSweepRead(t, system, key)
+		}
+		if err != nil {
+			return err
+		}
+		if room == 0 {
+			return nil
+		}
+	}
+	if len(keys) < maxSweepSkips {
+		*state = sweepState{DueMillis: t.Now + intervalMillis}
+	}
+	return nil
+}
+
+// handleSweepPage processes a page of the sweep's scan. If the system rejects the scan, the sweep
+// continues with the linked records.
+func handleSweepPage(t *txn.Txn, e event.JobListed) error {
+	state, _, err := loadSweep(t, e.System)
+	if err != nil {
+		return err
+	}
+	if !state.Scanning || len(state.Pending) > 0 {
+		return nil // a duplicate result
+	}
+	if f := e.Fault; f != nil {
+		transient := []connectors.Class{connectors.ClassUnavailable, connectors.ClassThrottled, connectors.ClassUnauthenticated}
+		state.LastPage = !slices.Contains(transient, f.Class)
+		state.DueMillis = max(state.DueMillis, t.Now+f.RetryAfter.Milliseconds())
+		return saveSweep(t, e.System, state)
+	}
+	for _, ref := range e.Items {
+		known, err := markVerified(t, e.System, ref)
+		if err != nil {
+			return err
+		}
+		if !known {
+			state.Pending = append(state.Pending, ref.Key)
+		}
+	}
+	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = t.Now+sweepPaceMillis, t.Now, e.Next, !e.More
+	return saveSweep(t, e.System, state)
+}
+
+// markVerified marks a scanned record if it is linked, so that the second phase
+// passes over it. It reports whether the record's revision is known.
+func markVerified(t *txn.Txn, system string, ref connectors.Item) (known bool, err error) {
+	_, linked, err := t.RecordByKey(system, ref.Key)
+	if err != nil {
+		return false, err
+	}
+	if !linked {
+		return false, nil
+	}
+	if err := t.Tx.Set(pack.Key(tableVerified, system, string(ref.Key)), []byte{sweepVersion}); err != nil {
+		return false, err
+	}
+	return t.IsKnownRevision(system, ref)
+}
+
+// readOutstanding reports whether a record has a pending read and no hold. The sweep waits for that
+// read, so that it builds no backlog in a system that is down, paused or busy.
+func readOutstanding(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	if _, waits, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || !waits {
+		return false, err
+	}
+	id, _, err := t.RecordByKey(system, key)
+	if err != nil {
+		return false, err
+	}
+	_, held, err := holds.Load(t, system, id, "")
+	return !held, err
+}
+
+// enqueueSweepRead enqueues a read of a record, unless it is detached or out of scope.
+func enqueueSweepRead(t *txn.Txn, system string, key connectors.Key) error {
+	id, _, err := t.RecordByKey(system, key)
+	if err != nil {
+		return err
+	}
+	if sh, err := t.LoadShadow(system, id); err != nil || sh != nil && (sh.Detached || sh.Scope != shadow.InScope) {
+		return err
+	}
+	if k, queued, err := queue.Load(t, system, queue.KeyItem(key)); err != nil || queued && k.Revision == "" {
+		return err
+	}
+	return queue.EnqueueItem(t, system, queue.KeyItem(key), t.Now, false, queue.CauseSweep)
+}

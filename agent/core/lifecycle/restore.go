@@ -1,0 +1,186 @@
+package lifecycle
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// DetectRestore holds a record that is in an older state than at the last read, as after its system
+// was restored from a backup. It reports whether syncing must stop for this read. The old values
+// are not edits, and a write would be based on state that no longer exists. The hold closes by
+// itself if the record matches its shadow again, as it does after a stale read from a replica.
+func DetectRestore(t *txn.Txn, rc *record.Context) (bool, error) {
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return false, err
+	}
+	held = held && (h.Code == model.BrakeRestored.Code() || h.Code == holds.CodeReplaced)
+	if record.IsReplacedRecord(rc) {
+		return true, holds.Open(t, holds.Hold{
+			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeReplaced, Outgoing: true,
+			Message: "another record stands under this key now; nothing travels from it or to it",
+		})
+	}
+	if !held && !record.IsOlderThanShadow(rc) {
+		if released, err := hasRestorePass(t, rc); err != nil || !released {
+			return false, err
+		}
+	}
+	if differ, err := children.CollectionsDiffer(t, rc); err != nil {
+		return false, err
+	} else if !differ && !rc.Rec.Deleted && !record.DiffersFromShadow(t, rc) {
+		return false, clearRestoreState(t, rc, held)
+	}
+	if res, ok, err := holds.ResolutionOf(t.Tx, &h); err != nil {
+		return false, err
+	} else if held && ok && res.Skip {
+		return discardRestoredState(t, rc)
+	}
+	row := brakes.PassKey(rc.System, rc.Shadow.ID, "")
+	release, released, err := t.Tx.Get(row)
+	if err != nil {
+		return false, err
+	}
+	stopped, err := brakes.Apply(t, model.BrakeRestored, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Outgoing: true,
+		Message: "the system shows an older state of this record than before, as after a restored backup",
+	})
+	if err != nil {
+		return false, err
+	}
+	if !stopped {
+		more, err := children.RelinkEntries(t, rc, false)
+		if !more {
+			rc.Released, rc.Shadow.HistoryID = true, model.LastMark(rc.Rec.History)
+		} else if released { // keep the pass for the next batch
+			err = errors.Join(err, t.Tx.Set(row, release))
+		}
+		return more, err
+	}
+	if held {
+		return true, nil
+	}
+	stale := max(rc.Sys.Capabilities.MaxStaleness, t.Config.MinRetryDelay())
+	return true, queue.EnqueueAt(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Now+stale.Milliseconds())
+}
+
+// hasRestorePass reports whether an operator released a restored record. A later edit may hide the
+// signs of the restore.
+func hasRestorePass(t *txn.Txn, rc *record.Context) (bool, error) {
+	b, ok, err := t.Tx.Get(brakes.PassKey(rc.System, rc.Shadow.ID, ""))
+	if err != nil || !ok {
+		return false, err
+	}
+	p, err := brakes.DecodePass(b)
+	return p.Kind == model.BrakeRestored, err
+}
+
+// clearRestoreState closes the hold, or consumes the pass, of a restored record that matches its
+// shadow.
+func clearRestoreState(t *txn.Txn, rc *record.Context, held bool) error {
+	if held {
+		return holds.Close(t, rc.System, rc.Shadow.ID, "")
+	}
+	_, err := brakes.UsePass(t, model.BrakeRestored, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Outgoing: true})
+	return err
+}
+
+// discardRestoredState resets the shadow of a restored record so that the pact's values overwrite
+// the local ones. more reports that children.RelinkEntries needs another batch.
+func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error) {
+	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	if in != nil {
+		if in.AwaitsDriver() {
+			return false, nil // wait for the result
+		}
+		if err := intents.Delete(t, rc.System, in); err != nil {
+			return false, err
+		}
+	}
+	if more, err := children.RelinkEntries(t, rc, true); err != nil || more {
+		return more, err
+	}
+	for _, f := range rc.Sys.Binding.Fields() {
+		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete {
+			if err := discardRestoredField(t, rc, f, observed); err != nil {
+				return false, err
+			}
+		}
+	}
+	rc.Shadow.HistoryID = model.LastMark(rc.Rec.History)
+	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
+}
+
+// discardRestoredField discards the local value of one field. If the pact never had a value, there
+// is nothing to write back, and the local value is captured as an edit. A set element is removed
+// instead, because it may be the system's spelling of one that was removed.
+func discardRestoredField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return err
+	}
+	if want.IsZero() && !model.IsCounter(rc.Pact, f) {
+		_, element := f.ElementOf()
+		val, problem := rc.Sys.Binding.Get(f, observed)
+		if !element || problem != nil || val.IsNull() || !rc.Sys.Binding.Sends(f) {
+			return nil
+		}
+		if _, _, err := fields.EmitEdit(t, rc, f, crdt.Absent(), fields.EditBase{}, model.EditTime{Class: crdt.EvidencePoll}); err != nil {
+			return err
+		}
+	}
+	return fields.RevertToPactValue(t, rc, f, observed)
+}
+
+// HoldReusedKey holds a linked record that is in another key space than before, unless
+// its natural key or all its bound fields are unchanged. It reports whether the record
+// is held.
+func HoldReusedKey(t *txn.Txn, rc *record.Context) (bool, error) {
+	h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, "")
+	if err != nil {
+		return false, err
+	}
+	held := h.Code == holds.CodeKeyReused
+	if rc.Rec.Deleted {
+		return held, nil // the deleted record may be the other one
+	}
+	changed := rc.Shadow.KeySpace != "" && rc.Rec.KeySpace != "" && rc.Shadow.KeySpace != rc.Rec.KeySpace
+	if changed && !sameNaturalKey(rc) && record.DiffersFromShadow(t, rc) {
+		return true, holds.Open(t, holds.Hold{
+			System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key, Code: holds.CodeKeyReused, Outgoing: true,
+			Message: "the table was truncated or rebuilt, and this key has other values now; " +
+				"run entente holds retry if it is the same record, or else entente record unlink",
+		})
+	}
+	if rc.Shadow.KeySpace != rc.Rec.KeySpace {
+		rc.Shadow.KeySpace = rc.Rec.KeySpace
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	if held {
+		return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
+	}
+	return false, nil
+}
+
+// sameNaturalKey reports whether the pact has a natural key and the record has the same one as its
+// shadow.
+func sameNaturalKey(rc *record.Context) bool {
+	return len(rc.Pact.Key) > 0 && !slices.ContainsFunc(rc.Pact.Key, func(f crdt.Field) bool {
+		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+		return !complete || !model.EqualTuple(observed, rc.Shadow.Fields[f].Observed)
+	})
+}

@@ -1,0 +1,225 @@
+package links
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// Absence is the value of a crdt.AbsenceField. It contains no local keys.
+type Absence struct {
+	merged bool
+	// survivor is the record that now receives the entries, or zero if there is none.
+	survivor crdt.RecordID
+}
+
+func (a Absence) value() value.Value {
+	parts := model.Tuple{"merged": value.Bool(a.merged)}
+	if !a.survivor.IsZero() {
+		parts["survivor"] = value.Bytes(a.survivor[:])
+	}
+	return value.Map(parts)
+}
+
+// decodeAbsence reports false if r is unwritten, null or unreadable.
+func decodeAbsence(r *crdt.Register) (a Absence, absent bool) {
+	v, err := crdt.OpenPlain(r.Op.Value)
+	if err != nil || v.Kind() != value.KindMap {
+		return a, false
+	}
+	merged, _ := v.Get("merged")
+	a.merged = merged.AsBool()
+	if id, _ := v.Get("survivor"); len(id.AsBytes()) == len(a.survivor) {
+		a.survivor = crdt.RecordID(id.AsBytes())
+	}
+	return a, true
+}
+
+// HoldAbsent holds a linked record after a call failed with ClassNotFound or ClassDenied,
+// and reports that to the other sites. It returns false if there is no point in polling
+// the record, because its entries go to the record that it was merged into.
+func HoldAbsent(t *txn.Txn, system string, sh *shadow.Record, fault *model.Fault) (poll bool, err error) {
+	h := holds.Hold{System: system, Record: sh.ID, Key: sh.Key, Code: holds.CodeNotFound, Outgoing: true, Message: fault.Message}
+	a := Absence{merged: fault.MergedInto != ""}
+	switch {
+	case fault.Class == connectors.ClassDenied:
+		h.Code = holds.CodeDenied
+	case a.merged:
+		if a.survivor, err = recordMerge(t, system, sh, fault.MergedInto); err != nil {
+			return false, err
+		}
+		h.Code = holds.CodeMergedHere
+		h.Message = fmt.Sprintf("the record was merged into %s, which receives its new comments and files; its fields are no longer synced", fault.MergedInto)
+		if a.survivor.IsZero() {
+			h.Message = fmt.Sprintf("the record was merged into %s, which is not shared; edits and comments from other sites are not written", fault.MergedInto)
+		}
+	}
+	if err := holds.Open(t, h); err != nil {
+		return false, err
+	}
+	return a.survivor.IsZero(), ReportAbsent(t, system, sh.ID, a)
+}
+
+// ReportAbsent reports to the other sites that a record's edits no longer reach a system.
+func ReportAbsent(t *txn.Txn, system string, id crdt.RecordID, a Absence) error {
+	if err := rereadMergedInto(t, system, id); err != nil {
+		return err
+	}
+	return emitAbsence(t, system, id, a.value())
+}
+
+// ReportPresent withdraws the report of an absence, if there is one.
+func ReportPresent(t *txn.Txn, rc *record.Context) error {
+	if err := forgetMerge(t, rc.System, rc.Shadow.ID); err != nil {
+		return err
+	}
+	return emitAbsence(t, rc.System, rc.Shadow.ID, value.Null())
+}
+
+// emitAbsence sets a record's absence register unless it already has the value.
+func emitAbsence(t *txn.Txn, system string, id crdt.RecordID, val value.Value) error {
+	p := t.PactOf(system)
+	key := crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.AbsenceField(t.Config.Site, system)}
+	r, err := t.DesiredRegister(key)
+	if err != nil {
+		return err
+	}
+	if current, _ := crdt.OpenPlain(r.Op.Value); current.Equal(val) { // null if unwritten
+		return nil
+	}
+	version, err := t.ShadowVersionOf(&r)
+	if err != nil {
+		return err
+	}
+	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: val, System: system, Base: version.Base(), Above: r.Op.Stamp, When: model.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// ReceiveAbsence updates the holds for an absence register in all systems of its pact.
+func ReceiveAbsence(t *txn.Txn, key crdt.Key) error {
+	for _, system := range t.SystemsOf(key.Pact) {
+		if err := UpdateAbsenceHold(t, system, key.Record, key.Field); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// OpenAbsenceHolds opens the holds of a record that starts to sync with a system.
+func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
+	p := t.PactOf(system)
+	if p == nil {
+		return nil
+	}
+	registers, err := inbox.OfRecord(t.Tx, crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	if err != nil {
+		return err
+	}
+	for i := range registers {
+		if f := registers[i].Op.Key.Field; IsAbsence(f) {
+			if err := UpdateAbsenceHold(t, system, id, f); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// closeAbsenceHolds closes the holds of a record that stops syncing with a system.
+func closeAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
+	var fields []crdt.Field
+	err := t.Tx.Scan(pack.Key(holds.TableHold, system, string(id[:])), nil, func(_, b []byte) error {
+		h, err := holds.Decode(b)
+		if IsAbsence(h.Field) {
+			fields = append(fields, h.Field)
+		}
+		return err
+	})
+	for _, f := range fields {
+		err = errors.Join(err, holds.Close(t, system, id, f))
+	}
+	return err
+}
+
+func IsAbsence(f crdt.Field) bool {
+	_, _, ok := f.AbsenceOf()
+	return ok
+}
+
+// UpdateAbsenceHold opens or closes a system's hold for the absence register f.
+func UpdateAbsenceHold(t *txn.Txn, system string, id crdt.RecordID, f crdt.Field) error {
+	site, remoteSystem, _ := f.AbsenceOf()
+	p := t.PactOf(system)
+	if p == nil {
+		return nil
+	}
+	r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+	if err != nil {
+		return err
+	}
+	if site == t.Config.Site && remoteSystem == system {
+		return restoreMerge(t, system, &r)
+	}
+	sh, err := t.LoadShadow(system, id)
+	if err != nil {
+		return err
+	}
+	a, absent := decodeAbsence(&r)
+	if !absent || p.CheckFeedOp(&r.Op) != "" || !isSynced(sh) {
+		return holds.Close(t, system, id, f)
+	}
+	h := holds.Hold{System: system, Record: id, Field: f, Key: sh.Key, Code: holds.CodeMergedElsewhere, Version: r.Op.ID()}
+	where := fmt.Sprintf("at %s (system %s) the record", site, remoteSystem)
+	switch {
+	case !a.merged:
+		h.Code = holds.CodeMissingElsewhere
+		h.Message = where + " was moved, hidden or deleted; edits and comments made here do not reach it until it is back"
+	case a.survivor.IsZero():
+		h.Message = where + " was merged into one that is not shared; edits and comments made here no longer reach it"
+	default:
+		name := a.survivor.String()
+		survivor, err := t.LoadShadow(system, a.survivor)
+		if err != nil {
+			return err
+		}
+		if survivor != nil {
+			name = string(survivor.Key)
+		}
+		h.Message = where + " was merged into the counterpart of " + name + "; new comments and files are added there, but field edits are not"
+	}
+	return holds.Open(t, h)
+}
+
+// isSynced reports whether sh, which may be nil, is a link over which edits are synced.
+func isSynced(sh *shadow.Record) bool { return sh != nil && !sh.Detached && sh.Scope == shadow.InScope }
+
+// HoldWriteNotFound holds a record whose create or update failed with ClassNotFound.
+func HoldWriteNotFound(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	sh, err := t.LoadShadow(e.System, in.Record)
+	if err != nil {
+		return err
+	}
+	if sh == nil {
+		err = holds.Open(t, holds.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeNotFound, Outgoing: true, Message: e.Fault.Message})
+	} else {
+		_, err = HoldAbsent(t, e.System, sh, e.Fault)
+	}
+	if err != nil {
+		return err
+	}
+	return queue.BackOffMissing(t, e.System, intents.WorkItemOf(t, in), queue.State{}, t.Config.MaxRetryDelay())
+}

@@ -1,0 +1,241 @@
+package links
+
+import (
+	"errors"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// SyncMergeState updates the local links after a record's merge register changed. An unmerge is
+// applied only if isNew is set, because an operator may have unlinked the record since.
+func SyncMergeState(t *txn.Txn, p *pact.Pact, source crdt.RecordID, isNew bool) error {
+	target, everMerged, err := t.MergeTargetOf(p, source)
+	if err != nil || !everMerged || target.IsZero() && !isNew {
+		return err
+	}
+	if target.IsZero() {
+		return unmergeRecord(t, p, source)
+	}
+	if err := CopyToMergeTarget(t, p, source, target, false); err != nil {
+		return err
+	}
+	for _, system := range t.SystemsOf(p.Name) {
+		if err := relinkToMergeTarget(t, system, source, target); err != nil {
+			return err
+		}
+		more, err := refs.WakePending(t, system, "r"+string(source[:]))
+		if err == nil && more { // nothing else would wake the remaining references
+			err = startRefRewrite(t, p, source)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CopyToMergeTarget copies a merge source's newer values to its target, if this agent merged them.
+// That includes later edits by sites that had not received the merge. seen is set for the
+// command itself, because the operator has seen the values being replaced. Later replacements
+// create conflict records.
+func CopyToMergeTarget(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+	if ours, err := mergedByThisAgent(t, p, source); err != nil || !ours {
+		return err
+	}
+	return errors.Join(copyMergedFields(t, p, source, target, seen), queue.EnqueueInOtherSystems(t, "", p.Name, target))
+}
+
+// ResumeMergeCopy continues a copy that copyMergedFields left unfinished, if id is a merge source.
+func ResumeMergeCopy(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	target, _, err := t.MergeTargetOf(p, id)
+	if err != nil || target.IsZero() {
+		return err
+	}
+	if ours, err := mergedByThisAgent(t, p, id); err != nil || !ours {
+		return err
+	}
+	before := t.UsedBytes
+	if err := copyMergedFields(t, p, id, target, false); err != nil || t.UsedBytes == before {
+		return err
+	}
+	return queue.EnqueueInOtherSystems(t, "", p.Name, target)
+}
+
+func mergedByThisAgent(t *txn.Txn, p *pact.Pact, source crdt.RecordID) (bool, error) {
+	same, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: crdt.FieldMergedInto})
+	return t.IsOwnAuthor(same.Op.Author) && len(t.SystemsOf(p.Name)) > 0, err
+}
+
+// copyMergedFields emits the source's newer values for the target, all in this step if seen is set.
+// Otherwise it works in batches, and only after the feed has caught up, because values that were
+// already copied follow the merge in the feed.
+func copyMergedFields(t *txn.Txn, p *pact.Pact, source, target crdt.RecordID, seen bool) error {
+	feed, err := inbox.GetFeed(t.Tx, p.Name)
+	if err != nil {
+		return err
+	}
+	system := t.SystemsOf(p.Name)[0]
+	for i := range p.Fields {
+		f := &p.Fields[i]
+		if f.Type.IsCollection() || !f.MayWrite(t.Config.Site) {
+			continue
+		}
+		at := crdt.Key{Pact: p.Name, Type: p.Record, Record: source, Field: f.Name}
+		theirs, err := t.DesiredRegister(at)
+		if err != nil {
+			return err
+		}
+		at.Record = target
+		ours, err := t.DesiredRegister(at)
+		if err != nil {
+			return err
+		}
+		val, ok := txn.ReadableValue(p, &theirs)
+		current, known := txn.ReadableValue(p, &ours)
+		if !ok || theirs.Op.Stamp <= ours.Op.Stamp { // an equal value is emitted too, since an older edit may be in flight
+			continue
+		}
+		if !seen && (!feed.CaughtUp || t.BudgetExhausted()) {
+			return queue.EnqueueAt(t, system, queue.RecordItem(source), t.Now+t.Config.MinRetryDelay().Milliseconds())
+		}
+		t.UsedBytes += txn.OpOverheadBytes + len(theirs.Op.Value)
+		base, err := t.ShadowVersionOf(&ours)
+		if err != nil {
+			return err
+		}
+		if !seen && (!known || !current.Equal(val)) {
+			base = shadow.Version{}
+		}
+		if _, _, err := ops.Emit(t, ops.Spec{
+			Key: at, Value: val, System: system, Base: base.Base(), Above: max(ours.Op.Stamp, theirs.Op.Stamp),
+			When: model.EditTime{At: time.UnixMilli(theirs.Op.Stamp.Millis() + t.Self.AheadMillis), Class: theirs.Op.Evidence.Class},
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// relinkToMergeTarget links the local record of a merge source to the target. If the target already
+// has a local record, the source's is unlinked and held.
+func relinkToMergeTarget(t *txn.Txn, system string, source, target crdt.RecordID) error {
+	sh, err := t.LoadShadow(system, source)
+	if err != nil {
+		return err
+	}
+	if h, held, err := holds.Load(t, system, source, ""); err != nil || sh == nil && held && h.Code == holds.CodeMerged {
+		return err
+	} else if sh == nil { // a hold on its create is obsolete
+		return holds.Close(t, system, source, "")
+	}
+	in, err := intents.Load(t, system, source)
+	if err != nil {
+		return err
+	}
+	targetShadow, err := t.LoadShadow(system, target)
+	if err != nil {
+		return err
+	}
+	create, err := intents.Load(t, system, target) // can only be a create if the target is unlinked
+	if err != nil {
+		return err
+	}
+	if in != nil && in.AwaitsDriver() || targetShadow == nil && create != nil {
+		return queue.EnqueueAt(t, system, queue.RecordItem(source), t.Now+t.Config.MinRetryDelay().Milliseconds())
+	}
+	key := sh.Key
+	if targetShadow != nil {
+		return errors.Join(suspendLink(t, system, sh), EmitUnlink(t, system, source, key), holds.Open(t, holds.Hold{
+			System: system, Record: source, Key: key, Code: holds.CodeMerged, Outgoing: true,
+			Message: "this record and " + string(targetShadow.Key) + " are one thing; nothing travels from this one: close or delete it by hand",
+		}))
+	}
+	if in != nil {
+		err = intents.Delete(t, system, in)
+	}
+	if err := errors.Join(err, unlinkRecord(t, system, sh), EmitUnlink(t, system, source, key)); err != nil {
+		return err
+	}
+	current, err := Link(t, system, target, key, t.Self.Generation)
+	if err != nil {
+		return err
+	}
+	current.Matched = matchedOnce(sh)
+	return errors.Join(Emit(t, system, target, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+}
+
+// matchedOnce reports whether a local record is shared only while it is in scope. The flag moves
+// with the local record when it is relinked, so that the next read detects that it left the scope.
+func matchedOnce(sh *shadow.Record) bool { return sh.Matched || sh.Scope == shadow.OutOfScope }
+
+// EnqueueIfMerged enqueues a newly linked record if it is a merge source. Its create may have been
+// open when the merge arrived.
+func EnqueueIfMerged(t *txn.Txn, system string, id crdt.RecordID) error {
+	target, _, err := t.MergeTargetOf(t.PactOf(system), id)
+	if err != nil || target.IsZero() {
+		return err
+	}
+	return queue.EnqueueNow(t, system, queue.RecordItem(id))
+}
+
+// RevisitLinked enqueues a read of a linked record, or completes its merge if that waited for a
+// write.
+func RevisitLinked(t *txn.Txn, system string, sh *shadow.Record) error {
+	target, _, err := t.MergeTargetOf(t.PactOf(system), sh.ID)
+	if err != nil || target.IsZero() {
+		return errors.Join(err, queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)))
+	}
+	return relinkToMergeTarget(t, system, sh.ID, target)
+}
+
+// unmergeRecord gives a former merge source its own local record in every system again.
+func unmergeRecord(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	for _, system := range t.SystemsOf(p.Name) {
+		if err := restoreUnmergedLink(t, p, system, id); err != nil {
+			return err
+		}
+	}
+	return startRefRewrite(t, p, id)
+}
+
+// restoreUnmergedLink links an unmerged record to its previous local record, or enqueues its
+// create.
+func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.RecordID) error {
+	key, ok, err := unlinkedKeyOf(t, p, system, id)
+	if err != nil || !ok {
+		return errors.Join(err, queue.EnqueueNow(t, system, queue.RecordItem(id)))
+	}
+	in := false
+	if other, taken, err := t.RecordByKey(system, key); err != nil {
+		return err
+	} else if taken { // the target took over this local record, and now needs a new one
+		sh, err := t.LoadShadow(system, other)
+		if err != nil {
+			return err
+		}
+		in = matchedOnce(sh)
+		if err := errors.Join(
+			unlinkRecord(t, system, sh), EmitLinkValue(t, system, other, value.Text("")), queue.EnqueueNow(t, system, queue.RecordItem(other)), startRefRewrite(t, p, other),
+		); err != nil {
+			return err
+		}
+	}
+	current, err := resumeLink(t, system, id, key)
+	if err != nil {
+		return err
+	}
+	current.Matched = current.Matched || in
+	return errors.Join(t.Tx.Delete(refs.UnlinkedKey(system, key)), Emit(t, system, id, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+}

@@ -1,0 +1,273 @@
+package links
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// localNaturalKey returns the ID derived from a local record's natural key. ok is false if the pact
+// has no natural key or the record lacks part of it.
+func localNaturalKey(t *txn.Txn, rc *record.Context) (natural crdt.RecordID, ok bool) {
+	values := make([]value.Value, 0, len(rc.Pact.Key))
+	for _, f := range rc.Pact.Key {
+		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+		if !complete {
+			return natural, false
+		}
+		val, problem := rc.Sys.Binding.Get(f, observed)
+		if problem != nil || val.IsNull() {
+			return natural, false
+		}
+		values = append(values, val)
+	}
+	return crdt.NaturalID(rc.Pact.Name, rc.Pact.Record, values), len(values) > 0
+}
+
+// sharedNaturalKey is like localNaturalKey for the current values of a shared record.
+func sharedNaturalKey(t *txn.Txn, p *pact.Pact, id crdt.RecordID) (natural crdt.RecordID, ok bool, err error) {
+	values := make([]value.Value, 0, len(p.Key))
+	for _, f := range p.Key {
+		r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: f})
+		if err != nil {
+			return natural, false, err
+		}
+		val, ok := txn.ReadableValue(p, &r)
+		if !ok || val.IsNull() {
+			return natural, false, nil
+		}
+		values = append(values, val)
+	}
+	return crdt.NaturalID(p.Name, p.Record, values), len(values) > 0, nil
+}
+
+// IndexNaturalKey indexes a record by its natural key if r is part of that key.
+func IndexNaturalKey(t *txn.Txn, p *pact.Pact, r *crdt.Register) error {
+	if !slices.Contains(p.Key, r.Op.Key.Field) {
+		return nil
+	}
+	natural, ok, err := sharedNaturalKey(t, p, r.Op.Key.Record)
+	if err != nil || !ok {
+		return err
+	}
+	return inbox.IndexNaturalKey(t.Tx, p.Name, natural, r.Op.Key.Record)
+}
+
+// ReindexIfKeyChanged restarts a pact's feed and its systems' listings if the fields of its natural
+// key changed, so that every record is indexed again. The caller stores f.
+func ReindexIfKeyChanged(t *txn.Txn, p *pact.Pact, f *inbox.Feed) error {
+	changed, err := inbox.SetKeyFields(t.Tx, p.Name, p.Key)
+	if err != nil || !changed {
+		return err
+	}
+	f.Offset, f.CaughtUp = 0, false
+	for _, system := range t.SystemsOf(p.Name) {
+		err = errors.Join(err, queue.UpdateSystemState(t, system, func(st *queue.SystemState) {
+			st.Cursor, st.ListedMillis, st.InitialScanDone = nil, 0, false
+		}))
+	}
+	return err
+}
+
+// recordsWithKey returns the shared records that currently have a natural key, sorted by ID.
+func recordsWithKey(t *txn.Txn, p *pact.Pact, natural crdt.RecordID) ([]crdt.RecordID, error) {
+	known, err := inbox.ByNaturalKey(t.Tx, p.Name, natural)
+	if err != nil {
+		return nil, err
+	}
+	known = append(known, natural) // may be this agent's record, not yet in the feed
+	slices.SortFunc(known, func(a, b crdt.RecordID) int { return slices.Compare(a[:], b[:]) })
+	var out []crdt.RecordID
+	for _, id := range slices.Compact(known) {
+		has, ok, err := sharedNaturalKey(t, p, id)
+		if err != nil {
+			return nil, err
+		}
+		if ok && has == natural {
+			out = append(out, id)
+		}
+	}
+	return out, nil
+}
+
+// MatchByKey returns the shared record that has a local record's natural key, and whether there is
+// one. It prefers an unlinked record, then one whose local record is gone. If there is none, the ID
+// is derived from the key. It is own instead if the record has no natural key, or if the derived ID
+// belongs to a record whose key has since changed.
+func MatchByKey(t *txn.Txn, rc *record.Context, own crdt.RecordID) (id crdt.RecordID, known bool, err error) {
+	natural, ok := localNaturalKey(t, rc)
+	if !ok {
+		return own, false, nil
+	}
+	all, err := recordsWithKey(t, rc.Pact, natural)
+	if err != nil {
+		return own, false, err
+	}
+	if len(all) == 0 {
+		life, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: natural, Field: crdt.FieldLifecycle})
+		if err != nil || !life.IsZero() {
+			return own, false, err
+		}
+		return natural, false, nil
+	}
+	best, rank := all[0], 0
+	for _, id := range all {
+		sh, err := t.LoadShadow(rc.System, id)
+		if err != nil {
+			return own, false, err
+		}
+		score := 1
+		if sh == nil {
+			score = 3
+		} else if gone, err := refs.IsLocalRecordGone(t, rc.System, sh); err != nil {
+			return own, false, err
+		} else if gone {
+			score = 2
+		}
+		if score > rank {
+			best, rank = id, score
+		}
+	}
+	return best, true, nil
+}
+
+// CreatedAfter reports whether a local record was created after the version r. If the system has no
+// creation times, as in a SQL table, the last change counts.
+func CreatedAfter(t *txn.Txn, rc *record.Context, r *crdt.Register) bool {
+	created := cmp.Or(model.Millis(rc.Rec.Created), model.Millis(rc.Rec.Updated))
+	return created != 0 && created-rc.ClockAhead.Milliseconds()-t.Self.AheadMillis > r.Op.Stamp.Millis()
+}
+
+// IndexUnlinked indexes an unlinked local record by its natural key. If the key changed or the
+// record was deleted, it enqueues the shared records that have the old key.
+func IndexUnlinked(t *txn.Txn, rc *record.Context, outOfScope bool) error {
+	if len(rc.Pact.Key) == 0 {
+		return nil
+	}
+	was, had, err := shadow.DropUnlinked(t.Tx, rc.System, rc.Rec.Key)
+	if err != nil {
+		return err
+	}
+	natural, ok := localNaturalKey(t, rc)
+	if ok && !rc.Rec.Deleted {
+		if err := shadow.PutUnlinked(t.Tx, rc.System, natural, shadow.Unlinked{Key: rc.Rec.Key, OutOfScope: outOfScope}); err != nil {
+			return err
+		}
+	}
+	if !had || ok && was == natural && !rc.Rec.Deleted {
+		return nil
+	}
+	return enqueueUnlinkedWithKey(t, rc.System, rc.Pact, was)
+}
+
+// enqueueUnlinkedWithKey enqueues the shared records that have a natural key and no local record.
+func enqueueUnlinkedWithKey(t *txn.Txn, system string, p *pact.Pact, natural crdt.RecordID) error {
+	all, err := recordsWithKey(t, p, natural)
+	for i := 0; err == nil && i < len(all); i++ {
+		var sh *shadow.Record
+		if sh, err = t.LoadShadow(system, all[i]); err == nil && sh == nil {
+			err = queue.EnqueueNow(t, system, queue.RecordItem(all[i]))
+		}
+	}
+	return err
+}
+
+// FindReplacement returns an unlinked local record in scope that has the natural key of id.
+func FindReplacement(t *txn.Txn, system string, p *pact.Pact, id crdt.RecordID) (key connectors.Key, ok bool, err error) {
+	natural, ok, err := sharedNaturalKey(t, p, id)
+	if err != nil || !ok {
+		return "", false, err
+	}
+	all, err := shadow.ListUnlinked(t.Tx, system, natural)
+	for _, st := range all {
+		if !st.OutOfScope {
+			return st.Key, true, err
+		}
+	}
+	return "", false, err
+}
+
+// awaitInitialScan postpones a record until the system's existing records may have been read. The
+// wait is a millisecond per queued item, so that a small first load is not delayed and a large one
+// is not slowed down by retries.
+func awaitInitialScan(t *txn.Txn, system string, id crdt.RecordID) error {
+	st, err := queue.LoadSystemState(t.Tx, system)
+	if err != nil {
+		return err
+	}
+	wait := max(min(int64(st.Items), t.Config.MaxRetryDelay().Milliseconds()/10), t.Config.MinRetryDelay().Milliseconds())
+	return queue.EnqueueAt(t, system, queue.RecordItem(id), t.Now+wait)
+}
+
+// DeferCreateOnKeyMatch reports whether a shared record must not be created yet, because a local
+// record may have the same natural key. If so, it schedules a retry or opens a hold.
+func DeferCreateOnKeyMatch(t *txn.Txn, rc *record.Context, id crdt.RecordID, life crdt.OpID, attempts uint64) (bool, error) {
+	if len(rc.Pact.Key) == 0 {
+		return false, nil
+	}
+	natural, ok, err := sharedNaturalKey(t, rc.Pact, id)
+	if err != nil || !ok {
+		return false, err
+	}
+	if all, err := pollInitialScan(t, rc.System); err != nil || !all {
+		return true, errors.Join(err, awaitInitialScan(t, rc.System, id))
+	}
+	held := func(code, message string) (bool, error) {
+		return true, holds.Open(t, holds.Hold{System: rc.System, Record: id, Code: code, Message: message, Version: life})
+	}
+	unlinked, err := shadow.ListUnlinked(t.Tx, rc.System, natural)
+	if err != nil {
+		return false, err
+	}
+	if len(unlinked) > 0 {
+		st := unlinked[0]
+		if st.OutOfScope {
+			return held(holds.CodeKeyOutOfScope, "record "+string(st.Key)+" here has the same key, and the binding keeps it out")
+		}
+		return true, errors.Join(queue.EnqueueNow(t, rc.System, queue.KeyItem(st.Key)), queue.RetryLater(t, rc.System, queue.RecordItem(id), attempts, 0))
+	}
+	all, err := recordsWithKey(t, rc.Pact, natural)
+	for i := 0; err == nil && i < len(all); i++ {
+		if sh, err := t.LoadShadow(rc.System, all[i]); err != nil {
+			return false, err
+		} else if sh != nil && all[i] != id {
+			return held(holds.CodeDuplicateKey, "record "+string(sh.Key)+" here has the same key, and is another record of the pact")
+		}
+	}
+	return false, err
+}
+
+// pollInitialScan reports whether every record of the system's first listing has been read, and
+// stores a positive result.
+func pollInitialScan(t *txn.Txn, system string) (bool, error) {
+	st, err := queue.LoadSystemState(t.Tx, system)
+	if err != nil || st.InitialScanDone || st.ListedMillis == 0 {
+		return st.InitialScanDone, err
+	}
+	if all, err := queue.HasUnreadUnlinked(t, system); err != nil || all {
+		return false, err
+	}
+	return true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.InitialScanDone = true })
+}
+
+// ForgetUnlinked removes an unlinked local record that no longer exists from the natural key index.
+func ForgetUnlinked(t *txn.Txn, system string, key connectors.Key) error {
+	natural, had, err := shadow.DropUnlinked(t.Tx, system, key)
+	if err != nil || !had {
+		return err
+	}
+	return enqueueUnlinkedWithKey(t, system, t.PactOf(system), natural)
+}

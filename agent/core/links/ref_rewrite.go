@@ -1,0 +1,115 @@
+package links
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+const tableRefRewrite = 'R' // pact, record -> refRewrite
+
+const refRewriteVersion = 1
+
+// Limits per step on the registers scanned and the references rewritten. Each reference costs the
+// write of a whole shadow.
+const (
+	maxRefRewriteReads = 4096
+	maxRefRewrites     = 8
+)
+
+// refRewrite is the state of a scan of a pact's registers for references to one record.
+type refRewrite struct {
+	Pact   crdt.Pact
+	Record crdt.RecordID
+	From   string // key of the next register; "" at the start
+}
+
+func (scan refRewrite) key() []byte {
+	return pack.Key(tableRefRewrite, string(scan.Pact), string(scan.Record[:]))
+}
+
+func encodeRefRewrite(scan refRewrite) []byte {
+	w := pack.NewWriter(refRewriteVersion)
+	w.String(string(scan.Pact))
+	w.Record(scan.Record)
+	w.String(scan.From)
+	return w.Bytes()
+}
+
+func decodeRefRewrite(b []byte) (refRewrite, error) {
+	r := pack.NewReader(b, refRewriteVersion)
+	scan := refRewrite{Pact: crdt.Pact(r.String()), Record: r.Record(), From: r.String()}
+	return scan, r.Close("repointing")
+}
+
+// startRefRewrite schedules rewriting all references to a record whose local key may have changed.
+// Later steps do the work, since it may exceed one transaction.
+func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
+	if !slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type.IsRef() }) {
+		return nil
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	scan := refRewrite{Pact: p.Name, Record: id}
+	return t.Tx.Set(scan.key(), encodeRefRewrite(scan))
+}
+
+// AdvanceRefRewrite processes one batch of the first pending rewrite of an active pact.
+func AdvanceRefRewrite(t *txn.Txn) error {
+	var scan refRewrite
+	var p *pact.Pact
+	err := t.Tx.Scan(pack.Key(tableRefRewrite), nil, func(_, b []byte) (err error) {
+		if scan, err = decodeRefRewrite(b); err != nil {
+			return err
+		}
+		if p = t.Config.Pacts[scan.Pact]; p != nil {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil || p == nil {
+		return err
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	refs, next, err := nextRefsTo(t, p, scan)
+	for i := 0; err == nil && i < len(refs); i++ { // clear the shadow's version, so that reconcile writes the field
+		err = errors.Join(fields.ReplaceVersion(t, refs[i].Key, refs[i].ID(), shadow.Version{}), queue.EnqueueInAllSystems(t, refs[i].Key))
+	}
+	if scan.From = next; next == "" {
+		return errors.Join(err, t.Tx.Delete(scan.key()))
+	}
+	return errors.Join(err, t.Tx.Set(scan.key(), encodeRefRewrite(scan)))
+}
+
+// nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its
+// end.
+func nextRefsTo(t *txn.Txn, p *pact.Pact, scan refRewrite) (refs []crdt.Op, next string, err error) {
+	var from []byte
+	if scan.From != "" {
+		from = []byte(scan.From)
+	}
+	reads, single, element := 0, value.Bytes(scan.Record[:]), crdt.Present(scan.Record.String())
+	err = inbox.Scan(t.Tx, p.Name, from, func(key []byte, r crdt.Register) error {
+		if reads++; reads > maxRefRewriteReads || len(refs) == maxRefRewrites {
+			next = string(key)
+			return store.ErrStop
+		}
+		if f, ok := p.FieldForRegister(r.Op.Key.Field); ok && f.Type.IsRef() {
+			if v, ok := txn.ReadableValue(p, &r); ok && (v.Equal(single) || v.Equal(element)) {
+				refs = append(refs, r.Op)
+			}
+		}
+		return nil
+	})
+	return refs, next, err
+}

@@ -1,0 +1,31 @@
+package model
+
+// BrakeKind names the kind of change that a brake stops. It is a bounded set, usable as a metric
+// label. "Out" is from a system to its pact; "in" is from the pact to the system.
+type BrakeKind string
+
+// Kinds of brakes. BrakeRestored has no limit: it stops every record that reverted to an older
+// state. BrakeSyncLoop applies to single fields.
+const (
+	BrakeDeleteOut BrakeKind = "delete_out"
+	BrakeCreateOut BrakeKind = "create_out"
+	BrakeChangeOut BrakeKind = "change_out"
+	BrakeDeleteIn  BrakeKind = "delete_in"
+	BrakeCreateIn  BrakeKind = "create_in"
+	BrakeChangeIn  BrakeKind = "change_in"
+	BrakeRestored  BrakeKind = "restored"
+	BrakeSyncLoop  BrakeKind = "sync_loop"
+)
+
+// BrakeKinds returns all kinds.
+func BrakeKinds() []BrakeKind {
+	return []BrakeKind{
+		BrakeDeleteOut, BrakeCreateOut, BrakeChangeOut, BrakeDeleteIn, BrakeCreateIn, BrakeChangeIn, BrakeRestored, BrakeSyncLoop,
+	}
+}
+
+// BrakePrefix starts the code of every hold that a brake opens.
+const BrakePrefix = "brake."
+
+// Code returns the code of the holds that the brake opens.
+func (k BrakeKind) Code() string { return BrakePrefix + string(k) }

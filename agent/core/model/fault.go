@@ -1,0 +1,31 @@
+package model
+
+import (
+	"errors"
+	"time"
+
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Fault is the part of a connector's error that the core needs.
+type Fault struct {
+	Class      connectors.Class
+	Field      string // local field at fault, "" if unknown
+	Message    string // truncated, without field values
+	RetryAfter time.Duration
+	MergedInto connectors.Key // as in connectors.Error
+}
+
+// FaultOf converts a connector's error to a Fault, and nil to nil. An error that is not a
+// connectors.Error is classified as ambiguous.
+func FaultOf(err error) *Fault {
+	if err == nil {
+		return nil
+	}
+	f := &Fault{Class: connectors.ClassOf(err), Message: "the connector gave no reason"}
+	var e *connectors.Error
+	if errors.As(err, &e) {
+		f.Field, f.Message, f.RetryAfter, f.MergedInto = e.Field, e.Message, e.RetryAfter, e.MergedInto
+	}
+	return f
+}

@@ -1,0 +1,4 @@
+package model
+
+// IntentID identifies one write. It is unique within a store.
+type IntentID uint64

@@ -1,0 +1,149 @@
+package model
+
+import (
+	"crypto/sha256"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+// TextsOf returns the distinct texts in a list.
+func TextsOf(v value.Value) []string {
+	var out []string
+	for i := range v.Len() {
+		if v.Kind() != value.KindList {
+			return nil
+		}
+		if item := v.At(i); item.Kind() == value.KindText && !slices.Contains(out, item.AsText()) {
+			out = append(out, item.AsText())
+		}
+	}
+	return out
+}
+
+type Tuple = map[string]value.Value
+
+// TupleOf selects the local fields that make up one shared field. ok is false if any of them is
+// missing.
+func TupleOf(observed Tuple, locals []string) (t Tuple, ok bool) {
+	t = make(Tuple, len(locals))
+	for _, name := range locals {
+		v, ok := observed[name]
+		if !ok {
+			return nil, false
+		}
+		t[name] = v
+	}
+	return t, true
+}
+
+func EqualTuple(a, b Tuple) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for name, v := range a {
+		w, ok := b[name]
+		if !ok || !v.Equal(w) {
+			return false
+		}
+	}
+	return true
+}
+
+// Overlay returns a copy of base with the values that over has for the same names.
+func Overlay(base, over Tuple) Tuple {
+	out := make(Tuple, len(base))
+	for name, v := range base {
+		if w, ok := over[name]; ok {
+			v = w
+		}
+		out[name] = v
+	}
+	return out
+}
+
+// EqualNormalized compares two tuples, applying NormalizeText to the named fields.
+func EqualNormalized(a, b Tuple, normalizes []string) bool {
+	if len(a) != len(b) {
+		return false
+	}
+	for name, v := range a {
+		w, ok := b[name]
+		if !ok {
+			return false
+		}
+		if slices.Contains(normalizes, name) {
+			v, w = NormalizeText(v), NormalizeText(w)
+		}
+		if !v.Equal(w) {
+			return false
+		}
+	}
+	return true
+}
+
+// TrimTextValue undoes common changes to text: line ends, and trailing and surrounding white space.
+// An empty text becomes null.
+func TrimTextValue(v value.Value) value.Value {
+	if v.Kind() != value.KindText {
+		return v
+	}
+	s := TrimText(v.AsText())
+	if s == "" {
+		return value.Null()
+	}
+	return value.Text(s)
+}
+
+// NormalizeText reduces a text to its lowercase letters and digits, so that case, white space and
+// markup do not matter. A text without any is only trimmed.
+func NormalizeText(v value.Value) value.Value {
+	if v.Kind() != value.KindText {
+		return v
+	}
+	letters := strings.Map(func(r rune) rune {
+		if unicode.IsLetter(r) || unicode.IsNumber(r) {
+			return unicode.ToLower(r)
+		}
+		return -1
+	}, v.AsText())
+	if letters == "" {
+		return TrimTextValue(v)
+	}
+	return value.Text(letters)
+}
+
+func TrimText(s string) string {
+	lines := strings.Split(strings.ReplaceAll(s, "\r\n", "\n"), "\n")
+	for i := range lines {
+		lines[i] = strings.TrimRight(lines[i], " \t\r\u00a0")
+	}
+	return strings.TrimSpace(strings.Join(lines, "\n"))
+}
+
+func PlainList(r *crdt.Register) (value.Value, bool) {
+	v, err := crdt.OpenPlain(r.Op.Value)
+	return v, err == nil && v.Kind() == value.KindList
+}
+
+// ChangedValues returns the writes that differ from the observed values.
+func ChangedValues(writes, observed map[string]value.Value) Tuple {
+	out := Tuple{}
+	for name, w := range writes {
+		if current, ok := observed[name]; !ok || !current.Equal(w) {
+			out[name] = w
+		}
+	}
+	return out
+}
+
+func Digest(trace Tuple) string {
+	w := pack.NewWriter(1)
+	w.Values(trace)
+	sum := sha256.Sum256(w.Bytes())
+	return string(sum[:])
+}

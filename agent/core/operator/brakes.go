@@ -1,0 +1,55 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+)
+
+// resolveBrakeBatch limits the holds that one event.ResolveBrakeCommand handles, to fit in a store
+// transaction.
+const resolveBrakeBatch = 64
+
+func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
+	var held []holds.Hold
+	err := holds.Each(t.Tx, e.System, e.After, func(h holds.Hold) error {
+		if h.Code != e.Kind.Code() || e.BeforeMillis != 0 && h.SinceMillis >= e.BeforeMillis {
+			return nil
+		}
+		if held = append(held, h); len(held) == resolveBrakeBatch {
+			return store.ErrStop
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	result := effect.ResolveBrakeResult{}
+	for i := range held {
+		h := &held[i]
+		if discarded, err := holds.IsSkipped(t.Tx, h); err != nil {
+			return err
+		} else if discarded {
+			continue
+		}
+		result.Done++
+		if e.Discard {
+			err = resolveHold(t, h, event.ResolveHoldCommand{Skip: true, By: e.By, Reason: e.Reason})
+		} else {
+			err = HandleReleaseHold(t, event.ReleaseHoldCommand{System: h.System, Record: h.Record, Field: h.Field})
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(held) == resolveBrakeBatch {
+		result.Next = held[len(held)-1].Cursor()
+	} else if err := t.Tx.Delete(brakes.Key(e.System, e.Kind)); err != nil {
+		return err
+	}
+	t.AddEffect(result)
+	return nil
+}

@@ -1,0 +1,150 @@
+package operator
+
+import (
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+func HandleUndo(t *txn.Txn, e event.UndoCommand) error {
+	answer, err := applyUndo(t, e)
+	if err == nil {
+		t.AddEffect(answer)
+	}
+	return err
+}
+
+func applyUndo(t *txn.Txn, e event.UndoCommand) (effect.CommandResult, error) {
+	refuse := func(code, message string) (effect.CommandResult, error) {
+		return effect.CommandResult{Refusal: effect.Refusal{Code: code, Message: message, Temporary: code == effect.RefusedBusy}}, nil
+	}
+	p := t.Config.Pacts[e.Pact]
+	systems := t.SystemsOf(e.Pact)
+	if p == nil || len(systems) == 0 {
+		return refuse(effect.RefusedUnknown, "this agent does not serve the pact")
+	}
+	key := crdt.Key{Pact: e.Pact, Type: p.Record, Record: e.Record, Field: e.Field}
+	counter, _, share := e.Field.ShareOf()
+	if share {
+		if refusal, err := checkDeltaUndo(t, key, e.Op); err != nil || refusal.Code != "" {
+			return effect.CommandResult{Refusal: refusal}, err
+		}
+		key.Field = crdt.ShareField(counter, t.Author())
+	}
+	r, own, err := txn.Desired(t.Tx, key)
+	base := crdt.Base{Pred: e.Op, Origin: r.Origin}
+	switch {
+	case err != nil:
+		return effect.CommandResult{}, err
+	case share:
+		had, _ := txn.ReadableValue(p, &r)
+		c := crdt.Counter{Shares: map[crdt.Author]int64{t.Author(): had.AsInt()}}
+		sum, overflow := c.ShareAfter(t.Author(), -e.Delta)
+		if overflow != nil {
+			return refuse("counter.overflow", overflow.Error())
+		}
+		on, err := t.ShadowVersionOf(&r)
+		if err != nil {
+			return effect.CommandResult{}, err
+		}
+		base, e.Value = on.Base(), crdt.Plain(value.Int(sum))
+	case r.Op.ID() != e.Op:
+		return refuse(effect.RefusedFieldChanged, "somebody has written the field since")
+	case own || r.Origin.IsZero():
+		return refuse(effect.RefusedBusy, "what stands in the field is still on its way between this agent and the hub")
+	}
+	val, refusal, err := conflicts.ValidateRestoredValue(t, p, key, e.Value)
+	if err != nil || refusal.Code != "" {
+		return effect.CommandResult{Refusal: refusal}, err
+	}
+	version, ok, err := ops.Emit(t, ops.Spec{
+		Key: key, Value: val, System: systems[0], When: model.EditTime{Class: crdt.EvidenceCommit},
+		Base: base, Above: r.Op.Stamp,
+	})
+	if err != nil {
+		return effect.CommandResult{}, err
+	}
+	if !ok {
+		return refuse("stamp.exhausted", "no stamp is left above the version that stands now")
+	}
+	t.AddJournalLine(key.Pact, key.Record, journal.Line{Kind: journal.Undone, Field: key.Field, Op: version.ID, Base: e.Op, Note: e.Note})
+	return effect.CommandResult{Op: version.ID}, queue.EnqueueInOtherSystems(t, "", e.Pact, e.Record)
+}
+
+// CounterLedger determines which deltas of one counter this agent may undo. An undo is an opposite
+// delta that does not name the delta it cancels. To prevent a double undo, only the agent that
+// emitted a delta may undo it, and only while its journal has all its later deltas of that counter.
+type CounterLedger struct {
+	cfg                        *model.Config
+	emitted, undone, reversals map[crdt.OpID]bool
+	// gap is the newest incarnation whose last delta is missing from the journal, or 0.
+	gap uint64
+}
+
+// LoadCounterLedger reads the ledger of the counter to which the register share belongs. The result
+// is reliable only after the feed has caught up. It returns only store errors.
+func LoadCounterLedger(tx store.Tx, cfg *model.Config, share crdt.Key) (*CounterLedger, error) {
+	l := &CounterLedger{cfg: cfg, emitted: map[crdt.OpID]bool{}, undone: map[crdt.OpID]bool{}, reversals: map[crdt.OpID]bool{}}
+	counter := model.VisibleField(share.Field)
+	if err := journal.Scan(tx, share.Pact, share.Record, 0, func(line journal.Line) error {
+		switch {
+		case model.VisibleField(line.Field) != counter:
+		case line.Kind == journal.Edited:
+			l.emitted[line.Op] = true
+		case line.Kind == journal.Undone:
+			l.undone[line.Base], l.reversals[line.Op] = true, true
+		}
+		return nil
+	}); err != nil {
+		return nil, err
+	}
+	parts, err := inbox.PartsOf(tx, share)
+	for i := range parts {
+		op := &parts[i].Op
+		if of, author, ok := op.Key.Field.ShareOf(); ok && of == counter && l.isOwn(author) && !l.emitted[op.ID()] {
+			l.gap = max(l.gap, author.Incarnation)
+		}
+	}
+	return l, err
+}
+
+func (l *CounterLedger) isOwn(a crdt.Author) bool {
+	return a.Site == l.cfg.Site && a.Agent == l.cfg.Agent
+}
+
+// IsReversal reports whether op is a delta that undid another one.
+func (l *CounterLedger) IsReversal(op crdt.OpID) bool { return l.reversals[op] }
+
+// CheckUndo returns the reason why the delta op cannot be undone, or the zero Refusal if it can.
+func (l *CounterLedger) CheckUndo(op crdt.OpID) effect.Refusal {
+	switch {
+	case !l.isOwn(op.Author):
+		return effect.Refusal{Code: effect.RefusedForeignDelta, Message: "only the agent that said a movement takes it back"}
+	case l.undone[op]:
+		return effect.Refusal{Code: effect.RefusedAlreadyUndone, Message: "the movement was taken back already"}
+	case !l.emitted[op] || op.Author.Incarnation <= l.gap:
+		return effect.Refusal{Code: effect.RefusedUndoUnknown, Message: "the journal does not tell whether the movement was taken back already"}
+	}
+	return effect.Refusal{}
+}
+
+// checkDeltaUndo is [CounterLedger.CheckUndo], but refuses until the feed has caught up.
+func checkDeltaUndo(t *txn.Txn, share crdt.Key, op crdt.OpID) (effect.Refusal, error) {
+	if feed, err := inbox.GetFeed(t.Tx, share.Pact); err != nil || !feed.CaughtUp {
+		return effect.Refusal{Code: effect.RefusedBusy, Message: "the feed was not read to its head yet", Temporary: true}, err
+	}
+	l, err := LoadCounterLedger(t.Tx, t.Config, share)
+	if err != nil {
+		return effect.Refusal{}, err
+	}
+	return l.CheckUndo(op), nil
+}

@@ -1,0 +1,82 @@
+package pipeline
+
+import (
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+)
+
+const TableSelected = '+' // system, local key -> nothing
+
+const SelectedVersion = 1
+
+// predatesBackfill reports whether a record was last changed before System.BackfillBefore.
+func predatesBackfill(t *txn.Txn, system string, rec *connectors.Record) bool {
+	return !rec.Updated.IsZero() && rec.Updated.Before(t.Config.Systems[system].BackfillBefore)
+}
+
+// SelectForBackfill marks an old unlinked record as selected by a backfill. The mark outlasts the
+// job, because a brake may hold the record for longer.
+func SelectForBackfill(t *txn.Txn, system string, rec *connectors.Record) error {
+	if _, linked, err := t.RecordByKey(system, rec.Key); err != nil || linked || !predatesBackfill(t, system, rec) || t.Config.Systems[system].Manual {
+		return err
+	}
+	return t.Tx.Set(pack.Key(TableSelected, system, string(rec.Key)), []byte{SelectedVersion})
+}
+
+// awaitsBackfill reports whether a record is old and no backfill has selected it.
+func awaitsBackfill(t *txn.Txn, rc *record.Context) (bool, error) {
+	if !predatesBackfill(t, rc.System, rc.Rec) {
+		return false, nil
+	}
+	_, selected, err := t.Tx.Get(pack.Key(TableSelected, rc.System, string(rc.Rec.Key)))
+	return !selected, err
+}
+
+// markBackfill marks a record that is being shared, unless a live edit caused that.
+func markBackfill(t *txn.Txn, rc *record.Context) error {
+	times, _, err := intents.LoadBackfillTimes(t, rc.System)
+	if err != nil {
+		return err
+	}
+	updatedMillis := model.Millis(rc.Rec.Updated)
+	if rc.ClockAhead.Abs() >= model.MinClockCorrection {
+		updatedMillis -= rc.ClockAhead.Milliseconds()
+	}
+	if rc.Rec.Updated.IsZero() || updatedMillis >= times.BeforeMillis {
+		return nil
+	}
+	key := rc.Key(crdt.BackfillField(t.Config.Site, t.Config.Agent))
+	r, err := t.DesiredRegister(key)
+	if err != nil {
+		return err
+	}
+	if !r.IsZero() {
+		return nil
+	}
+	_, _, err = ops.Emit(t, ops.Spec{Key: key, Value: value.Bool(true), System: rc.System, When: model.EditTime{Class: crdt.EvidencePoll}})
+	return err
+}
+
+// awaitsRequest reports whether an unlinked record of a manual system must stay unshared. An
+// existing link register of id shows that it was requested before the store was lost.
+func awaitsRequest(t *txn.Txn, rc *record.Context, id crdt.RecordID, naturalKey bool) (bool, error) {
+	if !rc.Sys.Manual {
+		return false, nil
+	}
+	_, requested, err := t.Tx.Get(pack.Key(TableSelected, rc.System, string(rc.Rec.Key)))
+	if err != nil {
+		return false, err
+	}
+	if requested || naturalKey { // another local record may have had the same natural key
+		return !requested, nil
+	}
+	link, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: crdt.LinkField(t.Config.Site, rc.System)})
+	return link.IsZero(), err
+}

@@ -1,0 +1,157 @@
+package pipeline
+
+import (
+	"slices"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/checkpoint"
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// currentCheckpoint returns the checkpoint of the shadow as it is now. It leaves out fields
+// whose local edit is held unpublished, so that a rebuilt store captures that edit again.
+func currentCheckpoint(t *txn.Txn, rc *record.Context) (*checkpoint.Checkpoint, error) {
+	c := &checkpoint.Checkpoint{Mark: model.LastMark(rc.Rec.History), Fields: map[string]checkpoint.Field{}}
+	for _, f := range rc.Sys.Binding.Fields() {
+		sh := rc.Shadow.Fields[f]
+		if _, element := f.ElementOf(); sh.Observed == nil || element && len(c.Fields) >= checkpoint.MaxFields {
+			continue
+		}
+		h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+		if err != nil {
+			return nil, err
+		}
+		if !held || !h.Outgoing || holds.IsConflict(&h) {
+			c.Fields[checkpoint.ShortHash(string(f))] = checkpoint.NewField(sh.Observed, sh.Version.ID, sh.Version.Stamp)
+		}
+	}
+	return c, nil
+}
+
+// saveCheckpoint publishes a new checkpoint if a rebuilt store would need it, or if force is
+// set. before holds the shadow's fields as they were before this read.
+func saveCheckpoint(t *txn.Txn, rc *record.Context, before map[crdt.Field]shadow.Field, force bool) error {
+	link, saved, err := record.LoadCheckpoint(t, rc)
+	if err != nil || saved == nil {
+		return err
+	}
+	current, err := currentCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	needed := force
+	for _, f := range rc.Sys.Binding.Fields() {
+		old, _ := saved.Field(f)
+		fresh, ok := current.Field(f)
+		sh := rc.Shadow.Fields[f]
+		changed := sh.Version.ID != before[f].Version.ID || !model.EqualTuple(sh.Observed, before[f].Observed)
+		if before[f].Observed == nil && fresh.Shown == old.Shown {
+			changed = false // the shadow was only rebuilt
+		}
+		if needed || !ok || fresh == old || !changed && saved.Fields != nil {
+			continue
+		}
+		explained, err := historyExplains(t, rc, f, changed)
+		if err != nil {
+			return err
+		}
+		needed = !explained
+	}
+	if !needed {
+		return nil
+	}
+	current.Respelled = listRespellings(rc)
+	if current.Copies, err = keylessCopies(t, rc); err != nil {
+		return err
+	}
+	base, err := t.ShadowVersionOf(&link)
+	if err != nil {
+		return err
+	}
+	// The stamp stays in the same millisecond, because it records when the record was linked.
+	_, _, err = ops.Emit(t, ops.Spec{
+		Key: link.Op.Key, Value: current.LinkValue(rc.Shadow.Key), Sealed: true, System: rc.System, Base: base.Base(), Above: link.Op.Stamp,
+		When: model.EditTime{At: time.UnixMilli(link.Op.Stamp.Millis()), Class: crdt.EvidenceCommit},
+	})
+	return err
+}
+
+// listRespellings returns the value of checkpoint.respelled.
+func listRespellings(rc *record.Context) []checkpoint.Respelling {
+	var all []checkpoint.Respelling
+	size := 0
+	for _, f := range rc.Sys.Binding.Fields() {
+		set, element := f.ElementOf()
+		text, spellings := fields.DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
+		for _, local := range spellings {
+			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); element && local != text {
+				if size += len(r.Local) + len(r.Text); size > checkpoint.MaxRespelledBytes {
+					return all
+				}
+				all = append(all, r)
+			}
+		}
+	}
+	return all
+}
+
+// keylessCopies returns the value of checkpoint.copies.
+func keylessCopies(t *txn.Txn, rc *record.Context) ([]string, error) {
+	links, err := shadow.EntryLinks(t.Tx, rc.System, rc.Shadow.ID, connectors.Comments)
+	if err != nil {
+		return nil, err
+	}
+	var copies []string
+	for _, c := range rc.Rec.Comments() {
+		if link, linked := links[c.Key]; linked && children.IsKeylessOwnComment(connectors.Comments, &c) {
+			copies = append(copies, checkpoint.CopyHash(c.Key, link.Child))
+		}
+	}
+	return copies[max(0, len(copies)-checkpoint.MaxCopies):], nil
+}
+
+// needsCheckpoint reports whether a rebuilt store could not recognize the result of a write to a
+// child collection: an update, a deletion, or a new comment without a correlation key.
+func needsCheckpoint(rc *record.Context, in *intents.Intent) bool {
+	if in == nil {
+		return false
+	}
+	if in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry {
+		return true
+	}
+	return in.Kind == connectors.WriteAddEntry && in.Collection == connectors.Comments &&
+		slices.ContainsFunc(rc.Rec.Comments(), func(c connectors.Entry) bool { return children.IsKeylessOwnComment(in.Collection, &c) })
+}
+
+// historyExplains reports whether a rebuilt store can recover the shadow of f from the
+// system's history alone: the value is the agent's own write, and reads back as it was written.
+func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool) (bool, error) {
+	locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
+	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+		return false, nil
+	}
+	if model.IsCounter(rc.Pact, f) {
+		return true, nil // counters are recovered from their sum
+	}
+	if h := fields.HistorySince(t, rc, locals, ""); !h.Wrote || h.Edited {
+		return false, nil
+	}
+	if !changed {
+		return true, nil // it was checked when it changed
+	}
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return false, err
+	}
+	return want.Op.ID() != sh.Version.ID || fields.MapsTo(rc, f, sh.Observed, &want), nil
+}

@@ -1,0 +1,176 @@
+package pipeline
+
+import (
+	"cmp"
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// UnappliedHolds returns the holds of the received values that the system or the binding cannot
+// accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
+func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]holds.Hold, error) {
+	var held []holds.Hold
+	err := tx.Scan(pack.Key(holds.TableHold, system, string(sh.ID[:])), nil, func(_, b []byte) error {
+		h, err := holds.Decode(b)
+		if err != nil {
+			return err
+		}
+		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && !model.IsCounter(p, h.Field) && sh.Fields[h.Field].Version.ID != h.Version {
+			held = append(held, h)
+		}
+		return nil
+	})
+	return held, err
+}
+
+// publishHolds keeps the [crdt.HeldField] of a linked record up to date. An entry does not
+// end with its hold, but when the version arrives, so a failed retry emits no op.
+func publishHolds(t *txn.Txn, rc *record.Context) error {
+	if !rc.Sys.ShareHolds {
+		return nil
+	}
+	held, err := UnappliedHolds(t.Tx, rc.Pact, rc.System, rc.Shadow)
+	if err != nil {
+		return err
+	}
+	register := crdt.HeldField(t.Config.Site, rc.System)
+	r, err := t.DesiredRegister(rc.Key(register))
+	if err != nil {
+		return err
+	}
+	if r.IsZero() && len(held) == 0 {
+		return nil
+	}
+	versions := map[string]value.Value{}
+	for i := range rc.Pact.Fields {
+		f := rc.Pact.Fields[i].Name
+		if old := heldVersion(&r, f); old != "" && old != rc.Shadow.Fields[f].Version.ID.String() {
+			versions[string(f)] = value.Text(old)
+		}
+	}
+	for i := range held {
+		versions[string(held[i].Field)] = value.Text(held[i].Version.String())
+	}
+	return record.SetRegister(t, rc, register, value.Map(versions))
+}
+
+// heldVersion returns the text that a [crdt.HeldField] has for f, or "" if it has none or is malformed.
+func heldVersion(r *crdt.Register, f crdt.Field) string {
+	versions, err := crdt.OpenPlain(r.Op.Value)
+	if err != nil {
+		return ""
+	}
+	version, _ := versions.Get(string(f))
+	return version.AsText()
+}
+
+// RemoteHold is a system's report that it cannot apply Op.
+type RemoteHold struct {
+	Site   crdt.Site
+	System string
+	Op     crdt.Op
+}
+
+// RemoteHolds returns the reports about the current values of the record that key names.
+// A report is untrusted: it is only compared with the pact's fields and their versions, and
+// anything else in it is ignored.
+func RemoteHolds(tx store.Tx, p *pact.Pact, key crdt.Key) ([]RemoteHold, error) {
+	registers, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var held []RemoteHold
+	for i := range registers {
+		site, system, ok := registers[i].Op.Key.Field.HeldOf()
+		if !ok || site != registers[i].Op.Author.Site {
+			continue
+		}
+		for j := range registers {
+			op := &registers[j].Op
+			if _, known := p.Field(op.Key.Field); known && heldVersion(&registers[i], op.Key.Field) == op.ID().String() {
+				held = append(held, RemoteHold{Site: site, System: system, Op: *op})
+			}
+		}
+	}
+	return held, nil
+}
+
+// publishNumber keeps the number register of a linked record up to date.
+func publishNumber(t *txn.Txn, rc *record.Context) error {
+	if !rc.Sys.ShareNumber {
+		return nil
+	}
+	number := value.List(value.Text(cmp.Or(rc.Rec.Number, string(rc.Rec.Key))), value.Text(rc.Rec.URL))
+	return record.SetRegister(t, rc, crdt.NumberField(t.Config.Site, rc.System), number)
+}
+
+// Number is the number and URL that a shared record has in one system.
+type Number struct {
+	Record      crdt.RecordID
+	Site        crdt.Site
+	System      string
+	Number, URL string
+}
+
+// ErrFeedBehind means that the agent has not yet received everything that the hub has.
+var ErrFeedBehind = errors.New("the agent has not yet received all records from the hub")
+
+// Numbers returns the numbers that systems have published in a pact. It reads the whole
+// inbox, and fails with [ErrFeedBehind] until the feed has been read to its head once.
+func Numbers(tx store.Tx, name crdt.Pact) ([]Number, error) {
+	feed, err := inbox.GetFeed(tx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !feed.Ready() {
+		return nil, ErrFeedBehind
+	}
+	var all []Number
+	err = inbox.Scan(tx, name, nil, func(_ []byte, r crdt.Register) error {
+		if n, ok := numberIn(&r); ok {
+			all = append(all, n)
+		}
+		return nil
+	})
+	return all, err
+}
+
+// NumbersOf returns the numbers that systems have published for the record that key names,
+// ordered by site and system.
+func NumbersOf(tx store.Tx, key crdt.Key) ([]Number, error) {
+	registers, err := inbox.OfRecord(tx, key)
+	if err != nil {
+		return nil, err
+	}
+	var all []Number
+	for i := range registers {
+		if n, ok := numberIn(&registers[i]); ok {
+			all = append(all, n)
+		}
+	}
+	return all, nil
+}
+
+func numberIn(r *crdt.Register) (Number, bool) {
+	site, system, ok := r.Op.Key.Field.NumberOf()
+	if !ok {
+		return Number{}, false
+	}
+	list, ok := model.PlainList(r)
+	if !ok || list.Len() != 2 {
+		return Number{}, false
+	}
+	return Number{Record: r.Op.Key.Record, Site: site, System: system, Number: list.At(0).AsText(), URL: list.At(1).AsText()}, true
+}

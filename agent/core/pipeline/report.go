@@ -1,0 +1,88 @@
+package pipeline
+
+import (
+	"errors"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// Counts counts the records that a job has read. Each is in exactly one category.
+type Counts struct {
+	Entered   uint64 // newly shared
+	Connected uint64 // linked to a record that the pact had
+	Changed   uint64 // an edit was emitted, or the record was written
+	Held      uint64 // has a hold
+	Unchanged uint64
+	Left      uint64 // out of scope, or excluded by SinceMillis or Filter
+	Failed    uint64 // not found, or failed permanently
+}
+
+// Done returns the total of all categories.
+func (c Counts) Done() uint64 {
+	return c.Entered + c.Connected + c.Changed + c.Held + c.Unchanged + c.Left + c.Failed
+}
+
+// Add adds the counts in o.
+func (c *Counts) Add(o Counts) {
+	c.Entered += o.Entered
+	c.Connected += o.Connected
+	c.Changed += o.Changed
+	c.Held += o.Held
+	c.Unchanged += o.Unchanged
+	c.Left += o.Left
+	c.Failed += o.Failed
+}
+
+// AddOutcome counts one record.
+func (c *Counts) AddOutcome(f IngestOutcome) {
+	switch {
+	case f.shared:
+		c.Entered++
+	case f.linked && !f.linkedBefore:
+		c.Connected++
+	case f.changed:
+		c.Changed++
+	case f.held:
+		c.Held++
+	case f.linked:
+		c.Unchanged++
+	default:
+		c.Left++
+	}
+}
+
+// IngestOutcome summarizes what IngestRecord did with one record.
+type IngestOutcome struct {
+	linkedBefore, linked, shared, changed, held bool
+	Writes                                      model.WriteCount // set if shared
+}
+
+// IngestAndReport calls IngestRecord and returns its outcome.
+func IngestAndReport(t *txn.Txn, system string, rec *connectors.Record, clockAhead time.Duration) (out IngestOutcome, err error) {
+	if _, out.linkedBefore, err = t.RecordByKey(system, rec.Key); err != nil {
+		return out, err
+	}
+	before := len(t.Effects)
+	if err := errors.Join(IngestRecord(t, system, rec, clockAhead), t.RefErr); err != nil {
+		return out, err
+	}
+	for _, e := range t.Effects[before:] {
+		switch e := e.(type) {
+		case effect.Write:
+			out.changed = true
+		case effect.Notice:
+			out.shared = out.shared || e.Kind == effect.NoticeShared
+			out.changed = out.changed || e.Kind == effect.NoticeEdit
+			out.held = out.held || e.Kind == effect.NoticeHoldOpened
+		}
+	}
+	if out.shared {
+		out.Writes = model.OutgoingWrites(t.Config.Systems[system].Binding, rec)
+	}
+	_, out.linked, err = t.RecordByKey(system, rec.Key)
+	return out, err
+}

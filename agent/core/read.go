@@ -1,0 +1,216 @@
+package core
+
+import (
+	"errors"
+	"time"
+
+	"github.com/entente-sync/entente/agent/core/creates"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/core/lifecycle"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// handleListed enqueues the records of one page of changes and stores its cursor.
+func handleListed(t *txn.Txn, e event.Listed) error {
+	if _, ok := t.Config.Systems[e.System]; !ok {
+		return nil
+	}
+	fresh := false // the first listing is a bulk load
+	if err := queue.UpdateSystemState(t, e.System, func(st *queue.SystemState) {
+		st.Cursor, fresh = e.Next, st.ListedMillis != 0
+		if !e.More {
+			st.ListedMillis = t.Now - e.Elapsed.Milliseconds()
+		}
+	}); err != nil {
+		return err
+	}
+	for _, ref := range e.Items {
+		if err := enqueueListed(t, e.System, ref, fresh); err != nil {
+			return err
+		}
+	}
+	if e.Rescan {
+		return jobs.StartSweep(t, e.System)
+	}
+	return nil
+}
+
+// enqueueListed queues a read of a listed record, unless its revision is known.
+func enqueueListed(t *txn.Txn, system string, ref connectors.Item, fresh bool) error {
+	if err := queue.WakeMissing(t, system, ref.Key); err != nil {
+		return err
+	}
+	if ref.Deleted != nil {
+		return queue.SaveTombstone(t, system, ref)
+	}
+	known, err := t.IsKnownRevision(system, ref)
+	if err != nil {
+		return err
+	}
+	if known {
+		return nil
+	}
+	cause := queue.CauseOther
+	if ref.Record != nil {
+		cause = queue.CauseListing
+	}
+	if ref.Provisional {
+		ref.Revision = ""
+	}
+	return queue.EnqueueRevision(t, system, ref.Key, ref.Revision, fresh, cause)
+}
+
+func handleObserved(t *txn.Txn, e event.Observed) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	it := queue.KeyItem(e.Record.Key)
+	k, err := queue.FinishRead(t, e.System, it)
+	if err != nil {
+		return err
+	}
+	if k.Stale {
+		return jobs.ShareRead(t, e.System, e.Record.Key)
+	}
+	if busy, err := intents.WriteInFlight(t, e.System, e.Record.Key); err != nil {
+		return err
+	} else if busy {
+		return errors.Join(
+			jobs.ShareRead(t, e.System, e.Record.Key),
+			queue.EnqueueAt(t, e.System, it, t.Now+t.Config.MinRetryDelay().Milliseconds()))
+	}
+	// With Requeue set, the tombstone may be newer than this read.
+	if !e.Record.Deleted && !k.Requeue {
+		if err := queue.DropTombstone(t, e.System, e.Record.Key); err != nil {
+			return err
+		}
+	}
+	t.Attempts, t.ReadStart = k.Attempts, k.DueMillis
+	if handled, err := jobs.FinishRead(t, &e); err != nil || handled {
+		return err
+	}
+	return pipeline.IngestRecord(t, e.System, &e.Record, e.ClockAhead)
+}
+
+// handleReadFailed retries or holds a record whose read failed. A record that is not found counts
+// as deleted only if it has a tombstone.
+func handleReadFailed(t *txn.Txn, e event.ReadFailed) error {
+	if t.PactOf(e.System) == nil {
+		return nil
+	}
+	if e.Fault.Class == connectors.ClassNotFound {
+		rec, err := queue.DeletedRecord(t, e.System, e.Key)
+		if err != nil {
+			return err
+		}
+		if rec != nil {
+			return handleObserved(t, event.Observed{NowMillis: e.NowMillis, System: e.System, Record: *rec, ClockAhead: e.ClockAhead})
+		}
+	}
+	it := queue.KeyItem(e.Key)
+	before, err := queue.FinishRead(t, e.System, it)
+	if err != nil {
+		return err
+	}
+	if before.Stale {
+		return jobs.ShareRead(t, e.System, e.Key)
+	}
+	if own, err := jobs.FailRead(t, &e); err != nil || own {
+		return err
+	}
+	id, linked, err := t.RecordByKey(e.System, e.Key)
+	if err != nil {
+		return err
+	}
+	if !linked && e.Fault.Class == connectors.ClassNotFound {
+		if duplicate, err := creates.CloseDuplicateHold(t, e.System, e.Key); err != nil || duplicate {
+			return err
+		}
+	}
+	if e.Oversize {
+		return holdOversize(t, &e, id, linked)
+	}
+	if !linked && before.Cause == queue.CauseHint && e.Fault.Class == connectors.ClassNotFound {
+		return nil // probably another binding's record; if not, a poll lists it
+	}
+	if e.Fault.Class == connectors.ClassThrottled && e.Priority != connectors.PriorityLive {
+		// The quota is reserved for live edits. This does not count as an attempt, so
+		// that a live edit of the same record can bring the read forward.
+		return queue.EnqueueItem(t, e.System, it, t.Now+max(e.Fault.RetryAfter, t.Config.MinRetryDelay()).Milliseconds(), false, before.Cause)
+	}
+	retry := func(wait time.Duration) error { return queue.BackOffMissing(t, e.System, it, before, wait) }
+	switch e.Fault.Class {
+	case connectors.ClassNotFound, connectors.ClassDenied:
+		sh, err := t.LoadShadow(e.System, id)
+		if err != nil {
+			return err
+		}
+		if !linked || sh.Scope != shadow.InScope || sh.Detached { // not synced, but it may have come back
+			if before.Attempts >= queue.MaxUnlinkedReads {
+				return links.ForgetUnlinked(t, e.System, e.Key)
+			}
+			return retry(0)
+		}
+		if ours, err := lifecycle.ConfirmOwnDelete(t, e.System, id); err != nil || ours {
+			return err
+		}
+		if h, _, err := holds.Load(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
+			return errors.Join(err, retry(t.Config.MaxRetryDelay())) // keep that hold and its resolution
+		}
+		poll, err := links.HoldAbsent(t, e.System, sh, &e.Fault)
+		if err != nil {
+			return err
+		}
+		if !poll {
+			return nil
+		}
+		if key, ok, err := links.FindReplacement(t, e.System, t.PactOf(e.System), id); err != nil {
+			return err
+		} else if ok && e.Fault.Class == connectors.ClassNotFound {
+			return queue.EnqueueNow(t, e.System, queue.KeyItem(key))
+		}
+		return retry(t.Config.MaxRetryDelay())
+	}
+	return queue.RetryRead(t, e.System, it, before, e.Fault.RetryAfter)
+}
+
+// handleHinted enqueues reads for the keys of a webhook. A webhook reaches every binding of a
+// partition, and most of them may not have the key in scope. So an unlinked key that is queued only
+// for queue.CauseHint is dropped at the first read that does not find it. Any other reason to read it
+// restores the retries.
+
+func handleHinted(t *txn.Txn, e event.Hinted) error {
+	if _, ok := t.Config.Systems[e.System]; !ok {
+		return nil
+	}
+	for _, key := range e.Keys {
+		if err := queue.EnqueueNamed(t, e.System, key, e.Revisions[key], queue.CauseHint); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holdOversize holds a record until a later read fits in a transaction.
+func holdOversize(t *txn.Txn, e *event.ReadFailed, id crdt.RecordID, linked bool) error {
+	if !linked {
+		id = t.RecordID(e.System, e.Key)
+	}
+	if h, _, err := holds.Load(t, e.System, id, ""); err != nil || h.Code == model.BrakeRestored.Code() {
+		return err // keep that hold and its resolution
+	}
+	return holds.Open(t, holds.Hold{
+		System: e.System, Record: id, Key: e.Key, Code: holds.CodeRecordOversize, Outgoing: true,
+		Message: "more changed in its fields at once than the agent can store in one step; nothing travels from it or to it",
+	})
+}

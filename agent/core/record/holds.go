@@ -1,0 +1,54 @@
+package record
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// HoldLocalEdit opens the hold of a local edit. It also blocks incoming writes to the field.
+func HoldLocalEdit(t *txn.Txn, rc *Context, f crdt.Field, code, message string, quiet bool) error {
+	if _, known := rc.Shadow.Fields[f]; !known && f.IsPart() { // without a shadow, the hold would outlive the element
+		rc.Shadow.Fields[f] = shadow.Field{}
+		t.MarkShadowDirty(rc.System, rc.Shadow)
+	}
+	return holds.Open(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key,
+		Code: code, Message: message, Outgoing: true, Quiet: quiet,
+	})
+}
+
+// ForEachRecordHold calls fn for each hold of a record.
+func ForEachRecordHold(t *txn.Txn, rc *Context, fn func(*holds.Hold) error) error {
+	names := slices.AppendSeq([]crdt.Field{""}, maps.Keys(rc.Shadow.Fields))
+	names = append(names, rc.Sys.Binding.Fields()...)
+	slices.Sort(names)
+	for _, f := range slices.Compact(names) {
+		h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+		if err == nil && ok {
+			err = fn(&h)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CloseIncomingHold closes a field's incoming hold and drops its brake pass, once the remote
+// version is applied. The hold of an overwritten reference stays for the operator.
+func CloseIncomingHold(t *txn.Txn, rc *Context, f crdt.Field) error {
+	if err := brakes.DropPass(t, rc.System, rc.Shadow.ID, f); err != nil {
+		return err
+	}
+	h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+	if err != nil || !ok || h.Outgoing || h.Code == holds.CodeRefOverwritten {
+		return err
+	}
+	return holds.Close(t, rc.System, rc.Shadow.ID, f)
+}

@@ -1,0 +1,108 @@
+package core
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/creates"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
+// item to start now, or else the one that is due first, with its due time.
+func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
+	live, liveDue, hasLive, err := queue.NextItem(t, queue.TableDue, system)
+	if err != nil {
+		return queue.Item{}, 0, false, err
+	}
+	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.TableBacklog, system)
+	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
+		hasBacklog, err = intents.CanStartCreate(t, system)
+	}
+	switch {
+	case err != nil || !hasBacklog || hasLive && queue.IsNotYetDue(t, backlogDue) && (liveDue < backlogDue || !queue.IsNotYetDue(t, liveDue)):
+		return live, liveDue, hasLive, err
+	case !hasLive || queue.IsNotYetDue(t, liveDue):
+		return backlog, backlogDue, true, nil
+	case st.Overtaken < queue.MaxBacklogSkips:
+		return live, liveDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken++ })
+	}
+	return backlog, backlogDue, true, queue.UpdateSystemState(t, system, func(st *queue.SystemState) { st.Overtaken = 0 })
+}
+
+// scheduleWork starts a system's due items, up to its capacity.
+func scheduleWork(t *txn.Txn, system string) error {
+	feed, err := inbox.GetFeed(t.Tx, t.Config.Systems[system].Binding.Pact())
+	if err != nil || !feed.Ready() || t.PactOf(system) == nil || t.Config.Systems[system].SchemaPending {
+		return err
+	}
+	for range queue.MaxStartsPerStep {
+		st, err := queue.LoadSystemState(t.Tx, system)
+		if err != nil || st.InFlight >= t.Config.Capacity(system) {
+			return err // the next result triggers scheduling again
+		}
+		it, due, ok, err := pickNextItem(t, system, &st)
+		if err != nil {
+			return err
+		}
+		notDue := queue.IsNotYetDue(t, due)
+		if ok && notDue {
+			t.AddEffect(effect.Wake{AtMillis: due})
+		}
+		if !ok || notDue {
+			return jobs.Advance(t, system)
+		}
+		if err := startWorkItem(t, system, it); err != nil {
+			return err
+		}
+	}
+	t.AddEffect(effect.Wake{AtMillis: t.Now})
+	return nil
+}
+
+func startWorkItem(t *txn.Txn, system string, it queue.Item) error {
+	k, _, err := queue.Load(t, system, it)
+	if err != nil {
+		return err
+	}
+	old := k
+	if it.Kind == queue.ItemRecord {
+		if err := queue.Put(t, system, it, &old, nil); err != nil {
+			return err
+		}
+		before := len(t.Effects)
+		if err := creates.SyncRemoteRecord(t, system, crdt.RecordID([]byte(it.Name)), k.Attempts, nil); err != nil {
+			return err
+		}
+		for i, eff := range t.Effects[before:] {
+			if w, ok := eff.(effect.Write); ok {
+				w.Priority = k.Priority(t.Now)
+				t.Effects[before+i] = w
+			}
+		}
+		return nil
+	}
+	if busy, err := intents.WriteInFlight(t, system, connectors.Key(it.Name)); err != nil {
+		return err
+	} else if busy { // a read concurrent with a write may return the state before or after it
+		k.DueMillis = t.Now + t.Config.MinRetryDelay().Milliseconds()
+		return queue.Put(t, system, it, &old, &k)
+	}
+	known, err := t.IsKnownRevision(system, connectors.Item{Key: connectors.Key(it.Name), Revision: k.Revision})
+	if err != nil {
+		return err
+	}
+	if known {
+		return queue.Put(t, system, it, &old, nil)
+	}
+	t.AddEffect(effect.Read{System: system, Key: connectors.Key(it.Name), Priority: k.Priority(t.Now), Listed: k.Cause == queue.CauseListing})
+	k.Issued, k.Requeue, k.Stale, k.DueMillis, k.Revision = true, false, false, t.Now, ""
+	return errors.Join(queue.AddInFlight(t, system, t.Config.Cost(system, model.CallRead)), queue.Put(t, system, it, &old, &k))
+}

@@ -1,0 +1,168 @@
+package txn
+
+import (
+	"crypto/hmac"
+	"crypto/sha256"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/seal"
+)
+
+const tableIdentity = 'a' // -> identity
+
+// Version 2 added the lease fields.
+const identityVersion = 2
+
+// identity is the agent-wide state in the store.
+type identity struct {
+	Seed        [32]byte
+	Incarnation uint64
+	// Generation increases whenever the store turns out to be stale or rebuilt.
+	Generation uint64
+	// AheadMillis is how far the agent's clock was ahead of the hub's when the hub refused a stamp.
+	// It is 0 if that never happened.
+	AheadMillis int64
+	NextIntent  model.IntentID
+
+	// Leased is the incarnation under which this copy emitted its lease. It is reset to 0 when the
+	// store is opened or found to be stale.
+	Leased uint64
+	// Superseded is the incarnation of the copy that has taken over, or 0.
+	Superseded uint64
+	// LeaseRefused is the incarnation whose lease the hub refused. It does not try again.
+	LeaseRefused uint64
+}
+
+func (t *Txn) LoadIdentity() (known bool, err error) {
+	b, ok, err := t.Tx.Get(pack.Key(tableIdentity))
+	if err != nil || !ok {
+		return false, err
+	}
+	t.Self, err = decodeIdentity(b)
+	return true, err
+}
+
+func (t *Txn) SaveIdentity() error {
+	return t.Tx.Set(pack.Key(tableIdentity), encodeIdentity(&t.Self))
+}
+
+func encodeIdentity(id *identity) []byte {
+	w := pack.NewWriter(identityVersion)
+	w.String(string(id.Seed[:]))
+	w.Uint(id.Incarnation)
+	w.Uint(id.Generation)
+	w.Int(id.AheadMillis)
+	w.Uint(uint64(id.NextIntent))
+	w.Uint(id.Leased)
+	w.Uint(id.Superseded)
+	w.Uint(id.LeaseRefused)
+	return w.Bytes()
+}
+
+func decodeIdentity(b []byte) (identity, error) {
+	r := pack.NewReader(b, identityVersion)
+	var id identity
+	copy(id.Seed[:], r.String())
+	id.Incarnation = r.Uint()
+	id.Generation = r.Uint()
+	id.AheadMillis = r.Int()
+	id.NextIntent = model.IntentID(r.Uint())
+	if len(b) > 0 && b[0] > 1 { // added in version 2
+		id.Leased, id.Superseded, id.LeaseRefused = r.Uint(), r.Uint(), r.Uint()
+	}
+	return id, r.Close("agent identity")
+}
+
+// Incarnation returns the incarnation of new ops, or 0 before the first Opened.
+func Incarnation(tx store.Tx) (uint64, error) {
+	b, ok, err := tx.Get(pack.Key(tableIdentity))
+	if err != nil || !ok {
+		return 0, err
+	}
+	id, err := decodeIdentity(b)
+	return id.Incarnation, err
+}
+
+func (t *Txn) Author() crdt.Author {
+	return crdt.Author{Site: t.Config.Site, Agent: t.Config.Agent, Incarnation: t.Self.Incarnation}
+}
+
+// nonceBits is the number of low bits of an incarnation that are chosen at random when the store is
+// opened.
+const nonceBits = 16
+
+// StartIncarnation moves to the smallest incarnation that ends in nonce, exceeds both the current
+// one and known, and whose high bits are at least the Unix time. Copies of one store with different
+// nonces therefore never use the same incarnation, regardless of their clocks.
+func (t *Txn) StartIncarnation(known uint64, nonce uint16) error {
+	least := max(t.Self.Incarnation+1, known+1, uint64(max(t.Now/1000, 0))<<nonceBits)
+	t.Self.Incarnation = least + uint64(nonce-uint16(least))
+	return t.SaveIdentity()
+}
+
+// RenewIncarnation starts an incarnation above known, with the same nonce.
+func (t *Txn) RenewIncarnation(known uint64) error {
+	return t.StartIncarnation(known, uint16(t.Self.Incarnation))
+}
+
+// RecoveryKey returns the secret from which a lost store can be rebuilt. Passed as Opened.Recovery,
+// it lets a new store open the links that this one published. ok is false before the first Opened.
+func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
+	b, ok, err := tx.Get(pack.Key(tableIdentity))
+	if err != nil || !ok {
+		return key, false, err
+	}
+	id, err := decodeIdentity(b)
+	return id.Seed, err == nil, err
+}
+
+func (t *Txn) DeriveFromSeed(purpose string, parts ...string) []byte {
+	mac := hmac.New(sha256.New, t.Self.Seed[:])
+	mac.Write(pack.Key(0, append([]string{purpose}, parts...)...))
+	return mac.Sum(nil)
+}
+
+// RecordID derives a record ID from a local key. It is the same after a restart and in every copy
+// of the store.
+func (t *Txn) RecordID(system string, key connectors.Key) crdt.RecordID {
+	return crdt.RecordID(t.DeriveFromSeed("record", system, string(key))[:16])
+}
+
+// EntryID derives the ID of the child record for a local entry.
+func (t *Txn) EntryID(system string, key connectors.Key, collection connectors.Collection, entry string) crdt.RecordID {
+	purpose := string(collection)
+	if collection == connectors.Comments {
+		purpose = "comment"
+	}
+	return crdt.RecordID(t.DeriveFromSeed(purpose, system, string(key), entry)[:16])
+}
+
+// LinkKey returns the key that seals link registers.
+func (t *Txn) LinkKey() seal.Key {
+	return seal.Key{ID: "link", Secret: [32]byte(t.DeriveFromSeed("link"))}
+}
+
+// Only one copy of an agent may run. Opening a store starts a new incarnation, which, once it has
+// caught up with the feed, writes a lease register in each pact. A copy that has taken a lease and
+// then sees a newer incarnation (in the lease, a handshake or a refusal) is superseded: it stops
+// until an operator makes it take over. A copy never yields to an older incarnation.
+
+// SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is
+// active.
+func SupersededBy(tx store.Tx) (uint64, error) {
+	b, ok, err := tx.Get(pack.Key(tableIdentity))
+	if err != nil || !ok {
+		return 0, err
+	}
+	id, err := decodeIdentity(b)
+	return id.Superseded, err
+}
+
+// IsOwnAuthor reports whether a is any incarnation of this agent.
+func (t *Txn) IsOwnAuthor(a crdt.Author) bool {
+	return a.Site == t.Config.Site && a.Agent == t.Config.Agent
+}

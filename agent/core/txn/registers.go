@@ -1,0 +1,220 @@
+package txn
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// ReadableValue returns the value of a register. It reports false if the register is unwritten, is
+// sealed, or violates the pact.
+func ReadableValue(p *pact.Pact, r *crdt.Register) (value.Value, bool) {
+	v, code, _ := CheckRegister(p, r)
+	return v, code == ""
+}
+
+// CheckRegister decodes a register's value and validates it against this site's copy of the pact.
+// code is empty if the value is valid.
+func CheckRegister(p *pact.Pact, r *crdt.Register) (v value.Value, code, message string) {
+	if r.IsZero() {
+		return v, "register.empty", "never written"
+	}
+	if reason := p.CheckFeedOp(&r.Op); reason != "" {
+		return v, reason, "the pact accepted here does not allow this change"
+	}
+	v, err := crdt.OpenPlain(r.Op.Value)
+	if err != nil {
+		return v, "value.unreadable", err.Error()
+	}
+	field, ok := p.FieldForRegister(r.Op.Key.Field)
+	if !ok {
+		return v, "", ""
+	}
+	if err := pact.CheckRegister(field, r.Op.Key, v); err != nil {
+		return v, pact.ReasonValue, err.Error()
+	}
+	return v, "", ""
+}
+
+// PartRegisters returns the registers of a record's set elements and counter parts, including
+// pending ops, sorted by name.
+func (t *Txn) PartRegisters(key crdt.Key) ([]crdt.Register, error) {
+	known, err := inbox.PartsOf(t.Tx, key)
+	if err != nil {
+		return nil, err
+	}
+	names, err := outbox.PartsOf(t.Tx, key)
+	for i := range known {
+		names = append(names, known[i].Op.Key.Field)
+	}
+	slices.Sort(names)
+	var out []crdt.Register
+	for _, f := range slices.Compact(names) {
+		if err != nil {
+			return nil, err
+		}
+		var r crdt.Register
+		r, err = t.DesiredRegister(key.Sibling(f))
+		out = append(out, r)
+	}
+	return out, err
+}
+
+// FillVersionOrigin sets the origin of a version if the feed has delivered it since.
+func (t *Txn) FillVersionOrigin(key crdt.Key, v shadow.Version) (shadow.Version, error) {
+	if v.ID.IsZero() {
+		return v, nil
+	}
+	r, err := inbox.Register(t.Tx, key)
+	if err == nil && r.Op.ID() == v.ID && !r.Origin.IsZero() {
+		v.Origin = r.Origin
+	}
+	return v, err
+}
+
+// ShadowVersionOf returns the version in r in the form that a shadow stores.
+func (t *Txn) ShadowVersionOf(r *crdt.Register) (shadow.Version, error) {
+	v := shadow.Version{ID: r.Op.ID(), Stamp: r.Op.Stamp, Origin: r.Origin}
+	if !v.Origin.IsZero() {
+		return v, nil
+	}
+	v.Origin = r.Op.Base.Origin // a pending op inherits the origin of its base
+	return t.FillVersionOrigin(r.Op.Key, v)
+}
+
+// BaseCovers reports whether the author of an edit on base had seen the version in r.
+func (t *Txn) BaseCovers(base crdt.Base, r *crdt.Register) (bool, error) {
+	if r.IsZero() {
+		return false, nil
+	}
+	f, err := inbox.GetFeed(t.Tx, r.Op.Key.Pact)
+	return base.HasSeen(r, f.Lineage), err
+}
+
+// Cursor returns the position from which to subscribe to a pact's feed.
+func Cursor(tx store.Tx, name crdt.Pact) (crdt.Position, error) {
+	f, err := inbox.GetFeed(tx, name)
+	return f.Cursor(), err
+}
+
+// FeedCaughtUp reports whether the feed was read up to the last known head. Only then can an
+// unknown record of the agent's account be treated as new, because the store may be stale without
+// any sign of it.
+func (t *Txn) FeedCaughtUp(name crdt.Pact) (bool, error) {
+	f, err := inbox.GetFeed(t.Tx, name)
+	return f.Offset >= f.Head, err
+}
+
+// Desired returns the join of a register's version in the feed and this agent's pending ops. own
+// reports whether there are pending ops. r is zero if the register is unwritten.
+func Desired(tx store.Tx, key crdt.Key) (r crdt.Register, own bool, err error) {
+	if r, err = inbox.Register(tx, key); err != nil {
+		return r, false, err
+	}
+	pending, err := outbox.Pending(tx, key)
+	for i := range pending {
+		local := crdt.NewRegister(pending[i].Op, crdt.Position{})
+		r = *crdt.Join(&r, &local)
+	}
+	return r, len(pending) > 0, err
+}
+
+// MergeTargetOf returns the record that id is merged into, or zero, and whether id was ever merged.
+func (t *Txn) MergeTargetOf(p *pact.Pact, id crdt.RecordID) (target crdt.RecordID, everMerged bool, err error) {
+	if len(p.Merges) == 0 {
+		return target, false, nil
+	}
+	r, err := t.DesiredRegister(crdt.Key{Pact: p.Name, Type: p.Record, Record: id, Field: crdt.FieldMergedInto})
+	if err != nil || r.IsZero() || p.CheckFeedOp(&r.Op) != "" {
+		return target, false, err
+	}
+	v, err := crdt.OpenPlain(r.Op.Value)
+	if b := v.AsBytes(); err == nil && len(b) == len(target) && bytes.Compare(b, id[:]) < 0 {
+		target = crdt.RecordID(b)
+	}
+	return target, true, nil
+}
+
+// IsOlderThan reports whether r precedes the version with the given stamp and author. That happens
+// when a restored hub has not yet received that version again.
+func IsOlderThan(r *crdt.Register, stamp crdt.Stamp, author crdt.Author) bool {
+	return r.Op.Stamp < stamp || r.Op.Stamp == stamp && r.Op.Author.Compare(author) < 0
+}
+
+// RegistersOf returns the registers of a record's fields, including unacknowledged local ops:
+// scalars, the parts of sets and counters, and the content and lifecycle of each child entry.
+func RegistersOf(tx store.Tx, p *pact.Pact, id crdt.RecordID) ([]crdt.Register, error) {
+	t, record := &Txn{Tx: tx}, crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
+	out, err := t.PartRegisters(record)
+	if err != nil {
+		return nil, err
+	}
+	children, err := inbox.Children(tx, p.Name, id)
+	if err != nil {
+		return nil, err
+	}
+	var keys []crdt.Key
+	for i := range p.Fields {
+		f := &p.Fields[i]
+		if !f.Type.IsCollection() {
+			keys = append(keys, record.Sibling(f.Name))
+			continue
+		}
+		for _, child := range children {
+			at := crdt.Key{Pact: p.Name, Type: p.EntriesType(f.Name), Record: child, Field: pact.FieldEntry}
+			keys = append(keys, at, at.Sibling(crdt.FieldLifecycle))
+		}
+	}
+	for _, key := range keys {
+		r, err := t.DesiredRegister(key)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, r)
+	}
+	return slices.DeleteFunc(out, func(r crdt.Register) bool { return r.IsZero() }), nil
+}
+
+// DesiredRegister is like [Desired], but reads the outbox only once per record and step. It is
+// called repeatedly for every field, and few fields have pending ops.
+func (t *Txn) DesiredRegister(key crdt.Key) (crdt.Register, error) {
+	r, err := inbox.Register(t.Tx, key)
+	if err != nil {
+		return r, err
+	}
+	ops, err := t.PendingOpsOf(key.Sibling(""))
+	for i := range ops {
+		if ops[i].Key.Field == key.Field {
+			pending := crdt.NewRegister(ops[i], crdt.Position{})
+			r = *crdt.Join(&r, &pending)
+		}
+	}
+	return r, err
+}
+
+// PendingOpsOf returns a record's ops in the outbox, oldest first within each field.
+func (t *Txn) PendingOpsOf(record crdt.Key) ([]crdt.Op, error) {
+	if ops, known := t.PendingOps[record]; known {
+		return ops, nil
+	}
+	entries, err := outbox.PendingOf(t.Tx, record)
+	if err != nil {
+		return nil, err
+	}
+	ops := make([]crdt.Op, len(entries))
+	for i := range entries {
+		ops[i] = entries[i].Op
+	}
+	if t.PendingOps == nil {
+		t.PendingOps = map[crdt.Key][]crdt.Op{}
+	}
+	t.PendingOps[record] = ops
+	return ops, nil
+}

@@ -1,0 +1,187 @@
+package core
+
+import (
+	"errors"
+
+	"github.com/entente-sync/entente/agent/core/children"
+	"github.com/entente-sync/entente/agent/core/creates"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/links"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+)
+
+// handleWritten processes the result of a write.
+func handleWritten(t *txn.Txn, e event.Written) error {
+	system, in, err := intents.LoadByID(t, e.Intent)
+	if err != nil || in == nil || in.State != intents.StateInFlight || system != e.System {
+		return err
+	}
+	if err := queue.AddInFlight(t, system, -t.Config.Cost(system, model.CallWrite)); err != nil {
+		return err
+	}
+	if in.DeletesDuplicate() {
+		return creates.HandleDuplicateDeleted(t, e, in)
+	}
+	if t.PactOf(system) == nil { // the binding was removed while the write was in flight
+		return intents.MarkInDoubt(t, system, in)
+	}
+	intents.JournalCalls(t, &e, in)
+	if e.Fault != nil {
+		return handleWriteFailure(t, e, in)
+	}
+	in.State, in.SinceMillis, in.Receipt = intents.StateDone, t.Now, e.Receipt
+	if in.Kind == connectors.WriteCreate {
+		if err := creates.LinkCreatedRecord(t, system, in, e.Receipt.Key); err != nil {
+			return err
+		}
+	}
+	if err := intents.Save(t, system, in); err != nil {
+		return err
+	}
+	return readBackWrite(t, e, in)
+}
+
+// readBackWrite confirms a write with the record that was read after it, or enqueues that read.
+func readBackWrite(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	if err := queue.InvalidateRead(t, e.System, in.Key); err != nil {
+		return err
+	}
+	if e.Record == nil || in.Key == "" || e.Record.Key != in.Key || t.PactOf(e.System) == nil {
+		return queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in))
+	}
+	return pipeline.IngestRecord(t, e.System, e.Record, e.ClockAhead)
+}
+
+// handleWriteFailure handles a write that failed or has an ambiguous result.
+func handleWriteFailure(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	intents.JournalWrite(t, e.System, in, journal.Failed, e.Fault)
+	switch e.Fault.Class {
+	case connectors.ClassAmbiguous, connectors.ClassMalformed:
+		if err := intents.MarkInDoubt(t, e.System, in); err != nil {
+			return err
+		}
+		return readBackWithBackoff(t, e, in)
+	}
+	if err := errors.Join(intents.Delete(t, e.System, in), children.ClearFetchedFile(t, e.System, in)); err != nil {
+		return err
+	}
+	it := intents.WorkItemOf(t, in)
+	switch e.Fault.Class {
+	case connectors.ClassConflict:
+		return queue.EnqueueNow(t, e.System, it)
+	case connectors.ClassInvalid, connectors.ClassDenied:
+		return handleWriteRejected(t, e, in, it)
+	case connectors.ClassNotFound:
+		if in.Kind == connectors.WriteDelete {
+			return queue.EnqueueNow(t, e.System, it) // already deleted, or hidden
+		}
+		if in.IsEntryWrite() { // the next read shows whether the record or the entry is missing
+			return queue.RetryLater(t, e.System, it, in.Attempts, 0)
+		}
+		return links.HoldWriteNotFound(t, e, in)
+	}
+	k, _, err := queue.Load(t, e.System, it)
+	if err != nil {
+		return err
+	}
+	if k.Issued {
+		return nil // the read in flight leads to a retry
+	}
+	return queue.RetryLater(t, e.System, it, max(k.Attempts, in.Attempts), e.Fault.RetryAfter)
+}
+
+// handleWriteRejected holds the part of a write that the system rejected, and retries the rest.
+func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it queue.Item) error {
+	code := "system." + string(e.Fault.Class)
+	sys, bound := t.Config.Systems[e.System]
+	if !bound {
+		return nil
+	}
+	if in.AppliesDelete() {
+		return holds.Open(t, holds.Hold{
+			System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeDeletedElsewhere, Version: in.Fields[crdt.FieldLifecycle].Version.ID,
+			Message: "the other side deleted this record, and the system refuses what the binding does then: " + e.Fault.Message,
+		})
+	}
+	if in.IsEntryWrite() {
+		return children.HoldRejectedEntry(t, e, in)
+	}
+	names := intents.SortedFields(in.Fields)
+	for _, f := range names {
+		w := in.Fields[f]
+		_, writes := w.Writes[e.Fault.Field]
+		if writes && fields.CanDeferField(t, e.System, in, f) {
+			return fields.DeferFields(t, e, in, f)
+		}
+		if len(names) == 1 && in.Kind == connectors.WriteUpdate || writes {
+			return errors.Join(holds.Open(t, holds.Hold{
+				System: e.System, Record: in.Record, Field: f, Key: in.Key, Code: code, Message: e.Fault.Message,
+				Version: w.Version.ID,
+			}), queue.EnqueueNow(t, e.System, it))
+		}
+	}
+	if in.Kind == connectors.WriteUpdate {
+		sh, err := t.LoadShadow(e.System, in.Record)
+		if err != nil || sh == nil {
+			return err
+		}
+		sh.SplitWrites = true
+		t.MarkShadowDirty(e.System, sh)
+		return queue.EnqueueNow(t, e.System, it)
+	}
+	// A create writes a set whole, so the fault names the set and not an element. Create the
+	// record without the set; updates then try each element.
+	if elements := fields.ElementsWrittenTo(t, e.System, names, e.Fault.Field); len(elements) > 0 {
+		if len(elements) < len(names) {
+			return fields.DeferFields(t, e, in, elements...)
+		}
+		// Nothing is left to create the record with, so the holds must not be quiet.
+		for _, f := range elements {
+			err := holds.Open(t, holds.Hold{
+				System: e.System, Record: in.Record, Field: f, Code: code, Message: e.Fault.Message, Version: in.Fields[f].Version.ID,
+			})
+			if err != nil {
+				return err
+			}
+		}
+		return queue.EnqueueNow(t, e.System, it)
+	}
+	h := holds.Hold{System: e.System, Record: in.Record, Key: in.Key, Code: holds.CodeCreateRefused, Message: e.Fault.Message}
+	life, err := t.DesiredRegister(crdt.Key{Pact: sys.Binding.Pact(), Type: t.PactOf(e.System).Record, Record: in.Record, Field: crdt.FieldLifecycle})
+	if err != nil {
+		return err
+	}
+	h.Version = life.Op.ID()
+	return holds.Open(t, h)
+}
+
+// readBackWithBackoff reads a record after an ambiguous write. That read repeats an update
+// that has not taken effect, so every read but the first is delayed.
+func readBackWithBackoff(t *txn.Txn, e event.Written, in *intents.Intent) error {
+	if in.Key == "" || in.Kind == connectors.WriteAddEntry {
+		return readBackWrite(t, e, in) // creates and new entries wait before their retry
+	}
+	it := queue.KeyItem(in.Key)
+	k, _, err := queue.Load(t, e.System, it)
+	if err != nil {
+		return err
+	}
+	switch {
+	case k.Issued: // readBackWrite replaces the read in progress
+	case in.Attempts > 0:
+		return queue.RetryLater(t, e.System, it, in.Attempts, e.Fault.RetryAfter)
+	case e.Record == nil:
+		return queue.RetryNow(t, e.System, it)
+	}
+	t.Attempts = in.Attempts + 1
+	return readBackWrite(t, e, in)
+}
