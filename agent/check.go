@@ -200,7 +200,7 @@ func checkNode(ctx context.Context, c *Config, address string) Checked {
 	}
 	welcome, err := wire.NewClient(conn).Handshake(ctx, hello)
 	if err != nil {
-		out.Message, out.Next = err.Error(), "look at the network, and whether the node runs; ask its operator whether your certificate is of his hub"
+		out.Message, out.Next = err.Error(), handshakeHint(err)
 		return out
 	}
 	out.OK, out.Message = true, fmt.Sprintf("answers, protocol %d", cmp.Or(welcome.Protocol, wire.Protocol))
@@ -209,18 +209,19 @@ func checkNode(ctx context.Context, c *Config, address string) Checked {
 	if ahead.Abs() > ClockSkewMax {
 		out.Notes = append(out.Notes, fmt.Sprintf("its clock is %s off ours: set ours by NTP", ahead.Round(time.Second)))
 	}
-	var problems []string
+	var problems, hints []string
 	for _, p := range welcome.Pacts {
 		if p.Refused != "" {
 			problems = append(problems, fmt.Sprintf("pact %s: %s (%s)", p.Pact, wire.Describe(p.Refused).Text, p.Refused))
+			hints = append(hints, pactHint(c.Site, p.Refused))
 		} else if err := c.checkDocument(p); err != nil {
 			problems = append(problems, err.Error())
+			hints = append(hints, pactHint(c.Site, wire.ReasonPactVersion))
 		}
 	}
 	if len(problems) > 0 {
 		out.OK, out.Message = false, "answers, but "+strings.Join(problems, "; ")
-		out.Next = "compare the agent's pact file with the hub's, which must list site " + string(c.Site) + " as a member; " +
-			"a new pact or version is in force once the hub's file has it, or the agents of all members were started with it"
+		out.Next = strings.Join(slices.Compact(hints), "; ")
 	}
 	if slices.ContainsFunc(c.Connections, func(conn Connection) bool { return conn.Webhook != nil && conn.Webhook.Relay }) {
 		if err := wire.ProbeWebhookRelay(ctx, conn); err != nil {
@@ -228,6 +229,26 @@ func checkNode(ctx context.Context, c *Config, address string) Checked {
 		}
 	}
 	return out
+}
+
+// handshakeHint returns the next step after a failed handshake with a hub node.
+func handshakeHint(err error) string {
+	if e, ok := errors.AsType[*wire.Error](err); ok && e.Reason != wire.ReasonHubUnreachable {
+		return "try again; if the problem persists, ask the hub's operator to run entente hub members, and see entente explain " + string(e.Reason)
+	}
+	return "check that the node is running and reachable, and that this hub issued the agent's certificate; entente doctor tests each step"
+}
+
+// pactHint returns the next step when the hub does not serve a pact as this site has it.
+func pactHint(site crdt.Site, reason wire.Reason) string {
+	const activation = " once it is in the hub's configuration, or the agents of all members have been started with it"
+	switch reason {
+	case wire.ReasonPactNotMember:
+		return "ask the hub's operator and the other members to add site " + string(site) + " to the pact, or remove the pact and its bindings from this agent"
+	case wire.ReasonPactUnknown:
+		return "check the pact's name; a new pact becomes active" + activation
+	}
+	return "use the same pact file as the hub; a new version becomes active" + activation
 }
 
 func (c *Config) now() time.Time {

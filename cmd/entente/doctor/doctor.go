@@ -21,7 +21,7 @@ import (
 
 // Checks are what can be asked for, in the order in which they are made. The
 // configuration is always read.
-var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds"}
+var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "sync"}
 
 // checkMax bounds one call of the network.
 const checkMax = 10 * time.Second

@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,6 +45,9 @@ func (d *doctor) agent(ctx context.Context, a *config.Agent) {
 	}
 	if d.wants("store") {
 		d.agentStore(ctx, &a.Config)
+	}
+	if d.wants("sync") {
+		d.runningAgent(ctx, a.Config.Admin)
 	}
 }
 
@@ -104,8 +108,7 @@ func (d *doctor) agentStore(ctx context.Context, c *agent.Config) {
 		d.add("store", dir, OK, "", "", "has format %d", format)
 	}
 	d.space(c.Dir)
-	status, err := admin.NewClient(c.Admin).Status(ctx)
-	if err != nil {
+	if _, err := admin.NewClient(c.Admin).Status(ctx); err != nil {
 		if pid := store.OwnerPID(dir); pid != 0 {
 			d.add("store", dir, Warning, you, fmt.Sprintf("if process %d is an agent, look at its log; else one crashed, and the next start mends that", pid),
 				"nobody answers at %s, and process %d has not closed it", c.Admin, pid)
@@ -115,8 +118,29 @@ func (d *doctor) agentStore(ctx context.Context, c *agent.Config) {
 		return
 	}
 	d.add("store", dir, OK, "", "", "is open in the agent, which runs")
+}
+
+// runningAgent reports the problems of the agent's process, if it is running. The
+// process may still use a configuration that has since been corrected.
+func (d *doctor) runningAgent(ctx context.Context, socket string) {
+	status, err := admin.NewClient(socket).Status(ctx)
+	if err != nil {
+		d.add("sync", "agent", Skipped, you, "entente agent run", "is not running")
+		return
+	}
+	if status.Ready {
+		d.add("sync", "agent", OK, "", "", "is running and ready")
+	}
+	// Other problems, such as catching up with the hub, end by themselves.
+	stopped := !status.Hub.Connected ||
+		slices.ContainsFunc(status.Pacts, func(p admin.PactStatus) bool { return p.Refused != "" }) ||
+		slices.ContainsFunc(status.Connections, func(c admin.ConnectionStatus) bool { return c.Paused != nil })
+	if stopped {
+		d.add("sync", "agent", Failed, you, "fix the failures above, and restart the agent if its files have changed", "%s", strings.Join(status.Problems, "; "))
+		return
+	}
 	for _, problem := range status.Problems {
-		d.add("store", "agent", Warning, you, "entente status", "%s", problem)
+		d.add("sync", "agent", Warning, you, "entente status", "%s", problem)
 	}
 }
 
