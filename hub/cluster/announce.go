@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/adminrpc"
 	clusterv1 "github.com/entente-sync/entente/proto/entente/cluster/v1"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
 // updateFeatureVersion limits the replica to the commands that every member supports,
@@ -93,7 +94,9 @@ func (m *Manager) announce(ctx context.Context) error {
 		if err == nil || adminrpc.CodeOf(err) == string(state.ReasonNodeRemoved) {
 			return err
 		}
-		lastErr = fmt.Errorf("%s: %w", address, err)
+		if adminrpc.CodeOf(err) != string(wire.ReasonLeaderNone) {
+			lastErr = fmt.Errorf("%s: %w", address, err)
+		}
 	}
 	return lastErr
 }

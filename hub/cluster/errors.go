@@ -43,6 +43,10 @@ func refusalError(r *replica.Refusal) error {
 
 // reasonError converts a rejection by the state machine. node may be empty.
 func reasonError(reason state.Reason, node string) error {
+	if wire.Reason(reason) == wire.ReasonHubReadonly {
+		return adminrpc.Errorf(adminrpc.Unavailable, string(reason), "the hub is not accepting writes").
+			WithHint("retry; a new hub needs a moment to initialize")
+	}
 	text := wire.Describe(wire.Reason(reason)).Text
 	if node != "" {
 		text = "node " + node + ": " + text
