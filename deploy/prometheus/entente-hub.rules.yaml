@@ -1,4 +1,4 @@
-# Alerts of a hub. Tests check that Prometheus reads them, that each metric and label exists and that each alert has a runbook.
+# Prometheus alerts for a hub. Tests check the syntax, the metric and label names, and that each alert has a runbook.
 groups:
   - name: entente-hub
     rules:
@@ -7,80 +7,80 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "No node of the hub leads, so nothing is taken."
-          description: "next: start the nodes that are down; two of three must run and reach each other"
+          summary: "The hub has no leader and rejects writes."
+          description: "next: start the nodes that are down; a majority must be running and connected"
           runbook_url: docs/runbooks-hub.md#hubnoleader
       - alert: HubMembersDown
         expr: "count(entente_hub_raft_is_leader) < max(entente_hub_raft_voters)"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A voting node of the hub is not scraped."
-          description: "next: look at the node's process and log, and start it"
+          summary: "A voting node of the hub cannot be scraped."
+          description: "next: check the node's process and log, and start it"
           runbook_url: docs/runbooks-hub.md#hubmembersdown
       - alert: HubInsufficientMembers
         expr: "count(entente_hub_raft_is_leader) <= max(entente_hub_raft_voters) / 2 or absent(entente_hub_raft_is_leader)"
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Half of the hub's voting nodes or more are down."
-          description: "next: start nodes until a majority runs"
+          summary: "At least half of the hub's voting nodes are down."
+          description: "next: start nodes until a majority is running"
           runbook_url: docs/runbooks-hub.md#hubinsufficientmembers
       - alert: HubLeaderFlapping
         expr: "changes(entente_hub_raft_term[15m]) > 4"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The hub elects leaders again and again."
-          description: "next: look for slow disks and a cut network between the nodes"
+          summary: "The hub keeps electing new leaders."
+          description: "next: check for slow disks and network problems between the nodes"
           runbook_url: docs/runbooks-hub.md#hubleaderflapping
       - alert: HubCommitSlow
         expr: "histogram_quantile(0.99, sum(rate(entente_hub_raft_commit_seconds_bucket[5m])) by (le)) > 1"
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One commit in a hundred takes longer than a second."
-          description: "next: look at the slowest majority of disks, and at the load"
+          summary: "The 99th percentile of commit latency is above one second."
+          description: "next: check the nodes' disks and the load on the hub"
           runbook_url: docs/runbooks-hub.md#hubcommitslow
       - alert: HubFsyncSlow
         expr: "histogram_quantile(0.99, sum(rate(entente_hub_fsync_seconds_bucket[5m])) by (le, instance)) > 0.5"
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "One write in a hundred to a node's log takes longer than half a second."
-          description: "next: look what else writes to that disk, and at its health"
+          summary: "The 99th percentile of a node's fsync latency is above half a second."
+          description: "next: check the disk's health and which other programs write to it"
           runbook_url: docs/runbooks-hub.md#hubfsyncslow
       - alert: HubStalled
         expr: "max(entente_hub_raft_stalled_seconds) > 10"
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "The leader commits nothing though work waits."
-          description: "next: hand leadership over with `entente hub transfer`, then look at the node's disk"
+          summary: "The leader has pending log entries but commits none."
+          description: "next: move leadership with `entente hub transfer`, then check the old leader's disk"
           runbook_url: docs/runbooks-hub.md#hubstalled
       - alert: HubStoreGrowth
         expr: "predict_linear(entente_hub_store_bytes[6h], 7 * 86400) > 4 * entente_hub_store_bytes"
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "At this rate the node's directory is four times as large in a week."
-          description: "next: look which pact grows, and make room"
+          summary: "At the current rate, a node's data directory will quadruple within a week."
+          description: "next: find the pact that is growing, and add disk space"
           runbook_url: docs/runbooks-hub.md#hubstoregrowth
       - alert: HubBackupStale
         expr: "time() - max(entente_hub_backup_last_success_timestamp_seconds) > 2 * max(entente_hub_backup_interval_seconds) and max(entente_hub_backup_interval_seconds) > 0"
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "Two scheduled backups in a row were not made."
-          description: "next: read the leader's log for `the scheduled backup failed`, and save one by hand"
+          summary: "Two consecutive scheduled backups were missed."
+          description: "next: search the leader's log for `scheduled backup failed`, and save a backup manually"
           runbook_url: docs/runbooks-hub.md#hubbackupstale
       - alert: HubDiverged
         expr: "increase(entente_hub_digest_mismatches_total[15m]) > 0 or max(entente_hub_disputed) > 0"
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "Nodes of the hub hold different states."
-          description: "next: keep the disks of the node that stopped itself, and replace it"
+          summary: "The hub's nodes have different states."
+          description: "next: keep the disk of the node that stopped itself, and replace the node"
           runbook_url: docs/runbooks-hub.md#hubdiverged
       - alert: HubDiskLow
         expr: "max by (instance) (entente_hub_disk_space_level) > 0"
@@ -88,45 +88,45 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "A node's disk is almost full."
-          description: "next: make room on its volume; the node goes on by itself"
+          description: "next: free space on its volume; the node then resumes automatically"
           runbook_url: docs/runbooks-hub.md#hubdisklow
       - alert: HubDiskStalled
         expr: "max by (instance) (entente_hub_disk_stalled) > 0"
         for: 0m
         labels: {severity: critical}
         annotations:
-          summary: "A node's disk does not answer."
-          description: "next: look at the disk; a node that waits too long stops itself"
+          summary: "A write to a node's disk is blocked."
+          description: "next: check the disk; the node stops itself if the write stays blocked"
           runbook_url: docs/runbooks-hub.md#hubdiskstalled
       - alert: AgentDown
         expr: "sum by (site) (entente_hub_agents_connected) == 0"
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: "No agent of a member reads from the hub."
-          description: "next: ask that member to look at `entente status` of its agent"
+          summary: "No agent of a site is connected to the hub."
+          description: "next: ask that site to run `entente status` on its agent"
           runbook_url: docs/runbooks-hub.md#agentdown
       - alert: PactLagHigh
         expr: "max by (pact, site) (entente_lag_seconds) > 300"
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A subscriber of a pact has not been sent for five minutes what others wrote."
-          description: "next: ask the members of that pact to look at `entente status` of their agents; a newcomer that reads everything for the first time ends by itself"
+          summary: "A subscriber has been behind a pact's feed for five minutes."
+          description: "next: ask that site to run `entente status` on its agent; lag during an initial sync is normal"
           runbook_url: docs/runbooks-hub.md#pactlaghigh
       - alert: PactStalled
         expr: 'entente_lag_seconds{pact!="other"} > 900 and changes((entente_hub_pact_head_offset - ignoring (site) group_right () entente_lag_offsets)[15m:1m]) == 0'
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "A subscriber of a pact has taken nothing of what waits for it for a quarter of an hour."
-          description: "next: ask the members of that pact to run `entente doctor` beside their agents"
+          summary: "A subscriber has read nothing from its backlog for 15 minutes."
+          description: "next: ask that site to run `entente doctor` for its agent"
           runbook_url: docs/runbooks-hub.md#pactstalled
       - alert: CertExpiring
         expr: "entente_cert_expiry_timestamp_seconds - time() < 30 * 86400"
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "A certificate of the hub, or of an agent that is connected to it, ends within 30 days."
-          description: "next: role node: issue a new one with `entente hub cert node`, and put it in the place of the old files; role agent: tell that member to issue a new one with `entente hub cert agent`; role authority: plan a new one for every node and agent"
+          summary: "The certificate of a node, the CA or a connected agent expires within 30 days."
+          description: "next: renew the certificate; the role label shows which one"
           runbook_url: docs/runbooks-hub.md#certexpiring

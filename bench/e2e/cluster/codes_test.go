@@ -10,9 +10,9 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
-// TestBackupCodes: the page's table is that of the code.
+// The error table in docs/backup.md matches backup.Codes.
 func TestBackupCodes(t *testing.T) {
-	page := backupPage(t)
+	page := readPage(t, "backup.md")
 	codes := backup.Codes()
 	for _, a := range codes {
 		if row := fmt.Sprintf("| `%s` | %s |\n", a.Code, a.Next); !strings.Contains(page, row) {
@@ -24,9 +24,11 @@ func TestBackupCodes(t *testing.T) {
 	}
 }
 
-func backupPage(t *testing.T) string {
+var repoRoot = filepath.Join("..", "..", "..")
+
+func readPage(t *testing.T, name string) string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "backup.md"))
+	text, err := os.ReadFile(filepath.Join(repoRoot, "docs", name))
 	must(t, err)
 	return string(text)
 }

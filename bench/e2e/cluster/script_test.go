@@ -1,0 +1,112 @@
+//go:build integration
+
+package cluster_test
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/bench/testbin"
+)
+
+// scriptPrelude defines the waiting and retrying that the hub pages leave to the reader.
+const scriptPrelude = `
+set -eu
+trap 'kill -9 $(jobs -p) 2>/dev/null || true' EXIT
+
+# entente retries hub commands while a node is starting or electing a leader. It also
+# shortens the heartbeat timeout of new nodes, so that elections take less time.
+entente() {
+  case "$1 $2" in "hub run" | "agent run" | "dev system") exec "$ENTENTE" "$@" ;; esac # always in the background
+  local status args=" $* "
+  for _ in {1..200}; do
+    "$ENTENTE" "$@" && status=0 || status=$?
+    [ $status = 3 ] || break
+    sleep 0.3
+  done
+  if [[ $status = 0 && $2 =~ ^(init|join)$ && $args =~ \ --dir\ ([^ ]+) ]]; then
+    echo 'timing: {heartbeat_timeout: 1s}' >> "${BASH_REMATCH[1]}/hub.yaml"
+  fi
+  return $status
+}
+
+# expect PATTERN COMMAND repeats COMMAND until its output, with spaces collapsed, matches.
+expect() {
+  local out
+  for _ in {1..300}; do
+    out=$(eval "$2" 2>&1) || true
+    if tr -s ' ' <<< "$out" | grep -qE -- "$1"; then echo "$out"; return; fi
+    sleep 0.3
+  done
+  echo "no '$1' in the output of: $2"$'\n'"$out"
+  exit 1
+}
+
+# await_stable_digest NODE... waits until the nodes' digests are equal and have stopped changing.
+await_stable_digest() {
+  until [ "$(for _ in 1 2 3 4; do
+    for node in "$@"; do entente hub digest -f "$node/hub.yaml" | cksum; done
+    sleep 1
+  done | uniq | wc -l)" = 1 ]; do :; done
+}
+`
+
+var (
+	// pagePart matches a shell block, which may be indented, or a command in a test comment.
+	pagePart = regexp.MustCompile("(?ms)^( *)```sh\n(.*?)^ *```$|<!-- test: ([^\n]*) -->")
+	// expectation matches a command that is followed by its expected output.
+	expectation = regexp.MustCompile(`(?m)^(.*)\n#> (.*)$`)
+)
+
+// hubPageScript converts a page to a script. It runs the sh blocks and the commands in
+// <!-- test: ... --> comments, and repeats a command that is followed by a "#> text"
+// line until its output contains the text.
+func hubPageScript(t *testing.T, name string) string {
+	t.Helper()
+	var script strings.Builder
+	parts := pagePart.FindAllStringSubmatch(readPage(t, name), -1)
+	if len(parts) < 10 {
+		t.Fatalf("%s has only %d shell blocks", name, len(parts))
+	}
+	for _, part := range parts {
+		block := strings.ReplaceAll("\n"+part[2], "\n"+part[1], "\n")
+		script.WriteString(strings.ReplaceAll(block, "\\\n", "") + part[3] + "\n")
+	}
+	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
+	return scriptPrelude + expectation.ReplaceAllStringFunc(script.String(), func(match string) string {
+		command, want, _ := strings.Cut(match, "\n#> ")
+		// An unplanned election can turn a new voter into the leader.
+		pattern := strings.Replace(regexp.QuoteMeta(want), " voter yes", " (voter|leader) yes", 1)
+		return "expect " + quote(pattern) + " " + quote(command)
+	})
+}
+
+// runScript builds entente and runs a script in the directory work.
+func runScript(t *testing.T, work, script string) {
+	t.Helper()
+	ctx, cancel := context.WithTimeout(t.Context(), 6*time.Minute)
+	defer cancel()
+	root, err := filepath.Abs(repoRoot)
+	must(t, err)
+	binary := filepath.Join(work, "entente")
+	must(t, testbin.Install(ctx, root, binary))
+	cmd := exec.CommandContext(ctx, "bash", "-c", script)
+	cmd.Dir, cmd.Env = work, append(os.Environ(), "ENTENTE="+binary)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // so that Cancel kills the nodes too
+	cmd.Cancel = func() error { return syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) }
+	if out, err := cmd.CombinedOutput(); err != nil {
+		logs, _ := filepath.Glob(filepath.Join(work, "*.log")) // the pattern is valid
+		for _, name := range logs {
+			log, _ := os.ReadFile(name)
+			t.Logf("--- %s\n%s", filepath.Base(name), log)
+		}
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
