@@ -2,11 +2,13 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 )
 
 // newLogger adapts log for the Raft libraries. They never log command bytes, so field values cannot
@@ -21,15 +23,7 @@ func newLogger(log *slog.Logger, name string) hclog.Logger {
 type logSink struct{ log *slog.Logger }
 
 func (s logSink) Accept(_ string, level hclog.Level, msg string, args ...any) {
-	to := slog.LevelDebug
-	switch level {
-	case hclog.Info:
-		to = slog.LevelDebug // the library logs every step at this level
-	case hclog.Warn:
-		to = slog.LevelWarn
-	case hclog.Error:
-		to = slog.LevelError
-	}
+	to := slogLevel(level, msg, args)
 	ctx := context.Background()
 	if !s.log.Enabled(ctx, to) {
 		return
@@ -49,4 +43,39 @@ func formatValue(v any) any {
 		}
 	}
 	return v
+}
+
+// routineLevels lowers Raft messages that occur whenever a node starts, joins or stops. A node
+// cannot distinguish a peer's restart from its failure, so an unreachable peer is a warning.
+var routineLevels = map[string]slog.Level{
+	"heartbeat timeout reached, starting election": slog.LevelInfo,
+	"failed to get previous log":                   slog.LevelInfo, // a follower is catching up
+	"appendEntries rejected, sending older logs":   slog.LevelInfo,
+	"failed to make requestVote RPC":               slog.LevelWarn,
+	"failed to heartbeat to":                       slog.LevelWarn,
+	"failed to appendEntries to":                   slog.LevelWarn,
+	"failed to pipeline appendEntries":             slog.LevelWarn,
+	"failed to start pipeline replication to":      slog.LevelWarn,
+	"peer has newer term, stopping replication":    slog.LevelWarn,
+	"failed to decode incoming command":            slog.LevelWarn,
+	"failed to flush response":                     slog.LevelWarn,
+}
+
+// slogLevel returns the level for a message of the Raft libraries.
+func slogLevel(level hclog.Level, msg string, args []any) slog.Level {
+	if level < hclog.Warn {
+		return slog.LevelDebug // the library logs every step at its info level
+	}
+	for _, arg := range args {
+		if err, ok := arg.(error); ok && (errors.Is(err, raft.ErrTransportShutdown) || errors.Is(err, raft.ErrRaftShutdown)) {
+			return slog.LevelDebug // this node is shutting down
+		}
+	}
+	if routine, ok := routineLevels[msg]; ok {
+		return routine
+	}
+	if level == hclog.Warn {
+		return slog.LevelWarn
+	}
+	return slog.LevelError
 }
