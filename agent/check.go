@@ -19,36 +19,36 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// checkMax bounds Check.
-const checkMax = 30 * time.Second
+// checkTimeout limits the duration of Check.
+const checkTimeout = 30 * time.Second
 
-// ClockSkewMax is beyond what a clock is worth a word.
-const ClockSkewMax = time.Minute
+// MaxClockSkew is the largest clock difference that is not reported.
+const MaxClockSkew = time.Minute
 
-// Checked is what Check found out about one system or one node of the hub.
-type Checked struct {
-	What    string   `json:"what"`            // "system tracker", "hub a.example:7443"
-	OK      bool     `json:"ok"`              // it can be worked with
-	Message string   `json:"message"`         // for people, one line
-	Next    string   `json:"next,omitempty"`  // what to do if it is not OK
-	Notes   []string `json:"notes,omitempty"` // what to know though it works
-	// Warnings are settings that have no effect until somebody acts.
+// CheckResult is the result of Check for one system or hub node.
+type CheckResult struct {
+	Subject string   `json:"what"`            // "system tracker", "hub a.example:7443"
+	OK      bool     `json:"ok"`              // the agent can sync with it
+	Message string   `json:"message"`         // one line
+	Next    string   `json:"next,omitempty"`  // the next step, if not OK
+	Notes   []string `json:"notes,omitempty"` // limitations that do not prevent syncing
+	// Warnings describe settings that have no effect until an operator acts.
 	Warnings []string `json:"warnings,omitempty"`
-	// Findings compare the binding with the fields that the system has now.
+	// Findings are mismatches between the binding and the system's current fields.
 	Findings []binding.Finding `json:"findings,omitempty"`
-	// ClockAhead is how far its clock is ahead of ours, nil if it did not tell.
+	// ClockAhead is how far the remote clock is ahead of the local one, or nil if unknown.
 	ClockAhead *time.Duration `json:"clockAheadNanos,omitempty"`
-	// Schema is what the system said of its fields; nil if it says nothing.
+	// Schema describes the system's fields. It is nil if the connector cannot discover them.
 	Schema *connectors.Schema `json:"-"`
 }
 
-// Check asks every system and every node of the hub whether an agent with this
-// configuration could work with them: addresses, certificates, accounts, rights to
-// read, fields, clocks, pacts. It changes nothing anywhere, and takes 30 s at most.
-func Check(ctx context.Context, c *Config) []Checked {
-	ctx, cancel := context.WithTimeout(ctx, checkMax)
+// Check tests whether an agent with this configuration could sync with each system and hub node. It
+// verifies addresses, certificates, credentials, permissions, fields, clocks and pacts. It changes
+// nothing and takes at most 30 seconds.
+func Check(ctx context.Context, c *Config) []CheckResult {
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
-	out := make([]Checked, len(c.Systems)+len(c.Hub))
+	out := make([]CheckResult, len(c.Systems)+len(c.Hub))
 	var all sync.WaitGroup
 	for i := range c.Systems {
 		all.Go(func() { out[i] = checkSystem(ctx, c, &c.Systems[i]) })
@@ -60,45 +60,45 @@ func Check(ctx context.Context, c *Config) []Checked {
 	return out
 }
 
-func checkSystem(ctx context.Context, c *Config, s *System) Checked {
-	out := Checked{What: "system " + s.Name}
+func checkSystem(ctx context.Context, c *Config, s *System) CheckResult {
+	out := CheckResult{Subject: "system " + s.Name}
 	if checker, ok := s.Object.(connectors.Checker); ok {
 		if err := checker.Check(ctx); err != nil {
-			return out.failed(err)
+			return out.withError(err)
 		}
 	}
 	if err := checkWrites(ctx, c, s); err != nil {
-		return out.failed(err)
+		return out.withError(err)
 	}
 	out.Notes = append(out.Notes, checkNotes(s)...)
-	said := []string{"answers"}
+	facts := []string{"answers"}
 	if source, ok := s.Object.(connectors.Source); ok {
 		page, err := source.Scan(ctx, connectors.Query{Limit: 1, KeysOnly: true})
 		if err != nil {
-			return out.failed(err)
+			return out.withError(err)
 		}
 		if len(page.Items) == 0 && !page.More {
-			said = append(said, "shows no record in this scope")
+			facts = append(facts, "shows no record in this scope")
 		}
 	} else if _, called := s.Object.(connectors.Checker); !called {
-		said = []string{"was not called, because it cannot be tested without a write"}
+		facts = []string{"was not called, because it cannot be tested without a write"}
 	}
 	if d, ok := s.Object.(connectors.Discoverer); ok {
 		schema, err := d.Discover(ctx)
 		if err != nil {
-			return out.failed(err)
+			return out.withError(err)
 		}
 		out.Schema, out.Findings = &schema, append(s.Binding.CheckSchema(schema), s.Binding.CheckWrites(s.capabilities())...)
-		said = append(said, fmt.Sprintf("has %d fields", len(schema.Fields)))
+		facts = append(facts, fmt.Sprintf("has %d fields", len(schema.Fields)))
 	}
-	out.OK, out.Message = len(yamlfile.Errors(out.Findings)) == 0, strings.Join(said, ", ")
+	out.OK, out.Message = len(yamlfile.Errors(out.Findings)) == 0, strings.Join(facts, ", ")
 	if !out.OK {
 		out.Next = "mend the binding where it is named"
 	}
 	if clock, ok := s.Object.(connectors.Clocked); ok {
 		if ahead, known := clock.ClockOffset(); known {
 			out.ClockAhead = &ahead
-			if ahead.Abs() > ClockSkewMax {
+			if ahead.Abs() > MaxClockSkew {
 				out.Notes = append(out.Notes, fmt.Sprintf("its clock is %s off ours; edit times are corrected by that", ahead.Round(time.Second)))
 			}
 		}
@@ -107,7 +107,7 @@ func checkSystem(ctx context.Context, c *Config, s *System) Checked {
 		out.Notes = append(out.Notes, fmt.Sprintf("the system has neither conditional writes nor a history for %s: "+
 			"an edit that a user saves within about one round trip before the agent writes the same field is lost", strings.Join(fields, ", ")))
 	}
-	out.Notes = append(out.Notes, unsafe(c.Site, s)...)
+	out.Notes = append(out.Notes, capabilityNotes(c.Site, s)...)
 	return out
 }
 
@@ -152,9 +152,8 @@ func unguardedFields(s *System) (fields []string) {
 	return slices.Compact(fields)
 }
 
-// unsafe names what nobody can do about in a system with so few abilities
-// (SEMANTICS rules 5 and 6).
-func unsafe(site crdt.Site, s *System) []string {
+// capabilityNotes describes the risks that follow from capabilities that a system lacks.
+func capabilityNotes(site crdt.Site, s *System) []string {
 	var out []string
 	if !s.capabilities().Correlation {
 		out = append(out, "its records carry no key of ours: use an account that only the agent of "+string(site)+" works with")
@@ -165,8 +164,8 @@ func unsafe(site crdt.Site, s *System) []string {
 	return out
 }
 
-// failed says why a system cannot be worked with, and who can change that.
-func (out Checked) failed(err error) Checked {
+// withError returns the result with err as its message, and the next step for err's class.
+func (out CheckResult) withError(err error) CheckResult {
 	out.Message = err.Error()
 	var e *connectors.Error
 	if !errors.As(err, &e) {
@@ -184,33 +183,33 @@ func (out Checked) failed(err error) Checked {
 	return out
 }
 
-// checkNode greets a node of the hub as this agent would, without an incarnation:
-// that begins nothing.
-func checkNode(ctx context.Context, c *Config, address string) Checked {
-	out := Checked{What: "hub " + address}
+// checkNode performs a handshake with a hub node. It sends no incarnation, so the hub starts no
+// session.
+func checkNode(ctx context.Context, c *Config, address string) CheckResult {
+	out := CheckResult{Subject: "hub " + address}
 	conn, err := c.Dial(address)
 	if err != nil {
 		out.Message, out.Next = err.Error(), "look at the address"
 		return out
 	}
 	defer conn.Close()
-	hello := wire.HandshakeRequest{Software: c.Software}
+	request := wire.HandshakeRequest{Software: c.Software}
 	for _, p := range c.Pacts {
-		hello.Pacts = append(hello.Pacts, p.Name)
+		request.Pacts = append(request.Pacts, p.Name)
 	}
-	welcome, err := wire.NewClient(conn).Handshake(ctx, hello)
+	response, err := wire.NewClient(conn).Handshake(ctx, request)
 	if err != nil {
 		out.Message, out.Next = err.Error(), handshakeHint(err)
 		return out
 	}
-	out.OK, out.Message = true, fmt.Sprintf("answers, protocol %d", cmp.Or(welcome.Protocol, wire.Protocol))
-	ahead := time.UnixMilli(welcome.TimeMillis).Sub(c.now())
+	out.OK, out.Message = true, fmt.Sprintf("answers, protocol %d", cmp.Or(response.Protocol, wire.Protocol))
+	ahead := time.UnixMilli(response.TimeMillis).Sub(c.now())
 	out.ClockAhead = &ahead
-	if ahead.Abs() > ClockSkewMax {
+	if ahead.Abs() > MaxClockSkew {
 		out.Notes = append(out.Notes, fmt.Sprintf("its clock is %s off ours: set ours by NTP", ahead.Round(time.Second)))
 	}
 	var problems, hints []string
-	for _, p := range welcome.Pacts {
+	for _, p := range response.Pacts {
 		if p.Refused != "" {
 			problems = append(problems, fmt.Sprintf("pact %s: %s (%s)", p.Pact, wire.Describe(p.Refused).Text, p.Refused))
 			hints = append(hints, pactHint(c.Site, p.Refused))

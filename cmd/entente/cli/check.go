@@ -45,7 +45,7 @@ func newCheck() *cobra.Command {
 	return c
 }
 
-func sayChecked(c *cobra.Command, all []agent.Checked) error {
+func sayChecked(c *cobra.Command, all []agent.CheckResult) error {
 	var result error
 	bad := 0
 	for _, one := range all {
@@ -69,7 +69,7 @@ func sayChecked(c *cobra.Command, all []agent.Checked) error {
 	return errors.Join(err, result)
 }
 
-func writeChecked(w io.Writer, all []agent.Checked, summary string) error {
+func writeChecked(w io.Writer, all []agent.CheckResult, summary string) error {
 	good, wrong, arrow := "ok", "x", "->"
 	if render.IsTerminal(w) {
 		good, wrong, arrow = "✓", "✗", "→"
@@ -79,7 +79,7 @@ func writeChecked(w io.Writer, all []agent.Checked, summary string) error {
 		if one.OK {
 			mark = good
 		}
-		fmt.Fprintf(w, "%s %s   %s\n", mark, one.What, one.Message)
+		fmt.Fprintf(w, "%s %s   %s\n", mark, one.Subject, one.Message)
 		for _, note := range slices.Concat(one.Warnings, one.Notes) {
 			fmt.Fprintf(w, "  ! %s\n", note)
 		}

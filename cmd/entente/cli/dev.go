@@ -26,10 +26,10 @@ type devFlags struct {
 	systems []string
 }
 
-// demo is a dev.World, a dev.Pair or a dev.OneWay.
+// demo is a dev.SandboxDemo, a dev.Pair or a dev.OneWay.
 type demo interface {
 	Run(context.Context) error
-	Answers(context.Context) bool
+	WaitForAgents(context.Context) bool
 	Describe(io.Writer) error
 	Check(context.Context) dev.Report
 	Close() error
@@ -93,7 +93,7 @@ func runDev(c *cobra.Command, f *devFlags) error {
 	group, ctx := errgroup.WithContext(c.Context())
 	group.Go(func() error { return w.Run(ctx) })
 	group.Go(func() error {
-		if !w.Answers(ctx) { // what it says to try must work at once
+		if !w.WaitForAgents(ctx) { // what it says to try must work at once
 			return nil
 		}
 		return w.Describe(c.OutOrStdout())

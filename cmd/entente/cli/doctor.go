@@ -96,7 +96,7 @@ func writeExamined(w io.Writer, found []doctor.Finding, summary string) error {
 		marks[doctor.OK], marks[doctor.Failed], arrow = "✓", "✗", "→"
 	}
 	for _, f := range found {
-		fmt.Fprintf(w, "%-2s %-6s %s: %s\n", marks[f.State], f.Check, f.What, render.Printable(f.Message))
+		fmt.Fprintf(w, "%-2s %-6s %s: %s\n", marks[f.State], f.Check, f.Subject, render.Printable(f.Message))
 		if f.Next != "" {
 			fmt.Fprintf(w, "          %s %s: %s\n", arrow, f.Who, f.Next)
 		}

@@ -28,7 +28,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the findings in testdata")
 
-// canary is every credential of the examples.
+// canary is the value of every secret in testdata. It must never appear in output.
 const canary = "canary-4711"
 
 type testOptions struct {
@@ -40,7 +40,8 @@ type testScope struct {
 	Project string `yaml:"project" doc:"key of the project"`
 }
 
-// runtime has a connector that refuses one address, and two that support webhooks.
+// runtime returns a Runtime with a connector that rejects the URL "refuse", and two that support
+// webhooks.
 func runtime() config.Runtime {
 	spec := memory.New(memory.Config{}).Spec()
 	spec.Options, spec.Scope = testOptions{}, testScope{}
@@ -57,8 +58,7 @@ func runtime() config.Runtime {
 	}
 }
 
-// unpack makes the files of an example the current directory, with a hub's
-// certificates in certs.
+// unpack extracts an archive into a new working directory and adds certificates in certs.
 func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	t.Helper()
 	dir := t.TempDir()
@@ -91,8 +91,7 @@ func unpack(t *testing.T, a *txtar.Archive) *authority.Authority {
 	return ca
 }
 
-// TestFindings loads each example and compares what is found with what stands
-// under "findings" in it: file, line, column, code, path, and what to do.
+// TestFindings loads each archive in testdata and compares the errors with its "findings" file.
 func TestFindings(t *testing.T) {
 	names, err := filepath.Glob("testdata/*.txtar")
 	if err != nil || len(names) == 0 {
@@ -130,7 +129,7 @@ func TestFindings(t *testing.T) {
 	}
 }
 
-// load reads the example in the current directory and returns its findings.
+// load loads the configuration in the working directory and returns the error text.
 func load(t *testing.T) string {
 	t.Helper()
 	var err error
@@ -232,8 +231,7 @@ func TestLoadHub(t *testing.T) {
 	}
 }
 
-// Nodes and agents show what stands in their certificate's files now.
-func TestCertificatesFollowTheirFiles(t *testing.T) {
+func TestCertificatesAreReloaded(t *testing.T) {
 	follows := func(t *testing.T, settings *tls.Config, ca *authority.Authority, file string) {
 		old := settings.Certificates[0].Leaf
 		who, err := identity.FromCertificate(old)
@@ -248,7 +246,7 @@ func TestCertificatesFollowTheirFiles(t *testing.T) {
 			t.Errorf("%s is not read again: %v", file, err)
 		}
 	}
-	synctest.Test(t, func(t *testing.T) { // where reading takes no time
+	synctest.Test(t, func(t *testing.T) { // file reads take no fake time
 		ca := example(t, "hub-good")
 		h, err := config.LoadHub("hub.yaml", nil, nil)
 		if err != nil {

@@ -122,16 +122,16 @@ func (r *reader) openConnection(name string, in connectionFile, dir string, rt R
 	}
 	var err error
 	if c.conn, err = spec.Open(c.env); err != nil {
-		path, message := settingAtFault(err)
+		path, message := invalidSetting(err)
 		r.doc.Fail("config.system", at+path, "", "%s", message)
 		return nil
 	}
 	return c
 }
 
-// settingAtFault returns the path ("/options/mode") and the message of an error
+// invalidSetting returns the path ("/options/mode") and the message of an error
 // from Spec.Open or Connection.Object. The path is "" if the error names none.
-func settingAtFault(err error) (path, message string) {
+func invalidSetting(err error) (path, message string) {
 	var e *connectors.Error
 	if !errors.As(err, &e) || e.Field == "" || e.Message == "" {
 		return "", err.Error()
@@ -338,7 +338,7 @@ func (c *connection) object(name, objectType string, scope map[string]string) (c
 	}
 	object, err := c.conn.Object(config)
 	if err != nil {
-		path, message := settingAtFault(err)
+		path, message := invalidSetting(err)
 		return nil, []*ScopeError{{Path: path, Message: message}}
 	}
 	return object, nil

@@ -12,32 +12,32 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// KindContexts is what the file of contexts states as its kind.
+// KindContexts is the kind of the contexts file.
 const KindContexts = "Contexts"
 
-// ContextEnv names the context to use where no flag does.
+// ContextEnv is the environment variable that selects a context if no flag does.
 const ContextEnv = "ENTENTE_CONTEXT"
 
-// Context is a named place to talk to, by the paths of admin sockets.
+// Context is a saved set of admin socket paths.
 type Context struct {
 	Agents []string `json:"agents,omitempty" yaml:"agents"`
 	Hub    string   `json:"hub,omitempty" yaml:"hub"`
 }
 
-// Contexts are the places that one person knows.
+// Contexts is the content of a user's contexts file.
 type Contexts struct {
 	Selected string             `json:"selected,omitempty" yaml:"selected"`
 	Previous string             `json:"previous,omitempty" yaml:"previous"`
 	Contexts map[string]Context `json:"contexts" yaml:"contexts"`
 }
 
-// ContextsFile is where they are kept.
+// ContextsFile returns the path of the user's contexts file.
 func ContextsFile() (string, error) {
 	dir, err := os.UserConfigDir()
 	return filepath.Join(dir, "entente", "contexts.yaml"), err
 }
 
-// LoadContexts reads them; a file that is not there holds none.
+// LoadContexts reads a contexts file. A missing file has no contexts.
 func LoadContexts(path string) (*Contexts, error) {
 	out := &Contexts{Contexts: map[string]Context{}}
 	src, err := os.ReadFile(path)
@@ -62,7 +62,7 @@ func LoadContexts(path string) (*Contexts, error) {
 	return out, nil
 }
 
-// Save writes them in the place of what was there, whole or not at all. Comments stay.
+// Save replaces the file atomically and preserves its comments.
 func (c *Contexts) Save(path string) error {
 	text, err := json.Marshal(struct {
 		APIVersion string `json:"apiVersion"`
@@ -72,12 +72,12 @@ func (c *Contexts) Save(path string) error {
 	if err != nil {
 		return err
 	}
-	was, err := os.ReadFile(path)
+	old, err := os.ReadFile(path)
 	missing := errors.Is(err, os.ErrNotExist)
 	if err != nil && !missing {
 		return err
 	}
-	if text, err = yamlfile.Revise(was, text); err != nil {
+	if text, err = yamlfile.Revise(old, text); err != nil {
 		return err
 	}
 	switch {
@@ -86,13 +86,13 @@ func (c *Contexts) Save(path string) error {
 			return err
 		}
 		return atomicfile.WriteFile(path, text)
-	case bytes.Equal(was, text):
+	case bytes.Equal(old, text):
 		return nil
 	}
 	return atomicfile.Rewrite(path, text)
 }
 
-// Select makes a context the one that is used, and remembers the one before.
+// Select makes a context the default and remembers the previous one.
 func (c *Contexts) Select(name string) error {
 	if _, err := c.Get(name); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (c *Contexts) Select(name string) error {
 	return nil
 }
 
-// Get returns a context by its name.
+// Get returns the named context.
 func (c *Contexts) Get(name string) (Context, error) {
 	one, ok := c.Contexts[name]
 	if !ok {
@@ -112,7 +112,7 @@ func (c *Contexts) Get(name string) (Context, error) {
 	return one, nil
 }
 
-// Remove forgets a context.
+// Remove deletes the named context.
 func (c *Contexts) Remove(name string) error {
 	if _, err := c.Get(name); err != nil {
 		return err

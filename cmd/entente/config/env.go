@@ -10,18 +10,19 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// envPrefix begins the names of variables that come before what a file says:
-// ENTENTE_HUB_ADDRESSES is hub.addresses, ENTENTE_CONNECTIONS_DESK_URL is connections.desk.url.
-// Lists are parted by commas; an empty variable is none. No secret can come this way: files name files of secrets.
+// envPrefix starts the names of environment variables that override a file. For example,
+// ENTENTE_CONNECTIONS_DESK_URL overrides connections.desk.url. Lists are comma-separated, and empty
+// variables are ignored. Secrets cannot be set this way, because the configuration only contains
+// their paths.
 const envPrefix = "ENTENTE_"
 
-// override puts what the environment says in the place of what a document says; t is
-// the type that the document is decoded into.
-func override(doc *yamlfile.Document, t reflect.Type) {
+// applyEnv overrides values in doc from the environment. t is the type that doc will be decoded
+// into.
+func applyEnv(doc *yamlfile.Document, t reflect.Type) {
 	if doc.Root().Shape() != yamlfile.Mapping {
 		return
 	}
-	leaves(doc, t, "", func(path string, t reflect.Type) {
+	walkLeaves(doc, t, "", func(path string, t reflect.Type) {
 		name := envName(path)
 		if text := os.Getenv(name); text != "" {
 			doc.Put(path, "environment "+name, t, text)
@@ -46,12 +47,12 @@ var (
 	textType     = reflect.TypeFor[encoding.TextUnmarshaler]()
 )
 
-// leaves calls fn for each key of t that takes one value, or a list of them. Of maps
-// those that the document names.
-func leaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(path string, t reflect.Type)) {
+// walkLeaves calls fn for each key of t that holds a scalar or a list. In maps, it visits only the
+// entries that doc contains.
+func walkLeaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(path string, t reflect.Type)) {
 	switch {
 	case t.Kind() == reflect.Pointer:
-		leaves(doc, t.Elem(), path, fn)
+		walkLeaves(doc, t.Elem(), path, fn)
 	case t == durationType || reflect.PointerTo(t).Implements(textType):
 		fn(path, t)
 	case t == reflect.TypeFor[yamlfile.Node]():
@@ -64,22 +65,22 @@ func leaves(doc *yamlfile.Document, t reflect.Type, path string, fn func(path st
 		}
 	case t.Kind() == reflect.Struct:
 		for i := range t.NumField() {
-			if name := keyOf(t.Field(i)); name != "" {
-				leaves(doc, t.Field(i).Type, yamlfile.Join(path, name), fn)
+			if name := yamlKey(t.Field(i)); name != "" {
+				walkLeaves(doc, t.Field(i).Type, yamlfile.Join(path, name), fn)
 			}
 		}
 	case t.Kind() == reflect.Map:
-		n, _ := doc.Get(path) // none: nothing to name
+		n, _ := doc.Get(path) // an absent node has no entries
 		for _, e := range n.Entries() {
-			leaves(doc, t.Elem(), e.Value.Path, fn)
+			walkLeaves(doc, t.Elem(), e.Value.Path, fn)
 		}
 	default:
 		fn(path, t)
 	}
 }
 
-// keyOf is the key of a field in a file, "" if it has none.
-func keyOf(f reflect.StructField) string {
+// yamlKey returns the YAML key of a struct field, or "".
+func yamlKey(f reflect.StructField) string {
 	name, _, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 	return name
 }

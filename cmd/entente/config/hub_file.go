@@ -121,7 +121,7 @@ func LoadHub(path string, log *slog.Logger, metrics *prometheus.Registry) (*Hub,
 	if err := r.err(); err != nil {
 		return nil, err
 	}
-	if who, err := named(pair); err != nil {
+	if who, err := identityOf(pair); err != nil {
 		r.doc.Fail("config.tls", "/tls/cert", "", "%v", err)
 	} else if _, node := who.(identity.Node); !node {
 		r.doc.Fail("config.tls", "/tls/cert", "", "is for %s, which is not a node", who)

@@ -17,17 +17,17 @@ import (
 	"github.com/entente-sync/entente/hub"
 )
 
-// Setting is one effective setting, and where it comes from.
+// Setting is the effective value of one key, and its source.
 type Setting struct {
-	Key string `json:"key"` // hub.addresses
-	// Value is nil where nothing is set; a secret is ***.
+	Key string `json:"key"` // such as hub.addresses
+	// Value is nil if the key is unset. Secrets are masked with ***.
 	Value any `json:"value"`
 	// Origin is FILE:LINE, "environment NAME" or "default".
 	Origin string `json:"origin"`
 }
 
-// Settings reads the file of an agent or a hub's node, and what comes before it or
-// after it. What the file names is not read.
+// Settings returns the effective settings of an agent or hub node, including environment overrides
+// and defaults. It reads no other file.
 func Settings(path string) ([]Setting, error) {
 	src, err := os.ReadFile(path)
 	if err != nil {
@@ -39,7 +39,7 @@ func Settings(path string) ([]Setting, error) {
 		if err != nil {
 			return nil, err
 		}
-		in.fill(r)
+		in.setDefaults(r)
 		return settings(r, &in)
 	}
 	var in agentFile
@@ -47,12 +47,12 @@ func Settings(path string) ([]Setting, error) {
 	if err != nil {
 		return nil, err
 	}
-	in.fill()
+	in.setDefaults()
 	return settings(r, &in)
 }
 
-// fill sets what the program takes where the file says nothing.
-func (in *agentFile) fill() {
+// setDefaults fills in unset values.
+func (in *agentFile) setDefaults() {
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
 	in.JournalDays = cmp.Or(in.JournalDays, int(agent.JournalKeepDefault/(24*time.Hour)))
 	in.SpoolBytes = cmp.Or(in.SpoolBytes, agent.SpoolBytesDefault)
@@ -64,10 +64,10 @@ func (in *agentFile) fill() {
 	}
 }
 
-func (in *hubFile) fill(r *reader) {
+func (in *hubFile) setDefaults(r *reader) {
 	c := hub.Config{Limits: in.Limits.load(r), Timing: in.Timing.load(r), Sizes: in.Storage.load(r)}
 	if in.Listen.Nodes != "" {
-		c.NodeListener = &net.TCPListener{} // a hub of several nodes is more patient
+		c.NodeListener = &net.TCPListener{} // selects the longer timeouts of a multi-node hub
 	}
 	c = c.WithDefaults()
 	in.Admin = cmp.Or(in.Admin, AdminSocket(in.Dir))
@@ -97,7 +97,7 @@ func settings(r *reader, in any) ([]Setting, error) {
 	return out, nil
 }
 
-// flatten lists every setting below v, in the order of the type.
+// flatten appends every setting in v to out, in field order.
 func flatten(doc *yamlfile.Document, v reflect.Value, path string, out *[]Setting) {
 	t := v.Type()
 	switch {
@@ -108,11 +108,11 @@ func flatten(doc *yamlfile.Document, v reflect.Value, path string, out *[]Settin
 		flattenNode(doc, v.Interface().(yamlfile.Node), path, out)
 		return
 	case t == reflect.TypeFor[secretFile]():
-		put(doc, path, "*** (in "+v.Interface().(secretFile).File+")", out)
+		appendSetting(doc, path, "*** (in "+v.Interface().(secretFile).File+")", out)
 		return
 	case t.Kind() == reflect.Struct && !reflect.PointerTo(t).Implements(textType):
 		for i := range t.NumField() {
-			if name := keyOf(t.Field(i)); name != "" {
+			if name := yamlKey(t.Field(i)); name != "" {
 				flatten(doc, v.Field(i), yamlfile.Join(path, name), out)
 			}
 		}
@@ -127,10 +127,10 @@ func flatten(doc *yamlfile.Document, v reflect.Value, path string, out *[]Settin
 		}
 		return
 	}
-	put(doc, path, shown(v), out)
+	appendSetting(doc, path, displayValue(v), out)
 }
 
-// flattenNode lists the settings of a part that has no fixed type, as they are written.
+// flattenNode is like flatten for a part of the file that has no Go type.
 func flattenNode(doc *yamlfile.Document, n yamlfile.Node, path string, out *[]Setting) {
 	switch n.Shape() {
 	case yamlfile.Mapping:
@@ -143,17 +143,17 @@ func flattenNode(doc *yamlfile.Document, n yamlfile.Node, path string, out *[]Se
 			v, _ := item.Scalar()
 			items = append(items, v)
 		}
-		put(doc, path, items, out)
+		appendSetting(doc, path, items, out)
 	case yamlfile.Scalar:
 		v, _ := n.Scalar()
-		put(doc, path, v, out)
+		appendSetting(doc, path, v, out)
 	default:
-		put(doc, path, nil, out)
+		appendSetting(doc, path, nil, out)
 	}
 }
 
-// shown is a value as people write it, nil for nothing.
-func shown(v reflect.Value) any {
+// displayValue returns v as it would be written in a file, or nil if it is unset.
+func displayValue(v reflect.Value) any {
 	if v.IsZero() && v.Kind() != reflect.Bool {
 		return nil
 	}
@@ -167,22 +167,22 @@ func shown(v reflect.Value) any {
 	}
 	switch {
 	case v.Kind() == reflect.String:
-		return withoutLogin(v.String())
+		return maskUserinfo(v.String())
 	case v.Kind() == reflect.Slice && v.Type().Elem().Kind() == reflect.String:
 		texts := make([]string, v.Len())
 		for i := range texts {
-			texts[i] = withoutLogin(v.Index(i).String())
+			texts[i] = maskUserinfo(v.Index(i).String())
 		}
 		return texts
 	}
 	return v.Interface()
 }
 
-// withoutLogin hides who logs in with a URL, name and password: either may be a token.
-func withoutLogin(text string) string {
+// maskUserinfo masks the user name and password in a URL. Either may be a token.
+func maskUserinfo(text string) string {
 	scheme, rest, isURL := strings.Cut(text, "://")
 	end := len(rest)
-	if _, err := url.Parse(text); err == nil { // else nobody knows where the login ends
+	if _, err := url.Parse(text); err == nil { // in an invalid URL, mask up to the last @
 		if i := strings.IndexAny(rest, "/?#"); i >= 0 {
 			end = i
 		}
@@ -194,7 +194,7 @@ func withoutLogin(text string) string {
 	return scheme + "://***" + rest[at:]
 }
 
-func put(doc *yamlfile.Document, path string, value any, out *[]Setting) {
+func appendSetting(doc *yamlfile.Document, path string, value any, out *[]Setting) {
 	origin, ok := doc.Origin(path)
 	if !ok {
 		origin = "default"

@@ -136,7 +136,7 @@ func parseAgent(path string) (*reader, error) {
 	if doc == nil {
 		return nil, invalid(findings)
 	}
-	override(doc, reflect.TypeFor[agentFile]())
+	applyEnv(doc, reflect.TypeFor[agentFile]())
 	r := &reader{doc: doc, dir: filepath.Dir(path)}
 	if doc.Kind() != KindAgent {
 		doc.Fail("yaml.header", "/kind", "name an agent's file", "kind is %q", doc.Kind())
@@ -167,8 +167,8 @@ func (r *reader) openNamedConnection(name string, rt Runtime) *connection {
 	return r.openConnection(name, in, path, rt)
 }
 
-// Pact returns a pact by its name, if the agent's file names it, or by its file; and
-// that file.
+// Pact loads a pact and returns it with its path. name is either a file path or the name of a pact
+// in the agent's configuration.
 func (s *System) Pact(name string) (*pact.Pact, string, error) {
 	files := s.Pacts
 	if filepath.Ext(name) != "" {

@@ -5,7 +5,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// People of the two companies.
+// The users of the two companies.
 const (
 	ana = "ana@acme.example"
 	ben = "ben@acme.example"
@@ -13,40 +13,39 @@ const (
 	kim = "kim@globex.example"
 )
 
-// company is one side before it runs.
+// company is the static description of one side.
 type company struct {
-	site       crdt.Site
-	name       string // for people
-	system     string
-	bindings   string // name of its binding's file
-	vocabulary sandbox.Vocabulary
-	words      words
-	people     []string
-	seeds      []seed
+	site        crdt.Site
+	name        string // display name
+	system      string
+	bindingFile string // file name of the binding
+	vocabulary  sandbox.Vocabulary
+	translation translation
+	users       []string
+	seeds       []seed
 }
 
-// words is a vocabulary next to the pact's, written down apart from the
-// bindings, so that the check has something to hold them against.
-type words struct {
-	fields map[string]string            // name in the pact: local name
-	values map[string]map[string]string // field of the pact: local value: value in the pact
+// translation maps a system's fields and values to the pact's. It duplicates the binding on
+// purpose, so that the check has an independent reference.
+type translation struct {
+	fields map[string]string            // pact field to local field
+	values map[string]map[string]string // pact field to local value to pact value
 }
 
-// local is the local name of a field of the pact.
-func (w words) local(field string) string { return w.fields[field] }
+// local returns the local name of a pact field.
+func (w translation) local(field string) string { return w.fields[field] }
 
-// read turns a ticket's fields into the pact's words. A value without a word
-// there is marked.
-func (w words) read(fields map[string]string) map[string]string {
+// toPact translates a ticket's fields. Values without a mapping get the prefix "unmapped: ".
+func (w translation) toPact(fields map[string]string) map[string]string {
 	out := map[string]string{}
 	for field, local := range w.fields {
 		text := fields[local]
 		if table, mapped := w.values[field]; mapped {
-			word, ok := table[text]
+			pactValue, ok := table[text]
 			if !ok {
-				word = "unmapped: " + text
+				pactValue = "unmapped: " + text
 			}
-			text = word
+			text = pactValue
 		}
 		out[field] = text
 	}
@@ -55,9 +54,9 @@ func (w words) read(fields map[string]string) map[string]string {
 
 func acme() company {
 	return company{
-		site: "acme", name: "Acme", system: "tracker", bindings: "acme.yaml", vocabulary: sandbox.Tracker(),
-		people: []string{ana, ben}, seeds: acmeSeeds(),
-		words: words{
+		site: "acme", name: "Acme", system: "tracker", bindingFile: "acme.yaml", vocabulary: sandbox.Tracker(),
+		users: []string{ana, ben}, seeds: acmeSeeds(),
+		translation: translation{
 			fields: map[string]string{
 				"title": "title", "description": "description", "status": "status",
 				"priority": "priority", "assignee": "assignee",
@@ -75,9 +74,9 @@ func acme() company {
 
 func globex() company {
 	return company{
-		site: "globex", name: "Globex", system: "desk", bindings: "globex.yaml", vocabulary: sandbox.Desk(),
-		people: []string{kim, gil}, seeds: globexSeeds(),
-		words: words{
+		site: "globex", name: "Globex", system: "desk", bindingFile: "globex.yaml", vocabulary: sandbox.Desk(),
+		users: []string{kim, gil}, seeds: globexSeeds(),
+		translation: translation{
 			fields: map[string]string{
 				"title": "subject", "description": "details", "status": "status",
 				"priority": "priority", "assignee": "owner",

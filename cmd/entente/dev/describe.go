@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 )
 
-// Describe tells a person what runs where, and what to try.
-func (w *World) Describe(out io.Writer) error {
+// Describe prints what is running and what to try.
+func (w *SandboxDemo) Describe(out io.Writer) error {
 	a, g := w.Sides[0], w.Sides[1]
 	_, err := fmt.Fprintf(out, `Two companies, a hub between them, all in this process.
 
@@ -31,8 +31,8 @@ People's API, as %s:
 
 Ctrl-C stops it.
 `,
-		a.name, a.system, a.URL, g.name, g.system, g.URL, w.HubAt, w.Metrics, a.Socket, g.Socket,
-		filepath.Join(w.Dir, pactFile), filepath.Join(w.Dir, a.bindings)+" "+filepath.Join(w.Dir, g.bindings),
-		a.URL, g.URL, g.URL, a.URL, a.people[0], a.Token, a.URL)
+		a.name, a.system, a.URL, g.name, g.system, g.URL, w.HubAddress, w.Metrics, a.Socket, g.Socket,
+		filepath.Join(w.Dir, pactFile), filepath.Join(w.Dir, a.bindingFile)+" "+filepath.Join(w.Dir, g.bindingFile),
+		a.URL, g.URL, g.URL, a.URL, a.users[0], a.Token, a.URL)
 	return err
 }

@@ -15,7 +15,9 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// files are the pact and the two bindings, for people to read and learn from.
+// files holds the pact and bindings of the sandbox demo.
+//
+//go:embed files
 //
 //go:embed files
 var files embed.FS
@@ -25,7 +27,7 @@ const (
 	pactFile = "pact.yaml"
 )
 
-// copyFiles puts the embedded files into dir, where people can read them.
+// copyFiles copies the embedded files to dir, so that users can read them.
 func copyFiles(dir string) error {
 	return fs.WalkDir(files, filesDir, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() {
@@ -48,7 +50,7 @@ func loadPact() (*pact.Pact, error) {
 	return p, asError(findings)
 }
 
-// loadBinding reads a binding and runs the tests that stand in it.
+// loadBinding loads an embedded binding and runs its tests.
 func loadBinding(name string, p *pact.Pact) (*binding.Binding, error) {
 	src, err := files.ReadFile(path.Join(filesDir, name))
 	if err != nil {
@@ -68,8 +70,8 @@ func asError(findings []yamlfile.Finding) error {
 	return yamlfile.Err(findings)
 }
 
-// stateDir returns the directory to keep state in, and how to let go of it: a
-// given one must be empty and stays, else a temporary one is removed.
+// stateDir returns the state directory and a cleanup function. A given directory must be empty and
+// is kept. Otherwise a temporary one is created.
 func stateDir(given string) (dir string, release func() error, err error) {
 	if given == "" {
 		dir, err = os.MkdirTemp("", "entente-dev-*")
@@ -86,6 +88,6 @@ func stateDir(given string) (dir string, release func() error, err error) {
 	return given, keep, err
 }
 
-// ErrNotEmpty is wrapped when Config.Dir holds something: the sandboxes forget
-// everything when they stop, so agents that remember more would not fit to them.
+// ErrNotEmpty is wrapped if Config.Dir is not empty. The simulated systems start empty, so agent
+// state from an earlier run would not match them.
 var ErrNotEmpty = errors.New("the directory for the state is not empty")

@@ -1,7 +1,7 @@
-// Package dev runs two companies in one process, to try Entente and to check it.
-// Each has a ticket system and an agent, and a hub connects them. The systems are
-// sandboxes in a [World] and vendor simulators in a [Pair]. All traffic uses the
-// real protocols over loopback, with certificates from a temporary authority.
+// Package dev implements "entente dev": a hub and two companies, each with an agent and a ticket
+// system, in one process. The systems are sandboxes in a [SandboxDemo] and vendor simulators in a
+// [Pair] or [OneWay]. All traffic uses the real protocols over loopback, with certificates from a
+// temporary CA.
 package dev
 
 import (
@@ -37,22 +37,22 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Config configures a World or a Pair.
+// Config configures a demo.
 type Config struct {
-	// Dir keeps the state and must be empty; "" means a temporary directory that
+	// Dir is the state directory, which must be empty. The default is a temporary directory that
 	// Close removes.
 	Dir string
-	// Sockets is the directory of the agents' admin sockets; its path must be short
-	// enough for one (104 bytes on some systems).
+	// Sockets is the directory of the agents' admin sockets. Its path must be short, because some
+	// systems limit socket paths to 104 bytes.
 	Sockets string
 	Ports   Ports
-	// Poll is the time between two polls of a ticket system; 0 means 250 ms.
+	// Poll is the polling interval of the ticket systems. The default is 250ms.
 	Poll     time.Duration
 	Software string
 	Log      *slog.Logger
 
-	// adapt changes the pact of a World, for tests; nil leaves it.
-	adapt func(*pact.Pact)
+	// editPact, if set, modifies the pact of a SandboxDemo in tests.
+	editPact func(*pact.Pact)
 }
 
 // Ports are on loopback; 0 selects a free one. Tracker is the port of Acme's
@@ -61,18 +61,18 @@ type Ports struct{ Tracker, Desk, Hub, Metrics int }
 
 func (p Ports) system(side int) int { return []int{p.Tracker, p.Desk}[side] }
 
-// ErrRunning is wrapped when the agents of another process answer at the sockets.
+// ErrRunning is wrapped if another process is listening on the admin sockets.
 var ErrRunning = errors.New("another `entente dev` is running")
 
 // sites are the two companies. A "side" is an index into this array.
 var sites = [2]crdt.Site{"acme", "globex"}
 
-// host runs the hub, the agents and the HTTP servers of a World or a Pair.
+// host runs the hub, agents and HTTP servers of a demo.
 type host struct {
-	Dir     string
-	Metrics string // URL
-	Hub     *hub.Hub
-	HubAt   string // host:port
+	Dir        string
+	Metrics    string // URL
+	Hub        *hub.Hub
+	HubAddress string // host:port
 
 	cfg      Config
 	pact     *pact.Pact
@@ -125,13 +125,13 @@ func openHost(ctx context.Context, cfg Config, p *pact.Pact) (h *host, err error
 
 func (h *host) onClose(closer func() error) { h.closers = append(h.closers, closer) }
 
-// openSockets makes the directory of the sockets, nobody else's.
+// openSockets creates the socket directory, accessible only to this user.
 func (h *host) openSockets() error {
 	dir := h.cfg.Sockets
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := os.Chmod(dir, 0o700); err != nil { // fails if it is another user's
+	if err := os.Chmod(dir, 0o700); err != nil { // fails if another user owns it
 		return err
 	}
 	for _, site := range sites {
@@ -141,7 +141,7 @@ func (h *host) openSockets() error {
 		}
 	}
 	h.onClose(func() error {
-		_ = os.Remove(dir) // stays if something else is in it
+		_ = os.Remove(dir) // fails if the directory is not empty
 		return nil
 	})
 	return nil
@@ -151,12 +151,12 @@ func (h *host) socket(site crdt.Site) string {
 	return filepath.Join(h.cfg.Sockets, string(site)+".sock")
 }
 
-// listen takes a port on loopback: the pages ask for no password.
+// listen listens on loopback only, because the web pages need no password.
 func listen(port int) (net.Listener, error) {
 	return net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
 }
 
-// serve answers HTTP until Close and returns the URL.
+// serve serves handler until Close and returns its URL.
 func (h *host) serve(port int, handler http.Handler) (string, error) {
 	listener, err := listen(port)
 	if err != nil {
@@ -172,7 +172,7 @@ func (h *host) serve(port int, handler http.Handler) (string, error) {
 	return "http://" + listener.Addr().String(), nil
 }
 
-// fail ends Run; only the first failures matter.
+// fail makes Run return err, unless it is failing already.
 func (h *host) fail(err error) {
 	select {
 	case h.failed <- err:
@@ -197,7 +197,7 @@ func (h *host) openHub(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("hub: %w", err)
 	}
-	h.HubAt = listener.Addr().String()
+	h.HubAddress = listener.Addr().String()
 	h.Hub, err = hub.Open(ctx, hub.Config{
 		Dir: filepath.Join(h.Dir, "hub"), TLS: secure, AgentListener: listener, Pacts: []*pact.Pact{h.pact},
 		Log: h.cfg.Log.With("part", "hub"), Metrics: h.registry,
@@ -210,15 +210,15 @@ func (h *host) openHub(ctx context.Context) error {
 	}
 	h.onClose(h.Hub.Close)
 	h.mux.Handle("/hub/", http.StripPrefix("/hub", h.Hub.Handler()))
-	return h.hubReady(ctx)
+	return h.waitForHub(ctx)
 }
 
-// hubReadyMax bounds the founding of the hub.
-const hubReadyMax = 30 * time.Second
+// hubStartTimeout limits the wait for the hub to become ready.
+const hubStartTimeout = 30 * time.Second
 
-// hubReady waits until agents may come.
-func (h *host) hubReady(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, hubReadyMax)
+// waitForHub waits until the hub accepts agents.
+func (h *host) waitForHub(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, hubStartTimeout)
 	defer cancel()
 	if err := await(ctx, h.Hub.Readyz); err != nil {
 		return fmt.Errorf("the hub is not ready: %w", err)
@@ -234,7 +234,7 @@ type agentSetup struct {
 	binding *binding.Binding
 }
 
-// openAgent opens an agent, which starts to work in Run.
+// openAgent opens an agent. Run starts it.
 func (h *host) openAgent(s agentSetup) error {
 	who := identity.Agent{Site: s.site, Name: "main"}
 	cert, err := h.ca.Issue(who)
@@ -262,7 +262,7 @@ func (h *host) openAgent(s agentSetup) error {
 		return errors.Join(err, conn.Close())
 	}
 	cfg := agent.Config{
-		Site: who.Site, Name: who.Name, Dir: filepath.Join(h.Dir, site), Hub: []string{h.HubAt}, Dial: config.Dialer(peer),
+		Site: who.Site, Name: who.Name, Dir: filepath.Join(h.Dir, site), Hub: []string{h.HubAddress}, Dial: config.Dialer(peer),
 		Pacts: []*pact.Pact{h.pact}, Admin: h.socket(s.site), Software: h.cfg.Software, Log: env.Log, Metrics: env.Metrics,
 		Connections: []agent.Connection{{Name: env.Name, Connection: conn, Secret: env.Auth.Secret}},
 		Systems: []agent.System{{
@@ -305,8 +305,7 @@ func (h *host) enableWebhooks(cfg *agent.Config) error {
 	return nil
 }
 
-// Run lets the agents work until ctx ends, which is a graceful stop and returns
-// nil, or until something fails for good.
+// Run runs the agents until ctx is done, in which case it returns nil, or until a fatal error.
 func (h *host) Run(ctx context.Context) error {
 	group, ctx := errgroup.WithContext(ctx)
 	for _, a := range h.agents {
@@ -323,9 +322,9 @@ func (h *host) Run(ctx context.Context) error {
 	return group.Wait()
 }
 
-// Answers waits until the agents answer at their sockets, which they do soon after Run
-// began; false if ctx ends first.
-func (h *host) Answers(ctx context.Context) bool {
+// WaitForAgents waits until the agents respond on their admin sockets. It returns false if ctx is
+// done first.
+func (h *host) WaitForAgents(ctx context.Context) bool {
 	return await(ctx, func() error {
 		_, err := h.statuses(ctx)
 		return err
@@ -380,18 +379,18 @@ func await(ctx context.Context, check func() error) error {
 		if err == nil {
 			return nil
 		}
-		if last == nil || ctx.Err() == nil { // an interrupted check explains nothing
+		if last == nil || ctx.Err() == nil { // keep the last error that was not caused by ctx
 			last = err
 		}
 		select {
 		case <-ctx.Done():
 			return fmt.Errorf("gave up waiting: %w", last)
-		case <-time.After(lookEvery):
+		case <-time.After(pollInterval):
 		}
 	}
 }
 
-// Close stops everything and removes what was temporary. Run must have returned.
+// Close stops all servers and removes temporary files. Run must have returned.
 func (h *host) Close() error {
 	var errs []error
 	for _, closer := range slices.Backward(h.closers) {

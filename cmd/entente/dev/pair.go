@@ -115,13 +115,13 @@ func (p *Pair) openSide(s *pairSide, port int) (err error) {
 func (p *Pair) seed() error {
 	for _, t := range []struct {
 		side    int
-		fields  fieldsOf
+		fields  fieldMap
 		comment string
 	}{
-		{0, fieldsOf{"title": "Export times out for large accounts", "description": "It started after the update on Monday.", "status": "in_progress", "priority": "high", "labels": "bug"}, "It fails above 50,000 rows."},
-		{0, fieldsOf{"title": "Add a dark theme", "priority": "low", "labels": "design,feature"}, ""},
-		{1, fieldsOf{"title": "Login page is slow", "description": "It takes five seconds to load.", "labels": "bug"}, "I can reproduce this."},
-		{1, fieldsOf{"title": "Update the install guide", "status": "done", "labels": "docs"}, ""},
+		{0, fieldMap{"title": "Export times out for large accounts", "description": "It started after the update on Monday.", "status": "in_progress", "priority": "high", "labels": "bug"}, "It fails above 50,000 rows."},
+		{0, fieldMap{"title": "Add a dark theme", "priority": "low", "labels": "design,feature"}, ""},
+		{1, fieldMap{"title": "Login page is slow", "description": "It takes five seconds to load.", "labels": "bug"}, "I can reproduce this."},
+		{1, fieldMap{"title": "Update the install guide", "status": "done", "labels": "docs"}, ""},
 	} {
 		ticket, err := p.create(t.side, t.fields)
 		if err != nil {
@@ -152,7 +152,7 @@ func (p *Pair) Describe(out io.Writer) error {
 	for _, s := range p.sides {
 		fmt.Fprintf(t, "  %s\t%s%s  (%s simulator)\n", s.site, s.url, simkit.PagePath, s.server.Definition.Name)
 	}
-	fmt.Fprintf(t, "  hub\t%s (TLS)\n  metrics\t%s\n  files\t%s (%s, %s.yaml, %s.yaml)\n\n", p.HubAt, p.Metrics, p.Dir, pactFile, sites[0], sites[1])
+	fmt.Fprintf(t, "  hub\t%s (TLS)\n  metrics\t%s\n  files\t%s (%s, %s.yaml, %s.yaml)\n\n", p.HubAddress, p.Metrics, p.Dir, pactFile, sites[0], sites[1])
 
 	var synced, unsynced []string
 	for _, f := range p.pact.Fields {

@@ -16,7 +16,7 @@ import (
 // openPair opens a Pair whose agents are not running.
 func openPair(t *testing.T, cfg Config, first, second string) *Pair {
 	t.Helper()
-	cfg.Sockets = sockets(t)
+	cfg.Sockets = socketDir(t)
 	p, err := OpenPair(t.Context(), cfg, [2]string{first, second})
 	if err != nil {
 		t.Fatal(err)
@@ -64,19 +64,19 @@ func TestCompareFindsDifferences(t *testing.T) {
 	for want, damage := range map[string]func(simkit.Tracker, *expectedTicket) error{
 		"": func(simkit.Tracker, *expectedTicket) error { return nil },
 		"has 4 tickets, want 3": func(tracker simkit.Tracker, e *expectedTicket) error {
-			_, err := tracker.Create(fieldsOf{"title": e.fields["title"]})
+			_, err := tracker.Create(fieldMap{"title": e.fields["title"]})
 			return err
 		},
 		`status is "closed", want "open"`: func(tracker simkit.Tracker, e *expectedTicket) error {
-			return tracker.Edit(e.keys[1], fieldsOf{"status": "closed"})
+			return tracker.Edit(e.keys[1], fieldMap{"status": "closed"})
 		},
 		`labels is "a", want "a,b"`: func(tracker simkit.Tracker, e *expectedTicket) error {
-			return tracker.Edit(e.keys[1], fieldsOf{"labels": "a"})
+			return tracker.Edit(e.keys[1], fieldMap{"labels": "a"})
 		},
 		"1 comments, want 0": func(tracker simkit.Tracker, e *expectedTicket) error { return tracker.Comment(e.keys[1], "echo") },
 	} {
 		p := openPair(t, Config{}, "jira", "github")
-		fields := fieldsOf{"title": "Same on both sides", "labels": "a,b"}
+		fields := fieldMap{"title": "Same on both sides", "labels": "a,b"}
 		atAcme, err1 := p.create(0, fields)
 		ticket, err2 := p.create(1, fields)
 		if err := errors.Join(err1, err2); err != nil {
@@ -101,12 +101,12 @@ func TestCompareFindsDifferences(t *testing.T) {
 func TestLabelThatJiraRejects(t *testing.T) {
 	t.Parallel()
 	p := openPair(t, Config{}, "jira", "github")
-	ticket, err := p.create(1, fieldsOf{"title": "Needs triage", "description": "Reported by phone", "labels": "bug,needs info"})
+	ticket, err := p.create(1, fieldMap{"title": "Needs triage", "description": "Reported by phone", "labels": "bug,needs info"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	startPair(t, p)
-	ctx, cancel := context.WithTimeout(t.Context(), stepMax)
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	c := &pairCheck{Pair: p, expected: append(p.seeded, ticket)}
 	acme := admin.NewClient(p.socket("acme"))
@@ -131,7 +131,7 @@ func TestLabelThatJiraRejects(t *testing.T) {
 	}
 
 	// Removing the label clears its hold.
-	if err := c.editAndConverge(ctx, ticket, [2]fieldsOf{1: {"labels": "bug"}}); err != nil {
+	if err := c.editAndConverge(ctx, ticket, [2]fieldMap{1: {"labels": "bug"}}); err != nil {
 		t.Fatal(err)
 	}
 }

@@ -40,7 +40,7 @@ func OpenSimulator(name, address string) (*Simulator, error) {
 		return nil, err
 	}
 	server := simkit.New(d, simkit.Config{})
-	system, err := listenAlone(address, server)
+	system, err := listenOnLoopback(address, server)
 	if err != nil {
 		return nil, err
 	}

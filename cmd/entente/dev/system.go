@@ -12,34 +12,33 @@ import (
 	"github.com/entente-sync/entente/connectors/sandbox"
 )
 
-// ErrSystem is wrapped when a ticket system cannot be as it was asked for.
+// ErrSystem is wrapped if the requested ticket system is unknown or unsuitable.
 var ErrSystem = errors.New("no such ticket system")
 
-// ErrNotLoopback is wrapped when a system is to listen on a public address.
+// ErrNotLoopback is wrapped if a system's listen address is not on loopback.
 var ErrNotLoopback = errors.New("is not on loopback, and the system's page needs no password")
 
-// System is the ticket system of one company alone, empty, for an agent that runs
-// as a process of its own.
+// System is a standalone, initially empty ticket system for an agent in another process.
 type System struct {
 	listener net.Listener
 	handler  http.Handler
 }
 
-// OpenSystem listens at address, which must be on loopback: its page asks for no
-// password. The token lets the agent in.
+// OpenSystem opens the sandbox of a site. The address must be on loopback, because the web page
+// needs no password. The agent authenticates with token.
 func OpenSystem(site, address string, token connectors.Secret) (*System, error) {
 	for _, c := range []company{acme(), globex()} {
 		if string(c.site) != site {
 			continue
 		}
-		return listenAlone(address, sandbox.New(sandbox.Config{
-			Company: c.name, Vocabulary: c.vocabulary, Token: token, People: c.people,
+		return listenOnLoopback(address, sandbox.New(sandbox.Config{
+			Company: c.name, Vocabulary: c.vocabulary, Token: token, People: c.users,
 		}))
 	}
 	return nil, fmt.Errorf("%w: there are acme's and globex's, not %q", ErrSystem, site)
 }
 
-func listenAlone(address string, handler http.Handler) (*System, error) {
+func listenOnLoopback(address string, handler http.Handler) (*System, error) {
 	listener, err := net.Listen("tcp", address)
 	if err != nil {
 		return nil, err
@@ -50,10 +49,10 @@ func listenAlone(address string, handler http.Handler) (*System, error) {
 	return &System{listener, handler}, nil
 }
 
-// URL is where it is reached.
+// URL returns the system's base URL.
 func (s *System) URL() string { return "http://" + s.listener.Addr().String() }
 
-// Run answers until ctx ends, which is no error.
+// Run serves requests until ctx is done, which is not an error.
 func (s *System) Run(ctx context.Context) error {
 	server := &http.Server{Handler: s.handler, ReadHeaderTimeout: 10 * time.Second}
 	stop := context.AfterFunc(ctx, func() { _ = server.Close() })

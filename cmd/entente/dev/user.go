@@ -11,16 +11,16 @@ import (
 	"slices"
 )
 
-// user is a person at a sandbox's HTTP API, spoken by hand so that it shares
-// nothing with the connector.
+// user is a client of a sandbox's HTTP API. It shares no code with the connector, so that the check
+// is independent of it.
 type user struct {
 	name, token, url string
 
-	cursor string            // where the listing goes on
-	shown  map[string]ticket // as last looked at, by key
+	cursor  string            // position in the change listing
+	tickets map[string]ticket // by key, as of the last refresh
 }
 
-// ticket is what the API shows of one ticket.
+// ticket is the API's representation of a ticket.
 type ticket struct {
 	Key         string          `json:"key"`
 	Correlation string          `json:"correlation"`
@@ -37,7 +37,7 @@ type comment struct {
 	Internal bool   `json:"internal"`
 }
 
-// text is a field as text; lists, which this world does not share, are "".
+// text is a string field. Other JSON values, which the demo does not sync, decode as "".
 type text string
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -50,10 +50,10 @@ func (t *text) UnmarshalJSON(b []byte) error {
 }
 
 func newUser(s *Side) *user {
-	return &user{name: s.people[0], token: s.Token, url: s.URL, shown: map[string]ticket{}}
+	return &user{name: s.users[0], token: s.Token, url: s.URL, tickets: map[string]ticket{}}
 }
 
-const bodyBytesMax = 4 << 20
+const maxBodyBytes = 4 << 20
 
 func (u *user) call(ctx context.Context, method, path string, in, out any) error {
 	var body bytes.Buffer
@@ -72,22 +72,22 @@ func (u *user) call(ctx context.Context, method, path string, in, out any) error
 		return err
 	}
 	defer resp.Body.Close()
-	answer, err := io.ReadAll(io.LimitReader(resp.Body, bodyBytesMax))
+	response, err := io.ReadAll(io.LimitReader(resp.Body, maxBodyBytes))
 	if err != nil {
 		return err
 	}
 	if resp.StatusCode >= http.StatusBadRequest {
-		return fmt.Errorf("%s %s: HTTP %d: %s", method, path, resp.StatusCode, bytes.TrimSpace(answer))
+		return fmt.Errorf("%s %s: HTTP %d: %s", method, path, resp.StatusCode, bytes.TrimSpace(response))
 	}
 	if out == nil {
 		return nil
 	}
-	return json.Unmarshal(answer, out)
+	return json.Unmarshal(response, out)
 }
 
-type fieldsOf map[string]string
+type fieldMap map[string]string
 
-func (u *user) create(ctx context.Context, fields fieldsOf) (key string, err error) {
+func (u *user) create(ctx context.Context, fields fieldMap) (key string, err error) {
 	var out struct {
 		Key string `json:"key"`
 	}
@@ -95,7 +95,7 @@ func (u *user) create(ctx context.Context, fields fieldsOf) (key string, err err
 	return out.Key, err
 }
 
-func (u *user) edit(ctx context.Context, key string, fields fieldsOf) error {
+func (u *user) edit(ctx context.Context, key string, fields fieldMap) error {
 	return u.call(ctx, http.MethodPatch, "/"+url.PathEscape(key), map[string]any{"fields": fields}, nil)
 }
 
@@ -107,8 +107,8 @@ func (u *user) remove(ctx context.Context, key string) error {
 	return u.call(ctx, http.MethodDelete, "/"+url.PathEscape(key), nil, nil)
 }
 
-// look brings shown up to date.
-func (u *user) look(ctx context.Context) error {
+// refresh fetches the tickets that have changed since the last call.
+func (u *user) refresh(ctx context.Context) error {
 	for {
 		var page struct {
 			Tickets []struct {
@@ -125,7 +125,7 @@ func (u *user) look(ctx context.Context) error {
 			if err := u.call(ctx, http.MethodGet, "/"+url.PathEscape(ref.Key), nil, &t); err != nil {
 				return err
 			}
-			u.shown[t.Key] = t
+			u.tickets[t.Key] = t
 		}
 		if u.cursor = page.Next; !page.More {
 			return nil
@@ -133,10 +133,10 @@ func (u *user) look(ctx context.Context) error {
 	}
 }
 
-// live returns the tickets that are not deleted, by key.
-func (u *user) live() []ticket {
+// liveTickets returns the tickets that are not deleted, sorted by key.
+func (u *user) liveTickets() []ticket {
 	var out []ticket
-	for _, t := range u.shown {
+	for _, t := range u.tickets {
 		if !t.Deleted {
 			out = append(out, t)
 		}
@@ -145,7 +145,7 @@ func (u *user) live() []ticket {
 	return out
 }
 
-// compareKeys orders keys as the numbers that they are.
+// compareKeys compares two decimal keys numerically.
 func compareKeys(a, b string) int {
 	if len(a) != len(b) {
 		return len(a) - len(b)

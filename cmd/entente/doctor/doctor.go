@@ -1,6 +1,6 @@
-// Package doctor looks at everything that an agent or a hub's node needs: its
-// configuration, the network, certificates, clocks, its store, and the systems. It
-// changes nothing, and works whether the agent or node runs or not.
+// Package doctor diagnoses an agent or hub node. Run checks its configuration, network,
+// certificates, clocks, store and credentials, and reports who must fix each problem. It changes
+// nothing and works whether or not the process is running.
 package doctor
 
 import (
@@ -19,68 +19,68 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
-// Checks are what can be asked for, in the order in which they are made. The
-// configuration is always read.
+// Checks are the checks that can be selected. The configuration is always checked.
 var Checks = []string{"net", "proxy", "tls", "clock", "store", "creds", "sync"}
 
-// checkMax bounds one call of the network.
-const checkMax = 10 * time.Second
+// networkTimeout limits the checks of one endpoint.
+const networkTimeout = 10 * time.Second
 
-// State is what came out of one check.
+// State is the outcome of one check.
 type State string
 
-// States.
+// The outcomes of a check.
 const (
 	OK      State = "ok"
-	Warning State = "warning" // it works, and somebody should know
+	Warning State = "warning" // works, but needs attention
 	Failed  State = "failed"
-	Skipped State = "skipped" // it could not be looked at, for the reason that is named
+	Skipped State = "skipped" // could not be checked; the message gives the reason
 )
 
-// Who must act.
+// Values of Finding.Who.
 const (
-	you     = "you"
-	network = "your network people"
-	hubSide = "the hub's operator"
-	owner   = "who administers the system"
+	whoUser    = "you"
+	whoNetwork = "your network people"
+	whoHub     = "the hub's operator"
+	whoSystem  = "who administers the system"
 )
 
-// Finding is what one check found out about one thing.
+// Finding is the result of one check of one subject.
 type Finding struct {
 	Check   string `json:"check"`
-	What    string `json:"what"`
+	Subject string `json:"what"`
 	State   State  `json:"state"`
 	Message string `json:"message"`
-	Next    string `json:"next,omitempty"` // the remedy, unless it is ok
-	Who     string `json:"who,omitempty"`  // who must act
+	Next    string `json:"next,omitempty"` // the remedy; empty if the state is OK
+	Who     string `json:"who,omitempty"`  // the party that must act
 }
 
-// Options of Run.
+// Options configures Run.
 type Options struct {
-	Checks   []string // of Checks; empty is all
+	Checks   []string // a subset of Checks; empty selects all
 	Specs    map[string]connectors.Spec
 	Software string
-	Now      func() time.Time // nil is time.Now
+	Now      func() time.Time // nil means time.Now
 }
 
-// doctor is one examination.
+// doctor holds the state of one Run.
 type doctor struct {
 	Options
-	found []Finding
+	findings []Finding
 }
 
 func (d *doctor) wants(check string) bool {
 	return len(d.Checks) == 0 || slices.Contains(d.Checks, check)
 }
 
-func (d *doctor) add(check, what string, state State, who, next, format string, args ...any) {
+func (d *doctor) add(check, subject string, state State, who, next, format string, args ...any) {
 	if state == OK {
 		who, next = "", ""
 	}
-	d.found = append(d.found, Finding{Check: check, What: what, State: state, Message: fmt.Sprintf(format, args...), Next: next, Who: who})
+	d.findings = append(d.findings, Finding{Check: check, Subject: subject, State: state, Message: fmt.Sprintf(format, args...), Next: next, Who: who})
 }
 
-// Run examines the agent or the node that a configuration is of.
+// Run diagnoses the agent or hub node that has the given configuration file. The first finding is
+// about the file itself.
 func Run(ctx context.Context, file string, o Options) []Finding {
 	if o.Now == nil {
 		o.Now = time.Now
@@ -88,40 +88,40 @@ func Run(ctx context.Context, file string, o Options) []Finding {
 	d := &doctor{Options: o}
 	src, err := os.ReadFile(file)
 	if err != nil {
-		d.add("config", file, Failed, you, "name the configuration with -f FILE", "cannot be read: %v", err)
-		return d.found
+		d.add("config", file, Failed, whoUser, "name the configuration with -f FILE", "cannot be read: %v", err)
+		return d.findings
 	}
 	log, metrics := slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	doc, _ := yamlfile.Parse(file, src)
 	if doc != nil && doc.Kind() == config.KindHub {
 		node, err := config.LoadHub(file, log, metrics)
-		if d.read(file, err) {
-			d.node(ctx, node)
+		if d.reportConfig(file, err) {
+			d.checkHubNode(ctx, node)
 		}
-		return d.found
+		return d.findings
 	}
 	agent, err := config.LoadAgent(file, config.Runtime{Specs: o.Specs, Log: log, Metrics: metrics, Software: o.Software})
-	if d.read(file, err) {
-		d.agent(ctx, agent)
+	if d.reportConfig(file, err) {
+		d.checkAgent(ctx, agent)
 	}
-	return d.found
+	return d.findings
 }
 
-// read tells whether a configuration could be read; without one nothing else can be
-// looked at.
-func (d *doctor) read(file string, err error) bool {
+// reportConfig records the result of loading the configuration and returns whether it succeeded. If
+// not, all other checks are recorded as skipped.
+func (d *doctor) reportConfig(file string, err error) bool {
 	if err == nil {
 		d.add("config", file, OK, "", "", "is complete, and so are the files that it names")
 		return true
 	}
 	if !errors.Is(err, config.ErrInvalid) {
-		d.add("config", file, Failed, you, "look at the message", "%v", err)
+		d.add("config", file, Failed, whoUser, "look at the message", "%v", err)
 	} else {
-		d.add("config", file, Failed, you, "mend each place that is named", "%v", err)
+		d.add("config", file, Failed, whoUser, "mend each place that is named", "%v", err)
 	}
 	for _, check := range Checks {
 		if d.wants(check) {
-			d.add(check, file, Skipped, you, "mend the configuration first", "not looked at")
+			d.add(check, file, Skipped, whoUser, "mend the configuration first", "not looked at")
 		}
 	}
 	return false

@@ -17,8 +17,8 @@ import (
 	"github.com/entente-sync/entente/proto/identity/authority"
 )
 
-// proxy connects whoever has the password.
-func proxy(t *testing.T, password string) *url.URL {
+// startProxy starts a CONNECT proxy that requires the given password.
+func startProxy(t *testing.T, password string) *url.URL {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if user, given, ok := (&http.Request{Header: http.Header{"Authorization": r.Header["Proxy-Authorization"]}}).BasicAuth(); !ok || user != "ana" || given != password {
@@ -42,7 +42,7 @@ func proxy(t *testing.T, password string) *url.URL {
 		}
 		go func() {
 			_, _ = io.Copy(to, from)
-			_ = to.Close() // and so ends the other way
+			_ = to.Close() // also ends the copy in the other direction
 		}()
 		_, _ = io.Copy(from, to)
 	}))
@@ -55,8 +55,8 @@ func proxy(t *testing.T, password string) *url.URL {
 	return u
 }
 
-// serve answers TLS with a certificate of its own authority.
-func serve(t *testing.T, hosts ...string) (address string, ca *authority.Authority) {
+// startTLSServer starts a TLS server with a certificate from a new CA.
+func startTLSServer(t *testing.T, hosts ...string) (address string, ca *authority.Authority) {
 	t.Helper()
 	ca, err := authority.New("Entente hub", time.Now)
 	if err != nil {
@@ -82,7 +82,7 @@ func serve(t *testing.T, hosts ...string) (address string, ca *authority.Authori
 				return
 			}
 			go func() {
-				_, _ = io.Copy(io.Discard, conn) // shakes hands, and hears nothing
+				_, _ = io.Copy(io.Discard, conn) // completes the handshake
 				_ = conn.Close()
 			}()
 		}
@@ -90,10 +90,10 @@ func serve(t *testing.T, hosts ...string) (address string, ca *authority.Authori
 	return listener.Addr().String(), ca
 }
 
-// The certificate that really comes is judged, and each fault names who can mend it.
-func TestCertificates(t *testing.T) {
-	here, ca := serve(t, "127.0.0.1")
-	elsewhere, other := serve(t, "hub.example")
+// The certificate that the server presents is verified, and each failure names who can fix it.
+func TestCheckTLS(t *testing.T) {
+	here, ca := startTLSServer(t, "127.0.0.1")
+	elsewhere, other := startTLSServer(t, "hub.example")
 	year := 365 * 24 * time.Hour
 	for name, c := range map[string]struct {
 		address string
@@ -104,52 +104,50 @@ func TestCertificates(t *testing.T) {
 		message string
 	}{
 		"good":      {here, ca.Pool(), 0, OK, "", `issued by "CN=Entente hub", is valid until`},
-		"ends soon": {here, ca.Pool(), year - 10*24*time.Hour, Warning, hubSide, "ends on"},
-		"ended":     {here, ca.Pool(), year + 10*24*time.Hour, Failed, hubSide, "is valid from"},
-		"opened":    {here, other.Pool(), 0, Failed, network, `issued by "CN=Entente hub", which is not trusted`},
-		"a name":    {elsewhere, other.Pool(), 0, Failed, hubSide, "not for 127.0.0.1"},
+		"ends soon": {here, ca.Pool(), year - 10*24*time.Hour, Warning, whoHub, "ends on"},
+		"ended":     {here, ca.Pool(), year + 10*24*time.Hour, Failed, whoHub, "is valid from"},
+		"opened":    {here, other.Pool(), 0, Failed, whoNetwork, `issued by "CN=Entente hub", which is not trusted`},
+		"a name":    {elsewhere, other.Pool(), 0, Failed, whoHub, "not for 127.0.0.1"},
 	} {
 		d := &doctor{Options: Options{Checks: []string{"tls"}, Now: func() time.Time { return time.Now().Add(c.later) }}}
-		d.look(t.Context(), &end{what: "hub", address: c.address, who: hubSide, trust: c.trust})
-		if len(d.found) != 1 || d.found[0].State != c.state || d.found[0].Who != c.who || !strings.Contains(d.found[0].Message, c.message) {
-			t.Errorf("%s: %+v", name, d.found)
+		d.checkEndpoint(t.Context(), &endpoint{subject: "hub", address: c.address, who: whoHub, roots: c.trust})
+		if len(d.findings) != 1 || d.findings[0].State != c.state || d.findings[0].Who != c.who || !strings.Contains(d.findings[0].Message, c.message) {
+			t.Errorf("%s: %+v", name, d.findings)
 		}
 	}
 }
 
-// A hub is reached through the proxy that the environment names; its password shows
-// nowhere.
+// The hub is reached through the proxy from the environment, whose password is never printed.
 func TestProxy(t *testing.T) {
-	address, _ := serve(t, "127.0.0.1")
-	conn, err := dial(t.Context(), address, proxy(t, "canary-4711"))
+	address, _ := startTLSServer(t, "127.0.0.1")
+	conn, err := dial(t.Context(), address, startProxy(t, "canary-4711"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if err := conn.Close(); err != nil {
 		t.Error(err)
 	}
-	_, err = dial(t.Context(), address, proxy(t, "another"))
+	_, err = dial(t.Context(), address, startProxy(t, "another"))
 	if err == nil || !strings.Contains(err.Error(), "407") || strings.Contains(err.Error(), "canary") {
 		t.Errorf("a wrong password: %v", err)
 	}
-	through := proxy(t, "x")
+	through := startProxy(t, "x")
 	d := &doctor{Options: Options{Now: time.Now}}
-	d.sayProxy(&end{what: "hub", proxied: true}, through, nil)
-	d.sayProxy(&end{what: "system"}, through, nil)
-	if d.found[0].State != OK || d.found[1].State != Warning || strings.Contains(d.found[0].Message+d.found[1].Message, "canary") ||
-		!strings.Contains(d.found[0].Message, through.Host) {
-		t.Errorf("said %+v", d.found)
+	d.checkProxy(&endpoint{subject: "hub", proxied: true}, through, nil)
+	d.checkProxy(&endpoint{subject: "system"}, through, nil)
+	if d.findings[0].State != OK || d.findings[1].State != Warning || strings.Contains(d.findings[0].Message+d.findings[1].Message, "canary") ||
+		!strings.Contains(d.findings[0].Message, through.Host) {
+		t.Errorf("said %+v", d.findings)
 	}
 }
 
-// What cannot be reached is for the network's people, unless the name is unknown.
-func TestUnreachable(t *testing.T) {
+func TestUnreachableEndpointFailsWithNextStep(t *testing.T) {
 	for address, want := range map[string]string{"127.0.0.1:1": "no connection", "nowhere.invalid:443": "has no address", "no port": "is no address"} {
 		d := &doctor{Options: Options{Now: time.Now}}
-		d.look(context.Background(), &end{what: "hub", address: address, who: hubSide})
-		last := d.found[len(d.found)-1]
+		d.checkEndpoint(context.Background(), &endpoint{subject: "hub", address: address, who: whoHub})
+		last := d.findings[len(d.findings)-1]
 		if last.State != Failed || last.Next == "" || !strings.Contains(last.Message, want) {
-			t.Errorf("%s: %+v", address, d.found)
+			t.Errorf("%s: %+v", address, d.findings)
 		}
 	}
 }

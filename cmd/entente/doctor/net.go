@@ -14,30 +14,30 @@ import (
 	"time"
 )
 
-// expiresSoon is how long before its end a certificate is worth a word; one of a short
-// life has a third of it.
-const expiresSoon = 30 * 24 * time.Hour
+// expiryWarning is how long before its expiry a certificate causes a warning. For a short-lived
+// certificate, it is a third of the lifetime instead.
+const expiryWarning = 30 * 24 * time.Hour
 
-// end is one address that the agent or node dials.
-type end struct {
-	what, address string // HOST:PORT
-	who           string // runs it
-	proxied       bool   // proxies of the environment are used
-	plain         bool   // without TLS
-	trust         *x509.CertPool
+// endpoint is an address that the agent or hub node connects to.
+type endpoint struct {
+	subject, address string // address is HOST:PORT
+	who              string // the party that operates it
+	proxied          bool   // connections use the proxy from the environment
+	plain            bool   // connections do not use TLS
+	roots            *x509.CertPool
 }
 
-// look resolves an address, connects to it as the program would, and reads the
-// certificate that really comes.
-func (d *doctor) look(ctx context.Context, e *end) {
+// checkEndpoint resolves an address, connects to it, and verifies the certificate that the server
+// presents.
+func (d *doctor) checkEndpoint(ctx context.Context, e *endpoint) {
 	host, _, err := net.SplitHostPort(e.address)
 	if err != nil {
-		d.add("net", e.what, Failed, you, "write HOST:PORT", "%q is no address", e.address)
+		d.add("net", e.subject, Failed, whoUser, "write HOST:PORT", "%q is no address", e.address)
 		return
 	}
-	proxy, err := proxyOf(e.address)
+	proxy, err := proxyFor(e.address)
 	if d.wants("proxy") {
-		d.sayProxy(e, proxy, err)
+		d.checkProxy(e, proxy, err)
 	}
 	if !e.proxied {
 		proxy = nil
@@ -45,61 +45,61 @@ func (d *doctor) look(ctx context.Context, e *end) {
 	if !d.wants("net") && !d.wants("tls") {
 		return
 	}
-	ctx, cancel := context.WithTimeout(ctx, checkMax)
+	ctx, cancel := context.WithTimeout(ctx, networkTimeout)
 	defer cancel()
-	if proxy == nil && d.wants("net") && !d.resolves(ctx, e.what, host) {
+	if proxy == nil && d.wants("net") && !d.checkDNS(ctx, e.subject, host) {
 		return
 	}
 	conn, err := dial(ctx, e.address, proxy)
 	if err != nil {
 		if d.wants("net") {
-			d.add("net", e.what, Failed, network, "let this machine reach "+e.address+", if "+e.who+" says that it runs", "no connection: %v", err)
+			d.add("net", e.subject, Failed, whoNetwork, "let this machine reach "+e.address+", if "+e.who+" says that it runs", "no connection: %v", err)
 		} else {
-			d.add("tls", e.what, Skipped, network, "entente doctor --check net", "no connection")
+			d.add("tls", e.subject, Skipped, whoNetwork, "entente doctor --check net", "no connection")
 		}
 		return
 	}
 	defer conn.Close()
 	if d.wants("net") {
-		d.add("net", e.what, OK, "", "", "answers at %s", e.address)
+		d.add("net", e.subject, OK, "", "", "answers at %s", e.address)
 	}
 	if d.wants("tls") {
-		d.shakeHands(ctx, e, host, conn)
+		d.checkTLS(ctx, e, host, conn)
 	}
 }
 
-func (d *doctor) resolves(ctx context.Context, what, host string) bool {
+func (d *doctor) checkDNS(ctx context.Context, subject, host string) bool {
 	if net.ParseIP(host) != nil {
 		return true
 	}
 	found, err := net.DefaultResolver.LookupHost(ctx, host)
 	if err != nil {
-		d.add("net", what, Failed, network, "make the name known to this machine's DNS, or mend it in the file", "the name %s has no address: %v", host, err)
+		d.add("net", subject, Failed, whoNetwork, "make the name known to this machine's DNS, or mend it in the file", "the name %s has no address: %v", host, err)
 		return false
 	}
-	d.add("net", what, OK, "", "", "%s is %s", host, found[0])
+	d.add("net", subject, OK, "", "", "%s is %s", host, found[0])
 	return true
 }
 
-// proxyOf returns the proxy that the environment names for an address, nil for none.
-func proxyOf(address string) (*url.URL, error) {
+// proxyFor returns the environment's proxy for an address, or nil.
+func proxyFor(address string) (*url.URL, error) {
 	return http.ProxyFromEnvironment(&http.Request{URL: &url.URL{Scheme: "https", Host: address}})
 }
 
-func (d *doctor) sayProxy(e *end, proxy *url.URL, err error) {
+func (d *doctor) checkProxy(e *endpoint, proxy *url.URL, err error) {
 	switch {
 	case err != nil:
-		d.add("proxy", e.what, Failed, you, "mend HTTPS_PROXY", "the environment's proxy cannot be read") // it may hold a password
+		d.add("proxy", e.subject, Failed, whoUser, "mend HTTPS_PROXY", "the environment's proxy cannot be read") // err may contain a password
 	case proxy == nil:
-		d.add("proxy", e.what, OK, "", "", "is dialled directly")
+		d.add("proxy", e.subject, OK, "", "", "is dialled directly")
 	case e.proxied:
-		d.add("proxy", e.what, OK, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
+		d.add("proxy", e.subject, OK, "", "", "is reached through %s://%s", proxy.Scheme, proxy.Host)
 	default:
-		d.add("proxy", e.what, Warning, network, "let this machine reach it without a proxy", "is dialled directly, though the environment names a proxy for it")
+		d.add("proxy", e.subject, Warning, whoNetwork, "let this machine reach it without a proxy", "is dialled directly, though the environment names a proxy for it")
 	}
 }
 
-// dial connects directly or through a proxy.
+// dial connects to address, through proxy unless that is nil.
 func dial(ctx context.Context, address string, proxy *url.URL) (net.Conn, error) {
 	var dialer net.Dialer
 	if proxy == nil {
@@ -116,7 +116,7 @@ func dial(ctx context.Context, address string, proxy *url.URL) (net.Conn, error)
 	return conn, nil
 }
 
-// hostPort is where a URL's server listens.
+// hostPort returns the host and port of u, using the scheme's default port if necessary.
 func hostPort(u *url.URL) string {
 	switch {
 	case u.Port() != "":
@@ -127,79 +127,80 @@ func hostPort(u *url.URL) string {
 	return net.JoinHostPort(u.Hostname(), "80")
 }
 
-// tunnel asks a proxy to connect to an address.
+// tunnel sends an HTTP CONNECT request for address to a proxy.
 func tunnel(ctx context.Context, conn net.Conn, address string, user *url.Userinfo) error {
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {
 			return err
 		}
 	}
-	ask := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{}}
+	request := &http.Request{Method: http.MethodConnect, URL: &url.URL{Opaque: address}, Host: address, Header: http.Header{}}
 	if user != nil {
 		password, _ := user.Password()
-		ask.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
+		request.Header.Set("Proxy-Authorization", "Basic "+base64.StdEncoding.EncodeToString([]byte(user.Username()+":"+password)))
 	}
-	if err := ask.Write(conn); err != nil {
+	if err := request.Write(conn); err != nil {
 		return err
 	}
-	answer, err := http.ReadResponse(bufio.NewReader(conn), ask)
+	response, err := http.ReadResponse(bufio.NewReader(conn), request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
-	if answer.StatusCode != http.StatusOK {
-		return fmt.Errorf("it does not connect to %s: %s", address, answer.Status)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return fmt.Errorf("it does not connect to %s: %s", address, response.Status)
 	}
 	return nil
 }
 
-// shakeHands reads the certificate that comes, trusted or not, and judges it then.
-func (d *doctor) shakeHands(ctx context.Context, e *end, host string, conn net.Conn) {
+// checkTLS performs a handshake and verifies the certificate afterward, so that it can report the
+// issuer of an untrusted one.
+func (d *doctor) checkTLS(ctx context.Context, e *endpoint, host string, conn net.Conn) {
 	if e.plain {
 		if ip := net.ParseIP(host); host == "localhost" || ip != nil && ip.IsLoopback() {
-			d.add("tls", e.what, OK, "", "", "stays on this machine")
+			d.add("tls", e.subject, OK, "", "", "stays on this machine")
 			return
 		}
-		d.add("tls", e.what, Warning, owner, "use its https address", "what is said to it, the credential too, can be read on the way")
+		d.add("tls", e.subject, Warning, whoSystem, "use its https address", "what is said to it, the credential too, can be read on the way")
 		return
 	}
 	client := tls.Client(conn, &tls.Config{ServerName: host, InsecureSkipVerify: true, NextProtos: []string{"h2", "http/1.1"}}) //nolint:gosec // it is verified below, and nothing is said
 	if err := client.HandshakeContext(ctx); err != nil {
-		d.add("tls", e.what, Failed, e.who, "look whether that is the right port", "no TLS there: %v", err)
+		d.add("tls", e.subject, Failed, e.who, "look whether that is the right port", "no TLS there: %v", err)
 		return
 	}
 	chain := client.ConnectionState().PeerCertificates
-	leaf, between := chain[0], x509.NewCertPool()
+	leaf, intermediates := chain[0], x509.NewCertPool()
 	for _, c := range chain[1:] {
-		between.AddCert(c)
+		intermediates.AddCert(c)
 	}
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: e.trust, Intermediates: between, DNSName: host, CurrentTime: d.Now()})
+	_, err := leaf.Verify(x509.VerifyOptions{Roots: e.roots, Intermediates: intermediates, DNSName: host, CurrentTime: d.Now()})
 	var name x509.HostnameError
 	var invalid x509.CertificateInvalidError
 	switch {
 	case err == nil:
-		d.expiry(e.what, leaf, e.who, "renew it")
+		d.checkExpiry(e.subject, leaf, e.who, "renew it")
 	case errors.As(err, &name):
-		d.add("tls", e.what, Failed, e.who, "issue it for "+host+", or use a name that it has", "the certificate is not for %s", host)
+		d.add("tls", e.subject, Failed, e.who, "issue it for "+host+", or use a name that it has", "the certificate is not for %s", host)
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		d.add("tls", e.what, Failed, e.who, "renew it, and look at this machine's clock", "the certificate is valid from %s to %s", day(leaf.NotBefore), day(leaf.NotAfter))
+		d.add("tls", e.subject, Failed, e.who, "renew it, and look at this machine's clock", "the certificate is valid from %s to %s", formatDate(leaf.NotBefore), formatDate(leaf.NotAfter))
 	default:
-		d.add("tls", e.what, Failed, network, "if they inspect TLS, let this address pass unopened; else trust what "+e.who+" issues",
+		d.add("tls", e.subject, Failed, whoNetwork, "if they inspect TLS, let this address pass unopened; else trust what "+e.who+" issues",
 			"the certificate was issued by %q, which is not trusted", leaf.Issuer.String())
 	}
 }
 
-// expiry says how long a certificate is valid.
-func (d *doctor) expiry(what string, cert *x509.Certificate, who, next string) {
-	left, soon := cert.NotAfter.Sub(d.Now()), min(expiresSoon, cert.NotAfter.Sub(cert.NotBefore)/3)
+// checkExpiry reports whether a certificate has expired or will expire soon.
+func (d *doctor) checkExpiry(subject string, cert *x509.Certificate, who, next string) {
+	left, soon := cert.NotAfter.Sub(d.Now()), min(expiryWarning, cert.NotAfter.Sub(cert.NotBefore)/3)
 	switch {
 	case left <= 0:
-		d.add("tls", what, Failed, who, next, "the certificate ended on %s", day(cert.NotAfter))
+		d.add("tls", subject, Failed, who, next, "the certificate ended on %s", formatDate(cert.NotAfter))
 	case left < soon:
-		d.add("tls", what, Warning, who, next, "the certificate ends on %s", day(cert.NotAfter))
+		d.add("tls", subject, Warning, who, next, "the certificate ends on %s", formatDate(cert.NotAfter))
 	default:
-		d.add("tls", what, OK, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), day(cert.NotAfter))
+		d.add("tls", subject, OK, "", "", "the certificate, issued by %q, is valid until %s", cert.Issuer.String(), formatDate(cert.NotAfter))
 	}
 }
 
-func day(t time.Time) string { return t.UTC().Format(time.DateOnly) }
+func formatDate(t time.Time) string { return t.UTC().Format(time.DateOnly) }

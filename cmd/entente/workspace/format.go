@@ -8,15 +8,15 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// Formatted is a file as it should be laid out.
+// Formatted is the formatted content of one file.
 type Formatted struct {
 	File    string
 	Text    []byte
-	Changed bool // the file is laid out otherwise
+	Changed bool // Text differs from the file
 }
 
-// Format lays out every file of ours under paths; blocks of Markdown pages stay as
-// they are. What cannot be laid out is a finding, and no file among the others.
+// Format formats the Entente files under paths, without writing them. It skips blocks in Markdown.
+// A file that cannot be formatted yields findings instead.
 func Format(paths []string) ([]Formatted, []yamlfile.Finding, error) {
 	sources, findings, err := walk(paths)
 	if err != nil {
@@ -24,18 +24,18 @@ func Format(paths []string) ([]Formatted, []yamlfile.Finding, error) {
 	}
 	var out []Formatted
 	for _, s := range sources {
-		if s.page {
+		if s.inMarkdown {
 			continue
 		}
-		text, wrong := FormatText(s.file, s.src)
-		if findings = append(findings, wrong...); len(wrong) == 0 {
+		text, problems := FormatText(s.file, s.src)
+		if findings = append(findings, problems...); len(problems) == 0 {
 			out = append(out, Formatted{File: s.file, Text: text, Changed: !bytes.Equal(text, s.src)})
 		}
 	}
 	return out, yamlfile.Sort(findings), nil
 }
 
-// FormatText is Format for one text, named for its findings.
+// FormatText formats one document. The name is used in findings.
 func FormatText(name string, src []byte) ([]byte, []yamlfile.Finding) {
 	kind := ""
 	if m := kindLine.FindSubmatch(src); m != nil {
@@ -44,11 +44,11 @@ func FormatText(name string, src []byte) ([]byte, []yamlfile.Finding) {
 	return yamlfile.Format(name, src, schemas(nil)[kind])
 }
 
-// schemas describes the files that this package reads, by kind. Without connectors a
-// binding may name any.
+// schemas returns the JSON Schema of each kind of file that this package reads. If connectors is
+// empty, a binding may name any connector.
 func schemas(connectors []string) map[string]*yamlfile.Schema {
-	whole, _ := binding.Around{Connectors: connectors}.Schema() // fails on the fields of a system alone
+	bindingSchema, _ := binding.Around{Connectors: connectors}.Schema() // can fail only if Around.System is set
 	return map[string]*yamlfile.Schema{
-		pactfile.Kind: pactfile.Schema(), binding.Kind: whole, binding.KindTest: binding.TestSchema(), binding.KindPeople: binding.PeopleSchema(),
+		pactfile.Kind: pactfile.Schema(), binding.Kind: bindingSchema, binding.KindTest: binding.TestSchema(), binding.KindPeople: binding.PeopleSchema(),
 	}
 }

@@ -8,16 +8,16 @@ import (
 	"github.com/entente-sync/entente/agent/binding"
 )
 
-// Report is how the tests of all bindings went.
+// Report holds the test results of all bindings.
 type Report struct {
 	Bindings []BindingReport `json:"bindings"`
-	Cases    int             `json:"cases"` // written and automatic
+	Cases    int             `json:"cases"` // including the automatic round trips
 	Failed   int             `json:"failed"`
 	Rows     int             `json:"rows"`
 	Untested int             `json:"untested"`
 }
 
-// BindingReport is how the tests of one binding went.
+// BindingReport holds the test results of one binding.
 type BindingReport struct {
 	Binding  string           `json:"binding"`
 	File     string           `json:"file"`
@@ -25,8 +25,7 @@ type BindingReport struct {
 	Coverage binding.Coverage `json:"coverage"`
 }
 
-// Test runs the cases of every binding, those that its file has and the
-// automatic ones.
+// Test runs the test cases and automatic round trips of every binding.
 func (w *Workspace) Test() Report {
 	out := Report{Bindings: []BindingReport{}}
 	for _, b := range w.Bindings {
@@ -75,7 +74,7 @@ type junitFailure struct {
 	Text    string `xml:",chardata"`
 }
 
-// WriteJUnit writes the report as JUnit's XML: a suite a binding, without times.
+// WriteJUnit writes the report as JUnit XML, with one suite per binding and no durations.
 func (r Report) WriteJUnit(w io.Writer) error {
 	out := junitSuites{Tests: r.Cases, Failures: r.Failed}
 	for _, b := range r.Bindings {

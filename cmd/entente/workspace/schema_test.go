@@ -17,9 +17,8 @@ import (
 	"github.com/entente-sync/entente/connectors/all"
 )
 
-// editors returns the schemas of the files that people write, by kind, as an editor
-// reads them.
-func editors(t *testing.T) map[string]*jsonschema.Schema {
+// compileSchemas returns the compiled JSON Schema of each kind of file.
+func compileSchemas(t *testing.T) map[string]*jsonschema.Schema {
 	t.Helper()
 	out := map[string]*jsonschema.Schema{}
 	specs, err := all.Specs()
@@ -53,19 +52,19 @@ func compile(t *testing.T, s *yamlfile.Schema) *jsonschema.Schema {
 	return out
 }
 
-// plain is what a reader of YAML without types sees.
-func plain(n yamlfile.Node) any {
+// untyped converts a node to generic maps, slices and scalars.
+func untyped(n yamlfile.Node) any {
 	switch n.Shape() {
 	case yamlfile.Mapping:
 		out := map[string]any{}
 		for _, e := range n.Entries() {
-			out[e.Key] = plain(e.Value)
+			out[e.Key] = untyped(e.Value)
 		}
 		return out
 	case yamlfile.List:
 		out := []any{}
 		for _, item := range n.Items() {
-			out = append(out, plain(item))
+			out = append(out, untyped(item))
 		}
 		return out
 	case yamlfile.Scalar:
@@ -75,31 +74,29 @@ func plain(n yamlfile.Node) any {
 	return nil
 }
 
-// Every file and block in the documentation obeys the schema of its kind.
-func TestDocumentationObeysSchemas(t *testing.T) {
+func TestDocsMatchSchemas(t *testing.T) {
 	sources, _, err := walk([]string{"../../../docs", "../../../deploy"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	byKind, judged := editors(t), map[string]int{}
+	byKind, validated := compileSchemas(t), map[string]int{}
 	for _, s := range sources {
 		doc, findings := yamlfile.Parse(s.file, s.src)
 		if doc == nil {
 			t.Fatal(findings)
 		}
-		if err := byKind[s.kind].Validate(plain(doc.Root())); err != nil {
+		if err := byKind[s.kind].Validate(untyped(doc.Root())); err != nil {
 			t.Errorf("%s: %v", s.file, err)
 		}
-		judged[s.kind]++
+		validated[s.kind]++
 	}
-	if judged[pactfile.Kind] < 6 || judged[binding.Kind] < 12 {
-		t.Errorf("too little was judged: %v", judged)
+	if validated[pactfile.Kind] < 6 || validated[binding.Kind] < 12 {
+		t.Errorf("too little was judged: %v", validated)
 	}
 }
 
-// What the linter refuses for its keys, and for the types and words beside them, the
-// schema refuses too: people see it while they write.
-func TestSchemasRefuseWhatLintRefuses(t *testing.T) {
+// The schemas reject the key, type and enum errors that lint finds, so that editors show them.
+func TestSchemasRejectWhatLintRejects(t *testing.T) {
 	const dir = "../cli/testdata/broken"
 	codes := []string{
 		"yaml.unknown_key", "yaml.missing_key", "yaml.type", "yaml.null", "yaml.header", "binding.brake", "binding.connector", "binding.direction",
@@ -113,14 +110,14 @@ func TestSchemasRefuseWhatLintRefuses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all, refused := editors(t), map[string]bool{}
+	all, refused := compileSchemas(t), map[string]bool{}
 	for _, f := range w.Findings() {
 		at := slices.IndexFunc(sources, func(s source) bool { return s.file == f.File })
 		if at < 0 || !slices.Contains(codes, f.Code) || strings.HasPrefix(f.Message, "text has no markup") || strings.Contains(f.Message, "is no member") || strings.Contains(f.Message, "is not a member") {
-			continue // a question for the pact, or no file at all
+			continue // not a source, or the error depends on the pact
 		}
 		doc, _ := yamlfile.Parse(f.File, sources[at].src)
-		if all[sources[at].kind].Validate(plain(doc.Root())) == nil {
+		if all[sources[at].kind].Validate(untyped(doc.Root())) == nil {
 			t.Errorf("the schema has nothing against %s", f.Error())
 		}
 		refused[f.Code] = true
@@ -132,8 +129,7 @@ func TestSchemasRefuseWhatLintRefuses(t *testing.T) {
 	}
 }
 
-// A schema with a system in it refuses fields and options that the system has not, and
-// what the pact has not.
+// A schema for a specific system and pact rejects fields and values that they do not have.
 func TestSchemaOfSystem(t *testing.T) {
 	p, findings := pactfile.Load("p.yaml", []byte(`apiVersion: entente/v1
 kind: Pact
@@ -145,7 +141,7 @@ fields: {title: {type: text, required: true}, status: {type: enum, values: [new,
 	if p == nil {
 		t.Fatal(findings)
 	}
-	whole, err := binding.Around{Pact: p, System: &connectors.Schema{Fields: []connectors.FieldSchema{
+	schema, err := binding.Around{Pact: p, System: &connectors.Schema{Fields: []connectors.FieldSchema{
 		{Name: "cf_7", Label: "Impact", Kind: connectors.FieldText, Custom: true},
 		{Name: "status_id", Label: "Status", Kind: connectors.FieldEnum, Values: []string{"1", "5"}},
 		{Name: "subject", Kind: connectors.FieldText, Required: true},
@@ -153,7 +149,7 @@ fields: {title: {type: text, required: true}, status: {type: enum, values: [new,
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := compile(t, whole)
+	s := compile(t, schema)
 	for fields, good := range map[string]bool{
 		`{title: subject, status: {field: status_id, map: {new: 1, closed: [5, null]}}}`: true,
 		`{title: cf_7}`:       true,
@@ -170,7 +166,7 @@ fields: {title: {type: text, required: true}, status: {type: enum, values: [new,
 		if doc == nil {
 			t.Fatal(findings)
 		}
-		if err := s.Validate(plain(doc.Root())); (err == nil) != good {
+		if err := s.Validate(untyped(doc.Root())); (err == nil) != good {
 			t.Errorf("%s: %v", fields, err)
 		}
 	}

@@ -1,6 +1,6 @@
-// Package workspace reads the pacts, bindings and people tables under some paths,
-// also those in Markdown, and lints, tests and formats them. It reads the files
-// it finds and nothing else: no network, no credential, no clock.
+// Package workspace lints, tests and formats the pacts, bindings and people tables under a set of
+// paths, including YAML blocks in Markdown. Open loads them; Format works on the paths directly.
+// The package uses no network, credentials or clock.
 package workspace
 
 import (
@@ -18,32 +18,32 @@ import (
 	"github.com/entente-sync/entente/cmd/entente/config"
 )
 
-// ErrPath is wrapped by errors of the paths that were named.
+// ErrPath is wrapped by errors about the given paths.
 var ErrPath = errors.New("nothing to read")
 
-// fileBytesMax bounds a Markdown page; YAML files have yamlfile.BytesMax.
-const fileBytesMax = 4 << 20
+// maxMarkdownBytes limits the size of a Markdown file. YAML files have their own limit.
+const maxMarkdownBytes = 4 << 20
 
-// source is one document of ours: a file, or a block of a Markdown page that
-// keeps its lines.
+// source is one Entente document: a file, or a Markdown block that is padded to keep its line
+// numbers.
 type source struct {
-	file string
-	kind string // "" where it states none that we know
-	src  []byte
-	page bool // a block of a Markdown page
+	file       string
+	kind       string // the value of the kind key
+	src        []byte
+	inMarkdown bool // a block in a Markdown file
 }
 
-// kinds are the kinds that this package reads.
-func kinds() []string {
+// lintedKinds returns the kinds of documents that this package reads.
+func lintedKinds() []string {
 	return []string{pactfile.Kind, binding.Kind, binding.KindTest, binding.KindPeople}
 }
 
-// others are kinds that other commands read.
-func others() []string { return []string{config.KindAgent, config.KindHub} }
+// serverKinds returns the kinds of documents that package config reads.
+func serverKinds() []string { return []string{config.KindAgent, config.KindHub} }
 
-// walk reads what the paths name: files, directories with all below them, and
-// DIR/... for the same. Below a directory only files that state our apiVersion
-// count, and testdata, hidden and vendored directories are left out.
+// walk reads the documents in the given files and directories. DIR/... is the same as DIR. In
+// directories, it ignores files without Entente's apiVersion, and skips testdata, hidden and
+// vendored directories.
 func walk(paths []string) ([]source, []yamlfile.Finding, error) {
 	w := walker{seen: map[string]bool{}}
 	for _, p := range paths {
@@ -55,7 +55,7 @@ func walk(paths []string) ([]source, []yamlfile.Finding, error) {
 			return nil, nil, fmt.Errorf("%w: %w", ErrPath, err)
 		}
 		if !info.IsDir() {
-			err = w.file(filepath.Clean(p), true)
+			err = w.addFile(filepath.Clean(p), true)
 		} else {
 			w.root = filepath.Clean(p)
 			err = filepath.WalkDir(w.root, w.visit)
@@ -68,7 +68,7 @@ func walk(paths []string) ([]source, []yamlfile.Finding, error) {
 }
 
 type walker struct {
-	root     string // was named: whatever it is called, it is read
+	root     string // the current path argument, which is never skipped
 	seen     map[string]bool
 	sources  []source
 	findings []yamlfile.Finding
@@ -81,17 +81,17 @@ func (w *walker) visit(path string, entry fs.DirEntry, err error) error {
 	case entry.IsDir() && path != w.root && (name == "testdata" || name == "node_modules" || name == "vendor" || strings.HasPrefix(name, ".")):
 		return filepath.SkipDir
 	case entry.Type().IsRegular():
-		return w.file(path, false)
+		return w.addFile(path, false)
 	}
 	return nil
 }
 
-// file reads one file; named says that the user wrote its name.
-func (w *walker) file(path string, named bool) error {
+// addFile reads one file. explicit means that it was given as an argument.
+func (w *walker) addFile(path string, explicit bool) error {
 	ext := filepath.Ext(path)
 	isYAML := ext == ".yaml" || ext == ".yml"
 	if w.seen[path] || !isYAML && ext != ".md" {
-		if named && !w.seen[path] {
+		if explicit && !w.seen[path] {
 			return fmt.Errorf("%s is neither YAML nor Markdown", path)
 		}
 		return nil
@@ -102,14 +102,14 @@ func (w *walker) file(path string, named bool) error {
 		return err
 	}
 	switch {
-	case !isYAML && len(src) > fileBytesMax:
-		return fmt.Errorf("%s has %d bytes, limit %d", path, len(src), fileBytesMax)
+	case !isYAML && len(src) > maxMarkdownBytes:
+		return fmt.Errorf("%s has %d bytes, limit %d", path, len(src), maxMarkdownBytes)
 	case !isYAML:
-		for _, block := range blocks(src) {
-			w.document(source{file: path, src: block, page: true}, false)
+		for _, block := range yamlBlocks(src) {
+			w.addDocument(source{file: path, src: block, inMarkdown: true}, false)
 		}
 	default:
-		w.document(source{file: path, src: src}, named)
+		w.addDocument(source{file: path, src: src}, explicit)
 	}
 	return nil
 }
@@ -119,28 +119,28 @@ var (
 	kindLine    = regexp.MustCompile(`(?m)^kind:\s*["']?([A-Za-z]+)`)
 )
 
-func (w *walker) document(s source, named bool) {
-	if !named && !versionLine.Match(s.src) {
-		return // not ours
+func (w *walker) addDocument(s source, explicit bool) {
+	if !explicit && !versionLine.Match(s.src) {
+		return // not an Entente document
 	}
 	if m := kindLine.FindSubmatch(s.src); m != nil {
 		s.kind = string(m[1])
 	}
-	for _, k := range kinds() {
+	for _, k := range lintedKinds() {
 		if s.kind == k {
 			w.sources = append(w.sources, s)
 			return
 		}
 	}
-	for _, k := range others() {
-		if s.kind == k && !named {
+	for _, k := range serverKinds() {
+		if s.kind == k && !explicit {
 			return
 		}
 	}
 	doc, findings := yamlfile.Parse(s.file, s.src)
 	if doc != nil {
-		suggestion := yamlfile.DidYouMean(s.kind, kinds())
-		for _, k := range others() {
+		suggestion := yamlfile.DidYouMean(s.kind, lintedKinds())
+		for _, k := range serverKinds() {
 			if s.kind == k {
 				suggestion = "the program that runs with this file reads it"
 			}
@@ -150,9 +150,9 @@ func (w *walker) document(s source, named bool) {
 	w.findings = append(w.findings, findings...)
 }
 
-// blocks returns the YAML blocks of a Markdown page, each with as many empty
-// lines before it as stand before it in the page.
-func blocks(page []byte) [][]byte {
+// yamlBlocks returns the YAML blocks of a Markdown file, each preceded by enough empty lines to
+// keep its line numbers.
+func yamlBlocks(page []byte) [][]byte {
 	var out [][]byte
 	var block strings.Builder
 	inside, other := false, false

@@ -16,32 +16,31 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Workspace is what was found under some paths.
+// Workspace holds the documents found under a set of paths.
 type Workspace struct {
-	// Documents is how many files and blocks were judged.
+	// Documents is the number of files and Markdown blocks that were checked.
 	Documents int
-	Bindings  []*binding.Binding // those without errors, in the order of the walk
+	Bindings  []*binding.Binding // the valid bindings, in walk order
 	findings  []yamlfile.Finding
-	pacts     []placed
+	pacts     []pactSource
 	options   Options
 	specs     map[string]connectors.Spec
 }
 
-// Options of reading.
+// Options configures Open.
 type Options struct {
-	// NoSchema judges the files alone, without the fields that systems had when a
-	// schema was saved which bindings name in their first lines.
+	// NoSchema disables the comparison of bindings with saved schemas of their systems.
 	NoSchema bool
 }
 
-// placed is a pact and where it stands.
-type placed struct {
+// pactSource is a pact and its file.
+type pactSource struct {
 	pact *pact.Pact
 	file string
 }
 
-// Open reads everything under paths. An error is about the paths; what is wrong
-// in the files is a finding.
+// Open loads and lints all documents under paths. It returns an error only if a path cannot be
+// read; problems in documents are findings.
 func Open(paths []string, opts Options) (*Workspace, error) {
 	sources, findings, err := walk(paths)
 	if err != nil {
@@ -57,7 +56,7 @@ func Open(paths []string, opts Options) (*Workspace, error) {
 	for _, s := range sources {
 		switch s.kind {
 		case binding.Kind:
-			w.binding(s)
+			w.readBinding(s)
 		case binding.KindPeople:
 			_, findings := binding.LoadPeople(s.file, s.src)
 			w.findings = append(w.findings, findings...)
@@ -66,16 +65,15 @@ func Open(paths []string, opts Options) (*Workspace, error) {
 		}
 	}
 	for _, s := range tests {
-		w.tests(s)
+		w.readTests(s)
 	}
 	return w, nil
 }
 
-// Findings are all faults, by file and place.
+// Findings returns all problems, sorted by file and position.
 func (w *Workspace) Findings() []yamlfile.Finding { return yamlfile.Sort(slices.Clone(w.findings)) }
 
-// readPacts reads the pacts among sources, and those that lie where bindings
-// expect them: beside the binding, and in ../pacts.
+// readPacts loads the pacts among sources, and those in each binding's directory and in ../pacts.
 func (w *Workspace) readPacts(sources []source) {
 	seen := map[string]bool{}
 	for _, s := range sources {
@@ -86,11 +84,11 @@ func (w *Workspace) readPacts(sources []source) {
 		p, findings := pactfile.Load(s.file, s.src)
 		w.findings = append(w.findings, findings...)
 		if p != nil {
-			w.pacts = append(w.pacts, placed{p, s.file})
+			w.pacts = append(w.pacts, pactSource{p, s.file})
 		}
 	}
 	for _, s := range sources {
-		if s.kind != binding.Kind || s.page {
+		if s.kind != binding.Kind || s.inMarkdown {
 			continue
 		}
 		dir := filepath.Dir(s.file)
@@ -99,16 +97,15 @@ func (w *Workspace) readPacts(sources []source) {
 			for _, file := range files {
 				if !seen[file] {
 					seen[file] = true
-					w.neighbour(file)
+					w.readNearbyPact(file)
 				}
 			}
 		}
 	}
 }
 
-// neighbour takes a pact in that nobody asked to lint: its own faults are not
-// told here.
-func (w *Workspace) neighbour(file string) {
+// readNearbyPact loads a pact that was not selected for linting, so its findings are dropped.
+func (w *Workspace) readNearbyPact(file string) {
 	src, err := os.ReadFile(file)
 	if err != nil {
 		return
@@ -117,16 +114,16 @@ func (w *Workspace) neighbour(file string) {
 		return
 	}
 	if p, _ := pactfile.Load(file, src); p != nil {
-		w.pacts = append(w.pacts, placed{p, file})
+		w.pacts = append(w.pacts, pactSource{p, file})
 	}
 }
 
-// near lists the pacts, of each name the one that lies nearest to file.
-func (w *Workspace) near(file string) []*pact.Pact {
-	best := map[string]placed{}
+// nearestPacts returns, for each pact name, the pact whose path is closest to file.
+func (w *Workspace) nearestPacts(file string) []*pact.Pact {
+	best := map[string]pactSource{}
 	for _, p := range w.pacts {
 		name := string(p.pact.Name)
-		if other, ok := best[name]; !ok || shared(p.file, file) > shared(other.file, file) {
+		if other, ok := best[name]; !ok || commonPrefixLen(p.file, file) > commonPrefixLen(other.file, file) {
 			best[name] = p
 		}
 	}
@@ -139,9 +136,8 @@ func (w *Workspace) near(file string) []*pact.Pact {
 	return out
 }
 
-// shared counts the directories that two paths begin with, one more for the
-// same file.
-func shared(a, b string) int {
+// commonPrefixLen returns the number of leading path elements that a and b share.
+func commonPrefixLen(a, b string) int {
 	x, y := strings.Split(filepath.ToSlash(a), "/"), strings.Split(filepath.ToSlash(b), "/")
 	n := 0
 	for n < len(x) && n < len(y) && x[n] == y[n] {
@@ -150,9 +146,9 @@ func shared(a, b string) int {
 	return n
 }
 
-func (w *Workspace) binding(s source) {
+func (w *Workspace) readBinding(s source) {
 	b, findings := binding.LoadFrom(s.file, s.src, binding.Sources{
-		Pacts: w.near(s.file), Connectors: slices.Sorted(maps.Keys(w.specs)),
+		Pacts: w.nearestPacts(s.file), Connectors: slices.Sorted(maps.Keys(w.specs)),
 		Read: func(path string) ([]byte, error) { return os.ReadFile(filepath.Join(filepath.Dir(s.file), path)) },
 	})
 	w.findings = append(w.findings, findings...)
@@ -163,18 +159,18 @@ func (w *Workspace) binding(s source) {
 		_, invalid := config.ParseScope(spec, b.System(), b.Object(), b.Scope())
 		w.findings = append(w.findings, config.ScopeFindings(b, invalid)...)
 	}
-	w.findings = append(w.findings, w.local(s, b)...)
+	w.findings = append(w.findings, w.checkSavedSchema(s, b)...)
 	w.Bindings = append(w.Bindings, b)
 }
 
-// tests gives the cases of a file to the binding that it names.
-func (w *Workspace) tests(s source) {
+// readTests adds the cases in a test file to the closest binding with the name that it gives.
+func (w *Workspace) readTests(s source) {
 	subject := binding.TestSubject(s.file, s.src)
 	at, nearest := -1, -1
 	var known []string
 	for i, b := range w.Bindings {
 		known = append(known, b.Name())
-		if n := shared(b.File(), s.file); b.Name() == subject && n > nearest {
+		if n := commonPrefixLen(b.File(), s.file); b.Name() == subject && n > nearest {
 			at, nearest = i, n
 		}
 	}

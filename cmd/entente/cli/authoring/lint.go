@@ -56,7 +56,7 @@ func newLint() *cobra.Command {
 func mended(w *workspace.Workspace, paths []string, opts workspace.Options) (*workspace.Workspace, error) {
 	const roundsMax = 20
 	for range roundsMax {
-		made, err := workspace.Mend(w.Findings())
+		made, err := workspace.ApplyFixes(w.Findings())
 		if err != nil {
 			return nil, render.EnvironmentError(err)
 		}

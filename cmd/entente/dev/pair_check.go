@@ -35,7 +35,7 @@ func (p *Pair) Check(ctx context.Context) Report {
 		{"internal comments", (*pairCheck).addInternalComments},
 		{"partner links", (*pairCheck).checkLinks},
 		{"webhook delivery", (*pairCheck).awaitDeliveries},
-		{"rest", (*pairCheck).rest},
+		{"rest", (*pairCheck).checkQuiet},
 	})
 	report.Simulators = []string{p.sides[0].server.Definition.Name, p.sides[1].server.Definition.Name}
 	return report
@@ -68,7 +68,7 @@ func (c *pairCheck) checkNoHolds(ctx context.Context) error {
 }
 
 // editAndConverge makes an edit on one or both sides and waits for its result.
-func (c *pairCheck) editAndConverge(ctx context.Context, t *expectedTicket, edits [2]fieldsOf) error {
+func (c *pairCheck) editAndConverge(ctx context.Context, t *expectedTicket, edits [2]fieldMap) error {
 	if err := c.edit(t, edits); err != nil {
 		return err
 	}
@@ -81,7 +81,7 @@ func (c *pairCheck) initialSync(ctx context.Context) (string, error) {
 
 func (c *pairCheck) createTickets(ctx context.Context) (string, error) {
 	for side, site := range sites {
-		t, err := c.create(side, fieldsOf{
+		t, err := c.create(side, fieldMap{
 			"title": "Created at " + string(site), "description": "Größe < 5 MB & rising", "labels": "bug,ui",
 			"priority": "urgent", "assignee": "bob@example.com",
 		})
@@ -94,10 +94,10 @@ func (c *pairCheck) createTickets(ctx context.Context) (string, error) {
 }
 
 func (c *pairCheck) editConcurrently(ctx context.Context) (string, error) {
-	if err := c.edit(c.created[0], [2]fieldsOf{{"title": "Renamed at acme", "priority": "low"}, {"description": "Described at globex"}}); err != nil {
+	if err := c.edit(c.created[0], [2]fieldMap{{"title": "Renamed at acme", "priority": "low"}, {"description": "Described at globex"}}); err != nil {
 		return "", err
 	}
-	err := c.editAndConverge(ctx, c.created[1], [2]fieldsOf{{"description": ""}, {"title": "Renamed at globex", "assignee": "alice@example.com"}})
+	err := c.editAndConverge(ctx, c.created[1], [2]fieldMap{{"description": ""}, {"title": "Renamed at globex", "assignee": "alice@example.com"}})
 	return "both sides edited different fields of a ticket at once, and all edits survived", err
 }
 
@@ -105,9 +105,9 @@ func (c *pairCheck) changeStatus(ctx context.Context) (string, error) {
 	// Each side starts one ticket, which the other closes and the first reopens.
 	for turn, status := range []string{"in_progress", "done", "open"} {
 		for i, t := range c.created {
-			var edits [2]fieldsOf
+			var edits [2]fieldMap
 			// The title shows that the edit arrived, even if the status there stays open.
-			edits[(i+turn)%2] = fieldsOf{"status": status, "title": fmt.Sprintf("Ticket of %s, now %s", sites[i], status)}
+			edits[(i+turn)%2] = fieldMap{"status": status, "title": fmt.Sprintf("Ticket of %s, now %s", sites[i], status)}
 			if err := c.edit(t, edits); err != nil {
 				return "", err
 			}
@@ -126,7 +126,7 @@ func (c *pairCheck) changeLabels(ctx context.Context) (string, error) {
 		}
 	}
 	t := c.created[0]
-	if err := c.edit(t, [2]fieldsOf{{"labels": "bug,backend"}, {"labels": "bug,ui,help wanted"}}); err != nil {
+	if err := c.edit(t, [2]fieldMap{{"labels": "bug,backend"}, {"labels": "bug,ui,help wanted"}}); err != nil {
 		return "", err
 	}
 	t.fields["labels"] = "backend,bug,help wanted"
@@ -256,13 +256,13 @@ func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
 	return fmt.Sprintf("%d agents received signed webhooks and rejected none", n), err
 }
 
-// rest checks that the agents keep polling but write nothing while nobody edits.
-func (c *pairCheck) rest(ctx context.Context) (string, error) {
+// checkQuiet checks that the agents keep polling but write nothing while nobody edits.
+func (c *pairCheck) checkQuiet(ctx context.Context) (string, error) {
 	before := c.calls(simkit.KindWrite)
 	select {
 	case <-ctx.Done():
 		return "", ctx.Err()
-	case <-time.After(quietFor):
+	case <-time.After(quietPeriod):
 	}
 	if err := c.converge(ctx); err != nil {
 		return "", err
@@ -270,7 +270,7 @@ func (c *pairCheck) rest(ctx context.Context) (string, error) {
 	if after := c.calls(simkit.KindWrite); after != before {
 		return "", fmt.Errorf("writes at rest: the counts grew from %v to %v", before, after)
 	}
-	return fmt.Sprintf("no duplicates, no holds, and no write within %s after %d + %d writes", quietFor, before[0], before[1]), nil
+	return fmt.Sprintf("no duplicates, no holds, and no write within %s after %d + %d writes", quietPeriod, before[0], before[1]), nil
 }
 
 // calls returns the number of API calls of one kind that each simulator received.

@@ -12,11 +12,11 @@ import (
 	"github.com/entente-sync/entente/agent/yamlfile"
 )
 
-// schemaLine names the schema by which an editor completes a file.
+// schemaLine matches the comment that points an editor to a file's JSON Schema.
 var schemaLine = regexp.MustCompile(`(?m)^#\s*yaml-language-server:\s*\$schema=(\S+)`)
 
-// part names what a binding is for, as commands that ask a system take it.
-func part(b *binding.Binding) string {
+// fromArgument returns the value of the --from flag that selects b's system.
+func fromArgument(b *binding.Binding) string {
 	if len(b.Scope()) == 1 {
 		for _, name := range b.Scope() {
 			return b.Connection() + ":" + name
@@ -25,9 +25,9 @@ func part(b *binding.Binding) string {
 	return b.Connection()
 }
 
-// local compares a binding with the system's fields as the schema has them that its
-// file names: entente config schema saved them there. A schema behind an URL is not read.
-func (w *Workspace) local(s source, b *binding.Binding) []yamlfile.Finding {
+// checkSavedSchema compares a binding with the system's fields in the JSON Schema that the file
+// refers to, as saved by "entente config schema". A schema with a URL is not fetched.
+func (w *Workspace) checkSavedSchema(s source, b *binding.Binding) []yamlfile.Finding {
 	at := schemaLine.FindSubmatchIndex(s.src)
 	if w.options.NoSchema || at == nil {
 		return nil
@@ -44,7 +44,7 @@ func (w *Workspace) local(s source, b *binding.Binding) []yamlfile.Finding {
 	if err == nil {
 		system, failed := binding.Discovered(text)
 		if errors.Is(failed, binding.ErrNoSystem) {
-			return nil // it describes any binding
+			return nil // the generic schema has no system fields
 		}
 		if failed == nil {
 			return b.CheckSchema(system)
@@ -54,6 +54,6 @@ func (w *Workspace) local(s source, b *binding.Binding) []yamlfile.Finding {
 	return []yamlfile.Finding{{
 		Code: "lint.schema", File: s.file, Line: 1 + bytes.Count(s.src[:at[2]], []byte("\n")), Column: 1 + at[2] - at[0], Warning: true,
 		Message:    "the system's fields are not compared: " + err.Error(),
-		Suggestion: "save them: entente config schema binding --json --from " + part(b) + " > " + name,
+		Suggestion: "save them: entente config schema binding --json --from " + fromArgument(b) + " > " + name,
 	}}
 }

@@ -15,16 +15,16 @@ type expectedTicket struct {
 	// keys has an empty key for a side until the ticket's copy was found there.
 	keys [2]connectors.Key
 	// fields are in the pact's terms.
-	fields fieldsOf
-	// comments are those that people wrote, by side.
+	fields fieldMap
+	// comments are the users' comments, by side.
 	comments [2][]string
 }
 
-// enter returns what a person on this side types to set fields, and what those
-// entries mean in the pact's terms. A side cannot set a field that it does not
-// bind, or a status that it cannot tell from open.
-func (s *pairSide) enter(fields fieldsOf) (local, shared fieldsOf) {
-	local, shared = fieldsOf{}, fieldsOf{}
+// translate returns the local values that a user on this side enters to set fields, and their
+// meaning in the pact. It omits unbound fields. A status that the system cannot distinguish from
+// open means open.
+func (s *pairSide) translate(fields fieldMap) (local, shared fieldMap) {
+	local, shared = fieldMap{}, fieldMap{}
 	for name, text := range fields {
 		if s.binds(name) {
 			local[name], shared[name] = s.terms.Local(name, text), text
@@ -39,23 +39,23 @@ func (s *pairSide) enter(fields fieldsOf) (local, shared fieldsOf) {
 	return local, shared
 }
 
-// create adds a ticket as a person on one side.
-func (p *Pair) create(side int, fields fieldsOf) (*expectedTicket, error) {
-	local, shared := p.sides[side].enter(fields)
-	t := &expectedTicket{fields: fieldsOf{"description": "", "status": "open", "labels": ""}}
+// create adds a ticket as a user on one side.
+func (p *Pair) create(side int, fields fieldMap) (*expectedTicket, error) {
+	local, shared := p.sides[side].translate(fields)
+	t := &expectedTicket{fields: fieldMap{"description": "", "status": "open", "labels": ""}}
 	maps.Copy(t.fields, shared)
 	var err error
 	p.sides[side].server.Use(func(tracker simkit.Tracker) { t.keys[side], err = tracker.Create(local) })
 	return t, err
 }
 
-// edit changes a ticket as a person on each side. It holds both simulators'
-// locks, so that no agent sees one edit before the other was made.
-func (p *Pair) edit(t *expectedTicket, edits [2]fieldsOf) (err error) {
+// edit changes a ticket as a user on each side. It holds both simulators' locks, so that no agent
+// sees one edit before the other is made.
+func (p *Pair) edit(t *expectedTicket, edits [2]fieldMap) (err error) {
 	p.sides[0].server.Use(func(first simkit.Tracker) {
 		p.sides[1].server.Use(func(second simkit.Tracker) {
 			for side, tracker := range []simkit.Tracker{first, second} {
-				local, shared := p.sides[side].enter(edits[side])
+				local, shared := p.sides[side].translate(edits[side])
 				for _, name := range p.sides[side].server.Definition.Immutable {
 					delete(local, name)
 					delete(shared, name)
@@ -70,7 +70,7 @@ func (p *Pair) edit(t *expectedTicket, edits [2]fieldsOf) (err error) {
 	return err
 }
 
-// comment adds a comment as a person on one side.
+// comment adds a comment as a user on one side.
 func (p *Pair) comment(side int, t *expectedTicket, text string) (err error) {
 	t.comments[side] = append(t.comments[side], text)
 	p.sides[side].server.Use(func(tracker simkit.Tracker) { err = tracker.Comment(t.keys[side], text) })
@@ -106,7 +106,7 @@ func (p *Pair) compare(expected []*expectedTicket) error {
 	return nil
 }
 
-func (s *pairSide) compareFields(shown simkit.Ticket, expected fieldsOf) error {
+func (s *pairSide) compareFields(shown simkit.Ticket, expected fieldMap) error {
 	for _, name := range slices.Sorted(maps.Keys(expected)) {
 		got, want := shown.Fields[name], s.terms.Local(name, expected[name])
 		if name == "labels" {

@@ -86,7 +86,7 @@ func (o *OneWay) open(p *Pair, pactText []byte) error {
 func (o *OneWay) create(title string) (err error) {
 	t := &expectedThread{title: title}
 	o.threads = append(o.threads, t)
-	o.source.server.Use(func(tracker simkit.Tracker) { t.key, err = tracker.Create(fieldsOf{"title": title}) })
+	o.source.server.Use(func(tracker simkit.Tracker) { t.key, err = tracker.Create(fieldMap{"title": title}) })
 	return err
 }
 
@@ -100,7 +100,7 @@ func (o *OneWay) comment(t *expectedThread, text string) (err error) {
 func (o *OneWay) edit(t *expectedThread, field, text string) (err error) {
 	t.replies = append(t.replies, field+": "+text)
 	o.source.server.Use(func(tracker simkit.Tracker) {
-		err = tracker.Edit(t.key, fieldsOf{field: o.source.terms.Local(field, text)})
+		err = tracker.Edit(t.key, fieldMap{field: o.source.terms.Local(field, text)})
 	})
 	return err
 }
@@ -131,7 +131,7 @@ func (o *OneWay) Check(ctx context.Context) Report {
 		{"create", (*OneWay).checkCreate},
 		{"edits", (*OneWay).checkEdits},
 		{"comments", (*OneWay).checkComments},
-		{"rest", (*OneWay).checkRest},
+		{"rest", (*OneWay).checkQuiet},
 	})
 	report.Simulators = []string{o.source.server.Definition.Name, o.sink.server.Definition.Name}
 	return report
@@ -175,18 +175,18 @@ func (o *OneWay) checkComments(ctx context.Context) (string, error) {
 	return "each comment has one reply in its thread", o.converge(ctx)
 }
 
-func (o *OneWay) checkRest(ctx context.Context) (string, error) {
+func (o *OneWay) checkQuiet(ctx context.Context) (string, error) {
 	o.source.server.ResetCounts()
 	o.sink.server.ResetCounts()
 	select {
 	case <-ctx.Done():
 		return "", ctx.Err()
-	case <-time.After(quietFor):
+	case <-time.After(quietPeriod):
 	}
 	if writes, calls := o.source.server.Counts().ByKind[simkit.KindWrite], o.sink.server.Counts().ByPattern; writes > 0 || len(calls) > 0 {
 		return "", fmt.Errorf("at rest, %s got %d writes and %s the calls %v", o.source, writes, o.sink, calls)
 	}
-	return fmt.Sprintf("no duplicates, no holds, and no call to %s within %s", o.sink, quietFor), o.converge(ctx)
+	return fmt.Sprintf("no duplicates, no holds, and no call to %s within %s", o.sink, quietPeriod), o.converge(ctx)
 }
 
 // converge waits until the sink shows the expected threads and the agents are idle.

@@ -11,7 +11,7 @@ import (
 
 func checkOneWay(t *testing.T, source string) {
 	t.Helper()
-	o, err := OpenOneWay(t.Context(), Config{Sockets: sockets(t)}, [2]string{source, "slack"})
+	o, err := OpenOneWay(t.Context(), Config{Sockets: socketDir(t)}, [2]string{source, "slack"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -34,7 +34,7 @@ func TestJiraToSlack(t *testing.T) {
 
 func TestCompareThreadsFindsDifferences(t *testing.T) {
 	thread := func(title string, replies int) simkit.Ticket {
-		return simkit.Ticket{Fields: fieldsOf{"title": title}, Comments: slices.Repeat([]simkit.Comment{{Text: "hello"}}, replies)}
+		return simkit.Ticket{Fields: fieldMap{"title": title}, Comments: slices.Repeat([]simkit.Comment{{Text: "hello"}}, replies)}
 	}
 	want := []*expectedThread{{title: "Lead", replies: []string{"hello"}}}
 	for _, shown := range [][]simkit.Ticket{nil, {thread("Lead", 1), thread("Lead", 1)}, {thread("Other", 1)}, {thread("Lead", 0)}, {thread("Lead", 2)}} {

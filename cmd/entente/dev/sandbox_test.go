@@ -13,15 +13,15 @@ import (
 	"time"
 )
 
-// run opens a world of its own and lets it work until the test ends.
-func run(t *testing.T, poll time.Duration) *World {
+// startDemo runs a SandboxDemo until the test ends.
+func startDemo(t *testing.T, poll time.Duration) *SandboxDemo {
 	t.Helper()
-	return runWith(t, Config{Poll: poll})
+	return startDemoWith(t, Config{Poll: poll})
 }
 
-func runWith(t *testing.T, cfg Config) *World {
+func startDemoWith(t *testing.T, cfg Config) *SandboxDemo {
 	t.Helper()
-	cfg.Dir, cfg.Sockets = filepath.Join(t.TempDir(), "state"), sockets(t)
+	cfg.Dir, cfg.Sockets = filepath.Join(t.TempDir(), "state"), socketDir(t)
 	w, err := Open(t.Context(), cfg)
 	if err != nil {
 		t.Fatal(err)
@@ -38,8 +38,8 @@ func runWith(t *testing.T, cfg Config) *World {
 	return w
 }
 
-// sockets is a directory whose path is short, whatever the test is called.
-func sockets(t *testing.T) string {
+// socketDir returns a directory with a path short enough for sockets, unlike t.TempDir.
+func socketDir(t *testing.T) string {
 	t.Helper()
 	dir, err := os.MkdirTemp("", "e-*")
 	if err != nil {
@@ -55,7 +55,7 @@ func sockets(t *testing.T) string {
 
 func TestCheck(t *testing.T) {
 	t.Parallel()
-	report := run(t, 0).Check(t.Context())
+	report := startDemo(t, 0).Check(t.Context())
 	if !report.OK {
 		b, _ := json.MarshalIndent(report, "", "  ")
 		t.Fatalf("%s", b)
@@ -65,17 +65,17 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Without agents nothing crosses, and the report says what is missing.
+// Without running agents nothing syncs, and the report names the missing tickets.
 func TestCheckFindsAnAgentThatIsDown(t *testing.T) {
 	t.Parallel()
-	w, err := Open(t.Context(), Config{Sockets: sockets(t)})
+	w, err := Open(t.Context(), Config{Sockets: socketDir(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	var report Report
-	for limit := 200 * time.Millisecond; limit < stepMax; limit *= 2 { // until it had the time for one look
+	for limit := 200 * time.Millisecond; limit < stepTimeout; limit *= 2 { // until one poll fits in the limit
 		ctx, cancel := context.WithTimeout(t.Context(), limit)
-		report = w.Check(ctx) // nobody called Run
+		report = w.Check(ctx) // Run was not called
 		cancel()
 		if strings.Contains(report.Steps[0].Detail, "tickets, want") {
 			break
@@ -94,14 +94,14 @@ func TestCheckFindsAnAgentThatIsDown(t *testing.T) {
 
 func TestMetricsAndHealth(t *testing.T) {
 	t.Parallel()
-	w := run(t, 0)
-	c := &checker{world: w, users: []*user{newUser(w.Sides[0]), newUser(w.Sides[1])}, gone: map[string]pair{}}
-	ctx, cancel := context.WithTimeout(t.Context(), stepMax)
+	w := startDemo(t, 0)
+	c := &checker{demo: w, users: []*user{newUser(w.Sides[0]), newUser(w.Sides[1])}, deleted: map[string]keyPair{}}
+	ctx, cancel := context.WithTimeout(t.Context(), stepTimeout)
 	defer cancel()
 	if _, err := c.backfill(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if err := c.idle(ctx); err != nil {
+	if err := c.waitIdle(ctx); err != nil {
 		t.Fatal(err)
 	}
 	metrics := get(t, w.Metrics)
@@ -112,7 +112,7 @@ func TestMetricsAndHealth(t *testing.T) {
 	}
 	base := strings.TrimSuffix(w.Metrics, "/metrics")
 	for _, path := range []string{"/hub/healthz", "/hub/readyz", "/acme/healthz", "/acme/readyz", "/globex/readyz"} {
-		if err := c.until(ctx, func() string {
+		if err := c.waitUntil(ctx, func() string {
 			if got := get(t, base+path); got != "ok\n" {
 				return path + ": " + got
 			}
@@ -137,17 +137,17 @@ func get(t *testing.T, url string) string {
 	return string(b)
 }
 
-func TestOpenRefuses(t *testing.T) {
+func TestOpenRejectsUsedDirectories(t *testing.T) {
 	t.Parallel()
 	full := t.TempDir()
 	if err := os.WriteFile(filepath.Join(full, "x"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(t.Context(), Config{Dir: full, Sockets: sockets(t)}); !errors.Is(err, ErrNotEmpty) {
+	if _, err := Open(t.Context(), Config{Dir: full, Sockets: socketDir(t)}); !errors.Is(err, ErrNotEmpty) {
 		t.Errorf("a directory with a file: %v", err)
 	}
-	w := run(t, 0)
-	if !w.Answers(t.Context()) {
+	w := startDemo(t, 0)
+	if !w.WaitForAgents(t.Context()) {
 		t.Fatal("the agents do not answer")
 	}
 	if _, err := Open(t.Context(), Config{Sockets: w.cfg.Sockets}); !errors.Is(err, ErrRunning) {
@@ -155,7 +155,7 @@ func TestOpenRefuses(t *testing.T) {
 	}
 }
 
-func TestCrossedFindsMistakes(t *testing.T) {
+func TestCommentDiff(t *testing.T) {
 	t.Parallel()
 	person := func(name, body string, internal bool) comment {
 		c := comment{Body: body, Internal: internal}
@@ -176,34 +176,34 @@ func TestCrossedFindsMistakes(t *testing.T) {
 		"internal":   {[]comment{good, person(syncAccount, "ana:\n\nsecret", false)}, "internal"},
 		"extra":      {[]comment{good, person(syncAccount, "ana:\n\nother", false)}, "2 comments for 1"},
 	} {
-		if got := crossed(from, ticket{Comments: c.there}); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+		if got := commentDiff(from, ticket{Comments: c.there}); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}
 }
 
-func TestOutOfStepFindsMistakes(t *testing.T) {
+func TestSystemDiff(t *testing.T) {
 	t.Parallel()
 	here := ticket{Key: "1", Fields: map[string]text{"title": "t", "status": "New", "priority": "Low"}}
-	twin := ticket{Key: "7", Fields: map[string]text{"subject": "t", "status": "open", "priority": "4"}}
+	peer := ticket{Key: "7", Fields: map[string]text{"subject": "t", "status": "open", "priority": "4"}}
 	other := ticket{Key: "8", Fields: map[string]text{"subject": "t", "status": "solved", "priority": "4"}}
-	deleted := ticket{Key: "9", Fields: twin.Fields, Deleted: true}
+	deleted := ticket{Key: "9", Fields: peer.Fields, Deleted: true}
 	for name, c := range map[string]struct {
 		there []ticket
 		want  string
 	}{
-		"good":     {[]ticket{twin, deleted}, ""},
+		"good":     {[]ticket{peer, deleted}, ""},
 		"no twin":  {[]ticket{deleted}, "Globex has no ticket"},
-		"twice":    {[]ticket{twin, other}, "twice"},
+		"twice":    {[]ticket{peer, other}, "twice"},
 		"differs":  {[]ticket{other}, `status: "new" at Acme, "resolved" at Globex`},
 		"unmapped": {[]ticket{{Key: "7", Fields: map[string]text{"subject": "t", "status": "odd", "priority": "4"}}}, "unmapped: odd"},
 	} {
-		w := &World{Sides: []*Side{{company: acme()}, {company: globex()}}}
-		k := &checker{world: w, users: []*user{{shown: map[string]ticket{"1": here}}, {shown: map[string]ticket{}}}}
+		w := &SandboxDemo{Sides: []*Side{{company: acme()}, {company: globex()}}}
+		k := &checker{demo: w, users: []*user{{tickets: map[string]ticket{"1": here}}, {tickets: map[string]ticket{}}}}
 		for _, there := range c.there {
-			k.users[1].shown[there.Key] = there
+			k.users[1].tickets[there.Key] = there
 		}
-		if got := k.outOfStep(); c.want == "" && got != "" || !strings.Contains(got, c.want) {
+		if got := k.systemDiff(); c.want == "" && got != "" || !strings.Contains(got, c.want) {
 			t.Errorf("%s: %q, want %q", name, got, c.want)
 		}
 	}

@@ -27,14 +27,14 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// KindAgent is what an agent's file states as its kind.
+// KindAgent is the kind of an agent's configuration file.
 const KindAgent = "Agent"
 
-// journalDaysMax bounds how long an agent remembers the road of each edit.
-const journalDaysMax = 3650
+// maxJournalDays is the upper limit of journal_days.
+const maxJournalDays = 3650
 
-// spoolBytesMin lets ordinary files through.
-const spoolBytesMin = 1 << 20
+// minSpoolBytes is the lower limit of spool_bytes.
+const minSpoolBytes = 1 << 20
 
 type agentFile struct {
 	Metadata struct {
@@ -73,20 +73,20 @@ func AgentSchema(specs map[string]connectors.Spec) *yamlfile.Schema {
 	return s
 }
 
-// Agent is a loaded agent's file.
+// Agent is an agent's loaded configuration.
 type Agent struct {
 	Config agent.Config
-	// Metrics is where /metrics, /healthz and /readyz listen; "" means nowhere.
+	// Metrics is the listen address of /metrics, /healthz and /readyz, or "" for none.
 	Metrics string
-	// URLs are the addresses of the systems, by name.
+	// URLs maps system names to their base URLs.
 	URLs map[string]string
-	// TLS is with what the agent dials the hub; Config.Dial uses it.
+	// TLS is the client configuration that Config.Dial uses for the hub.
 	TLS *tls.Config
 	// Notifications has no destinations if the file configures none.
 	Notifications notify.Config
 }
 
-// Runtime is what an agent takes from the process around it.
+// Runtime holds the dependencies that the process provides to an agent.
 type Runtime struct {
 	Specs    map[string]connectors.Spec
 	Log      *slog.Logger
@@ -94,8 +94,8 @@ type Runtime struct {
 	Software string
 }
 
-// LoadAgent reads an agent's file and everything that it names. Connectors are
-// opened, which checks their settings; nothing is dialled.
+// LoadAgent reads an agent's configuration and all files that it refers to. It opens the
+// connectors, which validates their settings, but does no network I/O.
 func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	var in agentFile
 	r, err := open(path, KindAgent, &in)
@@ -106,11 +106,11 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		r.address(fmt.Sprintf("/hub/addresses/%d", i), address)
 	}
 	r.address("/metrics", in.Metrics)
-	if in.JournalDays < 0 || in.JournalDays > journalDaysMax {
-		r.doc.Fail("config.range", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, journalDaysMax)
+	if in.JournalDays < 0 || in.JournalDays > maxJournalDays {
+		r.doc.Fail("config.range", "/journal_days", "", "is %d, want 1 to %d", in.JournalDays, maxJournalDays)
 	}
-	if in.SpoolBytes != 0 && in.SpoolBytes < spoolBytesMin {
-		r.doc.Fail("config.range", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, spoolBytesMin)
+	if in.SpoolBytes != 0 && in.SpoolBytes < minSpoolBytes {
+		r.doc.Fail("config.range", "/spool_bytes", "", "is %d, want %d or more", in.SpoolBytes, minSpoolBytes)
 	}
 	pair, ca := in.Hub.TLS.load(r, "/hub/tls")
 	pacts := r.pacts("/pacts", in.Pacts)
@@ -122,7 +122,7 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 		return nil, err
 	}
 	self := identity.Agent{Site: in.Metadata.Site, Name: in.Metadata.Name}
-	if who, err := named(pair); err != nil {
+	if who, err := identityOf(pair); err != nil {
 		r.doc.Fail("config.tls", "/hub/tls/cert", "", "%v", err)
 	} else if who != self {
 		r.doc.Fail("config.tls", "/hub/tls/cert", "", "is for %s, but this is %s", who, self)
@@ -152,8 +152,8 @@ func LoadAgent(path string, rt Runtime) (*Agent, error) {
 	return out, r.err()
 }
 
-// AgentSocket reads where the agent of a file is administered, and nothing that the
-// file names.
+// AgentSocket returns the admin socket path from an agent's configuration, without reading any
+// other file.
 func AgentSocket(path string) (string, error) {
 	var in agentFile
 	r, err := open(path, KindAgent, &in)
@@ -170,25 +170,24 @@ func (in *agentFile) socket(r *reader) string {
 	return r.path(in.Admin)
 }
 
-// AdminSocket is where the agent or node with this directory is administered
-// unless told otherwise.
+// AdminSocket returns the default admin socket path for a data directory.
 func AdminSocket(dir string) string { return dir + "/admin.sock" }
 
-// Dialer connects to the nodes of a hub; peer has an agent's certificate.
+// Dialer returns a dialer for hub nodes. peer must contain an agent's certificate.
 func Dialer(peer *tls.Config) uplink.Dialer {
 	options := append(wire.DialOptions(), grpc.WithTransportCredentials(credentials.NewTLS(peer)))
 	return func(address string) (*grpc.ClientConn, error) { return grpc.NewClient(address, options...) }
 }
 
-// boundTo is a binding with the place that names it.
-type boundTo struct {
+// bindingRef is a binding and the YAML path of the entry that refers to its file.
+type bindingRef struct {
 	binding *binding.Binding
 	at      string
 }
 
-// bindings reads the binding files, by the system that each is for.
-func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]boundTo {
-	out := map[string]boundTo{}
+// bindings reads the binding files and returns them by system name.
+func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]bindingRef {
+	out := map[string]bindingRef{}
 	for i, p := range paths {
 		at := fmt.Sprintf("/bindings/%d", i)
 		src, ok := r.read(at, p)
@@ -202,17 +201,17 @@ func (r *reader) bindings(paths []string, pacts []*pact.Pact) map[string]boundTo
 		if b == nil {
 			continue
 		}
-		if other, twice := out[b.System()]; twice {
+		if other, duplicate := out[b.System()]; duplicate {
 			r.doc.Fail("config.duplicate", at, "give each binding its own system.name, and share a connection with system.connection",
 				"system %s has a binding already (%s)", b.System(), other.binding.Name())
 		}
-		out[b.System()] = boundTo{b, at}
+		out[b.System()] = bindingRef{b, at}
 	}
 	return out
 }
 
 // systems opens each connection, and an object of it for each of its bindings.
-func (r *reader) systems(in *agentFile, bindings map[string]boundTo, rt Runtime) (systems []agent.System, connections []agent.Connection) {
+func (r *reader) systems(in *agentFile, bindings map[string]bindingRef, rt Runtime) (systems []agent.System, connections []agent.Connection) {
 	bindingsValid := len(r.findings) == 0
 	for _, name := range sortedKeys(in.Connections) {
 		c := r.openConnection(name, in.Connections[name], in.Dir, rt)

@@ -9,40 +9,39 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Mend makes the safe edits that findings propose, at most one in a line since the next
-// may have been about the same words, and returns how many. What is left is found by
-// looking again. A file without one is not written.
-func Mend(findings []yamlfile.Finding) (int, error) {
+// ApplyFixes applies the safe fixes of findings to their files and returns the number applied. It
+// applies at most one per line, because two may overlap; lint again to find the rest.
+func ApplyFixes(findings []yamlfile.Finding) (int, error) {
 	edits := map[string][]yamlfile.Fix{}
 	for _, f := range findings {
 		if f.Fix.Safe {
 			edits[f.File] = append(edits[f.File], f.Fix)
 		}
 	}
-	made := 0
+	applied := 0
 	for file, fixes := range edits {
 		src, err := os.ReadFile(file)
 		if err != nil {
-			return made, err
+			return applied, err
 		}
-		// From the end, so that lines above keep their numbers.
+		// Edit from the bottom, so that line numbers stay valid.
 		slices.SortFunc(fixes, func(a, b yamlfile.Fix) int { return cmp.Compare(b.Line, a.Line) })
-		line, before := 0, made
+		line, before := 0, applied
 		for _, fix := range fixes {
 			if fix.Line == line {
 				continue
 			}
-			if mended, ok := fix.Apply(src); ok {
-				src, line = mended, fix.Line
-				made++
+			if fixed, ok := fix.Apply(src); ok {
+				src, line = fixed, fix.Line
+				applied++
 			}
 		}
-		if made == before {
+		if applied == before {
 			continue
 		}
 		if err := atomicfile.Rewrite(file, src); err != nil {
-			return made, err
+			return applied, err
 		}
 	}
-	return made, nil
+	return applied, nil
 }

@@ -10,18 +10,19 @@ import (
 	"github.com/entente-sync/entente/connectors/sandbox"
 )
 
-// World is two companies that each use a sandbox. Open it, Run it once, Close it.
-type World struct {
+// SandboxDemo is two companies that each use a sandbox system. Create it with Open, call Run once,
+// and then Close.
+type SandboxDemo struct {
 	*host
 	Sides []*Side
 }
 
-// Side is one company at work.
+// Side is one company of a SandboxDemo.
 type Side struct {
 	company
 	Sandbox *sandbox.Server
 	URL     string // of the ticket system
-	Token   string // lets people use its API, as the first of them
+	Token   string // API token of the company's first user
 	Socket  string // of the agent's admin API
 }
 
@@ -31,21 +32,20 @@ func (s *Side) Site() string { return string(s.site) }
 // Admin returns a client for the agent's socket.
 func (s *Side) Admin() *admin.Client { return admin.NewClient(s.Socket) }
 
-// Open starts the hub and the ticket systems, filled with tickets; agents begin
-// with Run.
-func Open(ctx context.Context, cfg Config) (*World, error) {
+// Open starts the hub and two sandboxes with initial tickets. Run starts the agents.
+func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {
 	p, err := loadPact()
 	if err != nil {
 		return nil, err
 	}
-	if cfg.adapt != nil {
-		cfg.adapt(p)
+	if cfg.editPact != nil {
+		cfg.editPact(p)
 	}
 	h, err := openHost(ctx, cfg, p)
 	if err != nil {
 		return nil, err
 	}
-	w := &World{host: h}
+	w := &SandboxDemo{host: h}
 	if err := copyFiles(w.Dir); err != nil {
 		return nil, errors.Join(err, w.Close())
 	}
@@ -57,8 +57,8 @@ func Open(ctx context.Context, cfg Config) (*World, error) {
 	return w, nil
 }
 
-// openSide opens one company: ticket system first, then the agent beside it.
-func (w *World) openSide(c company, port int) error {
+// openSide starts one company's sandbox and opens its agent.
+func (w *SandboxDemo) openSide(c company, port int) error {
 	s := &Side{company: c, Socket: w.socket(c.site)}
 	account, err := randomToken()
 	if err != nil {
@@ -69,15 +69,15 @@ func (w *World) openSide(c company, port int) error {
 	}
 	s.Sandbox = sandbox.New(sandbox.Config{
 		Company: c.name, Vocabulary: c.vocabulary, Token: connectors.NewSecret(account),
-		UserTokens: map[string]string{s.Token: c.people[0]}, People: c.people,
+		UserTokens: map[string]string{s.Token: c.users[0]}, People: c.users,
 	})
-	if err := plant(s.Sandbox, c, c.seeds); err != nil {
+	if err := addSeeds(s.Sandbox, c, c.seeds); err != nil {
 		return err
 	}
 	if s.URL, err = w.serve(port, s.Sandbox); err != nil {
 		return err
 	}
-	bound, err := loadBinding(s.bindings, w.pact)
+	bound, err := loadBinding(s.bindingFile, w.pact)
 	if err != nil {
 		return err
 	}

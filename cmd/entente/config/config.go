@@ -1,6 +1,6 @@
-// Package config reads the files that operators and integration admins write
-// (agents, hubs, and what those name) into the configurations that the programs
-// take. Every mistake becomes a finding with file, line and column.
+// Package config loads the configuration files of agents and hub nodes, and the pacts, bindings and
+// certificates that they refer to. Start with LoadAgent or LoadHub. Errors in a file wrap
+// ErrInvalid and include the line and column.
 package config
 
 import (
@@ -24,21 +24,21 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ErrInvalid is wrapped by every error that is a mistake in a file.
+// ErrInvalid is wrapped by every error that a configuration file causes.
 var ErrInvalid = errors.New("invalid configuration")
 
-// secretBytesMax bounds a credential's file.
-const secretBytesMax = 64 << 10
+// maxSecretBytes limits the size of a secret file.
+const maxSecretBytes = 64 << 10
 
-// reader loads files that name each other. Paths are relative to the file that
-// names them.
+// reader loads a configuration file and the files that it refers to, whose paths are relative to
+// its directory. In its methods, "at" is the YAML path to which errors are attributed.
 type reader struct {
 	doc      *yamlfile.Document
 	dir      string
 	findings []yamlfile.Finding
 }
 
-// open reads the outermost file into out.
+// open decodes a configuration file into out, with overrides from the environment.
 func open(path, kind string, out any) (*reader, error) {
 	src, err := os.ReadFile(path)
 	if err != nil {
@@ -48,7 +48,7 @@ func open(path, kind string, out any) (*reader, error) {
 	if doc == nil {
 		return nil, invalid(findings)
 	}
-	override(doc, reflect.TypeOf(out).Elem())
+	applyEnv(doc, reflect.TypeOf(out).Elem())
 	if findings = doc.Decode(kind, out); len(findings) > 0 {
 		return nil, invalid(findings)
 	}
@@ -68,7 +68,7 @@ func invalid(findings []yamlfile.Finding) error {
 	return fmt.Errorf("%w: %w", ErrInvalid, yamlfile.Err(findings))
 }
 
-// path resolves a path written at a place of the file.
+// path resolves p relative to the configuration file.
 func (r *reader) path(p string) string {
 	if p == "" || filepath.IsAbs(p) {
 		return p
@@ -76,7 +76,7 @@ func (r *reader) path(p string) string {
 	return filepath.Join(r.dir, p)
 }
 
-// read returns the content of a file named at a place of the file.
+// read returns the content of a file, or records a finding.
 func (r *reader) read(at, p string) ([]byte, bool) {
 	src, err := os.ReadFile(r.path(p))
 	if err != nil {
@@ -86,7 +86,7 @@ func (r *reader) read(at, p string) ([]byte, bool) {
 	return src, true
 }
 
-// pacts reads the pact files named at a place of the file.
+// pacts loads pact files.
 func (r *reader) pacts(at string, paths []string) []*pact.Pact {
 	var out []*pact.Pact
 	names := map[crdt.Pact]bool{}
@@ -110,7 +110,7 @@ func (r *reader) pacts(at string, paths []string) []*pact.Pact {
 	return out
 }
 
-// address checks a HOST:PORT at a place of the file; "" is no address.
+// address validates an optional HOST:PORT.
 func (r *reader) address(at, address string) {
 	if address == "" {
 		return
@@ -120,14 +120,14 @@ func (r *reader) address(at, address string) {
 	}
 }
 
-// tlsFiles names a certificate, its key, and whom to trust.
+// tlsFiles holds the paths of a certificate, its key and the trusted CA.
 type tlsFiles struct {
 	Cert string `yaml:"cert,required" doc:"file of the own certificate"`
 	Key  string `yaml:"key,required" doc:"file of its key"`
 	CA   string `yaml:"ca,required" doc:"file of the authority that is trusted"`
 }
 
-// load returns the pair and the certificate to trust.
+// load returns the key pair and the CA certificate.
 func (f tlsFiles) load(r *reader, at string) (authority.Pair, []byte) {
 	cert, _ := r.read(at+"/cert", f.Cert)
 	key, _ := r.read(at+"/key", f.Key)
@@ -135,7 +135,7 @@ func (f tlsFiles) load(r *reader, at string) (authority.Pair, []byte) {
 	return authority.Pair{CertPEM: cert, KeyPEM: key}, ca
 }
 
-// renew lets settings follow the files of certificate and key; log may be nil.
+// renew makes settings reload the certificate and key when their files change. log may be nil.
 func (f tlsFiles) renew(r *reader, settings *tls.Config, log *slog.Logger) {
 	certFile, keyFile := r.path(f.Cert), r.path(f.Key)
 	authority.EnableReload(settings, func() (authority.Pair, error) {
@@ -145,8 +145,8 @@ func (f tlsFiles) renew(r *reader, settings *tls.Config, log *slog.Logger) {
 	}, cmp.Or(log, slog.New(slog.DiscardHandler)).With("file", certFile))
 }
 
-// named reads whom a certificate that has its key names.
-func named(pair authority.Pair) (identity.Identity, error) {
+// identityOf returns the identity in a certificate, after checking that the key matches.
+func identityOf(pair authority.Pair) (identity.Identity, error) {
 	cert, err := tls.X509KeyPair(pair.CertPEM, pair.KeyPEM)
 	if err != nil {
 		return nil, err
@@ -154,8 +154,8 @@ func named(pair authority.Pair) (identity.Identity, error) {
 	return identity.FromCertificate(cert.Leaf)
 }
 
-// secretFile names the file that holds a credential: no secret stands in a
-// configuration or in an environment variable.
+// secretFile refers to a file that holds a credential. Secrets never appear in the configuration
+// itself or in the environment.
 type secretFile struct {
 	File string `yaml:"file,required" doc:"file that holds the secret, readable by its owner alone"`
 }
@@ -174,15 +174,15 @@ func (s secretFile) load(r *reader, at string) connectors.Secret {
 
 var errUnreadable = errors.New("cannot be read")
 
-// readSecret returns a credential from its file.
+// readSecret reads a credential and removes trailing newlines.
 func readSecret(path string) (string, error) {
 	src, err := os.ReadFile(path)
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", errUnreadable, err)
 	}
 	text := strings.TrimRight(string(src), "\r\n")
-	if text == "" || len(text) > secretBytesMax {
-		return "", fmt.Errorf("holds %d bytes, want 1 to %d", len(text), secretBytesMax)
+	if text == "" || len(text) > maxSecretBytes {
+		return "", fmt.Errorf("holds %d bytes, want 1 to %d", len(text), maxSecretBytes)
 	}
 	return text, nil
 }

@@ -1,0 +1,202 @@
+package doctor
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/cmd/entente/config"
+	hubadmin "github.com/entente-sync/entente/hub/admin"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/platform/atomicfile"
+)
+
+// minFreeBytes is the free disk space below which the store check fails.
+const minFreeBytes = 256 << 20
+
+// checkAgent runs the checks for an agent.
+func (d *doctor) checkAgent(ctx context.Context, a *config.Agent) {
+	if d.wants("tls") {
+		d.checkExpiry("agent "+string(a.Config.Site)+"/"+string(a.Config.Name), a.TLS.Certificates[0].Leaf, whoHub, "ask for another: entente hub cert agent")
+	}
+	for _, address := range a.Config.Hub {
+		d.checkEndpoint(ctx, &endpoint{subject: "hub " + address, address: address, who: whoHub, proxied: true, roots: a.TLS.RootCAs})
+	}
+	for _, s := range a.Config.Systems {
+		at, err := url.Parse(a.URLs[s.Name])
+		if err != nil || at.Host == "" {
+			d.add("net", "system "+s.Name, Skipped, whoUser, "entente agent check", "its address is for its connector alone to read")
+			continue
+		}
+		d.checkEndpoint(ctx, &endpoint{subject: "system " + s.Name, address: hostPort(at), who: whoSystem, plain: at.Scheme == "http"})
+	}
+	if d.wants("clock") || d.wants("creds") {
+		d.reportPeers(agent.Check(ctx, &a.Config))
+	}
+	if d.wants("store") {
+		d.checkAgentStore(ctx, &a.Config)
+	}
+	if d.wants("sync") {
+		d.checkRunningAgent(ctx, a.Config.Admin)
+	}
+}
+
+// reportPeers records the results of agent.Check.
+func (d *doctor) reportPeers(all []agent.CheckResult) {
+	for i := range all {
+		result := &all[i]
+		if d.wants("clock") {
+			d.checkClock(result)
+		}
+		if !d.wants("creds") {
+			continue
+		}
+		who := whoSystem
+		if strings.HasPrefix(result.Subject, "hub ") {
+			who = whoHub
+		}
+		state := OK
+		if !result.OK {
+			state = Failed
+		}
+		d.add("creds", result.Subject, state, who, result.Next, "%s", result.Message)
+		for _, warning := range result.Warnings {
+			d.add("creds", result.Subject, Warning, who, "enable it, or remove the setting from the agent's file", "%s", warning)
+		}
+		for _, f := range result.Findings {
+			d.add("creds", result.Subject, Warning, whoUser, "entente agent check", "%s:%d: %s", f.File, f.Line, f.Message)
+		}
+	}
+}
+
+// checkClock compares the clock of a system or hub node with the local one.
+func (d *doctor) checkClock(result *agent.CheckResult) {
+	switch ahead := result.ClockAhead; {
+	case ahead == nil:
+		d.add("clock", result.Subject, Skipped, whoUser, "entente doctor --check net,creds", "does not tell its time")
+	case ahead.Abs() <= agent.MaxClockSkew:
+		d.add("clock", result.Subject, OK, "", "", "is %s off ours", ahead.Abs().Round(time.Millisecond))
+	case strings.HasPrefix(result.Subject, "hub "):
+		d.add("clock", result.Subject, Failed, whoUser, "set this machine's clock by a time service", "is %s off ours: the hub refuses edits that are stamped ahead of its time", ahead.Abs().Round(time.Second))
+	default:
+		d.add("clock", result.Subject, Warning, whoSystem, "set its clock by a time service", "is %s off ours; edit times are corrected by that", ahead.Abs().Round(time.Second))
+	}
+}
+
+// checkAgentStore checks the store's format, the free space, and whether a process has the store
+// open.
+func (d *doctor) checkAgentStore(ctx context.Context, c *agent.Config) {
+	dir := filepath.Join(c.Dir, "store")
+	format, err := store.FormatOf(dir)
+	switch {
+	case errors.Is(err, os.ErrNotExist):
+		d.add("store", dir, OK, "", "", "is not there yet: the first start makes it")
+	case errors.Is(err, store.ErrNewer):
+		d.add("store", dir, Failed, whoUser, "start the newer version again", "%v", err)
+	case err != nil:
+		d.add("store", dir, Failed, whoUser, "give the agent's user the right to it; if it is damaged, start on an empty directory with its recovery_key", "%v", err)
+	default:
+		d.add("store", dir, OK, "", "", "has format %d", format)
+	}
+	d.checkFreeSpace(c.Dir)
+	if _, err := admin.NewClient(c.Admin).Status(ctx); err != nil {
+		if pid := store.OwnerPID(dir); pid != 0 {
+			d.add("store", dir, Warning, whoUser, fmt.Sprintf("if process %d is an agent, look at its log; else one crashed, and the next start mends that", pid),
+				"nobody answers at %s, and process %d has not closed it", c.Admin, pid)
+			return
+		}
+		d.add("store", dir, OK, "", "", "nobody has it open: the agent does not run")
+		return
+	}
+	d.add("store", dir, OK, "", "", "is open in the agent, which runs")
+}
+
+// checkRunningAgent reports the problems of the agent's process, if it is running. The process may
+// still use a configuration that has since been corrected.
+func (d *doctor) checkRunningAgent(ctx context.Context, socket string) {
+	status, err := admin.NewClient(socket).Status(ctx)
+	if err != nil {
+		d.add("sync", "agent", Skipped, whoUser, "entente agent run", "is not running")
+		return
+	}
+	if status.Ready {
+		d.add("sync", "agent", OK, "", "", "is running and ready")
+	}
+	// Other problems, such as catching up with the hub, end by themselves.
+	stopped := !status.Hub.Connected ||
+		slices.ContainsFunc(status.Pacts, func(p admin.PactStatus) bool { return p.Refused != "" }) ||
+		slices.ContainsFunc(status.Connections, func(c admin.ConnectionStatus) bool { return c.Paused != nil })
+	if stopped {
+		d.add("sync", "agent", Failed, whoUser, "fix the failures above, and restart the agent if its files have changed", "%s", strings.Join(status.Problems, "; "))
+		return
+	}
+	for _, problem := range status.Problems {
+		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem)
+	}
+}
+
+// checkFreeSpace checks the volume of dir, or of its nearest existing parent.
+func (d *doctor) checkFreeSpace(dir string) {
+	for {
+		if _, err := os.Stat(dir); !errors.Is(err, fs.ErrNotExist) || dir == filepath.Dir(dir) {
+			break
+		}
+		dir = filepath.Dir(dir)
+	}
+	free, total, err := atomicfile.Space(dir)
+	switch {
+	case err != nil:
+		d.add("store", dir, Failed, whoUser, "look at the path and its rights", "%v", err)
+	case total == 0:
+		d.add("store", dir, Skipped, whoUser, "look at the free space yourself", "this system does not tell its free space")
+	case free < minFreeBytes:
+		d.add("store", dir, Failed, whoUser, "free some space, or move dir to a larger volume", "%d MiB are free, want %d", free>>20, minFreeBytes>>20)
+	default:
+		d.add("store", dir, OK, "", "", "%d MiB of %d are free", free>>20, total>>20)
+	}
+}
+
+// checkHubNode runs the checks for a hub node.
+func (d *doctor) checkHubNode(ctx context.Context, h *config.Hub) {
+	if d.wants("tls") {
+		d.checkExpiry("this node", h.Config.TLS.Certificates[0].Leaf, whoHub, "issue another: entente hub cert node")
+	}
+	self, err := identity.FromCertificate(h.Config.TLS.Certificates[0].Leaf)
+	if err != nil {
+		d.add("tls", "this node", Failed, whoHub, "issue another: entente hub cert node", "%v", err)
+	}
+	for _, p := range h.Config.Peers {
+		if node, ok := self.(identity.Node); ok && node.Name == p.Name {
+			continue
+		}
+		d.checkEndpoint(ctx, &endpoint{subject: "node " + p.Name, address: p.NodeAddress, who: whoHub, roots: h.Config.TLS.RootCAs})
+	}
+	for _, address := range h.Config.Join {
+		d.checkEndpoint(ctx, &endpoint{subject: "hub " + address, address: address, who: whoHub, roots: h.Config.TLS.RootCAs})
+	}
+	members, err := hubadmin.NewClient(h.Config.AdminSocket).Members(ctx)
+	if d.wants("store") {
+		d.checkFreeSpace(h.Config.Dir)
+		if err != nil {
+			d.add("store", h.Config.Dir, OK, "", "", "nobody answers at %s: the node does not run; entente hub recover --dry-run says what it holds", h.Config.AdminSocket)
+		} else {
+			d.add("store", h.Config.Dir, OK, "", "", "is open in the node, which runs")
+		}
+	}
+	if d.wants("clock") {
+		d.add("clock", "this node", Skipped, whoUser, "run a time service on every node", "nodes do not ask each other for the time; agents compare theirs with the leader's")
+	}
+	if err == nil && members.Leader == "" {
+		d.add("net", "hub", Failed, whoHub, "start the other nodes: entente hub members", "no leader is known: the hub takes nothing")
+	}
+}
