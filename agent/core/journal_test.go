@@ -34,7 +34,7 @@ func TestJournalRecordsEachStageOfAnEdit(t *testing.T) {
 	if got, want := acme.journal(a, "title")[before:], []string{"edited desk", "accepted "}; !slices.Equal(got, want) {
 		t.Errorf("acme's journal has %q, want %q", got, want)
 	}
-	want := []string{"received ", "writing desk", "shown desk"}
+	want := []string{"received ", "writing desk", "confirmed desk"}
 	if got := globex.journal(b, "title")[there:]; !slices.Equal(got, want) {
 		t.Errorf("globex's journal has %q, want %q", got, want)
 	}
@@ -50,7 +50,7 @@ func TestJournalRecordsConflict(t *testing.T) {
 	_, acme, globex, a, b := newConflict(t)
 	for s, key := range map[*site]connectors.Key{acme: a, globex: b} {
 		lines := s.journal(key, "title")
-		if !slices.Contains(lines, "lost ") {
+		if !slices.Contains(lines, "conflict ") {
 			t.Errorf("the journal of %s has %q", s.name, lines)
 		}
 	}
