@@ -8,21 +8,21 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// Bounds of limits.go.
+// Copies of the limits in limits.go.
 const (
-	authorsMax = 1 << 16
-	heardMax   = 1 << 18
-	atOnce     = 1 << 11 // ops of one command
+	maxSiteAuthors     = 1 << 16
+	maxReseededAuthors = 1 << 18
+	opsPerCommand      = 1 << 11
 )
 
-// Each incarnation of an agent costs every replica a row for ever, whatever becomes
-// of its ops, so that a site has its share in a pact and no more.
+// Each incarnation costs a permanent row on every replica, even if its ops are refused, so each
+// site has a quota.
 func TestIncarnationsAreBounded(t *testing.T) {
 	l := newLog(t)
-	first := edit(author("acme", 1), 1, key(1, "nonsense"), 1, "x") // refused
-	for from := uint64(0); from < authorsMax; from += atOnce {
+	first := edit(author("acme", 1), 1, key(1, "nonsense"), 1, "x") // refused: the pact has no such field
+	for from := uint64(0); from < maxSiteAuthors; from += opsPerCommand {
 		c := &command.Publish{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne}
-		for i := range uint64(atOnce) {
+		for i := range uint64(opsPerCommand) {
 			op := first
 			op.Author.Incarnation = from + i + 1
 			c.Ops = append(c.Ops, op)
@@ -33,26 +33,26 @@ func TestIncarnationsAreBounded(t *testing.T) {
 			}
 		}
 	}
-	again := &log{m: state.New(), index: l.index}
-	if err := again.m.Restore(l.m.Image()); err != nil {
+	restored := &log{m: state.New(), index: l.index}
+	if err := restored.m.Restore(l.m.Image()); err != nil {
 		t.Fatal(err)
 	}
-	for _, l := range []*log{l, again} { // nothing is consumed, and restored states have the same bound
+	for _, l := range []*log{l, restored} { // a retry consumes nothing, and the limit survives a restore
 		for range 2 {
-			r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", authorsMax+1), 1, key(1, "title"), 2, "x"))[0]
+			r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", maxSiteAuthors+1), 1, key(1, "title"), 2, "x"))[0]
 			if r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
-				t.Fatalf("one too many: %s %s", r.Outcome, r.Reason)
+				t.Fatalf("over the quota: %s %s", r.Outcome, r.Reason)
 			}
-			end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", authorsMax+1), Seq: 7}}
-			if r := l.offer("acme", nil, end).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
-				t.Fatalf("one too many, of an offer: %s %s", r.Outcome, r.Reason)
+			end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", maxSiteAuthors+1), Seq: 7}}
+			if r := l.reseed("acme", nil, end).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
+				t.Fatalf("reseed over the quota: %s %s", r.Outcome, r.Reason)
 			}
 		}
-		if info, _ := l.m.Pact(tickets); info.Digest.Authors.Count != authorsMax {
+		if info, _ := l.m.Pact(tickets); info.Digest.Authors.Count != maxSiteAuthors {
 			t.Fatalf("%d authors", info.Digest.Authors.Count)
 		}
-		if r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", authorsMax), 2, key(1, "title"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
-			t.Fatalf("who is known goes on: %s %s", r.Outcome, r.Reason)
+		if r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", maxSiteAuthors), 2, key(1, "title"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
+			t.Fatalf("op of a known author: %s %s", r.Outcome, r.Reason)
 		}
 		if r := l.publish(epochOne, crdt.OpID{}, edit(author("globex", 1), 1, key(2, "title"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
 			t.Fatalf("another site: %s %s", r.Outcome, r.Reason)
@@ -60,58 +60,59 @@ func TestIncarnationsAreBounded(t *testing.T) {
 	}
 }
 
-// What a member tells of others is bounded apart from what they may do themselves.
-func TestHeardAuthorsAreBounded(t *testing.T) {
+// Authors that are known only from reseeding have their own quota, so a member cannot lock out
+// another.
+func TestReseededAuthorsAreBounded(t *testing.T) {
 	l := newLog(t)
-	told := func(incarnation uint64) command.ReseedRegister {
+	register := func(incarnation uint64) command.ReseedRegister {
 		op := edit(author("acme", incarnation), 1, key(1, "title"), 2, "x")
 		if incarnation > 1 {
-			op.Stamp = crdt.StampOf(1, 0) // lost to the first, in one history
+			op.Stamp = crdt.StampOf(1, 0) // loses to the first, which is in the same epoch
 		}
-		return offeredAt(op, crdt.Offset(incarnation))
+		return reseededAt(op, crdt.Offset(incarnation))
 	}
-	for from := uint64(0); from < heardMax; from += atOnce {
+	for from := uint64(0); from < maxReseededAuthors; from += opsPerCommand {
 		var registers []command.ReseedRegister
-		for i := range uint64(atOnce) {
-			registers = append(registers, told(from+i+1))
+		for i := range uint64(opsPerCommand) {
+			registers = append(registers, register(from+i+1))
 		}
-		for i, r := range l.offer("globex", nil, nil, registers...).Ops {
+		for i, r := range l.reseed("globex", nil, nil, registers...).Ops {
 			if r.Outcome != state.OutcomeApplied {
 				t.Fatalf("incarnation %d: %s %s", from+uint64(i)+1, r.Outcome, r.Reason)
 			}
 		}
 	}
-	if r := l.offer("globex", nil, nil, told(heardMax+1)).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
-		t.Fatalf("one too many: %s %s", r.Outcome, r.Reason)
+	if r := l.reseed("globex", nil, nil, register(maxReseededAuthors+1)).Ops[0]; r.Outcome != state.OutcomeRetry || r.Reason != state.ReasonQuotaAuthors {
+		t.Fatalf("over the quota: %s %s", r.Outcome, r.Reason)
 	}
-	if info, _ := l.m.Pact(tickets); info.Digest.Authors.Count != heardMax {
+	if info, _ := l.m.Pact(tickets); info.Digest.Authors.Count != maxReseededAuthors {
 		t.Fatalf("%d authors", info.Digest.Authors.Count)
 	}
-	if r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", heardMax+1), 1, key(1, "notes"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
-		t.Fatalf("what others told keeps acme from writing: %s %s", r.Outcome, r.Reason)
+	if r := l.publish(epochOne, crdt.OpID{}, edit(author("acme", maxReseededAuthors+1), 1, key(1, "notes"), 2, "x"))[0]; r.Outcome != state.OutcomeApplied {
+		t.Fatalf("op of a new acme author after the reseed quota is full: %s %s", r.Outcome, r.Reason)
 	}
-	if r := l.publish(epochOne, crdt.OpID{}, told(2).Op)[0]; r.Reason != state.ReasonSuperseded {
+	if r := l.publish(epochOne, crdt.OpID{}, register(2).Op)[0]; r.Reason != state.ReasonSuperseded {
 		t.Fatalf("op of a reseeded, older incarnation = %s %s, want superseded", r.Outcome, r.Reason)
 	}
-	if r := l.offer("globex", nil, nil, told(heardMax+2)).Ops[0]; r.Outcome != state.OutcomeApplied {
-		t.Fatalf("in the room that he left: %s %s", r.Outcome, r.Reason)
+	if r := l.reseed("globex", nil, nil, register(maxReseededAuthors+2)).Ops[0]; r.Outcome != state.OutcomeApplied {
+		t.Fatalf("reseed after an author became active: %s %s", r.Outcome, r.Reason)
 	}
 }
 
-// No offer makes a name's seqs jump to where no agent gets.
-func TestHeardSeqsAreBounded(t *testing.T) {
+// A reseed cannot raise a seq beyond what an agent could reach.
+func TestReseededSeqsAreBounded(t *testing.T) {
 	l := newLog(t)
-	const seqMax = crdt.Seq(1) << 56
-	far := offeredAt(edit(author("acme", 1), seqMax+1, key(1, "title"), 1, "x"), 7)
-	if r := l.offer("globex", nil, nil, far).Ops[0]; r.Reason != state.ReasonMalformed {
+	const maxSeq = crdt.Seq(1) << 56
+	far := reseededAt(edit(author("acme", 1), maxSeq+1, key(1, "title"), 1, "x"), 7)
+	if r := l.reseed("globex", nil, nil, far).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Errorf("a register: %s %s", r.Outcome, r.Reason)
 	}
-	end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", 1), Seq: seqMax + 1}}
-	if r := l.offer("acme", nil, end).Ops[0]; r.Reason != state.ReasonMalformed {
+	end := &command.ReseedEnd{After: crdt.OpID{Author: author("acme", 1), Seq: maxSeq + 1}}
+	if r := l.reseed("acme", nil, end).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Errorf("an end: %s %s", r.Outcome, r.Reason)
 	}
-	far.Op.Seq = seqMax
-	if r := l.offer("globex", nil, nil, far).Ops[0]; r.Outcome != state.OutcomeApplied {
+	far.Op.Seq = maxSeq
+	if r := l.reseed("globex", nil, nil, far).Ops[0]; r.Outcome != state.OutcomeApplied {
 		t.Errorf("the last seq: %s %s", r.Outcome, r.Reason)
 	}
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-func sealed(body []byte) []byte {
+func withChecksum(body []byte) []byte {
 	b := append([]byte(nil), body...)
 	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
 }
@@ -19,14 +19,14 @@ const (
 	benchRegisters = 100_000
 )
 
-// batches are entries of 256 ops by one author, which walk over the registers
-// and replace each version by one that had seen it.
-type batches struct {
+// batchGenerator generates entries of 256 ops by one author. Each op overwrites its own
+// predecessor, so there are no conflicts.
+type batchGenerator struct {
 	seq  crdt.Seq
 	last [benchRegisters]crdt.Seq
 }
 
-func (g *batches) next() command.Entry {
+func (g *batchGenerator) next() command.Entry {
 	a := author("acme", 1)
 	c := &command.Publish{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, Ops: make([]crdt.Op, benchOps)}
 	if g.seq > 0 {
@@ -45,17 +45,17 @@ func (g *batches) next() command.Entry {
 		g.last[n] = g.seq
 		c.Ops[i] = op
 	}
-	return command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{c}}
+	return command.Entry{TimeMillis: now, MaxDriftMillis: maxDrift, Commands: []command.Command{c}}
 }
 
-// BenchmarkApply measures the merge of decoded entries; BenchmarkDecodeApply
-// what the replica does for each raft entry. Figures are per op.
+// BenchmarkApply measures the merge of decoded entries, and BenchmarkDecodeApply includes decoding.
+// Results are per op.
 func BenchmarkApply(b *testing.B)       { bench(b, false) }
 func BenchmarkDecodeApply(b *testing.B) { bench(b, true) }
 
 func bench(b *testing.B, decode bool) {
 	l := newLog(b)
-	g := &batches{}
+	g := &batchGenerator{}
 	for range benchRegisters/benchOps + 1 {
 		l.index++
 		l.m.Apply(l.index, g.next())
@@ -91,7 +91,7 @@ func bench(b *testing.B, decode bool) {
 
 func BenchmarkFeed(b *testing.B) {
 	l := newLog(b)
-	g := &batches{}
+	g := &batchGenerator{}
 	for range benchRegisters/benchOps + 1 {
 		l.index++
 		l.m.Apply(l.index, g.next())

@@ -13,26 +13,26 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func TestFounding(t *testing.T) {
+func TestBootstrap(t *testing.T) {
 	l := &log{m: state.New()}
 	a := author("acme", 1)
 	early := l.apply(
 		&command.Publish{Site: "acme", Agent: "main", Pact: tickets, Ops: []crdt.Op{edit(a, 1, key(1, "title"), 0, "x")}},
-		&command.PutPact{Document: agreement(1).Encode()},
+		&command.PutPact{Document: testPact(1).Encode()},
 		&command.Fork{Parent: 0, Child: 1},
 		&command.Bootstrap{},
 	)
 	for i, want := range []state.Reason{state.ReasonNotBootstrapped, state.ReasonNotBootstrapped, state.ReasonNotBootstrapped, state.ReasonMalformed} {
 		if got := early.Commands[i].Reason; got != want {
-			t.Errorf("command %d before founding: %q, want %q", i, got, want)
+			t.Errorf("command %d before bootstrap: %q, want %q", i, got, want)
 		}
 	}
 	if r := early.Commands[0].Ops[0]; r.Outcome != state.OutcomeRetry {
-		t.Errorf("an op before founding: %s", r.Outcome)
+		t.Errorf("an op before bootstrap: %s", r.Outcome)
 	}
 	res := l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.Bootstrap{Hub: command.HubID{9}, Epoch: 9})
 	if res.Commands[0].Reason != "" || res.Commands[1].Reason != state.ReasonBootstrapped {
-		t.Errorf("founded twice: %+v", res.Commands)
+		t.Errorf("second bootstrap: %+v", res.Commands)
 	}
 	if hub, epoch := l.m.Hub(); hub != hubID || epoch != epochOne {
 		t.Errorf("hub %s epoch %s", hub, epoch)
@@ -43,7 +43,7 @@ func TestFounding(t *testing.T) {
 	}
 }
 
-func TestPacts(t *testing.T) {
+func TestPutPact(t *testing.T) {
 	l := newLog(t)
 	put := func(doc []byte) state.CommandResult { return l.apply(&command.PutPact{Document: doc}).Commands[0] }
 	for _, c := range []struct {
@@ -51,20 +51,20 @@ func TestPacts(t *testing.T) {
 		doc  []byte
 		want state.CommandResult
 	}{
-		{"same again", agreement(1).Encode(), state.CommandResult{Version: 1}},
-		{"skips a version", agreement(3).Encode(), state.CommandResult{Version: 1, Reason: state.ReasonPactVersion}},
+		{"same again", testPact(1).Encode(), state.CommandResult{Version: 1}},
+		{"skips a version", testPact(3).Encode(), state.CommandResult{Version: 1, Reason: state.ReasonPactVersion}},
 		{"garbage", []byte{1, 2, 3}, state.CommandResult{Reason: state.ReasonPactInvalid}},
 		{"newer format", []byte{255}, state.CommandResult{Reason: state.ReasonPactNewer}},
-		{"next", agreement(2).Encode(), state.CommandResult{Version: 2}},
-		{"back", agreement(1).Encode(), state.CommandResult{Version: 2, Reason: state.ReasonPactVersion}},
+		{"next", testPact(2).Encode(), state.CommandResult{Version: 2}},
+		{"back", testPact(1).Encode(), state.CommandResult{Version: 2, Reason: state.ReasonPactVersion}},
 	} {
 		if got := put(c.doc); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
 	}
 	info, err := l.m.Pact(tickets)
-	if err != nil || info.Pact.Version != 2 || !slices.Equal(info.Document, agreement(2).Encode()) {
-		t.Errorf("in force: %+v %v", info, err)
+	if err != nil || info.Pact.Version != 2 || !slices.Equal(info.Document, testPact(2).Encode()) {
+		t.Errorf("active pact: %+v %v", info, err)
 	}
 	if got := l.m.Pacts(); !slices.Equal(got, []crdt.Pact{tickets}) {
 		t.Errorf("pacts %v", got)
@@ -76,7 +76,7 @@ func TestPacts(t *testing.T) {
 		t.Errorf("another pact's feed: %v", err)
 	}
 	if l.get(crdt.Key{Pact: "other"}) != nil || l.get(key(9, "title")) != nil {
-		t.Error("a register that nobody wrote")
+		t.Error("Get returned a register that was never written")
 	}
 }
 
@@ -84,7 +84,7 @@ func TestPactsAreBounded(t *testing.T) {
 	l := newLog(t)
 	var reason state.Reason
 	for i := range state.MaxPacts {
-		p := agreement(1)
+		p := testPact(1)
 		p.Name = crdt.Pact("p" + string(rune('a'+i%26)) + string(rune('a'+i/26%26)) + string(rune('a'+i/676)))
 		reason = l.apply(&command.PutPact{Document: p.Encode()}).Commands[0].Reason
 		if want := i == state.MaxPacts-1; want != (reason == state.ReasonQuotaPacts) {
@@ -124,7 +124,7 @@ func TestSkipsAppliedEntries(t *testing.T) {
 	}
 }
 
-func TestAdvanced(t *testing.T) {
+func TestAdvancedListsChangedPacts(t *testing.T) {
 	l := newLog(t)
 	a := author("acme", 1)
 	p := &command.Publish{
@@ -142,7 +142,7 @@ func TestAdvanced(t *testing.T) {
 	}
 }
 
-// Of many restores the newest are remembered: agents take no more forks.
+// Only the newest forks are kept, since agents reject a longer lineage.
 func TestLineageIsBounded(t *testing.T) {
 	l := newLog(t)
 	at := epochOne
@@ -156,8 +156,8 @@ func TestLineageIsBounded(t *testing.T) {
 	}
 }
 
-// A damaged image is refused and leaves the machine as it was.
-func TestRestoreRefuses(t *testing.T) {
+// A damaged image is rejected and leaves the machine unchanged.
+func TestRestoreRejectsDamagedImage(t *testing.T) {
 	l := newLog(t)
 	for i := range 5 {
 		l.publish(epochOne, crdt.OpID{}, edit(author("acme", uint64(i+1)), 1, key(1, "title"), int64(i), "x"))
@@ -194,8 +194,8 @@ func TestRestoreRefuses(t *testing.T) {
 	}
 }
 
-// FuzzApply: any entry that can be decoded is applied without a panic, twice
-// alike, and leaves a state that can be restored.
+// FuzzApply checks that any decodable entry is applied deterministically and without a panic, and
+// that the resulting state can be restored.
 func FuzzApply(f *testing.F) {
 	l := newLog(f)
 	a, b := author("acme", 1), author("globex", 1)
@@ -206,21 +206,21 @@ func FuzzApply(f *testing.F) {
 	del.Value = crdt.Lifecycle{Deleted: true}.Envelope()
 	l.publish(epochOne, crdt.OpID{}, del)
 	l.apply(&command.Audit{}, &command.Fork{Parent: epochOne, Child: 2})
-	lost := l.get(key(1, crdt.ConflictField("title", first.Digest())))
-	if lost == nil {
-		f.Fatal("no conflict record to offer")
+	conflict := l.get(key(1, crdt.ConflictField("title", first.Digest())))
+	if conflict == nil {
+		f.Fatal("no conflict record to reseed")
 	}
 	at := crdt.Position{Epoch: 9, Offset: 4}
-	l.offer("globex", crdt.Lineage{{Child: 9, Parent: 8, At: 2}}, &command.ReseedEnd{After: crdt.OpID{Author: b, Seq: 7}, Cursors: []crdt.Position{at}},
-		command.ReseedRegister{Op: del, Origin: at}, command.ReseedRegister{Op: lost.Register.Op, Origin: at}, command.ReseedRegister{Op: edit(a, 9, key(1, "title"), 9, "late"), Origin: at})
-	l.apply(&command.AcceptPact{Sites: []crdt.Site{"acme", "globex", "initech"}, Document: agreement(4).Encode()})
+	l.reseed("globex", crdt.Lineage{{Child: 9, Parent: 8, At: 2}}, &command.ReseedEnd{After: crdt.OpID{Author: b, Seq: 7}, Cursors: []crdt.Position{at}},
+		command.ReseedRegister{Op: del, Origin: at}, command.ReseedRegister{Op: conflict.Register.Op, Origin: at}, command.ReseedRegister{Op: edit(a, 9, key(1, "title"), 9, "late"), Origin: at})
+	l.apply(&command.AcceptPact{Sites: []crdt.Site{"acme", "globex", "initech"}, Document: testPact(4).Encode()})
 	start := l.m.Image()
 	for _, e := range l.entries {
 		raw := e.Encode()
 		f.Add(raw[:len(raw)-4])
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		e, err := command.Decode(sealed(body))
+		e, err := command.Decode(withChecksum(body))
 		if err != nil {
 			return
 		}
@@ -242,10 +242,9 @@ func FuzzApply(f *testing.F) {
 	})
 }
 
-// What an op may be answered with is in the protocol's table, and what the table
-// says becomes of the op fits the outcome.
-func TestReasonsAreTheProtocols(t *testing.T) {
-	for reason, fates := range map[state.Reason][]wire.Disposition{
+// Every reason for an op is in the protocol's table, with a disposition that fits the outcome.
+func TestReasonsMatchProtocol(t *testing.T) {
+	for reason, dispositions := range map[state.Reason][]wire.Disposition{
 		state.ReasonMalformed:       {wire.DispositionHold},
 		state.ReasonStampFuture:     {wire.DispositionReissue},
 		state.ReasonStampBase:       {wire.DispositionReissue},
@@ -257,8 +256,8 @@ func TestReasonsAreTheProtocols(t *testing.T) {
 		state.ReasonNotMember:       {wire.DispositionResend},
 		state.ReasonNotBootstrapped: {wire.DispositionResend},
 	} {
-		if d := wire.Describe(wire.Reason(reason)); !d.Reason.Known() || !slices.Contains(fates, d.Disposition) {
-			t.Errorf("%s: known %v, fate %s, want one of %v", reason, d.Reason.Known(), d.Disposition, fates)
+		if d := wire.Describe(wire.Reason(reason)); !d.Reason.Known() || !slices.Contains(dispositions, d.Disposition) {
+			t.Errorf("%s: known %v, disposition %s, want one of %v", reason, d.Reason.Known(), d.Disposition, dispositions)
 		}
 	}
 	for ours, theirs := range map[state.Outcome]wire.Outcome{
@@ -271,8 +270,8 @@ func TestReasonsAreTheProtocols(t *testing.T) {
 	}
 }
 
-// The largest op under the longest name that is allowed can lose: its conflict
-// record is made, restored and resolved.
+// An op with the largest allowed value can lose a conflict. Its conflict record can be created,
+// restored and resolved.
 func TestLargestConflict(t *testing.T) {
 	l := newLog(t)
 	a, b := author("acme", 1), author("globex", 1)
@@ -288,17 +287,17 @@ func TestLargestConflict(t *testing.T) {
 		t.Fatal(err)
 	}
 	l.m = m
-	res := l.publish(epochOne, crdt.OpID{}, on(edit(a, 2, k, 3, "again"), large.ID(), 3))
-	lost := get(m, k.Sibling(crdt.ConflictField(k.Field, large.Digest())))
-	if res[0].Outcome != state.OutcomeApplied || lost == nil {
-		t.Fatalf("%+v, record %v", res, lost)
+	res := l.publish(epochOne, crdt.OpID{}, withBase(edit(a, 2, k, 3, "again"), large.ID(), 3))
+	conflict := get(m, k.Sibling(crdt.ConflictField(k.Field, large.Digest())))
+	if res[0].Outcome != state.OutcomeApplied || conflict == nil {
+		t.Fatalf("%+v, record %v", res, conflict)
 	}
-	if d, err := crdt.DecodeConflict(&lost.Register.Op); err != nil || d.State != crdt.ConflictResolved {
+	if d, err := crdt.DecodeConflict(&conflict.Register.Op); err != nil || d.State != crdt.ConflictResolved {
 		t.Fatalf("record %s: %v", d.State, err)
 	}
 	long := edit(a, 3, k, 4, "x")
 	long.Key.Field = "labels/" + crdt.Field(strings.Repeat("a", 230))
 	if r := l.publish(epochOne, crdt.OpID{}, long)[0]; r.Reason != state.ReasonMalformed {
-		t.Fatalf("a name that has no room for a conflict record: %+v", r)
+		t.Fatalf("field name too long for a conflict record: %+v", r)
 	}
 }

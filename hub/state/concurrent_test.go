@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// Readers follow the feed, and a checkpoint is folded, while Apply goes on: what
-// they hold is immutable, and the reader ends with the current versions.
+// A feed reader and a checkpoint writer run concurrently with Apply. Both end up with the current
+// state.
 func TestReadersWhileApplying(t *testing.T) {
 	defer table.SetPageSizeForTest(1000)()
 	l := newDiskLog(t)
@@ -34,7 +34,7 @@ func TestReadersWhileApplying(t *testing.T) {
 			}
 			for _, e := range entries {
 				if e.Offset <= cursor.Offset {
-					t.Errorf("offset %d behind cursor %d", e.Offset, cursor.Offset)
+					t.Errorf("offset %d is not after cursor %d", e.Offset, cursor.Offset)
 				}
 				seen[e.Register.Op.Key] = e
 			}
@@ -46,14 +46,14 @@ func TestReadersWhileApplying(t *testing.T) {
 			}
 			select {
 			case <-stop:
-				last = true // once more: the head may have moved since
+				last = true // read once more, since the head may have moved
 			default:
 			}
 		}
 	})
-	images := make(chan *state.Changes, 8)
+	changes := make(chan *state.Changes, 8)
 	wg.Go(func() {
-		for img := range images {
+		for img := range changes {
 			l.disk.write(t, img)
 			l.m.MarkPersisted(img)
 			l.m.Digests()
@@ -64,10 +64,10 @@ func TestReadersWhileApplying(t *testing.T) {
 		site := []crdt.Site{"acme", "globex"}[i%2]
 		l.publish(epochOne, crdt.OpID{}, edit(author(site, 1), crdt.Seq(i/2+1), key(byte(i%7+1), "title"), int64(i), "x"))
 		if i%100 == 99 {
-			images <- l.m.TakeChanges()
+			changes <- l.m.TakeChanges()
 		}
 	}
-	close(images)
+	close(changes)
 	close(stop)
 	wg.Wait()
 	for _, e := range feedAll(t, l.m, crdt.Position{}, 1000) {
@@ -76,23 +76,23 @@ func TestReadersWhileApplying(t *testing.T) {
 		}
 	}
 	if !reflect.DeepEqual(l.disk.load(t).Image(), l.m.Image()) {
-		t.Fatal("the folded checkpoints are not the state")
+		t.Fatal("the state loaded from checkpoints differs")
 	}
 }
 
-// A page loses its dead versions in a checkpoint; what dies after that was taken,
-// and before it is durable, stays dead.
-func TestDiesWhilePageIsRewritten(t *testing.T) {
+// An entry that is overwritten between TakeChanges and MarkPersisted stays dead after its page is
+// compacted.
+func TestOverwriteDuringCompaction(t *testing.T) {
 	defer table.SetPageSizeForTest(1000)()
-	l, twin := newDiskLog(t), newLog(t)
+	l, inMemory := newDiskLog(t), newLog(t)
 	seq := crdt.Seq(0)
 	write := func(record byte) {
 		seq++
 		op := edit(author("acme", 1), seq, key(record, "title"), int64(seq), "a title of some length")
-		if cur := twin.get(op.Key); cur != nil {
+		if cur := inMemory.get(op.Key); cur != nil {
 			op.Base.Pred = cur.Register.Op.ID()
 		}
-		for _, log := range []*log{l, twin} {
+		for _, log := range []*log{l, inMemory} {
 			if r := log.publish(epochOne, crdt.OpID{}, op)[0]; r.Outcome != state.OutcomeApplied {
 				t.Fatalf("%+v", r)
 			}
@@ -102,34 +102,34 @@ func TestDiesWhilePageIsRewritten(t *testing.T) {
 		write(record + 1)
 	}
 	l.disk.checkpoint(t, l.m)
-	for _, record := range []byte{1, 2, 3, 4, 5} { // of the first page
+	for _, record := range []byte{1, 2, 3, 4, 5} { // all in the first page
 		write(record)
 	}
-	for record := range byte(40) { // ends the page of those
+	for record := range byte(40) { // seals the page with those overwrites
 		write(record + 41)
 	}
-	room := l.m.CompactionBytes()
+	budget := l.m.CompactionBytes()
 	c := l.m.TakeChanges()
 	if len(c.Compactions) == 0 {
-		t.Fatal("no page is thin: the test tests nothing")
+		t.Fatal("test setup: no page needs compaction")
 	}
 	write(6)
 	l.disk.write(t, c)
 	for _, p := range c.Compactions {
-		room -= int64(len(l.disk.at(p.PageKey, c.Meta.Index)))
+		budget -= int64(len(l.disk.at(p.PageKey, c.Meta.Index)))
 	}
-	if room < 0 {
-		t.Errorf("thin pages took %d bytes more than they were said to", -room)
+	if budget < 0 {
+		t.Errorf("compacted pages exceed CompactionBytes by %d bytes", -budget)
 	}
 	l.m.MarkPersisted(c)
-	if !reflect.DeepEqual(l.m.Image(), twin.m.Image()) {
+	if !reflect.DeepEqual(l.m.Image(), inMemory.m.Image()) {
 		t.Fatal("the state differs from that of a machine in memory")
 	}
 	for record := range byte(80) {
 		write(record + 1)
 	}
 	l.disk.checkpoint(t, l.m)
-	if !reflect.DeepEqual(l.m.Image(), twin.m.Image()) || !reflect.DeepEqual(l.disk.load(t).Image(), twin.m.Image()) {
+	if !reflect.DeepEqual(l.m.Image(), inMemory.m.Image()) || !reflect.DeepEqual(l.disk.load(t).Image(), inMemory.m.Image()) {
 		t.Fatal("the state differs from that of a machine in memory")
 	}
 }

@@ -10,33 +10,33 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// disk is a store in memory: what its checkpoints were, page by page.
+// disk is an in-memory Source that keeps every checkpoint of every page.
 type disk struct {
-	mu      sync.Mutex
-	shared  bool // others read while Apply runs
-	shut    bool // nothing may be read
-	meta    state.Meta
-	pacts   map[crdt.Pact]state.PactRow
-	authors map[crdt.Author]state.AuthorRow
-	pages   map[table.PageKey][]written
-	history []written        // messages, never removed
-	taken   []*state.Changes // not yet written
-	reads   int              // of pages
+	mu             sync.Mutex
+	shared         bool // other goroutines may read during Apply
+	readsForbidden bool // reading a page panics
+	meta           state.Meta
+	pacts          map[crdt.Pact]state.PactRow
+	authors        map[crdt.Author]state.AuthorRow
+	pages          map[table.PageKey][]storedValue
+	history        []storedValue    // never pruned
+	taken          []*state.Changes // not yet written
+	reads          int              // number of pages read
 }
 
-type written struct {
+type storedValue struct {
 	index uint64
-	data  []byte // nil: removed
+	data  []byte // nil if the page was removed
 }
 
 func newDisk() *disk {
 	return &disk{
 		pacts: map[crdt.Pact]state.PactRow{}, authors: map[crdt.Author]state.AuthorRow{},
-		pages: map[table.PageKey][]written{},
+		pages: map[table.PageKey][]storedValue{},
 	}
 }
 
-// newDiskLog is a log whose Machine gives every page away as soon as it can.
+// newDiskLog returns a log whose Machine evicts every page as soon as it is persisted.
 func newDiskLog(t tb) *log {
 	t.Helper()
 	l := newLog(t)
@@ -44,7 +44,7 @@ func newDiskLog(t tb) *log {
 	return l
 }
 
-// toDisk gives away what the log's Machine holds.
+// toDisk writes a checkpoint and replaces the Machine by one loaded from it.
 func (l *log) toDisk(t tb) {
 	t.Helper()
 	l.disk = newDisk()
@@ -52,18 +52,18 @@ func (l *log) toDisk(t tb) {
 	l.m = l.disk.load(t)
 }
 
-// checkpoint takes what is dirty, and gives it away.
+// checkpoint takes and persists the pending changes.
 func (d *disk) checkpoint(t tb, m *state.Machine) {
 	t.Helper()
 	d.take(m)
-	d.settle(t, m)
+	d.flush(t, m)
 }
 
-// take takes what is dirty; the Machine goes on.
+// take takes the pending changes without writing them.
 func (d *disk) take(m *state.Machine) { d.taken = append(d.taken, m.TakeChanges()) }
 
-// settle gives away what was taken.
-func (d *disk) settle(t tb, m *state.Machine) {
+// flush writes the taken changes and marks them as persisted.
+func (d *disk) flush(t tb, m *state.Machine) {
 	t.Helper()
 	for _, c := range d.taken {
 		d.write(t, c)
@@ -84,7 +84,7 @@ func (d *disk) write(t tb, c *state.Changes) {
 		d.authors[r.State.Author] = r
 	}
 	put := func(name table.PageKey, data []byte) {
-		d.pages[name] = append(d.pages[name], written{c.Meta.Index, slices.Clone(data)})
+		d.pages[name] = append(d.pages[name], storedValue{c.Meta.Index, slices.Clone(data)})
 	}
 	for _, p := range c.Pages {
 		put(p.PageKey, p.Data)
@@ -100,7 +100,7 @@ func (d *disk) write(t tb, c *state.Changes) {
 		put(name, nil)
 	}
 	keep := func(message []byte) error {
-		d.history = append(d.history, written{c.Meta.Index, slices.Clone(message)})
+		d.history = append(d.history, storedValue{c.Meta.Index, slices.Clone(message)})
 		return nil
 	}
 	if c.Archive != nil {
@@ -111,7 +111,7 @@ func (d *disk) write(t tb, c *state.Changes) {
 	}
 }
 
-// at returns a page as it was at a checkpoint.
+// at returns the content of a page at a checkpoint.
 func (d *disk) at(name table.PageKey, index uint64) (data []byte) {
 	for _, w := range d.pages[name] {
 		if w.index <= index {
@@ -127,8 +127,8 @@ func (d *disk) Page(name table.PageKey, index uint64) ([]byte, error) {
 	d.reads++
 	data := d.at(name, index)
 	switch {
-	case d.shut:
-		panic("a page is read while Apply runs")
+	case d.readsForbidden:
+		panic("page read during Apply")
 	case data == nil:
 		return nil, state.ErrPageGone
 	}
@@ -165,7 +165,7 @@ func (d *disk) ScanAllHistory(index uint64, visit func([]byte) error) error {
 	return nil
 }
 
-// load makes a Machine of the newest checkpoint.
+// load returns a Machine loaded from the newest checkpoint.
 func (d *disk) load(t tb) *state.Machine {
 	t.Helper()
 	l := state.NewLoader(d.meta)

@@ -12,14 +12,14 @@ const (
 	tickets  crdt.Pact  = "tickets"
 	epochOne crdt.Epoch = 0xe1
 	now      int64      = 1_800_000_000_000
-	driftMax uint64     = 60_000
+	maxDrift uint64     = 60_000
 )
 
 var hubID = command.HubID{1, 2, 3}
 
-// agreement is the pact of all tests: status is acme's, deletes are acme's and
-// globex's, notes changes in version 2.
-func agreement(version uint32) *pact.Pact {
+// testPact returns the pact that all tests use. Only acme may write status, only acme and globex
+// may delete, and notes changes in version 2.
+func testPact(version uint32) *pact.Pact {
 	p := &pact.Pact{
 		Name: tickets, Version: version, Members: []crdt.Site{"acme", "globex", "initech"},
 		Record: "ticket", Deletes: []crdt.Site{"acme", "globex"},
@@ -37,37 +37,37 @@ func agreement(version uint32) *pact.Pact {
 	return p
 }
 
-// tb is what the tests need of testing.TB, which a rapid.T is too.
+// tb is the subset of testing.TB that rapid.T also implements.
 type tb interface {
 	Helper()
 	Fatal(...any)
 	Fatalf(string, ...any)
 }
 
-// log applies entries at ascending indexes and keeps them.
+// log applies entries at ascending indexes and records them.
 type log struct {
 	m       *state.Machine
-	disk    *disk // nil: all of the state is in memory
+	disk    *disk // nil if the whole state is in memory
 	index   uint64
 	entries []command.Entry
 }
 
-// newLog founds a hub with the pact in force.
+// newLog bootstraps a hub and installs the test pact.
 func newLog(t tb) *log {
 	t.Helper()
 	l := &log{m: state.New()}
-	res := l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: agreement(1).Encode()})
+	res := l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: testPact(1).Encode()})
 	for _, c := range res.Commands {
 		if c.Reason != "" {
-			t.Fatalf("founding: %s", c.Reason)
+			t.Fatalf("bootstrap: %s", c.Reason)
 		}
 	}
 	return l
 }
 
-// apply sends commands through the codec, as raft does.
+// apply encodes, decodes and applies the commands as one entry.
 func (l *log) apply(cs ...command.Command) state.Result {
-	e := command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: cs}
+	e := command.Entry{TimeMillis: now, MaxDriftMillis: maxDrift, Commands: cs}
 	decoded, err := command.Decode(e.Encode())
 	if err != nil {
 		panic(err)
@@ -80,8 +80,8 @@ func (l *log) apply(cs ...command.Command) state.Result {
 	}
 	defer done()
 	if l.disk != nil && !l.disk.shared {
-		l.disk.shut = true // Apply does no I/O
-		defer func() { l.disk.shut = false }()
+		l.disk.readsForbidden = true // Apply must not do I/O
+		defer func() { l.disk.readsForbidden = false }()
 	}
 	return l.m.Apply(l.index, decoded)
 }
@@ -113,7 +113,7 @@ func author(site crdt.Site, incarnation uint64) crdt.Author {
 	return crdt.Author{Site: site, Agent: "main", Incarnation: incarnation}
 }
 
-// edit is an op with everything but its base.
+// edit returns an op without a base.
 func edit(a crdt.Author, seq crdt.Seq, k crdt.Key, millis int64, text string) crdt.Op {
 	return crdt.Op{
 		Key: k, Stamp: crdt.StampOf(now-10_000+millis, 0), Author: a, Seq: seq, PactVersion: 1, Binding: 1,
@@ -121,16 +121,16 @@ func edit(a crdt.Author, seq crdt.Seq, k crdt.Key, millis int64, text string) cr
 	}
 }
 
-// on gives op its base.
-func on(op crdt.Op, pred crdt.OpID, birth crdt.Offset) crdt.Op {
+// withBase sets the base of op.
+func withBase(op crdt.Op, pred crdt.OpID, origin crdt.Offset) crdt.Op {
 	op.Base.Pred = pred
-	if birth != 0 {
-		op.Base.Origin = crdt.Position{Epoch: epochOne, Offset: birth}
+	if origin != 0 {
+		op.Base.Origin = crdt.Position{Epoch: epochOne, Offset: origin}
 	}
 	return op
 }
 
-// feedAll reads the whole feed in pages of n.
+// feedAll reads the feed to its head in batches of n.
 func feedAll(t tb, m *state.Machine, after crdt.Position, n int) []*state.StoredRegister {
 	t.Helper()
 	var out []*state.StoredRegister

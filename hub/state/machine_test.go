@@ -15,63 +15,62 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// Any history: the twin agrees, nothing is lost, a second machine is equal, the
-// feed obeys its laws, checkpoints rebuild the state. So it is with all of the state
-// in memory, and with as little of it as can be.
-func TestHistories(t *testing.T) {
-	t.Run("in memory", func(t *testing.T) { histories(t, newLog) })
+// For random histories, the machine agrees with the reference model, loses no edit, is
+// deterministic, serves a correct feed, and can be rebuilt from its checkpoints.
+func TestRandomHistories(t *testing.T) {
+	t.Run("in memory", func(t *testing.T) { checkRandomHistories(t, newLog) })
 	t.Run("on disk", func(t *testing.T) {
-		defer table.SetPageSizeForTest(1000)() // a few versions
-		histories(t, newDiskLog)
+		defer table.SetPageSizeForTest(1000)() // a few versions per page
+		checkRandomHistories(t, newDiskLog)
 	})
 }
 
-func histories(t *testing.T, newLog func(tb) *log) {
+func checkRandomHistories(t *testing.T, newLog func(tb) *log) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, newLog(t))
-		w := &twin{}
+		w := &model{}
 		checked := 0
-		folded := s.disk
-		if folded == nil {
-			folded = newDisk()
+		checkpoints := s.disk
+		if checkpoints == nil {
+			checkpoints = newDisk()
 		}
 		s.run(rapid.IntRange(1, 60).Draw(t, "steps"), func() {
 			for ; checked < len(s.entries); checked++ {
-				agree(t, w, s, checked)
+				compareWithModel(t, w, s, checked)
 			}
-			if lost := s.lost(); len(lost) > 0 {
+			if lost := s.lostOps(); len(lost) > 0 {
 				t.Fatalf("lost: %v", lost)
 			}
 			switch rapid.IntRange(0, 9).Draw(t, "checkpoint") {
 			case 0:
-				folded.take(s.m)
+				checkpoints.take(s.m)
 			case 1:
-				folded.settle(t, s.m)
+				checkpoints.flush(t, s.m)
 			}
 		})
-		feedLaws(t, s, w)
+		checkFeed(t, s, w)
 		full := s.m.Image()
 		if other := replay(t, s.entries); !reflect.DeepEqual(other.Image(), full) {
 			t.Fatal("a second machine differs after the same log")
 		}
-		folded.checkpoint(t, s.m)
-		if !reflect.DeepEqual(folded.load(t).Image(), full) {
-			t.Fatal("the folded checkpoints are not the state")
+		checkpoints.checkpoint(t, s.m)
+		if !reflect.DeepEqual(checkpoints.load(t).Image(), full) {
+			t.Fatal("the state loaded from checkpoints differs")
 		}
 	})
 }
 
-// agree compares what the machine answered and holds with the twin. Offsets of
-// answers are checked by the sim: they never go back.
-func agree(t *rapid.T, w *twin, s *sim, i int) {
+// compareWithModel compares the results of entry i with the model's, and after the last entry the
+// feeds too. The sim checks the offsets in the results.
+func compareWithModel(t *rapid.T, w *model, s *sim, i int) {
 	c, ok := s.entries[i].Commands[0].(*command.Publish)
 	if !ok {
 		return
 	}
 	for j, want := range w.publish(c) {
-		got, seen := s.answers[c.Ops[j].ID()]
+		got, seen := s.results[c.Ops[j].ID()]
 		if want.Outcome != state.OutcomeGap && (!seen || got.Outcome != want.Outcome || got.Reason != want.Reason) {
-			t.Fatalf("op %s: machine %v, twin %v", c.Ops[j].ID(), got, want)
+			t.Fatalf("op %s: machine %v, model %v", c.Ops[j].ID(), got, want)
 		}
 	}
 	if i != len(s.entries)-1 {
@@ -81,13 +80,13 @@ func agree(t *rapid.T, w *twin, s *sim, i int) {
 	if !slices.EqualFunc(feed, w.feed(), func(a *state.StoredRegister, b version) bool {
 		return a.Offset == b.offset && a.Register.Digest == b.reg.Digest && a.Register.Origin == b.reg.Origin
 	}) {
-		t.Fatalf("feeds differ: machine %d, twin %d entries", len(feed), len(w.feed()))
+		t.Fatalf("feeds differ: machine %d, model %d entries", len(feed), len(w.feed()))
 	}
 }
 
-// feedLaws: from any cursor, in pages of any size, come exactly the current
-// versions behind it, in order, each once.
-func feedLaws(t *rapid.T, s *sim, w *twin) {
+// checkFeed checks that for any cursor and batch size, the feed returns exactly the current
+// versions after the cursor, in order.
+func checkFeed(t *rapid.T, s *sim, w *model) {
 	cursor := crdt.Position{Epoch: epochOne, Offset: crdt.Offset(rapid.IntRange(0, int(w.head)).Draw(t, "cursor"))}
 	got := feedAll(t, s.m, cursor, rapid.IntRange(1, 9).Draw(t, "page"))
 	var want []crdt.Offset
@@ -97,7 +96,7 @@ func feedLaws(t *rapid.T, s *sim, w *twin) {
 		}
 	}
 	if !slices.EqualFunc(got, want, func(a *state.StoredRegister, b crdt.Offset) bool { return a.Offset == b }) {
-		t.Fatalf("feed behind %s: %d entries, want %d", cursor, len(got), len(want))
+		t.Fatalf("feed after %s: %d entries, want %d", cursor, len(got), len(want))
 	}
 	cursor.Offset = w.head + 1
 	if _, err := s.m.Feed(tickets, cursor, 1, 1); !errors.Is(err, state.ErrCursor) {
@@ -109,8 +108,8 @@ func feedLaws(t *rapid.T, s *sim, w *twin) {
 	}
 }
 
-// replay applies entries to another machine, which is restored from its own
-// image now and then: what it derives must survive that.
+// replay applies entries to a new machine, which is periodically restored from its own image to
+// check that derived state survives.
 func replay(t tb, entries []command.Entry) *state.Machine {
 	m := state.New()
 	for i, e := range entries {
@@ -122,7 +121,7 @@ func replay(t tb, entries []command.Entry) *state.Machine {
 			m = restored
 		}
 		apply(m, uint64(i+1), e)
-		apply(m, uint64(i+1), e) // a log may be replayed
+		apply(m, uint64(i+1), e) // replaying must have no effect
 	}
 	return m
 }
@@ -152,7 +151,7 @@ func TestConvergence(t *testing.T) {
 			}
 			got := l.get(key(1, "title")).Register.Digest
 			if round > 0 && got != want {
-				t.Fatal("the order of arrival decided")
+				t.Fatal("the winner depends on the order of arrival")
 			}
 			want = got
 			if n := len(feedAll(t, l.m, crdt.Position{}, 100)); n != len(ops) {

@@ -12,25 +12,24 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// given is a log whose Machine has given a title away, and an entry whose op has
-// not seen it.
-func given(t *testing.T) (*log, command.Entry) {
+// evictedConflict returns a log with an evicted title, and an entry that conflicts with that title.
+func evictedConflict(t *testing.T) (*log, command.Entry) {
 	t.Helper()
 	l := newDiskLog(t)
 	l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), 1, key(1, "title"), 0, "acme's"))
 	l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), 2, key(2, "title"), 0, "another page"))
 	l.disk.checkpoint(t, l.m)
 	op := edit(author("globex", 1), 1, key(1, "title"), 5, "globex's")
-	return l, command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{
+	return l, command.Entry{TimeMillis: now, MaxDriftMillis: maxDrift, Commands: []command.Command{
 		&command.Publish{Site: "globex", Agent: op.Author.Agent, Pact: tickets, Epoch: epochOne, Ops: []crdt.Op{op}},
 	}}
 }
 
-// An entry that is applied though what it meets was not read is not answered, and
-// neither is any entry behind it, until another state is loaded.
-func TestTornEntry(t *testing.T) {
+// If Apply needs a version that was not preloaded, it fails, and keeps failing until another state
+// is loaded.
+func TestApplyWithoutPrepareFails(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
-	l, e := given(t)
+	l, e := evictedConflict(t)
 	for range 2 {
 		res := l.m.Apply(l.index+1, e)
 		if !errors.Is(res.Err, state.ErrPartialApply) || res.Commands != nil || res.Advanced != nil {
@@ -43,10 +42,10 @@ func TestTornEntry(t *testing.T) {
 	}
 }
 
-// A page that is not there any more is damage, and nothing of the entry happens.
-func TestPrepareWithoutThePage(t *testing.T) {
+// A missing page is reported as damage, and the entry has no effect.
+func TestPrepareReportsMissingPage(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
-	l, e := given(t)
+	l, e := evictedConflict(t)
 	clear(l.disk.pages)
 	if _, err := l.m.Prepare(e); !errors.Is(err, state.ErrDamaged) {
 		t.Fatalf("got %v", err)
@@ -56,12 +55,12 @@ func TestPrepareWithoutThePage(t *testing.T) {
 	}
 }
 
-// buried is a log that has given away a record of three edits, each in a page of its
-// own, and one more record.
-func buried(t *testing.T) *log {
+// evictedRecord returns a log with a record of three evicted edits, each in its own page, followed
+// by a second record.
+func evictedRecord(t *testing.T) *log {
 	t.Helper()
 	l := newDiskLog(t)
-	l.apply(&command.PutPact{Document: agreement(2).Encode()})
+	l.apply(&command.PutPact{Document: testPact(2).Encode()})
 	for i, f := range []crdt.Field{"notes", "status", "title"} {
 		op := edit(author("acme", 1), crdt.Seq(i+1), key(1, f), 0, "new")
 		op.PactVersion = 2
@@ -72,35 +71,35 @@ func buried(t *testing.T) *log {
 	return l
 }
 
-// lifeOp is an op on the record's ~life.
-func lifeOp(a crdt.Author, seq crdt.Seq, l crdt.Lifecycle) crdt.Op {
+// lifecycleOp returns an op on the lifecycle field of record 1.
+func lifecycleOp(a crdt.Author, seq crdt.Seq, l crdt.Lifecycle) crdt.Op {
 	op := edit(a, seq, key(1, crdt.FieldLifecycle), 9, "")
 	op.Value = l.Envelope()
 	return op
 }
 
-func born(offset crdt.Offset) crdt.Base {
+func baseAt(offset crdt.Offset) crdt.Base {
 	return crdt.Base{Origin: crdt.Position{Epoch: epochOne, Offset: offset}}
 }
 
-// Of a record that is deleted only what the delete has not seen is read, and nothing
-// for one that lives.
-func TestPrepareReadsWhatIsBuried(t *testing.T) {
+// For a delete, Prepare reads only the edits that it has not seen. For other lifecycle ops it reads
+// nothing.
+func TestPrepareReadsOnlyUnseenEdits(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
-	all := map[crdt.Field]crdt.Base{"notes": born(1), "status": born(2), "title": born(3)}
+	all := map[crdt.Field]crdt.Base{"notes": baseAt(1), "status": baseAt(2), "title": baseAt(3)}
 	for name, c := range map[string]struct {
-		life  crdt.Lifecycle
-		reads int
+		lifecycle crdt.Lifecycle
+		reads     int
 	}{
-		"live":         {crdt.Lifecycle{}, 0},
-		"all seen":     {crdt.Lifecycle{Deleted: true, Seen: all}, 0},
-		"two seen":     {crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"notes": born(1), "title": born(3)}}, 1},
-		"nothing seen": {crdt.Lifecycle{Deleted: true}, 3},
+		"live":      {crdt.Lifecycle{}, 0},
+		"all seen":  {crdt.Lifecycle{Deleted: true, Seen: all}, 0},
+		"two seen":  {crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"notes": baseAt(1), "title": baseAt(3)}}, 1},
+		"none seen": {crdt.Lifecycle{Deleted: true}, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
-			l := buried(t)
+			l := evictedRecord(t)
 			before := l.disk.reads
-			r := l.publish(epochOne, crdt.OpID{}, lifeOp(author("globex", 1), 1, c.life))[0]
+			r := l.publish(epochOne, crdt.OpID{}, lifecycleOp(author("globex", 1), 1, c.lifecycle))[0]
 			if r.Outcome != state.OutcomeApplied || l.disk.reads-before != c.reads {
 				t.Errorf("%s %s, %d pages read, want %d", r.Outcome, r.Reason, l.disk.reads-before, c.reads)
 			}
@@ -111,23 +110,23 @@ func TestPrepareReadsWhatIsBuried(t *testing.T) {
 	}
 }
 
-// What a delete has seen may shrink within the entry, by an offer before it: its
-// newest fork stands for the one that knew.
-func TestPrepareAfterAnOffer(t *testing.T) {
+// A reseed earlier in the entry can replace the fork through which a delete has seen an edit, so
+// Prepare must load that edit.
+func TestPrepareAllowsForLineageChange(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
 	l := newDiskLog(t)
-	for at := range crdt.Offset(8) { // as many as are kept
+	for at := range crdt.Offset(8) { // maxForksPerEpoch
 		l.publish(epochOne, crdt.OpID{}, edit(author("acme", 1), crdt.Seq(at+1), key(2, "title"), 0, "the head moves"))
-		l.offer("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: at + 1}}})
+		l.reseed("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: at + 1}}})
 	}
-	l.offer("acme", nil, nil, offeredAt(edit(author("initech", 1), 1, key(1, "title"), 0, "of the old epoch"), 8))
+	l.reseed("acme", nil, nil, reseededAt(edit(author("initech", 1), 1, key(1, "title"), 0, "of the old epoch"), 8))
 	l.disk.checkpoint(t, l.m)
 	info, err := l.m.Pact(tickets)
 	check(t, err)
-	op := lifeOp(author("globex", 1), 1, crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": born(info.Head)}})
+	op := lifecycleOp(author("globex", 1), 1, crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{"title": baseAt(info.Head)}})
 	lineage := info.Lineage
 	if !lineage.Covers(crdt.Position{Epoch: epochOne, Offset: info.Head}, crdt.Position{Epoch: epochOld, Offset: 8}) {
-		t.Fatalf("lineage %v: the delete has seen nothing", lineage)
+		t.Fatalf("test setup: with lineage %v the delete has not seen the edit", lineage)
 	}
 	res := l.apply(
 		&command.Reseed{Site: "acme", Agent: "main", Pact: tickets, Epoch: epochOne, End: &command.ReseedEnd{
@@ -139,18 +138,17 @@ func TestPrepareAfterAnOffer(t *testing.T) {
 		t.Fatal(res.Err)
 	}
 	if r := res.Commands[1].Ops[0]; r.Outcome != state.OutcomeApplied || r.Offset != info.Head+2 {
-		t.Fatalf("%s %s at %d, want the delete behind a conflict record, at %d", r.Outcome, r.Reason, r.Offset, info.Head+2)
+		t.Fatalf("%s %s at %d, want the delete after a conflict record, at %d", r.Outcome, r.Reason, r.Offset, info.Head+2)
 	}
 }
 
-// What Prepare has found is as old as the state before the entry. An entry whose
-// commands make the pact, the records, the fields and the registers that its later
-// ones meet leaves what they leave one by one.
-func TestEntryMeetsItself(t *testing.T) {
+// Prepare's lookups predate the entry. An entry whose later commands use the pact, records and
+// registers that its earlier ones create has the same result as applying the commands separately.
+func TestCommandsSeeEarlierCommandsOfEntry(t *testing.T) {
 	acme, globex, news := author("acme", 1), author("globex", 1), crdt.Pact("news")
-	made := agreement(1)
-	made.Name = news
-	there := func(op crdt.Op) crdt.Op { op.Key.Pact = news; return op }
+	newPact := testPact(1)
+	newPact.Name = news
+	inNewPact := func(op crdt.Op) crdt.Op { op.Key.Pact = news; return op }
 	batch := func(pact crdt.Pact, after crdt.Seq, ops ...crdt.Op) *command.Publish {
 		c := &command.Publish{Site: ops[0].Author.Site, Agent: ops[0].Author.Agent, Pact: pact, Epoch: epochOne, Ops: ops}
 		if after > 0 {
@@ -158,31 +156,31 @@ func TestEntryMeetsItself(t *testing.T) {
 		}
 		return c
 	}
-	one := []command.Command{
+	commands := []command.Command{
 		batch(tickets, 0, edit(acme, 1, key(7, "title"), 1, "new"), edit(acme, 2, key(1, "notes"), 1, "a new field")),
 		batch(tickets, 0, edit(globex, 1, key(7, "title"), 2, "has not seen it"), edit(globex, 2, key(1, "title"), 3, "nor what was there")),
-		batch(tickets, 2, on(edit(acme, 3, key(7, "title"), 4, "of two"), crdt.OpID{Author: acme, Seq: 1}, 0), edit(acme, 4, key(7, "notes"), 4, "too")),
-		&command.PutPact{Document: made.Encode()},
-		batch(news, 0, there(edit(acme, 1, key(7, "title"), 1, "in a new pact")), there(edit(acme, 2, key(7, "title"), 2, "again"))),
-		batch(news, 0, there(edit(globex, 1, key(7, "title"), 3, "and again"))),
+		batch(tickets, 2, withBase(edit(acme, 3, key(7, "title"), 4, "of two"), crdt.OpID{Author: acme, Seq: 1}, 0), edit(acme, 4, key(7, "notes"), 4, "too")),
+		&command.PutPact{Document: newPact.Encode()},
+		batch(news, 0, inNewPact(edit(acme, 1, key(7, "title"), 1, "in a new pact")), inNewPact(edit(acme, 2, key(7, "title"), 2, "again"))),
+		batch(news, 0, inNewPact(edit(globex, 1, key(7, "title"), 3, "and again"))),
 	}
 	before := edit(author("initech", 1), 1, key(1, "title"), 0, "there before")
-	joined, apart := newDiskLog(t), newLog(t)
-	for _, l := range []*log{joined, apart} {
+	combined, separate := newDiskLog(t), newLog(t)
+	for _, l := range []*log{combined, separate} {
 		l.publish(epochOne, crdt.OpID{}, before)
 	}
-	joined.disk.checkpoint(t, joined.m)
-	res := joined.apply(one...)
-	for i, c := range one {
-		if got, want := res.Commands[i], apart.apply(c).Commands[0]; !reflect.DeepEqual(got, want) {
-			t.Errorf("command %d: %+v, by itself %+v", i, got, want)
+	combined.disk.checkpoint(t, combined.m)
+	res := combined.apply(commands...)
+	for i, c := range commands {
+		if got, want := res.Commands[i], separate.apply(c).Commands[0]; !reflect.DeepEqual(got, want) {
+			t.Errorf("command %d: %+v, applied separately %+v", i, got, want)
 		}
 	}
-	_, got := joined.m.Digests()
-	if _, want := apart.m.Digests(); !slices.Equal(got, want) {
-		t.Errorf("%+v, one by one %+v", got, want)
+	_, got := combined.m.Digests()
+	if _, want := separate.m.Digests(); !slices.Equal(got, want) {
+		t.Errorf("%+v, applied separately %+v", got, want)
 	}
-	if got, want := feedAll(t, joined.m, crdt.Position{}, 100), feedAll(t, apart.m, crdt.Position{}, 100); !reflect.DeepEqual(got, want) {
-		t.Errorf("feed %+v, one by one %+v", got, want)
+	if got, want := feedAll(t, combined.m, crdt.Position{}, 100), feedAll(t, separate.m, crdt.Position{}, 100); !reflect.DeepEqual(got, want) {
+		t.Errorf("feed %+v, applied separately %+v", got, want)
 	}
 }

@@ -13,75 +13,74 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// offering is what an agent brings to a hub of another epoch: fixed at the
-// greeting, sent in parts.
-type offering struct {
+// pendingReseed is the part of a reseed that an agent has yet to send.
+type pendingReseed struct {
 	registers []command.ReseedRegister
-	older     crdt.Lineage // of the epochs that it had read; nil once it is told
+	older     crdt.Lineage // ancestry of the epochs that it had read; nil once sent
 }
 
-// Hubs go back to any backup or lose everything, twice, while agents edit, lag,
-// publish and bring back what they hold, each when it likes. Nothing that was
-// applied is lost, and at rest every agent holds the hub's registers.
+// The hub is restored from a random backup or rebuilt from nothing, up to twice, while agents edit,
+// lag, publish and reseed in any order. No applied op is lost, and in the end every agent has the
+// hub's registers.
 func TestRebuiltHubLosesNothing(t *testing.T) {
-	t.Run("in memory", func(t *testing.T) { rebuilt(t, newLog) })
+	t.Run("in memory", func(t *testing.T) { checkRebuiltHub(t, newLog) })
 	t.Run("on disk", func(t *testing.T) {
 		defer table.SetPageSizeForTest(1000)()
-		rebuilt(t, newDiskLog)
+		checkRebuiltHub(t, newDiskLog)
 	})
 }
 
-func rebuilt(t *testing.T, newLog func(tb) *log) {
+func checkRebuiltHub(t *testing.T, newLog func(tb) *log) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, newLog(t))
 		s.run(rapid.IntRange(1, 30).Draw(t, "before"), func() {})
 		for range rapid.IntRange(1, 2).Draw(t, "losses") {
-			s.lose()
+			s.restoreHub()
 			for range rapid.IntRange(0, 40).Draw(t, "steps") {
-				s.later(s.agents[rapid.IntRange(0, len(s.agents)-1).Draw(t, "agent")])
+				s.stepAfterRestore(s.agents[rapid.IntRange(0, len(s.agents)-1).Draw(t, "agent")])
 			}
 		}
-		s.settleDown()
-		if lost := s.lost(); len(lost) > 0 {
+		s.quiesce()
+		if lost := s.lostOps(); len(lost) > 0 {
 			t.Fatalf("lost: %v", lost)
 		}
-		s.abreast()
+		s.checkConverged()
 	})
 }
 
-// Offers alone, of agents at rest, in any order, cut anywhere and sent again, give
-// the registers and births of before, and no new conflict record.
-func TestOffersBringBackTheSame(t *testing.T) {
+// Reseeding by idle agents restores the same registers and origins without new conflict records,
+// however the batches are ordered, split or repeated.
+func TestReseedRestoresSameState(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, newLog(t))
 		s.run(rapid.IntRange(1, 40).Draw(t, "steps"), func() {})
-		if rapid.Bool().Draw(t, "already a second life") {
-			s.lose()
-			s.settleDown()
+		if rapid.Bool().Draw(t, "restored before") {
+			s.restoreHub()
+			s.quiesce()
 		}
-		s.abreast()
-		before, info := s.standing(), s.info()
-		for _, a := range s.agents[1:] { // only one need be abreast
+		s.checkConverged()
+		before, info := s.registers(), s.info()
+		for _, a := range s.agents[1:] { // only one agent needs to be caught up
 			for _, k := range sorted(a.inbox) {
 				if r := a.inbox[k]; rapid.IntRange(0, 3).Draw(t, "lacks") == 0 && !r.Op.Key.Field.IsConflict() {
 					delete(a.inbox, k)
-					a.whole = 0 // it has not read this far
+					a.caughtUpTo = 0 // it no longer has everything up to a head
 				}
 			}
-			a.held = nil
+			a.oldCursors = nil
 		}
-		s.lose()
-		for s.bringing() {
+		s.restoreHub()
+		for s.reseeding() {
 			s.rejoin(s.agents[rapid.IntRange(0, len(s.agents)-1).Draw(t, "agent")])
 		}
-		after := s.standing()
+		after := s.registers()
 		if len(after) != len(before) {
 			t.Fatalf("%d registers, before %d", len(after), len(before))
 		}
 		for k, r := range before {
-			got := after[k] // nothing asks for the birth of a conflict record
+			got := after[k] // the origin of a conflict record is never used
 			if got.Digest != r.Digest || got.Origin != r.Origin && !k.Field.IsConflict() {
-				t.Fatalf("%s: %s born %s, before %s born %s", k, got.Op.ID(), got.Origin, r.Op.ID(), r.Origin)
+				t.Fatalf("%s: %s with origin %s, before %s with origin %s", k, got.Op.ID(), got.Origin, r.Op.ID(), r.Origin)
 			}
 		}
 		if now := s.info(); now.Digest.Registers != info.Digest.Registers || now.Pact.Version != info.Pact.Version {
@@ -98,8 +97,8 @@ func TestOffersBringBackTheSame(t *testing.T) {
 	})
 }
 
-// Whatever a few agents hold of several lives, the hub ends up with the join of it.
-func TestOffersJoin(t *testing.T) {
+// Reseeding versions from several epochs, in any order, leaves their CRDT join.
+func TestReseedYieldsJoin(t *testing.T) {
 	defer table.SetPageSizeForTest(1)()
 	rapid.Check(t, func(t *rapid.T) {
 		l := newDiskLog(t)
@@ -109,14 +108,14 @@ func TestOffersJoin(t *testing.T) {
 			a := author(rapid.SampledFrom([]crdt.Site{"acme", "globex"}).Draw(t, "site"), 1)
 			k := key(byte(rapid.IntRange(1, 2).Draw(t, "record")), rapid.SampledFrom([]crdt.Field{"title", "notes"}).Draw(t, "field"))
 			op := edit(a, crdt.Seq(i+1), k, int64(rapid.IntRange(0, 5).Draw(t, "time")), rapid.StringN(0, 2, 4).Draw(t, "value"))
-			birth := crdt.Position{Epoch: crdt.Epoch(rapid.IntRange(1, 3).Draw(t, "epoch")), Offset: crdt.Offset(i + 1)}
-			r := crdt.NewRegister(op, birth)
+			origin := crdt.Position{Epoch: crdt.Epoch(rapid.IntRange(1, 3).Draw(t, "epoch")), Offset: crdt.Offset(i + 1)}
+			r := crdt.NewRegister(op, origin)
 			known := want[k]
 			want[k] = *crdt.Join(&known, &r)
-			all = append(all, command.ReseedRegister{Op: op, Origin: birth})
+			all = append(all, command.ReseedRegister{Op: op, Origin: origin})
 		}
 		for _, i := range rapid.Permutation(append(indexes(len(all)), indexes(len(all))...)).Draw(t, "order") {
-			for _, r := range l.offer("initech", nil, nil, all[i]).Ops {
+			for _, r := range l.reseed("initech", nil, nil, all[i]).Ops {
 				if r.Outcome != state.OutcomeApplied {
 					t.Fatalf("%s %s", r.Outcome, r.Reason)
 				}
@@ -131,7 +130,7 @@ func TestOffersJoin(t *testing.T) {
 	})
 }
 
-func sorted(m map[crdt.Key]held) []crdt.Key {
+func sorted(m map[crdt.Key]inboxEntry) []crdt.Key {
 	return slices.SortedFunc(maps.Keys(m), crdt.Key.Compare)
 }
 
@@ -142,8 +141,8 @@ func indexes(n int) (out []int) {
 	return out
 }
 
-// offer sends one part of an offer by the agent of a site.
-func (l *log) offer(site crdt.Site, older crdt.Lineage, end *command.ReseedEnd, registers ...command.ReseedRegister) state.CommandResult {
+// reseed applies one reseed batch from the agent of a site.
+func (l *log) reseed(site crdt.Site, older crdt.Lineage, end *command.ReseedEnd, registers ...command.ReseedRegister) state.CommandResult {
 	_, epoch := l.m.Hub()
 	return l.apply(&command.Reseed{
 		Site: site, Agent: "main", Pact: tickets, Epoch: epoch, Registers: registers, Lineage: older, End: end,
@@ -158,7 +157,7 @@ func (s *sim) info() state.PactInfo {
 	return info
 }
 
-func (s *sim) standing() map[crdt.Key]crdt.Register {
+func (s *sim) registers() map[crdt.Key]crdt.Register {
 	out := map[crdt.Key]crdt.Register{}
 	for _, e := range feedAll(s.t, s.m, crdt.Position{}, 100) {
 		out[e.Register.Op.Key] = e.Register
@@ -166,9 +165,8 @@ func (s *sim) standing() map[crdt.Key]crdt.Register {
 	return out
 }
 
-// lose puts a hub of the next epoch in the place of this one: what a prefix of
-// its log holds, or nothing.
-func (s *sim) lose() {
+// restoreHub replaces the hub by one in a new epoch that has a prefix of the log, possibly empty.
+func (s *sim) restoreHub() {
 	kept := s.entries[:rapid.IntRange(0, len(s.entries)).Draw(s.t, "backup")]
 	l := &log{m: state.New()}
 	for _, e := range kept {
@@ -178,7 +176,7 @@ func (s *sim) lose() {
 	var res state.Result
 	if _, parent := l.m.Hub(); parent == 0 {
 		res = l.apply(&command.Bootstrap{Hub: hubID, Epoch: s.epoch}, &command.AcceptPact{
-			Sites: []crdt.Site{"acme", "globex", "initech"}, Document: agreement(1).Encode(),
+			Sites: []crdt.Site{"acme", "globex", "initech"}, Document: testPact(1).Encode(),
 		})
 	} else {
 		res = l.apply(&command.Fork{Parent: parent, Child: s.epoch})
@@ -192,32 +190,32 @@ func (s *sim) lose() {
 		l.toDisk(s.t)
 	}
 	*s.log = *l
-	s.answers = map[crdt.OpID]state.OpResult{}
+	s.results = map[crdt.OpID]state.OpResult{}
 }
 
-// rejoin does what an agent does before anything else in a new epoch; false if
-// that is done.
+// rejoin performs the next step of an agent's handshake and reseed. It returns false if both are
+// complete.
 func (s *sim) rejoin(a *agent) bool {
 	switch {
 	case a.cursor.Epoch != s.epoch:
-		s.greet(a)
-	case a.offers != nil:
-		s.bring(a)
+		s.handshake(a)
+	case a.reseed != nil:
+		s.sendReseed(a)
 	default:
 		return false
 	}
 	return true
 }
 
-// later does one thing of an agent that may not know the newest epoch yet.
-func (s *sim) later(a *agent) {
+// stepAfterRestore performs one random action of an agent that may not have noticed the new epoch.
+func (s *sim) stepAfterRestore(a *agent) {
 	if s.disk != nil && rapid.IntRange(0, 3).Draw(s.t, "checkpoint") == 0 {
 		s.disk.checkpoint(s.t, s.m)
 	}
 	if !s.rejoin(a) {
 		switch rapid.IntRange(0, 4).Draw(s.t, "step") {
 		case 0, 1:
-			if a.cursor.Offset == s.info().Head { // met
+			if a.cursor.Offset == s.info().Head { // an agent catches up before it captures edits
 				s.edit(a)
 			}
 		case 2:
@@ -228,67 +226,67 @@ func (s *sim) later(a *agent) {
 	}
 }
 
-func (s *sim) greet(a *agent) {
+func (s *sim) handshake(a *agent) {
 	info := s.info()
-	if a.whole > 0 {
-		a.held = append(a.held, crdt.Position{Epoch: a.cursor.Epoch, Offset: a.whole})
+	if a.caughtUpTo > 0 {
+		a.oldCursors = append(a.oldCursors, crdt.Position{Epoch: a.cursor.Epoch, Offset: a.caughtUpTo})
 	}
-	a.whole = 0
-	a.offers = &offering{older: a.told}
-	a.told = info.Lineage
-	all := rapid.IntRange(0, 3).Draw(s.t, "offers all") == 0
+	a.caughtUpTo = 0
+	a.reseed = &pendingReseed{older: a.lineage}
+	a.lineage = info.Lineage
+	all := rapid.IntRange(0, 3).Draw(s.t, "reseeds all") == 0
 	for _, k := range sorted(a.inbox) {
 		r := a.inbox[k]
 		now := crdt.Position{Epoch: s.epoch, Offset: info.Head}
-		if all || !info.Lineage.Covers(now, r.Origin) && !info.Lineage.Covers(now, r.place) {
-			a.offers.registers = append(a.offers.registers, command.ReseedRegister{Op: r.Op, Origin: r.Origin, ReadAt: r.place})
+		if all || !info.Lineage.Covers(now, r.Origin) && !info.Lineage.Covers(now, r.readAt) {
+			a.reseed.registers = append(a.reseed.registers, command.ReseedRegister{Op: r.Op, Origin: r.Origin, ReadAt: r.readAt})
 		}
 	}
 	a.cursor = crdt.Position{Epoch: s.epoch}
-	a.acked = a.passed
+	a.acked = a.retired
 	a.author.Incarnation++
 	a.next = 1
 }
 
-// bring sends a part of an agent's offer; sometimes the answer is lost.
-func (s *sim) bring(a *agent) {
-	rest := a.offers.registers
+// sendReseed sends one reseed batch. Sometimes the response is lost.
+func (s *sim) sendReseed(a *agent) {
+	rest := a.reseed.registers
 	n := rapid.IntRange(0, len(rest)).Draw(s.t, "part")
 	var end *command.ReseedEnd
 	if n == len(rest) {
-		end = &command.ReseedEnd{Cursors: a.held}
-		if a.passed > 0 {
-			end.After = a.outbox[a.passed-1].ID()
+		end = &command.ReseedEnd{Cursors: a.oldCursors}
+		if a.retired > 0 {
+			end.After = a.outbox[a.retired-1].ID()
 		}
 	}
-	res := s.offer(a.author.Site, a.offers.older, end, rest[:n]...)
+	res := s.reseed(a.author.Site, a.reseed.older, end, rest[:n]...)
 	for i, r := range res.Ops {
 		if r.Outcome != state.OutcomeApplied {
-			s.t.Fatalf("offered register %d of %d: %s %s", i, n, r.Outcome, r.Reason)
+			s.t.Fatalf("reseeded register %d of %d: %s %s", i, n, r.Outcome, r.Reason)
 		}
 	}
-	if rapid.IntRange(0, 4).Draw(s.t, "answer is lost") == 0 {
+	if rapid.IntRange(0, 4).Draw(s.t, "response is lost") == 0 {
 		return
 	}
-	a.offers.older = nil
-	if a.offers.registers = rest[n:]; end != nil {
-		a.offers = nil
+	a.reseed.older = nil
+	if a.reseed.registers = rest[n:]; end != nil {
+		a.reseed = nil
 	}
 }
 
-// bringing reports whether anybody has not completed its offer.
-func (s *sim) bringing() bool {
-	return slices.ContainsFunc(s.agents, func(a *agent) bool { return a.cursor.Epoch != s.epoch || a.offers != nil })
+// reseeding reports whether any agent has not completed its reseed.
+func (s *sim) reseeding() bool {
+	return slices.ContainsFunc(s.agents, func(a *agent) bool { return a.cursor.Epoch != s.epoch || a.reseed != nil })
 }
 
-// settleDown lets everybody bring, publish and read what there is.
-func (s *sim) settleDown() {
-	for s.bringing() {
+// quiesce lets all agents finish reseeding, publishing and reading.
+func (s *sim) quiesce() {
+	for s.reseeding() {
 		s.rejoin(s.agents[rapid.IntRange(0, len(s.agents)-1).Draw(s.t, "agent")])
 	}
 	for _, a := range s.agents {
 		for a.acked < len(a.outbox) {
-			s.publishRun(a, a.acked, len(a.outbox))
+			s.publishRange(a, a.acked, len(a.outbox))
 		}
 	}
 	for _, a := range s.agents {
@@ -302,17 +300,17 @@ func (s *sim) readAll(a *agent) {
 	}
 }
 
-// abreast checks that every agent that reads on holds the hub's registers.
-func (s *sim) abreast() {
-	standing := s.standing()
+// checkConverged checks that every agent has the hub's registers after reading to the head.
+func (s *sim) checkConverged() {
+	registers := s.registers()
 	for _, a := range s.agents {
 		s.readAll(a)
-		if len(a.inbox) != len(standing) {
-			s.t.Fatalf("%s holds %d registers, the hub %d", a.author.Site, len(a.inbox), len(standing))
+		if len(a.inbox) != len(registers) {
+			s.t.Fatalf("%s has %d registers, the hub %d", a.author.Site, len(a.inbox), len(registers))
 		}
 		for k, r := range a.inbox {
-			if want := standing[k]; want.Digest != r.Digest {
-				s.t.Fatalf("%s holds %s of %s, the hub %s", a.author.Site, r.Op.ID(), k, want.Op.ID())
+			if want := registers[k]; want.Digest != r.Digest {
+				s.t.Fatalf("%s has %s of %s, the hub %s", a.author.Site, r.Op.ID(), k, want.Op.ID())
 			}
 		}
 	}

@@ -12,9 +12,8 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// BenchmarkReplica measures what a replica does for each op of an entry, with a
-// million registers in records of eight: decode, prepare, apply. That is more than
-// any cache holds.
+// BenchmarkReplica measures Decode, Prepare and Apply per op, with a million registers in records
+// of eight, which exceeds the CPU caches.
 func BenchmarkReplica(b *testing.B) {
 	r := newReplicaBench(b)
 	for n := 0; n < replicaRegisters+len(r.authors)*benchOps; n += benchOps {
@@ -37,7 +36,7 @@ func BenchmarkReplica(b *testing.B) {
 	}
 }
 
-// replicaBench makes entries of four authors in turn, and applies them.
+// replicaBench generates and applies entries from four authors in turn.
 type replicaBench struct {
 	log     *log
 	authors [4]replicaAuthor
@@ -47,7 +46,7 @@ type replicaBench struct {
 	decoder command.Decoder
 }
 
-// replicaAuthor first writes each of its registers once, and then drawn ones.
+// replicaAuthor writes each of its registers once, and then overwrites random ones.
 type replicaAuthor struct {
 	seq  crdt.Seq
 	last [replicaRegisters / 4]crdt.Seq
@@ -68,7 +67,7 @@ func newReplicaBench(b *testing.B) *replicaBench {
 		p.Fields = append(p.Fields, pact.Field{Name: f, Type: pact.TypeText})
 	}
 	r.log.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne}, &command.PutPact{Document: p.Encode()})
-	r.log.toDisk(b) // so that Prepare has something to do; what comes after stays in memory
+	r.log.toDisk(b) // Prepare does nothing without a source; later pages stay in memory
 	return r
 }
 
@@ -97,7 +96,7 @@ func (r *replicaBench) next() []byte {
 		w.last[n] = w.seq
 		c.Ops[j] = op
 	}
-	e := command.Entry{TimeMillis: now, MaxDriftMillis: driftMax, Commands: []command.Command{c}}
+	e := command.Entry{TimeMillis: now, MaxDriftMillis: maxDrift, Commands: []command.Command{c}}
 	return e.Encode()
 }
 

@@ -19,8 +19,8 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// Each file in testdata is a hub's life in blocks: commands, dashes, what the
-// machine answered and put into the feed. Lines with # are comments.
+// Each file in testdata is a sequence of blocks: a command, a line of dashes, and the result
+// followed by the new feed entries. Lines starting with # are comments.
 func TestTraces(t *testing.T) {
 	files, err := filepath.Glob(filepath.Join("testdata", "*.txt"))
 	if err != nil || len(files) == 0 {
@@ -69,9 +69,9 @@ func trace(t *testing.T, text string) string {
 			continue
 		}
 		head := r.head(t)
-		answer := r.verb(t, strings.Fields(line))
+		answer := r.run(t, strings.Fields(line))
 		r.out.WriteString("----\n" + answer)
-		r.news(t, head)
+		r.printFeedAfter(t, head)
 	}
 	return r.out.String()
 }
@@ -84,8 +84,8 @@ func (r *tracer) head(t *testing.T) crdt.Offset {
 	return info.Head
 }
 
-// verb runs one command and says what was answered.
-func (r *tracer) verb(t *testing.T, words []string) string {
+// run runs one command and returns its output.
+func (r *tracer) run(t *testing.T, words []string) string {
 	args := map[string]string{}
 	var plain []string
 	for _, w := range words[1:] {
@@ -99,10 +99,10 @@ func (r *tracer) verb(t *testing.T, words []string) string {
 	case "pub":
 		return r.pub(t, plain, args)
 	case "pact":
-		res := r.apply(&command.PutPact{Document: agreement(uint32(number(t, plain[0]))).Encode()}).Commands[0]
+		res := r.apply(&command.PutPact{Document: testPact(uint32(parseNumber(t, plain[0]))).Encode()}).Commands[0]
 		return fmt.Sprintf("version %d %s\n", res.Version, res.Reason)
 	case "fork":
-		child := crdt.Epoch(number(t, plain[0]))
+		child := crdt.Epoch(parseNumber(t, plain[0]))
 		res := r.apply(&command.Fork{Parent: r.epoch, Child: child}).Commands[0]
 		r.epoch = child
 		return fmt.Sprintf("epoch %s %s\n", child, res.Reason)
@@ -114,37 +114,38 @@ func (r *tracer) verb(t *testing.T, words []string) string {
 		return out.String()
 	case "feed":
 		var out strings.Builder
-		for _, s := range feedAll(t, r.m, crdt.Position{Epoch: r.epoch, Offset: crdt.Offset(number(t, plain[0]))}, 2) {
+		for _, s := range feedAll(t, r.m, crdt.Position{Epoch: r.epoch, Offset: crdt.Offset(parseNumber(t, plain[0]))}, 2) {
 			fmt.Fprintln(&out, describe(t, s))
 		}
 		return out.String()
 	}
-	t.Fatalf("unknown verb %q", words[0])
+	t.Fatalf("unknown command %q", words[0])
 	return ""
 }
 
-// pub sends author#seq record field value, on pred=id birth=[epoch:]offset, at
-// t=ms, behind after=id, under pv=version, believing in epoch=number; sole=yes refuses older copies.
+// pub runs "pub SITE[.INCARNATION]#SEQ RECORD FIELD VALUE". The options are t=MILLIS, pred=ID and
+// origin=[EPOCH:]OFFSET for the op's stamp and base, pv=VERSION for its pact version, and after=ID,
+// epoch=NUMBER and as=SITE for the batch.
 func (r *tracer) pub(t *testing.T, plain []string, args map[string]string) string {
-	id := opID(t, plain[0])
-	op := edit(id.Author, id.Seq, key(byte(number(t, plain[1])), crdt.Field(plain[2])), int64(number(t, args["t"])), plain[3])
+	id := parseOpID(t, plain[0])
+	op := edit(id.Author, id.Seq, key(byte(parseNumber(t, plain[1])), crdt.Field(plain[2])), int64(parseNumber(t, args["t"])), plain[3])
 	if op.Key.Field == crdt.FieldLifecycle {
-		op.Value = life(t, plain[3]).Envelope()
+		op.Value = parseLifecycle(t, plain[3]).Envelope()
 	}
-	op.Base = crdt.Base{Pred: opID(t, args["pred"]), Origin: position(t, args["birth"])}
+	op.Base = crdt.Base{Pred: parseOpID(t, args["pred"]), Origin: parsePosition(t, args["origin"])}
 	if v := args["pv"]; v != "" {
-		op.PactVersion = uint32(number(t, v))
+		op.PactVersion = uint32(parseNumber(t, v))
 	}
 	epoch := r.epoch
 	if v := args["epoch"]; v != "" {
-		epoch = crdt.Epoch(number(t, v))
+		epoch = crdt.Epoch(parseNumber(t, v))
 	}
 	site := op.Author.Site
 	if v := args["as"]; v != "" {
 		site = crdt.Site(v)
 	}
 	c := &command.Publish{
-		Site: site, Agent: "main", Pact: tickets, Epoch: epoch, After: opID(t, args["after"]), Ops: []crdt.Op{op},
+		Site: site, Agent: "main", Pact: tickets, Epoch: epoch, After: parseOpID(t, args["after"]), Ops: []crdt.Op{op},
 	}
 	res := r.apply(c).Commands[0].Ops[0]
 	if res.Outcome == state.OutcomeApplied {
@@ -153,8 +154,8 @@ func (r *tracer) pub(t *testing.T, plain []string, args map[string]string) strin
 	return fmt.Sprintf("%s %s\n", res.Outcome, res.Reason)
 }
 
-// news lists what the feed has behind head.
-func (r *tracer) news(t *testing.T, head crdt.Offset) {
+// printFeedAfter prints the feed entries after head.
+func (r *tracer) printFeedAfter(t *testing.T, head crdt.Offset) {
 	for _, s := range feedAll(t, r.m, crdt.Position{Epoch: r.epoch, Offset: head}, 100) {
 		r.out.WriteString("  " + describe(t, s) + "\n")
 	}
@@ -178,25 +179,25 @@ func describe(t *testing.T, s *state.StoredRegister) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return fmt.Sprintf("@%d %d %s = %s by %s born %s", s.Offset, op.Key.Record[15], op.Key.Field, v, op.ID(), s.Register.Origin)
+	return fmt.Sprintf("@%d %d %s = %s by %s origin %s", s.Offset, op.Key.Record[15], op.Key.Field, v, op.ID(), s.Register.Origin)
 }
 
-// life reads live, or deleted(field=offset,...).
-func life(t *testing.T, s string) crdt.Lifecycle {
-	shown, ok := strings.CutPrefix(s, "deleted(")
+// parseLifecycle parses "live" or "deleted(FIELD=OFFSET,...)".
+func parseLifecycle(t *testing.T, s string) crdt.Lifecycle {
+	seen, ok := strings.CutPrefix(s, "deleted(")
 	if !ok {
 		return crdt.Lifecycle{}
 	}
 	l := crdt.Lifecycle{Deleted: true, Seen: map[crdt.Field]crdt.Base{}}
-	for _, part := range strings.Split(strings.TrimSuffix(shown, ")"), ",") {
+	for _, part := range strings.Split(strings.TrimSuffix(seen, ")"), ",") {
 		if f, at, ok := strings.Cut(part, "="); ok {
-			l.Seen[crdt.Field(f)] = crdt.Base{Origin: position(t, at)}
+			l.Seen[crdt.Field(f)] = crdt.Base{Origin: parsePosition(t, at)}
 		}
 	}
 	return l
 }
 
-func opID(t *testing.T, s string) crdt.OpID {
+func parseOpID(t *testing.T, s string) crdt.OpID {
 	if s == "" {
 		return crdt.OpID{}
 	}
@@ -205,21 +206,21 @@ func opID(t *testing.T, s string) crdt.OpID {
 	if incarnation == "" {
 		incarnation = "1"
 	}
-	return crdt.OpID{Author: author(crdt.Site(site), number(t, incarnation)), Seq: crdt.Seq(number(t, seq))}
+	return crdt.OpID{Author: author(crdt.Site(site), parseNumber(t, incarnation)), Seq: crdt.Seq(parseNumber(t, seq))}
 }
 
-func position(t *testing.T, s string) crdt.Position {
+func parsePosition(t *testing.T, s string) crdt.Position {
 	if s == "" {
 		return crdt.Position{}
 	}
 	epoch, offset, ok := strings.Cut(s, ":")
 	if !ok {
-		return crdt.Position{Epoch: epochOne, Offset: crdt.Offset(number(t, s))}
+		return crdt.Position{Epoch: epochOne, Offset: crdt.Offset(parseNumber(t, s))}
 	}
-	return crdt.Position{Epoch: crdt.Epoch(number(t, epoch)), Offset: crdt.Offset(number(t, offset))}
+	return crdt.Position{Epoch: crdt.Epoch(parseNumber(t, epoch)), Offset: crdt.Offset(parseNumber(t, offset))}
 }
 
-func number(t *testing.T, s string) uint64 {
+func parseNumber(t *testing.T, s string) uint64 {
 	if s == "" {
 		return 0
 	}
@@ -230,8 +231,7 @@ func number(t *testing.T, s string) uint64 {
 	return n
 }
 
-// Every reason that Apply itself may give appears in a trace, so that none is
-// untested.
+// Every reason with which Apply can reject a published op appears in a trace.
 func TestTracesCoverReasons(t *testing.T) {
 	missing := map[state.Reason]bool{
 		state.ReasonMalformed: true, state.ReasonStampFuture: true, state.ReasonStampBase: true,

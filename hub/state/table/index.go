@@ -1,6 +1,6 @@
 package table
 
-import "github.com/entente-sync/entente/hub/state/table/prefetch"
+import "github.com/entente-sync/entente/hub/prefetch"
 
 // index is an extendible hash table of nonzero ids. Its directory points to fixed-size segments,
 // and a full segment is split, so growing never moves more than one segment. It uses about 8 bytes

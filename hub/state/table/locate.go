@@ -2,7 +2,7 @@ package table
 
 import (
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table/prefetch"
+	"github.com/entente-sync/entente/hub/prefetch"
 )
 
 // Location is the result of looking up a key. A zero id means that the record, field name or

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table/prefetch"
+	"github.com/entente-sync/entente/hub/prefetch"
 )
 
 // A page is a sequence of entries in offset order, encoded as the RegisterPage message of

@@ -5,7 +5,7 @@ import (
 	"math/bits"
 
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/state/table/prefetch"
+	"github.com/entente-sync/entente/hub/prefetch"
 )
 
 // record maps the fields of one record to rows. A single register is stored inline; more are stored

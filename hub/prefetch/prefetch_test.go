@@ -3,7 +3,7 @@ package prefetch_test
 import (
 	"testing"
 
-	"github.com/entente-sync/entente/hub/state/table/prefetch"
+	"github.com/entente-sync/entente/hub/prefetch"
 )
 
 // Fetch accepts any pointer, including nil.

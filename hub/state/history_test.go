@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// kept reads the history of all of a state: what each message says, sorted.
-func kept(t *testing.T, m *state.Machine) (out []string) {
+// historyMessages returns all history messages of m in hex, sorted.
+func historyMessages(t *testing.T, m *state.Machine) (out []string) {
 	t.Helper()
 	f := m.Snapshot()
 	defer f.Close()
@@ -20,21 +20,20 @@ func kept(t *testing.T, m *state.Machine) (out []string) {
 	return out
 }
 
-// The history of an image is there once at every moment: before a checkpoint takes
-// it, while that is written, and when the source has it. Changes that a store would
-// not write, since no entry was applied, do not take it.
-func TestHistoryOfAnImageIsThereOnce(t *testing.T) {
+// The history of a restored image is visible exactly once before, during and after the checkpoint
+// that stores it. Changes without a new index, which a store ignores, must not include it.
+func TestRestoredHistoryAppearsOnce(t *testing.T) {
 	l := newLog(t)
-	agreed := agreement(2)
-	agreed.Limits.HistoryDays = 5
-	l.apply(&command.PutPact{Document: agreed.Encode()})
+	p := testPact(2)
+	p.Limits.HistoryDays = 5
+	l.apply(&command.PutPact{Document: p.Encode()})
 	var last crdt.OpID
 	for i := range crdt.Seq(3) {
-		op := on(edit(author("acme", 1), i+1, key(1, "title"), int64(i), "text"), last, 0)
+		op := withBase(edit(author("acme", 1), i+1, key(1, "title"), int64(i), "text"), last, 0)
 		l.publish(epochOne, crdt.OpID{}, op)
 		last = op.ID()
 	}
-	want := kept(t, l.m)
+	want := historyMessages(t, l.m)
 	if len(want) != 3 {
 		t.Fatalf("%d versions", len(want))
 	}
@@ -46,20 +45,20 @@ func TestHistoryOfAnImageIsThereOnce(t *testing.T) {
 	check(t, l.m.RestoreFrom(img, l.disk, 0))
 	same := func(when string) {
 		t.Helper()
-		if got := kept(t, l.m); !slices.Equal(got, want) {
+		if got := historyMessages(t, l.m); !slices.Equal(got, want) {
 			t.Errorf("%s: %d versions, want %d", when, len(got), len(want))
 		}
 	}
 	same("restored")
 	if c := l.m.TakeChanges(); c.Archive != nil {
-		t.Error("Changes to nothing took the history")
+		t.Error("changes without a new index include the archive")
 	}
-	l.apply(&command.PutPact{Document: agreed.Encode()})
+	l.apply(&command.PutPact{Document: p.Encode()})
 	l.disk.take(l.m)
 	same("taken")
-	l.disk.settle(t, l.m)
+	l.disk.flush(t, l.m)
 	same("durable")
-	l.apply(&command.PutPact{Document: agreed.Encode()})
+	l.apply(&command.PutPact{Document: p.Encode()})
 	l.disk.checkpoint(t, l.m)
 	same("at the next checkpoint")
 }

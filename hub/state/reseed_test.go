@@ -11,25 +11,25 @@ import (
 
 const epochOld crdt.Epoch = 0xd0
 
-func offeredAt(op crdt.Op, offset crdt.Offset) command.ReseedRegister {
+func reseededAt(op crdt.Op, offset crdt.Offset) command.ReseedRegister {
 	return command.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: epochOld, Offset: offset}}
 }
 
-// What may not stand is refused, each register alone, and nothing is touched.
-func TestRefusedOffers(t *testing.T) {
+// An invalid register is refused individually and does not change the state.
+func TestReseedRefusesInvalidRegisters(t *testing.T) {
 	a := author("acme", 1)
 	good := edit(a, 3, key(1, "title"), 1, "x")
 	loser, winner := crdt.NewRegister(good, crdt.Position{}), crdt.NewRegister(edit(author("globex", 1), 1, key(1, "title"), 2, "y"), crdt.Position{})
-	lost := crdt.NewConflict(&loser, &winner)
-	foreign := lost
+	conflict := crdt.NewConflict(&loser, &winner)
+	foreign := conflict
 	foreign.Loser.Author.Site = "umbrella"
 	with := func(change func(*crdt.Op)) command.ReseedRegister {
 		op := good
 		change(&op)
-		return offeredAt(op, 7)
+		return reseededAt(op, 7)
 	}
-	spoiled := lost.Op()
-	spoiled.Stamp++
+	tampered := conflict.Op()
+	tampered.Stamp++
 	for name, c := range map[string]struct {
 		register command.ReseedRegister
 		reason   state.Reason
@@ -38,41 +38,41 @@ func TestRefusedOffers(t *testing.T) {
 		"a field outside the pact":    {with(func(o *crdt.Op) { o.Key.Field = "salary" }), "pact.field"},
 		"a type outside the pact":     {with(func(o *crdt.Op) { o.Key.Type = "invoice" }), "pact.type"},
 		"a field of another writer":   {with(func(o *crdt.Op) { o.Author.Site, o.Key.Field = "globex", "status" }), "pact.writer"},
-		"another site's link":         {with(func(o *crdt.Op) { o.Key.Field = crdt.LinkField("globex", "desk") }), "pact.writer"},
+		"another site's link":         {with(func(o *crdt.Op) { o.Key.Field = crdt.LinkField("globex", "helpdesk") }), "pact.writer"},
 		"another pact":                {with(func(o *crdt.Op) { o.Key.Pact = "other" }), state.ReasonMalformed},
 		"a later version of the pact": {with(func(o *crdt.Op) { o.PactVersion = 9 }), state.ReasonPactVersion},
-		"a stamp of tomorrow":         {with(func(o *crdt.Op) { o.Stamp = crdt.StampOf(now+int64(driftMax)+1, 0) }), state.ReasonStampFuture},
+		"a future stamp":              {with(func(o *crdt.Op) { o.Stamp = crdt.StampOf(now+int64(maxDrift)+1, 0) }), state.ReasonStampFuture},
 		"a delete that is not granted": {with(func(o *crdt.Op) {
 			o.Author.Site, o.Key.Field, o.Value = "initech", crdt.FieldLifecycle, crdt.Lifecycle{Deleted: true}.Envelope()
 		}), "pact.delete"},
-		"no lifecycle":                   {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLifecycle }), state.ReasonMalformed},
-		"no seq":                         {with(func(o *crdt.Op) { o.Seq = 0 }), state.ReasonMalformed},
-		"no name":                        {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
-		"no value":                       {with(func(o *crdt.Op) { o.Value = nil }), state.ReasonMalformed},
-		"no birth":                       {command.ReseedRegister{Op: good}, state.ReasonMalformed},
-		"a birth that is to come":        {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 99}}, state.ReasonStampBase},
-		"a birth that this hub has made": {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 1}}, state.ReasonStampBase},
-		"a record of a foreign loser":    {offeredAt(foreign.Op(), 7), state.ReasonNotMember},
-		"a record that is made up":       {offeredAt(spoiled, 7), state.ReasonMalformed},
+		"no lifecycle":                 {with(func(o *crdt.Op) { o.Key.Field = crdt.FieldLifecycle }), state.ReasonMalformed},
+		"no seq":                       {with(func(o *crdt.Op) { o.Seq = 0 }), state.ReasonMalformed},
+		"no name":                      {with(func(o *crdt.Op) { o.Author.Agent = "No Name" }), state.ReasonMalformed},
+		"no value":                     {with(func(o *crdt.Op) { o.Value = nil }), state.ReasonMalformed},
+		"no origin":                    {command.ReseedRegister{Op: good}, state.ReasonMalformed},
+		"an origin beyond the head":    {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 99}}, state.ReasonStampBase},
+		"an origin of another version": {command.ReseedRegister{Op: good, Origin: crdt.Position{Epoch: epochOne, Offset: 1}}, state.ReasonStampBase},
+		"a conflict of a non-member":   {reseededAt(foreign.Op(), 7), state.ReasonNotMember},
+		"a tampered conflict record":   {reseededAt(tampered, 7), state.ReasonMalformed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			l := newLog(t)
-			l.publish(epochOne, crdt.OpID{}, edit(a, 1, key(2, "title"), 1, "stands"))
+			l.publish(epochOne, crdt.OpID{}, edit(a, 1, key(2, "title"), 1, "existing"))
 			before := l.m.Image()
-			fine := offeredAt(edit(a, 2, key(3, "title"), 1, "fine"), 5)
-			res := l.offer("globex", nil, nil, c.register, fine)
+			fine := reseededAt(edit(a, 2, key(3, "title"), 1, "fine"), 5)
+			res := l.reseed("globex", nil, nil, c.register, fine)
 			if r := res.Ops[0]; r.Outcome != state.OutcomeRefused || r.Reason != c.reason {
 				t.Fatalf("%s %q, want refused %q", r.Outcome, r.Reason, c.reason)
 			}
 			if r := res.Ops[1]; r.Outcome != state.OutcomeApplied {
-				t.Fatalf("its neighbour: %s %q", r.Outcome, r.Reason)
+				t.Fatalf("valid register in the same batch: %s %q", r.Outcome, r.Reason)
 			}
 			if err := state.New().Restore(l.m.Image()); err != nil {
 				t.Fatal(err)
 			}
 			alone := newLog(t)
-			alone.publish(epochOne, crdt.OpID{}, edit(a, 1, key(2, "title"), 1, "stands"))
-			alone.offer("globex", nil, nil, c.register)
+			alone.publish(epochOne, crdt.OpID{}, edit(a, 1, key(2, "title"), 1, "existing"))
+			alone.reseed("globex", nil, nil, c.register)
 			after := alone.m.Image()
 			after.Meta.Index = before.Meta.Index
 			if !reflect.DeepEqual(before, after) {
@@ -82,10 +82,10 @@ func TestRefusedOffers(t *testing.T) {
 	}
 }
 
-// An offer as a whole is put off where it does not belong.
-func TestOffersElsewhere(t *testing.T) {
+// A reseed for the wrong epoch, pact or site is rejected as a whole with a retry.
+func TestReseedChecksEpochPactAndMembership(t *testing.T) {
 	l := newLog(t)
-	register := offeredAt(edit(author("acme", 1), 1, key(1, "title"), 1, "x"), 7)
+	register := reseededAt(edit(author("acme", 1), 1, key(1, "title"), 1, "x"), 7)
 	for reason, c := range map[state.Reason]*command.Reseed{
 		state.ReasonEpoch:       {Site: "acme", Agent: "main", Pact: tickets, Epoch: 5, Registers: []command.ReseedRegister{register}},
 		state.ReasonPactUnknown: {Site: "acme", Agent: "main", Pact: "other", Epoch: epochOne, Registers: []command.ReseedRegister{register}},
@@ -98,40 +98,40 @@ func TestOffersElsewhere(t *testing.T) {
 		}
 	}
 	if info, _ := l.m.Pact(tickets); info.Head != 0 || info.Digest.Authors.Count != 0 {
-		t.Errorf("something was taken: %+v", info.Digest)
+		t.Errorf("the state changed: %+v", info.Digest)
 	}
 }
 
-// The end of an offer lets the agent's outbox go on, and nobody else's.
-func TestOfferEnd(t *testing.T) {
+// The end of a reseed lets the calling agent, and no other, resume its outbox.
+func TestReseedEndResumesOutbox(t *testing.T) {
 	l := newLog(t)
 	a := author("acme", 1)
 	after := crdt.OpID{Author: a, Seq: 9}
 	next := edit(a, 10, key(1, "title"), 1, "x")
 	if r := l.publish(epochOne, after, next)[0]; r.Outcome != state.OutcomeGap {
-		t.Fatalf("before the offer: %+v", r)
+		t.Fatalf("before the reseed: %+v", r)
 	}
-	if r := l.offer("globex", nil, &command.ReseedEnd{After: after}).Ops[0]; r.Reason != state.ReasonForged {
-		t.Fatalf("somebody else's word: %+v", r)
+	if r := l.reseed("globex", nil, &command.ReseedEnd{After: after}).Ops[0]; r.Reason != state.ReasonForged {
+		t.Fatalf("end for another agent's outbox: %+v", r)
 	}
-	if r := l.offer("acme", nil, &command.ReseedEnd{After: crdt.OpID{Author: a}}).Ops[0]; r.Reason != state.ReasonMalformed {
+	if r := l.reseed("acme", nil, &command.ReseedEnd{After: crdt.OpID{Author: a}}).Ops[0]; r.Reason != state.ReasonMalformed {
 		t.Fatalf("no seq: %+v", r)
 	}
-	held := []crdt.Position{{Epoch: epochOld, Offset: 40}, {}, {Epoch: epochOne, Offset: 1}}
-	if r := l.offer("acme", crdt.Lineage{{Child: epochOld, Parent: 0xc0, At: 5}, {Child: epochOne, Parent: 0xc0, At: 5}}, &command.ReseedEnd{After: after, Cursors: held}).Ops[0]; r.Outcome != state.OutcomeApplied {
+	cursors := []crdt.Position{{Epoch: epochOld, Offset: 40}, {}, {Epoch: epochOne, Offset: 1}}
+	if r := l.reseed("acme", crdt.Lineage{{Child: epochOld, Parent: 0xc0, At: 5}, {Child: epochOne, Parent: 0xc0, At: 5}}, &command.ReseedEnd{After: after, Cursors: cursors}).Ops[0]; r.Outcome != state.OutcomeApplied {
 		t.Fatalf("the end: %+v", r)
 	}
 	if r := l.publish(epochOne, after, next)[0]; r.Outcome != state.OutcomeApplied {
-		t.Fatalf("after the offer: %+v", r)
+		t.Fatalf("after the reseed: %+v", r)
 	}
 	info, _ := l.m.Pact(tickets)
 	want := crdt.Lineage{{Child: epochOld, Parent: 0xc0, At: 5}, {Child: epochOne, Parent: epochOld, At: 40, From: 1}}
 	if !reflect.DeepEqual(info.Lineage, want) {
 		t.Fatalf("lineage %+v, want %+v", info.Lineage, want)
 	}
-	for i := range crdt.Offset(50) { // what agents tell is bounded
+	for i := range crdt.Offset(50) { // the lineage stays bounded
 		l.publish(epochOne, crdt.OpID{}, edit(author("globex", uint64(i+1)), 1, key(byte(i), "notes"), 1, "y"))
-		l.offer("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: 41 + i}}})
+		l.reseed("acme", nil, &command.ReseedEnd{Cursors: []crdt.Position{{Epoch: epochOld, Offset: 41 + i}}})
 	}
 	info, _ = l.m.Pact(tickets)
 	if n := len(info.Lineage); n > 10 || !info.Lineage.Covers(crdt.Position{Epoch: epochOne, Offset: info.Head + 1}, crdt.Position{Epoch: epochOld, Offset: 90}) {
@@ -139,21 +139,21 @@ func TestOfferEnd(t *testing.T) {
 	}
 }
 
-// A name that was heard of stands on one content, and its agent is told of it.
-func TestHeardSeqs(t *testing.T) {
+// A reseeded seq is reported to its agent, and cannot be published again with different content.
+func TestReseededSeqCannotBeReused(t *testing.T) {
 	l := newLog(t)
 	a := author("acme", 1)
 	op := edit(a, 1, key(1, "title"), 1, "x")
-	l.offer("globex", nil, nil, offeredAt(op, 7))
+	l.reseed("globex", nil, nil, reseededAt(op, 7))
 	if got := l.m.Authors(tickets, "acme", "main"); len(got) != 1 || got[0].Reseeded != 1 || got[0].Seen != 0 {
 		t.Fatalf("authors %+v", got)
 	}
 	other := edit(a, 1, key(1, "title"), 1, "another")
 	if r := l.publish(epochOne, crdt.OpID{}, other)[0]; r.Reason != state.ReasonSeqReused {
-		t.Fatalf("another op under a known name: %+v", r)
+		t.Fatalf("different op with a reseeded id: %+v", r)
 	}
 	l = newLog(t)
-	l.offer("globex", nil, nil, offeredAt(op, 7))
+	l.reseed("globex", nil, nil, reseededAt(op, 7))
 	for range 2 {
 		if r := l.publish(epochOne, crdt.OpID{}, op)[0]; r.Outcome != state.OutcomeApplied || r.Offset != 1 {
 			t.Fatalf("the op itself: %+v", r)
@@ -161,16 +161,16 @@ func TestHeardSeqs(t *testing.T) {
 	}
 }
 
-// A document comes in force by the word of all its members, and of those of the
-// one before; it may skip versions and never goes back.
-func TestOfferPact(t *testing.T) {
+// A pact version becomes active once all of its members and those of the active version have
+// accepted it. It may skip versions but never goes back.
+func TestAcceptPact(t *testing.T) {
 	all := []crdt.Site{"acme", "globex", "initech"}
 	l := &log{m: state.New()}
-	offer := func(version uint32, sites ...crdt.Site) state.CommandResult {
-		return l.apply(&command.AcceptPact{Sites: sites, Document: agreement(version).Encode()}).Commands[0]
+	accept := func(version uint32, sites ...crdt.Site) state.CommandResult {
+		return l.apply(&command.AcceptPact{Sites: sites, Document: testPact(version).Encode()}).Commands[0]
 	}
-	if r := offer(3, all...); r.Reason != state.ReasonNotBootstrapped {
-		t.Fatalf("before founding: %+v", r)
+	if r := accept(3, all...); r.Reason != state.ReasonNotBootstrapped {
+		t.Fatalf("before bootstrap: %+v", r)
 	}
 	l.apply(&command.Bootstrap{Hub: hubID, Epoch: epochOne})
 	for _, c := range []struct {
@@ -185,32 +185,31 @@ func TestOfferPact(t *testing.T) {
 		{7, all[1:], state.CommandResult{Reason: state.ReasonUnaccepted}},
 		{7, all, state.CommandResult{Version: 7}},
 	} {
-		if got := offer(c.version, c.sites...); !reflect.DeepEqual(got, c.want) {
+		if got := accept(c.version, c.sites...); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("version %d by %v: %+v, want %+v", c.version, c.sites, got, c.want)
 		}
 	}
-	smaller := agreement(8)
+	smaller := testPact(8)
 	smaller.Members, smaller.Deletes = all[:2], nil
 	r := l.apply(&command.AcceptPact{Sites: all[:2], Document: smaller.Encode()}).Commands[0]
 	if r.Reason != state.ReasonUnaccepted {
-		t.Errorf("a member is put out without its word: %+v", r)
+		t.Errorf("removing a member that has not accepted: %+v", r)
 	}
 	if r := l.apply(&command.AcceptPact{Sites: all, Document: []byte{1, 2}}).Commands[0]; r.Reason != state.ReasonPactInvalid {
 		t.Errorf("garbage: %+v", r)
 	}
 }
 
-// What one history has decided about two versions is not asked again when the
-// greater one comes back before the record of the lesser, even if its author did
-// not know where the version that he saw was born.
-func TestOffersKeepWhatHistoryDecided(t *testing.T) {
+// A conflict that an earlier hub has recorded has no conflict record again when the winner is reseeded
+// before the conflict record, even if the winner's base has no origin.
+func TestReseedDoesNotDuplicateConflicts(t *testing.T) {
 	k := key(1, "title")
 	first := edit(author("globex", 1), 1, k, 1, "first")
-	rival := edit(author("acme", 1), 1, k, 2, "had not seen the first")
-	next := edit(author("acme", 1), 2, k, 3, "seen the rival only")
-	next.Base.Pred = rival.ID() // at once: the rival had no answer yet
+	concurrent := edit(author("acme", 1), 1, k, 2, "had not seen the first")
+	next := edit(author("acme", 1), 2, k, 3, "has seen only the second")
+	next.Base.Pred = concurrent.ID() // emitted before the predecessor was acknowledged
 	l := newLog(t)
-	for _, op := range []crdt.Op{first, rival, next} {
+	for _, op := range []crdt.Op{first, concurrent, next} {
 		if r := l.publish(epochOne, crdt.OpID{}, op)[0]; r.Outcome != state.OutcomeApplied {
 			t.Fatalf("%s: %+v", op.ID(), r)
 		}
@@ -219,19 +218,19 @@ func TestOffersKeepWhatHistoryDecided(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	var back []command.ReseedRegister // what is newer than the backup, the newest version first
+	var newer []command.ReseedRegister // everything after the backup, newest first
 	for _, s := range feedAll(t, l.m, crdt.Position{Epoch: epochOne, Offset: 1}, 100) {
 		o := command.ReseedRegister{Op: s.Register.Op, Origin: s.Register.Origin}
-		back = append([]command.ReseedRegister{o}, back...)
+		newer = append([]command.ReseedRegister{o}, newer...)
 	}
-	if len(back) != 2 || back[0].Op.ID() != next.ID() {
-		t.Fatalf("the record and the newest version were to come back, not %+v", back)
+	if len(newer) != 2 || newer[0].Op.ID() != next.ID() {
+		t.Fatalf("test setup: got %+v, want the newest version and the conflict record", newer)
 	}
 
 	l = newLog(t)
 	l.publish(epochOne, crdt.OpID{}, first)
 	l.apply(&command.Fork{Parent: epochOne, Child: 0xe2})
-	res := l.apply(&command.Reseed{Site: "acme", Agent: "main", Pact: tickets, Epoch: 0xe2, Registers: back}).Commands[0]
+	res := l.apply(&command.Reseed{Site: "acme", Agent: "main", Pact: tickets, Epoch: 0xe2, Registers: newer}).Commands[0]
 	for i, r := range res.Ops {
 		if r.Outcome != state.OutcomeApplied {
 			t.Fatalf("register %d: %+v", i, r)

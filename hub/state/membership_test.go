@@ -15,7 +15,7 @@ func admit(name, replaces string) *command.Node {
 	return &command.Node{Action: command.NodeAdmit, Name: name, Replaces: replaces}
 }
 
-func tell(name string) *command.Node {
+func announce(name string) *command.Node {
 	return &command.Node{
 		Action: command.NodeAnnounce, Name: name, NodeAddress: name + ".hub.example:7444", AgentAddress: name + ".hub.example:7443",
 		Software: "v1", FeatureVersion: 1, ExpiresMillis: now + 1,
@@ -36,15 +36,15 @@ func issue(id byte, node, replaces string, expires int64) *command.Token {
 	}
 }
 
-func spend(id, key byte) *command.Token {
+func redeem(id, key byte) *command.Token {
 	return &command.Token{Action: command.TokenRedeem, ID: command.TokenID{id}, KeyHash: [32]byte{key}}
 }
 
-// Each step's answer, in order, on one hub.
-func TestRoster(t *testing.T) {
+// The steps run in order on one hub.
+func TestMembershipCommands(t *testing.T) {
 	const later = now + 1000
-	badTell := func(change func(*command.Node)) command.Command {
-		c := tell("n1")
+	badAnnounce := func(change func(*command.Node)) command.Command {
+		c := announce("n1")
 		change(c)
 		return c
 	}
@@ -53,43 +53,43 @@ func TestRoster(t *testing.T) {
 		c    command.Command
 		want state.Reason
 	}{
-		{tell("n1"), ""}, // a founder
+		{announce("n1"), ""}, // a bootstrap node
 		{admit("n1", ""), state.ReasonNodeExists},
 		{admit("n2", ""), ""},
-		{admit("n2", "n1"), ""}, // not joined yet: the newer act counts
+		{admit("n2", "n1"), ""}, // has not joined yet, so it can be admitted again
 		{admit("", ""), state.ReasonNodeMalformed},
 		{admit("N 2", ""), state.ReasonNodeMalformed},
 		{admit("n2", "n2"), state.ReasonNodeMalformed},
 		{admit("n2", "N 1"), state.ReasonNodeMalformed},
 		{&command.Node{Action: 9, Name: "n1"}, state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.NodeAddress = "10.0.0.1:7444" }), state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.AgentAddress = "" }), state.ReasonNodeMalformed},
-		{badTell(func(c *command.Node) { c.FeatureVersion = 0 }), state.ReasonNodeMalformed},
+		{badAnnounce(func(c *command.Node) { c.NodeAddress = "10.0.0.1:7444" }), state.ReasonNodeMalformed},
+		{badAnnounce(func(c *command.Node) { c.AgentAddress = "" }), state.ReasonNodeMalformed},
+		{badAnnounce(func(c *command.Node) { c.FeatureVersion = 0 }), state.ReasonNodeMalformed},
 		{replace("n9", "n1"), state.ReasonNodeUnknown},
 		{replace("n2", ""), ""},
 		{replace("n2", "n1"), ""},
 		{remove("n1"), ""},
 		{remove("n1"), state.ReasonNodeRemoved},
-		{tell("n1"), state.ReasonNodeRemoved},
+		{announce("n1"), state.ReasonNodeRemoved},
 		{admit("n1", ""), state.ReasonNodeRemoved},
 		{admit("n3", "n1"), state.ReasonNodeRemoved},
 		{replace("n2", "n1"), state.ReasonNodeRemoved},
 		{issue(1, "n1", "", later), state.ReasonNodeRemoved},
 		{issue(1, "n3", "n1", later), state.ReasonNodeRemoved},
-		{issue(1, "n3", "", now), state.ReasonTokenInvalid}, // expires as it is made
+		{issue(1, "n3", "", now), state.ReasonTokenInvalid}, // already expired
 		{issue(1, "", "", later), state.ReasonNodeMalformed},
 		{issue(1, "n3", "n2", later), ""},
-		{issue(1, "n4", "", later), state.ReasonTokenInvalid}, // the id is taken
-		{spend(7, 1), state.ReasonTokenInvalid},
-		{spend(1, 0), state.ReasonTokenInvalid},
-		{spend(1, 1), ""},
-		{spend(1, 1), ""}, // the answer got lost
-		{spend(1, 2), state.ReasonTokenInvalid},
-		{issue(2, "n3", "", later), ""}, // it has not joined: another token
-		{spend(1, 1), state.ReasonTokenInvalid},
-		{tell("n3"), ""},
+		{issue(1, "n4", "", later), state.ReasonTokenInvalid}, // duplicate id
+		{redeem(7, 1), state.ReasonTokenInvalid},
+		{redeem(1, 0), state.ReasonTokenInvalid},
+		{redeem(1, 1), ""},
+		{redeem(1, 1), ""}, // a retry by the same key
+		{redeem(1, 2), state.ReasonTokenInvalid},
+		{issue(2, "n3", "", later), ""}, // has not joined yet, so it can get a new token
+		{redeem(1, 1), state.ReasonTokenInvalid},
+		{announce("n3"), ""},
 		{issue(3, "n3", "", later), state.ReasonNodeExists},
-		{spend(2, 3), state.ReasonNodeExists},
+		{redeem(2, 3), state.ReasonNodeExists},
 		{&command.Token{Action: 9}, state.ReasonMalformed},
 	} {
 		before := l.m.Membership()
@@ -98,18 +98,17 @@ func TestRoster(t *testing.T) {
 			t.Errorf("step %d, %+v: %q, want %q", i, c.c, got, c.want)
 		}
 		if got != "" && !reflect.DeepEqual(before, l.m.Membership()) {
-			t.Errorf("step %d was refused and changed the roster", i)
+			t.Errorf("step %d was refused and changed the membership", i)
 		}
 	}
 	n3, _ := l.m.Membership().Node("n3")
 	n2, _ := l.m.Membership().Node("n2")
 	if n3.Replaces != "n2" || !n3.Announced() || n2.Replaces != "" || !l.m.Membership().IsRemoved("n1") || l.m.Membership().IsRemoved("n2") {
-		t.Errorf("roster %+v", l.m.Membership())
+		t.Errorf("membership = %+v", l.m.Membership())
 	}
 }
 
-// A token is of no use from the moment that its entry's clock says, whatever the
-// clock of a replica is.
+// Tokens expire by the time of the log entry, not by the clock of a replica.
 func TestTokensExpire(t *testing.T) {
 	l := newLog(t)
 	at := func(millis int64, c command.Command) state.Reason {
@@ -119,10 +118,10 @@ func TestTokensExpire(t *testing.T) {
 	if got := at(now, issue(1, "n3", "", now+1000)); got != "" {
 		t.Fatal(got)
 	}
-	if got := at(now+1000, spend(1, 1)); got != state.ReasonTokenInvalid {
-		t.Errorf("spent when it had expired: %q", got)
+	if got := at(now+1000, redeem(1, 1)); got != state.ReasonTokenInvalid {
+		t.Errorf("redeeming an expired token: %q", got)
 	}
-	if got := at(now+999, spend(1, 1)); got != "" {
+	if got := at(now+999, redeem(1, 1)); got != "" {
 		t.Errorf("the leader's clock went back: %q", got)
 	}
 	for i := range state.MaxTokens {
@@ -134,12 +133,11 @@ func TestTokensExpire(t *testing.T) {
 		t.Errorf("one token too many: %q", got)
 	}
 	if got := at(now+9000, issue(200, "last", "", now+9001)); got != "" || len(l.m.Membership().Tokens) != 1 {
-		t.Errorf("expired tokens stay: %q, %d", got, len(l.m.Membership().Tokens))
+		t.Errorf("expired tokens were not dropped: %q, %d", got, len(l.m.Membership().Tokens))
 	}
 }
 
-// Neither live nor removed nodes grow without bound.
-func TestRosterIsBounded(t *testing.T) {
+func TestMembershipIsBounded(t *testing.T) {
 	l := newLog(t)
 	for i := range 1200 {
 		name := fmt.Sprintf("gone%d", i)
@@ -159,14 +157,14 @@ func TestRosterIsBounded(t *testing.T) {
 			t.Fatal(got)
 		}
 	}
-	if got := l.apply(tell("last")).Commands[0].Reason; got != state.ReasonQuotaNodes {
+	if got := l.apply(announce("last")).Commands[0].Reason; got != state.ReasonQuotaNodes {
 		t.Errorf("one node too many: %q", got)
 	}
 }
 
-// Whatever was said of nodes in whatever order, an image restores to the same
-// roster, a changed row is found, and a removed name never comes back.
-func TestRosterLaws(t *testing.T) {
+// After any sequence of commands, the membership survives a restore, tampering with it is detected,
+// and a removed node stays removed.
+func TestMembershipProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		l := newLog(t)
 		name := rapid.SampledFrom([]string{"a", "b", "c", "d"})
@@ -174,7 +172,7 @@ func TestRosterLaws(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "commands") {
 			n, other, id := name.Draw(t, "node"), name.Draw(t, "other"), byte(rapid.IntRange(1, 3).Draw(t, "id"))
 			c := rapid.SampledFrom([]command.Command{
-				admit(n, other), tell(n), replace(n, other), remove(n), issue(id, n, other, now+1), spend(id, byte(len(n))),
+				admit(n, other), announce(n), replace(n, other), remove(n), issue(id, n, other, now+1), redeem(id, byte(len(n))),
 			}).Draw(t, "command")
 			res := l.apply(c).Commands[0]
 			if node, ok := c.(*command.Node); ok && removed[node.Name] && res.Reason == "" {
@@ -184,16 +182,16 @@ func TestRosterLaws(t *testing.T) {
 			}
 		}
 		img := l.m.Image()
-		again := state.New()
-		if err := again.Restore(img); err != nil {
+		restored := state.New()
+		if err := restored.Restore(img); err != nil {
 			t.Fatal(err)
 		}
-		if !reflect.DeepEqual(again.Membership(), l.m.Membership()) {
-			t.Fatal("the roster was not restored")
+		if !reflect.DeepEqual(restored.Membership(), l.m.Membership()) {
+			t.Fatal("the membership was not restored")
 		}
 		for n := range removed {
-			if !again.Membership().IsRemoved(n) {
-				t.Fatalf("%s came back", n)
+			if !restored.Membership().IsRemoved(n) {
+				t.Fatalf("removed node %s is no longer removed", n)
 			}
 		}
 		if img.Membership == nil || len(img.Membership.Nodes) == 0 {
@@ -204,11 +202,11 @@ func TestRosterLaws(t *testing.T) {
 		changed.Nodes[0].AgentAddress += "x"
 		img.Membership = &changed
 		if state.New().Restore(img) == nil {
-			t.Fatal("a changed roster was restored")
+			t.Fatal("Restore accepted a tampered membership")
 		}
 		img.Membership = nil
 		if state.New().Restore(img) == nil {
-			t.Fatal("a missing roster was restored")
+			t.Fatal("Restore accepted a missing membership")
 		}
 	})
 }
