@@ -1,8 +1,10 @@
-// Package admission decides on the leader what of a batch goes into the log. It
-// freezes what Apply may not find out by itself: who is calling, at what time,
-// and how much of it. What is state (membership, pact versions, writers, stamps
-// against the entry's time, seqs) Apply decides again, and every final refusal is
-// Apply's, in the log; admission only turns away, consuming nothing.
+// Package admission turns agents' requests into log commands on the leader. It makes the decisions
+// that the deterministic state machine cannot: it attaches the caller's identity, enforces rate
+// limits, paces floods and splits large batches.
+//
+// Call [Admission.Admit] or [Admission.AdmitReseed] for each batch of a stream, and [Pending.Wait]
+// for its result. A batch that admission rejects consumes no seq. Every refusal that consumes one
+// is decided by package state, which also checks membership and the epoch again.
 package admission
 
 import (
@@ -19,121 +21,119 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Waits that are told to agents, where nothing better is known.
+// Delays after which agents should retry.
 const (
 	retryLeader = 100 * time.Millisecond
 	retryBusy   = 50 * time.Millisecond
 	retryEpoch  = time.Second
 	retryDisk   = 5 * time.Second
-	// A member becomes newer when an operator replaces it, and the leader hears of
-	// that within a heartbeat or two.
+	// The leader learns of an upgraded member within a few heartbeats.
 	retryUpgrade = time.Second
 )
 
-// Log is what admission needs of the replica.
+// Log is the part of a replica that admission uses.
 type Log interface {
-	// ProposeAsync queues c and returns at once; what is started first is applied first.
-	// Errors are those of package replica.
+	// ProposeAsync queues c and returns immediately. Commands of one flow are applied in the order
+	// in which they were queued. Errors are those of package replica.
 	ProposeAsync(c command.Command) (wait func(context.Context) (state.CommandResult, error), err error)
-	// Leader names the node that leads, "" if none is known.
+	// Leader returns the name of the leader, or "" if it is unknown.
 	Leader() string
 }
 
-// State is what admission reads.
+// State is the part of the state machine that admission reads.
 type State interface {
 	Hub() (command.HubID, crdt.Epoch)
 	Pact(name crdt.Pact) (state.PactInfo, error)
 }
 
-// Config of an Admission. All fields are needed.
+// Config configures an Admission. All fields are required.
 type Config struct {
 	Log   Log
 	State State
 	Now   func() time.Time
-	// Self is this node's name; AgentAddress tells where agents reach a node, ""
-	// if that is not known.
+	// Self is the name of this node. AgentAddress returns the address at which agents reach a node,
+	// or "" if it is unknown.
 	Self         string
 	AgentAddress func(node string) string
-	// SiteRate is the limit of one site in one pact that sets none itself, Pact that of
-	// each pact as a whole.
+	// SiteRate limits each site in a pact that sets no limit itself. PactRate limits each pact as a
+	// whole.
 	SiteRate, PactRate Rate
-	// FloodPercent is for how much of the time the log may be busy with floods beside
-	// a quiet pact, from 1 on; 100: they are not paced.
+	// FloodPercent is the share of the log's time, from 1 to 100, that floods may use while another
+	// pact is active. 100 disables pacing.
 	FloodPercent int
-	// OnPublishResult is told each answer as it is given; it must not wait.
+	// OnPublishResult is called with the result of each published batch. It must not block.
 	OnPublishResult func(wire.BatchResult)
-	// OnReseedResult is told each answer to an offer, without the result for its end, and
-	// whether that was taken. It must not wait.
-	OnReseedResult func(answer wire.BatchResult, completed bool)
+	// OnReseedResult is called with the result of each reseed batch, without the result for its
+	// end. completed reports whether an end was applied. It must not block.
+	OnReseedResult func(response wire.BatchResult, completed bool)
 }
 
-// Admission of one node. Safe for concurrent use.
+// Admission admits the requests to one node. It is safe for concurrent use.
 type Admission struct {
-	cfg      Config
-	quotas   *quotas
-	loads    *loads
-	lane     *lane
-	waste    waste
-	accepted acceptances
+	cfg        Config
+	quotas     *quotas
+	floods     *floodDetector
+	pacer      *pacer
+	rejections rejections
+	accepted   acceptances
 }
 
-// New returns the admission of a node, whether it leads or not.
+// New returns an Admission. On a follower, it redirects agents to the leader.
 func New(cfg Config) *Admission {
 	return &Admission{
 		cfg: cfg, quotas: newQuotas(), accepted: newAcceptances(),
-		loads: newLoads(), lane: newLane(cfg.Log, cfg.FloodPercent), waste: waste{of: map[identity.Agent]bucket{}},
+		floods: newFloodDetector(), pacer: newPacer(cfg.Log, cfg.FloodPercent), rejections: rejections{byAgent: map[identity.Agent]bucket{}},
 	}
 }
 
-// Pending is a batch that was admitted or turned away.
+// Pending is a batch whose result may not be known yet.
 type Pending struct {
-	admission *Admission
-	batch     uint64
-	results   []wire.OpResult
-	parts     []part
-	retry     time.Duration
-	leader    string
-	offered   int         // registers among results, if it is an offer
-	offer     bool        // and not a batch
-	end       func() bool // starts the part that completes an offer, nil if it is started
+	admission  *Admission
+	batch      uint64
+	results    []wire.OpResult
+	parts      []part
+	retry      time.Duration
+	leader     string
+	registers  int // number of reseeded registers
+	isReseed   bool
+	proposeEnd func() bool // proposes the deferred last command of a reseed, or nil
 }
 
-// part is a run of the batch's ops that went into the log as one command.
+// part is a range of the batch's ops that was proposed as one command.
 type part struct {
 	from int
-	wait outcome
+	wait waitFunc
 }
 
-// Admit starts what of b may go into the log, and returns at once unless b is
-// part of a flood: that goes through the lane first, and meanwhile nothing more of
-// its stream is read. Batches of one caller must be admitted in the order sent,
-// by one goroutine.
-func (a *Admission) Admit(ctx context.Context, who identity.Agent, b wire.Batch) *Pending {
+// Admit proposes a batch or rejects it. It returns immediately unless the batch is part of a flood;
+// then it blocks while the batch is paced, which keeps the caller from reading the stream. A
+// stream's batches must be admitted in order by one goroutine.
+func (a *Admission) Admit(ctx context.Context, agent identity.Agent, b wire.Batch) *Pending {
 	p := &Pending{admission: a, batch: b.ID, results: make([]wire.OpResult, len(b.Ops))}
 	bytes := 0
 	for i := range b.Ops {
 		bytes += wire.OpBytes(&b.Ops[i])
 	}
-	defer p.countWaste(who, bytes)
-	if p.forged(who, b.Ops) {
+	defer p.countIfRejected(agent, bytes)
+	if p.refuseForged(agent, b.Ops) {
 		return p
 	}
-	if reason, retry := a.mayTake(who, b.Pact, b.Epoch, len(b.Ops), bytes); reason != "" {
-		p.turnAway(0, reason, retry)
+	if reason, retry := a.takeQuota(agent, b.Pact, b.Epoch, len(b.Ops), bytes); reason != "" {
+		p.reject(0, reason, retry)
 		return p
 	}
-	whole := command.Publish{
-		Site: who.Site, Agent: who.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
+	complete := command.Publish{
+		Site: agent.Site, Agent: agent.Name, Pact: b.Pact, Epoch: b.Epoch, After: b.After, Ops: b.Ops,
 	}
-	road, err := a.road(ctx, quotaKey{b.Pact, who.Site}, bytes)
+	route, err := a.route(ctx, quotaKey{b.Pact, agent.Site}, bytes)
 	if err != nil {
-		p.failed(0, err)
+		p.rejectForError(0, err)
 		return p
 	}
-	defer road.leave()
+	defer route.release()
 	from := 0
-	for _, c := range whole.Split(road.bytesMax) {
-		if !p.start(road, c, from) {
+	for _, c := range complete.Split(route.maxBytes) {
+		if !p.propose(route, c, from) {
 			return p
 		}
 		from += len(c.Ops)
@@ -141,41 +141,42 @@ func (a *Admission) Admit(ctx context.Context, who identity.Agent, b wire.Batch)
 	return p
 }
 
-// road counts a batch that may be taken, and finds its way into the log. Loads and
-// waste go by the clock that their waits go by, not by Config.Now.
-func (a *Admission) road(ctx context.Context, key quotaKey, bytes int) (road, error) {
-	if a.cfg.FloodPercent < 100 && a.loads.floods(time.Now(), key, bytes) {
-		return a.lane.enter(ctx, key.pact)
+// route counts a batch toward flood detection and chooses how to propose it. Like Throttle, it uses
+// the real clock instead of Config.Now, because it really waits.
+func (a *Admission) route(ctx context.Context, key quotaKey, bytes int) (route, error) {
+	if a.cfg.FloodPercent < 100 && a.floods.observe(time.Now(), key, bytes) {
+		return a.pacer.acquire(ctx, key.pact)
 	}
-	return straight(a.cfg.Log), nil
+	return directRoute(a.cfg.Log), nil
 }
 
-// countWaste holds a batch against its sender if nothing of it went into the log.
-func (p *Pending) countWaste(who identity.Agent, bytes int) {
+// countIfRejected counts a batch against its sender if none of it was proposed.
+func (p *Pending) countIfRejected(agent identity.Agent, bytes int) {
 	if len(p.parts) == 0 {
-		p.admission.waste.add(time.Now(), who, bytes)
+		p.admission.rejections.add(time.Now(), agent, bytes)
 	}
 }
 
-// start puts a command into the log that answers the results from an index on.
-func (p *Pending) start(by road, c command.Command, from int) bool {
-	wait, err := by.start(c)
+// propose proposes the command for the ops starting at index from, and reports whether it was
+// queued.
+func (p *Pending) propose(via route, c command.Command, from int) bool {
+	wait, err := via.propose(c)
 	if err != nil {
-		p.failed(from, err)
+		p.rejectForError(from, err)
 		return false
 	}
 	p.parts = append(p.parts, part{from, wait})
 	return true
 }
 
-// forged answers a batch that holds ops of another author than the caller. Such
-// an op is refused without a trace in the log, or anybody could fill it in the
-// name of others; its neighbours may come again without it.
-func (p *Pending) forged(who identity.Agent, ops []crdt.Op) bool {
+// refuseForged reports whether the batch contains ops whose author is not the caller, and sets the
+// results for that case. Forged ops are refused without a log entry, so that no agent can fill the
+// log under another's name. The other ops can be resent.
+func (p *Pending) refuseForged(agent identity.Agent, ops []crdt.Op) bool {
 	found := false
 	for i := range ops {
 		p.results[i] = wire.OpResult{Outcome: wire.OutcomeRetry, Reason: wire.ReasonAuthorForged}
-		if author := ops[i].Author; author.Site != who.Site || author.Agent != who.Name {
+		if author := ops[i].Author; author.Site != agent.Site || author.Agent != agent.Name {
 			p.results[i].Outcome = wire.OutcomeRefused
 			found = true
 		}
@@ -183,9 +184,10 @@ func (p *Pending) forged(who identity.Agent, ops []crdt.Op) bool {
 	return found
 }
 
-// mayTake says why a number of ops, or of offered registers, cannot be taken now.
-func (a *Admission) mayTake(who identity.Agent, pact crdt.Pact, in crdt.Epoch, ops, bytes int) (wire.Reason, time.Duration) {
-	info, reason := a.member(who, pact, in)
+// takeQuota checks membership and takes quota for a batch. If that fails, it returns the reason and
+// the delay before a retry.
+func (a *Admission) takeQuota(agent identity.Agent, pact crdt.Pact, requested crdt.Epoch, ops, bytes int) (wire.Reason, time.Duration) {
+	info, reason := a.lookupPact(agent, pact, requested)
 	if reason != "" {
 		return reason, retryEpoch
 	}
@@ -196,64 +198,65 @@ func (a *Admission) mayTake(who identity.Agent, pact crdt.Pact, in crdt.Epoch, o
 	if n := info.Pact.Limits.BytesPerSecond; n > 0 {
 		site.Bytes = n
 	}
-	return a.quotas.take(a.cfg.Now(), quotaKey{pact, who.Site}, site, a.cfg.PactRate, ops, bytes)
+	return a.quotas.take(a.cfg.Now(), quotaKey{pact, agent.Site}, site, a.cfg.PactRate, ops, bytes)
 }
 
-// member finds a pact that the caller takes part in, in an epoch.
-func (a *Admission) member(who identity.Agent, pact crdt.Pact, in crdt.Epoch) (state.PactInfo, wire.Reason) {
+// lookupPact returns the pact if the epoch is current and the caller is a member.
+func (a *Admission) lookupPact(agent identity.Agent, pact crdt.Pact, requested crdt.Epoch) (state.PactInfo, wire.Reason) {
 	_, epoch := a.cfg.State.Hub()
-	if in != epoch {
+	if requested != epoch {
 		return state.PactInfo{}, wire.ReasonEpochChanged
 	}
 	info, err := a.cfg.State.Pact(pact)
 	switch {
 	case err != nil:
 		return info, wire.ReasonPactUnknown
-	case !info.Pact.IsMember(who.Site):
+	case !info.Pact.IsMember(agent.Site):
 		return info, wire.ReasonPactNotMember
 	}
 	return info, ""
 }
 
-// turnAway answers everything from an op on with retry.
-func (p *Pending) turnAway(from int, reason wire.Reason, retry time.Duration) {
+// reject sets the results starting at index from to OutcomeRetry.
+func (p *Pending) reject(from int, reason wire.Reason, retry time.Duration) {
 	for i := from; i < len(p.results); i++ {
 		p.results[i] = wire.OpResult{Outcome: wire.OutcomeRetry, Reason: reason}
 	}
 	p.retry = max(p.retry, retry)
 }
 
-// failed answers what the log did not take, or lost sight of.
-func (p *Pending) failed(from int, err error) {
+// rejectForError rejects the ops starting at index from with the reason that matches an error of
+// the log.
+func (p *Pending) rejectForError(from int, err error) {
 	cfg := &p.admission.cfg
 	switch {
 	case errors.Is(err, replica.ErrDisputed):
-		p.turnAway(from, wire.ReasonHubReadonly, retryEpoch)
+		p.reject(from, wire.ReasonHubReadonly, retryEpoch)
 	case errors.Is(err, replica.ErrBusy):
-		p.turnAway(from, wire.ReasonHubBusy, retryBusy)
+		p.reject(from, wire.ReasonHubBusy, retryBusy)
 	case errors.Is(err, replica.ErrUnsupportedCommand):
-		p.turnAway(from, wire.ReasonMemberOutdated, retryUpgrade)
+		p.reject(from, wire.ReasonMemberOutdated, retryUpgrade)
 	case errors.Is(err, disk.ErrLow):
-		p.turnAway(from, wire.ReasonHubDiskLow, retryDisk)
+		p.reject(from, wire.ReasonHubDiskLow, retryDisk)
 	case errors.Is(err, replica.ErrNotLeader):
 		leader := cfg.Log.Leader()
 		if p.leader = cfg.AgentAddress(leader); leader != "" && leader != cfg.Self && p.leader != "" {
-			p.turnAway(from, wire.ReasonLeaderMoved, 0)
+			p.reject(from, wire.ReasonLeaderMoved, 0)
 			return
 		}
 		p.leader = ""
-		p.turnAway(from, wire.ReasonLeaderNone, retryLeader)
+		p.reject(from, wire.ReasonLeaderNone, retryLeader)
 	default:
-		p.turnAway(from, wire.ReasonLeaderLost, retryLeader)
+		p.reject(from, wire.ReasonLeaderLost, retryLeader)
 	}
 }
 
-// settle answers the results of a part up to end, and reports whether its outcome
-// is known. Later parts may be applied where it is not.
-func (p *Pending) settle(ctx context.Context, part part, end int) bool {
+// awaitPart stores the results of one part, up to index end, and reports whether its outcome is
+// known. Later parts may be applied even if it is not.
+func (p *Pending) awaitPart(ctx context.Context, part part, end int) bool {
 	result, err := part.wait(ctx)
 	if err != nil {
-		p.failed(part.from, err)
+		p.rejectForError(part.from, err)
 		return false
 	}
 	for j := range result.Ops[:min(len(result.Ops), end-part.from)] {
@@ -265,31 +268,31 @@ func (p *Pending) settle(ctx context.Context, part part, end int) bool {
 	return true
 }
 
-// Wait returns the answer to the batch, one result per op, when everything that
-// went into the log is applied, or its outcome can no longer be known. The end of
-// an offer says that all of it is here, so that it goes into the log only when
-// everything before it was applied: any of that may be turned away from the queue.
-// Call it once.
+// Wait returns one result per op, once every proposed command has been applied or has failed. It
+// must be called once.
+//
+// The end of a reseed asserts that the hub has all of its registers, and any queued command may
+// still be dropped. Wait therefore proposes the end only after all earlier parts were applied.
 func (p *Pending) Wait(ctx context.Context) wire.BatchResult {
-	whole := true
+	complete := true
 	for i, part := range p.parts {
 		end := len(p.results)
 		if i+1 < len(p.parts) {
 			end = p.parts[i+1].from
 		}
-		whole = p.settle(ctx, part, end) && whole
+		complete = p.awaitPart(ctx, part, end) && complete
 	}
-	if p.end != nil && whole && p.end() {
-		p.settle(ctx, p.parts[len(p.parts)-1], len(p.results))
+	if p.proposeEnd != nil && complete && p.proposeEnd() {
+		p.awaitPart(ctx, p.parts[len(p.parts)-1], len(p.results))
 	}
-	answer := wire.BatchResult{
+	response := wire.BatchResult{
 		Batch: p.batch, Results: p.results, TimeMillis: p.admission.cfg.Now().UnixMilli(),
 		RetryAfter: p.retry, Leader: p.leader,
 	}
-	if p.offer {
-		p.tellOffered(answer)
+	if p.isReseed {
+		p.reportReseed(response)
 	} else {
-		p.admission.cfg.OnPublishResult(answer)
+		p.admission.cfg.OnPublishResult(response)
 	}
-	return answer
+	return response
 }

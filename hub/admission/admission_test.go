@@ -16,25 +16,25 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-var who = identity.Agent{Site: "acme", Name: "main"}
+var caller = identity.Agent{Site: "acme", Name: "main"}
 
-// fakeLog applies what it takes, up to a number of commands; then it fails.
+// fakeLog applies up to maxProposed commands and then fails.
 type fakeLog struct {
-	taken   []*command.Publish
-	takeMax int
-	err     error // of Start beyond takeMax
-	waitErr error
-	leader  string
+	proposed    []*command.Publish
+	maxProposed int
+	err         error // returned by ProposeAsync after that
+	waitErr     error
+	leader      string
 }
 
 func (l *fakeLog) Leader() string { return l.leader }
 
 func (l *fakeLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
-	if len(l.taken) == l.takeMax {
+	if len(l.proposed) == l.maxProposed {
 		return nil, l.err
 	}
 	publish := c.(*command.Publish)
-	l.taken = append(l.taken, publish)
+	l.proposed = append(l.proposed, publish)
 	return func(context.Context) (state.CommandResult, error) {
 		var out state.CommandResult
 		for i := range publish.Ops {
@@ -44,15 +44,15 @@ func (l *fakeLog) ProposeAsync(c command.Command) (func(context.Context) (state.
 	}, nil
 }
 
-type fakeState struct{ agreed *pact.Pact }
+type fakeState struct{ pact *pact.Pact }
 
 func (fakeState) Hub() (command.HubID, crdt.Epoch) { return command.HubID{1}, 7 }
 
 func (s fakeState) Pact(name crdt.Pact) (state.PactInfo, error) {
-	if name != s.agreed.Name {
+	if name != s.pact.Name {
 		return state.PactInfo{}, state.ErrPactUnknown
 	}
-	return state.PactInfo{Pact: s.agreed}, nil
+	return state.PactInfo{Pact: s.pact}, nil
 }
 
 func testConfig(log *fakeLog) Config {
@@ -70,10 +70,10 @@ func testConfig(log *fakeLog) Config {
 }
 
 func admit(log *fakeLog, b wire.Batch) wire.BatchResult {
-	return New(testConfig(log)).Admit(context.Background(), who, b).Wait(context.Background())
+	return New(testConfig(log)).Admit(context.Background(), caller, b).Wait(context.Background())
 }
 
-// batchOf has ops of 60 kB, so that four of them fill an entry.
+// batchOf returns n ops of 60 kB each, so that four fill an entry.
 func batchOf(n int) wire.Batch {
 	b := wire.Batch{ID: 5, Pact: "tickets", Epoch: 7}
 	for i := range n {
@@ -85,16 +85,16 @@ func batchOf(n int) wire.Batch {
 	return b
 }
 
-func TestLargeBatchIsCut(t *testing.T) {
-	log := &fakeLog{takeMax: 100}
+func TestLargeBatchIsSplit(t *testing.T) {
+	log := &fakeLog{maxProposed: 100}
 	result := admit(log, batchOf(17))
-	if len(log.taken) < 4 {
-		t.Fatalf("%d commands for 1 MB", len(log.taken))
+	if len(log.proposed) < 4 {
+		t.Fatalf("%d commands for 1 MB", len(log.proposed))
 	}
 	next := crdt.Seq(1)
-	for i, c := range log.taken {
+	for i, c := range log.proposed {
 		if c.Ops[0].Seq != next || i > 0 && c.After.Seq != next-1 {
-			t.Fatalf("command %d begins at %d behind %d, want %d", i, c.Ops[0].Seq, c.After.Seq, next)
+			t.Fatalf("command %d starts at seq %d after %d, want %d", i, c.Ops[0].Seq, c.After.Seq, next)
 		}
 		if !command.NewBuilder(0, 0).Add(c) {
 			t.Fatalf("command %d does not fit an entry", i)
@@ -111,7 +111,7 @@ func TestLargeBatchIsCut(t *testing.T) {
 	}
 }
 
-func TestWhatTheLogDoesNotTake(t *testing.T) {
+func TestLogErrorsBecomeRetries(t *testing.T) {
 	for _, tc := range []struct {
 		name   string
 		log    *fakeLog
@@ -122,8 +122,8 @@ func TestWhatTheLogDoesNotTake(t *testing.T) {
 		{"election", &fakeLog{err: replica.ErrNotLeader}, wire.ReasonLeaderNone, ""},
 		{"elected, not yet caught up", &fakeLog{err: replica.ErrNotLeader, leader: "n1"}, wire.ReasonLeaderNone, ""},
 		{"full", &fakeLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
-		{"amid an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)}, wire.ReasonMemberOutdated, ""},
-		{"lost", &fakeLog{takeMax: 9, waitErr: fmt.Errorf("%w: x", replica.ErrOutcomeUnknown)}, wire.ReasonLeaderLost, ""},
+		{"during an upgrade", &fakeLog{err: fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)}, wire.ReasonMemberOutdated, ""},
+		{"lost", &fakeLog{maxProposed: 9, waitErr: fmt.Errorf("%w: x", replica.ErrOutcomeUnknown)}, wire.ReasonLeaderLost, ""},
 		{"stopped", &fakeLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
 	} {
 		result := admit(tc.log, batchOf(3))
@@ -135,21 +135,21 @@ func TestWhatTheLogDoesNotTake(t *testing.T) {
 	}
 }
 
-// The log takes the first part of a batch and not the rest.
-func TestHalfTaken(t *testing.T) {
-	result := admit(&fakeLog{takeMax: 1, err: replica.ErrBusy}, batchOf(8))
+// The log accepts the first part of a batch and rejects the rest.
+func TestPartlyProposedBatch(t *testing.T) {
+	result := admit(&fakeLog{maxProposed: 1, err: replica.ErrBusy}, batchOf(8))
 	first, last := result.Results[0], result.Results[7]
 	if first.Outcome != wire.OutcomeApplied || last.Outcome != wire.OutcomeRetry || last.Reason != wire.ReasonHubBusy {
 		t.Fatalf("first %+v, last %+v", first, last)
 	}
 }
 
-func TestForgedNeighbours(t *testing.T) {
+func TestForgedOpRejectsBatch(t *testing.T) {
 	b := batchOf(3)
 	b.Ops[1].Author.Site = "globex"
-	log := &fakeLog{takeMax: 9}
+	log := &fakeLog{maxProposed: 9}
 	result := admit(log, b)
-	if len(log.taken) != 0 {
+	if len(log.proposed) != 0 {
 		t.Fatal("a forged op reached the log")
 	}
 	for i, want := range []wire.Outcome{wire.OutcomeRetry, wire.OutcomeRefused, wire.OutcomeRetry} {

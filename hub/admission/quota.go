@@ -8,19 +8,18 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Rate bounds ops and their bytes (wire.OpBytes) per second.
+// Rate is a limit on ops and bytes (see wire.OpBytes) per second.
 type Rate struct{ Ops, Bytes int }
 
-// quotas limits each site in each pact, and each pact. Only members come this
-// far, so there is at most one entry for every member of every pact; one whose
-// bucket is full again is as good as none and is forgotten.
+// quotas holds the rate limiters of pacts and their members. Only members get this far, which
+// bounds the number of entries. Entries whose buckets are full are dropped.
 type quotas struct {
 	mu      sync.Mutex
 	entries map[quotaKey]*quota
-	sweepAt int // entries at which to look for some to forget
+	sweepAt int // number of entries that triggers the next sweep
 }
 
-// quotaKey names one member of a pact, or with no site the pact.
+// quotaKey identifies a member of a pact, or the whole pact if site is empty.
 type quotaKey struct {
 	pact crdt.Pact
 	site crdt.Site
@@ -28,24 +27,24 @@ type quotaKey struct {
 
 type quota struct{ ops, bytes bucket }
 
-const sweepMin = 64
+const minSweepEntries = 64
 
-func newQuotas() *quotas { return &quotas{entries: map[quotaKey]*quota{}, sweepAt: sweepMin} }
+func newQuotas() *quotas { return &quotas{entries: map[quotaKey]*quota{}, sweepAt: minSweepEntries} }
 
-// A burst is two seconds' worth, and never less than the largest batch, or a few
-// of them for a whole pact.
+// The burst size is two seconds of the rate, but at least one full batch for a site and pactBatches
+// for a pact.
 const (
 	burstSeconds = 2
 	pactBatches  = 4
 )
 
-// take uses what a batch takes of its site's and its pact's quotas, or nothing,
-// and says which is used up and how long to wait for it.
+// take takes a batch's tokens from both the site's and the pact's quota. If either is exhausted it
+// takes nothing, and returns the reason and the time to wait.
 func (q *quotas) take(now time.Time, key quotaKey, site, pact Rate, ops, bytes int) (wire.Reason, time.Duration) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
 	if len(q.entries) >= q.sweepAt {
-		q.sweep(now) // before either entry is had: a sweep forgets one that is still empty
+		q.sweep(now) // must come first, since it would drop a new entry
 	}
 	one, all := q.entry(key), q.entry(quotaKey{pact: key.pact})
 	opsWait := max(
@@ -63,8 +62,8 @@ func (q *quotas) take(now time.Time, key quotaKey, site, pact Rate, ops, bytes i
 		return wire.ReasonQuotaBytes, bytesWait
 	}
 	for _, taken := range []*quota{one, all} {
-		taken.ops.taken += float64(ops)
-		taken.bytes.taken += float64(bytes)
+		taken.ops.proposed += float64(ops)
+		taken.bytes.proposed += float64(bytes)
 	}
 	return "", 0
 }
@@ -78,54 +77,53 @@ func (q *quotas) entry(key quotaKey) *quota {
 	return e
 }
 
-// sweep forgets who has nothing taken. It looks again when twice as many are
-// there, so it costs each new entry a constant.
+// sweep drops idle entries. It runs again when their number has doubled, so its amortized cost is
+// constant.
 func (q *quotas) sweep(now time.Time) {
 	for key, e := range q.entries {
 		if e.ops.idle(now) && e.bytes.idle(now) {
 			delete(q.entries, key)
 		}
 	}
-	q.sweepAt = max(sweepMin, 2*len(q.entries))
+	q.sweepAt = max(minSweepEntries, 2*len(q.entries))
 }
 
-// bucket is a token bucket that is described by what was taken from it and has
-// not flowed back. The zero bucket is full.
+// bucket is a token bucket, represented by the number of tokens missing from it. The zero value is
+// full.
 type bucket struct {
-	taken     float64
+	proposed  float64
 	perSecond int
 	at        time.Time
 }
 
-// wait lets tokens flow back until now at perSecond, and returns how long it
-// takes until n more may be taken. A burst is never less than burstMin.
-func (b *bucket) wait(now time.Time, perSecond, burstMin, n int) time.Duration {
-	b.flow(now)
+// wait refills the bucket and returns the time until n tokens are available. The burst size is at
+// least minBurst.
+func (b *bucket) wait(now time.Time, perSecond, minBurst, n int) time.Duration {
+	b.refill(now)
 	b.perSecond = perSecond
-	burst := float64(max(burstMin, n, burstSeconds*perSecond))
-	excess := b.taken + float64(n) - burst
+	burst := float64(max(minBurst, n, burstSeconds*perSecond))
+	excess := b.proposed + float64(n) - burst
 	if excess <= 0 {
 		return 0
 	}
-	back := max(0, b.at.Sub(now)) // a clock that went back must come forward again first
+	back := max(0, b.at.Sub(now)) // if the clock went back, it must catch up first
 	return max(time.Millisecond, back+time.Duration(excess/float64(max(1, perSecond))*float64(time.Second)))
 }
 
-// flow lets flow back what was taken. A clock that goes back gives nothing, nor
-// does it when it comes forward again over time that was counted.
-func (b *bucket) flow(now time.Time) {
+// refill adds the tokens accrued until now. If the clock goes back, no interval is counted twice.
+func (b *bucket) refill(now time.Time) {
 	passed := now.Sub(b.at)
 	if passed <= 0 {
 		return
 	}
 	if !b.at.IsZero() {
-		b.taken = max(0, b.taken-passed.Seconds()*float64(b.perSecond))
+		b.proposed = max(0, b.proposed-passed.Seconds()*float64(b.perSecond))
 	}
 	b.at = now
 }
 
-// idle reports whether the bucket is full at now.
+// idle refills the bucket and reports whether it is full.
 func (b *bucket) idle(now time.Time) bool {
-	b.flow(now)
-	return b.taken == 0
+	b.refill(now)
+	return b.proposed == 0
 }

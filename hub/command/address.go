@@ -8,17 +8,15 @@ import (
 	"strings"
 )
 
-// MaxAddressBytes bounds an address: a DNS name, a colon and a port.
+// MaxAddressBytes is the longest address: a DNS name, a colon and a port.
 const MaxAddressBytes = 253 + 1 + 5
 
 // ErrAddress is wrapped by every error of CheckAddress.
 var ErrAddress = errors.New("malformed address")
 
-// CheckAddress reports why address is not one that a node may be known by:
-// NAME:PORT, where NAME is a DNS name in lower case. What is known of a node
-// outlives its place in a network, so an IP address is refused. Loopback
-// addresses alone are taken (127.0.0.0/8, [::1]): they never move, and nobody on
-// another machine can mistake them for a place to go to.
+// CheckAddress validates the address of a hub node. It must be NAME:PORT with a lowercase DNS name.
+// IP addresses are rejected because the address is stored permanently and a node may move. Loopback
+// addresses are allowed, for hubs that run on one machine.
 func CheckAddress(address string) error {
 	colon := strings.LastIndexByte(address, ':')
 	if len(address) > MaxAddressBytes || colon < 0 {
@@ -34,35 +32,35 @@ func CheckAddress(address string) error {
 		case ip.Zone() != "" || ip.Is6() != (host != literal):
 			return fmt.Errorf("%w: %q", ErrAddress, address)
 		case !ip.IsLoopback():
-			return fmt.Errorf("%w: %q is an IP address: name the node in DNS, so that it can move", ErrAddress, address)
+			return fmt.Errorf("%w: %q is an IP address: use a DNS name, so that the node can move", ErrAddress, address)
 		}
 		return nil
 	}
-	return checkName(host)
+	return checkHostName(host)
 }
 
-// IsLoopback reports whether a checked address can be reached from its own machine only.
+// IsLoopback reports whether a valid address is reachable only from the same machine.
 func IsLoopback(address string) bool {
 	host := address[:strings.LastIndexByte(address, ':')]
 	ip, err := netip.ParseAddr(strings.TrimSuffix(strings.TrimPrefix(host, "["), "]"))
 	return host == "localhost" || err == nil && ip.IsLoopback()
 }
 
-// checkName is for host names as DNS has them, RFC 1123. The last label is no
-// number: 1.2.3 would be read as an address by some.
-func checkName(host string) error {
+// checkHostName validates an RFC 1123 host name. The last label must not be numeric, since some
+// resolvers parse 1.2.3 as an IP address.
+func checkHostName(host string) error {
 	if len(host) > 253 {
-		return fmt.Errorf("%w: a name of %d bytes, limit 253", ErrAddress, len(host))
+		return fmt.Errorf("%w: host name has %d bytes, limit 253", ErrAddress, len(host))
 	}
 	labels := strings.Split(host, ".")
 	for _, l := range labels {
 		if l == "" || len(l) > 63 || l[0] == '-' || l[len(l)-1] == '-' ||
 			strings.Trim(l, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" {
-			return fmt.Errorf("%w: %q is no DNS name in lower case", ErrAddress, host)
+			return fmt.Errorf("%w: %q is not a lowercase DNS name", ErrAddress, host)
 		}
 	}
 	if strings.Trim(labels[len(labels)-1], "0123456789") == "" {
-		return fmt.Errorf("%w: %q is no DNS name", ErrAddress, host)
+		return fmt.Errorf("%w: %q is not a DNS name", ErrAddress, host)
 	}
 	return nil
 }

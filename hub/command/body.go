@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/hub/codec"
 )
 
-const uint64Max = 1<<64 - 1
+const maxUint64 = 1<<64 - 1
 
-// appendCommand appends kind, length of the body (four bytes, big-endian), body.
+// appendCommand appends the kind, the body length (4 bytes, big-endian) and the body.
 func appendCommand(b []byte, c Command) []byte {
 	b = append(b, byte(c.Kind()), 0, 0, 0, 0)
 	at := len(b)
@@ -28,13 +28,13 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 	}
 	body := codec.NewReader(r.Take(size))
 	if !r.Ok() {
-		return nil, fmt.Errorf("%w: %s command is cut off", ErrMalformed, kind)
+		return nil, fmt.Errorf("%w: %s command is truncated", ErrMalformed, kind)
 	}
 	var c Command
 	var err error
 	switch kind {
 	case KindBootstrap:
-		c = readFound(body)
+		c = readBootstrap(body)
 	case KindFork:
 		c = &Fork{Parent: crdt.Epoch(body.Fixed64()), Child: crdt.Epoch(body.Fixed64())}
 	case KindPutPact:
@@ -50,9 +50,9 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 	case KindTally:
 		c, err = readTally(body)
 	case KindReseed:
-		c, err = readOffer(body)
+		c, err = readReseed(body)
 	case KindAcceptPact:
-		c = readOfferPact(body)
+		c = readAcceptPact(body)
 	default:
 		return nil, fmt.Errorf("%w: %s", ErrKind, kind)
 	}
@@ -65,13 +65,13 @@ func (d *Decoder) readCommand(r *codec.Reader) (Command, error) {
 	return c, nil
 }
 
-// bodyFormat reads the first byte of a body that can grow.
-func bodyFormat(r *codec.Reader, kind Kind, known byte) error {
+// readBodyFormat reads and checks the version byte that starts some bodies.
+func readBodyFormat(r *codec.Reader, kind Kind, known byte) error {
 	switch format := r.Byte(); {
 	case format > known:
-		return fmt.Errorf("%w: %s command of format %d, known up to %d", ErrNewer, kind, format, known)
+		return fmt.Errorf("%w: %s command has format %d, newest supported is %d", ErrNewer, kind, format, known)
 	case format == 0:
-		return fmt.Errorf("%w: %s command of format 0", ErrMalformed, kind)
+		return fmt.Errorf("%w: %s command has format 0", ErrMalformed, kind)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (c *Bootstrap) appendBody(b []byte) []byte {
 	return codec.AppendFixed64(append(b, c.Hub[:]...), uint64(c.Epoch))
 }
 
-func readFound(r *codec.Reader) *Bootstrap {
+func readBootstrap(r *codec.Reader) *Bootstrap {
 	c := new(Bootstrap)
 	copy(c.Hub[:], r.Take(len(c.Hub)))
 	c.Epoch = crdt.Epoch(r.Fixed64())
@@ -104,7 +104,7 @@ func (c *Publish) appendBody(b []byte) []byte {
 	return b
 }
 
-// appendHead appends everything before the ops.
+// appendHead appends the fields that precede the ops.
 func (c *Publish) appendHead(b []byte) []byte {
 	b = codec.AppendBytes(b, c.Site)
 	b = codec.AppendBytes(b, c.Agent)
@@ -113,7 +113,7 @@ func (c *Publish) appendHead(b []byte) []byte {
 	return appendOpID(b, c.After)
 }
 
-// opHeader is the length before each op.
+// opHeader is the size of the length prefix of each op.
 const opHeader = 4
 
 func appendOp(b []byte, o *crdt.Op) []byte {
@@ -124,9 +124,8 @@ func appendOp(b []byte, o *crdt.Op) []byte {
 	return b
 }
 
-// takeOp takes the canonical bytes of one op off the front of what appendOp
-// wrote; false if b is something else.
-func takeOp(b []byte) (op, rest []byte, ok bool) {
+// cutOp splits the first op that appendOp wrote from the front of b.
+func cutOp(b []byte) (op, rest []byte, ok bool) {
 	if len(b) < opHeader {
 		return nil, nil, false
 	}
@@ -138,8 +137,8 @@ func takeOp(b []byte) (op, rest []byte, ok bool) {
 	return b[opHeader:end:end], b[end:], true
 }
 
-// All yields each op and its canonical bytes, in order. The bytes are those of
-// the entry, if c was decoded, and otherwise valid until the next op.
+// All yields each op with its canonical encoding, in order. The bytes alias the entry if c was
+// decoded; otherwise they are valid only until the next iteration.
 func (c *Publish) All() iter.Seq2[*crdt.Op, []byte] {
 	return func(yield func(*crdt.Op, []byte) bool) {
 		rest := c.encoded
@@ -147,7 +146,7 @@ func (c *Publish) All() iter.Seq2[*crdt.Op, []byte] {
 		for i := range c.Ops {
 			op := &c.Ops[i]
 			if c.encoded != nil {
-				scratch, rest, _ = takeOp(rest)
+				scratch, rest, _ = cutOp(rest)
 			} else {
 				scratch = op.AppendCanonical(scratch[:0])
 			}
@@ -159,7 +158,7 @@ func (c *Publish) All() iter.Seq2[*crdt.Op, []byte] {
 }
 
 func (d *Decoder) readPublish(r *codec.Reader) (*Publish, error) {
-	c := d.publish()
+	c := d.nextPublish()
 	*c = Publish{
 		Site:  crdt.Site(r.String(crdt.NameBytesMax)),
 		Agent: crdt.AgentName(r.String(crdt.NameBytesMax)),
@@ -170,9 +169,9 @@ func (d *Decoder) readPublish(r *codec.Reader) (*Publish, error) {
 	c.encoded = r.Take(r.Len())
 	first := len(d.ops)
 	for rest := c.encoded; len(rest) > 0; {
-		b, after, ok := takeOp(rest)
+		b, after, ok := cutOp(rest)
 		if !ok {
-			return nil, fmt.Errorf("%w: publish command: an op is cut off", ErrMalformed)
+			return nil, fmt.Errorf("%w: publish command: an op is truncated", ErrMalformed)
 		}
 		d.ops = append(d.ops, crdt.Op{})
 		if err := d.names.DecodeOp(&d.ops[len(d.ops)-1], b); err != nil {
@@ -184,8 +183,8 @@ func (d *Decoder) readPublish(r *codec.Reader) (*Publish, error) {
 	return c, nil
 }
 
-// readOp reads what appendOp wrote. Where r fails it says so, and the op means
-// nothing.
+// readOp reads an op written by appendOp. If r fails, it returns a zero op and no error, so the
+// caller must check r.
 func readOp(r *codec.Reader) (crdt.Op, error) {
 	var size int
 	if b := r.Take(4); b != nil {
@@ -198,19 +197,18 @@ func readOp(r *codec.Reader) (crdt.Op, error) {
 	return crdt.DecodeOp(b)
 }
 
-// Split cuts c into commands of at most bytesMax each (at least one op each), in
-// order, every one behind the one before. It encodes the ops; they are not
-// encoded again when the commands go into an entry.
-func (c *Publish) Split(bytesMax int) []*Publish {
-	bare := len(c.appendHead(nil)) + 256 // After grows by at most this
+// Split divides c into consecutive commands of at most maxBytes, each with at least one op. It
+// encodes the ops once, and the commands reuse that encoding.
+func (c *Publish) Split(maxBytes int) []*Publish {
+	overhead := len(c.appendHead(nil)) + 256 // allows for a longer After
 	var out []*Publish
 	part := *c
-	part.encoded = make([]byte, 0, min(bytesMax, opBytesUsual*len(c.Ops)))
+	part.encoded = make([]byte, 0, min(maxBytes, typicalOpBytes*len(c.Ops)))
 	first := 0
 	for i := range c.Ops {
 		at := len(part.encoded)
 		part.encoded = appendOp(part.encoded, &c.Ops[i])
-		if i > first && bare+len(part.encoded) > bytesMax {
+		if i > first && overhead+len(part.encoded) > maxBytes {
 			done := part
 			done.Ops, done.encoded = c.Ops[first:i], part.encoded[:at:at]
 			out = append(out, &done)
@@ -223,8 +221,8 @@ func (c *Publish) Split(bytesMax int) []*Publish {
 	return append(out, &part)
 }
 
-// opBytesUsual is a guess at the size of one encoded op.
-const opBytesUsual = 256
+// typicalOpBytes estimates the size of an encoded op.
+const typicalOpBytes = 256
 
 func (*Audit) appendBody(b []byte) []byte { return b }
 
@@ -240,29 +238,25 @@ func (d *PactDigest) append(b []byte) []byte {
 	return codec.AppendFixed64(b, d.Authors.Refused)
 }
 
-// appendOpID appends id; readOpID reads it.
 func appendOpID(b []byte, id crdt.OpID) []byte {
 	b = appendAuthor(b, id.Author)
 	return codec.AppendUvarint(b, uint64(id.Seq))
 }
 
-// readOpID reads what appendOpID wrote.
 func readOpID(r *codec.Reader) crdt.OpID {
-	return crdt.OpID{Author: readAuthor(r), Seq: crdt.Seq(r.Uvarint(uint64Max))}
+	return crdt.OpID{Author: readAuthor(r), Seq: crdt.Seq(r.Uvarint(maxUint64))}
 }
 
-// appendAuthor appends a; readAuthor reads it.
 func appendAuthor(b []byte, a crdt.Author) []byte {
 	b = codec.AppendBytes(b, a.Site)
 	b = codec.AppendBytes(b, a.Agent)
 	return codec.AppendUvarint(b, a.Incarnation)
 }
 
-// readAuthor reads what appendAuthor wrote.
 func readAuthor(r *codec.Reader) crdt.Author {
 	return crdt.Author{
 		Site:        crdt.Site(r.String(crdt.NameBytesMax)),
 		Agent:       crdt.AgentName(r.String(crdt.NameBytesMax)),
-		Incarnation: r.Uvarint(uint64Max),
+		Incarnation: r.Uvarint(maxUint64),
 	}
 }

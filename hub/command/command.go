@@ -1,5 +1,7 @@
-// Package command is the format of the hub's log: what the leader has frozen,
-// so that every replica applies exactly the same. The package is pure.
+// Package command defines the entries of the hub's Raft log and their binary encoding. An [Entry]
+// holds the leader's clock and a list of commands, which contain every nondeterministic input that
+// package state needs. The leader builds entries with a [Builder], and replicas read them with a
+// [Decoder]. The package does no I/O.
 package command
 
 import (
@@ -9,10 +11,10 @@ import (
 	"github.com/entente-sync/entente/crdt"
 )
 
-// Kind numbers the commands. The numbers are part of the format.
+// Kind identifies a type of command. The values are part of the format.
 type Kind uint8
 
-// Kinds.
+// The command kinds.
 const (
 	KindBootstrap  Kind = 1
 	KindFork       Kind = 2
@@ -36,8 +38,8 @@ func (k Kind) String() string {
 	return fmt.Sprintf("kind(%d)", uint8(k))
 }
 
-// Command is one of *Found, *Fork, *PutPact, *Publish, *Audit, *Offer, *AcceptPact,
-// *Node, *Token, *Tally. Commands are immutable once built.
+// Command is one of *Bootstrap, *Fork, *PutPact, *Publish, *Audit, *Reseed, *AcceptPact, *Node,
+// *Token and *Tally. Commands are immutable once built.
 type Command interface {
 	Kind() Kind
 	appendBody(b []byte) []byte
@@ -59,112 +61,106 @@ const (
 // is proposed. So far, all commands belong to the first version.
 func RequiredVersion(Command) FeatureVersion { return MinFeatureVersion }
 
-// HubID names a hub for ever. It is random; the zero one names none.
+// HubID is the permanent, random id of a hub.
 type HubID [16]byte
 
 // String returns 32 hexadecimal digits.
 func (id HubID) String() string { return hex.EncodeToString(id[:]) }
 
-// IsZero reports whether id names no hub.
+// IsZero reports whether id is unset.
 func (id HubID) IsZero() bool { return id == HubID{} }
 
-// Bootstrap is the first command of a new hub. It brings the randomness that Apply
-// may not make; the first one in the log counts, later ones are refused.
+// Bootstrap is the first command of a new hub. It carries the random ids that Apply cannot
+// generate. Later Bootstrap commands are refused.
 type Bootstrap struct {
 	Hub   HubID
 	Epoch crdt.Epoch
 }
 
-// Fork begins epoch Child as a copy of epoch Parent, in every pact at its head:
-// the first command after a hub was restored from a backup. It is refused unless
-// Parent is the current epoch.
+// Fork starts epoch Child as a continuation of epoch Parent at the head of every pact. It is the
+// first command after a restore from a backup, and is refused unless Parent is the current epoch.
 type Fork struct {
 	Parent crdt.Epoch
 	Child  crdt.Epoch
 }
 
-// PutPact brings the next version of a pact, or a new pact.
+// PutPact installs a new pact, or the next version of one, from the operator's configuration.
 type PutPact struct {
-	Document []byte // canonical bytes of package pact
+	Document []byte // canonical encoding of the pact
 }
 
-// Publish is one batch of one agent in one pact. Admission has authenticated
-// Site and Agent; everything else is as the agent sent it.
+// Publish is one batch of ops from one agent in one pact. Site and Agent are authenticated; all
+// other fields are as the agent sent them.
 type Publish struct {
 	Site  crdt.Site
 	Agent crdt.AgentName
 	Pact  crdt.Pact
-	Epoch crdt.Epoch // that the agent believes in
-	// After is the op before Ops[0] in the agent's outbox, across incarnations;
-	// zero for the very first.
+	Epoch crdt.Epoch // from the agent's handshake
+	// After is the op that precedes Ops[0] in the agent's outbox, possibly from an earlier
+	// incarnation. It is zero for the agent's first op.
 	After crdt.OpID
 	Ops   []crdt.Op
 
-	// encoded is the bytes of Ops in the body; nil in a command that was neither
-	// decoded nor split.
+	// encoded caches the encoding of Ops. It is set by decoding and by Split.
 	encoded []byte
 }
 
 // Audit makes every replica record its pact digests at this entry. A later Tally compares them.
 type Audit struct{}
 
-// PactDigest sums up one pact at one applied index.
+// PactDigest summarizes one pact at one log index.
 type PactDigest struct {
 	Pact    crdt.Pact
 	Version uint32
 	Head    crdt.Offset
-	// Registers is the digest of every current version, and their count.
+	// Registers is the multiset digest of all current versions.
 	Registers crdt.Multiset
-	// Authors sums up what is known of the authors.
-	Authors AuthorSum
+	Authors   AuthorSum
 }
 
-// AuthorSum is a check on the rows of a pact's authors: how many there are, and
-// the sums, modulo 2^64, of their newest seqs (seen and heard) and of their
-// refused ops.
+// AuthorSum is a checksum over a pact's authors: their number, the sum of their highest processed
+// and reseeded seqs, and the number of refused seqs. The sums wrap at 2^64.
 type AuthorSum struct {
 	Count, Seen, Refused uint64
 }
 
-// Reseed brings registers as one agent holds them, whoever wrote them, to a hub
-// that may have lost them. Admission has authenticated Site and Agent.
+// Reseed carries registers from an agent's inbox, by any author, to a hub that may have lost them.
+// Site and Agent are authenticated.
 type Reseed struct {
 	Site      crdt.Site
 	Agent     crdt.AgentName
 	Pact      crdt.Pact
-	Epoch     crdt.Epoch // of the hub that the agent talks to
+	Epoch     crdt.Epoch // from the agent's handshake
 	Registers []ReseedRegister
-	// Lineage is the ancestry of the epochs that they were read in, as their hubs
-	// told it; with the first part.
+	// Lineage is the ancestry of the epochs in which the registers were read. It is set in the
+	// first command of a reseed.
 	Lineage crdt.Lineage
-	End     *ReseedEnd // with the last part of an offer, else nil
+	End     *ReseedEnd // set in the last command of a reseed
 }
 
-// ReseedRegister is one register as its bearer read it from an older hub's feed. The
-// op of a conflict record has no seq.
+// ReseedRegister is a register as the agent read it from an earlier epoch's feed. The op of a
+// conflict record has seq 0.
 type ReseedRegister struct {
 	Op     crdt.Op
 	Origin crdt.Position
-	ReadAt crdt.Position // where its bearer read it; zero: where it was born
+	ReadAt crdt.Position // zero if equal to Origin
 }
 
-// ReseedEnd completes an offer.
+// ReseedEnd completes a reseed.
 type ReseedEnd struct {
-	// After is the op before the first that the agent has yet to publish: it and
-	// what came before it in the agent's outbox was answered by an older hub. Zero:
-	// nothing was.
+	// After is the last op of the agent's outbox that need not be published again, because an
+	// earlier epoch processed it. It is zero if there is none.
 	After crdt.OpID
-	// Cursors lists, for each epoch that the agent had read, how far it had read:
-	// together with the hub's own state what it offered is all of that.
+	// Cursors has the position up to which the agent had read each earlier epoch. After the reseed,
+	// the hub's state includes everything up to these positions.
 	Cursors []crdt.Position
 }
 
-// AcceptPact puts a version of a pact in force that all of its members hold.
+// AcceptPact installs a pact version that all of its members have accepted.
 type AcceptPact struct {
-	// Sites whose agents offered the document, sorted; admission has authenticated
-	// each of them.
+	// Sites lists the authenticated sites that accepted the document, sorted.
 	Sites    []crdt.Site
-	Document []byte // canonical bytes of package pact
+	Document []byte // canonical encoding of the pact
 }
 
 // Kind implements Command.

@@ -50,7 +50,7 @@ func entry() command.Entry {
 	}
 }
 
-// nodeEntry holds the commands about nodes, in every act.
+// nodeEntry returns an entry with every action of the Node and Token commands.
 func nodeEntry() command.Entry {
 	return command.Entry{
 		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
@@ -71,21 +71,21 @@ func nodeEntry() command.Entry {
 	}
 }
 
-// offers is an entry of what version 1 learned later.
-func offers() command.Entry {
-	birth, last := crdt.Position{Epoch: 0xe1, Offset: 300}, op(9, 1)
+// reseedEntry returns an entry with Reseed and AcceptPact commands.
+func reseedEntry() command.Entry {
+	origin, last := crdt.Position{Epoch: 0xe1, Offset: 300}, op(9, 1)
 	return command.Entry{
 		TimeMillis: 1_800_000_000_123, MaxDriftMillis: 60_000,
 		Commands: []command.Command{
 			&command.Reseed{
 				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2,
 				Lineage:   crdt.Lineage{{Child: 0xe1, Parent: 0xe0, At: 7, From: 200}},
-				Registers: []command.ReseedRegister{{Op: op(2, 3), Origin: birth}, {Op: op(3, 40), Origin: birth, ReadAt: crdt.Position{Epoch: 0xe3, Offset: 5}}},
+				Registers: []command.ReseedRegister{{Op: op(2, 3), Origin: origin}, {Op: op(3, 40), Origin: origin, ReadAt: crdt.Position{Epoch: 0xe3, Offset: 5}}},
 			},
 			&command.Reseed{
 				Site: "acme", Agent: "main", Pact: "tickets", Epoch: 0xe2, Registers: []command.ReseedRegister{},
 				End: &command.ReseedEnd{
-					After: last.ID(), Cursors: []crdt.Position{birth, {Epoch: 0xe0, Offset: 7}},
+					After: last.ID(), Cursors: []crdt.Position{origin, {Epoch: 0xe0, Offset: 7}},
 				},
 			},
 			&command.AcceptPact{Sites: []crdt.Site{"acme", "globex"}, Document: []byte("document")},
@@ -93,26 +93,25 @@ func offers() command.Entry {
 	}
 }
 
-// golden are the bytes that must stay readable.
+// golden returns the entry that each file in testdata encodes.
 func golden() map[string]command.Entry {
 	return map[string]command.Entry{
 		"entry-v1.hex": entry(), "entry-v1-nodes.hex": nodeEntry(),
-		"entry-v1-reseed.hex": offers(), "entry-v1-tally.hex": tallyEntry(),
+		"entry-v1-reseed.hex": reseedEntry(), "entry-v1-tally.hex": tallyEntry(),
 	}
 }
 
 func TestRoundTrip(t *testing.T) {
 	for name, e := range golden() {
 		got, err := command.Decode(e.Encode())
-		if err != nil || !reflect.DeepEqual(bare(got), e) {
+		if err != nil || !reflect.DeepEqual(withoutCache(got), e) {
 			t.Errorf("%s: got %+v (%v), want %+v", name, got, err, e)
 		}
 	}
 }
 
-// bare is e without the encoded bytes that decoding keeps of it, after comparing
-// them with the ops.
-func bare(e command.Entry) command.Entry {
+// withoutCache checks the cached encoding of each Publish in e, and then drops it.
+func withoutCache(e command.Entry) command.Entry {
 	for _, c := range e.Commands {
 		p, ok := c.(*command.Publish)
 		if !ok {
@@ -123,19 +122,19 @@ func bare(e command.Entry) command.Entry {
 				panic(fmt.Sprintf("op %s has other bytes in the entry", op.ID()))
 			}
 		}
-		command.Forget(p)
+		command.DropEncoded(p)
 	}
 	return e
 }
 
-// Bytes that version 1 wrote are read for ever, and written alike.
-func TestOldEntry(t *testing.T) {
+// The encoding of version 1 must not change.
+func TestGoldenEntries(t *testing.T) {
 	for name, e := range golden() {
-		t.Run(name, func(t *testing.T) { oldEntry(t, filepath.Join("testdata", name), e) })
+		t.Run(name, func(t *testing.T) { checkGolden(t, filepath.Join("testdata", name), e) })
 	}
 }
 
-func oldEntry(t *testing.T, file string, e command.Entry) {
+func checkGolden(t *testing.T, file string, e command.Entry) {
 	t.Helper()
 	if *update {
 		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(file, []byte(hex.EncodeToString(e.Encode())+"\n"), 0o644)); err != nil {
@@ -151,33 +150,33 @@ func oldEntry(t *testing.T, file string, e command.Entry) {
 		t.Fatal(err)
 	}
 	got, err := command.Decode(old)
-	if err != nil || !reflect.DeepEqual(bare(got), e) {
-		t.Fatalf("old bytes are read as %+v (%v)", got, err)
+	if err != nil || !reflect.DeepEqual(withoutCache(got), e) {
+		t.Fatalf("golden bytes decode to %+v (%v)", got, err)
 	}
 	if !bytes.Equal(e.Encode(), old) {
 		t.Fatal("the format changed without a new version")
 	}
 }
 
-// sealed gives b a right checksum, as a newer or a wrong program would.
-func sealed(b []byte) []byte { return binary.BigEndian.AppendUint32(b, codec.Checksum(b)) }
+// withChecksum appends a valid checksum to b.
+func withChecksum(b []byte) []byte { return binary.BigEndian.AppendUint32(b, codec.Checksum(b)) }
 
-func TestRefused(t *testing.T) {
+func TestDecodeRejectsInvalidEntries(t *testing.T) {
 	for name, e := range golden() {
-		t.Run(name, func(t *testing.T) { refused(t, e) })
+		t.Run(name, func(t *testing.T) { checkRejections(t, e) })
 	}
 }
 
-func refused(t *testing.T, e command.Entry) {
+func checkRejections(t *testing.T, e command.Entry) {
 	good := e.Encode()
 	body := good[:len(good)-4]
-	first := len(body) // where the commands begin
+	first := len(body) // start of the first command
 	for _, c := range e.Commands {
 		single := command.Entry{Commands: []command.Command{c}}
 		empty := command.Entry{}
 		first -= len(single.Encode()) - len(empty.Encode())
 	}
-	edited := func(f func(b []byte) []byte) []byte { return sealed(f(bytes.Clone(body))) }
+	edited := func(f func(b []byte) []byte) []byte { return withChecksum(f(bytes.Clone(body))) }
 	for _, c := range []struct {
 		name string
 		b    []byte
@@ -190,10 +189,10 @@ func refused(t *testing.T, e command.Entry) {
 		{"unknown command", edited(func(b []byte) []byte { b[first] = 99; return b }), command.ErrKind},
 		{"command cut off", edited(func(b []byte) []byte { return b[:len(b)-1] }), command.ErrMalformed},
 		{"command too long", edited(func(b []byte) []byte { b[first+4]++; return b }), command.ErrMalformed},
-		{"newer body", sealedNode(command.KindNode, 2, 1), command.ErrNewer},
-		{"body of format zero", sealedNode(command.KindToken, 0, 1), command.ErrMalformed},
-		{"node cut off", sealedNode(command.KindNode, 1, 4, 2, 'n'), command.ErrMalformed},
-		{"long reason", sealedNode(command.KindNode, append(make([]byte, 17), 0x81, 2)...), command.ErrMalformed},
+		{"newer body", entryWithBody(command.KindNode, 2, 1), command.ErrNewer},
+		{"body of format zero", entryWithBody(command.KindToken, 0, 1), command.ErrMalformed},
+		{"node cut off", entryWithBody(command.KindNode, 1, 4, 2, 'n'), command.ErrMalformed},
+		{"long reason", entryWithBody(command.KindNode, append(make([]byte, 17), 0x81, 2)...), command.ErrMalformed},
 		{"trailing byte", edited(func(b []byte) []byte { return append(b, 1) }), command.ErrMalformed},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -207,15 +206,15 @@ func refused(t *testing.T, e command.Entry) {
 	}
 }
 
-func sealedNode(kind command.Kind, body ...byte) []byte {
+func entryWithBody(kind command.Kind, body ...byte) []byte {
 	empty := command.Entry{}
 	b := empty.Encode()
 	b = append(b[:len(b)-4], byte(kind))
 	b = binary.BigEndian.AppendUint32(b, uint32(len(body)))
-	return sealed(append(b, body...))
+	return withChecksum(append(b, body...))
 }
 
-// Every flipped bit is found, and named as damage rather than as a version.
+// Every flipped bit is reported as damage, not as a newer format.
 func TestFlippedBits(t *testing.T) {
 	e := entry()
 	good := e.Encode()
@@ -232,7 +231,7 @@ func TestFlippedBits(t *testing.T) {
 
 func TestBuilderFillsAnEntry(t *testing.T) {
 	b := command.NewBuilder(1, 2)
-	b.Grow(1 << 30) // never makes more room than an entry has
+	b.Grow(1 << 30) // is capped at the size of an entry
 	p := &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1, Ops: []crdt.Op{op(2, 1000)}}
 	n := 0
 	for b.Add(p) {
@@ -248,7 +247,7 @@ func TestBuilderFillsAnEntry(t *testing.T) {
 	}
 }
 
-// Split keeps every op in order, chains the parts, and each part fits.
+// Split keeps the ops in order, chains the parts, and respects the size limit.
 func TestSplit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := &command.Publish{Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1}
@@ -271,20 +270,20 @@ func TestSplit(t *testing.T) {
 			if _, err := command.Decode(e.Encode()); err != nil {
 				t.Fatal(err)
 			}
-			bare(e)
+			withoutCache(e)
 			if len(part.Ops) > 0 {
 				after = part.Ops[len(part.Ops)-1].ID()
 			}
 			ops = append(ops, part.Ops...)
 		}
 		if !reflect.DeepEqual(ops, p.Ops) {
-			t.Fatal("the parts are not the whole")
+			t.Fatal("the parts do not add up to the original")
 		}
 	})
 }
 
-// The same of an offer, whose end comes with the last part alone.
-func TestSplitOffer(t *testing.T) {
+// Only the first part of a reseed has the lineage, and only the last has the end.
+func TestSplitReseed(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		o := &command.Reseed{
 			Site: "acme", Agent: "main", Pact: "tickets", Epoch: 1,
@@ -310,13 +309,13 @@ func TestSplitOffer(t *testing.T) {
 			all = append(all, part.Registers...)
 		}
 		if !reflect.DeepEqual(all, o.Registers) {
-			t.Fatal("the parts are not the whole")
+			t.Fatal("the parts do not add up to the original")
 		}
 	})
 }
 
-// FuzzDecode: an entry that is read encodes to the same bytes; everything else
-// is a typed error. The input gets its checksum here, else nothing would pass.
+// FuzzDecode checks that any input either round-trips or gives a documented error. It adds the
+// checksum itself, since otherwise almost every input would be rejected.
 func FuzzDecode(f *testing.F) {
 	for _, e := range golden() {
 		good := e.Encode()
@@ -328,7 +327,7 @@ func FuzzDecode(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, body []byte) {
-		b := sealed(bytes.Clone(body))
+		b := withChecksum(bytes.Clone(body))
 		e, err := command.Decode(b)
 		if err != nil {
 			if !errors.Is(err, command.ErrMalformed) && !errors.Is(err, command.ErrNewer) && !errors.Is(err, command.ErrKind) {
@@ -336,13 +335,13 @@ func FuzzDecode(f *testing.F) {
 			}
 			return
 		}
-		if e = bare(e); !bytes.Equal(e.Encode(), b) {
-			t.Fatalf("% x is read, and written as % x", b, e.Encode())
+		if e = withoutCache(e); !bytes.Equal(e.Encode(), b) {
+			t.Fatalf("% x is decoded and encoded again as % x", b, e.Encode())
 		}
 	})
 }
 
-// A Decoder that reads entry after entry reads each as a new one would.
+// A reused Decoder gives the same results as a new one.
 func TestDecoderIsReused(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var d command.Decoder
@@ -361,11 +360,11 @@ func TestDecoderIsReused(t *testing.T) {
 			}
 			b := e.Encode()
 			if rapid.IntRange(0, 4).Draw(t, "damaged") == 0 {
-				b = sealed(b[:len(b)-rapid.IntRange(4, len(b)).Draw(t, "cut")])
+				b = withChecksum(b[:len(b)-rapid.IntRange(4, len(b)).Draw(t, "cut")])
 			}
 			got, err := d.Decode(b)
 			want, wantErr := command.Decode(b)
-			got, want = bare(got), bare(want)
+			got, want = withoutCache(got), withoutCache(want)
 			if (err == nil) != (wantErr == nil) || !bytes.Equal(got.Encode(), want.Encode()) {
 				t.Fatalf("%+v %v, want %+v %v", got, err, want, wantErr)
 			}

@@ -2,15 +2,14 @@ package command
 
 import "github.com/entente-sync/entente/crdt"
 
-// Flow names whose work a command is: of one site in one pact. The zero Flow is
-// the hub's own work.
+// Flow identifies the site and pact on whose behalf a command is proposed, for fair queuing. The
+// zero Flow is for the hub's own commands.
 type Flow struct {
 	Pact crdt.Pact
 	Site crdt.Site
 }
 
-// FlowOf returns whose work c is. A command of a member says so with a method
-// Flow; every other one is the hub's own.
+// FlowOf returns the flow of c, which is zero unless c has a Flow method.
 func FlowOf(c Command) Flow {
 	if member, ok := c.(interface{ Flow() Flow }); ok {
 		return member.Flow()
@@ -18,31 +17,28 @@ func FlowOf(c Command) Flow {
 	return Flow{}
 }
 
-// Flow makes a batch the work of the site that sent it.
+// Flow returns the flow of the publishing site.
 func (c *Publish) Flow() Flow { return Flow{c.Pact, c.Site} }
 
-// Flow makes an offer the work of the site that sent it.
+// Flow returns the flow of the reseeding site.
 func (c *Reseed) Flow() Flow { return Flow{c.Pact, c.Site} }
 
-// Encoded is a command as it stands in an entry. Its length is what it takes of
-// MaxEntryBytes.
+// Encoded is an encoded command, exactly as it appears in an entry.
 type Encoded []byte
 
-// MaxEncodedBytes is the largest Encoded that fits into an entry, alone.
-const MaxEncodedBytes = MaxEntryBytes - headerBytes - trailerBytes
+// MaxEncodedBytes is the size of the largest command that fits into an entry.
+const MaxEncodedBytes = MaxEntryBytes - maxHeaderBytes - trailerBytes
 
-// EncodeCommand encodes c by itself, so that it can wait in known space and go
-// into an entry without being looked at again.
+// EncodeCommand encodes c, so that it can be queued with a known size and added to an entry later.
 func EncodeCommand(c Command) Encoded {
 	var b []byte
-	if p, ok := c.(*Publish); ok { // large, and of known size
+	if p, ok := c.(*Publish); ok { // preallocate, since these are large
 		b = make([]byte, 0, publishHeadBytes+len(p.encoded))
 	}
 	return appendCommand(b, c)
 }
 
-// publishHeadBytes is at least what a Publish takes without its ops: five names and
-// some numbers.
+// publishHeadBytes is an upper bound on the size of a Publish without its ops.
 const publishHeadBytes = 512
 
 // Kind returns the command's kind.
@@ -53,7 +49,7 @@ func (e Encoded) Kind() Kind {
 	return Kind(e[0])
 }
 
-// AddEncoded is Add for a command that is encoded already.
+// AddEncoded is like Add for an encoded command.
 func (b *Builder) AddEncoded(e Encoded) bool {
 	if len(b.buf)+len(e)+trailerBytes > MaxEntryBytes {
 		return false
@@ -63,5 +59,5 @@ func (b *Builder) AddEncoded(e Encoded) bool {
 	return true
 }
 
-// Available returns how many bytes of commands still fit.
+// Available returns how many more bytes of commands fit into the entry.
 func (b *Builder) Available() int { return MaxEntryBytes - trailerBytes - len(b.buf) }

@@ -10,43 +10,42 @@ import (
 	"github.com/entente-sync/entente/hub/codec"
 )
 
-// Format is the version byte of an entry. Version 1 is the first. Entries of
-// every version end with the CRC32C (big-endian) of all bytes before it.
+// Format is the version byte of an entry. In every version, an entry ends with the big-endian
+// CRC32C of all preceding bytes, so that damage can be distinguished from a newer format.
 const Format = 1
 
-// MaxEntryBytes bounds an encoded entry: larger ones delay heartbeats.
+// MaxEntryBytes limits the size of an encoded entry, since larger ones delay Raft heartbeats.
 const MaxEntryBytes = 256 << 10
 
 const (
-	headerBytes  = 1 + 8 + binary.MaxVarintLen64 // at most
-	trailerBytes = 4
-	entryBytes   = 1 + 8 + 1 + trailerBytes // at least
+	maxHeaderBytes = 1 + 8 + binary.MaxVarintLen64
+	trailerBytes   = 4
+	minEntryBytes  = 1 + 8 + 1 + trailerBytes
 )
 
-// Errors of decoding, to be matched with errors.Is.
+// Errors returned by Decode.
 var (
-	// ErrChecksum: the bytes are not those that were written. Stop; rebuild
-	// from the other replicas.
-	ErrChecksum = errors.New("log entry is damaged: checksum differs")
-	// ErrNewer: a newer program wrote the entry. Stop; upgrade this one.
-	ErrNewer = errors.New("log entry is newer than this program")
-	// ErrKind: a newer program wrote a command of the entry. Same cure.
-	ErrKind = errors.New("log entry has a command that this program does not know")
-	// ErrMalformed: the checksum is right and the content is not.
+	// ErrChecksum means that the entry is damaged. The node must stop and be replaced.
+	ErrChecksum = errors.New("log entry is damaged: checksum mismatch")
+	// ErrNewer means that the entry has a newer format. The node must stop and be upgraded.
+	ErrNewer = errors.New("log entry has a newer format than this version of entente supports")
+	// ErrKind means that the entry contains an unknown command. The node must stop and be upgraded.
+	ErrKind = errors.New("log entry has a command that this version of entente does not support")
+	// ErrMalformed means that the entry has a valid checksum but cannot be parsed.
 	ErrMalformed = errors.New("malformed log entry")
 )
 
-// Entry is one entry of the log. Nothing in it is read from a clock later on.
+// Entry is one entry of the log.
 type Entry struct {
-	// TimeMillis is the leader's clock when it made the entry, Unix milliseconds.
+	// TimeMillis is the leader's clock when it built the entry, in Unix milliseconds. Replicas use
+	// it instead of their own clocks.
 	TimeMillis int64
 	// MaxDriftMillis is how far a stamp may be ahead of TimeMillis.
 	MaxDriftMillis uint64
 	Commands       []Command
 }
 
-// Encode returns the bytes of e. It does not ask whether they fit into
-// MaxEntryBytes: a Builder does.
+// Encode returns the encoding of e. Unlike a Builder, it does not enforce MaxEntryBytes.
 func (e *Entry) Encode() []byte {
 	b := appendHeader(nil, e.TimeMillis, e.MaxDriftMillis)
 	for _, c := range e.Commands {
@@ -55,22 +54,22 @@ func (e *Entry) Encode() []byte {
 	return appendTrailer(b)
 }
 
-// Decode reads one entry, all of b. Values and documents alias b. Any input
-// gives an entry or an error that wraps one of those above; it never panics.
+// Decode decodes b, which must be exactly one entry. Values and documents in the result alias b. An
+// error wraps one of the errors above; no input causes a panic.
 func Decode(b []byte) (Entry, error) { return new(Decoder).Decode(b) }
 
-// Decoder decodes one entry after the other in the same memory. The zero Decoder
-// is ready; it is for one goroutine.
+// Decoder decodes successive entries, reusing its memory. The zero value is ready to use. It is not
+// safe for concurrent use.
 type Decoder struct {
 	names     crdt.Interner
 	commands  []Command
-	publishes []*Publish // handed out by publish
-	used      int        // of publishes, by the entry at hand
+	publishes []*Publish // reused across entries
+	used      int        // number of publishes that the current entry uses
 	ops       []crdt.Op
 }
 
-// publish returns a Publish that no command of this entry is.
-func (d *Decoder) publish() *Publish {
+// nextPublish returns a Publish that the current entry does not use yet.
+func (d *Decoder) nextPublish() *Publish {
 	if d.used == len(d.publishes) {
 		d.publishes = append(d.publishes, new(Publish))
 	}
@@ -78,11 +77,11 @@ func (d *Decoder) publish() *Publish {
 	return d.publishes[d.used-1]
 }
 
-// Decode is the function Decode. The entry is valid until the next call, names
-// (which are strings) and what aliases b for ever.
+// Decode is like the function Decode, but the entry is valid only until the next call. Strings and
+// slices that alias b stay valid.
 func (d *Decoder) Decode(b []byte) (Entry, error) {
 	d.commands, d.used, d.ops = d.commands[:0], 0, d.ops[:0]
-	if len(b) < entryBytes || len(b) > MaxEntryBytes {
+	if len(b) < minEntryBytes || len(b) > MaxEntryBytes {
 		return Entry{}, fmt.Errorf("%w: %d bytes", ErrMalformed, len(b))
 	}
 	body, trailer := b[:len(b)-trailerBytes], b[len(b)-trailerBytes:]
@@ -92,7 +91,7 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	r := codec.NewReader(body)
 	switch format := r.Byte(); {
 	case format > Format:
-		return Entry{}, fmt.Errorf("%w: format %d, known up to %d", ErrNewer, format, Format)
+		return Entry{}, fmt.Errorf("%w: format %d, newest supported is %d", ErrNewer, format, Format)
 	case format == 0:
 		return Entry{}, fmt.Errorf("%w: format 0", ErrMalformed)
 	}
@@ -111,31 +110,30 @@ func (d *Decoder) Decode(b []byte) (Entry, error) {
 	return e, nil
 }
 
-// Builder joins commands into one entry of at most MaxEntryBytes, and encodes
-// each of them once. It is for one goroutine.
+// Builder encodes commands into one entry of at most MaxEntryBytes. It is not safe for concurrent
+// use.
 type Builder struct {
 	buf   []byte
 	count int
 }
 
-// NewBuilder begins an entry.
-func NewBuilder(timeMillis int64, driftMaxMillis uint64) *Builder {
-	return &Builder{buf: appendHeader(make([]byte, 0, 4096), timeMillis, driftMaxMillis)}
+// NewBuilder starts an entry.
+func NewBuilder(timeMillis int64, maxDriftMillis uint64) *Builder {
+	return &Builder{buf: appendHeader(make([]byte, 0, 4096), timeMillis, maxDriftMillis)}
 }
 
-// Grow makes room for commands of so many bytes at once, as far as an entry takes
-// them.
+// Grow preallocates space for commands of the given total size, up to the limit of an entry.
 func (b *Builder) Grow(bytes int) {
 	b.buf = slices.Grow(b.buf, min(bytes, b.Available())+trailerBytes)
 }
 
-// Add appends c, or reports false if c does not fit any more. A Publish that
-// does not fit into an empty Builder must be split first.
+// Add appends c, or returns false if it does not fit. A command that does not fit into an empty
+// Builder must be split.
 func (b *Builder) Add(c Command) bool {
-	was := len(b.buf)
+	size := len(b.buf)
 	b.buf = appendCommand(b.buf, c)
 	if len(b.buf)+trailerBytes > MaxEntryBytes {
-		b.buf = b.buf[:was]
+		b.buf = b.buf[:size]
 		return false
 	}
 	b.count++
@@ -148,10 +146,10 @@ func (b *Builder) Count() int { return b.count }
 // Bytes finishes the entry. The Builder must not be used afterwards.
 func (b *Builder) Bytes() []byte { return appendTrailer(b.buf) }
 
-func appendHeader(b []byte, timeMillis int64, driftMaxMillis uint64) []byte {
+func appendHeader(b []byte, timeMillis int64, maxDriftMillis uint64) []byte {
 	b = append(b, Format)
 	b = codec.AppendFixed64(b, uint64(timeMillis))
-	return codec.AppendUvarint(b, driftMaxMillis)
+	return codec.AppendUvarint(b, maxDriftMillis)
 }
 
 func appendTrailer(b []byte) []byte {

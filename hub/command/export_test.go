@@ -1,4 +1,4 @@
 package command
 
-// Forget drops what decoding or Split keeps of the ops' bytes.
-func Forget(p *Publish) { p.encoded = nil }
+// DropEncoded clears the cached encoding of the ops.
+func DropEncoded(p *Publish) { p.encoded = nil }

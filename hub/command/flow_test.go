@@ -6,8 +6,8 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 )
 
-// Every kind but the hub's own belongs to the site that sent it, whose turns and
-// bounds it takes in the queue.
+// Every command kind is either the hub's own or counts against the sending site in the proposal
+// queue.
 func TestFlows(t *testing.T) {
 	hubs := map[command.Kind]string{
 		command.KindBootstrap:  "once",
@@ -27,10 +27,10 @@ func TestFlows(t *testing.T) {
 	for kind := command.KindBootstrap; kind <= command.KindTally; kind++ {
 		c := members[kind]
 		if (c == nil) == (hubs[kind] == "") {
-			t.Errorf("%s is neither the hub's own nor a member's, or both", kind)
+			t.Errorf("%s must be listed either as the hub's own or as a member's", kind)
 		}
 		if c != nil && (c.Kind() != kind || command.FlowOf(c) != of) {
-			t.Errorf("%s is the work of %+v, want %+v", kind, command.FlowOf(c), of)
+			t.Errorf("flow of %s = %+v, want %+v", kind, command.FlowOf(c), of)
 		}
 	}
 }

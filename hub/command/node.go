@@ -7,83 +7,78 @@ import (
 	"github.com/entente-sync/entente/hub/codec"
 )
 
-// Limits of what is said of a node, in bytes.
+// Limits on the text fields of a Node command.
 const (
 	MaxSoftwareBytes      = 64
 	MaxRemovalReasonBytes = 256
 )
 
-// NodeAction is what a Node command does. The numbers are part of the format.
+// NodeAction selects the effect of a Node command. The values are part of the format.
 type NodeAction uint8
 
-// Acts.
 const (
-	// NodeAdmit lets a node join: the hub knows it by name from now on.
+	// NodeAdmit allows a node to join.
 	NodeAdmit NodeAction = 1
-	// NodeAnnounce is what a node says of itself: where it is reached, what it is.
+	// NodeAnnounce records a node's addresses and versions.
 	NodeAnnounce NodeAction = 2
-	// NodeReplace makes a node the successor of another, which leaves the hub
-	// once the successor votes; an empty Replaces takes that back.
+	// NodeReplace makes a node the successor of another, which is removed once the successor is a
+	// voter. An empty Replaces cancels the replacement.
 	NodeReplace NodeAction = 3
-	// NodeRemove takes a node out of the hub for good.
+	// NodeRemove removes a node permanently.
 	NodeRemove NodeAction = 4
 )
 
-// Node changes what the hub knows of one of its nodes: its address book. Raft
-// alone says who is a member and who votes; this says who may become one, where
-// each is reached, and what is to happen to it. Fields that an act does not use
-// are zero.
+// Node changes the replicated information about one hub node; see state.Membership. It does not
+// change the Raft configuration. Fields that an action does not use are zero.
 type Node struct {
 	Action NodeAction
 	Name   string
 
-	// Replaces names the node that this one takes the place of: NodeAdmit, NodeReplace.
+	// Replaces is the node that this one succeeds, for NodeAdmit and NodeReplace.
 	Replaces string
 
-	// Of NodeAnnounce: where other nodes and agents reach it (CheckAddress), its
-	// version for people, the newest kind of command that it knows, and when its
-	// certificate ends.
+	// For NodeAnnounce: the addresses at which other nodes and agents reach the node (see
+	// CheckAddress), its versions, and the expiry of its certificate.
 	NodeAddress, AgentAddress string
 	Software                  string
 	FeatureVersion            FeatureVersion
 	ExpiresMillis             int64
 
-	// RemovalReason is what the operator gave as reason: NodeRemove.
+	// RemovalReason is the operator's comment, for NodeRemove.
 	RemovalReason string
 }
 
-// TokenAction is what a Token command does. The numbers are part of the format.
+// TokenAction selects the effect of a Token command. The values are part of the format.
 type TokenAction uint8
 
-// Acts.
 const (
-	// TokenIssue makes a token valid, and any older one for the same node invalid.
+	// TokenIssue adds a token and invalidates any older token for the same node.
 	TokenIssue TokenAction = 1
-	// TokenRedeem uses it up for one key, and admits its node. The same key may spend
-	// it again until it expires, since an answer may get lost.
+	// TokenRedeem binds a token to one key and admits its node. The same key may redeem it again
+	// until it expires, in case the response was lost.
 	TokenRedeem TokenAction = 2
 )
 
-// TokenID names a token; it is no secret.
+// TokenID identifies a token. It is not secret.
 type TokenID [8]byte
 
 // String returns 16 hexadecimal digits.
 func (id TokenID) String() string { return hex.EncodeToString(id[:]) }
 
-// Token is about a join token: one node may enrol once with it, before it
-// expires by the clock of the entry. The secret itself never enters the log.
+// Token issues or redeems a join token, with which one node can enroll once. Expiry is checked
+// against the entry's time. The secret itself is never written to the log.
 type Token struct {
 	Action TokenAction
 	ID     TokenID
 
-	// Of TokenIssue: the node that may enrol, whom it replaces, the SHA-256 of the
-	// secret, and until when.
+	// For TokenIssue: the node that may enroll, the node that it replaces, the SHA-256 of the
+	// secret, and the expiry.
 	Node          string
 	Replaces      string
 	SecretHash    [32]byte
 	ExpiresMillis int64
 
-	// KeyHash is the SHA-256 of the public key that enrolled: TokenRedeem.
+	// KeyHash is the SHA-256 of the enrolling node's public key, for TokenRedeem.
 	KeyHash [32]byte
 }
 
@@ -91,7 +86,7 @@ type Token struct {
 func (*Node) Kind() Kind  { return KindNode }
 func (*Token) Kind() Kind { return KindToken } // Kind implements Command.
 
-// nodeFormat and tokenFormat begin the bodies, so that they can grow.
+// Version bytes at the start of the bodies.
 const (
 	nodeFormat  = 1
 	tokenFormat = 1
@@ -110,7 +105,7 @@ func (c *Node) appendBody(b []byte) []byte {
 }
 
 func readNode(r *codec.Reader) (*Node, error) {
-	if err := bodyFormat(r, KindNode, nodeFormat); err != nil {
+	if err := readBodyFormat(r, KindNode, nodeFormat); err != nil {
 		return nil, err
 	}
 	return &Node{
@@ -131,7 +126,7 @@ func (c *Token) appendBody(b []byte) []byte {
 }
 
 func readToken(r *codec.Reader) (*Token, error) {
-	if err := bodyFormat(r, KindToken, tokenFormat); err != nil {
+	if err := readBodyFormat(r, KindToken, tokenFormat); err != nil {
 		return nil, err
 	}
 	c := &Token{Action: TokenAction(r.Byte())}

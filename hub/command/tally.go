@@ -7,25 +7,25 @@ import (
 	"github.com/entente-sync/entente/hub/codec"
 )
 
-// Tally carries what every member of the hub remembered at the audit of entry
-// Index. A majority of the voters decides which state is the hub's: see Verdict.
+// Tally lists the digest that each member recorded at the Audit in log entry Index. A majority of
+// the voters determines the correct state; see Verdict.
 type Tally struct {
 	Index uint64
-	Votes []Vote // of every member, sorted by node
+	Votes []Vote // one per member, sorted by node
 }
 
-// Vote is what one member answered.
+// Vote is the response of one member.
 type Vote struct {
 	Node     string
-	Voter    bool // else a learner, which is compared and decides nothing
-	Answered bool // else it could not be asked, or stood at another audit
+	Voter    bool // false for a learner, which is checked but not counted
+	Answered bool // false if the member was unreachable or had recorded another audit
 	Digest   AuditDigest
 }
 
-// AuditDigest sums up the digests of all pacts at an audit.
+// AuditDigest is a hash of the digests of all pacts at an audit.
 type AuditDigest [sha256.Size]byte
 
-// DigestOf sums up pacts, which are sorted.
+// DigestOf hashes pact digests, which must be sorted by pact.
 func DigestOf(pacts []PactDigest) AuditDigest {
 	var b []byte
 	for i := range pacts {
@@ -34,18 +34,17 @@ func DigestOf(pacts []PactDigest) AuditDigest {
 	return sha256.Sum256(b)
 }
 
-// Verdict is what a Tally says of the hub.
+// Verdict is the outcome of a Tally.
 type Verdict uint8
 
-// Verdicts.
 const (
-	// VerdictUnchecked: too few answered, and those who did agree.
+	// VerdictUnchecked means that the voters who responded agree, but are not a majority.
 	VerdictUnchecked Verdict = iota + 1
-	// VerdictAgreed: a majority of the voters has one state, which is the hub's.
-	// Whoever has another one must stop.
+	// VerdictAgreed means that a majority of the voters has the same state. A member with another
+	// state must stop.
 	VerdictAgreed
-	// VerdictDisputed: there are several states and a majority for none, so nobody
-	// can tell which is the hub's. Nothing may be promised any more.
+	// VerdictDisputed means that voters differ and no state has a majority. The hub must stop
+	// acknowledging ops.
 	VerdictDisputed
 )
 
@@ -57,9 +56,9 @@ func (v Verdict) String() string {
 	return fmt.Sprintf("verdict(%d)", uint8(v))
 }
 
-// Verdict decides, and returns the digest of the majority if there is one.
+// Verdict counts the votes. It also returns the majority's digest, if there is one.
 func (c *Tally) Verdict() (Verdict, AuditDigest) {
-	voters, states := 0, map[AuditDigest]int{} // never ranged over for its order
+	voters, states := 0, map[AuditDigest]int{}
 	for _, v := range c.Votes {
 		if v.Voter {
 			voters++
@@ -69,7 +68,7 @@ func (c *Tally) Verdict() (Verdict, AuditDigest) {
 		}
 	}
 	for digest, n := range states {
-		if 2*n > voters { // at most one
+		if 2*n > voters { // true for at most one digest, so map order is irrelevant
 			return VerdictAgreed, digest
 		}
 	}
@@ -79,7 +78,7 @@ func (c *Tally) Verdict() (Verdict, AuditDigest) {
 	return VerdictUnchecked, AuditDigest{}
 }
 
-// Mismatch reports whether two members answered with different states.
+// Mismatch reports whether any two members responded with different digests.
 func (c *Tally) Mismatch() bool {
 	var first *Vote
 	for i := range c.Votes {
@@ -107,7 +106,7 @@ func boolInt(b bool) int {
 // Kind implements Command.
 func (*Tally) Kind() Kind { return KindTally }
 
-// tallyFormat begins the body, so that it can grow.
+// tallyFormat is the version byte at the start of the body.
 const tallyFormat = 1
 
 const (
@@ -128,10 +127,10 @@ func (c *Tally) appendBody(b []byte) []byte {
 }
 
 func readTally(r *codec.Reader) (*Tally, error) {
-	if err := bodyFormat(r, KindTally, tallyFormat); err != nil {
+	if err := readBodyFormat(r, KindTally, tallyFormat); err != nil {
 		return nil, err
 	}
-	c := &Tally{Index: r.Uvarint(uint64Max)}
+	c := &Tally{Index: r.Uvarint(maxUint64)}
 	for r.Ok() && r.Len() > 0 {
 		v := Vote{Node: r.String(MaxNodeNameBytes)}
 		flags := r.Byte()
@@ -147,5 +146,5 @@ func readTally(r *codec.Reader) (*Tally, error) {
 	return c, nil
 }
 
-// MaxNodeNameBytes bounds a node's name in a Tally.
+// MaxNodeNameBytes limits the length of a node name in a Tally.
 const MaxNodeNameBytes = 255

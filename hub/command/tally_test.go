@@ -19,8 +19,8 @@ func tallyEntry() command.Entry {
 	}}
 }
 
-// The verdict against its definition: a state is the hub's if more than half of
-// the voters have it; voters of two states, and neither the hub's, are a dispute.
+// The verdict is "agreed" if more than half of the voters have the same state, and otherwise
+// "disputed" if any two voters differ.
 func TestVerdict(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &command.Tally{Index: 1}

@@ -1,7 +1,9 @@
-// Package fanout serves feeds from the merged state. A subscriber costs one
-// goroutine and at most one slice in memory, however far behind it is: it reads
-// the state where it stands, so what was overwritten meanwhile is never sent, and
-// under load one slice holds what several entries brought. Any node serves feeds.
+// Package fanout streams feeds from the hub's state to subscribers. Call [Fanout.Serve] for each
+// subscription, and [Fanout.Notify] whenever an entry advances a pact. Any node can serve feeds.
+//
+// A subscriber costs one goroutine and at most one batch of memory, however far behind it is. It
+// reads the current state from its cursor, so overwritten versions are never sent, and under load
+// one batch covers many log entries.
 package fanout
 
 import (
@@ -17,47 +19,46 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Bounds of one slice: with the longest names and the envelope of a message they
-// stay within wire.MaxFeedBytes.
+// Limits of one batch. They leave enough margin for message overhead within wire.MaxFeedBytes.
 const (
-	sliceEntriesMax = 512
-	sliceBytesMax   = 512 << 10 // of ops
+	maxBatchEntries = 512
+	maxBatchBytes   = 512 << 10 // of ops
 )
 
-// State is what fanout reads.
+// State is the part of the state machine that fanout reads.
 type State interface {
-	Feed(name crdt.Pact, after crdt.Position, entriesMax, bytesMax int) (state.FeedBatch, error)
+	Feed(name crdt.Pact, after crdt.Position, maxEntries, maxBytes int) (state.FeedBatch, error)
 }
 
-// Config of a Fanout. All fields are needed.
+// Config configures a Fanout. All fields are required.
 type Config struct {
 	State State
-	// Heartbeat is how long a stream may be silent.
+	// Heartbeat is the interval of empty batches on an idle stream.
 	Heartbeat time.Duration
-	// CatchUpTimeout is how long a subscriber whose cursor is ahead of this node waits
-	// for the node to catch up.
+	// CatchUpTimeout is how long a subscriber whose cursor is ahead of this node waits for the node
+	// to catch up.
 	CatchUpTimeout time.Duration
-	// UpToDate reports whether this node surely holds everything that any node has
-	// served. It may wait.
+	// UpToDate reports whether this node is certain to have everything that any node has served. It
+	// may block.
 	UpToDate func() bool
 }
 
-// Fanout wakes and serves subscribers. Safe for concurrent use.
+// Fanout serves subscribers. It is safe for concurrent use.
 type Fanout struct {
 	cfg         Config
 	subscribers atomic.Int64
 
 	mu      sync.Mutex
-	wake    map[crdt.Pact]chan struct{} // closed and dropped when the pact's feed grows
-	serving map[Member]*readers         // of all who were ever allowed
+	wake    map[crdt.Pact]chan struct{} // closed and deleted when the pact advances
+	members map[Member]*memberState     // every member that was ever served
 }
 
 // New returns a Fanout without subscribers.
 func New(cfg Config) *Fanout {
-	return &Fanout{cfg: cfg, wake: map[crdt.Pact]chan struct{}{}, serving: map[Member]*readers{}}
+	return &Fanout{cfg: cfg, wake: map[crdt.Pact]chan struct{}{}, members: map[Member]*memberState{}}
 }
 
-// Notify wakes the subscribers of these pacts. It does not wait for them.
+// Notify wakes the subscribers of the given pacts. It does not block.
 func (f *Fanout) Notify(pacts []crdt.Pact) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -69,12 +70,12 @@ func (f *Fanout) Notify(pacts []crdt.Pact) {
 	}
 }
 
-// Subscribers returns how many feeds are being served.
+// Subscribers returns the number of open subscriptions.
 func (f *Fanout) Subscribers() int { return int(f.subscribers.Load()) }
 
-// grown returns a channel that is closed when the pact's feed grows. Take it
-// before reading, or an advance in between is missed.
-func (f *Fanout) grown(pact crdt.Pact) <-chan struct{} {
+// changed returns a channel that is closed when the pact advances. Call it before reading the feed,
+// so that no change is missed.
+func (f *Fanout) changed(pact crdt.Pact) <-chan struct{} {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	ch := f.wake[pact]
@@ -85,116 +86,117 @@ func (f *Fanout) grown(pact crdt.Pact) <-chan struct{} {
 	return ch
 }
 
-// Serve sends the feed of pact after cursor to an agent of site until ctx ends, send fails or
-// allowed does, which is asked before each slice. An error is that of ctx, send or
-// allowed, or a *wire.Error.
+// Serve sends the feed of a pact after cursor to an agent of site. It calls authorize before each
+// batch, and runs until ctx ends or authorize or send fails. It returns that error or a
+// *wire.Error.
 func (f *Fanout) Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position,
-	allowed func() error, send func(wire.FeedBatch) error,
+	authorize func() error, send func(wire.FeedBatch) error,
 ) error {
-	if err := f.admit(cursor, allowed); err != nil { // first: a refused name leaves no trace
+	if err := f.authorizeFirst(cursor, authorize); err != nil { // first, so that unknown names use no memory
 		return err
 	}
 	f.subscribers.Add(1)
 	defer f.subscribers.Add(-1)
-	reader, leave := f.enter(Member{pact, site}, cursor)
-	defer leave()
-	beat := time.NewTimer(f.cfg.Heartbeat)
-	defer beat.Stop()
-	due := true // the first slice goes out even if it is empty: it tells the head
-	var told crdt.Lineage
+	sub, unregister := f.register(Member{pact, site}, cursor)
+	defer unregister()
+	heartbeat := time.NewTimer(f.cfg.Heartbeat)
+	defer heartbeat.Stop()
+	due := true // send the first batch even if it is empty, to report the head
+	var sentLineage crdt.Lineage
 	for {
-		if err := allowed(); err != nil {
+		if err := authorize(); err != nil {
 			return err
 		}
-		grown, asked := f.grown(pact), time.Now()
-		slice, err := f.read(ctx, pact, cursor)
+		changed, readAt := f.changed(pact), time.Now()
+		batch, err := f.read(ctx, pact, cursor)
 		if err != nil {
 			return err
 		}
-		reader.read(&slice, asked)
-		if len(slice.Versions) > 0 || due {
-			var news crdt.Lineage
-			if !slices.Equal(told, slice.Lineage) {
-				told, news = slice.Lineage, slice.Lineage
+		sub.setMark(&batch, readAt)
+		if len(batch.Versions) > 0 || due {
+			var lineage crdt.Lineage
+			if !slices.Equal(sentLineage, batch.Lineage) {
+				sentLineage, lineage = batch.Lineage, batch.Lineage
 			}
-			if err := pass(&slice, news, send); err != nil {
+			if err := sendBatch(&batch, lineage, send); err != nil {
 				return err
 			}
-			reader.progressMillis.Store(time.Now().UnixMilli())
-			beat.Reset(f.cfg.Heartbeat)
-			due, cursor = false, slice.Cursor
+			sub.progressMillis.Store(time.Now().UnixMilli())
+			heartbeat.Reset(f.cfg.Heartbeat)
+			due, cursor = false, batch.Cursor
 		}
-		reader.passed(slice.Cursor.Offset)
-		if slice.Cursor.Offset < slice.Head {
-			continue // more is there already
+		sub.setSent(batch.Cursor.Offset)
+		if batch.Cursor.Offset < batch.Head {
+			continue // more is available
 		}
-		cursor = slice.Cursor
+		cursor = batch.Cursor
 		select {
-		case <-grown: // it did while the slice was on its way
+		case <-changed: // the pact advanced during send
 			continue
 		default:
 		}
-		reader.rests()
+		sub.startWaiting()
 		select {
-		case <-grown:
-		case <-beat.C:
+		case <-changed:
+		case <-heartbeat.C:
 			due = true
 		case <-ctx.Done():
 			return context.Cause(ctx)
 		}
-		reader.wakes()
+		sub.stopWaiting()
 	}
 }
 
-// admit asks allowed. A pact that somebody has served is denied by the newest state only.
-func (f *Fanout) admit(cursor crdt.Position, allowed func() error) error {
-	if err := allowed(); wire.ReasonOf(err) != wire.ReasonPactUnknown || cursor.Offset == 0 {
+// authorizeFirst calls authorize. A nonzero cursor shows that some node knows the pact, so only an
+// up-to-date node may report it as unknown.
+func (f *Fanout) authorizeFirst(cursor crdt.Position, authorize func() error) error {
+	if err := authorize(); wire.ReasonOf(err) != wire.ReasonPactUnknown || cursor.Offset == 0 {
 		return err
 	}
 	if !f.cfg.UpToDate() {
-		return behind(cursor)
+		return errBehind(cursor)
 	}
-	return allowed()
+	return authorize()
 }
 
-// behind sends a subscriber to another node.
-func behind(cursor crdt.Position) error {
-	return wire.Errorf(wire.ReasonHubBusy, "this node has not yet got as far as cursor %s", cursor)
+// errBehind returns the error that makes a subscriber try another node.
+func errBehind(cursor crdt.Position) error {
+	return wire.Errorf(wire.ReasonHubBusy, "this node has not reached cursor %s yet", cursor)
 }
 
-// read reads once, or waits while this node is behind the cursor.
+// read reads one batch, waiting if this node has not reached the cursor yet.
 func (f *Fanout) read(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (state.FeedBatch, error) {
-	var patience <-chan time.Time
-	newest := false // known before the read
+	var timeout <-chan time.Time
+	upToDate := false // true if established before the current read
 	for {
-		grown := f.grown(pact)
-		slice, err := f.cfg.State.Feed(pact, cursor, sliceEntriesMax, sliceBytesMax)
+		changed := f.changed(pact)
+		batch, err := f.cfg.State.Feed(pact, cursor, maxBatchEntries, maxBatchBytes)
 		switch {
 		case err == nil:
-			return slice, nil
+			return batch, nil
 		case errors.Is(err, state.ErrPactUnknown):
-			return slice, wire.Errorf(wire.ReasonPactUnknown, "pact %s", pact)
+			return batch, wire.Errorf(wire.ReasonPactUnknown, "pact %s", pact)
 		case errors.Is(err, state.ErrEpoch):
-			return slice, wire.Errorf(wire.ReasonEpochChanged, "cursor %s is of another epoch", cursor)
+			return batch, wire.Errorf(wire.ReasonEpochChanged, "cursor %s belongs to another epoch", cursor)
 		case !errors.Is(err, state.ErrCursor):
-			return slice, wire.Errorf(wire.ReasonHubBusy, "this node cannot read its feed: %w", err)
-		case newest:
-			return slice, wire.Errorf(wire.ReasonCursorOutOfRange, "cursor %s is beyond the head", cursor)
+			return batch, wire.Errorf(wire.ReasonHubBusy, "this node cannot read its feed: %w", err)
+		case upToDate:
+			return batch, wire.Errorf(wire.ReasonCursorOutOfRange, "cursor %s is beyond the head", cursor)
 		case f.cfg.UpToDate():
-			newest = true
+			upToDate = true
 			continue
 		}
-		if patience == nil {
+		if timeout == nil {
 			timer := time.NewTimer(f.cfg.CatchUpTimeout)
 			defer timer.Stop()
-			patience = timer.C
+			timeout = timer.C
 		}
 		select {
-		case <-grown:
-		case <-patience:
-			return slice, behind(cursor)
+		case <-changed:
+		case <-timeout:
+			return batch, errBehind(cursor)
 		case <-ctx.Done():
-			return slice, context.Cause(ctx)
+			return batch, context.Cause(ctx)
 		}
 	}
 }

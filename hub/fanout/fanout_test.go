@@ -14,21 +14,21 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// growing is a feed of one pact whose every offset is an entry.
-type growing struct {
+// fakeFeed is the feed of one pact, with an entry at every offset.
+type fakeFeed struct {
 	mu    sync.Mutex
 	head  crdt.Offset
 	reads int
 }
 
-func (g *growing) grow(f *Fanout, n int) {
+func (g *fakeFeed) grow(f *Fanout, n int) {
 	g.mu.Lock()
 	g.head += crdt.Offset(n)
 	g.mu.Unlock()
 	f.Notify([]crdt.Pact{"p"})
 }
 
-func (g *growing) Feed(_ crdt.Pact, after crdt.Position, entriesMax, _ int) (state.FeedBatch, error) {
+func (g *fakeFeed) Feed(_ crdt.Pact, after crdt.Position, maxEntries, _ int) (state.FeedBatch, error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.reads++
@@ -40,31 +40,30 @@ func (g *growing) Feed(_ crdt.Pact, after crdt.Position, entriesMax, _ int) (sta
 	}
 	s := state.FeedBatch{Cursor: after, Head: g.head}
 	s.Cursor.Epoch = 1
-	for s.Cursor.Offset < g.head && len(s.Versions) < entriesMax {
+	for s.Cursor.Offset < g.head && len(s.Versions) < maxEntries {
 		s.Cursor.Offset++
 		s.Versions = append(s.Versions, state.EncodedRegister{Op: new(crdt.Op).AppendCanonical(nil), Offset: s.Cursor.Offset})
 	}
 	return s, nil
 }
 
-func newFanout(g *growing, newest bool) *Fanout {
-	return New(Config{State: g, Heartbeat: 10 * time.Second, CatchUpTimeout: 5 * time.Second, UpToDate: func() bool { return newest }})
+func newFanout(g *fakeFeed, upToDate bool) *Fanout {
+	return New(Config{State: g, Heartbeat: 10 * time.Second, CatchUpTimeout: 5 * time.Second, UpToDate: func() bool { return upToDate }})
 }
 
-func always() error { return nil }
+func allow() error { return nil }
 
-// A subscriber that is slow gets larger slices, not more of them, and nobody
-// keeps anything for it.
+// A slow subscriber gets larger batches, not more of them.
 func TestCoalescing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &growing{}
+		g := &fakeFeed{}
 		f := newFanout(g, true)
 		ctx, cancel := context.WithCancel(t.Context())
 		var sizes []int
 		last := crdt.Offset(0)
 		ended := make(chan error, 1)
 		serve := func() error {
-			return f.Serve(ctx, "p", "acme", crdt.Position{}, always, func(s wire.FeedBatch) error {
+			return f.Serve(ctx, "p", "acme", crdt.Position{}, allow, func(s wire.FeedBatch) error {
 				if first, end := s.Packed.Offsets(); s.Packed.Len() > 0 {
 					if first != last+1 || end-last != crdt.Offset(s.Packed.Len()) {
 						t.Errorf("%d offsets %d to %d after %d", s.Packed.Len(), first, end, last)
@@ -87,7 +86,7 @@ func TestCoalescing(t *testing.T) {
 			t.Errorf("ended with %v", err)
 		}
 		if last != 100 || len(sizes) > 12 {
-			t.Errorf("got as far as %d of 100 in slices of %v", last, sizes)
+			t.Errorf("reached offset %d of 100 with batch sizes %v", last, sizes)
 		}
 		if n := f.Subscribers(); n != 0 {
 			t.Errorf("%d subscribers are left", n)
@@ -97,12 +96,12 @@ func TestCoalescing(t *testing.T) {
 
 func TestHeartbeat(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &growing{head: 3}
+		g := &fakeFeed{head: 3}
 		f := newFanout(g, true)
 		ctx, cancel := context.WithTimeout(t.Context(), 65*time.Second)
 		defer cancel()
 		beats := 0
-		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, always, func(s wire.FeedBatch) error {
+		err := f.Serve(ctx, "p", "acme", crdt.Position{Epoch: 1, Offset: 3}, allow, func(s wire.FeedBatch) error {
 			if s.Packed.Len() != 0 || s.Head != 3 || s.Cursor.Offset != 3 {
 				t.Errorf("heartbeat %+v", s)
 			}
@@ -115,14 +114,14 @@ func TestHeartbeat(t *testing.T) {
 	})
 }
 
-// A cursor ahead of a node that may be behind waits; one ahead of the leader is
-// wrong.
+// A cursor ahead of a node that may be lagging waits. A cursor ahead of an up-to-date node is an
+// error.
 func TestCursorAhead(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		cursor := crdt.Position{Epoch: 1, Offset: 5}
 		nothing := func(wire.FeedBatch) error { return nil }
-		serve := func(newest bool) error {
-			return newFanout(&growing{head: 3}, newest).Serve(t.Context(), "p", "acme", cursor, always, nothing)
+		serve := func(upToDate bool) error {
+			return newFanout(&fakeFeed{head: 3}, upToDate).Serve(t.Context(), "p", "acme", cursor, allow, nothing)
 		}
 		if err := serve(true); wire.ReasonOf(err) != wire.ReasonCursorOutOfRange {
 			t.Errorf("the leader: %v", err)
@@ -131,13 +130,13 @@ func TestCursorAhead(t *testing.T) {
 		if err := serve(false); wire.ReasonOf(err) != wire.ReasonHubBusy || time.Since(began) != 5*time.Second {
 			t.Errorf("a follower after %s: %v", time.Since(began), err)
 		}
-		g := &growing{head: 3}
+		g := &fakeFeed{head: 3}
 		f := newFanout(g, false)
 		got := make(chan crdt.Offset, 1)
 		stop := errors.New("enough")
 		ended := make(chan error, 1)
 		go func() {
-			ended <- f.Serve(t.Context(), "p", "acme", cursor, always, func(s wire.FeedBatch) error {
+			ended <- f.Serve(t.Context(), "p", "acme", cursor, allow, func(s wire.FeedBatch) error {
 				first, _ := s.Packed.Offsets()
 				got <- first
 				return stop
@@ -154,10 +153,10 @@ func TestCursorAhead(t *testing.T) {
 	})
 }
 
-// Whoever is no longer allowed is cut off before the next slice.
-func TestAllowedEachTime(t *testing.T) {
+// A subscriber that loses authorization is disconnected before the next batch.
+func TestAuthorizationIsCheckedForEachBatch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &growing{}
+		g := &fakeFeed{}
 		f := newFanout(g, true)
 		gone := wire.Errorf(wire.ReasonPactNotMember, "no")
 		var mu sync.Mutex
@@ -183,9 +182,9 @@ func TestAllowedEachTime(t *testing.T) {
 	})
 }
 
-// Names that nobody may read leave nothing behind, however many are asked for.
-func TestRefusedNamesAreForgotten(t *testing.T) {
-	f := newFanout(&growing{}, true)
+// Rejected subscriptions use no memory, however many pact names are tried.
+func TestRejectedSubscriptionsUseNoMemory(t *testing.T) {
+	f := newFanout(&fakeFeed{}, true)
 	refused := wire.Errorf(wire.ReasonPactUnknown, "no")
 	for i := range 100_000 {
 		err := f.Serve(t.Context(), crdt.Pact(strconv.Itoa(i)), "acme", crdt.Position{}, func() error { return refused },
@@ -199,9 +198,9 @@ func TestRefusedNamesAreForgotten(t *testing.T) {
 	}
 }
 
-// A cursor is judged by what a node holds once it is known to be the newest.
-func TestCursorAheadOfALeaderThatApplies(t *testing.T) {
-	g := &growing{head: 3}
+// The feed is read again after the node is found to be up to date, before the cursor is rejected.
+func TestCursorIsRecheckedOnceUpToDate(t *testing.T) {
+	g := &fakeFeed{head: 3}
 	f := newFanout(g, true)
 	f.cfg.UpToDate = func() bool { g.grow(f, 2); return true }
 	if s, err := f.read(t.Context(), "p", crdt.Position{Epoch: 1, Offset: 5}); err != nil || s.Head != 5 {
@@ -209,28 +208,28 @@ func TestCursorAheadOfALeaderThatApplies(t *testing.T) {
 	}
 }
 
-// A node that replays its log does not deny a pact of which a subscriber has read.
-func TestPactThatANodeHasNotReached(t *testing.T) {
+// A lagging node does not report a pact as unknown to a subscriber that has already read from it.
+func TestLaggingNodeDoesNotDenyPact(t *testing.T) {
 	unknown := func() error { return wire.Errorf(wire.ReasonPactUnknown, "pact p") }
 	for _, c := range []struct {
-		offset crdt.Offset
-		newest bool
-		want   wire.Reason
+		offset   crdt.Offset
+		upToDate bool
+		want     wire.Reason
 	}{
 		{3, false, wire.ReasonHubBusy},
 		{3, true, wire.ReasonPactUnknown},
 		{0, false, wire.ReasonPactUnknown},
 	} {
-		err := newFanout(&growing{}, c.newest).Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: c.offset}, unknown, nil)
+		err := newFanout(&fakeFeed{}, c.upToDate).Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: c.offset}, unknown, nil)
 		if wire.ReasonOf(err) != c.want {
 			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }
 
-// A pact is denied only by what a node holds once it is known to be the newest.
-func TestPactThatALeaderReachesMeanwhile(t *testing.T) {
-	f := newFanout(&growing{head: 3}, true)
+// The pact is looked up again after the node is found to be up to date.
+func TestPactIsRecheckedOnceUpToDate(t *testing.T) {
+	f := newFanout(&fakeFeed{head: 3}, true)
 	refusal, served := error(wire.Errorf(wire.ReasonPactUnknown, "pact p")), errors.New("served")
 	f.cfg.UpToDate = func() bool { refusal = nil; return true }
 	err := f.Serve(t.Context(), "p", "acme", crdt.Position{Epoch: 1, Offset: 2},

@@ -9,44 +9,44 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// Member is a site in one pact.
+// Member identifies a site in a pact.
 type Member struct {
 	Pact crdt.Pact
 	Site crdt.Site
 }
 
-// readers are the subscribers of one member.
-type readers struct {
-	open           map[*reader]struct{} // under Fanout.mu
+// memberState tracks the subscribers of one member.
+type memberState struct {
+	open           map[*subscriber]struct{} // guarded by Fanout.mu
 	progressMillis atomic.Int64
 }
 
-// ProgressMillis returns when each member was last sent a slice, be it an empty one, in
-// Unix time; 0 for never. A member that has hung up stays in it.
+// ProgressMillis returns the Unix time in milliseconds at which each member was last sent a batch,
+// including an empty one, or 0. Members that have disconnected are included.
 func (f *Fanout) ProgressMillis() map[Member]int64 {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	out := make(map[Member]int64, len(f.serving))
-	for member, readers := range f.serving {
-		out[member] = readers.progressMillis.Load()
+	out := make(map[Member]int64, len(f.members))
+	for member, ms := range f.members {
+		out[member] = ms.progressMillis.Load()
 	}
 	return out
 }
 
-// Lag is how far the slowest subscriber of a member is behind.
+// Lag is the lag of a member's slowest subscriber.
 type Lag struct {
-	Sent   crdt.Offset   // up to which it was sent the feed; a head below means that nothing is missing
-	Behind time.Duration // for how long it has not had all that was there; 0 if it waits at the head
+	Sent   crdt.Offset   // offset up to which the feed was sent
+	Behind time.Duration // time since the subscriber was last up to date; 0 while it waits at the head
 }
 
-// Lags returns the lag of every member that is being served.
+// Lags returns the lag of every member with an open subscription.
 func (f *Fanout) Lags() map[Member]Lag {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	now := time.Now()
-	out := make(map[Member]Lag, len(f.serving))
-	for member, readers := range f.serving {
-		for r := range readers.open {
+	out := make(map[Member]Lag, len(f.members))
+	for member, ms := range f.members {
+		for r := range ms.open {
 			l := r.lag(now)
 			if other, ok := out[member]; ok {
 				l = Lag{min(other.Sent, l.Sent), max(other.Behind, l.Behind)}
@@ -57,29 +57,29 @@ func (f *Fanout) Lags() map[Member]Lag {
 	return out
 }
 
-// reader is where one subscriber stands. Safe for concurrent use.
-type reader struct {
-	progressMillis *atomic.Int64 // its member's
+// subscriber tracks the progress of one subscription. It is safe for concurrent use.
+type subscriber struct {
+	progressMillis *atomic.Int64 // shared with its memberState
 
 	mu    sync.Mutex
 	sent  crdt.Offset
-	since time.Time // it has all that was there then; zero while it waits at the head
+	since time.Time // it has everything that existed at this time; zero while it waits at the head
 
-	// The head at one moment, which becomes since once the reader has got that far.
+	// The head and the time at which it was read. When sent reaches markHead, markAt becomes since.
 	markHead crdt.Offset
-	markAt   time.Time // zero: no mark
+	markAt   time.Time // zero if there is no mark
 }
 
-// enter counts a subscriber, at cursor, until leave is called.
-func (f *Fanout) enter(member Member, cursor crdt.Position) (r *reader, leave func()) {
+// register adds a subscriber until unregister is called.
+func (f *Fanout) register(member Member, cursor crdt.Position) (r *subscriber, unregister func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	all := f.serving[member]
+	all := f.members[member]
 	if all == nil {
-		all = &readers{open: map[*reader]struct{}{}}
-		f.serving[member] = all
+		all = &memberState{open: map[*subscriber]struct{}{}}
+		f.members[member] = all
 	}
-	r = &reader{progressMillis: &all.progressMillis, sent: cursor.Offset, since: time.Now()}
+	r = &subscriber{progressMillis: &all.progressMillis, sent: cursor.Offset, since: time.Now()}
 	all.open[r] = struct{}{}
 	return r, func() {
 		f.mu.Lock()
@@ -88,8 +88,8 @@ func (f *Fanout) enter(member Member, cursor crdt.Position) (r *reader, leave fu
 	}
 }
 
-// read notes what the head was when s was read, if no older head is to be reached.
-func (r *reader) read(s *state.FeedBatch, at time.Time) {
+// setMark records the head of a batch read at the given time, unless an earlier mark is pending.
+func (r *subscriber) setMark(s *state.FeedBatch, at time.Time) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.markAt.IsZero() {
@@ -97,8 +97,8 @@ func (r *reader) read(s *state.FeedBatch, at time.Time) {
 	}
 }
 
-// passed notes that the feed was sent up to cursor.
-func (r *reader) passed(cursor crdt.Offset) {
+// setSent records that the feed was sent up to cursor.
+func (r *subscriber) setSent(cursor crdt.Offset) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sent = cursor
@@ -107,21 +107,21 @@ func (r *reader) passed(cursor crdt.Offset) {
 	}
 }
 
-// rests notes that the reader has everything and waits.
-func (r *reader) rests() {
+// startWaiting records that the subscriber is waiting at the head.
+func (r *subscriber) startWaiting() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.since = time.Time{}
 }
 
-// wakes notes that the reader had everything until now.
-func (r *reader) wakes() {
+// stopWaiting records that the subscriber was up to date until now.
+func (r *subscriber) stopWaiting() {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.since = time.Now()
 }
 
-func (r *reader) lag(now time.Time) Lag {
+func (r *subscriber) lag(now time.Time) Lag {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.since.IsZero() {

@@ -11,16 +11,16 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// The lag of a member is that of its slowest subscriber: none while all wait at the
-// head, growing while one does not take what is sent, and gone with it.
+// A member's lag is that of its slowest subscriber. It is zero at the head, grows while a
+// subscriber is blocked, and ends when that subscriber disconnects.
 func TestLag(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		g := &growing{head: 3}
+		g := &fakeFeed{head: 3}
 		f, member := newFanout(g, true), Member{"p", "acme"}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended, gate := make(chan error, 2), make(chan struct{}, 1000)
 		serve := func(ctx context.Context, send func(wire.FeedBatch) error) {
-			ended <- f.Serve(ctx, "p", "acme", crdt.Position{}, always, send)
+			ended <- f.Serve(ctx, "p", "acme", crdt.Position{}, allow, send)
 		}
 		want := func(when string, want Lag) {
 			t.Helper()
@@ -46,15 +46,15 @@ func TestLag(t *testing.T) {
 		})
 		synctest.Wait()
 		time.Sleep(2 * time.Second)
-		want("a newcomer takes nothing", Lag{Sent: 0, Behind: 2 * time.Second})
-		g.grow(f, 600) // more than a slice
+		want("new subscriber is blocked", Lag{Sent: 0, Behind: 2 * time.Second})
+		g.grow(f, 600) // more than one batch
 		time.Sleep(time.Second)
-		want("and is left behind", Lag{Sent: 0, Behind: 3 * time.Second})
-		gate <- struct{}{} // the first slice has what was there three seconds ago
-		want("it has what was there when it came", Lag{Sent: 5, Behind: 3 * time.Second})
+		want("feed grows while it is blocked", Lag{Sent: 0, Behind: 3 * time.Second})
+		gate <- struct{}{} // the first batch was read three seconds ago
+		want("first batch delivered", Lag{Sent: 5, Behind: 3 * time.Second})
 		time.Sleep(time.Second)
 		gate <- struct{}{}
-		want("one slice of two", Lag{Sent: 517, Behind: 4 * time.Second})
+		want("second batch delivered", Lag{Sent: 517, Behind: 4 * time.Second})
 		gate <- struct{}{}
 		want("it is at the head", Lag{Sent: 605})
 		g.grow(f, 1)
@@ -69,17 +69,17 @@ func TestLag(t *testing.T) {
 			}
 		}
 		end(leave)
-		want("it is gone", Lag{Sent: 606})
+		want("slow subscriber disconnected", Lag{Sent: 606})
 		g.grow(f, 1)
-		want("the other goes on", Lag{Sent: 607})
+		want("other subscriber continues", Lag{Sent: 607})
 		last := time.Now().UnixMilli()
 		end(cancel)
 		time.Sleep(time.Hour)
 		if got := f.ProgressMillis()[member]; got != last {
 			t.Errorf("last progress at %d, want %d", got, last)
 		}
-		if lags := f.Lags(); len(lags) != 0 || len(f.serving[member].open) != 0 {
-			t.Errorf("nobody is served, and there is %+v", lags)
+		if lags := f.Lags(); len(lags) != 0 || len(f.members[member].open) != 0 {
+			t.Errorf("lags without subscribers = %+v, want none", lags)
 		}
 	})
 }

@@ -8,20 +8,18 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// packs keep their memory: subscribers take turns with them, and one that waits for
-// its feed to grow holds none.
-var packs = sync.Pool{New: func() any { return new(wire.PackedEntries) }}
+// packPool shares buffers between subscribers, so that an idle one holds none.
+var packPool = sync.Pool{New: func() any { return new(wire.PackedEntries) }}
 
-// pass sends one slice. news is the lineage if the subscriber was not told it yet.
-// Nobody reads an op on its way: the subscriber hashes it, and the node's own pages
-// were checked when they were read.
-func pass(s *state.FeedBatch, news crdt.Lineage, send func(wire.FeedBatch) error) error {
-	p := packs.Get().(*wire.PackedEntries)
-	defer packs.Put(p)
+// sendBatch sends one batch. lineage is nil unless it changed. Ops are passed on without decoding:
+// the subscriber hashes them, and pages were verified when they were read.
+func sendBatch(s *state.FeedBatch, lineage crdt.Lineage, send func(wire.FeedBatch) error) error {
+	p := packPool.Get().(*wire.PackedEntries)
+	defer packPool.Put(p)
 	p.Reset()
 	for i := range s.Versions {
 		v := &s.Versions[i]
 		p.Add(v.Offset, v.Origin, v.Op)
 	}
-	return send(wire.FeedBatch{Packed: p, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: news})
+	return send(wire.FeedBatch{Packed: p, Cursor: s.Cursor, Head: s.Head, PactVersion: s.PactVersion, Lineage: lineage})
 }

@@ -1,7 +1,9 @@
-// Package relay hands attachments through from the agent that has one to the
-// agent that asks for it. It keeps nothing: a content is in this node's memory a
-// chunk at a time, goes no faster than its receiver takes it, and what breaks off is
-// asked for again by its receiver, from the place that it has reached.
+// Package relay streams attachment content (blobs) from the agent that has it to the agent that
+// needs it. A source agent keeps a [Relay.WatchRequests] call open. A receiver calls [Relay.Get],
+// which sends the source a request that it answers with [Relay.Put].
+//
+// The relay stores nothing. It holds one chunk at a time and runs at the speed of the receiver.
+// After an interruption, the receiver calls Get again with the offset that it has reached.
 package relay
 
 import (
@@ -22,321 +24,319 @@ import (
 )
 
 const (
-	// waitingMax bounds the wants that an agent was not told of yet.
-	waitingMax = 64
-	// beginMax is how long an agent may take to begin with an answer, and a
-	// receiver or sender may let the other one wait. A receiver that reads nothing
-	// then holds its own call only.
-	beginMax = 30 * time.Second
-	// allowedFor is how long a receiver that was allowed a content goes on receiving
-	// before that is asked again: its site may have left the pact.
-	allowedFor = 5 * time.Second
-	// lifeEvery is how often an agent without wants is sent a sign of life, which
-	// also finds out whether this node still leads.
-	lifeEvery = 10 * time.Second
+	// maxQueuedRequests limits the requests that have not been sent to their source yet.
+	maxQueuedRequests = 64
+	// idleTimeout is how long one side of a transfer waits for the other. After that, a stalled
+	// receiver blocks only its own call.
+	idleTimeout = 30 * time.Second
+	// reauthorizeInterval is how often a running transfer checks that the receiver is still a
+	// member of the pact.
+	reauthorizeInterval = 5 * time.Second
+	// heartbeatInterval is how often a source is sent an empty request. Each time, the relay also
+	// checks that this node is still the leader.
+	heartbeatInterval = 10 * time.Second
 )
 
-// State is what tells whether a content may be asked for.
+// State is the part of the state machine that authorizes requests.
 type State interface {
 	Pact(name crdt.Pact) (state.PactInfo, error)
 	Get(key crdt.Key) (*state.StoredRegister, error)
 }
 
-// Config of a Relay. All fields are needed.
+// Config configures a Relay. All fields are required.
 type Config struct {
 	State State
-	// CheckLeader says who leads, nil while this node does: only there do all agents
-	// meet.
+	// CheckLeader returns nil on the leader and a redirect on other nodes. Only the leader relays,
+	// because both agents must connect to the same node.
 	CheckLeader func() *wire.Error
-	// BytesPerSecond bounds what the agents of one site receive, all together.
+	// BytesPerSecond limits the total download rate of the agents of one site.
 	BytesPerSecond int
-	// OnChunk is told the size of each chunk that was handed on.
+	// OnChunk is called with the size of each relayed chunk.
 	OnChunk func(bytes int)
 }
 
-// Relay of one node. Safe for concurrent use.
+// Relay relays the attachments of one node. It is safe for concurrent use.
 type Relay struct {
 	cfg Config
 
 	mu        sync.Mutex
-	last      uint64 // id of a want
+	lastID    uint64
 	sources   map[identity.Agent]*source
 	transfers map[uint64]*transfer
-	paces     map[crdt.Site]*rate.Limiter // at most one for each site of a pact
+	limiters  map[crdt.Site]*rate.Limiter // only for sites that are members of a pact
 }
 
-// source is an agent that listens for wants.
+// source is an open WatchRequests call.
 type source struct {
-	wants chan wire.BlobRequest // closed when a newer call of the agent takes over
+	requests chan wire.BlobRequest // closed when a newer call of the same agent replaces this one
 }
 
-// transfer is one content on its way.
+// transfer connects a Put call to a Get call.
 type transfer struct {
-	from   identity.Agent
-	wrote  bool // from wrote the entry, and is not another agent of its site
-	chunks chan []byte
-	ended  chan error    // what the sender ended with; nil: all was sent
-	left   chan struct{} // closed when the receiver's call has ended
+	from         identity.Agent
+	fromAuthor   bool // from wrote the entry, as opposed to being another agent of the same site
+	chunks       chan []byte
+	ended        chan error    // the sender's result; nil if everything was sent
+	receiverDone chan struct{} // closed when the Get call returns
 }
 
 // New returns a relay without connections.
 func New(c Config) *Relay {
-	return &Relay{cfg: c, sources: map[identity.Agent]*source{}, transfers: map[uint64]*transfer{}, paces: map[crdt.Site]*rate.Limiter{}}
+	return &Relay{cfg: c, sources: map[identity.Agent]*source{}, transfers: map[uint64]*transfer{}, limiters: map[crdt.Site]*rate.Limiter{}}
 }
 
-// WatchRequests sends what is asked of an agent. The newest call of an agent gets all of
-// it and ends older ones, which may be half open.
-func (r *Relay) WatchRequests(ctx context.Context, who identity.Agent, send func(wire.BlobRequest) error) error {
+// WatchRequests sends an agent the requests for its attachments. A newer call by the same agent
+// ends this one, whose connection may be half open.
+func (r *Relay) WatchRequests(ctx context.Context, agent identity.Agent, send func(wire.BlobRequest) error) error {
 	if err := r.cfg.CheckLeader(); err != nil {
 		return err
 	}
-	s := &source{make(chan wire.BlobRequest, waitingMax)}
-	r.enter(who, s)
-	defer r.leave(who, s)
-	alive := time.NewTicker(lifeEvery)
-	defer alive.Stop()
-	if err := send(wire.BlobRequest{}); err != nil { // it is heard from now on
+	s := &source{make(chan wire.BlobRequest, maxQueuedRequests)}
+	r.addSource(agent, s)
+	defer r.removeSource(agent, s)
+	heartbeat := time.NewTicker(heartbeatInterval)
+	defer heartbeat.Stop()
+	if err := send(wire.BlobRequest{}); err != nil { // confirms that the source is registered
 		return err
 	}
 	for {
-		var want wire.BlobRequest
+		var request wire.BlobRequest
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case next, newest := <-s.wants:
-			if !newest {
-				return wire.Errorf(wire.ReasonAuthorSuperseded, "a newer call of agent %s listens for attachments", who)
+		case next, open := <-s.requests:
+			if !open {
+				return wire.Errorf(wire.ReasonAuthorSuperseded, "agent %s has opened a newer call for attachment requests", agent)
 			}
-			want = next
-		case <-alive.C:
+			request = next
+		case <-heartbeat.C:
 			if err := r.cfg.CheckLeader(); err != nil {
 				return err
 			}
 		}
-		if err := send(want); err != nil {
+		if err := send(request); err != nil {
 			return err
 		}
 	}
 }
 
-// enter lets s take the place of an older call, with what that was not told of yet.
-func (r *Relay) enter(who identity.Agent, s *source) {
+// addSource registers s, and moves the queued requests of an older call to it.
+func (r *Relay) addSource(agent identity.Agent, s *source) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if older := r.sources[who]; older != nil {
-		close(older.wants) // ask, which writes to it, has the lock too
-		for w := range older.wants {
-			s.wants <- w // has room for all of them
+	if older := r.sources[agent]; older != nil {
+		close(older.requests) // safe: the only sender, request, also holds r.mu
+		for w := range older.requests {
+			s.requests <- w // cannot block: the capacities are equal
 		}
 	}
-	r.sources[who] = s
+	r.sources[agent] = s
 }
 
-func (r *Relay) leave(who identity.Agent, s *source) {
+func (r *Relay) removeSource(agent identity.Agent, s *source) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.sources[who] == s {
-		delete(r.sources, who)
+	if r.sources[agent] == s {
+		delete(r.sources, agent)
 	}
 }
 
-// Get sends a content to an agent, as it comes from the one that has it.
-func (r *Relay) Get(ctx context.Context, who identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error {
+// Get streams a blob from its source to the calling agent, starting at byte offset from.
+func (r *Relay) Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error {
 	if err := r.cfg.CheckLeader(); err != nil {
 		return err
 	}
-	author, err := r.author(who, c)
+	author, err := r.authorize(agent, c)
 	if err != nil {
 		return err
 	}
-	id, t, err := r.ask(who, author, wire.BlobRequest{Blob: c, From: from, Site: who.Site})
+	id, t, err := r.request(agent, author, wire.BlobRequest{Blob: c, From: from, Site: agent.Site})
 	if err != nil {
 		return err
 	}
-	defer r.forget(id, t)
-	pace, allowed := r.pace(who.Site), time.Now()
-	patience := time.NewTimer(beginMax)
-	defer patience.Stop()
+	defer r.removeTransfer(id, t)
+	limiter, authorizedAt := r.limiter(agent.Site), time.Now()
+	timeout := time.NewTimer(idleTimeout)
+	defer timeout.Stop()
 	for {
 		select {
 		case <-ctx.Done():
 			return context.Cause(ctx)
-		case <-patience.C:
-			return wire.Errorf(wire.ReasonBlobInterrupted, "nothing came for %s", beginMax)
+		case <-timeout.C:
+			return wire.Errorf(wire.ReasonBlobInterrupted, "the source sent nothing for %s", idleTimeout)
 		case err := <-t.ended:
 			return err
 		case chunk := <-t.chunks:
-			if time.Since(allowed) > allowedFor {
-				if _, err := r.author(who, c); err != nil {
+			if time.Since(authorizedAt) > reauthorizeInterval {
+				if _, err := r.authorize(agent, c); err != nil {
 					return err
 				}
-				allowed = time.Now()
+				authorizedAt = time.Now()
 			}
-			if err := pace.WaitN(ctx, len(chunk)); err != nil {
+			if err := limiter.WaitN(ctx, len(chunk)); err != nil {
 				return err
 			}
 			if err := send(chunk); err != nil {
 				return err
 			}
 			r.cfg.OnChunk(len(chunk))
-			patience.Reset(beginMax)
+			timeout.Reset(idleTimeout)
 		}
 	}
 }
 
-// author returns who wrote the live entry that names a content, if the caller may
-// know. Which content it names the hub cannot read: that is for the author to say.
-func (r *Relay) author(who identity.Agent, c wire.BlobRef) (crdt.Author, error) {
-	unknown := func(why string) (crdt.Author, error) {
-		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", c.Record, c.Pact, why)
+// authorize checks that the caller may read an attachment entry, and returns its author. The hub
+// does not decode values, so the source must check that the entry refers to the requested hash.
+func (r *Relay) authorize(agent identity.Agent, c wire.BlobRef) (crdt.Author, error) {
+	unknown := func(detail string) (crdt.Author, error) {
+		return crdt.Author{}, wire.Errorf(wire.ReasonBlobUnknown, "record %s of pact %s: %s", c.Record, c.Pact, detail)
 	}
 	info, err := r.cfg.State.Pact(c.Pact)
 	switch {
 	case err != nil:
 		return crdt.Author{}, wire.Errorf(wire.ReasonPactUnknown, "pact %s", c.Pact)
-	case !info.Pact.IsMember(who.Site):
-		return crdt.Author{}, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", who.Site, c.Pact)
+	case !info.Pact.IsMember(agent.Site):
+		return crdt.Author{}, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", agent.Site, c.Pact)
 	case !info.Pact.HasAttachments(c.Type):
-		return unknown("it is of no log of attachments")
+		return unknown("its type is not an attachment collection")
 	}
 	key := crdt.Key{Pact: c.Pact, Type: c.Type, Record: c.Record, Field: pact.FieldEntry}
 	entry, err := r.cfg.State.Get(key)
 	if err != nil {
 		return crdt.Author{}, err
 	}
-	life, err := r.cfg.State.Get(key.Sibling(crdt.FieldLifecycle))
+	lifecycle, err := r.cfg.State.Get(key.Sibling(crdt.FieldLifecycle))
 	if err != nil {
 		return crdt.Author{}, err
 	}
-	if entry == nil || life == nil {
-		return unknown("there is no such entry")
+	if entry == nil || lifecycle == nil {
+		return unknown("the entry does not exist")
 	}
-	if l, err := crdt.DecodeLifecycle(life.Register.Op.Value); err != nil || l.Deleted {
+	if l, err := crdt.DecodeLifecycle(lifecycle.Register.Op.Value); err != nil || l.Deleted {
 		return unknown("the entry is deleted")
 	}
 	return entry.Register.Op.Author, nil
 }
 
-// ask tells an agent what is wanted of it: the one that wrote the entry, or
-// another one of its site.
-func (r *Relay) ask(who identity.Agent, author crdt.Author, w wire.BlobRequest) (uint64, *transfer, error) {
+// request queues a request for the agent that wrote the entry, or else for another agent of its
+// site.
+func (r *Relay) request(agent identity.Agent, author crdt.Author, w wire.BlobRequest) (uint64, *transfer, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	writer := identity.Agent{Site: author.Site, Name: author.Agent}
 	from, s := writer, r.sources[writer]
-	if s == nil || from == who {
+	if s == nil || from == agent {
 		for other, connected := range r.sources {
-			if other.Site == author.Site && other != who {
+			if other.Site == author.Site && other != agent {
 				from, s = other, connected
 			}
 		}
 	}
-	if s == nil || from == who {
+	if s == nil || from == agent {
 		return 0, nil, wire.Errorf(wire.ReasonBlobUnavailable, "no agent of site %s is connected for attachments", author.Site)
 	}
-	r.last++
-	w.ID = r.last
+	r.lastID++
+	w.ID = r.lastID
 	select {
-	case s.wants <- w:
+	case s.requests <- w:
 	default:
-		return 0, nil, wire.Errorf(wire.ReasonHubBusy, "%d contents are asked of agent %s already", waitingMax, from)
+		return 0, nil, wire.Errorf(wire.ReasonHubBusy, "%d attachment requests are already queued for agent %s", maxQueuedRequests, from)
 	}
-	t := &transfer{from: from, wrote: from == writer, chunks: make(chan []byte), ended: make(chan error, 1), left: make(chan struct{})}
+	t := &transfer{from: from, fromAuthor: from == writer, chunks: make(chan []byte), ended: make(chan error, 1), receiverDone: make(chan struct{})}
 	r.transfers[w.ID] = t
 	return w.ID, t, nil
 }
 
-func (r *Relay) forget(id uint64, t *transfer) {
+func (r *Relay) removeTransfer(id uint64, t *transfer) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.transfers, id)
-	close(t.left)
+	close(t.receiverDone)
 }
 
-// pace is shared by all agents of a site.
-func (r *Relay) pace(site crdt.Site) *rate.Limiter {
+// limiter returns the rate limiter that the agents of a site share.
+func (r *Relay) limiter(site crdt.Site) *rate.Limiter {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	l := r.paces[site]
+	l := r.limiters[site]
 	if l == nil {
 		l = rate.NewLimiter(rate.Limit(r.cfg.BytesPerSecond), max(r.cfg.BytesPerSecond, wire.MaxChunkBytes))
-		r.paces[site] = l
+		r.limiters[site] = l
 	}
 	return l
 }
 
-// Put takes an agent's answer to a want of its own. nil says that all of it was
-// handed to the receiver's call; whether it arrived only the receiver knows. recv may
-// still be waiting when Put returns.
-func (r *Relay) Put(ctx context.Context, who identity.Agent, want uint64, recv func() ([]byte, error)) error {
-	t := r.claim(who, want)
+// Put relays a source's response to a request. It returns nil once it has passed the whole response
+// to the Get call, which does not imply delivery. recv may still be blocked when Put returns.
+func (r *Relay) Put(ctx context.Context, agent identity.Agent, request uint64, recv func() ([]byte, error)) error {
+	t := r.takeTransfer(agent, request)
 	if t == nil {
-		return wire.Errorf(wire.ReasonBlobUnknown, "nobody waits for want %d of agent %s", want, who)
+		return wire.Errorf(wire.ReasonBlobUnknown, "no receiver is waiting for request %d to agent %s", request, agent)
 	}
 	type part struct {
 		chunk []byte
 		err   error
 	}
 	received := make(chan part, 1)
-	receive := func() { // ends with the stream, which ends when this call returns
+	receive := func() { // unblocked when the stream ends after Put returns
 		chunk, err := recv()
 		received <- part{chunk, err}
 	}
 	go receive()
-	patience := time.NewTimer(beginMax)
-	defer patience.Stop()
+	timeout := time.NewTimer(idleTimeout)
+	defer timeout.Stop()
 	var chunk []byte
-	var to chan<- []byte // nil while there is no chunk to hand on
+	var to chan<- []byte // nil while there is no chunk to pass on
 	for {
 		select {
 		case p := <-received:
 			if p.err != nil {
-				t.end(p.err)
+				t.finish(p.err)
 				return nil
 			}
 			chunk, to = p.chunk, t.chunks
-			patience.Reset(beginMax)
+			timeout.Reset(idleTimeout)
 		case to <- chunk:
 			chunk, to = nil, nil
-			patience.Reset(beginMax)
-			go receive() // one chunk at a time is in memory
-		case <-patience.C:
-			err := wire.Errorf(wire.ReasonBlobInterrupted, "nothing moved for %s", beginMax)
-			t.end(err)
+			timeout.Reset(idleTimeout)
+			go receive() // keeps only one chunk in memory
+		case <-timeout.C:
+			err := wire.Errorf(wire.ReasonBlobInterrupted, "the transfer stalled for %s", idleTimeout)
+			t.finish(err)
 			return err
-		case <-t.left:
-			return wire.Errorf(wire.ReasonBlobInterrupted, "the receiver is gone")
+		case <-t.receiverDone:
+			return wire.Errorf(wire.ReasonBlobInterrupted, "the receiver disconnected")
 		case <-ctx.Done():
-			t.end(context.Cause(ctx))
+			t.finish(context.Cause(ctx))
 			return context.Cause(ctx)
 		}
 	}
 }
 
-// claim returns what waits for the answer to a want, once.
-func (r *Relay) claim(who identity.Agent, want uint64) *transfer {
+// takeTransfer removes and returns the transfer for a request to this agent, or returns nil.
+func (r *Relay) takeTransfer(agent identity.Agent, request uint64) *transfer {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	t := r.transfers[want]
-	if t == nil || t.from != who {
+	t := r.transfers[request]
+	if t == nil || t.from != agent {
 		return nil
 	}
-	delete(r.transfers, want)
+	delete(r.transfers, request)
 	return t
 }
 
-// end tells the receiver how the sender ended. What the sender said is passed on only
-// where it is about the content: it does not speak for the hub. An agent that did not
-// write the entry may lack the system that has it, which says nothing for good.
-func (t *transfer) end(err error) {
+// finish reports the sender's result to the receiver. Only blob errors are passed on, so that an
+// agent cannot impersonate the hub. If an agent other than the author does not know the blob, the
+// error is temporary: that agent may simply not be connected to the right system.
+func (t *transfer) finish(err error) {
 	reason := wire.ReasonOf(err)
 	switch {
 	case errors.Is(err, io.EOF):
 		err = nil
 	case !reason.Known() || !strings.HasPrefix(string(reason), "blob."):
-		err = wire.Errorf(wire.ReasonBlobInterrupted, "the sender broke off")
-	case reason == wire.ReasonBlobUnknown && !t.wrote:
+		err = wire.Errorf(wire.ReasonBlobInterrupted, "the source aborted the transfer")
+	case reason == wire.ReasonBlobUnknown && !t.fromAuthor:
 		err = wire.Errorf(wire.ReasonBlobUnavailable, "the agent that wrote the entry is not connected, and agent %s does not have it", t.from)
 	}
-	t.ended <- err // has room: a want is claimed once, and its answer ends once
+	t.ended <- err // cannot block: each transfer finishes once
 }

@@ -22,10 +22,10 @@ var (
 	file    = wire.BlobRef{Pact: "tickets", Type: "ticket.files", Record: crdt.RecordID{1}}
 )
 
-// members of a pact with one live entry, which globex wrote.
-type members struct{ acmeLeft atomic.Bool }
+// fakeState has a pact with one live attachment entry, written by globex.
+type fakeState struct{ acmeLeft atomic.Bool }
 
-func (m *members) Pact(crdt.Pact) (state.PactInfo, error) {
+func (m *fakeState) Pact(crdt.Pact) (state.PactInfo, error) {
 	sites := []crdt.Site{"globex", "acme"}
 	if m.acmeLeft.Load() {
 		sites = sites[:1]
@@ -35,31 +35,31 @@ func (m *members) Pact(crdt.Pact) (state.PactInfo, error) {
 	}}, nil
 }
 
-func (m *members) Get(crdt.Key) (*state.StoredRegister, error) {
+func (m *fakeState) Get(crdt.Key) (*state.StoredRegister, error) {
 	s := &state.StoredRegister{}
 	s.Register.Op.Author = crdt.Author{Site: globex.Site, Agent: globex.Name}
 	s.Register.Op.Value = crdt.Lifecycle{}.Envelope()
 	return s, nil
 }
 
-func relay(m *members) *Relay {
+func newRelay(m *fakeState) *Relay {
 	return New(Config{State: m, CheckLeader: func() *wire.Error { return nil }, BytesPerSecond: 1 << 20, OnChunk: func(int) {}})
 }
 
-// wants opens a call of an agent, and returns what it is told and how it ended.
-func wants(t *testing.T, r *Relay, who identity.Agent) (told chan wire.BlobRequest, ended chan error) {
+// watch calls WatchRequests and returns channels for the requests and for the call's result.
+func watch(t *testing.T, r *Relay, agent identity.Agent) (requests chan wire.BlobRequest, ended chan error) {
 	t.Helper()
-	told, ended = make(chan wire.BlobRequest, 100), make(chan error, 1)
+	requests, ended = make(chan wire.BlobRequest, 100), make(chan error, 1)
 	go func() {
-		ended <- r.WatchRequests(t.Context(), who, func(w wire.BlobRequest) error {
+		ended <- r.WatchRequests(t.Context(), agent, func(w wire.BlobRequest) error {
 			if w.ID != 0 {
-				told <- w
+				requests <- w
 			}
 			return nil
 		})
 	}()
 	synctest.Wait()
-	return told, ended
+	return requests, ended
 }
 
 func get(ctx context.Context, r *Relay, send func([]byte) error) chan error {
@@ -69,15 +69,15 @@ func get(ctx context.Context, r *Relay, send func([]byte) error) chan error {
 	return ended
 }
 
-func put(ctx context.Context, r *Relay, who identity.Agent, w wire.BlobRequest, recv func() ([]byte, error)) chan error {
+func put(ctx context.Context, r *Relay, agent identity.Agent, w wire.BlobRequest, recv func() ([]byte, error)) chan error {
 	ended := make(chan error, 1)
-	go func() { ended <- r.Put(ctx, who, w.ID, recv) }()
+	go func() { ended <- r.Put(ctx, agent, w.ID, recv) }()
 	synctest.Wait()
 	return ended
 }
 
-// ends says how a call ended that must have ended by now.
-func ends(t *testing.T, name string, call chan error, want wire.Reason) {
+// wantEnded checks that a call has ended with the given reason.
+func wantEnded(t *testing.T, name string, call chan error, want wire.Reason) {
 	t.Helper()
 	synctest.Wait()
 	select {
@@ -86,132 +86,126 @@ func ends(t *testing.T, name string, call chan error, want wire.Reason) {
 			t.Errorf("%s ended with %v, want %q", name, err, want)
 		}
 	default:
-		t.Errorf("%s goes on", name)
+		t.Errorf("%s is still running", name)
 	}
 }
 
-func taken([]byte) error { return nil }
+func discard([]byte) error { return nil }
 
 func endless() ([]byte, error) { return make([]byte, wire.MaxChunkBytes), nil }
 
-// in runs a test whose calls all end with it.
-func in(t *testing.T, test func(t *testing.T)) {
-	t.Helper()
-	synctest.Test(t, test)
-}
-
-// A receiver that stops reading holds its own call, and not the sender's.
-func TestStalledReceiverLetsItsSourceGo(t *testing.T) {
-	in(t, func(t *testing.T) {
-		r := relay(&members{})
-		told, _ := wants(t, r, globex)
+// A receiver that stops reading blocks only its own call, not the sender's.
+func TestStalledReceiverReleasesSender(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRelay(&fakeState{})
+		requests, _ := watch(t, r, globex)
 		received := get(t.Context(), r, func([]byte) error { <-t.Context().Done(); return t.Context().Err() })
-		sent := put(t.Context(), r, globex, <-told, endless)
-		time.Sleep(beginMax + time.Second)
-		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
+		sent := put(t.Context(), r, globex, <-requests, endless)
+		time.Sleep(idleTimeout + time.Second)
+		wantEnded(t, "the sender", sent, wire.ReasonBlobInterrupted)
 		if len(received) != 0 {
 			t.Error("the receiver's call ended before it read")
 		}
 	})
 }
 
-// A sender that is silent is let go with its receiver.
+// The call of an idle sender ends when the receiver disconnects.
 func TestPutEndsWithItsReceiver(t *testing.T) {
-	in(t, func(t *testing.T) {
-		r := relay(&members{})
-		told, _ := wants(t, r, globex)
+	synctest.Test(t, func(t *testing.T) {
+		r := newRelay(&fakeState{})
+		requests, _ := watch(t, r, globex)
 		ctx, leave := context.WithCancel(t.Context())
-		get(ctx, r, taken)
-		sent := put(t.Context(), r, globex, <-told, func() ([]byte, error) { <-t.Context().Done(); return nil, t.Context().Err() })
+		get(ctx, r, discard)
+		sent := put(t.Context(), r, globex, <-requests, func() ([]byte, error) { <-t.Context().Done(); return nil, t.Context().Err() })
 		leave()
-		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
+		wantEnded(t, "the sender", sent, wire.ReasonBlobInterrupted)
 	})
 }
 
-// The newest call of an agent gets what an older one was not told of, and ends it.
+// A newer WatchRequests call ends the older one and inherits its queued requests.
 func TestNewestCallTakesOver(t *testing.T) {
-	in(t, func(t *testing.T) {
-		r := relay(&members{})
+	synctest.Test(t, func(t *testing.T) {
+		r := newRelay(&fakeState{})
 		halfOpen, older := make(chan struct{}), make(chan error, 1)
 		go func() {
 			older <- r.WatchRequests(t.Context(), globex, func(wire.BlobRequest) error { <-halfOpen; return nil })
 		}()
 		synctest.Wait()
-		get(t.Context(), r, taken)
-		get(t.Context(), r, taken)
-		told, newer := wants(t, r, globex)
-		if len(told) != 2 {
-			t.Errorf("told of %d wants, want 2", len(told))
+		get(t.Context(), r, discard)
+		get(t.Context(), r, discard)
+		requests, newer := watch(t, r, globex)
+		if len(requests) != 2 {
+			t.Errorf("got %d requests, want 2", len(requests))
 		}
 		close(halfOpen)
-		ends(t, "the older call", older, wire.ReasonAuthorSuperseded)
-		get(t.Context(), r, taken)
-		if synctest.Wait(); len(told) != 3 || len(newer) != 0 {
-			t.Errorf("told of %d wants, want 3; %d calls ended", len(told), len(newer))
+		wantEnded(t, "the older call", older, wire.ReasonAuthorSuperseded)
+		get(t.Context(), r, discard)
+		if synctest.Wait(); len(requests) != 3 || len(newer) != 0 {
+			t.Errorf("got %d requests, want 3; %d calls ended", len(requests), len(newer))
 		}
 	})
 }
 
-// What a sender says reaches the receiver only where it is about the content. That
-// a content is unknown only the agent can say that wrote its entry.
-func TestSenderSaysOnlyWhatIsItsOwn(t *testing.T) {
+// Only blob errors of a sender reach the receiver, and only the entry's author can report a blob as
+// unknown.
+func TestSenderErrorsAreFiltered(t *testing.T) {
 	for _, c := range []struct {
 		name       string
 		from       identity.Agent
-		said, want wire.Reason
+		sent, want wire.Reason
 	}{
 		{"gone", globex, wire.ReasonBlobGone, wire.ReasonBlobGone},
 		{"unknown", globex, wire.ReasonBlobUnknown, wire.ReasonBlobUnknown},
 		{"unknown to another agent", globex2, wire.ReasonBlobUnknown, wire.ReasonBlobUnavailable},
 		{"gone, of another agent", globex2, wire.ReasonBlobGone, wire.ReasonBlobGone},
-		{"a word of the hub", globex, wire.ReasonLeaderMoved, wire.ReasonBlobInterrupted},
-		{"a newer word", globex, "blob.newer", wire.ReasonBlobInterrupted},
+		{"a reason of the hub", globex, wire.ReasonLeaderMoved, wire.ReasonBlobInterrupted},
+		{"an unknown reason", globex, "blob.newer", wire.ReasonBlobInterrupted},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			in(t, func(t *testing.T) {
-				r := relay(&members{})
-				told, _ := wants(t, r, c.from)
-				received := get(t.Context(), r, taken)
-				ends(t, "the sender", put(t.Context(), r, c.from, <-told, func() ([]byte, error) {
-					return nil, wire.Errorf(c.said, "said by the sender")
+			synctest.Test(t, func(t *testing.T) {
+				r := newRelay(&fakeState{})
+				requests, _ := watch(t, r, c.from)
+				received := get(t.Context(), r, discard)
+				wantEnded(t, "the sender", put(t.Context(), r, c.from, <-requests, func() ([]byte, error) {
+					return nil, wire.Errorf(c.sent, "from the sender")
 				}), "")
-				ends(t, "the receiver", received, c.want)
+				wantEnded(t, "the receiver", received, c.want)
 			})
 		})
 	}
 }
 
-// A site that is removed from the pact gets no rest of what it was receiving.
+// A transfer stops when the receiving site is removed from the pact.
 func TestRemovedSiteStopsReceiving(t *testing.T) {
-	in(t, func(t *testing.T) {
-		m := &members{}
-		r := relay(m)
-		told, _ := wants(t, r, globex)
-		received := get(t.Context(), r, taken)
-		sent := put(t.Context(), r, globex, <-told, func() ([]byte, error) {
+	synctest.Test(t, func(t *testing.T) {
+		m := &fakeState{}
+		r := newRelay(m)
+		requests, _ := watch(t, r, globex)
+		received := get(t.Context(), r, discard)
+		sent := put(t.Context(), r, globex, <-requests, func() ([]byte, error) {
 			time.Sleep(time.Second)
 			return endless()
 		})
-		time.Sleep(2*allowedFor + time.Second/2)
+		time.Sleep(2*reauthorizeInterval + time.Second/2)
 		if len(received) != 0 {
 			t.Fatalf("a member is refused: %v", <-received)
 		}
 		m.acmeLeft.Store(true)
-		time.Sleep(allowedFor + 2*time.Second)
-		ends(t, "the receiver", received, wire.ReasonPactNotMember)
-		ends(t, "the sender", sent, wire.ReasonBlobInterrupted)
+		time.Sleep(reauthorizeInterval + 2*time.Second)
+		wantEnded(t, "the receiver", received, wire.ReasonPactNotMember)
+		wantEnded(t, "the sender", sent, wire.ReasonBlobInterrupted)
 	})
 }
 
-// All is sent when the sender has ended, and not before.
-func TestWholeContentEndsBothCalls(t *testing.T) {
-	in(t, func(t *testing.T) {
-		r := relay(&members{})
-		told, _ := wants(t, r, globex)
+// Get returns nil after the sender has sent everything.
+func TestCompleteTransferEndsBothCalls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		r := newRelay(&fakeState{})
+		requests, _ := watch(t, r, globex)
 		var got string
 		received := get(t.Context(), r, func(chunk []byte) error { got += string(chunk); return nil })
 		parts := []string{"a ", "whole ", "file"}
-		sent := put(t.Context(), r, globex, <-told, func() ([]byte, error) {
+		sent := put(t.Context(), r, globex, <-requests, func() ([]byte, error) {
 			if len(parts) == 0 {
 				return nil, io.EOF
 			}
@@ -219,7 +213,7 @@ func TestWholeContentEndsBothCalls(t *testing.T) {
 			parts = parts[1:]
 			return []byte(part), nil
 		})
-		ends(t, "the sender", sent, "")
+		wantEnded(t, "the sender", sent, "")
 		if err := <-received; err != nil || got != "a whole file" {
 			t.Errorf("received %q, %v", got, err)
 		}

@@ -10,36 +10,36 @@ var _ wire.BlobServer = (*Server)(nil)
 
 // WatchRequests implements wire.BlobServer.
 func (s *Server) WatchRequests(ctx context.Context, send func(wire.BlobRequest) error) error {
-	who, leave, err := s.enter(ctx, s.wanters)
+	agent, release, err := s.openStream(ctx, s.watchers)
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer release()
 	ctx, cancel := s.untilDraining(ctx)
 	defer cancel()
-	return s.cfg.Blobs.WatchRequests(ctx, who, send)
+	return s.cfg.Blobs.WatchRequests(ctx, agent, send)
 }
 
 // Put implements wire.BlobServer.
-func (s *Server) Put(ctx context.Context, want uint64, recv func() ([]byte, error)) error {
-	who, leave, err := s.enter(ctx, s.putters)
+func (s *Server) Put(ctx context.Context, request uint64, recv func() ([]byte, error)) error {
+	agent, release, err := s.openStream(ctx, s.putters)
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer release()
 	ctx, cancel := s.untilDraining(ctx)
 	defer cancel()
-	return s.cfg.Blobs.Put(ctx, who, want, recv)
+	return s.cfg.Blobs.Put(ctx, agent, request, recv)
 }
 
 // Get implements wire.BlobServer.
 func (s *Server) Get(ctx context.Context, c wire.BlobRef, from int64, send func([]byte) error) error {
-	who, leave, err := s.enter(ctx, s.getters)
+	agent, release, err := s.openStream(ctx, s.getters)
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer release()
 	ctx, cancel := s.untilDraining(ctx)
 	defer cancel()
-	return s.cfg.Blobs.Get(ctx, who, c, from, send)
+	return s.cfg.Blobs.Get(ctx, agent, c, from, send)
 }

@@ -10,56 +10,56 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// History implements wire.Server. Whoever may read a pact's feed may read its
-// history.
-func (s *Server) History(ctx context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
-	leave, err := s.reader(ctx, span.Key.Pact)
+// History implements wire.Server. Any member of a pact may read its history.
+func (s *Server) History(ctx context.Context, query wire.HistoryQuery) (wire.HistoryPage, error) {
+	release, err := s.beginHistoryCall(ctx, query.Key.Pact)
 	if err != nil {
 		return wire.HistoryPage{}, err
 	}
-	defer leave()
+	defer release()
 	v, err := s.cfg.State.History(state.HistoryQuery{
-		Key: span.Key, From: span.FromMillis, To: span.ToMillis, After: span.After,
-		Limit: span.Limit, MaxBytes: wire.MaxFeedBytes,
+		Key: query.Key, From: query.FromMillis, To: query.ToMillis, After: query.After,
+		Limit: query.Limit, MaxBytes: wire.MaxFeedBytes,
 	})
 	if err != nil {
-		return wire.HistoryPage{}, pastError(span.Key.Pact, err)
+		return wire.HistoryPage{}, historyError(query.Key.Pact, err)
 	}
-	return wire.HistoryPage{Versions: versions(v.Versions), Next: v.Next, Bounds: reach(v.HistoryBounds)}, nil
+	return wire.HistoryPage{Versions: versions(v.Versions), Next: v.Next, Bounds: historyBounds(v.HistoryBounds)}, nil
 }
 
 // AsOf implements wire.Server.
-func (s *Server) AsOf(ctx context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) {
-	leave, err := s.reader(ctx, at.Key.Pact)
+func (s *Server) AsOf(ctx context.Context, query wire.AsOfQuery) (wire.AsOfPage, error) {
+	release, err := s.beginHistoryCall(ctx, query.Key.Pact)
 	if err != nil {
 		return wire.AsOfPage{}, err
 	}
-	defer leave()
+	defer release()
 	r, err := s.cfg.State.AsOf(state.AsOfQuery{
-		Pact: at.Key.Pact, Type: at.Key.Type, Record: at.Key.Record, Field: at.Key.Field,
-		Millis: at.Millis, After: at.After, Limit: at.Limit, MaxBytes: wire.MaxFeedBytes,
+		Pact: query.Key.Pact, Type: query.Key.Type, Record: query.Key.Record, Field: query.Key.Field,
+		Millis: query.Millis, After: query.After, Limit: query.Limit, MaxBytes: wire.MaxFeedBytes,
 	})
 	if err != nil {
-		return wire.AsOfPage{}, pastError(at.Key.Pact, err)
+		return wire.AsOfPage{}, historyError(query.Key.Pact, err)
 	}
-	return wire.AsOfPage{Versions: versions(r.Versions), Unknown: r.Unknown, Next: r.Next, Bounds: reach(r.HistoryBounds)}, nil
+	return wire.AsOfPage{Versions: versions(r.Versions), Unknown: r.Unknown, Next: r.Next, Bounds: historyBounds(r.HistoryBounds)}, nil
 }
 
-// reader admits a caller who is a member of the pact to one more read of history.
-func (s *Server) reader(ctx context.Context, pact crdt.Pact) (leave func(), err error) {
-	who, leave, err := s.enter(ctx, s.readers)
+// beginHistoryCall checks that the caller is a member of the pact and within its limit of
+// concurrent history calls.
+func (s *Server) beginHistoryCall(ctx context.Context, pact crdt.Pact) (release func(), err error) {
+	agent, release, err := s.openStream(ctx, s.historyCalls)
 	if err != nil {
 		return nil, err
 	}
-	if _, refused := s.member(who, pact); refused != nil {
-		leave()
+	if _, refused := s.memberPact(agent, pact); refused != nil {
+		release()
 		return nil, refused
 	}
-	return leave, nil
+	return release, nil
 }
 
-// pastError gives an error of the state its code.
-func pastError(pact crdt.Pact, err error) error {
+// historyError converts an error of package state to a *wire.Error, if it has a reason code.
+func historyError(pact crdt.Pact, err error) error {
 	switch {
 	case errors.Is(err, state.ErrPactUnknown):
 		return wire.Errorf(wire.ReasonPactUnknown, "pact %s", pact)
@@ -80,6 +80,6 @@ func versions(in []state.TimedVersion) []wire.Version {
 	return out
 }
 
-func reach(r state.HistoryBounds) wire.HistoryBounds {
+func historyBounds(r state.HistoryBounds) wire.HistoryBounds {
 	return wire.HistoryBounds{HorizonMillis: r.Horizon, ClockMillis: r.Clock, Head: r.Head}
 }

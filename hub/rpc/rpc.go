@@ -1,6 +1,7 @@
-// Package rpc serves agents: it proves who calls, hands batches to admission in
-// the order sent and answers them in that order, and serves feeds. It keeps no
-// state of its own beyond the streams that are open.
+// Package rpc implements the gRPC services that agents call. It authenticates callers by their
+// certificates, limits their open streams, and passes requests to packages admission, fanout, relay
+// and webhookrelay. Create a [Server] with [New] and register it with package wire. It keeps no
+// state other than the open streams.
 package rpc
 
 import (
@@ -22,12 +23,12 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Admission takes batches, offers and pact documents.
+// Admission processes published batches, reseed batches and pact acceptances.
 type Admission interface {
-	Throttle(ctx context.Context, who identity.Agent)
-	Admit(ctx context.Context, who identity.Agent, b wire.Batch) *admission.Pending
-	AdmitReseed(ctx context.Context, who identity.Agent, o wire.ReseedBatch) *admission.Pending
-	AcceptPact(ctx context.Context, who identity.Agent, document []byte) (wire.Acceptance, error)
+	Throttle(ctx context.Context, agent identity.Agent)
+	Admit(ctx context.Context, agent identity.Agent, b wire.Batch) *admission.Pending
+	AdmitReseed(ctx context.Context, agent identity.Agent, o wire.ReseedBatch) *admission.Pending
+	AcceptPact(ctx context.Context, agent identity.Agent, document []byte) (wire.Acceptance, error)
 }
 
 // Feeds serves subscribers.
@@ -35,99 +36,97 @@ type Feeds interface {
 	Serve(ctx context.Context, pact crdt.Pact, site crdt.Site, cursor crdt.Position, allowed func() error, send func(wire.FeedBatch) error) error
 }
 
-// Blobs hands attachments through.
+// Blobs relays attachments.
 type Blobs interface {
-	WatchRequests(ctx context.Context, who identity.Agent, send func(wire.BlobRequest) error) error
-	Put(ctx context.Context, who identity.Agent, want uint64, recv func() ([]byte, error)) error
-	Get(ctx context.Context, who identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error
+	WatchRequests(ctx context.Context, agent identity.Agent, send func(wire.BlobRequest) error) error
+	Put(ctx context.Context, agent identity.Agent, want uint64, recv func() ([]byte, error)) error
+	Get(ctx context.Context, agent identity.Agent, c wire.BlobRef, from int64, send func([]byte) error) error
 }
 
-// State is what a greeting tells of, and what is known of the past.
+// State is the part of the state machine that handshakes and history calls read.
 type State interface {
 	Hub() (command.HubID, crdt.Epoch)
 	Pact(name crdt.Pact) (state.PactInfo, error)
-	// Authors of one agent, the oldest incarnation first.
+	// Authors returns the incarnations of an agent, oldest first.
 	Authors(name crdt.Pact, site crdt.Site, agent crdt.AgentName) []state.AuthorState
-	// Versions of a register, and registers as they were.
-	History(span state.HistoryQuery) (state.HistoryPage, error)
+	History(query state.HistoryQuery) (state.HistoryPage, error)
 	AsOf(at state.AsOfQuery) (state.AsOfPage, error)
 }
 
-// Config of a Server. All fields are needed.
+// Config configures a Server. All fields are required.
 type Config struct {
 	Admission Admission
 	Feeds     Feeds
 	State     State
 	Blobs     Blobs
-	// Ready says why this node cannot serve now, or nil.
+	// Ready returns the reason why this node cannot serve requests, or nil.
 	Ready    func() *wire.Error
 	Now      func() time.Time
 	MaxDrift time.Duration
 }
 
-// Server implements wire.Server. Safe for concurrent use.
+// Server implements wire.Server and wire.BlobServer. It is safe for concurrent use.
 type Server struct {
 	cfg      Config
 	draining chan struct{}
 	drain    sync.Once
 
-	publishers, subscribers, readers *streams
-	wanters, putters, getters        *streams // of attachments
+	publishers, subscribers, historyCalls *streams
+	watchers, putters, getters            *streams // attachment calls
 }
 
 var _ wire.Server = (*Server)(nil)
 
-// New returns a Server that is not draining.
+// New returns a Server.
 func New(cfg Config) *Server {
 	return &Server{
 		cfg: cfg, draining: make(chan struct{}),
-		publishers: newStreams(publishersMax), subscribers: newStreams(subscribersMax), readers: newStreams(readersMax),
-		wanters: newStreams(wantersMax), putters: newStreams(puttersMax), getters: newStreams(gettersMax),
+		publishers: newStreams(maxPublishStreams), subscribers: newStreams(maxSubscriptions), historyCalls: newStreams(maxHistoryCalls),
+		watchers: newStreams(maxBlobWatches), putters: newStreams(maxBlobPuts), getters: newStreams(maxBlobGets),
 	}
 }
 
-// Connected counts, for each site, the agents that read a feed from this node.
+// Connected returns the number of agents per site that subscribe to a feed on this node.
 func (s *Server) Connected() map[crdt.Site]int { return s.subscribers.sites() }
 
-// CertificateExpiry tells, for each site with agents that read a feed from this
-// node, when the first of their certificates ends.
-func (s *Server) CertificateExpiry() map[crdt.Site]time.Time { return s.subscribers.soonest() }
+// CertificateExpiry returns the earliest certificate expiry among the subscribed agents of each
+// site.
+func (s *Server) CertificateExpiry() map[crdt.Site]time.Time { return s.subscribers.earliestExpiry() }
 
-// Drain ends every stream after answering what was admitted, with a reason that
-// sends agents to another node. gRPC's own graceful stop waits for streams that
-// would never end.
+// Drain responds to the admitted batches and then ends every stream with an error that sends agents
+// to another node. gRPC's GracefulStop alone would wait forever for these streams.
 func (s *Server) Drain() { s.drain.Do(func() { close(s.draining) }) }
 
 // Handshake implements wire.Server.
 func (s *Server) Handshake(ctx context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
-	who, err := s.caller(ctx)
+	agent, err := s.authenticate(ctx)
 	if err != nil {
 		return wire.HandshakeResponse{}, err
 	}
 	if h.Protocol > wire.Protocol {
-		return wire.HandshakeResponse{}, wire.Errorf(wire.ReasonVersionNewer, "protocol %d, this hub speaks %d", h.Protocol, wire.Protocol)
+		return wire.HandshakeResponse{}, wire.Errorf(wire.ReasonVersionNewer, "the agent uses protocol %d, but this hub supports only %d; upgrade the hub", h.Protocol, wire.Protocol)
 	}
 	hub, epoch := s.cfg.State.Hub()
-	welcome := wire.HandshakeResponse{
+	response := wire.HandshakeResponse{
 		Protocol: wire.Protocol, Hub: hub.String(), Epoch: epoch,
 		TimeMillis: s.cfg.Now().UnixMilli(), MaxDrift: s.cfg.MaxDrift,
 		Pacts: make([]wire.PactState, len(h.Pacts)),
 	}
 	for i, name := range h.Pacts {
-		welcome.Pacts[i] = s.pactState(who, name)
+		response.Pacts[i] = s.pactState(agent, name)
 	}
-	return welcome, nil
+	return response, nil
 }
 
-func (s *Server) pactState(who identity.Agent, name crdt.Pact) wire.PactState {
-	info, refused := s.member(who, name)
+func (s *Server) pactState(agent identity.Agent, name crdt.Pact) wire.PactState {
+	info, refused := s.memberPact(agent, name)
 	if refused != nil {
 		return wire.PactState{Pact: name, Refused: refused.Reason}
 	}
 	out := wire.PactState{
 		Pact: name, Document: info.Document, Version: info.Pact.Version, Head: info.Head, Lineage: info.Lineage,
 	}
-	authors := s.cfg.State.Authors(name, who.Site, who.Name)
+	authors := s.cfg.State.Authors(name, agent.Site, agent.Name)
 	for _, a := range authors[max(0, len(authors)-wire.MaxReportedAuthors):] {
 		out.Authors = append(out.Authors, wire.AuthorState{Author: a.Author, Seen: a.Seen, Applied: a.Applied, Reseeded: a.Reseeded})
 	}
@@ -136,60 +135,60 @@ func (s *Server) pactState(who identity.Agent, name crdt.Pact) wire.PactState {
 
 // Publish implements wire.Server.
 func (s *Server) Publish(ctx context.Context, stream wire.PublishStream) error {
-	who, leave, err := s.enter(ctx, s.publishers)
+	agent, release, err := s.openStream(ctx, s.publishers)
 	if err != nil {
 		return err
 	}
-	defer leave()
-	return pipe(ctx, s, who, stream, s.cfg.Admission.Admit)
+	defer release()
+	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.Admit)
 }
 
-// Reseed implements wire.Server. An offer is a publisher among the others.
+// Reseed implements wire.Server. Its streams share the limit for Publish.
 func (s *Server) Reseed(ctx context.Context, stream wire.ReseedStream) error {
-	who, leave, err := s.enter(ctx, s.publishers)
+	agent, release, err := s.openStream(ctx, s.publishers)
 	if err != nil {
 		return err
 	}
-	defer leave()
-	return pipe(ctx, s, who, stream, s.cfg.Admission.AdmitReseed)
+	defer release()
+	return serveBatches(ctx, s, agent, stream, s.cfg.Admission.AdmitReseed)
 }
 
 // AcceptPact implements wire.Server.
 func (s *Server) AcceptPact(ctx context.Context, document []byte) (wire.Acceptance, error) {
-	who, err := s.caller(ctx)
+	agent, err := s.authenticate(ctx)
 	if err != nil {
 		return wire.Acceptance{}, err
 	}
-	return s.cfg.Admission.AcceptPact(ctx, who, document)
+	return s.cfg.Admission.AcceptPact(ctx, agent, document)
 }
 
-// enter admits a caller to one more stream of a kind.
-func (s *Server) enter(ctx context.Context, to *streams) (identity.Agent, func(), error) {
-	who, err := s.caller(ctx)
+// openStream authenticates the caller and counts a stream against a limit until release is called.
+func (s *Server) openStream(ctx context.Context, limit *streams) (identity.Agent, func(), error) {
+	agent, err := s.authenticate(ctx)
 	if err != nil {
-		return who, nil, err
+		return agent, nil, err
 	}
-	leave, err := to.enter(who)
-	return who, leave, err
+	release, err := limit.acquire(agent)
+	return agent, release, err
 }
 
-// asked is a stream of messages that are answered in the order sent.
-type asked[M any] interface {
+// batchStream is a stream of requests that get their responses in order.
+type batchStream[M any] interface {
 	Recv() (M, error)
 	Send(wire.BatchResult) error
 }
 
-// pipe admits what comes while what came before is answered, until the stream or
-// this node ends.
-func pipe[M any](ctx context.Context, s *Server, who identity.Agent, stream asked[M],
+// serveBatches admits incoming batches while it responds to earlier ones, until the stream ends or
+// the server drains.
+func serveBatches[M any](ctx context.Context, s *Server, agent identity.Agent, stream batchStream[M],
 	admit func(context.Context, identity.Agent, M) *admission.Pending,
 ) error {
 	admitted := make(chan *admission.Pending, wire.MaxInFlight)
 	ended := make(chan error, 1)
-	go func() { // ends with the stream, which ends when this call returns
+	go func() { // unblocked when the stream ends after this call returns
 		defer close(admitted)
 		for {
-			s.cfg.Admission.Throttle(ctx, who)
+			s.cfg.Admission.Throttle(ctx, agent)
 			message, err := stream.Recv()
 			if err != nil {
 				ended <- err
@@ -197,12 +196,12 @@ func pipe[M any](ctx context.Context, s *Server, who identity.Agent, stream aske
 			}
 			select {
 			case <-s.draining:
-				ended <- wire.Errorf(wire.ReasonHubDraining, "not taken: send it again elsewhere")
+				ended <- wire.Errorf(wire.ReasonHubDraining, "this node is shutting down; resend the batch to another node")
 				return
 			default:
 			}
 			select {
-			case admitted <- admit(ctx, who, message):
+			case admitted <- admit(ctx, agent, message):
 			case <-ctx.Done():
 				ended <- context.Cause(ctx)
 				return
@@ -213,20 +212,20 @@ func pipe[M any](ctx context.Context, s *Server, who identity.Agent, stream aske
 		select {
 		case pending, more := <-admitted:
 			if !more {
-				return endOf(<-ended)
+				return ignoreEOF(<-ended)
 			}
 			if err := stream.Send(pending.Wait(ctx)); err != nil {
 				return err
 			}
 		case <-s.draining:
-			return answerRest(ctx, stream, admitted)
+			return drainBatches(ctx, stream, admitted)
 		}
 	}
 }
 
-// answerRest answers what is admitted already and ends the stream. What the
-// agent sent and got no answer to it sends again.
-func answerRest[M any](ctx context.Context, stream asked[M], admitted <-chan *admission.Pending) error {
+// drainBatches responds to the batches already admitted and ends the stream. The agent resends the
+// others.
+func drainBatches[M any](ctx context.Context, stream batchStream[M], admitted <-chan *admission.Pending) error {
 	for {
 		select {
 		case pending, more := <-admitted:
@@ -238,11 +237,11 @@ func answerRest[M any](ctx context.Context, stream asked[M], admitted <-chan *ad
 			}
 		default:
 		}
-		return wire.Errorf(wire.ReasonHubDraining, "this node stops")
+		return wire.Errorf(wire.ReasonHubDraining, "this node is shutting down")
 	}
 }
 
-func endOf(err error) error {
+func ignoreEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return nil
 	}
@@ -251,75 +250,75 @@ func endOf(err error) error {
 
 // Subscribe implements wire.Server.
 func (s *Server) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Position, stream wire.FeedStream) error {
-	who, err := s.caller(ctx)
+	agent, err := s.authenticate(ctx)
 	if err != nil {
 		return err
 	}
-	leave, err := s.subscribers.enter(who)
+	release, err := s.subscribers.acquire(agent)
 	if err != nil {
 		return err
 	}
-	defer leave()
-	s.subscribers.shown(who, certificate(ctx).NotAfter) // caller has seen it
+	defer release()
+	s.subscribers.setExpiry(agent, certificate(ctx).NotAfter) // not nil after authenticate
 	ctx, cancel := s.untilDraining(ctx)
 	defer cancel()
 	allowed := func() error {
-		if _, refused := s.member(who, pact); refused != nil {
+		if _, refused := s.memberPact(agent, pact); refused != nil {
 			return refused
 		}
 		return nil
 	}
-	return s.cfg.Feeds.Serve(ctx, pact, who.Site, cursor, allowed, stream.Send)
+	return s.cfg.Feeds.Serve(ctx, pact, agent.Site, cursor, allowed, stream.Send)
 }
 
-// untilDraining returns a context that ends with a reason when this node stops.
+// untilDraining returns a context that is canceled with ReasonHubDraining when the server drains.
 func (s *Server) untilDraining(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	go func() {
 		select {
 		case <-s.draining:
-			cancel(wire.Errorf(wire.ReasonHubDraining, "this node stops"))
+			cancel(wire.Errorf(wire.ReasonHubDraining, "this node is shutting down"))
 		case <-ctx.Done():
 		}
 	}()
 	return ctx, func() { cancel(nil) }
 }
 
-// member returns where the pact stands, or why the caller may not know.
-func (s *Server) member(who identity.Agent, name crdt.Pact) (state.PactInfo, *wire.Error) {
+// memberPact returns the status of a pact if the caller is a member.
+func (s *Server) memberPact(agent identity.Agent, name crdt.Pact) (state.PactInfo, *wire.Error) {
 	info, err := s.cfg.State.Pact(name)
 	if err != nil {
 		return info, wire.Errorf(wire.ReasonPactUnknown, "pact %s", name)
 	}
-	if !info.Pact.IsMember(who.Site) {
-		return info, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", who.Site, name)
+	if !info.Pact.IsMember(agent.Site) {
+		return info, wire.Errorf(wire.ReasonPactNotMember, "site %s is not a member of pact %s", agent.Site, name)
 	}
 	return info, nil
 }
 
-// caller returns the agent that the connection's certificate names, if this node
-// can serve at all.
-func (s *Server) caller(ctx context.Context) (identity.Agent, error) {
+// authenticate returns the agent named in the connection's certificate. It also fails if this node
+// is draining or not ready.
+func (s *Server) authenticate(ctx context.Context) (identity.Agent, error) {
 	select {
 	case <-s.draining:
-		return identity.Agent{}, wire.Errorf(wire.ReasonHubDraining, "this node stops")
+		return identity.Agent{}, wire.Errorf(wire.ReasonHubDraining, "this node is shutting down")
 	default:
 	}
 	leaf := certificate(ctx)
 	if leaf == nil {
-		return identity.Agent{}, wire.Errorf(wire.ReasonAuthorUnknown, "no certificate")
+		return identity.Agent{}, wire.Errorf(wire.ReasonAuthorUnknown, "the caller presented no client certificate")
 	}
-	who, err := identity.AgentFromCertificate(leaf)
+	agent, err := identity.AgentFromCertificate(leaf)
 	if err != nil {
 		return identity.Agent{}, wire.Errorf(wire.ReasonAuthorUnknown, "%w", err)
 	}
 	if refused := s.cfg.Ready(); refused != nil {
 		return identity.Agent{}, refused
 	}
-	return who, nil
+	return agent, nil
 }
 
-// certificate returns what the caller proved to hold; nil without TLS.
+// certificate returns the caller's verified certificate, or nil.
 func certificate(ctx context.Context) *x509.Certificate {
 	p, ok := peer.FromContext(ctx)
 	if !ok {

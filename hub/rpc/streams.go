@@ -9,81 +9,80 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Streams that one agent may have open on one node, whatever the number of its
-// connections: each may hold some MiB. Half-open ones count until keepalive finds
-// them, so there is room for those that replace them.
+// Limits on the streams that one agent may have open on a node, across all its connections. Each
+// stream may buffer several MiB. Half-open streams count until keepalive detects them, so the
+// limits leave room for their replacements.
 const (
-	publishersMax  = 16
-	subscribersMax = 128
-	readersMax     = 16 // of history
-	// Of attachments: half-open calls count here, too.
-	wantersMax = 4
-	puttersMax = 16
-	gettersMax = 8
+	maxPublishStreams = 16
+	maxSubscriptions  = 128
+	maxHistoryCalls   = 16
+	maxBlobWatches    = 4
+	maxBlobPuts       = 16
+	maxBlobGets       = 8
 )
 
-// streams counts the open streams of each agent. Safe for concurrent use.
+// streams counts the open streams of each agent. It is safe for concurrent use.
 type streams struct {
 	max int
 
-	mu   sync.Mutex
-	open map[identity.Agent]int       // never 0
-	ends map[identity.Agent]time.Time // of the certificate that was shown last; only of those in open, and not of all
+	mu     sync.Mutex
+	open   map[identity.Agent]int       // never 0
+	expiry map[identity.Agent]time.Time // expiry of the last certificate presented, for some of the agents in open
 }
 
 func newStreams(limit int) *streams {
-	return &streams{max: limit, open: map[identity.Agent]int{}, ends: map[identity.Agent]time.Time{}}
+	return &streams{max: limit, open: map[identity.Agent]int{}, expiry: map[identity.Agent]time.Time{}}
 }
 
-// enter counts a stream until leave is called, or refuses it.
-func (s *streams) enter(who identity.Agent) (leave func(), err error) {
+// acquire counts a stream until release is called, or fails if the agent is at the limit.
+func (s *streams) acquire(agent identity.Agent) (release func(), err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.open[who] >= s.max {
-		return nil, wire.Errorf(wire.ReasonHubBusy, "agent %s has %d such streams open, limit %d", who, s.open[who], s.max)
+	if s.open[agent] >= s.max {
+		return nil, wire.Errorf(wire.ReasonHubBusy, "agent %s has %d open streams of this kind, limit %d", agent, s.open[agent], s.max)
 	}
-	s.open[who]++
-	return func() { s.leave(who) }, nil
+	s.open[agent]++
+	return func() { s.release(agent) }, nil
 }
 
-// sites counts, for each site, the agents that have a stream open.
+// sites returns the number of agents per site that have an open stream.
 func (s *streams) sites() map[crdt.Site]int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := map[crdt.Site]int{}
-	for who := range s.open {
-		out[who.Site]++
+	for agent := range s.open {
+		out[agent.Site]++
 	}
 	return out
 }
 
-// shown notes when the certificate of an agent ends that has a stream open.
-func (s *streams) shown(who identity.Agent, end time.Time) {
+// setExpiry records the certificate expiry of an agent that has an open stream.
+func (s *streams) setExpiry(agent identity.Agent, end time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.open[who] > 0 {
-		s.ends[who] = end
+	if s.open[agent] > 0 {
+		s.expiry[agent] = end
 	}
 }
 
-// soonest is, for each site, when the first certificate of its agents ends.
-func (s *streams) soonest() map[crdt.Site]time.Time {
+// earliestExpiry returns the earliest certificate expiry among the agents of each site.
+func (s *streams) earliestExpiry() map[crdt.Site]time.Time {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	out := map[crdt.Site]time.Time{}
-	for who, end := range s.ends {
-		if old, ok := out[who.Site]; !ok || end.Before(old) {
-			out[who.Site] = end
+	for agent, end := range s.expiry {
+		if old, ok := out[agent.Site]; !ok || end.Before(old) {
+			out[agent.Site] = end
 		}
 	}
 	return out
 }
 
-func (s *streams) leave(who identity.Agent) {
+func (s *streams) release(agent identity.Agent) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.open[who]--; s.open[who] == 0 {
-		delete(s.open, who)
-		delete(s.ends, who)
+	if s.open[agent]--; s.open[agent] == 0 {
+		delete(s.open, agent)
+		delete(s.expiry, agent)
 	}
 }

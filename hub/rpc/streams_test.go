@@ -8,72 +8,71 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// An agent that opens streams without end is stopped at the limit, pays alone,
-// and leaves nothing behind.
+// The stream limit applies per agent, and closed streams use no memory.
 func TestStreamsOfOneAgentAreBounded(t *testing.T) {
 	s := newStreams(3)
 	greedy := identity.Agent{Site: "acme", Name: "main"}
-	var leaves []func()
+	var releases []func()
 	for range 3 {
-		leave, err := s.enter(greedy)
+		release, err := s.acquire(greedy)
 		if err != nil {
 			t.Fatal(err)
 		}
-		leaves = append(leaves, leave)
+		releases = append(releases, release)
 	}
-	if _, err := s.enter(greedy); wire.ReasonOf(err) != wire.ReasonHubBusy {
+	if _, err := s.acquire(greedy); wire.ReasonOf(err) != wire.ReasonHubBusy {
 		t.Fatalf("the fourth stream: %v", err)
 	}
-	leave, err := s.enter(identity.Agent{Site: "globex", Name: "main"})
+	release, err := s.acquire(identity.Agent{Site: "globex", Name: "main"})
 	if err != nil {
-		t.Fatalf("another agent pays for it: %v", err)
+		t.Fatalf("stream of another agent: %v", err)
 	}
-	leave()
-	leaves[0]()
-	if leave, err = s.enter(greedy); err != nil {
+	release()
+	releases[0]()
+	if release, err = s.acquire(greedy); err != nil {
 		t.Fatalf("after one has ended: %v", err)
 	}
-	for _, leave := range append(leaves[1:], leave) {
-		leave()
+	for _, release := range append(releases[1:], release) {
+		release()
 	}
-	if len(s.open) != 0 || len(s.ends) != 0 {
+	if len(s.open) != 0 || len(s.expiry) != 0 {
 		t.Fatalf("%d agents are remembered without a stream", len(s.open))
 	}
 }
 
-// Of a site with several agents the certificate that ends first counts, and only
-// while that agent has a stream open; a renewed one replaces the old.
-func TestSoonestCertificate(t *testing.T) {
+// The earliest expiry among a site's connected agents is reported, using each agent's latest
+// certificate.
+func TestEarliestCertificateExpiry(t *testing.T) {
 	s := newStreams(2)
 	day := func(n int) time.Time { return time.Unix(int64(n)*86400, 0) }
 	first, second := identity.Agent{Site: "acme", Name: "main"}, identity.Agent{Site: "acme", Name: "spare"}
-	soonest := func(want time.Time) {
+	wantExpiry := func(want time.Time) {
 		t.Helper()
-		if got := s.soonest()["acme"]; !got.Equal(want) {
-			t.Errorf("the first ends %v, want %v", got, want)
+		if got := s.earliestExpiry()["acme"]; !got.Equal(want) {
+			t.Errorf("earliest expiry = %v, want %v", got, want)
 		}
 	}
-	s.shown(first, day(1)) // without a stream: nothing is kept
-	if len(s.ends) != 0 {
+	s.setExpiry(first, day(1)) // ignored without an open stream
+	if len(s.expiry) != 0 {
 		t.Error("an agent without a stream is remembered")
 	}
-	var leaves []func()
-	for _, who := range []identity.Agent{first, second} {
-		leave, err := s.enter(who)
+	var releases []func()
+	for _, agent := range []identity.Agent{first, second} {
+		release, err := s.acquire(agent)
 		if err != nil {
 			t.Fatal(err)
 		}
-		leaves = append(leaves, leave)
+		releases = append(releases, release)
 	}
-	s.shown(first, day(10))
-	s.shown(second, day(20))
-	soonest(day(10))
-	s.shown(first, day(375))
-	soonest(day(20))
-	leaves[1]()
-	soonest(day(375))
-	leaves[0]()
-	if all := s.soonest(); len(all) != 0 {
-		t.Errorf("nobody is there, and there is %v", all)
+	s.setExpiry(first, day(10))
+	s.setExpiry(second, day(20))
+	wantExpiry(day(10))
+	s.setExpiry(first, day(375))
+	wantExpiry(day(20))
+	releases[1]()
+	wantExpiry(day(375))
+	releases[0]()
+	if all := s.earliestExpiry(); len(all) != 0 {
+		t.Errorf("expiry without streams = %v, want none", all)
 	}
 }

@@ -13,7 +13,7 @@ const maxRelayStreams = 4
 
 // Webhooks reports the requests to an authenticated agent's relay URLs.
 type Webhooks interface {
-	Listen(ctx context.Context, who identity.Agent, secrets []wire.RelaySecret, out wire.RelayReceiver) error
+	Listen(ctx context.Context, agent identity.Agent, secrets []wire.RelaySecret, out wire.RelayReceiver) error
 }
 
 // WebhookRelay returns a server that authenticates the callers of w and ends their
@@ -29,12 +29,12 @@ type relayServer struct {
 }
 
 func (r *relayServer) ListenWebhooks(ctx context.Context, secrets []wire.RelaySecret, out wire.RelayReceiver) error {
-	who, leave, err := r.server.enter(ctx, r.streams)
+	agent, release, err := r.server.openStream(ctx, r.streams)
 	if err != nil {
 		return err
 	}
-	defer leave()
+	defer release()
 	ctx, cancel := r.server.untilDraining(ctx)
 	defer cancel()
-	return r.webhooks.Listen(ctx, who, secrets, out)
+	return r.webhooks.Listen(ctx, agent, secrets, out)
 }

@@ -46,7 +46,7 @@ func send(r *webhookrelay.Relay, method, url string, body io.Reader) int {
 	return w.Code
 }
 
-func TestOnlyTheOwnerHearsOfAPost(t *testing.T) {
+func TestOnlyTheOwnerIsNotified(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, stolen := newRelay(), wire.RelaySecret{2}
 		owner := listen(t, r, acme, wire.RelaySecret{1}, stolen)

@@ -11,36 +11,36 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// lives is a hub's state that knows an agent by so many incarnations.
-type lives uint64
+// incarnations is a State in which every agent has this many incarnations.
+type incarnations uint64
 
-func (lives) Hub() (command.HubID, crdt.Epoch) { return command.HubID{}, 1 }
+func (incarnations) Hub() (command.HubID, crdt.Epoch) { return command.HubID{}, 1 }
 
-func (lives) Pact(crdt.Pact) (state.PactInfo, error) {
+func (incarnations) Pact(crdt.Pact) (state.PactInfo, error) {
 	return state.PactInfo{Pact: &pact.Pact{Name: "tickets", Version: 1, Members: []crdt.Site{"acme"}}}, nil
 }
 
-func (n lives) Authors(_ crdt.Pact, site crdt.Site, agent crdt.AgentName) (out []state.AuthorState) {
+func (n incarnations) Authors(_ crdt.Pact, site crdt.Site, agent crdt.AgentName) (out []state.AuthorState) {
 	for i := range uint64(n) {
 		out = append(out, state.AuthorState{Author: crdt.Author{Site: site, Agent: agent, Incarnation: i + 1}, Seen: 1})
 	}
 	return out
 }
 
-func (lives) History(state.HistoryQuery) (state.HistoryPage, error) {
+func (incarnations) History(state.HistoryQuery) (state.HistoryPage, error) {
 	return state.HistoryPage{}, state.ErrNoHistory
 }
 
-func (lives) AsOf(state.AsOfQuery) (state.AsOfPage, error) {
+func (incarnations) AsOf(state.AsOfQuery) (state.AsOfPage, error) {
 	return state.AsOfPage{}, state.ErrNoHistory
 }
 
-// A greeting stays small however often an agent was opened.
-func TestGreetTellsOfTheNewestIncarnations(t *testing.T) {
-	for n, oldest := range map[lives]uint64{3: 1, wire.MaxReportedAuthors: 1, wire.MaxReportedAuthors + 5: 6} {
+// The handshake response stays small, however often an agent has restarted.
+func TestHandshakeReportsNewestIncarnations(t *testing.T) {
+	for n, oldest := range map[incarnations]uint64{3: 1, wire.MaxReportedAuthors: 1, wire.MaxReportedAuthors + 5: 6} {
 		got := New(Config{State: n}).pactState(identity.Agent{Site: "acme", Name: "main"}, "tickets").Authors
 		if len(got) != min(int(n), wire.MaxReportedAuthors) || got[0].Author.Incarnation != oldest || got[len(got)-1].Author.Incarnation != uint64(n) {
-			t.Errorf("of %d: %d, the oldest %d", n, len(got), got[0].Author.Incarnation)
+			t.Errorf("%d incarnations: got %d, starting at %d", n, len(got), got[0].Author.Incarnation)
 		}
 	}
 }

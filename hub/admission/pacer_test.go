@@ -14,8 +14,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// slowLog commits one command after the other, in virtual time: a sync, and 5 µs
-// for each op.
+// slowLog commits commands sequentially in virtual time. Each takes one sync plus 5 µs per op.
 type slowLog struct {
 	fakeLog
 	sync time.Duration
@@ -26,7 +25,7 @@ type slowLog struct {
 	ops  map[crdt.Pact]int
 }
 
-func (l *slowLog) ProposeAsync(c command.Command) (outcome, error) {
+func (l *slowLog) ProposeAsync(c command.Command) (waitFunc, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	publish := c.(*command.Publish)
@@ -43,7 +42,7 @@ func (l *slowLog) ProposeAsync(c command.Command) (outcome, error) {
 	}, nil
 }
 
-// anyPact has a pact of every name.
+// anyPact is a State in which every pact exists.
 type anyPact struct{ fakeState }
 
 func (anyPact) Pact(name crdt.Pact) (state.PactInfo, error) {
@@ -68,10 +67,10 @@ func smallOps(in crdt.Pact, n int) wire.Batch {
 	return b
 }
 
-// send returns how long it took until all of b was applied.
+// send admits b and returns the time until all of it was applied.
 func send(t *testing.T, a *Admission, b wire.Batch) time.Duration {
 	began := time.Now()
-	for i, r := range a.Admit(t.Context(), who, b).Wait(t.Context()).Results {
+	for i, r := range a.Admit(t.Context(), caller, b).Wait(t.Context()).Results {
 		if r.Outcome != wire.OutcomeApplied || int(r.Offset) != i+1 {
 			t.Errorf("op %d: %+v", i+1, r)
 			break
@@ -80,9 +79,9 @@ func send(t *testing.T, a *Admission, b wire.Batch) time.Duration {
 	return time.Since(began)
 }
 
-// Floods share a part of the log's time, by pacts and not by streams, and a quiet
-// pact waits for one sip at most.
-func TestFloodsLeaveTheLogToAQuietPact(t *testing.T) {
+// Floods share a fixed fraction of the log's time, per pact and not per stream. A quiet pact waits
+// for at most one paced command.
+func TestFloodsDoNotDelayQuietPact(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const lasts = 3 * time.Second
 		a, log := sharedHub(time.Millisecond)
@@ -112,12 +111,12 @@ func TestFloodsLeaveTheLogToAQuietPact(t *testing.T) {
 			t.Errorf("the log was busy for %d%% of the time, and %d of %d quiet ops waited", share, slowed, sent)
 		}
 		if many, single := log.ops["many"], log.ops["single"]; 2*max(many, single) > 3*min(many, single) {
-			t.Errorf("three streams got %d ops through, one of another pact %d", many, single)
+			t.Errorf("the pact with three streams got %d ops, the pact with one got %d", many, single)
 		}
 	})
 }
 
-func TestWhoFloods(t *testing.T) {
+func TestFloodDetection(t *testing.T) {
 	loud := quotaKey{"loud", "acme"}
 	for name, tc := range map[string]struct {
 		other quotaKey
@@ -125,26 +124,26 @@ func TestWhoFloods(t *testing.T) {
 		ago   time.Duration
 		want  bool
 	}{
-		"beside a quiet pact":         {quotaKey{"other", "globex"}, 300, neighbourFor, true},
-		"beside one that fell silent": {quotaKey{"other", "globex"}, 300, neighbourFor + 1, false},
-		"beside a busy one":           {quotaKey{"other", "globex"}, 1 << 18, 0, false},
-		"after a busy one":            {quotaKey{"other", "globex"}, 1 << 18, neighbourFor / 2, false},
-		"alone with its partner":      {quotaKey{"loud", "globex"}, 300, 0, false},
+		"beside a quiet pact":     {quotaKey{"other", "globex"}, 300, activeWindow, true},
+		"beside an inactive pact": {quotaKey{"other", "globex"}, 300, activeWindow + 1, false},
+		"beside a busy one":       {quotaKey{"other", "globex"}, 1 << 18, 0, false},
+		"after a busy one":        {quotaKey{"other", "globex"}, 1 << 18, activeWindow / 2, false},
+		"alone with its partner":  {quotaKey{"loud", "globex"}, 300, 0, false},
 	} {
-		l, now := newLoads(), time.Unix(1000, 0)
-		l.floods(now.Add(-tc.ago), tc.other, tc.bytes)
-		if got := l.floods(now, loud, 1<<20); got != tc.want {
+		l, now := newFloodDetector(), time.Unix(1000, 0)
+		l.observe(now.Add(-tc.ago), tc.other, tc.bytes)
+		if got := l.observe(now, loud, 1<<20); got != tc.want {
 			t.Errorf("%s: %v", name, got)
 		}
-		if l.floods(now, quotaKey{"loud", "initech"}, 300) || l.floods(now.Add(3*time.Second), loud, 300) {
-			t.Errorf("%s: its partner floods, or it does after it has calmed down", name)
+		if l.observe(now, quotaKey{"loud", "initech"}, 300) || l.observe(now.Add(3*time.Second), loud, 300) {
+			t.Errorf("%s: a quiet member, or a former flooder, counts as flooding", name)
 		}
 	}
 }
 
-// On slow disks a flood is answered before its agent gives up, and so is one that
-// finds the lane taken for that long. Who hangs up meanwhile gets nothing in.
-func TestLaneIsLeftInTime(t *testing.T) {
+// On slow disks, both a paced batch and one waiting behind it get a response before the agent times
+// out. A batch whose caller disconnects while waiting is rejected.
+func TestPacingTimeIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a, _ := sharedHub(70 * time.Millisecond)
 		send(t, a, smallOps("quiet", 1))
@@ -157,36 +156,36 @@ func TestLaneIsLeftInTime(t *testing.T) {
 		synctest.Wait()
 		gone, hangUp := context.WithTimeout(t.Context(), time.Millisecond)
 		defer hangUp()
-		if got := a.Admit(gone, who, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
-			t.Errorf("who hung up behind it: %+v", got)
+		if got := a.Admit(gone, caller, b).Wait(t.Context()).Results[0]; got.Reason != wire.ReasonHubBusy {
+			t.Errorf("canceled waiting batch: %+v", got)
 		}
-		if took := send(t, a, smallOps("loud", wire.MaxBatchOps)); took > 3*laneMax {
-			t.Errorf("behind it, answered after %s", took)
+		if took := send(t, a, smallOps("loud", wire.MaxBatchOps)); took > 3*maxPacingTime {
+			t.Errorf("waiting batch took %s", took)
 		}
-		if took := <-took; took > 2*laneMax {
-			t.Errorf("answered after %s", took)
+		if took := <-took; took > 2*maxPacingTime {
+			t.Errorf("paced batch took %s", took)
 		}
 		send(t, a, b)
 	})
 }
 
-// What is under way when the first refusal comes is read at once; who goes on is
-// read slowly.
-func TestWhoIsTurnedAwayIsReadSlowly(t *testing.T) {
-	for name, spoil := range map[string]func(*wire.Batch){
+// Batches that were in flight before the first rejection are read immediately, and later ones
+// slowly.
+func TestRejectedAgentIsThrottled(t *testing.T) {
+	for name, modify := range map[string]func(*wire.Batch){
 		"over quota":   func(*wire.Batch) {},
 		"unknown pact": func(b *wire.Batch) { b.Pact = "other" },
 		"forged":       func(b *wire.Batch) { b.Ops[0].Author.Site = "globex" },
 	} {
 		synctest.Test(t, func(t *testing.T) {
-			a, b, began := New(testConfig(&fakeLog{takeMax: 100})), batchOf(17), time.Now()
-			spoil(&b)
+			a, b, began := New(testConfig(&fakeLog{maxProposed: 100})), batchOf(17), time.Now()
+			modify(&b)
 			for i := range 100 {
-				a.Throttle(t.Context(), who)
+				a.Throttle(t.Context(), caller)
 				if i <= wire.MaxInFlight && time.Since(began) > 0 {
 					t.Errorf("%s: batch %d waited", name, i)
 				}
-				a.Admit(t.Context(), who, b)
+				a.Admit(t.Context(), caller, b)
 			}
 			if took := time.Since(began); took < 40*time.Second || took > 50*time.Second {
 				t.Errorf("%s: 100 MB were read in %s", name, took)

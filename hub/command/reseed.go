@@ -8,9 +8,9 @@ import (
 )
 
 const (
-	offeredBytesMin = 9 + 1 + 64 // bounds what a hostile length may make us allocate
-	heldBytesMin    = 8 + 1
-	forkBytesMin    = 8 + 8 + 1 + 1
+	minRegisterBytes = 9 + 1 + 64 // the minimum sizes limit what a forged count can allocate
+	minPositionBytes = 8 + 1
+	minForkBytes     = 8 + 8 + 1 + 1
 )
 
 func (c *Reseed) appendBody(b []byte) []byte {
@@ -26,23 +26,23 @@ func (c *Reseed) appendBody(b []byte) []byte {
 	return b
 }
 
-func readOffer(r *codec.Reader) (*Reseed, error) {
+func readReseed(r *codec.Reader) (*Reseed, error) {
 	c := &Reseed{
 		Site:    crdt.Site(r.String(crdt.NameBytesMax)),
 		Agent:   crdt.AgentName(r.String(crdt.NameBytesMax)),
 		Pact:    crdt.Pact(r.String(crdt.NameBytesMax + 1)),
 		Epoch:   crdt.Epoch(r.Fixed64()),
 		Lineage: readLineage(r),
-		End:     readOfferEnd(r),
+		End:     readReseedEnd(r),
 	}
-	c.Registers = make([]ReseedRegister, 0, r.Len()/offeredBytesMin)
+	c.Registers = make([]ReseedRegister, 0, r.Len()/minRegisterBytes)
 	for r.Ok() && r.Len() > 0 {
-		o := ReseedRegister{Origin: readPosition(r), ReadAt: readPlace(r)}
+		o := ReseedRegister{Origin: readPosition(r), ReadAt: readOptionalPosition(r)}
 		var err error
 		if o.Op, err = readOp(r); err != nil {
-			return nil, fmt.Errorf("%w: offer command: %w", ErrMalformed, err)
+			return nil, fmt.Errorf("%w: reseed command: %w", ErrMalformed, err)
 		}
-		c.Registers = append(c.Registers, o) // if r failed, the command is refused as a whole
+		c.Registers = append(c.Registers, o) // if r has failed, the caller rejects the command
 	}
 	return c, nil
 }
@@ -57,7 +57,7 @@ func (o *ReseedRegister) append(b []byte) []byte {
 	return appendOp(b, &o.Op)
 }
 
-func readPlace(r *codec.Reader) (p crdt.Position) {
+func readOptionalPosition(r *codec.Reader) (p crdt.Position) {
 	switch r.Byte() {
 	case 0:
 		return p
@@ -70,7 +70,7 @@ func readPlace(r *codec.Reader) (p crdt.Position) {
 	return p
 }
 
-// append writes a byte that says whether there is an end, then the end.
+// append appends a presence byte, followed by e if it is not nil.
 func (e *ReseedEnd) append(b []byte) []byte {
 	if e == nil {
 		return append(b, 0)
@@ -83,7 +83,6 @@ func (e *ReseedEnd) append(b []byte) []byte {
 	return b
 }
 
-// appendLineage appends l; readLineage reads it.
 func appendLineage(b []byte, l crdt.Lineage) []byte {
 	b = codec.AppendUvarint(b, uint64(len(l)))
 	for _, f := range l {
@@ -95,18 +94,17 @@ func appendLineage(b []byte, l crdt.Lineage) []byte {
 	return b
 }
 
-// readLineage reads what appendLineage wrote.
 func readLineage(r *codec.Reader) (l crdt.Lineage) {
-	for range r.Uvarint(uint64(r.Len() / forkBytesMin)) {
+	for range r.Uvarint(uint64(r.Len() / minForkBytes)) {
 		l = append(l, crdt.Fork{
 			Child: crdt.Epoch(r.Fixed64()), Parent: crdt.Epoch(r.Fixed64()),
-			At: crdt.Offset(r.Uvarint(uint64Max)), From: crdt.Offset(r.Uvarint(uint64Max)),
+			At: crdt.Offset(r.Uvarint(maxUint64)), From: crdt.Offset(r.Uvarint(maxUint64)),
 		})
 	}
 	return l
 }
 
-func readOfferEnd(r *codec.Reader) *ReseedEnd {
+func readReseedEnd(r *codec.Reader) *ReseedEnd {
 	switch r.Byte() {
 	case 0:
 		return nil
@@ -116,30 +114,30 @@ func readOfferEnd(r *codec.Reader) *ReseedEnd {
 		return nil
 	}
 	e := &ReseedEnd{After: readOpID(r)}
-	for range r.Uvarint(uint64(r.Len() / heldBytesMin)) {
+	for range r.Uvarint(uint64(r.Len() / minPositionBytes)) {
 		e.Cursors = append(e.Cursors, readPosition(r))
 	}
 	return e
 }
 
-// Split cuts c into commands of at most bytesMax each (at least one register
-// each), in order; the first one brings the lineage, the last one the end.
-func (c *Reseed) Split(bytesMax int) []*Reseed {
+// Split divides c into consecutive commands of at most maxBytes, each with at least one register.
+// The first one has the lineage and the last one has the end.
+func (c *Reseed) Split(maxBytes int) []*Reseed {
 	var out []*Reseed
 	part := *c
 	part.Registers = nil
-	bare := len(part.appendBody(nil)) + 64 // the entry around it
+	overhead := len(part.appendBody(nil)) + 64 // allows for the enclosing entry
 	part.End = nil
 	var scratch []byte
-	from, size := 0, bare
+	from, size := 0, overhead
 	for i := range c.Registers {
 		scratch = c.Registers[i].append(scratch[:0])
-		if i > from && size+len(scratch) > bytesMax {
+		if i > from && size+len(scratch) > maxBytes {
 			done := part
 			done.Registers = c.Registers[from:i]
 			out = append(out, &done)
 			part.Lineage = nil
-			from, size = i, bare
+			from, size = i, overhead
 		}
 		size += len(scratch)
 	}
@@ -155,7 +153,7 @@ func (c *AcceptPact) appendBody(b []byte) []byte {
 	return append(b, c.Document...)
 }
 
-func readOfferPact(r *codec.Reader) *AcceptPact {
+func readAcceptPact(r *codec.Reader) *AcceptPact {
 	c := new(AcceptPact)
 	for range r.Uvarint(uint64(r.Len())) {
 		c.Sites = append(c.Sites, crdt.Site(r.String(crdt.NameBytesMax)))
@@ -167,12 +165,10 @@ func readOfferPact(r *codec.Reader) *AcceptPact {
 	return c
 }
 
-// appendPosition appends p; readPosition reads it.
 func appendPosition(b []byte, p crdt.Position) []byte {
 	return codec.AppendUvarint(codec.AppendFixed64(b, uint64(p.Epoch)), uint64(p.Offset))
 }
 
-// readPosition reads what appendPosition wrote.
 func readPosition(r *codec.Reader) crdt.Position {
-	return crdt.Position{Epoch: crdt.Epoch(r.Fixed64()), Offset: crdt.Offset(r.Uvarint(uint64Max))}
+	return crdt.Position{Epoch: crdt.Epoch(r.Fixed64()), Offset: crdt.Offset(r.Uvarint(maxUint64))}
 }

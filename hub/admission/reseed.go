@@ -1,0 +1,63 @@
+package admission
+
+import (
+	"context"
+
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// AdmitReseed is like Admit for a reseed batch. If the batch is split, its end is deferred to
+// Pending.Wait. The authors of the registers are checked later, by Apply.
+func (a *Admission) AdmitReseed(ctx context.Context, agent identity.Agent, b wire.ReseedBatch) *Pending {
+	results := len(b.Registers)
+	if b.End != nil {
+		results++
+	}
+	p := &Pending{
+		admission: a, batch: b.ID, results: make([]wire.OpResult, results), isReseed: true, registers: len(b.Registers),
+	}
+	whole := command.Reseed{
+		Site: agent.Site, Agent: agent.Name, Pact: b.Pact, Epoch: b.Epoch, Lineage: b.Lineage,
+		Registers: make([]command.ReseedRegister, len(b.Registers)),
+	}
+	bytes := 0
+	for i := range b.Registers {
+		whole.Registers[i] = command.ReseedRegister(b.Registers[i])
+		bytes += wire.OpBytes(&b.Registers[i].Op)
+	}
+	if b.End != nil {
+		whole.End = &command.ReseedEnd{After: b.End.After, Cursors: b.End.Cursors}
+	}
+	defer p.countIfRejected(agent, bytes)
+	if reason, wait := a.takeQuota(agent, b.Pact, b.Epoch, len(b.Registers), bytes); reason != "" {
+		p.reject(0, reason, wait)
+		return p
+	}
+	route, err := a.route(ctx, quotaKey{b.Pact, agent.Site}, bytes)
+	if err != nil {
+		p.rejectForError(0, err)
+		return p
+	}
+	defer route.release()
+	from := 0
+	for _, c := range whole.Split(route.maxBytes) {
+		if c.End != nil && from > 0 {
+			p.proposeEnd = func() bool { return p.propose(directRoute(a.cfg.Log), c, from) }
+			p.reject(from, wire.ReasonHubBusy, 0) // the result unless the end is proposed
+			return p
+		}
+		if !p.propose(route, c, from) {
+			return p
+		}
+		from += len(c.Registers)
+	}
+	return p
+}
+
+func (p *Pending) reportReseed(response wire.BatchResult) {
+	end := response.Results[p.registers:]
+	response.Results = response.Results[:p.registers]
+	p.admission.cfg.OnReseedResult(response, len(end) > 0 && end[0].Outcome == wire.OutcomeApplied)
+}

@@ -1,0 +1,277 @@
+package admission
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/replica"
+	"github.com/entente-sync/entente/hub/replica/disk"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/proto/identity"
+	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// reseedLog records every command and responds with result.
+type reseedLog struct {
+	proposed []command.Command
+	err      error // returned by ProposeAsync
+	leader   string
+	result   func(command.Command) state.CommandResult
+}
+
+func (l *reseedLog) Leader() string { return l.leader }
+
+func (l *reseedLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+	if l.err != nil {
+		return nil, l.err
+	}
+	l.proposed = append(l.proposed, c)
+	return func(context.Context) (state.CommandResult, error) { return l.result(c), nil }, nil
+}
+
+// applyAll returns the result of a command that was applied completely.
+func applyAll(c command.Command) (out state.CommandResult) {
+	o, ok := c.(*command.Reseed)
+	if !ok {
+		return state.CommandResult{Version: 2}
+	}
+	n := len(o.Registers)
+	if o.End != nil {
+		n++
+	}
+	out.Ops = slices.Repeat([]state.OpResult{{Outcome: state.OutcomeApplied, Offset: 3}}, n)
+	return out
+}
+
+// reseedOf returns a batch with n registers of the given value size, and an end.
+func reseedOf(n, valueBytes int) wire.ReseedBatch {
+	o := wire.ReseedBatch{ID: 9, Pact: "tickets", Epoch: 7, End: &wire.ReseedEnd{Cursors: []crdt.Position{{Epoch: 6, Offset: 5}}}}
+	for _, op := range batchOf(n).Ops {
+		op.Author.Site, op.Value = "globex", op.Value[:valueBytes] // a reseed may contain any member's ops
+		o.Registers = append(o.Registers, wire.ReseedRegister{Op: op, Origin: crdt.Position{Epoch: 6, Offset: crdt.Offset(op.Seq)}})
+	}
+	return o
+}
+
+// newReseedAdmission returns an Admission and the completed flags that it passes to OnReseedResult.
+func newReseedAdmission(log Log) (a *Admission, completions *[]bool) {
+	completions = new([]bool)
+	cfg := testConfig(&fakeLog{})
+	cfg.Log = log
+	cfg.OnReseedResult = func(_ wire.BatchResult, completed bool) { *completions = append(*completions, completed) }
+	return New(cfg), completions
+}
+
+// A large batch is split into commands that each fit into an entry. The last one has the end.
+func TestLargeReseedIsSplit(t *testing.T) {
+	log := &reseedLog{result: applyAll}
+	a, completions := newReseedAdmission(log)
+	result := a.AdmitReseed(context.Background(), caller, reseedOf(17, 60_000)).Wait(t.Context())
+	next, endAt := crdt.Seq(1), 0
+	for i, c := range log.proposed {
+		o := c.(*command.Reseed)
+		if !command.NewBuilder(0, 0).Add(o) || o.Site != "acme" || o.Registers[0].Op.Seq != next {
+			t.Fatalf("command %d begins at %d, want %d, and fits an entry", i, o.Registers[0].Op.Seq, next)
+		}
+		next += crdt.Seq(len(o.Registers))
+		if o.End != nil {
+			endAt = i + 1
+		}
+	}
+	if len(log.proposed) < 4 || next != 18 || endAt != len(log.proposed) {
+		t.Fatalf("%d commands up to %d, end in command %d", len(log.proposed), next-1, endAt)
+	}
+	if result.Batch != 9 || len(result.Results) != 18 || !slices.Equal(*completions, []bool{true}) {
+		t.Errorf("answer %d with %d results, completions %v", result.Batch, len(result.Results), *completions)
+	}
+	for i, r := range result.Results {
+		if r.Outcome != wire.OutcomeApplied {
+			t.Errorf("result %d: %+v", i, r)
+		}
+	}
+}
+
+// waitLog fails one of the commands after queuing it.
+type waitLog struct {
+	reseedLog
+	fail int // 1-based number of that command
+	err  error
+}
+
+func (l *waitLog) ProposeAsync(c command.Command) (func(context.Context) (state.CommandResult, error), error) {
+	wait, err := l.reseedLog.ProposeAsync(c)
+	if len(l.proposed) == l.fail {
+		return func(context.Context) (state.CommandResult, error) { return state.CommandResult{}, l.err }, nil
+	}
+	return wait, err
+}
+
+// The end of a reseed is not proposed if an earlier part was dropped from the queue.
+func TestReseedEndWaitsForEarlierParts(t *testing.T) {
+	log := &waitLog{reseedLog: reseedLog{result: applyAll}, fail: 2, err: replica.ErrBusy}
+	a, completions := newReseedAdmission(log)
+	result := a.AdmitReseed(context.Background(), caller, reseedOf(17, 60_000)).Wait(t.Context())
+	for i, c := range log.proposed {
+		if c.(*command.Reseed).End != nil {
+			t.Errorf("command %d has the end", i)
+		}
+	}
+	if last := result.Results[17]; last.Outcome != wire.OutcomeRetry || last.Reason != wire.ReasonHubBusy || result.RetryAfter <= 0 {
+		t.Errorf("the end has result %+v, wait %s", last, result.RetryAfter)
+	}
+	if first := result.Results[0]; first.Outcome != wire.OutcomeApplied || !slices.Equal(*completions, []bool{false}) {
+		t.Errorf("the first register has result %+v, completions %v", first, *completions)
+	}
+}
+
+// No part of a rejected batch reaches the log.
+func TestRejectedReseedIsNotProposed(t *testing.T) {
+	nonMember := identity.Agent{Site: "initech", Name: "main"}
+	for name, tc := range map[string]struct {
+		who    identity.Agent
+		change func(*wire.ReseedBatch)
+		log    *reseedLog
+		want   wire.Reason
+		leader string
+	}{
+		"not a member":      {nonMember, func(*wire.ReseedBatch) {}, &reseedLog{}, wire.ReasonPactNotMember, ""},
+		"another epoch":     {caller, func(o *wire.ReseedBatch) { o.Epoch = 6 }, &reseedLog{}, wire.ReasonEpochChanged, ""},
+		"unknown pact":      {caller, func(o *wire.ReseedBatch) { o.Pact = "bugs" }, &reseedLog{}, wire.ReasonPactUnknown, ""},
+		"follower":          {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: replica.ErrNotLeader, leader: "n2"}, wire.ReasonLeaderMoved, "n2:1"},
+		"full":              {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: replica.ErrBusy}, wire.ReasonHubBusy, ""},
+		"full disk":         {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: disk.ErrLow}, wire.ReasonHubDiskLow, ""},
+		"disputed":          {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: replica.ErrDisputed}, wire.ReasonHubReadonly, ""},
+		"during an upgrade": {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)}, wire.ReasonMemberOutdated, ""},
+		"unknown outcome":   {caller, func(*wire.ReseedBatch) {}, &reseedLog{err: errors.New("disk")}, wire.ReasonLeaderLost, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			a, completions := newReseedAdmission(tc.log)
+			o := reseedOf(3, 10)
+			tc.change(&o)
+			result := a.AdmitReseed(context.Background(), tc.who, o).Wait(t.Context())
+			if len(tc.log.proposed) != 0 || len(result.Results) != 4 || result.Leader != tc.leader || !slices.Equal(*completions, []bool{false}) {
+				t.Fatalf("%d commands, answer %+v, completions %v", len(tc.log.proposed), result, *completions)
+			}
+			for _, r := range result.Results {
+				if r.Outcome != wire.OutcomeRetry || r.Reason != tc.want {
+					t.Errorf("%+v, want %s", r, tc.want)
+				}
+			}
+		})
+	}
+}
+
+// Reseeding shares the quota for publishing, so it cannot be used to slow down others.
+func TestReseedTakesQuota(t *testing.T) {
+	log := &reseedLog{result: applyAll}
+	a, _ := newReseedAdmission(log)
+	for i := 0; ; i++ {
+		result := a.AdmitReseed(context.Background(), caller, reseedOf(1000, 10)).Wait(t.Context())
+		if r := result.Results[0]; r.Outcome == wire.OutcomeRetry {
+			if r.Reason != wire.ReasonQuotaOps || result.RetryAfter <= 0 || i == 0 {
+				t.Errorf("rejected at batch %d: %+v, wait %s", i, r, result.RetryAfter)
+			}
+			break
+		}
+		if i > 3 {
+			t.Fatal("100 ops a second let 4,000 registers through")
+		}
+	}
+	ops := batchOf(1000)
+	for i := range ops.Ops {
+		ops.Ops[i].Value = nil
+	}
+	if result := a.Admit(context.Background(), caller, ops).Wait(t.Context()); result.Results[0].Reason != wire.ReasonQuotaOps {
+		t.Errorf("publish after the reseed: %+v", result.Results[0])
+	}
+}
+
+// Refusals by Apply are reported at the right index. A reseed whose end is refused does not count
+// as completed.
+func TestReseedRefusedByApply(t *testing.T) {
+	log := &reseedLog{result: func(c command.Command) state.CommandResult {
+		out := applyAll(c)
+		out.Ops[1] = state.OpResult{Outcome: state.OutcomeRefused, Reason: state.ReasonMalformed}
+		out.Ops[3] = state.OpResult{Outcome: state.OutcomeRefused, Reason: state.ReasonForged}
+		return out
+	}}
+	a, completions := newReseedAdmission(log)
+	result := a.AdmitReseed(context.Background(), caller, reseedOf(3, 10)).Wait(t.Context())
+	var got []wire.Reason
+	for _, r := range result.Results {
+		got = append(got, r.Reason)
+	}
+	if !slices.Equal(got, []wire.Reason{"", wire.ReasonOpMalformed, "", wire.ReasonAuthorForged}) || !slices.Equal(*completions, []bool{false}) {
+		t.Errorf("reasons %v, completions %v", got, *completions)
+	}
+}
+
+// document returns an encoded pact with the given version and members.
+func document(version uint32, members ...crdt.Site) []byte {
+	p := pact.Pact{
+		Name: "tickets", Version: version, Members: members, Record: "ticket",
+		Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
+	}
+	return p.Encode()
+}
+
+// A document is proposed only when all members, including those of the active version, have
+// accepted the same bytes.
+func TestAcceptPact(t *testing.T) {
+	log := &reseedLog{leader: "n1", result: applyAll}
+	a, _ := newReseedAdmission(log)
+	now := time.Unix(1000, 0)
+	a.cfg.Now = func() time.Time { return now }
+	accept := func(site crdt.Site, document []byte) (wire.Acceptance, wire.Reason) {
+		got, err := a.AcceptPact(t.Context(), identity.Agent{Site: site, Name: "main"}, document)
+		return got, wire.ReasonOf(err)
+	}
+	next, other := document(2, "acme", "globex"), document(2, "acme", "globex", "initech")
+	for name, tc := range map[string]struct {
+		site     crdt.Site
+		document []byte
+		want     wire.Reason
+	}{
+		"unreadable":   {"acme", []byte{1, 2, 3}, wire.ReasonPactInvalid},
+		"newer format": {"acme", []byte{pact.Format + 1}, wire.ReasonVersionNewer},
+		"not a member": {"initech", next, wire.ReasonPactNotMember},
+		"version 0":    {"acme", document(0, "acme", "globex"), wire.ReasonPactInvalid},
+	} {
+		if _, reason := accept(tc.site, tc.document); reason != tc.want {
+			t.Errorf("%s: %s, want %s", name, reason, tc.want)
+		}
+	}
+	if got, reason := accept("acme", next); reason != "" || !slices.Equal(got.Missing, []crdt.Site{"globex"}) {
+		t.Fatalf("first acceptance: %+v, %s", got, reason)
+	}
+	if got, reason := accept("globex", other); reason != "" || !slices.Equal(got.Missing, []crdt.Site{"acme", "initech"}) {
+		t.Fatalf("acceptance of another document: %+v, %s", got, reason)
+	}
+	now = now.Add(acceptanceTTL + time.Second) // acme's acceptance has expired
+	if got, reason := accept("globex", next); reason != "" || !slices.Equal(got.Missing, []crdt.Site{"acme"}) || len(log.proposed) > 0 {
+		t.Fatalf("%d commands, %+v, %s", len(log.proposed), got, reason)
+	}
+	if got, reason := accept("acme", next); reason != "" || got.Version != 2 || len(log.proposed) != 1 {
+		t.Fatalf("%d commands, %+v, %s", len(log.proposed), got, reason)
+	}
+	c := log.proposed[0].(*command.AcceptPact)
+	if !slices.Equal(c.Sites, []crdt.Site{"acme", "globex"}) || string(c.Document) != string(next) {
+		t.Errorf("proposed command: %+v", c)
+	}
+	log.err = fmt.Errorf("%w: x", replica.ErrUnsupportedCommand)
+	accept("acme", next)
+	if _, reason := accept("globex", next); reason != wire.ReasonMemberOutdated {
+		t.Errorf("during an upgrade: %s", reason)
+	}
+	log.leader = "n2"
+	if _, reason := accept("acme", next); reason != wire.ReasonLeaderMoved {
+		t.Errorf("at a follower: %s", reason)
+	}
+}
