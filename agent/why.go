@@ -11,7 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core/conflicts"
-	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
@@ -123,7 +123,7 @@ func whole(tx store.Tx, p *pact.Pact, key crdt.Key, parts []admin.TraceLine) (st
 	case field.Type.IsCollection():
 		return fmt.Sprintf("%d entries", len(parts)), nil
 	case field.Type == pact.TypeCounter:
-		n, known, err := fields.CounterTotal(tx, p, key.Record, key.Field)
+		n, known, err := counters.Total(tx, p, key.Record, key.Field)
 		if !known {
 			return "not known", err
 		}
@@ -190,7 +190,7 @@ func (a *Agent) shows(tx store.Tx, s *story, system string, sh *shadow.Record, f
 			same = has
 		case field.Type == pact.TypeCounter:
 			var total int64
-			total, same, err = fields.CounterTotal(tx, s.pact, sh.ID, f)
+			total, same, err = counters.Total(tx, s.pact, sh.ID, f)
 			n, _ := a.binding(system).Get(f, sh.Fields[f].Observed)
 			has, same = !n.IsNull(), same && n.AsInt() == total
 		}

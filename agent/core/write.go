@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
@@ -140,7 +141,7 @@ func handleWriteRejected(t *txn.Txn, e event.Written, in *intents.Intent, it que
 	}
 	// A create writes a set whole, so the fault names the set and not an element. Create the
 	// record without the set; updates then try each element.
-	if elements := fields.ElementsWrittenTo(t, e.System, names, e.Fault.Field); len(elements) > 0 {
+	if elements := sets.ElementsWrittenTo(t, e.System, names, e.Fault.Field); len(elements) > 0 {
 		if len(elements) < len(names) {
 			return fields.DeferFields(t, e, in, elements...)
 		}

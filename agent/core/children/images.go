@@ -3,7 +3,6 @@ package children
 import (
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -87,7 +86,7 @@ func markCommentsMissingImages(t *txn.Txn, rc *record.Context, in *intents.Inten
 		}
 		// A comment that displays an older file of that name keeps it.
 		if countAttachmentsNamed(rc.Rec.Attachments(), in.Entry.Name) == 1 && differsOnlyInURLs(rule, c.Body, entryInputOf(rule, &e).Body) {
-			link.SharedDigest = fields.DigestMissingImages
+			link.SharedDigest = digestMissingImages
 			if err := putEntryLink(t, rc, &link); err != nil {
 				return err
 			}
@@ -105,3 +104,7 @@ func countAttachmentsNamed(attachments []connectors.Entry, name string) (n int) 
 	}
 	return n
 }
+
+// digestMissingImages replaces the digest in the entry link of a comment that lacks the URL of an
+// image. It equals no real digest, so the comment is updated.
+const digestMissingImages = "unlinked"

@@ -14,27 +14,40 @@ import (
 // Until the hub has a local edit, the system holds its only copy outside this store. So a
 // concurrent version must not overwrite the edit before the hub has acknowledged it.
 
-// AwaitHubDecision reports whether writing the version r must wait for the hub, and marks the
-// awaited op so that its acknowledgment triggers a read. If a conflict policy may defend the edit,
-// the feed must also have delivered the outcome.
-func AwaitHubDecision(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Register) (bool, error) {
+// UndecidedEdit returns the local edit for which a write of the version r must wait, or nil. If a
+// conflict policy may defend the edit, the wait lasts until the feed has delivered the outcome.
+func UndecidedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, r *crdt.Register) (*outbox.Entry, error) {
 	edit, defended, err := editAtRisk(t, rc, f, r)
 	if err != nil || edit.IsZero() {
-		return false, err
+		return nil, err
 	}
-	e, waits, err := outbox.Find(t.Tx, rc.Pact.Name, edit)
-	switch {
-	case err != nil || !waits:
-		return false, err
-	case !e.Acked:
-		return true, outbox.MarkAwaited(t.Tx, e)
+	e, found, err := outbox.Find(t.Tx, rc.Pact.Name, edit)
+	if err != nil || !found {
+		return nil, err
+	}
+	if !e.Acked {
+		return &e, nil
 	}
 	concurrent, err := isConcurrentCreate(t, rc, &e.Op, &r.Op)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
 	feed, err := inbox.GetFeed(t.Tx, rc.Pact.Name)
-	return (defended || concurrent) && e.Offset > feed.Offset, err
+	if err != nil {
+		return nil, err
+	}
+	if (defended || concurrent) && e.Offset > feed.Offset {
+		return &e, nil
+	}
+	return nil, nil
+}
+
+// AwaitHub marks an undecided edit, so that its acknowledgment triggers a read of its record.
+func AwaitHub(t *txn.Txn, e *outbox.Entry) error {
+	if e.Acked {
+		return nil // the feed triggers the read
+	}
+	return outbox.MarkAwaited(t.Tx, *e)
 }
 
 // editAtRisk returns the local op that writing r would overwrite, or zero. That is the field's

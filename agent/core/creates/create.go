@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/links"
@@ -165,7 +166,7 @@ func Start(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 		maps.Copy(writes, in.Fields[f].Writes)
 	}
 	w := connectors.Write{Kind: connectors.WriteCreate, Fields: writes}
-	fields.CollapseSets(rc, &w)
+	sets.Collapse(rc, &w)
 	if rc.Sys.Capabilities.Correlation {
 		w.Correlation = in.Record.String()
 	}
@@ -185,7 +186,7 @@ func mayPredateRestore(t *txn.Txn, life *crdt.Register) (bool, error) {
 // Plan returns the intent for a create, or nil if the create has to wait. It opens holds for
 // the fields that cannot be written.
 func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, error) {
-	if err := fields.ExpandSets(t, rc, id); err != nil {
+	if err := sets.Expand(t, rc, id); err != nil {
 		return nil, err
 	}
 	in := &intents.Intent{Kind: connectors.WriteCreate, Record: id, Fields: map[crdt.Field]intents.Field{}}
@@ -196,79 +197,18 @@ func Plan(t *txn.Txn, rc *record.Context, id crdt.RecordID) (*intents.Intent, er
 			continue
 		}
 		receives = true
-		if model.IsCounter(rc.Pact, f) {
-			if err := fields.PlanCounterCreate(t, rc, id, f, in); err != nil {
-				return nil, err
-			}
-			continue
-		}
-		field, ok := rc.Pact.FieldForRegister(f)
-		if !ok {
-			continue
-		}
-		r, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: id, Field: f})
+		wait, err := fields.KindOf(rc.Pact, f).PlanCreate(t, rc, f, in)
 		if err != nil {
 			return nil, err
 		}
-		deferred, err := fields.IsFieldDeferred(t, rc.System, id, f)
-		if err != nil {
-			return nil, err
+		if wait {
+			return nil, nil
 		}
-		if deferred {
-			continue
-		}
-		required := field.Required && !field.Type.IsRef() // a create never waits for another record
-		val, code, message := txn.CheckRegister(rc.Pact, &r)
-		if code == "register.empty" && !required {
-			continue
-		}
-		var writes model.Tuple
-		quiet := false
-		if code == "" {
-			var problem *model.Problem
-			if writes, problem = b.Put(f, val, nil); problem != nil {
-				code, message, quiet = problem.Code, problem.Message, problem.Keep
-			}
-		}
-		if h, refused, err := rejectionHold(t, rc.System, &r); err != nil {
-			return nil, err
-		} else if refused && code == "" {
-			code, message, quiet = h.Code, h.Message, h.Quiet
-		}
-		if code != "" {
-			if code == "register.empty" {
-				return nil, nil // a required field has not arrived yet
-			}
-			if err := holds.Open(t, holds.Hold{
-				System: rc.System, Record: id, Field: f, Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
-			}); err != nil || required {
-				return nil, err
-			}
-			continue
-		}
-		if val.IsNull() || len(writes) == 0 || b.UsesTransitions(f) { // transitions start from the system's initial status
-			continue
-		}
-		version, err := t.ShadowVersionOf(&r)
-		if err != nil {
-			return nil, err
-		}
-		in.Fields[f] = intents.Field{Writes: writes, Version: version}
 	}
 	if !receives || len(in.Fields) == 0 {
 		return nil, nil
 	}
 	return in, nil
-}
-
-// rejectionHold returns the hold that blocks the version in r, if there is one.
-func rejectionHold(t *txn.Txn, system string, r *crdt.Register) (h holds.Hold, refused bool, err error) {
-	h, ok, err := holds.Load(t, system, r.Op.Key.Record, r.Op.Key.Field)
-	if err != nil || !ok || r.IsZero() || h.Version != r.Op.ID() {
-		return h, false, err
-	}
-	refused, err = holds.BlocksVersion(t, &h, r.Op.ID())
-	return h, refused, err
 }
 
 // resolveAmbiguousCreate looks for a record that may have been created. It retries the create only
@@ -331,7 +271,7 @@ func LinkCreatedRecord(t *txn.Txn, system string, in *intents.Intent, key connec
 	in.Key = key
 	generation := t.Self.Generation
 	if in.MayExist {
-		generation = 0 // ops may have been lost: see fields.MayBeUnpublishedEdit
+		generation = 0 // ops may have been lost: see rules.InitialScalar
 	}
 	if err := links.UnlinkReusedKey(t, system, key, in.Record); err != nil {
 		return err

@@ -1,8 +1,7 @@
 package fields
 
 import (
-	"slices"
-
+	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/loops"
@@ -13,114 +12,84 @@ import (
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ConfirmWrite determines whether one field of a write was stored, not stored, edited since,
-// or overwrote a user's edit. It leaves the shadow different from the record where capture must
-// emit an edit.
-func ConfirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) error {
-	if model.IsCounter(rc.Pact, f) {
-		return confirmCounterWrite(t, rc, in, f)
-	}
-	w := in.Fields[f]
-	locals := rc.Sys.Binding.Locals(f)
+func (scalar) Confirm(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) error {
+	w, locals := in.Fields[f], rc.Sys.Binding.Locals(f)
 	observed, ok := model.TupleOf(rc.Rec.Fields, locals)
 	if !ok {
 		return nil
 	}
-	want := model.Overlay(observed, w.Writes)
-	if w.Before != nil {
-		want = model.Overlay(w.Before, w.Writes)
+	want := writtenValues(w, observed)
+	trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, in.Mark, locals, w.Before)
+	facts := inspectReadBack(t, rc, f, in, &trace, observed, want)
+	action := facts.Decide()
+	at := t.SystemNow(rc.ClockAhead)
+	if (action == rules.ConfirmStored || action == rules.ConfirmEdited) && trace.Wrote && !facts.EditedSinceCreate() {
+		at = model.Millis(trace.At)
+		if err := captureOverwritten(t, rc, f, trace); err != nil {
+			return err
+		}
 	}
-	c := &rc.Sys.Capabilities
-	trace := model.TraceWrite(c, rc.Rec.History, in.Mark, locals, w.Before)
-	done := in.State == intents.StateDone || in.Kind == connectors.WriteCreate
-	if done && transitionReverted(rc, f, observed, trace) {
+	switch action {
+	case rules.ConfirmStored:
+		return recordReadBack(t, rc, f, w, observed, at)
+	case rules.ConfirmEcho:
+		rc.JournalField(t, f, journal.Echo, w.Version.ID, "echo.repeated")
+		return recordReadBack(t, rc, f, w, observed, at)
+	case rules.ConfirmEdited:
+		return recordReadBack(t, rc, f, w, storedBeforeEdit(t, rc, f, want), at) // Capture finds the edit
+	case rules.ConfirmUnexplained:
+		return confirmUnexplained(t, rc, f, w, observed, want)
+	case rules.ConfirmAmbiguousEdit:
+		return captureAmbiguousEdit(t, rc, f, w, observed)
+	case rules.ConfirmHoldStuck:
 		return holdStuckTransition(t, rc, f, w, observed)
-	}
-	if done && !trace.EditedBefore && !trace.EditedAfter && personWasDropped(rc, f, w, observed, want) {
+	case rules.ConfirmHoldPerson:
 		return holdDroppedPerson(t, rc, in, f, observed)
+	case rules.ConfirmIgnored:
+		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes it
+	case rules.ConfirmNotWritten: // Plan writes it again
 	}
-	if trace.Complete {
-		if in.Kind == connectors.WriteCreate && (trace.EditedBefore || trace.EditedAfter) {
-			return recordReadBack(t, rc, f, w, storedBeforeEdit(t, rc, f, want), t.SystemNow(rc.ClockAhead)) // capture finds the edit
-		}
-		if in.Kind == connectors.WriteCreate && !trace.Wrote && valueIgnored(t, rc, f, observed, want) {
-			record.SetShadowField(t, rc, f, observed, shadow.Version{}) // reconcile writes it
-			return nil
-		}
-		return confirmByHistory(t, rc, f, w, trace, observed, want, done)
+	return nil
+}
+
+// inspectReadBack gathers the facts about a field that has the values observed after the write in
+// set it to want.
+func inspectReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent, trace *model.WriteTrace, observed, want model.Tuple) rules.ReadBack {
+	w, sh, create := in.Fields[f], rc.Shadow.Fields[f], in.Kind == connectors.WriteCreate
+	done := create || in.State == intents.StateDone
+	r := rules.ReadBack{
+		Create: create, Done: done, SameRevision: done && hasWrittenRevision(rc, in), Unchanged: model.EqualTuple(observed, w.Before),
+		History: trace.Complete, Wrote: trace.Wrote, EditedBefore: trace.EditedBefore, EditedAfter: trace.EditedAfter,
+		Revisited: isVisitedStatus(rc, f, observed),
 	}
-	confirmed := done && in.Receipt.Revision != "" && in.Receipt.Revision == rc.Rec.Revision
 	switch {
-	case !done && model.EqualTuple(observed, w.Before) && !model.EqualTuple(observed, want):
-		return nil // not written; reconcile writes it again
-	case confirmed && in.Kind == connectors.WriteCreate && valueIgnored(t, rc, f, observed, want):
-		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // reconcile writes it
-		return nil
-	case confirmed || model.EqualNormalized(observed, want, c.Normalizes):
-		return recordReadBack(t, rc, f, w, observed, t.SystemNow(rc.ClockAhead))
+	case model.EqualTuple(observed, want):
+		r.Match = rules.MatchExact
+		return r
+	case model.EqualNormalized(observed, want, rc.Sys.Capabilities.Normalizes):
+		r.Match = rules.MatchNormalized
 	case sameRichText(rc, f, observed, want), truncatedBySystem(t, rc, f, want, observed):
-		return recordReadBack(t, rc, f, w, observed, t.SystemNow(rc.ClockAhead))
-	case !done:
-		return captureAmbiguousEdit(t, rc, f, w, observed)
+		r.Match = rules.MatchConverted
 	}
-	return confirmUnexplained(t, rc, f, w, observed, want)
+	r.PersonDropped = personWasDropped(rc, f, w, observed, want)
+	r.Replaced = create && valueIgnored(rc, f, observed, want)
+	r.Repeated = sh.EchoWritten == model.Digest(want) && sh.EchoObserved == model.Digest(observed)
+	return r
 }
 
-// sameRichText reports whether f is rich text and both local values convert to the
-// same pact value. A system that parses rich text returns it in its own encoding.
-func sameRichText(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
-	if field, ok := rc.Pact.Field(f); !ok || field.Type != pact.TypeRichText {
-		return false
+// writtenValues returns the local values that w leaves if the system stores them unchanged.
+func writtenValues(w intents.Field, observed model.Tuple) model.Tuple {
+	if w.Before == nil { // a create
+		return model.Overlay(observed, w.Writes)
 	}
-	first, problem := rc.Sys.Binding.Get(f, a)
-	if problem != nil {
-		return false
-	}
-	second, problem := rc.Sys.Binding.Get(f, b)
-	return problem == nil && first.Equal(second)
+	return model.Overlay(w.Before, w.Writes)
 }
 
-// valueIgnored reports whether the system stored a different value from the written one, not just a
-// normalized form. For example, some systems give every new record the initial status and accept
-// another one only in an update.
-func valueIgnored(t *txn.Txn, rc *record.Context, f crdt.Field, observed, want model.Tuple) bool {
-	field, ok := rc.Pact.FieldForRegister(f)
-	if !ok || field.Type == pact.TypeText || field.Type == pact.TypeRichText {
-		return false
-	}
-	wanted, problem := rc.Sys.Binding.Get(f, want)
-	if problem != nil {
-		return false
-	}
-	val, problem := rc.Sys.Binding.Get(f, observed)
-	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
-}
-
-func confirmByHistory(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, trace model.WriteTrace, observed, want model.Tuple, done bool) error {
-	same := model.EqualNormalized(observed, want, rc.Sys.Capabilities.Normalizes)
-	if !done && model.EqualTuple(observed, w.Before) { // an unchanged value is not a normalized form of the new one
-		same = model.EqualTuple(observed, want)
-	}
-	switch {
-	case trace.Wrote:
-		if trace.Overwritten != nil {
-			if err := captureOverwritten(t, rc, f, trace); err != nil {
-				return err
-			}
-		}
-		if trace.EditedAfter && !same {
-			return recordReadBack(t, rc, f, w, storedBeforeEdit(t, rc, f, want), model.Millis(trace.At)) // capture finds the edit
-		}
-		return recordReadBack(t, rc, f, w, observed, model.Millis(trace.At))
-	case trace.EditedBefore && done && !same: // the write changed nothing when it arrived
-		return captureAmbiguousEdit(t, rc, f, w, observed)
-	case done || same:
-		return recordReadBack(t, rc, f, w, observed, t.SystemNow(rc.ClockAhead))
-	}
-	return nil // not written; any difference is an edit of the old version
+// hasWrittenRevision reports whether the record has the revision that the write in returned.
+func hasWrittenRevision(rc *record.Context, in *intents.Intent) bool {
+	return in.Receipt.Revision != "" && in.Receipt.Revision == rc.Rec.Revision
 }
 
 // recordReadBack stores observed in the shadow as the local form of the written version.
@@ -129,8 +98,8 @@ func recordReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Fiel
 		recordIntermediateStatus(t, rc, f, observed, atMillis)
 		return nil
 	}
-	stored := storedValue(rc, f, w, observed) // capture finds the side effects
-	if replacedOnWrite(t, rc, f, w, stored) {
+	stored := storedValue(rc, f, w, observed) // Capture finds the side effects
+	if replacedOnWrite(rc, f, w, stored) {
 		return holdReplaced(t, rc, f, w, observed)
 	}
 	version, err := t.FillVersionOrigin(rc.Key(f), w.Version)
@@ -146,11 +115,14 @@ func recordReadBack(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Fiel
 	return record.CloseIncomingHold(t, rc, f)
 }
 
-// captureOverwritten emits a user's edit that the agent's write overwrote, based on the version
-// that the user saw.
+// captureOverwritten emits the user's edit that the agent's write overwrote, if there is one, based
+// on the version that the user saw.
 func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace model.WriteTrace) error {
+	if trace.Overwritten == nil {
+		return nil
+	}
 	b := rc.Sys.Binding
-	val, problem := OutgoingValue(rc, f, trace.Overwritten)
+	val, problem := outgoingValue(rc, f, trace.Overwritten)
 	old := rc.Shadow.Fields[f]
 	if problem != nil && problem.Code == holds.CodeRefUnresolved && b.Sends(f) {
 		return holds.Open(t, holds.Hold{
@@ -161,48 +133,44 @@ func captureOverwritten(t *txn.Txn, rc *record.Context, f crdt.Field, trace mode
 	if problem != nil || !b.Sends(f) {
 		return nil // it cannot be sent; the system's history keeps it
 	}
-	if before, problem := b.Get(f, old.Observed); old.Observed != nil && problem == nil && before.Equal(val) {
+	if old.Observed != nil && convertsTo(rc, f, old.Observed, val) {
 		return nil
 	}
 	val, err := restoreTruncatedEnd(t, rc, f, trace.Overwritten, val)
 	if err != nil {
 		return err
 	}
-	_, _, err = EmitEdit(t, rc, f, val, EditBase{Version: old.Version}, trace.OverwrittenAt)
+	_, _, err = emitEdit(t, rc, f, val, editBase{version: old.Version}, trace.OverwrittenAt)
 	return err
 }
 
 // captureAmbiguousEdit emits an edit whose base version is uncertain.
 func captureAmbiguousEdit(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, observed model.Tuple) error {
 	b := rc.Sys.Binding
-	val, problem := OutgoingValue(rc, f, observed)
+	val, problem := outgoingValue(rc, f, observed)
 	if problem != nil || !b.Sends(f) {
-		return nil // capture holds it
+		return nil // Capture holds it
 	}
 	val, err := restoreTruncatedEnd(t, rc, f, observed, val)
 	if err != nil {
 		return err
 	}
-	if want, err := t.DesiredRegister(rc.Key(f)); err != nil {
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
 		return err
-	} else if wanted, ok := txn.ReadableValue(rc.Pact, &want); ok && wanted.Equal(val) {
+	}
+	if hasValue(rc, &want, val) {
 		return record.AdoptRegister(t, rc, f, observed, &want)
 	}
 	old := rc.Shadow.Fields[f].Version
 	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, rc.Shadow.Updated)
-	return captureEdit(t, rc, f, observed, val, EditBase{Version: old, inDoubt: true, Above: w.Version.Stamp}, when)
+	return captureEdit(t, rc, f, observed, val, editBase{version: old, inDoubt: true, above: w.Version.Stamp}, when)
 }
 
 // confirmUnexplained handles a read-back that differs from the written value, without evidence of
-// whether normalization or a user caused that. The first time, it is an edit of the written
-// version. If the same pair of values recurs, it is an echo.
+// whether normalization or a user caused that. Capture treats it as an edit of the written version.
+// The pair of values is stored, so that its next occurrence counts as an echo.
 func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, observed, want model.Tuple) error {
-	wrote, readBack := model.Digest(want), model.Digest(observed)
-	sh := rc.Shadow.Fields[f]
-	if sh.EchoWritten == wrote && sh.EchoObserved == readBack {
-		rc.JournalField(t, f, journal.Echo, w.Version.ID, "echo.repeated")
-		return recordReadBack(t, rc, f, w, observed, t.SystemNow(rc.ClockAhead))
-	}
 	if held, err := loops.CountReadBackMismatch(t, rc, f, w); err != nil {
 		return err
 	} else if held {
@@ -211,8 +179,8 @@ func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.
 	if err := recordReadBack(t, rc, f, w, want, t.SystemNow(rc.ClockAhead)); err != nil {
 		return err
 	}
-	sh = rc.Shadow.Fields[f]
-	sh.EchoWritten, sh.EchoObserved = wrote, readBack
+	sh := rc.Shadow.Fields[f]
+	sh.EchoWritten, sh.EchoObserved = model.Digest(want), model.Digest(observed)
 	rc.Shadow.Fields[f] = sh
 	return nil
 }
@@ -225,7 +193,7 @@ func keepEchoPair(rc *record.Context, f crdt.Field, next shadow.Field) shadow.Fi
 	if was.EchoObserved == "" || was.EchoObserved != model.Digest(next.Observed) {
 		return next
 	}
-	if field, ok := rc.Pact.Field(f); ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText) {
+	if isFreeText(rc, f) {
 		next.EchoWritten, next.EchoObserved = was.EchoWritten, was.EchoObserved
 	}
 	return next
@@ -235,7 +203,7 @@ func keepEchoPair(rc *record.Context, f crdt.Field, next shadow.Field) shadow.Fi
 // the system filled in are not edits, except for the record's number and URL, which capture emits.
 func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	for _, f := range rc.Sys.Binding.Fields() {
-		if _, set := in.Fields[f]; set || model.IsCounter(rc.Pact, f) || rc.Sys.Binding.UsesNumberOrURL(f) {
+		if isWriting(in, f) || !KindOf(rc.Pact, f).Versioned() || rc.Sys.Binding.UsesNumberOrURL(f) {
 			continue
 		}
 		locals := rc.Sys.Binding.Locals(f)
@@ -244,20 +212,20 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 			continue
 		}
 		trace := model.TraceWrite(&rc.Sys.Capabilities, rc.Rec.History, "", locals, nil)
-		deferred, err := IsFieldDeferred(t, rc.System, rc.Shadow.ID, f)
+		h, _, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
 		if err != nil {
 			return err
 		}
-		switch confirmed := in.Receipt.Revision != "" && in.Receipt.Revision == rc.Rec.Revision; {
+		switch confirmed := hasWrittenRevision(rc, in); {
 		case trace.Complete && (trace.EditedBefore || trace.EditedAfter):
-			observed = model.InitialValues(rc.Rec.History, locals, observed) // capture finds the edit
+			observed = model.InitialValues(rc.Rec.History, locals, observed) // Capture finds the edit
 		case (trace.Complete || confirmed) && setBySystem(rc, f):
 			record.SetShadowField(t, rc, f, observed, shadow.Version{})
 			if err := shareIfUnset(t, rc, f, observed); err != nil {
 				return err
 			}
 			continue
-		case !trace.Complete && !confirmed && !isInitialStatus(rc, f, observed) && !deferred:
+		case !trace.Complete && !confirmed && !isInitialStatus(rc, f, observed) && h.Code != holds.CodeDeferred:
 			val, problem := rc.Sys.Binding.Get(f, observed)
 			if problem != nil && problem.Code == holds.CodeRefUnresolved {
 				continue // no system sets a reference by default; capture holds the edit
@@ -266,7 +234,7 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 				// This may be a user's edit or the system's default. Send it, so that no edit is
 				// lost.
 				when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, locals, observed, 0)
-				if err := captureEdit(t, rc, f, observed, val, EditBase{}, when); err != nil {
+				if err := captureEdit(t, rc, f, observed, val, editBase{}, when); err != nil {
 					return err
 				}
 				continue
@@ -275,13 +243,4 @@ func ConfirmUnsetFields(t *txn.Txn, rc *record.Context, in *intents.Intent) erro
 		record.SetShadowField(t, rc, f, observed, shadow.Version{})
 	}
 	return nil
-}
-
-// ElementsWrittenTo returns those of fields that are elements of the set that is
-// bound to a local field.
-func ElementsWrittenTo(t *txn.Txn, system string, names []crdt.Field, local string) []crdt.Field {
-	return slices.DeleteFunc(slices.Clone(names), func(f crdt.Field) bool {
-		set, ok := t.PactOf(system).FieldForRegister(f)
-		return !ok || !set.Type.IsSet() || !slices.Contains(t.Config.Systems[system].Binding.Locals(set.Name), local)
-	})
 }

@@ -1,90 +1,111 @@
 package fields
 
 import (
-	"errors"
+	"time"
 
-	"github.com/entente-sync/entente/agent/core/brakes"
-	"github.com/entente-sync/entente/agent/core/holds"
-	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/fields/rules"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
+	"github.com/entente-sync/entente/crdt/value"
 )
 
-// EmitInitialField emits one field of a new record.
-func EmitInitialField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, base EditBase, when model.EditTime) error {
-	val, _ := OutgoingValue(rc, f, observed)
-	if field, ok := rc.Pact.FieldForRegister(f); ok && !field.MayWrite(t.Config.Site) {
-		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // this site may not write the field; that needs no hold
-		return nil
-	} else if !ok {
-		return record.HoldLocalEdit(t, rc, f, pact.ReasonField, "the pact has no such field", false)
-	}
-	version, ok, err := EmitEdit(t, rc, f, val, base, when)
-	if err != nil || !ok {
-		return err
-	}
-	record.SetShadowField(t, rc, f, observed, version)
-	return nil
-}
+const codeInitialMismatch = "initial_sync.mismatch"
 
-// DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
-// incoming writes resume. It runs after Capture, so an edit that has become valid is still
-// sent.
-func DiscardSkippedEdits(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
-	var resolutions []holds.Resolution
-	var fields []crdt.Field
-	err := t.Tx.Scan(pack.Key(holds.TableResolution, rc.System, string(rc.Shadow.ID[:])), nil, func(key, b []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
-		}
-		w, err := holds.DecodeResolution(b)
-		resolutions, fields = append(resolutions, w), append(fields, crdt.Field(parts[2]))
-		return err
-	})
+func (scalar) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value) error {
+	want, err := t.DesiredRegister(rc.Key(f))
 	if err != nil {
 		return err
 	}
-	for i, f := range fields {
-		if in != nil {
-			if _, open := in.Fields[f]; open {
-				continue // confirm the open write first
-			}
-		}
-		h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
-		if err != nil {
-			return err
-		}
-		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
-		if !ok || !h.Outgoing || !resolutions[i].Skip || !resolutions[i].AppliesTo(&h) || !complete {
-			continue
-		}
-		if kind, _ := holds.BrakeKindOf(&h); kind == model.BrakeChangeOut || h.Code == holds.CodeUnrecognized {
-			err = RevertToPactValue(t, rc, f, observed)
-		} else {
-			rc.Shadow.Fields[f] = shadow.Field{Observed: observed, Version: rc.Shadow.Fields[f].Version}
-			t.MarkShadowDirty(rc.System, rc.Shadow)
-		}
-		if err := errors.Join(err, holds.Close(t, rc.System, rc.Shadow.ID, f)); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// RevertToPactValue clears the version in a field's shadow and exempts the pact's version from the
-// brake, so that it overwrites the discarded local value.
-func RevertToPactValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	rc.Shadow.Fields[f] = shadow.Field{Observed: observed}
-	t.MarkShadowDirty(rc.System, rc.Shadow)
-	want, err := t.DesiredRegister(rc.Key(f))
-	if err != nil || want.IsZero() {
+	when := editTimeOf(rc, f, observed)
+	if decided, err := recoverField(t, rc, f, observed, val, &want, when); err != nil || decided {
 		return err
 	}
-	return brakes.GrantPass(t, model.BrakeChangeIn, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Field: f, Version: want.Op.ID()})
+	facts := rules.InitialScalar{
+		Policy: rc.Sys.OnInitialSync, Pact: pactValueOf(rc, &want), Local: !val.IsNull(),
+		Newer: !when.At.IsZero() && isAfter(t, rc, when.At, &want), ByAgent: writtenByAgent(rc, f), OwnID: rc.Sys.Binding.UsesNumberOrURL(f),
+		Rebuilt: rc.Shadow.Generation == 0, Unpublished: mayBeUnpublishedEdit(t, rc, f, val, when),
+	}
+	switch facts.Decide() {
+	case rules.InitialUseLocal:
+		return captureEditOn(t, rc, f, observed, val, &want, when)
+	case rules.InitialEmitUnbased:
+		return captureEdit(t, rc, f, observed, val, editBase{}, when)
+	case rules.InitialHold:
+		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "both sides had a value when they first met", false)
+	}
+	record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes the pact's value, if any
+	return closeCaptureHold(t, rc, f, false)
+}
+
+func (element) initialSync(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value) error {
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return err
+	}
+	when := editTimeOf(rc, f, observed)
+	if decided, err := recoverField(t, rc, f, observed, val, &want, when); err != nil || decided {
+		return err
+	}
+	set := sets.StateOf(rc, f)
+	_, hasShadow := rc.Shadow.Fields[f]
+	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	facts := rules.InitialElement{
+		Policy: rc.Sys.OnInitialSync, Local: !val.IsNull(), Registered: !want.IsZero(),
+		Newer:      changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && isAfter(t, rc, last.At, &want),
+		BothFilled: set.BothFilled, SetSynced: set.Synced && !hasShadow, Rebuilt: rc.Shadow.Generation == 0,
+	}
+	switch facts.Decide() {
+	case rules.InitialUseLocal:
+		return captureEditOn(t, rc, f, observed, val, &want, when)
+	case rules.InitialHold:
+		return record.HoldLocalEdit(t, rc, f, codeInitialMismatch, "both sides had a set when they first met, and one lacks this element", false)
+	case rules.InitialRemove:
+		_, _, err = emitEdit(t, rc, f, crdt.Absent(), editBase{}, when)
+	case rules.InitialNothing:
+		err = closeCaptureHold(t, rc, f, false)
+	}
+	record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes the pact's value, if any
+	return err
+}
+
+// pactValueOf classifies the value of a register.
+func pactValueOf(rc *record.Context, r *crdt.Register) rules.PactValue {
+	switch val, ok := txn.ReadableValue(rc.Pact, r); {
+	case r.IsZero():
+		return rules.PactUnwritten
+	case !ok:
+		return rules.PactUnreadable
+	case val.IsNull():
+		return rules.PactNull
+	}
+	return rules.PactSet
+}
+
+// isAfter reports whether a time on the system's clock is later than the version in r.
+func isAfter(t *txn.Txn, rc *record.Context, at time.Time, r *crdt.Register) bool {
+	return at.Add(-rc.ClockAhead).UnixMilli()-t.Self.AheadMillis > r.Op.Stamp.Millis()
+}
+
+// mayBeUnpublishedEdit reports whether a value may be a user's edit that was never published
+// because the store was lost. Such a value is emitted without a base and with its own edit time, so
+// that the merge decides and the loser is kept as a conflict.
+func mayBeUnpublishedEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, when model.EditTime) bool {
+	field, ok := rc.Pact.Field(f)
+	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	isUserValue := !val.IsNull() || changed && !last.Actor.Automation // only a history distinguishes cleared from never set
+	return ok && field.MayWrite(t.Config.Site) && isUserValue && !when.At.IsZero() && !writtenByAgent(rc, f)
+}
+
+// writtenByAgent reports whether the system attributes the current value of a field to the agent's
+// account.
+func writtenByAgent(rc *record.Context, f crdt.Field) bool {
+	last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
+	if changed {
+		return last.Actor.Self
+	}
+	return rc.Rec.CreatedBy.Self && model.HistoryCovers(&rc.Sys.Capabilities, rc.Sys.Binding.Locals(f))
 }

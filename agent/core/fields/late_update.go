@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -12,17 +11,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/proto/pact"
 )
 
 // An update sets values, so it is retried at once. If the first attempt takes effect later, it
-// can overwrite a newer value. The shadow then gets the old version back, and reconcile writes
+// can overwrite a newer value. The shadow then gets the old version back, and Plan writes
 // the current one again.
-
-// Equivalent reports whether two local values of f differ at most by a system's normalization.
-func Equivalent(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
-	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameRichText(rc, f, a, b)
-}
 
 // writerOf returns the update among writes that sets f to observed, or nil. An exact match is
 // preferred, and then the first one. Elements of writes may be nil.
@@ -90,7 +83,7 @@ func DetectLateUpdates(t *txn.Txn, rc *record.Context, in *intents.Intent) error
 	}
 	var overwritten []crdt.Field
 	for _, f := range rc.Sys.Binding.Fields() {
-		if unconfirmedUpdate(rc, f) == nil || model.IsCounter(rc.Pact, f) || rc.Shadow.Fields[f].Observed == nil {
+		if unconfirmedUpdate(rc, f) == nil || !KindOf(rc.Pact, f).Versioned() || rc.Shadow.Fields[f].Observed == nil {
 			continue
 		}
 		detect := captureLateByValue
@@ -167,13 +160,11 @@ func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f 
 	late := unconfirmedUpdate(rc, f)
 	for _, run := range runs {
 		trace := model.TraceWrite(&rc.Sys.Capabilities, run, "", locals, observed)
-		if trace.Overwritten != nil {
-			if err := captureOverwritten(t, rc, f, trace); err != nil {
-				return false, err
-			}
+		if err := captureOverwritten(t, rc, f, trace); err != nil {
+			return false, err
 		}
 		observed = afterChanges(observed, run)
-		var w intents.Field // without a version, reconcile writes the register again
+		var w intents.Field // without a version, Plan writes the register again
 		if writer := writerOf(rc, f, observed, writes...); writer != nil {
 			w = writer.Fields[f]
 			if writer != in {
@@ -188,7 +179,7 @@ func captureLateByHistory(t *txn.Txn, rc *record.Context, in *intents.Intent, f 
 }
 
 // captureLateByValue reports whether f has the value of an unconfirmed update instead of the one
-// that the open write sets. captureLateValue then decides the field.
+// that the open write sets. Capture then decides the field.
 func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f crdt.Field) (bool, error) {
 	observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
 	if !complete || !in.Updates(f) {
@@ -204,31 +195,32 @@ func captureLateByValue(t *txn.Txn, rc *record.Context, in *intents.Intent, f cr
 	return true, recordReadBack(t, rc, f, w, model.Overlay(w.Before, w.Writes), t.SystemNow(rc.ClockAhead))
 }
 
-// captureLateValue handles a changed field without a history that has the value of an
-// unconfirmed update, and reports whether f is one. Equal free text identifies the late write.
-// Any other value could also be a user's choice, and is held.
-func captureLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
+// lateWriterOf returns the unconfirmed update that has the observed value of a changed field, or
+// nil. If the field has a history, captureLateByHistory has already decided.
+func lateWriterOf(rc *record.Context, f crdt.Field, observed model.Tuple) *intents.Intent {
 	if _, ok := newChanges(rc, rc.Sys.Binding.Locals(f)); ok || rc.Shadow.Fields[f].Observed == nil {
-		return false, nil // Observed is nil after the hold was released
+		return nil // Observed is nil after the hold was released
 	}
-	late := writerOf(rc, f, observed, rc.Unconfirmed...)
-	if late == nil {
-		return false, nil
-	}
-	field, _ := rc.Pact.Field(f)
-	if rc.Sys.Binding.Sends(f) && (field == nil || field.Type != pact.TypeText && field.Type != pact.TypeRichText) {
-		// The next read must find the write again, or it would export the value.
-		late.Revision, late.SinceMillis = "", t.Now
-		if err := intents.SaveUnconfirmed(t, rc.System, late); err != nil {
-			return false, err
-		}
-		return true, record.HoldLocalEdit(t, rc, f, holds.CodeUnrecognized,
-			"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
-	}
+	return writerOf(rc, f, observed, rc.Unconfirmed...)
+}
+
+// confirmLateValue records that the unconfirmed update late set f to observed.
+func confirmLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, late *intents.Intent) error {
 	if err := recordReadBack(t, rc, f, late.Fields[f], observed, t.SystemNow(rc.ClockAhead)); err != nil {
-		return false, err
+		return err
 	}
-	return true, confirmLateField(t, rc, late, f)
+	return confirmLateField(t, rc, late, f)
+}
+
+// holdLateValue holds a value that either a user or the unconfirmed update late has set.
+func holdLateValue(t *txn.Txn, rc *record.Context, f crdt.Field, late *intents.Intent) error {
+	// The next read must find the write again, or it would export the value.
+	late.Revision, late.SinceMillis = "", t.Now
+	if err := intents.SaveUnconfirmed(t, rc.System, late); err != nil {
+		return err
+	}
+	return record.HoldLocalEdit(t, rc, f, holds.CodeUnrecognized,
+		"the field has the value of an earlier write that timed out, and the system does not record who set it; it is not exported", false)
 }
 
 // confirmLateField removes a field that took effect from an unconfirmed update.
@@ -238,31 +230,4 @@ func confirmLateField(t *txn.Txn, rc *record.Context, late *intents.Intent, f cr
 		return record.DropUnconfirmed(t, rc, late)
 	}
 	return intents.SaveUnconfirmed(t, rc.System, late)
-}
-
-// HoldLateDelete keeps the deletion of a record that was restored at another site from being
-// exported if an unconfirmed delete may have caused it.
-func HoldLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
-	writes, err := intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID)
-	if err != nil {
-		return false, err
-	}
-	return brakes.HoldUnrecognized(t, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
-		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
-	}, slices.ContainsFunc(writes, func(in *intents.Intent) bool {
-		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
-	}))
-}
-
-// mayBeLateDelta reports whether an unconfirmed update moves the counter f by the given amount.
-func mayBeLateDelta(rc *record.Context, f crdt.Field, delta int64) bool {
-	return slices.ContainsFunc(rc.Unconfirmed, func(late *intents.Intent) bool {
-		if !late.Updates(f) {
-			return false
-		}
-		before, _ := rc.Sys.Binding.Get(f, late.Fields[f].Before)
-		after, _ := rc.Sys.Binding.Get(f, late.Fields[f].Writes)
-		return after.AsInt()-before.AsInt() == delta
-	})
 }

@@ -17,7 +17,7 @@ import (
 // val, the value mapped from the local fields alone.
 func mergeLossyEdit(rc *record.Context, f crdt.Field, sh shadow.Field, observed model.Tuple, val value.Value, want *crdt.Register) (value.Value, *model.Problem) {
 	m, ok := rc.Sys.Binding.(model.Merger)
-	if !ok || HasUnmappedPerson(rc, f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
+	if !ok || hasUnmappedPerson(rc, f, observed) || sh.Observed == nil || want.Op.ID() != sh.Version.ID {
 		return val, nil
 	}
 	had, ok := txn.ReadableValue(rc.Pact, want)
@@ -31,7 +31,7 @@ func mergeLossyEdit(rc *record.Context, f crdt.Field, sh shadow.Field, observed 
 // limit. A shorter one is more likely a user's edit.
 const MinTruncatedBytes = 32
 
-// truncaterOf returns v's binding, without the wrappers for sets and references, if it is a
+// truncaterOf returns the binding of rc, without the wrappers for sets and references, if it is a
 // Truncater.
 func truncaterOf(t *txn.Txn, rc *record.Context) (model.Truncater, bool) {
 	truncater, ok := RecordBinding(t, rc.System, rc.Rec).(model.Truncater)
@@ -100,9 +100,9 @@ func restoreTruncatedEnd(t *txn.Txn, rc *record.Context, f crdt.Field, observed 
 	return val, nil
 }
 
-// EmitClipped sends the start of a required text that exceeds the pact's max, so that other sites
+// emitClipped sends the start of a required text that exceeds the pact's max, so that other sites
 // can create the record. The field itself stays held.
-func EmitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when model.EditTime) error {
+func emitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, when model.EditTime) error {
 	truncater, ok := truncaterOf(t, rc)
 	if field, known := rc.Pact.Field(f); !ok || !known || !field.Required || slices.Contains(rc.Pact.Key, f) {
 		return nil
@@ -111,17 +111,13 @@ func EmitClipped(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tu
 	if !ok {
 		return nil
 	}
-	version, sent, err := EmitEdit(t, rc, f, val, EditBase{}, when)
+	version, sent, err := emitEdit(t, rc, f, val, editBase{}, when)
 	if sent {
 		rc.Shadow.Fields[f] = shadow.Field{Version: version} // the local text differs from this version
 		t.MarkShadowDirty(rc.System, rc.Shadow)
 	}
 	return err
 }
-
-// DigestMissingImages replaces the digest in the entry link of a comment that lacks the URL of an
-// image. It equals no real digest, so the comment is updated.
-const DigestMissingImages = "unlinked"
 
 // RecordBinding returns a system's binding for rec, which may be nil, without the wrappers for sets
 // and references.

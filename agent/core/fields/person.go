@@ -18,7 +18,7 @@ import (
 // unchanged. Some systems do that instead of rejecting an unknown account.
 func personWasDropped(rc *record.Context, f crdt.Field, w intents.Field, observed, want model.Tuple) bool {
 	field, ok := rc.Pact.FieldForRegister(f)
-	if !ok || field.Type != pact.TypePerson || model.EqualTuple(observed, want) {
+	if !ok || field.Type != pact.TypePerson {
 		return false
 	}
 	written, _ := rc.Sys.Binding.Get(f, want)
@@ -40,9 +40,9 @@ func holdDroppedPerson(t *txn.Txn, rc *record.Context, in *intents.Intent, f crd
 	})
 }
 
-// OutgoingValue returns the pact value to send for local values of f. It is null for a person whom
+// outgoingValue returns the pact value to send for local values of f. It is null for a person whom
 // the binding cannot map, such as a group, so that no partner keeps the previous one.
-func OutgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
+func outgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.Value, *model.Problem) {
 	val, problem := rc.Sys.Binding.Get(f, local)
 	if problem != nil && problem.Clear {
 		return value.Null(), nil
@@ -50,12 +50,12 @@ func OutgoingValue(rc *record.Context, f crdt.Field, local model.Tuple) (value.V
 	return val, problem
 }
 
-// HasUnmappedPerson reports whether a person field is set, but is sent as empty.
-func HasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool {
+// hasUnmappedPerson reports whether a person field is set, but is sent as empty.
+func hasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool {
 	if field, ok := rc.Pact.Field(f); !ok || field.Type != pact.TypePerson {
 		return false
 	}
-	val, problem := OutgoingValue(rc, f, local)
+	val, problem := outgoingValue(rc, f, local)
 	return problem == nil && val.IsNull() && slices.ContainsFunc(rc.Sys.Binding.Locals(f), func(name string) bool {
 		return !model.TrimTextValue(local[name]).IsNull()
 	})
@@ -65,7 +65,7 @@ func HasUnmappedPerson(rc *record.Context, f crdt.Field, local model.Tuple) bool
 // system has stopped showing: the value differs, but the history has no new change.
 func addressHidden(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) (bool, error) {
 	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
-	if sh.Observed == nil || sh.Debounce != nil || rc.Released || !model.HistoryCovers(&rc.Sys.Capabilities, locals) || !HasUnmappedPerson(rc, f, observed) {
+	if sh.Observed == nil || sh.Debounce != nil || rc.Released || !model.HistoryCovers(&rc.Sys.Capabilities, locals) || !hasUnmappedPerson(rc, f, observed) {
 		return false, nil
 	}
 	marked := rc.Shadow.HistoryID == ""

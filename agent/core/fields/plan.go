@@ -1,35 +1,154 @@
 package fields
 
 import (
-	"errors"
 	"slices"
 
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/conflicts"
 	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/fields/rules"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// UnguardedFields returns the unguarded fields of w, or nil if the system guards all of them.
-func UnguardedFields(rc *record.Context, w *connectors.Write) *effect.Unguarded {
-	var u *effect.Unguarded
-	for name := range w.Fields {
-		if read, ok := rc.Rec.Fields[name]; ok && !rc.Sys.Capabilities.Guards(name) {
-			if u == nil {
-				u = &effect.Unguarded{Fields: map[string]value.Value{}, ReadAt: rc.Rec.ReadAt}
-			}
-			u.Fields[name] = read
+func (scalar) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Field, ok bool, err error) {
+	return planRegister(t, rc, f, false)
+}
+
+// Plan also rewrites a reference whose local item points to a record that is no longer its target.
+func (element) Plan(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Field, ok bool, err error) {
+	return planRegister(t, rc, f, len(sets.OutdatedItems(rc.Sys.Binding, f)) > 0)
+}
+
+// planRegister plans the write of a field that has one register. If outdated is set, the local value
+// does not count as equivalent to the register's.
+func planRegister(t *txn.Txn, rc *record.Context, f crdt.Field, outdated bool) (w intents.Field, ok bool, err error) {
+	b := rc.Sys.Binding
+	observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
+	p, err := inspectPending(t, rc, f, complete)
+	if err != nil {
+		return w, false, err
+	}
+	r := &p.want
+	switch p.Decide() {
+	case rules.PlanSkip:
+		return w, false, nil
+	case rules.PlanAwaitHub:
+		return w, false, conflicts.AwaitHub(t, p.awaited)
+	case rules.PlanRevert:
+		return planRevert(t, rc, f, observed, r)
+	case rules.PlanRefresh:
+		return planImageLinks(t, rc, f, observed, r)
+	case rules.PlanApply:
+	}
+	var writes model.Tuple
+	val, problem := incomingValue(rc, r)
+	equivalent := problem == nil && convertsTo(rc, f, observed, val) && !outdated
+	if problem == nil && !equivalent {
+		writes, problem = b.Put(f, val, rc.Rec.Fields)
+	}
+	changed := model.ChangedValues(writes, rc.Rec.Fields)
+	switch (rules.Write{Equivalent: equivalent, Unmappable: problem != nil, Changes: len(changed) > 0}).Decide() {
+	case rules.WriteHold:
+		return w, false, holdIncoming(t, rc, f, r.Op.ID(), problem)
+	case rules.WriteAdopt:
+		if err := record.AdoptRegister(t, rc, f, observed, r); err != nil {
+			return w, false, err
+		}
+		return w, false, record.CloseIncomingHold(t, rc, f)
+	}
+	return admitWrite(t, rc, f, observed, changed, r)
+}
+
+// pending holds the facts about a field that may need a write, and the values that acting on them
+// requires.
+type pending struct {
+	rules.Pending
+	want    crdt.Register // the pact's version
+	awaited *outbox.Entry // set if AwaitsHub
+}
+
+// inspectPending gathers the facts about a field that has one register. It reads the store only as
+// far as the decision can depend on it, because most fields need no write.
+func inspectPending(t *txn.Txn, rc *record.Context, f crdt.Field, observed bool) (p pending, err error) {
+	p.Pending = rules.Pending{
+		Receives: rc.Sys.Binding.Receives(f), Observed: observed,
+		Debounced: slices.Contains(rc.Debounced, f), SideEffect: rc.Reverts[f] != nil,
+	}
+	if !p.Receives {
+		return p, nil
+	}
+	if p.want, err = t.DesiredRegister(rc.Key(f)); err != nil {
+		return p, err
+	}
+	if p.Version = compareVersion(&p.want, rc.Shadow.Fields[f].Version); p.Version != rules.VersionNewer {
+		return p, nil
+	}
+	h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+	if err != nil {
+		return p, err
+	}
+	if held && h.Code != holds.CodeDeferred {
+		if p.Held, err = holds.BlocksVersion(t, &h, p.want.Op.ID()); err != nil {
+			return p, err
 		}
 	}
-	return u
+	p.awaited, err = conflicts.UndecidedEdit(t, rc, f, &p.want)
+	p.AwaitsHub = p.awaited != nil
+	return p, err
+}
+
+// compareVersion compares the version in r with that of a shadow.
+func compareVersion(r *crdt.Register, v shadow.Version) rules.Version {
+	switch {
+	case r.IsZero():
+		return rules.VersionNone
+	case r.Op.ID() == v.ID:
+		return rules.VersionSame
+	case txn.IsOlderThan(r, v.Stamp, v.ID.Author):
+		return rules.VersionOlder
+	}
+	return rules.VersionNewer
+}
+
+// incomingValue returns the value of a register, or the reason why this site rejects it.
+func incomingValue(rc *record.Context, r *crdt.Register) (value.Value, *model.Problem) {
+	val, code, message := txn.CheckRegister(rc.Pact, r)
+	if code != "" {
+		return val, &model.Problem{Code: code, Message: message}
+	}
+	return val, nil
+}
+
+// admitWrite returns the write of the version in r, or the next transition toward it. It holds the
+// field instead if the brake is engaged or there is no transition.
+func admitWrite(t *txn.Txn, rc *record.Context, f crdt.Field, observed, changed model.Tuple, r *crdt.Register) (w intents.Field, ok bool, err error) {
+	stopped, err := brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID(),
+		Message: "more fields were to be changed here within an hour than the brake allows",
+	})
+	if err != nil || stopped {
+		return w, false, err
+	}
+	changed, problem := nextTransition(t, rc, f, r.Op.ID(), changed)
+	if problem != nil {
+		return w, false, holdIncoming(t, rc, f, r.Op.ID(), problem)
+	}
+	version, err := t.ShadowVersionOf(r)
+	if err != nil {
+		return w, false, err
+	}
+	return intents.Field{Before: observed, Writes: changed, Version: version}, true, nil
 }
 
 // planImageLinks returns the write that adds URLs to the images of a field that already has the
@@ -59,71 +178,16 @@ func planImageLinks(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 	return intents.Field{Before: observed, Writes: writes, Version: sh.Version}, true, nil
 }
 
-// PlanWrite returns the write that gives a field the value of its register. ok is false if
-// there is nothing to write, or the field is held or must wait.
-func PlanWrite(t *txn.Txn, rc *record.Context, f crdt.Field) (w intents.Field, ok bool, err error) {
-	if model.IsCounter(rc.Pact, f) {
-		return planCounterUpdate(t, rc, f)
-	}
-	b := rc.Sys.Binding
-	if !b.Receives(f) || slices.Contains(rc.Debounced, f) {
-		return w, false, nil
-	}
-	r, err := t.DesiredRegister(rc.Key(f))
-	if err != nil || r.IsZero() {
-		return w, false, err
-	}
-	sh := rc.Shadow.Fields[f]
-	observed, complete := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-	if r.Op.ID() == sh.Version.ID && rc.Reverts[f] != nil {
-		return planRevert(t, rc, f, observed, &r)
-	}
-	if r.Op.ID() == sh.Version.ID && complete {
-		return planImageLinks(t, rc, f, observed, &r)
-	}
-	if !complete || txn.IsOlderThan(&r, sh.Version.Stamp, sh.Version.ID.Author) {
-		return w, false, nil
-	}
-	if h, held, err := holds.Load(t, rc.System, rc.Shadow.ID, f); err != nil {
-		return w, false, err
-	} else if held && h.Code != holds.CodeDeferred {
-		if waits, err := holds.BlocksVersion(t, &h, r.Op.ID()); err != nil || waits {
-			return w, false, err
+// UnguardedFields returns the unguarded fields of w, or nil if the system guards all of them.
+func UnguardedFields(rc *record.Context, w *connectors.Write) *effect.Unguarded {
+	var u *effect.Unguarded
+	for name := range w.Fields {
+		if read, ok := rc.Rec.Fields[name]; ok && !rc.Sys.Capabilities.Guards(name) {
+			if u == nil {
+				u = &effect.Unguarded{Fields: map[string]value.Value{}, ReadAt: rc.Rec.ReadAt}
+			}
+			u.Fields[name] = read
 		}
 	}
-	hold := func(code, message string, quiet bool) error {
-		return holds.Open(t, holds.Hold{
-			System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key,
-			Code: code, Message: message, Quiet: quiet, Version: r.Op.ID(),
-		})
-	}
-	if awaits, err := conflicts.AwaitHubDecision(t, rc, f, &r); err != nil || awaits {
-		return w, false, err
-	}
-	val, code, message := txn.CheckRegister(rc.Pact, &r)
-	if code != "" {
-		return w, false, hold(code, message, false)
-	}
-	if current, problem := b.Get(f, observed); problem == nil && current.Equal(val) && len(outdatedRefItems(b, f)) == 0 {
-		return w, false, errors.Join(record.AdoptRegister(t, rc, f, observed, &r), record.CloseIncomingHold(t, rc, f)) // an equivalent local value is kept
-	}
-	writes, problem := b.Put(f, val, rc.Rec.Fields)
-	if problem != nil {
-		return w, false, hold(problem.Code, problem.Message, problem.Keep)
-	}
-	changed := model.ChangedValues(writes, rc.Rec.Fields)
-	if len(changed) == 0 {
-		return w, false, errors.Join(record.AdoptRegister(t, rc, f, observed, &r), record.CloseIncomingHold(t, rc, f))
-	}
-	if stopped, err := brakes.Apply(t, model.BrakeChangeIn, holds.Hold{
-		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Version: r.Op.ID(),
-		Message: "more fields were to be changed here within an hour than the brake allows",
-	}); err != nil || stopped {
-		return w, false, err
-	}
-	if changed, problem = nextTransition(t, rc, f, r.Op.ID(), changed); problem != nil {
-		return w, false, hold(problem.Code, problem.Message, problem.Keep)
-	}
-	version, err := t.ShadowVersionOf(&r)
-	return intents.Field{Before: observed, Writes: changed, Version: version}, err == nil, err
+	return u
 }

@@ -26,10 +26,8 @@ func Rebind(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 	rc.Shadow.Binding = revision
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	for _, f := range rc.Sys.Binding.Fields() {
-		if in != nil {
-			if _, open := in.Fields[f]; open {
-				continue // left to the write's confirmation and the next read
-			}
+		if isWriting(in, f) {
+			continue // left to the write's confirmation and the next read
 		}
 		if err := closeMappingHold(t, rc, f); err != nil {
 			return err
@@ -67,7 +65,7 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		}
 		return nil
 	}
-	if model.IsCounter(rc.Pact, f) {
+	if !KindOf(rc.Pact, f).Versioned() {
 		return nil // counters are not transformed by bindings
 	}
 	want, err := t.DesiredRegister(rc.Key(f))
@@ -98,10 +96,10 @@ func remapField(t *txn.Txn, rc *record.Context, f crdt.Field) error {
 		return nil // writing wanted would change nothing
 	}
 	if !b.Sends(f) {
-		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // reconcile writes it
+		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // Plan writes it
 		return nil
 	}
-	return captureEdit(t, rc, f, observed, val, EditBase{Version: sh.Version}, model.EditTime{Class: crdt.EvidencePoll})
+	return captureEdit(t, rc, f, observed, val, editBase{version: sh.Version}, model.EditTime{Class: crdt.EvidencePoll})
 }
 
 // isSystemDefault reports whether the history proves that no user ever set a field of a record that

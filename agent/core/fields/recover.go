@@ -7,20 +7,24 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-// recoverField decides whether a field without a shadow is outdated or was edited, and
-// captures the edit. It returns false if neither the checkpoint nor the history has evidence.
+// recoverField decides whether a field whose shadow was lost with the store is outdated or was
+// edited, and captures the edit. It returns false if the shadow was not lost, or neither the
+// checkpoint nor the history has evidence.
 func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when model.EditTime) (decided bool, err error) {
+	if rc.Shadow.Generation != 0 {
+		return false, nil
+	}
 	saved, err := record.SavedCheckpoint(t, rc)
 	if err != nil {
 		return false, err
@@ -58,17 +62,14 @@ func recoverField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	if !edited {
 		return true, restoreShadowField(t, rc, f, observed, was, want)
 	}
-	var base shadow.Version
 	if sawWant && !want.IsZero() {
-		if base, err = t.ShadowVersionOf(want); err != nil {
-			return false, err
-		}
+		return true, captureEditOn(t, rc, f, observed, val, want, when)
 	}
-	return true, captureEdit(t, rc, f, observed, val, EditBase{Version: base}, when)
+	return true, captureEdit(t, rc, f, observed, val, editBase{}, when)
 }
 
 // restoreShadowField rebuilds the shadow of a field that no user edited. Unless the field has the
-// value of want, reconcile then writes that. If it has this agent's losing edit of an open
+// value of want, Plan then writes that. If it has this agent's losing edit of an open
 // conflict, the pact's conflict policy applies to that edit again.
 func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, was checkpoint.Field, want *crdt.Register) error {
 	if was.Shown != checkpoint.ShortHash(model.Digest(observed)) {
@@ -96,31 +97,6 @@ func restoreShadowField(t *txn.Txn, rc *record.Context, f crdt.Field, observed m
 	return closeCaptureHold(t, rc, f, false)
 }
 
-// RecoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
-func RecoverSeen(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) error {
-	if rc.Shadow.Generation >= t.Self.Generation {
-		return nil
-	}
-	saved, err := record.SavedCheckpoint(t, rc)
-	if err != nil {
-		return err
-	}
-	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
-	if err != nil {
-		return err
-	}
-	for i := range registers {
-		r := &registers[i]
-		f := r.Op.Key.Field
-		was, _ := saved.Field(f)
-		ownCount := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
-		if was.IsReadBackOf(&r.Op) || ownCount {
-			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
-		}
-	}
-	return nil
-}
-
 // ReplayForgottenWrites updates the shadow with own writes that the history shows and this store
 // does not know. The hub cannot detect a stale store if the agent only applied changes after the
 // copy was taken. Without this, a user who set a field back would look like no change at all.
@@ -131,13 +107,8 @@ func ReplayForgottenWrites(t *txn.Txn, rc *record.Context, open *intents.Intent)
 	for _, f := range rc.Sys.Binding.Fields() {
 		locals, sh := rc.Sys.Binding.Locals(f), rc.Shadow.Fields[f]
 		observed, complete := model.TupleOf(rc.Rec.Fields, locals)
-		if sh.Observed == nil || !complete || model.IsCounter(rc.Pact, f) || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+		if sh.Observed == nil || !complete || isWriting(open, f) || !KindOf(rc.Pact, f).Versioned() || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
 			continue
-		}
-		if open != nil {
-			if _, writing := open.Fields[f]; writing {
-				continue
-			}
 		}
 		h := HistorySince(t, rc, locals, rc.Shadow.HistoryID)
 		written := model.InitialValues(h.later, locals, observed)
@@ -195,16 +166,6 @@ func HistorySince(t *txn.Txn, rc *record.Context, locals []string, mark string) 
 	return h
 }
 
-// MapsTo reports whether local values of f map to the value of r.
-func MapsTo(rc *record.Context, f crdt.Field, local model.Tuple, r *crdt.Register) bool {
-	wanted, ok := txn.ReadableValue(rc.Pact, r)
-	if !ok {
-		return false
-	}
-	val, problem := rc.Sys.Binding.Get(f, local)
-	return problem == nil && val.Equal(wanted)
-}
-
 // ForgetRecreatedFields drops the shadow of each field whose local field was added to the system
 // since the record was last read. The field then goes through initial sync, so a column that is
 // dropped and added again clears nothing elsewhere.
@@ -231,5 +192,24 @@ func ForgetRecreatedFields(t *txn.Txn, rc *record.Context) error {
 			}
 		}
 	}
-	return ExpandSets(t, rc, rc.Shadow.ID)
+	return sets.Expand(t, rc, rc.Shadow.ID)
+}
+
+// ForgetStale drops the field shadows of a record after the store was restored from a backup. A
+// counter keeps its number if the record has not changed, and otherwise its version, which
+// releasing its hold requires.
+func ForgetStale(rc *record.Context) {
+	for f, sh := range rc.Shadow.Fields { // in any order
+		switch {
+		case KindOf(rc.Pact, model.VisibleField(f)).Versioned():
+			delete(rc.Shadow.Fields, f)
+		case !hasShadowRevision(rc):
+			rc.Shadow.Fields[f] = shadow.Field{Version: sh.Version}
+		}
+	}
+}
+
+// hasShadowRevision reports whether the record is known to be unchanged since it was captured.
+func hasShadowRevision(rc *record.Context) bool {
+	return rc.Rec.Revision != "" && rc.Rec.Revision == rc.Shadow.Revision
 }

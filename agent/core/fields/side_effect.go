@@ -20,7 +20,7 @@ import (
 // withoutSideEffects returns the record as it was before the newest changes of f, as long
 // as these were made by automations in response to the agent's writes. It goes back no
 // further than the values in stop, which may be nil. If the changes only normalized a
-// text, or there are none, it returns v.rec.
+// text, or there are none, it returns rc.Rec.
 func withoutSideEffects(rc *record.Context, f crdt.Field, observed, stop model.Tuple) *connectors.Record {
 	locals := rc.Sys.Binding.Locals(f)
 	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
@@ -47,11 +47,6 @@ func withoutSideEffects(rc *record.Context, f crdt.Field, observed, stop model.T
 	return rec
 }
 
-// normalized reports whether two local values of f differ at most in case, spacing or markup.
-func normalized(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
-	return model.EqualNormalized(a, b, rc.Sys.Binding.Locals(f)) || sameRichText(rc, f, a, b)
-}
-
 // withFields returns a copy of the record in which some fields have other values.
 func withFields(rc *record.Context, fields model.Tuple) *connectors.Record {
 	rec := *rc.Rec
@@ -59,7 +54,7 @@ func withFields(rc *record.Context, fields model.Tuple) *connectors.Record {
 	return &rec
 }
 
-// beforeSideEffects returns the record as users last left field f, or v.rec if no side
+// beforeSideEffects returns the record as users last left field f, or rc.Rec if no side
 // effect has changed it since.
 func beforeSideEffects(rc *record.Context, f crdt.Field, observed model.Tuple) *connectors.Record {
 	sh, locals := rc.Shadow.Fields[f], rc.Sys.Binding.Locals(f)
@@ -95,10 +90,8 @@ func captureSideEffect(t *txn.Txn, rc *record.Context, f crdt.Field, observed mo
 	if err != nil {
 		return false, err
 	}
-	if wanted, ok := txn.ReadableValue(rc.Pact, &want); ok && want.Op.ID() != rc.Shadow.Fields[f].Version.ID {
-		if val, problem := rc.Sys.Binding.Get(f, observed); problem == nil && val.Equal(wanted) {
-			return false, nil // the pact has a newer version with this very value
-		}
+	if want.Op.ID() != rc.Shadow.Fields[f].Version.ID && MapsTo(rc, f, observed, &want) {
+		return false, nil // the pact has a newer version with this very value
 	}
 	before, _ := model.TupleOf(rec.Fields, rc.Sys.Binding.Locals(f))
 	if rc.Reverts == nil {
@@ -126,7 +119,7 @@ func shareIfUnset(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 	if field, ok := rc.Pact.FieldForRegister(f); !ok || !want.IsZero() || !rc.Sys.Binding.Sends(f) || !field.MayWrite(t.Config.Site) {
 		return nil
 	}
-	val, problem := OutgoingValue(rc, f, observed)
+	val, problem := outgoingValue(rc, f, observed)
 	if problem != nil {
 		return refs.HoldUnmappableEdit(t, rc, f, problem)
 	}
@@ -139,7 +132,7 @@ func shareIfUnset(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.T
 		return err
 	}
 	delete(rc.Reverts, f)
-	return captureEdit(t, rc, f, observed, val, EditBase{}, model.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
+	return captureEdit(t, rc, f, observed, val, editBase{}, model.EditTime{At: life.Op.Stamp.Time().Add(rc.ClockAhead), Class: crdt.EvidenceHistory})
 }
 
 // setBySystem reports whether a field that a create left out was then set by a rule, or
@@ -228,10 +221,10 @@ func storedValue(rc *record.Context, f crdt.Field, w intents.Field, observed mod
 
 // replacedOnWrite reports whether the system stored another choice than the one that was
 // written. Texts, numbers and times are left out, because systems normalize them.
-func replacedOnWrite(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, stored model.Tuple) bool {
+func replacedOnWrite(rc *record.Context, f crdt.Field, w intents.Field, stored model.Tuple) bool {
 	field, ok := rc.Pact.Field(f)
 	choice := ok && (field.Type == pact.TypeEnum || field.Type == pact.TypePerson || field.Type == pact.TypeBool)
-	return choice && valueIgnored(t, rc, f, stored, model.Overlay(stored, w.Writes))
+	return choice && valueIgnored(rc, f, stored, model.Overlay(stored, w.Writes))
 }
 
 // holdReplaced holds a field for which the system stored another value. Writing it again

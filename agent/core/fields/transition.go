@@ -72,11 +72,10 @@ func recordIntermediateStatus(t *txn.Txn, rc *record.Context, f crdt.Field, obse
 	rc.JournalField(t, f, journal.Echo, sh.Transition.Target, "echo.transition")
 }
 
-// transitionReverted reports whether the field is back at a visited status without a user's edit in
-// the history.
-func transitionReverted(rc *record.Context, f crdt.Field, observed model.Tuple, t model.WriteTrace) bool {
+// isVisitedStatus reports whether observed is a status that the transition path of f has left.
+func isVisitedStatus(rc *record.Context, f crdt.Field, observed model.Tuple) bool {
 	path := rc.Shadow.Fields[f].Transition
-	return path != nil && !t.EditedBefore && !t.EditedAfter && slices.ContainsFunc(path.Visited, statusValue(rc, f, observed).Equal)
+	return path != nil && slices.ContainsFunc(path.Visited, statusValue(rc, f, observed).Equal)
 }
 
 // holdStuckTransition holds a field whose transition was reverted. It clears the visited statuses,

@@ -9,6 +9,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/queue"
@@ -114,7 +115,7 @@ func reopenOutbox(t *txn.Txn, e event.Handshake) error {
 		}
 		if counter, _, share := op.Key.Field.ShareOf(); share {
 			// Another member may reseed this delta, so reissuing it could count it twice.
-			if err := fields.ResetCounterShadows(t, op.Key, counter); err != nil {
+			if err := counters.ResetShadows(t, op.Key, counter); err != nil {
 				return err
 			}
 			continue

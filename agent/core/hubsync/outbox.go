@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/ops"
@@ -214,7 +215,7 @@ func reissueOp(t *txn.Txn, old crdt.Op, base crdt.Base, stamp crdt.Stamp) (shado
 	op.Stamp, op.Base = stamp, base
 	if counter, author, share := old.Key.Field.ShareOf(); share && author != t.Author() {
 		var err error
-		if op, err = fields.MoveToOwnShare(t, old, counter, stamp); err != nil {
+		if op, err = counters.MoveToOwnShare(t, old, counter, stamp); err != nil {
 			return shadow.Version{}, err
 		}
 		base = op.Base

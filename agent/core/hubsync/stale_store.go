@@ -5,7 +5,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
 	"github.com/entente-sync/entente/agent/store/outbox"
@@ -39,7 +39,7 @@ func markStoreStale(t *txn.Txn, name crdt.Pact, f *inbox.Feed, head crdt.Offset)
 	t.AddEffect(effect.Notice{Kind: effect.NoticeStaleStore, Pact: name})
 	t.Self.Generation++
 	f.RestoreHead = head
-	return errors.Join(fields.DropCountersFromCreates(t, name), t.SaveIdentity())
+	return errors.Join(counters.DropFromCreates(t, name), t.SaveIdentity())
 }
 
 // detectForgottenOps checks a batch, before it is applied, for forgotten ops that the handshake did
@@ -53,7 +53,7 @@ func detectForgottenOps(t *txn.Txn, e *event.FeedBatch, f *inbox.Feed) error {
 		}
 		forgotten, err := isForgottenOp(t, e.Pact, r)
 		if counter, _, share := r.Op.Key.Field.ShareOf(); forgotten && share && err == nil {
-			err = fields.ResetCounterShadows(t, r.Op.Key, counter)
+			err = counters.ResetShadows(t, r.Op.Key, counter)
 		}
 		if err != nil {
 			return err

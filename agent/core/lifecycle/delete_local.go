@@ -16,6 +16,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
@@ -126,7 +127,7 @@ func CaptureDelete(t *txn.Txn, rc *record.Context) error {
 		return errors.Join(holds.CloseWithCode(t, rc.System, rc.Shadow.ID, model.BrakeDeleteOut.Code()),
 			holds.CloseWithCode(t, rc.System, rc.Shadow.ID, holds.CodeMaybeMoved), brakes.DropPass(t, rc.System, rc.Shadow.ID, ""))
 	}
-	if held, err := fields.HoldLateDelete(t, rc); err != nil || held {
+	if held, err := holdLateDelete(t, rc); err != nil || held {
 		return err
 	}
 	granted := rc.Pact.MayDelete(t.Config.Site)
@@ -156,24 +157,8 @@ func CaptureDelete(t *txn.Txn, rc *record.Context) error {
 
 // emitDelete emits a record's delete, with the version of each field that the system had.
 func emitDelete(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
-	seen := map[crdt.Field]crdt.Base{}
-	for name, f := range rc.Shadow.Fields {
-		if f.Version.ID.IsZero() {
-			continue
-		}
-		if model.IsCounter(rc.Pact, name) {
-			if err := fields.AddSeenCounterParts(t, rc, name, seen); err != nil {
-				return err
-			}
-			continue
-		}
-		version, err := t.FillVersionOrigin(rc.Key(name), f.Version)
-		if err != nil {
-			return err
-		}
-		seen[name] = version.Base()
-	}
-	if err := fields.RecoverSeen(t, rc, seen); err != nil {
+	seen, err := fields.SeenVersions(t, rc)
+	if err != nil {
 		return err
 	}
 	version, err := t.ShadowVersionOf(life)
@@ -210,4 +195,19 @@ func cleanUpAfterDelete(t *txn.Txn, rc *record.Context) error {
 		return err
 	}
 	return holds.Close(t, rc.System, rc.Shadow.ID, "")
+}
+
+// holdLateDelete keeps the deletion of a record that was restored at another site from being
+// exported if an unconfirmed delete may have caused it.
+func holdLateDelete(t *txn.Txn, rc *record.Context) (held bool, err error) {
+	writes, err := intents.UnconfirmedWrites(t, rc.System, rc.Shadow.ID)
+	if err != nil {
+		return false, err
+	}
+	return brakes.HoldUnrecognized(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Key: rc.Shadow.Key,
+		Message: "the record was deleted here, possibly by an earlier delete of the agent that timed out; the deletion is not exported",
+	}, slices.ContainsFunc(writes, func(in *intents.Intent) bool {
+		return in.Kind == connectors.WriteDelete && !record.UnconfirmedExpired(t, rc, in)
+	}))
 }

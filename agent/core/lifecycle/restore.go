@@ -116,34 +116,13 @@ func discardRestoredState(t *txn.Txn, rc *record.Context) (more bool, err error)
 	}
 	for _, f := range rc.Sys.Binding.Fields() {
 		if observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f)); complete {
-			if err := discardRestoredField(t, rc, f, observed); err != nil {
+			if err := fields.KindOf(rc.Pact, f).DiscardLocal(t, rc, f, observed); err != nil {
 				return false, err
 			}
 		}
 	}
 	rc.Shadow.HistoryID = model.LastMark(rc.Rec.History)
 	return false, holds.Close(t, rc.System, rc.Shadow.ID, "")
-}
-
-// discardRestoredField discards the local value of one field. If the pact never had a value, there
-// is nothing to write back, and the local value is captured as an edit. A set element is removed
-// instead, because it may be the system's spelling of one that was removed.
-func discardRestoredField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
-	want, err := t.DesiredRegister(rc.Key(f))
-	if err != nil {
-		return err
-	}
-	if want.IsZero() && !model.IsCounter(rc.Pact, f) {
-		_, element := f.ElementOf()
-		val, problem := rc.Sys.Binding.Get(f, observed)
-		if !element || problem != nil || val.IsNull() || !rc.Sys.Binding.Sends(f) {
-			return nil
-		}
-		if _, _, err := fields.EmitEdit(t, rc, f, crdt.Absent(), fields.EditBase{}, model.EditTime{Class: crdt.EvidencePoll}); err != nil {
-			return err
-		}
-	}
-	return fields.RevertToPactValue(t, rc, f, observed)
 }
 
 // HoldReusedKey holds a linked record that is in another key space than before, unless

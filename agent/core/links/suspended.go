@@ -5,7 +5,8 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -52,7 +53,7 @@ func resumeLink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key)
 	t.MarkShadowDirty(system, sh)
 	for _, f := range slices.Sorted(maps.Keys(sh.Fields)) {
 		if model.IsCounter(t.PactOf(system), f) && sh.Fields[f].Observed == nil {
-			err = errors.Join(err, fields.HoldAmbiguousCounter(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}))
+			err = errors.Join(err, counters.HoldAmbiguous(t, &record.Context{System: system, Shadow: sh}, f, crdt.OpID{}))
 		}
 	}
 	return sh, errors.Join(err, intents.Resume(t, system, sh))
@@ -96,7 +97,7 @@ func InheritLink(t *txn.Txn, rc *record.Context, old *shadow.Record) (moved bool
 func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 	rc.Recreated = true
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
-	if err = errors.Join(err, fields.ExpandSets(t, rc, rc.Shadow.ID)); err != nil {
+	if err = errors.Join(err, sets.Expand(t, rc, rc.Shadow.ID)); err != nil {
 		return err
 	}
 	b := rc.Sys.Binding
@@ -115,7 +116,7 @@ func ResetRecreatedShadow(t *txn.Txn, rc *record.Context, revived bool) error {
 				err = errors.Join(err, intents.Save(t, rc.System, in))
 			}
 		case model.IsCounter(rc.Pact, f):
-			err = errors.Join(err, fields.HoldAmbiguousCounter(t, rc, f, crdt.OpID{}))
+			err = errors.Join(err, counters.HoldAmbiguous(t, rc, f, crdt.OpID{}))
 		}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -92,7 +93,7 @@ func listRespellings(rc *record.Context) []checkpoint.Respelling {
 	size := 0
 	for _, f := range rc.Sys.Binding.Fields() {
 		set, element := f.ElementOf()
-		text, spellings := fields.DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
+		text, spellings := sets.DecodeElementValue(rc.Shadow.Fields[f].Observed[string(f)])
 		for _, local := range spellings {
 			if r := (checkpoint.Respelling{Local: checkpoint.ShortHash(string(set) + "/" + local), Text: text}); element && local != text {
 				if size += len(r.Local) + len(r.Text); size > checkpoint.MaxRespelledBytes {
@@ -140,7 +141,7 @@ func historyExplains(t *txn.Txn, rc *record.Context, f crdt.Field, changed bool)
 	if !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
 		return false, nil
 	}
-	if model.IsCounter(rc.Pact, f) {
+	if !fields.KindOf(rc.Pact, f).Versioned() {
 		return true, nil // counters are recovered from their sum
 	}
 	if h := fields.HistorySince(t, rc, locals, ""); !h.Wrote || h.Edited {

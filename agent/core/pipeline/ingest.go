@@ -11,6 +11,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -292,7 +293,7 @@ func linkExistingRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err e
 	}
 	generation := t.Self.Generation
 	if rc.Rec.CreatedBy.Self && link.IsZero() {
-		generation = 0 // the store was lost before it published the link: see fields.MayBeUnpublishedEdit
+		generation = 0 // the store was lost before it published the link: see rules.InitialScalar
 	}
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, generation); err != nil {
 		return err
@@ -309,7 +310,7 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 	if rc.Shadow, err = links.Link(t, rc.System, id, rc.Rec.Key, t.Self.Generation); err != nil {
 		return err
 	}
-	if err := fields.ExpandSets(t, rc, id); err != nil {
+	if err := sets.Expand(t, rc, id); err != nil {
 		return err
 	}
 	b := rc.Sys.Binding
@@ -322,34 +323,7 @@ func shareNewRecord(t *txn.Txn, rc *record.Context, id crdt.RecordID) (err error
 			record.SetShadowField(t, rc, f, observed, shadow.Version{})
 			continue
 		}
-		if model.IsCounter(rc.Pact, f) {
-			if err := fields.CaptureCounter(t, rc, f); err != nil {
-				return err
-			}
-			continue
-		}
-		val, problem := fields.OutgoingValue(rc, f, observed)
-		existing, err := t.DesiredRegister(rc.Key(f))
-		if err != nil {
-			return err
-		}
-		when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, 0)
-		published, _ := txn.ReadableValue(rc.Pact, &existing)
-		unpublished := t.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && fields.MayBeUnpublishedEdit(t, rc, f, val, when)
-		switch {
-		case !existing.IsZero() && !unpublished:
-			continue // partly shared before the store was restored; fields.Capture compares it
-		case problem != nil:
-			if err := fields.EmitClipped(t, rc, f, observed, when); err != nil {
-				return err
-			}
-			err = record.HoldLocalEdit(t, rc, f, problem.Code, problem.Message, problem.Keep)
-		case val.IsNull() && !fields.HasUnmappedPerson(rc, f, observed): // else a partner's default assignee would replace that person
-			record.SetShadowField(t, rc, f, observed, shadow.Version{})
-		default:
-			err = fields.EmitInitialField(t, rc, f, observed, fields.EditBase{}, when)
-		}
-		if err != nil {
+		if err := fields.KindOf(rc.Pact, f).Share(t, rc, f, observed); err != nil {
 			return err
 		}
 	}

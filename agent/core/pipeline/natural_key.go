@@ -6,6 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -101,7 +102,7 @@ func reviveRecord(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 	}); err != nil {
 		return err
 	}
-	if err := fields.ExpandSets(t, rc, id); err != nil {
+	if err := sets.Expand(t, rc, id); err != nil {
 		return err
 	}
 	if in, err := intents.Load(t, rc.System, id); err != nil {
@@ -111,32 +112,8 @@ func reviveRecord(t *txn.Txn, rc *record.Context, life *crdt.Register) error {
 			return err
 		}
 	}
-	b := rc.Sys.Binding
-	for _, f := range b.Fields() {
-		observed, ok := model.TupleOf(rc.Rec.Fields, b.Locals(f))
-		if !ok || !b.Sends(f) || model.IsCounter(rc.Pact, f) { // counters go through the initial sync
-			continue
-		}
-		if _, problem := b.Get(f, observed); problem != nil {
-			if err := record.HoldLocalEdit(t, rc, f, problem.Code, problem.Message, problem.Keep); err != nil {
-				return err
-			}
-			continue
-		}
-		was, err := t.DesiredRegister(rc.Key(f))
-		if err != nil {
-			return err
-		}
-		version, err := t.ShadowVersionOf(&was)
-		if err != nil {
-			return err
-		}
-		if before := rc.Shadow.Fields[f]; before.Observed != nil { // no local user has seen later versions
-			version = before.Version
-		}
-		if err := fields.EmitInitialField(t, rc, f, observed, fields.EditBase{Version: version, Above: was.Op.Stamp}, model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, b.Locals(f), observed, 0)); err != nil {
-			return err
-		}
+	if err := fields.EmitRevived(t, rc); err != nil {
+		return err
 	}
 	if err := links.Emit(t, rc.System, id, rc.Rec.Key); err != nil {
 		return err

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 
+	"github.com/entente-sync/entente/agent/core/fields"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
@@ -27,7 +28,7 @@ func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record)
 			return err
 		}
 		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
-		if _, known := p.Field(h.Field); known && h.IsUnapplied() && !model.IsCounter(p, h.Field) && sh.Fields[h.Field].Version.ID != h.Version {
+		if _, known := p.Field(h.Field); known && h.IsUnapplied() && fields.KindOf(p, h.Field).Versioned() && sh.Fields[h.Field].Version.ID != h.Version {
 			held = append(held, h)
 		}
 		return nil

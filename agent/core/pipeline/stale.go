@@ -3,11 +3,10 @@ package pipeline
 import (
 	"github.com/entente-sync/entente/agent/core/children"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/shadow"
 )
 
 // A lost, a damaged and a stale store recover in the same way. The record has a link but no
@@ -20,15 +19,7 @@ func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
 	if rc.Shadow.Generation == 0 || rc.Shadow.Generation >= t.Self.Generation {
 		return nil
 	}
-	unchanged := rc.Rec.Revision != "" && rc.Rec.Revision == rc.Shadow.Revision
-	for f, sh := range rc.Shadow.Fields { // in any order
-		switch {
-		case !model.IsCounter(rc.Pact, model.VisibleField(f)):
-			delete(rc.Shadow.Fields, f)
-		case !unchanged:
-			rc.Shadow.Fields[f] = shadow.Field{Version: sh.Version} // releasing a hold needs the version
-		}
-	}
+	fields.ForgetStale(rc)
 	rc.Shadow.Generation = 0
 	t.MarkShadowDirty(rc.System, rc.Shadow)
 	in, err := intents.Load(t, rc.System, rc.Shadow.ID)
@@ -43,5 +34,5 @@ func discardStaleShadow(t *txn.Txn, rc *record.Context) error {
 	if err := children.UnlinkMissingCopies(t, rc); err != nil {
 		return err
 	}
-	return fields.ExpandSets(t, rc, rc.Shadow.ID)
+	return sets.Expand(t, rc, rc.Shadow.ID)
 }

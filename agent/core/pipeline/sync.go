@@ -9,6 +9,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/creates"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/fields"
+	"github.com/entente-sync/entente/agent/core/fields/counters"
+	"github.com/entente-sync/entente/agent/core/fields/sets"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/lifecycle"
@@ -67,7 +69,7 @@ func reconcileRecord(t *txn.Txn, rc *record.Context) error {
 	}
 	writes := model.Tuple{}
 	for _, f := range rc.Sys.Binding.Fields() {
-		w, ok, err := fields.PlanWrite(t, rc, f)
+		w, ok, err := fields.KindOf(rc.Pact, f).Plan(t, rc, f)
 		if err != nil {
 			return err
 		}
@@ -88,8 +90,8 @@ func reconcileRecord(t *txn.Txn, rc *record.Context) error {
 	if rc.Sys.Capabilities.Conditional {
 		w.IfRevision = rc.Rec.Revision
 	}
-	sets, numbers := fields.CollapseSets(rc, &w), fields.ConvertToDeltas(rc, &w)
-	if (sets || numbers) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
+	wholeSet, wholeNumber := sets.Collapse(rc, &w), counters.ConvertToDeltas(rc, &w)
+	if (wholeSet || wholeNumber) && w.IfRevision == "" { // without a revision, replacing a set or counter could lose an edit
 		return queue.RetryLater(t, rc.System, queue.KeyItem(rc.Rec.Key), t.Attempts, 0)
 	}
 	return intents.StartUnguardedWrite(t, rc.System, in, w, fields.UnguardedFields(rc, &w))
@@ -105,7 +107,7 @@ func syncRecord(t *txn.Txn, rc *record.Context) error {
 	if paused, err := lifecycle.ApplyRestriction(t, rc); err != nil || paused {
 		return err
 	}
-	if err := fields.ExpandSets(t, rc, rc.Shadow.ID); err != nil {
+	if err := sets.Expand(t, rc, rc.Shadow.ID); err != nil {
 		return err
 	}
 	if held, err := lifecycle.HoldReusedKey(t, rc); err != nil || held {
@@ -207,7 +209,7 @@ func confirmWrite(t *txn.Txn, rc *record.Context, in *intents.Intent) (*intents.
 		}
 	}
 	for _, f := range intents.SortedFields(in.Fields) {
-		if err := fields.ConfirmWrite(t, rc, in, f); err != nil {
+		if err := fields.KindOf(rc.Pact, f).Confirm(t, rc, f, in); err != nil {
 			return nil, err
 		}
 	}

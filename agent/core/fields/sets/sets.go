@@ -1,7 +1,15 @@
-package fields
+// Package sets presents each element of a set as a field of its own.
+//
+// A set is one local field, but one register per element. After [Expand], each element is a field
+// named after its register, so the rules for scalars (echoes, ambiguous writes, holds, brakes,
+// undo) apply to it. [Collapse] combines the element writes again.
+//
+// Systems normalize elements, so one local item may represent several registers, and several items
+// one register. An element's field is null if the element is absent, and otherwise its shared text.
+// If the local items differ from that text, the field is a list of the text followed by the items.
+package sets
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -13,27 +21,16 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/crdt/value"
 )
-
-// A set is one local field, but one register per element. ExpandSets presents each element as a
-// separate field, named after its register. All rules for scalar fields (echoes, ambiguous writes,
-// holds, brakes, undo) then apply to elements, and other code need not know about sets.
-// CollapseSets combines the element writes again.
-//
-// Systems normalize elements, so one local item may represent several registers, and several items
-// one register. An element's field is null if the element is absent, and otherwise its shared text.
-// If the local items differ from that text, the field is a list of the text followed by the items.
 
 // maxSetElements limits the elements of one set in one record. A larger set is held.
 const maxSetElements = 1000
 
-// ExpandSets gives v a field for each set element of the record id, if the binding has sets. It may
+// Expand gives rc a field for each set element of the record id, if the binding has sets. It may
 // be called again after the shadow has changed.
-func ExpandSets(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
+func Expand(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if u, expanded := rc.Sys.Binding.(*expandedBinding); expanded {
 		rc.Sys, rc.Rec = u.sys, u.rec
 	}
@@ -56,7 +53,10 @@ func ExpandSets(t *txn.Txn, rc *record.Context, id crdt.RecordID) error {
 	if len(u.sets) == 0 {
 		return nil
 	}
-	if err := errors.Join(addSharedElements(t, u, rc, id), addIntentElements(t, u, rc, id)); err != nil {
+	if err := addSharedElements(t, u, rc, id); err != nil {
+		return err
+	}
+	if err := addIntentElements(t, u, rc, id); err != nil {
 		return err
 	}
 	if err := recoverRespellings(t, u, rc); err != nil {
@@ -113,10 +113,10 @@ func addIntentElements(t *txn.Txn, u *expandedBinding, rc *record.Context, id cr
 	return nil
 }
 
-// CollapseSets combines the elements of a write into a delta if the system supports that, and
+// Collapse combines the elements of a write into a delta if the system supports that, and
 // otherwise into the whole set. replaces reports that a whole set is written, so the write must be
 // conditional on the revision.
-func CollapseSets(rc *record.Context, w *connectors.Write) (replaces bool) {
+func Collapse(rc *record.Context, w *connectors.Write) (replaces bool) {
 	u, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
 		return false
@@ -134,7 +134,7 @@ func CollapseSets(rc *record.Context, w *connectors.Write) (replaces bool) {
 		}
 		if _, forms := DecodeElementValue(w.Fields[name]); len(forms) > 0 {
 			d.Add = append(d.Add, forms...)
-			for _, observed := range outdatedRefItems(u, crdt.Field(name)) {
+			for _, observed := range OutdatedItems(u, crdt.Field(name)) {
 				if !u.isItemNeeded(e.set, observed) {
 					d.Remove = append(d.Remove, observed)
 				}
@@ -158,9 +158,9 @@ func CollapseSets(rc *record.Context, w *connectors.Write) (replaces bool) {
 	return replaces
 }
 
-// updateOversizeSetHolds holds each set that is too large, and closes the hold of one that no
+// HoldOversize holds each set that is too large, and closes the hold of one that no
 // longer is.
-func updateOversizeSetHolds(t *txn.Txn, rc *record.Context) error {
+func HoldOversize(t *txn.Txn, rc *record.Context) error {
 	u, ok := rc.Sys.Binding.(*expandedBinding)
 	if !ok {
 		return nil
@@ -179,52 +179,6 @@ func updateOversizeSetHolds(t *txn.Txn, rc *record.Context) error {
 			return err
 		}
 	}
-	return nil
-}
-
-// initialSyncElement syncs an element that has no shadow. The result is the union of both sets,
-// unless System.OnInitialSync prefers a side whose set is not empty.
-func initialSyncElement(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, want *crdt.Register, when model.EditTime) error {
-	u, ok := rc.Sys.Binding.(*expandedBinding)
-	if !ok || val.IsNull() && want.IsZero() {
-		record.SetShadowField(t, rc, f, observed, shadow.Version{})
-		return closeCaptureHold(t, rc, f, false)
-	}
-	parent := u.elements[f].set
-	both := parent.present && len(parent.items) > 0
-	local := !val.IsNull() && want.IsZero()
-	policy := rc.Sys.OnInitialSync
-	if _, seen := rc.Shadow.Fields[f]; parent.synced && !seen || rc.Shadow.Generation == 0 && policy != model.InitialSyncHold {
-		policy = model.InitialSyncNewest // this store or a lost one synced the set before, so a difference is an edit
-	}
-	switch {
-	case both && policy == model.InitialSyncHold:
-		return record.HoldLocalEdit(t, rc, f, "initial_sync.mismatch", "both sides had a set when they first met, and one lacks this element", false)
-	case both && policy == model.InitialSyncLocal:
-		local = true
-	case both && policy == model.InitialSyncPact && want.IsZero():
-		val = crdt.Absent() // emit the removal, so that reconcile removes it locally
-	case !want.IsZero() && policy != model.InitialSyncPact:
-		// Only the history can prove that a user added or removed it after the shared version.
-		last, changed := model.LastChange(rc.Rec.History, rc.Sys.Binding.Locals(f))
-		at := last.At.Add(-rc.ClockAhead).UnixMilli() - t.Self.AheadMillis
-		local = changed && !last.Actor.Self && last.New.Equal(observed[last.Field]) && at > want.Op.Stamp.Millis()
-	}
-	if !local {
-		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // reconcile writes the shared value
-		return nil
-	}
-	version, err := t.ShadowVersionOf(want)
-	if err != nil {
-		return err
-	}
-	if !val.IsNull() || !want.IsZero() {
-		return captureEdit(t, rc, f, observed, val, EditBase{Version: version}, when)
-	}
-	if _, _, err := EmitEdit(t, rc, f, val, EditBase{}, when); err != nil {
-		return err
-	}
-	record.SetShadowField(t, rc, f, observed, shadow.Version{})
 	return nil
 }
 
@@ -250,4 +204,29 @@ func recoverRespellings(t *txn.Txn, u *expandedBinding, rc *record.Context) erro
 		}
 	}
 	return nil
+}
+
+// State describes the set that an element belongs to.
+type State struct {
+	BothFilled bool // the set has elements both locally and in the pact
+	Synced     bool // it was synced before, so a new item is an edit
+}
+
+// StateOf returns the state of the set of an element that [Expand] added to rc.
+func StateOf(rc *record.Context, element crdt.Field) State {
+	u, ok := rc.Sys.Binding.(*expandedBinding)
+	if !ok {
+		return State{}
+	}
+	set := u.elements[element].set
+	return State{BothFilled: set.present && len(set.items) > 0, Synced: set.synced}
+}
+
+// ElementsWrittenTo returns those of names that are elements of the set that is
+// bound to a local field.
+func ElementsWrittenTo(t *txn.Txn, system string, names []crdt.Field, local string) []crdt.Field {
+	return slices.DeleteFunc(slices.Clone(names), func(f crdt.Field) bool {
+		set, ok := t.PactOf(system).FieldForRegister(f)
+		return !ok || !set.Type.IsSet() || !slices.Contains(t.Config.Systems[system].Binding.Locals(set.Name), local)
+	})
 }

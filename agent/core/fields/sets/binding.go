@@ -1,4 +1,4 @@
-package fields
+package sets
 
 import (
 	"maps"
@@ -245,9 +245,9 @@ func (u *expandedBinding) isItemNeeded(set *boundSet, item string) bool {
 	})
 }
 
-// outdatedRefItems returns the items of a reference element that point to another record, one that
+// OutdatedItems returns the items of a reference element that point to another record, one that
 // was merged with the target when they were written.
-func outdatedRefItems(b model.Binding, f crdt.Field) []string {
+func OutdatedItems(b model.Binding, f crdt.Field) []string {
 	u, ok := b.(*expandedBinding)
 	if !ok {
 		return nil

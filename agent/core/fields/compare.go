@@ -1,0 +1,72 @@
+package fields
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// MapsTo reports whether local values of f convert to the value of r.
+func MapsTo(rc *record.Context, f crdt.Field, local model.Tuple, r *crdt.Register) bool {
+	wanted, ok := txn.ReadableValue(rc.Pact, r)
+	return ok && convertsTo(rc, f, local, wanted)
+}
+
+// convertsTo reports whether local values of f convert to val.
+func convertsTo(rc *record.Context, f crdt.Field, local model.Tuple, val value.Value) bool {
+	converted, problem := rc.Sys.Binding.Get(f, local)
+	return problem == nil && converted.Equal(val)
+}
+
+// hasValue reports whether the register r has the value val.
+func hasValue(rc *record.Context, r *crdt.Register, val value.Value) bool {
+	wanted, ok := txn.ReadableValue(rc.Pact, r)
+	return ok && wanted.Equal(val)
+}
+
+// isFreeText reports whether f is a text or rich text.
+func isFreeText(rc *record.Context, f crdt.Field) bool {
+	field, ok := rc.Pact.Field(f)
+	return ok && (field.Type == pact.TypeText || field.Type == pact.TypeRichText)
+}
+
+// Equivalent reports whether two local values of f differ at most by a system's normalization.
+func Equivalent(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
+	return model.EqualNormalized(a, b, slices.Collect(maps.Keys(a))) || sameRichText(rc, f, a, b)
+}
+
+// normalized reports whether two local values of f differ at most in case, spacing or markup.
+func normalized(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
+	return model.EqualNormalized(a, b, rc.Sys.Binding.Locals(f)) || sameRichText(rc, f, a, b)
+}
+
+// sameRichText reports whether f is rich text and both local values convert to the
+// same pact value. A system that parses rich text returns it in its own encoding.
+func sameRichText(rc *record.Context, f crdt.Field, a, b model.Tuple) bool {
+	if field, ok := rc.Pact.Field(f); !ok || field.Type != pact.TypeRichText {
+		return false
+	}
+	first, problem := rc.Sys.Binding.Get(f, a)
+	return problem == nil && convertsTo(rc, f, b, first)
+}
+
+// valueIgnored reports whether the system stored a different value from the written one, not just a
+// normalized form. For example, some systems give every new record the initial status and accept
+// another one only in an update.
+func valueIgnored(rc *record.Context, f crdt.Field, observed, want model.Tuple) bool {
+	if _, ok := rc.Pact.FieldForRegister(f); !ok || isFreeText(rc, f) {
+		return false
+	}
+	wanted, problem := rc.Sys.Binding.Get(f, want)
+	if problem != nil {
+		return false
+	}
+	val, problem := rc.Sys.Binding.Get(f, observed)
+	return problem != nil && !problem.Keep || problem == nil && !val.Equal(wanted)
+}

@@ -1,0 +1,224 @@
+// Package counters reads and repairs the registers of counters.
+//
+// A counter's value is the sum of a baseline register and one share register per author. An agent
+// adds local deltas to its own share, and writes the sum. Its shadow has the local number up to
+// which all deltas were emitted. If that number is unknown, the field is held: a guess could count
+// a delta twice. Package fields captures and writes counters.
+package counters
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// State is the pact's state of a counter.
+type State struct {
+	crdt.Counter
+	BaselineRegister crdt.Register
+	Newest           crdt.Register // the newest of its registers; zero if it was never written
+	Sum              int64
+}
+
+// Load reads the counter f of a record. A Problem means that the sum is unknown.
+func Load(t *txn.Txn, p *pact.Pact, id crdt.RecordID, f crdt.Field) (c State, problem *model.Problem, err error) {
+	c.Shares = map[crdt.Author]int64{}
+	parts, err := t.PartRegisters(crdt.Key{Pact: p.Name, Type: p.Record, Record: id})
+	for i := range parts {
+		r := &parts[i]
+		if !strings.HasPrefix(string(r.Op.Key.Field), string(f)+"/") {
+			continue
+		}
+		val, code, message := txn.CheckRegister(p, r)
+		if code != "" {
+			return c, &model.Problem{Code: code, Message: message}, nil
+		}
+		if _, author, share := r.Op.Key.Field.ShareOf(); share {
+			c.Shares[author] = val.AsInt()
+		} else if c.Baseline, err = crdt.DecodeBaseline(val); err == nil {
+			c.BaselineRegister = *r
+		}
+		if r.Compare(&c.Newest) > 0 {
+			c.Newest = *r
+		}
+	}
+	total, overflow := c.Total()
+	if overflow != nil {
+		problem = &model.Problem{Code: "counter.overflow", Message: overflow.Error()}
+	}
+	c.Sum = total
+	return c, problem, err
+}
+
+// Total returns the value of a counter. ok is false if it is unknown.
+func Total(tx store.Tx, p *pact.Pact, id crdt.RecordID, f crdt.Field) (n int64, ok bool, err error) {
+	c, problem, err := Load(&txn.Txn{Tx: tx}, p, id, f)
+	return c.Sum, problem == nil && !c.Newest.IsZero(), err
+}
+
+// Lags reports whether other agents changed a counter and the history shows that the agent's
+// writes here add up to a different amount.
+func Lags(t *txn.Txn, rc *record.Context, f crdt.Field, c *State, observed model.Tuple) bool {
+	locals := rc.Sys.Binding.Locals(f)
+	unwritten, moved := int64(0), false
+	for author, delta := range c.Shares { // order does not matter
+		if !t.IsOwnAuthor(author) {
+			unwritten, moved = unwritten+delta, true
+		}
+	}
+	if !moved || !model.HistoryCovers(&rc.Sys.Capabilities, locals) {
+		return false
+	}
+	if !t.IsOwnAuthor(c.BaselineRegister.Op.Author) {
+		unwritten += c.Baseline.Total
+	}
+	if rc.Rec.CreatedBy.Self {
+		unwritten -= model.InitialValues(rc.Rec.History, locals, observed)[locals[0]].AsInt()
+	}
+	for _, h := range rc.Rec.History {
+		if h.Actor.Self && h.Field == locals[0] {
+			unwritten -= h.New.AsInt() - h.Old.AsInt()
+		}
+	}
+	return unwritten != 0
+}
+
+// HoldAmbiguous holds a number until an operator confirms or discards it.
+func HoldAmbiguous(t *txn.Txn, rc *record.Context, f crdt.Field, version crdt.OpID) error {
+	sh := rc.Shadow.Fields[f]
+	sh.Version.ID = cmp.Or(sh.Version.ID, version)
+	rc.Shadow.Fields[f] = sh
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+	return record.HoldLocalEdit(t, rc, f, holds.CodeCounterAmbiguous,
+		"nobody knows which movements this number has; release it once it is right, and it counts as a stocktake", false)
+}
+
+// ConvertToDeltas replaces the counters in an update with deltas where the system accepts those. It
+// reports whether an absolute number remains that only the revision check protects.
+func ConvertToDeltas(rc *record.Context, w *connectors.Write) (replaces bool) {
+	for _, f := range rc.Sys.Binding.Fields() {
+		if !model.IsCounter(rc.Pact, f) {
+			continue
+		}
+		local := rc.Sys.Binding.Locals(f)[0]
+		total, written := w.Fields[local]
+		observed := rc.Rec.Fields[local]
+		switch {
+		case !written:
+		case slices.Contains(rc.Sys.Capabilities.Deltas, local):
+			if w.Deltas == nil {
+				w.Deltas = map[string]connectors.Delta{}
+			}
+			w.Deltas[local] = connectors.Delta{By: total.AsInt() - observed.AsInt()}
+			delete(w.Fields, local)
+		default:
+			replaces = replaces || !model.HistoryCovers(&rc.Sys.Capabilities, []string{local})
+		}
+	}
+	return replaces
+}
+
+// AddSeen adds a counter's registers to the versions that a local delete has seen, if
+// the local number equaled their sum.
+func AddSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
+	c, problem, err := Load(t, rc.Pact, rc.Shadow.ID, f)
+	observed, _ := rc.Sys.Binding.Get(f, rc.Shadow.Fields[f].Observed)
+	if err != nil || problem != nil || observed.AsInt() != c.Sum {
+		return err
+	}
+	parts, err := t.PartRegisters(rc.Key(f))
+	for i := 0; err == nil && i < len(parts); i++ {
+		if !strings.HasPrefix(string(parts[i].Op.Key.Field), string(f)+"/") {
+			continue
+		}
+		var version shadow.Version
+		version, err = t.ShadowVersionOf(&parts[i])
+		seen[parts[i].Op.Key.Field] = version.Base()
+	}
+	return err
+}
+
+// MoveToOwnShare converts a refused op on the share of an earlier incarnation to an op that adds
+// the same delta to the current share.
+func MoveToOwnShare(t *txn.Txn, old crdt.Op, counter crdt.Field, stamp crdt.Stamp) (op crdt.Op, err error) {
+	var before, own value.Value
+	current, err := t.DesiredRegister(old.Key)
+	if err == nil && !current.IsZero() {
+		before, err = crdt.OpenPlain(current.Op.Value)
+	}
+	if err != nil {
+		return old, err
+	}
+	refused, err := crdt.OpenPlain(old.Value)
+	if err != nil {
+		return old, err
+	}
+	op = old
+	op.Key.Field = crdt.ShareField(counter, t.Author())
+	ownShare, err := t.DesiredRegister(op.Key)
+	if err == nil && !ownShare.IsZero() {
+		own, err = crdt.OpenPlain(ownShare.Op.Value)
+	}
+	if err != nil {
+		return old, err
+	}
+	version, err := t.ShadowVersionOf(&ownShare)
+	op.Base, op.Stamp = version.Base(), max(stamp, ownShare.Op.Stamp+1)
+	op.Value = crdt.Plain(value.Int(own.AsInt() + refused.AsInt() - before.AsInt()))
+	return op, err
+}
+
+// ResetShadows drops a counter from the shadows of all systems, which forces an initial
+// sync.
+func ResetShadows(t *txn.Txn, key crdt.Key, f crdt.Field) error {
+	for _, system := range t.SystemsOf(key.Pact) {
+		sh, err := t.LoadShadow(system, key.Record)
+		if err != nil {
+			return err
+		}
+		if sh == nil {
+			continue
+		}
+		delete(sh.Fields, f)
+		t.MarkShadowDirty(system, sh)
+		if err := queue.EnqueueNow(t, system, queue.KeyItem(sh.Key)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// DropFromCreates removes the counters from open creates. A stale store does not know which
+// deltas were emitted for them since.
+func DropFromCreates(t *txn.Txn, name crdt.Pact) error {
+	for _, system := range t.SystemsOf(name) {
+		open, err := intents.List(t, system)
+		if err != nil || t.PactOf(system) == nil {
+			return err
+		}
+		for _, in := range open {
+			for _, f := range intents.SortedFields(in.Fields) {
+				if in.Kind == connectors.WriteCreate && model.IsCounter(t.PactOf(system), f) {
+					delete(in.Fields, f)
+				}
+			}
+			if err := intents.Save(t, system, in); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,92 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/ops"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// editBase is the version that an edit was made on.
+type editBase struct {
+	version shadow.Version
+	// inDoubt means that it is unknown which version the user saw. The op gets the lowest possible
+	// base, no predecessor, and a stamp above every candidate version.
+	inDoubt bool
+	above   crdt.Stamp // the op gets a higher stamp
+}
+
+// captureEdit emits a local edit and records the new version in the shadow.
+func captureEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, base editBase, when model.EditTime) error {
+	op, ok, err := emitEdit(t, rc, f, val, base, when)
+	if err != nil || !ok {
+		return err
+	}
+	rc.Shadow.Fields[f] = keepEchoPair(rc, f, shadow.Field{Observed: observed, Version: op})
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+	return finishEdit(t, rc, f)
+}
+
+// finishEdit reports an emitted edit, closes the field's hold, and enqueues the record in the
+// agent's other systems.
+func finishEdit(t *txn.Txn, rc *record.Context, f crdt.Field) error {
+	t.AddEffect(effect.Notice{Kind: effect.NoticeEdit, System: rc.System, Pact: rc.Pact.Name, Record: rc.Shadow.ID, Field: f})
+	if err := closeCaptureHold(t, rc, f, true); err != nil {
+		return err
+	}
+	return queue.EnqueueInOtherSystems(t, rc.System, rc.Pact.Name, rc.Shadow.ID)
+}
+
+// emitEdit validates a local edit and emits its op. It returns false if it opened a hold instead.
+func emitEdit(t *txn.Txn, rc *record.Context, f crdt.Field, val value.Value, base editBase, when model.EditTime) (shadow.Version, bool, error) {
+	field, ok := rc.Pact.FieldForRegister(f)
+	if !ok || !field.MayWrite(t.Config.Site) {
+		return shadow.Version{}, false, holdNotWriter(t, rc, f)
+	}
+	if err := pact.CheckRegister(field, rc.Key(f), val); err != nil {
+		return shadow.Version{}, false, record.HoldLocalEdit(t, rc, f, pact.ReasonValue, err.Error(), false)
+	}
+	version, err := t.FillVersionOrigin(rc.Key(f), base.version)
+	if err != nil {
+		return shadow.Version{}, false, err
+	}
+	d := ops.Spec{
+		Key: rc.Key(f), Value: val, System: rc.System, Ahead: rc.ClockAhead, When: when,
+		Base: version.Base(), Above: max(version.Stamp, base.above),
+	}
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return shadow.Version{}, false, err
+	}
+	saw, err := t.BaseCovers(d.Base, &want)
+	if err != nil {
+		return shadow.Version{}, false, err
+	}
+	if saw || base.inDoubt {
+		d.Above = max(d.Above, want.Op.Stamp)
+	}
+	if base.inDoubt {
+		d.Base.Pred, version = crdt.OpID{}, shadow.Version{}
+	}
+	op, ok, err := ops.Emit(t, d)
+	if err != nil || !ok {
+		return op, ok, err
+	}
+	return op, true, conflicts.RecordDefendedEdit(t, rc, field, op.ID, version)
+}
+
+// captureEditOn is captureEdit for an edit that replaces the version in r without a conflict.
+func captureEditOn(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, val value.Value, r *crdt.Register, when model.EditTime) error {
+	version, err := t.ShadowVersionOf(r)
+	if err != nil {
+		return err
+	}
+	return captureEdit(t, rc, f, observed, val, editBase{version: version}, when)
+}

@@ -1,0 +1,138 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// holdOutgoing holds a local edit that cannot be sent.
+func holdOutgoing(t *txn.Txn, rc *record.Context, f crdt.Field, p *model.Problem) error {
+	return record.HoldLocalEdit(t, rc, f, p.Code, p.Message, p.Keep)
+}
+
+// holdIncoming holds a version that cannot be written.
+func holdIncoming(t *txn.Txn, rc *record.Context, f crdt.Field, version crdt.OpID, p *model.Problem) error {
+	return holds.Open(t, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key,
+		Code: p.Code, Message: p.Message, Quiet: p.Keep, Version: version,
+	})
+}
+
+// holdNotWriter holds an edit of a field that this site may not write.
+func holdNotWriter(t *txn.Txn, rc *record.Context, f crdt.Field) error {
+	return record.HoldLocalEdit(t, rc, f, pact.ReasonWriter, "the pact does not let this site write the field", false)
+}
+
+// applyOutgoingBrake counts a local edit, and holds it if the brake is engaged.
+func applyOutgoingBrake(t *txn.Txn, rc *record.Context, f crdt.Field) (stopped bool, err error) {
+	return brakes.Apply(t, model.BrakeChangeOut, holds.Hold{
+		System: rc.System, Record: rc.Shadow.ID, Field: f, Key: rc.Shadow.Key, Outgoing: true,
+		Message: "more fields were changed here within an hour than the brake lets travel",
+	})
+}
+
+// closeCaptureHold closes the hold of a field whose local edit was emitted or reverted. The hold of
+// an op that the hub refused stays until the field is edited again.
+func closeCaptureHold(t *txn.Txn, rc *record.Context, f crdt.Field, edited bool) error {
+	h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+	if err != nil || !ok {
+		return err
+	}
+	if !edited && (!h.Outgoing || !h.Version.IsZero()) {
+		return closeRevertHold(t, rc, &h)
+	}
+	return holds.Close(t, rc.System, rc.Shadow.ID, f)
+}
+
+// DiscardSkippedEdits copies skipped local edits into the shadow, so that they are not emitted and
+// incoming writes resume. It runs after Capture, so an edit that has become valid is still
+// sent.
+func DiscardSkippedEdits(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
+	var resolutions []holds.Resolution
+	var fields []crdt.Field
+	err := t.Tx.Scan(pack.Key(holds.TableResolution, rc.System, string(rc.Shadow.ID[:])), nil, func(key, b []byte) error {
+		parts, err := pack.Parts(key, 3)
+		if err != nil {
+			return err
+		}
+		w, err := holds.DecodeResolution(b)
+		resolutions, fields = append(resolutions, w), append(fields, crdt.Field(parts[2]))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for i, f := range fields {
+		if isWriting(in, f) {
+			continue // confirm the open write first
+		}
+		h, ok, err := holds.Load(t, rc.System, rc.Shadow.ID, f)
+		if err != nil {
+			return err
+		}
+		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
+		if !ok || !h.Outgoing || !resolutions[i].Skip || !resolutions[i].AppliesTo(&h) || !complete {
+			continue
+		}
+		if kind, _ := holds.BrakeKindOf(&h); kind == model.BrakeChangeOut || h.Code == holds.CodeUnrecognized {
+			if err := revertToPactValue(t, rc, f, observed); err != nil {
+				return err
+			}
+		} else {
+			rc.Shadow.Fields[f] = shadow.Field{Observed: observed, Version: rc.Shadow.Fields[f].Version}
+			t.MarkShadowDirty(rc.System, rc.Shadow)
+		}
+		if err := holds.Close(t, rc.System, rc.Shadow.ID, f); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// revertToPactValue clears the version in a field's shadow and exempts the pact's version from the
+// brake, so that it overwrites the discarded local value.
+func revertToPactValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	rc.Shadow.Fields[f] = shadow.Field{Observed: observed}
+	t.MarkShadowDirty(rc.System, rc.Shadow)
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil || want.IsZero() {
+		return err
+	}
+	return brakes.GrantPass(t, model.BrakeChangeIn, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Field: f, Version: want.Op.ID()})
+}
+
+// DiscardLocal keeps a value that the pact never had: there is nothing to write back, so Capture
+// emits it as an edit.
+func (scalar) DiscardLocal(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil || want.IsZero() {
+		return err
+	}
+	return revertToPactValue(t, rc, f, observed)
+}
+
+// DiscardLocal removes an element that the pact never had, because it may be the system's spelling
+// of one that was removed.
+func (element) DiscardLocal(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	want, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return err
+	}
+	if want.IsZero() {
+		if val, problem := rc.Sys.Binding.Get(f, observed); problem != nil || val.IsNull() || !rc.Sys.Binding.Sends(f) {
+			return nil
+		}
+		if _, _, err := emitEdit(t, rc, f, crdt.Absent(), editBase{}, model.EditTime{Class: crdt.EvidencePoll}); err != nil {
+			return err
+		}
+	}
+	return revertToPactValue(t, rc, f, observed)
+}

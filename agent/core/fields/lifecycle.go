@@ -1,0 +1,215 @@
+package fields
+
+import (
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/record"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// This file has the work on fields when a record is shared, created, revived or deleted.
+
+func (scalar) Share(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	val, problem := outgoingValue(rc, f, observed)
+	existing, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return err
+	}
+	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
+	published, _ := txn.ReadableValue(rc.Pact, &existing)
+	unpublished := t.IsOwnAuthor(existing.Op.Author) && !published.Equal(val) && mayBeUnpublishedEdit(t, rc, f, val, when)
+	switch {
+	case !existing.IsZero() && !unpublished:
+		return nil // partly shared before the store was restored; Capture compares it
+	case problem != nil:
+		if err := emitClipped(t, rc, f, observed, when); err != nil {
+			return err
+		}
+		return holdOutgoing(t, rc, f, problem)
+	case val.IsNull() && !hasUnmappedPerson(rc, f, observed): // else a partner's default assignee would replace that person
+		record.SetShadowField(t, rc, f, observed, shadow.Version{})
+		return nil
+	}
+	return emitInitialValue(t, rc, f, observed, editBase{})
+}
+
+// EmitRevived emits the fields of a local record that revives a deleted one, including empty ones,
+// on top of their last versions. Counters go through initial sync instead.
+func EmitRevived(t *txn.Txn, rc *record.Context) error {
+	b := rc.Sys.Binding
+	for _, f := range b.Fields() {
+		observed, ok := model.TupleOf(rc.Rec.Fields, b.Locals(f))
+		if !ok || !b.Sends(f) || !KindOf(rc.Pact, f).Versioned() {
+			continue
+		}
+		if err := emitRevivedField(t, rc, f, observed); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func emitRevivedField(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple) error {
+	if _, problem := rc.Sys.Binding.Get(f, observed); problem != nil {
+		return holdOutgoing(t, rc, f, problem)
+	}
+	last, err := t.DesiredRegister(rc.Key(f))
+	if err != nil {
+		return err
+	}
+	version, err := t.ShadowVersionOf(&last)
+	if err != nil {
+		return err
+	}
+	if sh := rc.Shadow.Fields[f]; sh.Observed != nil { // no local user has seen later versions
+		version = sh.Version
+	}
+	return emitInitialValue(t, rc, f, observed, editBase{version: version, above: last.Op.Stamp})
+}
+
+// emitInitialValue emits one field of a new or revived record.
+func emitInitialValue(t *txn.Txn, rc *record.Context, f crdt.Field, observed model.Tuple, base editBase) error {
+	field, ok := rc.Pact.FieldForRegister(f)
+	if !ok {
+		return record.HoldLocalEdit(t, rc, f, pact.ReasonField, "the pact has no such field", false)
+	}
+	if !field.MayWrite(t.Config.Site) {
+		record.SetShadowField(t, rc, f, observed, shadow.Version{}) // not an edit, so it needs no hold
+		return nil
+	}
+	val, _ := outgoingValue(rc, f, observed)
+	when := model.EstimateEditTime(&rc.Sys.Capabilities, rc.Rec, rc.Sys.Binding.Locals(f), observed, 0)
+	version, ok, err := emitEdit(t, rc, f, val, base, when)
+	if err != nil || !ok {
+		return err
+	}
+	record.SetShadowField(t, rc, f, observed, version)
+	return nil
+}
+
+func (scalar) PlanCreate(t *txn.Txn, rc *record.Context, f crdt.Field, in *intents.Intent) (wait bool, err error) {
+	field, ok := rc.Pact.FieldForRegister(f)
+	if !ok {
+		return false, nil
+	}
+	r, err := t.DesiredRegister(crdt.Key{Pact: rc.Pact.Name, Type: rc.Pact.Record, Record: in.Record, Field: f})
+	if err != nil {
+		return false, err
+	}
+	h, held, err := holds.Load(t, rc.System, in.Record, f)
+	if err != nil || h.Code == holds.CodeDeferred {
+		return false, err
+	}
+	required := field.Required && !field.Type.IsRef() // a create never waits for another record
+	if r.IsZero() {
+		return required, nil
+	}
+	var writes model.Tuple
+	val, problem := incomingValue(rc, &r)
+	if problem == nil {
+		writes, problem = rc.Sys.Binding.Put(f, val, nil)
+	}
+	if problem == nil && held && h.Version == r.Op.ID() { // the system may have rejected this version
+		blocked, err := holds.BlocksVersion(t, &h, h.Version)
+		if err != nil {
+			return false, err
+		}
+		if blocked {
+			problem = &model.Problem{Code: h.Code, Message: h.Message, Keep: h.Quiet}
+		}
+	}
+	if problem != nil {
+		return required, holds.Open(t, holds.Hold{
+			System: rc.System, Record: in.Record, Field: f, Code: problem.Code, Message: problem.Message, Quiet: problem.Keep, Version: r.Op.ID(),
+		})
+	}
+	if val.IsNull() || len(writes) == 0 || rc.Sys.Binding.UsesTransitions(f) { // transitions start from the system's initial status
+		return false, nil
+	}
+	return false, addToCreate(t, in, f, writes, &r)
+}
+
+// addToCreate adds the local values of the version in r to a create.
+func addToCreate(t *txn.Txn, in *intents.Intent, f crdt.Field, writes model.Tuple, r *crdt.Register) error {
+	version, err := t.ShadowVersionOf(r)
+	if err != nil {
+		return err
+	}
+	in.Fields[f] = intents.Field{Writes: writes, Version: version}
+	return nil
+}
+
+// CanDeferField reports whether a rejected write is a create that can be repeated without f.
+func CanDeferField(t *txn.Txn, system string, in *intents.Intent, f crdt.Field) bool {
+	field, ok := t.PactOf(system).Field(f)
+	return ok && field.Type == pact.TypeEnum && in.Kind == connectors.WriteCreate && len(in.Fields) > 1
+}
+
+// DeferFields repeats a rejected create without the given fields.
+func DeferFields(t *txn.Txn, e event.Written, in *intents.Intent, fields ...crdt.Field) error {
+	for _, f := range fields {
+		if err := holds.Open(t, holds.Hold{
+			System: e.System, Record: in.Record, Field: f, Code: holds.CodeDeferred, Quiet: true, Version: in.Fields[f].Version.ID,
+			Message: "the field is set after the create, because the system rejected it there: " + e.Fault.Message,
+		}); err != nil {
+			return err
+		}
+	}
+	return queue.EnqueueNow(t, e.System, intents.WorkItemOf(t, in))
+}
+
+// SeenVersions returns the version of each register that a deleted local record last had.
+func SeenVersions(t *txn.Txn, rc *record.Context) (map[crdt.Field]crdt.Base, error) {
+	seen := map[crdt.Field]crdt.Base{}
+	for f, sh := range rc.Shadow.Fields {
+		if sh.Version.ID.IsZero() {
+			continue
+		}
+		if err := KindOf(rc.Pact, f).addSeen(t, rc, f, seen); err != nil {
+			return nil, err
+		}
+	}
+	return seen, recoverSeen(t, rc, seen)
+}
+
+func (scalar) addSeen(t *txn.Txn, rc *record.Context, f crdt.Field, seen map[crdt.Field]crdt.Base) error {
+	version, err := t.FillVersionOrigin(rc.Key(f), rc.Shadow.Fields[f].Version)
+	if err != nil {
+		return err
+	}
+	seen[f] = version.Base()
+	return nil
+}
+
+// recoverSeen adds to seen the versions that a deleted record had according to its checkpoint.
+func recoverSeen(t *txn.Txn, rc *record.Context, seen map[crdt.Field]crdt.Base) error {
+	if rc.Shadow.Generation >= t.Self.Generation {
+		return nil
+	}
+	saved, err := record.SavedCheckpoint(t, rc)
+	if err != nil {
+		return err
+	}
+	registers, err := inbox.OfRecord(t.Tx, rc.Key(""))
+	if err != nil {
+		return err
+	}
+	for i := range registers {
+		r := &registers[i]
+		f := r.Op.Key.Field
+		was, _ := saved.Field(f)
+		ownCount := model.VisibleField(f) != f && t.IsOwnAuthor(r.Op.Author) && len(t.SystemsOf(rc.Pact.Name)) == 1
+		if was.IsReadBackOf(&r.Op) || ownCount {
+			seen[f] = crdt.Base{Pred: r.Op.ID(), Origin: r.Origin}
+		}
+	}
+	return nil
+}
