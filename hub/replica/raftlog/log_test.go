@@ -171,7 +171,7 @@ func TestLostTail(t *testing.T) {
 	}
 }
 
-// Deliberately truncating the tail, or the intact log, is not mistaken for data loss.
+// Deliberately truncating the tail, or the whole log, is not mistaken for data loss.
 func TestTruncationLowersHint(t *testing.T) {
 	for _, from := range []uint64{1, 30} {
 		dir := t.TempDir()

@@ -165,7 +165,7 @@ func TestHostileFramesAreRefused(t *testing.T) {
 	}
 }
 
-// A peer that opens too many connections loses its oldest ones. Other peers keep otherCA.
+// A peer that opens too many connections loses its oldest ones. Other peers keep theirs.
 func TestConnectionsOfOnePeerAreBounded(t *testing.T) {
 	g := newGuard(&Config{Log: slog.New(slog.DiscardHandler)})
 	other := &fakeConn{}
