@@ -1,10 +1,13 @@
-// Package backup is the file that an operator keeps of a hub: a header, then a
-// snapshot of the merged state, sealed with age if recipients are given. It writes
-// and checks such files, keeps them at a destination (directory, bucket) on a
-// schedule, and makes a new node's directory out of one. It knows no raft and no
-// network protocol but the destination's.
+// Package backup creates, verifies and restores backups of a hub.
 //
-// The layout is in proto/entente/storage/v1/storage.proto and in hub/DESIGN.md.
+// A backup is a header followed by a snapshot of the hub's state, optionally encrypted with age.
+// Write and Create produce one; Inspect, Check and Load read one. A Runner takes backups of a
+// running node, using a Scheduler to keep them at a Destination (a directory or an S3 bucket).
+//
+// Two functions work on a stopped node's directory: Restore fills it from a backup, and Recover
+// turns the last node of a cluster that has lost its quorum into a new cluster.
+//
+// The messages are defined in proto/entente/storage/v1/storage.proto.
 package backup
 
 import (
@@ -23,31 +26,29 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Format is the version byte of a backup; the snapshot inside has its own.
+// Format is the format version of a backup. The snapshot inside has its own.
 const Format = 1
 
 const (
 	magic          = "entente hub backup\n"
-	headerBytesMax = 64 << 10
+	maxHeaderBytes = 64 << 10
 )
 
-// Header says what a backup holds. It can be read without the key of a sealed
-// one.
+// Header describes a backup. It is never encrypted.
 type Header struct {
 	Hub   command.HubID
 	Epoch crdt.Epoch
-	// Index is the newest log entry in the state, Term one that is not lower than
-	// that entry's.
+	// Index is the last log entry in the state. Term is at least that entry's term.
 	Index, Term uint64
-	Node        string // that made the backup
+	Node        string // the node that made the backup
 	Software    string
-	Created     time.Time // by that node's clock; whole milliseconds
-	Voters      []string  // of the hub then, for people
-	Encrypted   bool      // the body is encrypted; Write sets it
+	Created     time.Time // by that node's clock, in whole milliseconds
+	Voters      []string  // at that time; informational
+	Encrypted   bool      // set by Write
 }
 
-// Write writes a backup: the header, and what body writes, which must be a
-// snapshot of hub/store. With recipients only their identities can read it.
+// Write writes a backup to w. body must write a snapshot in the format of hub/store. If there are
+// recipients, the snapshot is encrypted to them.
 func Write(w io.Writer, h Header, recipients []age.Recipient, body func(io.Writer) error) error {
 	h.Encrypted = len(recipients) > 0
 	head := h.encode()
@@ -57,21 +58,21 @@ func Write(w io.Writer, h Header, recipients []age.Recipient, body func(io.Write
 	if !h.Encrypted {
 		return writeBody(w, head, body)
 	}
-	sealed, err := age.Encrypt(w, recipients...)
+	encrypted, err := age.Encrypt(w, recipients...)
 	if err == nil {
-		err = writeBody(sealed, head, body)
+		err = writeBody(encrypted, head, body)
 	}
 	if err == nil {
-		err = sealed.Close()
+		err = encrypted.Close()
 	}
 	if err != nil {
-		return fmt.Errorf("backup: seal: %w", err)
+		return fmt.Errorf("backup: encrypt: %w", err)
 	}
 	return nil
 }
 
-// writeBody binds the body to the header: nobody can put one before the sealed
-// body of another.
+// writeBody prefixes the body with the header's hash, so that an encrypted body cannot be combined
+// with another header.
 func writeBody(w io.Writer, head []byte, body func(io.Writer) error) error {
 	sum := sha256.Sum256(head)
 	if _, err := w.Write(sum[:]); err != nil {
@@ -90,36 +91,36 @@ func (h *Header) encode() []byte {
 	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
 }
 
-// readHeader returns the header, and its bytes as they were read.
+// readHeader returns the header and its raw bytes.
 func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	head = make([]byte, len(magic)+5)
-	if err := fill(r, head); err != nil {
+	if err := readFull(r, head); err != nil {
 		return h, nil, err
 	}
 	if string(head[:len(magic)]) != magic {
-		return h, nil, fault(CodeNotBackup, errors.New("this is no backup of a hub"))
+		return h, nil, newError(CodeNotBackup, errors.New("the file is not a hub backup"))
 	}
 	switch format := head[len(magic)]; {
 	case format > Format:
-		return h, nil, fault(CodeNewer, fmt.Errorf("backup format %d, known up to %d", format, Format))
+		return h, nil, newError(CodeNewer, fmt.Errorf("backup format %d, but this version supports %d", format, Format))
 	case format == 0:
-		return h, nil, fault(CodeDamaged, errors.New("backup format 0"))
+		return h, nil, newError(CodeDamaged, errors.New("invalid backup format 0"))
 	}
 	size := binary.BigEndian.Uint32(head[len(magic)+1:])
-	if size > headerBytesMax {
-		return h, nil, fault(CodeDamaged, fmt.Errorf("a header of %d bytes", size))
+	if size > maxHeaderBytes {
+		return h, nil, newError(CodeDamaged, fmt.Errorf("invalid header size %d", size))
 	}
 	rest := make([]byte, size+4)
-	if err := fill(r, rest); err != nil {
+	if err := readFull(r, rest); err != nil {
 		return h, nil, err
 	}
 	body := rest[:size]
 	if codec.Checksum(head, body) != binary.BigEndian.Uint32(rest[size:]) {
-		return h, nil, fault(CodeDamaged, errors.New("the header does not match its checksum"))
+		return h, nil, newError(CodeDamaged, errors.New("the header does not match its checksum"))
 	}
 	m, err := wire.ReadBackupHeader(body)
 	if err != nil {
-		return h, nil, fault(CodeDamaged, err)
+		return h, nil, newError(CodeDamaged, err)
 	}
 	return Header{
 		Hub: m.Hub, Epoch: m.Epoch, Index: m.Index, Term: m.Term, Node: m.Node, Software: m.Software,
@@ -127,11 +128,11 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	}, append(head, rest...), nil
 }
 
-// fill reads all of b; what ends before is damaged.
-func fill(r io.Reader, b []byte) error {
+// readFull is io.ReadFull, but reports a short read as CodeDamaged.
+func readFull(r io.Reader, b []byte) error {
 	_, err := io.ReadFull(r, b)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fault(CodeDamaged, errors.New("the file is cut off"))
+		return newError(CodeDamaged, errors.New("the file is truncated"))
 	}
 	return err
 }

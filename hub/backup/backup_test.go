@@ -18,12 +18,12 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-func is(err error, code Code) bool { return errors.Is(err, &Error{Code: code}) }
+func hasCode(err error, code Code) bool { return errors.Is(err, &Error{Code: code}) }
 
 func TestRoundTrip(t *testing.T) {
-	m := machine(t, 40)
-	id := identity(t)
-	quantum, err := age.GenerateHybridIdentity()
+	m := newState(t, 40)
+	id := newIdentity(t)
+	hybrid, err := age.GenerateHybridIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -32,8 +32,8 @@ func TestRoundTrip(t *testing.T) {
 		identities []age.Identity
 	}{
 		"plain":        {},
-		"sealed":       {[]age.Recipient{identity(t).Recipient(), id.Recipient()}, []age.Identity{identity(t), id}},
-		"post-quantum": {[]age.Recipient{quantum.Recipient()}, []age.Identity{quantum}},
+		"encrypted":    {[]age.Recipient{newIdentity(t).Recipient(), id.Recipient()}, []age.Identity{newIdentity(t), id}},
+		"post-quantum": {[]age.Recipient{hybrid.Recipient()}, []age.Identity{hybrid}},
 	} {
 		b := encode(t, m, c.recipients...)
 		want := headerOf(m)
@@ -46,36 +46,36 @@ func TestRoundTrip(t *testing.T) {
 		if err != nil || report.Bytes != int64(len(b)) || report.Registers != 40 || report.Pacts != 2 || report.Index != m.Index() {
 			t.Errorf("%s: check: %+v, %v", name, report, err)
 		}
-		_, back, err := Load(bytes.NewReader(b), c.identities)
-		if err != nil || !reflect.DeepEqual(back.Image(), m.Image()) {
+		_, restored, err := Load(bytes.NewReader(b), c.identities)
+		if err != nil || !reflect.DeepEqual(restored.Image(), m.Image()) {
 			t.Errorf("%s: load: %v", name, err)
 		}
 		if want.Encrypted && bytes.Contains(b, []byte("title 1")) {
-			t.Errorf("%s: a value can be read", name)
+			t.Errorf("%s: a value is visible in plaintext", name)
 		}
 	}
 }
 
-// Without a key the header of a sealed backup is readable, and nothing else.
-func TestSealed(t *testing.T) {
-	m := machine(t, 4)
-	b := encode(t, m, identity(t).Recipient())
+// Without a key, only the header of an encrypted backup is readable.
+func TestEncryptedBackupNeedsIdentity(t *testing.T) {
+	m := newState(t, 4)
+	b := encode(t, m, newIdentity(t).Recipient())
 	h, meta, err := Inspect(bytes.NewReader(b), nil)
 	if err != nil || meta != nil || h.Hub != hubID || !h.Encrypted {
 		t.Errorf("inspect: %+v, %+v, %v", h, meta, err)
 	}
-	if _, err := Check(bytes.NewReader(b), nil); !is(err, CodeEncrypted) {
+	if _, err := Check(bytes.NewReader(b), nil); !hasCode(err, CodeEncrypted) {
 		t.Errorf("check: %v", err)
 	}
-	if _, _, err := Load(bytes.NewReader(b), []age.Identity{identity(t)}); !is(err, CodeWrongIdentity) {
-		t.Errorf("another's identity: %v", err)
+	if _, _, err := Load(bytes.NewReader(b), []age.Identity{newIdentity(t)}); !hasCode(err, CodeWrongIdentity) {
+		t.Errorf("wrong identity: %v", err)
 	}
 }
 
-// Nobody can tell with a header of his own what a sealed body is.
+// A header that does not belong to the body is detected.
 func TestBodyBelongsToItsHeader(t *testing.T) {
-	m := machine(t, 4)
-	id := identity(t)
+	m := newState(t, 4)
+	id := newIdentity(t)
 	b := encode(t, m, id.Recipient())
 	_, head, err := readHeader(bytes.NewReader(b))
 	if err != nil {
@@ -84,18 +84,18 @@ func TestBodyBelongsToItsHeader(t *testing.T) {
 	other := headerOf(m)
 	other.Encrypted, other.Node = true, "n9"
 	forged := append(other.encode(), b[len(head):]...)
-	if _, _, err := Inspect(bytes.NewReader(forged), []age.Identity{id}); !is(err, CodeDamaged) {
+	if _, _, err := Inspect(bytes.NewReader(forged), []age.Identity{id}); !hasCode(err, CodeDamaged) {
 		t.Errorf("a header of another node: %v", err)
 	}
-	lie := headerOf(m)
-	lie.Index++
+	mismatched := headerOf(m)
+	mismatched.Index++
 	var plain bytes.Buffer
-	if err := Write(&plain, lie, nil, bodyOf(m)); err != nil {
+	if err := Write(&plain, mismatched, nil, bodyOf(m)); err != nil {
 		t.Fatal(err)
 	}
 	for name, read := range readers(nil) {
-		if err := read(bytes.NewReader(plain.Bytes())); !is(err, CodeDamaged) {
-			t.Errorf("%s of a header that lies: %v", name, err)
+		if err := read(bytes.NewReader(plain.Bytes())); !hasCode(err, CodeDamaged) {
+			t.Errorf("%s with a mismatched header: %v", name, err)
 		}
 	}
 }
@@ -108,18 +108,18 @@ func readers(identities []age.Identity) map[string]func(io.Reader) error {
 	}
 }
 
-// Every byte matters: one that is changed or missing is found.
+// Any changed, missing or extra byte is detected.
 func TestDamage(t *testing.T) {
-	m := machine(t, 4)
-	id := identity(t)
-	for name, b := range map[string][]byte{"plain": encode(t, m), "sealed": encode(t, m, id.Recipient())} {
+	m := newState(t, 4)
+	id := newIdentity(t)
+	for name, b := range map[string][]byte{"plain": encode(t, m), "encrypted": encode(t, m, id.Recipient())} {
 		read := func(b []byte) error { _, err := Check(bytes.NewReader(b), []age.Identity{id}); return err }
 		step := 1
-		if name == "sealed" {
-			step = 7 // a key agreement each time
+		if name == "encrypted" {
+			step = 7 // each attempt needs a key agreement
 		}
 		for n := 0; n < len(b); n += step {
-			if err := read(b[:n]); !is(err, CodeDamaged) {
+			if err := read(b[:n]); !hasCode(err, CodeDamaged) {
 				t.Fatalf("%s: cut to %d of %d bytes: %v", name, n, len(b), err)
 			}
 		}
@@ -127,8 +127,8 @@ func TestDamage(t *testing.T) {
 			flipped := bytes.Clone(b)
 			flipped[i] ^= 0x04
 			err := read(flipped)
-			var known *Error
-			if !errors.As(err, &known) || known.Code == CodeExists {
+			var backupErr *Error
+			if !errors.As(err, &backupErr) || backupErr.Code == CodeExists {
 				t.Fatalf("%s: bit flipped in byte %d of %d: %v", name, i, len(b), err)
 			}
 			want := CodeDamaged
@@ -138,26 +138,26 @@ func TestDamage(t *testing.T) {
 			case i == len(magic):
 				want = CodeNewer
 			}
-			// A flipped stanza of age may no longer be this identity's; a flipped
-			// format byte of the snapshot says newer.
-			if known.Code != want && (known.Code != CodeWrongIdentity || name == "plain") && known.Code != CodeNewer {
+			// A flip in an age stanza may look like another recipient, and a flip in the snapshot's
+			// format byte like a newer version.
+			if backupErr.Code != want && (backupErr.Code != CodeWrongIdentity || name == "plain") && backupErr.Code != CodeNewer {
 				t.Fatalf("%s: bit flipped in byte %d of %d: %v, want %s", name, i, len(b), err, want)
 			}
 		}
-		if err := read(append(bytes.Clone(b), 0)); !is(err, CodeDamaged) {
-			t.Fatalf("%s: a byte behind the end: %v", name, err)
+		if err := read(append(bytes.Clone(b), 0)); !hasCode(err, CodeDamaged) {
+			t.Fatalf("%s: trailing byte: %v", name, err)
 		}
 	}
 }
 
-// A source that fails says nothing about the backup.
-func TestUnreadable(t *testing.T) {
-	id := identity(t)
-	for _, b := range [][]byte{encode(t, machine(t, 4)), encode(t, machine(t, 4), id.Recipient())} {
+// An I/O error is not reported as a bad backup.
+func TestReadErrorIsNotDamage(t *testing.T) {
+	id := newIdentity(t)
+	for _, b := range [][]byte{encode(t, newState(t, 4)), encode(t, newState(t, 4), id.Recipient())} {
 		for _, n := range []int{0, 10, 60, len(b) / 2, len(b)} {
 			broken := io.MultiReader(bytes.NewReader(b[:n]), iotest.ErrReader(os.ErrDeadlineExceeded))
-			var known *Error
-			if _, err := Check(broken, []age.Identity{id}); !errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &known) {
+			var backupErr *Error
+			if _, err := Check(broken, []age.Identity{id}); !errors.Is(err, os.ErrDeadlineExceeded) || errors.As(err, &backupErr) {
 				t.Errorf("after %d of %d bytes: %v", n, len(b), err)
 			}
 		}
@@ -175,8 +175,8 @@ func (w *brokenWriter) Write(p []byte) (int, error) {
 }
 
 func TestWriteError(t *testing.T) {
-	m := machine(t, 4)
-	for _, recipients := range [][]age.Recipient{nil, {identity(t).Recipient()}} {
+	m := newState(t, 4)
+	for _, recipients := range [][]age.Recipient{nil, {newIdentity(t).Recipient()}} {
 		size := len(encode(t, m, recipients...))
 		for _, left := range []int{0, 100, 200, size - 1} {
 			if err := Write(&brokenWriter{left}, headerOf(m), recipients, bodyOf(m)); !errors.Is(err, os.ErrClosed) {
@@ -190,17 +190,17 @@ func TestWriteError(t *testing.T) {
 	}
 }
 
-// The key of testdata, made for it; it guards nothing.
+// goldenIdentity decrypts the backup in testdata, and nothing else.
 const goldenIdentity = "AGE-SECRET-KEY-18QZUZ9G2D7DGPUQUT4TWANNPRF52XDAX63SLF88DPDFPFT07GW6SYXZYT5"
 
-// Bytes that version 1 wrote are read for ever.
-func TestOldBackups(t *testing.T) {
+// Backups of the current format version must stay readable.
+func TestGoldenBackups(t *testing.T) {
 	id, err := age.ParseX25519Identity(goldenIdentity)
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := machine(t, 6)
-	for name, recipients := range map[string][]age.Recipient{"plain": nil, "sealed": {id.Recipient()}} {
+	m := newState(t, 6)
+	for name, recipients := range map[string][]age.Recipient{"plain": nil, "encrypted": {id.Recipient()}} {
 		file := filepath.Join("testdata", "backup-v1-"+name+".hex")
 		if *update {
 			text := hex.EncodeToString(encode(t, m, recipients...))
@@ -216,14 +216,14 @@ func TestOldBackups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		h, back, err := Load(bytes.NewReader(old), []age.Identity{id})
+		h, restored, err := Load(bytes.NewReader(old), []age.Identity{id})
 		want := headerOf(m)
 		want.Encrypted = len(recipients) > 0
-		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(back.Image(), m.Image()) {
+		if err != nil || !reflect.DeepEqual(h, want) || !reflect.DeepEqual(restored.Image(), m.Image()) {
 			t.Errorf("%s: %+v, %v", name, h, err)
 		}
 		if name == "plain" && !bytes.Equal(old, encode(t, m)) {
-			t.Error("the same state is written in other bytes: raise Format")
+			t.Error("the encoding has changed: raise Format")
 		}
 	}
 }
@@ -232,30 +232,30 @@ func TestCodes(t *testing.T) {
 	seen := map[Code]bool{}
 	for _, a := range Codes() {
 		if seen[a.Code] || a.Next == "" {
-			t.Errorf("%s is there twice or says nothing", a.Code)
+			t.Errorf("%s is duplicated or has no remedy", a.Code)
 		}
 		seen[a.Code] = true
-		if err := fault(a.Code, state.ErrDamaged); !strings.Contains(err.Error(), a.Next) || !errors.Is(err, state.ErrDamaged) || !is(err, a.Code) {
+		if err := newError(a.Code, state.ErrDamaged); !strings.Contains(err.Error(), a.Next) || !errors.Is(err, state.ErrDamaged) || !hasCode(err, a.Code) {
 			t.Errorf("%v", err)
 		}
 	}
-	if is(fault(CodeDamaged, io.EOF), CodeNewer) || NextStep("backup.unknown") == "" {
+	if hasCode(newError(CodeDamaged, io.EOF), CodeNewer) || NextStep("backup.unknown") == "" {
 		t.Error("codes are mixed up")
 	}
 }
 
 func FuzzRead(f *testing.F) {
-	m := machine(f, 4)
+	m := newState(f, 4)
 	f.Add(encode(f, m))
 	f.Add(encode(f, m)[:60])
 	f.Fuzz(func(t *testing.T, b []byte) {
 		report, err := Check(bytes.NewReader(b), nil)
-		h, back, loaded := Load(bytes.NewReader(b), nil)
-		if err == nil && loaded == nil && (report.Index != h.Index || back.Index() != h.Index) {
-			t.Fatal("two readings differ")
+		h, restored, loaded := Load(bytes.NewReader(b), nil)
+		if err == nil && loaded == nil && (report.Index != h.Index || restored.Index() != h.Index) {
+			t.Fatal("Check and Load disagree")
 		}
 		if err != nil && loaded == nil {
-			t.Fatalf("the cheap check refuses what the whole one takes: %v", err)
+			t.Fatalf("Check refuses a backup that Load accepts: %v", err)
 		}
 	})
 }

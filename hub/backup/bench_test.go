@@ -10,14 +10,12 @@ import (
 	"filippo.io/age"
 )
 
-// BenchmarkBackup: what an operator waits for, in registers a second. Save writes
-// the file, syncs it and reads it back; verify checks it and loads it; restore
-// makes a node's directory.
+// BenchmarkBackup measures Create, VerifyFile and Restore in registers per second.
 func BenchmarkBackup(b *testing.B) {
 	const registers = 100_000
-	m := machine(b, registers)
-	id := identity(b)
-	for name, to := range map[string][]age.Recipient{"plain": nil, "sealed": {id.Recipient()}} {
+	m := newState(b, registers)
+	id := newIdentity(b)
+	for name, to := range map[string][]age.Recipient{"plain": nil, "encrypted": {id.Recipient()}} {
 		dir := b.TempDir()
 		saved := 0
 		rate := func(b *testing.B) {

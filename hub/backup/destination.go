@@ -15,39 +15,36 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Destination is where scheduled backups are kept: a flat set of named files. All
-// methods may be called concurrently, by nodes that do not know of each other, and
-// end when their context does. Names consist of letters, digits, dots and hyphens,
-// and begin with a letter or digit.
+// Destination stores scheduled backups as a flat set of named files. Its methods may be called
+// concurrently, also from different nodes, and must return when their context ends. Names consist
+// of letters, digits, dots and hyphens, and begin with a letter or digit.
 type Destination interface {
-	// Put stores all of r under name, durably, in the place of what had the name.
-	// While it runs and after an error, the name is what it was before.
+	// Put durably stores all of r under name, replacing any existing file. It is atomic: during the
+	// call and after an error, name is unchanged.
 	Put(ctx context.Context, name string, r io.Reader) error
-	// Get returns what has the name; fs.ErrNotExist if nothing has. What is closed
-	// early was not read.
+	// Get opens a file, or returns fs.ErrNotExist. The caller may close it before the end.
 	Get(ctx context.Context, name string) (io.ReadCloser, error)
-	// List returns all names, sorted. Others may keep files there too.
+	// List returns all names, sorted. They may include unrelated files.
 	List(ctx context.Context) ([]string, error)
-	// Delete removes the name; that it is gone already is no error.
+	// Delete removes a file. A missing file is not an error.
 	Delete(ctx context.Context, name string) error
 }
 
-// Directory is a Destination in a file system. In a hub of several nodes it must
-// be one that all of them mount.
+// Directory is a Destination in a file system. If the hub has several nodes, all of them must mount
+// it.
 type Directory struct{ path string }
 
 var _ Destination = Directory{}
 
-// staleAfter is when a file that was never finished belongs to nobody any more.
+// staleAfter is the age at which a partial file is considered abandoned.
 const staleAfter = 24 * time.Hour
 
-// NewDirectory returns the destination at path, which is made when it is first
-// written to.
+// NewDirectory returns the destination at path, which is created by the first Put.
 func NewDirectory(path string) Directory { return Directory{path} }
 
 func (d Directory) String() string { return d.path }
 
-// Put implements Destination: aside, synced, renamed.
+// Put implements Destination by writing a temporary file and renaming it.
 func (d Directory) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := os.MkdirAll(d.path, 0o700); err != nil {
 		return err
@@ -55,8 +52,8 @@ func (d Directory) Put(ctx context.Context, name string, r io.Reader) error {
 	if err := d.removeStale(); err != nil {
 		return err
 	}
-	partial, err := writeAside(d.file(name), func(w io.Writer) error {
-		_, err := io.Copy(w, untilDone{ctx, r})
+	partial, err := writeTemp(d.file(name), func(w io.Writer) error {
+		_, err := io.Copy(w, contextReader{ctx, r})
 		return err
 	})
 	if err != nil {
@@ -65,9 +62,9 @@ func (d Directory) Put(ctx context.Context, name string, r io.Reader) error {
 	return atomicfile.Replace(partial, d.file(name))
 }
 
-// removeStale clears away what crashes left.
+// removeStale deletes abandoned partial files.
 func (d Directory) removeStale() error {
-	partials, err := filepath.Glob(filepath.Join(d.path, ".*"+partialMark+"*"))
+	partials, err := filepath.Glob(filepath.Join(d.path, ".*"+partialInfix+"*"))
 	if err != nil {
 		return err
 	}
@@ -89,7 +86,7 @@ func (d Directory) Get(ctx context.Context, name string) (io.ReadCloser, error) 
 	if err != nil {
 		return nil, err
 	}
-	return readCloser{bufio.NewReaderSize(untilDone{ctx, f}, 256<<10), f}, nil
+	return readCloser{bufio.NewReaderSize(contextReader{ctx, f}, 256<<10), f}, nil
 }
 
 // List implements Destination.
@@ -115,7 +112,7 @@ func (d Directory) Delete(_ context.Context, name string) error {
 	}
 	err := atomicfile.SyncDir(d.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil // nothing was ever put there
+		return nil // the directory was never created
 	}
 	return err
 }
@@ -127,15 +124,15 @@ type readCloser struct {
 	io.Closer
 }
 
-// untilDone reads until ctx ends.
-type untilDone struct {
+// contextReader fails once its context has ended.
+type contextReader struct {
 	ctx context.Context
 	r   io.Reader
 }
 
-func (u untilDone) Read(p []byte) (int, error) {
-	if u.ctx.Err() != nil {
-		return 0, context.Cause(u.ctx)
+func (c contextReader) Read(p []byte) (int, error) {
+	if c.ctx.Err() != nil {
+		return 0, context.Cause(c.ctx)
 	}
-	return u.r.Read(p)
+	return c.r.Read(p)
 }

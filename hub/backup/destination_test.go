@@ -41,11 +41,11 @@ func TestS3(t *testing.T) {
 	})
 }
 
-// What another process is writing stays; what crashed long ago goes.
-func TestDirectoryRemovesWhatCrashed(t *testing.T) {
+// Put deletes old partial files, but not recent ones that another process may be writing.
+func TestDirectoryRemovesStalePartialFiles(t *testing.T) {
 	dir := t.TempDir()
-	young, old := filepath.Join(dir, ".x.backup.partial-1"), filepath.Join(dir, ".y.backup.partial-2")
-	for _, p := range []string{young, old} {
+	recent, old := filepath.Join(dir, ".x.backup.partial-1"), filepath.Join(dir, ".y.backup.partial-2")
+	for _, p := range []string{recent, old} {
 		if err := os.WriteFile(p, []byte("half"), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -58,7 +58,7 @@ func TestDirectoryRemovesWhatCrashed(t *testing.T) {
 	if err := d.Put(t.Context(), "a.backup", strings.NewReader("a")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := os.Stat(young); err != nil {
+	if _, err := os.Stat(recent); err != nil {
 		t.Error(err)
 	}
 	if _, err := os.Stat(old); !errors.Is(err, os.ErrNotExist) {
@@ -69,8 +69,7 @@ func TestDirectoryRemovesWhatCrashed(t *testing.T) {
 	}
 }
 
-// What the service refuses for good is an error that says where; what it refuses
-// for a moment is tried again.
+// Temporary errors are retried. Permanent ones name the operation and the bucket.
 func TestS3Errors(t *testing.T) {
 	b := backuptest.NewBucket(t)
 	d := backup.NewS3(b.Config())
@@ -84,7 +83,7 @@ func TestS3Errors(t *testing.T) {
 		return true
 	})
 	if err := d.Put(t.Context(), "a.backup", bytes.NewReader(content)); err != nil {
-		t.Errorf("a service that is busy now and then: %v", err)
+		t.Errorf("Put with temporary errors: %v", err)
 	}
 	if stored, ok := b.Object("hub/one/a.backup"); !ok || !bytes.Equal(stored, content) {
 		t.Errorf("stored %d bytes", len(stored))
@@ -102,12 +101,12 @@ func TestS3Errors(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 		if err != nil && strings.Contains(err.Error(), backuptest.SecretKey) {
-			t.Errorf("%s tells the secret: %v", name, err)
+			t.Errorf("%s reveals the secret: %v", name, err)
 		}
 	}
 }
 
-// A part that fails for good ends the upload, and nothing of it is left.
+// A permanently failing part aborts the upload and leaves nothing behind.
 func TestS3BrokenUpload(t *testing.T) {
 	b := backuptest.NewBucket(t)
 	d := backup.NewS3(b.Config())
@@ -126,7 +125,7 @@ func TestS3BrokenUpload(t *testing.T) {
 	}
 }
 
-// A service that answers nothing holds nobody longer than its context.
+// A call to an unresponsive service ends with its context.
 func TestS3Slow(t *testing.T) {
 	b := backuptest.NewBucket(t)
 	d := backup.NewS3(b.Config())
@@ -151,7 +150,7 @@ func TestS3Slow(t *testing.T) {
 	}
 }
 
-// A transfer that breaks off is an error of reading, not a shorter file.
+// An interrupted download is a read error, not a shorter file.
 func TestS3BrokenDownload(t *testing.T) {
 	b := backuptest.NewBucket(t)
 	d := backup.NewS3(b.Config())
@@ -173,12 +172,12 @@ func TestS3BrokenDownload(t *testing.T) {
 	}
 }
 
-// Credentials are asked for anew, and those that cannot be had are an error.
+// Credentials are fetched for each request, and a failure to fetch them is returned.
 func TestS3Credentials(t *testing.T) {
 	b := backuptest.NewBucket(t)
 	cfg := b.Config()
-	access, lost := "AKWRONG", error(nil)
-	cfg.Credentials = func() (string, string, error) { return access, backuptest.SecretKey, lost }
+	access, credentialsErr := "AKWRONG", error(nil)
+	cfg.Credentials = func() (string, string, error) { return access, backuptest.SecretKey, credentialsErr }
 	d := backup.NewS3(cfg)
 	if _, err := d.List(t.Context()); err == nil || !strings.Contains(err.Error(), "InvalidAccessKeyId") {
 		t.Errorf("a wrong key: %v", err)
@@ -187,7 +186,7 @@ func TestS3Credentials(t *testing.T) {
 	if _, err := d.List(t.Context()); err != nil {
 		t.Errorf("the right key: %v", err)
 	}
-	lost = os.ErrPermission
+	credentialsErr = os.ErrPermission
 	if _, err := d.List(t.Context()); !errors.Is(err, os.ErrPermission) {
 		t.Errorf("no key: %v", err)
 	}

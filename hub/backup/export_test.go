@@ -1,12 +1,11 @@
 package backup
 
-// The fixture, for tests that can't be in this package because backuptest
-// imports it.
+// Fixtures for the external test package, which is needed because backuptest imports this one.
 var (
-	Machine  = machine
+	NewState = newState
 	HeaderOf = headerOf
 	BodyOf   = bodyOf
 )
 
-// HubID is the fixture's.
+// HubID is the hub ID in the fixtures.
 var HubID = hubID

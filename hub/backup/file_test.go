@@ -13,8 +13,8 @@ import (
 )
 
 func TestCreate(t *testing.T) {
-	m := machine(t, 10)
-	id := identity(t)
+	m := newState(t, 10)
+	id := newIdentity(t)
 	for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "one.backup")
@@ -26,7 +26,7 @@ func TestCreate(t *testing.T) {
 		if err != nil || again.SHA256 != report.SHA256 || again.Bytes != report.Bytes {
 			t.Fatalf("%+v, %v, want %+v", again, err, report)
 		}
-		if _, err := Create(path, headerOf(m), recipients, bodyOf(m)); !is(err, CodeExists) {
+		if _, err := Create(path, headerOf(m), recipients, bodyOf(m)); !hasCode(err, CodeExists) {
 			t.Errorf("written twice: %v", err)
 		}
 		if left, err := os.ReadDir(dir); err != nil || len(left) != 1 {
@@ -35,12 +35,12 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// What fails leaves nothing, least of all under the name.
+// A failed Create leaves no file behind.
 func TestCreateFails(t *testing.T) {
-	m := machine(t, 10)
-	id := identity(t)
-	lie := headerOf(m)
-	lie.Index++
+	m := newState(t, 10)
+	id := newIdentity(t)
+	mismatched := headerOf(m)
+	mismatched.Index++
 	full := bodyOf(m)
 	race := func(path string) func(io.Writer) error {
 		return func(w io.Writer) error {
@@ -54,21 +54,21 @@ func TestCreateFails(t *testing.T) {
 		want   error
 	}{
 		"body fails": {headerOf(m), func(string) func(io.Writer) error { return func(io.Writer) error { return store.ErrClosed } }, "", store.ErrClosed},
-		"body is cut off": {headerOf(m), func(string) func(io.Writer) error {
+		"truncated body": {headerOf(m), func(string) func(io.Writer) error {
 			return func(w io.Writer) error {
 				_ = full(&brokenWriter{left: 0})
 				_, err := w.Write([]byte("entente hub state\n\x01"))
 				return err
 			}
 		}, CodeUnverified, nil},
-		"header lies":   {lie, func(string) func(io.Writer) error { return full }, CodeUnverified, nil},
-		"name is taken": {headerOf(m), race, CodeExists, nil},
+		"mismatched header": {mismatched, func(string) func(io.Writer) error { return full }, CodeUnverified, nil},
+		"name is taken":     {headerOf(m), race, CodeExists, nil},
 	} {
 		for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
 			dir := t.TempDir()
 			path := filepath.Join(dir, "one.backup")
 			_, err := Create(path, c.header, recipients, c.body(path))
-			if c.code != "" && !is(err, c.code) || c.want != nil && !errors.Is(err, c.want) || err == nil {
+			if c.code != "" && !hasCode(err, c.code) || c.want != nil && !errors.Is(err, c.want) || err == nil {
 				t.Errorf("%s: %v", name, err)
 			}
 			left, err := os.ReadDir(dir)

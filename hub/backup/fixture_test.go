@@ -27,8 +27,8 @@ const (
 
 var hubID = command.HubID{0xab, 15: 1}
 
-// machine is a state with n registers of two pacts, always the same.
-func machine(t testing.TB, n int) *state.Machine {
+// newState returns a deterministic state with n registers in two pacts.
+func newState(t testing.TB, n int) *state.Machine {
 	t.Helper()
 	m := state.New()
 	apply := func(cs ...command.Command) {
@@ -100,7 +100,7 @@ func encode(t testing.TB, m *state.Machine, recipients ...age.Recipient) []byte 
 	return b.Bytes()
 }
 
-func identity(t testing.TB) *age.X25519Identity {
+func newIdentity(t testing.TB) *age.X25519Identity {
 	t.Helper()
 	id, err := age.GenerateX25519Identity()
 	if err != nil {

@@ -8,9 +8,8 @@ import (
 	"filippo.io/age"
 )
 
-// ParseRecipients reads age recipients (age1..., age1pq1...), one a line, and
-// checks that they can be used together. No text is no recipients: nothing is
-// sealed.
+// ParseRecipients parses age recipients (age1..., age1pq1...), one per line, and checks that they
+// can be used together. Empty text yields none, which disables encryption.
 func ParseRecipients(text []byte) ([]age.Recipient, error) {
 	if len(text) == 0 {
 		return nil, nil
@@ -19,18 +18,18 @@ func ParseRecipients(text []byte) ([]age.Recipient, error) {
 	if err != nil {
 		return nil, fmt.Errorf("age recipients: %w", err)
 	}
-	proof, err := newProof(recipients)
+	keys, err := newVerifyKeys(recipients)
 	if err != nil {
 		return nil, err
 	}
-	if _, err := age.Encrypt(io.Discard, proof.recipients...); err != nil {
+	if _, err := age.Encrypt(io.Discard, keys.recipients...); err != nil {
 		return nil, fmt.Errorf("age recipients: %w", err)
 	}
 	return recipients, nil
 }
 
-// ParseIdentities reads age identities (AGE-SECRET-KEY-1...), one a line. No text
-// is no identities.
+// ParseIdentities parses age identities (AGE-SECRET-KEY-1...), one per line. Empty text
+// yields none.
 func ParseIdentities(text []byte) ([]age.Identity, error) {
 	if len(text) == 0 {
 		return nil, nil

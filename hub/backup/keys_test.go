@@ -8,14 +8,14 @@ import (
 )
 
 func TestKeys(t *testing.T) {
-	id := identity(t)
-	quantum, err := age.GenerateHybridIdentity()
+	id := newIdentity(t)
+	hybrid, err := age.GenerateHybridIdentity()
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain, pq := id.Recipient().String(), quantum.Recipient().String()
+	plain, pq := id.Recipient().String(), hybrid.Recipient().String()
 	for text, want := range map[string]int{
-		plain + "\n": 1, "# ours\n" + plain + "\n\n" + identity(t).Recipient().String(): 2, pq: 1,
+		plain + "\n": 1, "# ours\n" + plain + "\n\n" + newIdentity(t).Recipient().String(): 2, pq: 1,
 		"# nobody\n": 0, "age1": 0, id.String(): 0, plain + "\n" + pq: 0,
 	} {
 		got, err := ParseRecipients([]byte(text))
@@ -29,7 +29,7 @@ func TestKeys(t *testing.T) {
 	if got, err := ParseIdentities(nil); got != nil || err != nil {
 		t.Errorf("no identities: %v, %v", got, err)
 	}
-	ids, err := ParseIdentities([]byte("# made for a test\n" + id.String() + "\n" + quantum.String()))
+	ids, err := ParseIdentities([]byte("# made for a test\n" + id.String() + "\n" + hybrid.String()))
 	if err != nil || len(ids) != 2 {
 		t.Fatalf("%d identities, %v", len(ids), err)
 	}
@@ -37,11 +37,11 @@ func TestKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m := machine(t, 2)
+	m := newState(t, 2)
 	if _, err := Check(bytes.NewReader(encode(t, m, recipients...)), ids); err != nil {
 		t.Error(err)
 	}
 	if _, err := ParseIdentities([]byte(plain)); err == nil {
-		t.Error("a recipient is taken for an identity")
+		t.Error("a recipient was accepted as an identity")
 	}
 }

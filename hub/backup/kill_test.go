@@ -15,16 +15,16 @@ import (
 	"time"
 )
 
-// restoringIn names the variable that makes this test's binary restore into a
-// directory and end.
-const restoringIn = "ENTENTE_TEST_RESTORE_IN"
+// restoreDirEnv names an environment variable. If it is set, the test binary restores into that
+// directory and exits.
+const restoreDirEnv = "ENTENTE_TEST_RESTORE_IN"
 
 func TestMain(m *testing.M) {
-	dir := os.Getenv(restoringIn)
+	dir := os.Getenv(restoreDirEnv)
 	if dir == "" {
 		os.Exit(m.Run())
 	}
-	b, err := oldBackup()
+	b, err := goldenBackup()
 	if err == nil {
 		_, err = Restore(bytes.NewReader(b), RestoreOptions{Dir: dir, Hub: hubID, Node: "n1", Random: rand.Reader, MemTableBytes: 1 << 20})
 	}
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	os.Exit(0)
 }
 
-func oldBackup() ([]byte, error) {
+func goldenBackup() ([]byte, error) {
 	text, err := os.ReadFile(filepath.Join("testdata", "backup-v1-plain.hex"))
 	if err != nil {
 		return nil, err
@@ -43,40 +43,40 @@ func oldBackup() ([]byte, error) {
 	return hex.DecodeString(strings.TrimSpace(string(text)))
 }
 
-// A restore is killed as soon as something of it is seen. What it leaves is
-// either a node's whole directory or is taken by the next restore.
+// A restore is killed as soon as a given file appears. The directory must then be either complete
+// or accepted by the next restore.
 func TestRestoreIsKilled(t *testing.T) {
-	b, err := oldBackup()
+	b, err := goldenBackup()
 	if err != nil {
 		t.Fatal(err)
 	}
 	tried, killed := 0, 0
-	for _, sight := range []string{
+	for _, trigger := range []string{
 		"n1", "n1/*", "n1/state", "n1/state/state-*", "n1/state/state-*/*", "n1/state/CURRENT", "n1/log", "n1/log/*", "n1/snapshots", "n1/snapshots/*",
 	} {
-		t.Run(sight, func(t *testing.T) {
-			to := target(t)
+		t.Run(trigger, func(t *testing.T) {
+			to := newRestoreOptions(t)
 			tried++
-			if killAt(t, to.Dir, filepath.Join(filepath.Dir(to.Dir), sight)) {
+			if killAt(t, to.Dir, filepath.Join(filepath.Dir(to.Dir), trigger)) {
 				killed++
 			}
 			_, err := Restore(bytes.NewReader(b), to)
-			if err != nil && !is(err, CodeNotEmpty) {
+			if err != nil && !hasCode(err, CodeNotEmpty) {
 				t.Fatal(err)
 			}
 			if _, err := os.Lstat(filepath.Join(to.Dir, "restoring")); !errors.Is(err, fs.ErrNotExist) {
-				t.Fatalf("marked as unfinished: %v", err)
+				t.Fatalf("the restore marker remains: %v", err)
 			}
 			_, was, err := Load(bytes.NewReader(b), nil)
 			if err != nil {
 				t.Fatal(err)
 			}
-			back := held(t, to)
-			if hub, now := back.Hub(); hub != hubID || now == epoch || back.Index() != was.Index()+1 {
-				t.Errorf("hub %s, epoch %s at entry %d", hub, now, back.Index())
+			restored := loadRestored(t, to)
+			if hub, now := restored.Hub(); hub != hubID || now == epoch || restored.Index() != was.Index()+1 {
+				t.Errorf("hub %s, epoch %s at entry %d", hub, now, restored.Index())
 			}
-			if _, err := Restore(bytes.NewReader(b), to); !is(err, CodeNotEmpty) {
-				t.Errorf("a node that is whole was restored again: %v", err)
+			if _, err := Restore(bytes.NewReader(b), to); !hasCode(err, CodeNotEmpty) {
+				t.Errorf("restore over a complete node: %v", err)
 			}
 		})
 	}
@@ -85,8 +85,8 @@ func TestRestoreIsKilled(t *testing.T) {
 	}
 }
 
-// killAt restores in a process of its own, which it kills when something matches
-// the pattern, or lets end before; true: the kill ended it.
+// killAt runs a restore in a subprocess and kills it when a file matches pattern. It reports
+// whether the kill came before the restore finished.
 func killAt(t *testing.T, dir, pattern string) bool {
 	t.Helper()
 	self, err := os.Executable()
@@ -94,7 +94,7 @@ func killAt(t *testing.T, dir, pattern string) bool {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), self)
-	cmd.Env = append(os.Environ(), restoringIn+"="+dir)
+	cmd.Env = append(os.Environ(), restoreDirEnv+"="+dir)
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +117,7 @@ func killAt(t *testing.T, dir, pattern string) bool {
 		select {
 		case err := <-ended:
 			if err != nil {
-				t.Fatalf("the restore ended by itself: %v", err)
+				t.Fatalf("the restore failed: %v", err)
 			}
 			return false
 		case <-time.After(100 * time.Microsecond):

@@ -15,20 +15,20 @@ import (
 	"github.com/entente-sync/entente/hub/store"
 )
 
-// Report is what Check found in a backup.
+// Report is the result of Check.
 type Report struct {
 	Header
 	store.Summary
-	// Bytes and SHA256 are of the whole file, as it is stored.
+	// Bytes and SHA256 describe the whole file as stored.
 	Bytes  int64
 	SHA256 [sha256.Size]byte
 }
 
-// Inspect reads the header, and the summary of the state unless the backup is
-// sealed and no identity is given: then meta is nil. It reads no further, so a file
-// that is damaged behind that is not noticed: Check does.
+// Inspect reads a backup's header and the metadata of its state. meta is nil if the backup is
+// encrypted and there are no identities. Inspect does not detect damage in the rest of the file;
+// Check does.
 func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta, err error) {
-	f, err := open(r, identities)
+	f, err := newReader(r, identities)
 	if err != nil {
 		if errors.Is(err, &Error{Code: CodeEncrypted}) {
 			return f.header, nil, nil
@@ -37,56 +37,54 @@ func Inspect(r io.Reader, identities []age.Identity) (h Header, meta *state.Meta
 	}
 	m, err := store.SnapshotMeta(f.body)
 	if err == nil {
-		err = f.header.matches(&m)
+		err = f.header.checkMatches(&m)
 	}
 	if err != nil {
-		return Header{}, nil, f.coded(err)
+		return Header{}, nil, f.classify(err)
 	}
 	return f.header, &m, nil
 }
 
-// Check reads all of r and keeps none of it: header, every checksum, the
-// authenticated encryption, each pact's digest computed anew. See
-// store.CheckSnapshot for the one thing that only Load sees.
+// Check verifies a backup without loading it: the header, every checksum, the authenticated
+// encryption and each pact's digest. See store.CheckSnapshot for the one defect that only Load
+// detects.
 func Check(r io.Reader, identities []age.Identity) (Report, error) {
-	whole := &meter{r: r, sum: sha256.New()}
-	f, err := open(whole, identities)
+	counted := &hashingReader{r: r, sum: sha256.New()}
+	f, err := newReader(counted, identities)
 	if err != nil {
 		return Report{}, err
 	}
 	checked, err := store.CheckSnapshot(f.body)
 	if err == nil {
-		err = f.header.matches(&checked.Meta)
+		err = f.header.checkMatches(&checked.Meta)
 	}
 	if err != nil {
-		return Report{}, f.coded(err)
+		return Report{}, f.classify(err)
 	}
-	return Report{Header: f.header, Summary: checked, Bytes: whole.n, SHA256: [sha256.Size]byte(whole.sum.Sum(nil))}, nil
+	return Report{Header: f.header, Summary: checked, Bytes: counted.n, SHA256: [sha256.Size]byte(counted.sum.Sum(nil))}, nil
 }
 
-// Load reads a backup into memory and checks all of it, as Check does and by
-// restoring the state.
+// Load reads a backup into memory and verifies all of it.
 func Load(r io.Reader, identities []age.Identity) (Header, *state.Machine, error) {
-	f, err := open(r, identities)
+	f, err := newReader(r, identities)
 	if err != nil {
 		return Header{}, nil, err
 	}
 	img, err := store.ReadSnapshot(f.body)
 	if err == nil {
-		err = f.header.matches(&img.Meta)
+		err = f.header.checkMatches(&img.Meta)
 	}
 	m := state.New()
 	if err == nil {
 		err = m.Restore(img)
 	}
 	if err != nil {
-		return Header{}, nil, f.coded(err)
+		return Header{}, nil, f.classify(err)
 	}
 	return f.header, m, nil
 }
 
-// VerifyFile checks a backup as Check does and as Load does. It is for people who
-// want to know everything: it takes the memory of the state.
+// VerifyFile runs both Check and Load on a file. It needs enough memory for the state.
 func VerifyFile(path string, identities []age.Identity) (Report, error) {
 	report, err := CheckFile(path, identities)
 	if err != nil {
@@ -101,26 +99,26 @@ func VerifyFile(path string, identities []age.Identity) (Report, error) {
 	return report, err
 }
 
-// matches reports a header that is not the snapshot's.
-func (h *Header) matches(m *state.Meta) error {
+// checkMatches returns CodeDamaged if h does not describe the snapshot whose metadata is m.
+func (h *Header) checkMatches(m *state.Meta) error {
 	if h.Hub != m.Hub || h.Epoch != m.Epoch || h.Index != m.Index {
-		return fault(CodeDamaged, fmt.Errorf("the header tells of hub %s at entry %d, the state is of hub %s at entry %d",
+		return newError(CodeDamaged, fmt.Errorf("the header describes hub %s at entry %d, but the state is of hub %s at entry %d",
 			h.Hub, h.Index, m.Hub, m.Index))
 	}
 	return nil
 }
 
-// file is an open backup, its body not read yet.
-type file struct {
+// reader is a backup whose header has been read.
+type reader struct {
 	header Header
 	body   io.Reader
-	source *source
+	source *errorRecorder
 }
 
-// open reads up to the body. If the backup is sealed and identities is empty, the
-// error is CodeEncrypted and the header is there all the same.
-func open(r io.Reader, identities []age.Identity) (*file, error) {
-	f := &file{source: &source{r: r}}
+// newReader reads up to the start of the snapshot. If it returns CodeEncrypted, the reader's header
+// is still valid.
+func newReader(r io.Reader, identities []age.Identity) (*reader, error) {
+	f := &reader{source: &errorRecorder{r: r}}
 	var head []byte
 	var err error
 	if f.header, head, err = readHeader(f.source); err != nil {
@@ -129,65 +127,64 @@ func open(r io.Reader, identities []age.Identity) (*file, error) {
 	f.body = f.source
 	if f.header.Encrypted {
 		if len(identities) == 0 {
-			return f, fault(CodeEncrypted, errors.New("the backup is encrypted"))
+			return f, newError(CodeEncrypted, errors.New("the backup is encrypted"))
 		}
 		var mismatch *age.NoIdentityMatchError
 		f.body, err = age.Decrypt(f.source, identities...)
 		if errors.As(err, &mismatch) {
-			return f, fault(CodeWrongIdentity, err)
+			return f, newError(CodeWrongIdentity, err)
 		}
 		if err != nil {
-			return f, f.coded(err)
+			return f, f.classify(err)
 		}
 	}
-	var bound [sha256.Size]byte
-	if err := fill(f.body, bound[:]); err != nil {
-		return f, f.coded(err)
+	var headerSum [sha256.Size]byte
+	if err := readFull(f.body, headerSum[:]); err != nil {
+		return f, f.classify(err)
 	}
-	if want := sha256.Sum256(head); !bytes.Equal(bound[:], want[:]) {
-		return f, fault(CodeDamaged, errors.New("the body belongs to another header"))
+	if want := sha256.Sum256(head); !bytes.Equal(headerSum[:], want[:]) {
+		return f, newError(CodeDamaged, errors.New("the body belongs to another header"))
 	}
 	return f, nil
 }
 
-// coded tells an error of the source, which says nothing about the backup, from
-// everything else, which is damage unless it has another name.
-func (f *file) coded(err error) error {
+// classify distinguishes I/O errors, which do not imply a bad backup, from damage.
+func (f *reader) classify(err error) error {
 	if f.source.err != nil {
 		return fmt.Errorf("read the backup: %w", f.source.err)
 	}
-	err = coded(err)
-	var known *Error
-	if err != nil && f.header.Encrypted && !errors.As(err, &known) {
-		return fault(CodeDamaged, err) // age has no type for it
+	err = classify(err)
+	var backupErr *Error
+	if err != nil && f.header.Encrypted && !errors.As(err, &backupErr) {
+		return newError(CodeDamaged, err) // age's decryption errors have no type
 	}
 	return err
 }
 
-// source remembers why reading failed.
-type source struct {
+// errorRecorder records the last read error other than io.EOF.
+type errorRecorder struct {
 	r   io.Reader
 	err error
 }
 
-func (s *source) Read(p []byte) (int, error) {
-	n, err := s.r.Read(p)
+func (e *errorRecorder) Read(p []byte) (int, error) {
+	n, err := e.r.Read(p)
 	if err != nil && !errors.Is(err, io.EOF) {
-		s.err = err
+		e.err = err
 	}
 	return n, err
 }
 
-// meter counts and hashes what is read.
-type meter struct {
+// hashingReader counts and hashes the bytes read.
+type hashingReader struct {
 	r   io.Reader
 	n   int64
 	sum hash.Hash
 }
 
-func (m *meter) Read(p []byte) (int, error) {
-	n, err := m.r.Read(p)
-	m.n += int64(n)
-	m.sum.Write(p[:n])
+func (h *hashingReader) Read(p []byte) (int, error) {
+	n, err := h.r.Read(p)
+	h.n += int64(n)
+	h.sum.Write(p[:n])
 	return n, err
 }

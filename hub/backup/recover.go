@@ -15,123 +15,124 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// RecoverOptions is the order to make a hub of its own out of one node, because a majority
-// of its nodes is lost for good.
+// RecoverOptions configures Recover.
 type RecoverOptions struct {
-	// Dir, Hub and Node are of the node that is left and does not run.
+	// Dir, Hub and Node identify the surviving node, which must be stopped.
 	Dir  string
 	Hub  command.HubID
 	Node string
-	// DryRun only looks.
+	// DryRun reports what Recover would do, without doing it.
 	DryRun bool
-	// Reason is kept with the names of the lost nodes, which nobody gets again.
+	// Reason is recorded as the removal reason of the lost nodes, whose names cannot be reused.
 	Reason string
-	// CheckPeerStopped says why one of the other nodes, which is reached at that address, is not
-	// lost; nil: nobody asks.
+	// CheckPeerStopped, if set, is called for each other node with its last known address. An error
+	// aborts the recovery.
 	CheckPeerStopped func(node, address string) error
-	// Random gives the new epoch, Now the clock of the entries that are added.
+	// Random generates the new epoch. Now is the clock for the entries that Recover adds.
 	Random io.Reader
 	Now    func() time.Time
 
-	MemTableBytes int64 // of the store; 0 means its own default
+	MemTableBytes int64 // see store.Options
 }
 
-// RecoverResult says what a node holds, and what Rescue made of it.
+// RecoverResult describes the surviving node and the outcome of Recover.
 type RecoverResult struct {
-	// Resumed: an earlier rescue had been cut short and is complete now. Nothing
-	// else is known then.
+	// Resumed reports that Recover completed an interrupted recovery. Only Hub is set then.
 	Resumed bool
 
 	Hub     command.HubID
-	Members []recovery.Member // as the node knows them
-	// Epoch ends at entry Certain, the node's newest checkpoint: all of it was committed.
-	// Behind it the log holds Behind entries, up to Last of LastTerm, of which the
-	// node does not know whether the others acknowledged them. They stay.
+	Members []recovery.Member // according to the node's log
+	// Epoch ends at CheckpointIndex, up to which all entries were committed. Replayed counts the
+	// later command entries, up to LastIndex in LastTerm, which are kept although they may not have
+	// been committed.
 	Epoch                                crdt.Epoch
 	CheckpointIndex, LastIndex, LastTerm uint64
 	Replayed                             int
 	Pacts                                []command.PactDigest
-	// NewEpoch began at entry NewIndex; Kept is where the old content is. Zero after
-	// a dry run.
+	// NewEpoch is the epoch of the recovered hub, and NewIndex its last entry. ArchiveDir is the
+	// subdirectory that holds the old data. All are zero after a dry run.
 	NewEpoch   crdt.Epoch
 	NewIndex   uint64
 	ArchiveDir string
 }
 
-// termsMargin is how far from the end of all terms a rescue leaves a hub.
-const termsMargin = math.MaxUint64 - termStep
+// maxRecoverableTerm is the highest term to which recovery.RestoreTermStep can be added.
+const maxRecoverableTerm = math.MaxUint64 - recovery.RestoreTermStep
 
-// Recover carries out a Rescue.
+// Recover turns the surviving node of a hub that has permanently lost its quorum into a one-node
+// cluster.
 //
-// Which of the entries behind the checkpoint were committed, only the lost nodes
-// knew. If they were not, others may have taken their place, at offsets that
-// subscribers have seen. So the old epoch ends at the checkpoint, and the entries
-// are applied again behind the fork: they get positions of the new epoch, which no
-// subscriber takes for ones that it has seen. What this node never had, agents bring
-// back.
-func Recover(r *RecoverOptions) (RecoverResult, error) {
-	if !r.DryRun {
-		if did, err := recovery.FinishReplace(r.Dir); did || err != nil {
-			return RecoverResult{Resumed: did, Hub: r.Hub}, err
+// Only the lost nodes knew which entries after the checkpoint were committed. Uncommitted ones may
+// have been replaced by others, at offsets that subscribers have already seen. So the old epoch
+// ends at the checkpoint, and the later entries are reapplied in a new epoch, whose positions no
+// subscriber has seen. Agents reseed any ops that this node never received.
+func Recover(o *RecoverOptions) (RecoverResult, error) {
+	if !o.DryRun {
+		resumed, err := recovery.FinishReplace(o.Dir)
+		if err != nil {
+			return RecoverResult{}, err
+		}
+		if resumed {
+			return RecoverResult{Resumed: true, Hub: o.Hub}, nil
 		}
 	}
-	s, err := recovery.OpenSurvivor(r.Dir, r.MemTableBytes)
+	s, err := recovery.OpenSurvivor(o.Dir, o.MemTableBytes)
 	switch {
 	case errors.Is(err, recovery.ErrInUse):
-		return RecoverResult{}, fault(CodeNodeRunning, err)
+		return RecoverResult{}, newError(CodeNodeRunning, err)
 	case errors.Is(err, fsm.ErrNoState):
-		return RecoverResult{}, fault(CodeUninitialized, err)
+		return RecoverResult{}, newError(CodeUninitialized, err)
 	case err != nil:
 		return RecoverResult{}, fmt.Errorf("recover: %w", err)
 	}
-	out, err := r.recover(s)
+	out, err := o.recover(s)
 	return out, errors.Join(err, s.Close())
 }
 
-func (r *RecoverOptions) recover(s *recovery.Survivor) (RecoverResult, error) {
+func (o *RecoverOptions) recover(s *recovery.Survivor) (RecoverResult, error) {
 	m := s.State
-	begun, err := begin(s, m)
+	bootstrapIndex, err := replayBootstrap(s, m)
 	if err != nil {
 		return RecoverResult{}, fmt.Errorf("recover: %w", err)
 	}
 	out := RecoverResult{Members: s.Members, CheckpointIndex: m.Index(), LastIndex: s.LastIndex, LastTerm: s.LastTerm}
 	out.Hub, out.Epoch = m.Hub()
-	if err := r.accepts(s, &out); err != nil {
+	if err := o.validate(s, &out); err != nil {
 		return out, err
 	}
-	if out.NewEpoch, err = newEpoch(r.Random, out.Epoch); err != nil {
+	if out.NewEpoch, err = newEpoch(o.Random, out.Epoch); err != nil {
 		return out, err
 	}
-	if err := r.replay(s, m, begun, &out); err != nil {
+	if err := o.replay(s, m, bootstrapIndex, &out); err != nil {
 		return out, fmt.Errorf("recover: %w", err)
 	}
-	if err := r.mayEnd(m.Membership(), s.Members); err != nil {
+	if err := o.checkPeers(m.Membership(), s.Members); err != nil {
 		return out, err
 	}
-	r.forget(m, s.Members)
+	o.removePeers(m, s.Members)
 	image := m.Image()
 	out.NewIndex, out.Pacts = image.Meta.Index, image.Meta.Pacts
-	if r.DryRun {
+	if o.DryRun {
 		out.NewEpoch, out.NewIndex = 0, 0
 		return out, nil
 	}
 	out.ArchiveDir = "lost-" + out.Epoch.String()
-	return out, s.Replace(recovery.SeedOptions{Node: r.Node, State: image, Term: s.Term + termStep, MemTableBytes: r.MemTableBytes}, out.ArchiveDir)
+	return out, s.Replace(recovery.SeedOptions{Node: o.Node, State: image, Term: s.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes}, out.ArchiveDir)
 }
 
-// begin applies what founds the hub, if no checkpoint holds that yet, and returns
-// the entry up to which it did.
-func begin(s *recovery.Survivor, m *state.Machine) (index uint64, err error) {
+// replayBootstrap applies log entries until the hub has an ID, in case the checkpoint predates it.
+// It returns the index that m has reached.
+func replayBootstrap(s *recovery.Survivor, m *state.Machine) (index uint64, err error) {
 	index = m.Index()
-	found := errors.New("founded")
+	errDone := errors.New("done")
 	err = s.ReplayLog(func(at uint64, e command.Entry) error {
 		if hub, _ := m.Hub(); !hub.IsZero() {
-			return found
+			return errDone
 		}
 		index = at
 		return apply(m, at, e)
 	})
-	if errors.Is(err, found) {
+	if errors.Is(err, errDone) {
 		err = nil
 	}
 	return index, err
@@ -147,42 +148,42 @@ func apply(m *state.Machine, index uint64, e command.Entry) error {
 	return nil
 }
 
-// accepts guards against the wrong node, and against a hub that needs no rescue.
-func (r *RecoverOptions) accepts(s *recovery.Survivor, out *RecoverResult) error {
-	others := slices.ContainsFunc(s.Members, func(m recovery.Member) bool { return m.Voter && m.Node != r.Node })
+// validate rejects the wrong node, and a hub that needs no recovery.
+func (o *RecoverOptions) validate(s *recovery.Survivor, out *RecoverResult) error {
+	others := slices.ContainsFunc(s.Members, func(m recovery.Member) bool { return m.Voter && m.Node != o.Node })
 	switch {
 	case out.Hub.IsZero():
-		return fault(CodeUninitialized, errors.New("the node holds no hub"))
-	case out.Hub != r.Hub:
-		return fault(CodeOtherHub, fmt.Errorf("the directory is of hub %s, this node's certificate of hub %s", out.Hub, r.Hub))
+		return newError(CodeUninitialized, errors.New("the node has no hub state"))
+	case out.Hub != o.Hub:
+		return newError(CodeOtherHub, fmt.Errorf("the directory belongs to hub %s, but this node's certificate to hub %s", out.Hub, o.Hub))
 	case !others:
-		return fault(CodeNotNeeded, fmt.Errorf("node %s is the hub's only voter", r.Node))
-	case s.Term > termsMargin || s.LastIndex > math.MaxUint64-termStep:
-		return fault(CodeDamaged, fmt.Errorf("entry %d of term %d", s.LastIndex, s.Term))
+		return newError(CodeNotNeeded, fmt.Errorf("node %s is the hub's only voter", o.Node))
+	case s.Term > maxRecoverableTerm || s.LastIndex > math.MaxUint64-recovery.RestoreTermStep:
+		return newError(CodeDamaged, fmt.Errorf("entry %d or term %d is out of range", s.LastIndex, s.Term))
 	}
 	return nil
 }
 
-// replay forks the state and applies what the log holds behind it, moved by the
-// entry of the fork.
-func (r *RecoverOptions) replay(s *recovery.Survivor, m *state.Machine, begun uint64, out *RecoverResult) error {
+// replay forks the state and applies the later log entries, each shifted by one index to make room
+// for the fork.
+func (o *RecoverOptions) replay(s *recovery.Survivor, m *state.Machine, bootstrapIndex uint64, out *RecoverResult) error {
 	fork := command.Entry{Commands: []command.Command{&command.Fork{Parent: out.Epoch, Child: out.NewEpoch}}}
-	if result := m.Apply(begun+1, fork); result.Skipped || result.Commands[0].Reason != "" {
-		return fmt.Errorf("the state does not fork: %+v", result)
+	if result := m.Apply(bootstrapIndex+1, fork); result.Skipped || result.Commands[0].Reason != "" {
+		return fmt.Errorf("cannot fork the state: %+v", result)
 	}
 	return s.ReplayLog(func(index uint64, e command.Entry) error {
-		if index <= begun {
+		if index <= bootstrapIndex {
 			return nil
 		}
 		out.Replayed++
-		e.Commands = carried(e.Commands, out.Epoch, out.NewEpoch)
+		e.Commands = rebaseCommands(e.Commands, out.Epoch, out.NewEpoch)
 		return apply(m, index+1, e)
 	})
 }
 
-// carried is what of an entry makes sense in the new epoch. Audits compare nodes
-// that are gone, at entries that have moved.
-func carried(commands []command.Command, from, to crdt.Epoch) []command.Command {
+// rebaseCommands moves commands to the new epoch. It drops audits, which refer to lost nodes and to
+// indexes that have shifted.
+func rebaseCommands(commands []command.Command, from, to crdt.Epoch) []command.Command {
 	var out []command.Command
 	for _, c := range commands {
 		switch c := c.(type) {
@@ -202,30 +203,29 @@ func carried(commands []command.Command, from, to crdt.Epoch) []command.Command 
 	return out
 }
 
-// mayEnd asks whether the others are gone.
-func (r *RecoverOptions) mayEnd(roster *state.Membership, members []recovery.Member) error {
-	if r.CheckPeerStopped == nil {
+// checkPeers calls CheckPeerStopped for each other member that has announced an address.
+func (o *RecoverOptions) checkPeers(membership *state.Membership, members []recovery.Member) error {
+	if o.CheckPeerStopped == nil {
 		return nil
 	}
 	for _, m := range members {
-		n, known := roster.Node(m.Node)
-		if m.Node == r.Node || !known || !n.Announced() {
+		n, backupErr := membership.Node(m.Node)
+		if m.Node == o.Node || !backupErr || !n.Announced() {
 			continue
 		}
-		if err := r.CheckPeerStopped(m.Node, n.NodeAddress); err != nil {
+		if err := o.CheckPeerStopped(m.Node, n.NodeAddress); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// forget removes the others for good: whoever comes back under such a name is told
-// so, and ends.
-func (r *RecoverOptions) forget(m *state.Machine, members []recovery.Member) {
-	e := command.Entry{TimeMillis: r.Now().UnixMilli()}
+// removePeers removes the other members permanently. One that returns is refused and exits.
+func (o *RecoverOptions) removePeers(m *state.Machine, members []recovery.Member) {
+	e := command.Entry{TimeMillis: o.Now().UnixMilli()}
 	for _, other := range members {
-		if other.Node != r.Node {
-			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: r.Reason})
+		if other.Node != o.Node {
+			e.Commands = append(e.Commands, &command.Node{Action: command.NodeRemove, Name: other.Node, RemovalReason: o.Reason})
 		}
 	}
 	m.Apply(m.Index()+1, e)

@@ -16,80 +16,72 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// termStep lies between the terms of a hub and of the one restored from it: more
-// elections than any hub holds after a backup. An entry of a node that was
-// forgotten in the old cluster can then never be taken for one of the new.
-const termStep = recovery.RestoreTermStep
-
-// RestoreOptions is what a backup is restored into.
+// RestoreOptions configures Restore.
 type RestoreOptions struct {
-	// Dir of the node, which is stopped: empty, not there, or left by a restore that
-	// did not end.
+	// Dir is the stopped node's directory. It must be empty, missing, or left by an interrupted
+	// restore.
 	Dir string
-	// Hub and Node are whom the node's certificate names.
+	// Hub and Node are the names in the node's certificate.
 	Hub  command.HubID
 	Node string
-	// NewCluster lets the backup of another hub become the beginning of this one.
+	// NewCluster allows a backup of another hub, of which this hub becomes a copy.
 	NewCluster bool
-	// CheckPeerStopped says why a node that the backup knows, and that is reached at that address,
-	// goes on as the hub that the backup is of; nil: nobody asks.
+	// CheckPeerStopped, if set, is called for each other node in the backup with its last known
+	// address. An error aborts the restore.
 	CheckPeerStopped func(node, address string) error
-	// Identities open a sealed backup.
+	// Identities decrypt the backup.
 	Identities []age.Identity
-	// Random gives the new epoch.
+	// Random generates the new epoch.
 	Random io.Reader
 
-	MemTableBytes int64 // of the store; 0 means its own default
+	MemTableBytes int64 // see store.Options
 }
 
-// RestoreResult says what a restore made.
+// RestoreResult describes a completed restore.
 type RestoreResult struct {
 	Header
-	// Epoch that begins, in place of Header.Epoch, and the entry that began it.
+	// NewEpoch replaces Header.Epoch, starting at the entry NewIndex.
 	NewEpoch crdt.Epoch
 	NewIndex uint64
 	Pacts    []command.PactDigest
 }
 
-// Restore makes the node's directory out of a backup, all of which it checks
-// before it touches anything. The node begins as the hub's only member; others
-// join it and catch up.
+// Restore creates a node's directory from a backup, which it verifies completely before it writes
+// anything. The node starts as the hub's only member; others can then join.
 //
-// The state in the directory has forked already: its newest entry, the one behind
-// the backup's, is the Fork to a new epoch. So there is no moment in which the
-// restored hub could speak in the old one's name, and the fork happens once,
-// however many nodes join and whoever leads. A crash leaves a directory that no
-// hub opens and that Restore takes again.
-func Restore(r io.Reader, to RestoreOptions) (RestoreResult, error) {
-	h, m, err := Load(r, to.Identities)
+// The stored state has already forked to a new epoch. So the restored hub never serves the old
+// epoch, and the fork happens exactly once, whichever node leads later. After a crash no node
+// starts on the directory, and Restore can be run again.
+func Restore(r io.Reader, o RestoreOptions) (RestoreResult, error) {
+	h, m, err := Load(r, o.Identities)
 	if err != nil {
 		return RestoreResult{}, err
 	}
-	if err := to.accepts(&h); err != nil {
+	if err := o.validate(&h); err != nil {
 		return RestoreResult{}, err
 	}
-	if err := to.alone(m.Membership()); err != nil {
+	if err := o.checkPeers(m.Membership()); err != nil {
 		return RestoreResult{}, err
 	}
-	child, err := newEpoch(to.Random, h.Epoch)
+	child, err := newEpoch(o.Random, h.Epoch)
 	if err != nil {
 		return RestoreResult{}, err
 	}
 	index := h.Index + 1
 	result := m.Apply(index, command.Entry{Commands: []command.Command{&command.Fork{Parent: h.Epoch, Child: child}}})
 	if result.Skipped || result.Commands[0].Reason != "" {
-		return RestoreResult{}, fmt.Errorf("backup: the state does not fork: %+v", result)
+		return RestoreResult{}, fmt.Errorf("backup: cannot fork the state: %+v", result)
 	}
 	img := m.Image()
-	img.Meta.Hub = to.Hub
-	// Names of nodes and their tokens belong to the cluster that was: in this one
-	// nobody but this node has been anybody, and all may join under their old names.
+	img.Meta.Hub = o.Hub
+	// Node names and join tokens belong to the old cluster. Clearing them lets all nodes rejoin
+	// under their old names.
 	img.Membership, img.Meta.MembershipDigest = nil, [sha256.Size]byte{}
 	err = recovery.Seed(recovery.SeedOptions{
-		Dir: to.Dir, Node: to.Node, State: img, Term: h.Term + termStep, MemTableBytes: to.MemTableBytes,
+		Dir: o.Dir, Node: o.Node, State: img, Term: h.Term + recovery.RestoreTermStep, MemTableBytes: o.MemTableBytes,
 	})
 	if errors.Is(err, recovery.ErrNotEmpty) {
-		return RestoreResult{}, fault(CodeNotEmpty, err)
+		return RestoreResult{}, newError(CodeNotEmpty, err)
 	}
 	if err != nil {
 		return RestoreResult{}, fmt.Errorf("backup: restore: %w", err)
@@ -97,45 +89,45 @@ func Restore(r io.Reader, to RestoreOptions) (RestoreResult, error) {
 	return RestoreResult{Header: h, NewEpoch: child, NewIndex: index, Pacts: img.Meta.Pacts}, nil
 }
 
-// accepts guards a hub against the state of another one.
-func (to *RestoreOptions) accepts(h *Header) error {
+// validate rejects a backup that does not fit this node.
+func (o *RestoreOptions) validate(h *Header) error {
 	switch {
 	case h.Hub.IsZero() || h.Index == 0:
-		return fault(CodeUninitialized, errors.New("the backup is of a hub that was not founded"))
-	case h.Index == math.MaxUint64 || h.Term > math.MaxUint64-termStep:
-		return fault(CodeDamaged, fmt.Errorf("entry %d of term %d", h.Index, h.Term))
-	case to.Hub != h.Hub && !to.NewCluster:
-		return fault(CodeOtherHub, fmt.Errorf("the backup is of hub %s, this node's certificate of hub %s", h.Hub, to.Hub))
-	case to.Hub == h.Hub && to.NewCluster:
-		return fault(CodeSameHub, fmt.Errorf("the backup is of hub %s, as this node's certificate", h.Hub))
+		return newError(CodeUninitialized, errors.New("the backup is of a hub that was never initialized"))
+	case h.Index == math.MaxUint64 || h.Term > math.MaxUint64-recovery.RestoreTermStep:
+		return newError(CodeDamaged, fmt.Errorf("entry %d or term %d is out of range", h.Index, h.Term))
+	case o.Hub != h.Hub && !o.NewCluster:
+		return newError(CodeOtherHub, fmt.Errorf("the backup belongs to hub %s, but this node's certificate to hub %s", h.Hub, o.Hub))
+	case o.Hub == h.Hub && o.NewCluster:
+		return newError(CodeSameHub, fmt.Errorf("the backup and this node's certificate both belong to hub %s", h.Hub))
 	}
 	return nil
 }
 
-// alone asks whether the nodes that the backup knows are gone. A copy of another hub
-// does not ask: that one goes on.
-func (to *RestoreOptions) alone(known *state.Membership) error {
-	if to.CheckPeerStopped == nil || to.NewCluster {
+// checkPeers calls CheckPeerStopped for the other nodes in the backup. A copy of another hub skips
+// this, because the original keeps running.
+func (o *RestoreOptions) checkPeers(backupErr *state.Membership) error {
+	if o.CheckPeerStopped == nil || o.NewCluster {
 		return nil
 	}
-	for _, n := range known.Nodes {
-		if n.Name == to.Node || !n.Announced() {
+	for _, n := range backupErr.Nodes {
+		if n.Name == o.Node || !n.Announced() {
 			continue
 		}
-		if err := to.CheckPeerStopped(n.Name, n.NodeAddress); err != nil {
+		if err := o.CheckPeerStopped(n.Name, n.NodeAddress); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func newEpoch(random io.Reader, not crdt.Epoch) (crdt.Epoch, error) {
+func newEpoch(random io.Reader, old crdt.Epoch) (crdt.Epoch, error) {
 	var raw [8]byte
 	for {
 		if _, err := io.ReadFull(random, raw[:]); err != nil {
 			return 0, fmt.Errorf("random epoch: %w", err)
 		}
-		if e := crdt.Epoch(binary.LittleEndian.Uint64(raw[:])); e != 0 && e != not {
+		if e := crdt.Epoch(binary.LittleEndian.Uint64(raw[:])); e != 0 && e != old {
 			return e, nil
 		}
 	}

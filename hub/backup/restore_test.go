@@ -17,15 +17,15 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func target(t testing.TB) RestoreOptions {
+func newRestoreOptions(t testing.TB) RestoreOptions {
 	t.Helper()
 	return RestoreOptions{
 		Dir: filepath.Join(t.TempDir(), "n1"), Hub: hubID, Node: "n1", Random: rand.Reader, MemTableBytes: 1 << 20,
 	}
 }
 
-// held reads the state that a restored directory holds.
-func held(t testing.TB, to RestoreOptions) *state.Machine {
+// loadRestored returns the state in a restored directory.
+func loadRestored(t testing.TB, to RestoreOptions) *state.Machine {
 	t.Helper()
 	s, err := store.Open(filepath.Join(to.Dir, "state"), store.Options{MemTableBytes: 1 << 20})
 	if err != nil {
@@ -43,45 +43,44 @@ func held(t testing.TB, to RestoreOptions) *state.Machine {
 	return m
 }
 
-// What is restored has the registers of the backup, in an epoch of its own that
-// knows where it forked.
+// A restored hub has the backup's registers, in a new epoch whose lineage records the fork.
 func TestRestore(t *testing.T) {
-	m := machine(t, 20)
-	id := identity(t)
+	m := newState(t, 20)
+	id := newIdentity(t)
 	for _, recipients := range [][]age.Recipient{nil, {id.Recipient()}} {
-		to := target(t)
+		to := newRestoreOptions(t)
 		to.Identities = []age.Identity{id}
 		got, err := Restore(bytes.NewReader(encode(t, m, recipients...)), to)
 		if err != nil {
 			t.Fatal(err)
 		}
-		back := held(t, to)
-		hub, now := back.Hub()
-		if hub != hubID || now != got.NewEpoch || now == epoch || now == 0 || back.Index() != m.Index()+1 || got.NewIndex != back.Index() {
-			t.Fatalf("hub %s, epoch %s at entry %d: %+v", hub, now, back.Index(), got)
+		restored := loadRestored(t, to)
+		hub, now := restored.Hub()
+		if hub != hubID || now != got.NewEpoch || now == epoch || now == 0 || restored.Index() != m.Index()+1 || got.NewIndex != restored.Index() {
+			t.Fatalf("hub %s, epoch %s at entry %d: %+v", hub, now, restored.Index(), got)
 		}
 		for _, name := range m.Pacts() {
-			was, err1 := m.Pact(name)
-			is, err2 := back.Pact(name)
-			if err := errors.Join(err1, err2); err != nil || was.Digest != is.Digest {
-				t.Errorf("pact %s: %+v, want %+v (%v)", name, is.Digest, was.Digest, err)
+			before, err1 := m.Pact(name)
+			got, err2 := restored.Pact(name)
+			if err := errors.Join(err1, err2); err != nil || before.Digest != got.Digest {
+				t.Errorf("pact %s: %+v, want %+v (%v)", name, got.Digest, before.Digest, err)
 			}
-			if want := (crdt.Fork{Child: now, Parent: epoch, At: was.Head}); len(is.Lineage) != 1 || is.Lineage[0] != want {
-				t.Errorf("pact %s: lineage %+v, want %+v", name, is.Lineage, want)
+			if want := (crdt.Fork{Child: now, Parent: epoch, At: before.Head}); len(got.Lineage) != 1 || got.Lineage[0] != want {
+				t.Errorf("pact %s: lineage %+v, want %+v", name, got.Lineage, want)
 			}
 		}
 	}
 }
 
 func TestRestoreIsGuarded(t *testing.T) {
-	m := machine(t, 4)
+	m := newState(t, 4)
 	b := encode(t, m)
 	full := t.TempDir()
 	if err := os.WriteFile(filepath.Join(full, "x"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	unfounded := state.New()
-	unfounded.Apply(1, command.Entry{})
+	uninitialized := state.New()
+	uninitialized.Apply(1, command.Entry{})
 	newer := bytes.Clone(b)
 	newer[len(magic)]++
 	late := headerOf(m)
@@ -98,16 +97,16 @@ func TestRestoreIsGuarded(t *testing.T) {
 		"another hub":        {b, func(to *RestoreOptions) { to.Hub[0]++ }, CodeOtherHub},
 		"own hub as another": {b, func(to *RestoreOptions) { to.NewCluster = true }, CodeSameHub},
 		"in use":             {b, func(to *RestoreOptions) { to.Dir = full }, CodeNotEmpty},
-		"cut off":            {b[:len(b)-1], func(*RestoreOptions) {}, CodeDamaged},
+		"truncated":          {b[:len(b)-1], func(*RestoreOptions) {}, CodeDamaged},
 		"no backup":          {[]byte("nothing of the kind, though long enough"), func(*RestoreOptions) {}, CodeNotBackup},
 		"newer":              {newer, func(*RestoreOptions) {}, CodeNewer},
-		"sealed":             {encode(t, m, identity(t).Recipient()), func(*RestoreOptions) {}, CodeEncrypted},
-		"unfounded":          {encode(t, unfounded), func(*RestoreOptions) {}, CodeUninitialized},
+		"encrypted":          {encode(t, m, newIdentity(t).Recipient()), func(*RestoreOptions) {}, CodeEncrypted},
+		"uninitialized":      {encode(t, uninitialized), func(*RestoreOptions) {}, CodeUninitialized},
 		"no terms left":      {beyond.Bytes(), func(*RestoreOptions) {}, CodeDamaged},
 	} {
-		to := target(t)
+		to := newRestoreOptions(t)
 		c.change(&to)
-		if _, err := Restore(bytes.NewReader(c.b), to); !is(err, c.want) {
+		if _, err := Restore(bytes.NewReader(c.b), to); !hasCode(err, c.want) {
 			t.Errorf("%s: %v, want %s", name, err, c.want)
 		}
 		if _, err := os.Stat(to.Dir); to.Dir != full && !errors.Is(err, os.ErrNotExist) {
@@ -116,15 +115,15 @@ func TestRestoreIsGuarded(t *testing.T) {
 	}
 }
 
-// Another hub may begin as a copy if it says so.
+// With NewCluster, another hub can start as a copy.
 func TestRestoreAsNewCluster(t *testing.T) {
-	m := machine(t, 4)
-	to := target(t)
+	m := newState(t, 4)
+	to := newRestoreOptions(t)
 	to.Hub, to.NewCluster = command.HubID{9}, true
 	if _, err := Restore(bytes.NewReader(encode(t, m)), to); err != nil {
 		t.Fatal(err)
 	}
-	if hub, now := held(t, to).Hub(); hub != to.Hub || now == epoch {
+	if hub, now := loadRestored(t, to).Hub(); hub != to.Hub || now == epoch {
 		t.Errorf("hub %s, epoch %s", hub, now)
 	}
 }
@@ -135,12 +134,11 @@ func TestNewEpoch(t *testing.T) {
 		t.Errorf("%s, %v", e, err)
 	}
 	if _, err := newEpoch(bytes.NewReader(nil), epoch); err == nil {
-		t.Error("an epoch out of nothing")
+		t.Error("newEpoch succeeded without random bytes")
 	}
 }
 
-// What pacts keep of old versions is in a backup, counted, and answers after the
-// restore as it did before.
+// History is included in a backup and can be queried after the restore.
 func TestRestoreHistory(t *testing.T) {
 	m := state.New()
 	p := &pact.Pact{
@@ -161,7 +159,7 @@ func TestRestoreHistory(t *testing.T) {
 	if err != nil || report.History != 2 {
 		t.Fatalf("%d versions of history, want 2: %v", report.History, err)
 	}
-	to := target(t)
+	to := newRestoreOptions(t)
 	if _, err := Restore(bytes.NewReader(b), to); err != nil {
 		t.Fatal(err)
 	}
@@ -170,13 +168,13 @@ func TestRestoreHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	back := state.New()
-	if err := s.LoadInto(back, s); err != nil {
+	restored := state.New()
+	if err := s.LoadInto(restored, s); err != nil {
 		t.Fatal(err)
 	}
 	at := state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: first.Key.Record, Millis: now + 4000, Limit: 9, MaxBytes: 1 << 20}
-	got, err := back.AsOf(at)
+	got, err := restored.AsOf(at)
 	if err != nil || len(got.Versions) != 1 || got.Versions[0].Register.Op.ID() != first.ID() || got.Versions[0].Millis != now {
-		t.Fatalf("restored history answers %+v, %v", got, err)
+		t.Fatalf("AsOf after the restore: %+v, %v", got, err)
 	}
 }

@@ -45,7 +45,7 @@ func (r *Runner) Stream(ctx context.Context, w io.Writer) error {
 	}
 	defer body.Close()
 	return Write(w, header, nil, func(w io.Writer) error {
-		_, err := io.Copy(w, cancelableReader{ctx, body})
+		_, err := io.Copy(w, contextReader{ctx, body})
 		return err
 	})
 }
@@ -68,10 +68,7 @@ func (r *Runner) export() (Header, io.ReadCloser, error) {
 		Hub: export.Meta.Hub, Epoch: export.Meta.Epoch, Index: export.Meta.Index, Term: export.Term,
 		Node: r.Node, Software: r.Software, Created: r.Now().UTC(), Voters: export.Voters,
 	}
-	return header, struct {
-		io.Reader
-		io.Closer
-	}{export.Body, export}, nil
+	return header, readCloser{export.Body, export}, nil
 }
 
 // Run makes the scheduled backups whenever the node is the leader, until ctx ends. It
@@ -154,17 +151,4 @@ func (r *Runner) Interval() time.Duration {
 		return 0
 	}
 	return r.Schedule.Interval
-}
-
-// cancelableReader fails once its context has ended.
-type cancelableReader struct {
-	ctx context.Context
-	r   io.Reader
-}
-
-func (c cancelableReader) Read(p []byte) (int, error) {
-	if err := context.Cause(c.ctx); err != nil {
-		return 0, err
-	}
-	return c.r.Read(p)
 }

@@ -17,32 +17,30 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 )
 
-// S3Config names a bucket of an S3-compatible service.
+// S3Config identifies a bucket of an S3-compatible service.
 type S3Config struct {
 	Bucket, Prefix string
 	Region         string
-	Endpoint       string // "" means Amazon's of the region
-	PathStyle      bool   // the bucket is in the path and not in the host's name
-	// Credentials returns the access key and its secret. It is asked before each
-	// request, so that they can be changed while the node runs.
+	Endpoint       string // empty selects AWS S3 in Region
+	PathStyle      bool   // put the bucket in the URL path instead of the host name
+	// Credentials returns the access key and its secret. It is called for each request, so that
+	// keys can be rotated while the node runs.
 	Credentials func() (access, secret string, err error)
-	// Transport says how the service is reached and whom to trust; nil means the
-	// system's ways.
+	// Transport sets the proxy and TLS configuration. Nil means that of http.DefaultTransport.
 	Transport *http.Transport
-	// PartBytes is how much is sent, and held in memory, at a time; 0 means 16 MiB.
+	// PartBytes is the size of one upload part, which is held in memory. Zero means 16 MiB.
 	PartBytes int
 }
 
 // Limits of one transfer.
 const (
-	partsMax      = 10_000 // of the protocol: 156 GiB in parts of 16 MiB
-	partTimeMax   = 5 * time.Minute
-	answerTimeMax = time.Minute
+	maxParts        = 10_000 // the S3 limit: 156 GiB in parts of 16 MiB
+	partTimeout     = 5 * time.Minute
+	responseTimeout = time.Minute
 )
 
-// S3 is a Destination in a bucket. What a crash leaves of an upload is not listed,
-// but is kept and paid for until the bucket's own rule ends it: give the bucket
-// one that aborts incomplete multipart uploads.
+// S3 is a Destination in a bucket. An upload interrupted by a crash is not listed but is still
+// billed, so the bucket should have a lifecycle rule that aborts incomplete multipart uploads.
 type S3 struct {
 	cfg    S3Config
 	client *s3.Client
@@ -50,7 +48,7 @@ type S3 struct {
 
 var _ Destination = (*S3)(nil)
 
-// NewS3 returns the destination; nothing is dialled yet.
+// NewS3 returns the destination. It does not connect yet.
 func NewS3(cfg S3Config) *S3 {
 	if cfg.PartBytes == 0 {
 		cfg.PartBytes = 16 << 20
@@ -58,7 +56,7 @@ func NewS3(cfg S3Config) *S3 {
 	if cfg.Transport == nil {
 		cfg.Transport = http.DefaultTransport.(*http.Transport).Clone()
 	}
-	cfg.Transport.ResponseHeaderTimeout = answerTimeMax
+	cfg.Transport.ResponseHeaderTimeout = responseTimeout
 	if cfg.Prefix != "" && !strings.HasSuffix(cfg.Prefix, "/") {
 		cfg.Prefix += "/"
 	}
@@ -68,8 +66,8 @@ func NewS3(cfg S3Config) *S3 {
 			access, secret, err := cfg.Credentials()
 			return aws.Credentials{AccessKeyID: access, SecretAccessKey: secret}, err
 		}),
-		// Services that are only compatible know no trailing checksums. Signature and
-		// reading back find what they would.
+		// Many S3-compatible services do not support trailing checksums. The request signature and
+		// the verification of each backup detect the same errors.
 		RequestChecksumCalculation: aws.RequestChecksumCalculationWhenRequired,
 		ResponseChecksumValidation: aws.ResponseChecksumValidationWhenRequired,
 	}
@@ -83,13 +81,13 @@ func (d *S3) String() string { return "s3://" + d.cfg.Bucket + "/" + d.cfg.Prefi
 
 func (d *S3) key(name string) *string { return aws.String(d.cfg.Prefix + name) }
 
-// Put implements Destination: in one request what fits one part, else in parts.
+// Put implements Destination. It uses a multipart upload unless r is shorter than one part.
 func (d *S3) Put(ctx context.Context, name string, r io.Reader) error {
 	part := make([]byte, d.cfg.PartBytes)
 	n, err := io.ReadFull(r, part)
 	switch {
 	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
-		ctx, cancel := context.WithTimeout(ctx, partTimeMax)
+		ctx, cancel := context.WithTimeout(ctx, partTimeout)
 		defer cancel()
 		_, err = d.client.PutObject(ctx, &s3.PutObjectInput{
 			Bucket: &d.cfg.Bucket, Key: d.key(name), Body: bytes.NewReader(part[:n]), ContentLength: aws.Int64(int64(n)),
@@ -97,29 +95,29 @@ func (d *S3) Put(ctx context.Context, name string, r io.Reader) error {
 	case err == nil:
 		err = d.putParts(ctx, name, part, r)
 	}
-	return d.named("put", name, err)
+	return d.wrapError("put", name, err)
 }
 
-// putParts uploads a full first part and the rest of r.
+// putParts uploads part, which is full, and then the rest of r.
 func (d *S3) putParts(ctx context.Context, name string, part []byte, r io.Reader) error {
-	made, err := d.client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: &d.cfg.Bucket, Key: d.key(name)})
+	upload, err := d.client.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: &d.cfg.Bucket, Key: d.key(name)})
 	if err != nil {
 		return err
 	}
-	done, err := d.uploadParts(ctx, name, made.UploadId, part, r)
+	done, err := d.uploadParts(ctx, name, upload.UploadId, part, r)
 	if err == nil {
 		_, err = d.client.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{
-			Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: made.UploadId,
+			Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: upload.UploadId,
 			MultipartUpload: &types.CompletedMultipartUpload{Parts: done},
 		})
 	}
 	if err == nil {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerTimeMax)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTimeout)
 	defer cancel()
 	_, abort := d.client.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{
-		Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: made.UploadId,
+		Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: upload.UploadId,
 	})
 	return errors.Join(err, abort)
 }
@@ -128,8 +126,8 @@ func (d *S3) uploadParts(ctx context.Context, name string, upload *string, part 
 	var done []types.CompletedPart
 	for n := len(part); n > 0; {
 		number := int32(len(done) + 1)
-		if number > partsMax {
-			return nil, fmt.Errorf("more than %d parts of %d bytes", partsMax, len(part))
+		if number > maxParts {
+			return nil, fmt.Errorf("more than %d parts of %d bytes", maxParts, len(part))
 		}
 		etag, err := d.uploadPart(ctx, name, upload, number, part[:n])
 		if err != nil {
@@ -145,7 +143,7 @@ func (d *S3) uploadParts(ctx context.Context, name string, upload *string, part 
 }
 
 func (d *S3) uploadPart(ctx context.Context, name string, upload *string, number int32, part []byte) (etag *string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, partTimeMax)
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
 	defer cancel()
 	out, err := d.client.UploadPart(ctx, &s3.UploadPartInput{
 		Bucket: &d.cfg.Bucket, Key: d.key(name), UploadId: upload, PartNumber: aws.Int32(number),
@@ -164,7 +162,7 @@ func (d *S3) Get(ctx context.Context, name string) (io.ReadCloser, error) {
 		return nil, fmt.Errorf("get %s%s: %w", d, name, fs.ErrNotExist)
 	}
 	if err != nil {
-		return nil, d.named("get", name, err)
+		return nil, d.wrapError("get", name, err)
 	}
 	return out.Body, nil
 }
@@ -176,7 +174,7 @@ func (d *S3) List(ctx context.Context) ([]string, error) {
 	for pages.HasMorePages() {
 		page, err := pages.NextPage(ctx)
 		if err != nil {
-			return nil, d.named("list", "", err)
+			return nil, d.wrapError("list", "", err)
 		}
 		for _, o := range page.Contents {
 			if name := strings.TrimPrefix(aws.ToString(o.Key), d.cfg.Prefix); !strings.Contains(name, "/") {
@@ -191,10 +189,10 @@ func (d *S3) List(ctx context.Context) ([]string, error) {
 // Delete implements Destination.
 func (d *S3) Delete(ctx context.Context, name string) error {
 	_, err := d.client.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &d.cfg.Bucket, Key: d.key(name)})
-	return d.named("delete", name, err)
+	return d.wrapError("delete", name, err)
 }
 
-func (d *S3) named(verb, name string, err error) error {
+func (d *S3) wrapError(verb, name string, err error) error {
 	if err != nil {
 		return fmt.Errorf("%s %s%s: %w", verb, d, name, err)
 	}

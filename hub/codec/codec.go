@@ -1,6 +1,8 @@
-// Package codec reads and writes the primitives of the hub's own formats:
-// uvarints in their shortest form, fixed-width numbers, and byte strings with a
-// length. One value has one encoding, and reading is total.
+// Package codec reads and writes the primitives of the hub's binary formats: uvarints, fixed-width
+// numbers and length-prefixed byte strings. Every value has exactly one encoding.
+//
+// Encode with the Append functions. Decode with a Reader, which never panics, and check Done or Ok
+// once at the end.
 package codec
 
 import (
@@ -10,7 +12,7 @@ import (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// Checksum is the CRC32C of the concatenated parts.
+// Checksum returns the CRC32C of the concatenated parts.
 func Checksum(parts ...[]byte) uint32 {
 	var sum uint32
 	for _, p := range parts {
@@ -19,26 +21,26 @@ func Checksum(parts ...[]byte) uint32 {
 	return sum
 }
 
-// AppendUvarint appends v.
+// AppendUvarint appends v as a uvarint.
 func AppendUvarint(b []byte, v uint64) []byte { return binary.AppendUvarint(b, v) }
 
 // AppendFixed64 appends v in eight big-endian bytes.
 func AppendFixed64(b []byte, v uint64) []byte { return binary.BigEndian.AppendUint64(b, v) }
 
-// AppendBytes appends s behind its length.
+// AppendBytes appends the length of s, as a uvarint, and then s.
 func AppendBytes[T ~string | ~[]byte](b []byte, s T) []byte {
 	b = binary.AppendUvarint(b, uint64(len(s)))
 	return append(b, s...)
 }
 
-// Reader takes primitives off the front of a byte slice. After the first
-// failure it returns zeros and Ok is false. What it hands out aliases the slice.
+// Reader decodes primitives from the front of a byte slice. After the first failure it returns zero
+// values and Ok is false. Returned slices alias the input.
 type Reader struct {
 	rest   []byte
 	failed bool
 }
 
-// NewReader reads b, which must not change meanwhile.
+// NewReader returns a Reader for b, which must not change while it is in use.
 func NewReader(b []byte) *Reader { return &Reader{rest: b} }
 
 // Len returns how many bytes are left.
@@ -50,7 +52,7 @@ func (r *Reader) Ok() bool { return !r.failed }
 // Done reports whether every read succeeded and nothing is left.
 func (r *Reader) Done() bool { return !r.failed && len(r.rest) == 0 }
 
-// Fail marks what was read as wrong for a reason that only the caller knows.
+// Fail marks the input as invalid, for checks that the caller makes itself.
 func (r *Reader) Fail() { r.failed = true }
 
 // Take returns the next n bytes.
@@ -72,7 +74,7 @@ func (r *Reader) Byte() byte {
 	return 0
 }
 
-// Fixed64 reads what AppendFixed64 wrote.
+// Fixed64 reads eight big-endian bytes.
 func (r *Reader) Fixed64() uint64 {
 	if b := r.Take(8); b != nil {
 		return binary.BigEndian.Uint64(b)
@@ -80,7 +82,7 @@ func (r *Reader) Fixed64() uint64 {
 	return 0
 }
 
-// Uvarint reads a number up to limit; longer forms of it are refused.
+// Uvarint reads a uvarint. It fails if the value exceeds limit or is not in its shortest form.
 func (r *Reader) Uvarint(limit uint64) uint64 {
 	v, n := binary.Uvarint(r.rest)
 	if r.failed || n <= 0 || v > limit || n > 1 && r.rest[n-1] == 0 {
@@ -91,10 +93,10 @@ func (r *Reader) Uvarint(limit uint64) uint64 {
 	return v
 }
 
-// Bytes reads what AppendBytes wrote, at most bytesMax.
-func (r *Reader) Bytes(bytesMax int) []byte {
-	return r.Take(int(r.Uvarint(uint64(bytesMax))))
+// Bytes reads a length-prefixed byte string of at most maxBytes.
+func (r *Reader) Bytes(maxBytes int) []byte {
+	return r.Take(int(r.Uvarint(uint64(maxBytes))))
 }
 
-// String is Bytes as a string of its own.
-func (r *Reader) String(bytesMax int) string { return string(r.Bytes(bytesMax)) }
+// String is like Bytes but returns a copy as a string.
+func (r *Reader) String(maxBytes int) string { return string(r.Bytes(maxBytes)) }

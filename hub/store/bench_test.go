@@ -17,7 +17,7 @@ const (
 	benchTitle     = "a value of about a hundred bytes, as a title or a short description in a ticket system might be"
 )
 
-func benchHub(b *testing.B) *hub {
+func benchHub(b *testing.B) *testHub {
 	h := newHub(b)
 	for i := range benchRegisters {
 		h.edit(b, "acme", i, benchTitle)
@@ -58,7 +58,7 @@ func BenchmarkLoadRestore(b *testing.B) {
 	if err := s.Checkpoint(benchHub(b).TakeChanges()); err != nil {
 		b.Fatal(err)
 	}
-	before := heap()
+	before := heapBytes()
 	var m *state.Machine
 	b.ResetTimer()
 	for range b.N {
@@ -68,14 +68,13 @@ func BenchmarkLoadRestore(b *testing.B) {
 		}
 	}
 	perRegister(b)
-	b.ReportMetric(float64(heap()-before)/benchRegisters, "heap-B/register")
-	if r, err := m.Get(crdt.Key{}); r != nil || err != nil { // keeps m alive to here
+	b.ReportMetric(float64(heapBytes()-before)/benchRegisters, "heap-B/register")
+	if r, err := m.Get(crdt.Key{}); r != nil || err != nil { // keeps m alive until here
 		b.Fatal("a register without a key")
 	}
 }
 
-// BenchmarkFeed reads a feed whose pages are all in the store, as a subscriber
-// does that has nothing yet.
+// BenchmarkFeed reads a whole feed from stored pages, like a new subscriber.
 func BenchmarkFeed(b *testing.B) {
 	s, err := Open(b.TempDir(), Options{})
 	if err != nil {
@@ -106,13 +105,13 @@ func BenchmarkFeed(b *testing.B) {
 	b.ReportMetric(float64(n)/b.Elapsed().Seconds(), "registers/s")
 }
 
-// BenchmarkMillion tells what a million registers take once a checkpoint has them:
-// of the heap and of the process, the pages that are kept included; and how far the
-// process has grown with the store, whose buffers do not grow with the registers.
+// BenchmarkMillion reports the heap and resident memory per register for a million checkpointed
+// registers, including the page cache. It reports resident memory both with and without the store,
+// whose buffers have a fixed size.
 func BenchmarkMillion(b *testing.B) {
 	const registers, checkpoint = 1_000_000, 100_000
 	for b.Loop() {
-		base := resident(b)
+		base := residentBytes(b)
 		s, err := Open(b.TempDir(), Options{})
 		if err != nil {
 			b.Fatal(err)
@@ -121,11 +120,11 @@ func BenchmarkMillion(b *testing.B) {
 		if err := s.LoadInto(m, s); err != nil {
 			b.Fatal(err)
 		}
-		h := found(b, m)
+		h := bootstrap(b, m)
 		for i := range registers {
 			h.edit(b, "acme", i, benchTitle)
 			if (i+1)%checkpoint == 0 {
-				clear(h.last) // of the test, not of the state
+				clear(h.last) // exclude the test's own bookkeeping
 				c := h.TakeChanges()
 				if err := s.Checkpoint(c); err != nil {
 					b.Fatal(err)
@@ -134,20 +133,19 @@ func BenchmarkMillion(b *testing.B) {
 			}
 		}
 		h.last = nil
-		b.ReportMetric((resident(b)-base)/registers, "RSS-with-store-B/register")
+		b.ReportMetric((residentBytes(b)-base)/registers, "RSS-with-store-B/register")
 		if err := s.Close(); err != nil {
 			b.Fatal(err)
 		}
-		full, all := heap(), resident(b)
+		full, all := heapBytes(), residentBytes(b)
 		runtime.KeepAlive(h)
-		b.ReportMetric(float64(full-heap())/registers, "heap-B/register")
-		b.ReportMetric((all-resident(b))/registers, "RSS-B/register")
+		b.ReportMetric(float64(full-heapBytes())/registers, "heap-B/register")
+		b.ReportMetric((all-residentBytes(b))/registers, "RSS-B/register")
 	}
 }
 
-// resident returns the bytes of memory that the process has, without garbage and
-// without files that are mapped, which the kernel takes back when it needs room.
-func resident(b *testing.B) float64 {
+// residentBytes returns the process's resident memory, excluding garbage and mapped files.
+func residentBytes(b *testing.B) float64 {
 	debug.FreeOSMemory()
 	text, err := os.ReadFile("/proc/self/statm")
 	if err != nil {
@@ -160,7 +158,7 @@ func resident(b *testing.B) float64 {
 	return (all - mapped) * float64(os.Getpagesize())
 }
 
-func heap() uint64 {
+func heapBytes() uint64 {
 	runtime.GC()
 	var ms runtime.MemStats
 	runtime.ReadMemStats(&ms)
@@ -181,7 +179,7 @@ func BenchmarkSnapshot(b *testing.B) {
 	})
 	b.Run("read", func(b *testing.B) {
 		for range b.N {
-			if _, err := restored(buf.Bytes()); err != nil {
+			if _, err := restoreState(buf.Bytes()); err != nil {
 				b.Fatal(err)
 			}
 		}

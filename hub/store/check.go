@@ -11,74 +11,71 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Summary is what CheckSnapshot counted.
+// Summary describes the contents of a snapshot.
 type Summary struct {
 	Meta                      state.Meta
 	Pacts, Authors, Registers uint64
-	History                   uint64 // old and current versions that pacts keep
+	History                   uint64 // versions in the history, including current ones
 }
 
-// SnapshotMeta reads a snapshot's first record only, and checks no more than that.
+// SnapshotMeta reads and checks only the first record of a snapshot.
 func SnapshotMeta(r io.Reader) (meta state.Meta, err error) {
 	err = readSnapshot(r, func(_ byte, value []byte) error {
 		if meta, err = readMeta(value); err != nil {
 			return err
 		}
-		return errEnough
+		return errStop
 	})
 	if err != nil {
-		return state.Meta{}, fmt.Errorf("hub backup: %w", err)
+		return state.Meta{}, fmt.Errorf("hub snapshot: %w", err)
 	}
 	return meta, nil
 }
 
-// CheckSnapshot reads a whole snapshot and keeps none of it, so it costs the
-// same memory whatever the state's size: every checksum, the trailer, every row,
-// and each pact's digest, computed anew from the rows. What it cannot see, since
-// it remembers no row, is whether two rows that are both there contradict each
-// other: state.Machine.Restore does. Errors are those of ReadSnapshot.
+// CheckSnapshot verifies a snapshot without loading it: every checksum and record, the trailer, and
+// each pact's digest. Because it retains no records, it cannot detect two that contradict each
+// other; state.Machine.Restore does. It returns the same errors as ReadSnapshot.
 func CheckSnapshot(r io.Reader) (Summary, error) {
-	t := &tally{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
-	err := readSnapshot(r, t.row)
+	t := &summarizer{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
+	err := readSnapshot(r, t.addRecord)
 	if err == nil {
 		err = t.compare()
 	}
 	if err != nil {
-		return Summary{}, fmt.Errorf("hub backup: %w", err)
+		return Summary{}, fmt.Errorf("hub snapshot: %w", err)
 	}
 	return t.Summary, nil
 }
 
-// tally sums up rows as a state would.
-type tally struct {
+// summarizer recomputes the pact digests from rows.
+type summarizer struct {
 	Summary
-	pacts map[crdt.Pact]*command.PactDigest
-	names *interner
-	known crdt.Interner
-	one   state.Image // the row at hand
+	pacts   map[crdt.Pact]*command.PactDigest
+	names   *interner
+	opNames crdt.Interner
+	scratch state.Image // reused for each record
 }
 
-func (t *tally) row(kind byte, value []byte) error {
-	if kind == kindKept {
+func (t *summarizer) addRecord(kind byte, value []byte) error {
+	if kind == kindHistory {
 		t.History++
-		_, _, err := readKept(value, &t.known)
+		_, _, err := decodeHistory(value, &t.opNames)
 		return err
 	}
-	img := &t.one
+	img := &t.scratch
 	*img = state.Image{Pacts: img.Pacts[:0], Authors: img.Authors[:0], Registers: img.Registers[:0]}
-	if err := add(img, kind, value, t.names); err != nil {
+	if err := decodeRow(img, kind, value, t.names); err != nil {
 		return err
 	}
 	if kind == kindMeta {
 		t.Meta = img.Meta
 	}
-	return t.image(img)
+	return t.addImage(img)
 }
 
-// image adds the rows of img.
-func (t *tally) image(img *state.Image) error {
+func (t *summarizer) addImage(img *state.Image) error {
 	for i := range img.Pacts {
-		if err := t.pact(&img.Pacts[i]); err != nil {
+		if err := t.addPact(&img.Pacts[i]); err != nil {
 			return err
 		}
 	}
@@ -107,27 +104,27 @@ func (t *tally) image(img *state.Image) error {
 	return nil
 }
 
-func (t *tally) pact(row *state.PactRow) error {
-	agreed, err := pact.Decode(row.Document)
+func (t *summarizer) addPact(row *state.PactRow) error {
+	doc, err := pact.Decode(row.Document)
 	switch {
 	case errors.Is(err, pact.ErrNewer):
 		return fmt.Errorf("pact %s: %w: %w", row.Pact, ErrNewer, err)
 	case err != nil:
-		return fmt.Errorf("pact %s: %w", row.Pact, typed(err))
+		return fmt.Errorf("pact %s: %w", row.Pact, classify(err))
 	}
-	if agreed.Name != row.Pact || t.pacts[row.Pact] != nil {
-		return fmt.Errorf("%w: the row of pact %s holds %s, or is there twice", ErrDamaged, row.Pact, agreed.Name)
+	if doc.Name != row.Pact || t.pacts[row.Pact] != nil {
+		return fmt.Errorf("%w: the row of pact %s contains pact %s, or is a duplicate", ErrDamaged, row.Pact, doc.Name)
 	}
 	t.Pacts++
-	t.pacts[row.Pact] = &command.PactDigest{Pact: row.Pact, Version: agreed.Version}
+	t.pacts[row.Pact] = &command.PactDigest{Pact: row.Pact, Version: doc.Version}
 	return nil
 }
 
-// compare holds the sums against those that the snapshot says it has.
-func (t *tally) compare() error {
+// compare checks the recomputed digests against those in Meta.
+func (t *summarizer) compare() error {
 	for _, want := range t.Meta.Pacts {
 		if got := t.pacts[want.Pact]; got == nil || *got != want {
-			return fmt.Errorf("%w: pact %s does not have the digest that was recorded for it", ErrDamaged, want.Pact)
+			return fmt.Errorf("%w: pact %s does not match its recorded digest", ErrDamaged, want.Pact)
 		}
 	}
 	if len(t.pacts) != len(t.Meta.Pacts) {

@@ -8,33 +8,32 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// The check that keeps no rows counts what the state does, and finds what
-// Restore finds.
+// CheckSnapshot counts correctly and detects the same damage as Machine.Restore.
 func TestCheckSnapshot(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 80)
-	whole := h.Image()
+	intact := h.Image()
 	got, err := CheckSnapshot(bytes.NewReader(snapshot(t, h)))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got.Registers != uint64(len(whole.Registers)) || got.Authors != uint64(len(whole.Authors)) || got.Pacts != 1 {
+	if got.Registers != uint64(len(intact.Registers)) || got.Authors != uint64(len(intact.Authors)) || got.Pacts != 1 {
 		t.Errorf("counted %d registers, %d authors, %d pacts", got.Registers, got.Authors, got.Pacts)
 	}
-	if got.Meta.Index != whole.Meta.Index || got.Meta.Pacts[0] != whole.Meta.Pacts[0] {
-		t.Errorf("meta %+v, want %+v", got.Meta, whole.Meta)
+	if got.Meta.Index != intact.Meta.Index || got.Meta.Pacts[0] != intact.Meta.Pacts[0] {
+		t.Errorf("meta %+v, want %+v", got.Meta, intact.Meta)
 	}
 	for name, change := range map[string]func(*state.Image){
-		"a register is missing":     func(img *state.Image) { img.Registers = img.Registers[1:] },
-		"a register is there twice": func(img *state.Image) { img.Registers = append(img.Registers, img.Registers[0]) },
-		"an author is missing":      func(img *state.Image) { img.Authors = img.Authors[1:] },
-		"an author saw more":        func(img *state.Image) { img.Authors[0].State.Seen++ },
-		"a refusal is missing":      func(img *state.Image) { img.Authors[1].Refused = nil },
-		"a pact is missing":         func(img *state.Image) { img.Pacts = nil },
-		"a pact is there twice":     func(img *state.Image) { img.Pacts = append(img.Pacts, img.Pacts[0]) },
-		"a pact is another one":     func(img *state.Image) { img.Pacts[0].Pact = "other" },
-		"a pact is not recorded":    func(img *state.Image) { img.Meta.Pacts = nil },
-		"an offset is another one": func(img *state.Image) {
+		"a register is missing":        func(img *state.Image) { img.Registers = img.Registers[1:] },
+		"a register is duplicated":     func(img *state.Image) { img.Registers = append(img.Registers, img.Registers[0]) },
+		"an author is missing":         func(img *state.Image) { img.Authors = img.Authors[1:] },
+		"an author's Seen is too high": func(img *state.Image) { img.Authors[0].State.Seen++ },
+		"a refusal is missing":         func(img *state.Image) { img.Authors[1].Refused = nil },
+		"a pact is missing":            func(img *state.Image) { img.Pacts = nil },
+		"a pact is duplicated":         func(img *state.Image) { img.Pacts = append(img.Pacts, img.Pacts[0]) },
+		"a pact has the wrong name":    func(img *state.Image) { img.Pacts[0].Pact = "other" },
+		"a pact is not recorded":       func(img *state.Image) { img.Meta.Pacts = nil },
+		"an offset is wrong": func(img *state.Image) {
 			last := *img.Registers[len(img.Registers)-1]
 			last.Offset++
 			img.Registers[len(img.Registers)-1] = &last
@@ -54,13 +53,13 @@ func TestCheckSnapshot(t *testing.T) {
 		if _, err := CheckSnapshot(bytes.NewReader(b.Bytes())); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: %v", name, err)
 		}
-		if _, err := restored(b.Bytes()); !errors.Is(err, ErrDamaged) {
+		if _, err := restoreState(b.Bytes()); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: restored: %v", name, err)
 		}
 	}
 }
 
-func TestCheckSnapshotOfTheFuture(t *testing.T) {
+func TestCheckSnapshotRefusesNewerPact(t *testing.T) {
 	h := newHub(t)
 	img := h.Image()
 	img.Pacts[0].Document = bytes.Clone(img.Pacts[0].Document)
@@ -83,6 +82,6 @@ func TestSnapshotMeta(t *testing.T) {
 		t.Fatalf("%+v, %v", meta, err)
 	}
 	if _, err := SnapshotMeta(bytes.NewReader(b[:40])); !errors.Is(err, ErrDamaged) {
-		t.Errorf("cut off: %v", err)
+		t.Errorf("truncated: %v", err)
 	}
 }

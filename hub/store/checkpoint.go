@@ -11,69 +11,67 @@ import (
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
-// Checkpoint makes changes durable. Their rows carry a timestamp above every
-// other and are invisible until the meta row, written and synced last, says that
-// all of them are there. After an error nothing is written any more, and the
-// caller must stop: the changes are lost to this process, and a restart replays
-// the log from the checkpoint before.
+// Checkpoint makes c durable, atomically. Its rows get a new Badger timestamp and stay invisible
+// until the meta row is written last. After an error the store refuses all writes and the caller
+// must stop; a restart replays the log from the previous checkpoint.
 func (s *Store) Checkpoint(c *state.Changes) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.usable(); err != nil {
+	if err := s.checkWritable(); err != nil {
 		return err
 	}
 	if c.Meta.Index <= s.index.Load() {
-		return nil // nothing was applied since
+		return nil // nothing was applied since the last checkpoint
 	}
 	if err := s.checkpoint(c); err != nil {
-		s.poison = fmt.Errorf("hub store: checkpoint: %w", err)
-		return s.poison
+		s.writeErr = fmt.Errorf("hub store: checkpoint: %w", err)
+		return s.writeErr
 	}
 	return nil
 }
 
 func (s *Store) checkpoint(c *state.Changes) error {
-	if err := s.look(); err != nil {
+	if err := s.prepareCheckpoint(); err != nil {
 		return err
 	}
-	w := &writer{
-		db: s.db, files: s.files, from: s.ts, at: max(c.Meta.Index, s.newest+1), pages: s.pages, leftovers: s.leftovers,
-		kept: s.kept, keptBefore: s.kept, fresh: s.fresh, verified: s.verified, pruned: s.pruned,
+	w := &checkpointWriter{
+		db: s.db, files: s.files, prevTS: s.ts, ts: max(c.Meta.Index, s.newestTS+1), pages: s.pages, leftovers: s.leftovers,
+		history: s.history, prevHistory: s.history, unverified: s.unverified, verifiedTS: s.verifiedTS, pruneCursor: s.pruneCursor,
 	}
-	if err := w.write(stateDir(s.dir, s.number), c, s.old); err != nil {
+	if err := w.write(stateDir(s.dir, s.generation), c, s.old); err != nil {
 		return err
 	}
-	if err := writeCurrent(s.dir, current{s.number, c.Meta.Index}); err != nil {
+	if err := writeCurrent(s.dir, manifest{s.generation, c.Meta.Index}); err != nil {
 		return err
 	}
-	s.advance(c.Meta.Index, w.at)
-	s.newest, s.leftovers, s.old = w.at, nil, false
-	s.kept, s.fresh, s.pruned = w.kept, w.fresh, w.pruned
-	return s.sweep()
+	s.setCheckpoint(c.Meta.Index, w.ts)
+	s.newestTS, s.leftovers, s.old = w.ts, nil, false
+	s.history, s.unverified, s.pruneCursor = w.history, w.unverified, w.pruneCursor
+	return s.deleteUnusedFiles()
 }
 
-// look finds out, before the first checkpoint, what a crash left of one that did
-// not end, and which pages there are.
-func (s *Store) look() (err error) {
-	if s.newest == 0 {
-		s.newest, s.leftovers, err = leftovers(s.db, s.ts)
+// prepareCheckpoint, on first use, finds the rows of an interrupted checkpoint and builds the page
+// index.
+func (s *Store) prepareCheckpoint() (err error) {
+	if s.newestTS == 0 {
+		s.newestTS, s.leftovers, err = findLeftovers(s.db, s.ts)
 	}
 	if err == nil && s.pages == nil {
-		s.pages = newPages()
+		s.pages = newPageIndex()
 		if s.ts > 0 && !s.old {
-			err = scanRows(s.db, s.ts, []byte{kindPage}, func(key, row []byte) error { return s.pages.row(key, row) })
+			err = scanRows(s.db, s.ts, []byte{kindPage}, func(key, row []byte) error { return s.pages.addRow(key, row) })
 		}
 	}
 	return err
 }
 
-// leftovers returns the newest timestamp in the database, and the keys of rows
-// that are newer than its newest checkpoint.
-func leftovers(db *badger.DB, checkpoint uint64) (newest uint64, keys map[string]struct{}, err error) {
-	defer rescue(&err)
-	txn := db.NewTransactionAt(newestIndex, false)
+// findLeftovers returns the highest timestamp in the database, and the keys written after the given
+// checkpoint timestamp.
+func findLeftovers(db *badger.DB, checkpoint uint64) (newest uint64, keys map[string]struct{}, err error) {
+	defer recoverDamage(&err)
+	txn := db.NewTransactionAt(latestTS, false)
 	defer txn.Discard()
-	it := txn.NewIterator(badger.IteratorOptions{AllVersions: true}) // removals too
+	it := txn.NewIterator(badger.IteratorOptions{AllVersions: true}) // includes deletions
 	defer it.Close()
 	newest, keys = checkpoint, map[string]struct{}{}
 	for it.Rewind(); it.Valid(); it.Next() {
@@ -85,30 +83,29 @@ func leftovers(db *badger.DB, checkpoint uint64) (newest uint64, keys map[string
 	return newest, keys, nil
 }
 
-// writer writes one checkpoint.
-type writer struct {
-	db        *badger.DB
-	files     *pageFiles
-	from, at  uint64 // timestamps of the checkpoint before and of this one
-	pages     *pages
-	leftovers map[string]struct{} // not yet put right
-	batch     *badger.WriteBatch
+// checkpointWriter writes one checkpoint. Fields that are not described are copies of Store's.
+type checkpointWriter struct {
+	db         *badger.DB
+	files      *pageFiles
+	prevTS, ts uint64 // timestamps of the previous checkpoint and of this one
+	pages      *pageIndex
+	leftovers  map[string]struct{} // keys still to be reverted
+	batch      *badger.WriteBatch
 
-	kept, keptBefore pageSum // the history, now and in the checkpoint before
-	fresh            pageSum // what joined it behind the timestamp verified
-	verified         uint64
-	pruned           []byte // where pruning goes on
+	history, prevHistory rowSum
+	unverified           rowSum
+	verifiedTS           uint64
+	pruneCursor          []byte
 }
 
-// write makes changes durable. The directory is synced before the meta row, so
-// that no file of the rows can be missing when that is there, and after it. old
-// says that the checkpoint before has a row for each register.
-func (w *writer) write(dir string, c *state.Changes, old bool) error {
+// write makes c durable. It syncs the directory before the meta row, so that the meta row never
+// refers to a missing file, and again after it.
+func (w *checkpointWriter) write(dir string, c *state.Changes, old bool) error {
 	w.begin()
 	defer w.batch.Cancel()
-	err := w.rows(c)
+	err := w.writeRows(c)
 	if err == nil {
-		err = w.tidy()
+		err = w.compactFiles()
 	}
 	if err == nil {
 		err = w.files.sync()
@@ -117,7 +114,7 @@ func (w *writer) write(dir string, c *state.Changes, old bool) error {
 		err = w.dropRegisters()
 	}
 	if err == nil {
-		err = w.putRight()
+		err = w.revertLeftovers()
 	}
 	if err == nil {
 		err = w.batch.Flush()
@@ -126,7 +123,7 @@ func (w *writer) write(dir string, c *state.Changes, old bool) error {
 		err = atomicfile.SyncDir(dir)
 	}
 	if err == nil {
-		err = w.meta(&c.Meta)
+		err = w.writeMeta(&c.Meta)
 	}
 	if err == nil {
 		err = atomicfile.SyncDir(dir)
@@ -134,45 +131,45 @@ func (w *writer) write(dir string, c *state.Changes, old bool) error {
 	return err
 }
 
-// begin begins the rows, unless somebody has.
-func (w *writer) begin() {
+// begin starts the write batch if necessary.
+func (w *checkpointWriter) begin() {
 	if w.batch == nil {
-		w.batch = w.db.NewWriteBatchAt(w.at)
+		w.batch = w.db.NewWriteBatchAt(w.ts)
 	}
 }
 
-// rows writes everything but the meta row, in as many transactions as it takes,
-// each of them synced.
-func (w *writer) rows(c *state.Changes) error {
+// writeRows writes everything except the meta row. Badger splits the batch into synced
+// transactions.
+func (w *checkpointWriter) writeRows(c *state.Changes) error {
 	if c.Membership != nil {
-		if err := w.set([]byte{kindRoster}, appendRoster(header(1024), c.Membership)); err != nil {
+		if err := w.set([]byte{kindMembership}, appendMembership(newRow(1024), c.Membership)); err != nil {
 			return err
 		}
 	}
 	for i := range c.Pacts {
 		row := &c.Pacts[i]
-		if err := w.set(pactKey(row.Pact), appendPact(header(256+len(row.Document)), row)); err != nil {
+		if err := w.set(pactKey(row.Pact), appendPact(newRow(256+len(row.Document)), row)); err != nil {
 			return err
 		}
 	}
 	for i := range c.Authors {
 		row := &c.Authors[i]
-		if err := w.set(authorKey(row), appendAuthor(header(256), row)); err != nil {
+		if err := w.set(authorKey(row), appendAuthor(newRow(256), row)); err != nil {
 			return err
 		}
 	}
 	for i := range c.Pages {
-		if err := w.page(c.Pages[i].PageKey, c.Pages[i].Data); err != nil {
+		if err := w.writePage(c.Pages[i].PageKey, c.Pages[i].Data); err != nil {
 			return err
 		}
 	}
 	for _, t := range c.Compactions {
-		data, err := readPage(w.db, w.files, t.PageKey, w.from)
+		data, err := readPage(w.db, w.files, t.PageKey, w.prevTS)
 		if err == nil {
 			data, err = t.Rewrite(data)
 		}
 		if err == nil {
-			err = w.page(t.PageKey, data)
+			err = w.writePage(t.PageKey, data)
 		}
 		if err != nil {
 			return fmt.Errorf("page %d of pact %s: %w", t.First, t.Pact, err)
@@ -184,45 +181,44 @@ func (w *writer) rows(c *state.Changes) error {
 			return err
 		}
 	}
-	return w.history(c)
+	return w.writeHistory(c)
 }
 
-func (w *writer) page(name table.PageKey, data []byte) error {
+func (w *checkpointWriter) writePage(name table.PageKey, data []byte) error {
 	key := pageKey(name)
 	at, err := w.files.add(key, data)
 	if err != nil {
 		return err
 	}
-	row := appendPlace(header(placeBytesMax), at)
+	row := appendPlace(newRow(placeBytesMax), at)
 	row[0] = pageFormat
 	if err := w.set(key, row); err != nil {
 		return err
 	}
-	w.pages.set(name, pageTerm(key, row), at)
+	w.pages.set(name, rowHash(key, row), at)
 	return nil
 }
 
-func (w *writer) set(key, row []byte) error {
+func (w *checkpointWriter) set(key, row []byte) error {
 	delete(w.leftovers, string(key))
-	return set(w.batch, key, row)
+	return setRow(w.batch, key, row)
 }
 
-func (w *writer) remove(key []byte) error {
+func (w *checkpointWriter) remove(key []byte) error {
 	delete(w.leftovers, string(key))
 	return w.batch.Delete(key)
 }
 
-// dropRegisters removes the rows of format 1, whose content the pages now have.
-func (w *writer) dropRegisters() error {
-	return scanRows(w.db, w.from, []byte{kindRegister}, func(key, _ []byte) error {
+func (w *checkpointWriter) dropRegisters() error {
+	return scanRows(w.db, w.prevTS, []byte{kindRegister}, func(key, _ []byte) error {
 		return w.remove(append([]byte(nil), key...))
 	})
 }
 
-// putRight makes rows that an unfinished checkpoint left what they were before
-// it: the log decides what registers hold, but not which page they are in.
-func (w *writer) putRight() error {
-	txn := w.db.NewTransactionAt(w.from, false)
+// revertLeftovers restores the rows that an interrupted checkpoint wrote and this one did not
+// overwrite. Replaying the log yields the same registers, but not necessarily in the same pages.
+func (w *checkpointWriter) revertLeftovers() error {
+	txn := w.db.NewTransactionAt(w.prevTS, false)
 	defer txn.Discard()
 	for key := range w.leftovers {
 		item, err := txn.Get([]byte(key))
@@ -234,8 +230,8 @@ func (w *writer) putRight() error {
 		case errors.Is(err, badger.ErrKeyNotFound):
 			err = w.batch.Delete([]byte(key))
 		case err == nil:
-			if key[0] == kindKept && item.Version() <= w.verified {
-				w.fresh.add(pageTerm([]byte(key), row))
+			if key[0] == kindHistory && item.Version() <= w.verifiedTS {
+				w.unverified.add(rowHash([]byte(key), row))
 			}
 			err = w.batch.Set([]byte(key), row)
 		}
@@ -246,34 +242,34 @@ func (w *writer) putRight() error {
 	return nil
 }
 
-func (w *writer) meta(m *state.Meta) error {
-	txn := w.db.NewTransactionAt(newestIndex, true)
+func (w *checkpointWriter) writeMeta(m *state.Meta) error {
+	txn := w.db.NewTransactionAt(latestTS, true)
 	defer txn.Discard()
-	row := appendMetaRow(header(256), m, w.pages.sum, w.kept)
+	row := appendMetaRow(newRow(256), m, w.pages.sum, w.history)
 	row[0] = pageFormat
-	if err := set(txn, []byte{kindMeta}, row); err != nil {
+	if err := setRow(txn, []byte{kindMeta}, row); err != nil {
 		return err
 	}
-	return txn.CommitAt(w.at, nil)
+	return txn.CommitAt(w.ts, nil)
 }
 
-// metaRow is the newest meta row; the zero one in a new database.
+// metaRow is a decoded meta row. It is zero in a new database.
 type metaRow struct {
 	state.Meta
-	pages pageSum
-	kept  pageSum
-	ts    uint64
-	old   bool // the checkpoint has a row for each register
+	pages   rowSum
+	history rowSum
+	ts      uint64
+	old     bool
 }
 
 func newestMeta(db *badger.DB) (m metaRow, err error) {
-	defer rescue(&err)
-	txn := db.NewTransactionAt(newestIndex, false)
+	defer recoverDamage(&err)
+	txn := db.NewTransactionAt(latestTS, false)
 	defer txn.Discard()
 	return metaOf(txn)
 }
 
-// metaOf reads the meta row that a transaction sees.
+// metaOf reads the meta row visible to txn.
 func metaOf(txn *badger.Txn) (m metaRow, err error) {
 	item, err := txn.Get([]byte{kindMeta})
 	if errors.Is(err, badger.ErrKeyNotFound) {
@@ -284,9 +280,9 @@ func metaOf(txn *badger.Txn) (m metaRow, err error) {
 	}
 	m.ts = item.Version()
 	err = item.Value(func(row []byte) error {
-		value, err := open(item.Key(), row)
+		value, err := openRow(item.Key(), row)
 		if err == nil {
-			m.Meta, m.pages, m.kept, err = readMetaRow(value)
+			m.Meta, m.pages, m.history, err = readMetaRow(value)
 			m.old = row[0] == 1
 		}
 		return err

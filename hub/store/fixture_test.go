@@ -16,22 +16,22 @@ const (
 	now   int64      = 1_800_000_000_000
 )
 
-// hub drives a Machine through entries that are always the same.
-type hub struct {
+// testHub applies deterministic entries to a Machine.
+type testHub struct {
 	*state.Machine
 	next map[crdt.Author]crdt.Seq
 	last map[crdt.Key]map[crdt.Author]crdt.OpID
 }
 
-func newHub(t testing.TB) *hub {
+func newHub(t testing.TB) *testHub {
 	t.Helper()
-	return found(t, state.New())
+	return bootstrap(t, state.New())
 }
 
-// found makes the hub's pact in an empty Machine.
-func found(t testing.TB, m *state.Machine) *hub {
+// bootstrap creates the hub and its pact in an empty Machine.
+func bootstrap(t testing.TB, m *state.Machine) *testHub {
 	t.Helper()
-	h := &hub{m, map[crdt.Author]crdt.Seq{}, map[crdt.Key]map[crdt.Author]crdt.OpID{}}
+	h := &testHub{m, map[crdt.Author]crdt.Seq{}, map[crdt.Key]map[crdt.Author]crdt.OpID{}}
 	p := &pact.Pact{
 		Name: "tickets", Version: 1, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
 		Deletes: []crdt.Site{"acme"}, Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
@@ -39,13 +39,13 @@ func found(t testing.TB, m *state.Machine) *hub {
 	res := h.apply(&command.Bootstrap{Hub: command.HubID{1}, Epoch: epoch}, &command.PutPact{Document: p.Encode()})
 	for _, c := range res.Commands {
 		if c.Reason != "" {
-			t.Fatalf("founding: %s", c.Reason)
+			t.Fatalf("bootstrap: %s", c.Reason)
 		}
 	}
 	return h
 }
 
-func (h *hub) apply(cs ...command.Command) state.Result {
+func (h *testHub) apply(cs ...command.Command) state.Result {
 	e := command.Entry{TimeMillis: now, MaxDriftMillis: 1000, Commands: cs}
 	done, err := h.Prepare(e)
 	if err != nil {
@@ -55,9 +55,9 @@ func (h *hub) apply(cs ...command.Command) state.Result {
 	return h.Apply(h.Index()+1, e)
 }
 
-// edit writes a title as site, on the site's own version before: two sites on
-// one record conflict.
-func (h *hub) edit(t testing.TB, site crdt.Site, record int, title string) {
+// edit writes a title based on the site's own previous version, so edits of one record by two sites
+// conflict.
+func (h *testHub) edit(t testing.TB, site crdt.Site, record int, title string) {
 	t.Helper()
 	a := crdt.Author{Site: site, Agent: "main", Incarnation: 1}
 	h.next[a]++
@@ -77,9 +77,8 @@ func (h *hub) edit(t testing.TB, site crdt.Site, record int, title string) {
 	}
 }
 
-// tell makes the hub know of nodes: one that told of itself, one that was
-// removed, one that a token is for.
-func (h *hub) tell(t testing.TB) {
+// addMembership adds an announced node, a removed node, an open join token and a redeemed one.
+func (h *testHub) addMembership(t testing.TB) {
 	t.Helper()
 	res := h.apply(
 		&command.Node{Action: command.NodeAdmit, Name: "n1"},
@@ -95,13 +94,13 @@ func (h *hub) tell(t testing.TB) {
 	)
 	for i, c := range res.Commands {
 		if c.Reason != "" {
-			t.Fatalf("command %d about nodes: %s", i, c.Reason)
+			t.Fatalf("membership command %d: %s", i, c.Reason)
 		}
 	}
 }
 
-// fill writes n records as acme, a conflict on each fifth, and one refusal.
-func (h *hub) fill(t testing.TB, from, n int) {
+// fill makes n edits as acme, a conflicting edit for every fifth, and one refused op.
+func (h *testHub) fill(t testing.TB, from, n int) {
 	t.Helper()
 	for i := from; i < from+n; i++ {
 		h.step(t, i)
@@ -112,8 +111,8 @@ func (h *hub) fill(t testing.TB, from, n int) {
 	h.apply(&command.Publish{Site: "globex", Agent: "main", Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{bad}})
 }
 
-// step writes one of 50 records, so that rows are overwritten.
-func (h *hub) step(t testing.TB, i int) {
+// step edits one of 50 records, so that registers get overwritten.
+func (h *testHub) step(t testing.TB, i int) {
 	t.Helper()
 	h.edit(t, "acme", i%50, fmt.Sprintf("acme %d", i))
 	if i%5 == 0 {

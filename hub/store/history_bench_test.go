@@ -10,7 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// historyBatches are ops that replace each other on 50 registers, 256 an entry.
+// historyBatches returns n entries of 256 ops that overwrite 50 registers.
 func historyBatches(n int) (out []command.Entry) {
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}
 	last := map[crdt.Key]crdt.OpID{}
@@ -33,8 +33,8 @@ func historyBatches(n int) (out []command.Entry) {
 	return out
 }
 
-// BenchmarkHistory is what a history costs: Apply of 51,200 ops that replace each
-// other, and the checkpoint behind them.
+// BenchmarkHistory measures the cost of history for applying 51,200 ops, for their checkpoint, and
+// for AsOf.
 func BenchmarkHistory(b *testing.B) {
 	const batches = 200
 	entries := historyBatches(batches)
@@ -42,11 +42,11 @@ func BenchmarkHistory(b *testing.B) {
 		b.Run(fmt.Sprintf("apply/days=%d", days), func(b *testing.B) {
 			for range b.N {
 				b.StopTimer()
-				a := newAnnals(b, days)
+				h := newHistoryNode(b, days)
 				b.StartTimer()
-				a.run(entries)
+				h.run(entries)
 				b.StopTimer()
-				if err := a.store.Close(); err != nil {
+				if err := h.store.Close(); err != nil {
 					b.Fatal(err)
 				}
 				b.StartTimer()
@@ -56,15 +56,15 @@ func BenchmarkHistory(b *testing.B) {
 		b.Run(fmt.Sprintf("checkpoint/days=%d", days), func(b *testing.B) {
 			for range b.N {
 				b.StopTimer()
-				a := newAnnals(b, days)
-				a.run(entries)
-				c := a.TakeChanges()
+				h := newHistoryNode(b, days)
+				h.run(entries)
+				c := h.TakeChanges()
 				b.StartTimer()
-				if err := a.store.Checkpoint(c); err != nil {
+				if err := h.store.Checkpoint(c); err != nil {
 					b.Fatal(err)
 				}
 				b.StopTimer()
-				if err := a.store.Close(); err != nil {
+				if err := h.store.Close(); err != nil {
 					b.Fatal(err)
 				}
 				b.StartTimer()
@@ -72,24 +72,24 @@ func BenchmarkHistory(b *testing.B) {
 		})
 	}
 	b.Run("asof", func(b *testing.B) {
-		a := newAnnals(b, 30)
-		a.run(entries)
-		a.checkpoint()
+		h := newHistoryNode(b, 30)
+		h.run(entries)
+		h.checkpoint()
 		b.ResetTimer()
 		for i := range b.N {
 			at := state.AsOfQuery{
 				Pact: "tickets", Type: "ticket", Record: record(i % 50), Field: "title",
 				Millis: now + 10_000 + int64(i%40_000), Limit: 1, MaxBytes: 1 << 20,
 			}
-			if got, err := a.AsOf(at); err != nil || len(got.Versions) != 1 {
+			if got, err := h.AsOf(at); err != nil || len(got.Versions) != 1 {
 				b.Fatalf("%+v, %v", got, err)
 			}
 		}
 	})
 }
 
-func (a *annals) run(entries []command.Entry) {
+func (h *historyNode) run(entries []command.Entry) {
 	for _, e := range entries {
-		a.replay(a.Index()+1, e)
+		h.replay(h.Index()+1, e)
 	}
 }

@@ -15,17 +15,16 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-func prunesLittle(t testing.TB) {
-	was := pruneMin
-	pruneMin = 7
-	t.Cleanup(func() { pruneMin = was })
+func limitPruning(t testing.TB) {
+	before := minPruneRows
+	minPruneRows = 7
+	t.Cleanup(func() { minPruneRows = before })
 }
 
-// TestHistoryTwin: whatever was written, checkpointed, crashed over, pruned,
-// moved, ended and begun again, every time within the retention is answered as the
-// list of all versions answers it, and the sum of the history is that of its rows.
-func TestHistoryTwin(t *testing.T) {
-	prunesLittle(t)
+// After any mix of edits, checkpoints, crashes, restores, and disabling and enabling history,
+// queries within the retention match the model.
+func TestHistoryMatchesModel(t *testing.T) {
+	limitPruning(t)
 	seeds := uint64(6)
 	if testing.Short() {
 		seeds = 1
@@ -33,234 +32,228 @@ func TestHistoryTwin(t *testing.T) {
 	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			a := newAnnals(t, 2)
+			h := newHistoryNode(t, 2)
 			clock, version := now, uint32(1)
 			for range 200 {
 				switch n := r.IntN(42); {
 				case n < 30:
 					clock += r.Int64N(state.DayMillis / 4)
 					back := r.Int64N(3) * state.DayMillis / 5 // another leader's clock may be behind
-					a.edit(max(clock-back, a.since), []crdt.Site{"acme", "globex"}[r.IntN(2)], r.IntN(5), r.IntN(3) == 0)
+					h.edit(max(clock-back, h.since), []crdt.Site{"acme", "globex"}[r.IntN(2)], r.IntN(5), r.IntN(3) == 0)
 				case n < 36:
-					a.checkpoint()
+					h.checkpoint()
 				case n < 38:
-					a.crash()
+					h.crash()
 				case n < 39:
-					a.move()
+					h.restoreFromSnapshot()
 				case n < 40:
-					clock += 3 * state.DayMillis // all but what is current is older than the retention
-					a.edit(clock, "acme", r.IntN(5), false)
+					clock += 3 * state.DayMillis // expires all but the current versions
+					h.edit(clock, "acme", r.IntN(5), false)
 				case n < 41:
 					version++
-					if a.none {
-						a.begin(clock, version, 2)
+					if h.disabled {
+						h.enableHistory(clock, version, 2)
 					} else {
-						a.end(clock, version)
+						h.disableHistory(clock, version)
 					}
-				case !a.none:
-					a.answers(r)
+				case !h.disabled:
+					h.checkQueries(r)
 				}
 			}
-			if a.none {
-				a.begin(clock, version+1, 2)
+			if h.disabled {
+				h.enableHistory(clock, version+1, 2)
 			}
-			a.answers(r)
-			a.scrub()
+			h.checkQueries(r)
+			h.scrub()
 		})
 	}
 }
 
-// answers asks for times that may be asked for, the oldest of them too.
-func (a *annals) answers(r *rand.Rand) {
-	a.t.Helper()
-	horizon := max(a.since, a.clock-2*state.DayMillis)
+// checkQueries checks random times within the retention, and its oldest time.
+func (h *historyNode) checkQueries(r *rand.Rand) {
+	h.t.Helper()
+	horizon := max(h.since, h.clock-2*state.DayMillis)
 	for range 3 {
-		a.compare(horizon + r.Int64N(a.clock-horizon+1))
+		h.checkAsOf(horizon + r.Int64N(h.clock-horizon+1))
 	}
-	a.compare(horizon)
-	a.timelines(horizon)
+	h.checkAsOf(horizon)
+	h.checkHistory(horizon)
 }
 
-// TestHistoryBeginsAgain: what an ended history leaves is no predecessor in
-// the next one: a pass that drops it does not drop it again for its successor.
-func TestHistoryBeginsAgain(t *testing.T) {
-	prunesLittle(t)
-	a := newAnnals(t, 2)
+// Pruning must not delete a row of a disabled history a second time when it reaches the row's
+// successor in the new history.
+func TestReenabledHistoryIsPrunedOnce(t *testing.T) {
+	limitPruning(t)
+	h := newHistoryNode(t, 2)
 	for i := range 50 {
-		a.edit(now+int64(i), "acme", i%5, false)
+		h.edit(now+int64(i), "acme", i%5, false)
 	}
-	a.checkpoint()
-	a.end(now+100, 2)
-	a.begin(now+101, 3, 2)
+	h.checkpoint()
+	h.disableHistory(now+100, 2)
+	h.enableHistory(now+101, 3, 2)
 	for i := range 5 {
-		a.edit(now+102, "acme", i, false)
+		h.edit(now+102, "acme", i, false)
 	}
-	a.checkpoint() // prunes a piece of the 50
+	h.checkpoint() // prunes some of the 50
 	later := now + 30*state.DayMillis
 	for range 20 {
-		a.edit(later, "acme", 9, false)
-		a.checkpoint()
+		h.edit(later, "acme", 9, false)
+		h.checkpoint()
 	}
-	if n := a.rows(); n != 5+20 {
+	if n := h.historyRows(); n != 5+20 {
 		t.Fatalf("%d rows, want one of each of 5 registers and 20 of the last", n)
 	}
-	a.scrub()
-	a.compare(later)
+	h.scrub()
+	h.checkAsOf(later)
 }
 
-func (a *annals) scrub() {
-	a.t.Helper()
-	c, err := a.store.BeginScrub()
+func (h *historyNode) scrub() {
+	h.t.Helper()
+	c, err := h.store.BeginScrub()
 	if err != nil {
-		a.t.Fatal(err)
+		h.t.Fatal(err)
 	}
 	defer c.End()
 	for done := false; !done; {
 		if _, _, done, err = c.Step(1 << 12); err != nil {
-			a.t.Fatal(err)
+			h.t.Fatal(err)
 		}
 	}
 }
 
-// rows counts rows of history.
-func (a *annals) rows() (n int) {
-	a.t.Helper()
-	err := scanRows(a.store.db, a.store.ts, []byte{kindKept}, func(_, _ []byte) error { n++; return nil })
+func (h *historyNode) historyRows() (n int) {
+	h.t.Helper()
+	err := scanRows(h.store.db, h.store.ts, []byte{kindHistory}, func(_, _ []byte) error { n++; return nil })
 	if err != nil {
-		a.t.Fatal(err)
+		h.t.Fatal(err)
 	}
 	return n
 }
 
-// TestHistoryRetention: as the leaders' clock advances versions go, but of each
-// register the one that was current at the horizon stays, however old it is.
+// Old versions are pruned as the leader's clock advances, but each register keeps the version that
+// was current at the start of the retention.
 func TestHistoryRetention(t *testing.T) {
-	prunesLittle(t)
-	a := newAnnals(t, 2)
+	limitPruning(t)
+	h := newHistoryNode(t, 2)
 	for i := range 50 {
-		a.edit(now+int64(i), "acme", i%5, false)
+		h.edit(now+int64(i), "acme", i%5, false)
 	}
-	a.checkpoint()
-	if n := a.rows(); n != 50 {
+	h.checkpoint()
+	if n := h.historyRows(); n != 50 {
 		t.Fatalf("%d rows, want 50", n)
 	}
 	later := now + 30*state.DayMillis
-	a.edit(later, "acme", 9, false)
-	for range 20 { // each prunes a bounded piece
-		a.edit(later, "acme", 9, false)
-		a.checkpoint()
+	h.edit(later, "acme", 9, false)
+	for range 20 { // each checkpoint prunes a few rows
+		h.edit(later, "acme", 9, false)
+		h.checkpoint()
 	}
-	if n := a.rows(); n != 5+21 {
+	if n := h.historyRows(); n != 5+21 {
 		t.Fatalf("%d rows, want the newest of each of 5 registers and 21 of the last", n)
 	}
-	a.compare(later - 2*state.DayMillis)
-	_, err := a.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(1), Millis: later - 2*state.DayMillis - 1})
+	h.checkAsOf(later - 2*state.DayMillis)
+	_, err := h.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(1), Millis: later - 2*state.DayMillis - 1})
 	if !errors.Is(err, state.ErrBeforeHistory) {
 		t.Fatalf("before the retention: %v", err)
 	}
 }
 
-// TestHistoryNone: a pact that keeps none has no row, and the store and snapshots
-// stay readable for a program without history.
-func TestHistoryNone(t *testing.T) {
+func TestDisabledHistoryStoresNothing(t *testing.T) {
 	for _, days := range []int{0, pact.HistoryNone} {
-		a := newAnnals(t, days)
+		h := newHistoryNode(t, days)
 		for i := range 20 {
-			a.edit(now+int64(i), "acme", i%2, i%3 == 0)
+			h.edit(now+int64(i), "acme", i%2, i%3 == 0)
 		}
-		a.checkpoint()
-		meta, err := newestMeta(a.store.db)
-		if err != nil || a.rows() != 0 || meta.kept != (pageSum{}) || meta.ClockMillis != 0 {
-			t.Fatalf("%d rows, meta %+v, %v", a.rows(), meta, err)
+		h.checkpoint()
+		meta, err := newestMeta(h.store.db)
+		if err != nil || h.historyRows() != 0 || meta.history != (rowSum{}) || meta.ClockMillis != 0 {
+			t.Fatalf("%d rows, meta %+v, %v", h.historyRows(), meta, err)
 		}
-		if b := snapshot(t, &hub{Machine: a.Machine}); b[len(snapshotMagic)] != 1 {
+		if b := snapshot(t, &testHub{Machine: h.Machine}); b[len(snapshotMagic)] != 1 {
 			t.Fatalf("snapshot of format %d", b[len(snapshotMagic)])
 		}
-		if _, err := a.History(state.HistoryQuery{Key: titleOf(0)}); !errors.Is(err, state.ErrNoHistory) {
-			t.Fatalf("history that is not kept: %v", err)
+		if _, err := h.History(state.HistoryQuery{Key: titleOf(0)}); !errors.Is(err, state.ErrNoHistory) {
+			t.Fatalf("History with history disabled: %v", err)
 		}
 	}
 }
 
-// TestHistoryBeginsAndEnds: what came before the history is known while it is
-// current, and said to be unknown afterwards; an ended history leaves no row and
-// never shows in a later one.
-func TestHistoryBeginsAndEnds(t *testing.T) {
-	prunesLittle(t)
-	a := newAnnals(t, 0)
-	a.edit(now+1, "acme", 0, false)
-	a.edit(now+2, "acme", 1, false)
-	a.agree(now+10, 2, 5)
-	a.edit(now+20, "acme", 1, false)
-	a.checkpoint()
-	ask := func(n int, millis int64) (state.AsOfPage, error) {
-		return a.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(n), Millis: millis, Limit: 10, MaxBytes: 1 << 20})
+// A version from before history was enabled is known while it is current, and reported as unknown
+// afterward. A disabled history is deleted, and never appears in a later one.
+func TestHistoryEnableAndDisable(t *testing.T) {
+	limitPruning(t)
+	h := newHistoryNode(t, 0)
+	h.edit(now+1, "acme", 0, false)
+	h.edit(now+2, "acme", 1, false)
+	h.putPact(now+10, 2, 5)
+	h.edit(now+20, "acme", 1, false)
+	h.checkpoint()
+	asOf := func(n int, millis int64) (state.AsOfPage, error) {
+		return h.AsOf(state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record(n), Millis: millis, Limit: 10, MaxBytes: 1 << 20})
 	}
-	if _, err := ask(0, now+9); !errors.Is(err, state.ErrBeforeHistory) {
+	if _, err := asOf(0, now+9); !errors.Is(err, state.ErrBeforeHistory) {
 		t.Fatalf("before the history: %v", err)
 	}
-	if got, err := ask(0, now+15); err != nil || len(got.Versions) != 1 || got.Versions[0].Offset != 1 || got.Versions[0].Millis != 0 {
+	if got, err := asOf(0, now+15); err != nil || len(got.Versions) != 1 || got.Versions[0].Offset != 1 || got.Versions[0].Millis != 0 {
 		t.Fatalf("an untouched register: %+v, %v", got, err)
 	}
-	if got, err := ask(1, now+15); err != nil || len(got.Versions) != 0 || !slices.Equal(got.Unknown, []crdt.Field{"title"}) {
-		t.Fatalf("a version that nobody kept: %+v, %v", got, err)
+	if got, err := asOf(1, now+15); err != nil || len(got.Versions) != 0 || !slices.Equal(got.Unknown, []crdt.Field{"title"}) {
+		t.Fatalf("a version from before the history: %+v, %v", got, err)
 	}
-	if got, err := ask(1, now+20); err != nil || len(got.Versions) != 1 || got.Versions[0].Offset != 3 {
+	if got, err := asOf(1, now+20); err != nil || len(got.Versions) != 1 || got.Versions[0].Offset != 3 {
 		t.Fatalf("a kept version: %+v, %v", got, err)
 	}
-	a.agree(now+30, 3, 0)
-	a.agree(now+40, 4, 5)
-	got, err := a.History(state.HistoryQuery{Key: titleOf(1), Limit: 10, MaxBytes: 1 << 20})
+	h.putPact(now+30, 3, 0)
+	h.putPact(now+40, 4, 5)
+	got, err := h.History(state.HistoryQuery{Key: titleOf(1), Limit: 10, MaxBytes: 1 << 20})
 	if err != nil || len(got.Versions) != 1 || got.Versions[0].Millis != 0 {
-		t.Fatalf("a history that ended shows: %+v, %v", got, err)
+		t.Fatalf("a disabled history is visible: %+v, %v", got, err)
 	}
-	a.agree(now+50, 5, pact.HistoryNone)
+	h.putPact(now+50, 5, pact.HistoryNone)
 	for range 3 {
-		a.edit(now+60, "acme", 1, false)
-		a.checkpoint()
+		h.edit(now+60, "acme", 1, false)
+		h.checkpoint()
 	}
-	if n := a.rows(); n != 0 {
+	if n := h.historyRows(); n != 0 {
 		t.Fatalf("%d rows of an ended history", n)
 	}
 }
 
-// TestHistoryRetentionGrows: more days do not bring back what one replica may have
-// pruned and another not.
-func TestHistoryRetentionGrows(t *testing.T) {
-	a := newAnnals(t, 1)
+// Raising history_days must not expose versions that some replicas may have pruned.
+func TestLongerRetentionDoesNotReviveVersions(t *testing.T) {
+	h := newHistoryNode(t, 1)
 	for i := range 10 {
-		a.edit(now+int64(i)*state.DayMillis, "acme", 0, false)
+		h.edit(now+int64(i)*state.DayMillis, "acme", 0, false)
 	}
 	last := now + 9*state.DayMillis
-	a.agree(last, 2, 30)
-	_, err := a.History(state.HistoryQuery{Key: titleOf(0), From: last - state.DayMillis - 1})
+	h.putPact(last, 2, 30)
+	_, err := h.History(state.HistoryQuery{Key: titleOf(0), From: last - state.DayMillis - 1})
 	if !errors.Is(err, state.ErrBeforeHistory) {
-		t.Fatalf("before what was kept: %v", err)
+		t.Fatalf("before the old retention: %v", err)
 	}
-	got, err := a.History(state.HistoryQuery{Key: titleOf(0), Limit: 10, MaxBytes: 1 << 20})
+	got, err := h.History(state.HistoryQuery{Key: titleOf(0), Limit: 10, MaxBytes: 1 << 20})
 	if err != nil || len(got.Versions) != 2 {
 		t.Fatalf("%d versions, %v, want the one at the horizon and the newest", len(got.Versions), err)
 	}
 }
 
-// TestHistoryOfReplicas: a replica that checkpoints and prunes at each entry, and
-// one that never does, answer alike.
-func TestHistoryOfReplicas(t *testing.T) {
-	prunesLittle(t)
-	a, b := newAnnals(t, 1), newAnnals(t, 1)
+// A replica that prunes after every entry returns the same history as one that never prunes.
+func TestHistoryIsIndependentOfPruning(t *testing.T) {
+	limitPruning(t)
+	h, b := newHistoryNode(t, 1), newHistoryNode(t, 1)
 	for i := range 80 {
 		clock := now + int64(i)*state.DayMillis/10
-		for _, x := range []*annals{a, b} {
+		for _, x := range []*historyNode{h, b} {
 			x.edit(clock, "acme", i%3, i%7 == 0)
 		}
-		a.checkpoint()
+		h.checkpoint()
 	}
-	if a.rows() >= 80 {
-		t.Fatalf("nothing was pruned: %d rows", a.rows())
+	if h.historyRows() >= 80 {
+		t.Fatalf("nothing was pruned: %d rows", h.historyRows())
 	}
-	for key := range a.twin {
+	for key := range h.model {
 		span := state.HistoryQuery{Key: key, Limit: 100, MaxBytes: 1 << 20}
-		x, errA := a.History(span)
+		x, errA := h.History(span)
 		y, errB := b.History(span)
 		if errA != nil || errB != nil || fmt.Sprint(x) != fmt.Sprint(y) {
 			t.Fatalf("%s: %v, %v\n%v\n%v", key, errA, errB, x, y)
@@ -268,41 +261,39 @@ func TestHistoryOfReplicas(t *testing.T) {
 	}
 }
 
-// TestHistoryDamage: a row that is missing, or that flipped, is found by the scrub
-// and before a snapshot spreads it; one that was never written, before the log is
-// cut.
+// Verify, a scrub and Stream each detect a missing, corrupt or misplaced history row.
 func TestHistoryDamage(t *testing.T) {
-	for name, harm := range map[string]func(txn *badger.Txn, key, row []byte) error{
+	for name, damage := range map[string]func(txn *badger.Txn, key, row []byte) error{
 		"missing": func(txn *badger.Txn, key, _ []byte) error { return txn.Delete(key) },
 		"flipped": func(txn *badger.Txn, key, row []byte) error { row[len(row)-1] ^= 1; return txn.Set(key, row) },
 		"moved": func(txn *badger.Txn, key, row []byte) error {
 			key[len(key)-1] ^= 0x40
-			return set(txn, key, row)
+			return setRow(txn, key, row)
 		},
 	} {
-		a := newAnnals(t, 2)
+		h := newHistoryNode(t, 2)
 		for i := range 10 {
-			a.edit(now+int64(i), "acme", 0, false)
+			h.edit(now+int64(i), "acme", 0, false)
 		}
-		c := a.TakeChanges()
-		if err := a.store.Checkpoint(c); err != nil {
+		c := h.TakeChanges()
+		if err := h.store.Checkpoint(c); err != nil {
 			t.Fatal(err)
 		}
-		a.MarkPersisted(c)
-		key := keptKey(&crdt.Key{Pact: "tickets", Type: "ticket", Record: record(0), Field: "title"}, 4)
-		txn := a.store.db.NewTransactionAt(a.store.ts, true)
+		h.MarkPersisted(c)
+		key := historyKey(&crdt.Key{Pact: "tickets", Type: "ticket", Record: record(0), Field: "title"}, 4)
+		txn := h.store.db.NewTransactionAt(h.store.ts, true)
 		item, err := txn.Get(key)
 		if err != nil {
 			t.Fatal(err)
 		}
 		row := must(item.ValueCopy(nil))
-		if err := errors.Join(harm(txn, bytes.Clone(key), row), txn.CommitAt(a.store.ts, nil)); err != nil {
+		if err := errors.Join(damage(txn, bytes.Clone(key), row), txn.CommitAt(h.store.ts, nil)); err != nil {
 			t.Fatal(err)
 		}
-		if err := a.store.Verify(); !errors.Is(err, ErrDamaged) {
+		if err := h.store.Verify(); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: verify: %v", name, err)
 		}
-		s, err := a.store.BeginScrub()
+		s, err := h.store.BeginScrub()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -311,36 +302,35 @@ func TestHistoryDamage(t *testing.T) {
 		}
 		s.End()
 		var b bytes.Buffer
-		if err := a.store.Stream(&b); !errors.Is(err, ErrDamaged) {
+		if err := h.store.Stream(&b); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: stream: %v", name, err)
 		}
 	}
 }
 
-// FuzzKept: no bytes make the reader of a row panic, and what it takes is written
-// as it was.
-func FuzzKept(f *testing.F) {
-	a := newAnnals(f, 2)
+// FuzzHistoryRow checks that decodeHistory never panics and accepts only valid versions.
+func FuzzHistoryRow(f *testing.F) {
+	h := newHistoryNode(f, 2)
 	for i := range 3 {
-		a.edit(now+int64(i), "acme", 0, false)
+		h.edit(now+int64(i), "acme", 0, false)
 	}
-	c := a.TakeChanges()
+	c := h.TakeChanges()
 	for i := range c.History {
 		_ = c.History[i].Each(func(message []byte) error { f.Add(bytes.Clone(message)); return nil })
 	}
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		v, key, err := readKept(b, nil)
+		v, key, err := decodeHistory(b, nil)
 		if err != nil {
 			if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewer) {
-				t.Fatalf("unnamed error: %v", err)
+				t.Fatalf("untyped error: %v", err)
 			}
 			return
 		}
 		if v.Offset == 0 || v.Replaced >= v.Offset || v.Millis < 0 {
-			t.Fatalf("taken: %+v", v)
+			t.Fatalf("accepted an invalid version: %+v", v)
 		}
-		if err := checkKept(key, b); err != nil {
+		if err := checkHistoryRow(key, b); err != nil {
 			t.Fatal(err)
 		}
 	})

@@ -12,14 +12,13 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// keptMax bounds the bytes of pages that a Machine keeps though they are stored:
-// subscribers that follow closely read what was written lately.
-const keptMax = 8 << 20
+// pageCacheBytes limits the stored pages that a state.Machine keeps in memory, for subscribers that
+// read recent writes.
+const pageCacheBytes = 8 << 20
 
-// LoadInto makes m the state of the newest checkpoint; the empty state before the
-// first. Its Source is source, which asks this store. Every row is checked, and all
-// of them are compared with the digests in the meta row. An error leaves m as it
-// was.
+// LoadInto replaces m with the newest checkpoint, or with the empty state if there is none. m then
+// reads pages through source, which must be backed by s. The data is checked against the digests in
+// the meta row. On error, m is unchanged.
 func (s *Store) LoadInto(m *state.Machine, source state.Source) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -34,7 +33,7 @@ func (s *Store) LoadInto(m *state.Machine, source state.Source) error {
 
 func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	if s.ts == 0 {
-		return m.Load(state.NewLoader(state.Meta{}), source, keptMax)
+		return m.Load(state.NewLoader(state.Meta{}), source, pageCacheBytes)
 	}
 	meta, err := newestMeta(s.db)
 	if err != nil {
@@ -45,7 +44,7 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 		return err
 	}
 	if meta.old {
-		return m.RestoreFrom(img, source, keptMax)
+		return m.RestoreFrom(img, source, pageCacheBytes)
 	}
 	l, err := state.NewImageLoader(img)
 	if err != nil {
@@ -53,10 +52,10 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	}
 	found, err := loadPages(s.db, s.files, s.ts, l)
 	if err == nil && found.sum != meta.pages {
-		err = fmt.Errorf("%w: pages are missing, left over or of another time", ErrDamaged)
+		err = fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
 	}
 	if err == nil {
-		err = m.Load(l, source, keptMax)
+		err = m.Load(l, source, pageCacheBytes)
 	}
 	if err != nil {
 		return err
@@ -65,16 +64,16 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	return nil
 }
 
-// loadRows reads everything but pages, as an image.
+// loadRows reads the membership, the pacts and the authors.
 func loadRows(db *badger.DB, ts uint64, meta *state.Meta) (*state.Image, error) {
 	img, names := &state.Image{}, newInterner()
-	for _, kind := range []byte{kindRoster, kindPact, kindAuthor, kindRegister} {
+	for _, kind := range []byte{kindMembership, kindPact, kindAuthor, kindRegister} {
 		err := scanRows(db, ts, []byte{kind}, func(key, row []byte) error {
-			value, err := open(key, row)
+			value, err := openRow(key, row)
 			if err != nil {
 				return err
 			}
-			return add(img, kind, value, names)
+			return decodeRow(img, kind, value, names)
 		})
 		if err != nil {
 			return nil, err
@@ -84,21 +83,21 @@ func loadRows(db *badger.DB, ts uint64, meta *state.Meta) (*state.Image, error) 
 	return img, nil
 }
 
-// loading is a page on its way into a Loader.
-type loading struct {
+// pageJob carries one page through orderedPipeline.
+type pageJob struct {
 	key, row []byte
 	ts       uint64 // of the row
 	name     table.PageKey
-	at       place
+	loc      pageLocation
 	data     []byte
-	memory   []byte            // for data, unless that is in the row
-	contents state.DecodedPage // of data
+	buf      []byte // reused for data
+	contents state.DecodedPage
 	err      error
 }
 
-// read does what needs no other page.
-func (p *loading) read(files *pageFiles) {
-	if p.at, _, p.err = placeOf(p.key, p.row); p.err != nil {
+// decode reads and decodes the page.
+func (p *pageJob) decode(files *pageFiles) {
+	if p.loc, _, p.err = placeOf(p.key, p.row); p.err != nil {
 		return
 	}
 	if p.fetch(files); p.err == nil {
@@ -106,49 +105,49 @@ func (p *loading) read(files *pageFiles) {
 	}
 }
 
-// fetch reads the page that the row names.
-func (p *loading) fetch(files *pageFiles) {
-	if p.data, p.err = pageOf(files, p.key, p.row, p.memory); p.err == nil && p.row[0] >= pageFormat {
-		p.memory = p.data
+// fetch reads the page that the row points to.
+func (p *pageJob) fetch(files *pageFiles) {
+	if p.data, p.err = pageOf(files, p.key, p.row, p.buf); p.err == nil && p.row[0] >= pageFormat {
+		p.buf = p.data
 	}
 }
 
-// eachPage hands every page of the checkpoint at ts to take, in order, after read has
-// seen it, which does so for several pages at once.
-func eachPage(db *badger.DB, ts uint64, read func(*loading), take func(*loading) error) error {
-	return inOrder(func(hand func(func(*loading)) error) error {
+// eachPage passes every page of the checkpoint at ts to read, in parallel, and then to consume, in
+// key order.
+func eachPage(db *badger.DB, ts uint64, read func(*pageJob), consume func(*pageJob) error) error {
+	return orderedPipeline(func(submit func(func(*pageJob)) error) error {
 		return scanItems(db, ts, []byte{kindPage}, func(item *badger.Item, row []byte) error {
-			return hand(func(p *loading) {
+			return submit(func(p *pageJob) {
 				p.key, p.row, p.ts = append(p.key[:0], item.Key()...), append(p.row[:0], row...), item.Version()
 			})
 		})
-	}, read, take)
+	}, read, consume)
 }
 
-// loadPages reads every page into l. Checksums and digests, which are most of
-// the work, are made for several pages at once.
-func loadPages(db *badger.DB, files *pageFiles, ts uint64, l *state.Loader) (*pages, error) {
-	found := newPages()
-	err := eachPage(db, ts, func(p *loading) { p.read(files) }, func(p *loading) error { return p.into(l, found) })
+// loadPages adds every page to l. Checksums and digests, which dominate the cost, are computed in
+// parallel.
+func loadPages(db *badger.DB, files *pageFiles, ts uint64, l *state.Loader) (*pageIndex, error) {
+	found := newPageIndex()
+	err := eachPage(db, ts, func(p *pageJob) { p.decode(files) }, func(p *pageJob) error { return p.addTo(l, found) })
 	return found, err
 }
 
-func (p *loading) into(l *state.Loader, found *pages) error {
-	name, ok := pageName(p.key)
+func (p *pageJob) addTo(l *state.Loader, found *pageIndex) error {
+	name, ok := parsePageKey(p.key)
 	switch {
 	case p.err != nil:
 		return p.err
 	case !ok:
-		return fmt.Errorf("%w: a page's key is malformed", ErrDamaged)
+		return fmt.Errorf("%w: malformed page key", ErrDamaged)
 	}
-	found.set(name, pageTerm(p.key, p.row), p.at)
+	found.set(name, rowHash(p.key, p.row), p.loc)
 	return l.AddPage(name, &p.contents)
 }
 
-// Load reads the newest complete checkpoint as an image, checked like LoadInto;
-// before the first checkpoint it is the zero image.
+// Load returns the newest checkpoint as an image, with the checks of LoadInto. Without a checkpoint
+// it returns the zero image.
 func (s *Store) Load() (*state.Image, error) {
-	f, err := s.freeze()
+	f, err := s.openSnapshot()
 	if err != nil {
 		return nil, err
 	}
@@ -159,20 +158,19 @@ func (s *Store) Load() (*state.Image, error) {
 	return f.Image()
 }
 
-// Stream writes the newest complete checkpoint as a snapshot, checked like
-// LoadInto before the first byte: damage must not spread.
+// Stream writes the newest checkpoint as a snapshot. It runs the checks of LoadInto before it
+// writes anything, so that damage does not spread.
 func (s *Store) Stream(w io.Writer) error {
-	f, err := s.freeze()
+	f, err := s.openSnapshot()
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	return WriteFrozen(w, f)
+	return StreamSnapshot(w, f)
 }
 
-// freeze loads the newest checkpoint, but for its pages, which stay until the
-// state is closed.
-func (s *Store) freeze() (*state.Snapshot, error) {
+// openSnapshot loads the newest checkpoint, and pins its pages until the result is closed.
+func (s *Store) openSnapshot() (*state.Snapshot, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {
@@ -185,11 +183,9 @@ func (s *Store) freeze() (*state.Snapshot, error) {
 	return m.Snapshot(), nil
 }
 
-// Verify reads the newest checkpoint back from disk and reports what Load would
-// of its rows: nil, or why the log must not be truncated below it. It compares that
-// these are the pages, and reads back those that were written since it was called
-// last: what is in them was compared with the digests when they were made, and older
-// ones are the scrub's.
+// Verify reads the newest checkpoint back from disk. If it fails, the log must not be truncated. It
+// checks the rows against the meta row, but reads only the pages and history written since its last
+// call; scrubs cover older ones.
 func (s *Store) Verify() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -227,27 +223,27 @@ func (s *Store) verify() error {
 }
 
 func (s *Store) verifyPages(meta *metaRow) error {
-	found := newPages()
-	err := eachPage(s.db, s.ts, func(p *loading) {
-		if p.err = nil; p.ts > s.verified {
+	found := newPageIndex()
+	err := eachPage(s.db, s.ts, func(p *pageJob) {
+		if p.err = nil; p.ts > s.verifiedTS {
 			p.fetch(s.files)
 		}
-	}, func(p *loading) error {
+	}, func(p *pageJob) error {
 		if p.err != nil {
 			return p.err
 		}
-		return found.row(p.key, p.row)
+		return found.addRow(p.key, p.row)
 	})
 	if err == nil && found.sum != meta.pages {
-		err = fmt.Errorf("%w: pages are missing, left over or of another time", ErrDamaged)
+		err = fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
 	}
 	return err
 }
 
-// compareRows compares everything but registers with the digests in Meta.
+// compareRows checks pacts and authors, but not registers, against the digests in img.Meta.
 func compareRows(img *state.Image) error {
-	t := &tally{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
-	if err := t.image(img); err != nil {
+	t := &summarizer{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
+	if err := t.addImage(img); err != nil {
 		return err
 	}
 	t.Meta = img.Meta
@@ -259,15 +255,15 @@ func compareRows(img *state.Image) error {
 	return t.compare()
 }
 
-// add reads one row, or one record of a snapshot, into img.
-func add(img *state.Image, kind byte, value []byte, names *interner) error {
+// decodeRow adds the value of a row or snapshot record to img.
+func decodeRow(img *state.Image, kind byte, value []byte, names *interner) error {
 	switch kind {
 	case kindMeta:
 		meta, err := readMeta(value)
 		img.Meta = meta
 		return err
-	case kindRoster:
-		roster, err := readRoster(value)
+	case kindMembership:
+		roster, err := readMembership(value)
 		img.Membership = roster
 		return err
 	case kindPact:
@@ -283,5 +279,5 @@ func add(img *state.Image, kind byte, value []byte, names *interner) error {
 		img.Registers = append(img.Registers, s)
 		return err
 	}
-	return fmt.Errorf("%w: kind of row %q", ErrNewer, kind)
+	return fmt.Errorf("%w: unknown row kind %q", ErrNewer, kind)
 }

@@ -52,28 +52,28 @@ func (f *steadyFile) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// place is where a page stands.
-type place struct {
+// pageLocation is where a page stands.
+type pageLocation struct {
 	file uint64
 	at   int64
 	size int
 	sum  uint32 // CRC32C of the page's key and bytes
 }
 
-func appendPlace(b []byte, p place) []byte {
+func appendPlace(b []byte, p pageLocation) []byte {
 	b = codec.AppendUvarint(b, p.file)
 	b = codec.AppendUvarint(b, uint64(p.at))
 	b = codec.AppendUvarint(b, uint64(p.size))
 	return binary.BigEndian.AppendUint32(b, p.sum)
 }
 
-func readPlace(b []byte) (place, error) {
+func readPlace(b []byte) (pageLocation, error) {
 	r := codec.NewReader(b)
 	file, at, size, sum := r.Uvarint(math.MaxUint64), r.Uvarint(math.MaxInt64), r.Uvarint(pageBytesMax), r.Take(4)
 	if !r.Done() || file == 0 || at < uint64(pageHeaderBytes) {
-		return place{}, fmt.Errorf("%w: a page's place is malformed", ErrDamaged)
+		return pageLocation{}, fmt.Errorf("%w: a page's place is malformed", ErrDamaged)
 	}
-	return place{file: file, at: int64(at), size: int(size), sum: binary.BigEndian.Uint32(sum)}, nil
+	return pageLocation{file: file, at: int64(at), size: int(size), sum: binary.BigEndian.Uint32(sum)}, nil
 }
 
 // pageBytesMax bounds one page: it ends with the version that fills it.
@@ -139,13 +139,13 @@ func (p *pageFiles) path(n uint64) string { return filepath.Join(p.dir, pageFile
 
 // add writes a page, which is on stable storage after sync. Its key is part of its
 // checksum: a page in another one's place is found.
-func (p *pageFiles) add(key, data []byte) (place, error) {
+func (p *pageFiles) add(key, data []byte) (pageLocation, error) {
 	if p.out == nil || p.size >= pageFileBytes {
 		if err := p.begin(); err != nil {
-			return place{}, err
+			return pageLocation{}, err
 		}
 	}
-	at := place{file: p.number, at: p.size, size: len(data), sum: codec.Checksum(key, data)}
+	at := pageLocation{file: p.number, at: p.size, size: len(data), sum: codec.Checksum(key, data)}
 	n, err := p.buf.Write(data)
 	p.size += int64(n)
 	p.added += int64(n)
@@ -193,7 +193,7 @@ func (p *pageFiles) sync() error {
 
 // read returns a page, checked against its place, in memory if that is large enough.
 // An error wraps ErrDamaged, or fs.ErrNotExist if the file is gone.
-func (p *pageFiles) read(key []byte, at place, memory []byte) ([]byte, error) {
+func (p *pageFiles) read(key []byte, at pageLocation, memory []byte) ([]byte, error) {
 	f, release, err := p.file(at.file)
 	if err != nil {
 		return nil, err
@@ -248,7 +248,7 @@ func openPageFile(path string) (*os.File, error) {
 	case err != nil || string(head[:len(pageMagic)]) != pageMagic:
 		err = fmt.Errorf("%w: page file %s does not begin like one", ErrDamaged, path)
 	case head[len(pageMagic)] > pageFileFormat:
-		err = fmt.Errorf("%w: page file %s has format %d, known up to %d", ErrNewer, path, head[len(pageMagic)], pageFileFormat)
+		err = fmt.Errorf("%w: page file %s has format %d, but this version supports %d", ErrNewer, path, head[len(pageMagic)], pageFileFormat)
 	default:
 		return f, nil
 	}

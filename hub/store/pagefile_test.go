@@ -12,17 +12,16 @@ import (
 	"testing"
 )
 
-// smallFiles makes files of pages end early, and moves much, so that little data
-// does what much does.
-func smallFiles(t testing.TB) {
-	size, least := pageFileBytes, tidyMin
-	pageFileBytes, tidyMin = 40<<10, 4<<10
-	t.Cleanup(func() { pageFileBytes, tidyMin = size, least })
+// useSmallPageFiles lowers the file size and the compaction budget, so that small tests exercise
+// compaction.
+func useSmallPageFiles(t testing.TB) {
+	size, least := pageFileBytes, minCompactBytes
+	pageFileBytes, minCompactBytes = 40<<10, 4<<10
+	t.Cleanup(func() { pageFileBytes, minCompactBytes = size, least })
 }
 
-// TestOldPageFile: the bytes of the first format are written and read as they were
-// for ever, and a newer one is refused.
-func TestOldPageFile(t *testing.T) {
+// The file format must not change without a new version, and a newer version is refused.
+func TestGoldenFile(t *testing.T) {
 	dir := t.TempDir()
 	files := must(openPageFiles(dir))
 	var rows []string
@@ -42,7 +41,7 @@ func TestOldPageFile(t *testing.T) {
 	}
 	old := string(must(os.ReadFile(golden)))
 	if old != now {
-		t.Error("other bytes than it had")
+		t.Error("the encoding has changed")
 	}
 	lines := strings.Fields(old)
 	old1 := must(hex.DecodeString(lines[0]))
@@ -58,12 +57,12 @@ func TestOldPageFile(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, pageFileName(2)), newer, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := files.read(nil, place{file: 2, at: 20}, nil); !errors.Is(err, ErrNewer) {
+	if _, err := files.read(nil, pageLocation{file: 2, at: 20}, nil); !errors.Is(err, ErrNewer) {
 		t.Errorf("a newer file: %v", err)
 	}
 }
 
-func TestPageFilesNeverGoOnInAnOldFile(t *testing.T) {
+func TestFileNumbersAreNotReused(t *testing.T) {
 	dir := t.TempDir()
 	for n := uint64(1); n <= 3; n++ {
 		files := must(openPageFiles(dir))
@@ -80,7 +79,7 @@ func TestPageFilesNeverGoOnInAnOldFile(t *testing.T) {
 	if err := files.remove(3); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := files.read([]byte("k"), place{file: 3, at: 20, size: 1}, nil); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := files.read([]byte("k"), pageLocation{file: 3, at: 20, size: 1}, nil); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("a file that went: %v", err)
 	}
 	if at := must(files.add([]byte("k"), []byte("page"))); at.file != 4 {
@@ -88,11 +87,11 @@ func TestPageFilesNeverGoOnInAnOldFile(t *testing.T) {
 	}
 }
 
-func TestPageFilesFindDamage(t *testing.T) {
+func TestReadDetectsCorruption(t *testing.T) {
 	dir := t.TempDir()
 	files := must(openPageFiles(dir))
 	defer files.close()
-	var at [2]place
+	var at [2]pageLocation
 	for i := range at {
 		at[i] = must(files.add([]byte{byte(i)}, fmt.Appendf(nil, "page %d", i)))
 	}
@@ -101,12 +100,12 @@ func TestPageFilesFindDamage(t *testing.T) {
 	}
 	for name, wrong := range map[string]struct {
 		key byte
-		at  place
+		at  pageLocation
 	}{
 		"another page's place": {0, at[1]},
-		"a place beside":       {0, place{at[0].file, at[0].at + 1, at[0].size, at[0].sum}},
-		"too long":             {1, place{at[1].file, at[1].at, at[1].size + 1, at[1].sum}},
-		"another checksum":     {0, place{at[0].file, at[0].at, at[0].size, at[0].sum + 1}},
+		"a place beside":       {0, pageLocation{at[0].file, at[0].at + 1, at[0].size, at[0].sum}},
+		"too long":             {1, pageLocation{at[1].file, at[1].at, at[1].size + 1, at[1].sum}},
+		"another checksum":     {0, pageLocation{at[0].file, at[0].at, at[0].size, at[0].sum + 1}},
 	} {
 		if data, err := files.read([]byte{wrong.key}, wrong.at, nil); !errors.Is(err, ErrDamaged) {
 			t.Errorf("%s: %q, %v", name, data, err)
@@ -115,15 +114,14 @@ func TestPageFilesFindDamage(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, pageFileName(9)), []byte("something else"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := files.read(nil, place{file: 9, at: 20}, nil); !errors.Is(err, ErrDamaged) {
+	if _, err := files.read(nil, pageLocation{file: 9, at: 20}, nil); !errors.Is(err, ErrDamaged) {
 		t.Errorf("a file of something else: %v", err)
 	}
 }
 
-// FuzzPlace reads any bytes as a page's place: an error, or a place that is written
-// as it was read.
-func FuzzPlace(f *testing.F) {
-	f.Add(appendPlace(nil, place{1, 20, 16384, 0xdeadbeef}))
+// FuzzLocation checks that any input is either refused or encodes back to the same bytes.
+func FuzzLocation(f *testing.F) {
+	f.Add(appendPlace(nil, pageLocation{1, 20, 16384, 0xdeadbeef}))
 	f.Add([]byte{})
 	f.Add([]byte{0, 20, 1, 0, 0, 0, 0})
 	f.Fuzz(func(t *testing.T, b []byte) {

@@ -18,8 +18,8 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// checkpoint does what a replica does.
-func checkpoint(t testing.TB, s *Store, h *hub) {
+// checkpoint writes and verifies a checkpoint, as a replica does.
+func checkpoint(t testing.TB, s *Store, h *testHub) {
 	t.Helper()
 	c := h.TakeChanges()
 	if err := errors.Join(s.Checkpoint(c), s.Verify()); err != nil {
@@ -28,13 +28,13 @@ func checkpoint(t testing.TB, s *Store, h *hub) {
 	h.MarkPersisted(c)
 }
 
-// A Machine whose pages are in the store, with none kept in memory, goes on as one
-// that has all of them, through checkpoints that rewrite and remove pages.
+// A Machine that reads all pages from the store behaves like one that keeps them in memory, across
+// checkpoints that compact and remove pages.
 func TestPagesAreReadBack(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
-	h, twin := newHub(t), newHub(t)
-	twin.Machine, h.Machine = h.Machine, state.New()
-	if err := s.Checkpoint(twin.TakeChanges()); err != nil {
+	h, reference := newHub(t), newHub(t)
+	reference.Machine, h.Machine = h.Machine, state.New()
+	if err := s.Checkpoint(reference.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.LoadInto(h.Machine, s); err != nil {
@@ -47,33 +47,32 @@ func TestPagesAreReadBack(t *testing.T) {
 			n := (i*7 + round*131) % records
 			title := strings.Repeat("x", 40+i%60)
 			h.edit(t, "acme", n, title)
-			twin.edit(t, "acme", n, title)
-			if i%17 == 0 { // meets a version that is in the store alone
+			reference.edit(t, "acme", n, title)
+			if i%17 == 0 { // conflicts with a version that is only in the store
 				h.edit(t, "globex", (n+199)%records, title)
-				twin.edit(t, "globex", (n+199)%records, title)
+				reference.edit(t, "globex", (n+199)%records, title)
 			}
 		}
-		frozen := h.Snapshot()
-		was := twin.Image()
+		snap := h.Snapshot()
+		before := reference.Image()
 		checkpoint(t, s, h)
-		if got := h.Image(); !reflect.DeepEqual(got, was) {
+		if got := h.Image(); !reflect.DeepEqual(got, before) {
 			t.Fatalf("round %d: the state differs from that of a machine in memory", round)
 		}
-		mustEqual(t, s, was)
-		if got, err := frozen.Image(); err != nil || !reflect.DeepEqual(got, was) {
-			t.Fatalf("round %d: what was frozen before the checkpoint changed: %v", round, err)
+		mustEqual(t, s, before)
+		if got, err := snap.Image(); err != nil || !reflect.DeepEqual(got, before) {
+			t.Fatalf("round %d: a snapshot taken before the checkpoint changed: %v", round, err)
 		}
-		frozen.Close()
+		snap.Close()
 	}
-	if len(s.held) != 0 || len(s.stamps) > 2 {
-		t.Fatalf("%d holds and %d stamps are left", len(s.held), len(s.stamps))
+	if len(s.pins) != 0 || len(s.timestamps) > 2 {
+		t.Fatalf("%d pins and %d timestamps remain", len(s.pins), len(s.timestamps))
 	}
 }
 
-// A page is answered as it was at the checkpoint that is asked for, as long as
-// somebody holds that, and else not at all: who would get newer bytes has the
-// bookkeeping of the older ones.
-func TestPageOfAnOldCheckpoint(t *testing.T) {
+// Page returns the bytes as of the requested checkpoint while that is pinned, and ErrPageGone
+// afterward. Newer bytes would not match the caller's index.
+func TestPinnedCheckpointKeepsItsPages(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
 	h.fill(t, 0, 20)
@@ -82,23 +81,23 @@ func TestPageOfAnOldCheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	old, name := s.Index(), c.Pages[0].PageKey
-	was := must(s.Page(name, old))
+	before := must(s.Page(name, old))
 	release := s.Pin(old)
 	for i := range 4 {
 		h.fill(t, 20+i, 5)
 		checkpoint(t, s, h)
 	}
-	if got, err := s.Page(name, old); err != nil || !bytes.Equal(got, was) {
-		t.Fatalf("a page that is held changed, or is gone: %v", err)
+	if got, err := s.Page(name, old); err != nil || !bytes.Equal(got, before) {
+		t.Fatalf("a pinned page changed or is missing: %v", err)
 	}
-	if now, err := s.Page(name, s.Index()); err != nil || bytes.Equal(now, was) {
-		t.Fatalf("the page was to grow: %v", err)
+	if now, err := s.Page(name, s.Index()); err != nil || bytes.Equal(now, before) {
+		t.Fatalf("the current page did not change: %v", err)
 	}
 	release()
 	h.fill(t, 30, 1)
 	checkpoint(t, s, h)
 	if _, err := s.Page(name, old); !errors.Is(err, state.ErrPageGone) {
-		t.Fatalf("got %v of a checkpoint that nobody holds, want ErrPageGone", err)
+		t.Fatalf("got %v for an unpinned checkpoint, want ErrPageGone", err)
 	}
 }
 
@@ -142,29 +141,29 @@ func writeFormat1(t *testing.T, s *Store, img *state.Image) {
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
 	put := func(key, row []byte) {
 		row[0] = 1
-		if err := set(txn, key, row); err != nil {
+		if err := setRow(txn, key, row); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for i := range img.Pacts {
-		put(pactKey(img.Pacts[i].Pact), appendPact(header(0), &img.Pacts[i]))
+		put(pactKey(img.Pacts[i].Pact), appendPact(newRow(0), &img.Pacts[i]))
 	}
 	for i := range img.Authors {
-		put(authorKey(&img.Authors[i]), appendAuthor(header(0), &img.Authors[i]))
+		put(authorKey(&img.Authors[i]), appendAuthor(newRow(0), &img.Authors[i]))
 	}
 	for _, r := range img.Registers {
-		put(registerKey(&r.Register.Op.Key), appendRegister(header(0), r))
+		put(registerKey(&r.Register.Op.Key), appendRegister(newRow(0), r))
 	}
-	put([]byte{kindMeta}, appendMeta(header(0), &img.Meta))
-	file := fmt.Sprintf("1 %s %d\n", stateName(s.number), img.Meta.Index)
+	put([]byte{kindMeta}, appendMeta(newRow(0), &img.Meta))
+	file := fmt.Sprintf("1 %s %d\n", stateName(s.generation), img.Meta.Index)
 	if err := errors.Join(txn.CommitAt(img.Meta.Index, nil), os.WriteFile(filepath.Join(s.dir, currentFile), []byte(file), 0o600)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// A page that package state wrote by hand is a RegisterPage of the schema, and
-// each of its versions what package wire makes of it.
-func TestPagesAreMessages(t *testing.T) {
+// The hand-written page encoder produces a valid RegisterPage message, byte for byte as package
+// wire would.
+func TestPagesMatchProtobufSchema(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 70)
 	c := h.TakeChanges()
@@ -187,7 +186,7 @@ func TestPagesAreMessages(t *testing.T) {
 			}
 		}
 		if !bytes.Equal(again, p.Data) {
-			t.Fatalf("page %d is written otherwise than its schema says", p.First)
+			t.Fatalf("page %d differs from its protobuf encoding", p.First)
 		}
 	}
 	if found != len(want) || found == 0 {

@@ -10,78 +10,75 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// ErrBadSnapshot is wrapped by what is wrong with a snapshot itself: nothing was
-// touched, and another one may be whole.
-var ErrBadSnapshot = errors.New("the snapshot cannot be taken over")
+// ErrBadSnapshot is wrapped by errors caused by the snapshot itself. The store is unchanged, and
+// another snapshot may succeed.
+var ErrBadSnapshot = errors.New("invalid snapshot")
 
-// RestoreFrom replaces everything by what a snapshot says, and makes m that state,
-// whose pages source has. The snapshot is read once and never held: it is written to
-// a new database, which comes into force at once when all of it is checked and on
-// stable storage. An error that wraps ErrBadSnapshot left everything as it was; among
-// them is table.ErrUnordered, of a snapshot that only ReadSnapshot and Restore can
-// take over. After another one the caller must stop.
+// RestoreFrom replaces the store and m with the snapshot in r; m then reads pages through source.
+// The snapshot is streamed into a new database, which becomes active atomically once it is verified
+// and durable. After any error other than ErrBadSnapshot, the caller must stop.
 func (s *Store) RestoreFrom(r io.Reader, m *state.Machine, source state.Source) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.usable(); err != nil {
+	if err := s.checkWritable(); err != nil {
 		return err
 	}
 	l, err := s.receive(r)
 	if err == nil {
-		err = m.Load(l, source, keptMax)
+		err = m.Load(l, source, pageCacheBytes)
 	}
 	if err != nil {
 		err = fmt.Errorf("hub store: restore: %w", err)
 		if !errors.Is(err, ErrBadSnapshot) {
-			s.poison = err
+			s.writeErr = err
 		}
 	}
 	return err
 }
 
-// receive reads a snapshot into a new database and puts that in force.
+// receive streams a snapshot into a new database and activates it.
 func (s *Store) receive(r io.Reader) (*state.Loader, error) {
-	in := &receiving{store: s, history: spooler{dir: s.dir}}
-	err := inOrder(func(hand func(func(*loading)) error) error {
-		err := in.read(r, hand)
+	rc := &receiver{store: s, history: spoolWriter{dir: s.dir}}
+	err := orderedPipeline(func(submit func(func(*pageJob)) error) error {
+		err := rc.read(r, submit)
 		if err == nil || errors.Is(err, errSpool) {
 			return err
 		}
 		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
-	}, func(p *loading) { p.err = p.contents.Decode(p.data) }, in.take)
+	}, func(p *pageJob) { p.err = p.contents.Decode(p.data) }, rc.writePage)
 	if err == nil {
-		err = in.end()
+		err = rc.finish()
 	}
-	if err != nil && in.to != nil {
-		return nil, errors.Join(err, in.to.close(), os.RemoveAll(in.to.dir))
+	if err != nil && rc.staged != nil {
+		return nil, errors.Join(err, rc.staged.close(), os.RemoveAll(rc.staged.dir))
 	}
 	if err != nil {
 		return nil, err
 	}
-	return in.loader, s.install(in.to, in.head.Meta.Index)
+	return rc.loader, s.install(rc.staged, rc.head.Meta.Index)
 }
 
-// receiving is a snapshot on its way into a new database. One goroutine reads it,
-// workers hash its pages, and a third writes them in order.
-type receiving struct {
-	store   *Store
-	begun   bool
-	head    state.Image // everything but registers; the reader's until the first page
-	history spooler
-	paging  table.PageBuilder
+// receiver holds the state of receive. One goroutine reads the snapshot, workers decode its pages,
+// and another goroutine writes them in order.
+type receiver struct {
+	store       *Store
+	sawRegister bool
+	head        state.Image // everything except registers; complete before the first page is submitted
+	history     spoolWriter
+	builder     table.PageBuilder
 
 	loader *state.Loader
-	to     *beside
+	staged *stagedDB
 }
 
-// read reads all of a snapshot.
-func (in *receiving) read(r io.Reader, hand func(func(*loading)) error) error {
+// read parses the snapshot and submits its registers as pages.
+func (rc *receiver) read(r io.Reader, submit func(func(*pageJob)) error) error {
 	page := func(full *table.EncodedPage) error {
 		if full == nil {
 			return nil
 		}
-		return hand(func(p *loading) {
-			in.paging.Spare = p.data
+		return submit(func(p *pageJob) {
+			rc.builder.Spare = p.data
 			p.name, p.data = full.PageKey, full.Data
 		})
 	}
@@ -89,71 +86,71 @@ func (in *receiving) read(r io.Reader, hand func(func(*loading)) error) error {
 	err := readSnapshot(r, func(kind byte, value []byte) error {
 		switch kind {
 		case kindRegister:
-			in.begun = true
-			full, err := in.paging.Add(value)
+			rc.sawRegister = true
+			full, err := rc.builder.Add(value)
 			if err != nil {
 				return err
 			}
 			return page(full)
-		case kindKept:
-			return in.history.add(value)
+		case kindHistory:
+			return rc.history.add(value)
 		}
-		if in.begun {
-			return fmt.Errorf("%w: a record of kind %q behind registers", ErrDamaged, kind)
+		if rc.sawRegister {
+			return fmt.Errorf("%w: record of kind %q after the registers", ErrDamaged, kind)
 		}
-		return add(&in.head, kind, value, names)
+		return decodeRow(&rc.head, kind, value, names)
 	})
 	if err != nil {
 		return err
 	}
-	return page(in.paging.Finish())
+	return page(rc.builder.Finish())
 }
 
-// take writes a page, and adds it to the state.
-func (in *receiving) take(p *loading) error {
-	if in.to == nil {
-		if err := in.start(); err != nil {
+// writePage stores a page and adds it to the loader.
+func (rc *receiver) writePage(p *pageJob) error {
+	if rc.staged == nil {
+		if err := rc.start(); err != nil {
 			return err
 		}
 	}
 	err := p.err
 	if err == nil {
-		err = in.loader.AddPage(p.name, &p.contents)
+		err = rc.loader.AddPage(p.name, &p.contents)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %w", ErrBadSnapshot, typed(err))
+		return fmt.Errorf("%w: %w", ErrBadSnapshot, classify(err))
 	}
-	return in.to.page(p.name, p.data)
+	return rc.staged.writePage(p.name, p.data)
 }
 
-// start begins the new database: everything that comes before registers is there.
-func (in *receiving) start() (err error) {
-	if in.head.Meta.Index == 0 {
+// start creates the new database, once all records before the registers have been read.
+func (rc *receiver) start() (err error) {
+	if rc.head.Meta.Index == 0 {
 		return fmt.Errorf("%w: %w: image of index 0", ErrBadSnapshot, ErrDamaged)
 	}
-	if in.loader, err = state.NewImageLoader(&in.head); err != nil {
+	if rc.loader, err = state.NewImageLoader(&rc.head); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
-	if in.to, err = in.store.beside(in.head.Meta.Index); err == nil {
-		in.to.begin()
+	if rc.staged, err = rc.store.stage(rc.head.Meta.Index); err == nil {
+		rc.staged.begin()
 	}
 	return err
 }
 
-// end compares everything with its sums, and writes the rest.
-func (in *receiving) end() error {
-	if in.to == nil { // a state without registers
-		if err := in.start(); err != nil {
+// finish checks the digests and writes the remaining rows.
+func (rc *receiver) finish() error {
+	if rc.staged == nil { // the snapshot has no registers
+		if err := rc.start(); err != nil {
 			return err
 		}
 	}
-	if err := in.loader.Check(); err != nil {
+	if err := rc.loader.Check(); err != nil {
 		return fmt.Errorf("%w: %w", ErrBadSnapshot, err)
 	}
-	archive, err := in.history.end()
+	archive, err := rc.history.finish()
 	if err != nil {
 		return err
 	}
-	c := &state.Changes{Meta: in.head.Meta, Membership: in.head.Membership, Pacts: in.head.Pacts, Authors: in.head.Authors, Archive: archive}
-	return in.to.write(in.to.dir, c, false)
+	c := &state.Changes{Meta: rc.head.Meta, Membership: rc.head.Membership, Pacts: rc.head.Pacts, Authors: rc.head.Authors, Archive: archive}
+	return rc.staged.write(rc.staged.dir, c, false)
 }

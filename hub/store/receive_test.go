@@ -12,14 +12,14 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-// TestRestoreFrom: a state that came as a snapshot is the one that was sent, in
-// memory and on disk, and goes on.
+// A restored snapshot equals the sender's state, in memory and on disk, and accepts further
+// checkpoints.
 func TestRestoreFrom(t *testing.T) {
-	for name, fill := range map[string]func(*testing.T, *hub){
-		"many":    func(t *testing.T, h *hub) { h.fill(t, 0, 700) },
-		"few":     func(t *testing.T, h *hub) { h.fill(t, 0, 3) },
-		"nothing": func(*testing.T, *hub) {},
-		"roster":  func(t *testing.T, h *hub) { h.fill(t, 0, 40); h.tell(t) },
+	for name, fill := range map[string]func(*testing.T, *testHub){
+		"many":       func(t *testing.T, h *testHub) { h.fill(t, 0, 700) },
+		"few":        func(t *testing.T, h *testHub) { h.fill(t, 0, 3) },
+		"nothing":    func(*testing.T, *testHub) {},
+		"membership": func(t *testing.T, h *testHub) { h.fill(t, 0, 40); h.addMembership(t) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			from, h := mustOpen(t, t.TempDir()), newHub(t)
@@ -41,7 +41,7 @@ func TestRestoreFrom(t *testing.T) {
 			}
 			mustEqual(t, to, h.Image())
 			if !reflect.DeepEqual(other.Image(), h.Image()) {
-				t.Errorf("the state in memory is another: of %d, want %d", other.Index(), h.Index())
+				t.Errorf("the state in memory differs: index %d, want %d", other.Index(), h.Index())
 			}
 			h.Machine = other.Machine
 			h.fill(t, 10, 60)
@@ -56,9 +56,8 @@ func TestRestoreFrom(t *testing.T) {
 	}
 }
 
-// TestRestoreFromHistory: what a pact remembers comes along.
 func TestRestoreFromHistory(t *testing.T) {
-	a := newAnnals(t, 2)
+	a := newHistoryNode(t, 2)
 	for i := range 30 {
 		a.edit(now+int64(i)*1000, "acme", i%3, false)
 	}
@@ -68,19 +67,18 @@ func TestRestoreFromHistory(t *testing.T) {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()
-	t.Setenv("TMPDIR", filepath.Join(dir, "nowhere")) // history may be large: its place is the store's own volume
+	t.Setenv("TMPDIR", filepath.Join(dir, "nowhere")) // the spool must use the store's own volume, because history can be large
 	to, m := mustOpen(t, dir), state.New()
 	if err := errors.Join(to.RestoreFrom(&b, m, to), to.Verify()); err != nil {
 		t.Fatal(err)
 	}
 	a.Machine = m
 	for i := range 30 {
-		a.compare(now + int64(i)*1000)
+		a.checkAsOf(now + int64(i)*1000)
 	}
 }
 
-// TestRestoreFromDamage: whatever is wrong with a snapshot, nothing is touched, and
-// what was being written is gone.
+// A bad snapshot leaves the store and the state unchanged, and no files behind.
 func TestRestoreFromDamage(t *testing.T) {
 	from, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 120)
@@ -89,7 +87,7 @@ func TestRestoreFromDamage(t *testing.T) {
 	if err := from.Stream(&b); err != nil {
 		t.Fatal(err)
 	}
-	whole := b.Bytes()
+	intact := b.Bytes()
 	dir := t.TempDir()
 	to, own := mustOpen(t, dir), newHub(t)
 	own.fill(t, 0, 50)
@@ -102,29 +100,29 @@ func TestRestoreFromDamage(t *testing.T) {
 		}
 		mustEqual(t, to, want)
 		if own.Index() != generation {
-			t.Fatalf("%s: the state in memory is another", what)
+			t.Fatalf("%s: the state in memory changed", what)
 		}
 		if dirs := must(filepath.Glob(filepath.Join(dir, "state-*"))); len(dirs) != 1 {
-			t.Fatalf("%s: it left %q", what, dirs)
+			t.Fatalf("%s: leftover directories %q", what, dirs)
 		}
 	}
 	try("nothing", nil)
 	for i := range 40 {
-		at := len(whole) * i / 40
-		try("cut off", whole[:at])
-		flipped := slices.Clone(whole)
+		at := len(intact) * i / 40
+		try("truncated", intact[:at])
+		flipped := slices.Clone(intact)
 		flipped[at] ^= 4
 		try("flipped", flipped)
 	}
-	try("more behind it", append(slices.Clone(whole), 0))
+	try("trailing byte", append(slices.Clone(intact), 0))
 	img := h.Image()
 	img.Registers = img.Registers[1:]
 	b.Reset()
 	if err := WriteSnapshot(&b, img); err != nil {
 		t.Fatal(err)
 	}
-	try("a register less", b.Bytes())
-	h.fill(t, 0, 10) // and it goes on
+	try("missing register", b.Bytes())
+	h.fill(t, 0, 10) // a good snapshot still works
 	checkpoint(t, from, h)
 	b.Reset()
 	if err := errors.Join(from.Stream(&b), to.RestoreFrom(&b, own.Machine, to)); err != nil {
@@ -133,9 +131,7 @@ func TestRestoreFromDamage(t *testing.T) {
 	mustEqual(t, to, h.Image())
 }
 
-// TestRestoreFromAnotherOrder: versions in the order of their keys, as older programs
-// wrote them, are refused as that, and nothing is touched.
-func TestRestoreFromAnotherOrder(t *testing.T) {
+func TestRestoreFromRefusesUnorderedRegisters(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 60)
 	img := h.Image()
@@ -149,13 +145,13 @@ func TestRestoreFromAnotherOrder(t *testing.T) {
 		t.Fatal(err)
 	}
 	if to.Index() != 0 {
-		t.Errorf("a checkpoint of %d is in force", to.Index())
+		t.Errorf("the store has a checkpoint at entry %d", to.Index())
 	}
 }
 
-// TestRestoreFromIntoNothing: a database that cannot be made is the node's own fault,
-// and it must stop.
-func TestRestoreFromIntoNothing(t *testing.T) {
+// Failing to create the new database is a local fault, not ErrBadSnapshot, and blocks further
+// writes.
+func TestRestoreFromLocalFailureIsFatal(t *testing.T) {
 	from, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 30)
 	checkpoint(t, from, h)
@@ -169,6 +165,6 @@ func TestRestoreFromIntoNothing(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 	if err := to.Checkpoint(h.TakeChanges()); err == nil && h.Index() > to.Index() {
-		t.Error("it writes on")
+		t.Error("the store accepted a checkpoint after a fatal error")
 	}
 }

@@ -5,6 +5,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"math"
+
+	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/codec"
@@ -14,20 +17,20 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// Kinds of rows: the first byte of a key, and the kind of a snapshot's record.
+// Kinds are the first byte of a row's key and of a snapshot record.
 const (
-	kindMeta     = 'm'
-	kindRoster   = 'n'
-	kindPact     = 'p'
-	kindAuthor   = 'a'
-	kindRegister = 'r' // of format 1, and of snapshots
-	kindPage     = 'v'
-	kindKept     = 'h'
+	kindMeta       = 'm'
+	kindMembership = 'n'
+	kindPact       = 'p'
+	kindAuthor     = 'a'
+	kindRegister   = 'r' // only in snapshots
+	kindPage       = 'v'
+	kindHistory    = 'h'
 )
 
 func pactKey(name crdt.Pact) []byte { return append([]byte{kindPact}, name...) }
 
-// authorKey ends its names with a zero byte, which no name holds.
+// authorKey terminates each name with a zero byte, which names never contain.
 func authorKey(row *state.AuthorRow) []byte {
 	a := row.State.Author
 	b := append([]byte{kindAuthor}, row.Pact...)
@@ -36,13 +39,13 @@ func authorKey(row *state.AuthorRow) []byte {
 	return codec.AppendFixed64(append(b, 0), a.Incarnation)
 }
 
-// pageKey keeps the pages of a pact in the order of their offsets.
+// pageKey sorts a pact's pages by offset.
 func pageKey(name table.PageKey) []byte {
 	b := append(append([]byte{kindPage}, name.Pact...), 0)
 	return codec.AppendFixed64(b, uint64(name.First))
 }
 
-func pageName(key []byte) (table.PageKey, bool) {
+func parsePageKey(key []byte) (table.PageKey, bool) {
 	n := len(key) - 9
 	if n < 1 || key[0] != kindPage || key[n] != 0 {
 		return table.PageKey{}, false
@@ -50,7 +53,6 @@ func pageName(key []byte) (table.PageKey, bool) {
 	return table.PageKey{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
 }
 
-// registerKey keeps the registers of one record together.
 func registerKey(k *crdt.Key) []byte {
 	b := make([]byte, 0, 3+len(k.Pact)+len(k.Type)+len(k.Record)+len(k.Field))
 	b = append(append(b, kindRegister), k.Pact...)
@@ -59,13 +61,42 @@ func registerKey(k *crdt.Key) []byte {
 	return append(b, k.Field...)
 }
 
+const rowFormat = 2
+
+// rowHeaderBytes is the size of a row's header: the format byte, and a CRC32C of format, key and
+// value.
+const rowHeaderBytes = 1 + 4
+
+// newRow returns a row header with room for size more bytes. The caller appends the value, and
+// setRow fills in the checksum.
+func newRow(size int) []byte {
+	return append(make([]byte, 0, rowHeaderBytes+size), rowFormat, 0, 0, 0, 0)
+}
+
+func setRow(w interface{ Set(k, v []byte) error }, key, row []byte) error {
+	binary.BigEndian.PutUint32(row[1:], codec.Checksum(row[:1], key, row[rowHeaderBytes:]))
+	return w.Set(key, row)
+}
+
+// openRow checks a row and returns its value, which aliases row.
+func openRow(key, row []byte) ([]byte, error) {
+	if len(row) < rowHeaderBytes ||
+		binary.BigEndian.Uint32(row[1:]) != codec.Checksum(row[:1], key, row[rowHeaderBytes:]) {
+		return nil, fmt.Errorf("%w: a row of %d bytes does not match its checksum", ErrDamaged, len(row))
+	}
+	if row[0] > Format {
+		return nil, fmt.Errorf("%w: row format %d, but this version supports %d", ErrNewer, row[0], Format)
+	}
+	return row[rowHeaderBytes:], nil
+}
+
 func appendPact(b []byte, row *state.PactRow) []byte {
 	return wire.AppendPact(b, (*wire.StoredPact)(row))
 }
 
 func readPact(b []byte) (state.PactRow, error) {
 	row, err := wire.ReadPact(b)
-	return state.PactRow(row), typed(err)
+	return state.PactRow(row), classify(err)
 }
 
 func appendAuthor(b []byte, row *state.AuthorRow) []byte {
@@ -82,7 +113,7 @@ func readAuthor(b []byte) (state.AuthorRow, error) {
 	for _, r := range a.Refused {
 		row.Refused = append(row.Refused, state.RefusedRange{From: r.From, To: r.To, Reason: state.Reason(r.Reason)})
 	}
-	return row, typed(err)
+	return row, classify(err)
 }
 
 func appendRegister(b []byte, s *state.StoredRegister) []byte {
@@ -92,23 +123,23 @@ func appendRegister(b []byte, s *state.StoredRegister) []byte {
 func readRegister(b []byte, names *interner) (*state.StoredRegister, error) {
 	stored, err := wire.ReadRegister(b)
 	if err != nil {
-		return nil, typed(err)
+		return nil, classify(err)
 	}
 	op := &stored.Register.Op
-	op.Value = bytes.Clone(op.Value) // it aliases the whole op
-	names.share(op)
+	op.Value = bytes.Clone(op.Value) // do not retain the whole encoded op
+	names.intern(op)
 	return (*state.StoredRegister)(&stored), nil
 }
 
-// appendMeta is the meta record of a snapshot; the meta row of a checkpoint says
-// besides which pages and old versions there are.
-func appendMeta(b []byte, m *state.Meta) []byte { return appendMetaRow(b, m, pageSum{}, pageSum{}) }
+// appendMeta encodes the meta record of a snapshot. A checkpoint's meta row also has the sums of
+// pages and history.
+func appendMeta(b []byte, m *state.Meta) []byte { return appendMetaRow(b, m, rowSum{}, rowSum{}) }
 
-func appendMetaRow(b []byte, m *state.Meta, pages, kept pageSum) []byte {
+func appendMetaRow(b []byte, m *state.Meta, pages, history rowSum) []byte {
 	return wire.AppendMeta(b, &wire.StateMeta{
-		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsOut(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsOut(m.AuditPacts), MembershipDigest: m.MembershipDigest,
-		Pages: pages.count, PagesSum: pages.sum, History: kept.count, HistorySum: kept.sum, ClockMillis: m.ClockMillis,
+		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsToWire(m.Pacts),
+		AuditIndex: m.AuditIndex, AuditPacts: digestsToWire(m.AuditPacts), MembershipDigest: m.MembershipDigest,
+		Pages: pages.count, PagesSum: pages.sum, History: history.count, HistorySum: history.sum, ClockMillis: m.ClockMillis,
 	})
 }
 
@@ -117,16 +148,16 @@ func readMeta(b []byte) (state.Meta, error) {
 	return m, err
 }
 
-func readMetaRow(b []byte) (meta state.Meta, pages, kept pageSum, err error) {
+func readMetaRow(b []byte) (meta state.Meta, pages, history rowSum, err error) {
 	m, err := wire.ReadMeta(b)
 	return state.Meta{
-		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsIn(m.Pacts),
-		AuditIndex: m.AuditIndex, AuditPacts: digestsIn(m.AuditPacts), MembershipDigest: m.MembershipDigest,
+		Index: m.Index, Hub: m.Hub, Epoch: m.Epoch, Pacts: digestsFromWire(m.Pacts),
+		AuditIndex: m.AuditIndex, AuditPacts: digestsFromWire(m.AuditPacts), MembershipDigest: m.MembershipDigest,
 		ClockMillis: m.ClockMillis,
-	}, pageSum{m.Pages, m.PagesSum}, pageSum{m.History, m.HistorySum}, typed(err)
+	}, rowSum{m.Pages, m.PagesSum}, rowSum{m.History, m.HistorySum}, classify(err)
 }
 
-func digestsOut(in []command.PactDigest) (out []wire.PactDigest) {
+func digestsToWire(in []command.PactDigest) (out []wire.PactDigest) {
 	for _, d := range in {
 		out = append(out, wire.PactDigest{
 			Pact: d.Pact, Version: d.Version, Head: d.Head, Registers: d.Registers,
@@ -136,7 +167,7 @@ func digestsOut(in []command.PactDigest) (out []wire.PactDigest) {
 	return out
 }
 
-func digestsIn(in []wire.PactDigest) (out []command.PactDigest) {
+func digestsFromWire(in []wire.PactDigest) (out []command.PactDigest) {
 	for _, d := range in {
 		out = append(out, command.PactDigest{
 			Pact: d.Pact, Version: d.Version, Head: d.Head, Registers: d.Registers,
@@ -146,8 +177,8 @@ func digestsIn(in []wire.PactDigest) (out []command.PactDigest) {
 	return out
 }
 
-// typed tells damage from a newer format.
-func typed(err error) error {
+// classify wraps a decoding error in ErrNewer or ErrDamaged.
+func classify(err error) error {
 	switch {
 	case err == nil:
 		return nil
@@ -157,7 +188,7 @@ func typed(err error) error {
 	return fmt.Errorf("%w: %w", ErrDamaged, err)
 }
 
-// interner keeps one copy of each name while many ops are read.
+// interner deduplicates the names in decoded ops.
 type interner struct {
 	pacts   map[crdt.Pact]crdt.Pact
 	types   map[crdt.Type]crdt.Type
@@ -168,17 +199,45 @@ func newInterner() *interner {
 	return &interner{map[crdt.Pact]crdt.Pact{}, map[crdt.Type]crdt.Type{}, map[crdt.Author]crdt.Author{}}
 }
 
-func (n *interner) share(op *crdt.Op) {
-	op.Key.Pact = one(n.pacts, op.Key.Pact)
-	op.Key.Type = one(n.types, op.Key.Type)
-	op.Author = one(n.authors, op.Author)
-	op.Base.Pred.Author = one(n.authors, op.Base.Pred.Author)
+func (n *interner) intern(op *crdt.Op) {
+	op.Key.Pact = internValue(n.pacts, op.Key.Pact)
+	op.Key.Type = internValue(n.types, op.Key.Type)
+	op.Author = internValue(n.authors, op.Author)
+	op.Base.Pred.Author = internValue(n.authors, op.Base.Pred.Author)
 }
 
-func one[T comparable](known map[T]T, v T) T {
+func internValue[T comparable](known map[T]T, v T) T {
 	if k, ok := known[v]; ok {
 		return k
 	}
 	known[v] = v
 	return v
 }
+
+// scanRows calls visit, in key order, for each row with the given prefix in the checkpoint at ts.
+// visit must not retain key or row.
+func scanRows(db *badger.DB, ts uint64, prefix []byte, visit func(key, row []byte) error) error {
+	return scanItems(db, ts, prefix, func(item *badger.Item, row []byte) error { return visit(item.Key(), row) })
+}
+
+func scanItems(db *badger.DB, ts uint64, prefix []byte, visit func(item *badger.Item, row []byte) error) (err error) {
+	defer recoverDamage(&err)
+	txn := db.NewTransactionAt(ts, false)
+	defer txn.Discard()
+	options := badger.DefaultIteratorOptions
+	options.Prefix = prefix
+	options.PrefetchValues = false // values are stored with their keys
+	it := txn.NewIterator(options)
+	defer it.Close()
+	for it.Rewind(); it.Valid(); it.Next() {
+		item := it.Item()
+		err := item.Value(func(row []byte) error { return visit(item, row) })
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// latestTS is a read timestamp that sees all writes.
+const latestTS = math.MaxUint64

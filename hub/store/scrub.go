@@ -12,30 +12,28 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-// ErrReplaced reports that the database was replaced under a scrub. Begin another.
-var ErrReplaced = errors.New("the store was replaced under the scrub")
+// ErrReplaced reports that a restore replaced the database during a scrub.
+var ErrReplaced = errors.New("the store was replaced during the scrub")
 
-// Scrub reads the newest checkpoint back, piece by piece beside other work, and
-// compares it with its digests: what Verify does in one go, in bounded memory. It
-// keeps the versions of its checkpoint from being dropped until End. One scrub at
-// a time; it is for one goroutine.
+// Scrub verifies all of one checkpoint, in small steps and bounded memory, while new checkpoints
+// are written. It pins its checkpoint until End. It is not safe for concurrent use.
 type Scrub struct {
-	store  *Store
-	number uint64
-	meta   metaRow
-	next   []byte // key to go on at
-	names  *interner
-	sums   map[crdt.Pact]*command.PactDigest
-	pages  pageSum
-	kept   pageSum
-	page   []byte // memory of the page at hand
-	end    func()
+	store      *Store
+	generation uint64
+	meta       metaRow
+	next       []byte // key at which the next step starts
+	names      *interner
+	sums       map[crdt.Pact]*command.PactDigest
+	pages      rowSum
+	history    rowSum
+	buf        []byte // reused for each page
+	unpin      func()
 }
 
-// BeginScrub begins with the newest complete checkpoint. Without one there is
-// nothing to read: the Scrub is done at its first step.
+// BeginScrub starts a scrub of the newest checkpoint. If there is none, the first Step reports
+// done.
 func (s *Store) BeginScrub() (c *Scrub, err error) {
-	defer rescue(&err)
+	defer recoverDamage(&err)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {
@@ -46,37 +44,37 @@ func (s *Store) BeginScrub() (c *Scrub, err error) {
 		return nil, fmt.Errorf("hub store: scrub: %w", err)
 	}
 	if meta.Index < s.index.Load() {
-		return nil, fmt.Errorf("hub store: scrub: %w: the checkpoint of index %d is gone, the newest is of %d",
+		return nil, fmt.Errorf("hub store: scrub: %w: the checkpoint at entry %d is missing; the newest is at entry %d",
 			ErrDamaged, s.index.Load(), meta.Index)
 	}
 	return &Scrub{
-		store: s, number: s.number, meta: meta, names: newInterner(), sums: map[crdt.Pact]*command.PactDigest{},
-		end: s.Pin(meta.Index),
+		store: s, generation: s.generation, meta: meta, names: newInterner(), sums: map[crdt.Pact]*command.PactDigest{},
+		unpin: s.Pin(meta.Index),
 	}, nil
 }
 
-// End lets the database drop what the scrub has kept. It may be called again.
+// End unpins the checkpoint. It is idempotent.
 func (c *Scrub) End() {
-	c.end()
-	c.end = func() {}
+	c.unpin()
+	c.unpin = func() {}
 }
 
-// Step reads rows of about bytesMax and says how much it read; done after the
-// last row, when everything was as it was written. An error wraps ErrDamaged,
-// ErrNewer, ErrReplaced or ErrClosed. The store waits for one step.
-func (c *Scrub) Step(bytesMax int) (rows, bytes int, done bool, err error) {
-	defer rescue(&err)
+// Step verifies about maxBytes of data and returns how much it read. done is true once the whole
+// checkpoint has been found intact. An error wraps ErrDamaged, ErrNewer, ErrReplaced or ErrClosed.
+// Writes to the store block during a step.
+func (c *Scrub) Step(maxBytes int) (rows, bytes int, done bool, err error) {
+	defer recoverDamage(&err)
 	c.store.mu.Lock()
 	defer c.store.mu.Unlock()
 	switch {
 	case c.store.db == nil:
 		return 0, 0, false, ErrClosed
-	case c.store.number != c.number:
+	case c.store.generation != c.generation:
 		return 0, 0, false, ErrReplaced
 	case c.meta.Index == 0:
 		return 0, 0, true, nil
 	}
-	rows, bytes, done, err = c.step(bytesMax)
+	rows, bytes, done, err = c.step(maxBytes)
 	if err == nil && done {
 		err = c.compare()
 	}
@@ -86,7 +84,7 @@ func (c *Scrub) Step(bytesMax int) (rows, bytes int, done bool, err error) {
 	return rows, bytes, done, nil
 }
 
-func (c *Scrub) step(bytesMax int) (rows, bytes int, done bool, err error) {
+func (c *Scrub) step(maxBytes int) (rows, bytes int, done bool, err error) {
 	txn := c.store.db.NewTransactionAt(c.meta.ts, false)
 	defer txn.Discard()
 	options := badger.DefaultIteratorOptions
@@ -96,47 +94,47 @@ func (c *Scrub) step(bytesMax int) (rows, bytes int, done bool, err error) {
 	img := &state.Image{}
 	for it.Seek(c.next); it.Valid(); it.Next() {
 		item := it.Item()
-		if bytes >= bytesMax {
+		if bytes >= maxBytes {
 			c.next = item.KeyCopy(c.next[:0])
-			return rows, bytes, false, c.fold(img)
+			return rows, bytes, false, c.addToSums(img)
 		}
 		err := item.Value(func(row []byte) error {
 			bytes += len(item.Key()) + len(row)
-			value, err := open(item.Key(), row)
+			value, err := openRow(item.Key(), row)
 			if err != nil {
 				return err
 			}
-			if item.Key()[0] == kindKept {
-				c.kept.add(pageTerm(item.Key(), row))
-				return checkKept(item.Key(), value)
+			if item.Key()[0] == kindHistory {
+				c.history.add(rowHash(item.Key(), row))
+				return checkHistoryRow(item.Key(), value)
 			}
 			if item.Key()[0] == kindPage {
-				c.pages.add(pageTerm(item.Key(), row))
-				data, err := pageOf(c.store.files, item.Key(), row, c.page)
+				c.pages.add(rowHash(item.Key(), row))
+				data, err := pageOf(c.store.files, item.Key(), row, c.buf)
 				bytes += len(data)
 				if row[0] >= pageFormat {
-					c.page = data
+					c.buf = data
 				}
 				return err
 			}
-			return add(img, item.Key()[0], value, c.names)
+			return decodeRow(img, item.Key()[0], value, c.names)
 		})
 		if err != nil {
 			return rows, bytes, false, err
 		}
 		rows++
 	}
-	return rows, bytes, true, c.fold(img)
+	return rows, bytes, true, c.addToSums(img)
 }
 
-// fold adds what was read to the sums.
-func (c *Scrub) fold(img *state.Image) error {
+// addToSums adds the rows of one step to the pact digests.
+func (c *Scrub) addToSums(img *state.Image) error {
 	for _, row := range img.Pacts {
-		agreed, err := pact.Decode(row.Document)
+		doc, err := pact.Decode(row.Document)
 		if err != nil {
 			return fmt.Errorf("%w: pact %s: %w", ErrDamaged, row.Pact, err)
 		}
-		c.sum(row.Pact).Version = agreed.Version
+		c.sum(row.Pact).Version = doc.Version
 	}
 	for i := range img.Authors {
 		row := &img.Authors[i]
@@ -167,17 +165,17 @@ func (c *Scrub) compare() error {
 		return fmt.Errorf("%w: %d pacts, %d recorded", ErrDamaged, len(c.sums), len(c.meta.Pacts))
 	}
 	if c.pages != c.meta.pages {
-		return fmt.Errorf("%w: pages are missing, left over or of another time", ErrDamaged)
+		return fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
 	}
-	if c.kept != c.meta.kept {
-		return fmt.Errorf("%w: versions of the history are missing, left over or of another time", ErrDamaged)
+	if c.history != c.meta.history {
+		return fmt.Errorf("%w: history rows are missing, extra or stale", ErrDamaged)
 	}
 	for _, want := range c.meta.Pacts {
-		if got := c.sums[want.Pact]; got != nil && !c.meta.old { // pages have a sum of their own
+		if got := c.sums[want.Pact]; got != nil && !c.meta.old { // the page sum covers the registers
 			got.Registers, got.Head = want.Registers, want.Head
 		}
 		if got := c.sums[want.Pact]; got == nil || *got != want {
-			return fmt.Errorf("%w: pact %s does not have the digest that was recorded for it: rows are missing, stale or changed",
+			return fmt.Errorf("%w: pact %s does not match its recorded digest",
 				ErrDamaged, want.Pact)
 		}
 	}

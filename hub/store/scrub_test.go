@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// scrubAll steps through one scrub; between runs between steps.
+// scrubAll runs one scrub, and calls between after each step but the last.
 func scrubAll(s *Store, between func()) (rows int, err error) {
 	c, err := s.BeginScrub()
 	if err != nil {
@@ -25,14 +25,14 @@ func scrubAll(s *Store, between func()) (rows int, err error) {
 	}
 }
 
-// A scrub finds a whole checkpoint whole, also while newer ones are written.
+// A scrub passes an intact checkpoint, even while newer ones are written.
 func TestScrub(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	if rows, err := scrubAll(s, func() {}); rows != 0 || err != nil {
 		t.Fatalf("empty: %d rows, %v", rows, err)
 	}
 	h := newHub(t)
-	h.tell(t)
+	h.addMembership(t)
 	h.fill(t, 0, 60)
 	for i := range 300 { // several pages
 		h.edit(t, "acme", i, strings.Repeat("x", 400))
@@ -43,7 +43,7 @@ func TestScrub(t *testing.T) {
 	steps := 0
 	rows, err := scrubAll(s, func() {
 		steps++
-		h.fill(t, steps, 3) // overwrites what is yet to be read, and what was
+		h.fill(t, steps, 3) // overwrites rows on both sides of the scrub's position
 		if err := s.Checkpoint(h.TakeChanges()); err != nil {
 			t.Fatal(err)
 		}
@@ -62,11 +62,10 @@ func TestScrub(t *testing.T) {
 		}
 	})
 	if !errors.Is(err, ErrReplaced) {
-		t.Fatalf("replaced under it: %v", err)
+		t.Fatalf("scrub during a restore: %v", err)
 	}
 }
 
-// A row that is gone, and one that stands for another, are found by the sums.
 func TestScrubFindsMissingRows(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
@@ -75,13 +74,12 @@ func TestScrubFindsMissingRows(t *testing.T) {
 	if err := s.Checkpoint(c); err != nil {
 		t.Fatal(err)
 	}
-	erase(t, s, pageKey(c.Pages[0].PageKey))
+	deleteRow(t, s, pageKey(c.Pages[0].PageKey))
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("a register is gone: %v", err)
 	}
 }
 
-// One bit of a page on disk flips under a running store.
 func TestScrubFindsAFlippedBit(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -96,14 +94,14 @@ func TestScrubFindsAFlippedBit(t *testing.T) {
 	if _, err := scrubAll(s, func() {}); err != nil {
 		t.Fatal(err)
 	}
-	flip(t, stateDir(dir, s.number), 2)
+	flipBits(t, stateDir(dir, s.generation), 2)
 	if _, err := scrubAll(s, func() {}); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("flipped bits in all pages, and the scrub says %v", err)
+		t.Fatalf("scrub of corrupt pages: %v, want ErrDamaged", err)
 	}
 }
 
-// flip flips a bit in every file of pages that is there, at a part of its length.
-func flip(t *testing.T, dir string, part int64) {
+// flipBits flips one bit in every page file, at offset size/part.
+func flipBits(t *testing.T, dir string, part int64) {
 	t.Helper()
 	tables, err := filepath.Glob(filepath.Join(dir, pagePrefix+"*"))
 	if err != nil {

@@ -16,53 +16,50 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// SnapshotFormat is the newest version byte of a snapshot, which may change apart
-// from the store's. Version 2 has history; a state in which no pact keeps any is
-// written as version 1, which an older node of the hub reads.
+// SnapshotFormat is the format version of snapshots. It is independent of Format.
 const SnapshotFormat = 2
 
 const (
-	snapshotMagic  = "entente hub state\n"
-	kindTrailer    = 'z'
-	recordBytesMax = 4 << 20
-	recordHeader   = 1 + 4 // kind, length
+	snapshotMagic     = "entente hub state\n"
+	kindTrailer       = 'z'
+	maxRecordBytes    = 4 << 20
+	recordHeaderBytes = 1 + 4 // kind, length
 )
 
-// WriteSnapshot streams a full image: magic, format, the meta record, one record
-// per row, and a trailer with their number and the SHA-256 of everything before it.
+// WriteSnapshot writes img as a snapshot: magic, format, the meta record, one record per row, and a
+// trailer with the record count and the SHA-256 of all preceding bytes.
 func WriteSnapshot(w io.Writer, img *state.Image) error {
 	return writeSnapshot(w, img, func(out *recordWriter) error {
 		for _, s := range img.Registers {
-			out.record(kindRegister, func(b []byte) []byte { return appendRegister(b, s) })
+			out.writeRecord(kindRegister, func(b []byte) []byte { return appendRegister(b, s) })
 		}
 		if img.History == nil || img.Meta.ClockMillis == 0 {
 			return nil
 		}
-		return img.History.Each(out.kept)
+		return img.History.Each(out.writeHistory)
 	})
 }
 
-// WriteFrozen is WriteSnapshot for a state that need not fit into memory.
-func WriteFrozen(w io.Writer, f *state.Snapshot) error {
+// StreamSnapshot is WriteSnapshot for a state that may not fit in memory.
+func StreamSnapshot(w io.Writer, f *state.Snapshot) error {
 	head := &state.Image{Meta: f.Meta, Membership: f.Membership, Pacts: f.Pacts, Authors: f.Authors}
 	return writeSnapshot(w, head, func(out *recordWriter) error {
-		if err := writePieces(out, f); err != nil {
+		if err := writeChunks(out, f); err != nil {
 			return err
 		}
-		return f.ScanHistory(out.kept)
+		return f.ScanHistory(out.writeHistory)
 	})
 }
 
-// piece is some registers on their way into a snapshot.
-type piece struct {
+// chunkJob carries a chunk of registers through orderedPipeline.
+type chunkJob struct {
 	state.Chunk
 	records []byte
 	count   uint64
 	err     error
 }
 
-// make does what needs no other piece.
-func (p *piece) make() {
+func (p *chunkJob) encode() {
 	p.records, p.count = p.records[:0], 0
 	p.err = p.Each(func(message []byte) {
 		p.records = appendRecord(p.records, kindRegister, func(b []byte) []byte { return append(b, message...) })
@@ -70,85 +67,84 @@ func (p *piece) make() {
 	})
 }
 
-func writePieces(out *recordWriter, f *state.Snapshot) error {
-	return inOrder(func(hand func(func(*piece)) error) error {
-		for of := range f.Chunks() {
-			if err := hand(func(p *piece) { p.Chunk = of }); err != nil {
+func writeChunks(out *recordWriter, f *state.Snapshot) error {
+	return orderedPipeline(func(submit func(func(*chunkJob)) error) error {
+		for chunk := range f.Chunks() {
+			if err := submit(func(p *chunkJob) { p.Chunk = chunk }); err != nil {
 				return err
 			}
 		}
 		return nil
-	}, (*piece).make, func(p *piece) error {
+	}, (*chunkJob).encode, func(p *chunkJob) error {
 		if p.err != nil {
 			return p.err
 		}
-		out.records(p.records, p.count)
-		return out.stop()
+		out.writeEncoded(p.records, p.count)
+		return out.checkFailed()
 	})
 }
 
-func (o *recordWriter) kept(message []byte) error {
-	o.record(kindKept, func(b []byte) []byte { return append(b, message...) })
-	return o.stop()
+func (o *recordWriter) writeHistory(message []byte) error {
+	o.writeRecord(kindHistory, func(b []byte) []byte { return append(b, message...) })
+	return o.checkFailed()
 }
 
-// writeSnapshot writes versions as it is told, and everything else of img.
+// writeSnapshot writes img, except for its registers and history, which versions writes.
 func writeSnapshot(w io.Writer, img *state.Image, versions func(*recordWriter) error) error {
 	out := newRecordWriter(w)
-	defer func() { _ = out.end() }()
+	defer func() { _ = out.wait() }()
 	format := byte(1)
 	if img.Meta.ClockMillis > 0 {
 		format = SnapshotFormat
 	}
-	out.raw(append([]byte(snapshotMagic), format))
-	out.record(kindMeta, func(b []byte) []byte { return appendMeta(b, &img.Meta) })
+	out.writeRaw(append([]byte(snapshotMagic), format))
+	out.writeRecord(kindMeta, func(b []byte) []byte { return appendMeta(b, &img.Meta) })
 	if img.Membership != nil {
-		out.record(kindRoster, func(b []byte) []byte { return appendRoster(b, img.Membership) })
+		out.writeRecord(kindMembership, func(b []byte) []byte { return appendMembership(b, img.Membership) })
 	}
 	for i := range img.Pacts {
-		out.record(kindPact, func(b []byte) []byte { return appendPact(b, &img.Pacts[i]) })
+		out.writeRecord(kindPact, func(b []byte) []byte { return appendPact(b, &img.Pacts[i]) })
 	}
 	for i := range img.Authors {
-		out.record(kindAuthor, func(b []byte) []byte { return appendAuthor(b, &img.Authors[i]) })
+		out.writeRecord(kindAuthor, func(b []byte) []byte { return appendAuthor(b, &img.Authors[i]) })
 	}
 	err := versions(out)
 	if err == nil {
-		err = out.end()
+		err = out.wait()
 	}
 	if err == nil {
-		err = out.trailer()
+		err = out.writeTrailer()
 	}
 	if err != nil {
-		return fmt.Errorf("hub backup: write: %w", err)
+		return fmt.Errorf("hub snapshot: write: %w", err)
 	}
 	return nil
 }
 
-// recordWriter makes records. Another goroutine sums them up and writes them, so that
-// neither waits for the other.
+// recordWriter encodes records into buffers. A background goroutine hashes and writes them, so that
+// encoding and I/O overlap.
 type recordWriter struct {
 	w     io.Writer
 	count uint64
-	buf   []byte // records that are not handed on yet
+	buf   []byte // not yet passed to the goroutine
 
-	sum    hash.Hash // of everything written: the other goroutine's until end
+	sum    hash.Hash // of the bytes written; owned by the goroutine until wait returns
 	filled chan []byte
 	empty  chan []byte
 	done   chan error
-	failed atomic.Bool // nothing more needs to be made
+	failed atomic.Bool // a write has failed
 	ended  bool
 	err    error
 }
 
-// recordChunk is how many bytes are handed on at once.
-const recordChunk = 256 << 10
+const writeBufferBytes = 256 << 10
 
 func newRecordWriter(w io.Writer) *recordWriter {
 	o := &recordWriter{w: w, sum: sha256.New(), filled: make(chan []byte, 2), empty: make(chan []byte, 3), done: make(chan error, 1)}
-	for range cap(o.empty) - 1 { // the third is filled first
-		o.empty <- make([]byte, 0, recordChunk+recordChunk/4)
+	for range cap(o.empty) - 1 { // o.buf is the third buffer
+		o.empty <- make([]byte, 0, writeBufferBytes+writeBufferBytes/4)
 	}
-	o.buf = make([]byte, 0, recordChunk+recordChunk/4)
+	o.buf = make([]byte, 0, writeBufferBytes+writeBufferBytes/4)
 	go func() {
 		var err error
 		for b := range o.filled {
@@ -165,41 +161,40 @@ func newRecordWriter(w io.Writer) *recordWriter {
 	return o
 }
 
-// record adds a record whose value is appended by value.
-func (o *recordWriter) record(kind byte, value func([]byte) []byte) {
+// writeRecord adds one record. value appends its content.
+func (o *recordWriter) writeRecord(kind byte, value func([]byte) []byte) {
 	o.buf = appendRecord(o.buf, kind, value)
 	o.count++
-	if len(o.buf) >= recordChunk {
-		o.hand()
+	if len(o.buf) >= writeBufferBytes {
+		o.flush()
 	}
 }
 
-// records adds n records that are made.
-func (o *recordWriter) records(b []byte, n uint64) {
+// writeEncoded adds n records that are already encoded.
+func (o *recordWriter) writeEncoded(b []byte, n uint64) {
 	o.buf = append(o.buf, b...)
 	o.count += n
-	if len(o.buf) >= recordChunk {
-		o.hand()
+	if len(o.buf) >= writeBufferBytes {
+		o.flush()
 	}
 }
 
 func appendRecord(buf []byte, kind byte, value func([]byte) []byte) []byte {
 	from := len(buf)
 	buf = value(append(buf, kind, 0, 0, 0, 0))
-	binary.BigEndian.PutUint32(buf[from+1:], uint32(len(buf)-from-recordHeader))
+	binary.BigEndian.PutUint32(buf[from+1:], uint32(len(buf)-from-recordHeaderBytes))
 	return binary.BigEndian.AppendUint32(buf, codec.Checksum(buf[from:]))
 }
 
-func (o *recordWriter) raw(b []byte) { o.buf = append(o.buf, b...) }
+func (o *recordWriter) writeRaw(b []byte) { o.buf = append(o.buf, b...) }
 
-func (o *recordWriter) hand() {
+func (o *recordWriter) flush() {
 	o.filled <- o.buf
 	o.buf = <-o.empty
 }
 
-// end waits until everything is written, and returns the first error. It may be called
-// again.
-func (o *recordWriter) end() error {
+// wait flushes all records and returns the first write error. It is idempotent.
+func (o *recordWriter) wait() error {
 	if !o.ended {
 		o.ended = true
 		o.filled <- o.buf
@@ -209,64 +204,62 @@ func (o *recordWriter) end() error {
 	return o.err
 }
 
-// trailer writes the record that ends a snapshot.
-func (o *recordWriter) trailer() error {
+// writeTrailer ends the snapshot. The caller must call wait first.
+func (o *recordWriter) writeTrailer() error {
 	end := wire.SnapshotTrailer{Records: o.count, SHA256: [sha256.Size]byte(o.sum.Sum(nil))}
 	_, err := o.w.Write(appendRecord(nil, kindTrailer, func(b []byte) []byte { return wire.AppendTrailer(b, &end) }))
 	return err
 }
 
-// stop returns what ended the writing early, nil if nothing did.
-func (o *recordWriter) stop() error {
+// checkFailed returns the write error, if there has been one.
+func (o *recordWriter) checkFailed() error {
 	if o.failed.Load() {
-		return o.end()
+		return o.wait()
 	}
 	return nil
 }
 
-// ReadSnapshot reads what WriteSnapshot wrote, to the trailer and not beyond
-// the stream's end: bytes after the trailer are refused. An error wraps ErrDamaged
-// (cut off, changed), ErrNewer, or is the reader's own. It does not compare the
-// rows with the digests in Meta: state.Machine.Restore does.
+// ReadSnapshot reads a snapshot into memory. Bytes after the trailer are an error. An error wraps
+// ErrDamaged or ErrNewer, or comes from r. It does not check the digests in Meta;
+// state.Machine.Restore does.
 func ReadSnapshot(r io.Reader) (*state.Image, error) {
 	img, names := &state.Image{}, newInterner()
-	var history spooler
+	var history spoolWriter
 	err := readSnapshot(r, func(kind byte, value []byte) error {
-		if kind == kindKept {
+		if kind == kindHistory {
 			return history.add(value)
 		}
-		return add(img, kind, value, names)
+		return decodeRow(img, kind, value, names)
 	})
 	if err == nil {
-		img.History, err = history.end()
+		img.History, err = history.finish()
 	}
 	if err != nil {
-		return nil, fmt.Errorf("hub backup: %w", err)
+		return nil, fmt.Errorf("hub snapshot: %w", err)
 	}
 	return img, nil
 }
 
-// errEnough ends readSnapshot early, with success.
-var errEnough = errors.New("enough")
+// errStop ends readSnapshot early, without an error.
+var errStop = errors.New("enough")
 
-// readSnapshot hands each record before the trailer to visit, which must not
-// keep its bytes.
+// readSnapshot calls visit for each record before the trailer. visit must not retain value.
 func readSnapshot(r io.Reader, visit func(kind byte, value []byte) error) error {
 	in := &recordReader{r: bufio.NewReaderSize(r, 256<<10), sum: sha256.New()}
-	if err := in.head(); err != nil {
+	if err := in.readHeader(); err != nil {
 		return err
 	}
 	for {
-		kind, value, err := in.record()
+		kind, value, err := in.readRecord()
 		switch {
 		case err != nil:
 			return err
 		case kind == kindTrailer && in.count > 0:
-			return in.trailer(value)
+			return in.checkTrailer(value)
 		case (in.count == 1) != (kind == kindMeta):
 			return fmt.Errorf("%w: record %d of kind %q", ErrDamaged, in.count, kind)
 		}
-		if err := visit(kind, value); errors.Is(err, errEnough) {
+		if err := visit(kind, value); errors.Is(err, errStop) {
 			return nil
 		} else if err != nil {
 			return err
@@ -274,7 +267,7 @@ func readSnapshot(r io.Reader, visit func(kind byte, value []byte) error) error 
 	}
 }
 
-// recordReader reads records; what it returns is valid until the next one.
+// recordReader reads snapshot records. A returned value is valid until the next read.
 type recordReader struct {
 	r     *bufio.Reader
 	sum   hash.Hash // of everything before the trailer
@@ -282,18 +275,18 @@ type recordReader struct {
 	buf   []byte
 }
 
-// head checks what the stream begins with.
-func (in *recordReader) head() error {
+// readHeader checks the magic and the format.
+func (in *recordReader) readHeader() error {
 	head := make([]byte, len(snapshotMagic)+1)
-	if err := fill(in.r, head); err != nil {
+	if err := readFull(in.r, head); err != nil {
 		return err
 	}
 	if !bytes.HasPrefix(head, []byte(snapshotMagic)) {
-		return fmt.Errorf("%w: this is no snapshot of a hub", ErrDamaged)
+		return fmt.Errorf("%w: not a hub snapshot", ErrDamaged)
 	}
 	switch format := head[len(snapshotMagic)]; {
 	case format > SnapshotFormat:
-		return fmt.Errorf("%w: snapshot format %d, known up to %d", ErrNewer, format, SnapshotFormat)
+		return fmt.Errorf("%w: snapshot format %d, but this version supports %d", ErrNewer, format, SnapshotFormat)
 	case format == 0:
 		return fmt.Errorf("%w: snapshot format 0", ErrDamaged)
 	}
@@ -301,20 +294,20 @@ func (in *recordReader) head() error {
 	return nil
 }
 
-func (in *recordReader) record() (kind byte, value []byte, err error) {
-	var head [recordHeader]byte
-	if err := fill(in.r, head[:]); err != nil {
+func (in *recordReader) readRecord() (kind byte, value []byte, err error) {
+	var head [recordHeaderBytes]byte
+	if err := readFull(in.r, head[:]); err != nil {
 		return 0, nil, err
 	}
 	size := binary.BigEndian.Uint32(head[1:])
-	if size > recordBytesMax {
-		return 0, nil, fmt.Errorf("%w: a record of %d bytes", ErrDamaged, size)
+	if size > maxRecordBytes {
+		return 0, nil, fmt.Errorf("%w: invalid record size %d", ErrDamaged, size)
 	}
 	if need := int(size) + 4; cap(in.buf) < need {
 		in.buf = make([]byte, need)
 	}
 	b := in.buf[:size+4]
-	if err := fill(in.r, b); err != nil {
+	if err := readFull(in.r, b); err != nil {
 		return 0, nil, err
 	}
 	value = b[:size]
@@ -329,11 +322,11 @@ func (in *recordReader) record() (kind byte, value []byte, err error) {
 	return head[0], value, nil
 }
 
-// trailer checks the end.
-func (in *recordReader) trailer(value []byte) error {
+// checkTrailer checks the trailer, and that nothing follows it.
+func (in *recordReader) checkTrailer(value []byte) error {
 	end, err := wire.ReadTrailer(value)
 	if err != nil {
-		return typed(err)
+		return classify(err)
 	}
 	if end.Records != in.count || !bytes.Equal(end.SHA256[:], in.sum.Sum(nil)) {
 		return fmt.Errorf("%w: the trailer does not match %d records", ErrDamaged, in.count)
@@ -344,11 +337,11 @@ func (in *recordReader) trailer(value []byte) error {
 	return nil
 }
 
-// fill reads all of b; a stream that ends before is damaged.
-func fill(r io.Reader, b []byte) error {
+// readFull is io.ReadFull, but reports a short read as ErrDamaged.
+func readFull(r io.Reader, b []byte) error {
 	_, err := io.ReadFull(r, b)
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
-		return fmt.Errorf("%w: cut off", ErrDamaged)
+		return fmt.Errorf("%w: truncated", ErrDamaged)
 	}
 	return err
 }

@@ -18,7 +18,7 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-func snapshot(t testing.TB, h *hub) []byte {
+func snapshot(t testing.TB, h *testHub) []byte {
 	t.Helper()
 	var b bytes.Buffer
 	if err := WriteSnapshot(&b, h.Image()); err != nil {
@@ -27,8 +27,8 @@ func snapshot(t testing.TB, h *hub) []byte {
 	return b.Bytes()
 }
 
-// restored reads a snapshot into a new Machine.
-func restored(b []byte) (*state.Machine, error) {
+// restoreState reads a snapshot into a new Machine.
+func restoreState(b []byte) (*state.Machine, error) {
 	img, err := ReadSnapshot(bytes.NewReader(b))
 	if err != nil {
 		return nil, err
@@ -41,12 +41,12 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 80)
 	b := snapshot(t, h)
-	m, err := restored(b)
+	m, err := restoreState(b)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(m.Image(), h.Image()) {
-		t.Fatal("the state that comes back is another one")
+		t.Fatal("the restored state differs")
 	}
 	var again bytes.Buffer
 	if err := WriteSnapshot(&again, m.Image()); err != nil || !bytes.Equal(again.Bytes(), b) {
@@ -59,7 +59,7 @@ func TestSnapshotRoundTrip(t *testing.T) {
 	mustEqual(t, s, h.Image())
 	again.Reset()
 	if err := s.Stream(&again); err != nil || !bytes.Equal(again.Bytes(), b) {
-		t.Fatalf("the store streams another snapshot than the state's: %v", err)
+		t.Fatalf("the store's snapshot differs from the state's: %v", err)
 	}
 }
 
@@ -86,8 +86,8 @@ func TestSnapshotDamage(t *testing.T) {
 	}
 }
 
-// A snapshot whose records are all right, but not those of its meta record.
-func TestSnapshotOfAnotherState(t *testing.T) {
+// A snapshot with valid records is refused if they do not match the digests in its meta record.
+func TestSnapshotMustMatchItsDigests(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 3)
 	img := h.Image()
@@ -96,7 +96,7 @@ func TestSnapshotOfAnotherState(t *testing.T) {
 	if err := WriteSnapshot(&b, img); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := restored(b.Bytes()); !errors.Is(err, ErrDamaged) {
+	if _, err := restoreState(b.Bytes()); !errors.Is(err, ErrDamaged) {
 		t.Fatalf("a register is missing: %v", err)
 	}
 }
@@ -111,16 +111,16 @@ func TestSnapshotWriteError(t *testing.T) {
 	}
 }
 
-// Bytes that version 1 wrote are read for ever.
-func TestOldSnapshot(t *testing.T) {
+// Snapshots of the current format version must stay readable.
+func TestGoldenSnapshot(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 6)
-	oldSnapshot(t, h, filepath.Join("testdata", "snapshot-v1.hex"))
-	h.tell(t)
-	oldSnapshot(t, h, filepath.Join("testdata", "snapshot-v1-roster.hex"))
+	checkGoldenSnapshot(t, h, filepath.Join("testdata", "snapshot-v1.hex"))
+	h.addMembership(t)
+	checkGoldenSnapshot(t, h, filepath.Join("testdata", "snapshot-v1-roster.hex"))
 }
 
-func oldSnapshot(t *testing.T, h *hub, file string) {
+func checkGoldenSnapshot(t *testing.T, h *testHub, file string) {
 	t.Helper()
 	if *update {
 		writeGolden(t, file, hex.EncodeToString(snapshot(t, h)))
@@ -129,12 +129,12 @@ func oldSnapshot(t *testing.T, h *hub, file string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m, err := restored(old)
+	m, err := restoreState(old)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if !reflect.DeepEqual(m.Image(), h.Image()) {
-		t.Fatal("old bytes are read as another state")
+		t.Fatal("the golden snapshot decodes to a different state")
 	}
 }
 
@@ -143,7 +143,7 @@ func TestOldRows(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 6)
 	oldRows(t, h.Image(), filepath.Join("testdata", "rows-v1.hex"))
-	h.tell(t)
+	h.addMembership(t)
 	oldRows(t, h.Image(), filepath.Join("testdata", "rows-v1-roster.hex"))
 }
 
@@ -152,17 +152,17 @@ func oldRows(t *testing.T, img *state.Image, file string) {
 	if *update {
 		w := &goldenRows{}
 		rows := []error{
-			set(w, []byte{kindMeta}, appendMeta(header(0), &img.Meta)),
-			set(w, pactKey(img.Pacts[0].Pact), appendPact(header(0), &img.Pacts[0])),
+			setRow(w, []byte{kindMeta}, appendMeta(newRow(0), &img.Meta)),
+			setRow(w, pactKey(img.Pacts[0].Pact), appendPact(newRow(0), &img.Pacts[0])),
 		}
 		if img.Membership != nil {
-			rows = append(rows, set(w, []byte{kindRoster}, appendRoster(header(0), img.Membership)))
+			rows = append(rows, setRow(w, []byte{kindMembership}, appendMembership(newRow(0), img.Membership)))
 		}
 		for i := range img.Authors {
-			rows = append(rows, set(w, authorKey(&img.Authors[i]), appendAuthor(header(0), &img.Authors[i])))
+			rows = append(rows, setRow(w, authorKey(&img.Authors[i]), appendAuthor(newRow(0), &img.Authors[i])))
 		}
 		for _, s := range img.Registers {
-			rows = append(rows, set(w, registerKey(&s.Register.Op.Key), appendRegister(header(0), s)))
+			rows = append(rows, setRow(w, registerKey(&s.Register.Op.Key), appendRegister(newRow(0), s)))
 		}
 		if err := errors.Join(rows...); err != nil {
 			t.Fatal(err)
@@ -173,11 +173,11 @@ func oldRows(t *testing.T, img *state.Image, file string) {
 	for line := range strings.Lines(string(must(os.ReadFile(file)))) {
 		words := strings.Fields(line)
 		key, row := must(hex.DecodeString(words[0])), must(hex.DecodeString(words[1]))
-		value, err := open(key, row)
+		value, err := openRow(key, row)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := add(got, key[0], value, names); err != nil {
+		if err := decodeRow(got, key[0], value, names); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -200,20 +200,20 @@ func writeGolden(t *testing.T, file, text string) {
 	}
 }
 
-// FuzzRow reads arbitrary values of every kind: an error or a row, no panic.
+// FuzzRow checks that decoding any value of any kind either succeeds or returns a known error.
 func FuzzRow(f *testing.F) {
 	h := newHub(f)
 	h.fill(f, 0, 2)
-	h.tell(f)
+	h.addMembership(f)
 	img := h.Image()
-	f.Add(byte(kindRoster), appendRoster(nil, img.Membership))
+	f.Add(byte(kindMembership), appendMembership(nil, img.Membership))
 	f.Add(byte(kindMeta), appendMeta(nil, &img.Meta))
 	f.Add(byte(kindPact), appendPact(nil, &img.Pacts[0]))
 	f.Add(byte(kindAuthor), appendAuthor(nil, &img.Authors[1]))
 	f.Add(byte(kindRegister), appendRegister(nil, img.Registers[0]))
 	f.Fuzz(func(t *testing.T, kind byte, value []byte) {
 		got := &state.Image{}
-		err := add(got, kind, value, newInterner())
+		err := decodeRow(got, kind, value, newInterner())
 		if err == nil {
 			err = state.New().Restore(got)
 		}

@@ -1,11 +1,20 @@
-// Package store keeps checkpoints of the hub's state on disk, beside the log
-// that is the durability until then, and streams snapshots.
+// Package store persists checkpoints of the hub's state, and reads and writes snapshots.
+//
+// A replica calls LoadInto at startup and Checkpoint periodically; the Raft log covers
+// the entries after the newest checkpoint. The Store is also the state.Source from which
+// the state reads pages and history that are not in memory. Pages are kept in page files
+// (package pagefile), and everything else in Badger, where each checkpoint has its own
+// timestamp and becomes valid when its meta row is written.
+//
+// A snapshot is the whole state as one stream, for lagging peers and for backups. Stream
+// writes one, and RestoreFrom replaces the store with one.
 package store
 
 import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -18,72 +27,67 @@ import (
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
 
-// Format is the newest version of the directory's layout and of its rows. Version 1
-// had a row for each register; it is read, and the next checkpoint makes it version
-// 2. Version 3 has history; version 4 has pages in files of their own, one page after
-// the other as they change.
+// Format is the format version of the directory layout and of the rows.
 const Format = 4
 
-// Errors, to be matched with errors.Is.
+// Errors to be matched with errors.Is.
 var (
-	// ErrDamaged: the disk or the database lost or changed bytes. Stop, and
-	// rebuild this node from the others.
+	// ErrDamaged reports lost or corrupted data. The node must stop and be replaced.
 	ErrDamaged = state.ErrDamaged
-	// ErrNewer: a newer program wrote this. Stop, and upgrade this one.
+	// ErrNewer reports data in a newer format. The node must stop and be upgraded.
 	ErrNewer = errors.New("hub store is newer than this program")
 	// ErrClosed is returned after Close.
 	ErrClosed = errors.New("hub store is closed")
 )
 
-// Options of a Store.
+// Options configures a Store.
 type Options struct {
-	MemTableBytes int64 // 0 means 16 MiB
+	MemTableBytes int64 // size of one Badger memtable; 0 means 16 MiB
 }
 
-// valueBytesMax keeps every value beside its key: a pact's document is the
-// largest, and the value log is never collected.
-const valueBytesMax = 1 << 20
+// maxValueBytes keeps every value out of Badger's value log, which is never garbage collected. The
+// largest value is a pact document.
+const maxValueBytes = 1 << 20
 
-// Store is the newest complete checkpoint in a directory of its own. All methods
-// may be called concurrently; but for Index, Page and Hold they run one after
-// another.
+// Store holds the newest complete checkpoint. It is safe for concurrent use. Index and the methods
+// of state.Source run in parallel with the others, which are serialized.
 type Store struct {
 	dir  string
 	opts Options
 
 	index atomic.Uint64 // of the newest complete checkpoint; 0 before the first
 
-	mu        sync.Mutex        // guards everything below; held while reading or writing
-	number    uint64            // of the database in force
-	db        *badger.DB        // nil after Close
-	files     *pageFiles        // beside the database
-	ts        uint64            // timestamp of the newest complete checkpoint
-	oldest    uint64            // of the checkpoints that may be asked for
-	waste     map[uint64]uint64 // page files that no checkpoint names from a timestamp on
-	old       bool              // which is one of format 1
-	newest    uint64            // timestamp of any row; 0 before look
-	leftovers map[string]struct{}
-	pages     *pages  // nil before look or LoadInto
-	kept      pageSum // the history of the newest checkpoint
-	fresh     pageSum // what joined it since verified
-	verified  uint64  // timestamp up to which the history was read back, or was there at the start
-	pruned    []byte  // key, without its kind, where pruning goes on
-	poison    error   // the first failed write: nothing is written after it
+	mu          sync.Mutex        // guards the fields below, up to swapMu
+	generation  uint64            // of the active database
+	db          *badger.DB        // nil after Close
+	files       *pageFiles        // in the database's directory
+	ts          uint64            // Badger timestamp of the newest complete checkpoint
+	oldestTS    uint64            // of the oldest checkpoint that is still readable
+	unusedSince map[uint64]uint64 // by page file: timestamp of the first checkpoint that does not use it
+	old         bool
+	newestTS    uint64 // highest timestamp of any row; 0 before prepareCheckpoint
+	leftovers   map[string]struct{}
+	pages       *pageIndex // nil before prepareCheckpoint or LoadInto
+	history     rowSum     // all history rows of the newest checkpoint
+	unverified  rowSum     // history rows written after verifiedTS
+	verifiedTS  uint64     // rows up to here have been read back, or existed at startup
+	pruneCursor []byte     // history key, without its kind, at which pruning resumes
+	writeErr    error      // the first failed write; no writes are allowed after it
 
-	reading sync.RWMutex // held, inside mu, while db and files change
+	swapMu sync.RWMutex // write-locked, after mu, to replace db and files
 
-	holding sync.Mutex // guards what follows
-	stamps  map[uint64]uint64
-	held    map[uint64]int // readers of the checkpoint of an index
+	pinMu      sync.Mutex // guards timestamps and pins
+	timestamps map[uint64]uint64
+	pins       map[uint64]int // number of pins, by checkpoint index
 }
 
-// Open opens or makes the store in dir, which belongs to one process at a time.
-// It removes what a crash left of a restore. The caller must Close it.
+// Open opens or creates the store in dir, which it locks, and removes any files of an interrupted
+// restore. The caller must Close the store.
 func Open(dir string, opts Options) (*Store, error) {
 	if opts.MemTableBytes == 0 {
 		opts.MemTableBytes = 16 << 20
 	}
-	s := &Store{dir: dir, opts: opts, stamps: map[uint64]uint64{}, held: map[uint64]int{}}
+	s := &Store{dir: dir, opts: opts, timestamps: map[uint64]uint64{}, pins: map[uint64]int{}}
 	if err := s.open(); err != nil {
 		return nil, fmt.Errorf("hub store: %w", err)
 	}
@@ -98,69 +102,68 @@ func (s *Store) open() error {
 	if err != nil {
 		return err
 	}
-	if cur.number == 0 {
-		cur.number = 1
-		if err := os.MkdirAll(stateDir(s.dir, cur.number), 0o700); err != nil {
+	if cur.generation == 0 {
+		cur.generation = 1
+		if err := os.MkdirAll(stateDir(s.dir, cur.generation), 0o700); err != nil {
 			return err
 		}
 		if err := writeCurrent(s.dir, cur); err != nil {
 			return err
 		}
 	}
-	if err := removeOthers(s.dir, cur.number); err != nil {
+	if err := removeOtherGenerations(s.dir, cur.generation); err != nil {
 		return err
 	}
-	db, err := openDB(stateDir(s.dir, cur.number), s.opts)
+	db, err := openDB(stateDir(s.dir, cur.generation), s.opts)
 	if err != nil {
 		return err
 	}
 	meta, err := newestMeta(db)
 	if err == nil && meta.Index < cur.index {
-		err = fmt.Errorf("%w: the checkpoint of index %d is gone, the newest is of %d", ErrDamaged, cur.index, meta.Index)
+		err = fmt.Errorf("%w: the checkpoint at entry %d is missing; the newest is at entry %d", ErrDamaged, cur.index, meta.Index)
 	}
 	if err != nil {
 		return errors.Join(err, db.Close())
 	}
-	if s.files, err = openPageFiles(stateDir(s.dir, cur.number)); err != nil {
+	if s.files, err = openPageFiles(stateDir(s.dir, cur.generation)); err != nil {
 		return errors.Join(err, db.Close())
 	}
-	s.number, s.db, s.old, s.waste = cur.number, db, meta.old, map[uint64]uint64{}
-	s.kept, s.verified = meta.kept, meta.ts
-	s.advance(meta.Index, meta.ts)
+	s.generation, s.db, s.old, s.unusedSince = cur.generation, db, meta.old, map[uint64]uint64{}
+	s.history, s.verifiedTS = meta.history, meta.ts
+	s.setCheckpoint(meta.Index, meta.ts)
 	return nil
 }
 
-// advance puts a checkpoint into force in memory. Versions below the one before
-// may go; those above it belong to one that is not complete.
-func (s *Store) advance(index, ts uint64) {
+// setCheckpoint makes a complete checkpoint the newest one, and lets Badger discard versions that
+// no readable checkpoint needs.
+func (s *Store) setCheckpoint(index, ts uint64) {
 	before := s.index.Load()
 	s.index.Store(index)
 	s.ts = ts
-	s.oldest = s.stamp(index, ts, before)
-	s.db.SetDiscardTs(s.oldest)
+	s.oldestTS = s.recordCheckpoint(index, ts, before)
+	s.db.SetDiscardTs(s.oldestTS)
 }
 
-// Checkpoints come in bursts and write pages all over the keys, so each table of
-// level 0 overlaps everything below. Many of them are merged at once, into one
-// level as long as the database is no larger than baseLevelBytes: otherwise each
-// byte is rewritten on every level, which cost more than all other work of a hub.
+// Checkpoints write keys across the whole key space, so every level 0 table overlaps all lower
+// levels. Badger is tuned to compact many tables at once, into a single level up to baseLevelBytes.
+// Otherwise rewriting each byte on every level costs more than all of a hub's other work.
 const (
-	baseLevelBytes = 512 << 20
-	zeroTables     = 8 // tables of level 0 that start a merge
-	zeroTablesMax  = 24
+	baseLevelBytes       = 512 << 20
+	levelZeroTables      = 8 // starts a compaction
+	levelZeroStallTables = 24
 )
 
-// openDB turns a panic of the database over damaged files into an error.
+// openDB opens a Badger database in managed mode.
 func openDB(dir string, opts Options) (db *badger.DB, err error) {
-	defer rescue(&err)
+	defer recoverDamage(&err)
 	if err := badgerdir.CheckSpace(atomicfile.Space, dir, badgerdir.NeededBytes(dir)); err != nil {
 		return nil, err
 	}
-	// Whether a checkpoint is whole is found out later: Open compares its index, LoadInto all of it.
+	// Any data lost in this repair is detected later, by Open and LoadInto.
 	if err := badgerdir.Repair(dir); err != nil {
 		return nil, err
 	}
-	tables, err := tableBytes(dir, opts.MemTableBytes)
+	tables, err := memTableSize(dir, opts.MemTableBytes)
 	if err != nil {
 		return nil, err
 	}
@@ -172,11 +175,11 @@ func openDB(dir string, opts Options) (db *badger.DB, err error) {
 		WithBlockCacheSize(4 << 20).
 		WithNumCompactors(2).
 		WithBaseLevelSize(baseLevelBytes).
-		WithNumLevelZeroTables(zeroTables).
-		WithNumLevelZeroTablesStall(zeroTablesMax).
+		WithNumLevelZeroTables(levelZeroTables).
+		WithNumLevelZeroTablesStall(levelZeroStallTables).
 		WithCompression(options.None).
-		WithChecksumVerificationMode(options.OnBlockRead). // else it panics, in a goroutine, over a damaged block
-		WithValueThreshold(min(valueBytesMax, opts.MemTableBytes/8)).
+		WithChecksumVerificationMode(options.OnBlockRead). // otherwise a damaged block panics in a background goroutine
+		WithValueThreshold(min(maxValueBytes, opts.MemTableBytes/8)).
 		WithValueLogFileSize(16 << 20).
 		WithDetectConflicts(false))
 	if err != nil {
@@ -188,26 +191,22 @@ func openDB(dir string, opts Options) (db *badger.DB, err error) {
 	return db, nil
 }
 
-// rescue turns a panic into an error: the database panics over some damaged
-// files.
-func rescue(err *error) {
+// recoverDamage converts a panic into ErrDamaged. Badger panics on some damaged files.
+func recoverDamage(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("%w: the database panicked: %v", ErrDamaged, p)
 	}
 }
 
-// Index returns the index of the newest complete checkpoint; 0 before the first.
-// It waits for nothing.
+// Index returns the log index of the newest complete checkpoint, or 0. It never blocks.
 func (s *Store) Index() uint64 { return s.index.Load() }
 
-// Restore replaces everything by a full image: in a new directory, which comes
-// into force at once when all of it is on stable storage. A crash before that
-// leaves what was there. It keeps nothing of the old state. An image of index 0
-// is refused.
+// Restore replaces the store's contents with img, whose index must not be 0. It writes a new
+// database and activates it atomically, so a crash leaves the old contents.
 func (s *Store) Restore(img *state.Image) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.usable(); err != nil {
+	if err := s.checkWritable(); err != nil {
 		return err
 	}
 	if img.Meta.Index == 0 {
@@ -218,92 +217,106 @@ func (s *Store) Restore(img *state.Image) error {
 		return fmt.Errorf("hub store: restore: %w", err)
 	}
 	if err := s.restore(c); err != nil {
-		s.poison = fmt.Errorf("hub store: restore: %w", err)
-		return s.poison
+		s.writeErr = fmt.Errorf("hub store: restore: %w", err)
+		return s.writeErr
 	}
 	return nil
 }
 
 func (s *Store) restore(c *state.Changes) error {
-	n, err := s.beside(c.Meta.Index)
+	staged, err := s.stage(c.Meta.Index)
 	if err != nil {
 		return err
 	}
-	if err := n.write(n.dir, c, false); err != nil {
-		return errors.Join(err, n.close())
+	if err := staged.write(staged.dir, c, false); err != nil {
+		return errors.Join(err, staged.close())
 	}
-	return s.install(n, c.Meta.Index)
+	return s.install(staged, c.Meta.Index)
 }
 
-// beside is a database that is written beside the one in force.
-type beside struct {
-	*writer
-	number uint64
-	dir    string
+// stagedDB is a new database that is being written next to the active one.
+type stagedDB struct {
+	*checkpointWriter
+	generation uint64
+	dir        string
 }
 
-func (s *Store) beside(index uint64) (*beside, error) {
-	n := &beside{number: s.number + 1, dir: stateDir(s.dir, s.number+1)}
-	if err := errors.Join(os.RemoveAll(n.dir), os.MkdirAll(n.dir, 0o700)); err != nil {
+func (s *Store) stage(index uint64) (*stagedDB, error) {
+	staged := &stagedDB{generation: s.generation + 1, dir: stateDir(s.dir, s.generation+1)}
+	if err := errors.Join(os.RemoveAll(staged.dir), os.MkdirAll(staged.dir, 0o700)); err != nil {
 		return nil, err
 	}
-	db, err := openDB(n.dir, s.opts)
+	db, err := openDB(staged.dir, s.opts)
 	if err != nil {
 		return nil, err
 	}
-	files, err := openPageFiles(n.dir)
+	files, err := openPageFiles(staged.dir)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
-	n.writer = &writer{db: db, files: files, at: index, pages: newPages()}
-	return n, nil
+	staged.checkpointWriter = &checkpointWriter{db: db, files: files, ts: index, pages: newPageIndex()}
+	return staged, nil
 }
 
-func (n *beside) close() error { return errors.Join(n.files.close(), n.db.Close()) }
+func (staged *stagedDB) close() error { return errors.Join(staged.files.close(), staged.db.Close()) }
 
-// install puts a database that is whole and synced in the place of the one in force.
-func (s *Store) install(n *beside, index uint64) error {
-	if err := writeCurrent(s.dir, current{n.number, index}); err != nil {
-		return errors.Join(err, n.close())
+// install makes a complete, synced database the active one.
+func (s *Store) install(staged *stagedDB, index uint64) error {
+	if err := writeCurrent(s.dir, manifest{staged.generation, index}); err != nil {
+		return errors.Join(err, staged.close())
 	}
-	s.reading.Lock()
+	s.swapMu.Lock()
 	err := errors.Join(s.files.close(), s.db.Close())
-	s.number, s.db, s.files, s.waste = n.number, n.db, n.files, map[uint64]uint64{}
-	s.forget()
-	s.reading.Unlock()
-	s.advance(index, n.at)
-	s.old, s.newest, s.leftovers, s.pages = false, n.at, nil, n.pages
-	s.kept, s.fresh, s.verified, s.pruned = n.kept, n.fresh, 0, nil
-	return errors.Join(err, removeOthers(s.dir, n.number))
+	s.generation, s.db, s.files, s.unusedSince = staged.generation, staged.db, staged.files, map[uint64]uint64{}
+	s.clearCheckpoints()
+	s.swapMu.Unlock()
+	s.setCheckpoint(index, staged.ts)
+	s.old, s.newestTS, s.leftovers, s.pages = false, staged.ts, nil, staged.pages
+	s.history, s.unverified, s.verifiedTS, s.pruneCursor = staged.history, staged.unverified, 0, nil
+	return errors.Join(err, removeOtherGenerations(s.dir, staged.generation))
 }
 
-// closeMax bounds how long Close waits.
-const closeMax = 30 * time.Second
+const closeTimeout = 30 * time.Second
 
-// Close flushes and releases the directory. An error wraps durable.ErrNotClosed if its
-// disk takes nothing any more.
+// Close flushes and unlocks the store. If the disk does not respond within closeTimeout, the error
+// wraps atomicfile.ErrNotClosed.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.db == nil {
 		return nil
 	}
-	s.reading.Lock()
-	defer s.reading.Unlock()
+	s.swapMu.Lock()
+	defer s.swapMu.Unlock()
 	db := s.db
 	s.db = nil
-	if err := errors.Join(s.files.close(), atomicfile.CloseWithin(closeMax, db.Close)); err != nil {
+	if err := errors.Join(s.files.close(), atomicfile.CloseWithin(closeTimeout, db.Close)); err != nil {
 		return fmt.Errorf("hub store: close: %w", err)
 	}
 	return nil
 }
 
-func (s *Store) usable() error {
+func (s *Store) checkWritable() error {
 	switch {
-	case s.poison != nil:
-		return s.poison
+	case s.writeErr != nil:
+		return s.writeErr
 	case s.db == nil:
 		return ErrClosed
 	}
 	return nil
+}
+
+// memTableSize returns wanted, or a larger size if a crash left logs of larger memtables in dir.
+// Badger replays each log into one memtable and exits the process if it does not fit. A log file is
+// twice the size of its memtable.
+func memTableSize(dir string, wanted int64) (int64, error) {
+	logs, err := filepath.Glob(filepath.Join(dir, "*.mem"))
+	for _, log := range logs {
+		info, err := os.Stat(log)
+		if err != nil {
+			return 0, err
+		}
+		wanted = max(wanted, info.Size()/2)
+	}
+	return wanted, err
 }

@@ -18,11 +18,11 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-var small = Options{MemTableBytes: 1 << 20}
+var smallOptions = Options{MemTableBytes: 1 << 20}
 
 func mustOpen(t testing.TB, dir string) *Store {
 	t.Helper()
-	s, err := Open(dir, small)
+	s, err := Open(dir, smallOptions)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,8 +30,8 @@ func mustOpen(t testing.TB, dir string) *Store {
 	return s
 }
 
-// loaded is the state that a store holds.
-func loaded(s *Store) (*state.Machine, error) {
+// loadState returns the state that a store holds.
+func loadState(s *Store) (*state.Machine, error) {
 	img, err := s.Load()
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func loaded(s *Store) (*state.Machine, error) {
 
 func mustEqual(t testing.TB, s *Store, want *state.Image) {
 	t.Helper()
-	m, err := loaded(s)
+	m, err := loadState(s)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -52,7 +52,7 @@ func mustEqual(t testing.TB, s *Store, want *state.Image) {
 	}
 }
 
-func TestCheckpointsAreTheState(t *testing.T) {
+func TestCheckpointRoundTrip(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
 	mustEqual(t, s, state.New().Image())
@@ -60,7 +60,7 @@ func TestCheckpointsAreTheState(t *testing.T) {
 	for round := range 4 {
 		h.fill(t, 40*round, 50) // overlaps, so that rows are overwritten
 		if round == 1 {
-			h.tell(t) // the rounds after it do not change the roster
+			h.addMembership(t) // later rounds leave the membership unchanged
 		}
 		if err := s.Checkpoint(h.TakeChanges()); err != nil {
 			t.Fatal(err)
@@ -83,12 +83,12 @@ func TestCheckpointsAreTheState(t *testing.T) {
 	}
 }
 
-// A crash between the batches of a checkpoint leaves the one before. The log is
-// replayed, and the next checkpoint, below the crashed one or above, is whole.
+// A crash in the middle of a checkpoint leaves the previous one. Later checkpoints are complete,
+// whether their index is below or above that of the interrupted one.
 func TestCrashBetweenBatches(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
-	h, ahead := newHub(t), newHub(t) // the node after the crash, and before
+	h, ahead := newHub(t), newHub(t) // the node after and before the crash
 	for i := range 60 {
 		h.step(t, i)
 		ahead.step(t, i)
@@ -100,14 +100,14 @@ func TestCrashBetweenBatches(t *testing.T) {
 	for i := 60; i < 120; i++ {
 		ahead.step(t, i)
 	}
-	w := &writer{db: s.db, files: s.files, from: s.ts, at: ahead.Index(), pages: s.pages, batch: s.db.NewWriteBatchAt(ahead.Index())}
-	if err := errors.Join(w.rows(ahead.TakeChanges()), w.batch.Flush()); err != nil { // and no meta row
+	w := &checkpointWriter{db: s.db, files: s.files, prevTS: s.ts, ts: ahead.Index(), pages: s.pages, batch: s.db.NewWriteBatchAt(ahead.Index())}
+	if err := errors.Join(w.writeRows(ahead.TakeChanges()), w.batch.Flush()); err != nil { // omits the meta row
 		t.Fatal(err)
 	}
 	mustEqual(t, s, h.Image())
-	s = mustOpen(t, crashed(t, dir))
+	s = mustOpen(t, crashCopy(t, dir))
 	mustEqual(t, s, h.Image())
-	h.Machine = state.New() // its pages end elsewhere than those of the node that crashed
+	h.Machine = state.New() // its page boundaries differ from those before the crash
 	if err := s.LoadInto(h.Machine, s); err != nil {
 		t.Fatal(err)
 	}
@@ -120,15 +120,14 @@ func TestCrashBetweenBatches(t *testing.T) {
 	}
 }
 
-// crashed is a copy of the files as they are now: what a killed process leaves. The
-// database adds and removes files by itself; a copy made meanwhile is of no one
-// moment, and is made again.
-func crashed(t testing.TB, dir string) string {
+// crashCopy copies a store's files as a killed process would leave them. Badger changes files in
+// the background, so it retries until the copy is consistent.
+func crashCopy(t testing.TB, dir string) string {
 	t.Helper()
 	files := func() string {
 		var all strings.Builder
 		for _, path := range must(filepath.Glob(filepath.Join(dir, "*", "*"))) {
-			if info, err := os.Stat(path); err == nil { // a manifest that grew may name a table that was copied half written
+			if info, err := os.Stat(path); err == nil { // sizes too: a grown manifest may name a partly copied table
 				fmt.Fprintln(&all, path, info.Size())
 			}
 		}
@@ -161,8 +160,7 @@ func must[T any](v T, err error) T {
 	return v
 }
 
-// Whatever byte of whatever file of the database changes: an error, or the
-// state is whole.
+// A flipped bit in any file either causes an error or leaves the state intact.
 func TestBitFlips(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -172,7 +170,7 @@ func TestBitFlips(t *testing.T) {
 		t.Fatal(err)
 	}
 	want := h.Image()
-	log := crashed(t, dir) // still in the write-ahead log
+	log := crashCopy(t, dir) // the data is still in the write-ahead log
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -181,44 +179,44 @@ func TestBitFlips(t *testing.T) {
 		flips = 4
 	}
 	found := 0
-	for _, from := range []string{dir, log} { // in a table; in the log
+	for _, from := range []string{dir, log} { // data in a table, and in the log
 		for _, pattern := range []string{"*.sst", "*.mem", pagePrefix + "*"} {
 			for _, file := range must(filepath.Glob(filepath.Join(from, "*", pattern))) {
 				raw := must(os.ReadFile(file))
 				used := len(bytes.TrimRight(raw, "\x00"))
 				for i := range flips {
 					at := used * i / flips
-					err := flipped(t, from, file, at, want)
+					err := loadWithFlippedBit(t, from, file, at, want)
 					if err == nil {
 						continue
 					}
 					found++
 					if !errors.Is(err, ErrDamaged) && !errors.Is(err, ErrNewer) {
-						t.Logf("%s byte %d: the database says: %v", pattern, at, err)
+						t.Logf("%s byte %d: Badger error: %v", pattern, at, err)
 					}
 				}
 			}
 		}
 	}
 	if found == 0 {
-		t.Fatal("no flipped bit was found: the test flips nothing that counts")
+		t.Fatal("no flipped bit caused an error, so the test is ineffective")
 	}
 }
 
-func flipped(t *testing.T, from, file string, at int, want *state.Image) error {
-	dir := crashed(t, from)
+func loadWithFlippedBit(t *testing.T, from, file string, at int, want *state.Image) error {
+	dir := crashCopy(t, from)
 	rel := must(filepath.Rel(from, file))
 	raw := must(os.ReadFile(file))
 	raw[at] ^= 0x10
 	if err := os.WriteFile(filepath.Join(dir, rel), raw, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	s, err := Open(dir, small)
+	s, err := Open(dir, smallOptions)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	m, err := loaded(s)
+	m, err := loadState(s)
 	if err != nil {
 		return err
 	}
@@ -228,27 +226,27 @@ func flipped(t *testing.T, from, file string, at int, want *state.Image) error {
 	return nil
 }
 
-// A row that is gone, and a row of an older time, are found by the digests.
+// The digests detect missing and stale rows.
 func TestMissingAndStaleRows(t *testing.T) {
 	for name, damage := range map[string]func(*testing.T, *Store, *state.Image){
 		"missing page": func(t *testing.T, s *Store, img *state.Image) {
-			erase(t, s, pageKey(table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
+			deleteRow(t, s, pageKey(table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}))
 		},
-		"page of another time": func(t *testing.T, s *Store, img *state.Image) {
+		"stale page": func(t *testing.T, s *Store, img *state.Image) {
 			name := table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
 			data := must(readPage(s.db, s.files, name, s.ts))
-			put(t, s, pageKey(name), append(header(0), data[:len(data)/2]...))
+			putRow(t, s, pageKey(name), append(newRow(0), data[:len(data)/2]...))
 		},
-		"page left over": func(t *testing.T, s *Store, img *state.Image) {
-			put(t, s, pageKey(table.PageKey{Pact: "tickets", First: 1 << 40}), header(0))
+		"extra page": func(t *testing.T, s *Store, img *state.Image) {
+			putRow(t, s, pageKey(table.PageKey{Pact: "tickets", First: 1 << 40}), newRow(0))
 		},
-		"missing author": func(t *testing.T, s *Store, img *state.Image) { erase(t, s, authorKey(&img.Authors[0])) },
-		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { erase(t, s, pactKey(img.Pacts[0].Pact)) },
+		"missing author": func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, authorKey(&img.Authors[0])) },
+		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, pactKey(img.Pacts[0].Pact)) },
 		"stale author": func(t *testing.T, s *Store, img *state.Image) {
 			row := img.Authors[0]
 			row.State.Seen--
 			row.State.Applied = row.State.Seen
-			put(t, s, authorKey(&row), appendAuthor(header(64), &row))
+			putRow(t, s, authorKey(&row), appendAuthor(newRow(64), &row))
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -259,7 +257,7 @@ func TestMissingAndStaleRows(t *testing.T) {
 				t.Fatal(err)
 			}
 			damage(t, s, h.Image())
-			if _, err := loaded(s); !errors.Is(err, ErrDamaged) {
+			if _, err := loadState(s); !errors.Is(err, ErrDamaged) {
 				t.Fatalf("got %v, want ErrDamaged", err)
 			}
 			if err := s.Verify(); !errors.Is(err, ErrDamaged) {
@@ -269,15 +267,15 @@ func TestMissingAndStaleRows(t *testing.T) {
 	}
 }
 
-func put(t *testing.T, s *Store, key, row []byte) {
+func putRow(t *testing.T, s *Store, key, row []byte) {
 	t.Helper()
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	if err := errors.Join(set(txn, key, row), txn.CommitAt(s.Index(), nil)); err != nil {
+	if err := errors.Join(setRow(txn, key, row), txn.CommitAt(s.Index(), nil)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-func erase(t *testing.T, s *Store, key []byte) {
+func deleteRow(t *testing.T, s *Store, key []byte) {
 	t.Helper()
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
 	if err := errors.Join(txn.Delete(key), txn.CommitAt(s.Index(), nil)); err != nil {
@@ -292,9 +290,9 @@ func TestNewerRow(t *testing.T) {
 		t.Fatal(err)
 	}
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	row := header(0)
+	row := newRow(0)
 	row[0] = Format + 1
-	if err := errors.Join(set(txn, []byte("p"), row), txn.CommitAt(s.Index(), nil)); err != nil {
+	if err := errors.Join(setRow(txn, []byte("p"), row), txn.CommitAt(s.Index(), nil)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := s.Load(); !errors.Is(err, ErrNewer) || errors.Is(err, ErrDamaged) {
@@ -302,7 +300,7 @@ func TestNewerRow(t *testing.T) {
 	}
 }
 
-// Restore replaces everything at once; what a crash leaves of one is removed.
+// Restore replaces the whole state, and Open removes the files of an interrupted restore.
 func TestRestore(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -327,17 +325,17 @@ func TestRestore(t *testing.T) {
 	if err := s.Close(); err != nil {
 		t.Fatal(err)
 	}
-	half := stateDir(dir, 77) // a restore that never came into force
+	half := stateDir(dir, 77) // never activated
 	if err := errors.Join(os.Mkdir(half, 0o700), os.WriteFile(filepath.Join(half, "000001.sst"), nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 	s = mustOpen(t, dir)
 	mustEqual(t, s, other.Image())
-	if left := must(stateNumbers(dir)); len(left) != 1 {
+	if left := must(listGenerations(dir)); len(left) != 1 {
 		t.Fatalf("databases %v are left", left)
 	}
 	if err := s.Restore(&state.Image{}); !errors.Is(err, ErrDamaged) {
-		t.Fatalf("an image of nothing: %v", err)
+		t.Fatalf("empty image: %v", err)
 	}
 }
 
@@ -346,35 +344,35 @@ func TestCurrentFile(t *testing.T) {
 		name, text string
 		want       error
 	}{
-		{"newer", fmt.Sprintf("%d what ever\n", Format+1), ErrNewer},
+		{"newer", fmt.Sprintf("%d anything\n", Format+1), ErrNewer},
 		{"empty", "", ErrDamaged},
 		{"words", "1 state-1\n", ErrDamaged},
 		{"directory is gone", "1 state-00000000000000ff 1\n", ErrDamaged},
 		{"checkpoint is gone", "1 state-0000000000000001 999\n", ErrDamaged},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			dir := filled(t)
+			dir := closedStoreDir(t)
 			if err := os.WriteFile(filepath.Join(dir, currentFile), []byte(c.text), 0o600); err != nil {
 				t.Fatal(err)
 			}
-			if _, err := Open(dir, small); !errors.Is(err, c.want) {
+			if _, err := Open(dir, smallOptions); !errors.Is(err, c.want) {
 				t.Fatalf("got %v, want %v", err, c.want)
 			}
 		})
 	}
 	t.Run("missing", func(t *testing.T) {
-		dir := filled(t)
+		dir := closedStoreDir(t)
 		if err := os.Remove(filepath.Join(dir, currentFile)); err != nil {
 			t.Fatal(err)
 		}
-		if _, err := Open(dir, small); !errors.Is(err, ErrDamaged) {
+		if _, err := Open(dir, smallOptions); !errors.Is(err, ErrDamaged) {
 			t.Fatalf("got %v, want ErrDamaged", err)
 		}
 	})
 }
 
-// filled is the directory of a closed store with one checkpoint.
-func filled(t *testing.T) string {
+// closedStoreDir returns the directory of a closed store with one checkpoint.
+func closedStoreDir(t *testing.T) string {
 	t.Helper()
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -385,8 +383,7 @@ func filled(t *testing.T) string {
 	return dir
 }
 
-// After a failed write nothing is written any more.
-// Until all of it is durable, what was there is in force.
+// The old state stays active until the restored one is completely durable.
 func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	dir := t.TempDir()
 	s := mustOpen(t, dir)
@@ -410,14 +407,14 @@ func TestRestoreThatFailsChangesNothing(t *testing.T) {
 	mustEqual(t, s, want)
 }
 
-// brokenArchive fails in the middle of writing a state.
+// brokenArchive makes a restore fail partway through.
 type brokenArchive struct{}
 
 var errArchive = errors.New("the archive cannot be read")
 
 func (brokenArchive) Each(func(message []byte) error) error { return errArchive }
 
-func TestPoison(t *testing.T) {
+func TestNoWritesAfterFailedWrite(t *testing.T) {
 	s := mustOpen(t, t.TempDir())
 	h := newHub(t)
 	checkpoint(t, s, h)
@@ -427,15 +424,14 @@ func TestPoison(t *testing.T) {
 	}
 	first := s.Checkpoint(h.TakeChanges())
 	if !errors.Is(first, badger.ErrBlockedWrites) && !errors.Is(first, badger.ErrDBClosed) {
-		t.Fatalf("a closed database takes a checkpoint: %v", first)
+		t.Fatalf("checkpoint on a closed database: %v", first)
 	}
 	if second := s.Restore(h.Image()); second != first {
 		t.Fatalf("got %v, want the first error again", second)
 	}
 }
 
-// Checkpoints larger than the database's write buffer, over and over: all of each
-// is there after a restart, and what was overwritten is given back.
+// Repeated checkpoints larger than a memtable survive a restart, and overwritten data is reclaimed.
 func TestLargeCheckpoints(t *testing.T) {
 	const records, rounds, valueBytes = 2000, 20, 400
 	dir := t.TempDir()
@@ -458,7 +454,7 @@ func TestLargeCheckpoints(t *testing.T) {
 	}
 	s = mustOpen(t, dir)
 	mustEqual(t, s, want)
-	if err := s.db.Flatten(1); err != nil { // else the compactor chooses when
+	if err := s.db.Flatten(1); err != nil { // compact now instead of in the background
 		t.Fatal(err)
 	}
 	mustEqual(t, s, want)

@@ -13,7 +13,7 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
-// Memory is the reference destination.
+// Memory is an in-memory backup.Destination, and the reference implementation.
 type Memory struct {
 	mu    sync.Mutex
 	files map[string][]byte
@@ -21,7 +21,7 @@ type Memory struct {
 
 var _ backup.Destination = (*Memory)(nil)
 
-// NewMemory returns an empty one.
+// NewMemory returns an empty Memory.
 func NewMemory() *Memory { return &Memory{files: map[string][]byte{}} }
 
 // Put implements backup.Destination.

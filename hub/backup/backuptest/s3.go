@@ -17,24 +17,24 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
-// Keys of the fake's one account.
+// Credentials that a Bucket accepts.
 const (
 	AccessKey = "AKTEST"
 	SecretKey = "secret-of-the-test"
 )
 
-// Bucket is an S3-compatible service of one bucket, in memory, as small as the
-// destination needs it: objects, multipart uploads, listings of three.
+// Bucket is an in-memory fake of an S3 service with one bucket. It supports objects, multipart
+// uploads, and listings with three keys per page.
 type Bucket struct {
 	Name   string
 	server *httptest.Server
 
-	mu        sync.Mutex
-	objects   map[string][]byte
-	uploads   map[string]map[int][]byte
-	made      int
-	fault     func(w http.ResponseWriter, r *http.Request) (handled bool)
-	truncates bool
+	mu          sync.Mutex
+	objects     map[string][]byte
+	uploads     map[string]map[int][]byte
+	uploadCount int
+	fault       func(w http.ResponseWriter, r *http.Request) (handled bool)
+	truncates   bool
 }
 
 // NewBucket serves a bucket until the test ends.
@@ -45,7 +45,7 @@ func NewBucket(tb testing.TB) *Bucket {
 	return b
 }
 
-// Config is how the bucket is reached.
+// Config returns the configuration for connecting to the bucket.
 func (b *Bucket) Config() backup.S3Config {
 	return backup.S3Config{
 		Bucket: b.Name, Prefix: "hub/one", Region: "eu-test-1", Endpoint: b.server.URL, PathStyle: true, PartBytes: PartBytes,
@@ -53,22 +53,22 @@ func (b *Bucket) Config() backup.S3Config {
 	}
 }
 
-// Fail puts a fault in front of the service: one that has written an answer
-// returns true. nil removes it.
+// Fail installs a hook that sees each request first, and returns true if it has responded. Nil
+// removes the hook.
 func (b *Bucket) Fail(fault func(w http.ResponseWriter, r *http.Request) bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.fault = fault
 }
 
-// Truncate makes the service lose the last byte of what it says it has stored.
+// Truncate sets whether the service silently drops the last byte of each object that it stores.
 func (b *Bucket) Truncate(on bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	b.truncates = on
 }
 
-// Object returns what is stored under a key.
+// Object returns the object stored under key.
 func (b *Bucket) Object(key string) ([]byte, bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -76,7 +76,7 @@ func (b *Bucket) Object(key string) ([]byte, bool) {
 	return slices.Clone(o), ok
 }
 
-// Put stores an object behind the destination's back.
+// Put stores an object directly, without an HTTP request.
 func (b *Bucket) Put(key string, content []byte) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -117,7 +117,7 @@ func (b *Bucket) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	b.serve(w, r, strings.TrimPrefix(key, "/"), body)
 }
 
-// serve answers one request. Caller holds mu.
+// serve handles one request. The caller must hold mu.
 func (b *Bucket) serve(w http.ResponseWriter, r *http.Request, key string, body []byte) {
 	query := r.URL.Query()
 	upload := query.Get("uploadId")
@@ -127,13 +127,13 @@ func (b *Bucket) serve(w http.ResponseWriter, r *http.Request, key string, body 
 	case r.Method == http.MethodGet:
 		if o, ok := b.objects[key]; ok {
 			w.Header().Set("Content-Length", strconv.Itoa(len(o)))
-			_, _ = w.Write(o) // a caller that is gone needs none
+			_, _ = w.Write(o) // the client may have disconnected
 		} else {
 			WriteError(w, http.StatusNotFound, "NoSuchKey")
 		}
 	case r.Method == http.MethodPost && query.Has("uploads"):
-		b.made++
-		upload = fmt.Sprintf("upload-%d", b.made)
+		b.uploadCount++
+		upload = fmt.Sprintf("upload-%d", b.uploadCount)
 		b.uploads[upload] = map[int][]byte{}
 		fmt.Fprintf(w, "<InitiateMultipartUploadResult><UploadId>%s</UploadId></InitiateMultipartUploadResult>", upload)
 	case upload != "" && b.uploads[upload] == nil:
@@ -169,7 +169,7 @@ func (b *Bucket) store(key string, content []byte) {
 	b.objects[key] = content
 }
 
-// complete joins the parts that the caller names, which must be there.
+// complete finishes a multipart upload from the parts that the request lists.
 func (b *Bucket) complete(w http.ResponseWriter, key, upload string, body []byte) {
 	var in struct {
 		Part []struct {
@@ -195,9 +195,9 @@ func (b *Bucket) complete(w http.ResponseWriter, key, upload string, body []byte
 	fmt.Fprint(w, "<CompleteMultipartUploadResult><ETag>\"whole\"</ETag></CompleteMultipartUploadResult>")
 }
 
-// list answers three keys at a time.
+// list writes one page of a listing.
 func (b *Bucket) list(w http.ResponseWriter, prefix, after string) {
-	const pageMax = 3
+	const pageSize = 3
 	var keys []string
 	for k := range b.objects {
 		if strings.HasPrefix(k, prefix) && k > after {
@@ -205,21 +205,21 @@ func (b *Bucket) list(w http.ResponseWriter, prefix, after string) {
 		}
 	}
 	slices.Sort(keys)
-	more := len(keys) > pageMax
+	more := len(keys) > pageSize
 	if more {
-		keys = keys[:pageMax]
+		keys = keys[:pageSize]
 	}
 	fmt.Fprintf(w, "<ListBucketResult><IsTruncated>%t</IsTruncated>", more)
 	for _, k := range keys {
 		fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size></Contents>", k, len(b.objects[k]))
 	}
 	if more {
-		fmt.Fprintf(w, "<NextContinuationToken>%s</NextContinuationToken>", keys[pageMax-1])
+		fmt.Fprintf(w, "<NextContinuationToken>%s</NextContinuationToken>", keys[pageSize-1])
 	}
 	fmt.Fprint(w, "</ListBucketResult>")
 }
 
-// WriteError answers as the service does.
+// WriteError writes an S3 error response.
 func WriteError(w http.ResponseWriter, status int, code string) {
 	w.Header().Set("Content-Type", "application/xml")
 	w.WriteHeader(status)

@@ -1,5 +1,5 @@
-// Package backuptest is the conformance suite of destinations, and a bucket that
-// misbehaves on demand.
+// Package backuptest helps to test backup destinations. Run is the conformance suite, Memory the
+// reference implementation, and Bucket a fake S3 service with fault injection.
 package backuptest
 
 import (
@@ -16,24 +16,24 @@ import (
 	"github.com/entente-sync/entente/hub/backup"
 )
 
-// PartBytes is what a destination under test should take for much: the suite
-// stores some files of several parts.
+// PartBytes is the part size that a destination under test should use, so that the suite exercises
+// multipart uploads.
 const PartBytes = 16 << 10
 
-// Run holds a destination against its contract. open returns a new, empty one
-// each time.
+// Run checks that a destination meets the backup.Destination contract. open must return a new,
+// empty destination for each call.
 func Run(t *testing.T, open func(t *testing.T) backup.Destination) {
 	for name, test := range map[string]func(*testing.T, backup.Destination){
-		"sizes": sizes, "replace": replace, "failed put": failedPut, "missing": missing, "cancelled": cancelled, "many": many,
+		"sizes": testSizes, "replace": testReplace, "failed put": testFailedPut, "missing": testMissing, "canceled": testCanceled, "many": testPagination,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, open(t)) })
 	}
 }
 
-func sizes(t *testing.T, d backup.Destination) {
+func testSizes(t *testing.T, d backup.Destination) {
 	for _, n := range []int{0, 1, PartBytes - 1, PartBytes, PartBytes + 1, 3*PartBytes + 7} {
-		content := noise(n)
-		// Readers that give little at a time are readers too.
+		content := randomBytes(n)
+		// Include readers that return short reads, or data together with io.EOF.
 		for name, r := range map[string]io.Reader{
 			"whole.backup": bytes.NewReader(content), "half.backup": iotest.HalfReader(bytes.NewReader(content)),
 			"late.backup": iotest.DataErrReader(bytes.NewReader(content)),
@@ -42,43 +42,43 @@ func sizes(t *testing.T, d backup.Destination) {
 				t.Fatalf("%d bytes: %v", n, err)
 			}
 			if got := read(t, d, name); !bytes.Equal(got, content) {
-				t.Errorf("%s of %d bytes comes back as %d others", name, n, len(got))
+				t.Errorf("%s: the %d bytes stored differ from the %d read", name, n, len(got))
 			}
 		}
 	}
-	want(t, d, "half.backup", "late.backup", "whole.backup")
+	wantNames(t, d, "half.backup", "late.backup", "whole.backup")
 }
 
-func replace(t *testing.T, d backup.Destination) {
+func testReplace(t *testing.T, d backup.Destination) {
 	if err := d.Delete(t.Context(), "a.backup"); err != nil {
-		t.Errorf("remove a name where nothing was ever put: %v", err)
+		t.Errorf("Delete in an empty destination: %v", err)
 	}
 	for _, n := range []int{2 * PartBytes, 5, 3 * PartBytes} {
-		content := noise(n)
+		content := randomBytes(n)
 		if err := d.Put(t.Context(), "a.backup", bytes.NewReader(content)); err != nil {
 			t.Fatal(err)
 		}
 		if got := read(t, d, "a.backup"); !bytes.Equal(got, content) {
 			t.Errorf("after a replacement: %d bytes, want %d", len(got), n)
 		}
-		want(t, d, "a.backup")
+		wantNames(t, d, "a.backup")
 	}
 }
 
-// A put that fails leaves the name as it was.
-func failedPut(t *testing.T, d backup.Destination) {
-	broken := errors.New("the source broke")
+// testFailedPut checks that a failed Put leaves the name unchanged.
+func testFailedPut(t *testing.T, d backup.Destination) {
+	broken := errors.New("read failed")
 	for _, n := range []int{0, 10, PartBytes, 2*PartBytes + 5} {
-		r := io.MultiReader(bytes.NewReader(noise(n)), iotest.ErrReader(broken))
+		r := io.MultiReader(bytes.NewReader(randomBytes(n)), iotest.ErrReader(broken))
 		if err := d.Put(t.Context(), "new.backup", r); !errors.Is(err, broken) {
 			t.Errorf("after %d bytes: %v", n, err)
 		}
 	}
-	want(t, d)
+	wantNames(t, d)
 	if err := d.Put(t.Context(), "old.backup", bytes.NewReader([]byte("old"))); err != nil {
 		t.Fatal(err)
 	}
-	r := io.MultiReader(bytes.NewReader(noise(2*PartBytes)), iotest.ErrReader(broken))
+	r := io.MultiReader(bytes.NewReader(randomBytes(2*PartBytes)), iotest.ErrReader(broken))
 	if err := d.Put(t.Context(), "old.backup", r); !errors.Is(err, broken) {
 		t.Errorf("replace: %v", err)
 	}
@@ -87,8 +87,8 @@ func failedPut(t *testing.T, d backup.Destination) {
 	}
 }
 
-func missing(t *testing.T, d backup.Destination) {
-	want(t, d)
+func testMissing(t *testing.T, d backup.Destination) {
+	wantNames(t, d)
 	if r, err := d.Get(t.Context(), "none.backup"); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("get: %v, %v", r, err)
 	}
@@ -100,20 +100,20 @@ func missing(t *testing.T, d backup.Destination) {
 			t.Errorf("delete: %v", err)
 		}
 	}
-	want(t, d)
+	wantNames(t, d)
 }
 
-func cancelled(t *testing.T, d backup.Destination) {
+func testCanceled(t *testing.T, d backup.Destination) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := d.Put(ctx, "a.backup", bytes.NewReader(noise(2*PartBytes))); !errors.Is(err, context.Canceled) {
+	if err := d.Put(ctx, "a.backup", bytes.NewReader(randomBytes(2*PartBytes))); !errors.Is(err, context.Canceled) {
 		t.Errorf("put: %v", err)
 	}
-	want(t, d)
+	wantNames(t, d)
 }
 
-// A listing is whole, however it is paged.
-func many(t *testing.T, d backup.Destination) {
+// testPagination checks that List returns all names, however the service pages them.
+func testPagination(t *testing.T, d backup.Destination) {
 	var names []string
 	for i := range 25 {
 		name := string(rune('a'+i)) + ".backup"
@@ -122,10 +122,10 @@ func many(t *testing.T, d backup.Destination) {
 			t.Fatal(err)
 		}
 	}
-	want(t, d, names...)
+	wantNames(t, d, names...)
 }
 
-func want(t *testing.T, d backup.Destination, names ...string) {
+func wantNames(t *testing.T, d backup.Destination, names ...string) {
 	t.Helper()
 	got, err := d.List(t.Context())
 	if err != nil || !slices.Equal(got, names) {
@@ -147,8 +147,8 @@ func read(t *testing.T, d backup.Destination, name string) []byte {
 	return b
 }
 
-// noise is the same for the same n.
-func noise(n int) []byte {
+// randomBytes returns n bytes that depend only on n.
+func randomBytes(n int) []byte {
 	random := rand.New(rand.NewPCG(uint64(n), 1))
 	b := make([]byte, n)
 	for i := range b {

@@ -14,12 +14,12 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// keptRows is the rows of a history, one a line, and the meta row last.
-func keptRows(t *testing.T, a *annals) string {
+// dumpHistoryRows returns the history rows and the meta row in hex, one per line.
+func dumpHistoryRows(t *testing.T, h *historyNode) string {
 	t.Helper()
 	w := &goldenRows{}
-	err := scanRows(a.store.db, a.store.ts, nil, func(key, row []byte) error {
-		if key[0] == kindKept || key[0] == kindMeta {
+	err := scanRows(h.store.db, h.store.ts, nil, func(key, row []byte) error {
+		if key[0] == kindHistory || key[0] == kindMeta {
 			return w.Set(bytes.Clone(key), bytes.Clone(row))
 		}
 		return nil
@@ -30,20 +30,19 @@ func keptRows(t *testing.T, a *annals) string {
 	return w.String()
 }
 
-// Bytes of the first history, rows of format 3 and a snapshot of format 2, are
-// written and read as they were for ever.
-func TestOldHistory(t *testing.T) {
-	a := newAnnals(t, 2)
+// The encoding of history in rows and snapshots must not change without a new format version.
+func TestGoldenHistory(t *testing.T) {
+	h := newHistoryNode(t, 2)
 	for i := range 4 {
-		a.edit(now+int64(i)*1000, []crdt.Site{"acme", "globex"}[i%2], 0, i == 2)
+		h.edit(now+int64(i)*1000, []crdt.Site{"acme", "globex"}[i%2], 0, i == 2)
 	}
-	a.checkpoint()
+	h.checkpoint()
 	var b bytes.Buffer
-	if err := a.store.Stream(&b); err != nil {
+	if err := h.store.Stream(&b); err != nil {
 		t.Fatal(err)
 	}
 	for file, now := range map[string]string{
-		"rows-v4-history.hex":     keptRows(t, a),
+		"rows-v4-history.hex":     dumpHistoryRows(t, h),
 		"snapshot-v2-history.hex": hex.EncodeToString(b.Bytes()),
 	} {
 		path := filepath.Join("testdata", file)
@@ -51,7 +50,7 @@ func TestOldHistory(t *testing.T) {
 			writeGolden(t, path, now)
 		}
 		if old := string(must(os.ReadFile(path))); strings.TrimSpace(old) != strings.TrimSpace(now) {
-			t.Errorf("%s: other bytes than it had", file)
+			t.Errorf("%s: the encoding has changed", file)
 		}
 	}
 	readRowsAs(t, "rows-v3-history.hex", "rows-v4-history.hex")
@@ -72,9 +71,9 @@ func TestOldHistory(t *testing.T) {
 	if err := s.LoadInto(m, s); err != nil {
 		t.Fatal(err)
 	}
-	a.Machine = m
+	h.Machine = m
 	for i := range 4 {
-		a.compare(now + int64(i)*1000)
+		h.checkAsOf(now + int64(i)*1000)
 	}
 }
 
@@ -86,7 +85,7 @@ func readRowsAs(t *testing.T, older, newer string) {
 		for line := range strings.Lines(string(must(os.ReadFile(filepath.Join("testdata", file))))) {
 			words := strings.Fields(line)
 			key := must(hex.DecodeString(words[0]))
-			value := must(open(key, must(hex.DecodeString(words[1]))))
+			value := must(openRow(key, must(hex.DecodeString(words[1]))))
 			if key[0] == kindMeta { // it tells of the pages besides
 				m, _, _, err := readMetaRow(value)
 				out = append(out, fmt.Sprint(m, err))
@@ -101,15 +100,14 @@ func readRowsAs(t *testing.T, older, newer string) {
 	}
 }
 
-// A snapshot without one of its versions, or with another one, is refused, and a
-// newer one named so.
+// Any flipped bit in a snapshot with history is detected.
 func TestHistorySnapshotDamage(t *testing.T) {
-	a := newAnnals(t, 2)
-	a.edit(now, "acme", 0, false)
+	h := newHistoryNode(t, 2)
+	h.edit(now, "acme", 0, false)
 	var b bytes.Buffer
-	f := a.Snapshot()
+	f := h.Snapshot()
 	defer f.Close()
-	if err := WriteFrozen(&b, f); err != nil {
+	if err := StreamSnapshot(&b, f); err != nil {
 		t.Fatal(err)
 	}
 	for i := range b.Len() {

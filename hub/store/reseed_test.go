@@ -9,9 +9,9 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// What an agent offered is in the sums that a scrub and a backup compare: neither
-// may take a hub that came back from its agents for a damaged one.
-func TestOfferedIsNoDamage(t *testing.T) {
+// The digests that scrubs and backups recompute must include reseeded sequence numbers, or a
+// reseeded hub would look damaged.
+func TestReseededStatePassesChecks(t *testing.T) {
 	h := newHub(t)
 	h.fill(t, 0, 20)
 	author := crdt.Author{Site: "acme", Agent: "main", Incarnation: 2}
@@ -20,7 +20,7 @@ func TestOfferedIsNoDamage(t *testing.T) {
 		End: &command.ReseedEnd{After: crdt.OpID{Author: author, Seq: 7}},
 	})
 	if r := res.Commands[0].Ops[0]; r.Outcome != state.OutcomeApplied {
-		t.Fatalf("offer: %s %s", r.Outcome, r.Reason)
+		t.Fatalf("reseed: %s %s", r.Outcome, r.Reason)
 	}
 	if _, err := CheckSnapshot(bytes.NewReader(snapshot(t, h))); err != nil {
 		t.Error(err)

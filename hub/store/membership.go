@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-func appendRoster(b []byte, r *state.Membership) []byte {
+func appendMembership(b []byte, r *state.Membership) []byte {
 	out := &wire.Membership{}
 	for _, n := range r.Nodes {
 		out.Nodes = append(out.Nodes, wire.MembershipNode{
@@ -22,10 +22,10 @@ func appendRoster(b []byte, r *state.Membership) []byte {
 	return wire.AppendMembership(b, out)
 }
 
-func readRoster(b []byte) (*state.Membership, error) {
+func readMembership(b []byte) (*state.Membership, error) {
 	in, err := wire.ReadMembership(b)
 	if err != nil {
-		return nil, typed(err)
+		return nil, classify(err)
 	}
 	out := &state.Membership{}
 	for _, n := range in.Nodes {

@@ -12,20 +12,19 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// pageBytesOnDisk returns the bytes of all files of pages.
+// pageBytesOnDisk returns the total size of the page files.
 func pageBytesOnDisk(t *testing.T, s *Store) (sum int64) {
 	t.Helper()
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.number))) {
+	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
 		sum += must(os.Stat(s.files.path(n))).Size()
 	}
 	return sum
 }
 
-// TestPageFilesStayInBounds writes the same registers over and over, restarts and
-// crashes in between: what stands is always whole, and the files stay within a bound
-// of what lives in them.
+// While the same registers are overwritten repeatedly, with restarts and crashes, the state stays
+// intact and the page files stay proportional to their live data.
 func TestPageFilesStayInBounds(t *testing.T) {
-	smallFiles(t)
+	useSmallPageFiles(t)
 	seeds := uint64(4)
 	if testing.Short() {
 		seeds = 1
@@ -35,7 +34,7 @@ func TestPageFilesStayInBounds(t *testing.T) {
 			dir, r := t.TempDir(), rand.New(rand.NewPCG(seed, 5))
 			s, h := mustOpen(t, dir), newHub(t)
 			if err := s.LoadInto(h.Machine, s); err == nil {
-				h = found(t, h.Machine)
+				h = bootstrap(t, h.Machine)
 			}
 			n, most := 0, 0.0
 			for range 120 {
@@ -46,9 +45,9 @@ func TestPageFilesStayInBounds(t *testing.T) {
 					}
 					s = mustOpen(t, dir)
 					reload(t, s, h)
-				case k == 1: // a copy of the disk as it is: what a crash leaves
+				case k == 1: // simulates a crash
 					want := s.Index()
-					dir = crashed(t, dir)
+					dir = crashCopy(t, dir)
 					s = mustOpen(t, dir)
 					if s.Index() != want {
 						t.Fatalf("the checkpoint of %d is gone, the newest is of %d", want, s.Index())
@@ -61,34 +60,34 @@ func TestPageFilesStayInBounds(t *testing.T) {
 				}
 				mustEqual(t, s, h.Image())
 				if n > 10 {
-					most = max(most, timesLive(s))
+					most = max(most, spaceAmplification(s))
 				}
 			}
 			if err := s.Verify(); err != nil {
 				t.Fatal(err)
 			}
-			sizes := s.files.size // of the file that is written
+			sizes := s.files.size
 			for _, size := range s.files.sizes {
 				sizes += size
 			}
 			if onDisk := pageBytesOnDisk(t, s); onDisk != sizes {
-				t.Errorf("the files have %d bytes, and %d are known of", onDisk, sizes)
+				t.Errorf("the files have %d bytes, but the store counts %d", onDisk, sizes)
 			}
-			if most > 2.5 { // pages move a checkpoint after their file has become thin
-				t.Errorf("files had %.1f times the bytes that live in them", most)
+			if most > 2.5 { // above 2, because pages move one checkpoint after their file becomes sparse
+				t.Errorf("files had %.1f times their live bytes", most)
 			}
 		})
 	}
 }
 
-// timesLive compares the files that the newest checkpoint names with what lives in
-// them, but for the one that is written and the one before.
-func timesLive(s *Store) float64 {
+// spaceAmplification returns the ratio of file size to live bytes for the files in use, allowing
+// for the two newest files.
+func spaceAmplification(s *Store) float64 {
 	if s.pages == nil {
 		return 0
 	}
 	size, live := -2*pageFileBytes, int64(0)
-	for n, b := range s.pages.live {
+	for n, b := range s.pages.liveBytes {
 		if b > 0 {
 			size, live = size+s.files.sizes[n], live+b
 		}
@@ -96,19 +95,19 @@ func timesLive(s *Store) float64 {
 	return float64(size) / float64(max(live, 1))
 }
 
-// reload goes on with what the store has; what was applied since is lost with it.
-func reload(t *testing.T, s *Store, h *hub) {
+// reload replaces the state with the store's checkpoint.
+func reload(t *testing.T, s *Store, h *testHub) {
 	t.Helper()
 	if err := s.LoadInto(h.Machine, s); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// TestPagesOfAHeldCheckpointStay: while somebody reads a checkpoint, its pages can be
-// read, however much is written and moved meanwhile; afterwards their files go.
-func TestPagesOfAHeldCheckpointStay(t *testing.T) {
-	smallFiles(t)
-	pageFileBytes = 1 // a file for each page
+// The pages of a pinned checkpoint stay readable through compactions. Their files are deleted after
+// it is unpinned.
+func TestPinnedCheckpointKeepsItsFiles(t *testing.T) {
+	useSmallPageFiles(t)
+	pageFileBytes = 1 // one file per page
 	s, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 60)
 	c := h.TakeChanges()
@@ -117,14 +116,14 @@ func TestPagesOfAHeldCheckpointStay(t *testing.T) {
 	}
 	old := c.Meta.Index
 	release := s.Pin(old)
-	first := must(pageNumbers(stateDir(s.dir, s.number)))
+	first := must(pageNumbers(stateDir(s.dir, s.generation)))
 	for range 20 {
 		h.fill(t, 0, 60)
 		checkpoint(t, s, h)
 		for i := range c.Pages {
 			data, err := s.Page(c.Pages[i].PageKey, old)
 			if err != nil || string(data) != string(c.Pages[i].Data) {
-				t.Fatalf("page %d of a checkpoint that is held: %v", c.Pages[i].First, err)
+				t.Fatalf("page %d of a pinned checkpoint: %v", c.Pages[i].First, err)
 			}
 		}
 	}
@@ -133,26 +132,25 @@ func TestPagesOfAHeldCheckpointStay(t *testing.T) {
 		h.fill(t, 0, 60)
 		checkpoint(t, s, h)
 	}
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.number))) {
-		for _, was := range first {
-			if n == was && n != s.files.number && s.pages.live[n] == 0 {
-				t.Errorf("file %d, which no checkpoint names that anybody holds, is still there", n)
+	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
+		for _, before := range first {
+			if n == before && n != s.files.number && s.pages.liveBytes[n] == 0 {
+				t.Errorf("file %d is unused but was not deleted", n)
 			}
 		}
 	}
 	if _, err := s.Page(c.Pages[0].PageKey, old); !errors.Is(err, state.ErrPageGone) {
-		t.Errorf("a page of it: %v", err)
+		t.Errorf("page of the unpinned checkpoint: %v", err)
 	}
 	mustEqual(t, s, h.Image())
 }
 
-// TestLostPageFile: a file that is gone, or cut short, is found by a start, a read
-// and a scrub.
+// Loading, reading a page and scrubbing each detect a missing or truncated page file.
 func TestLostPageFile(t *testing.T) {
 	for name, damage := range map[string]func(string) error{
-		"gone":      os.Remove,
-		"cut short": func(path string) error { return os.Truncate(path, 600) },
-		"another's": func(path string) error { return os.WriteFile(path, []byte(pageMagic+"\x01"), 0o600) },
+		"gone":        os.Remove,
+		"cut short":   func(path string) error { return os.Truncate(path, 600) },
+		"header only": func(path string) error { return os.WriteFile(path, []byte(pageMagic+"\x01"), 0o600) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -165,11 +163,11 @@ func TestLostPageFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if err := damage(filepath.Join(stateDir(dir, s.number), pageFileName(1))); err != nil {
+			if err := damage(filepath.Join(stateDir(dir, s.generation), pageFileName(1))); err != nil {
 				t.Fatal(err)
 			}
 			s = mustOpen(t, dir)
-			if _, err := loaded(s); !errors.Is(err, ErrDamaged) {
+			if _, err := loadState(s); !errors.Is(err, ErrDamaged) {
 				t.Errorf("a start: %v", err)
 			}
 			last := c.Pages[len(c.Pages)-1].PageKey
@@ -183,8 +181,7 @@ func TestLostPageFile(t *testing.T) {
 	}
 }
 
-// TestVerifyReadsNewPagesBack: what a checkpoint wrote is read back before the log
-// is cut below it.
+// Verify detects a page that the last checkpoint wrote incorrectly.
 func TestVerifyReadsNewPagesBack(t *testing.T) {
 	s, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 60)
@@ -200,14 +197,14 @@ func TestVerifyReadsNewPagesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := s.Verify(); !errors.Is(err, ErrDamaged) {
-		t.Errorf("a page that was written wrongly: %v", err)
+		t.Errorf("Verify of a corrupt page: %v", err)
 	}
 }
 
 // TestPagesLeaveTheDatabase: a store of format 3, with its pages in the database, is
 // read, and goes over to files bit by bit.
 func TestPagesLeaveTheDatabase(t *testing.T) {
-	smallFiles(t)
+	useSmallPageFiles(t)
 	dir := t.TempDir()
 	s, h := mustOpen(t, dir), newHub(t)
 	h.fill(t, 0, 400)
@@ -224,9 +221,9 @@ func TestPagesLeaveTheDatabase(t *testing.T) {
 	}
 	reload(t, s, h)
 	steps := 0
-	for s.pages == nil || s.pages.live[0] > 0 {
+	for s.pages == nil || s.pages.liveBytes[0] > 0 {
 		if steps++; steps > 400 {
-			t.Fatalf("%d bytes of pages are still in the database", s.pages.live[0])
+			t.Fatalf("%d bytes of pages are still in the database", s.pages.liveBytes[0])
 		}
 		h.fill(t, 0, 1)
 		checkpoint(t, s, h)
@@ -251,32 +248,32 @@ func putInline(t *testing.T, s *Store) {
 	t.Helper()
 	txn := s.db.NewTransactionAt(math.MaxUint64, true)
 	put := func(key, row []byte) {
-		if err := set(txn, key, row); err != nil {
+		if err := setRow(txn, key, row); err != nil {
 			t.Fatal(err)
 		}
 	}
-	sums := newPages()
+	sums := newPageIndex()
 	err := scanRows(s.db, s.ts, []byte{kindPage}, func(key, row []byte) error {
 		data, err := pageOf(s.files, key, row, nil)
 		if err != nil {
 			return err
 		}
-		key, row = append([]byte(nil), key...), append(header(len(data)), data...)
+		key, row = append([]byte(nil), key...), append(newRow(len(data)), data...)
 		put(key, row)
-		return sums.row(key, row)
+		return sums.addRow(key, row)
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	meta := must(newestMeta(s.db))
-	row := appendMetaRow(header(0), &meta.Meta, sums.sum, meta.kept)
+	row := appendMetaRow(newRow(0), &meta.Meta, sums.sum, meta.history)
 	row[0] = historyFormat
 	put([]byte{kindMeta}, row)
-	current := fmt.Sprintf("3 %s %d\n", stateName(s.number), meta.Index)
+	current := fmt.Sprintf("3 %s %d\n", stateName(s.generation), meta.Index)
 	if err := errors.Join(txn.CommitAt(s.ts+1, nil), os.WriteFile(filepath.Join(s.dir, currentFile), []byte(current), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.number))) {
+	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
 		if err := os.Remove(s.files.path(n)); err != nil {
 			t.Fatal(err)
 		}

@@ -1,0 +1,105 @@
+package backup
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/hub/store"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Code is a stable identifier for the reason why an operation of this package failed.
+type Code string
+
+// Error codes. NextStep returns the remedy for each.
+const (
+	CodeNotBackup     Code = "backup.not_a_backup"
+	CodeDamaged       Code = "backup.damaged"
+	CodeNewer         Code = "backup.newer"
+	CodeEncrypted     Code = "backup.encrypted"
+	CodeWrongIdentity Code = "backup.wrong_identity"
+	CodeOtherHub      Code = "backup.other_hub"
+	CodeSameHub       Code = "backup.same_hub"
+	CodeUninitialized Code = "backup.uninitialized"
+	CodeExists        Code = "backup.exists"
+	CodeNotEmpty      Code = "backup.not_empty"
+	CodeUnverified    Code = "backup.unverified"
+	CodePeerRunning   Code = "backup.peer_running"
+	CodeNodeRunning   Code = "recover.node_running"
+	CodeNotNeeded     Code = "recover.not_needed"
+	CodeUnconfirmed   Code = "recover.unconfirmed"
+)
+
+// Error is a failure with a Code. The operation's target is unchanged.
+type Error struct {
+	Code Code
+	Err  error
+}
+
+func newError(code Code, err error) *Error { return &Error{code, err} }
+
+func (e *Error) Error() string {
+	return fmt.Sprintf("%s: %v (next: %s)", e.Code, e.Err, NextStep(e.Code))
+}
+
+// IsUsageError reports whether the operator must change the request, as opposed to data being
+// damaged.
+func (e *Error) IsUsageError() bool { return e.Code != CodeDamaged && e.Code != CodeUnverified }
+
+func (e *Error) Unwrap() error { return e.Err }
+
+// Is matches a target that has the same code and no Err: errors.Is(err, &Error{Code: c}).
+func (e *Error) Is(target error) bool {
+	t, ok := target.(*Error)
+	return ok && t.Err == nil && t.Code == e.Code
+}
+
+// Advice is the remedy for one code.
+type Advice struct {
+	Code Code
+	Next string
+}
+
+// Codes returns all codes with their remedies, for documentation and tests.
+func Codes() []Advice { return slices.Clone(adviceTable) }
+
+// NextStep returns what the operator should do about code.
+func NextStep(code Code) string {
+	if i := slices.IndexFunc(adviceTable, func(a Advice) bool { return a.Code == code }); i >= 0 {
+		return adviceTable[i].Next
+	}
+	return "report it"
+}
+
+var adviceTable = []Advice{
+	{CodeNotBackup, "pass a file written by `entente hub backup save` or by a scheduled backup"},
+	{CodeDamaged, "use an older backup; this one cannot be repaired, and nothing was changed"},
+	{CodeNewer, "use the version of entente that wrote it, or a later one"},
+	{CodeEncrypted, "pass the age identity of one of its recipients with --identity FILE"},
+	{CodeWrongIdentity, "use the identity of a recipient that was configured when the backup was written"},
+	{CodeOtherHub, "use a backup of this node's hub, or pass --new-cluster to start this hub as a copy of the other"},
+	{CodeSameHub, "omit --new-cluster: the backup is of this node's own hub"},
+	{CodeUninitialized, "start the hub first: it has no state yet"},
+	{CodeExists, "choose another name; backups are never overwritten"},
+	{CodeNotEmpty, "stop the node and move its directory away: a restore needs an empty directory"},
+	{CodePeerRunning, "stop all other nodes and move their directories away: they must join the restored node with empty directories"},
+	{CodeNodeRunning, "stop this node first"},
+	{CodeNotNeeded, "start this node: it has a quorum by itself"},
+	{CodeUnconfirmed, "if the other nodes are permanently lost, confirm with --lose-others HUB_ID --reason TEXT"},
+	{CodeUnverified, "try again; the backup failed verification after it was written, so check the disk or the bucket"},
+}
+
+// classify adds a code to errors from the store and pact packages.
+func classify(err error) error {
+	var backupErr *Error
+	switch {
+	case err == nil, errors.As(err, &backupErr):
+		return err
+	case errors.Is(err, store.ErrNewer), errors.Is(err, pact.ErrNewer):
+		return newError(CodeNewer, err)
+	case errors.Is(err, store.ErrDamaged), errors.Is(err, pact.ErrMalformed), errors.Is(err, pact.ErrInvalid):
+		return newError(CodeDamaged, err)
+	}
+	return err
+}

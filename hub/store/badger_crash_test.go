@@ -1,0 +1,100 @@
+package store
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
+)
+
+// A power loss can undo directory changes that were not synced. Badger's manifest then names a
+// missing table, while the log that the table replaced still exists.
+func TestMissingTableIsRebuiltFromLog(t *testing.T) {
+	dir := t.TempDir()
+	s, h := mustOpen(t, dir), newHub(t)
+	for i := range 60 {
+		h.step(t, i)
+	}
+	checkpoint(t, s, h)
+	want := h.Image()
+	before := crashCopy(t, dir) // all data is still in the log
+	if err := s.Close(); err != nil {
+		t.Fatal(err) // Close turns the log into a table
+	}
+	db := stateDir(before, 1)
+	manifest, err := os.ReadFile(filepath.Join(stateDir(dir, 1), "MANIFEST"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(db, "MANIFEST"), manifest, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if tables := must(filepath.Glob(filepath.Join(db, "*.sst"))); len(tables) > 0 {
+		t.Fatalf("there are tables already: %s", tables)
+	}
+	s = mustOpen(t, before)
+	defer s.Close()
+	mustEqual(t, s, want)
+}
+
+// If the table and its log are both missing, Open reports damage.
+func TestLostTable(t *testing.T) {
+	dir := t.TempDir()
+	s, h := mustOpen(t, dir), newHub(t)
+	for i := range 60 {
+		h.step(t, i)
+	}
+	checkpoint(t, s, h)
+	if err := s.Close(); err != nil {
+		t.Fatal(err)
+	}
+	for _, file := range must(filepath.Glob(filepath.Join(stateDir(dir, 1), "*.sst"))) {
+		if err := os.Remove(file); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s, err := Open(dir, smallOptions)
+	if err == nil {
+		s.Close()
+	}
+	if !errors.Is(err, ErrDamaged) {
+		t.Errorf("got %v, want ErrDamaged", err)
+	}
+}
+
+// A killed node can restart with a smaller storage.memtable_bytes.
+func TestSmallerTablesAfterACrash(t *testing.T) {
+	before, after := t.TempDir(), t.TempDir()
+	db, err := openDB(before, Options{MemTableBytes: 8 << 20})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer db.Close()
+	const rows, bytes = 96, 64 << 10 // 6 MiB
+	batch := db.NewWriteBatchAt(1)
+	for i := range rows {
+		if err := batch.Set(fmt.Appendf(nil, "row %d", i), make([]byte, bytes)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := batch.Flush(); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.CopyFS(after, os.DirFS(before)); err != nil { // simulates a crash
+		t.Fatal(err)
+	}
+	if err := os.Remove(filepath.Join(after, "LOCK")); err != nil && !os.IsNotExist(err) {
+		t.Fatal(err)
+	}
+	again, err := openDB(after, Options{MemTableBytes: 2 << 20})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer again.Close()
+	txn := again.NewTransactionAt(1, false)
+	defer txn.Discard()
+	if item, err := txn.Get(fmt.Appendf(nil, "row %d", rows-1)); err != nil || item.ValueSize() != bytes {
+		t.Errorf("a row is gone: %v", err)
+	}
+}

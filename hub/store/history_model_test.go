@@ -1,0 +1,318 @@
+package store
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/hub/command"
+	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// historyNode is a state with a store and a replayable log. It also keeps a simple model: a list of
+// every version that has been current.
+type historyNode struct {
+	*state.Machine
+	t        testing.TB
+	store    *Store
+	dir      string
+	log      []command.Entry // entry i is at log[i-1]
+	clock    int64           // highest time in the log
+	head     crdt.Offset     // last offset in the model
+	next     map[crdt.Author]crdt.Seq
+	model    map[crdt.Key][]modelVersion
+	since    int64 // when history was enabled
+	disabled bool  // the pact has no history
+}
+
+type modelVersion struct {
+	offset crdt.Offset
+	millis int64 // 0 if it became current while history was disabled; it is then known only until it is replaced
+	digest crdt.Digest
+}
+
+func newHistoryNode(t testing.TB, days int) *historyNode {
+	t.Helper()
+	h := &historyNode{
+		Machine: state.New(), t: t, dir: t.TempDir(),
+		next: map[crdt.Author]crdt.Seq{}, model: map[crdt.Key][]modelVersion{}, since: now,
+	}
+	h.open()
+	h.applyEntry(now, &command.Bootstrap{Hub: command.HubID{1}, Epoch: epoch})
+	h.putPact(now, 1, days)
+	return h
+}
+
+func (h *historyNode) open() {
+	h.t.Helper()
+	s, err := Open(h.dir, Options{MemTableBytes: 1 << 20})
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	h.store = s
+	h.Machine = state.New()
+	if err := s.LoadInto(h.Machine, s); err != nil {
+		h.t.Fatal(err)
+	}
+	h.SetPageCacheSize(0)
+	for i := h.Index(); i < uint64(len(h.log)); i++ {
+		h.replay(i+1, h.log[i])
+	}
+}
+
+func (h *historyNode) replay(index uint64, e command.Entry) state.Result {
+	h.t.Helper()
+	done, err := h.Prepare(e)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	defer done()
+	return h.Apply(index, e)
+}
+
+// applyEntry applies commands at the given leader time, and updates the model.
+func (h *historyNode) applyEntry(millis int64, cs ...command.Command) state.Result {
+	h.t.Helper()
+	e := command.Entry{TimeMillis: millis, MaxDriftMillis: 1 << 50, Commands: cs}
+	h.log = append(h.log, e)
+	h.clock = max(h.clock, millis)
+	res := h.replay(uint64(len(h.log)), e)
+	for _, c := range res.Commands {
+		if c.Reason != "" {
+			h.t.Fatalf("entry %d: %s", len(h.log), c.Reason)
+		}
+	}
+	if len(h.Pacts()) == 0 {
+		return res
+	}
+	slice, err := h.Feed("tickets", crdt.Position{Epoch: epoch, Offset: h.head}, 1000, 1<<20)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	entries, err := slice.Decode()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	for _, s := range entries {
+		key := s.Register.Op.Key
+		h.model[key] = append(h.model[key], modelVersion{s.Offset, h.clock, s.Register.Digest})
+	}
+	h.head = slice.Head
+	if h.disabled {
+		h.resetModel()
+	}
+	return res
+}
+
+// putPact installs a version of the pact.
+func (h *historyNode) putPact(millis int64, version uint32, days int) {
+	h.t.Helper()
+	p := &pact.Pact{
+		Name: "tickets", Version: version, Members: []crdt.Site{"acme", "globex"}, Record: "ticket",
+		Deletes: []crdt.Site{"acme"}, Fields: []pact.Field{{Name: "title", Type: pact.TypeText}},
+		Limits: pact.Limits{HistoryDays: days},
+	}
+	h.applyEntry(millis, &command.PutPact{Document: p.Encode()})
+}
+
+func (h *historyNode) disableHistory(millis int64, version uint32) {
+	h.t.Helper()
+	h.putPact(millis, version, pact.HistoryNone)
+	h.disabled = true
+	h.resetModel()
+}
+
+// resetModel keeps only each register's current version.
+func (h *historyNode) resetModel() {
+	for key, all := range h.model {
+		last := all[len(all)-1]
+		h.model[key] = []modelVersion{{last.offset, 0, last.digest}}
+	}
+}
+
+func (h *historyNode) enableHistory(millis int64, version uint32, days int) {
+	h.t.Helper()
+	h.putPact(millis, version, days)
+	h.disabled, h.since = false, millis
+}
+
+func record(n int) crdt.RecordID { return crdt.RecordID{0: 1, 15: byte(n)} }
+
+func titleOf(n int) crdt.Key {
+	return crdt.Key{Pact: "tickets", Type: "ticket", Record: record(n), Field: "title"}
+}
+
+// edit writes a title based on the current version or, if concurrent is true, on none, which causes
+// a conflict.
+func (h *historyNode) edit(millis int64, site crdt.Site, n int, concurrent bool) {
+	h.t.Helper()
+	author := crdt.Author{Site: site, Agent: "main", Incarnation: 1}
+	h.next[author]++
+	op := crdt.Op{
+		Key: titleOf(n), Stamp: crdt.StampOf(now+int64(len(h.log)), 0), Author: author, Seq: h.next[author],
+		PactVersion: 1, Binding: 1, Evidence: crdt.Evidence{Class: crdt.EvidencePoll},
+		Value: crdt.Plain(value.Text(fmt.Sprintf("%s %d", site, len(h.log)))),
+	}
+	if cur, err := h.Get(op.Key); err != nil {
+		h.t.Fatal(err)
+	} else if cur != nil && !concurrent {
+		op.Base = crdt.Base{Pred: cur.Register.Op.ID(), Origin: cur.Register.Origin}
+	}
+	res := h.applyEntry(millis, &command.Publish{Site: site, Agent: "main", Pact: "tickets", Epoch: epoch, Ops: []crdt.Op{op}})
+	if r := res.Commands[0].Ops[0]; r.Outcome != state.OutcomeApplied {
+		h.t.Fatalf("edit: %s %s", r.Outcome, r.Reason)
+	}
+}
+
+func (h *historyNode) checkpoint() {
+	h.t.Helper()
+	c := h.TakeChanges()
+	if err := h.store.Checkpoint(c); err != nil {
+		h.t.Fatal(err)
+	}
+	h.MarkPersisted(c)
+	if len(h.log)%2 == 0 {
+		if err := h.store.Verify(); err != nil {
+			h.t.Fatal(err)
+		}
+	}
+	if n := h.historyRows(); uint64(n) != h.store.history.count {
+		h.t.Fatalf("%d rows of history, but the sum in the meta row has %d", n, h.store.history.count)
+	}
+}
+
+// crash simulates a crash during a checkpoint, just before the meta row is written, and restarts
+// the node.
+func (h *historyNode) crash() {
+	h.t.Helper()
+	s, c := h.store, h.TakeChanges()
+	if c.Meta.Index > s.Index() {
+		if err := s.prepareCheckpoint(); err != nil {
+			h.t.Fatal(err)
+		}
+		at := max(c.Meta.Index, s.newestTS+1)
+		w := &checkpointWriter{
+			db: s.db, files: s.files, prevTS: s.ts, ts: at, pages: s.pages, leftovers: s.leftovers, batch: s.db.NewWriteBatchAt(at),
+			history: s.history, prevHistory: s.history, unverified: s.unverified, verifiedTS: s.verifiedTS, pruneCursor: s.pruneCursor,
+		}
+		if err := errors.Join(w.writeRows(c), w.compactFiles(), w.batch.Flush()); err != nil {
+			h.t.Fatal(err)
+		}
+	}
+	if err := s.Close(); err != nil {
+		h.t.Fatal(err)
+	}
+	h.open()
+}
+
+// restoreFromSnapshot replaces the store with a snapshot of the state, and restarts the node.
+func (h *historyNode) restoreFromSnapshot() {
+	h.t.Helper()
+	var b bytes.Buffer
+	f := h.Snapshot()
+	err := StreamSnapshot(&b, f)
+	f.Close()
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	if _, err := CheckSnapshot(bytes.NewReader(b.Bytes())); err != nil {
+		h.t.Fatal(err)
+	}
+	img, err := ReadSnapshot(&b)
+	if err != nil {
+		h.t.Fatal(err)
+	}
+	if err := errors.Join(h.store.Restore(img), h.store.Verify(), h.store.Close()); err != nil {
+		h.t.Fatal(err)
+	}
+	h.open()
+}
+
+// want returns the version that was current at the given time, according to the model.
+func (h *historyNode) want(key crdt.Key, millis int64) (v modelVersion, ok bool) {
+	for _, l := range h.model[key] {
+		if l.millis <= millis {
+			v, ok = l, true
+		}
+	}
+	return v, ok
+}
+
+// checkAsOf compares AsOf with the model, for every register and every record.
+func (h *historyNode) checkAsOf(millis int64) {
+	h.t.Helper()
+	records := map[crdt.RecordID]int{}
+	for key := range h.model {
+		at := state.AsOfQuery{Pact: key.Pact, Type: key.Type, Record: key.Record, Field: key.Field, Millis: millis, Limit: 1, MaxBytes: 1}
+		got, err := h.AsOf(at)
+		if err != nil {
+			h.t.Fatalf("as of %d: %v", millis-now, err)
+		}
+		want, ok := h.want(key, millis)
+		all := h.model[key]
+		gone := ok && want.millis == 0 && want != all[len(all)-1]
+		ok = ok && !gone
+		if ok != (len(got.Versions) == 1) || gone != (len(got.Unknown) == 1) {
+			h.t.Fatalf("%s as of %d: %d versions, %d unknown, want %v", key, millis-now, len(got.Versions), len(got.Unknown), want)
+		}
+		if !ok {
+			continue
+		}
+		records[key.Record]++
+		v := got.Versions[0]
+		if (modelVersion{v.Offset, v.Millis, v.Register.Digest}) != want {
+			h.t.Fatalf("%s as of %d: offset %d at %d, want %d at %d", key, millis-now, v.Offset, v.Millis-now, want.offset, want.millis-now)
+		}
+	}
+	for record, want := range records {
+		at, n := state.AsOfQuery{Pact: "tickets", Type: "ticket", Record: record, Millis: millis, Limit: 2, MaxBytes: 1 << 20}, 0
+		for {
+			page, err := h.AsOf(at)
+			if err != nil {
+				h.t.Fatal(err)
+			}
+			n += len(page.Versions)
+			if at.After = page.Next; at.After == "" {
+				break
+			}
+		}
+		if n != want {
+			h.t.Fatalf("record %x as of %d: %d registers, want %d", record, millis-now, n, want)
+		}
+	}
+}
+
+// checkHistory compares History since the given time with the model, using pagination.
+func (h *historyNode) checkHistory(from int64) {
+	h.t.Helper()
+	for key, all := range h.model {
+		var want []modelVersion
+		for i, l := range all {
+			if i == len(all)-1 || all[i+1].millis > from && l.millis > 0 {
+				want = append(want, l)
+			}
+		}
+		var got []modelVersion
+		span := state.HistoryQuery{Key: key, From: from, Limit: 3, MaxBytes: 1 << 20}
+		for {
+			page, err := h.History(span)
+			if err != nil {
+				h.t.Fatal(err)
+			}
+			for _, v := range page.Versions {
+				got = append(got, modelVersion{v.Offset, v.Millis, v.Register.Digest})
+			}
+			if span.After = page.Next; span.After == 0 {
+				break
+			}
+		}
+		if !slices.Equal(got, want) {
+			h.t.Fatalf("%s since %d: %d versions, want %d", key, from-now, len(got), len(want))
+		}
+	}
+}
