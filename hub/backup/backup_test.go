@@ -246,8 +246,11 @@ func TestCodes(t *testing.T) {
 
 func FuzzRead(f *testing.F) {
 	m := newState(f, 4)
-	f.Add(encode(f, m))
-	f.Add(encode(f, m)[:60])
+	for _, b := range [][]byte{encode(f, m), encode(f, m, newIdentity(f).Recipient())} {
+		for _, seed := range [][]byte{b, nil, b[:60], b[:len(b)-1], append(bytes.Clone(b), 0)} {
+			f.Add(seed)
+		}
+	}
 	f.Fuzz(func(t *testing.T, b []byte) {
 		report, err := Check(bytes.NewReader(b), nil)
 		h, restored, loaded := Load(bytes.NewReader(b), nil)

@@ -38,14 +38,14 @@ func (s *Store) checkpoint(c *state.Changes) error {
 		db: s.db, files: s.files, prevTS: s.ts, ts: max(c.Meta.Index, s.newestTS+1), pages: s.pages, leftovers: s.leftovers,
 		history: s.history, prevHistory: s.history, unverified: s.unverified, verifiedTS: s.verifiedTS, pruneCursor: s.pruneCursor,
 	}
-	if err := w.write(stateDir(s.dir, s.generation), c, s.old); err != nil {
+	if err := w.write(stateDir(s.dir, s.generation), c); err != nil {
 		return err
 	}
 	if err := writeCurrent(s.dir, manifest{s.generation, c.Meta.Index}); err != nil {
 		return err
 	}
 	s.setCheckpoint(c.Meta.Index, w.ts)
-	s.newestTS, s.leftovers, s.old = w.ts, nil, false
+	s.newestTS, s.leftovers = w.ts, nil
 	s.history, s.unverified, s.pruneCursor = w.history, w.unverified, w.pruneCursor
 	return s.deleteUnusedFiles()
 }
@@ -58,7 +58,7 @@ func (s *Store) prepareCheckpoint() (err error) {
 	}
 	if err == nil && s.pages == nil {
 		s.pages = newPageIndex()
-		if s.ts > 0 && !s.old {
+		if s.ts > 0 {
 			err = scanRows(s.db, s.ts, []byte{kindPage}, func(key, row []byte) error { return s.pages.addRow(key, row) })
 		}
 	}
@@ -100,35 +100,24 @@ type checkpointWriter struct {
 
 // write makes c durable. It syncs the directory before the meta row, so that the meta row never
 // refers to a missing file, and again after it.
-func (w *checkpointWriter) write(dir string, c *state.Changes, old bool) error {
+func (w *checkpointWriter) write(dir string, c *state.Changes) error {
 	w.begin()
 	defer w.batch.Cancel()
-	err := w.writeRows(c)
-	if err == nil {
-		err = w.compactFiles()
+	if err := w.writeRows(c); err != nil {
+		return err
 	}
-	if err == nil {
-		err = w.files.sync()
+	for _, step := range []func() error{w.compactFiles, w.files.sync, w.revertLeftovers, w.batch.Flush} {
+		if err := step(); err != nil {
+			return err
+		}
 	}
-	if err == nil && old {
-		err = w.dropRegisters()
+	if err := atomicfile.SyncDir(dir); err != nil {
+		return err
 	}
-	if err == nil {
-		err = w.revertLeftovers()
+	if err := w.writeMeta(&c.Meta); err != nil {
+		return err
 	}
-	if err == nil {
-		err = w.batch.Flush()
-	}
-	if err == nil {
-		err = atomicfile.SyncDir(dir)
-	}
-	if err == nil {
-		err = w.writeMeta(&c.Meta)
-	}
-	if err == nil {
-		err = atomicfile.SyncDir(dir)
-	}
-	return err
+	return atomicfile.SyncDir(dir)
 }
 
 // begin starts the write batch if necessary.
@@ -191,7 +180,6 @@ func (w *checkpointWriter) writePage(name table.PageKey, data []byte) error {
 		return err
 	}
 	row := appendPlace(newRow(placeBytesMax), at)
-	row[0] = pageFormat
 	if err := w.set(key, row); err != nil {
 		return err
 	}
@@ -207,12 +195,6 @@ func (w *checkpointWriter) set(key, row []byte) error {
 func (w *checkpointWriter) remove(key []byte) error {
 	delete(w.leftovers, string(key))
 	return w.batch.Delete(key)
-}
-
-func (w *checkpointWriter) dropRegisters() error {
-	return scanRows(w.db, w.prevTS, []byte{kindRegister}, func(key, _ []byte) error {
-		return w.remove(append([]byte(nil), key...))
-	})
 }
 
 // revertLeftovers restores the rows that an interrupted checkpoint wrote and this one did not
@@ -246,7 +228,6 @@ func (w *checkpointWriter) writeMeta(m *state.Meta) error {
 	txn := w.db.NewTransactionAt(latestTS, true)
 	defer txn.Discard()
 	row := appendMetaRow(newRow(256), m, w.pages.sum, w.history)
-	row[0] = pageFormat
 	if err := setRow(txn, []byte{kindMeta}, row); err != nil {
 		return err
 	}
@@ -259,7 +240,6 @@ type metaRow struct {
 	pages   rowSum
 	history rowSum
 	ts      uint64
-	old     bool
 }
 
 func newestMeta(db *badger.DB) (m metaRow, err error) {
@@ -283,11 +263,10 @@ func metaOf(txn *badger.Txn) (m metaRow, err error) {
 		value, err := openRow(item.Key(), row)
 		if err == nil {
 			m.Meta, m.pages, m.history, err = readMetaRow(value)
-			m.old = row[0] == 1
 		}
 		return err
 	})
-	if err == nil && (m.Index > m.ts || m.old && m.Index != m.ts) {
+	if err == nil && m.Index > m.ts {
 		err = fmt.Errorf("%w: meta row of index %d at timestamp %d", ErrDamaged, m.Index, m.ts)
 	}
 	return m, err

@@ -19,13 +19,13 @@ var minCompactBytes int64 = 1 << 20
 // written to, because it reads the rows of the previous one.
 func (w *checkpointWriter) compactFiles() error {
 	budget := minCompactBytes + w.files.added
-	sparse := map[uint64]bool{0: w.pages.liveBytes[0] > 0}
+	sparse := map[uint64]bool{}
 	for n, size := range w.files.sizes {
 		if live := w.pages.liveBytes[n]; n < w.files.settled && live > 0 && 2*live < size {
 			sparse[n] = true
 		}
 	}
-	if w.prevTS == 0 || !sparse[0] && len(sparse) == 1 {
+	if w.prevTS == 0 || len(sparse) == 0 {
 		return nil
 	}
 	for _, name := range w.pages.pagesIn(sparse) {

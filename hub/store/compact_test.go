@@ -3,7 +3,6 @@ package store
 import (
 	"errors"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -198,84 +197,5 @@ func TestVerifyReadsNewPagesBack(t *testing.T) {
 	}
 	if err := s.Verify(); !errors.Is(err, ErrDamaged) {
 		t.Errorf("Verify of a corrupt page: %v", err)
-	}
-}
-
-// TestPagesLeaveTheDatabase: a store of format 3, with its pages in the database, is
-// read, and goes over to files bit by bit.
-func TestPagesLeaveTheDatabase(t *testing.T) {
-	useSmallPageFiles(t)
-	dir := t.TempDir()
-	s, h := mustOpen(t, dir), newHub(t)
-	h.fill(t, 0, 400)
-	checkpoint(t, s, h)
-	want := h.Image()
-	putInline(t, s)
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = mustOpen(t, dir)
-	mustEqual(t, s, want)
-	if err := s.Verify(); err != nil {
-		t.Fatal(err)
-	}
-	reload(t, s, h)
-	steps := 0
-	for s.pages == nil || s.pages.liveBytes[0] > 0 {
-		if steps++; steps > 400 {
-			t.Fatalf("%d bytes of pages are still in the database", s.pages.liveBytes[0])
-		}
-		h.fill(t, 0, 1)
-		checkpoint(t, s, h)
-		mustEqual(t, s, h.Image())
-	}
-	if steps < 3 {
-		t.Errorf("all of it went over in %d checkpoints: nothing was bounded", steps)
-	}
-	want = h.Image()
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = mustOpen(t, dir)
-	mustEqual(t, s, want)
-	if _, err := scrubAll(s, func() {}); err != nil {
-		t.Error(err)
-	}
-}
-
-// putInline makes the newest checkpoint what version 3 wrote.
-func putInline(t *testing.T, s *Store) {
-	t.Helper()
-	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	put := func(key, row []byte) {
-		if err := setRow(txn, key, row); err != nil {
-			t.Fatal(err)
-		}
-	}
-	sums := newPageIndex()
-	err := scanRows(s.db, s.ts, []byte{kindPage}, func(key, row []byte) error {
-		data, err := pageOf(s.files, key, row, nil)
-		if err != nil {
-			return err
-		}
-		key, row = append([]byte(nil), key...), append(newRow(len(data)), data...)
-		put(key, row)
-		return sums.addRow(key, row)
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	meta := must(newestMeta(s.db))
-	row := appendMetaRow(newRow(0), &meta.Meta, sums.sum, meta.history)
-	row[0] = historyFormat
-	put([]byte{kindMeta}, row)
-	current := fmt.Sprintf("3 %s %d\n", stateName(s.generation), meta.Index)
-	if err := errors.Join(txn.CommitAt(s.ts+1, nil), os.WriteFile(filepath.Join(s.dir, currentFile), []byte(current), 0o600)); err != nil {
-		t.Fatal(err)
-	}
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
-		if err := os.Remove(s.files.path(n)); err != nil {
-			t.Fatal(err)
-		}
 	}
 }

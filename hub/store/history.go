@@ -12,8 +12,6 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-const historyFormat = 3
-
 // minPruneRows is the base number of history rows that a checkpoint examines for pruning. It also
 // examines twice as many as it adds, so that pruning keeps up. Tests lower it.
 var minPruneRows = 4096
@@ -67,7 +65,6 @@ func (w *checkpointWriter) writeHistory(c *state.Changes) error {
 			return err
 		}
 		row := append(newRow(len(message)), message...)
-		row[0] = historyFormat
 		if err := w.set(key, row); err != nil {
 			return err
 		}

@@ -169,9 +169,6 @@ func TestDisabledHistoryStoresNothing(t *testing.T) {
 		if err != nil || h.historyRows() != 0 || meta.history != (rowSum{}) || meta.ClockMillis != 0 {
 			t.Fatalf("%d rows, meta %+v, %v", h.historyRows(), meta, err)
 		}
-		if b := snapshot(t, &testHub{Machine: h.Machine}); b[len(snapshotMagic)] != 1 {
-			t.Fatalf("snapshot of format %d", b[len(snapshotMagic)])
-		}
 		if _, err := h.History(state.HistoryQuery{Key: titleOf(0)}); !errors.Is(err, state.ErrNoHistory) {
 			t.Fatalf("History with history disabled: %v", err)
 		}
@@ -334,4 +331,23 @@ func FuzzHistoryRow(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+// Any flipped bit in a snapshot with history is detected.
+func TestHistorySnapshotDamage(t *testing.T) {
+	h := newHistoryNode(t, 2)
+	h.edit(now, "acme", 0, false)
+	var b bytes.Buffer
+	f := h.Snapshot()
+	defer f.Close()
+	if err := StreamSnapshot(&b, f); err != nil {
+		t.Fatal(err)
+	}
+	for i := range b.Len() {
+		flipped := bytes.Clone(b.Bytes())
+		flipped[i] ^= 1
+		if _, err := ReadSnapshot(bytes.NewReader(flipped)); err == nil {
+			t.Fatalf("byte %d flipped: no error", i)
+		}
+	}
 }

@@ -43,9 +43,6 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	if err != nil {
 		return err
 	}
-	if meta.old {
-		return m.RestoreFrom(img, source, pageCacheBytes)
-	}
 	l, err := state.NewImageLoader(img)
 	if err != nil {
 		return err
@@ -67,7 +64,7 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 // loadRows reads the membership, the pacts and the authors.
 func loadRows(db *badger.DB, ts uint64, meta *state.Meta) (*state.Image, error) {
 	img, names := &state.Image{}, newInterner()
-	for _, kind := range []byte{kindMembership, kindPact, kindAuthor, kindRegister} {
+	for _, kind := range []byte{kindMembership, kindPact, kindAuthor} {
 		err := scanRows(db, ts, []byte{kind}, func(key, row []byte) error {
 			value, err := openRow(key, row)
 			if err != nil {
@@ -97,7 +94,7 @@ type pageJob struct {
 
 // decode reads and decodes the page.
 func (p *pageJob) decode(files *pageFiles) {
-	if p.loc, _, p.err = placeOf(p.key, p.row); p.err != nil {
+	if p.loc, p.err = locationOf(p.key, p.row); p.err != nil {
 		return
 	}
 	if p.fetch(files); p.err == nil {
@@ -107,7 +104,7 @@ func (p *pageJob) decode(files *pageFiles) {
 
 // fetch reads the page that the row points to.
 func (p *pageJob) fetch(files *pageFiles) {
-	if p.data, p.err = pageOf(files, p.key, p.row, p.buf); p.err == nil && p.row[0] >= pageFormat {
+	if p.data, p.err = pageOf(files, p.key, p.row, p.buf); p.err == nil {
 		p.buf = p.data
 	}
 }
@@ -209,9 +206,6 @@ func (s *Store) verify() error {
 	img, err := loadRows(s.db, s.ts, &meta.Meta)
 	if err != nil {
 		return err
-	}
-	if meta.old {
-		return state.New().Restore(img)
 	}
 	if err := s.verifyPages(&meta); err != nil {
 		return err

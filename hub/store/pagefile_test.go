@@ -36,9 +36,7 @@ func TestGoldenFile(t *testing.T) {
 	raw := must(os.ReadFile(filepath.Join(dir, pageFileName(1))))
 	golden := filepath.Join("testdata", "pages-v1.hex")
 	now := hex.EncodeToString(raw) + "\n" + strings.Join(rows, "\n") + "\n"
-	if *update {
-		writeGolden(t, golden, now)
-	}
+	checkGolden(t, "pages-v1.hex", now)
 	old := string(must(os.ReadFile(golden)))
 	if old != now {
 		t.Error("the encoding has changed")

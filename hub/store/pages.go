@@ -14,8 +14,6 @@ import (
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-const pageFormat = 4
-
 // rowSum is an order-independent checksum of a set of rows. It detects missing, extra and stale
 // rows.
 type rowSum struct{ count, sum uint64 }
@@ -75,7 +73,7 @@ func (p *pageIndex) remove(name table.PageKey) {
 // addRow adds the page that a row points to.
 func (p *pageIndex) addRow(key, row []byte) error {
 	name, ok := parsePageKey(key)
-	at, _, err := placeOf(key, row)
+	at, err := locationOf(key, row)
 	if err != nil {
 		return err
 	}
@@ -86,22 +84,19 @@ func (p *pageIndex) addRow(key, row []byte) error {
 	return nil
 }
 
-func placeOf(key, row []byte) (at pageLocation, inline []byte, err error) {
+// locationOf decodes a page row.
+func locationOf(key, row []byte) (pageLocation, error) {
 	value, err := openRow(key, row)
 	if err != nil {
-		return pageLocation{}, nil, err
+		return pageLocation{}, err
 	}
-	if row[0] < pageFormat {
-		return pageLocation{size: len(value)}, value, nil
-	}
-	at, err = readPlace(value)
-	return at, nil, err
+	return readPlace(value)
 }
 
 func pageOf(files *pageFiles, key, row, memory []byte) ([]byte, error) {
-	at, inline, err := placeOf(key, row)
-	if err != nil || at.file == 0 {
-		return inline, err
+	at, err := locationOf(key, row)
+	if err != nil {
+		return nil, err
 	}
 	data, err := files.read(key, at, memory)
 	if errors.Is(err, fs.ErrNotExist) {

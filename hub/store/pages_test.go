@@ -3,10 +3,6 @@ package store
 import (
 	"bytes"
 	"errors"
-	"fmt"
-	"math"
-	"os"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -98,66 +94,6 @@ func TestPinnedCheckpointKeepsItsPages(t *testing.T) {
 	checkpoint(t, s, h)
 	if _, err := s.Page(name, old); !errors.Is(err, state.ErrPageGone) {
 		t.Fatalf("got %v for an unpinned checkpoint, want ErrPageGone", err)
-	}
-}
-
-// A directory of format 1 is read, and the next checkpoint makes it one of format
-// 2, without a row of the old kind.
-func TestUpgradeFromFormat1(t *testing.T) {
-	dir := t.TempDir()
-	s := mustOpen(t, dir)
-	h := newHub(t)
-	h.fill(t, 0, 70)
-	writeFormat1(t, s, h.Image())
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	s = mustOpen(t, dir)
-	mustEqual(t, s, h.Image())
-	if err := s.Verify(); err != nil {
-		t.Fatal(err)
-	}
-	if err := s.LoadInto(h.Machine, s); err != nil {
-		t.Fatal(err)
-	}
-	for range 3 {
-		h.fill(t, 30, 20)
-		checkpoint(t, s, h)
-		mustEqual(t, s, h.Image())
-	}
-	left := 0
-	if err := scanRows(s.db, s.ts, []byte{kindRegister}, func(_, _ []byte) error { left++; return nil }); err != nil || left > 0 {
-		t.Fatalf("%d rows of format 1 are left: %v", left, err)
-	}
-	if err := s.Close(); err != nil {
-		t.Fatal(err)
-	}
-	mustEqual(t, mustOpen(t, dir), h.Image())
-}
-
-// writeFormat1 writes a checkpoint as version 1 did.
-func writeFormat1(t *testing.T, s *Store, img *state.Image) {
-	t.Helper()
-	txn := s.db.NewTransactionAt(math.MaxUint64, true)
-	put := func(key, row []byte) {
-		row[0] = 1
-		if err := setRow(txn, key, row); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for i := range img.Pacts {
-		put(pactKey(img.Pacts[i].Pact), appendPact(newRow(0), &img.Pacts[i]))
-	}
-	for i := range img.Authors {
-		put(authorKey(&img.Authors[i]), appendAuthor(newRow(0), &img.Authors[i]))
-	}
-	for _, r := range img.Registers {
-		put(registerKey(&r.Register.Op.Key), appendRegister(newRow(0), r))
-	}
-	put([]byte{kindMeta}, appendMeta(newRow(0), &img.Meta))
-	file := fmt.Sprintf("1 %s %d\n", stateName(s.generation), img.Meta.Index)
-	if err := errors.Join(txn.CommitAt(img.Meta.Index, nil), os.WriteFile(filepath.Join(s.dir, currentFile), []byte(file), 0o600)); err != nil {
-		t.Fatal(err)
 	}
 }
 

@@ -152,5 +152,5 @@ func (rc *receiver) finish() error {
 		return err
 	}
 	c := &state.Changes{Meta: rc.head.Meta, Membership: rc.head.Membership, Pacts: rc.head.Pacts, Authors: rc.head.Authors, Archive: archive}
-	return rc.staged.write(rc.staged.dir, c, false)
+	return rc.staged.write(rc.staged.dir, c)
 }

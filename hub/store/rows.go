@@ -53,16 +53,6 @@ func parsePageKey(key []byte) (table.PageKey, bool) {
 	return table.PageKey{Pact: crdt.Pact(key[1:n]), First: crdt.Offset(binary.BigEndian.Uint64(key[n+1:]))}, true
 }
 
-func registerKey(k *crdt.Key) []byte {
-	b := make([]byte, 0, 3+len(k.Pact)+len(k.Type)+len(k.Record)+len(k.Field))
-	b = append(append(b, kindRegister), k.Pact...)
-	b = append(append(b, 0), k.Type...)
-	b = append(append(b, 0), k.Record[:]...)
-	return append(b, k.Field...)
-}
-
-const rowFormat = 2
-
 // rowHeaderBytes is the size of a row's header: the format byte, and a CRC32C of format, key and
 // value.
 const rowHeaderBytes = 1 + 4
@@ -70,7 +60,7 @@ const rowHeaderBytes = 1 + 4
 // newRow returns a row header with room for size more bytes. The caller appends the value, and
 // setRow fills in the checksum.
 func newRow(size int) []byte {
-	return append(make([]byte, 0, rowHeaderBytes+size), rowFormat, 0, 0, 0, 0)
+	return append(make([]byte, 0, rowHeaderBytes+size), Format, 0, 0, 0, 0)
 }
 
 func setRow(w interface{ Set(k, v []byte) error }, key, row []byte) error {
@@ -84,8 +74,8 @@ func openRow(key, row []byte) ([]byte, error) {
 		binary.BigEndian.Uint32(row[1:]) != codec.Checksum(row[:1], key, row[rowHeaderBytes:]) {
 		return nil, fmt.Errorf("%w: a row of %d bytes does not match its checksum", ErrDamaged, len(row))
 	}
-	if row[0] > Format {
-		return nil, fmt.Errorf("%w: row format %d, but this version supports %d", ErrNewer, row[0], Format)
+	if err := checkFormat("row", uint64(row[0]), Format); err != nil {
+		return nil, err
 	}
 	return row[rowHeaderBytes:], nil
 }
@@ -241,3 +231,14 @@ func scanItems(db *badger.DB, ts uint64, prefix []byte, visit func(item *badger.
 
 // latestTS is a read timestamp that sees all writes.
 const latestTS = math.MaxUint64
+
+// checkFormat refuses a format version other than the supported one.
+func checkFormat(what string, format, supported uint64) error {
+	switch {
+	case format > supported:
+		return fmt.Errorf("%w: %s format %d, but this version supports %d", ErrNewer, what, format, supported)
+	case format < supported:
+		return fmt.Errorf("%w: invalid %s format %d", ErrDamaged, what, format)
+	}
+	return nil
+}

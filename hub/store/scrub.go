@@ -112,9 +112,7 @@ func (c *Scrub) step(maxBytes int) (rows, bytes int, done bool, err error) {
 				c.pages.add(rowHash(item.Key(), row))
 				data, err := pageOf(c.store.files, item.Key(), row, c.buf)
 				bytes += len(data)
-				if row[0] >= pageFormat {
-					c.buf = data
-				}
+				c.buf = data
 				return err
 			}
 			return decodeRow(img, item.Key()[0], value, c.names)
@@ -145,11 +143,6 @@ func (c *Scrub) addToSums(img *state.Image) error {
 			sum.Refused += uint64(r.To-r.From) + 1
 		}
 	}
-	for _, s := range img.Registers {
-		sum := c.sum(s.Register.Op.Key.Pact)
-		sum.Registers.Add(s.Register.Digest)
-		sum.Head = max(sum.Head, s.Offset)
-	}
 	return nil
 }
 
@@ -171,10 +164,11 @@ func (c *Scrub) compare() error {
 		return fmt.Errorf("%w: history rows are missing, extra or stale", ErrDamaged)
 	}
 	for _, want := range c.meta.Pacts {
-		if got := c.sums[want.Pact]; got != nil && !c.meta.old { // the page sum covers the registers
-			got.Registers, got.Head = want.Registers, want.Head
+		got := c.sums[want.Pact]
+		if got != nil {
+			got.Registers, got.Head = want.Registers, want.Head // the page sum covers the registers
 		}
-		if got := c.sums[want.Pact]; got == nil || *got != want {
+		if got == nil || *got != want {
 			return fmt.Errorf("%w: pact %s does not match its recorded digest",
 				ErrDamaged, want.Pact)
 		}

@@ -17,7 +17,7 @@ import (
 )
 
 // SnapshotFormat is the format version of snapshots. It is independent of Format.
-const SnapshotFormat = 2
+const SnapshotFormat = 1
 
 const (
 	snapshotMagic     = "entente hub state\n"
@@ -93,11 +93,7 @@ func (o *recordWriter) writeHistory(message []byte) error {
 func writeSnapshot(w io.Writer, img *state.Image, versions func(*recordWriter) error) error {
 	out := newRecordWriter(w)
 	defer func() { _ = out.wait() }()
-	format := byte(1)
-	if img.Meta.ClockMillis > 0 {
-		format = SnapshotFormat
-	}
-	out.writeRaw(append([]byte(snapshotMagic), format))
+	out.writeRaw(append([]byte(snapshotMagic), SnapshotFormat))
 	out.writeRecord(kindMeta, func(b []byte) []byte { return appendMeta(b, &img.Meta) })
 	if img.Membership != nil {
 		out.writeRecord(kindMembership, func(b []byte) []byte { return appendMembership(b, img.Membership) })
@@ -284,11 +280,8 @@ func (in *recordReader) readHeader() error {
 	if !bytes.HasPrefix(head, []byte(snapshotMagic)) {
 		return fmt.Errorf("%w: not a hub snapshot", ErrDamaged)
 	}
-	switch format := head[len(snapshotMagic)]; {
-	case format > SnapshotFormat:
-		return fmt.Errorf("%w: snapshot format %d, but this version supports %d", ErrNewer, format, SnapshotFormat)
-	case format == 0:
-		return fmt.Errorf("%w: snapshot format 0", ErrDamaged)
+	if err := checkFormat("snapshot", uint64(head[len(snapshotMagic)]), SnapshotFormat); err != nil {
+		return err
 	}
 	in.sum.Write(head)
 	return nil

@@ -2,21 +2,15 @@ package store
 
 import (
 	"bytes"
-	"encoding/hex"
 	"errors"
-	"flag"
 	"os"
-	"path/filepath"
 	"reflect"
 	"slices"
-	"strings"
 	"testing"
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/proto/pact"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 func snapshot(t testing.TB, h *testHub) []byte {
 	t.Helper()
@@ -108,95 +102,6 @@ func (brokenWriter) Write([]byte) (int, error) { return 0, os.ErrClosed }
 func TestSnapshotWriteError(t *testing.T) {
 	if err := WriteSnapshot(brokenWriter{}, newHub(t).Image()); !errors.Is(err, os.ErrClosed) {
 		t.Fatalf("got %v", err)
-	}
-}
-
-// Snapshots of the current format version must stay readable.
-func TestGoldenSnapshot(t *testing.T) {
-	h := newHub(t)
-	h.fill(t, 0, 6)
-	checkGoldenSnapshot(t, h, filepath.Join("testdata", "snapshot-v1.hex"))
-	h.addMembership(t)
-	checkGoldenSnapshot(t, h, filepath.Join("testdata", "snapshot-v1-roster.hex"))
-}
-
-func checkGoldenSnapshot(t *testing.T, h *testHub, file string) {
-	t.Helper()
-	if *update {
-		writeGolden(t, file, hex.EncodeToString(snapshot(t, h)))
-	}
-	old, err := hex.DecodeString(strings.Join(strings.Fields(string(must(os.ReadFile(file)))), ""))
-	if err != nil {
-		t.Fatal(err)
-	}
-	m, err := restoreState(old)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if !reflect.DeepEqual(m.Image(), h.Image()) {
-		t.Fatal("the golden snapshot decodes to a different state")
-	}
-}
-
-// Rows: one line each, key and row.
-func TestOldRows(t *testing.T) {
-	h := newHub(t)
-	h.fill(t, 0, 6)
-	oldRows(t, h.Image(), filepath.Join("testdata", "rows-v1.hex"))
-	h.addMembership(t)
-	oldRows(t, h.Image(), filepath.Join("testdata", "rows-v1-roster.hex"))
-}
-
-func oldRows(t *testing.T, img *state.Image, file string) {
-	t.Helper()
-	if *update {
-		w := &goldenRows{}
-		rows := []error{
-			setRow(w, []byte{kindMeta}, appendMeta(newRow(0), &img.Meta)),
-			setRow(w, pactKey(img.Pacts[0].Pact), appendPact(newRow(0), &img.Pacts[0])),
-		}
-		if img.Membership != nil {
-			rows = append(rows, setRow(w, []byte{kindMembership}, appendMembership(newRow(0), img.Membership)))
-		}
-		for i := range img.Authors {
-			rows = append(rows, setRow(w, authorKey(&img.Authors[i]), appendAuthor(newRow(0), &img.Authors[i])))
-		}
-		for _, s := range img.Registers {
-			rows = append(rows, setRow(w, registerKey(&s.Register.Op.Key), appendRegister(newRow(0), s)))
-		}
-		if err := errors.Join(rows...); err != nil {
-			t.Fatal(err)
-		}
-		writeGolden(t, file, w.String())
-	}
-	got, names := &state.Image{}, newInterner()
-	for line := range strings.Lines(string(must(os.ReadFile(file)))) {
-		words := strings.Fields(line)
-		key, row := must(hex.DecodeString(words[0])), must(hex.DecodeString(words[1]))
-		value, err := openRow(key, row)
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := decodeRow(got, key[0], value, names); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if !reflect.DeepEqual(got, img) {
-		t.Fatal("old rows are read as another state")
-	}
-}
-
-type goldenRows struct{ strings.Builder }
-
-func (g *goldenRows) Set(key, row []byte) error {
-	g.WriteString(hex.EncodeToString(key) + " " + hex.EncodeToString(row) + "\n")
-	return nil
-}
-
-func writeGolden(t *testing.T, file, text string) {
-	t.Helper()
-	if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(file, []byte(text), 0o644)); err != nil {
-		t.Fatal(err)
 	}
 }
 

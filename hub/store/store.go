@@ -28,7 +28,7 @@ import (
 )
 
 // Format is the format version of the directory layout and of the rows.
-const Format = 4
+const Format = 1
 
 // Errors to be matched with errors.Is.
 var (
@@ -64,8 +64,7 @@ type Store struct {
 	ts          uint64            // Badger timestamp of the newest complete checkpoint
 	oldestTS    uint64            // of the oldest checkpoint that is still readable
 	unusedSince map[uint64]uint64 // by page file: timestamp of the first checkpoint that does not use it
-	old         bool
-	newestTS    uint64 // highest timestamp of any row; 0 before prepareCheckpoint
+	newestTS    uint64            // highest timestamp of any row; 0 before prepareCheckpoint
 	leftovers   map[string]struct{}
 	pages       *pageIndex // nil before prepareCheckpoint or LoadInto
 	history     rowSum     // all history rows of the newest checkpoint
@@ -128,7 +127,7 @@ func (s *Store) open() error {
 	if s.files, err = openPageFiles(stateDir(s.dir, cur.generation)); err != nil {
 		return errors.Join(err, db.Close())
 	}
-	s.generation, s.db, s.old, s.unusedSince = cur.generation, db, meta.old, map[uint64]uint64{}
+	s.generation, s.db, s.unusedSince = cur.generation, db, map[uint64]uint64{}
 	s.history, s.verifiedTS = meta.history, meta.ts
 	s.setCheckpoint(meta.Index, meta.ts)
 	return nil
@@ -228,7 +227,7 @@ func (s *Store) restore(c *state.Changes) error {
 	if err != nil {
 		return err
 	}
-	if err := staged.write(staged.dir, c, false); err != nil {
+	if err := staged.write(staged.dir, c); err != nil {
 		return errors.Join(err, staged.close())
 	}
 	return s.install(staged, c.Meta.Index)
@@ -271,7 +270,7 @@ func (s *Store) install(staged *stagedDB, index uint64) error {
 	s.clearCheckpoints()
 	s.swapMu.Unlock()
 	s.setCheckpoint(index, staged.ts)
-	s.old, s.newestTS, s.leftovers, s.pages = false, staged.ts, nil, staged.pages
+	s.newestTS, s.leftovers, s.pages = staged.ts, nil, staged.pages
 	s.history, s.unverified, s.verifiedTS, s.pruneCursor = staged.history, staged.unverified, 0, nil
 	return errors.Join(err, removeOtherGenerations(s.dir, staged.generation))
 }
