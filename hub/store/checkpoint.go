@@ -8,6 +8,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/hub/store/pagefile"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -86,7 +87,7 @@ func findLeftovers(db *badger.DB, checkpoint uint64) (newest uint64, keys map[st
 // checkpointWriter writes one checkpoint. Fields that are not described are copies of Store's.
 type checkpointWriter struct {
 	db         *badger.DB
-	files      *pageFiles
+	files      *pagefile.Set
 	prevTS, ts uint64 // timestamps of the previous checkpoint and of this one
 	pages      *pageIndex
 	leftovers  map[string]struct{} // keys still to be reverted
@@ -106,7 +107,7 @@ func (w *checkpointWriter) write(dir string, c *state.Changes) error {
 	if err := w.writeRows(c); err != nil {
 		return err
 	}
-	for _, step := range []func() error{w.compactFiles, w.files.sync, w.revertLeftovers, w.batch.Flush} {
+	for _, step := range []func() error{w.compactFiles, w.files.Sync, w.revertLeftovers, w.batch.Flush} {
 		if err := step(); err != nil {
 			return err
 		}
@@ -175,15 +176,15 @@ func (w *checkpointWriter) writeRows(c *state.Changes) error {
 
 func (w *checkpointWriter) writePage(name table.PageKey, data []byte) error {
 	key := pageKey(name)
-	at, err := w.files.add(key, data)
+	loc, err := w.files.Append(key, data)
 	if err != nil {
 		return err
 	}
-	row := appendPlace(newRow(placeBytesMax), at)
+	row := pagefile.AppendLocation(newRow(pagefile.MaxLocationBytes), loc)
 	if err := w.set(key, row); err != nil {
 		return err
 	}
-	w.pages.set(name, rowHash(key, row), at)
+	w.pages.set(name, rowHash(key, row), loc)
 	return nil
 }
 

@@ -2,13 +2,14 @@ package store
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"github.com/entente-sync/entente/hub/state/table"
 )
 
-const placeBytesMax = 3*10 + 4
+// maxPageFileBytes is the size at which a new page file begins. A file system can free a
+// file of this size quickly. Tests lower it.
+var maxPageFileBytes int64 = 32 << 20
 
 // minCompactBytes is how many bytes of pages a checkpoint may relocate in addition to as many as it
 // writes. Tests lower it.
@@ -18,11 +19,11 @@ var minCompactBytes int64 = 1 << 20
 // to about twice the size of their live pages. It considers only files that this checkpoint has not
 // written to, because it reads the rows of the previous one.
 func (w *checkpointWriter) compactFiles() error {
-	budget := minCompactBytes + w.files.added
+	budget := minCompactBytes + w.files.UnsyncedBytes()
 	sparse := map[uint64]bool{}
-	for n, size := range w.files.sizes {
-		if live := w.pages.liveBytes[n]; n < w.files.settled && live > 0 && 2*live < size {
-			sparse[n] = true
+	for _, f := range w.files.FullFiles() {
+		if live := w.pages.liveBytes[f.Number]; !f.Dirty && live > 0 && 2*live < f.Size {
+			sparse[f.Number] = true
 		}
 	}
 	if w.prevTS == 0 || len(sparse) == 0 {
@@ -30,10 +31,10 @@ func (w *checkpointWriter) compactFiles() error {
 	}
 	for _, name := range w.pages.pagesIn(sparse) {
 		data, err := readPage(w.db, w.files, name, w.prevTS)
-		if err == nil {
-			err = w.writePage(name, data)
-		}
 		if err != nil {
+			return err
+		}
+		if err := w.writePage(name, data); err != nil {
 			return err
 		}
 		if budget -= int64(len(data)); budget <= 0 {
@@ -46,31 +47,24 @@ func (w *checkpointWriter) compactFiles() error {
 // pagesIn lists the pages in the given files, ordered by file so that relocating a prefix of the
 // list frees whole files.
 func (p *pageIndex) pagesIn(files map[uint64]bool) (names []table.PageKey) {
-	var in []pageEntry
-	for _, pact := range slices.Sorted(maps.Keys(p.byPact)) {
-		for first, s := range p.byPact[pact] {
-			if files[s.file] {
-				names, in = append(names, table.PageKey{Pact: pact, First: first}), append(in, s)
+	for pact, entries := range p.byPact {
+		for first, e := range entries {
+			if files[e.file] {
+				names = append(names, table.PageKey{Pact: pact, First: first})
 			}
 		}
 	}
-	order := make([]int, len(names))
-	for i := range order {
-		order[i] = i
-	}
-	slices.SortFunc(order, func(a, b int) int {
-		return cmp.Or(cmp.Compare(in[a].file, in[b].file), cmp.Compare(names[a].Pact, names[b].Pact), cmp.Compare(names[a].First, names[b].First))
+	file := func(name table.PageKey) uint64 { return p.byPact[name.Pact][name.First].file }
+	slices.SortFunc(names, func(a, b table.PageKey) int {
+		return cmp.Or(cmp.Compare(file(a), file(b)), cmp.Compare(a.Pact, b.Pact), cmp.Compare(a.First, b.First))
 	})
-	out := make([]table.PageKey, len(names))
-	for i, at := range order {
-		out[i] = names[at]
-	}
-	return out
+	return names
 }
 
 // deleteUnusedFiles deletes the full page files that no readable checkpoint uses.
 func (s *Store) deleteUnusedFiles() error {
-	for _, n := range slices.Sorted(maps.Keys(s.files.sizes)) {
+	for _, f := range s.files.FullFiles() {
+		n := f.Number
 		if s.pages.liveBytes[n] > 0 {
 			continue
 		}
@@ -81,7 +75,7 @@ func (s *Store) deleteUnusedFiles() error {
 			continue
 		}
 		delete(s.unusedSince, n)
-		if err := s.files.remove(n); err != nil {
+		if err := s.files.Remove(n); err != nil {
 			return err
 		}
 	}

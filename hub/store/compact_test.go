@@ -11,13 +11,17 @@ import (
 	"github.com/entente-sync/entente/hub/state"
 )
 
-// pageBytesOnDisk returns the total size of the page files.
-func pageBytesOnDisk(t *testing.T, s *Store) (sum int64) {
-	t.Helper()
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
-		sum += must(os.Stat(s.files.path(n))).Size()
-	}
-	return sum
+// useSmallPageFiles lowers the file size and the compaction budget, so that small tests exercise
+// compaction.
+func useSmallPageFiles(t testing.TB) {
+	size, budget := maxPageFileBytes, minCompactBytes
+	maxPageFileBytes, minCompactBytes = 40<<10, 4<<10
+	t.Cleanup(func() { maxPageFileBytes, minCompactBytes = size, budget })
+}
+
+// pageFilePaths returns the paths of a store's page files, oldest first.
+func pageFilePaths(s *Store) []string {
+	return must(filepath.Glob(filepath.Join(stateDir(s.dir, s.generation), "pages-*")))
 }
 
 // While the same registers are overwritten repeatedly, with restarts and crashes, the state stays
@@ -65,12 +69,8 @@ func TestPageFilesStayInBounds(t *testing.T) {
 			if err := s.Verify(); err != nil {
 				t.Fatal(err)
 			}
-			sizes := s.files.size
-			for _, size := range s.files.sizes {
-				sizes += size
-			}
-			if onDisk := pageBytesOnDisk(t, s); onDisk != sizes {
-				t.Errorf("the files have %d bytes, but the store counts %d", onDisk, sizes)
+			if onDisk, full := len(pageFilePaths(s)), len(s.files.FullFiles()); onDisk > full+1 {
+				t.Errorf("%d files exist, but the store tracks %d and the active one", onDisk, full)
 			}
 			if most > 2.5 { // above 2, because pages move one checkpoint after their file becomes sparse
 				t.Errorf("files had %.1f times their live bytes", most)
@@ -85,10 +85,13 @@ func spaceAmplification(s *Store) float64 {
 	if s.pages == nil {
 		return 0
 	}
-	size, live := -2*pageFileBytes, int64(0)
-	for n, b := range s.pages.liveBytes {
-		if b > 0 {
-			size, live = size+s.files.sizes[n], live+b
+	size, live := -2*maxPageFileBytes, int64(0)
+	for _, b := range s.pages.liveBytes {
+		live += b
+	}
+	for _, f := range s.files.FullFiles() {
+		if s.pages.liveBytes[f.Number] > 0 {
+			size += f.Size
 		}
 	}
 	return float64(size) / float64(max(live, 1))
@@ -106,7 +109,7 @@ func reload(t *testing.T, s *Store, h *testHub) {
 // it is unpinned.
 func TestPinnedCheckpointKeepsItsFiles(t *testing.T) {
 	useSmallPageFiles(t)
-	pageFileBytes = 1 // one file per page
+	maxPageFileBytes = 1 // one file per page
 	s, h := mustOpen(t, t.TempDir()), newHub(t)
 	h.fill(t, 0, 60)
 	c := h.TakeChanges()
@@ -115,7 +118,7 @@ func TestPinnedCheckpointKeepsItsFiles(t *testing.T) {
 	}
 	old := c.Meta.Index
 	release := s.Pin(old)
-	first := must(pageNumbers(stateDir(s.dir, s.generation)))
+	pinnedFiles := uint64(len(pageFilePaths(s)))
 	for range 20 {
 		h.fill(t, 0, 60)
 		checkpoint(t, s, h)
@@ -131,11 +134,9 @@ func TestPinnedCheckpointKeepsItsFiles(t *testing.T) {
 		h.fill(t, 0, 60)
 		checkpoint(t, s, h)
 	}
-	for _, n := range must(pageNumbers(stateDir(s.dir, s.generation))) {
-		for _, before := range first {
-			if n == before && n != s.files.number && s.pages.liveBytes[n] == 0 {
-				t.Errorf("file %d is unused but was not deleted", n)
-			}
+	for _, f := range s.files.FullFiles() {
+		if f.Number <= pinnedFiles && s.pages.liveBytes[f.Number] == 0 {
+			t.Errorf("file %d is unused but was not deleted", f.Number)
 		}
 	}
 	if _, err := s.Page(c.Pages[0].PageKey, old); !errors.Is(err, state.ErrPageGone) {
@@ -149,7 +150,7 @@ func TestLostPageFile(t *testing.T) {
 	for name, damage := range map[string]func(string) error{
 		"gone":        os.Remove,
 		"cut short":   func(path string) error { return os.Truncate(path, 600) },
-		"header only": func(path string) error { return os.WriteFile(path, []byte(pageMagic+"\x01"), 0o600) },
+		"header only": func(path string) error { return os.WriteFile(path, []byte("entente pages\n\x01"), 0o600) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -162,7 +163,7 @@ func TestLostPageFile(t *testing.T) {
 			if err := s.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if err := damage(filepath.Join(stateDir(dir, s.generation), pageFileName(1))); err != nil {
+			if err := damage(pageFilePaths(s)[0]); err != nil {
 				t.Fatal(err)
 			}
 			s = mustOpen(t, dir)
@@ -189,8 +190,8 @@ func TestVerifyReadsNewPagesBack(t *testing.T) {
 	if err := s.Checkpoint(h.TakeChanges()); err != nil {
 		t.Fatal(err)
 	}
-	size := must(os.Stat(s.files.path(1))).Size()
-	f := must(os.OpenFile(s.files.path(1), os.O_WRONLY, 0))
+	size := must(os.Stat(pageFilePaths(s)[0])).Size()
+	f := must(os.OpenFile(pageFilePaths(s)[0], os.O_WRONLY, 0))
 	_, err := f.WriteAt([]byte{0xff}, size-40)
 	if err := errors.Join(err, f.Close()); err != nil {
 		t.Fatal(err)

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/hub/store/pagefile"
 )
 
 // pageCacheBytes limits the stored pages that a state.Machine keeps in memory, for subscribers that
@@ -85,7 +86,7 @@ type pageJob struct {
 	key, row []byte
 	ts       uint64 // of the row
 	name     table.PageKey
-	loc      pageLocation
+	loc      pagefile.Location
 	data     []byte
 	buf      []byte // reused for data
 	contents state.DecodedPage
@@ -93,7 +94,7 @@ type pageJob struct {
 }
 
 // decode reads and decodes the page.
-func (p *pageJob) decode(files *pageFiles) {
+func (p *pageJob) decode(files *pagefile.Set) {
 	if p.loc, p.err = locationOf(p.key, p.row); p.err != nil {
 		return
 	}
@@ -103,7 +104,7 @@ func (p *pageJob) decode(files *pageFiles) {
 }
 
 // fetch reads the page that the row points to.
-func (p *pageJob) fetch(files *pageFiles) {
+func (p *pageJob) fetch(files *pagefile.Set) {
 	if p.data, p.err = pageOf(files, p.key, p.row, p.buf); p.err == nil {
 		p.buf = p.data
 	}
@@ -123,7 +124,7 @@ func eachPage(db *badger.DB, ts uint64, read func(*pageJob), consume func(*pageJ
 
 // loadPages adds every page to l. Checksums and digests, which dominate the cost, are computed in
 // parallel.
-func loadPages(db *badger.DB, files *pageFiles, ts uint64, l *state.Loader) (*pageIndex, error) {
+func loadPages(db *badger.DB, files *pagefile.Set, ts uint64, l *state.Loader) (*pageIndex, error) {
 	found := newPageIndex()
 	err := eachPage(db, ts, func(p *pageJob) { p.decode(files) }, func(p *pageJob) error { return p.addTo(l, found) })
 	return found, err

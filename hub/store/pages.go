@@ -5,13 +5,13 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/dgraph-io/badger/v4"
 
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/hub/store/pagefile"
 )
 
 // rowSum is an order-independent checksum of a set of rows. It detects missing, extra and stale
@@ -48,24 +48,24 @@ func newPageIndex() *pageIndex {
 	return &pageIndex{byPact: map[crdt.Pact]map[crdt.Offset]pageEntry{}, liveBytes: map[uint64]int64{}}
 }
 
-func (p *pageIndex) set(name table.PageKey, hash uint64, at pageLocation) {
+func (p *pageIndex) set(name table.PageKey, hash uint64, loc pagefile.Location) {
 	p.remove(name)
-	of := p.byPact[name.Pact]
-	if of == nil {
-		of = map[crdt.Offset]pageEntry{}
-		p.byPact[name.Pact] = of
+	entries := p.byPact[name.Pact]
+	if entries == nil {
+		entries = map[crdt.Offset]pageEntry{}
+		p.byPact[name.Pact] = entries
 	}
-	of[name.First] = pageEntry{hash, at.file, at.size}
+	entries[name.First] = pageEntry{hash, loc.File, loc.Size}
 	p.sum.add(hash)
-	p.liveBytes[at.file] += int64(at.size)
+	p.liveBytes[loc.File] += int64(loc.Size)
 }
 
 func (p *pageIndex) remove(name table.PageKey) {
-	if s, ok := p.byPact[name.Pact][name.First]; ok {
+	if e, ok := p.byPact[name.Pact][name.First]; ok {
 		delete(p.byPact[name.Pact], name.First)
-		p.sum.remove(s.hash)
-		if p.liveBytes[s.file] -= int64(s.size); p.liveBytes[s.file] == 0 {
-			delete(p.liveBytes, s.file)
+		p.sum.remove(e.hash)
+		if p.liveBytes[e.file] -= int64(e.size); p.liveBytes[e.file] == 0 {
+			delete(p.liveBytes, e.file)
 		}
 	}
 }
@@ -73,34 +73,39 @@ func (p *pageIndex) remove(name table.PageKey) {
 // addRow adds the page that a row points to.
 func (p *pageIndex) addRow(key, row []byte) error {
 	name, ok := parsePageKey(key)
-	at, err := locationOf(key, row)
+	loc, err := locationOf(key, row)
 	if err != nil {
 		return err
 	}
 	if !ok {
 		return fmt.Errorf("%w: malformed page key", ErrDamaged)
 	}
-	p.set(name, rowHash(key, row), at)
+	p.set(name, rowHash(key, row), loc)
 	return nil
 }
 
 // locationOf decodes a page row.
-func locationOf(key, row []byte) (pageLocation, error) {
+func locationOf(key, row []byte) (pagefile.Location, error) {
 	value, err := openRow(key, row)
 	if err != nil {
-		return pageLocation{}, err
+		return pagefile.Location{}, err
 	}
-	return readPlace(value)
+	loc, err := pagefile.ParseLocation(value)
+	return loc, classify(err)
 }
 
-func pageOf(files *pageFiles, key, row, memory []byte) ([]byte, error) {
-	at, err := locationOf(key, row)
+// pageOf reads the page that a row points to, into buf if that is large enough.
+func pageOf(files *pagefile.Set, key, row, buf []byte) ([]byte, error) {
+	loc, err := locationOf(key, row)
 	if err != nil {
 		return nil, err
 	}
-	data, err := files.read(key, at, memory)
-	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%w: %w", ErrDamaged, err)
+	data, err := files.Read(key, loc, buf)
+	switch {
+	case errors.Is(err, pagefile.ErrCorrupt):
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	case errors.Is(err, pagefile.ErrNewer):
+		return nil, fmt.Errorf("%w: %w", ErrNewer, err)
 	}
 	return data, err
 }
@@ -126,7 +131,7 @@ func (s *Store) Page(name table.PageKey, index uint64) ([]byte, error) {
 	return data, err
 }
 
-func readPage(db *badger.DB, files *pageFiles, name table.PageKey, ts uint64) (data []byte, err error) {
+func readPage(db *badger.DB, files *pagefile.Set, name table.PageKey, ts uint64) (data []byte, err error) {
 	defer recoverDamage(&err)
 	txn := db.NewTransactionAt(ts, false)
 	defer txn.Discard()

@@ -103,7 +103,7 @@ func TestScrubFindsAFlippedBit(t *testing.T) {
 // flipBits flips one bit in every page file, at offset size/part.
 func flipBits(t *testing.T, dir string, part int64) {
 	t.Helper()
-	tables, err := filepath.Glob(filepath.Join(dir, pagePrefix+"*"))
+	tables, err := filepath.Glob(filepath.Join(dir, "pages-*"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/dgraph-io/badger/v4/options"
 
 	"github.com/entente-sync/entente/hub/state"
+	"github.com/entente-sync/entente/hub/store/pagefile"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
 )
@@ -60,7 +61,7 @@ type Store struct {
 	mu          sync.Mutex        // guards the fields below, up to swapMu
 	generation  uint64            // of the active database
 	db          *badger.DB        // nil after Close
-	files       *pageFiles        // in the database's directory
+	files       *pagefile.Set     // in the database's directory
 	ts          uint64            // Badger timestamp of the newest complete checkpoint
 	oldestTS    uint64            // of the oldest checkpoint that is still readable
 	unusedSince map[uint64]uint64 // by page file: timestamp of the first checkpoint that does not use it
@@ -124,7 +125,7 @@ func (s *Store) open() error {
 	if err != nil {
 		return errors.Join(err, db.Close())
 	}
-	if s.files, err = openPageFiles(stateDir(s.dir, cur.generation)); err != nil {
+	if s.files, err = pagefile.Open(stateDir(s.dir, cur.generation), maxPageFileBytes); err != nil {
 		return errors.Join(err, db.Close())
 	}
 	s.generation, s.db, s.unusedSince = cur.generation, db, map[uint64]uint64{}
@@ -242,14 +243,17 @@ type stagedDB struct {
 
 func (s *Store) stage(index uint64) (*stagedDB, error) {
 	staged := &stagedDB{generation: s.generation + 1, dir: stateDir(s.dir, s.generation+1)}
-	if err := errors.Join(os.RemoveAll(staged.dir), os.MkdirAll(staged.dir, 0o700)); err != nil {
+	if err := os.RemoveAll(staged.dir); err != nil {
+		return nil, err
+	}
+	if err := os.MkdirAll(staged.dir, 0o700); err != nil {
 		return nil, err
 	}
 	db, err := openDB(staged.dir, s.opts)
 	if err != nil {
 		return nil, err
 	}
-	files, err := openPageFiles(staged.dir)
+	files, err := pagefile.Open(staged.dir, maxPageFileBytes)
 	if err != nil {
 		return nil, errors.Join(err, db.Close())
 	}
@@ -257,7 +261,7 @@ func (s *Store) stage(index uint64) (*stagedDB, error) {
 	return staged, nil
 }
 
-func (staged *stagedDB) close() error { return errors.Join(staged.files.close(), staged.db.Close()) }
+func (d *stagedDB) close() error { return errors.Join(d.files.Close(), d.db.Close()) }
 
 // install makes a complete, synced database the active one.
 func (s *Store) install(staged *stagedDB, index uint64) error {
@@ -265,7 +269,7 @@ func (s *Store) install(staged *stagedDB, index uint64) error {
 		return errors.Join(err, staged.close())
 	}
 	s.swapMu.Lock()
-	err := errors.Join(s.files.close(), s.db.Close())
+	err := errors.Join(s.files.Close(), s.db.Close())
 	s.generation, s.db, s.files, s.unusedSince = staged.generation, staged.db, staged.files, map[uint64]uint64{}
 	s.clearCheckpoints()
 	s.swapMu.Unlock()
@@ -289,7 +293,7 @@ func (s *Store) Close() error {
 	defer s.swapMu.Unlock()
 	db := s.db
 	s.db = nil
-	if err := errors.Join(s.files.close(), atomicfile.CloseWithin(closeTimeout, db.Close)); err != nil {
+	if err := errors.Join(s.files.Close(), atomicfile.CloseWithin(closeTimeout, db.Close)); err != nil {
 		return fmt.Errorf("hub store: close: %w", err)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
+	"github.com/entente-sync/entente/hub/store/pagefile"
 )
 
 var smallOptions = Options{MemTableBytes: 1 << 20}
@@ -180,7 +181,7 @@ func TestBitFlips(t *testing.T) {
 	}
 	found := 0
 	for _, from := range []string{dir, log} { // data in a table, and in the log
-		for _, pattern := range []string{"*.sst", "*.mem", pagePrefix + "*"} {
+		for _, pattern := range []string{"*.sst", "*.mem", "pages-*"} {
 			for _, file := range must(filepath.Glob(filepath.Join(from, "*", pattern))) {
 				raw := must(os.ReadFile(file))
 				used := len(bytes.TrimRight(raw, "\x00"))
@@ -235,10 +236,10 @@ func TestMissingAndStaleRows(t *testing.T) {
 		"stale page": func(t *testing.T, s *Store, img *state.Image) {
 			name := table.PageKey{Pact: "tickets", First: img.Registers[0].Offset - 1}
 			data := must(readPage(s.db, s.files, name, s.ts))
-			putRow(t, s, pageKey(name), append(newRow(0), data[:len(data)/2]...))
+			putPage(t, s, name, data[:len(data)/2])
 		},
 		"extra page": func(t *testing.T, s *Store, img *state.Image) {
-			putRow(t, s, pageKey(table.PageKey{Pact: "tickets", First: 1 << 40}), newRow(0))
+			putPage(t, s, table.PageKey{Pact: "tickets", First: 1 << 40}, nil)
 		},
 		"missing author": func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, authorKey(&img.Authors[0])) },
 		"missing pact":   func(t *testing.T, s *Store, img *state.Image) { deleteRow(t, s, pactKey(img.Pacts[0].Pact)) },
@@ -265,6 +266,16 @@ func TestMissingAndStaleRows(t *testing.T) {
 			}
 		})
 	}
+}
+
+// putPage stores a well-formed page and its row, without updating the meta row.
+func putPage(t *testing.T, s *Store, name table.PageKey, data []byte) {
+	t.Helper()
+	loc := must(s.files.Append(pageKey(name), data))
+	if err := s.files.Sync(); err != nil {
+		t.Fatal(err)
+	}
+	putRow(t, s, pageKey(name), pagefile.AppendLocation(newRow(0), loc))
 }
 
 func putRow(t *testing.T, s *Store, key, row []byte) {
