@@ -1,0 +1,97 @@
+package table
+
+import (
+	"encoding/binary"
+	"fmt"
+
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/crdt"
+)
+
+// Key is a store key: a table's prefix byte, then each part preceded by its length as a varint.
+// Different lists of parts give different keys, and the key of a list is a prefix of the keys of all
+// longer lists that begin with it. Parts sort by length, then by content.
+//
+// A scan checks each key against the table's layout, so the methods that return a part cannot fail.
+type Key []byte
+
+// Join builds a key. Record IDs are derived from its result, so the encoding must not change.
+func Join(prefix byte, parts ...string) Key {
+	size := 1
+	for _, p := range parts {
+		size += protowire.SizeBytes(len(p))
+	}
+	key := append(make([]byte, 0, size), prefix)
+	for _, p := range parts {
+		key = protowire.AppendString(key, p)
+	}
+	return key
+}
+
+// ID returns the key part for a record ID.
+func ID(id crdt.RecordID) string { return string(id[:]) }
+
+// Number returns a key part that sorts in numeric order.
+func Number(n uint64) string {
+	var b [8]byte
+	binary.BigEndian.PutUint64(b[:], n)
+	return string(b[:])
+}
+
+// Text returns part i, counted from 0.
+func (k Key) Text(i int) string { return string(k.part(i)) }
+
+// ID returns part i, which must be a record ID.
+func (k Key) ID(i int) crdt.RecordID { return crdt.RecordID(k.part(i)) }
+
+// Number returns part i, which must be a number.
+func (k Key) Number(i int) uint64 { return binary.BigEndian.Uint64(k.part(i)) }
+
+// part returns part i, or nil if there is none.
+func (k Key) part(i int) []byte {
+	for rest := k[min(1, len(k)):]; ; i-- {
+		part, n := protowire.ConsumeBytes(rest)
+		if n < 0 || i == 0 {
+			return part
+		}
+		rest = rest[n:]
+	}
+}
+
+// layout is the part of a table's definition that does not depend on its row type.
+type layout struct {
+	prefix byte
+	name   string
+	key    []keyPart
+}
+
+// keyPart describes one part of a table's keys.
+type keyPart struct {
+	name string
+	size int // in bytes; 0 if it varies
+}
+
+// checkKey returns ErrCorrupt unless key has exactly the table's parts.
+func (l *layout) checkKey(key []byte) error {
+	rest := key[1:]
+	for _, want := range l.key {
+		part, n := protowire.ConsumeBytes(rest)
+		if n < 0 || want.size != 0 && len(part) != want.size {
+			return l.wrap(fmt.Errorf("%w: invalid %s in key", ErrCorrupt, want.name))
+		}
+		rest = rest[n:]
+	}
+	if len(rest) != 0 {
+		return l.wrap(fmt.Errorf("%w: key is too long", ErrCorrupt))
+	}
+	return nil
+}
+
+// wrap adds the table's name to an error.
+func (l *layout) wrap(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("table %q: %w", l.name, err)
+}

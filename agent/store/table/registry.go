@@ -1,0 +1,162 @@
+package table
+
+import (
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+// The tables of the agent's store, grouped by the package that owns them. Each has a row message, a
+// unique prefix byte, a name for error messages, and the parts of its keys.
+var (
+	// agent/store/inbox
+	Feeds         = define[agentv1.Feed]('F', "feeds", pact)
+	Registers     = define[agentv1.Register]('f', "registers", pact, text("type"), record, field)
+	OpenConflicts = define[agentv1.Marker]('x', "open conflicts", pact, text("type"), record, field)
+	Children      = define[agentv1.Marker]('k', "children", pact, id("parent"), id("child"))
+	NaturalKeys   = define[agentv1.Marker]('N', "natural keys", pact, id("natural ID"), record)
+	KeyFields     = define[agentv1.KeyFields]('M', "key fields", pact)
+
+	// agent/store/outbox
+	OutboxStates  = define[agentv1.OutboxState]('O', "outbox states", pact)
+	OutboxEntries = define[agentv1.OutboxEntry]('o', "outbox entries", pact, number("position"))
+	OutboxAuthors = define[agentv1.OutboxAuthor]('n', "outbox authors", pact, text("site"), text("agent"), number("incarnation"))
+	OutboxWindows = define[agentv1.OutboxWindow]('p', "outbox windows", pact, text("type"), record, number("window"))
+
+	// agent/store/shadow
+	Shadows          = define[agentv1.Shadow]('r', "shadows", system, record)
+	SuspendedShadows = define[agentv1.Shadow]('D', "suspended shadows", system, record)
+	Links            = define[agentv1.Link]('l', "links", system, localKey)
+	LinkCounts       = define[agentv1.LinkCount]('#', "link counts", system)
+	EntryLinks       = define[agentv1.EntryLink]('c', "entry links", system, id("parent"), text("entry path"))
+	ChildLinks       = define[agentv1.ChildLink]('d', "child links", system, id("child"))
+	LeftoverEntries  = define[agentv1.LeftoverEntries]('U', "leftover entries", system, record)
+	UnlinkedRecords  = define[agentv1.UnlinkedRecord]('e', "unlinked records", system, id("natural ID"), localKey)
+	NaturalIDs       = defineRefs('g', "natural IDs of unlinked records", system, localKey)
+
+	// agent/store/journal
+	JournalLines = define[agentv1.JournalLines]('J', "journal lines", pact, record, number("time"))
+	JournalTimes = define[agentv1.Marker]('K', "journal times", number("time"), pact, record)
+
+	// agent/store/revision
+	BindingVersions = define[agentv1.BindingVersion]('v', "binding versions", system, number("number"))
+	ActiveBindings  = define[agentv1.ActiveBinding]('V', "active bindings", system)
+
+	// agent/store/undone
+	Undos = define[agentv1.Undo]('u', "undos", number("number"))
+
+	// agent/core/txn
+	Identity = define[agentv1.Identity]('a', "identity")
+
+	// agent/core/queue
+	SystemStates = define[agentv1.SystemState]('s', "system states", system)
+	Work         = define[agentv1.WorkState]('w', "work", system, text("item"))
+	LiveQueue    = define[agentv1.Marker]('q', "live queue", system, number("due time"), text("item"))
+	BacklogQueue = define[agentv1.Marker]('Q', "backlog queue", system, number("due time"), text("item"))
+	Tombstones   = define[agentv1.Tombstone]('t', "tombstones", system, localKey)
+
+	// agent/core/holds
+	Holds       = define[agentv1.Hold]('h', "holds", system, record, field)
+	Resolutions = define[agentv1.Resolution]('y', "resolutions", system, record, field)
+	AlertCounts = define[agentv1.AlertCount]('?', "alert counts", system, text("code"))
+
+	// agent/core/brakes
+	Brakes      = define[agentv1.Brake]('z', "brakes", system, text("kind"))
+	BrakePasses = define[agentv1.BrakePass]('P', "brake passes", system, record, field)
+
+	// agent/core/intents
+	Intents            = define[agentv1.Intent]('i', "intents", system, record)
+	IntentIDs          = define[agentv1.IntentRef]('j', "intent IDs", number("intent"))
+	SuspendedIntents   = define[agentv1.Intent]('I', "suspended intents", system, record)
+	UnconfirmedIntents = define[agentv1.Intent]('~', "unconfirmed intents", system, record, number("intent"))
+	BackfillTimes      = define[agentv1.BackfillTimes]('%', "backfill times", system)
+
+	// agent/core/refs
+	PendingRefs = define[agentv1.Marker]('L', "pending references", system, text("target"), id("referring record"))
+	UnlinkMarks = defineRefs('A', "unlink marks", system, localKey)
+
+	// agent/core/conflicts
+	DefendedEdits = define[agentv1.DefendedEdit]('C', "defended edits", system, record, field)
+
+	// agent/core/loops
+	SyncLoops      = define[agentv1.SyncLoop]('E', "sync loops", system, record, field)
+	MismatchCounts = define[agentv1.MismatchCount]('T', "mismatch counts", system, record, field)
+
+	// agent/core/links
+	RefRewrites   = define[agentv1.RefRewrite]('R', "reference rewrites", pact, record)
+	Survivors     = defineRefs('>', "merge survivors", system, id("merged record"))
+	MergedRecords = define[agentv1.Marker]('<', "merged records", system, id("survivor"), id("merged record"))
+
+	// agent/core/children
+	FileSums     = define[agentv1.FileSum]('S', "file sums", system, localKey, text("attachment"))
+	FetchedFiles = define[agentv1.Marker]('G', "fetched files", system, id("child"))
+
+	// agent/core/creates
+	Duplicates = define[agentv1.Duplicate]('^', "duplicates", system, localKey)
+
+	// agent/core/pipeline
+	SelectedRecords = define[agentv1.Marker]('+', "selected records", system, localKey)
+
+	// agent/core/jobs
+	Jobs         = define[agentv1.Job]('b', "jobs", system)
+	JobItems     = define[agentv1.JobItem]('B', "job items", system, localKey)
+	Sweeps       = define[agentv1.Sweep]('W', "sweeps", system)
+	SweptRecords = define[agentv1.Marker]('m', "swept records", system, localKey)
+
+	// agent/core/pauses
+	Pauses = define[agentv1.Pause]('H', "pauses", system)
+
+	// agent/notes
+	NoteTasks = define[agentv1.NoteTask]('&', "note tasks", system, record, text("subject"))
+
+	// agent/driver/mirror
+	MirrorRecords = define[agentv1.MirrorRecord]('X', "mirror records", system, localKey)
+	MirrorKeys    = define[agentv1.MirrorKey]('Y', "mirror keys", system, text("correlation key"))
+	MirrorWrites  = define[agentv1.MirrorWrite]('Z', "mirror writes", system, text("local or correlation key"))
+)
+
+// Key parts that many tables have.
+var (
+	pact     = text("pact")
+	system   = text("system")
+	record   = id("record")
+	field    = text("field")
+	localKey = text("local key")
+)
+
+func text(name string) keyPart   { return keyPart{name: name} }
+func id(name string) keyPart     { return keyPart{name: name, size: len(crdt.RecordID{})} }
+func number(name string) keyPart { return keyPart{name: name, size: 8} }
+
+// registry lists all tables with untyped rows.
+var registry []*Table[proto.Message]
+
+// define registers a table whose rows are messages of type M.
+func define[M any, P interface {
+	*M
+	proto.Message
+}](prefix byte, name string, key ...keyPart) *Table[P] {
+	l := &layout{prefix: prefix, name: name, key: key}
+	registry = append(registry, newTable(l, func() proto.Message { return P(new(M)) }))
+	return newTable(l, func() P { return new(M) })
+}
+
+// defineRefs registers a table whose rows are record IDs.
+func defineRefs(prefix byte, name string, key ...keyPart) *Table[crdt.RecordID] {
+	return Convert(define[agentv1.RecordRef](prefix, name, key...),
+		func(id crdt.RecordID) *agentv1.RecordRef { return &agentv1.RecordRef{Record: id[:]} },
+		func(d *Decoder, m *agentv1.RecordRef) crdt.RecordID { return d.ID(m.Record) })
+}
+
+func newTable[M proto.Message](l *layout, empty func() M) *Table[M] {
+	return &Table[M]{
+		layout:  l,
+		encode:  func(m M) proto.Message { return m },
+		missing: empty,
+		decode: func(b []byte) (M, error) {
+			m := empty()
+			return m, unmarshal(b, m)
+		},
+	}
+}

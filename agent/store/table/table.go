@@ -1,0 +1,206 @@
+// Package table provides typed access to the tables of the agent's store. The file registry.go
+// lists every table, and proto/entente/agent/v1 defines the rows.
+//
+// Only the package that owns a table uses it:
+//
+//	pause, ok, err := table.Pauses.At(system).Get(tx)
+//
+// An owner that needs typed IDs and values in its rows wraps the table with [Convert].
+//
+// A stored row is a protobuf message preceded by its length as a varint. Without the length, a row
+// that is cut between two fields would still decode. Rows have no version of their own;
+// [store.Format] covers them all.
+package table
+
+import (
+	"errors"
+	"fmt"
+
+	"google.golang.org/protobuf/encoding/protowire"
+	"google.golang.org/protobuf/proto"
+
+	"github.com/entente-sync/entente/agent/store"
+)
+
+// ErrCorrupt means that a stored key or row cannot be decoded.
+var ErrCorrupt = errors.New("agent store has a corrupt row")
+
+// Table is a table whose rows have type R.
+type Table[R any] struct {
+	*layout
+	encode  func(R) proto.Message
+	decode  func([]byte) (R, error)
+	missing func() R // the result for a row that does not exist
+}
+
+// Convert returns a view of t whose rows have the domain type R.
+func Convert[R any, M proto.Message](t *Table[M], encode func(R) M, decode func(*Decoder, M) R) *Table[R] {
+	return &Table[R]{
+		layout:  t.layout,
+		encode:  func(row R) proto.Message { return encode(row) },
+		missing: func() (zero R) { return zero },
+		decode: func(b []byte) (row R, err error) {
+			m, err := t.decode(b)
+			if err != nil {
+				return row, err
+			}
+			var d Decoder
+			row = decode(&d, m)
+			return row, d.err
+		},
+	}
+}
+
+// At returns the row with the given key parts.
+func (t *Table[R]) At(parts ...string) Row[R] { return Row[R]{t, Join(t.prefix, parts...)} }
+
+// Range returns the rows whose keys begin with the given parts.
+func (t *Table[R]) Range(parts ...string) Range[R] {
+	return Range[R]{table: t, prefix: Join(t.prefix, parts...)}
+}
+
+// Row is the address of one row, which need not exist.
+type Row[R any] struct {
+	table *Table[R]
+	Key   Key
+}
+
+// Get reads the row. If it does not exist or there is an error, ok is false and row is an empty
+// message, or the zero R in a converted table.
+func (r Row[R]) Get(tx store.Tx) (row R, ok bool, err error) {
+	b, ok, err := tx.Get(r.Key)
+	if err != nil || !ok {
+		return r.table.missing(), false, err
+	}
+	if row, err = r.table.decode(b); err != nil {
+		return r.table.missing(), false, r.table.wrap(err)
+	}
+	return row, true, nil
+}
+
+// Load is like Get, for callers that treat a missing row like an empty one.
+func (r Row[R]) Load(tx store.Tx) (R, error) {
+	row, _, err := r.Get(tx)
+	return row, err
+}
+
+// Peek decodes the row, if it exists, into a message that has a subset of the row's fields.
+func (r Row[R]) Peek(tx store.Tx, subset proto.Message) error {
+	b, ok, err := tx.Get(r.Key)
+	if err != nil || !ok {
+		return err
+	}
+	return r.table.wrap(unmarshal(b, subset))
+}
+
+// Exists reports whether the row exists, without decoding it.
+func (r Row[R]) Exists(tx store.Tx) (bool, error) {
+	_, ok, err := tx.Get(r.Key)
+	return ok, err
+}
+
+// Put writes the row. A nil message is stored as an empty one.
+func (r Row[R]) Put(tx store.Tx, row R) error {
+	m := r.table.encode(row)
+	size := proto.Size(m)
+	b := protowire.AppendVarint(make([]byte, 0, protowire.SizeBytes(size)), uint64(size))
+	b, err := proto.MarshalOptions{Deterministic: true, UseCachedSize: true}.MarshalAppend(b, m)
+	if err != nil {
+		return r.table.wrap(err)
+	}
+	return tx.Set(r.Key, b)
+}
+
+// Delete deletes the row, if it exists.
+func (r Row[R]) Delete(tx store.Tx) error { return tx.Delete(r.Key) }
+
+// Remove deletes the row and reports whether it existed. Unlike Delete, it reads first, and so
+// writes nothing if the row is missing.
+func (r Row[R]) Remove(tx store.Tx) (existed bool, err error) {
+	if existed, err = r.Exists(tx); err != nil || !existed {
+		return false, err
+	}
+	return true, r.Delete(tx)
+}
+
+// Range is a sequence of rows in key order. Its scans stop at the callback's first error and return
+// it, except that [store.ErrStop] becomes nil. The callback may write.
+type Range[R any] struct {
+	table         *Table[R]
+	prefix, start Key
+}
+
+// From returns the rows of r from key on. An empty key selects all.
+func (r Range[R]) From(key Key) Range[R] {
+	r.start = key
+	return r
+}
+
+// After returns the rows of r that follow key. A nil key selects all.
+func (r Range[R]) After(key Key) Range[R] {
+	if key == nil {
+		return r
+	}
+	return r.From(append(key[:len(key):len(key)], 0))
+}
+
+// Scan calls fn for each row.
+func (r Range[R]) Scan(tx store.Tx, fn func(Key, R) error) error {
+	return r.Filter(tx, nil, fn)
+}
+
+// Filter is like Scan, but does not decode or visit the rows whose keys match rejects.
+func (r Range[R]) Filter(tx store.Tx, match func(Key) bool, fn func(Key, R) error) error {
+	return tx.Scan(r.prefix, r.start, func(key, b []byte) error {
+		if err := r.table.checkKey(key); err != nil {
+			return err
+		}
+		if match != nil && !match(key) {
+			return nil
+		}
+		row, err := r.table.decode(b)
+		if err != nil {
+			return r.table.wrap(err)
+		}
+		return fn(key, row)
+	})
+}
+
+// Keys calls fn for the key of each row, without decoding the row.
+func (r Range[R]) Keys(tx store.Tx, fn func(Key) error) error {
+	return tx.Scan(r.prefix, r.start, func(key, _ []byte) error {
+		if err := r.table.checkKey(key); err != nil {
+			return err
+		}
+		return fn(key)
+	})
+}
+
+// List returns all rows.
+func (r Range[R]) List(tx store.Tx) (rows []R, err error) {
+	err = r.Scan(tx, func(_ Key, row R) error {
+		rows = append(rows, row)
+		return nil
+	})
+	return rows, err
+}
+
+// Count returns the number of rows. It reads all their keys.
+func (r Range[R]) Count(tx store.Tx) (n int, err error) {
+	err = r.Keys(tx, func(Key) error {
+		n++
+		return nil
+	})
+	return n, err
+}
+
+func unmarshal(b []byte, m proto.Message) error {
+	body, n := protowire.ConsumeBytes(b)
+	if n != len(b) {
+		return fmt.Errorf("%w: wrong length", ErrCorrupt)
+	}
+	if err := (proto.UnmarshalOptions{Merge: true, AllowPartial: true, DiscardUnknown: true}).Unmarshal(body, m); err != nil {
+		return fmt.Errorf("%w: %w", ErrCorrupt, err)
+	}
+	return nil
+}
