@@ -46,7 +46,7 @@ func (a *Agent) loadBinding(tx store.Tx, s *System) (b *binding.Binding, changed
 	}
 	if state.Number == 0 || state.File != s.Binding.Revision() {
 		file, source := s.Binding.Source()
-		_, err := revision.Put(tx, s.Name, revision.Version{
+		_, err := revision.Put(tx, s.Name, &revision.Version{
 			Revision: s.Binding.Revision(), AtMillis: a.config.Now().UnixMilli(), File: file, Source: source,
 		}, s.Binding.Revision())
 		return s.Binding, state.Number > 0, err

@@ -151,7 +151,7 @@ func (a *Agent) draftOf(asked *admin.PlanStart) (source []byte, file string, err
 		file, source = b.Source()
 		return source, file, nil
 	}
-	var v revision.Version
+	v := &revision.Version{}
 	err = a.store.View(func(tx store.Tx) (err error) {
 		v, err = revision.Get(tx, asked.System, asked.Version)
 		return err
@@ -291,7 +291,7 @@ func (a *Agent) applyPlan(run *planRun, hash string) error {
 	file, source := run.draft.Source()
 	var number uint64
 	err := a.store.Update(func(tx store.Tx) (err error) {
-		number, err = revision.Put(tx, name, revision.Version{
+		number, err = revision.Put(tx, name, &revision.Version{
 			Revision: run.draft.Revision(), AtMillis: a.config.Now().UnixMilli(), By: run.asked.By, Reason: run.asked.Reason, Plan: hash, File: file, Source: source,
 		}, run.system.Binding.Revision())
 		return err

@@ -68,7 +68,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := jobs.RequeueReads(t, system); err != nil {
 			return err
 		}
-		if err := errors.Join(queue.RequeueIssued(t, system), queue.RequeueIssued(t, queue.TransferQueue(system)), shadow.InitCount(t.Tx, system)); err != nil {
+		if err := errors.Join(queue.RequeueIssued(t, system), queue.RequeueIssued(t, queue.TransferQueue(system))); err != nil {
 			return err
 		}
 		open, err := intents.List(t, system)

@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/notemark"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // maxAttempts bounds the duplicates in a system that hides a note from its author.
@@ -29,7 +30,7 @@ type task struct {
 	key    connectors.Key
 	// subject names the task's row in the ledger. digest identifies the content.
 	subject, digest string
-	row             row
+	row             *agentv1.NoteTask
 	// early means that the task should wait for more content.
 	early bool
 
@@ -53,7 +54,7 @@ type limiter map[string][]time.Time
 
 func (l limiter) allows(t *task, now time.Time) bool {
 	times := l[t.cause]
-	return t.perHour == 0 || t.row.attempts > 0 || len(times) < t.perHour || now.Sub(times[0]) >= time.Hour
+	return t.perHour == 0 || t.row.GetAttempts() > 0 || len(times) < t.perHour || now.Sub(times[0]) >= time.Hour
 }
 
 func (l limiter) count(t *task, now time.Time) {
@@ -107,7 +108,7 @@ func (w *Writer) skipOverLimit(tasks []*task) ([]*task, error) {
 			allowed = append(allowed, t)
 			continue
 		}
-		t.row.outcome = skipped
+		t.row.Outcome = skipped
 		over = append(over, t)
 	}
 	return allowed, w.saveRows(over...)
@@ -149,14 +150,14 @@ func (w *Writer) perform(ctx context.Context, t *task, read connectors.ReadResul
 	}
 	switch wait := w.untilRetry(t); {
 	case n == nil, rec.Deleted, b.IsRestricted(rec), !w.limiter.allows(t, w.config.Now()):
-		t.row.outcome = skipped
+		t.row.Outcome = skipped
 		return nil, w.saveRows(t)
 	case slices.ContainsFunc(rec.Comments(), func(c connectors.Entry) bool { return notemark.Of(&c) == n.mark }):
 		return w.record(t, nil)
 	case wait > 0:
 		w.postpone(t.item, wait)
 		return nil, nil
-	case t.row.attempts >= maxAttempts:
+	case t.row.Attempts >= maxAttempts:
 		return nil, w.giveUp(t, errors.New("the note did not appear after several attempts"))
 	}
 	comments := w.caps.Collections[connectors.Comments]
@@ -176,11 +177,11 @@ func (w *Writer) perform(ctx context.Context, t *task, read connectors.ReadResul
 
 // untilRetry returns how long an earlier write of the note may still take effect.
 func (w *Writer) untilRetry(t *task) time.Duration {
-	if t.row.attempts == 0 {
+	if t.row.Attempts == 0 {
 		return 0
 	}
 	// After a crash, the stored time is that of the start of the call.
-	last := time.UnixMilli(max(t.row.attemptMillis, w.started.UnixMilli()))
+	last := time.UnixMilli(max(t.row.AttemptMillis, w.started.UnixMilli()))
 	return last.Add(w.config.AmbiguousWait).Sub(w.config.Now())
 }
 
@@ -205,27 +206,27 @@ func (w *Writer) write(ctx context.Context, t *task, call func(context.Context) 
 	}
 
 	// Adding a comment is not idempotent, so the attempt is stored first.
-	before := t.row
-	t.row.attempts, t.row.attemptMillis = before.attempts+1, w.config.Now().UnixMilli()
+	attempts, attemptMillis := t.row.Attempts, t.row.AttemptMillis
+	t.row.Attempts, t.row.AttemptMillis = attempts+1, w.config.Now().UnixMilli()
 	if err := w.saveRows(t); err != nil {
 		return nil, err
 	}
 	result := call(ctx)
 	w.config.Gate.Report(result)
 	if result != nil && connectors.ClassOf(result) != connectors.ClassAmbiguous {
-		t.row = before
+		t.row.Attempts, t.row.AttemptMillis = attempts, attemptMillis
 		if err := w.saveRows(t); err != nil {
 			return nil, err
 		}
 		return w.record(t, result)
 	}
-	if before.attempts == 0 {
+	if attempts == 0 {
 		w.limiter.count(t, w.config.Now())
 	}
 	if result == nil {
 		return w.record(t, nil)
 	}
-	t.row.attemptMillis = w.config.Now().UnixMilli()
+	t.row.AttemptMillis = w.config.Now().UnixMilli()
 	return result, w.saveRows(t)
 }
 
@@ -233,9 +234,9 @@ func (w *Writer) write(ctx context.Context, t *task, call func(context.Context) 
 func (w *Writer) record(t *task, result error) (failure, err error) {
 	switch class := connectors.ClassOf(result); {
 	case result == nil:
-		t.row.outcome = shown
+		t.row.Outcome = shown
 	case errors.Is(result, errors.ErrUnsupported):
-		t.row.outcome = unsupported
+		t.row.Outcome = unsupported
 	case class == connectors.ClassInvalid, class == connectors.ClassDenied, class == connectors.ClassNotFound:
 		return nil, w.giveUp(t, result)
 	default:
@@ -252,6 +253,6 @@ func (w *Writer) giveUp(t *task, reason error) error {
 	}
 	w.config.Log.Log(context.Background(), level, "cannot write a link or note; the record still syncs; run entente record sync KEY to retry",
 		"system", w.config.System, "key", string(t.key), "error", reason)
-	t.row.outcome = refused
+	t.row.Outcome = refused
 	return w.saveRows(t)
 }

@@ -2,58 +2,29 @@ package notes
 
 import (
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const tableLedger = '&' // system, record, subject -> row
-
-const rowVersion = 1
-
-// outcome is the state of a task. The numbers are stored.
-type outcome uint64
-
+// The states of a task.
 const (
-	pending     outcome = 0
-	shown       outcome = 1
-	unsupported outcome = 2 // the link has no native form, and goes into a note
-	refused     outcome = 3 // it failed permanently
-	skipped     outcome = 4 // it is obsolete, or over a limit
+	pending     = agentv1.NoteOutcome_NOTE_OUTCOME_UNSPECIFIED
+	shown       = agentv1.NoteOutcome_NOTE_OUTCOME_SHOWN
+	unsupported = agentv1.NoteOutcome_NOTE_OUTCOME_UNSUPPORTED
+	refused     = agentv1.NoteOutcome_NOTE_OUTCOME_REFUSED
+	skipped     = agentv1.NoteOutcome_NOTE_OUTCOME_SKIPPED
 )
 
-// row is the ledger's entry for the latest task of one subject.
-type row struct {
-	digest  string
-	outcome outcome
-	// attempts counts the writes of a note that may have taken effect, and attemptMillis is
-	// the time of the last one.
-	attempts      uint64
-	attemptMillis int64
-}
-
-func rowKey(system string, record crdt.RecordID, subject string) []byte {
-	return pack.Key(tableLedger, system, string(record[:]), subject)
-}
-
-func decodeRow(b []byte) (row, error) {
-	r := pack.NewReader(b, rowVersion)
-	out := row{digest: r.String(), outcome: outcome(r.Uint()), attempts: r.Uint(), attemptMillis: r.Int()}
-	return out, r.Close("note ledger")
+// ledgerRow returns the row for the latest task with t's subject.
+func (w *Writer) ledgerRow(t *task) table.Row[*agentv1.NoteTask] {
+	return table.NoteTasks.At(w.config.System, table.ID(t.record), t.subject)
 }
 
 // loadRow sets t.row. A row with another digest is about an earlier task and is ignored.
-func (w *Writer) loadRow(tx store.Tx, t *task) error {
-	t.row = row{digest: t.digest}
-	b, ok, err := tx.Get(rowKey(w.config.System, t.record, t.subject))
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return nil
-	}
-	stored, err := decodeRow(b)
-	if stored.digest == t.digest {
-		t.row = stored
+func (w *Writer) loadRow(tx store.Tx, t *task) (err error) {
+	if t.row, err = w.ledgerRow(t).Load(tx); t.row.Digest != t.digest {
+		t.row = &agentv1.NoteTask{Digest: t.digest}
 	}
 	return err
 }
@@ -65,12 +36,7 @@ func (w *Writer) saveRows(tasks ...*task) error {
 	}
 	return w.config.Store.Update(func(tx store.Tx) error {
 		for _, t := range tasks {
-			b := pack.NewWriter(rowVersion)
-			b.String(t.row.digest)
-			b.Uint(uint64(t.row.outcome))
-			b.Uint(t.row.attempts)
-			b.Int(t.row.attemptMillis)
-			if err := tx.Set(rowKey(w.config.System, t.record, t.subject), b.Bytes()); err != nil {
+			if err := w.ledgerRow(t).Put(tx, t.row); err != nil {
 				return err
 			}
 		}
@@ -84,12 +50,8 @@ func (w *Writer) Refresh(record crdt.RecordID) error {
 		return nil
 	}
 	err := w.config.Store.Update(func(tx store.Tx) error {
-		return tx.Scan(pack.Key(tableLedger, w.config.System, string(record[:])), nil, func(key, b []byte) error {
-			r, err := decodeRow(b)
-			if err != nil {
-				return err
-			}
-			if r.outcome == pending { // the wait after an ambiguous write must stay
+		return table.NoteTasks.Range(w.config.System, table.ID(record)).Scan(tx, func(key table.Key, r *agentv1.NoteTask) error {
+			if r.Outcome == pending { // the wait after an ambiguous write must stay
 				return nil
 			}
 			return tx.Delete(key)

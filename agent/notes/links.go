@@ -106,9 +106,9 @@ func (p *planner) planLinks(tx store.Tx, it item) (*task, error) {
 			return nil, err
 		}
 		switch {
-		case native && t.row.outcome == pending:
+		case native && t.row.Outcome == pending:
 			return t, nil
-		case !native || t.row.outcome != shown:
+		case !native || t.row.Outcome != shown:
 			rest = append(rest, link)
 		}
 	}

@@ -221,7 +221,7 @@ func (p *planner) ifPending(tx store.Tx, t *task) (*task, error) {
 	if err := p.loadRow(tx, t); err != nil {
 		return nil, err
 	}
-	if t.row.outcome != pending {
+	if t.row.Outcome != pending {
 		return nil, nil
 	}
 	return t, nil

@@ -16,16 +16,10 @@ import (
 	"strconv"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt/value"
-)
-
-const (
-	tableRecord      = 'X' // system, key -> record
-	tableCorrelation = 'Y' // system, correlation -> key
-	tablePending     = 'Z' // system, key or correlation -> write that may have taken effect
-	version          = 1
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Object is a Source, Sink and Finder on top of a write-only object.
@@ -60,7 +54,7 @@ func (o *Object) Capabilities() connectors.Capabilities { return o.caps }
 // Scan implements connectors.Source. It lists nothing, because the core knows all
 // records of the copy.
 func (*Object) Scan(context.Context, connectors.Query) (connectors.Page, error) {
-	return connectors.Page{Next: connectors.Cursor{version}}, nil
+	return connectors.Page{Next: connectors.Cursor{1}}, nil
 }
 
 // Changes implements connectors.Source, like Scan.
@@ -102,9 +96,9 @@ func (o *Object) addNulls(rec *connectors.Record) {
 // Find implements connectors.Finder.
 func (o *Object) Find(_ context.Context, correlation string) (keys []connectors.Key, err error) {
 	err = o.store.View(func(tx store.Tx) error {
-		key, ok, err := tx.Get(pack.Key(tableCorrelation, o.system, correlation))
+		m, ok, err := table.MirrorKeys.At(o.system, correlation).Get(tx)
 		if ok {
-			keys = append(keys, connectors.Key(key))
+			keys = append(keys, connectors.Key(m.Key))
 		}
 		return err
 	})
@@ -131,7 +125,7 @@ func (o *Object) apply(tx store.Tx, w *connectors.Write, result *connectors.Writ
 	switch w.Kind {
 	case connectors.WriteCreate:
 		rec.Correlation = w.Correlation
-		if err := tx.Set(pack.Key(tableCorrelation, o.system, w.Correlation), []byte(rec.Key)); err != nil {
+		if err := table.MirrorKeys.At(o.system, w.Correlation).Put(tx, &agentv1.MirrorKey{Key: string(rec.Key)}); err != nil {
 			return err
 		}
 	case connectors.WriteDelete:
@@ -142,10 +136,12 @@ func (o *Object) apply(tx store.Tx, w *connectors.Write, result *connectors.Writ
 		}
 		rec.SetEntries(w.Collection, applyEntry(rec.Children[w.Collection], w, result.Entry))
 	}
-	encoded := encode(&rec)
+	if err := records.At(o.system, string(rec.Key)).Put(tx, rec); err != nil {
+		return err
+	}
 	o.addNulls(&rec)
 	result.Revision, result.Record = rec.Revision, &rec
-	return tx.Set(pack.Key(tableRecord, o.system, string(rec.Key)), encoded)
+	return nil
 }
 
 func applyEntry(entries []connectors.Entry, w *connectors.Write, added string) []connectors.Entry {
@@ -176,50 +172,36 @@ func (o *Object) fail(class connectors.Class, err error) error {
 
 // load returns the copy of a record. It is empty, with revision 0, if there is none.
 func (o *Object) load(tx store.Tx, key connectors.Key) (connectors.Record, error) {
-	rec := connectors.Record{Key: key, Revision: "0", CreatedBy: self, Fields: map[string]value.Value{}}
-	b, ok, err := tx.Get(pack.Key(tableRecord, o.system, string(key)))
-	if err != nil {
-		return rec, err
-	}
+	rec, ok, err := records.At(o.system, string(key)).Get(tx)
 	if !ok {
-		return rec, nil
+		rec.Revision = "0"
 	}
-	r := pack.NewReader(b, version)
-	rec.Revision, rec.Correlation, rec.Deleted = r.String(), r.String(), r.Bool()
-	maps.Copy(rec.Fields, r.Values())
-	for range r.Count() {
-		name := connectors.Collection(r.String())
-		var entries []connectors.Entry
-		for range r.Count() {
-			entries = append(entries, connectors.Entry{
-				Key: r.String(), Correlation: r.String(), Body: r.String(), Internal: r.Bool(), Seconds: r.Int(),
-				Name: r.String(), Bytes: r.Int(), Author: self,
-			})
-		}
-		rec.SetEntries(name, entries)
+	if rec.Fields == nil {
+		rec.Fields = map[string]value.Value{}
 	}
-	return rec, r.Close("mirrored record")
+	rec.Key, rec.CreatedBy = key, self
+	return rec, err
 }
 
-func encode(rec *connectors.Record) []byte {
-	w := pack.NewWriter(version)
-	w.String(rec.Revision)
-	w.String(rec.Correlation)
-	w.Bool(rec.Deleted)
-	w.Values(rec.Fields)
-	w.Uint(uint64(len(rec.Children)))
+var records = table.Convert(table.MirrorRecords, encodeRecord, decodeRecord)
+
+func encodeRecord(rec connectors.Record) *agentv1.MirrorRecord {
+	m := &agentv1.MirrorRecord{Revision: rec.Revision, Correlation: rec.Correlation, Deleted: rec.Deleted, Fields: table.EncodeValues(rec.Fields)}
 	for _, name := range slices.Sorted(maps.Keys(rec.Children)) {
-		w.String(string(name))
-		w.Uint(uint64(len(rec.Children[name])))
-		for _, e := range rec.Children[name] {
-			w.String(e.Key)
-			w.String(e.Correlation)
-			w.String(e.Body)
-			w.Bool(e.Internal)
-			w.Int(e.Seconds)
-			w.String(e.Name)
-			w.Int(e.Bytes)
-		}
+		entries := table.Map(rec.Children[name], func(e connectors.Entry) *agentv1.MirrorEntry {
+			return &agentv1.MirrorEntry{Key: e.Key, Correlation: e.Correlation, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes}
+		})
+		m.Collections = append(m.Collections, &agentv1.MirrorCollection{Name: string(name), Entries: entries})
 	}
-	return w.Bytes()
+	return m
+}
+
+func decodeRecord(d *table.Decoder, m *agentv1.MirrorRecord) connectors.Record {
+	rec := connectors.Record{Revision: m.Revision, Correlation: m.Correlation, Deleted: m.Deleted, Fields: d.Values(m.Fields)}
+	for _, c := range m.Collections {
+		rec.SetEntries(connectors.Collection(c.Name), table.Map(c.Entries, func(e *agentv1.MirrorEntry) connectors.Entry {
+			return connectors.Entry{Key: e.Key, Correlation: e.Correlation, Body: e.Body, Internal: e.Internal, Seconds: e.Seconds, Name: e.Name, Bytes: e.Bytes, Author: self}
+		}))
+	}
+	return rec
 }

@@ -10,10 +10,11 @@ import (
 	"maps"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/batch"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Write implements connectors.Sink.
@@ -27,12 +28,21 @@ func (o *Object) Write(ctx context.Context, ws []connectors.Write) []connectors.
 	})
 }
 
+// pendingWrites keeps only the correlation key and the fields of a write.
+var pendingWrites = table.Convert(table.MirrorWrites,
+	func(w connectors.Write) *agentv1.MirrorWrite {
+		return &agentv1.MirrorWrite{Correlation: w.Correlation, Fields: table.EncodeValues(w.Fields)}
+	},
+	func(d *table.Decoder, m *agentv1.MirrorWrite) connectors.Write {
+		return connectors.Write{Correlation: m.Correlation, Fields: d.Values(m.Fields)}
+	})
+
 // writeFields performs a create or an update. The core plans each retry anew, so a
 // retry may have newer values than the attempt that it follows, and a system that
 // deduplicates it would drop them. The earlier attempt is therefore repeated unchanged,
 // and the difference follows as an update.
 func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors.WriteResult {
-	row := pack.Key(tablePending, o.system, cmp.Or(string(w.Key), w.Correlation))
+	row := new(pendingWrites.At(o.system, cmp.Or(string(w.Key), w.Correlation)))
 	earlier, err := o.loadPending(row, w)
 	if err != nil {
 		return connectors.WriteResult{Err: o.fail(connectors.ClassUnavailable, err)}
@@ -61,7 +71,7 @@ func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors
 		return result
 	}
 	update := connectors.Write{Kind: connectors.WriteUpdate, Key: result.Key, Fields: rest, Quiet: w.Quiet}
-	next := o.begin(ctx, update, pack.Key(tablePending, o.system, string(result.Key)))
+	next := o.begin(ctx, update, new(pendingWrites.At(o.system, string(result.Key))))
 	if next.Err != nil { // part of w took effect; the core finds the rest missing in the copy
 		next.Err = o.fail(connectors.ClassAmbiguous, next.Err)
 	}
@@ -69,40 +79,32 @@ func (o *Object) writeFields(ctx context.Context, w connectors.Write) connectors
 }
 
 // begin stores w in row and sends it.
-func (o *Object) begin(ctx context.Context, w connectors.Write, row []byte) connectors.WriteResult {
+func (o *Object) begin(ctx context.Context, w connectors.Write, row *table.Row[connectors.Write]) connectors.WriteResult {
 	if w.Correlation == "" {
 		w.Correlation = digest(rand.Text())
 	}
-	encoded := pack.NewWriter(version)
-	encoded.String(w.Correlation)
-	encoded.Values(w.Fields)
-	if err := o.store.Update(func(tx store.Tx) error { return tx.Set(row, encoded.Bytes()) }); err != nil {
+	if err := o.store.Update(func(tx store.Tx) error { return row.Put(tx, w) }); err != nil {
 		return connectors.WriteResult{Err: o.fail(connectors.ClassUnavailable, err)}
 	}
 	return o.send(ctx, w, row)
 }
 
 // loadPending returns w with the content stored in row, or nil if there is none.
-func (o *Object) loadPending(row []byte, w connectors.Write) (pending *connectors.Write, err error) {
+func (o *Object) loadPending(row *table.Row[connectors.Write], w connectors.Write) (pending *connectors.Write, err error) {
 	err = o.store.View(func(tx store.Tx) error {
-		b, ok, err := tx.Get(row)
-		if err != nil {
-			return err
+		stored, ok, err := row.Get(tx)
+		if ok {
+			w.Correlation, w.Fields = stored.Correlation, stored.Fields
+			pending = &w
 		}
-		if !ok {
-			return nil
-		}
-		r := pack.NewReader(b, version)
-		w.Correlation, w.Fields = r.String(), r.Values()
-		pending = &w
-		return r.Close("pending write")
+		return err
 	})
 	return pending, err
 }
 
 // send passes w to the system and updates the copy. Once the outcome is final, it
 // deletes row, which may be nil.
-func (o *Object) send(ctx context.Context, w connectors.Write, row []byte) connectors.WriteResult {
+func (o *Object) send(ctx context.Context, w connectors.Write, row *table.Row[connectors.Write]) connectors.WriteResult {
 	rec, err := o.read(w.Key)
 	if err != nil {
 		return connectors.WriteResult{Err: err}
@@ -117,7 +119,7 @@ func (o *Object) send(ctx context.Context, w connectors.Write, row []byte) conne
 	}
 	err = o.store.Update(func(tx store.Tx) error {
 		if row != nil {
-			if err := tx.Delete(row); err != nil {
+			if err := row.Delete(tx); err != nil {
 				return err
 			}
 		}

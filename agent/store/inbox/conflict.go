@@ -1,28 +1,16 @@
 package inbox
 
 import (
-	"fmt"
-
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // ScanConflicts calls fn for each open conflict record of a pact, ordered by type, record and
 // field, until fn returns store.ErrStop.
 func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) error {
-	return tx.Scan(pack.Key(tableConflict, string(pact)), nil, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 4)
-		if err != nil {
-			return err
-		}
-		if len(parts[2]) != len(crdt.RecordID{}) {
-			return fmt.Errorf("conflict index: %w", pack.ErrCorrupt)
-		}
-		r, err := Register(tx, crdt.Key{
-			Pact: crdt.Pact(parts[0]), Type: crdt.Type(parts[1]),
-			Record: crdt.RecordID([]byte(parts[2])), Field: crdt.Field(parts[3]),
-		})
+	return table.OpenConflicts.Range(string(pact)).Keys(tx, func(k table.Key) error {
+		r, err := Register(tx, crdt.Key{Pact: pact, Type: crdt.Type(k.Text(1)), Record: k.ID(2), Field: crdt.Field(k.Text(3))})
 		if err != nil {
 			return err
 		}
@@ -32,13 +20,8 @@ func ScanConflicts(tx store.Tx, pact crdt.Pact, fn func(crdt.Register) error) er
 
 // ConflictsOf returns the open conflict records of key's record, ordered by field.
 func ConflictsOf(tx store.Tx, key crdt.Key) (out []crdt.Register, err error) {
-	prefix := pack.Key(tableConflict, string(key.Pact), string(key.Type), string(key.Record[:]))
-	err = tx.Scan(prefix, nil, func(at, _ []byte) error {
-		parts, err := pack.Parts(at, 4)
-		if err != nil {
-			return err
-		}
-		r, err := Register(tx, key.Sibling(crdt.Field(parts[3])))
+	err = table.OpenConflicts.Range(keyParts(key)[:3]...).Keys(tx, func(k table.Key) error {
+		r, err := Register(tx, key.Sibling(crdt.Field(k.Text(3))))
 		out = append(out, r)
 		return err
 	})
@@ -61,7 +44,7 @@ func closeDuplicateCreates(tx store.Tx, lifecycle crdt.Key) error {
 		if l, err := crdt.DecodeConflict(&open[i].Op); err != nil || !isLiveOp(&l.Loser) || current.Op.Stamp < l.Winner.Stamp {
 			continue
 		}
-		if err := tx.Delete(keyOf(tableConflict, open[i].Op.Key)); err != nil {
+		if err := table.OpenConflicts.At(keyParts(open[i].Op.Key)...).Delete(tx); err != nil {
 			return err
 		}
 	}

@@ -1,24 +1,16 @@
 package inbox
 
 import (
-	"bytes"
-	"encoding/hex"
 	"errors"
-	"flag"
-	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func register(stamp crdt.Stamp, origin crdt.Offset) crdt.Register {
 	op := crdt.Op{
@@ -120,87 +112,7 @@ func TestChildren(t *testing.T) {
 	}
 }
 
-func oldFeed(t *testing.T, file string) (Feed, error) {
-	t.Helper()
-	first, err := os.ReadFile(filepath.Join("testdata", file))
-	if err != nil {
-		t.Fatal(err)
-	}
-	digits, _, _ := strings.Cut(strings.TrimPrefix(string(first), "feed "), "\n")
-	b, err := hex.DecodeString(digits)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return decodeFeed(b)
-}
-
-func TestOldBytesStayReadable(t *testing.T) {
-	was, err := oldFeed(t, "rows-1.txt")
-	if now := feed(); err != nil || was.Epoch != now.Epoch || was.Head != now.Head || was.RestoreHead != now.RestoreHead ||
-		!slices.Equal(was.Lineage, now.Lineage) || !was.Reseed.Active {
-		t.Errorf("version 1 of a feed position reads as %+v (%v)", was, err)
-	}
-	second := feed()
-	second.RestartMillis, second.FirstHead = 0, 0
-	if was, err = oldFeed(t, "rows-2.txt"); err != nil || !bytes.Equal(encodeFeed(was), encodeFeed(second)) {
-		t.Errorf("version 2 of a feed position reads as %+v (%v)", was, err)
-	}
-	path := filepath.Join("testdata", "rows-3.txt")
-	r := register(5, 7)
-	want := fmt.Sprintf("feed %x\nregister %x\n", encodeFeed(feed()), encodeRegister(&r))
-	if *update {
-		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(want), 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	golden, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for line := range strings.Lines(string(golden)) {
-		name, digits, _ := strings.Cut(strings.TrimSpace(line), " ")
-		b, err := hex.DecodeString(digits)
-		if err != nil {
-			t.Fatal(err)
-		}
-		again, err := reread(name, b)
-		if err != nil || !bytes.Equal(again, b) {
-			t.Errorf("%s reads as %x (%v)", name, again, err)
-		}
-		b[0]++
-		if _, err := reread(name, b); !errors.Is(err, pack.ErrNewer) {
-			t.Errorf("a newer %s: %v", name, err)
-		}
-	}
-	if string(golden) != want {
-		t.Errorf("rows are written as\n%s", want)
-	}
-}
-
-func reread(name string, b []byte) ([]byte, error) {
-	if name == "feed" {
-		f, err := decodeFeed(b)
-		return encodeFeed(f), err
-	}
-	r, err := decodeRegister(b)
-	return encodeRegister(&r), err
-}
-
-func FuzzDecode(f *testing.F) {
-	r := register(5, 7)
-	f.Add(true, encodeFeed(feed()))
-	f.Add(false, encodeRegister(&r))
-	f.Fuzz(func(t *testing.T, isFeed bool, b []byte) {
-		name := "register"
-		if isFeed {
-			name = "feed"
-		}
-		once, err := reread(name, b)
-		if err != nil {
-			return
-		}
-		if twice, err := reread(name, once); err != nil || !bytes.Equal(once, twice) {
-			t.Fatalf("%s %x (%v)", name, b, err)
-		}
-	})
+func TestRowsRoundTrip(t *testing.T) {
+	tabletest.Check(t, feeds, feed())
+	tabletest.Check(t, registers, register(5, 7))
 }

@@ -4,23 +4,11 @@
 package journal
 
 import (
-	"bytes"
-	"fmt"
-	"strconv"
-
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// Key prefixes of this package's tables.
-const (
-	tableLines = 'J' // pact, record, time -> lines with that time
-	tableTime  = 'K' // time, pact, record -> nothing
-)
-
-// version 2 knows who made an edit.
-const version = 2
 
 // LinesMax limits the lines of one record that have the same time. Further lines are dropped.
 const LinesMax = 256
@@ -82,128 +70,75 @@ func Add(tx store.Tx, pact crdt.Pact, record crdt.RecordID, atMillis int64, line
 	if len(lines) == 0 {
 		return nil
 	}
-	key := linesKey(pact, record, atMillis)
-	b, ok, err := tx.Get(key)
+	row := linesRow(pact, record, atMillis)
+	m, ok, err := row.Get(tx)
 	if err != nil {
 		return err
 	}
-	all := lines
-	if ok {
-		before, err := decode(b, atMillis)
-		if err != nil {
+	if !ok {
+		if err := table.JournalTimes.At(timePart(atMillis), string(pact), table.ID(record)).Put(tx, nil); err != nil {
 			return err
 		}
-		all = append(before, lines...)
-	} else if err := tx.Set(timeKey(atMillis, pact, record), []byte{version}); err != nil {
-		return err
 	}
-	return tx.Set(key, encode(all[:min(len(all), LinesMax)]))
+	m.Lines = append(m.Lines, table.Map(lines, encodeLine)...)
+	m.Lines = m.Lines[:min(len(m.Lines), LinesMax)]
+	return row.Put(tx, m)
 }
 
 // Scan calls fn for each line of a record from sinceMillis on, oldest first, until fn returns
 // store.ErrStop.
 func Scan(tx store.Tx, pact crdt.Pact, record crdt.RecordID, sinceMillis int64, fn func(Line) error) error {
-	return tx.Scan(pack.Key(tableLines, string(pact), string(record[:])), linesKey(pact, record, sinceMillis), func(key, b []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
+	rows := table.JournalLines.Range(string(pact), table.ID(record)).From(linesRow(pact, record, sinceMillis).Key)
+	return rows.Scan(tx, func(key table.Key, m *agentv1.JournalLines) error {
+		for _, line := range m.Lines {
+			if err := fn(decodeLine(line, int64(key.Number(2)))); err != nil {
+				return err
+			}
 		}
-		at, err := timeOf(parts[2])
-		if err != nil {
-			return err
-		}
-		lines, err := decode(b, at)
-		for i := 0; err == nil && i < len(lines); i++ {
-			err = fn(lines[i])
-		}
-		return err
+		return nil
 	})
 }
 
 // Prune deletes lines older than beforeMillis, oldest first. It deletes at most rowsMax rows, each
 // holding the lines of one record at one time.
 func Prune(tx store.Tx, beforeMillis int64, rowsMax int) error {
-	var expired [][]byte
-	err := tx.Scan(pack.Key(tableTime), nil, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
-		}
-		at, err := timeOf(parts[0])
-		if err != nil {
-			return err
-		}
-		if at >= beforeMillis || len(expired) >= 2*rowsMax {
+	return table.JournalTimes.Range().Keys(tx, func(key table.Key) error {
+		at := int64(key.Number(0))
+		if at >= beforeMillis || rowsMax <= 0 {
 			return store.ErrStop
 		}
-		expired = append(expired, bytes.Clone(key), pack.Key(tableLines, parts[1], parts[2], parts[0]))
-		return nil
+		rowsMax--
+		if err := tx.Delete(key); err != nil {
+			return err
+		}
+		return linesRow(crdt.Pact(key.Text(1)), key.ID(2), at).Delete(tx)
 	})
-	for i := 0; err == nil && i < len(expired); i++ {
-		err = tx.Delete(expired[i])
-	}
-	return err
 }
 
-func linesKey(pact crdt.Pact, record crdt.RecordID, atMillis int64) []byte {
-	return pack.Key(tableLines, string(pact), string(record[:]), pack.Ordered(ordered(atMillis)))
+func linesRow(pact crdt.Pact, record crdt.RecordID, atMillis int64) table.Row[*agentv1.JournalLines] {
+	return table.JournalLines.At(string(pact), table.ID(record), timePart(atMillis))
 }
 
-func timeKey(atMillis int64, pact crdt.Pact, record crdt.RecordID) []byte {
-	return pack.Key(tableTime, pack.Ordered(ordered(atMillis)), string(pact), string(record[:]))
-}
+// timePart converts a time to a key part. Times before 1970 become 0.
+func timePart(millis int64) string { return table.Number(uint64(max(millis, 0))) }
 
-// ordered converts a time to a sortable key part. Times before 1970 become 0.
-func ordered(millis int64) uint64 { return uint64(max(millis, 0)) }
-
-func timeOf(part string) (int64, error) {
-	if len(part) != 8 {
-		return 0, fmt.Errorf("journal time: %w: %s", pack.ErrCorrupt, strconv.Quote(part))
+func encodeLine(l Line) *agentv1.JournalLine {
+	return &agentv1.JournalLine{
+		Kind: string(l.Kind), System: l.System, Field: string(l.Field),
+		Op: table.EncodeOpID(l.Op), Base: table.EncodeOpID(l.Base), Stamp: uint64(l.Stamp),
+		EvidenceClass: uint32(l.Evidence.Class), UncertaintyMillis: l.Evidence.UncertaintyMillis,
+		By: clip(l.By), Binding: l.Binding, Intent: l.Intent, Code: l.Code, Note: clip(l.Note),
 	}
-	var n uint64
-	for i := range 8 {
-		n = n<<8 | uint64(part[i])
-	}
-	return int64(n), nil
-}
-
-func encode(lines []Line) []byte {
-	w := pack.NewWriter(version)
-	w.Uint(uint64(len(lines)))
-	for i := range lines {
-		l := &lines[i]
-		w.String(string(l.Kind))
-		w.String(l.System)
-		w.String(string(l.Field))
-		w.OpID(l.Op)
-		w.OpID(l.Base)
-		w.Uint(uint64(l.Stamp))
-		w.Uint(uint64(l.Evidence.Class))
-		w.Uint(uint64(l.Evidence.UncertaintyMillis))
-		w.Uint(uint64(l.Binding))
-		w.Uint(l.Intent)
-		w.String(l.Code)
-		w.String(clip(l.Note))
-		w.String(clip(l.By))
-	}
-	return w.Bytes()
 }
 
 func clip(text string) string { return text[:min(len(text), noteBytesMax)] }
 
-func decode(b []byte, atMillis int64) ([]Line, error) {
-	r := pack.NewReader(b, version)
-	lines := make([]Line, 0, 4)
-	for range r.Count() {
-		l := Line{AtMillis: atMillis, Kind: Kind(r.String()), System: r.String(), Field: crdt.Field(r.String())}
-		l.Op, l.Base, l.Stamp = r.OpID(), r.OpID(), crdt.Stamp(r.Uint())
-		l.Evidence = crdt.Evidence{Class: crdt.EvidenceClass(r.Uint()), UncertaintyMillis: uint32(r.Uint())}
-		l.Binding, l.Intent = uint32(r.Uint()), r.Uint()
-		l.Code, l.Note = r.String(), r.String()
-		if len(b) > 0 && b[0] > 1 {
-			l.By = r.String()
-		}
-		lines = append(lines, l)
+func decodeLine(m *agentv1.JournalLine, atMillis int64) Line {
+	var d table.Decoder // op IDs cannot be invalid
+	return Line{
+		AtMillis: atMillis, Kind: Kind(m.Kind), System: m.System, Field: crdt.Field(m.Field),
+		Op: d.OpID(m.Op), Base: d.OpID(m.Base), Stamp: crdt.Stamp(m.Stamp),
+		Evidence: crdt.Evidence{Class: crdt.EvidenceClass(m.EvidenceClass), UncertaintyMillis: m.UncertaintyMillis},
+		By:       m.By, Binding: m.Binding, Intent: m.Intent, Code: m.Code, Note: m.Note,
 	}
-	return lines, r.Close("journal")
 }

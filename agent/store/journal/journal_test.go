@@ -2,12 +2,8 @@ package journal
 
 import (
 	"bytes"
-	"encoding/hex"
 	"errors"
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -15,11 +11,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/crdt"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func sample() []Line {
 	by := crdt.Author{Site: "acme", Agent: "main", Incarnation: 7}
@@ -32,51 +25,12 @@ func sample() []Line {
 	}
 }
 
-func TestOldBytesStayReadable(t *testing.T) {
-	first := sample()
-	first[0].By = ""
-	for name, want := range map[string][]Line{"lines-1.hex": first, "lines-2.hex": sample()} {
-		path := filepath.Join("testdata", name)
-		if *update && name == "lines-2.hex" {
-			if err := os.WriteFile(path, []byte(hex.EncodeToString(encode(sample()))+"\n"), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b, err := hex.DecodeString(strings.TrimSpace(string(text)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, err := decode(b, 5)
-		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: read %+v (%v)", name, got, err)
-		}
-		b[0] = version + 1
-		if _, err := decode(b, 5); !errors.Is(err, pack.ErrNewer) {
-			t.Errorf("%s: a newer version: %v", name, err)
+func TestRowsRoundTrip(t *testing.T) {
+	for _, want := range sample() {
+		if got := decodeLine(encodeLine(want), want.AtMillis); got != want {
+			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
-}
-
-func FuzzDecode(f *testing.F) {
-	f.Add(encode(sample()))
-	f.Add([]byte{1, 0xff, 0xff, 3})
-	f.Fuzz(func(t *testing.T, b []byte) {
-		lines, err := decode(b, 1)
-		if err != nil {
-			return
-		}
-		again, err := decode(encode(lines), 1)
-		for i := range lines {
-			lines[i].Note, lines[i].By = clip(lines[i].Note), clip(lines[i].By)
-		}
-		if err != nil || !reflect.DeepEqual(again, lines) {
-			t.Errorf("%x: %+v reads again as %+v (%v)", b, lines, again, err)
-		}
-	})
 }
 
 // The model is a slice of the lines that were added.

@@ -12,29 +12,12 @@ import (
 	"slices"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// Key prefixes of this package's tables.
-const (
-	tableState  = 'O' // pact -> State
-	tableEntry  = 'o' // pact, position -> Entry
-	tableAuthor = 'n' // pact, author -> position of the author's first op; version 1: pact, op ID -> position
-	tableRecord = 'p' // record, window of positions -> bit set of the record's positions; version 1: register, position
-)
-
-const version = 1
-
-// entryVersion 2 knows when the op was made, and whether it is awaited.
-const entryVersion = 2
-
-// stateVersion 2 has one row in tableAuthor for all ops of an author, and one in
-// tableRecord for those that were said of a record together; 1 had one of each for
-// every op.
-const stateVersion = 2
-
-// windowSize is the number of positions that one row of tableRecord covers.
+// windowSize is the number of positions that one row of table.OutboxWindows covers.
 const windowSize = 64
 
 // State is the bookkeeping of one pact's outbox.
@@ -81,27 +64,12 @@ var ErrAuthor = errors.New("outbox: author is older than the newest op")
 
 // GetState returns the state of a pact's outbox.
 func GetState(tx store.Tx, pact crdt.Pact) (State, error) {
-	b, ok, err := tx.Get(pack.Key(tableState, string(pact)))
-	if err != nil || !ok {
-		return State{Next: 1}, err
-	}
-	r := pack.NewReader(b, stateVersion)
-	s := State{Next: r.Uint()}
-	id := r.OpID()
-	s.Author, s.Seq = id.Author, id.Seq
-	s.Last = r.OpID()
-	s.Len = r.Uint()
-	return s, r.Close("outbox state")
+	s, err := states.At(string(pact)).Load(tx)
+	s.Next = max(s.Next, 1)
+	return s, err
 }
 
-func putState(tx store.Tx, pact crdt.Pact, s State) error {
-	w := pack.NewWriter(stateVersion)
-	w.Uint(s.Next)
-	w.OpID(crdt.OpID{Author: s.Author, Seq: s.Seq})
-	w.OpID(s.Last)
-	w.Uint(s.Len)
-	return tx.Set(pack.Key(tableState, string(pact)), w.Bytes())
-}
+func putState(tx store.Tx, pact crdt.Pact, s State) error { return states.At(string(pact)).Put(tx, s) }
 
 // Append assigns op the next sequence number of its author and appends it to the outbox. If finish
 // is not nil, it is called after the number is assigned, to seal the value.
@@ -115,9 +83,7 @@ func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 		s.Seq++
 	case s.Author.IsZero() || c > 0:
 		s.Author, s.Seq = op.Author, 1
-		first := pack.NewWriter(version)
-		first.Uint(s.Next)
-		if err := tx.Set(authorKey(op.Key.Pact, op.Author), first.Bytes()); err != nil {
+		if err := authorRow(op.Key.Pact, op.Author).Put(tx, &agentv1.OutboxAuthor{FirstPosition: s.Next}); err != nil {
 			return op, err
 		}
 	default:
@@ -144,39 +110,14 @@ func Append(tx store.Tx, op crdt.Op, nowMillis int64, finish func(*crdt.Op) erro
 	return op, putState(tx, op.Key.Pact, s)
 }
 
-// numberAt returns the number stored in an index row.
-func numberAt(tx store.Tx, key []byte) (at uint64, ok bool, err error) {
-	b, ok, err := tx.Get(key)
-	if err != nil || !ok {
-		return 0, false, err
-	}
-	r := pack.NewReader(b, version)
-	at = r.Uint()
-	return at, true, r.Close("outbox index")
-}
-
 // Find returns the entry of the op with the given ID.
 func Find(tx store.Tx, pact crdt.Pact, id crdt.OpID) (Entry, bool, error) {
-	at, ok, err := numberAt(tx, authorKey(pact, id.Author))
-	if ok {
-		at += uint64(id.Seq) - 1 // an author's ops have consecutive positions
-	} else if err == nil {
-		at, ok, err = numberAt(tx, idKey(pact, id))
-	}
+	author, ok, err := authorRow(pact, id.Author).Get(tx)
 	if err != nil || !ok {
 		return Entry{}, false, err
 	}
-	e, ok, err := entryAt(tx, pact, at)
+	e, ok, err := entryRow(pact, author.FirstPosition+uint64(id.Seq)-1).Get(tx) // an author's ops have consecutive positions
 	return e, ok && e.Op.ID() == id, err
-}
-
-func entryAt(tx store.Tx, pact crdt.Pact, at uint64) (Entry, bool, error) {
-	b, ok, err := tx.Get(entryKey(pact, at))
-	if err != nil || !ok {
-		return Entry{}, false, err
-	}
-	e, err := decodeEntry(b, at)
-	return e, err == nil, err
 }
 
 // Pending returns the entries of one register, oldest first.
@@ -186,63 +127,44 @@ func Pending(tx store.Tx, key crdt.Key) ([]Entry, error) {
 }
 
 // PendingOf returns the entries of key's record, oldest first. It ignores key.Field.
-func PendingOf(tx store.Tx, key crdt.Key) ([]Entry, error) {
+func PendingOf(tx store.Tx, key crdt.Key) (out []Entry, err error) {
 	if s, err := GetState(tx, key.Pact); err != nil || s.Len == 0 {
 		return nil, err
 	}
-	var positions []uint64
-	prefix := recordPrefix(key)
-	err := tx.Scan(prefix, nil, func(k, b []byte) error {
-		at, err := positionOf(k)
-		if len(k) > len(prefix)+9 { // of version 1
-			positions = append(positions, at)
-			return err
+	windows := table.OutboxWindows.Range(string(key.Pact), string(key.Type), table.ID(key.Record))
+	err = windows.Scan(tx, func(k table.Key, window *agentv1.OutboxWindow) error {
+		for set := window.Positions; set != 0; set &= set - 1 {
+			at := k.Number(3)*windowSize + uint64(bits.TrailingZeros64(set))
+			e, ok, err := entryRow(key.Pact, at).Get(tx)
+			if err != nil {
+				return err
+			}
+			if !ok {
+				return fmt.Errorf("%w: outbox entry %d is missing", table.ErrCorrupt, at)
+			}
+			out = append(out, e)
 		}
-		r := pack.NewReader(b, version)
-		for set := r.Uint(); set != 0; set &= set - 1 {
-			positions = append(positions, at*windowSize+uint64(bits.TrailingZeros64(set)))
-		}
-		return errors.Join(err, r.Close("outbox index"))
+		return nil
 	})
-	if err != nil {
-		return nil, err
-	}
-	slices.Sort(positions)
-	out := make([]Entry, 0, len(positions))
-	for _, at := range positions {
-		e, ok, err := entryAt(tx, key.Pact, at)
-		if err != nil {
-			return nil, err
-		}
-		if !ok {
-			return nil, fmt.Errorf("outbox entry %d: %w: missing", at, pack.ErrCorrupt)
-		}
-		out = append(out, e)
-	}
-	return out, nil
+	return out, err
 }
 
 // updateRecordIndex adds a position to the index of a record's entries, or removes it.
 func updateRecordIndex(tx store.Tx, key crdt.Key, at uint64, present bool) error {
-	row := windowKey(key, at)
-	set, _, err := numberAt(tx, row)
-	bit := uint64(1) << (at % windowSize)
-	switch {
-	case err != nil:
+	row := table.OutboxWindows.At(string(key.Pact), string(key.Type), table.ID(key.Record), table.Number(at/windowSize))
+	window, err := row.Load(tx)
+	if err != nil {
 		return err
-	case present:
-		set |= bit
-	case set&bit == 0:
-		return tx.Delete(registerKey(key, at)) // of version 1
-	default:
-		set &^= bit
 	}
-	if set == 0 {
-		return tx.Delete(row)
+	if bit := uint64(1) << (at % windowSize); present {
+		window.Positions |= bit
+	} else {
+		window.Positions &^= bit
 	}
-	w := pack.NewWriter(version)
-	w.Uint(set)
-	return tx.Set(row, w.Bytes())
+	if window.Positions == 0 {
+		return row.Delete(tx)
+	}
+	return row.Put(tx, window)
 }
 
 // PartsOf returns the names of the set elements and counter parts of key's record that have
@@ -260,15 +182,7 @@ func PartsOf(tx store.Tx, key crdt.Key) (out []crdt.Field, err error) {
 // Unacked returns at most max unacknowledged entries, starting at position from (0 for the first).
 func Unacked(tx store.Tx, pact crdt.Pact, from uint64, max int) ([]Entry, error) {
 	var out []Entry
-	err := tx.Scan(pack.Key(tableEntry, string(pact)), entryKey(pact, from), func(k, b []byte) error {
-		at, err := positionOf(k)
-		if err != nil {
-			return err
-		}
-		e, err := decodeEntry(b, at)
-		if err != nil {
-			return err
-		}
+	err := entries.Range(string(pact)).From(entryRow(pact, from).Key).Scan(tx, func(_ table.Key, e Entry) error {
 		if !e.Acked {
 			out = append(out, e)
 		}
@@ -305,14 +219,7 @@ func Drop(tx store.Tx, e Entry) error {
 		return err
 	}
 	s.Len--
-	if _, ok, err := numberAt(tx, authorKey(e.Op.Key.Pact, e.Op.Author)); err != nil {
-		return err
-	} else if !ok {
-		if err := tx.Delete(idKey(e.Op.Key.Pact, e.Op.ID())); err != nil {
-			return err
-		}
-	}
-	if err := tx.Delete(entryKey(e.Op.Key.Pact, e.Position)); err != nil {
+	if err := entryRow(e.Op.Key.Pact, e.Position).Delete(tx); err != nil {
 		return err
 	}
 	if err := updateRecordIndex(tx, e.Op.Key, e.Position, false); err != nil {
@@ -328,15 +235,7 @@ const dropMax = 1024
 // now holds their outcome. It removes a limited number and reports whether more may remain.
 func DropCovered(tx store.Tx, pact crdt.Pact, cursor crdt.Offset) (more bool, err error) {
 	var covered []Entry
-	err = tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
-		at, err := positionOf(k)
-		if err != nil {
-			return err
-		}
-		e, err := decodeEntry(b, at)
-		if err != nil {
-			return err
-		}
+	err = entries.Range(string(pact)).Scan(tx, func(_ table.Key, e Entry) error {
 		if !e.Acked || e.Offset > cursor || len(covered) >= dropMax {
 			return store.ErrStop
 		}
@@ -362,15 +261,7 @@ func Predecessor(tx store.Tx, pact crdt.Pact) (after crdt.OpID, err error) {
 		return after, err
 	}
 	after = s.Last
-	err = tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
-		at, err := positionOf(k)
-		if err != nil {
-			return err
-		}
-		e, err := decodeEntry(b, at)
-		if err != nil {
-			return err
-		}
+	err = entries.Range(string(pact)).Scan(tx, func(_ table.Key, e Entry) error {
 		after = e.After
 		return store.ErrStop
 	})
@@ -404,16 +295,4 @@ func ResetAcks(tx store.Tx, pact crdt.Pact) error {
 }
 
 // List returns all entries in order.
-func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) {
-	var all []Entry
-	err := tx.Scan(pack.Key(tableEntry, string(pact)), nil, func(k, b []byte) error {
-		at, err := positionOf(k)
-		if err != nil {
-			return err
-		}
-		e, err := decodeEntry(b, at)
-		all = append(all, e)
-		return err
-	})
-	return all, err
-}
+func List(tx store.Tx, pact crdt.Pact) ([]Entry, error) { return entries.Range(string(pact)).List(tx) }

@@ -1,24 +1,17 @@
 package outbox
 
 import (
-	"bytes"
-	"encoding/hex"
 	"errors"
-	"flag"
-	"os"
-	"path/filepath"
-	"strings"
 	"testing"
+
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
 
 	"pgregory.net/rapid"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func op(field crdt.Field, incarnation uint64) crdt.Op {
 	return crdt.Op{
@@ -31,7 +24,7 @@ func op(field crdt.Field, incarnation uint64) crdt.Op {
 func sample() Entry {
 	o := op("title", 1)
 	o.Seq = 1
-	return Entry{Position: 3, Op: o, After: o.ID(), Acked: true, Offset: 9, Rebase: &crdt.Base{Pred: o.ID()}}
+	return Entry{Position: 3, Op: o, After: o.ID(), SinceMillis: 4, Acked: true, Offset: 9, Awaited: true, Rebase: &crdt.Base{Pred: o.ID()}}
 }
 
 // TestOutboxIsAQueue compares the outbox with a slice. Sequence numbers are contiguous per author,
@@ -144,98 +137,8 @@ func TestOlderAuthorIsRefused(t *testing.T) {
 	}
 }
 
-// An outbox that version 1 left, with a row for the id of each op, goes on: its ops
-// are found, and nothing of them stays.
-func TestOpsOfVersion1Leave(t *testing.T) {
-	err := store.NewMemory().Update(func(tx store.Tx) error {
-		old := op("title", 1)
-		old.Seq = 1
-		at, state := pack.NewWriter(1), pack.NewWriter(1)
-		at.Uint(1)
-		state.Uint(2)
-		state.OpID(old.ID())
-		state.OpID(old.ID())
-		state.Uint(1)
-		err := errors.Join(
-			putEntry(tx, &Entry{Position: 1, Op: old}), tx.Set(idKey("ops", old.ID()), at.Bytes()),
-			tx.Set(registerKey(old.Key, 1), []byte{1}), tx.Set(pack.Key(tableState, "ops"), state.Bytes()))
-		if err != nil {
-			return err
-		}
-		next, err := Append(tx, op("title", 2), 0, nil)
-		if err != nil {
-			return err
-		}
-		for _, id := range []crdt.OpID{old.ID(), next.ID()} {
-			e, ok, err := Find(tx, "ops", id)
-			if err != nil || !ok || e.Op.ID() != id {
-				t.Fatalf("found %+v for %s: %v %v", e, id, ok, err)
-			}
-			if err := Ack(tx, e, 1); err != nil {
-				return err
-			}
-		}
-		if _, err := DropCovered(tx, "ops", 1); err != nil {
-			return err
-		}
-		for table, rows := range map[byte]int{tableEntry: 0, tableRecord: 0, tableAuthor: 1} {
-			n := 0
-			err := tx.Scan([]byte{table}, nil, func(_, _ []byte) error { n++; return nil })
-			if n != rows {
-				t.Errorf("%d rows are left in table %c, want %d (%v)", n, table, rows, err)
-			}
-		}
-		return nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
-func TestOldBytesStayReadable(t *testing.T) {
-	path := filepath.Join("testdata", "entry-1.hex")
-	want := sample()
-	want.SinceMillis, want.Awaited = want.Op.Stamp.Millis(), true // otherwise a waiting write would never resume
-	if *update {
-		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(hex.EncodeToString(encodeEntry(&want))+"\n"), 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := hex.DecodeString(strings.TrimSpace(string(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := decodeEntry(b, 3)
-	if err != nil || !bytes.Equal(encodeEntry(&got), encodeEntry(&want)) || *got.Rebase != *want.Rebase || got.Position != 3 {
-		t.Errorf("read %+v (%v)", got, err)
-	}
-	b = append(b, 14, 0)
-	b[0] = 2
-	if got, err := decodeEntry(b, 3); err != nil || got.SinceMillis != 7 || got.Awaited {
-		t.Errorf("version 2: %+v (%v)", got, err)
-	}
-	b[0]++
-	if _, err := decodeEntry(b, 3); !errors.Is(err, pack.ErrNewer) {
-		t.Errorf("a newer row: %v", err)
-	}
-}
-
-func FuzzDecode(f *testing.F) {
+func TestRowsRoundTrip(t *testing.T) {
 	e := sample()
-	f.Add(encodeEntry(&e))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		e, err := decodeEntry(b, 1)
-		if err != nil {
-			return
-		}
-		once := encodeEntry(&e)
-		again, err := decodeEntry(once, 1)
-		if err != nil || !bytes.Equal(encodeEntry(&again), once) {
-			t.Fatalf("%x (%v)", b, err)
-		}
-	})
+	tabletest.Check(t, entries, e)
+	tabletest.Check(t, states, State{Next: 4, Author: e.Op.Author, Seq: 2, Last: e.After, Len: 1})
 }

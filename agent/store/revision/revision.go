@@ -7,16 +7,9 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// Key prefixes of this package's tables.
-const (
-	tableVersion = 'v' // system, number -> Version
-	tableState   = 'V' // system -> state
-)
-
-const version = 1
 
 // KeptMax is the number of versions kept per system. Older ones are deleted.
 const KeptMax = 100
@@ -28,39 +21,16 @@ const SourceBytesMax = 1 << 20
 var ErrUnknown = errors.New("no such version")
 
 // Version is a binding that was activated.
-type Version struct {
-	Number   uint64 // increasing from 1
-	Revision uint32 // see binding.Binding.Revision
-	AtMillis int64
-	By       string // the operator, or "" if the file was loaded at startup
-	Reason   string
-	Plan     string // hash of the plan that was applied, or ""
-	File     string // file name for error messages
-	Source   []byte
-}
+type Version = agentv1.BindingVersion
 
-// State identifies a system's active version.
-type State struct {
-	Number uint64 // 0 if there is none yet
-	// File is the revision that the configured binding file had when the version was activated. If
-	// the file has changed since, it takes precedence.
-	File uint32
-}
-
-// StateOf returns the state of a system's binding.
-func StateOf(tx store.Tx, system string) (s State, err error) {
-	b, ok, err := tx.Get(pack.Key(tableState, system))
-	if err != nil || !ok {
-		return s, err
-	}
-	r := pack.NewReader(b, version)
-	s = State{Number: r.Uint(), File: uint32(r.Uint())}
-	return s, r.Close("active binding")
+// StateOf returns the number of a system's active version.
+func StateOf(tx store.Tx, system string) (*agentv1.ActiveBinding, error) {
+	return table.ActiveBindings.At(system).Load(tx)
 }
 
 // Put stores v as the next version, activates it and returns its number. file is the revision of
 // the configured binding file.
-func Put(tx store.Tx, system string, v Version, file uint32) (uint64, error) {
+func Put(tx store.Tx, system string, v *Version, file uint32) (uint64, error) {
 	if len(v.Source) > SourceBytesMax {
 		return 0, fmt.Errorf("the binding has %d bytes, limit %d", len(v.Source), SourceBytesMax)
 	}
@@ -69,60 +39,27 @@ func Put(tx store.Tx, system string, v Version, file uint32) (uint64, error) {
 		return 0, err
 	}
 	v.Number = s.Number + 1
-	w := pack.NewWriter(version)
-	w.Uint(v.Number)
-	w.Uint(uint64(file))
-	if err := tx.Set(pack.Key(tableState, system), w.Bytes()); err != nil {
+	if err := table.ActiveBindings.At(system).Put(tx, &agentv1.ActiveBinding{Number: v.Number, File: file}); err != nil {
 		return 0, err
 	}
 	if v.Number > KeptMax {
-		if err := tx.Delete(key(system, v.Number-KeptMax)); err != nil {
+		if err := table.BindingVersions.At(system, table.Number(v.Number-KeptMax)).Delete(tx); err != nil {
 			return 0, err
 		}
 	}
-	return v.Number, tx.Set(key(system, v.Number), encode(&v))
+	return v.Number, table.BindingVersions.At(system, table.Number(v.Number)).Put(tx, v)
 }
 
-// Get returns one version.
-func Get(tx store.Tx, system string, number uint64) (Version, error) {
-	b, ok, err := tx.Get(key(system, number))
+// Get returns one version. The result is never nil.
+func Get(tx store.Tx, system string, number uint64) (*Version, error) {
+	v, ok, err := table.BindingVersions.At(system, table.Number(number)).Get(tx)
 	if err == nil && !ok {
 		err = fmt.Errorf("version %d of the binding of %s: %w", number, system, ErrUnknown)
 	}
-	if err != nil {
-		return Version{}, err
-	}
-	return decode(b)
+	return v, err
 }
 
 // List returns the versions of a system, oldest first.
-func List(tx store.Tx, system string) (out []Version, err error) {
-	return out, tx.Scan(pack.Key(tableVersion, system), nil, func(_, b []byte) error {
-		v, err := decode(b)
-		out = append(out, v)
-		return err
-	})
-}
-
-func key(system string, number uint64) []byte {
-	return pack.Key(tableVersion, system, pack.Ordered(number))
-}
-
-func encode(v *Version) []byte {
-	w := pack.NewWriter(version)
-	w.Uint(v.Number)
-	w.Uint(uint64(v.Revision))
-	w.Int(v.AtMillis)
-	for _, text := range []string{v.By, v.Reason, v.Plan, v.File, string(v.Source)} {
-		w.String(text)
-	}
-	return w.Bytes()
-}
-
-func decode(b []byte) (Version, error) {
-	r := pack.NewReader(b, version)
-	v := Version{Number: r.Uint(), Revision: uint32(r.Uint()), AtMillis: r.Int()}
-	v.By, v.Reason, v.Plan, v.File = r.String(), r.String(), r.String(), r.String()
-	v.Source = []byte(r.String())
-	return v, r.Close("version of a binding")
+func List(tx store.Tx, system string) ([]*Version, error) {
+	return table.BindingVersions.Range(system).List(tx)
 }

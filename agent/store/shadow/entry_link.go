@@ -4,13 +4,11 @@ import (
 	"strings"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// entryVersion 2 knows what was shown, 3 when and where it was written, 4 duplicates.
-const entryVersion = 4
 
 // EntryLink links an entry of a local child collection, such as a comment, to a child record, and
 // holds the entry's last observed state.
@@ -56,52 +54,36 @@ func parseEntryPath(s string) (connectors.Collection, string) {
 // EntryLinks returns the entry links of one collection of a record, by local key.
 func EntryLinks(tx store.Tx, system string, parent crdt.RecordID, collection connectors.Collection) (map[string]EntryLink, error) {
 	out := map[string]EntryLink{}
-	err := tx.Scan(pack.Key(tableEntry, system, string(parent[:])), nil, func(key, b []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
-		}
-		of, name := parseEntryPath(parts[2])
-		if of != collection {
-			return nil
-		}
-		e, err := decodeEntry(b)
-		e.Collection, e.Key = of, strings.Clone(name)
+	inCollection := func(key table.Key) bool {
+		of, _ := parseEntryPath(key.Text(2))
+		return of == collection
+	}
+	err := entryLinks.Range(system, table.ID(parent)).Filter(tx, inCollection, func(key table.Key, e EntryLink) error {
+		e.Collection, e.Key = parseEntryPath(key.Text(2))
 		out[e.Key] = e
-		return err
+		return nil
 	})
 	return out, err
 }
 
 // HasEntryLink reports whether the entry with a local key is linked to a child record.
 func HasEntryLink(tx store.Tx, system string, parent crdt.RecordID, collection connectors.Collection, key string) (bool, error) {
-	_, ok, err := tx.Get(pack.Key(tableEntry, system, string(parent[:]), entryPath(collection, key)))
-	return ok, err
+	return entryLinks.At(system, table.ID(parent), entryPath(collection, key)).Exists(tx)
 }
 
 // EntryLinkOf returns the entry link of a child record in a system. ok is false if there is none.
 func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e EntryLink, ok bool, err error) {
-	b, ok, err := tx.Get(pack.Key(tableChild, system, string(child[:])))
+	local, ok, err := table.ChildLinks.At(system, table.ID(child)).Get(tx)
 	if err != nil || !ok {
 		return e, false, err
 	}
-	r := pack.NewReader(b, version)
-	at := r.String()
-	if err := r.Close("child link"); err != nil {
-		return e, false, err
-	}
-	collection, key := parseEntryPath(at)
+	collection, key := parseEntryPath(local.EntryPath)
 	if key != "" {
-		if b, ok, err = tx.Get(pack.Key(tableEntry, system, string(parent[:]), at)); err != nil {
+		if e, ok, err = entryLinks.At(system, table.ID(parent), local.EntryPath).Get(tx); err != nil {
 			return e, false, err
 		}
-		if ok {
-			if e, err = decodeEntry(b); err != nil {
-				return e, false, err
-			}
-			if e.Child != child { // the system reused the key
-				e = EntryLink{Gone: true}
-			}
+		if ok && e.Child != child { // the system reused the key
+			e = EntryLink{Gone: true}
 		}
 	}
 	e.Collection, e.Key, e.Child = collection, key, child
@@ -110,53 +92,25 @@ func EntryLinkOf(tx store.Tx, system string, parent, child crdt.RecordID) (e Ent
 
 // PutEntryLink stores an entry link in both directions.
 func PutEntryLink(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
-	at := entryPath(e.Collection, e.Key)
-	w := pack.NewWriter(version)
-	w.String(at)
-	if err := tx.Set(pack.Key(tableChild, system, string(e.Child[:])), w.Bytes()); err != nil || e.Key == "" {
+	path := entryPath(e.Collection, e.Key)
+	if err := table.ChildLinks.At(system, table.ID(e.Child)).Put(tx, &agentv1.ChildLink{EntryPath: path}); err != nil {
 		return err
 	}
-	return tx.Set(pack.Key(tableEntry, system, string(parent[:]), at), encodeEntry(e))
+	if e.Key == "" {
+		return nil
+	}
+	return entryLinks.At(system, table.ID(parent), path).Put(tx, *e)
 }
 
 // UnlinkEntry unlinks a child record from its entry, so that it can be linked to another. The entry
 // is marked as gone, so that a stale read of it is not captured as new.
 func UnlinkEntry(tx store.Tx, system string, parent crdt.RecordID, e *EntryLink) error {
 	e.Gone = true
-	if err := tx.Set(pack.Key(tableEntry, system, string(parent[:]), entryPath(e.Collection, e.Key)), encodeEntry(e)); err != nil {
+	if err := entryLinks.At(system, table.ID(parent), entryPath(e.Collection, e.Key)).Put(tx, *e); err != nil {
 		return err
 	}
 	if now, linked, err := EntryLinkOf(tx, system, parent, e.Child); err != nil || linked && now.Key != e.Key {
 		return err
 	}
-	return tx.Delete(pack.Key(tableChild, system, string(e.Child[:])))
-}
-
-func encodeEntry(e *EntryLink) []byte {
-	w := pack.NewWriter(entryVersion)
-	w.Record(e.Child)
-	w.String(e.ObservedDigest)
-	w.String(e.SharedDigest)
-	w.Int(e.MissingMillis)
-	w.Bool(e.Gone)
-	w.Int(e.AtMillis)
-	w.Bool(e.CreatedHere)
-	w.Bool(e.Duplicate)
-	return w.Bytes()
-}
-
-func decodeEntry(b []byte) (EntryLink, error) {
-	r := pack.NewReader(b, entryVersion)
-	e := EntryLink{Child: r.Record()}
-	if len(b) > 0 && b[0] > 1 { // version 1 did not know
-		e.ObservedDigest, e.SharedDigest = r.String(), r.String()
-		e.MissingMillis, e.Gone = r.Int(), r.Bool()
-	}
-	if len(b) > 0 && b[0] > 2 {
-		e.AtMillis, e.CreatedHere = r.Int(), r.Bool()
-	}
-	if len(b) > 0 && b[0] > 3 {
-		e.Duplicate = r.Bool()
-	}
-	return e, r.Close("entry")
+	return table.ChildLinks.At(system, table.ID(e.Child)).Delete(tx)
 }

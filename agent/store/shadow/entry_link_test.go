@@ -1,11 +1,9 @@
 package shadow
 
 import (
-	"errors"
 	"testing"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -49,33 +47,5 @@ func TestEntryLinksGoBothWays(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-// Version 2 had neither AtMillis nor CreatedHere.
-func TestEntryOfVersionTwo(t *testing.T) {
-	w := pack.NewWriter(2)
-	w.Record(crdt.RecordID{9})
-	w.String("s")
-	w.String("m")
-	w.Int(5)
-	w.Bool(true)
-	want := EntryLink{Child: crdt.RecordID{9}, ObservedDigest: "s", SharedDigest: "m", MissingMillis: 5, Gone: true}
-	if e, err := decodeEntry(w.Bytes()); err != nil || e != want {
-		t.Errorf("%+v (%v)", e, err)
-	}
-}
-
-// Version 1 had only the child's ID.
-func TestEntryOfVersionOne(t *testing.T) {
-	w := pack.NewWriter(1)
-	w.Record(crdt.RecordID{9})
-	if e, err := decodeEntry(w.Bytes()); err != nil || e != (EntryLink{Child: crdt.RecordID{9}}) {
-		t.Errorf("%+v (%v)", e, err)
-	}
-	b := encodeEntry(&EntryLink{Child: crdt.RecordID{9}})
-	b[0]++
-	if _, err := decodeEntry(b); !errors.Is(err, pack.ErrNewer) {
-		t.Errorf("a newer version: %v", err)
 	}
 }

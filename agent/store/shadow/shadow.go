@@ -6,30 +6,12 @@ package shadow
 
 import (
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-// Key prefixes of this package's tables.
-const (
-	tableRecord = 'r' // system, record -> Record
-	tableKey    = 'l' // system, local key -> record
-	tableEntry  = 'c' // system, parent, entry path -> EntryLink
-	tableChild  = 'd' // system, child -> entry path
-	tableCount  = '#' // system -> linkCount
-)
-
-const version = 1
-
-// recordVersion 2 knows the binding, 3 when the record was created, 4 whether it is
-// in the binding's match, 5 walks and drafts, 6 key spaces and field serials, 7 the
-// number. A record is written in the lowest version from 4 on that can hold it.
-const recordVersion = 7
-
-// linkVersion 2 added whether the link is inactive.
-const linkVersion = 2
 
 // Version identifies the register version that a field's local values represent. The zero Version
 // means that the system never had a version of the register.
@@ -122,73 +104,40 @@ type Record struct {
 
 // Get returns the shadow of a record in one system.
 func Get(tx store.Tx, system string, id crdt.RecordID) (*Record, bool, error) {
-	b, ok, err := tx.Get(pack.Key(tableRecord, system, string(id[:])))
-	if err != nil || !ok {
-		return nil, false, err
-	}
-	r, err := decode(b)
-	return r, err == nil, err
+	return records.At(system, table.ID(id)).Get(tx)
 }
 
 // Revision returns Record.Revision without decoding the rest of the shadow, because a listing needs
-// it for every record. It returns "" if the shadow is missing or cannot be decoded.
+// it for every record. It returns "" if the shadow is missing.
 func Revision(tx store.Tx, system string, id crdt.RecordID) (string, error) {
-	b, _, err := tx.Get(pack.Key(tableRecord, system, string(id[:])))
-	r := pack.NewReader(b, recordVersion)
-	_, _ = r.Record(), r.String()
-	return r.String(), err
+	var m agentv1.ShadowRevision
+	err := records.At(system, table.ID(id)).Peek(tx, &m)
+	return m.Revision, err
 }
 
 // ByKey returns the record that a local key is linked to.
 func ByKey(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
-	b, ok, err := tx.Get(pack.Key(tableKey, system, string(key)))
-	if err != nil || !ok {
-		return id, false, err
-	}
-	id, _, _, err = decodeLink(b)
-	return id, true, err
+	l, ok, err := links.At(system, string(key)).Get(tx)
+	return l.record, ok, err
 }
 
 // inactive reports whether syncing of the record has stopped.
 func (r *Record) inactive() bool { return r.Detached || r.Scope != InScope }
 
-// decodeLink decodes a row of tableKey. known is false if the row does not record whether the link
-// is inactive.
-func decodeLink(b []byte) (id crdt.RecordID, inactive, known bool, err error) {
-	r := pack.NewReader(b, linkVersion)
-	id = r.Record()
-	if known = len(b) > 0 && b[0] > 1; known {
-		inactive = r.Bool()
-	}
-	return id, inactive, known, r.Close("link")
-}
-
 // Put stores a record's shadow and both directions of its link.
 func Put(tx store.Tx, system string, r *Record) error {
-	if err := updateCount(tx, system, r.Key, singleLink(r.inactive())); err != nil {
+	if err := setLink(tx, system, r.Key, &link{record: r.ID, inactive: r.inactive()}); err != nil {
 		return err
 	}
-	w := pack.NewWriter(linkVersion)
-	w.Record(r.ID)
-	w.Bool(r.inactive())
-	if err := tx.Set(pack.Key(tableKey, system, string(r.Key)), w.Bytes()); err != nil {
-		return err
-	}
-	return tx.Set(pack.Key(tableRecord, system, string(r.ID[:])), encode(r))
+	return records.At(system, table.ID(r.ID)).Put(tx, r)
 }
 
 // Keys calls fn for each linked local key of a system that follows after (nil for all keys), until
 // fn returns store.ErrStop.
 func Keys(tx store.Tx, system string, after *connectors.Key, fn func(connectors.Key) error) error {
-	var from []byte
+	rows := links.Range(system)
 	if after != nil {
-		from = append(pack.Key(tableKey, system, string(*after)), 0)
+		rows = rows.After(links.At(system, string(*after)).Key)
 	}
-	return tx.Scan(pack.Key(tableKey, system), from, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 2)
-		if err != nil {
-			return err
-		}
-		return fn(connectors.Key(parts[1]))
-	})
+	return rows.Keys(tx, func(key table.Key) error { return fn(connectors.Key(key.Text(1))) })
 }

@@ -1,24 +1,16 @@
 package shadow
 
 import (
-	"bytes"
-	"encoding/hex"
 	"errors"
-	"flag"
-	"os"
-	"path/filepath"
 	"reflect"
-	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
-	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func sample() *Record {
 	return &Record{
@@ -38,43 +30,19 @@ func sample() *Record {
 	}
 }
 
-func TestOldBytesStayReadable(t *testing.T) {
-	first, second, third := sample(), sample(), sample()
-	first.Binding, first.Created, second.Created = 0, 0, 0
-	for _, old := range []*Record{first, second, third} {
-		old.Scope, old.Matched = InScope, false
+func TestRowsRoundTrip(t *testing.T) {
+	r := sample()
+	r.Number, r.KeySpace, r.FieldSerial, r.Detached = "INC12", "space", 3, true
+	r.Fields["status"] = Field{
+		Transition: &Transition{Target: r.Fields["title"].Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
+		Debounce:   &Debounce{Digest: "\xff", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
+		Reverts:    1,
 	}
-	fifth := sample()
-	fifth.Fields["status"] = Field{
-		Transition: &Transition{Target: fifth.Fields["title"].Version.ID, Visited: []value.Value{value.Text("new")}, Via: value.Int(2)},
-		Debounce:   &Debounce{Digest: "d", SeenMillis: 3, BeforeMillis: 1, UpdatedMillis: 2},
-
-		Reverts: 1,
-	}
-	for name, want := range map[string]*Record{"record-1.hex": first, "record-2.hex": second, "record-3.hex": third, "record-4.hex": sample(), "record-5.hex": fifth} {
-		path := filepath.Join("testdata", name)
-		if *update && name == "record-5.hex" {
-			if err := os.WriteFile(path, []byte(hex.EncodeToString(encode(want))+"\n"), 0o644); err != nil {
-				t.Fatal(err)
-			}
-		}
-		text, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		b, err := hex.DecodeString(strings.TrimSpace(string(text)))
-		if err != nil {
-			t.Fatal(err)
-		}
-		got, err := decode(b)
-		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("%s: read %+v (%v)", name, got, err)
-		}
-		b[0] = recordVersion + 1
-		if _, err := decode(b); !errors.Is(err, pack.ErrNewer) {
-			t.Errorf("%s: a newer version: %v", name, err)
-		}
-	}
+	tabletest.Check(t, records, r)
+	tabletest.Check(t, links, link{record: r.ID, inactive: true})
+	tabletest.Check(t, entryLinks, EntryLink{
+		Child: r.ID, ObservedDigest: "o", SharedDigest: "s", MissingMillis: 1, Gone: true, AtMillis: -1, CreatedHere: true, Duplicate: true,
+	})
 }
 
 func TestLinksGoBothWays(t *testing.T) {
@@ -106,40 +74,13 @@ func TestLinksGoBothWays(t *testing.T) {
 	}
 }
 
-// Links of version 1 lack the inactive flag, so Count reads their records.
-func TestOldLinksAreCounted(t *testing.T) {
-	s := store.NewMemory()
-	err := s.Update(func(tx store.Tx) error {
-		for i, scope := range []Scope{InScope, OutOfScope, DeletedElsewhere} {
-			r := &Record{ID: crdt.RecordID{byte(i)}, Key: connectors.Key(rune('a' + i)), Scope: scope}
-			old := append([]byte{1}, r.ID[:]...)
-			if err := errors.Join(Put(tx, "tracker", r), tx.Set(pack.Key(tableKey, "tracker", string(r.Key)), old), tx.Delete(pack.Key(tableCount, "tracker"))); err != nil {
-				return err
-			}
-			if id, ok, err := ByKey(tx, "tracker", r.Key); id != r.ID || !ok || err != nil {
-				t.Errorf("by key %s %v %v", id, ok, err)
-			}
-		}
-		n, detached, err := Count(tx, "tracker")
-		if n != 3 || detached != 2 {
-			t.Errorf("%d linked, %d detached", n, detached)
-		}
-		if _, _, _, err := decodeLink(append([]byte{linkVersion + 1}, make([]byte, 17)...)); !errors.Is(err, pack.ErrNewer) {
-			t.Errorf("a newer version: %v", err)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // noScanTx is a transaction in which scans fail.
 type noScanTx struct{ store.Tx }
 
 func (noScanTx) Scan(_, _ []byte, _ func(_, _ []byte) error) error { return errors.New("a scan") }
 
 func TestCountTracksLinks(t *testing.T) {
+	type linkCount struct{ linked, inactive int }
 	a, b := &Record{ID: crdt.RecordID{1}, Key: "a"}, &Record{ID: crdt.RecordID{2}, Key: "b", Scope: OutOfScope}
 	err := store.NewMemory().Update(func(tx store.Tx) error {
 		after := func(what string, did error, want linkCount) {
@@ -151,29 +92,12 @@ func TestCountTracksLinks(t *testing.T) {
 		after("a link", Put(tx, "tracker", a), linkCount{1, 0})
 		after("the same", Put(tx, "tracker", a), linkCount{1, 0})
 		after("an inactive link", Put(tx, "tracker", b), linkCount{2, 1})
-		after("an older store", errors.Join(tx.Delete(pack.Key(tableCount, "tracker")), InitCount(tx, "tracker")), linkCount{2, 1})
 		a.Detached = true
 		after("detached", Put(tx, "tracker", a), linkCount{2, 2})
 		after("unlinked twice", errors.Join(Unlink(tx, "tracker", b), Unlink(tx, "tracker", b)), linkCount{1, 1})
-		after("golden bytes", tx.Set([]byte("#\x07tracker"), []byte{1, 7, 3}), linkCount{7, 3})
 		return nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-}
-
-func FuzzDecode(f *testing.F) {
-	f.Add(encode(sample()))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		r, err := decode(b)
-		if err != nil {
-			return
-		}
-		once := encode(r)
-		again, err := decode(once)
-		if err != nil || !bytes.Equal(encode(again), once) {
-			t.Fatalf("%x (%v)", b, err)
-		}
-	})
 }

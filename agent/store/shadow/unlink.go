@@ -1,15 +1,11 @@
 package shadow
 
 import (
-	"bytes"
-
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
-	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const tableLeftover = 'U' // system, record -> former local key; the record has entry links of a removed link
 
 // dropMax limits the entry links deleted at once, to fit in one transaction.
 const dropMax = 1024
@@ -27,16 +23,16 @@ func Unlink(tx store.Tx, system string, r *Record) error {
 // UnlinkKeepingEntries is like Unlink, for a link that may be restored. It marks the entry links as
 // left over; ReattachEntries can reclaim them.
 func UnlinkKeepingEntries(tx store.Tx, system string, r *Record) error {
-	row := pack.Key(tableLeftover, system, string(r.ID[:]))
-	_, older, err := tx.Get(row)
+	row := table.LeftoverEntries.At(system, table.ID(r.ID))
+	older, err := row.Exists(tx)
 	if err != nil {
 		return err
 	}
-	owner := leftoverValue(r.Key)
+	owner := r.Key
 	if older { // they belong to an earlier link
-		owner = []byte{version}
+		owner = ""
 	}
-	if err := tx.Set(row, owner); err != nil {
+	if err := row.Put(tx, &agentv1.LeftoverEntries{Key: string(owner)}); err != nil {
 		return err
 	}
 	return dropLink(tx, system, r)
@@ -45,33 +41,28 @@ func UnlinkKeepingEntries(tx store.Tx, system string, r *Record) error {
 // ReattachEntries gives a new link the entry links that UnlinkKeepingEntries left, if they belong
 // to the same local record.
 func ReattachEntries(tx store.Tx, system string, r *Record) error {
-	row := pack.Key(tableLeftover, system, string(r.ID[:]))
-	if owner, _, err := tx.Get(row); err != nil || !bytes.Equal(owner, leftoverValue(r.Key)) {
+	row := table.LeftoverEntries.At(system, table.ID(r.ID))
+	owner, err := row.Load(tx)
+	if err != nil {
 		return err
 	}
-	return tx.Delete(row)
+	if owner.Key != string(r.Key) {
+		return nil
+	}
+	return row.Delete(tx)
 }
 
-func leftoverValue(key connectors.Key) []byte { return append([]byte{version}, key...) }
-
 func dropLink(tx store.Tx, system string, r *Record) error {
-	if err := updateCount(tx, system, r.Key, linkCount{}); err != nil {
+	if err := setLink(tx, system, r.Key, nil); err != nil {
 		return err
 	}
-	if err := tx.Delete(pack.Key(tableKey, system, string(r.Key))); err != nil {
-		return err
-	}
-	return tx.Delete(pack.Key(tableRecord, system, string(r.ID[:])))
+	return records.At(system, table.ID(r.ID)).Delete(tx)
 }
 
 // DropLeftoverEntries deletes a batch of leftover entry links and reports whether there were any.
 // The child collections of a new link must not be compared until none remain.
 func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, error) {
-	row := pack.Key(tableLeftover, system, string(id[:]))
-	if _, left, err := tx.Get(row); err != nil || !left {
-		return false, err
-	}
-	if err := tx.Delete(row); err != nil {
+	if left, err := table.LeftoverEntries.At(system, table.ID(id)).Remove(tx); err != nil || !left {
 		return false, err
 	}
 	return true, dropEntryLinks(tx, system, id)
@@ -79,7 +70,7 @@ func DropLeftoverEntries(tx store.Tx, system string, id crdt.RecordID) (bool, er
 
 func dropEntryLinks(tx store.Tx, system string, id crdt.RecordID) error {
 	n := 0
-	err := tx.Scan(pack.Key(tableEntry, system, string(id[:])), nil, func(key, _ []byte) error {
+	err := entryLinks.Range(system, table.ID(id)).Keys(tx, func(key table.Key) error {
 		if n++; n > dropMax {
 			return store.ErrStop
 		}
@@ -88,5 +79,5 @@ func dropEntryLinks(tx store.Tx, system string, id crdt.RecordID) error {
 	if err != nil || n <= dropMax {
 		return err
 	}
-	return tx.Set(pack.Key(tableLeftover, system, string(id[:])), []byte{version})
+	return table.LeftoverEntries.At(system, table.ID(id)).Put(tx, nil)
 }

@@ -20,6 +20,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
 )
 
 // ErrCorrupt means that a stored key or row cannot be decoded.
@@ -183,6 +184,15 @@ func (r Range[R]) List(tx store.Tx) (rows []R, err error) {
 		return nil
 	})
 	return rows, err
+}
+
+// IDs returns the last key part of each row, which must be a record ID.
+func (r Range[R]) IDs(tx store.Tx) (ids []crdt.RecordID, err error) {
+	err = r.Keys(tx, func(key Key) error {
+		ids = append(ids, key.ID(len(r.table.key)-1))
+		return nil
+	})
+	return ids, err
 }
 
 // Count returns the number of rows. It reads all their keys.

@@ -7,14 +7,12 @@ import (
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-// tableUndo is the key prefix of this package's table.
-const tableUndo = 'u' // number -> Undo
-
-const version = 1
+var undos = table.Convert(table.Undos, encode, decode)
 
 // KeptMax is the number of undos kept; older ones are deleted. ItemsMax limits the items of one
 // undo.
@@ -60,60 +58,40 @@ func Put(tx store.Tx, u Undo) (uint64, error) {
 	}
 	if n := len(all) - KeptMax + 1; n > 0 {
 		for _, old := range all[:n] {
-			if err := tx.Delete(key(old.Number)); err != nil {
+			if err := undos.At(table.Number(old.Number)).Delete(tx); err != nil {
 				return 0, err
 			}
 		}
 	}
-	return u.Number, tx.Set(key(u.Number), encode(&u))
+	return u.Number, undos.At(table.Number(u.Number)).Put(tx, u)
 }
 
 // Get returns the undo with the given number.
 func Get(tx store.Tx, number uint64) (Undo, error) {
-	b, ok, err := tx.Get(key(number))
+	u, ok, err := undos.At(table.Number(number)).Get(tx)
 	if err == nil && !ok {
 		err = fmt.Errorf("undo %d: %w", number, ErrUnknown)
 	}
-	if err != nil {
-		return Undo{}, err
-	}
-	return decode(b)
+	return u, err
 }
 
 // List returns all undos, oldest first.
-func List(tx store.Tx) (out []Undo, err error) {
-	return out, tx.Scan(pack.Key(tableUndo), nil, func(_, b []byte) error {
-		u, err := decode(b)
-		out = append(out, u)
-		return err
-	})
+func List(tx store.Tx) ([]Undo, error) { return undos.Range().List(tx) }
+
+func encode(u Undo) *agentv1.Undo {
+	m := &agentv1.Undo{Number: u.Number, AtMillis: u.AtMillis, By: u.By, Reason: u.Reason, Selection: u.Selection, Pact: string(u.Pact)}
+	for _, it := range u.Items {
+		m.Items = append(m.Items, &agentv1.UndoItem{
+			Record: it.Record[:], Field: string(it.Field), Reverted: table.EncodeOpID(it.Reverted), Op: table.EncodeOpID(it.Op),
+		})
+	}
+	return m
 }
 
-func key(number uint64) []byte { return pack.Key(tableUndo, pack.Ordered(number)) }
-
-func encode(u *Undo) []byte {
-	w := pack.NewWriter(version)
-	w.Uint(u.Number)
-	w.Int(u.AtMillis)
-	for _, text := range []string{u.By, u.Reason, u.Selection, string(u.Pact)} {
-		w.String(text)
+func decode(d *table.Decoder, m *agentv1.Undo) Undo {
+	u := Undo{Number: m.Number, AtMillis: m.AtMillis, By: m.By, Reason: m.Reason, Selection: m.Selection, Pact: crdt.Pact(m.Pact)}
+	for _, it := range m.Items {
+		u.Items = append(u.Items, Item{Record: d.ID(it.Record), Field: crdt.Field(it.Field), Reverted: d.OpID(it.Reverted), Op: d.OpID(it.Op)})
 	}
-	w.Uint(uint64(len(u.Items)))
-	for i := range u.Items {
-		at := &u.Items[i]
-		w.Record(at.Record)
-		w.String(string(at.Field))
-		w.OpID(at.Reverted)
-		w.OpID(at.Op)
-	}
-	return w.Bytes()
-}
-
-func decode(b []byte) (Undo, error) {
-	r := pack.NewReader(b, version)
-	u := Undo{Number: r.Uint(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), Selection: r.String(), Pact: crdt.Pact(r.String())}
-	for range r.Count() {
-		u.Items = append(u.Items, Item{Record: r.Record(), Field: crdt.Field(r.String()), Reverted: r.OpID(), Op: r.OpID()})
-	}
-	return u, r.Close("undo")
+	return u
 }

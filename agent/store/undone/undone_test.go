@@ -1,21 +1,14 @@
 package undone
 
 import (
-	"encoding/hex"
 	"errors"
-	"flag"
-	"os"
-	"path/filepath"
-	"reflect"
-	"strings"
 	"testing"
 
+	"github.com/entente-sync/entente/agent/store/table/tabletest"
+
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/crdt"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden bytes")
 
 func sample() *Undo {
 	by := crdt.Author{Site: "acme", Agent: "main", Incarnation: 7}
@@ -25,42 +18,8 @@ func sample() *Undo {
 	}
 }
 
-func TestOldBytesStayReadable(t *testing.T) {
-	path := filepath.Join("testdata", "undo-1.hex")
-	if *update {
-		if err := errors.Join(os.MkdirAll("testdata", 0o755), os.WriteFile(path, []byte(hex.EncodeToString(encode(sample()))+"\n"), 0o644)); err != nil {
-			t.Fatal(err)
-		}
-	}
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := hex.DecodeString(strings.TrimSpace(string(text)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := decode(b)
-	if err != nil || !reflect.DeepEqual(&got, sample()) {
-		t.Errorf("read %+v (%v)", got, err)
-	}
-	b[0]++
-	if _, err := decode(b); !errors.Is(err, pack.ErrNewer) {
-		t.Errorf("a newer version: %v", err)
-	}
-}
-
-func FuzzDecode(f *testing.F) {
-	f.Add(encode(sample()))
-	f.Fuzz(func(t *testing.T, b []byte) {
-		u, err := decode(b)
-		if err != nil {
-			return
-		}
-		if again, err := decode(encode(&u)); err != nil || !reflect.DeepEqual(again, u) {
-			t.Errorf("%+v reads again as %+v (%v)", u, again, err)
-		}
-	})
+func TestRowsRoundTrip(t *testing.T) {
+	tabletest.Check(t, undos, *sample())
 }
 
 func TestPutDeletesOldestUndos(t *testing.T) {

@@ -1,0 +1,59 @@
+package inbox
+
+import (
+	"github.com/entente-sync/entente/agent/store/table"
+	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
+)
+
+var (
+	feeds     = table.Convert(table.Feeds, encodeFeed, decodeFeed)
+	registers = table.Convert(table.Registers, encodeRegister, decodeRegister)
+)
+
+// keyParts returns the key parts of a register. The first three identify its record.
+func keyParts(key crdt.Key) []string {
+	return []string{string(key.Pact), string(key.Type), table.ID(key.Record), string(key.Field)}
+}
+
+func encodeRegister(r crdt.Register) *agentv1.Register {
+	return &agentv1.Register{Op: r.Op.AppendCanonical(nil), OriginEpoch: uint64(r.Origin.Epoch), OriginOffset: uint64(r.Origin.Offset)}
+}
+
+func decodeRegister(d *table.Decoder, m *agentv1.Register) crdt.Register {
+	return crdt.NewRegister(d.Op(m.Op), crdt.Position{Epoch: crdt.Epoch(m.OriginEpoch), Offset: crdt.Offset(m.OriginOffset)})
+}
+
+func encodeFeed(f Feed) *agentv1.Feed {
+	return &agentv1.Feed{
+		Epoch: uint64(f.Epoch), Offset: uint64(f.Offset), Head: uint64(f.Head), Lineage: table.Map(f.Lineage, encodeFork),
+		CaughtUp: f.CaughtUp, HandledIncarnation: f.HandledIncarnation, RestoreHead: uint64(f.RestoreHead),
+		CompleteThrough: uint64(f.CompleteThrough), PastEpochs: table.Map(f.PastEpochs, table.EncodePosition),
+		RestartMillis: f.RestartMillis, FirstHead: uint64(f.FirstHead),
+		Reseed: &agentv1.Reseed{
+			Active: f.Reseed.Active, Next: f.Reseed.Next, Head: uint64(f.Reseed.Head),
+			PrevLineage: table.Map(f.Reseed.PrevLineage, encodeFork), Accepted: f.Reseed.Accepted, Refused: f.Reseed.Refused,
+		},
+	}
+}
+
+func decodeFeed(d *table.Decoder, m *agentv1.Feed) Feed {
+	return Feed{
+		Epoch: crdt.Epoch(m.Epoch), Offset: crdt.Offset(m.Offset), Head: crdt.Offset(m.Head), Lineage: table.Map(m.Lineage, decodeFork),
+		CaughtUp: m.CaughtUp, HandledIncarnation: m.HandledIncarnation, RestoreHead: crdt.Offset(m.RestoreHead),
+		CompleteThrough: crdt.Offset(m.CompleteThrough), PastEpochs: table.Map(m.PastEpochs, d.Position),
+		RestartMillis: m.RestartMillis, FirstHead: crdt.Offset(m.FirstHead),
+		Reseed: Reseed{
+			Active: m.Reseed.GetActive(), Next: m.Reseed.GetNext(), Head: crdt.Offset(m.Reseed.GetHead()),
+			PrevLineage: table.Map(m.Reseed.GetPrevLineage(), decodeFork), Accepted: m.Reseed.GetAccepted(), Refused: m.Reseed.GetRefused(),
+		},
+	}
+}
+
+func encodeFork(f crdt.Fork) *agentv1.Fork {
+	return &agentv1.Fork{Child: uint64(f.Child), Parent: uint64(f.Parent), At: uint64(f.At), From: uint64(f.From)}
+}
+
+func decodeFork(m *agentv1.Fork) crdt.Fork {
+	return crdt.Fork{Child: crdt.Epoch(m.Child), Parent: crdt.Epoch(m.Parent), At: crdt.Offset(m.At), From: crdt.Offset(m.From)}
+}

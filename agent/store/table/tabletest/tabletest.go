@@ -1,0 +1,62 @@
+// Package tabletest tests the row conversions of the agent's tables.
+package tabletest
+
+import (
+	"bytes"
+	"errors"
+	"reflect"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/table"
+)
+
+// Check verifies that sample survives a round trip through tbl, that it is always stored as the
+// same bytes, and that damaged copies of these bytes never cause a panic. sample should set every
+// stored field.
+func Check[R any](t *testing.T, tbl *table.Table[R], sample R) {
+	t.Helper()
+	row := tbl.At()
+	err := store.NewMemory().Update(func(tx store.Tx) error {
+		var stored []byte
+		for i := range 10 {
+			if err := row.Put(tx, sample); err != nil {
+				return err
+			}
+			b, _, err := tx.Get(row.Key)
+			if err != nil {
+				return err
+			}
+			if i > 0 && !bytes.Equal(b, stored) {
+				t.Errorf("the same row was stored as %x and as %x", stored, b)
+			}
+			stored = b
+		}
+		if got, err := row.Load(tx); err != nil || !reflect.DeepEqual(got, sample) {
+			t.Errorf("Load = %+v, %v\nwant %+v", got, err, sample)
+		}
+		load := func(b []byte) error {
+			if err := tx.Set(row.Key, b); err != nil {
+				return err
+			}
+			_, err := row.Load(tx)
+			return err
+		}
+		for i := range stored {
+			if err := load(stored[:i]); !errors.Is(err, table.ErrCorrupt) {
+				t.Errorf("row truncated to %d bytes: got error %v, want ErrCorrupt", i, err)
+			}
+			for bit := range 8 {
+				damaged := bytes.Clone(stored)
+				damaged[i] ^= 1 << bit
+				if err := load(damaged); err != nil && !errors.Is(err, table.ErrCorrupt) && !errors.Is(err, store.ErrNewer) {
+					t.Errorf("bit %d of byte %d flipped: unexpected error %v", bit, i, err)
+				}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
