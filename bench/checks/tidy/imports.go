@@ -37,7 +37,7 @@ func Layers() [][]string {
 			"hub/admission", "hub/fanout", "hub/webhookrelay", "hub/rpc", "hub/admin", "hub/enroll", "hub/cluster", "hub/metrics", "hub", "hub/hubtest",
 		},
 		{
-			"agent/store", "agent/threeway", "agent/notemark", "agent/binding", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/bound",
+			"agent/store", "agent/store/table", "agent/threeway", "agent/notemark", "agent/binding", "agent/store/shadow", "agent/store/outbox", "agent/store/inbox", "agent/core", "agent/bound",
 			"agent/driver/retry", "agent/driver/engine", "agent/driver/batcher", "agent/driver/authgate", "agent/driver/mirror", "agent/driver/poller", "agent/driver/writer", "agent/driver/uplink", "agent/admin",
 			"agent/pairing", "agent/lookup", "agent/notes", "agent/driver/webhook", "agent",
 		},
