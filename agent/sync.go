@@ -10,12 +10,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/refs"
+
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/pipeline"
@@ -117,7 +118,7 @@ func (a *Agent) whyNotShared(tx store.Tx, system string, rec *connectors.Record,
 	if err != nil {
 		return "", err
 	}
-	_, apart, err := links.UnlinkedFrom(tx, system, rec.Key)
+	_, apart, err := refs.UnlinkedFrom(tx, system, rec.Key)
 	if err != nil {
 		return "", err
 	}

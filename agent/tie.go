@@ -10,11 +10,12 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/refs"
+
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/core"
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
-	"github.com/entente-sync/entente/agent/core/links"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -145,7 +146,7 @@ func (a *Agent) named(asked *admin.TieAsked, name, pact string) (place, error) {
 			return err
 		}
 		for _, s := range a.config.Systems {
-			id, ok, err := links.UnlinkedFrom(tx, s.Name, connectors.Key(name))
+			id, ok, err := refs.UnlinkedFrom(tx, s.Name, connectors.Key(name))
 			if err != nil {
 				return err
 			}

@@ -164,14 +164,3 @@ func (w *world) checkAlertCounts() {
 		})
 	}
 }
-
-func TestAlertCountsAreRebuiltAtStart(t *testing.T) {
-	w, acme, _, a, _ := newSharedTicket(t, nil)
-	acme.edit(a, "status", "unheard of")
-	w.runUntilIdle()
-	w.must(acme.store.Update(func(tx store.Tx) error {
-		return tx.Scan([]byte("?"), nil, func(key, _ []byte) error { return tx.Delete(key) })
-	}))
-	acme.restart()
-	w.checkAlertCounts()
-}

@@ -5,6 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
@@ -22,7 +24,7 @@ func (s *site) resume() effect.CommandResult {
 	return s.runCommand(event.ResumeCommand{NowMillis: s.clock(), System: "desk"})
 }
 
-func (s *site) paused() (p pauses.Pause, ok bool) {
+func (s *site) paused() (p *pauses.Pause, ok bool) {
 	s.view(func(tx store.Tx) (err error) { p, ok, err = pauses.Get(tx, "desk"); return err })
 	return p, ok
 }
@@ -91,8 +93,8 @@ func TestPauseStopsAndLosesNothing(t *testing.T) {
 		if a := acme.pause(0); !a.AlreadyDone {
 			t.Error("second pause does not report AlreadyDone")
 		}
-		want := pauses.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
-		if p, ok := acme.paused(); !ok || p != want {
+		want := &pauses.Pause{SinceMillis: since, By: "ana", Reason: "migration"}
+		if p, ok := acme.paused(); !ok || !proto.Equal(p, want) {
 			t.Errorf("paused %v %+v, want %+v", ok, p, want)
 		}
 		if a := acme.resume(); a.AlreadyDone {

@@ -18,11 +18,11 @@ import (
 // pickNextItem chooses between the live queue and the backlog, and counts the turn. It returns the
 // item to start now, or else the one that is due first, with its due time.
 func pickNextItem(t *txn.Txn, system string, st *queue.SystemState) (queue.Item, int64, bool, error) {
-	live, liveDue, hasLive, err := queue.NextItem(t, queue.TableDue, system)
+	live, liveDue, hasLive, err := queue.NextItem(t, queue.Live, system)
 	if err != nil {
 		return queue.Item{}, 0, false, err
 	}
-	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.TableBacklog, system)
+	backlog, backlogDue, hasBacklog, err := queue.NextItem(t, queue.Backlog, system)
 	if err == nil && hasBacklog && backlog.Kind == queue.ItemRecord {
 		hasBacklog, err = intents.CanStartCreate(t, system)
 	}
@@ -45,10 +45,10 @@ func scheduleWork(t *txn.Txn, system string) error {
 	}
 	for range queue.MaxStartsPerStep {
 		st, err := queue.LoadSystemState(t.Tx, system)
-		if err != nil || st.InFlight >= t.Config.Capacity(system) {
+		if err != nil || int(st.InFlight) >= t.Config.Capacity(system) {
 			return err // the next result triggers scheduling again
 		}
-		it, due, ok, err := pickNextItem(t, system, &st)
+		it, due, ok, err := pickNextItem(t, system, st)
 		if err != nil {
 			return err
 		}

@@ -4,7 +4,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 )
@@ -40,17 +39,13 @@ func StatusOf(tx store.Tx, system string) (st SystemStatus, err error) {
 	if err != nil {
 		return st, err
 	}
-	st.Files, st.Reads = files.Items, records.Items
-	err = tx.Scan(pack.Key(intents.TableIntent, system), nil, func(_, b []byte) error {
-		in, err := intents.Decode(b)
-		if err != nil {
-			return err
-		}
-		st.Intents++
+	st.Files, st.Reads = int(files.Items), int(records.Items)
+	open, err := intents.List(tx, system)
+	st.Intents = len(open)
+	for _, in := range open {
 		if in.State == intents.StateInDoubt || in.State == intents.StateLookingUp {
 			st.InDoubt++
 		}
-		return nil
-	})
+	}
 	return st, err
 }

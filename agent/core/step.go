@@ -43,7 +43,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 	supersededBy := t.Self.Superseded
 	t.Self.Leased, t.Self.Superseded = 0, 0
 	nonce := binary.BigEndian.Uint16(e.Entropy[:])
-	if err := errors.Join(t.StartIncarnation(supersededBy, nonce), holds.RebuildAlertCounts(t)); err != nil {
+	if err := t.StartIncarnation(supersededBy, nonce); err != nil {
 		return err
 	}
 	for _, name := range slices.Sorted(maps.Keys(t.Config.Pacts)) {
@@ -70,7 +70,7 @@ func handleOpened(t *txn.Txn, e event.Opened) error {
 		if err := errors.Join(queue.RequeueIssued(t, system), queue.RequeueIssued(t, queue.TransferQueue(system))); err != nil {
 			return err
 		}
-		open, err := intents.List(t, system)
+		open, err := intents.List(t.Tx, system)
 		if err != nil {
 			return err
 		}

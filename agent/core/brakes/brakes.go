@@ -9,17 +9,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const (
-	tableBrake     = 'z' // system, kind -> brakeState
-	tableBrakePass = 'P' // system, record, field -> brakePass
-)
-
-const brakeVersion = 1
 
 // Default hourly limits, for kinds that System.Brakes does not set. The limit for deletes is the
 // number of linked records divided by deleteLimitDivisor, clamped to [minDeleteLimit,
@@ -34,42 +28,13 @@ const (
 // hourMillis is the length of the window in which a brake counts.
 const hourMillis = int64(60 * 60 * 1000)
 
-// brakeState is the stored state of one brake.
-type brakeState struct {
-	Engaged     bool
-	SinceMillis int64 // when it engaged
-	// Count is the number of changes that passed since WindowStartMillis. Limit caches a limit that
-	// depends on the number of records; it is 0 until that is computed.
-	WindowStartMillis int64
-	Count, Limit      uint64
+// Reset disengages a brake and clears its count.
+func Reset(t *txn.Txn, system string, kind model.BrakeKind) error {
+	return brakeRow(system, kind).Delete(t.Tx)
 }
 
-func encodeBrake(b brakeState) []byte {
-	w := pack.NewWriter(brakeVersion)
-	w.Bool(b.Engaged)
-	w.Int(b.SinceMillis)
-	w.Int(b.WindowStartMillis)
-	w.Uint(b.Count)
-	w.Uint(b.Limit)
-	return w.Bytes()
-}
-
-func decodeBrake(b []byte) (brakeState, error) {
-	r := pack.NewReader(b, brakeVersion)
-	st := brakeState{Engaged: r.Bool(), SinceMillis: r.Int(), WindowStartMillis: r.Int(), Count: r.Uint(), Limit: r.Uint()}
-	return st, r.Close("brake")
-}
-
-func Key(system string, kind model.BrakeKind) []byte {
-	return pack.Key(tableBrake, system, string(kind))
-}
-
-func brakeOf(tx store.Tx, system string, kind model.BrakeKind) (brakeState, error) {
-	b, ok, err := tx.Get(Key(system, kind))
-	if err != nil || !ok {
-		return brakeState{}, err
-	}
-	return decodeBrake(b)
+func brakeRow(system string, kind model.BrakeKind) table.Row[*agentv1.Brake] {
+	return table.Brakes.At(system, string(kind))
 }
 
 // Apply counts the change that h describes against a brake. If the brake stops the change,
@@ -85,19 +50,19 @@ func Apply(t *txn.Txn, kind model.BrakeKind, h holds.Hold) (bool, error) {
 	} else if ok && old.Code == h.Code && old.Version == h.Version {
 		return true, holds.Open(t, h)
 	}
-	st, err := brakeOf(t.Tx, h.System, kind)
+	st, err := brakeRow(h.System, kind).Load(t.Tx)
 	if err != nil {
 		return false, err
 	}
-	if exceeded, err := countAgainstBrake(t, h.System, kind, &st); err != nil || !exceeded {
+	if exceeded, err := countAgainstBrake(t, h.System, kind, st); err != nil || !exceeded {
 		return false, err
 	}
-	return true, errors.Join(holds.Open(t, h), engageBrake(t, h.System, kind, &st))
+	return true, errors.Join(holds.Open(t, h), engageBrake(t, h.System, kind, st))
 }
 
 // countAgainstBrake counts one change. It returns true, without counting, if the change must be
 // stopped.
-func countAgainstBrake(t *txn.Txn, system string, kind model.BrakeKind, st *brakeState) (exceeded bool, err error) {
+func countAgainstBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (exceeded bool, err error) {
 	if st.Engaged || kind == model.BrakeRestored {
 		return true, nil
 	}
@@ -109,12 +74,12 @@ func countAgainstBrake(t *txn.Txn, system string, kind model.BrakeKind, st *brak
 		return true, err
 	}
 	st.Count++
-	return false, t.Tx.Set(Key(system, kind), encodeBrake(*st))
+	return false, brakeRow(system, kind).Put(t.Tx, st)
 }
 
 // brakeLimit returns the hourly limit of a brake. A limit that depends on the number of records is
 // cached in st for the rest of the window.
-func brakeLimit(t *txn.Txn, system string, kind model.BrakeKind, st *brakeState) (uint64, error) {
+func brakeLimit(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) (uint64, error) {
 	switch configured := t.Config.Systems[system].Brakes[kind]; {
 	case configured < 0:
 		return math.MaxUint64, nil
@@ -137,80 +102,73 @@ func brakeLimit(t *txn.Txn, system string, kind model.BrakeKind, st *brakeState)
 // RemainingCreates returns how many more local records a system may share in the current window
 // before its brake engages.
 func RemainingCreates(tx store.Tx, cfg *model.Config, system string, nowMillis int64) (uint64, error) {
-	st, err := brakeOf(tx, system, model.BrakeCreateOut)
+	st, err := brakeRow(system, model.BrakeCreateOut).Load(tx)
 	if err != nil || st.Engaged {
 		return 0, err
 	}
 	if nowMillis-st.WindowStartMillis >= hourMillis || nowMillis < st.WindowStartMillis {
 		st.Count = 0
 	}
-	limit, err := brakeLimit((&txn.Txn{Tx: tx, Config: cfg}), system, model.BrakeCreateOut, &st)
+	limit, err := brakeLimit((&txn.Txn{Tx: tx, Config: cfg}), system, model.BrakeCreateOut, st)
 	return limit - min(limit, st.Count), err
 }
 
 // engageBrake engages a brake, which then stops all changes of its kind.
-func engageBrake(t *txn.Txn, system string, kind model.BrakeKind, st *brakeState) error {
+func engageBrake(t *txn.Txn, system string, kind model.BrakeKind, st *agentv1.Brake) error {
 	if st.Engaged {
 		return nil
 	}
 	st.Engaged, st.SinceMillis = true, t.Now
 	t.AddEffect(effect.Notice{Kind: effect.NoticeBraked, System: system, Pact: t.Config.Systems[system].Binding.Pact(), Code: kind.Code()})
-	return t.Tx.Set(Key(system, kind), encodeBrake(*st))
+	return brakeRow(system, kind).Put(t.Tx, st)
 }
 
-// brakePass exempts a change that an operator released: it is neither counted nor stopped.
-type brakePass struct {
+// Pass exempts a change that an operator released: it is neither counted nor stopped.
+type Pass struct {
 	Kind    model.BrakeKind
-	version crdt.OpID // the hold's Version
+	Version crdt.OpID // the hold's Version
 }
 
-func encodeBrakePass(p brakePass) []byte {
-	w := pack.NewWriter(brakeVersion)
-	w.String(string(p.Kind))
-	w.OpID(p.version)
-	return w.Bytes()
+var passes = table.Convert(table.BrakePasses,
+	func(p Pass) *agentv1.BrakePass {
+		return &agentv1.BrakePass{Kind: string(p.Kind), Version: table.EncodeOpID(p.Version)}
+	},
+	func(d *table.Decoder, m *agentv1.BrakePass) Pass {
+		return Pass{Kind: model.BrakeKind(m.Kind), Version: d.OpID(m.Version)}
+	})
+
+func passRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Pass] {
+	return passes.At(system, table.ID(record), string(field))
 }
 
-func DecodePass(b []byte) (brakePass, error) {
-	r := pack.NewReader(b, brakeVersion)
-	p := brakePass{model.BrakeKind(r.String()), r.OpID()}
-	return p, r.Close("pass")
-}
-
-func PassKey(system string, record crdt.RecordID, field crdt.Field) []byte {
-	return pack.Key(tableBrakePass, system, string(record[:]), string(field))
+// PassOf returns the pass of a field, or of the whole record if field is "".
+func PassOf(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Pass, bool, error) {
+	return passRow(system, record, field).Get(t.Tx)
 }
 
 // GrantPass exempts the change that h describes from a brake. The pass for an incoming version
 // stays until that version is written, because the write may fail.
 func GrantPass(t *txn.Txn, kind model.BrakeKind, h *holds.Hold) error {
-	return t.Tx.Set(PassKey(h.System, h.Record, h.Field), encodeBrakePass(brakePass{kind, h.Version}))
+	return passRow(h.System, h.Record, h.Field).Put(t.Tx, Pass{Kind: kind, Version: h.Version})
 }
 
 // UsePass reports whether there is a pass for the change that h describes. It consumes the
 // pass of an outgoing change.
 func UsePass(t *txn.Txn, kind model.BrakeKind, h *holds.Hold) (bool, error) {
-	key := PassKey(h.System, h.Record, h.Field)
-	b, ok, err := t.Tx.Get(key)
-	if err != nil || !ok {
-		return false, err
-	}
-	if p, err := DecodePass(b); err != nil || p != (brakePass{kind, h.Version}) {
+	row := passRow(h.System, h.Record, h.Field)
+	if p, err := row.Load(t.Tx); err != nil || p != (Pass{Kind: kind, Version: h.Version}) {
 		return false, err
 	}
 	if !h.Outgoing {
 		return true, nil
 	}
-	return true, t.Tx.Delete(key)
+	return true, row.Delete(t.Tx)
 }
 
 // DropPass deletes the pass of a change that has been applied.
 func DropPass(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) error {
-	key := PassKey(system, record, field)
-	if _, ok, err := t.Tx.Get(key); err != nil || !ok {
-		return err
-	}
-	return t.Tx.Delete(key)
+	_, err := passRow(system, record, field).Remove(t.Tx)
+	return err
 }
 
 // PassKindLink is the kind of the pass for a record that an operator confirmed as new.

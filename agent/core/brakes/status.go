@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 )
 
 // Brake is the status of one brake of a system.
@@ -32,7 +32,7 @@ func List(tx store.Tx, systems []string) ([]Brake, error) {
 	var out []Brake
 	for _, system := range systems {
 		for _, kind := range model.BrakeKinds() {
-			st, err := brakeOf(tx, system, kind)
+			st, err := brakeRow(system, kind).Load(tx)
 			if err != nil {
 				return nil, err
 			}
@@ -60,7 +60,7 @@ func List(tx store.Tx, systems []string) ([]Brake, error) {
 
 // IsBraking reports whether a brake is engaged or has alerting holds. It does not read the holds.
 func IsBraking(tx store.Tx, system string, kind model.BrakeKind) (bool, error) {
-	st, err := brakeOf(tx, system, kind)
+	st, err := brakeRow(system, kind).Load(tx)
 	if err != nil || st.Engaged {
 		return st.Engaged, err
 	}
@@ -91,10 +91,7 @@ func ContentsOf(tx store.Tx, system string, kind model.BrakeKind, sample int) (o
 			out.Sample = append(out.Sample, h)
 		}
 		out.NewestMillis = max(out.NewestMillis, h.SinceMillis)
-		w := pack.NewWriter(brakeVersion)
-		w.OpID(h.Version)
-		sum.Write(h.Cursor())
-		sum.Write(w.Bytes())
+		sum.Write(table.Join(0, string(h.Cursor()), h.Version.String()))
 		return nil
 	})
 	out.Digest = hex.EncodeToString(sum.Sum(nil)[:6])

@@ -1,13 +1,15 @@
 package checkpoint
 
 import (
+	"bytes"
 	"crypto/sha256"
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/encoding/protowire"
+
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
@@ -49,6 +51,8 @@ type Field struct {
 	Stamp   crdt.Stamp
 }
 
+// checkpointVersion is the first byte of an encoded checkpoint. Varints follow, in the order of the
+// struct's fields. Strings and lists begin with their length.
 const checkpointVersion = 1
 
 // These limits keep a checkpoint below crdt.ValueBytesMax. Further set elements and older
@@ -83,26 +87,26 @@ func (f Field) IsReadBackOf(op *crdt.Op) bool {
 
 // LinkValue returns the value of a link register that names key and holds c.
 func (c *Checkpoint) LinkValue(key connectors.Key) value.Value {
-	w := pack.NewWriter(checkpointVersion)
-	w.String(c.Mark)
-	w.Uint(uint64(len(c.Fields)))
+	b := []byte{checkpointVersion}
+	b = protowire.AppendString(b, c.Mark)
+	b = protowire.AppendVarint(b, uint64(len(c.Fields)))
 	for _, name := range slices.Sorted(maps.Keys(c.Fields)) {
 		f := c.Fields[name]
-		w.String(name)
-		w.String(f.Shown)
-		w.String(f.version)
-		w.Uint(uint64(f.Stamp))
+		b = protowire.AppendString(b, name)
+		b = protowire.AppendString(b, f.Shown)
+		b = protowire.AppendString(b, f.version)
+		b = protowire.AppendVarint(b, uint64(f.Stamp))
 	}
-	w.Uint(uint64(len(c.Copies)))
+	b = protowire.AppendVarint(b, uint64(len(c.Copies)))
 	for _, hash := range c.Copies {
-		w.String(hash)
+		b = protowire.AppendString(b, hash)
 	}
-	w.Uint(uint64(len(c.Respelled)))
+	b = protowire.AppendVarint(b, uint64(len(c.Respelled)))
 	for _, r := range c.Respelled {
-		w.String(r.Local)
-		w.String(r.Text)
+		b = protowire.AppendString(b, r.Local)
+		b = protowire.AppendString(b, r.Text)
 	}
-	return value.Map(model.Tuple{"key": value.Text(string(key)), "checkpoint": value.Bytes(w.Bytes())})
+	return value.Map(model.Tuple{"key": value.Text(string(key)), "checkpoint": value.Bytes(b)})
 }
 
 // Decode returns the checkpoint in the value of a link register. It is empty if
@@ -112,22 +116,53 @@ func Decode(link value.Value) *Checkpoint {
 	if !ok {
 		return &Checkpoint{}
 	}
-	r := pack.NewReader(b.AsBytes(), checkpointVersion)
-	c := &Checkpoint{Mark: r.String(), Fields: map[string]Field{}}
-	for range r.Count() {
-		name := r.String()
-		c.Fields[name] = Field{Shown: r.String(), version: r.String(), Stamp: crdt.Stamp(r.Uint())}
+	rest, ok := bytes.CutPrefix(b.AsBytes(), []byte{checkpointVersion})
+	r := reader{rest: rest, failed: !ok}
+	c := &Checkpoint{Mark: r.text(), Fields: map[string]Field{}}
+	for range r.length() {
+		name := r.text()
+		c.Fields[name] = Field{Shown: r.text(), version: r.text(), Stamp: crdt.Stamp(r.number())}
 	}
-	for range r.Count() {
-		c.Copies = append(c.Copies, r.String())
+	for range r.length() {
+		c.Copies = append(c.Copies, r.text())
 	}
-	for range r.Count() {
-		c.Respelled = append(c.Respelled, Respelling{Local: r.String(), Text: r.String()})
+	for range r.length() {
+		c.Respelled = append(c.Respelled, Respelling{Local: r.text(), Text: r.text()})
 	}
-	if r.Close("checkpoint") != nil {
+	if r.failed || len(r.rest) != 0 {
 		return &Checkpoint{}
 	}
 	return c
+}
+
+// reader decodes a checkpoint. After a failure it returns zeros.
+type reader struct {
+	rest   []byte
+	failed bool
+}
+
+func (r *reader) number() uint64 {
+	v, n := protowire.ConsumeVarint(r.rest)
+	if r.failed = r.failed || n < 0; r.failed {
+		return 0
+	}
+	r.rest = r.rest[n:]
+	return v
+}
+
+func (r *reader) length() int {
+	n := r.number()
+	if r.failed = r.failed || n > uint64(len(r.rest)); r.failed {
+		return 0
+	}
+	return int(n)
+}
+
+func (r *reader) text() string {
+	n := r.length()
+	s := string(r.rest[:n])
+	r.rest = r.rest[n:]
+	return s
 }
 
 // Strip returns the value of a link register without its checkpoint.

@@ -16,10 +16,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -28,31 +29,19 @@ import (
 // (effect.FetchAttachment) before it is written. Only the entry itself waits for a transfer; the record
 // and its other entries do not.
 
-const (
-	tableFileSum     = 'S' // system, local key, attachment -> SHA-256 and size
-	tableFetchedFile = 'G' // system, child -> marker that the content is in the spool
-)
-
-const fileSumVersion = 1
-
 // maxTransfersInFlight limits the concurrent transfers per system.
 const maxTransfersInFlight = 2
 
 // fillFileSums sets the stored SHA-256 and actual size on local attachments that were read before.
 func fillFileSums(t *txn.Txn, system string, key connectors.Key, observed []connectors.Entry) error {
 	for i := range observed {
-		b, ok, err := t.Tx.Get(pack.Key(tableFileSum, system, string(key), observed[i].Key))
+		sum, ok, err := table.FileSums.At(system, string(key), observed[i].Key).Get(t.Tx)
 		if err != nil {
 			return err
 		}
-		if !ok {
-			continue
-		}
-		r := pack.NewReader(b, fileSumVersion)
-		copy(observed[i].Sum[:], r.String())
-		observed[i].Bytes = r.Int()
-		if err := r.Close("sum of an attachment"); err != nil {
-			return err
+		if ok {
+			copy(observed[i].Sum[:], sum.Sha256)
+			observed[i].Bytes = sum.Bytes
 		}
 	}
 	return nil
@@ -65,16 +54,16 @@ func copyFileSums(t *txn.Txn, rc *record.Context) error {
 		if c == nil || link.Collection != connectors.Attachments || t.BudgetExhausted() {
 			return nil
 		}
-		b, ok, err := t.Tx.Get(pack.Key(tableFileSum, rc.System, string(rc.Shadow.Key), link.Key))
+		sum, ok, err := table.FileSums.At(rc.System, string(rc.Shadow.Key), link.Key).Get(t.Tx)
 		if err != nil || !ok {
 			return err
 		}
-		row := pack.Key(tableFileSum, rc.System, string(rc.Rec.Key), link.Key)
-		if old, _, err := t.Tx.Get(row); err != nil || bytes.Equal(old, b) {
+		row := table.FileSums.At(rc.System, string(rc.Rec.Key), link.Key)
+		if old, err := row.Load(t.Tx); err != nil || bytes.Equal(old.Sha256, sum.Sha256) && old.Bytes == sum.Bytes {
 			return err
 		}
 		t.UsedBytes += txn.OpOverheadBytes
-		return t.Tx.Set(row, bytes.Clone(b))
+		return row.Put(t.Tx, sum)
 	})
 }
 
@@ -119,7 +108,7 @@ func ensureFileFetched(t *txn.Txn, rc *record.Context, rule model.CollectionRule
 	if waits, err := mayBeUnreadLocalFile(t, rc, e); err != nil || waits {
 		return false, err
 	}
-	_, fetched, err := t.Tx.Get(pack.Key(tableFetchedFile, rc.System, string(e.child[:])))
+	fetched, err := table.FetchedFiles.At(rc.System, table.ID(e.child)).Exists(t.Tx)
 	if err != nil || fetched {
 		return fetched, err
 	}
@@ -132,7 +121,7 @@ func ClearFetchedFile(t *txn.Txn, system string, in *intents.Intent) error {
 	if in.Collection != connectors.Attachments {
 		return nil
 	}
-	return t.Tx.Delete(pack.Key(tableFetchedFile, system, string(in.Child[:])))
+	return table.FetchedFiles.At(system, table.ID(in.Child)).Delete(t.Tx)
 }
 
 // attachmentRule returns a system's rule for attachments, or nil.
@@ -159,7 +148,7 @@ func ScheduleTransfers(t *txn.Txn, system string) error {
 		if err != nil || st.InFlight >= maxTransfersInFlight {
 			return err
 		}
-		it, due, ok, err := queue.NextItem(t, queue.TableDue, queueName)
+		it, due, ok, err := queue.NextItem(t, queue.Live, queueName)
 		if err != nil || !ok {
 			return err
 		}
@@ -194,11 +183,8 @@ func startTransfer(t *txn.Txn, system string, rule model.CollectionRule, it queu
 // transferEffect returns the effect for a queued transfer, or nil if it is no longer needed.
 func transferEffect(t *txn.Txn, system string, rule model.CollectionRule, it queue.Item) (effect.Effect, error) {
 	if it.Kind == queue.ItemReadFile {
-		parts, err := pack.Parts([]byte(it.Name), 2)
-		if err != nil {
-			return nil, err
-		}
-		return effect.ReadAttachment{System: system, Key: connectors.Key(parts[0]), Attachment: parts[1], BytesMax: rule.BytesMax()}, nil
+		name := table.Key(it.Name)
+		return effect.ReadAttachment{System: system, Key: connectors.Key(name.Text(0)), Attachment: name.Text(1), BytesMax: rule.BytesMax()}, nil
 	}
 	rc := &record.Context{System: system, Sys: t.Config.Systems[system], Pact: t.PactOf(system), Shadow: &shadow.Record{ID: crdt.RecordID([]byte(it.Name[:16]))}}
 	child := crdt.RecordID([]byte(it.Name[16:]))
@@ -224,11 +210,8 @@ func HandleAttachmentRead(t *txn.Txn, e event.AttachmentRead) error {
 		return err
 	}
 	if e.Fault == nil {
-		w := pack.NewWriter(fileSumVersion)
-		w.String(string(e.Sum[:]))
-		w.Int(e.Bytes)
 		return errors.Join(
-			t.Tx.Set(pack.Key(tableFileSum, e.System, string(e.Key), e.Attachment), w.Bytes()),
+			table.FileSums.At(e.System, string(e.Key), e.Attachment).Put(t.Tx, &agentv1.FileSum{Sha256: e.Sum[:], Bytes: e.Bytes}),
 			queue.EnqueueNow(t, e.System, queue.KeyItem(e.Key)))
 	}
 	rule := attachmentRule(t, e.System)
@@ -263,7 +246,7 @@ func HandleAttachmentFetched(t *txn.Txn, e event.AttachmentFetched) error {
 	}
 	if e.Fault == nil {
 		return errors.Join(
-			t.Tx.Set(pack.Key(tableFetchedFile, e.System, string(child[:])), []byte{fileSumVersion}),
+			table.FetchedFiles.At(e.System, table.ID(child)).Put(t.Tx, nil),
 			holds.CloseWithCode(t, e.System, child, holds.CodeFileUnavailable),
 			queue.EnqueueNow(t, e.System, queue.KeyItem(sh.Key)))
 	}

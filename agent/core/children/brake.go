@@ -118,7 +118,7 @@ func moveHold(t *txn.Txn, rc *record.Context, f crdt.Field, from, to crdt.Record
 	if from != to {
 		err = errors.Join(err, holds.Close(t, rc.System, from, f))
 		if resolved {
-			err = errors.Join(err, t.Tx.Set(holds.ResolutionKey(rc.System, to, f), holds.EncodeResolution(resolution)))
+			err = errors.Join(err, holds.Resolve(t, rc.System, to, f, resolution))
 		}
 	}
 	h.Record, h.Key = to, rc.Rec.Key

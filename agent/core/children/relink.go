@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -143,7 +143,7 @@ func relinkByContent(t *txn.Txn, rc *record.Context, l *collectionCtx, link shad
 	err := errors.Join(
 		shadow.UnlinkEntry(t.Tx, rc.System, rc.Shadow.ID, &old), holds.Close(t, rc.System, link.Child, ""), holds.Close(t, rc.System, link.Child, l.rule.Field()))
 	if link.Collection == connectors.Attachments { // a later file with this key is a different one
-		err = errors.Join(err, t.Tx.Delete(pack.Key(tableFileSum, rc.System, string(rc.Shadow.Key), link.Key)))
+		err = errors.Join(err, table.FileSums.At(rc.System, string(rc.Shadow.Key), link.Key).Delete(t.Tx))
 	}
 	delete(l.entryLinks, link.Key)
 	if l.byContent == nil {

@@ -6,15 +6,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
-const tableDefendedEdit = 'C' // system, record, field -> defendedEdit
-
-const defendedEditVersion = 1
+var defendedEdits = table.Convert(table.DefendedEdits, encodeDefendedEdit, decodeDefendedEdit)
 
 // defendedEdit is the newest local edit of a field whose conflict policy is not "newest", or the op
 // that has since replaced it on the edit's behalf. Conflict policies act only for this edit; an
@@ -45,48 +44,34 @@ const (
 	maxAncestorBytes = 192 << 10
 )
 
-func defendedEditKey(system string, record crdt.RecordID, f crdt.Field) []byte {
-	return pack.Key(tableDefendedEdit, system, string(record[:]), string(f))
+func encodeDefendedEdit(c defendedEdit) *agentv1.DefendedEdit {
+	m := &agentv1.DefendedEdit{Op: table.EncodeOpID(c.Op), Merges: c.Merges, Restates: table.EncodeBase(c.Restates)}
+	for _, a := range c.Ancestors {
+		m.Ancestors = append(m.Ancestors, &agentv1.Ancestor{Op: table.EncodeOpID(a.ID), Origin: table.EncodePosition(a.Origin), Text: a.Text})
+	}
+	return m
 }
 
-func encodeDefendedEdit(c *defendedEdit) []byte {
-	w := pack.NewWriter(defendedEditVersion)
-	w.OpID(c.Op)
-	w.Uint(c.Merges)
-	w.Base(c.Restates)
-	w.Uint(uint64(len(c.Ancestors)))
-	for _, ancestor := range c.Ancestors {
-		w.OpID(ancestor.ID)
-		w.Position(ancestor.Origin)
-		w.String(ancestor.Text)
+func decodeDefendedEdit(d *table.Decoder, m *agentv1.DefendedEdit) defendedEdit {
+	c := defendedEdit{Op: d.OpID(m.Op), Merges: m.Merges, Restates: d.Base(m.Restates)}
+	for _, a := range m.Ancestors {
+		c.Ancestors = append(c.Ancestors, ancestorText{ID: d.OpID(a.Op), Origin: d.Position(a.Origin), Text: a.Text})
 	}
-	return w.Bytes()
-}
-
-func decodeDefendedEdit(b []byte) (*defendedEdit, error) {
-	r := pack.NewReader(b, defendedEditVersion)
-	c := &defendedEdit{Op: r.OpID(), Merges: r.Uint(), Restates: r.Base()}
-	for range r.Count() {
-		c.Ancestors = append(c.Ancestors, ancestorText{ID: r.OpID(), Origin: r.Position(), Text: r.String()})
-	}
-	return c, r.Close("claim")
+	return c
 }
 
 // loadDefendedEdit returns the defended edit of a field, or a zero one.
 func loadDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) (*defendedEdit, error) {
-	b, ok, err := t.Tx.Get(defendedEditKey(system, record, f))
-	if err != nil || !ok {
-		return &defendedEdit{}, err
-	}
-	return decodeDefendedEdit(b)
+	c, err := defendedEdits.At(system, table.ID(record), string(f)).Load(t.Tx)
+	return &c, err
 }
 
 func putDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field, c *defendedEdit) error {
-	return t.Tx.Set(defendedEditKey(system, record, f), encodeDefendedEdit(c))
+	return defendedEdits.At(system, table.ID(record), string(f)).Put(t.Tx, *c)
 }
 
 func dropDefendedEdit(t *txn.Txn, system string, record crdt.RecordID, f crdt.Field) error {
-	return t.Tx.Delete(defendedEditKey(system, record, f))
+	return defendedEdits.At(system, table.ID(record), string(f)).Delete(t.Tx)
 }
 
 // RecordDefendedEdit stores op, an edit just emitted on base, if the field's conflict policy needs

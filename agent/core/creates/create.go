@@ -150,7 +150,7 @@ func hasOpenKeylessCreate(t *txn.Txn, system string) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	open, err := intents.List(t, system)
+	open, err := intents.List(t.Tx, system)
 	return slices.ContainsFunc(open, func(in *intents.Intent) bool {
 		visible := intents.VisibleBy(t.Config, system, in)
 		overdue := in.Ambiguous() && visible <= st.ListedMillis && visible < intents.AmbiguityDeadline(t, system, in)

@@ -15,14 +15,11 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const tableDuplicate = '^' // system, local key -> duplicate
-
-const duplicateVersion = 1
 
 // duplicate is a local record that a late create made although the retry had succeeded. It
 // is never linked or exported.
@@ -35,28 +32,13 @@ type duplicate struct {
 	Deleted bool
 }
 
-func loadDuplicate(t *txn.Txn, system string, key connectors.Key) (*duplicate, error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableDuplicate, system, string(key)))
-	if err != nil || !ok {
-		return nil, err
-	}
-	r := pack.NewReader(b, duplicateVersion)
-	create := r.String()
-	d := &duplicate{CreatedMillis: r.Int(), Deleted: r.Bool()}
-	if err := r.Close("duplicate"); err != nil {
-		return nil, err
-	}
-	d.Create, err = intents.Decode([]byte(create))
-	return d, err
-}
-
-func saveDuplicate(t *txn.Txn, system string, key connectors.Key, d *duplicate) error {
-	w := pack.NewWriter(duplicateVersion)
-	w.String(string(intents.Encode(d.Create)))
-	w.Int(d.CreatedMillis)
-	w.Bool(d.Deleted)
-	return t.Tx.Set(pack.Key(tableDuplicate, system, string(key)), w.Bytes())
-}
+var duplicates = table.Convert(table.Duplicates,
+	func(d *duplicate) *agentv1.Duplicate {
+		return &agentv1.Duplicate{Create: intents.Encode(d.Create), CreatedMillis: d.CreatedMillis, Deleted: d.Deleted}
+	},
+	func(d *table.Decoder, m *agentv1.Duplicate) *duplicate {
+		return &duplicate{Create: intents.Decode(d, m.Create), CreatedMillis: m.CreatedMillis, Deleted: m.Deleted}
+	})
 
 // Mismatches counts the fields of a create that the record did not start with, ignoring
 // differences that a system's normalization can cause.
@@ -91,7 +73,7 @@ func unconfirmedCreates(t *txn.Txn, rc *record.Context) (creates []*intents.Inte
 		return nil, nil
 	}
 	if !rc.Sys.Capabilities.Correlation {
-		creates, err = intents.Scan(t.Tx, pack.Key(intents.TableUnconfirmed, rc.System))
+		creates, err = intents.AllUnconfirmed(t, rc.System)
 	} else if id, invalid := crdt.ParseRecordID(rc.Rec.Correlation); invalid == nil {
 		creates, err = intents.UnconfirmedWrites(t, rc.System, id)
 	}
@@ -140,7 +122,7 @@ func MatchLateCreate(t *txn.Txn, rc *record.Context, open *intents.Intent) (own 
 		return late, false, intents.Add(t, rc.System, late)
 	}
 	d := &duplicate{Create: late, CreatedMillis: model.Millis(rc.Rec.Created)}
-	if err := saveDuplicate(t, rc.System, rc.Rec.Key, d); err != nil {
+	if err := duplicates.At(rc.System, string(rc.Rec.Key)).Put(t.Tx, d); err != nil {
 		return nil, false, err
 	}
 	record.ReportLateWrite(t, rc, late.Record, "", "a late create made the duplicate "+string(rc.Rec.Key))
@@ -160,7 +142,7 @@ func SwapLateCreate(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
 
 // HandleKnownDuplicate handles an unlinked record that is a known duplicate, and reports whether it is one.
 func HandleKnownDuplicate(t *txn.Txn, rc *record.Context) (bool, error) {
-	d, err := loadDuplicate(t, rc.System, rc.Rec.Key)
+	d, err := duplicates.At(rc.System, string(rc.Rec.Key)).Load(t.Tx)
 	switch {
 	case err != nil:
 		return false, err
@@ -169,14 +151,14 @@ func HandleKnownDuplicate(t *txn.Txn, rc *record.Context) (bool, error) {
 	case rc.Rec.Deleted:
 		return true, holds.Close(t, rc.System, t.RecordID(rc.System, rc.Rec.Key), "")
 	case d.CreatedMillis != model.Millis(rc.Rec.Created):
-		return false, t.Tx.Delete(pack.Key(tableDuplicate, rc.System, string(rc.Rec.Key)))
+		return false, duplicates.At(rc.System, string(rc.Rec.Key)).Delete(t.Tx)
 	}
 	return true, removeDuplicate(t, rc, d)
 }
 
 // CloseDuplicateHold closes the hold of a duplicate that a read did not find, and reports whether key is one.
 func CloseDuplicateHold(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	d, err := loadDuplicate(t, system, key)
+	d, err := duplicates.At(system, string(key)).Load(t.Tx)
 	if err != nil || d == nil {
 		return false, err
 	}
@@ -241,12 +223,12 @@ func HandleDuplicateDeleted(t *txn.Txn, e event.Written, in *intents.Intent) err
 		return err
 	}
 	if e.Fault == nil {
-		d, err := loadDuplicate(t, e.System, in.Key)
+		d, err := duplicates.At(e.System, string(in.Key)).Load(t.Tx)
 		if err != nil || d == nil {
 			return err
 		}
 		d.Deleted = true
-		return saveDuplicate(t, e.System, in.Key, d)
+		return duplicates.At(e.System, string(in.Key)).Put(t.Tx, d)
 	}
 	if c := e.Fault.Class; c == connectors.ClassInvalid || c == connectors.ClassDenied {
 		return children.HoldDuplicate(t, e.System, in.Record, in.Key, "record", "the system refused the delete: "+e.Fault.Message)
@@ -266,7 +248,7 @@ func HoldPossibleDuplicate(t *txn.Txn, rc *record.Context, id crdt.RecordID) (he
 	}
 	suspect := slices.ContainsFunc(creates, func(in *intents.Intent) bool { return !record.UnconfirmedExpired(t, rc, in) })
 	if !rc.Sys.Capabilities.Correlation {
-		open, err := intents.List(t, rc.System)
+		open, err := intents.List(t.Tx, rc.System)
 		if err != nil {
 			return false, err
 		}

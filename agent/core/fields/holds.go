@@ -7,7 +7,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/proto/pact"
@@ -56,21 +55,11 @@ func closeCaptureHold(t *txn.Txn, rc *record.Context, f crdt.Field, edited bool)
 // incoming writes resume. It runs after Capture, so an edit that has become valid is still
 // sent.
 func DiscardSkippedEdits(t *txn.Txn, rc *record.Context, in *intents.Intent) error {
-	var resolutions []holds.Resolution
-	var fields []crdt.Field
-	err := t.Tx.Scan(pack.Key(holds.TableResolution, rc.System, string(rc.Shadow.ID[:])), nil, func(key, b []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
-		}
-		w, err := holds.DecodeResolution(b)
-		resolutions, fields = append(resolutions, w), append(fields, crdt.Field(parts[2]))
-		return err
-	})
+	fields, err := holds.SkippedFields(t.Tx, rc.System, rc.Shadow.ID)
 	if err != nil {
 		return err
 	}
-	for i, f := range fields {
+	for _, f := range fields {
 		if isWriting(in, f) {
 			continue // confirm the open write first
 		}
@@ -78,8 +67,12 @@ func DiscardSkippedEdits(t *txn.Txn, rc *record.Context, in *intents.Intent) err
 		if err != nil {
 			return err
 		}
+		skipped, err := holds.IsSkipped(t.Tx, &h)
+		if err != nil {
+			return err
+		}
 		observed, complete := model.TupleOf(rc.Rec.Fields, rc.Sys.Binding.Locals(f))
-		if !ok || !h.Outgoing || !resolutions[i].Skip || !resolutions[i].AppliesTo(&h) || !complete {
+		if !ok || !h.Outgoing || !skipped || !complete {
 			continue
 		}
 		if kind, _ := holds.BrakeKindOf(&h); kind == model.BrakeChangeOut || h.Code == holds.CodeUnrecognized {

@@ -2,73 +2,40 @@ package holds
 
 import (
 	"cmp"
-	"errors"
-	"maps"
 	"slices"
 	"strings"
 
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const tableAlertCount = '?' // system, code -> number of alerting holds
-
-const alertCountVersion = 1
 
 // CountAlerting counts the holds that need an operator: those that are not quiet and have no
 // Resolution. keyParts is empty for all holds, or a system, or a system and a code. It reads one
 // row per code rather than one per hold, because a brake may hold a million records.
 func CountAlerting(tx store.Tx, keyParts ...string) (n int, err error) {
-	err = tx.Scan(pack.Key(tableAlertCount, keyParts...), nil, func(_, b []byte) error {
-		count, err := decodeAlertCount(b)
-		n += count
-		return err
+	err = table.AlertCounts.Range(keyParts...).Scan(tx, func(_ table.Key, count *agentv1.AlertCount) error {
+		n += int(count.Holds)
+		return nil
 	})
 	return n, err
 }
 
-func decodeAlertCount(b []byte) (int, error) {
-	r := pack.NewReader(b, alertCountVersion)
-	return int(r.Int()), r.Close("count of holds")
-}
-
-// AdjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
+// adjustAlertCount adds n to the count for h if h is alerting. Callers pass -1 before they change
 // the hold or its resolution, and 1 afterwards.
-func AdjustAlertCount(t *txn.Txn, h *Hold, n int) error {
+func adjustAlertCount(t *txn.Txn, h *Hold, n int64) error {
 	if _, resolved, err := ResolutionOf(t.Tx, h); err != nil || resolved || h.Quiet {
 		return err
 	}
-	row, old := pack.Key(tableAlertCount, h.System, h.Code), 0
-	b, ok, err := t.Tx.Get(row)
-	if ok {
-		old, err = decodeAlertCount(b)
-	}
+	row := table.AlertCounts.At(h.System, h.Code)
+	count, err := row.Load(t.Tx)
 	if err != nil {
 		return err
 	}
-	return putAlertCount(t, row, old+n)
-}
-
-func putAlertCount(t *txn.Txn, row []byte, n int) error {
-	w := pack.NewWriter(alertCountVersion)
-	w.Int(int64(n))
-	return t.Tx.Set(row, w.Bytes())
-}
-
-// RebuildAlertCounts recomputes the counts from all holds.
-func RebuildAlertCounts(t *txn.Txn) error {
-	groups, err := Groups(t.Tx)
-	rows := map[string]int{}
-	for i := range groups {
-		c := &groups[i]
-		rows[string(pack.Key(tableAlertCount, c.System, c.Code))] += c.Holds - c.Quiet - c.Resolved
-	}
-	for _, row := range slices.Sorted(maps.Keys(rows)) {
-		err = errors.Join(err, putAlertCount(t, []byte(row), rows[row]))
-	}
-	return err
+	count.Holds += n
+	return row.Put(t.Tx, count)
 }
 
 // Group summarizes the holds of one system that have the same field, code and direction.

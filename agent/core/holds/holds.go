@@ -1,7 +1,6 @@
 package holds
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"slices"
@@ -12,15 +11,14 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const TableHold = 'h' // system, record, field -> Hold
-
-const holdVersion = 2
+var holdTable = table.Convert(table.Holds, encodeHold, decodeHold)
 
 // ListMax limits the result of Holds.
 const ListMax = 1000
@@ -61,20 +59,11 @@ func List(tx store.Tx, system string) (out []Hold, err error) {
 // and field. It starts after the given Hold.Cursor, if not nil, and stops when fn returns
 // store.ErrStop.
 func Each(tx store.Tx, system string, after []byte, fn func(Hold) error) error {
-	prefix := pack.Key(TableHold)
+	rows := holdTable.Range()
 	if system != "" {
-		prefix = pack.Key(TableHold, system)
+		rows = holdTable.Range(system)
 	}
-	if after != nil {
-		after = append(bytes.Clone(after), 0)
-	}
-	return tx.Scan(prefix, after, func(_, b []byte) error {
-		h, err := Decode(b)
-		if err != nil {
-			return err
-		}
-		return fn(h)
-	})
+	return rows.After(after).Scan(tx, func(_ table.Key, h Hold) error { return fn(h) })
 }
 
 // IsMerged reports whether h belongs to a local record that a merge left unlinked. No read reopens
@@ -82,10 +71,15 @@ func Each(tx store.Tx, system string, after []byte, fn func(Hold) error) error {
 func (h *Hold) IsMerged() bool { return h.Code == CodeMerged }
 
 // Cursor returns the value for Each to continue after h.
-func (h *Hold) Cursor() []byte { return holdKey(h.System, h.Record, h.Field) }
+func (h *Hold) Cursor() []byte { return holdRow(h.System, h.Record, h.Field).Key }
 
-func holdKey(system string, record crdt.RecordID, field crdt.Field) []byte {
-	return pack.Key(TableHold, system, string(record[:]), string(field))
+func holdRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Hold] {
+	return holdTable.At(system, table.ID(record), string(field))
+}
+
+// OfRecord returns the holds of a record and its fields, ordered by field.
+func OfRecord(tx store.Tx, system string, record crdt.RecordID) ([]Hold, error) {
+	return holdTable.Range(system, table.ID(record)).List(tx)
 }
 
 func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
@@ -94,12 +88,7 @@ func Load(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (Ho
 
 // Get returns the hold of a field, or of the whole record if field is "".
 func Get(tx store.Tx, system string, record crdt.RecordID, field crdt.Field) (Hold, bool, error) {
-	b, ok, err := tx.Get(holdKey(system, record, field))
-	if err != nil || !ok {
-		return Hold{}, false, err
-	}
-	h, err := Decode(b)
-	return h, err == nil, err
+	return holdRow(system, record, field).Get(tx)
 }
 
 // Open opens a hold, replacing any on the same field. The opening time is kept if the code is
@@ -111,7 +100,7 @@ func Open(t *txn.Txn, h Hold) error {
 	}
 	t.UsedBytes += txn.OpOverheadBytes
 	if ok {
-		err = AdjustAlertCount(t, &old, -1)
+		err = adjustAlertCount(t, &old, -1)
 	}
 	if err != nil {
 		return err
@@ -119,7 +108,7 @@ func Open(t *txn.Txn, h Hold) error {
 	h.SinceMillis = t.Now
 	var reopened bool
 	if ok && (old.Code != h.Code || old.Version != h.Version) {
-		if reopened, err = dropResolution(t, h.System, h.Record, h.Field); err != nil {
+		if reopened, err = resolutionRow(h.System, h.Record, h.Field).Remove(t.Tx); err != nil {
 			return err
 		}
 	}
@@ -139,7 +128,7 @@ func Open(t *txn.Txn, h Hold) error {
 	if !same && h.Outgoing && h.Code == CodeFileSize {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeOversize, System: h.System, Record: h.Record, Field: h.Field, Code: h.Code})
 	}
-	return errors.Join(t.Tx.Set(holdKey(h.System, h.Record, h.Field), encodeHold(h)), AdjustAlertCount(t, &h, 1))
+	return errors.Join(holdRow(h.System, h.Record, h.Field).Put(t.Tx, h), adjustAlertCount(t, &h, 1))
 }
 
 // Close closes a hold, if there is one.
@@ -148,7 +137,7 @@ func Close(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) er
 	if err != nil || !ok {
 		return err
 	}
-	if err := AdjustAlertCount(t, &h, -1); err != nil {
+	if err := adjustAlertCount(t, &h, -1); err != nil {
 		return err
 	}
 	t.UsedBytes += txn.OpOverheadBytes
@@ -156,10 +145,10 @@ func Close(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) er
 	if !h.Quiet {
 		t.AddEffect(effect.Notice{Kind: effect.NoticeHoldClosed, System: system, Record: record, Field: field, Code: h.Code})
 	}
-	if _, err := dropResolution(t, system, record, field); err != nil {
+	if _, err := resolutionRow(system, record, field).Remove(t.Tx); err != nil {
 		return err
 	}
-	return t.Tx.Delete(holdKey(system, record, field))
+	return holdRow(system, record, field).Delete(t.Tx)
 }
 
 // CloseWithCode closes the hold of a whole record if it has the given code.
@@ -171,34 +160,18 @@ func CloseWithCode(t *txn.Txn, system string, record crdt.RecordID, code string)
 	return Close(t, system, record, "")
 }
 
-func encodeHold(h Hold) []byte {
-	w := pack.NewWriter(holdVersion)
-	w.String(h.System)
-	w.Record(h.Record)
-	w.String(string(h.Field))
-	w.String(string(h.Key))
-	w.String(h.Code)
-	w.String(h.Message)
-	w.Int(h.SinceMillis)
-	w.Bool(h.Outgoing)
-	w.Bool(h.Quiet)
-	w.OpID(h.Version)
-	w.String(h.Number)
-	return w.Bytes()
+func encodeHold(h Hold) *agentv1.Hold {
+	return &agentv1.Hold{
+		System: h.System, Record: h.Record[:], Field: string(h.Field), Key: string(h.Key), Number: h.Number, Code: h.Code,
+		Message: h.Message, SinceMillis: h.SinceMillis, Outgoing: h.Outgoing, Quiet: h.Quiet, Version: table.EncodeOpID(h.Version),
+	}
 }
 
-func Decode(b []byte) (Hold, error) {
-	r := pack.NewReader(b, holdVersion)
-	h := Hold{System: r.String(), Record: r.Record(), Field: crdt.Field(r.String())}
-	h.Key = connectors.Key(r.String())
-	h.Code, h.Message = r.String(), r.String()
-	h.SinceMillis = r.Int()
-	h.Outgoing, h.Quiet = r.Bool(), r.Bool()
-	h.Version = r.OpID()
-	if len(b) > 0 && b[0] > 1 {
-		h.Number = r.String()
+func decodeHold(d *table.Decoder, m *agentv1.Hold) Hold {
+	return Hold{
+		System: m.System, Record: d.ID(m.Record), Field: crdt.Field(m.Field), Key: connectors.Key(m.Key), Number: m.Number, Code: m.Code,
+		Message: m.Message, SinceMillis: m.SinceMillis, Outgoing: m.Outgoing, Quiet: m.Quiet, Version: d.OpID(m.Version),
 	}
-	return h, r.Close("hold")
 }
 
 // BrakeKindOf returns the brake that opened a hold. It reports false for other holds.

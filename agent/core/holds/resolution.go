@@ -3,13 +3,12 @@ package holds
 import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const TableResolution = 'y' // system, record, field -> Resolution
-
-const resolutionVersion = 1
+var resolutions = table.Convert(table.Resolutions, encodeResolution, decodeResolution)
 
 // Resolution is an operator's decision on a hold. It applies only to the code and version that the
 // hold had at that time.
@@ -26,12 +25,8 @@ func (w *Resolution) AppliesTo(h *Hold) bool { return w.Code == h.Code && w.Vers
 
 // ResolutionOf returns the resolution of a hold. ok is false if it has none.
 func ResolutionOf(tx store.Tx, h *Hold) (w Resolution, ok bool, err error) {
-	b, ok, err := tx.Get(ResolutionKey(h.System, h.Record, h.Field))
-	if err != nil || !ok {
-		return Resolution{}, false, err
-	}
-	w, err = DecodeResolution(b)
-	return w, err == nil && w.AppliesTo(h), err
+	w, ok, err = resolutionRow(h.System, h.Record, h.Field).Get(tx)
+	return w, ok && w.AppliesTo(h), err
 }
 
 // IsSkipped reports whether an operator discarded the held change.
@@ -40,32 +35,43 @@ func IsSkipped(tx store.Tx, h *Hold) (bool, error) {
 	return ok && w.Skip, err
 }
 
-func ResolutionKey(system string, record crdt.RecordID, field crdt.Field) []byte {
-	return pack.Key(TableResolution, system, string(record[:]), string(field))
-}
-
-func EncodeResolution(v Resolution) []byte {
-	w := pack.NewWriter(resolutionVersion)
-	w.Bool(v.Skip)
-	w.Int(v.AtMillis)
-	w.String(v.By)
-	w.String(v.Reason)
-	w.String(v.Code)
-	w.OpID(v.Version)
-	return w.Bytes()
-}
-
-func DecodeResolution(b []byte) (Resolution, error) {
-	r := pack.NewReader(b, resolutionVersion)
-	w := Resolution{Skip: r.Bool(), AtMillis: r.Int(), By: r.String(), Reason: r.String(), Code: r.String(), Version: r.OpID()}
-	return w, r.Close("word on a hold")
-}
-
-// dropResolution deletes the resolution of a hold, and reports whether there was one.
-func dropResolution(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field) (bool, error) {
-	key := ResolutionKey(system, record, field)
-	if _, ok, err := t.Tx.Get(key); err != nil || !ok {
-		return false, err
+// Resolve stores the resolution for a field of a record, whose hold need not be open yet.
+func Resolve(t *txn.Txn, system string, record crdt.RecordID, field crdt.Field, r Resolution) error {
+	h, held, err := Get(t.Tx, system, record, field)
+	if err != nil {
+		return err
 	}
-	return true, t.Tx.Delete(key)
+	if !held {
+		return resolutionRow(system, record, field).Put(t.Tx, r)
+	}
+	if err := adjustAlertCount(t, &h, -1); err != nil {
+		return err
+	}
+	if err := resolutionRow(system, record, field).Put(t.Tx, r); err != nil {
+		return err
+	}
+	return adjustAlertCount(t, &h, 1)
+}
+
+// SkippedFields returns the fields of a record that have a resolution with Skip, in order.
+func SkippedFields(tx store.Tx, system string, record crdt.RecordID) (fields []crdt.Field, err error) {
+	err = resolutions.Range(system, table.ID(record)).Scan(tx, func(key table.Key, r Resolution) error {
+		if r.Skip {
+			fields = append(fields, crdt.Field(key.Text(2)))
+		}
+		return nil
+	})
+	return fields, err
+}
+
+func resolutionRow(system string, record crdt.RecordID, field crdt.Field) table.Row[Resolution] {
+	return resolutions.At(system, table.ID(record), string(field))
+}
+
+func encodeResolution(r Resolution) *agentv1.Resolution {
+	return &agentv1.Resolution{Skip: r.Skip, AtMillis: r.AtMillis, By: r.By, Reason: r.Reason, Code: r.Code, Version: table.EncodeOpID(r.Version)}
+}
+
+func decodeResolution(d *table.Decoder, m *agentv1.Resolution) Resolution {
+	return Resolution{Skip: m.Skip, AtMillis: m.AtMillis, By: m.By, Reason: m.Reason, Code: m.Code, Version: d.OpID(m.Version)}
 }

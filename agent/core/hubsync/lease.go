@@ -126,7 +126,7 @@ func dropRefusedLease(t *txn.Txn, e outbox.Entry, reason string) error {
 type AnnouncedPause struct {
 	Author crdt.Author
 	System string
-	pauses.Pause
+	*pauses.Pause
 }
 
 // AnnouncedPauses returns the unexpired pauses in the feed of a pact.
@@ -144,7 +144,7 @@ func AnnouncedPauses(tx store.Tx, p *pact.Pact, nowMillis int64) (out []Announce
 			until, _ := pause.Get("until")
 			notice, _ := pause.Get("notice")
 			if notice.AsText() != "" && (until.AsInt() == 0 || until.AsInt() > nowMillis) {
-				out = append(out, AnnouncedPause{op.Author, system, pauses.Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
+				out = append(out, AnnouncedPause{op.Author, system, &pauses.Pause{SinceMillis: since.AsInt(), UntilMillis: until.AsInt(), Notice: notice.AsText()}})
 			}
 		}
 	}

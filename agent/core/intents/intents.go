@@ -2,9 +2,7 @@ package intents
 
 import (
 	"errors"
-	"fmt"
 	"slices"
-	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/model"
@@ -12,21 +10,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/journal"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const (
-	TableIntent   = 'i' // system, record -> intent
-	tableIntentID = 'j' // intent id -> system, record
-)
-
-// Version 2 added the collection and the entry's digest and version. Version 3 added the name and
-// size of an attachment.
-const intentVersion = 3
 
 // intentState is the progress of a write.
 type intentState uint64
@@ -80,25 +70,16 @@ type Field struct {
 func (in *Intent) AwaitsDriver() bool { return in.State == StateInFlight || in.State == StateLookingUp }
 
 func Load(t *txn.Txn, system string, record crdt.RecordID) (*Intent, error) {
-	b, ok, err := t.Tx.Get(pack.Key(TableIntent, system, string(record[:])))
-	if err != nil || !ok {
-		return nil, err
-	}
-	return Decode(b)
+	return openIntents.At(system, table.ID(record)).Load(t.Tx)
 }
 
 func LoadByID(t *txn.Txn, id model.IntentID) (system string, in *Intent, err error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableIntentID, pack.Ordered(uint64(id))))
+	ref, ok, err := table.IntentIDs.At(table.Number(uint64(id))).Get(t.Tx)
 	if err != nil || !ok {
 		return "", nil, err
 	}
-	r := pack.NewReader(b, intentVersion)
-	system, record := r.String(), r.Record()
-	if err := r.Close("intent index"); err != nil {
-		return "", nil, err
-	}
-	in, err = Load(t, system, record)
-	return system, in, err
+	in, err = openIntents.At(ref.System, string(ref.Record)).Load(t.Tx)
+	return ref.System, in, err
 }
 
 // StartWrite stores a new intent and adds its Write effect.
@@ -124,24 +105,22 @@ func StartUnguardedWrite(t *txn.Txn, system string, in *Intent, w connectors.Wri
 func Add(t *txn.Txn, system string, in *Intent) error {
 	t.Self.NextIntent++
 	in.ID, in.State, in.CalledMillis, in.Attempts = t.Self.NextIntent, StateInFlight, t.Now, t.Attempts
-	idx := pack.NewWriter(intentVersion)
-	idx.String(system)
-	idx.Record(in.Record)
 	return errors.Join(
 		t.SaveIdentity(),
-		t.Tx.Set(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID))), idx.Bytes()),
+		table.IntentIDs.At(table.Number(uint64(in.ID))).Put(t.Tx, &agentv1.IntentRef{System: system, Record: in.Record[:]}),
 		Save(t, system, in))
 }
 
 func Save(t *txn.Txn, system string, in *Intent) error {
-	return t.Tx.Set(pack.Key(TableIntent, system, string(in.Record[:])), Encode(in))
+	return openIntents.At(system, table.ID(in.Record)).Put(t.Tx, in)
 }
 
 // Delete removes an intent from the store.
 func Delete(t *txn.Txn, system string, in *Intent) error {
-	return errors.Join(
-		t.Tx.Delete(pack.Key(TableIntent, system, string(in.Record[:]))),
-		t.Tx.Delete(pack.Key(tableIntentID, pack.Ordered(uint64(in.ID)))))
+	if err := openIntents.At(system, table.ID(in.Record)).Delete(t.Tx); err != nil {
+		return err
+	}
+	return table.IntentIDs.At(table.Number(uint64(in.ID))).Delete(t.Tx)
 }
 
 // MarkInDoubt records that a write has an ambiguous result.
@@ -163,104 +142,7 @@ func ClampTime(t *txn.Txn, system string, in *Intent) error {
 }
 
 // List returns all intents of a system, ordered by record.
-func List(t *txn.Txn, system string) ([]*Intent, error) {
-	return Scan(t.Tx, pack.Key(TableIntent, system))
-}
-
-func Scan(tx store.Tx, prefix []byte) ([]*Intent, error) {
-	var out []*Intent
-	err := tx.Scan(prefix, nil, func(_, b []byte) error {
-		in, err := Decode(b)
-		out = append(out, in)
-		return err
-	})
-	return out, err
-}
-
-func Encode(in *Intent) []byte {
-	w := pack.NewWriter(intentVersion)
-	w.Uint(uint64(in.ID))
-	w.Uint(uint64(in.Kind))
-	w.Uint(uint64(in.State))
-	w.Record(in.Record)
-	w.Record(in.Child)
-	w.String(string(in.Key))
-	w.String(in.Revision)
-	w.String(in.Mark)
-	w.Int(in.CalledMillis)
-	w.Int(in.SinceMillis)
-	w.Uint(in.Attempts)
-	w.String(string(in.Receipt.Key))
-	w.String(in.Receipt.Revision)
-	w.String(in.Receipt.Entry)
-	w.Bool(in.MayExist)
-	w.String(in.Entry.Body)
-	names := SortedFields(in.Fields)
-	w.Uint(uint64(len(names)))
-	for _, name := range names {
-		f := in.Fields[name]
-		w.String(string(name))
-		w.Values(f.Before)
-		w.Values(f.Writes)
-		w.OpID(f.Version.ID)
-		w.Uint(uint64(f.Version.Stamp))
-		w.Position(f.Version.Origin)
-	}
-	w.String(string(in.Collection))
-	w.String(in.Entry.Key)
-	w.Int(model.Millis(in.Entry.At))
-	w.Bool(in.Entry.Internal)
-	w.Int(in.Entry.Seconds)
-	w.String(in.ContentDigest)
-	w.OpID(in.EntryVersion)
-	w.String(in.Entry.Name)
-	w.Int(in.Entry.Bytes)
-	return w.Bytes()
-}
-
-func Decode(b []byte) (*Intent, error) {
-	r := pack.NewReader(b, intentVersion)
-	in := &Intent{
-		ID:     model.IntentID(r.Uint()),
-		Kind:   connectors.WriteKind(r.Uint()),
-		State:  intentState(r.Uint()),
-		Record: r.Record(),
-		Child:  r.Record(),
-		Key:    connectors.Key(r.String()),
-	}
-	in.Revision, in.Mark = r.String(), r.String()
-	in.CalledMillis, in.SinceMillis = r.Int(), r.Int()
-	in.Attempts = r.Uint()
-	in.Receipt.Key = connectors.Key(r.String())
-	in.Receipt.Revision, in.Receipt.Entry = r.String(), r.String()
-	in.MayExist = r.Bool()
-	in.Entry.Body = r.String()
-	in.Fields = map[crdt.Field]Field{}
-	for range r.Count() {
-		name := crdt.Field(r.String())
-		f := Field{Before: r.Values(), Writes: r.Values()}
-		f.Version.ID = r.OpID()
-		f.Version.Stamp = crdt.Stamp(r.Uint())
-		f.Version.Origin = r.Position()
-		in.Fields[name] = f
-	}
-	if len(b) > 0 && b[0] > 1 { // added in version 2
-		in.Collection, in.Entry.Key = connectors.Collection(r.String()), r.String()
-		if at := r.Int(); at != 0 {
-			in.Entry.At = time.UnixMilli(at).UTC()
-		}
-		in.Entry.Internal, in.Entry.Seconds = r.Bool(), r.Int()
-		in.ContentDigest, in.EntryVersion = r.String(), r.OpID()
-	}
-	if len(b) > 0 && b[0] > 2 {
-		in.Entry.Name, in.Entry.Bytes = r.String(), r.Int()
-	}
-	err := r.Close("intent")
-	if err == nil && (in.State < StateInFlight || in.State > StateLookingUp) {
-		err = fmt.Errorf("intent: %w: state %d", pack.ErrCorrupt, in.State)
-	}
-	return in, err
-}
+func List(tx store.Tx, system string) ([]*Intent, error) { return openIntents.Range(system).List(tx) }
 
 // Updates reports whether in, which may be nil, is an update of f.
 func (in *Intent) Updates(f crdt.Field) bool {
@@ -295,7 +177,7 @@ func CanStartCreate(t *txn.Txn, system string) (bool, error) {
 	if t.Config.Systems[system].Capabilities.Correlation {
 		return true, nil
 	}
-	open, err := List(t, system)
+	open, err := List(t.Tx, system)
 	return !slices.ContainsFunc(open, func(in *Intent) bool { return in.Kind == connectors.WriteCreate && in.AwaitsDriver() }), err
 }
 
@@ -343,8 +225,7 @@ func SortedFields(m map[crdt.Field]Field) []crdt.Field {
 
 // WriteOpen reports whether a write to a record is planned, in progress or not yet verified.
 func WriteOpen(tx store.Tx, system string, record crdt.RecordID) (bool, error) {
-	_, open, err := tx.Get(pack.Key(TableIntent, system, string(record[:])))
-	return open, err
+	return openIntents.At(system, table.ID(record)).Exists(tx)
 }
 
 // WriteInFlight reports whether a write to a local record is in flight.

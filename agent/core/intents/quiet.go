@@ -3,9 +3,10 @@ package intents
 import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // Writes that only copy a record's existing content are quiet: they ask the system not to notify
@@ -14,42 +15,21 @@ import (
 // crdt.BackfillField, and everything up to the stamp of that mark counts as backfill. So does
 // everything from before a system was first connected.
 
-const tableBackfill = '%' // system -> backfillTimes
-
-const backfillTimesVersion = 1
-
-// backfillTimes holds two times of one system, on the agent's clock.
-type backfillTimes struct {
-	// connectedMillis is when the agent first ran with the system, or 0 if that is unknown.
-	connectedMillis int64
-	// BeforeMillis is the time before which a record's last change makes it part of a backfill.
-	BeforeMillis int64
+// LoadBackfillTimes returns the times before which a system's content counts as backfill.
+func LoadBackfillTimes(t *txn.Txn, system string) (*agentv1.BackfillTimes, error) {
+	return table.BackfillTimes.At(system).Load(t.Tx)
 }
 
-func LoadBackfillTimes(t *txn.Txn, system string) (times backfillTimes, ok bool, err error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableBackfill, system))
-	if err != nil {
-		return times, false, err
-	}
-	if !ok {
-		return times, false, nil
-	}
-	r := pack.NewReader(b, backfillTimesVersion)
-	times = backfillTimes{connectedMillis: r.Int(), BeforeMillis: r.Int()}
-	return times, true, r.Close("backfill times")
-}
-
-func PutBackfillTimes(t *txn.Txn, system string, times backfillTimes) error {
-	w := pack.NewWriter(backfillTimesVersion)
-	w.Int(times.connectedMillis)
-	w.Int(times.BeforeMillis)
-	return t.Tx.Set(pack.Key(tableBackfill, system), w.Bytes())
+// PutBackfillTimes stores the backfill times of a system.
+func PutBackfillTimes(t *txn.Txn, system string, times *agentv1.BackfillTimes) error {
+	return table.BackfillTimes.At(system).Put(t.Tx, times)
 }
 
 // NoteConnected starts the first load of a system, unless it is known. A store that
 // replaces a lost one has no first load: the changes that it missed were live edits.
 func NoteConnected(t *txn.Txn, system string, replacesLostStore bool) error {
-	times, known, err := LoadBackfillTimes(t, system)
+	row := table.BackfillTimes.At(system)
+	times, known, err := row.Get(t.Tx)
 	if err != nil {
 		return err
 	}
@@ -57,9 +37,9 @@ func NoteConnected(t *txn.Txn, system string, replacesLostStore bool) error {
 		return nil
 	}
 	if !replacesLostStore {
-		times = backfillTimes{connectedMillis: t.Now, BeforeMillis: t.Now}
+		times.ConnectedMillis, times.BeforeMillis = t.Now, t.Now
 	}
-	return PutBackfillTimes(t, system, times)
+	return row.Put(t.Tx, times)
 }
 
 // isQuietWrite reports whether a write contains only backfilled content.
@@ -73,11 +53,11 @@ func isQuietWrite(t *txn.Txn, system string, in *Intent) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	times, _, err := LoadBackfillTimes(t, system)
+	times, err := LoadBackfillTimes(t, system)
 	if err != nil {
 		return false, err
 	}
-	pastMillis := max(mark.Op.Stamp.Millis(), times.connectedMillis-t.Self.AheadMillis-1)
+	pastMillis := max(mark.Op.Stamp.Millis(), times.ConnectedMillis-t.Self.AheadMillis-1)
 	switch in.Kind {
 	case connectors.WriteCreate:
 		return life.Op.Stamp.Millis() <= pastMillis, nil

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -14,28 +14,23 @@ import (
 // suspended link, because only they distinguish an edit from an outdated value and give the edit's
 // base.
 
-const tableSuspendedIntent = 'I' // system, record -> intent
-
-func SuspendedKey(system string, id crdt.RecordID) []byte {
-	return pack.Key(tableSuspendedIntent, system, string(id[:]))
+// DropSuspended deletes the suspended intent of a record, if there is one.
+func DropSuspended(t *txn.Txn, system string, id crdt.RecordID) error {
+	return suspendedIntents.At(system, table.ID(id)).Delete(t.Tx)
 }
 
 func Suspend(t *txn.Txn, system string, in *Intent) error {
-	return errors.Join(t.Tx.Set(SuspendedKey(system, in.Record), Encode(in)), Delete(t, system, in))
+	return errors.Join(suspendedIntents.At(system, table.ID(in.Record)).Put(t.Tx, in), Delete(t, system, in))
 }
 
 func Resume(t *txn.Txn, system string, sh *shadow.Record) error {
-	row := SuspendedKey(system, sh.ID)
-	b, ok, err := t.Tx.Get(row)
+	row := suspendedIntents.At(system, table.ID(sh.ID))
+	in, ok, err := row.Get(t.Tx)
 	if err != nil || !ok {
-		return err
-	}
-	in, err := Decode(b)
-	if err != nil {
 		return err
 	}
 	if in.Key != sh.Key { // revisions of different records are not comparable
 		in.Key, in.Revision, in.Receipt = sh.Key, "", connectors.Receipt{}
 	}
-	return errors.Join(t.Tx.Delete(row), Save(t, system, in))
+	return errors.Join(row.Delete(t.Tx), Save(t, system, in))
 }

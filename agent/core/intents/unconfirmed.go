@@ -6,7 +6,7 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -17,8 +17,6 @@ import (
 //   - A write that is not idempotent is retried only after System.AmbiguousWait.
 //   - An ambiguous write whose effect was not seen is kept as an unconfirmed write, so that the
 //     effect is recognized as the agent's own when it appears.
-
-const TableUnconfirmed = '~' // system, record, intent id -> intent
 
 // UnconfirmedRetention is how long after System.AmbiguousWait an unconfirmed write is kept.
 const UnconfirmedRetention = 24 * time.Hour
@@ -36,7 +34,7 @@ type WaitingWrite struct {
 // WaitingWrites returns the ambiguous writes of a system that wait for their retry, in the
 // order of their records.
 func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrite, error) {
-	open, err := Scan(tx, pack.Key(TableIntent, system))
+	open, err := List(tx, system)
 	if err != nil {
 		return nil, err
 	}
@@ -50,18 +48,28 @@ func WaitingWrites(tx store.Tx, cfg *model.Config, system string) ([]WaitingWrit
 	return out, nil
 }
 
-func UnconfirmedKey(system string, in *Intent) []byte {
-	return pack.Key(TableUnconfirmed, system, string(in.Record[:]), pack.Ordered(uint64(in.ID)))
+func unconfirmedRow(system string, in *Intent) table.Row[*Intent] {
+	return unconfirmedIntents.At(system, table.ID(in.Record), table.Number(uint64(in.ID)))
+}
+
+// AllUnconfirmed returns the unconfirmed writes of a system, ordered by record.
+func AllUnconfirmed(t *txn.Txn, system string) ([]*Intent, error) {
+	return unconfirmedIntents.Range(system).List(t.Tx)
+}
+
+// DeleteUnconfirmed deletes an unconfirmed write.
+func DeleteUnconfirmed(t *txn.Txn, system string, in *Intent) error {
+	return unconfirmedRow(system, in).Delete(t.Tx)
 }
 
 // UnconfirmedWrites returns the unconfirmed writes of a record, oldest first.
 func UnconfirmedWrites(t *txn.Txn, system string, record crdt.RecordID) ([]*Intent, error) {
-	return Scan(t.Tx, pack.Key(TableUnconfirmed, system, string(record[:])))
+	return unconfirmedIntents.Range(system, table.ID(record)).List(t.Tx)
 }
 
 // SaveUnconfirmed stores an unconfirmed write.
 func SaveUnconfirmed(t *txn.Txn, system string, in *Intent) error {
-	return t.Tx.Set(UnconfirmedKey(system, in), Encode(in))
+	return unconfirmedRow(system, in).Put(t.Tx, in)
 }
 
 // Abandon closes an intent whose effect is not visible. An ambiguous one becomes an

@@ -8,17 +8,12 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const (
-	tableJob      = 'b' // system -> Job
-	tableJobQueue = 'B' // system, local key -> jobItem
-)
-
-// Version 2 added rebinds, 3 pending rebinds and failed reads, and 4 the count of writes.
-const jobVersion = 4
+var jobTable = table.Convert(table.Jobs, encodeJob, decodeJob)
 
 // Job rereads many records of one system, at a lower priority than live edits. A system has one job
 // at a time. The last one is kept for status queries.
@@ -84,114 +79,42 @@ func (j *Job) addActiveTime(nowMillis int64) {
 }
 
 // Get returns the newest job of a system. ok is false if it never had one.
-func Get(tx store.Tx, system string) (j Job, ok bool, err error) {
-	b, ok, err := tx.Get(pack.Key(tableJob, system))
-	if err != nil || !ok {
-		return Job{}, false, err
+func Get(tx store.Tx, system string) (j Job, ok bool, err error) { return jobTable.At(system).Get(tx) }
+
+func saveJob(t *txn.Txn, system string, j *Job) error { return jobTable.At(system).Put(t.Tx, *j) }
+
+func encodeJob(j Job) *agentv1.Job {
+	c, w := j.Count, j.Writes
+	return &agentv1.Job{
+		Kind: uint32(j.Kind), State: uint32(j.State), DryRun: j.DryRun, SinceMillis: j.SinceMillis, Filter: j.Filter, Rate: j.Rate, By: j.By,
+		StartedMillis: j.StartedMillis, ActiveMillis: j.ActiveMillis, RunMillis: j.RunMillis, EndedMillis: j.EndedMillis,
+		TotalFinal: j.TotalFinal, Total: j.Total, WaitReason: j.WaitReason, WaitUntilMillis: j.WaitUntilMillis,
+		RebindPending: j.RebindPending, Cursor: j.cursor, Listing: j.listing, ListingDone: j.listingDone,
+		Counts: &agentv1.JobCounts{
+			Entered: c.Entered, Connected: c.Connected, Changed: c.Changed, Held: c.Held, Unchanged: c.Unchanged, Left: c.Left, Failed: c.Failed,
+		},
+		Writes: &agentv1.WriteCounts{Records: w.Records, Comments: w.Comments, Worklogs: w.Worklogs, Attachments: w.Attachments},
 	}
-	j, err = decodeJob(b)
-	return j, err == nil, err
 }
 
-func saveJob(t *txn.Txn, system string, j *Job) error {
-	return t.Tx.Set(pack.Key(tableJob, system), encodeJob(j))
+func decodeJob(_ *table.Decoder, m *agentv1.Job) Job {
+	c, w := m.Counts, m.Writes
+	return Job{
+		Kind: model.JobKind(m.Kind), State: model.JobState(m.State), DryRun: m.DryRun, SinceMillis: m.SinceMillis, Filter: m.Filter, Rate: m.Rate, By: m.By,
+		StartedMillis: m.StartedMillis, ActiveMillis: m.ActiveMillis, RunMillis: m.RunMillis, EndedMillis: m.EndedMillis,
+		TotalFinal: m.TotalFinal, Total: m.Total, WaitReason: m.WaitReason, WaitUntilMillis: m.WaitUntilMillis,
+		RebindPending: m.RebindPending, cursor: m.Cursor, listing: m.Listing, listingDone: m.ListingDone,
+		Count: pipeline.Counts{
+			Entered: c.GetEntered(), Connected: c.GetConnected(), Changed: c.GetChanged(), Held: c.GetHeld(),
+			Unchanged: c.GetUnchanged(), Left: c.GetLeft(), Failed: c.GetFailed(),
+		},
+		Writes: model.WriteCount{Records: w.GetRecords(), Comments: w.GetComments(), Worklogs: w.GetWorklogs(), Attachments: w.GetAttachments()},
+	}
 }
 
-func encodeJob(j *Job) []byte {
-	w := pack.NewWriter(jobVersion)
-	w.Uint(uint64(j.Kind))
-	w.Uint(uint64(j.State))
-	w.Bool(j.DryRun)
-	w.Int(j.SinceMillis)
-	w.String(j.Filter)
-	w.Uint(j.Rate)
-	w.String(j.By)
-	for _, n := range []int64{j.StartedMillis, j.ActiveMillis, j.RunMillis, j.EndedMillis} {
-		w.Int(n)
-	}
-	w.Bool(j.TotalFinal)
-	c := &j.Count
-	for _, n := range []uint64{j.Total, c.Entered, c.Connected, c.Changed, c.Held, c.Unchanged, c.Left, c.Failed} {
-		w.Uint(n)
-	}
-	w.String(j.WaitReason)
-	w.Int(j.WaitUntilMillis)
-	w.String(string(j.cursor))
-	w.Bool(j.listing)
-	w.Bool(j.listingDone)
-	w.Bool(j.RebindPending)
-	for _, n := range []uint64{j.Writes.Records, j.Writes.Comments, j.Writes.Worklogs, j.Writes.Attachments} {
-		w.Uint(n)
-	}
-	return w.Bytes()
-}
-
-func decodeJob(b []byte) (Job, error) {
-	r := pack.NewReader(b, jobVersion)
-	j := Job{
-		Kind: model.JobKind(r.Uint() & 0xff), State: model.JobState(r.Uint() & 0xff), DryRun: r.Bool(), SinceMillis: r.Int(),
-		Filter: r.String(), Rate: r.Uint(), By: r.String(),
-		StartedMillis: r.Int(), ActiveMillis: r.Int(), RunMillis: r.Int(), EndedMillis: r.Int(), TotalFinal: r.Bool(),
-	}
-	c := &j.Count
-	for _, n := range []*uint64{&j.Total, &c.Entered, &c.Connected, &c.Changed, &c.Held, &c.Unchanged, &c.Left, &c.Failed} {
-		*n = r.Uint()
-	}
-	j.WaitReason, j.WaitUntilMillis = r.String(), r.Int()
-	j.cursor, j.listing = []byte(r.String()), r.Bool()
-	if len(b) > 0 && b[0] > 1 { // added in version 2
-		j.listingDone = r.Bool()
-	}
-	if len(b) > 0 && b[0] > 2 {
-		j.RebindPending = r.Bool()
-	}
-	if len(b) > 0 && b[0] > 3 {
-		j.Writes = model.WriteCount{Records: r.Uint(), Comments: r.Uint(), Worklogs: r.Uint(), Attachments: r.Uint()}
-	}
-	return j, r.Close("job")
-}
-
-// jobItem is a record that a job has yet to read.
-type jobItem struct {
-	issued bool // a Read is in flight or in the work queue
-	// jobOnly means that the job is the only reason for the Read.
-	jobOnly bool
-	dryRun  bool // the job is a dry run, so a jobOnly Read changes nothing
-	// failures counts the failed reads. The first was at failedMillis.
-	failures     uint64
-	failedMillis int64
-}
-
-func encodeJobItem(q jobItem) []byte {
-	w := pack.NewWriter(jobVersion)
-	w.Bool(q.issued)
-	w.Bool(q.jobOnly)
-	w.Bool(q.dryRun)
-	w.Uint(q.failures)
-	w.Int(q.failedMillis)
-	return w.Bytes()
-}
-
-func decodeJobItem(b []byte) (jobItem, error) {
-	r := pack.NewReader(b, jobVersion)
-	q := jobItem{issued: r.Bool(), jobOnly: r.Bool(), dryRun: r.Bool()}
-	if len(b) > 0 && b[0] > 2 {
-		q.failures, q.failedMillis = r.Uint(), r.Int()
-	}
-	return q, r.Close("queued record")
-}
-
-func jobItemKey(system string, key connectors.Key) []byte {
-	return pack.Key(tableJobQueue, system, string(key))
-}
-
-func loadJobItem(t *txn.Txn, system string, key connectors.Key) (q jobItem, ok bool, err error) {
-	b, ok, err := t.Tx.Get(jobItemKey(system, key))
-	if err != nil || !ok {
-		return q, false, err
-	}
-	q, err = decodeJobItem(b)
-	return q, err == nil, err
+// itemRow returns the row of a record that a job has yet to read.
+func itemRow(system string, key connectors.Key) table.Row[*agentv1.JobItem] {
+	return table.JobItems.At(system, string(key))
 }
 
 // RunningRefusal returns the refusal for starting a job in a system that has an open one.
@@ -249,14 +172,12 @@ func HandleRereadFeed(t *txn.Txn, e event.RereadFeed) error {
 // countJobItems counts a job's reads in flight. It stops at the first item whose read has not
 // started, and then reports waiting.
 func countJobItems(t *txn.Txn, system string) (inFlight uint64, waiting bool, err error) {
-	err = t.Tx.Scan(pack.Key(tableJobQueue, system), nil, func(_, b []byte) error {
-		q, err := decodeJobItem(b)
-		if err == nil && !q.issued {
-			waiting = true
+	err = table.JobItems.Range(system).Scan(t.Tx, func(_ table.Key, q *agentv1.JobItem) error {
+		if waiting = !q.Issued; waiting {
 			return store.ErrStop
 		}
 		inFlight++
-		return err
+		return nil
 	})
 	return inFlight, waiting, err
 }

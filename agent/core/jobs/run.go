@@ -2,6 +2,7 @@ package jobs
 
 import (
 	"errors"
+	"reflect"
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/effect"
@@ -12,9 +13,10 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // jobPageSize limits the items that one step adds to or removes from a job's queue.
@@ -42,11 +44,11 @@ func Advance(t *txn.Txn, system string) error {
 	default:
 		return nil
 	}
-	old := encodeJob(&j)
+	old := j
 	if err := errors.Join(fillJobQueue(t, system, &j), startJobReads(t, system, &j)); err != nil {
 		return err
 	}
-	if string(encodeJob(&j)) == string(old) {
+	if reflect.DeepEqual(j, old) {
 		return nil
 	}
 	return errors.Join(saveJob(t, system, &j), startPendingRebind(t, system, &j))
@@ -90,22 +92,20 @@ func ClearCanceled(t *txn.Txn, system string) error {
 
 // clearJobItems removes one page of items whose reads have not started.
 func clearJobItems(t *txn.Txn, system string) error {
-	var keys [][]byte
-	err := t.Tx.Scan(pack.Key(tableJobQueue, system), nil, func(key, b []byte) error {
-		q, err := decodeJobItem(b)
-		if err != nil || q.issued {
+	removed := 0
+	return table.JobItems.Range(system).Scan(t.Tx, func(key table.Key, q *agentv1.JobItem) error {
+		if q.Issued {
+			return nil
+		}
+		if err := t.Tx.Delete(key); err != nil {
 			return err
 		}
-		if keys = append(keys, key); len(keys) == jobPageSize {
+		if removed++; removed == jobPageSize {
 			t.AddEffect(effect.Wake{AtMillis: t.Now})
 			return store.ErrStop
 		}
 		return nil
 	})
-	for _, key := range keys {
-		err = errors.Join(err, t.Tx.Delete(key))
-	}
-	return err
 }
 
 // fillJobQueue requests or adds the next page of a job's records.
@@ -153,11 +153,11 @@ func fillJobQueue(t *txn.Txn, system string, j *Job) error {
 }
 
 func addJobItem(t *txn.Txn, system string, j *Job, key connectors.Key) error {
-	if _, exists, err := loadJobItem(t, system, key); err != nil || exists {
+	if _, exists, err := itemRow(system, key).Get(t.Tx); err != nil || exists {
 		return err
 	}
 	j.Total++
-	return t.Tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{}))
+	return itemRow(system, key).Put(t.Tx, nil)
 }
 
 // HandleListed handles a page of the listing of a job or sweep.
@@ -242,7 +242,7 @@ func startJobReads(t *txn.Txn, system string, j *Job) error {
 		if err != nil {
 			return err
 		}
-		if inFlight >= max(t.Config.Window(system, model.CallRead)/2, 1) || st.InFlight >= t.Config.Capacity(system) {
+		if inFlight >= max(t.Config.Window(system, model.CallRead)/2, 1) || int(st.InFlight) >= t.Config.Capacity(system) {
 			return nil // the next result advances the job
 		}
 		if inFlight == 0 && j.Count.Done() == 0 { // exclude any wait for the feed from the rate
@@ -262,23 +262,15 @@ func startJobReads(t *txn.Txn, system string, j *Job) error {
 func nextJobItem(t *txn.Txn, system string) (key connectors.Key, waiting bool, inFlight int, err error) {
 	var fewest uint64
 	seen := 0
-	err = t.Tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
-		q, err := decodeJobItem(row)
-		if err != nil {
-			return err
-		}
-		if q.issued {
+	err = table.JobItems.Range(system).Scan(t.Tx, func(k table.Key, q *agentv1.JobItem) error {
+		if q.Issued {
 			inFlight++
 			return nil
 		}
-		parts, err := pack.Parts(b, 2)
-		if err != nil {
-			return err
+		if !waiting || q.Failures < fewest {
+			key, waiting, fewest = connectors.Key(k.Text(1)), true, q.Failures
 		}
-		if !waiting || q.failures < fewest {
-			key, waiting, fewest = connectors.Key(parts[1]), true, q.failures
-		}
-		if seen++; q.failures == 0 || seen == maxFailingScanned {
+		if seen++; q.Failures == 0 || seen == maxFailingScanned {
 			return store.ErrStop
 		}
 		return nil
@@ -297,33 +289,33 @@ func startJobRead(t *txn.Txn, system string, j *Job, key connectors.Key) error {
 	if err != nil {
 		return err
 	}
-	q, _, err := loadJobItem(t, system, key)
+	q, _, err := itemRow(system, key).Get(t.Tx)
 	if err != nil {
 		return err
 	}
-	q.issued, q.dryRun = true, j.DryRun
+	q.Issued, q.DryRun = true, j.DryRun
 	if queued || busy {
 		err = queue.EnqueueNow(t, system, it)
 	} else {
-		q.jobOnly = true
+		q.JobOnly = true
 		t.AddEffect(effect.Read{System: system, Key: key, Priority: connectors.PriorityBackfill})
 		err = errors.Join(queue.AddInFlight(t, system, t.Config.Cost(system, model.CallRead)), queue.Put(t, system, it, nil, &queue.State{DueMillis: t.Now, Issued: true}))
 	}
-	return errors.Join(err, t.Tx.Set(jobItemKey(system, key), encodeJobItem(q)))
+	return errors.Join(err, itemRow(system, key).Put(t.Tx, q))
 }
 
 // FinishRead processes and counts a record that a job is waiting for. It reports whether the
 // caller has nothing left to do with the record.
 func FinishRead(t *txn.Txn, e *event.Observed) (handled bool, err error) {
-	q, ok, err := loadJobItem(t, e.System, e.Record.Key)
-	if err != nil || !ok || !q.issued {
+	q, ok, err := itemRow(e.System, e.Record.Key).Get(t.Tx)
+	if err != nil || !ok || !q.Issued {
 		return false, err
 	}
 	j, _, err := Get(t.Tx, e.System)
 	if err != nil {
 		return false, err
 	}
-	if err := t.Tx.Delete(jobItemKey(e.System, e.Record.Key)); err != nil {
+	if err := itemRow(e.System, e.Record.Key).Delete(t.Tx); err != nil {
 		return false, err
 	}
 	var f pipeline.IngestOutcome
@@ -331,11 +323,11 @@ func FinishRead(t *txn.Txn, e *event.Observed) (handled bool, err error) {
 	switch {
 	case err != nil:
 		return false, err
-	case excluded && q.jobOnly:
+	case excluded && q.JobOnly:
 		handled = true
-	case q.dryRun:
+	case q.DryRun:
 		f, err = ingestForJob(t.ForkDryRun(), e, j.Kind == model.JobBackfill && !excluded)
-		handled = q.jobOnly
+		handled = q.JobOnly
 	default:
 		f, err = ingestForJob(t, e, j.Kind == model.JobBackfill && j.Open() && !excluded)
 		handled = true
@@ -382,8 +374,8 @@ func isExcludedByJob(t *txn.Txn, e *event.Observed, j *Job) (bool, error) {
 // FailRead handles a failed read that a job is waiting for. It reports whether the failure
 // concerns only the job, so that the caller need not retry.
 func FailRead(t *txn.Txn, e *event.ReadFailed) (jobOnly bool, err error) {
-	q, ok, err := loadJobItem(t, e.System, e.Key)
-	if err != nil || !ok || !q.issued {
+	q, ok, err := itemRow(e.System, e.Key).Get(t.Tx)
+	if err != nil || !ok || !q.Issued {
 		return false, err
 	}
 	j, _, err := Get(t.Tx, e.System)
@@ -395,22 +387,22 @@ func FailRead(t *txn.Txn, e *event.ReadFailed) (jobOnly bool, err error) {
 		return false, err
 	}
 	class := e.Fault.Class
-	if q.failures == 0 || class == connectors.ClassThrottled {
-		q.failedMillis = t.Now
+	if q.Failures == 0 || class == connectors.ClassThrottled {
+		q.FailedMillis = t.Now
 	}
 	// If a record keeps failing while listings succeed, the fault is specific to that record.
-	permanent := e.Oversize || q.failures >= queue.MaxUnlinkedReads && st.ListedMillis > q.failedMillis+t.Config.MaxRetryDelay().Milliseconds()
+	permanent := e.Oversize || q.Failures >= queue.MaxUnlinkedReads && st.ListedMillis > q.FailedMillis+t.Config.MaxRetryDelay().Milliseconds()
 	if class == connectors.ClassNotFound || class == connectors.ClassDenied || permanent || !j.Open() {
 		if j.Open() {
 			j.Count.Failed++
 			j.addActiveTime(t.Now)
 		}
-		err = t.Tx.Delete(jobItemKey(e.System, e.Key))
-		jobOnly = q.jobOnly && (q.dryRun || !j.Open())
+		err = itemRow(e.System, e.Key).Delete(t.Tx)
+		jobOnly = q.JobOnly && (q.DryRun || !j.Open())
 	} else {
 		backOffJob(t, &j, &e.Fault)
-		err = t.Tx.Set(jobItemKey(e.System, e.Key), encodeJobItem(jobItem{failures: q.failures + 1, failedMillis: q.failedMillis}))
-		jobOnly = q.jobOnly
+		err = itemRow(e.System, e.Key).Put(t.Tx, &agentv1.JobItem{Failures: q.Failures + 1, FailedMillis: q.FailedMillis})
+		jobOnly = q.JobOnly
 	}
 	return jobOnly, errors.Join(err, saveJob(t, e.System, &j))
 }
@@ -418,12 +410,12 @@ func FailRead(t *txn.Txn, e *event.ReadFailed) (jobOnly bool, err error) {
 // ShareRead records that a job's read is now also needed for live work, so its result must be
 // synced.
 func ShareRead(t *txn.Txn, system string, key connectors.Key) error {
-	q, ok, err := loadJobItem(t, system, key)
-	if err != nil || !ok || !q.jobOnly {
+	q, ok, err := itemRow(system, key).Get(t.Tx)
+	if err != nil || !ok || !q.JobOnly {
 		return err
 	}
-	q.jobOnly = false
-	return t.Tx.Set(jobItemKey(system, key), encodeJobItem(q))
+	q.JobOnly = false
+	return itemRow(system, key).Put(t.Tx, q)
 }
 
 // RequeueReads requeues the reads that a job had in flight before a restart. Reads that only the
@@ -435,17 +427,10 @@ func RequeueReads(t *txn.Txn, system string) error {
 	}
 	jobOnly := map[connectors.Key]bool{}
 	var issued []connectors.Key
-	err = t.Tx.Scan(pack.Key(tableJobQueue, system), nil, func(b, row []byte) error {
-		q, err := decodeJobItem(row)
-		if err != nil || !q.issued {
-			return err
+	err = table.JobItems.Range(system).Scan(t.Tx, func(k table.Key, q *agentv1.JobItem) error {
+		if key := connectors.Key(k.Text(1)); q.Issued {
+			issued, jobOnly[key] = append(issued, key), q.JobOnly
 		}
-		parts, err := pack.Parts(b, 2)
-		if err != nil {
-			return err
-		}
-		key := connectors.Key(parts[1])
-		issued, jobOnly[key] = append(issued, key), q.jobOnly
 		return nil
 	})
 	if err != nil {
@@ -464,7 +449,7 @@ func RequeueReads(t *txn.Txn, system string) error {
 				return err
 			}
 		}
-		if err := t.Tx.Set(jobItemKey(system, key), encodeJobItem(jobItem{})); err != nil {
+		if err := itemRow(system, key).Put(t.Tx, nil); err != nil {
 			return err
 		}
 	}
@@ -482,7 +467,7 @@ func noteBackfillJob(t *txn.Txn, system string, j *Job) error {
 	if err != nil {
 		return err
 	}
-	times, _, err := intents.LoadBackfillTimes(t, system)
+	times, err := intents.LoadBackfillTimes(t, system)
 	if err != nil {
 		return err
 	}

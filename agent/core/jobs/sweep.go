@@ -10,86 +10,30 @@ import (
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const tableSweep = 'W' // system -> sweepState
-
-const sweepVersion = 1
 
 // sweepPaceMillis is the least time between two calls of a sweep.
 const sweepPaceMillis = 1000
 
-// tableVerified marks the linked records that the running sweep has already checked.
-const tableVerified = 'm' // system, key -> nothing
-
 // maxSweepSkips limits how many verified records one step passes over.
 const maxSweepSkips = 256
 
-// sweepState is the progress of a sweep, which finds what the change stream missed: a skipped
-// change or record, a deleted record, a restored backup. A sweep first scans the system and reads
-// the records whose revision is not known. It then reads the linked records that the scan did not
-// list.
-type sweepState struct {
-	DueMillis int64          // of the next record or page
-	After     connectors.Key // the last record that was queued or passed over
-	// Scanning is set in the first phase, and CheckingLinked in the second.
-	Scanning, CheckingLinked bool
-	// Pending holds the keys from the last page that still have to be read. Cursor is
-	// the next page, unless LastPage is set.
-	Pending  []connectors.Key
-	Cursor   connectors.Cursor
-	LastPage bool
-	// ScanMillis is when the first phase last made progress.
-	ScanMillis int64
-}
+// A sweep finds what the change stream missed: a skipped change or record, a deleted record, a
+// restored backup. agentv1.Sweep describes its two phases.
 
-func encodeSweep(state sweepState) []byte {
-	w := pack.NewWriter(sweepVersion)
-	w.Int(state.DueMillis)
-	w.String(string(state.After))
-	w.Int(state.ScanMillis)
-	w.Bool(state.Scanning)
-	w.Bool(state.CheckingLinked)
-	w.Bool(state.LastPage)
-	w.String(string(state.Cursor))
-	w.Uint(uint64(len(state.Pending)))
-	for _, key := range state.Pending {
-		w.String(string(key))
-	}
-	return w.Bytes()
-}
-
-func decodeSweep(b []byte) (sweepState, error) {
-	r := pack.NewReader(b, sweepVersion)
-	state := sweepState{DueMillis: r.Int(), After: connectors.Key(r.String())}
-	state.ScanMillis = r.Int()
-	state.Scanning, state.CheckingLinked, state.LastPage, state.Cursor = r.Bool(), r.Bool(), r.Bool(), connectors.Cursor(r.String())
-	for range r.Count() {
-		state.Pending = append(state.Pending, connectors.Key(r.String()))
-	}
-	return state, r.Close("sweep")
-}
-
-func loadSweep(t *txn.Txn, system string) (state sweepState, ok bool, err error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableSweep, system))
-	if ok {
-		state, err = decodeSweep(b)
-	}
-	return state, ok, err
-}
-
-func saveSweep(t *txn.Txn, system string, state sweepState) error {
+func saveSweep(t *txn.Txn, system string, state *agentv1.Sweep) error {
 	t.AddEffect(effect.Wake{AtMillis: state.DueMillis})
-	return t.Tx.Set(pack.Key(tableSweep, system), encodeSweep(state))
+	return table.Sweeps.At(system).Put(t.Tx, state)
 }
 
 // AdvanceSweep processes the next batch or page of a system's sweep, if it is due.
 func AdvanceSweep(t *txn.Txn, system string) error {
 	intervalMillis := model.OrDuration(t.Config.Systems[system].SweepInterval, model.DefaultSweepInterval).Milliseconds()
-	state, ok, err := loadSweep(t, system)
+	state, ok, err := table.Sweeps.At(system).Get(t.Tx)
 	switch {
 	case err != nil:
 		return err
@@ -103,7 +47,7 @@ func AdvanceSweep(t *txn.Txn, system string) error {
 		return nil
 	}
 	mayWait := t.Now-state.DueMillis < intervalMillis // one record may fail forever
-	if waits, err := readOutstanding(t, system, state.After); err != nil || waits && mayWait {
+	if waits, err := readOutstanding(t, system, connectors.Key(state.After)); err != nil || waits && mayWait {
 		return err
 	}
 	if !state.Scanning && !state.CheckingLinked {
@@ -111,13 +55,13 @@ func AdvanceSweep(t *txn.Txn, system string) error {
 	}
 	// A scan that keeps failing must not prevent the second phase.
 	if state.Scanning && (state.LastPage || t.Now-state.ScanMillis >= intervalMillis) && len(state.Pending) == 0 {
-		state = sweepState{CheckingLinked: true}
+		state = &agentv1.Sweep{CheckingLinked: true}
 	}
 	switch {
 	case state.CheckingLinked:
-		err = sweepLinked(t, system, &state, intervalMillis)
+		err = sweepLinked(t, system, state, intervalMillis)
 	case len(state.Pending) > 0:
-		err = sweepPending(t, system, &state)
+		err = sweepPending(t, system, state)
 	default: // a page that fails, or is lost with the process, is requested again
 		state.After, state.DueMillis = "", t.Now+t.Config.MaxRetryDelay().Milliseconds()
 		t.AddEffect(effect.List{System: system, Cursor: state.Cursor})
@@ -130,14 +74,14 @@ func AdvanceSweep(t *txn.Txn, system string) error {
 
 // StartSweep starts a sweep now, unless one is running.
 func StartSweep(t *txn.Txn, system string) error {
-	state, _, err := loadSweep(t, system)
+	state, _, err := table.Sweeps.At(system).Get(t.Tx)
 	if err != nil {
 		return err
 	}
 	if state.Scanning || state.CheckingLinked {
 		return nil
 	}
-	return saveSweep(t, system, sweepState{DueMillis: t.Now})
+	return saveSweep(t, system, &agentv1.Sweep{DueMillis: t.Now})
 }
 
 // sweepBatch returns how many records a sweep queues at a time: as many as one
@@ -147,10 +91,10 @@ func sweepBatch(t *txn.Txn, system string) int {
 }
 
 // sweepPending queues the next records from the scan.
-func sweepPending(t *txn.Txn, system string, state *sweepState) error {
+func sweepPending(t *txn.Txn, system string, state *agentv1.Sweep) error {
 	n := min(sweepBatch(t, system), len(state.Pending))
 	for _, key := range state.Pending[:n] {
-		if err := enqueueSweepRead(t, system, key); err != nil {
+		if err := enqueueSweepRead(t, system, connectors.Key(key)); err != nil {
 			return err
 		}
 	}
@@ -160,9 +104,9 @@ func sweepPending(t *txn.Txn, system string, state *sweepState) error {
 
 // sweepLinked queues the next linked records that the scan did not list, and ends
 // the sweep after the last one.
-func sweepLinked(t *txn.Txn, system string, state *sweepState, intervalMillis int64) error {
+func sweepLinked(t *txn.Txn, system string, state *agentv1.Sweep, intervalMillis int64) error {
 	var keys []connectors.Key
-	err := shadow.Keys(t.Tx, system, &state.After, func(key connectors.Key) error {
+	err := shadow.Keys(t.Tx, system, new(connectors.Key(state.After)), func(key connectors.Key) error {
 		if keys = append(keys, key); len(keys) == maxSweepSkips {
 			return store.ErrStop
 		}
@@ -174,27 +118,24 @@ func sweepLinked(t *txn.Txn, system string, state *sweepState, intervalMillis in
 	state.DueMillis = t.Now + sweepPaceMillis
 	room := sweepBatch(t, system)
 	for _, key := range keys {
-		state.After = key
-		mark := pack.Key(tableVerified, system, string(key))
-		_, verified, err := t.Tx.Get(mark)
+		state.After = string(key)
+		verified, err := table.SweptRecords.At(system, string(key)).Remove(t.Tx)
 		if err != nil {
 			return err
 		}
 		if verified {
-			err = t.Tx.Delete(mark)
-		} else {
-			room--
-			err = enqueueSweepRead(t, system, key)
+			continue
 		}
-		if err != nil {
+		if err := enqueueSweepRead(t, system, key); err != nil {
 			return err
 		}
-		if room == 0 {
+		if room--; room == 0 {
 			return nil
 		}
 	}
 	if len(keys) < maxSweepSkips {
-		*state = sweepState{DueMillis: t.Now + intervalMillis}
+		state.Reset()
+		state.DueMillis = t.Now + intervalMillis
 	}
 	return nil
 }
@@ -202,7 +143,7 @@ func sweepLinked(t *txn.Txn, system string, state *sweepState, intervalMillis in
 // handleSweepPage processes a page of the sweep's scan. If the system rejects the scan, the sweep
 // continues with the linked records.
 func handleSweepPage(t *txn.Txn, e event.JobListed) error {
-	state, _, err := loadSweep(t, e.System)
+	state, _, err := table.Sweeps.At(e.System).Get(t.Tx)
 	if err != nil {
 		return err
 	}
@@ -221,7 +162,7 @@ func handleSweepPage(t *txn.Txn, e event.JobListed) error {
 			return err
 		}
 		if !known {
-			state.Pending = append(state.Pending, ref.Key)
+			state.Pending = append(state.Pending, string(ref.Key))
 		}
 	}
 	state.DueMillis, state.ScanMillis, state.Cursor, state.LastPage = t.Now+sweepPaceMillis, t.Now, e.Next, !e.More
@@ -238,7 +179,7 @@ func markVerified(t *txn.Txn, system string, ref connectors.Item) (known bool, e
 	if !linked {
 		return false, nil
 	}
-	if err := t.Tx.Set(pack.Key(tableVerified, system, string(ref.Key)), []byte{sweepVersion}); err != nil {
+	if err := table.SweptRecords.At(system, string(ref.Key)).Put(t.Tx, nil); err != nil {
 		return false, err
 	}
 	return t.IsKnownRevision(system, ref)

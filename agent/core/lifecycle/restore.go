@@ -47,8 +47,7 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (bool, error) {
 	} else if held && ok && res.Skip {
 		return discardRestoredState(t, rc)
 	}
-	row := brakes.PassKey(rc.System, rc.Shadow.ID, "")
-	release, released, err := t.Tx.Get(row)
+	pass, released, err := brakes.PassOf(t, rc.System, rc.Shadow.ID, "")
 	if err != nil {
 		return false, err
 	}
@@ -64,7 +63,7 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (bool, error) {
 		if !more {
 			rc.Released, rc.Shadow.HistoryID = true, model.LastMark(rc.Rec.History)
 		} else if released { // keep the pass for the next batch
-			err = errors.Join(err, t.Tx.Set(row, release))
+			err = errors.Join(err, brakes.GrantPass(t, pass.Kind, &holds.Hold{System: rc.System, Record: rc.Shadow.ID, Version: pass.Version}))
 		}
 		return more, err
 	}
@@ -78,11 +77,7 @@ func DetectRestore(t *txn.Txn, rc *record.Context) (bool, error) {
 // hasRestorePass reports whether an operator released a restored record. A later edit may hide the
 // signs of the restore.
 func hasRestorePass(t *txn.Txn, rc *record.Context) (bool, error) {
-	b, ok, err := t.Tx.Get(brakes.PassKey(rc.System, rc.Shadow.ID, ""))
-	if err != nil || !ok {
-		return false, err
-	}
-	p, err := brakes.DecodePass(b)
+	p, _, err := brakes.PassOf(t, rc.System, rc.Shadow.ID, "")
 	return p.Kind == model.BrakeRestored, err
 }
 

@@ -1,7 +1,6 @@
 package links
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/event"
@@ -13,7 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -141,18 +139,19 @@ func OpenAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
 
 // closeAbsenceHolds closes the holds of a record that stops syncing with a system.
 func closeAbsenceHolds(t *txn.Txn, system string, id crdt.RecordID) error {
-	var fields []crdt.Field
-	err := t.Tx.Scan(pack.Key(holds.TableHold, system, string(id[:])), nil, func(_, b []byte) error {
-		h, err := holds.Decode(b)
-		if IsAbsence(h.Field) {
-			fields = append(fields, h.Field)
-		}
+	all, err := holds.OfRecord(t.Tx, system, id)
+	if err != nil {
 		return err
-	})
-	for _, f := range fields {
-		err = errors.Join(err, holds.Close(t, system, id, f))
 	}
-	return err
+	for _, h := range all {
+		if !IsAbsence(h.Field) {
+			continue
+		}
+		if err := holds.Close(t, system, id, h.Field); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func IsAbsence(f crdt.Field) bool {

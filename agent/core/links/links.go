@@ -12,8 +12,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/refs"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
@@ -110,7 +108,7 @@ func unlinkRecord(t *txn.Txn, system string, sh *shadow.Record) error {
 // cleanUpAfterUnlink drops the cached shadow, suspended intent and holds of a deleted link.
 func cleanUpAfterUnlink(t *txn.Txn, system string, sh *shadow.Record) error {
 	t.ForgetShadow(system, sh.ID)
-	err := t.Tx.Delete(intents.SuspendedKey(system, sh.ID))
+	err := intents.DropSuspended(t, system, sh.ID)
 	for f := range sh.Fields { // order is irrelevant: each hold has its own row
 		err = errors.Join(err, holds.Close(t, system, sh.ID, f))
 	}
@@ -138,7 +136,7 @@ func UnlinkKeepingEntries(t *txn.Txn, system string, sh *shadow.Record) error {
 // EmitUnlink emits a sealed link value that marks key as unlinked from the record, which prevents
 // linking them again automatically.
 func EmitUnlink(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
-	return errors.Join(MarkUnlinked(t, system, id, key), EmitLinkValue(t, system, id, value.List(value.Text(string(key)))),
+	return errors.Join(refs.MarkUnlinked(t, system, id, key), EmitLinkValue(t, system, id, value.List(value.Text(string(key)))),
 		StopSyncing(t, system, id), emitAbsence(t, system, id, value.Null()))
 }
 
@@ -155,7 +153,7 @@ func preserveUnlink(t *txn.Txn, system string, old value.Value) error {
 	if !unlinked {
 		return nil
 	}
-	if still, err := IsMarkedUnlinked(t, system, key); err != nil || !still {
+	if still, err := refs.IsMarkedUnlinked(t, system, key); err != nil || !still {
 		return err
 	}
 	if _, taken, err := t.RecordByKey(system, key); err != nil || taken {
@@ -167,25 +165,13 @@ func preserveUnlink(t *txn.Txn, system string, old value.Value) error {
 // ClearUnlink removes a local key's unlinked mark from the store and from its marker record.
 func ClearUnlink(t *txn.Txn, system string, key connectors.Key) error {
 	id := UnlinkMarkerID(t, system, key)
-	if err := t.Tx.Delete(refs.UnlinkedKey(system, key)); err != nil {
+	if err := refs.UnmarkUnlinked(t, system, key); err != nil {
 		return err
 	}
 	if _, kept, err := unlinkedKeyOf(t, t.PactOf(system), system, id); err != nil || !kept {
 		return err
 	}
 	return EmitLinkValue(t, system, id, value.Text(""))
-}
-
-func MarkUnlinked(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
-	w := pack.NewWriter(refs.UnlinkedVersion)
-	w.Record(id)
-	return t.Tx.Set(refs.UnlinkedKey(system, key), w.Bytes())
-}
-
-// IsMarkedUnlinked reports whether a local record was explicitly unlinked.
-func IsMarkedUnlinked(t *txn.Txn, system string, key connectors.Key) (bool, error) {
-	_, ok, err := t.Tx.Get(refs.UnlinkedKey(system, key))
-	return ok, err
 }
 
 // HasLiveLink reports whether a record is linked to a local record that is not known to be gone.
@@ -196,18 +182,6 @@ func HasLiveLink(t *txn.Txn, system string, id crdt.RecordID) (bool, error) {
 	}
 	gone, err := refs.IsLocalRecordGone(t, system, sh)
 	return !gone, err
-}
-
-// UnlinkedFrom returns the shared record from which an operator or a merge unlinked a local record.
-func UnlinkedFrom(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
-	b, ok, err := tx.Get(refs.UnlinkedKey(system, key))
-	if err != nil || !ok {
-		return id, false, err
-	}
-	r := pack.NewReader(b, refs.UnlinkedVersion)
-	id = r.Record()
-	err = r.Close("record told apart")
-	return id, err == nil, err
 }
 
 // unlinkedKeyOf returns the local key that a record's link register marks as unlinked.

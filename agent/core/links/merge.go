@@ -237,5 +237,5 @@ func restoreUnmergedLink(t *txn.Txn, p *pact.Pact, system string, id crdt.Record
 		return err
 	}
 	current.Matched = current.Matched || in
-	return errors.Join(t.Tx.Delete(refs.UnlinkedKey(system, key)), Emit(t, system, id, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	return errors.Join(refs.UnmarkUnlinked(t, system, key), Emit(t, system, id, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
 }

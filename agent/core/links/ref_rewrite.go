@@ -10,16 +10,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
-
-const tableRefRewrite = 'R' // pact, record -> refRewrite
-
-const refRewriteVersion = 1
 
 // Limits per step on the registers scanned and the references rewritten. Each reference costs the
 // write of a whole shadow.
@@ -35,22 +32,8 @@ type refRewrite struct {
 	From   string // key of the next register; "" at the start
 }
 
-func (scan refRewrite) key() []byte {
-	return pack.Key(tableRefRewrite, string(scan.Pact), string(scan.Record[:]))
-}
-
-func encodeRefRewrite(scan refRewrite) []byte {
-	w := pack.NewWriter(refRewriteVersion)
-	w.String(string(scan.Pact))
-	w.Record(scan.Record)
-	w.String(scan.From)
-	return w.Bytes()
-}
-
-func decodeRefRewrite(b []byte) (refRewrite, error) {
-	r := pack.NewReader(b, refRewriteVersion)
-	scan := refRewrite{Pact: crdt.Pact(r.String()), Record: r.Record(), From: r.String()}
-	return scan, r.Close("repointing")
+func (scan refRewrite) row() table.Row[*agentv1.RefRewrite] {
+	return table.RefRewrites.At(string(scan.Pact), table.ID(scan.Record))
 }
 
 // startRefRewrite schedules rewriting all references to a record whose local key may have changed.
@@ -61,17 +44,15 @@ func startRefRewrite(t *txn.Txn, p *pact.Pact, id crdt.RecordID) error {
 	}
 	t.AddEffect(effect.Wake{AtMillis: t.Now})
 	scan := refRewrite{Pact: p.Name, Record: id}
-	return t.Tx.Set(scan.key(), encodeRefRewrite(scan))
+	return scan.row().Put(t.Tx, &agentv1.RefRewrite{From: scan.From})
 }
 
 // AdvanceRefRewrite processes one batch of the first pending rewrite of an active pact.
 func AdvanceRefRewrite(t *txn.Txn) error {
 	var scan refRewrite
 	var p *pact.Pact
-	err := t.Tx.Scan(pack.Key(tableRefRewrite), nil, func(_, b []byte) (err error) {
-		if scan, err = decodeRefRewrite(b); err != nil {
-			return err
-		}
+	err := table.RefRewrites.Range().Scan(t.Tx, func(key table.Key, m *agentv1.RefRewrite) error {
+		scan = refRewrite{Pact: crdt.Pact(key.Text(0)), Record: key.ID(1), From: m.From}
 		if p = t.Config.Pacts[scan.Pact]; p != nil {
 			return store.ErrStop
 		}
@@ -86,9 +67,9 @@ func AdvanceRefRewrite(t *txn.Txn) error {
 		err = errors.Join(fields.ReplaceVersion(t, refs[i].Key, refs[i].ID(), shadow.Version{}), queue.EnqueueInAllSystems(t, refs[i].Key))
 	}
 	if scan.From = next; next == "" {
-		return errors.Join(err, t.Tx.Delete(scan.key()))
+		return errors.Join(err, scan.row().Delete(t.Tx))
 	}
-	return errors.Join(err, t.Tx.Set(scan.key(), encodeRefRewrite(scan)))
+	return errors.Join(err, scan.row().Put(t.Tx, &agentv1.RefRewrite{From: scan.From}))
 }
 
 // nextRefsTo returns the next references of a scan and the key at which it continues, or "" at its

@@ -49,12 +49,12 @@ func RestoreLink(t *txn.Txn, system string, at crdt.Key) error {
 		return err
 	}
 	if unlinked {
-		return MarkUnlinked(t, system, at.Record, key)
+		return refs.MarkUnlinked(t, system, at.Record, key)
 	}
 	if sh, err = Link(t, system, at.Record, key, 0); err != nil {
 		return err
 	}
-	return errors.Join(shadow.ReattachEntries(t.Tx, system, sh), t.Tx.Delete(refs.UnlinkedKey(system, key)), queue.EnqueueNow(t, system, queue.KeyItem(key)))
+	return errors.Join(shadow.ReattachEntries(t.Tx, system, sh), refs.UnmarkUnlinked(t, system, key), queue.EnqueueNow(t, system, queue.KeyItem(key)))
 }
 
 // vacateKey unlinks a local key from its record if that link is older than r, and reports whether

@@ -2,14 +2,13 @@ package links
 
 import (
 	"errors"
-	"fmt"
 
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/queue"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
@@ -18,13 +17,6 @@ import (
 // survivor's collections then contain the entries of both: entries that the merge carried over are
 // not exported again, and new entries of the merged record are written to the survivor. This
 // differs from a event.MergeCommand, which merges two shared records.
-
-const (
-	tableSurvivor = '>' // system, merged record -> survivor
-	tableMergedIn = '<' // system, survivor, merged record -> nothing
-)
-
-const survivorVersion = 1
 
 // recordMerge notes that a record was merged into the one with the local key into. It
 // returns the survivor, or zero if that is not synced.
@@ -70,11 +62,10 @@ func putMerge(t *txn.Txn, system string, merged, survivor crdt.RecordID) error {
 	if err := forgetMerge(t, system, merged); err != nil {
 		return err
 	}
-	w := pack.NewWriter(survivorVersion)
-	w.Record(survivor)
-	return errors.Join(
-		t.Tx.Set(pack.Key(tableSurvivor, system, string(merged[:])), w.Bytes()),
-		t.Tx.Set(pack.Key(tableMergedIn, system, string(survivor[:]), string(merged[:])), []byte{survivorVersion}))
+	if err := table.Survivors.At(system, table.ID(merged)).Put(t.Tx, survivor); err != nil {
+		return err
+	}
+	return table.MergedRecords.At(system, table.ID(survivor), table.ID(merged)).Put(t.Tx, nil)
 }
 
 // restoreMerge gives a rebuilt store the merge that its own absence register reports. It
@@ -97,22 +88,17 @@ func forgetMerge(t *txn.Txn, system string, id crdt.RecordID) error {
 		return nil
 	}
 	return errors.Join(
-		t.Tx.Delete(pack.Key(tableSurvivor, system, string(id[:]))),
-		t.Tx.Delete(pack.Key(tableMergedIn, system, string(survivor[:]), string(id[:]))))
+		table.Survivors.At(system, table.ID(id)).Delete(t.Tx),
+		table.MergedRecords.At(system, table.ID(survivor), table.ID(id)).Delete(t.Tx))
 }
 
 // SurvivorOf returns the record that id was merged into, or id itself.
 func SurvivorOf(t *txn.Txn, system string, id crdt.RecordID) (crdt.RecordID, error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableSurvivor, system, string(id[:])))
-	if err != nil {
+	survivor, ok, err := table.Survivors.At(system, table.ID(id)).Get(t.Tx)
+	if !ok {
 		return id, err
 	}
-	if !ok {
-		return id, nil
-	}
-	r := pack.NewReader(b, survivorVersion)
-	survivor := r.Record()
-	return survivor, r.Close("survivor")
+	return survivor, nil
 }
 
 // CurrentKey returns the local key under which a record's entries are found now.
@@ -129,19 +115,8 @@ func CurrentKey(t *txn.Txn, system string, sh *shadow.Record) (connectors.Key, e
 }
 
 // MergedInto returns the records that were merged into a survivor.
-func MergedInto(t *txn.Txn, system string, survivor crdt.RecordID) (ids []crdt.RecordID, err error) {
-	err = t.Tx.Scan(pack.Key(tableMergedIn, system, string(survivor[:])), nil, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
-			return err
-		}
-		if len(parts[2]) != len(survivor) {
-			return fmt.Errorf("merged record: %w", pack.ErrCorrupt)
-		}
-		ids = append(ids, crdt.RecordID([]byte(parts[2])))
-		return nil
-	})
-	return ids, err
+func MergedInto(t *txn.Txn, system string, survivor crdt.RecordID) ([]crdt.RecordID, error) {
+	return table.MergedRecords.Range(system, table.ID(survivor)).IDs(t.Tx)
 }
 
 // rereadMergedInto queues a read of the records that were merged into one that stopped

@@ -2,11 +2,14 @@ package model
 
 import (
 	"crypto/sha256"
+	"maps"
 	"slices"
 	"strings"
 	"unicode"
 
-	"github.com/entente-sync/entente/agent/store/pack"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
@@ -141,9 +144,14 @@ func ChangedValues(writes, observed map[string]value.Value) Tuple {
 	return out
 }
 
-func Digest(trace Tuple) string {
-	w := pack.NewWriter(1)
-	w.Values(trace)
-	sum := sha256.Sum256(w.Bytes())
+// Digest returns the SHA-256 of a tuple. Checkpoints at the hub contain parts of it, so the hashed
+// bytes must not change.
+func Digest(values Tuple) string {
+	b := append(make([]byte, 0, 64), 1)
+	b = protowire.AppendVarint(b, uint64(len(values)))
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		b = protowire.AppendBytes(protowire.AppendString(b, name), table.EncodeValue(values[name]))
+	}
+	sum := sha256.Sum256(b)
 	return string(sum[:])
 }

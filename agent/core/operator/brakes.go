@@ -47,7 +47,7 @@ func HandleResolveBrake(t *txn.Txn, e event.ResolveBrakeCommand) error {
 	}
 	if len(held) == resolveBrakeBatch {
 		result.Next = held[len(held)-1].Cursor()
-	} else if err := t.Tx.Delete(brakes.Key(e.System, e.Kind)); err != nil {
+	} else if err := brakes.Reset(t, e.System, e.Kind); err != nil {
 		return err
 	}
 	t.AddEffect(result)

@@ -60,7 +60,7 @@ func resolveHold(t *txn.Txn, h *holds.Hold, e event.ResolveHoldCommand) error {
 	}
 	if !e.Skip || !h.Outgoing || h.Version.IsZero() || ofEntry {
 		w := holds.Resolution{Skip: e.Skip, AtMillis: t.Now, By: e.By, Reason: e.Reason, Code: h.Code, Version: h.Version}
-		if err := errors.Join(holds.AdjustAlertCount(t, h, -1), t.Tx.Set(holds.ResolutionKey(h.System, h.Record, h.Field), holds.EncodeResolution(w))); err != nil {
+		if err := holds.Resolve(t, h.System, h.Record, h.Field, w); err != nil {
 			return err
 		}
 	} else if err := holds.Close(t, h.System, h.Record, h.Field); err != nil { // the shadow already has the value that the hub refused

@@ -6,10 +6,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/hubsync"
-	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/pauses"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 )
 
 func HandlePause(t *txn.Txn, e event.PauseCommand) error {
@@ -22,7 +20,7 @@ func HandlePause(t *txn.Txn, e event.PauseCommand) error {
 	}
 	p.UntilMillis, p.By, p.Reason, p.Notice = e.UntilMillis, e.By, e.Reason, e.Notice
 	t.AddEffect(effect.CommandResult{AlreadyDone: wasPaused})
-	return errors.Join(t.Tx.Set(pack.Key(pauses.TablePause, e.System), pauses.Encode(p)), hubsync.AnnouncePauses(t, e.System))
+	return errors.Join(pauses.Put(t, e.System, p), hubsync.AnnouncePauses(t, e.System))
 }
 
 // ApplyInitialPauses applies Opened.Pauses. An existing pause without an end time is kept.
@@ -45,5 +43,5 @@ func HandleResume(t *txn.Txn, e event.ResumeCommand) error {
 		return err
 	}
 	t.AddEffect(effect.CommandResult{AlreadyDone: !wasPaused})
-	return errors.Join(t.Tx.Delete(pack.Key(pauses.TablePause, e.System)), jobs.RestartClock(t, e.System), hubsync.AnnouncePauses(t, e.System))
+	return errors.Join(pauses.End(t, e.System), hubsync.AnnouncePauses(t, e.System))
 }

@@ -1,59 +1,35 @@
 package pauses
 
 import (
-	"errors"
-
 	"github.com/entente-sync/entente/agent/core/effect"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/jobs"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
-
-const TablePause = 'H' // system -> Pause
-
-// pauseVersion 2 added Notice.
-const pauseVersion = 2
 
 // Pause describes a paused system. None of its records is read or written. Local and remote changes
 // are queued, and are synced after the pause.
-type Pause struct {
-	SinceMillis int64
-	UntilMillis int64 // when it ends; 0 means at a event.ResumeCommand
-	By, Reason  string
-	Notice      string // announced to the other sites, unless empty
+type Pause = agentv1.Pause
+
+// Get returns the pause of a system. If it is not paused, ok is false and p is empty.
+func Get(tx store.Tx, system string) (p *Pause, ok bool, err error) {
+	return table.Pauses.At(system).Get(tx)
 }
 
-// Get returns the pause of a system; ok is false while it is not paused.
-func Get(tx store.Tx, system string) (p Pause, ok bool, err error) {
-	b, ok, err := tx.Get(pack.Key(TablePause, system))
-	if err != nil || !ok {
-		return Pause{}, false, err
+// Put pauses a system, or replaces its pause.
+func Put(t *txn.Txn, system string, p *Pause) error { return table.Pauses.At(system).Put(t.Tx, p) }
+
+// End ends the pause of a system, if it has one.
+func End(t *txn.Txn, system string) error {
+	if err := table.Pauses.At(system).Delete(t.Tx); err != nil {
+		return err
 	}
-	p, err = decodePause(b)
-	return p, err == nil, err
-}
-
-func Encode(p Pause) []byte {
-	w := pack.NewWriter(pauseVersion)
-	w.Int(p.SinceMillis)
-	w.Int(p.UntilMillis)
-	w.String(p.By)
-	w.String(p.Reason)
-	w.String(p.Notice)
-	return w.Bytes()
-}
-
-func decodePause(b []byte) (Pause, error) {
-	r := pack.NewReader(b, pauseVersion)
-	p := Pause{SinceMillis: r.Int(), UntilMillis: r.Int(), By: r.String(), Reason: r.String()}
-	if len(b) > 0 && b[0] > 1 {
-		p.Notice = r.String()
-	}
-	return p, r.Close("pause")
+	return jobs.RestartClock(t, system)
 }
 
 // Refresh ends a system's pause if it has expired, and reports whether the system is still
@@ -68,7 +44,7 @@ func Refresh(t *txn.Txn, system string) (bool, error) {
 		return true, nil
 	}
 	t.AddEffect(effect.Notice{Kind: effect.NoticeResumed, System: system})
-	return false, errors.Join(t.Tx.Delete(pack.Key(TablePause, system)), jobs.RestartClock(t, system))
+	return false, End(t, system)
 }
 
 // DeferIfPaused rewrites the result of a call that returns to a paused system, so that the call

@@ -6,15 +6,16 @@ import (
 	"github.com/entente-sync/entente/agent/core/ops"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 )
 
-const TableSelected = '+' // system, local key -> nothing
-
-const SelectedVersion = 1
+// Select marks an unlinked record as selected for sharing, by a backfill or an operator.
+func Select(t *txn.Txn, system string, key connectors.Key) error {
+	return table.SelectedRecords.At(system, string(key)).Put(t.Tx, nil)
+}
 
 // predatesBackfill reports whether a record was last changed before System.BackfillBefore.
 func predatesBackfill(t *txn.Txn, system string, rec *connectors.Record) bool {
@@ -27,7 +28,7 @@ func SelectForBackfill(t *txn.Txn, system string, rec *connectors.Record) error 
 	if _, linked, err := t.RecordByKey(system, rec.Key); err != nil || linked || !predatesBackfill(t, system, rec) || t.Config.Systems[system].Manual {
 		return err
 	}
-	return t.Tx.Set(pack.Key(TableSelected, system, string(rec.Key)), []byte{SelectedVersion})
+	return Select(t, system, rec.Key)
 }
 
 // awaitsBackfill reports whether a record is old and no backfill has selected it.
@@ -35,13 +36,13 @@ func awaitsBackfill(t *txn.Txn, rc *record.Context) (bool, error) {
 	if !predatesBackfill(t, rc.System, rc.Rec) {
 		return false, nil
 	}
-	_, selected, err := t.Tx.Get(pack.Key(TableSelected, rc.System, string(rc.Rec.Key)))
+	selected, err := table.SelectedRecords.At(rc.System, string(rc.Rec.Key)).Exists(t.Tx)
 	return !selected, err
 }
 
 // markBackfill marks a record that is being shared, unless a live edit caused that.
 func markBackfill(t *txn.Txn, rc *record.Context) error {
-	times, _, err := intents.LoadBackfillTimes(t, rc.System)
+	times, err := intents.LoadBackfillTimes(t, rc.System)
 	if err != nil {
 		return err
 	}
@@ -70,7 +71,7 @@ func awaitsRequest(t *txn.Txn, rc *record.Context, id crdt.RecordID, naturalKey 
 	if !rc.Sys.Manual {
 		return false, nil
 	}
-	_, requested, err := t.Tx.Get(pack.Key(TableSelected, rc.System, string(rc.Rec.Key)))
+	requested, err := table.SelectedRecords.At(rc.System, string(rc.Rec.Key)).Exists(t.Tx)
 	if err != nil {
 		return false, err
 	}

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/entente-sync/entente/agent/core/refs"
+
 	"github.com/entente-sync/entente/agent/core/brakes"
 	"github.com/entente-sync/entente/agent/core/checkpoint"
 	"github.com/entente-sync/entente/agent/core/creates"
@@ -44,7 +46,7 @@ func syncUnlinkedRecord(t *txn.Txn, rc *record.Context) error {
 			return errors.Join(err, links.IndexUnlinked(t, rc, true))
 		}
 	}
-	if unlinked, err := links.IsMarkedUnlinked(t, rc.System, rc.Rec.Key); err != nil || unlinked {
+	if unlinked, err := refs.IsMarkedUnlinked(t, rc.System, rc.Rec.Key); err != nil || unlinked {
 		return err
 	}
 	own, waits, err := findOwnCreate(t, rc)
@@ -140,7 +142,7 @@ func admitRecord(t *txn.Txn, rc *record.Context) error {
 			return err
 		} else if other { // the link register keeps only the operator's last command
 			t.AddJournalLine(rc.Pact.Name, id, journal.Line{Kind: journal.Unlinked, System: rc.System, Note: "told apart from " + string(rc.Rec.Key)})
-			return links.MarkUnlinked(t, rc.System, id, rc.Rec.Key)
+			return refs.MarkUnlinked(t, rc.System, id, rc.Rec.Key)
 		}
 		return linkExistingRecord(t, rc, id)
 	}
@@ -235,7 +237,7 @@ func sendsNoFields(t *txn.Txn, rc *record.Context) bool {
 // findOwnCreate returns the open create that may have made an unlinked record. waits is true while
 // the result of that create is outstanding.
 func findOwnCreate(t *txn.Txn, rc *record.Context) (own *intents.Intent, waits bool, err error) {
-	open, err := intents.List(t, rc.System)
+	open, err := intents.List(t.Tx, rc.System)
 	if err != nil {
 		return nil, false, err
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/inbox"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -21,18 +20,14 @@ import (
 // UnappliedHolds returns the holds of the received values that the system or the binding cannot
 // accept for the record sh, ordered by field. It leaves out sets, counters and child collections.
 func UnappliedHolds(tx store.Tx, p *pact.Pact, system string, sh *shadow.Record) ([]holds.Hold, error) {
+	all, err := holds.OfRecord(tx, system, sh.ID)
 	var held []holds.Hold
-	err := tx.Scan(pack.Key(holds.TableHold, system, string(sh.ID[:])), nil, func(_, b []byte) error {
-		h, err := holds.Decode(b)
-		if err != nil {
-			return err
-		}
+	for _, h := range all {
 		// If the shadow has the version, the value arrived, and the hold is about a later side effect.
 		if _, known := p.Field(h.Field); known && h.IsUnapplied() && fields.KindOf(p, h.Field).Versioned() && sh.Fields[h.Field].Version.ID != h.Version {
 			held = append(held, h)
 		}
-		return nil
-	})
+	}
 	return held, err
 }
 

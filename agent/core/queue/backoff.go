@@ -4,7 +4,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/connectors"
 )
 
@@ -39,7 +38,7 @@ func BackOffMissing(t *txn.Txn, system string, it Item, before State, wait time.
 		return err
 	}
 	k.Missing = true
-	return t.Tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
+	return work.At(system, it.String()).Put(t.Tx, k)
 }
 
 // WakeMissing makes the read of a missing record due now, because a listing or a webhook
@@ -82,7 +81,7 @@ func RetryRead(t *txn.Txn, system string, it Item, before State, wait time.Durat
 		return err
 	}
 	k.Cause = before.Cause.next()
-	return t.Tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
+	return work.At(system, it.String()).Put(t.Tx, k)
 }
 
 // MaxUnlinkedReads limits the attempts to read a listed record that is not synced and that the

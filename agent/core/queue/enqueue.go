@@ -3,19 +3,15 @@ package queue
 import (
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 )
 
 // HasUnreadUnlinked reports whether the read of an unlinked local record is queued.
 func HasUnreadUnlinked(t *txn.Txn, system string) (waits bool, err error) {
-	return waits, t.Tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 2)
-		if err != nil {
-			return err
-		}
-		it, err := parseWorkItem(parts[1])
+	return waits, work.Range(system).Keys(t.Tx, func(key table.Key) error {
+		it, err := parseWorkItem(key.Text(1))
 		if err != nil || it.Kind != itemKey {
 			return err
 		}
@@ -53,7 +49,7 @@ func EnqueueInOtherSystems(t *txn.Txn, from string, name crdt.Pact, record crdt.
 func TransferQueue(system string) string { return system + "\x00files" }
 
 func ReadFileItem(key connectors.Key, attachment string) Item {
-	return Item{ItemReadFile, string(pack.Key(0, string(key), attachment))}
+	return Item{ItemReadFile, string(table.Join(0, string(key), attachment))}
 }
 
 func FetchFileItem(parent, child crdt.RecordID) Item {
@@ -78,8 +74,7 @@ func (c readCause) next() readCause {
 
 // ReadPending reports whether a read of a local record is queued or in progress.
 func ReadPending(tx store.Tx, system string, key connectors.Key) (bool, error) {
-	_, pending, err := tx.Get(pack.Key(tableWork, system, KeyItem(key).String()))
-	return pending, err
+	return work.At(system, KeyItem(key).String()).Exists(tx)
 }
 
 // EnqueueRevision queues a read of a record. If nothing else asks for that read, it
@@ -103,7 +98,7 @@ func EnqueueRevision(t *txn.Txn, system string, key connectors.Key, revision str
 		return err
 	}
 	k.Revision = revision
-	return t.Tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k))
+	return work.At(system, it.String()).Put(t.Tx, k)
 }
 
 // EnqueueInAllSystems enqueues a read of a record in every system where it is linked.
@@ -122,12 +117,8 @@ func EnqueueInAllSystems(t *txn.Txn, key crdt.Key) error {
 
 // QueuedRecords returns the shared records that are queued for creation in a system.
 func QueuedRecords(tx store.Tx, system string) (out []crdt.RecordID, err error) {
-	err = tx.Scan(pack.Key(tableWork, system), nil, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 2)
-		if err != nil {
-			return err
-		}
-		it, err := parseWorkItem(parts[1])
+	err = work.Range(system).Keys(tx, func(key table.Key) error {
+		it, err := parseWorkItem(key.Text(1))
 		if err == nil && it.Kind == ItemRecord {
 			out = append(out, crdt.RecordID([]byte(it.Name)))
 		}

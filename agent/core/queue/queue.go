@@ -1,7 +1,6 @@
 package queue
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
@@ -10,23 +9,13 @@ import (
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const (
-	tableSystem  = 's' // system -> SystemState
-	tableWork    = 'w' // system, item -> State
-	TableDue     = 'q' // system, due time, item -> nothing
-	TableBacklog = 'Q' // like TableDue, for items in the backlog
-)
-
-// workVersion 2 added the backlog.
-const workVersion = 2
-
-// systemVersion 2 added InitialScanDone, 3 LinksUnreadable, and 4 the fields after that.
-const systemVersion = 4
+var work = table.Convert(table.Work, encodeWork, decodeWork)
 
 // MaxStartsPerStep limits the items that one step starts, so that a large feed batch does not cause
 // a large transaction.
@@ -58,7 +47,7 @@ func parseWorkItem(s string) (Item, error) {
 	lengths := map[byte]int{ItemRecord: 17, itemFetchFile: 33}
 	known := s != "" && strings.IndexByte("KRTC", s[0]) >= 0
 	if !known || lengths[s[0]] != 0 && len(s) != lengths[s[0]] {
-		return Item{}, fmt.Errorf("work item: %w", pack.ErrCorrupt)
+		return Item{}, fmt.Errorf("%w: invalid work item", table.ErrCorrupt)
 	}
 	return Item{s[0], s[1:]}, nil
 }
@@ -72,7 +61,7 @@ type State struct {
 	// result is ignored.
 	Stale     bool
 	Attempts  uint64
-	InBacklog bool // queued in TableBacklog
+	InBacklog bool // queued in the Backlog lane
 	Cause     readCause
 	// Missing means that the item backs off because the system did not return the record.
 	Missing bool
@@ -94,124 +83,63 @@ const (
 )
 
 // SystemState is the stored state of one system.
-type SystemState struct {
-	Cursor   connectors.Cursor
-	InFlight int
-	// HourMillis and Creates are unused; older versions wrote them.
-	HourMillis int64
-	Creates    int
-	// ListedMillis is when the last page of the latest complete listing was requested.
-	ListedMillis int64
-	// InitialScanDone means that every record of the first listing has been read, so all unlinked
-	// records are indexed by natural key.
-	InitialScanDone bool
-	// LinksUnreadable means that the pact has links that this store cannot decrypt.
-	LinksUnreadable bool
-	// ProcessedMillis is the latest ListedMillis whose unlinked records have all been read, and
-	// CheckedMillis is when that was last checked. See lifecycle.pollListingProcessed.
-	ProcessedMillis, CheckedMillis int64
-	// Items counts the queued items. Overtaken counts the items started since the backlog's last
-	// turn.
-	Items, Overtaken int
-}
+type SystemState = agentv1.SystemState
 
-func encodeSystem(st SystemState) []byte {
-	w := pack.NewWriter(systemVersion)
-	w.String(string(st.Cursor))
-	w.Uint(uint64(st.InFlight))
-	w.Int(st.HourMillis)
-	w.Uint(uint64(st.Creates))
-	w.Int(st.ListedMillis)
-	w.Bool(st.InitialScanDone)
-	w.Bool(st.LinksUnreadable)
-	w.Int(st.ProcessedMillis)
-	w.Int(st.CheckedMillis)
-	w.Int(int64(st.Items))
-	w.Int(int64(st.Overtaken))
-	return w.Bytes()
-}
-
-func decodeSystem(b []byte) (SystemState, error) {
-	r := pack.NewReader(b, systemVersion)
-	st := SystemState{Cursor: connectors.Cursor(r.String())}
-	st.InFlight = int(r.Uint() & 0xffff)
-	st.HourMillis = r.Int()
-	st.Creates = int(r.Uint() & 0xffffffff)
-	st.ListedMillis = r.Int()
-	if len(b) > 0 && b[0] > 1 {
-		st.InitialScanDone = r.Bool()
-	}
-	if len(b) > 0 && b[0] > 2 {
-		st.LinksUnreadable = r.Bool()
-	}
-	if len(b) > 0 && b[0] > 3 {
-		st.ProcessedMillis, st.CheckedMillis = r.Int(), r.Int()
-		st.Items, st.Overtaken = int(r.Int()), int(r.Int())
-	}
-	return st, r.Close("system state")
-}
-
-func LoadSystemState(tx store.Tx, system string) (SystemState, error) {
-	b, ok, err := tx.Get(pack.Key(tableSystem, system))
-	if err != nil || !ok {
-		return SystemState{}, err
-	}
-	return decodeSystem(b)
+func LoadSystemState(tx store.Tx, system string) (*SystemState, error) {
+	return table.SystemStates.At(system).Load(tx)
 }
 
 func UpdateSystemState(t *txn.Txn, system string, change func(*SystemState)) error {
-	st, err := LoadSystemState(t.Tx, system)
+	row := table.SystemStates.At(system)
+	st, err := row.Load(t.Tx)
 	if err != nil {
 		return err
 	}
-	change(&st)
-	return t.Tx.Set(pack.Key(tableSystem, system), encodeSystem(st))
+	change(st)
+	return row.Put(t.Tx, st)
 }
 
 // AddInFlight adds n to a system's count of calls in flight.
 func AddInFlight(t *txn.Txn, system string, n int) error {
-	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight = max(0, st.InFlight+n) })
+	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight = max(0, st.InFlight+int64(n)) })
 }
 
-func encodeWork(k State) []byte {
-	w := pack.NewWriter(workVersion)
-	w.Int(k.DueMillis)
-	w.Bool(k.Issued)
-	w.Bool(k.Requeue)
-	w.Bool(k.Stale)
-	w.Uint(k.Attempts)
-	w.Bool(k.InBacklog)
-	w.Uint(uint64(k.Cause))
-	w.String(k.Revision)
-	w.Bool(k.Missing)
-	return w.Bytes()
-}
-
-func decodeWork(b []byte) (State, error) {
-	r := pack.NewReader(b, workVersion)
-	k := State{DueMillis: r.Int(), Issued: r.Bool(), Requeue: r.Bool(), Stale: r.Bool(), Attempts: r.Uint()}
-	if len(b) > 0 && b[0] > 1 {
-		k.InBacklog, k.Cause, k.Revision = r.Bool(), readCause(r.Uint()), r.String()
-		k.Missing = r.Bool()
+func encodeWork(k State) *agentv1.WorkState {
+	return &agentv1.WorkState{
+		DueMillis: k.DueMillis, Issued: k.Issued, Requeue: k.Requeue, Stale: k.Stale, Attempts: k.Attempts,
+		InBacklog: k.InBacklog, Cause: uint64(k.Cause), Missing: k.Missing, Revision: k.Revision,
 	}
-	return k, r.Close("work")
+}
+
+func decodeWork(_ *table.Decoder, m *agentv1.WorkState) State {
+	return State{
+		DueMillis: m.DueMillis, Issued: m.Issued, Requeue: m.Requeue, Stale: m.Stale, Attempts: m.Attempts,
+		InBacklog: m.InBacklog, Cause: readCause(m.Cause), Missing: m.Missing, Revision: m.Revision,
+	}
 }
 
 func Load(t *txn.Txn, system string, it Item) (State, bool, error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableWork, system, it.String()))
-	if err != nil || !ok {
-		return State{}, false, err
-	}
-	k, err := decodeWork(b)
-	return k, err == nil, err
+	return work.At(system, it.String()).Get(t.Tx)
 }
 
-func dueKey(system string, k *State, it Item) []byte {
-	table := byte(TableDue)
-	if k.InBacklog {
-		table = TableBacklog
+// Lane is one of a system's two lists of waiting items. Each is ordered by due time.
+type Lane bool
+
+// Values of Lane.
+const (
+	Live    Lane = false
+	Backlog Lane = true
+)
+
+func (l Lane) table() *table.Table[*agentv1.Marker] {
+	if l == Backlog {
+		return table.BacklogQueue
 	}
-	return pack.Key(table, system, pack.Ordered(uint64(max(k.DueMillis, 0))), it.String())
+	return table.LiveQueue
+}
+
+func dueRow(system string, k *State, it Item) table.Row[*agentv1.Marker] {
+	return Lane(k.InBacklog).table().At(system, table.Number(uint64(max(k.DueMillis, 0))), it.String())
 }
 
 // Put stores k as the state of an item, or deletes the item if k is nil. old is its previous
@@ -219,14 +147,14 @@ func dueKey(system string, k *State, it Item) []byte {
 func Put(t *txn.Txn, system string, it Item, old *State, k *State) error {
 	var errs []error
 	if old != nil && !old.Issued {
-		errs = append(errs, t.Tx.Delete(dueKey(system, old, it)))
+		errs = append(errs, dueRow(system, old, it).Delete(t.Tx))
 	}
 	if old == nil {
 		errs = append(errs, UpdateSystemState(t, system, func(st *SystemState) { st.Items++ }))
 	}
 	if k == nil {
 		errs = append(errs, UpdateSystemState(t, system, func(st *SystemState) { st.Items-- }))
-		return errors.Join(append(errs, t.Tx.Delete(pack.Key(tableWork, system, it.String())))...)
+		return errors.Join(append(errs, work.At(system, it.String()).Delete(t.Tx))...)
 	}
 	if !k.Issued {
 		var err error
@@ -234,9 +162,9 @@ func Put(t *txn.Txn, system string, it Item, old *State, k *State) error {
 		if k.InBacklog && k.fresh {
 			k.DueMillis = min(k.DueMillis, t.Now-freshHeadStart.Milliseconds())
 		}
-		errs = append(errs, err, t.Tx.Set(dueKey(system, k, it), []byte{workVersion}))
+		errs = append(errs, err, dueRow(system, k, it).Put(t.Tx, nil))
 	}
-	return errors.Join(append(errs, t.Tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(*k)))...)
+	return errors.Join(append(errs, work.At(system, it.String()).Put(t.Tx, *k))...)
 }
 
 // EnqueueNow queues an item as due now, unless it is backing off.
@@ -258,7 +186,7 @@ func EnqueueItem(t *txn.Txn, system string, it Item, dueMillis int64, fresh bool
 		if k.Revision = ""; mixed {
 			k.Cause = CauseOther
 		}
-		if err := t.Tx.Set(pack.Key(tableWork, system, it.String()), encodeWork(k)); err != nil {
+		if err := work.At(system, it.String()).Put(t.Tx, k); err != nil {
 			return err
 		}
 	}
@@ -335,32 +263,26 @@ func IsNotYetDue(t *txn.Txn, dueMillis int64) bool {
 	return dueMillis > t.Now && dueMillis <= latestDueTime(t)
 }
 
-// NextItem returns a due item of TableDue or TableBacklog, or else the one that is due next.
-// Items beyond latestDueTime sort last but are due, and earlier items may depend on them.
-func NextItem(t *txn.Txn, table byte, system string) (it Item, due int64, ok bool, err error) {
-	if it, due, ok, err = firstWorkItemFrom(t, table, system, nil); err != nil || !ok || !IsNotYetDue(t, due) {
+// NextItem returns a due item of a lane, or else the one that is due next. Items beyond
+// latestDueTime sort last but are due, and earlier items may depend on them.
+func NextItem(t *txn.Txn, lane Lane, system string) (it Item, due int64, ok bool, err error) {
+	rows := lane.table().Range(system)
+	if it, due, ok, err = firstItem(t, rows); err != nil || !ok || !IsNotYetDue(t, due) {
 		return it, due, ok, err
 	}
-	beyond := pack.Key(table, system, pack.Ordered(uint64(latestDueTime(t)+1)))
-	if late, lateDue, found, err := firstWorkItemFrom(t, table, system, beyond); err != nil || found {
+	beyond := lane.table().At(system, table.Number(uint64(latestDueTime(t)+1))).Key
+	if late, lateDue, found, err := firstItem(t, rows.From(beyond)); err != nil || found {
 		return late, lateDue, found, err
 	}
 	return it, due, true, nil
 }
 
-func firstWorkItemFrom(t *txn.Txn, table byte, system string, from []byte) (it Item, due int64, ok bool, err error) {
-	err = t.Tx.Scan(pack.Key(table, system), from, func(key, _ []byte) error {
-		parts, err := pack.Parts(key, 3)
-		if err != nil {
+func firstItem(t *txn.Txn, rows table.Range[*agentv1.Marker]) (it Item, due int64, ok bool, err error) {
+	err = rows.Keys(t.Tx, func(key table.Key) (err error) {
+		if it, err = parseWorkItem(key.Text(2)); err != nil {
 			return err
 		}
-		if len(parts[1]) != 8 {
-			return fmt.Errorf("work order: %w", pack.ErrCorrupt)
-		}
-		due, ok = int64(binary.BigEndian.Uint64([]byte(parts[1]))), true
-		if it, err = parseWorkItem(parts[2]); err != nil {
-			return err
-		}
+		due, ok = int64(key.Number(1)), true
 		return store.ErrStop
 	})
 	return it, due, ok, err
@@ -390,22 +312,14 @@ func RequeueIssued(t *txn.Txn, system string) error {
 			return err
 		}
 	}
-	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight, st.Items = 0, all })
+	return UpdateSystemState(t, system, func(st *SystemState) { st.InFlight, st.Items = 0, int64(all) })
 }
 
 // listWorkItems returns a system's items for which wanted returns true.
 func listWorkItems(t *txn.Txn, system string, wanted func(Item, State) bool) ([]Item, error) {
 	var out []Item
-	err := t.Tx.Scan(pack.Key(tableWork, system), nil, func(key, b []byte) error {
-		k, err := decodeWork(b)
-		if err != nil {
-			return err
-		}
-		parts, err := pack.Parts(key, 2)
-		if err != nil {
-			return err
-		}
-		it, err := parseWorkItem(parts[1])
+	err := work.Range(system).Scan(t.Tx, func(key table.Key, k State) error {
+		it, err := parseWorkItem(key.Text(1))
 		if err == nil && wanted(it, k) {
 			out = append(out, it)
 		}

@@ -5,8 +5,9 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/txn"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
 // A system that deletes records for good reports the deletion only once, in its
@@ -14,20 +15,11 @@ import (
 // cursor. It takes effect when the next read of the key finds nothing, so a record
 // that was created again in the meantime is not deleted.
 
-const tableTombstone = 't' // system, key -> time of deletion on the system's clock
-
-const tombstoneVersion = 1
-
-func tombstoneKey(system string, key connectors.Key) []byte {
-	return pack.Key(tableTombstone, system, string(key))
-}
-
 // SaveTombstone stores a listed deletion and makes the key due for a read, even if
 // earlier reads failed and it is backing off.
 func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
-	w := pack.NewWriter(tombstoneVersion)
-	w.Int(model.Millis(listed.Deleted.At))
-	if err := t.Tx.Set(tombstoneKey(system, listed.Key), w.Bytes()); err != nil {
+	tombstone := &agentv1.Tombstone{AtMillis: model.Millis(listed.Deleted.At)}
+	if err := table.Tombstones.At(system, string(listed.Key)).Put(t.Tx, tombstone); err != nil {
 		return err
 	}
 	it := KeyItem(listed.Key)
@@ -43,29 +35,18 @@ func SaveTombstone(t *txn.Txn, system string, listed connectors.Item) error {
 
 // DropTombstone removes the tombstone of a key, if there is one.
 func DropTombstone(t *txn.Txn, system string, key connectors.Key) error {
-	_, ok, err := t.Tx.Get(tombstoneKey(system, key))
-	if err != nil {
-		return err
-	}
-	if !ok {
-		return nil
-	}
-	return t.Tx.Delete(tombstoneKey(system, key))
+	_, err := table.Tombstones.At(system, string(key)).Remove(t.Tx)
+	return err
 }
 
 // DeletedRecord returns a deleted record for a key with a tombstone, or nil if the key has none.
 func DeletedRecord(t *txn.Txn, system string, key connectors.Key) (*connectors.Record, error) {
-	b, ok, err := t.Tx.Get(tombstoneKey(system, key))
+	tombstone, ok, err := table.Tombstones.At(system, string(key)).Get(t.Tx)
 	if err != nil {
 		return nil, err
 	}
 	if !ok {
 		return nil, nil
-	}
-	r := pack.NewReader(b, tombstoneVersion)
-	atMillis := r.Int()
-	if err := r.Close("tombstone"); err != nil {
-		return nil, err
 	}
 	id, linked, err := t.RecordByKey(system, key)
 	if err != nil {
@@ -80,10 +61,10 @@ func DeletedRecord(t *txn.Txn, system string, key connectors.Key) (*connectors.R
 	if err != nil {
 		return nil, err
 	}
-	if atMillis != 0 && sh != nil {
+	if tombstone.AtMillis != 0 && sh != nil {
 		// The read proved that the record is gone now, so the deletion is not older
 		// than the last state that was seen.
-		rec.Updated = time.UnixMilli(max(atMillis, sh.Updated)).UTC()
+		rec.Updated = time.UnixMilli(max(tombstone.AtMillis, sh.Updated)).UTC()
 	}
 	return rec, nil
 }

@@ -30,7 +30,7 @@ func (rc *Context) conditionFails(late *intents.Intent) bool {
 // DropUnconfirmed deletes an unconfirmed write that took effect or no longer can.
 func DropUnconfirmed(t *txn.Txn, rc *Context, late *intents.Intent) error {
 	rc.Unconfirmed = slices.DeleteFunc(slices.Clone(rc.Unconfirmed), func(in *intents.Intent) bool { return in == late })
-	return t.Tx.Delete(intents.UnconfirmedKey(rc.System, late))
+	return intents.DeleteUnconfirmed(t, rc.System, late)
 }
 
 // UnconfirmedExpired reports whether an unconfirmed write is too old to take effect.

@@ -10,8 +10,8 @@ import (
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
 	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
@@ -25,13 +25,6 @@ import (
 // A reference whose target is not shared, or has no local record, holds only its field. The record
 // never waits, so two records that refer to each other are created first and updated later. Each
 // unresolved reference is stored, and its record is read again once the target is synced.
-
-const (
-	// tablePendingRef lists unresolved references: system, target, referring record.
-	tablePendingRef = 'L'
-
-	pendingRefVersion = 1
-)
 
 // maxRefWakeups limits the referring records that one step enqueues for one target.
 const maxRefWakeups = 1000
@@ -163,14 +156,8 @@ func refTargetOf(t *txn.Txn, p *pact.Pact, system string, key connectors.Key) (i
 	if err != nil || ok {
 		return id, err
 	}
-	b, ok, err := t.Tx.Get(UnlinkedKey(system, key))
-	if err != nil || !ok {
+	if id, ok, err = UnlinkedFrom(t.Tx, system, key); err != nil || !ok {
 		return id, err
-	}
-	r := pack.NewReader(b, UnlinkedVersion)
-	id, err = r.Record(), r.Close("apart")
-	if err != nil {
-		return crdt.RecordID{}, err
 	}
 	if mergeTarget, _, err := t.MergeTargetOf(p, id); err != nil || mergeTarget.IsZero() {
 		return crdt.RecordID{}, err
@@ -193,38 +180,34 @@ func liveKeyOf(t *txn.Txn, system string, id crdt.RecordID) (connectors.Key, err
 // addPendingRef stores that record has a reference that waits for target, which is "r" plus an ID
 // or "k" plus a local key.
 func addPendingRef(t *txn.Txn, system, target string, record crdt.RecordID) error {
-	key := pack.Key(tablePendingRef, system, target, string(record[:]))
-	if _, known, err := t.Tx.Get(key); err != nil || known {
+	row := table.PendingRefs.At(system, target, table.ID(record))
+	if known, err := row.Exists(t.Tx); err != nil || known {
 		return err
 	}
-	return t.Tx.Set(key, pack.NewWriter(pendingRefVersion).Bytes())
+	return row.Put(t.Tx, nil)
 }
 
 // WakePending enqueues up to maxRefWakeups records whose references wait for target. more
 // reports whether others remain.
 func WakePending(t *txn.Txn, system, target string) (more bool, err error) {
-	var keys [][]byte
-	err = t.Tx.Scan(pack.Key(tablePendingRef, system, target), nil, func(key, _ []byte) error {
-		if more = len(keys) == maxRefWakeups; more {
+	woken := 0
+	err = table.PendingRefs.Range(system, target).Keys(t.Tx, func(key table.Key) error {
+		if more = woken == maxRefWakeups; more {
 			return store.ErrStop
 		}
-		keys = append(keys, slices.Clone(key))
-		return nil
-	})
-	for _, key := range keys {
-		parts, partsErr := pack.Parts(key, 3)
-		if err = errors.Join(err, partsErr); err != nil {
-			return more, err
+		woken++
+		if err := t.Tx.Delete(key); err != nil {
+			return err
 		}
-		// A record without a shadow resolves its references when it is created.
-		sh, shErr := t.LoadShadow(system, crdt.RecordID([]byte(parts[2])))
-		if err = errors.Join(shErr, t.Tx.Delete(key)); err == nil && sh != nil {
-			err = queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
-		}
+		sh, err := t.LoadShadow(system, key.ID(2))
 		if err != nil {
-			return more, err
+			return err
 		}
-	}
+		if sh == nil { // the record resolves its references when it is created
+			return nil
+		}
+		return queue.EnqueueNow(t, system, queue.KeyItem(sh.Key))
+	})
 	return more, err
 }
 
@@ -284,12 +267,23 @@ func pausedAsRestricted(t *txn.Txn, system string, key connectors.Key) (bool, er
 	return sh != nil && sh.Scope == shadow.Restricted, err
 }
 
-// tableUnlinked lists the local records that were explicitly unlinked and must not be shared
-// automatically. The shared record's link register has the same information.
-const tableUnlinked = 'A' // system, local key -> record
+// MarkUnlinked stores that a local record was explicitly unlinked from the shared record id, and
+// must not be shared automatically. The link register of id has the same information.
+func MarkUnlinked(t *txn.Txn, system string, id crdt.RecordID, key connectors.Key) error {
+	return table.UnlinkMarks.At(system, string(key)).Put(t.Tx, id)
+}
 
-const UnlinkedVersion = 1
+// UnmarkUnlinked reverses MarkUnlinked.
+func UnmarkUnlinked(t *txn.Txn, system string, key connectors.Key) error {
+	return table.UnlinkMarks.At(system, string(key)).Delete(t.Tx)
+}
 
-func UnlinkedKey(system string, key connectors.Key) []byte {
-	return pack.Key(tableUnlinked, system, string(key))
+// IsMarkedUnlinked reports whether a local record was explicitly unlinked.
+func IsMarkedUnlinked(t *txn.Txn, system string, key connectors.Key) (bool, error) {
+	return table.UnlinkMarks.At(system, string(key)).Exists(t.Tx)
+}
+
+// UnlinkedFrom returns the shared record from which an operator or a merge unlinked a local record.
+func UnlinkedFrom(tx store.Tx, system string, key connectors.Key) (id crdt.RecordID, ok bool, err error) {
+	return table.UnlinkMarks.At(system, string(key)).Get(tx)
 }

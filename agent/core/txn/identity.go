@@ -6,16 +6,14 @@ import (
 
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/store"
-	"github.com/entente-sync/entente/agent/store/pack"
+	"github.com/entente-sync/entente/agent/store/table"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/seal"
+	agentv1 "github.com/entente-sync/entente/proto/entente/agent/v1"
 )
 
-const tableIdentity = 'a' // -> identity
-
-// Version 2 added the lease fields.
-const identityVersion = 2
+var identityRow = table.Convert(table.Identity, encodeIdentity, decodeIdentity).At()
 
 // identity is the agent-wide state in the store.
 type identity struct {
@@ -38,52 +36,31 @@ type identity struct {
 }
 
 func (t *Txn) LoadIdentity() (known bool, err error) {
-	b, ok, err := t.Tx.Get(pack.Key(tableIdentity))
-	if err != nil || !ok {
-		return false, err
+	t.Self, known, err = identityRow.Get(t.Tx)
+	return known, err
+}
+
+func (t *Txn) SaveIdentity() error { return identityRow.Put(t.Tx, t.Self) }
+
+func encodeIdentity(id identity) *agentv1.Identity {
+	return &agentv1.Identity{
+		Seed: id.Seed[:], Incarnation: id.Incarnation, Generation: id.Generation, AheadMillis: id.AheadMillis,
+		NextIntent: uint64(id.NextIntent), Leased: id.Leased, Superseded: id.Superseded, LeaseRefused: id.LeaseRefused,
 	}
-	t.Self, err = decodeIdentity(b)
-	return true, err
 }
 
-func (t *Txn) SaveIdentity() error {
-	return t.Tx.Set(pack.Key(tableIdentity), encodeIdentity(&t.Self))
-}
-
-func encodeIdentity(id *identity) []byte {
-	w := pack.NewWriter(identityVersion)
-	w.String(string(id.Seed[:]))
-	w.Uint(id.Incarnation)
-	w.Uint(id.Generation)
-	w.Int(id.AheadMillis)
-	w.Uint(uint64(id.NextIntent))
-	w.Uint(id.Leased)
-	w.Uint(id.Superseded)
-	w.Uint(id.LeaseRefused)
-	return w.Bytes()
-}
-
-func decodeIdentity(b []byte) (identity, error) {
-	r := pack.NewReader(b, identityVersion)
-	var id identity
-	copy(id.Seed[:], r.String())
-	id.Incarnation = r.Uint()
-	id.Generation = r.Uint()
-	id.AheadMillis = r.Int()
-	id.NextIntent = model.IntentID(r.Uint())
-	if len(b) > 0 && b[0] > 1 { // added in version 2
-		id.Leased, id.Superseded, id.LeaseRefused = r.Uint(), r.Uint(), r.Uint()
+func decodeIdentity(d *table.Decoder, m *agentv1.Identity) identity {
+	id := identity{
+		Incarnation: m.Incarnation, Generation: m.Generation, AheadMillis: m.AheadMillis,
+		NextIntent: model.IntentID(m.NextIntent), Leased: m.Leased, Superseded: m.Superseded, LeaseRefused: m.LeaseRefused,
 	}
-	return id, r.Close("agent identity")
+	d.Fixed(id.Seed[:], m.Seed)
+	return id
 }
 
 // Incarnation returns the incarnation of new ops, or 0 before the first Opened.
 func Incarnation(tx store.Tx) (uint64, error) {
-	b, ok, err := tx.Get(pack.Key(tableIdentity))
-	if err != nil || !ok {
-		return 0, err
-	}
-	id, err := decodeIdentity(b)
+	id, err := identityRow.Load(tx)
 	return id.Incarnation, err
 }
 
@@ -112,17 +89,13 @@ func (t *Txn) RenewIncarnation(known uint64) error {
 // RecoveryKey returns the secret from which a lost store can be rebuilt. Passed as Opened.Recovery,
 // it lets a new store open the links that this one published. ok is false before the first Opened.
 func RecoveryKey(tx store.Tx) (key [32]byte, ok bool, err error) {
-	b, ok, err := tx.Get(pack.Key(tableIdentity))
-	if err != nil || !ok {
-		return key, false, err
-	}
-	id, err := decodeIdentity(b)
-	return id.Seed, err == nil, err
+	id, ok, err := identityRow.Get(tx)
+	return id.Seed, ok, err
 }
 
 func (t *Txn) DeriveFromSeed(purpose string, parts ...string) []byte {
 	mac := hmac.New(sha256.New, t.Self.Seed[:])
-	mac.Write(pack.Key(0, append([]string{purpose}, parts...)...))
+	mac.Write(table.Join(0, append([]string{purpose}, parts...)...))
 	return mac.Sum(nil)
 }
 
@@ -154,11 +127,7 @@ func (t *Txn) LinkKey() seal.Key {
 // SupersededBy returns the incarnation of the copy that has taken over, or 0 if this copy is
 // active.
 func SupersededBy(tx store.Tx) (uint64, error) {
-	b, ok, err := tx.Get(pack.Key(tableIdentity))
-	if err != nil || !ok {
-		return 0, err
-	}
-	id, err := decodeIdentity(b)
+	id, err := identityRow.Load(tx)
 	return id.Superseded, err
 }
 

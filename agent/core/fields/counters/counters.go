@@ -205,7 +205,7 @@ func ResetShadows(t *txn.Txn, key crdt.Key, f crdt.Field) error {
 // deltas were emitted for them since.
 func DropFromCreates(t *txn.Txn, name crdt.Pact) error {
 	for _, system := range t.SystemsOf(name) {
-		open, err := intents.List(t, system)
+		open, err := intents.List(t.Tx, system)
 		if err != nil || t.PactOf(system) == nil {
 			return err
 		}
