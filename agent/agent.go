@@ -1,3 +1,10 @@
+// Package agent syncs one site's systems with a hub.
+//
+// It only wires the parts together: the store, the deterministic core and the engine that
+// runs it, the drivers that perform the core's effects on the systems and the hub, and
+// the services of the admin API. Call [Open], [Agent.Run] and [Agent.Close], or use a
+// [Supervisor], which also survives a full disk. Package cmd/entente/config builds a
+// [Config] from YAML files.
 package agent
 
 import (
@@ -5,9 +12,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"net/http"
+	"slices"
 	"sync"
-	"sync/atomic"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/entente-sync/entente/agent/admin"
@@ -15,141 +25,154 @@ import (
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/driver/authgate"
 	"github.com/entente-sync/entente/agent/driver/engine"
-	"github.com/entente-sync/entente/agent/driver/poller"
 	"github.com/entente-sync/entente/agent/driver/transfer"
+	"github.com/entente-sync/entente/agent/driver/transfer/spool"
 	"github.com/entente-sync/entente/agent/driver/uplink"
 	"github.com/entente-sync/entente/agent/driver/webhook"
-	"github.com/entente-sync/entente/agent/driver/writer"
-	"github.com/entente-sync/entente/agent/notes"
+	"github.com/entente-sync/entente/agent/monitor"
+	"github.com/entente-sync/entente/agent/service/status"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
-// Agent is one open agent. Open it, Run it once, Close it.
+// Agent is one site's sync process. It can be run only once.
 type Agent struct {
-	config   Config
-	store    *store.Badger
-	engine   *engine.Engine
-	memory   memory
-	uplink   *uplink.Loop
-	waker    *waker
-	metrics  *metrics
-	courier  *transfer.Service // nil while no binding has attachments
-	systems  map[string]*system
-	gates    map[string]*authgate.Gate // by connection
-	webhooks *webhook.Service
-	bindings inForce
-	changed  []string // systems whose file was changed since they were last served
-	plans    plans
-	undoing  sync.Mutex // one undo at a time
+	config    Config
+	store     *store.Badger
+	engine    *engine.Engine
+	uplink    *uplink.Loop
+	wakeTimer *wakeTimer
+	transfers *transfer.Service // nil if no pact has attachments
+	webhooks  *webhook.Service
+	systems   map[string]*system
+	gates     map[string]*authgate.Gate // by connection
+	status    *status.Service
+	metrics   *monitor.Metrics // nil until it is registered
+	api       *admin.API
 
-	schemas     map[string]*atomic.Pointer[connectors.Schema] // by system; nil until loaded
-	configuring sync.Mutex                                    // keeps a stale configuration from replacing a newer one
+	configureMu sync.Mutex // keeps a stale core configuration from replacing a newer one
 
-	// group and runs are set by Run before the first step.
+	// Run sets group and ctx before the first step.
 	group *errgroup.Group
-	runs  context.Context
+	ctx   context.Context
 }
 
-// system is the pair of loops around one system, and what they did since the agent
-// began.
-type system struct {
-	source   connectors.Source
-	capture  *poller.Loop
-	apply    *writer.Loop
-	failures *poller.Failures
-	notes    *notes.Writer // nil for a system that is read-only or write-only
-	// sent counts edits and new records that left; written what was written there.
-	sent, written atomic.Uint64
-	// draft is nil while none runs. It and its rows are changed under drafting.
-	draft    atomic.Pointer[draft]
-	drafting sync.Mutex
-}
-
-// count counts what a notice tells of.
-func (s *system) count(kind effect.NoticeKind) {
-	switch kind {
-	case effect.NoticeEdit, effect.NoticeShared:
-		s.sent.Add(1)
-	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
-		s.written.Add(1)
-	}
-}
-
-// Open opens the store and puts the parts together; nothing is dialled and no
-// system is called before Run.
+// Open opens the store and builds the agent. It makes no network calls.
 func Open(c Config) (*Agent, error) {
-	a, err := assemble(c)
+	a, err := build(c)
 	if err != nil && a != nil {
 		return nil, errors.Join(err, a.store.Close())
 	}
 	return a, err
 }
 
-// assemble is Open, except that it returns the agent with an error too once its store is open.
-func assemble(c Config) (*Agent, error) {
+// build is like Open, but once the store is open, it returns the agent even with an error.
+func build(c Config) (*Agent, error) {
 	if err := c.Validate(); err != nil {
 		return nil, fmt.Errorf("agent configuration: %w", err)
 	}
 	c.setDefaults()
 	db, err := c.openStore()
 	if err != nil {
-		return nil, c.told(err)
+		return nil, c.addAdvice(err)
 	}
-	a := &Agent{config: c, store: db, memory: memory{db}, systems: map[string]*system{}}
-	a.initSchemas()
-	if a.changed, err = a.loadBindings(); err != nil {
+	a := &Agent{config: c, store: db}
+	if err := a.loadSystems(); err != nil {
 		return a, err
 	}
-	a.engine = engine.New(engine.Config{Store: db, Core: a.coreWith("", nil), Now: c.Now, Sink: a.dispatch, Committed: a.committed})
-	a.waker = newWaker(c.Now, a.engine.Step)
+	a.engine = engine.New(engine.Config{Store: db, Core: a.coreConfig(nil), Now: c.Now, Sink: a.dispatch, Committed: a.onCommit})
+	a.wakeTimer = newWakeTimer(c.Now, a.engine.Step)
 	pacts := make([]crdt.Pact, len(c.Pacts))
 	for i, p := range c.Pacts {
 		pacts[i] = p.Name
 	}
 	a.uplink = uplink.New(uplink.Config{
 		Addresses: c.Hub, Dial: c.Dial, Software: c.Software, Pacts: pacts,
-		Engine: a.engine, Store: a.memory, CheckDocument: a.config.checkDocument, Document: a.document, Now: c.Now, Log: c.Log,
+		Engine: a.engine, Store: storeReader{db}, CheckDocument: c.checkDocument, Document: c.document, Now: c.Now, Log: c.Log,
 	})
-	files, err := a.openFiles()
+	files, err := a.openTransfers()
 	if err != nil {
 		return a, err
 	}
-	a.openSystems(files)
-	a.openNotes()
+	for _, s := range a.systems {
+		a.buildDrivers(s, files)
+	}
 	if err := a.openWebhooks(); err != nil {
 		return a, err
 	}
-	if err := a.loadDrafts(); err != nil {
-		return a, err
+	a.buildServices()
+	metrics := monitor.NewMetrics(a.status)
+	if err := c.Metrics.Register(metrics); err != nil {
+		return a, fmt.Errorf("agent metrics: %w", err)
 	}
-	if a.metrics, err = newMetrics(a, c.Metrics); err != nil {
-		return a, err
-	}
+	a.metrics = metrics
 	return a, nil
 }
 
-// Run works until ctx ends, which is a graceful stop and returns nil, or until
-// the store fails or its disk is full (see Service). Writes under way get ten seconds to finish.
-func (a *Agent) Run(ctx context.Context) error {
-	var opened event.Opened
-	if _, err := io.ReadFull(a.config.Random, opened.Entropy[:]); err != nil {
-		return fmt.Errorf("agent: no randomness: %w", err)
+// openTransfers opens the spool and creates the transfer service. It returns nil if no
+// pact has attachments.
+func (a *Agent) openTransfers() (*spool.Spool, error) {
+	c := &a.config
+	if !slices.ContainsFunc(c.Pacts, func(p *pact.Pact) bool {
+		return slices.ContainsFunc(p.Fields, func(f pact.Field) bool { return f.Type == pact.TypeAttachments })
+	}) {
+		return nil, nil
 	}
-	var err error
-	if opened.Recovery, err = a.readRecovery(); err != nil {
-		return err
+	files, err := spool.Open(c.spoolDir(), c.SpoolBytes, c.Now)
+	if err != nil {
+		return nil, err
 	}
-	opened.TakeOver, opened.Pauses = a.config.TakeOver, a.firstPauses()
-	a.group, a.runs = errgroup.WithContext(ctx)
-	a.group.Go(func() error { return a.work(opened) })
-	return a.config.told(a.group.Wait())
+	files.CheckSpace = c.checkSpoolSpace
+	objects := map[string]connectors.Object{}
+	for _, s := range c.Systems {
+		objects[s.Name] = s.Object
+	}
+	a.transfers = transfer.New(transfer.Config{
+		Addresses: c.Hub, Dial: c.Dial, Spool: files, Engine: a.engine, Store: attachmentReader{a.engine}, Systems: objects, Log: c.Log,
+	})
+	return files, nil
 }
 
-// work begins everything. It runs within the group, so that the effects of its
-// first step may join.
-func (a *Agent) work(opened event.Opened) error {
+// Admin returns the agent's admin API, for use in this process. Only its methods that
+// read may be called before Run has started the agent.
+func (a *Agent) Admin() *admin.API { return a.api }
+
+// Handler serves /metrics, /healthz and /readyz. gatherer must gather Config.Metrics.
+func (a *Agent) Handler(gatherer prometheus.Gatherer) http.Handler {
+	return monitor.Handler(gatherer, a.status)
+}
+
+// Run syncs until ctx ends, and then returns nil after giving the writes in progress ten
+// seconds to finish. It returns an error if the store fails or its disk is full.
+func (a *Agent) Run(ctx context.Context) error {
+	opened := event.Opened{TakeOver: a.config.TakeOver}
+	if _, err := io.ReadFull(a.config.Random, opened.Entropy[:]); err != nil {
+		return fmt.Errorf("agent: read random bytes: %w", err)
+	}
+	var err error
+	if opened.Recovery, err = a.loadRecoveryKey(); err != nil {
+		return err
+	}
+	if by := a.config.PausedBy; by != "" {
+		for _, s := range a.config.Systems {
+			opened.Pauses = append(opened.Pauses, event.PauseCommand{System: s.Name, By: by, Reason: "the agent was started paused"})
+		}
+	}
+	a.group, a.ctx = errgroup.WithContext(ctx)
+	a.group.Go(func() error { return a.start(opened) })
+	return a.config.addAdvice(a.group.Wait())
+}
+
+// spawn runs task in the agent's group. An error stops the agent.
+func (a *Agent) spawn(task func(context.Context) error) {
+	a.group.Go(func() error { return task(a.ctx) })
+}
+
+// start runs the first step and starts the drivers. It runs in the group, so that the
+// effects of that step can add goroutines to it.
+func (a *Agent) start(opened event.Opened) error {
 	err := a.engine.Step(func(now int64) event.Event {
 		opened.NowMillis = now
 		return opened
@@ -157,98 +180,99 @@ func (a *Agent) work(opened event.Opened) error {
 	if err != nil {
 		return err
 	}
-	if err := a.keepRecovery(); err != nil {
+	if err := a.saveRecoveryKey(); err != nil {
 		return err
 	}
-	for _, system := range a.changed {
-		if err := a.compareAgain(system, ""); err != nil {
+	for _, c := range a.config.Systems {
+		if !a.systems[c.Name].fileChanged {
+			continue
+		}
+		if err := a.startRebind(c.Name, ""); err != nil {
 			return err
 		}
-		a.config.Log.Info("the binding was changed in its file: all records are compared under it", "system", system)
+		a.config.Log.Info("the binding file has changed; comparing all records under the new binding", "system", c.Name)
 	}
-	a.group.Go(func() error { return a.engine.Wait(a.runs) })
-	a.group.Go(func() error { return a.watchSpace(a.runs) })
-	a.group.Go(func() error { return a.waker.run(a.runs) })
-	a.group.Go(func() error { return a.uplink.Run(a.runs) })
-	a.group.Go(func() error { return a.webhooks.Run(a.runs) })
-	if a.courier != nil {
-		a.group.Go(func() error { return a.courier.Run(a.runs) })
+	a.spawn(a.engine.Wait)
+	a.spawn(a.config.watchSpace)
+	a.spawn(a.wakeTimer.run)
+	a.spawn(a.uplink.Run)
+	a.spawn(a.webhooks.Run)
+	if a.transfers != nil {
+		a.spawn(a.transfers.Run)
 	}
 	for _, s := range a.systems {
-		a.group.Go(func() error { return s.capture.Run(a.runs) })
-		if s.notes != nil {
-			a.group.Go(func() error { return s.notes.Run(a.runs) })
+		a.spawn(s.Poller.Run)
+		if s.Notes != nil {
+			a.spawn(s.Notes.Run)
 		}
-		a.group.Go(func() error {
-			s.capture.Watch(a.runs)
-			return nil
-		})
-	}
-	for i := range a.config.Systems {
-		a.group.Go(func() error {
-			a.watchSchema(a.runs, &a.config.Systems[i])
-			return nil
-		})
+		a.spawn(func(ctx context.Context) error { s.Poller.Watch(ctx); return nil })
+		a.spawn(func(ctx context.Context) error { a.watchSchema(ctx, s); return nil })
 	}
 	if a.config.Admin != "" {
-		a.group.Go(func() error { return admin.Serve(a.runs, a.config.Admin, a) })
+		a.spawn(func(ctx context.Context) error { return admin.Serve(ctx, a.config.Admin, admin.Handler(a.api)) })
 	}
 	return nil
 }
 
-// dispatch is the engine's sink. The core bounds what is under way per system.
-// Calls that a stopping agent is asked for wait for its next start.
+// dispatch passes an effect of the core to its driver. The core limits the calls in
+// progress for each system. A stopping agent leaves new calls to its next start.
 func (a *Agent) dispatch(eff effect.Effect) {
-	stopping := a.runs.Err() != nil
+	stopping := a.ctx.Err() != nil
 	switch e := eff.(type) {
 	case effect.Publish:
 		a.uplink.Publish(e)
 	case effect.Wake:
-		a.waker.ask(e.AtMillis)
+		a.wakeTimer.schedule(e.AtMillis)
 	case effect.Notice:
-		a.metrics.notice(e)
+		a.metrics.Count(e)
 		if s := a.systems[e.System]; s != nil {
 			s.count(e.Kind)
-			s.notes.Notice(e)
+			s.Notes.Notice(e)
 		}
-		a.logNotice(e)
+		logNotice(a.config.Log, e)
 	case effect.Read:
 		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.capture.Read(a.runs, e) })
+			a.group.Go(func() error { return s.Poller.Read(a.ctx, e) })
 		}
 	case effect.List:
 		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.capture.List(a.runs, e) })
+			a.group.Go(func() error { return s.Poller.List(a.ctx, e) })
 		}
 	case effect.Write:
-		// While stopping, apply reports the write as not sent. Otherwise it would be
+		// While stopping, the writer reports the write as not sent. Otherwise it would be
 		// ambiguous at the next start, which holds a counter that changed meanwhile.
 		// A create can be looked up, and reporting it would release the next one.
 		if s := a.systems[e.System]; s != nil && (!stopping || e.Write.Kind != connectors.WriteCreate) {
 			a.group.Go(func() error {
-				if e.Write.Kind == connectors.WriteCreate {
-					a.compareCreate(e.System, e.Intent)
-				}
-				s.notes.Wait(e.Write.Key)
-				return s.apply.Write(a.runs, e)
+				s.Notes.Wait(e.Write.Key)
+				return s.writer.Write(a.ctx, e)
 			})
-		}
-	case effect.ReadAttachment:
-		if a.courier != nil && !stopping {
-			a.group.Go(func() error { return a.courier.Download(a.runs, e) })
-		}
-	case effect.FetchAttachment:
-		if a.courier != nil && !stopping {
-			a.group.Go(func() error { return a.courier.Fetch(a.runs, e) })
 		}
 	case effect.Find:
 		if s := a.systems[e.System]; s != nil && !stopping {
-			a.group.Go(func() error { return s.apply.Find(a.runs, e) })
+			a.group.Go(func() error { return s.writer.Find(a.ctx, e) })
+		}
+	case effect.ReadAttachment:
+		if a.transfers != nil && !stopping {
+			a.group.Go(func() error { return a.transfers.Download(a.ctx, e) })
+		}
+	case effect.FetchAttachment:
+		if a.transfers != nil && !stopping {
+			a.group.Go(func() error { return a.transfers.Fetch(a.ctx, e) })
 		}
 	}
 }
 
-func (a *Agent) logNotice(n effect.Notice) {
+// onCommit passes committed feed batches to the note writers.
+func (a *Agent) onCommit(e event.Event) {
+	if batch, ok := e.(event.FeedBatch); ok {
+		for _, s := range a.systems {
+			s.Notes.Fed(&batch)
+		}
+	}
+}
+
+func logNotice(log *slog.Logger, n effect.Notice) {
 	attrs := []any{"kind", string(n.Kind)}
 	if n.System != "" {
 		attrs = append(attrs, "system", n.System)
@@ -265,25 +289,19 @@ func (a *Agent) logNotice(n effect.Notice) {
 	switch n.Kind {
 	case effect.NoticeHoldOpened, effect.NoticeRefused, effect.NoticeInDoubt, effect.NoticeStaleStore, effect.NoticeNewEpoch, effect.NoticeBraked, effect.NoticeSuperseded,
 		effect.NoticeUnsent, effect.NoticeClamped, effect.NoticeLateWrite:
-		a.config.Log.Warn("sync", attrs...)
+		log.Warn("sync", attrs...)
 	case effect.NoticeRestored, effect.NoticeResumed:
-		a.config.Log.Info("sync", attrs...)
+		log.Info("sync", attrs...)
 	default:
-		a.config.Log.Debug("sync", attrs...)
+		log.Debug("sync", attrs...)
 	}
 }
 
-// Close releases the store and the metrics. Run must have returned.
+// Close unregisters the metrics and closes the store and the connections. Run must have
+// returned.
 func (a *Agent) Close() error {
-	if a.metrics != nil { // nil if assemble failed
-		a.metrics.withdraw(a.config.Metrics)
+	if a.metrics != nil {
+		a.config.Metrics.Unregister(a.metrics)
 	}
 	return errors.Join(a.store.Close(), a.config.closeConnections())
-}
-
-func (c *Config) closeConnections() (err error) {
-	for _, conn := range c.Connections {
-		err = errors.Join(err, conn.Connection.Close())
-	}
-	return err
 }

@@ -1,100 +1,176 @@
 package agent
 
 import (
+	"context"
 	"fmt"
-	"maps"
-	"sync/atomic"
+	"reflect"
+	"time"
 
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/bound"
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/agent/store/revision"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/pact"
 )
 
-// inForce is the binding of each system: what the file said, or what was applied
-// since. Reading is safe for concurrent use; put is called by one at a time.
-type inForce map[string]*atomic.Pointer[binding.Binding]
+// schemaInterval is how often the agent reloads the fields of a system.
+const schemaInterval = time.Hour
 
-// loadBindings decides which bindings are in force: what was applied, unless the file
-// was changed after that. It notes a changed file as a version of its own; changed
-// names the systems whose records must be compared again.
-func (a *Agent) loadBindings() (changed []string, err error) {
-	a.bindings = inForce{}
-	err = a.store.Update(func(tx store.Tx) error {
-		for _, s := range a.config.Systems {
-			b, renewed, err := a.loadBinding(tx, &s)
-			if err != nil {
-				return err
-			}
-			a.bindings[s.Name] = &atomic.Pointer[binding.Binding]{}
-			a.bindings[s.Name].Store(b)
-			if renewed {
-				changed = append(changed, s.Name)
-			}
-		}
-		return nil
-	})
-	return changed, err
-}
-
-func (a *Agent) loadBinding(tx store.Tx, s *System) (b *binding.Binding, changed bool, err error) {
+// loadBinding sets the active binding of a system: the one applied last, unless the file
+// has changed since then. A new or changed file is stored as the next version.
+func (a *Agent) loadBinding(tx store.Tx, s *system) error {
+	fromFile := s.config.Binding
+	s.binding.Store(fromFile)
 	state, err := revision.StateOf(tx, s.Name)
 	if err != nil {
-		return nil, false, err
+		return err
 	}
-	if state.Number == 0 || state.File != s.Binding.Revision() {
-		file, source := s.Binding.Source()
-		_, err := revision.Put(tx, s.Name, &revision.Version{
-			Revision: s.Binding.Revision(), AtMillis: a.config.Now().UnixMilli(), File: file, Source: source,
-		}, s.Binding.Revision())
-		return s.Binding, state.Number > 0, err
+	if state.Number == 0 || state.File != fromFile.Revision() {
+		s.fileChanged = state.Number > 0
+		_, err := revision.Put(tx, s.Name, a.newVersion(fromFile), fromFile.Revision())
+		return err
 	}
 	v, err := revision.Get(tx, s.Name, state.Number)
-	if err != nil || v.Revision == s.Binding.Revision() {
-		return s.Binding, false, err
+	if err != nil {
+		return err
 	}
-	b, findings := binding.Load(v.File, v.Source, a.config.Pacts...)
-	if b == nil {
-		return nil, false, fmt.Errorf("system %s: the binding that was applied (version %d) does not fit the pact any more: %w; change %s, which then comes before it",
-			s.Name, v.Number, findings[0], s.Binding.Name())
-	}
-	return b, false, nil
-}
-
-// binding returns the binding in force of a system, nil for an unknown one.
-func (a *Agent) binding(system string) *binding.Binding {
-	p := a.bindings[system]
-	if p == nil {
+	if v.Revision == fromFile.Revision() {
 		return nil
 	}
-	return p.Load()
-}
-
-// coreWith is the core's configuration with one binding replaced; nil replaces none.
-func (a *Agent) coreWith(system string, b *binding.Binding) *model.Config {
-	out := a.config.core()
-	systems := maps.Clone(out.Systems)
-	for name, s := range systems {
-		use := a.binding(name)
-		if name == system && b != nil {
-			use = b
-		}
-		use, s.SchemaPending = a.forSystem(name, use)
-		s.Binding, s.OnInitialSync, s.Brakes = bound.Adapt(use), model.InitialSyncPolicy(use.OnMeet(a.config.Site)), brakeLimits(use)
-		s.OnDelete, s.KeepOutOfScope = model.DeletePolicy(use.OnDelete()), use.KeepsLeavers()
-		s.ShareNumber, s.ShareHolds, s.Manual = use.SharesNumber(), use.SharesHolds(), use.Manual()
-		systems[name] = s
+	applied, findings := binding.Load(v.File, v.Source, a.config.Pacts...)
+	if applied == nil {
+		return fmt.Errorf("system %s: the applied binding (version %d) no longer fits the pact: %w; edit the file of binding %s, which then replaces it",
+			s.Name, v.Number, findings[0], fromFile.Name())
 	}
-	out.Systems = systems
-	return out
+	s.binding.Store(applied)
+	return nil
 }
 
-// compareAgain has the records of a system compared under the binding in force: now, or
-// when its job has ended.
-func (a *Agent) compareAgain(system, by string) error {
+func (a *Agent) newVersion(b *binding.Binding) *revision.Version {
+	file, source := b.Source()
+	return &revision.Version{Revision: b.Revision(), AtMillis: a.config.Now().UnixMilli(), File: file, Source: source}
+}
+
+// startRebind starts a job that compares all records of a system under its active
+// binding. If the system has an unfinished job, the rebind follows it.
+func (a *Agent) startRebind(system, by string) error {
 	return a.engine.Step(func(now int64) event.Event {
 		return event.StartJobCommand{NowMillis: now, System: system, Kind: model.JobRebind, By: by}
 	})
+}
+
+// withSchema adapts b to the system's schema. If that is not loaded yet, it returns b and nil.
+func (s *system) withSchema(b *binding.Binding) (*binding.Binding, *connectors.Schema) {
+	schema := s.schema.Load()
+	if schema == nil {
+		return b, nil
+	}
+	return b.ForSystem(*schema, s.Capabilities()), schema
+}
+
+// watchSchema keeps the text formats and length limits of a system current until ctx
+// ends. The core does not read or write the system before the first success, because it
+// would misread texts.
+func (a *Agent) watchSchema(ctx context.Context, s *system) {
+	backoff := retry.Backoff{Min: 100 * time.Millisecond, Max: 30 * time.Second}
+	for {
+		s.Gate.Wait(ctx)
+		err := a.loadSchema(ctx, s)
+		if ctx.Err() != nil {
+			return
+		}
+		s.Gate.Report(err)
+		wait := schemaInterval
+		if fault := model.FaultOf(err); fault != nil {
+			s.Failures.Record(fault)
+			a.config.Log.Warn("cannot load the system's fields; retrying", "system", s.Name, "error", err)
+			wait = max(backoff.Next(), fault.RetryAfter)
+		} else {
+			backoff.Reset()
+		}
+		if !retry.Sleep(ctx, wait) {
+			return
+		}
+	}
+}
+
+// loadSchema discovers the fields of a system and applies them to its binding. It does
+// nothing for an object that is not a Discoverer.
+func (a *Agent) loadSchema(ctx context.Context, s *system) error {
+	d, ok := s.Object.(connectors.Discoverer)
+	if !ok {
+		return nil
+	}
+	schema, err := d.Discover(ctx)
+	if err != nil {
+		return err
+	}
+	if old := s.schema.Swap(&schema); !reflect.DeepEqual(old, &schema) {
+		a.reconfigure()
+		a.wakeTimer.schedule(a.config.Now().UnixMilli())
+	}
+	return nil
+}
+
+// reconfigure passes the current bindings and schemas to the core.
+func (a *Agent) reconfigure() {
+	a.configureMu.Lock()
+	defer a.configureMu.Unlock()
+	a.engine.Configure(a.coreConfig(nil))
+}
+
+// coreConfig returns a new configuration for the core. A candidate that is not nil
+// replaces the active binding of its system.
+func (a *Agent) coreConfig(candidate *binding.Binding) *model.Config {
+	c := &a.config
+	out := &model.Config{
+		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalKeep, Systems: map[string]model.System{}, Pacts: map[crdt.Pact]*pact.Pact{},
+	}
+	for _, p := range c.Pacts {
+		out.Pacts[p.Name] = p
+	}
+	for name, s := range a.systems {
+		b := s.Binding()
+		if candidate != nil && candidate.System() == name {
+			b = candidate
+		}
+		b, schema := s.withSchema(b)
+		limits := map[model.BrakeKind]int{}
+		for kind, limit := range b.Brakes() {
+			limits[model.BrakeKind(kind)] = limit
+		}
+		out.Systems[name] = model.System{
+			Capabilities: s.Capabilities(), Concurrency: s.config.Concurrency, AmbiguousWait: s.config.AmbiguousWait,
+			SweepInterval: s.config.Sweep, BackfillBefore: s.config.BackfillBefore, Filter: newJobFilter(), SchemaPending: schema == nil,
+			Binding: bound.Adapt(b), Brakes: limits, OnInitialSync: model.InitialSyncPolicy(b.OnMeet(c.Site)), OnDelete: model.DeletePolicy(b.OnDelete()),
+			KeepOutOfScope: b.KeepsLeavers(), ShareNumber: b.SharesNumber(), ShareHolds: b.SharesHolds(), Manual: b.Manual(),
+		}
+	}
+	return out
+}
+
+// newJobFilter returns an evaluator of job filters that caches the last compiled filter.
+func newJobFilter() model.Filter {
+	var compiledSource string
+	var compiled *binding.Filter
+	return func(source string, local map[string]value.Value) (bool, *model.Problem) {
+		if compiled == nil || compiledSource != source {
+			f, err := binding.NewFilter(source)
+			if err != nil {
+				return false, &model.Problem{Code: "job.filter", Message: err.Error()}
+			}
+			compiledSource, compiled = source, f
+		}
+		passes, p := compiled.Passes(local)
+		if p != nil {
+			return false, &model.Problem{Code: p.Code, Message: p.Message}
+		}
+		return passes, nil
+	}
 }

@@ -10,11 +10,10 @@ import (
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
-	sandbox "github.com/entente-sync/entente/connectors/memory"
 )
 
 func TestCheckWarnsOfAMissingRelay(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
+	c := newConfig(t, &hub{}, newDesk())
 	if node := Check(t.Context(), &c)[1]; !node.OK || len(node.Warnings) > 0 {
 		t.Errorf("without webhooks: %+v", node)
 	}
@@ -32,7 +31,7 @@ func (readOnlyAccount) CheckWrites(_ context.Context, fields []string, deletes b
 }
 
 func TestCheckAsksForTheWritesOfTheBinding(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
+	c := newConfig(t, &hub{}, newDesk())
 	s := &c.Systems[0]
 	s.Object = readOnlyAccount{s.Object}
 	if got := Check(t.Context(), &c)[0]; got.OK || !strings.Contains(got.Message, "title") || got.Next != "grant it" {
@@ -62,7 +61,7 @@ type withCapabilities struct {
 func (o withCapabilities) Capabilities() connectors.Capabilities { return o.caps }
 
 func TestCheckWarnsOfUnguardedFields(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
+	c := newConfig(t, &hub{}, newDesk())
 	source := c.Systems[0].Object.(connectors.Source)
 	for _, test := range []struct {
 		caps connectors.Capabilities

@@ -1,9 +1,7 @@
-// Package agent puts an agent together: the store, the pure core behind its
-// engine, a capture and an apply loop per system, the uplink to the hub, and the
-// admin socket. It knows no command line and no configuration file.
 package agent
 
 import (
+	"bytes"
 	"cmp"
 	"crypto/rand"
 	"errors"
@@ -27,6 +25,7 @@ import (
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/platform/badgerdir"
+	"github.com/entente-sync/entente/proto/wire"
 )
 
 // Defaults of Config.
@@ -42,17 +41,16 @@ const (
 	SweepDefault   = model.DefaultSweepInterval
 )
 
-// Config is all that an agent needs. Dir, Site, Name, Hub, Dial, Pacts and
-// Systems are required.
+// Config configures an agent. Site, Name, Dir, Hub, Dial, Pacts and Systems are required.
 type Config struct {
 	Site crdt.Site
 	Name crdt.AgentName
-	// Dir holds the agent's store; it belongs to one agent.
+	// Dir is the data directory. It must not be shared with another agent.
 	Dir string
-	// Hub lists addresses of the hub's nodes, Dial connects to one.
+	// Hub lists the addresses of the hub's nodes, and Dial connects to one.
 	Hub  []string
 	Dial uplink.Dialer
-	// Pacts that this site accepted. The hub's documents must equal them.
+	// Pacts are the pacts that this site has accepted. The hub's must be identical.
 	Pacts   []*pact.Pact
 	Systems []System
 	// Connections are the accounts that the systems use. Close closes them.
@@ -61,33 +59,31 @@ type Config struct {
 	Webhooks webhook.Server
 	// Admin is the path of the admin socket; "" means none.
 	Admin string
-	// Software goes to the hub, for people.
+	// Software is the agent's version, which it reports to the hub.
 	Software string
 
-	// Recovery is the file of the recovery key, by which a lost store is rebuilt from the
-	// hub; "" means none. It is written at the first start and read by a new store.
+	// Recovery is the path of the recovery key file; "" means none. The agent writes the
+	// key when it first starts, and needs it to rebuild a lost store from the hub.
 	Recovery string
-	// TakeOver lets a copy of an agent work that another copy has superseded.
+	// TakeOver makes the agent resume although another copy has superseded it.
 	TakeOver bool
-	// PausedBy names who wants every system paused from the start, until he resumes it;
-	// "" pauses none.
+	// PausedBy, unless it is empty, starts every system paused in the name of this operator.
 	PausedBy string
 
-	// JournalKeep is how long the agent remembers the road of each edit; 0 means 30
-	// days.
+	// JournalKeep is how long the journal keeps its entries; 0 means 30 days.
 	JournalKeep time.Duration
 
-	// SpoolBytes bounds the contents of attachments that wait on disk; 0 means 1 GiB.
+	// SpoolBytes limits the disk space for attachments in transit; 0 means 1 GiB.
 	SpoolBytes int64
 
 	Log     *slog.Logger          // nil discards
-	Metrics prometheus.Registerer // nil keeps them private
+	Metrics prometheus.Registerer // nil means a private registry
 	Now     func() time.Time      // nil means time.Now
 	Random  io.Reader             // nil means crypto/rand; read once
 
 	// Tests replace these.
-	space      badgerdir.SpaceFunc // nil means durable.Space
-	spaceCheck time.Duration       // time between two looks at the free space
+	space      badgerdir.SpaceFunc // nil means atomicfile.Space
+	spaceCheck time.Duration       // interval between checks of the free space
 }
 
 // Connection is one account on a business system. Several systems may share it.
@@ -109,16 +105,16 @@ type System struct {
 	Connection string
 	Object     connectors.Object
 	Binding    *binding.Binding
-	// Poll is the pause between two listings; 0 means 5 s.
+	// Poll is the interval between polls; 0 means 5 s.
 	Poll time.Duration
-	// IdlePoll is the longest pause, reached while nothing changes; 0 means 12 times Poll.
+	// IdlePoll is the longest interval, reached while nothing changes; 0 means 12 times Poll.
 	IdlePoll time.Duration
 	// Concurrency limits the calls in progress; 0 means 8.
 	Concurrency int
 	// AmbiguousWait is how long a create or a new entry with an ambiguous result has to
 	// take effect before it is retried; 0 means 2 minutes. The wait is at least 5 s.
 	AmbiguousWait time.Duration
-	// Sweep is the rest between two rounds over all records; 0 means a day.
+	// Sweep is the interval between sweeps over all records; 0 means a day.
 	Sweep time.Duration
 	// BackfillBefore leaves records that were last changed earlier to a backfill.
 	BackfillBefore time.Time
@@ -152,31 +148,31 @@ func (s *System) checkRoles() error {
 	return nil
 }
 
-// Validate reports everything that is wrong with c.
+// Validate returns all problems of c in one error.
 func (c *Config) Validate() error {
 	var errs []error
 	author := crdt.Author{Site: c.Site, Agent: c.Name, Incarnation: 1}
 	errs = append(errs, author.Validate())
-	need := func(ok bool, what string) {
+	require := func(ok bool, problem string) {
 		if !ok {
-			errs = append(errs, errors.New(what))
+			errs = append(errs, errors.New(problem))
 		}
 	}
-	need(c.Dir != "", "no directory for the store")
-	need(len(c.Hub) > 0 && c.Dial != nil, "no hub to dial")
-	need(len(c.Pacts) > 0, "no pact")
-	need(len(c.Systems) > 0, "no system")
+	require(c.Dir != "", "no directory for the store")
+	require(len(c.Hub) > 0 && c.Dial != nil, "no hub to dial")
+	require(len(c.Pacts) > 0, "no pact")
+	require(len(c.Systems) > 0, "no system")
 	pacts := map[crdt.Pact]bool{}
 	for i, address := range c.Hub {
-		need(address != "", fmt.Sprintf("address %d of the hub is empty", i))
+		require(address != "", fmt.Sprintf("address %d of the hub is empty", i))
 	}
 	for i, p := range c.Pacts {
 		if p == nil {
-			need(false, fmt.Sprintf("pact %d is nil", i))
+			require(false, fmt.Sprintf("pact %d is nil", i))
 			continue
 		}
-		need(!pacts[p.Name], fmt.Sprintf("pact %s is given twice", p.Name))
-		need(p.IsMember(c.Site), fmt.Sprintf("site %s is no member of pact %s", c.Site, p.Name))
+		require(!pacts[p.Name], fmt.Sprintf("pact %s is given twice", p.Name))
+		require(p.IsMember(c.Site), fmt.Sprintf("site %s is not a member of pact %s", c.Site, p.Name))
 		pacts[p.Name] = true
 	}
 	for _, conn := range c.Connections {
@@ -184,10 +180,10 @@ func (c *Config) Validate() error {
 	}
 	names := map[string]bool{}
 	for _, s := range c.Systems {
-		need(s.Name != "" && !names[s.Name], fmt.Sprintf("system name %q is empty or given twice", s.Name))
-		need(s.Object != nil && s.Binding != nil, fmt.Sprintf("system %s has no connector or no binding", s.Name))
+		require(s.Name != "" && !names[s.Name], fmt.Sprintf("system name %q is empty or given twice", s.Name))
+		require(s.Object != nil && s.Binding != nil, fmt.Sprintf("system %s has no connector or no binding", s.Name))
 		if s.Object != nil && s.Binding != nil {
-			need(pacts[s.Binding.Pact()], fmt.Sprintf("system %s is bound to pact %s, which is not given", s.Name, s.Binding.Pact()))
+			require(pacts[s.Binding.Pact()], fmt.Sprintf("system %s is bound to pact %s, which is not given", s.Name, s.Binding.Pact()))
 			errs = append(errs, yamlfile.Err(s.Binding.CheckWrites(s.capabilities())), s.checkRoles())
 		}
 		names[s.Name] = true
@@ -219,42 +215,48 @@ func (c *Config) setDefaults() {
 		c.space = atomicfile.Space
 	}
 	c.spaceCheck = cmp.Or(c.spaceCheck, spaceCheckInterval)
-	if c.SpoolBytes == 0 {
-		c.SpoolBytes = SpoolBytesDefault
-	}
-	if c.JournalKeep == 0 {
-		c.JournalKeep = JournalKeepDefault
-	}
+	c.SpoolBytes, c.JournalKeep = cmp.Or(c.SpoolBytes, SpoolBytesDefault), cmp.Or(c.JournalKeep, JournalKeepDefault)
 }
 
-// core returns what the pure part needs to know.
-func (c *Config) core() *model.Config {
-	out := &model.Config{
-		Site: c.Site, Agent: c.Name, JournalRetention: c.JournalKeep,
-		Systems: make(map[string]model.System, len(c.Systems)),
-		Pacts:   make(map[crdt.Pact]*pact.Pact, len(c.Pacts)),
+func (c *Config) closeConnections() (err error) {
+	for _, conn := range c.Connections {
+		err = errors.Join(err, conn.Connection.Close())
 	}
-	for _, p := range c.Pacts {
-		out.Pacts[p.Name] = p
-	}
-	for _, s := range c.Systems {
-		out.Systems[s.Name] = model.System{
-			Capabilities:   s.capabilities(),
-			Concurrency:    s.Concurrency,
-			AmbiguousWait:  s.AmbiguousWait,
-			Filter:         filter(),
-			SweepInterval:  s.Sweep,
-			BackfillBefore: s.BackfillBefore,
-		}
-	}
-	return out
+	return err
 }
 
-// brakeLimits returns the limits that a binding states.
-func brakeLimits(b *binding.Binding) map[model.BrakeKind]int {
-	out := map[model.BrakeKind]int{}
-	for kind, limit := range b.Brakes() {
-		out[model.BrakeKind(kind)] = limit
+// pact returns the accepted pact with the given name, or nil.
+func (c *Config) pact(name crdt.Pact) *pact.Pact {
+	if i := slices.IndexFunc(c.Pacts, func(p *pact.Pact) bool { return p.Name == name }); i >= 0 {
+		return c.Pacts[i]
 	}
-	return out
+	return nil
+}
+
+// document returns the encoding and the version of an accepted pact, or nil and 0.
+func (c *Config) document(name crdt.Pact) ([]byte, uint32) {
+	if p := c.pact(name); p != nil {
+		return p.Encode(), p.Version
+	}
+	return nil, 0
+}
+
+// checkDocument verifies that the hub's pact equals the one that this site accepted.
+// The site, and not the hub, decides which data it shares.
+func (c *Config) checkDocument(state wire.PactState) error {
+	own := c.pact(state.Pact)
+	if own == nil {
+		return fmt.Errorf("pact %s was not accepted by this site", state.Pact)
+	}
+	if bytes.Equal(own.Encode(), state.Document) {
+		return nil
+	}
+	theirs, err := pact.Decode(state.Document)
+	if err != nil {
+		return fmt.Errorf("pact %s of the hub: %w", state.Pact, err)
+	}
+	if theirs.Version != own.Version {
+		return fmt.Errorf("pact %s: the hub has version %d, this site accepted version %d", own.Name, theirs.Version, own.Version)
+	}
+	return fmt.Errorf("pact %s version %d: the hub's text differs from the one this site accepted", own.Name, own.Version)
 }

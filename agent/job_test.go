@@ -1,132 +1,82 @@
 package agent
 
 import (
-	"context"
-	"errors"
-	"net/http"
-	"strings"
 	"testing"
 	"time"
 
-	"google.golang.org/grpc"
+	"google.golang.org/protobuf/proto"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/proto/adminhttp"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// A backfill runs to its end on the real loops; the feed is read again between
-// two sessions.
-func TestBackfillAndResync(t *testing.T) {
-	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
-	c := configure(t, h, desk)
+const backfill, resync = adminv1.Job_KIND_BACKFILL, adminv1.Job_KIND_RESYNC
+
+func TestBackfillAndResyncRunToCompletion(t *testing.T) {
+	desk := newDesk()
 	for range 5 {
-		desk.Create("ana", text("printer"), time.Time{})
+		desk.Create("ana", titled("printer"), time.Time{})
 	}
-	a, stop := start(t, c)
-	defer stop()
-	client := admin.NewClient(c.Admin)
-	eventually(t, "ready", func() bool {
-		s, err := client.Status(t.Context())
-		return err == nil && s.Ready && s.Systems[0].Linked == 5 && s.Pacts[0].Outbox == 0
-	})
-	for _, kind := range []string{"backfill", "resync"} {
-		if _, err := client.StartJob(t.Context(), admin.JobStart{Kind: kind, Name: "desk", By: "ana"}); err != nil {
+	a := start(t, newConfig(t, &hub{}, desk))
+	a.waitUntilIdle(5)
+	for _, kind := range []adminv1.Job_Kind{backfill, resync} {
+		if _, err := a.StartJob(t.Context(), &adminv1.StartJobRequest{Kind: kind, Name: "desk"}); err != nil {
 			t.Fatal(err)
 		}
-		var j admin.Job
-		eventually(t, kind+" done", func() bool {
-			jobs, err := client.Jobs(t.Context())
-			if err != nil || len(jobs) != 1 {
-				return false
-			}
-			j = jobs[0]
-			return j.Kind == kind && j.State == "done"
-		})
-		if j.Count != (admin.Counts{Unchanged: 5}) || j.Done != 5 || j.Total != 5 || j.Listing || j.Ended == nil || j.By != "ana" {
-			t.Errorf("%+v", j)
+		j := a.waitForJob(kind)
+		if !proto.Equal(j.Counts, &adminv1.RecordCounts{Unchanged: 5}) || j.Done != 5 || j.Total != 5 || j.Listing || j.Ended == nil || j.By != operatorName(t) {
+			t.Errorf("job = %v", j)
 		}
 	}
-	eventually(t, "ready again", func() bool { return len(a.notReady()) == 0 })
+	a.waitUntilIdle(5)
 }
 
-// Without a hub nothing has to end first.
-func TestRereadWithoutHub(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
-	c.Dial = func(string) (*grpc.ClientConn, error) { return nil, errors.New("no route") }
-	_, stop := start(t, c)
-	defer stop()
-	client := admin.NewClient(c.Admin)
-	jobs, err := client.StartJob(t.Context(), admin.JobStart{Kind: "resync", Name: "tickets"})
-	if err != nil || len(jobs) != 1 || jobs[0].Waits != "hub.catching_up" {
-		t.Errorf("%+v, %v", jobs, err)
+func (a *runningAgent) waitForJob(kind adminv1.Job_Kind) *adminv1.Job {
+	a.t.Helper()
+	var jobs []*adminv1.Job
+	eventually(a.t, "the end of the job", func() bool {
+		jobs, _ = a.Jobs(a.t.Context())
+		return len(jobs) == 1 && jobs[0].Kind == kind && jobs[0].State == adminv1.Job_STATE_DONE
+	})
+	return jobs[0]
+}
+
+func TestResyncStartsWhileHubIsDown(t *testing.T) {
+	c := newConfig(t, &hub{}, newDesk())
+	c.Dial = dialNothing
+	resp, err := start(t, c).StartJob(t.Context(), &adminv1.StartJobRequest{Kind: resync, Name: "tickets"})
+	if err != nil || len(resp.Jobs) != 1 || resp.Jobs[0].WaitCode != "hub.catching_up" {
+		t.Errorf("StartJob = %v, %v", resp, err)
 	}
 }
 
-// Whoever waits for his job does not wait for that of another system, and a resync of
-// a pact begins everywhere or nowhere.
-func TestJobsOfTwoSystems(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
-	c.Dial = func(string) (*grpc.ClientConn, error) { return nil, errors.New("no route") } // so that no job ends
+func TestResyncOfPactStartsInAllSystemsOrNone(t *testing.T) {
+	c := newConfig(t, &hub{}, newDesk())
+	c.Dial = dialNothing // so that no job ends
 	c.Systems = append(c.Systems, c.Systems[0])
 	c.Systems[1].Name = "board"
-	_, stop := start(t, c)
-	defer stop()
-	client := admin.NewClient(c.Admin)
-	if _, err := client.StartJob(t.Context(), admin.JobStart{Kind: "backfill", Name: "board"}); err != nil {
+	a := start(t, c)
+	if _, err := a.StartJob(t.Context(), &adminv1.StartJobRequest{Kind: backfill, Name: "board"}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := client.StartJob(t.Context(), admin.JobStart{Kind: "resync", Name: "tickets"}); err == nil {
-		t.Error("a resync began beside a backfill")
-	}
-	if jobs, err := client.StartJob(t.Context(), admin.JobStart{Kind: "backfill", Name: "desk"}); err != nil || len(jobs) != 1 || jobs[0].System != "desk" {
-		t.Errorf("%+v, %v", jobs, err)
-	}
-}
-
-// What cannot be done says so, and an agent that failed says why.
-func TestJobErrors(t *testing.T) {
-	c := configure(t, &hub{}, sandbox.New(sandbox.Config{Name: "desk"}))
-	_, stop := start(t, c)
-	defer stop()
-	client := admin.NewClient(c.Admin)
-	for want, do := range map[string]func(context.Context) error{
-		`no job "reset" (known: backfill, resync)`: func(ctx context.Context) error {
-			_, err := client.StartJob(ctx, admin.JobStart{Kind: "reset", Name: "desk"})
-			return err
-		},
-		`job.system: this agent has no system "tickets"`: func(ctx context.Context) error {
-			_, err := client.StartJob(ctx, admin.JobStart{Kind: "backfill", Name: "tickets"})
-			return err
-		},
-		"job.filter: invalid filter": func(ctx context.Context) error {
-			_, err := client.StartJob(ctx, admin.JobStart{Kind: "backfill", Name: "desk", Filter: "it."})
-			return err
-		},
-		`no verb "stop" (known: pause, resume, cancel)`: func(ctx context.Context) error {
-			_, err := client.TellJob(ctx, admin.JobTell{System: "desk", Verb: "stop"})
-			return err
-		},
-		"job.unknown: the system never had a job": func(ctx context.Context) error {
-			_, err := client.TellJob(ctx, admin.JobTell{System: "desk", Verb: "pause"})
-			return err
-		},
-	} {
-		if err := do(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("got %v, want %s", err, want)
-		}
+	wantCode(t, "job.running")(a.StartJob(t.Context(), &adminv1.StartJobRequest{Kind: resync, Name: "tickets"}))
+	resp, err := a.StartJob(t.Context(), &adminv1.StartJobRequest{Kind: backfill, Name: "desk"})
+	if err != nil || len(resp.Jobs) != 1 || resp.Jobs[0].System != "desk" {
+		t.Errorf("StartJob = %v, %v; want only the job of desk", resp, err)
 	}
 }
 
-// A filter that cannot be compared with the system's fields begins nothing.
-func TestFilterWhileTheSystemIsAway(t *testing.T) {
-	desk := sandbox.New(sandbox.Config{Name: "desk"})
+func TestInvalidJobRequestsAreRejected(t *testing.T) {
+	desk, ctx := newDesk(), t.Context()
+	a := start(t, newConfig(t, &hub{}, desk))
+	wantCode(t, adminrpc.CodeInvalid)(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_REBIND, Name: "desk"}))
+	wantCode(t, "job.system")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "tickets"}))
+	wantCode(t, "job.filter")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: "it."}))
+	wantCode(t, adminrpc.CodeInvalid)(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_DONE}))
+	wantCode(t, "job.unknown")(a.SetJobState(ctx, &adminv1.SetJobStateRequest{System: "desk", State: adminv1.Job_STATE_PAUSED}))
+
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Class: connectors.ClassUnavailable})
-	a, stop := start(t, configure(t, &hub{}, desk))
-	defer stop()
-	_, err := a.StartJob(admin.JobStart{Kind: "backfill", Name: "desk", Filter: `it.stauts == "New"`})
-	if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != "job.no_schema" || e.Status != http.StatusServiceUnavailable {
-		t.Error(err)
-	}
+	wantCode(t, "job.no_schema")(a.StartJob(ctx, &adminv1.StartJobRequest{Kind: backfill, Name: "desk", Filter: `it.stauts == "New"`}))
 }

@@ -1,21 +1,18 @@
 package agent
 
 import (
-	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
-	"github.com/entente-sync/entente/proto/adminhttp"
-	"github.com/entente-sync/entente/proto/pact"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// shouting is a binding that marks titles, and takes the mark off marked ones.
-const shouting = `apiVersion: entente/v1
+// markingBinding adds a "!" to shared titles, or removes it if there is one.
+const markingBinding = `apiVersion: entente/v1
 kind: Binding
 metadata: {name: desk}
 pact: tickets@1
@@ -27,148 +24,111 @@ fields:
     write: 'it.startsWith("!") ? it.substring(1) : "!" + it'
 `
 
-// planned makes a plan and waits for it.
-func planned(t *testing.T, a *Agent, asked admin.PlanStart) (p admin.Plan) {
+// startWithOneRecord starts an agent and waits until it has shared one record.
+func startWithOneRecord(t *testing.T, h *hub, desk *sandbox.System) (*runningAgent, Config) {
 	t.Helper()
-	p, err := a.StartPlan(asked)
+	c := newConfig(t, h, desk)
+	desk.Create("ana", titled("printer"), time.Time{})
+	a := start(t, c)
+	a.waitUntilIdle(1)
+	return a, c
+}
+
+// runPlan starts a plan and waits until it ends in the given state.
+func (a *runningAgent) runPlan(req *adminv1.StartPlanRequest, want adminv1.Plan_State) *adminv1.Plan {
+	a.t.Helper()
+	started, err := a.StartPlan(a.t.Context(), req)
 	if err != nil {
-		t.Fatal(err)
+		a.t.Fatal(err)
 	}
-	id := p.ID
-	eventually(t, "the plan", func() bool {
-		all, _ := a.Plans()
-		for _, one := range all {
-			if one.ID == id {
-				p = one
-			}
-		}
-		return p.State != "running"
+	p := started.Plan
+	eventually(a.t, "the end of the plan", func() bool {
+		resp, err := a.GetPlan(a.t.Context(), &adminv1.GetPlanRequest{Id: started.Plan.Id})
+		p = resp.GetPlan()
+		return err == nil && p.State != adminv1.Plan_STATE_RUNNING
 	})
+	if p.State != want {
+		a.t.Fatalf("plan = %v, want %s", p, want)
+	}
 	return p
 }
 
-func settled(t *testing.T, a *Agent) {
-	t.Helper()
-	eventually(t, "everything is said", func() bool {
-		s, err := a.Status()
-		return err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].Linked == 1
-	})
-}
-
-// inForceNow returns the number and revision of the desk's binding.
-func inForceNow(t *testing.T, a *Agent) (uint64, string) {
-	t.Helper()
-	all, err := a.Bindings()
+// wantActiveBinding checks the stored version number and the binding that the agent uses.
+func (a *runningAgent) wantActiveBinding(number uint32, source string) {
+	a.t.Helper()
+	versions, err := a.Bindings(a.t.Context())
 	if err != nil {
-		t.Fatal(err)
+		a.t.Fatal(err)
 	}
-	for _, v := range all {
-		if v.InForce {
-			if want := revisionText(a.binding("desk")); v.Revision != want {
-				t.Errorf("%s is in force, the store says %s", want, v.Revision)
-			}
-			return v.Number, v.Revision
-		}
+	v := versions[slices.IndexFunc(versions, (*adminv1.BindingVersion).GetActive)]
+	if _, inUse := a.agent.systems["desk"].Binding().Source(); v.Number != number || v.Source != source || string(inUse) != source {
+		a.t.Errorf("active version = %v, want number %d; the agent uses:\n%s", v, number, inUse)
 	}
-	return 0, ""
 }
 
-func TestAppliedBindingOutlivesARestartUntilItsFileIsChanged(t *testing.T) {
-	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
-	c := configure(t, h, desk)
-	desk.Create("ana", text("printer"), time.Time{})
-	a, stop := start(t, c)
-	settled(t, a)
-	p := planned(t, a, admin.PlanStart{File: "draft.yaml", Source: shouting})
-	if p.State != "done" || p.Count.Changed != 1 || len(p.Effects) != 1 || p.Effects[0].What != "edited" || *p.Effects[0].Examples[0].To != "!printer" {
-		t.Fatalf("plan %+v", p)
+func TestAppliedBindingSurvivesRestartUntilFileChanges(t *testing.T) {
+	h := &hub{}
+	a, c := startWithOneRecord(t, h, newDesk())
+	p := a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding}, adminv1.Plan_STATE_DONE)
+	if e := p.Outcome.Effects; p.Outcome.Counts.Changed != 1 || len(e) != 1 || e[0].Action.Kind != "edited" || e[0].Examples[0].To.Text != "!printer" {
+		t.Fatalf("plan = %v", p)
 	}
-	said := h.head.Load()
-	applied := planned(t, a, admin.PlanStart{File: "draft.yaml", Source: shouting, Apply: p.Hash, By: "ana"})
-	if applied.State != "applied" || applied.Version != 2 {
-		t.Fatalf("apply %+v", applied)
+	head := h.head.Load()
+	waitForOps := func(description string, n uint64) {
+		t.Helper()
+		eventually(t, description, func() bool { return h.head.Load() == head+n })
+		head += n
 	}
-	eventually(t, "what the plan showed", func() bool { return h.head.Load() == said+2 }) // the edit and its checkpoint
-	eventually(t, "all records compared", func() bool {
-		jobs, err := a.Jobs()
-		return err == nil && len(jobs) == 1 && jobs[0].State == "done"
-	})
-	settled(t, a)
-	_, second := inForceNow(t, a)
-	stop()
+	a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding, Apply: true, Hash: p.Hash}, adminv1.Plan_STATE_APPLIED)
+	waitForOps("the planned edit and its checkpoint", 2)
+	a.waitForJob(adminv1.Job_KIND_REBIND)
+	a.waitUntilIdle(1)
+	a.stop()
 
-	a, stop = start(t, c)
-	settled(t, a)
-	if number, revision := inForceNow(t, a); number != 2 || revision != second {
-		t.Errorf("after a restart version %d (%s) is in force", number, revision)
-	}
-	eventually(t, "that this copy works now, and nothing else", func() bool { return h.head.Load() == said+3 })
-	settled(t, a)
-	stop()
+	a = start(t, c)
+	a.wantActiveBinding(2, markingBinding)
+	waitForOps("the lease and nothing else", 1)
+	a.waitUntilIdle(1)
+	a.stop()
 
-	changed, findings := binding.Load("binding.yaml", []byte(bindingText+"# by hand\n"), c.Pacts...)
-	if changed == nil {
-		t.Fatal(findings)
-	}
-	c.Systems[0].Binding = changed
-	a, stop = start(t, c)
-	defer func() { stop() }()
-	settled(t, a)
-	if number, revision := inForceNow(t, a); number != 3 || revision != revisionText(changed) {
-		t.Errorf("with another file version %d (%s) is in force", number, revision)
-	}
-	eventually(t, "the title as the file says it", func() bool { return h.head.Load() == said+6 }) // with a lease and a checkpoint
+	const edited = bindingText + "# edited by hand\n"
+	c.Systems[0].Binding = loadBinding(t, edited, c.Pacts[0])
+	start(t, c).wantActiveBinding(3, edited)
+	waitForOps("the lease, the original title and its checkpoint", 3)
 }
 
-func TestPlanIsRefused(t *testing.T) {
-	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
-	c := configure(t, h, desk)
-	desk.Create("ana", text("printer"), time.Time{})
-	a, stop := start(t, c)
-	defer stop()
-	settled(t, a)
-	for name, k := range map[string]struct {
-		asked admin.PlanStart
-		code  string
-	}{
-		"broken":    {admin.PlanStart{File: "d.yaml", Source: "kind: Binding"}, "plan.invalid"},
-		"system":    {admin.PlanStart{File: "d.yaml", Source: strings.Replace(bindingText, "name: desk, conn", "name: desc, conn", 1)}, "plan.system"},
-		"connector": {admin.PlanStart{File: "d.yaml", Source: strings.Replace(bindingText, "connector: memory", "connector: other", 1)}, "plan.restart"},
-		"scope":     {admin.PlanStart{File: "d.yaml", Source: strings.Replace(bindingText, "memory}", "memory, scope: {project: X}}", 1)}, "plan.restart"},
-		"sampled":   {admin.PlanStart{File: "d.yaml", Source: shouting, Sample: 1, Apply: "1"}, "plan.sampled"},
-		"version":   {admin.PlanStart{System: "desk", Version: 9}, "plan.version"},
+func TestPlanThatCannotBeAppliedChangesNothing(t *testing.T) {
+	desk := newDesk()
+	a, _ := startWithOneRecord(t, &hub{}, desk)
+	changed := func(from, to string) *adminv1.StartPlanRequest {
+		return &adminv1.StartPlanRequest{File: "new.yaml", Source: strings.Replace(bindingText, from, to, 1)}
+	}
+	for req, code := range map[*adminv1.StartPlanRequest]string{
+		{File: "new.yaml", Source: "kind: Binding"}:        "plan.invalid",
+		changed("name: desk, conn", "name: desc, conn"):    "plan.system",
+		changed("connector: memory", "connector: other"):   "plan.restart",
+		changed("memory}", "memory, scope: {project: X}}"): "plan.restart",
+		{Source: markingBinding, Sample: 1, Apply: true}:   "plan.sampled",
+		{System: "desk", Version: 9}:                       "plan.version",
 	} {
-		_, err := a.StartPlan(k.asked)
-		if e, ok := errors.AsType[*adminhttp.Error](err); !ok || e.Code != k.code || e.Next == "" || e.Who == "" {
-			t.Errorf("%s: %v, want %s", name, err, k.code)
-		}
+		wantCode(t, code)(a.StartPlan(t.Context(), req))
 	}
-	if p := planned(t, a, admin.PlanStart{File: "d.yaml", Source: shouting, Apply: "0123"}); p.State != "stale" || p.Hash == "" {
-		t.Errorf("an unknown hash: %+v", p)
-	}
-	if number, _ := inForceNow(t, a); number != 1 {
-		t.Errorf("version %d is in force", number)
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true, Hash: "0123"}, adminv1.Plan_STATE_STALE); p.Hash == "" {
+		t.Error("a stale plan has no hash")
 	}
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.FailBefore, Calls: []sandbox.Call{sandbox.CallList}, Class: connectors.ClassInvalid})
-	if p := planned(t, a, admin.PlanStart{File: "d.yaml", Source: shouting}); p.State != "failed" || p.Problem == "" {
-		t.Errorf("a system that refuses: %+v", p)
+	if p := a.runPlan(&adminv1.StartPlanRequest{Source: markingBinding, Apply: true}, adminv1.Plan_STATE_FAILED); p.Error == "" {
+		t.Error("a failed plan has no error")
 	}
+	a.wantActiveBinding(1, bindingText)
 }
 
-func TestAppliedBindingThatNoLongerFits(t *testing.T) {
-	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
-	c := configure(t, h, desk)
-	desk.Create("ana", text("printer"), time.Time{})
-	a, stop := start(t, c)
-	settled(t, a)
-	if p := planned(t, a, admin.PlanStart{File: "d.yaml", Source: shouting, Apply: admin.ApplyAnything}); p.State != "applied" {
-		t.Fatalf("%+v", p)
-	}
-	stop()
-	renewed := *c.Pacts[0]
-	renewed.Version = 2
-	c.Pacts = []*pact.Pact{&renewed}
-	if _, err := Open(c); err == nil || !strings.Contains(err.Error(), "does not fit the pact any more") {
-		t.Errorf("opened with %v", err)
+func TestOpenFailsIfAppliedBindingNoLongerFitsPact(t *testing.T) {
+	a, c := startWithOneRecord(t, &hub{}, newDesk())
+	a.runPlan(&adminv1.StartPlanRequest{File: "new.yaml", Source: markingBinding, Apply: true}, adminv1.Plan_STATE_APPLIED)
+	a.stop()
+	c.Pacts[0].Version = 2
+	if _, err := Open(c); err == nil || !strings.Contains(err.Error(), "no longer fits the pact") {
+		t.Errorf("Open: %v", err)
 	}
 }

@@ -2,12 +2,10 @@ package agent
 
 import (
 	"context"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/connectors"
 	sandbox "github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt"
@@ -31,20 +29,16 @@ func (s lateSchema) Discover(ctx context.Context) (connectors.Schema, error) {
 func TestNoTextIsSentBeforeItsFormatIsKnown(t *testing.T) {
 	desk := sandbox.New(sandbox.Config{Now: time.Now, Format: connectors.FormatHTML})
 	desk.Create("jane", map[string]value.Value{"title": value.Text("printer"), "description": value.Text("<p>it <b>smokes</b></p>")}, time.Time{})
-	p := tickets(t)
+	p := ticketsPact(t)
 	p.Fields = append([]pact.Field{{Name: "description", Type: pact.TypeRichText}}, p.Fields...)
-	b, findings := binding.Load("binding.yaml", []byte(strings.TrimSpace(bindingText)+"\n  description: description\n"), p)
-	if len(findings) > 0 {
-		t.Fatal(findings)
-	}
+	b := loadBinding(t, bindingText+"  description: description\n", p)
 	h := &hub{document: p.Encode()}
-	c := configure(t, h, desk)
+	c := newConfig(t, h, desk)
 	c.Pacts[0], c.Systems[0].Binding, c.Systems[0].Object = p, b, lateSchema{desk.Connector(), &atomic.Int64{}}
-	_, stop := start(t, c)
-	defer stop()
+	start(t, c)
 	var sent value.Value
-	eventually(t, "the description is sent", func() bool {
-		entries, _ := h.behind(0)
+	eventually(t, "the description", func() bool {
+		entries, _ := h.entriesAfter(0)
 		for _, e := range entries {
 			if e.Register.Op.Key.Field == "description" {
 				sent, _ = crdt.OpenPlain(e.Register.Op.Value)

@@ -5,35 +5,32 @@ import (
 	"time"
 
 	sandbox "github.com/entente-sync/entente/connectors/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// Status has what a live view needs: what left, how long an edit has been on its way,
-// and the last failure, which stays known after the system works again.
-func TestStatusOfTraffic(t *testing.T) {
-	h, desk := &hub{}, sandbox.New(sandbox.Config{Name: "desk"})
-	h.refuse.Store(true)
-	c := configure(t, h, desk)
+func TestStatusShowsTrafficLagAndLastFailure(t *testing.T) {
+	h, desk := &hub{}, newDesk()
+	h.deferOps.Store(true)
 	desk.SetFaults(sandbox.Fault{Kind: sandbox.Denied, Calls: []sandbox.Call{sandbox.CallList}})
-	a, stop := start(t, c)
-	defer stop()
-	eventually(t, "the failure is told", func() bool {
-		s, err := a.Status()
-		return err == nil && s.Systems[0].Failure != nil && s.Systems[0].Failure.Code == "system.denied" && s.Systems[0].Sent == 0
+	a := start(t, newConfig(t, h, desk))
+	a.waitFor("the failure", func(s *adminv1.AgentStatus) bool {
+		return s.Systems[0].LastFailure.GetCode() == "system.denied" && s.Systems[0].Sent == 0
 	})
+
 	desk.SetFaults()
 	const age = 1000 * time.Hour
-	desk.Create("ana", text("printer"), time.Now().Add(-age))
-	a.Poll()
-	eventually(t, "a new record left, and waits for the hub", func() bool {
-		s, err := a.Status()
-		return err == nil && s.Systems[0].Sent == 1 && s.Systems[0].Failure != nil && s.Pacts[0].LagSeconds > 0
-	})
-	if s, err := a.Status(); err != nil || s.Pacts[0].LagSeconds >= age.Seconds() {
-		t.Errorf("the age of a record counts as lag: %+v (%v)", s.Pacts, err)
+	desk.Create("ana", titled("printer"), time.Now().Add(-age))
+	if err := a.Poll(t.Context()); err != nil {
+		t.Fatal(err)
 	}
-	h.refuse.Store(false)
-	eventually(t, "nothing is on its way", func() bool {
-		s, err := a.Status()
-		return err == nil && s.Pacts[0].LagSeconds == 0 && s.Pacts[0].Outbox == 0
-	})
+	s := a.waitFor("a record in the outbox", func(s *adminv1.AgentStatus) bool { return s.Systems[0].Sent == 1 && s.Pacts[0].Lag.AsDuration() > 0 })
+	if s.Systems[0].LastFailure == nil {
+		t.Error("the last failure is no longer shown")
+	}
+	if lag := s.Pacts[0].Lag.AsDuration(); lag >= age {
+		t.Errorf("lag = %s, which includes the age of the record", lag)
+	}
+
+	h.deferOps.Store(false)
+	a.waitFor("an empty outbox", func(s *adminv1.AgentStatus) bool { return s.Pacts[0].Lag.AsDuration() == 0 && s.Pacts[0].Outbox == 0 })
 }

@@ -34,7 +34,7 @@ func (c *Config) checkWebhook(conn Connection) error {
 	return nil
 }
 
-// openWebhooks creates the webhook service. It needs the gates of openSystems.
+// openWebhooks creates the webhook service. It needs the gates of loadSystems.
 func (a *Agent) openWebhooks() error {
 	config := webhook.Config{Server: a.config.Webhooks, Log: a.config.Log}
 	for _, conn := range a.config.Connections {

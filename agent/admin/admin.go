@@ -1,151 +1,167 @@
-// Package admin is the only way into a running agent: the verbs of package
-// adminhttp that an agent has, for the command line.
+// Package admin combines the services of an agent's admin API (entente.admin.v1) in one
+// type, [API], and connects it to the admin socket. A client calls
 //
-//	GET  /v1/status         Status
-//	GET  /v1/holds          []Hold
-//	GET  /v1/holds/causes   []Cause
-//	POST /v1/holds/pick     HoldsPicked -> []Hold
-//	POST /v1/holds/handle   HoldVerb -> HoldsHandled
-//	POST /v1/holds/release  Release -> 204
-//	GET  /v1/brakes         []Brake
-//	POST /v1/brakes/plan    BrakeNamed -> BrakePlan
-//	POST /v1/brakes/tell    BrakeVerb -> BrakeDone
-//	POST /v1/conflicts      ConflictsAsked -> []Conflict
-//	POST /v1/restore        Restore -> Restoration
-//	POST /v1/trace          TraceAsked -> Trace
-//	POST /v1/why            WhyAsked -> Why
-//	POST /v1/plans/start    PlanStart -> Plan
-//	POST /v1/plans/cancel   PlanCancel -> 204
-//	GET  /v1/plans          []Plan
-//	POST /v1/drafts         DraftVerb -> Draft
-//	GET  /v1/drafts         []Draft
-//	POST /v1/undo           UndoAsked -> Undo
-//	GET  /v1/undo           []UndoDone
-//	POST /v1/tie            TieAsked -> Tie
-//	POST /v1/pairs          PairsRequest -> PairsResult
-//	POST /v1/sync           SyncRequest -> SyncResult
-//	GET  /v1/bindings       []BindingVersion
-//	GET  /v1/jobs           []Job
-//	POST /v1/jobs/start     JobStart -> []Job
-//	POST /v1/jobs/tell      JobTell -> []Job
-//	POST /v1/pause          PauseVerb -> []Pause
-//	POST /v1/poll           nothing -> 204: list every system now
+//	status, err := admin.NewClient(socket).Status(ctx)
+//
+// The agent builds an API from the packages under agent/service and passes it to [Serve].
 package admin
 
 import (
 	"context"
 	"net/http"
 	"strings"
+	"time"
 
-	"github.com/entente-sync/entente/proto/adminhttp"
+	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-const who = "agent"
+const (
+	process = "agent"
+	// callTimeout limits every call except those of RecordService, which may read all
+	// records of a system or wait for a sync.
+	callTimeout = 30 * time.Second
+	// maxLargeRequestBytes limits the requests that carry a binding or a list of pairs.
+	maxLargeRequestBytes = 64 << 20
+)
 
-// ListMax is where an agent's list of holds ends, and that of a pact's conflicts.
-const ListMax = 1000
-
-// Agent is what this package asks of an agent. All methods are safe for
-// concurrent use.
-type Agent interface {
-	Status() (Status, error)
-	Holds() ([]Hold, error)
-	Causes() ([]Cause, error)
-	HoldsOf(HoldsPicked) ([]Hold, error)
-	HandleHolds(HoldVerb) (HoldsHandled, error)
-	Release(Release) error
-	Brakes() ([]Brake, error)
-	PlanBrake(BrakeNamed) (BrakePlan, error)
-	TellBrake(BrakeVerb) (BrakeDone, error)
-	Conflicts(ConflictsAsked) ([]Conflict, error)
-	Restore(Restore) (Restoration, error)
-	Trace(TraceAsked) (Trace, error)
-	Why(WhyAsked) (Why, error)
-	StartPlan(PlanStart) (Plan, error)
-	CancelPlan(id string) error
-	Plans() ([]Plan, error)
-	TellDraft(DraftVerb) (Draft, error)
-	Drafts() ([]Draft, error)
-	Undo(UndoAsked) (Undo, error)
-	Undos() ([]UndoDone, error)
-	Tie(context.Context, TieAsked) (Tie, error)
-	LinkPairs(context.Context, PairsRequest) (PairsResult, error)
-	Sync(context.Context, SyncRequest) (SyncResult, error)
-	Bindings() ([]BindingVersion, error)
-	Jobs() ([]Job, error)
-	StartJob(JobStart) ([]Job, error)
-	TellJob(JobTell) ([]Job, error)
-	Pause(PauseVerb) ([]Pause, error)
-	Poll()
-}
-
-// ErrInvalid is wrapped by errors that are the caller's fault.
-var ErrInvalid = adminhttp.ErrInvalid
-
-// Serve listens on the socket at path until ctx ends.
-func Serve(ctx context.Context, path string, agent Agent) error {
-	return adminhttp.Serve(ctx, path, who, Handler(agent))
-}
-
-// ServeDiskFull is Serve for an agent that is paused because its disk is full. It answers
-// status requests, and refuses all others with the first of the status's Problems.
-func ServeDiskFull(ctx context.Context, path string, status func() Status) error {
-	refuse := adminhttp.Verb{Pattern: "/v1/", Serve: func(http.ResponseWriter, *http.Request) error {
-		message := strings.TrimPrefix(status().Problems[0], CodeDiskFull+": ")
-		return &adminhttp.Error{Status: http.StatusServiceUnavailable, Code: CodeDiskFull, Message: message}
-	}}
-	ask := adminhttp.Ask("GET /v1/status", func(context.Context) (Status, error) { return status(), nil })
-	return adminhttp.Serve(ctx, path, who, adminhttp.Handler(ask, refuse))
-}
-
-// CodeDiskFull is the error code of an agent whose disk is full.
+// CodeDiskFull is the error code of an agent that is paused because its disk is full.
 const CodeDiskFull = "agent.disk_full"
 
-// Handler serves the API.
-func Handler(agent Agent) http.Handler {
-	return adminhttp.Handler(
-		adminhttp.Ask("GET /v1/status", func(context.Context) (Status, error) { return agent.Status() }),
-		adminhttp.Ask("GET /v1/holds", func(context.Context) ([]Hold, error) {
-			holds, err := agent.Holds()
-			if holds == nil {
-				holds = []Hold{}
-			}
-			return holds, err
-		}),
-		adminhttp.Ask("GET /v1/holds/causes", func(context.Context) ([]Cause, error) { return agent.Causes() }),
-		adminhttp.Call("POST /v1/holds/pick", func(_ context.Context, p HoldsPicked) ([]Hold, error) { return agent.HoldsOf(p) }),
-		adminhttp.Call("POST /v1/holds/handle", func(_ context.Context, v HoldVerb) (HoldsHandled, error) {
-			return agent.HandleHolds(v)
-		}),
-		adminhttp.Tell("POST /v1/holds/release", func(_ context.Context, r Release) error { return agent.Release(r) }),
-		adminhttp.Ask("GET /v1/brakes", func(context.Context) ([]Brake, error) { return agent.Brakes() }),
-		adminhttp.Call("POST /v1/brakes/plan", func(_ context.Context, n BrakeNamed) (BrakePlan, error) { return agent.PlanBrake(n) }),
-		adminhttp.Call("POST /v1/brakes/tell", func(_ context.Context, v BrakeVerb) (BrakeDone, error) { return agent.TellBrake(v) }),
-		adminhttp.Call("POST /v1/conflicts", func(_ context.Context, asked ConflictsAsked) ([]Conflict, error) {
-			return agent.Conflicts(asked)
-		}),
-		adminhttp.Call("POST /v1/restore", func(_ context.Context, r Restore) (Restoration, error) { return agent.Restore(r) }),
-		adminhttp.Call("POST /v1/trace", func(_ context.Context, t TraceAsked) (Trace, error) { return agent.Trace(t) }),
-		adminhttp.Call("POST /v1/why", func(_ context.Context, w WhyAsked) (Why, error) { return agent.Why(w) }),
-		adminhttp.Call("POST /v1/plans/start", func(_ context.Context, p PlanStart) (Plan, error) { return agent.StartPlan(p) }),
-		adminhttp.Tell("POST /v1/plans/cancel", func(_ context.Context, p PlanCancel) error { return agent.CancelPlan(p.ID) }),
-		adminhttp.Ask("GET /v1/plans", func(context.Context) ([]Plan, error) { return agent.Plans() }),
-		adminhttp.Call("POST /v1/drafts", func(_ context.Context, v DraftVerb) (Draft, error) { return agent.TellDraft(v) }),
-		adminhttp.Ask("GET /v1/drafts", func(context.Context) ([]Draft, error) { return agent.Drafts() }),
-		adminhttp.Call("POST /v1/undo", func(_ context.Context, u UndoAsked) (Undo, error) { return agent.Undo(u) }),
-		adminhttp.Ask("GET /v1/undo", func(context.Context) ([]UndoDone, error) { return agent.Undos() }),
-		adminhttp.Call("POST /v1/tie", func(ctx context.Context, t TieAsked) (Tie, error) { return agent.Tie(ctx, t) }),
-		adminhttp.LongCall("POST /v1/pairs", func(ctx context.Context, r PairsRequest) (PairsResult, error) { return agent.LinkPairs(ctx, r) }),
-		adminhttp.LongCall("POST /v1/sync", func(ctx context.Context, r SyncRequest) (SyncResult, error) { return agent.Sync(ctx, r) }),
-		adminhttp.Ask("GET /v1/bindings", func(context.Context) ([]BindingVersion, error) { return agent.Bindings() }),
-		adminhttp.Ask("GET /v1/jobs", func(context.Context) ([]Job, error) { return agent.Jobs() }),
-		adminhttp.Call("POST /v1/jobs/start", func(_ context.Context, j JobStart) ([]Job, error) { return agent.StartJob(j) }),
-		adminhttp.Call("POST /v1/jobs/tell", func(_ context.Context, t JobTell) ([]Job, error) { return agent.TellJob(t) }),
-		adminhttp.Call("POST /v1/pause", func(_ context.Context, v PauseVerb) ([]Pause, error) { return agent.Pause(v) }),
-		adminhttp.Verb{Pattern: "POST /v1/poll", Serve: func(w http.ResponseWriter, _ *http.Request) error {
-			agent.Poll()
-			w.WriteHeader(http.StatusNoContent)
-			return nil
-		}},
-	)
+// API is the admin API of one agent, either in this process or behind a socket. It is
+// safe for concurrent use.
+type API struct {
+	adminv1.AgentServiceClient
+	adminv1.BindingServiceClient
+	adminv1.ConflictServiceClient
+	adminv1.HistoryServiceClient
+	adminv1.HoldServiceClient
+	adminv1.JobServiceClient
+	adminv1.RecordServiceClient
+	adminv1.UndoServiceClient
+}
+
+// NewClient returns the API of the agent that listens on the socket at path.
+func NewClient(path string) *API {
+	c, timeout := adminrpc.NewClient(path, process), adminrpc.WithTimeout(callTimeout)
+	return &API{
+		AgentServiceClient:    adminrpc.Bind(c, adminv1.NewAgentServiceClient, timeout),
+		BindingServiceClient:  adminrpc.Bind(c, adminv1.NewBindingServiceClient, timeout),
+		ConflictServiceClient: adminrpc.Bind(c, adminv1.NewConflictServiceClient, timeout),
+		HistoryServiceClient:  adminrpc.Bind(c, adminv1.NewHistoryServiceClient, timeout),
+		HoldServiceClient:     adminrpc.Bind(c, adminv1.NewHoldServiceClient, timeout),
+		JobServiceClient:      adminrpc.Bind(c, adminv1.NewJobServiceClient, timeout),
+		RecordServiceClient:   adminrpc.Bind(c, adminv1.NewRecordServiceClient),
+		UndoServiceClient:     adminrpc.Bind(c, adminv1.NewUndoServiceClient, timeout),
+	}
+}
+
+// Handler serves api with the Connect protocol.
+func Handler(api *API) http.Handler {
+	mux, options, large := adminrpc.NewMux(), adminrpc.HandlerOptions(), connect.WithReadMaxBytes(maxLargeRequestBytes)
+	mux.Handle(adminv1.NewAgentServiceHandler(api, options))
+	mux.Handle(adminv1.NewBindingServiceHandler(api, options, large))
+	mux.Handle(adminv1.NewConflictServiceHandler(api, options))
+	mux.Handle(adminv1.NewHistoryServiceHandler(api, options))
+	mux.Handle(adminv1.NewHoldServiceHandler(api, options))
+	mux.Handle(adminv1.NewJobServiceHandler(api, options))
+	mux.Handle(adminrpc.NoTimeout(adminv1.NewRecordServiceHandler(api, options, large)))
+	mux.Handle(adminv1.NewUndoServiceHandler(api, options))
+	return mux
+}
+
+// DiskFullHandler serves the API of an agent whose disk is full. It answers
+// GetAgentStatus, and fails all other calls with the status's first problem.
+func DiskFullHandler(status func() *adminv1.AgentStatus) http.Handler {
+	const procedure = adminv1.AgentServiceGetAgentStatusProcedure
+	mux := http.NewServeMux()
+	mux.Handle(procedure, connect.NewUnaryHandlerSimple(procedure, func(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+		return &adminv1.GetAgentStatusResponse{Status: status()}, nil
+	}, adminrpc.HandlerOptions()))
+	mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
+		message := strings.TrimPrefix(status().Problems[0].Message, CodeDiskFull+": ")
+		adminrpc.WriteError(w, r, &adminrpc.Error{Status: adminrpc.Unavailable, Code: CodeDiskFull, Message: message})
+	})
+	return mux
+}
+
+// Serve serves handler on the socket at path until ctx ends.
+func Serve(ctx context.Context, path string, handler http.Handler) error {
+	listener, err := adminrpc.Listen(path, process)
+	if err != nil {
+		return err
+	}
+	return adminrpc.Serve(ctx, listener, handler)
+}
+
+// Status returns the agent's status.
+func (a *API) Status(ctx context.Context) (*adminv1.AgentStatus, error) {
+	resp, err := a.GetAgentStatus(ctx, &adminv1.GetAgentStatusRequest{})
+	return resp.GetStatus(), err
+}
+
+// Poll makes the agent poll every system now.
+func (a *API) Poll(ctx context.Context) error {
+	_, err := a.PollSystems(ctx, &adminv1.PollSystemsRequest{})
+	return err
+}
+
+// Holds returns all holds that match filter, which may be nil.
+func (a *API) Holds(ctx context.Context, filter *adminv1.HoldFilter) ([]*adminv1.Hold, error) {
+	return listAll(ctx, a.ListHolds, &adminv1.ListHoldsRequest{Filter: filter}, (*adminv1.ListHoldsResponse).GetHolds)
+}
+
+// HoldGroups returns all hold groups.
+func (a *API) HoldGroups(ctx context.Context) ([]*adminv1.HoldGroup, error) {
+	return listAll(ctx, a.ListHoldGroups, &adminv1.ListHoldGroupsRequest{}, (*adminv1.ListHoldGroupsResponse).GetGroups)
+}
+
+// Brakes returns all brakes that are engaged or still have holds.
+func (a *API) Brakes(ctx context.Context) ([]*adminv1.Brake, error) {
+	return listAll(ctx, a.ListBrakes, &adminv1.ListBrakesRequest{}, (*adminv1.ListBrakesResponse).GetBrakes)
+}
+
+// Conflicts returns all conflicts that match req.
+func (a *API) Conflicts(ctx context.Context, req *adminv1.ListConflictsRequest) ([]*adminv1.Conflict, error) {
+	return listAll(ctx, a.ListConflicts, req, (*adminv1.ListConflictsResponse).GetConflicts)
+}
+
+// Jobs returns the latest job of every system.
+func (a *API) Jobs(ctx context.Context) ([]*adminv1.Job, error) {
+	return listAll(ctx, a.ListJobs, &adminv1.ListJobsRequest{}, (*adminv1.ListJobsResponse).GetJobs)
+}
+
+// Bindings returns all stored versions of all bindings.
+func (a *API) Bindings(ctx context.Context) ([]*adminv1.BindingVersion, error) {
+	return listAll(ctx, a.ListBindings, &adminv1.ListBindingsRequest{}, (*adminv1.ListBindingsResponse).GetVersions)
+}
+
+// Plans returns all plans that the agent keeps.
+func (a *API) Plans(ctx context.Context) ([]*adminv1.Plan, error) {
+	return listAll(ctx, a.ListPlans, &adminv1.ListPlansRequest{}, (*adminv1.ListPlansResponse).GetPlans)
+}
+
+// Undos returns all completed undos.
+func (a *API) Undos(ctx context.Context) ([]*adminv1.Undo, error) {
+	return listAll(ctx, a.ListUndos, &adminv1.ListUndosRequest{}, (*adminv1.ListUndosResponse).GetUndos)
+}
+
+type pageResponse interface{ GetNextPageToken() string }
+
+// listAll calls a list method for every page. It does not modify req.
+func listAll[Req proto.Message, Resp pageResponse, T any](
+	ctx context.Context, list func(context.Context, Req) (Resp, error), req Req, items func(Resp) []T,
+) ([]T, error) {
+	req = proto.CloneOf(req)
+	m := req.ProtoReflect()
+	m.Set(m.Descriptor().Fields().ByName("page_size"), protoreflect.ValueOfInt32(adminrpc.MaxPageSize))
+	return adminrpc.AllPages(func(token string) ([]T, string, error) {
+		m.Set(m.Descriptor().Fields().ByName("page_token"), protoreflect.ValueOfString(token))
+		resp, err := list(ctx, req)
+		return items(resp), resp.GetNextPageToken(), err
+	})
 }

@@ -5,12 +5,15 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/model"
-	"github.com/entente-sync/entente/agent/plan"
+	"github.com/entente-sync/entente/agent/service/plan"
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/memory"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // oldTicket creates a ticket with three public comments, an internal one and two files.
@@ -96,16 +99,13 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 	for name, tc := range map[string]struct {
 		caps  connectors.Capabilities
 		sites int
-		want  []string
+		want  []*adminv1.NotificationWarning
 	}{
 		"quiet": {memory.All(), 2, nil},
-		"notifying": {caps, 2, []string{
-			"globex/desk cannot suppress notifications, so its users may get an e-mail for each of about 4 writes (1 record, 3 comments). Turn them off.",
+		"notifying": {caps, 2, []*adminv1.NotificationWarning{
+			{Site: "globex", System: "desk", Records: 1, Comments: 3, Advice: "Turn them off."},
 		}},
-		"not connected": {memory.All(), 1, []string{
-			"globex has not connected yet; unless its system can suppress notifications, " +
-				"its users may get an e-mail for each of about 6 writes (1 record, 3 comments, 2 files).",
-		}},
+		"not connected": {memory.All(), 1, []*adminv1.NotificationWarning{{Site: "globex", Records: 1, Comments: 3, Attachments: 2}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, 1, tc.caps)
@@ -116,14 +116,14 @@ func TestDryRunWarnsOfThePartnersNotifications(t *testing.T) {
 			w.runUntilIdle()
 			acme.startJob(model.JobBackfill, func(e *event.StartJobCommand) { e.DryRun = true })
 			w.runUntilIdle()
-			var got []string
+			var got []*adminv1.NotificationWarning
 			writes := acme.job().Writes
 			acme.view(func(tx store.Tx) (err error) {
 				got, err = plan.NotificationWarnings(tx, acme.cfg, "desk", model.WriteCount{}, writes)
 				return err
 			})
-			if !slices.Equal(got, tc.want) {
-				t.Errorf("got %q\nwant %q", got, tc.want)
+			if !slices.EqualFunc(got, tc.want, func(a, b *adminv1.NotificationWarning) bool { return proto.Equal(a, b) }) {
+				t.Errorf("got %v\nwant %v", got, tc.want)
 			}
 		})
 	}

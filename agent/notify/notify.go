@@ -21,6 +21,8 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
 
@@ -52,12 +54,12 @@ type Config struct {
 	Log *slog.Logger
 }
 
-// agentAPI is the part of admin.Client that a watcher uses.
+// agentAPI is the part of admin.API that a watcher uses.
 type agentAPI interface {
-	Status(context.Context) (admin.Status, error)
-	Causes(context.Context) ([]admin.Cause, error)
-	Brakes(context.Context) ([]admin.Brake, error)
-	HoldsOf(context.Context, admin.HoldsPicked) ([]admin.Hold, error)
+	Status(context.Context) (*adminv1.AgentStatus, error)
+	HoldGroups(context.Context) ([]*adminv1.HoldGroup, error)
+	Brakes(context.Context) ([]*adminv1.Brake, error)
+	ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error)
 }
 
 // Run sends notifications until ctx ends. It logs failures and tries again.
@@ -144,7 +146,7 @@ func (w *watcher) observe(ctx context.Context, now time.Time) (_ *observation, e
 	if o.status.DiskFull {
 		return nil, nil
 	}
-	if o.causes, err = w.agent.Causes(ctx); err != nil {
+	if o.groups, err = w.agent.HoldGroups(ctx); err != nil {
 		return nil, err
 	}
 	o.brakes, err = w.agent.Brakes(ctx)
@@ -156,11 +158,11 @@ func (w *watcher) deliver(ctx context.Context, e entry) error {
 	defer cancel()
 	var records []string
 	if e.Kind != KindConnection && !e.cleared() {
-		holds, err := w.agent.HoldsOf(ctx, admin.HoldsPicked{System: e.Subject, Code: e.Code})
+		page, err := w.agent.ListHolds(ctx, &adminv1.ListHoldsRequest{PageSize: adminrpc.MaxPageSize, Filter: &adminv1.HoldFilter{System: e.Subject, Code: e.Code}})
 		if err != nil {
 			return err
 		}
-		records = examples(e.Cause, holds)
+		records = examples(e.Cause, page.Holds)
 	}
 	return w.sender.Send(ctx, w.config.message(e, records))
 }

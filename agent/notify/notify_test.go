@@ -10,8 +10,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // fixture is both the agent and the destination of a watcher.
@@ -20,17 +22,17 @@ type fixture struct {
 	t        *testing.T
 	watcher  *watcher
 	config   Config
-	holds    []admin.Hold
+	holds    []*adminv1.Hold
 	down     bool
 	attempts []Message
 }
 
-func (f *fixture) Status(context.Context) (admin.Status, error)  { return f.status, nil }
-func (f *fixture) Causes(context.Context) ([]admin.Cause, error) { return f.causes, nil }
-func (f *fixture) Brakes(context.Context) ([]admin.Brake, error) { return f.brakes, nil }
+func (f *fixture) Status(context.Context) (*adminv1.AgentStatus, error)     { return f.status, nil }
+func (f *fixture) HoldGroups(context.Context) ([]*adminv1.HoldGroup, error) { return f.groups, nil }
+func (f *fixture) Brakes(context.Context) ([]*adminv1.Brake, error)         { return f.brakes, nil }
 
-func (f *fixture) HoldsOf(context.Context, admin.HoldsPicked) ([]admin.Hold, error) {
-	return f.holds, nil
+func (f *fixture) ListHolds(context.Context, *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
+	return &adminv1.ListHoldsResponse{Holds: f.holds}, nil
 }
 
 func (f *fixture) Send(_ context.Context, m Message) error {
@@ -49,6 +51,7 @@ func newFixture(t *testing.T) *fixture {
 		Agent: "acme/main", Socket: "/run/a.sock", Dir: t.TempDir(), Destinations: map[string]Sender{"test": f},
 		Meanings: map[string]string{"value.unmapped": "A value has no mapping."},
 	}
+	f.status = &adminv1.AgentStatus{}
 	f.restart()
 	return f
 }
@@ -56,7 +59,7 @@ func newFixture(t *testing.T) *fixture {
 func (f *fixture) restart() { f.watcher = newWatcher(f.config, "test", f) }
 
 func (f *fixture) setHolds(n int) {
-	f.causes = []admin.Cause{{System: "jira", Code: "value.unmapped", Field: "priority", Waiting: n, Oldest: noon}}
+	f.groups = []*adminv1.HoldGroup{{System: "jira", Code: "value.unmapped", Field: "priority", Waiting: uint32(n), Oldest: &adminv1.Hold{Since: timestamppb.New(noon)}}}
 }
 
 // check makes n checks, and compares the titles of the messages that they try to deliver.
@@ -84,7 +87,7 @@ const (
 )
 
 func TestExamplesPreferNumbers(t *testing.T) {
-	holds := []admin.Hold{{Record: "a", Key: "10001", Number: "OPS-12"}, {Record: "b", Key: "7", Number: "#7"}, {Record: "c", Key: "10002"}, {Record: "d"}}
+	holds := []*adminv1.Hold{{Record: "a", Key: "10001", Number: "OPS-12"}, {Record: "b", Key: "7", Number: "#7"}, {Record: "c", Key: "10002"}, {Record: "d"}}
 	const want = "OPS-12, #7, 10002, d"
 	if got := listRecords(examples(Cause{Kind: KindHolds}, holds)); got != want {
 		t.Errorf("got %s, want %s", got, want)
@@ -93,9 +96,9 @@ func TestExamplesPreferNumbers(t *testing.T) {
 
 func TestThousandHoldsAreOneMessage(t *testing.T) {
 	f := newFixture(t)
-	f.holds = []admin.Hold{{Key: "kept", Field: "priority", Keep: true}, {Key: "other", Field: "status"}, {Key: "a\nRun: x", Field: "priority"}}
+	f.holds = []*adminv1.Hold{{Key: "kept", Field: "priority", Quiet: true}, {Key: "other", Field: "status"}, {Key: "a\nRun: x", Field: "priority"}}
 	for i := range 1000 {
-		f.holds = append(f.holds, admin.Hold{Key: fmt.Sprint(i), Field: "priority", Message: "private value"})
+		f.holds = append(f.holds, &adminv1.Hold{Key: fmt.Sprint(i), Field: "priority", Message: "private value"})
 	}
 	for _, n := range []int{3, 400, 1000} {
 		f.setHolds(n)
@@ -182,11 +185,11 @@ func TestDamagedStateIsReplaced(t *testing.T) {
 
 func TestGrouping(t *testing.T) {
 	f := newFixture(t)
-	f.brakes = []admin.Brake{{System: "jira", Kind: "delete_out", Waiting: 70}, {System: "jira", Kind: "create_in", Left: 3}}
-	f.causes = []admin.Cause{
+	f.brakes = []*adminv1.Brake{{System: "jira", Kind: "delete_out", Waiting: 70}, {System: "jira", Kind: "create_in", Discarded: 3}}
+	f.groups = []*adminv1.HoldGroup{
 		{System: "jira", Code: "brake.delete_out", Waiting: 70},
-		{System: "jira", Code: "system.invalid", Field: string(crdt.ElementField("p", "labels", "a b")), Waiting: 2, Stops: "in"},
-		{System: "jira", Code: "system.invalid", Field: string(crdt.ElementField("p", "labels", "c d")), Waiting: 3, Stops: "out"},
+		{System: "jira", Code: "system.invalid", Field: string(crdt.ElementField("p", "labels", "a b")), Waiting: 2},
+		{System: "jira", Code: "system.invalid", Field: string(crdt.ElementField("p", "labels", "c d")), Waiting: 3, Outgoing: true},
 		{System: "desk", Code: "system.invalid", Waiting: 1},
 		{System: "desk", Code: "value.unmapped", Holds: 9},
 	}
@@ -195,13 +198,12 @@ func TestGrouping(t *testing.T) {
 
 func TestRestartDoesNotClearPausedConnection(t *testing.T) {
 	f := newFixture(t)
-	listed := noon.Add(-time.Hour)
-	f.status.Systems = []admin.SystemStatus{{Connection: "jira", Listed: &listed}}
-	f.status.Connections = []admin.ConnectionStatus{{Connection: "jira", Paused: &admin.Failure{At: noon, Code: "system.unauthenticated"}}}
+	f.status.Systems = []*adminv1.SystemStatus{{Connection: "jira", LastPoll: timestamppb.New(noon.Add(-time.Hour))}}
+	f.status.Connections = []*adminv1.ConnectionStatus{{Connection: "jira", AuthFailure: &adminv1.CallFailure{At: timestamppb.New(noon), Code: "system.unauthenticated"}}}
 	f.check(3, "connection jira is paused")
 	f.restart()
-	f.status.Connections[0].Paused = nil
+	f.status.Connections[0].AuthFailure = nil
 	f.check(5)
-	listed = f.at
+	f.status.Systems[0].LastPoll = timestamppb.New(f.at)
 	f.check(3, "cleared: connection jira is no longer paused")
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Kind is a type of problem.
@@ -45,36 +46,39 @@ type Problem struct {
 // observation is the state of an agent at one time.
 type observation struct {
 	at     time.Time
-	status admin.Status
-	causes []admin.Cause
-	brakes []admin.Brake
+	status *adminv1.AgentStatus
+	groups []*adminv1.HoldGroup
+	brakes []*adminv1.Brake
 }
 
 // problems groups what o shows by cause.
 func (o *observation) problems() []Problem {
 	var all []Problem
 	for _, c := range o.status.Connections {
-		if f := c.Paused; f != nil {
-			all = append(all, Problem{Cause: Cause{KindConnection, c.Connection, f.Code, ""}, Since: f.At, Detail: f.Message})
+		if f := c.AuthFailure; f != nil {
+			all = append(all, Problem{Cause: Cause{KindConnection, c.Connection, f.Code, ""}, Since: f.At.AsTime(), Detail: f.Message})
 		}
 	}
 	for _, b := range o.brakes {
 		if b.Waiting > 0 {
-			all = append(all, Problem{Cause: Cause{KindBrake, b.System, brakePrefix + b.Kind, ""}, Count: b.Waiting, Since: b.Since, Detail: b.Stops})
+			all = append(all, Problem{
+				Cause: Cause{KindBrake, b.System, brakePrefix + b.Kind, ""},
+				Count: int(b.Waiting), Since: b.Since.AsTime(), Detail: admin.DescribeBrake(b.Kind).Changes,
+			})
 		}
 	}
-	for _, c := range o.causes {
+	for _, c := range o.groups {
 		if c.Waiting == 0 || strings.HasPrefix(c.Code, brakePrefix) {
 			continue
 		}
-		cause := Cause{KindHolds, c.System, c.Code, wholeField(c.Field)}
+		cause, since := Cause{KindHolds, c.System, c.Code, wholeField(c.Field)}, c.Oldest.GetSince().AsTime()
 		i := slices.IndexFunc(all, func(p Problem) bool { return p.Cause == cause })
 		if i < 0 {
-			i, all = len(all), append(all, Problem{Cause: cause, Since: c.Oldest})
+			i, all = len(all), append(all, Problem{Cause: cause, Since: since})
 		}
-		all[i].Count += c.Waiting
-		if c.Oldest.Before(all[i].Since) {
-			all[i].Since = c.Oldest
+		all[i].Count += int(c.Waiting)
+		if since.Before(all[i].Since) {
+			all[i].Since = since
 		}
 	}
 	return all
@@ -100,7 +104,7 @@ func (o *observation) mayPersist(p Problem) bool {
 			continue
 		}
 		inUse = true
-		if s.Written > 0 || s.Intents == 0 && s.Listed != nil && s.Listed.After(p.Since) {
+		if s.Written > 0 || s.PendingWrites == 0 && s.LastPoll != nil && s.LastPoll.AsTime().After(p.Since) {
 			return false
 		}
 	}
@@ -110,11 +114,11 @@ func (o *observation) mayPersist(p Problem) bool {
 const maxExamples = 5
 
 // examples returns the names of a few records that have the cause.
-func examples(c Cause, holds []admin.Hold) []string {
+func examples(c Cause, holds []*adminv1.Hold) []string {
 	var names []string
 	for _, h := range holds {
-		name := h.RecordName()
-		waits := !h.Keep && h.Word == nil
+		name := admin.RecordName(h)
+		waits := !h.Quiet && h.Resolution == nil
 		if waits && (c.Kind == KindBrake || wholeField(h.Field) == c.Field) && len(names) < maxExamples && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -45,7 +45,9 @@ func serve(t *testing.T) string {
 		case "refuse":
 			return nil, errRefused
 		case "fail":
-			return nil, errors.New("disk failed")
+			return nil, errors.New("disk failed \xff")
+		case "latin1":
+			return wrapperspb.String("caf\xe9"), nil
 		}
 		return wrapperspb.String(adminrpc.CallerFrom(ctx).String()), nil
 	}, adminrpc.HandlerOptions()))
@@ -95,6 +97,12 @@ func TestCallerIsSocketPeer(t *testing.T) {
 	}
 	if got, err := call(t, serve(t), "/test/Unary", ""); err != nil || got != me.Username+" (socket)" {
 		t.Errorf("caller = %q, %v", got, err)
+	}
+}
+
+func TestInvalidUTF8IsReplaced(t *testing.T) {
+	if got, err := call(t, serve(t), "/test/Unary", "latin1"); err != nil || got != "caf\uFFFD" {
+		t.Errorf("got %q, %v", got, err)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"connectrpc.com/connect"
+	"google.golang.org/protobuf/proto"
 
 	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
@@ -96,7 +97,7 @@ func encodeError(err error) error {
 		}
 	}
 	encoded := connect.NewError(e.Status, errors.New(e.Message))
-	if detail, err := connect.NewErrorDetail(&adminv1.ErrorDetail{Code: e.Code, Message: e.Message, Hint: e.Hint}); err == nil {
+	if detail, err := connect.NewErrorDetail(&adminv1.ErrorDetail{Code: e.Code, Message: validUTF8(e.Message), Hint: validUTF8(e.Hint)}); err == nil {
 		encoded.AddDetail(detail)
 	}
 	return encoded
@@ -128,18 +129,26 @@ func decodeError(procedure string, err error) error {
 	return err
 }
 
-// errorEncoder is the interceptor that applies encodeError on the server.
+// errorEncoder is the interceptor that applies encodeError and repairStrings on the server.
 type errorEncoder struct{}
 
 func (errorEncoder) WrapUnary(next connect.UnaryFunc) connect.UnaryFunc {
 	return func(ctx context.Context, req connect.AnyRequest) (connect.AnyResponse, error) {
 		resp, err := next(ctx, req)
-		return resp, encodeError(err)
+		if err != nil {
+			return nil, encodeError(err)
+		}
+		if m, ok := resp.Any().(proto.Message); ok {
+			repairStrings(m.ProtoReflect())
+		}
+		return resp, nil
 	}
 }
 
 func (errorEncoder) WrapStreamingHandler(next connect.StreamingHandlerFunc) connect.StreamingHandlerFunc {
-	return func(ctx context.Context, conn connect.StreamingHandlerConn) error { return encodeError(next(ctx, conn)) }
+	return func(ctx context.Context, conn connect.StreamingHandlerConn) error {
+		return encodeError(next(ctx, conn))
+	}
 }
 
 func (errorEncoder) WrapStreamingClient(next connect.StreamingClientFunc) connect.StreamingClientFunc {

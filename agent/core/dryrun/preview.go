@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/core/creates"
-	"github.com/entente-sync/entente/agent/core/event"
 	"github.com/entente-sync/entente/agent/core/intents"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/pipeline"
@@ -40,25 +39,6 @@ func Preview(tx store.Tx, cfg *model.Config, nowMillis int64, system string, rec
 		return Result{}, err
 	}
 	return previewRecord(t, system, rec, clockAhead)
-}
-
-// PreviewChanges is like Preview, but covers only the changes since the record was last synced, as
-// if cfg's binding had been active then.
-func PreviewChanges(tx store.Tx, cfg *model.Config, e *event.Observed) (Result, error) {
-	t, err := txn.NewDryRun(tx, cfg, e.NowMillis)
-	if err != nil {
-		return Result{}, err
-	}
-	id, _, err := t.RecordByKey(e.System, e.Record.Key)
-	if err != nil {
-		return Result{}, err
-	}
-	if sh, err := t.LoadShadow(e.System, id); err != nil {
-		return Result{}, err
-	} else if sh != nil {
-		sh.Binding = cfg.Systems[e.System].Binding.Revision()
-	}
-	return previewRecord(t, e.System, &e.Record, e.ClockAhead)
 }
 
 // PreviewCreate returns how a shared record would be created in a system, assuming that no local

@@ -205,15 +205,6 @@ func (in *Intent) IsEntryWrite() bool {
 	return in.Kind == connectors.WriteAddEntry || in.Kind == connectors.WriteUpdateEntry || in.Kind == connectors.WriteDeleteEntry
 }
 
-// RecordOf returns the record of an open intent, or zero if the intent is not open.
-func RecordOf(tx store.Tx, id model.IntentID) (crdt.RecordID, error) {
-	_, in, err := LoadByID((&txn.Txn{Tx: tx}), id)
-	if in == nil {
-		return crdt.RecordID{}, err
-	}
-	return in.Record, err
-}
-
 func SortedFields(m map[crdt.Field]Field) []crdt.Field {
 	names := make([]crdt.Field, 0, len(m))
 	for f := range m {

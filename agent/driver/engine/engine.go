@@ -117,12 +117,6 @@ func (e *Engine) Core() *model.Config {
 	return e.config.Core
 }
 
-// Flush waits until View shows every step whose reads have started.
-func (e *Engine) Flush() {
-	e.turn <- struct{}{}
-	<-e.turn
-}
-
 // View calls fn with a read-only snapshot of the store.
 func (e *Engine) View(fn func(store.Tx) error) error { return e.config.Store.View(fn) }
 

@@ -68,19 +68,14 @@ func TestReadsDoNotWaitForTheDisk(t *testing.T) {
 				}
 				if len(read) == 1 {
 					group.Go(func() { hint(t, e, "b") })
-					group.Go(func() {
-						if e.Flush(); d.commits() != commits {
-							t.Errorf("flushed after %d commits, want %d", d.commits(), commits)
-						}
-					})
 					time.Sleep(time.Second)
 				}
 			})
 			d.failOnce = refusal
 			hint(t, e, "a")
 			group.Wait()
-			if !slices.Equal(read, []connectors.Key{"a", "b"}) {
-				t.Errorf("read %v", read)
+			if !slices.Equal(read, []connectors.Key{"a", "b"}) || d.commits() != commits {
+				t.Errorf("read %v with %d commits, want %d", read, d.commits(), commits)
 			}
 		})
 	}

@@ -65,9 +65,6 @@ type Config struct {
 	Listed   *ListedRecords
 	// Slots limits the calls in progress by its capacity.
 	Slots chan struct{}
-
-	// OnRead, if not nil, receives each record that was read, before the core does.
-	OnRead func(system string, record connectors.Record, ahead time.Duration)
 }
 
 // Loop reads one system. Its methods are safe for concurrent use.

@@ -88,9 +88,6 @@ func (l *Loop) answer(r effect.Read, result connectors.ReadResult) error {
 		}
 		l.missing.Store(&missing)
 	}
-	if l.config.OnRead != nil {
-		l.config.OnRead(r.System, result.Record, ahead)
-	}
 	return l.config.Engine.Step(func(now int64) event.Event {
 		return event.Observed{NowMillis: now, System: r.System, Record: result.Record, ClockAhead: ahead}
 	})

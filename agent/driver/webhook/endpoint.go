@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"golang.org/x/time/rate"
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/connectors"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const (
@@ -46,8 +48,8 @@ type endpoint struct {
 	pending       []connectors.Hint
 	accepted      uint64
 	rejected      map[string]uint64 // by cause
-	lastAccepted  *time.Time
-	lastRejection *admin.Failure
+	lastAccepted  *timestamppb.Timestamp
+	lastRejection *adminv1.CallFailure
 }
 
 func newEndpoint(c Connection, log *slog.Logger) *endpoint {
@@ -130,13 +132,13 @@ func (e *endpoint) countAccepted() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.accepted++
-	e.lastAccepted = new(time.Now().UTC())
+	e.lastAccepted = timestamppb.Now()
 }
 
 func (e *endpoint) countRejected(r *rejection) {
 	e.mu.Lock()
 	e.rejected[r.cause]++
-	e.lastRejection = &admin.Failure{At: time.Now().UTC(), Code: "webhook." + r.cause, Message: r.message}
+	e.lastRejection = &adminv1.CallFailure{At: timestamppb.Now(), Code: "webhook." + r.cause, Message: r.message}
 	e.mu.Unlock()
 	e.logLimit.Do(func() {
 		e.log.Warn("webhook delivery rejected; entente status counts further ones", "cause", r.cause, "detail", r.message)
@@ -155,14 +157,15 @@ func (e *endpoint) currentURL() string {
 	return e.url
 }
 
-func (e *endpoint) status() *admin.WebhookStatus {
+func (e *endpoint) status() *adminv1.WebhookStatus {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	status := &admin.WebhookStatus{
-		URL: e.url, Accepted: e.accepted, Rejected: maps.Clone(e.rejected), LastAccepted: e.lastAccepted, LastRejection: e.lastRejection,
+	status := &adminv1.WebhookStatus{
+		Url: e.url, Accepted: e.accepted, Rejected: maps.Clone(e.rejected), LastAccepted: e.lastAccepted,
+		LastRejection: proto.CloneOf(e.lastRejection),
 	}
 	for _, r := range e.registrations {
-		status.Registrations = append(status.Registrations, *r.status.Load())
+		status.Registrations = append(status.Registrations, proto.CloneOf(r.status.Load()))
 	}
 	return status
 }

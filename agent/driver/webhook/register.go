@@ -6,9 +6,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/connectors"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const (
@@ -26,12 +28,12 @@ const (
 type registration struct {
 	system    string
 	registrar connectors.WebhookRegistrar
-	status    atomic.Pointer[admin.WebhookRegistration]
+	status    atomic.Pointer[adminv1.WebhookRegistration]
 }
 
 func newRegistration(system string, registrar connectors.WebhookRegistrar) *registration {
 	r := &registration{system: system, registrar: registrar}
-	r.status.Store(&admin.WebhookRegistration{System: system, State: admin.RegistrationPending})
+	r.status.Store(&adminv1.WebhookRegistration{System: system, State: adminv1.WebhookRegistration_STATE_PENDING})
 	return r
 }
 
@@ -66,11 +68,11 @@ func (r *registration) run(ctx context.Context, e *endpoint) {
 
 // reportFailure shows err in the status and returns the time until the next attempt.
 func (r *registration) reportFailure(e *endpoint, err error, delay time.Duration) time.Duration {
-	failure := &admin.Failure{At: time.Now().UTC(), Code: "system." + string(connectors.ClassOf(err)), Message: err.Error()}
+	failure := &adminv1.CallFailure{At: timestamppb.Now(), Code: "system." + string(connectors.ClassOf(err)), Message: err.Error()}
 	if cause, ok := errors.AsType[*connectors.Error](err); ok {
 		delay = max(delay, cause.RetryAfter)
 	}
-	previous := r.status.Swap(&admin.WebhookRegistration{System: r.system, State: admin.RegistrationFailed, Failure: failure})
+	previous := r.status.Swap(&adminv1.WebhookRegistration{System: r.system, State: adminv1.WebhookRegistration_STATE_FAILED, Failure: failure})
 	if previous.Failure == nil || previous.Failure.Code != failure.Code {
 		e.log.Warn("webhook registration failed and will be retried; polling continues", "system", r.system, "error", err)
 	}
@@ -79,10 +81,10 @@ func (r *registration) reportFailure(e *endpoint, err error, delay time.Duration
 
 // reportSuccess updates the status and returns the time until the renewal.
 func (r *registration) reportSuccess(e *endpoint, expires time.Time) time.Duration {
-	status := &admin.WebhookRegistration{System: r.system, State: admin.RegistrationActive}
+	status := &adminv1.WebhookRegistration{System: r.system, State: adminv1.WebhookRegistration_STATE_REGISTERED}
 	delay := maxRenewDelay
 	if !expires.IsZero() {
-		status.Expires = new(expires.UTC())
+		status.Expires = timestamppb.New(expires)
 		delay = min(max(time.Until(expires)/2, minRenewDelay), maxRenewDelay)
 	}
 	r.status.Store(status)

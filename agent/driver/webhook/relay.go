@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/retry"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -113,15 +113,15 @@ func (c *relayClient) disconnected(node int, err error) {
 	c.nodes[node].connected, c.nodes[node].problem = false, fmt.Sprintf("%s: %v", c.Addresses[node], err)
 }
 
-func (c *relayClient) status() *admin.RelayStatus {
+func (c *relayClient) status() *adminv1.WebhookRelayStatus {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	status := &admin.RelayStatus{Nodes: len(c.nodes)}
+	status := &adminv1.WebhookRelayStatus{Nodes: uint32(len(c.nodes))}
 	for _, n := range c.nodes {
 		if n.connected {
 			status.Connected++
-		} else if status.Problem == "" {
-			status.Problem = n.problem
+		} else if status.Error == "" {
+			status.Error = n.problem
 		}
 	}
 	return status

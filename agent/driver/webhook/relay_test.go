@@ -11,8 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/agent/driver/webhook"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/wire"
 )
 
@@ -82,7 +84,7 @@ func TestReconnectPollsAndKeepsTheRegisteredURL(t *testing.T) {
 				t.Errorf("after reconnecting to %s: %d polls and registrations %q, want polls only", address, len(polls), calls)
 			}
 		}
-		if got, want := *f.Status("tracker").Relay, (admin.RelayStatus{Connected: 2, Nodes: 2}); got != want {
+		if got, want := f.Status("tracker").Relay, (&adminv1.WebhookRelayStatus{Connected: 2, Nodes: 2}); !proto.Equal(got, want) {
 			t.Errorf("relay = %+v, want %+v", got, want)
 		}
 	})
@@ -92,8 +94,8 @@ func TestHubWithoutARelayShowsInTheStatus(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := new(fixture).start(t, webhook.Settings{Relay: true, Register: true}, hubNodes{}.configure)
 		_, calls := f.after(time.Minute)
-		if s := f.Status("tracker"); len(calls) > 0 || s.URL != "" || !strings.Contains(s.Relay.Problem, "not enabled") {
-			t.Errorf("URL = %q, relay = %+v, registrations = %q", s.URL, s.Relay, calls)
+		if s := f.Status("tracker"); len(calls) > 0 || s.Url != "" || !strings.Contains(s.Relay.Error, "not enabled") {
+			t.Errorf("URL = %q, relay = %+v, registrations = %q", s.Url, s.Relay, calls)
 		}
 	})
 }

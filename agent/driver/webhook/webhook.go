@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/platform/publichttp"
 )
 
@@ -147,7 +147,7 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // Status returns the state of a connection's webhooks, or nil if it has none.
-func (s *Service) Status(connection string) *admin.WebhookStatus {
+func (s *Service) Status(connection string) *adminv1.WebhookStatus {
 	e := s.endpoints[connection]
 	if e == nil {
 		return nil

@@ -18,10 +18,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/signature"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const secret = "s3cret"
@@ -227,7 +227,7 @@ func TestRegistration(t *testing.T) {
 		f := &fixture{lifetime: time.Hour}
 		f.paused.Store(true)
 		f.start(t, webhook.Settings{Register: true})
-		expect := func(when string, d time.Duration, state admin.RegistrationState, secrets ...string) {
+		expect := func(when string, d time.Duration, state adminv1.WebhookRegistration_State, secrets ...string) {
 			t.Helper()
 			var want []string
 			for _, s := range secrets {
@@ -243,20 +243,20 @@ func TestRegistration(t *testing.T) {
 			defer f.mu.Unlock()
 			f.registerErr = err
 		}
-		expect("while paused", time.Minute, admin.RegistrationPending)
+		expect("while paused", time.Minute, adminv1.WebhookRegistration_STATE_PENDING)
 		f.paused.Store(false)
-		expect("at the start", 29*time.Minute, admin.RegistrationActive, secret)
-		expect("at half of the lifetime", 2*time.Minute, admin.RegistrationActive, secret)
+		expect("at the start", 29*time.Minute, adminv1.WebhookRegistration_STATE_REGISTERED, secret)
+		expect("at half of the lifetime", 2*time.Minute, adminv1.WebhookRegistration_STATE_REGISTERED, secret)
 
 		fail(&connectors.Error{Class: connectors.ClassThrottled, RetryAfter: time.Minute})
 		f.secret.Store("new")
-		expect("after a new secret", 59*time.Second, admin.RegistrationFailed, "new")
+		expect("after a new secret", 59*time.Second, adminv1.WebhookRegistration_STATE_FAILED, "new")
 		fail(errors.New("down"))
 		if _, calls := f.after(10 * time.Minute); len(calls) < 5 || len(calls) > 10 {
 			t.Errorf("%d attempts in 10 minutes, want 5 to 10", len(calls))
 		}
 		fail(nil)
-		expect("after the outage", 16*time.Minute, admin.RegistrationActive, "new")
+		expect("after the outage", 16*time.Minute, adminv1.WebhookRegistration_STATE_REGISTERED, "new")
 	})
 }
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Kind is a kind of violation.
@@ -59,16 +59,16 @@ func take(ctx context.Context, p *pair.Pair, closely func(title string) bool) (*
 			}
 		}
 		c.sides[site] = all
-		conflicts, err := p.Agent(site).Conflicts(ctx, admin.ConflictsAsked{All: true})
+		conflicts, err := p.Agent(site).Conflicts(ctx, &adminv1.ListConflictsRequest{IncludeResolved: true})
 		if err != nil {
 			return nil, err
 		}
 		for _, lost := range conflicts {
-			if lost.Lost.Value != nil {
-				c.reported[marked.FindString(*lost.Lost.Value)] = true
+			if lost.Loser.Value != nil {
+				c.reported[marked.FindString(lost.Loser.Value.Text)] = true
 			}
 		}
-		holds, err := p.Agent(site).Holds(ctx)
+		holds, err := p.Agent(site).Holds(ctx, nil)
 		if err != nil {
 			return nil, err
 		}

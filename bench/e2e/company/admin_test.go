@@ -4,6 +4,7 @@ package company_test
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -12,11 +13,15 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors/memory"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 var rich = company.Terms{Desk: memory.Config{Now: time.Now}, Pact: `apiVersion: entente/v1
@@ -88,23 +93,28 @@ func showing(t *testing.T, want fields, all ...*company.Company) {
 	}
 }
 
-func planOf(t *testing.T, m *company.Company, asked admin.PlanStart) admin.Plan {
+func planOf(t *testing.T, m *company.Company, req *adminv1.StartPlanRequest) *adminv1.PlanOutcome {
 	t.Helper()
-	p, err := m.Admin().StartPlan(asked)
+	started, err := m.Admin().StartPlan(t.Context(), req)
 	check(t, err)
+	p := started.Plan
 	company.Eventually(t, "the plan", func() bool {
-		all, err := m.Admin().Plans()
+		resp, err := m.Admin().GetPlan(t.Context(), &adminv1.GetPlanRequest{Id: p.Id})
 		check(t, err)
-		p = all[len(all)-1]
-		return p.State != "running"
+		p = resp.Plan
+		return p.State != adminv1.Plan_STATE_RUNNING
 	})
-	equal(t, "the plan "+p.Problem, p.State, "done")
-	return p
+	equal(t, "the plan "+p.Error, p.State, "STATE_DONE")
+	return p.Outcome
 }
 
-func differences(c *admin.Comparison) (out []string) {
-	for _, d := range c.Differences {
-		out = append(out, fmt.Sprintf("%d %s:%s>%s", d.Count, d.Field, d.Now.What, d.Draft.What))
+func totals(t *adminv1.PlanTotals) string {
+	return fmt.Sprint(t.Creates, t.Fields, t.Transitions, t.Entries, t.Holds)
+}
+
+func differences(r *adminv1.PlanReplay) (out []string) {
+	for _, d := range r.Differences {
+		out = append(out, fmt.Sprintf("%d %s:%s>%s", d.Count, d.Field, d.Active.Kind, d.Candidate.Kind))
 	}
 	return out
 }
@@ -119,33 +129,30 @@ func TestFirstConnectionIsPlanned(t *testing.T) {
 	company.Eventually(t, "the ticket is said", func() bool { return acme.Status().Systems[0].Linked == 1 })
 	acme.Settled()
 	company.Eventually(t, "globex has heard", func() bool {
-		there, err := acme.Admin().Why(admin.WhyAsked{Record: "1", Field: "status"})
+		there, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: "status"})
 		check(t, err)
-		here, err := globex.Admin().Why(admin.WhyAsked{Record: there.Record, Field: "status"})
+		here, err := globex.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: there.Record, Field: "status"})
 		return err == nil && here.Current != nil && globex.Status().Pacts[0].Cursor >= acme.Status().Pacts[0].Cursor
 	})
-	p := planOf(t, globex, admin.PlanStart{System: "desk"})
-	equal(t, "inward", p.Inward, "{1 0 map[] 0 map[]}")
-	equal(t, "outward", p.Outward, "{2 0 map[] 0 map[value.unmapped:1]}")
-	p = planOf(t, globex, admin.PlanStart{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
-	equal(t, "refused in the dry run", p.Inward.Holds, "map[system.invalid:1]")
+	p := planOf(t, globex, &adminv1.StartPlanRequest{System: "desk"})
+	equal(t, "inward", totals(p.Incoming), "1 0 map[] 0 map[]")
+	equal(t, "outward", totals(p.Outgoing), "2 0 map[] 0 map[value.unmapped:1]")
+	p = planOf(t, globex, &adminv1.StartPlanRequest{Source: strings.Replace(rich.Binding, "todo: new", "todo: fresh", 1)})
+	equal(t, "refused in the dry run", p.Incoming.Holds, "map[system.invalid:1]")
 	equal(t, "tickets before", []any{acme.Titles(), globex.Titles()}, "[map[printer:1] map[mouse:1 scanner:1]]")
 
-	_, err := globex.Admin().Pause(admin.PauseVerb{Verb: "resume"})
+	_, err := globex.Admin().ResumeSystems(context.Background(), &adminv1.ResumeSystemsRequest{})
 	check(t, err)
 	both(t, acme, globex)
-	equal(t, "tickets and holds after", []int{len(acme.Titles()), globex.Status().Holds}, "[3 1]")
+	equal(t, "tickets and holds after", []int{len(acme.Titles()), int(globex.Status().Holds)}, "[3 1]")
 }
 
-// A draft that runs sees what a replay finds afterwards, in a system with a history and
-// in one without.
-func TestDraftIsCompared(t *testing.T) {
+// A replay finds the same differences in a system with a history and in one without.
+func TestReplayComparesBindings(t *testing.T) {
 	forgetful, caps := rich, memory.All()
 	caps.History = false
 	forgetful.Desk.Capabilities = &caps
 	acme, globex := richPair(t, forgetful)
-	_, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "start", Source: opener})
-	check(t, err)
 	acme.Desk.Create("ana", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
 	showing(t, fields{"status": value.Text("new")}, acme, globex)
 	globex.Stop()
@@ -154,30 +161,25 @@ func TestDraftIsCompared(t *testing.T) {
 		check(t, globex.Desk.Edit("kim", "1", fields{"status": value.Text(status)}, time.Time{}))
 		showing(t, fields{"status": value.Text(status)}, acme, globex)
 	}
-	d, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "stop", System: "desk"})
-	check(t, err)
-	found := differences(&d.Comparison) // the status comes with the create, or right behind it
-	if len(found) != 2 || !slices.Contains(found, "1 status:edited>held") {
-		t.Errorf("the draft found %q", found)
-	}
 	for _, m := range []*company.Company{acme, globex} {
-		p := planOf(t, m, admin.PlanStart{Source: opener, Since: new(time.Now().Add(-time.Hour))})
-		equal(t, "the past at "+p.Here, differences(p.Past), "[1 status:edited>held 1 status:writing>writing]")
+		p := planOf(t, m, &adminv1.StartPlanRequest{Source: opener, Since: timestamppb.New(time.Now().Add(-time.Hour))})
+		equal(t, "the past at "+m.Status().Site, differences(p.Replay), "[1 status:edited>held 1 status:writing>writing]")
 		equal(t, "the present", p.Effects, "[]")
-		equal(t, "edits of the future", planOf(t, m, admin.PlanStart{Source: opener, Since: new(time.Now().Add(time.Hour))}).Past.Edits, "0")
+		equal(t, "edits of the future", planOf(t, m, &adminv1.StartPlanRequest{Source: opener, Since: timestamppb.New(time.Now().Add(time.Hour))}).Replay.Edits, "0")
 	}
 }
 
 // undo plans, does what was planned, and returns it.
-func undo(t *testing.T, m *company.Company, asked admin.UndoAsked) (out []string) {
+func undo(t *testing.T, m *company.Company, req *adminv1.UndoEditsRequest) (out []string) {
 	t.Helper()
-	u, err := m.Admin().Undo(asked)
+	u, err := m.Admin().UndoEdits(t.Context(), req)
 	check(t, err)
-	asked.Apply = u.Hash
-	u, err = m.Admin().Undo(asked)
+	req = proto.CloneOf(req)
+	req.Hash = u.Hash
+	u, err = m.Admin().UndoEdits(t.Context(), req)
 	check(t, err)
 	for _, f := range u.Fields {
-		out = append(out, f.Field+":"+*f.Stands.Value+">"+*cmp.Or(f.Back, &f.Code))
+		out = append(out, f.Field+":"+admin.ValueText(f.Current.Value)+">"+cmp.Or(admin.ValueText(f.Previous), f.Code))
 	}
 	slices.Sort(out)
 	return out
@@ -199,29 +201,29 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	check(t, globex.Desk.Edit("gil", "1", with("sale", 6), time.Time{}))
 	showing(t, with("sale", 6), acme, globex)
 
-	for field, want := range map[string][2]string{"labels": {`["sale"]`, "old (taken off)"}, "stock": {"6", " -3 in all"}, "comments": {"1 entries", " sold three"}} {
-		why, err := acme.Admin().Why(admin.WhyAsked{Record: "1", Field: field})
+	for field, want := range map[string][2]string{"labels": {"2 parts, total 0", "old (removed)"}, "stock": {"2 parts, total 6", " -3 in total"}, "comments": {"1 parts, total 0", " sold three"}} {
+		why, err := acme.Admin().ExplainField(t.Context(), &adminv1.ExplainFieldRequest{Record: "1", Field: field})
 		check(t, err)
-		equal(t, why.Text, why.Whole+", "+why.Systems[0].Shows, want[0]+", this version")
-		trace, err := globex.Admin().Trace(admin.TraceAsked{Record: "1", Field: field})
+		equal(t, field, fmt.Sprintf("%d parts, total %d, %s", len(why.Parts), why.GetCounterTotal(), why.Systems[0].State), want[0]+", STATE_CURRENT")
+		trace, err := globex.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", Field: field})
 		check(t, err)
-		if !slices.ContainsFunc(trace.Lines, func(l admin.TraceLine) bool {
-			return l.What == "edited" && l.Field == field && strings.HasPrefix(l.By, "kim") && strings.HasSuffix(l.Part+" "+*l.Version.Value, want[1])
+		if !slices.ContainsFunc(trace.Events, func(l *adminv1.TraceEvent) bool {
+			return l.Kind == "edited" && l.Field == field && strings.HasPrefix(l.By, "kim") && strings.HasSuffix(l.Part+" "+admin.ValueText(l.Version.GetValue()), want[1])
 		}) {
-			t.Errorf("the trace of %s lacks %q: %+v", field, want[1], trace.Lines)
+			t.Errorf("the trace of %s lacks %q: %+v", field, want[1], trace.Events)
 		}
 	}
 
-	hour := admin.UndoAsked{Since: new(time.Now().Add(-time.Hour)), Until: new(time.Now().Add(time.Hour))}
-	kim, site := hour, hour
-	kim.Person, site.Site, site.Field = "kim", "globex", "stock"
-	equal(t, "kim's", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(taken off)>old labels:sale>(taken off) stock:-3>+3]")
+	hour := &adminv1.UndoEditsRequest{Since: timestamppb.New(time.Now().Add(-time.Hour)), Until: timestamppb.New(time.Now().Add(time.Hour))}
+	kim, site := proto.CloneOf(hour), proto.CloneOf(hour)
+	kim.User, site.Site, site.Field = "kim", "globex", "stock"
+	equal(t, "kim's", undo(t, globex, kim), "[comments:sold three>undo.entry labels:(removed)>old labels:sale>(removed) stock:-3>+3]")
 	showing(t, with("old", 9), acme, globex)
 	equal(t, "the site's rest", undo(t, globex, site), "[stock:-1>+1]")
 	showing(t, with("old", 10), acme, globex)
-	equal(t, "the first undo", undo(t, globex, admin.UndoAsked{Undo: 1}), "[labels:(taken off)>sale labels:old>(taken off) stock:+3>-3]")
+	equal(t, "the first undo", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[labels:(removed)>sale labels:old>(removed) stock:+3>-3]")
 	showing(t, with("sale", 7), acme, globex)
-	equal(t, "the same again", undo(t, globex, admin.UndoAsked{Undo: 1}), "[]")
+	equal(t, "the same again", undo(t, globex, &adminv1.UndoEditsRequest{Undo: 1}), "[]")
 
 	check(t, acme.Desk.Edit("ana", "1", with("sale", 12), time.Time{}))
 	showing(t, with("sale", 12), acme, globex)
@@ -235,7 +237,7 @@ func TestLabelsCountersAndComments(t *testing.T) {
 	showing(t, with("sale", 7), acme, globex)
 
 	equal(t, "at first", asOf(t, acme, first), "[labels:old stock:10 title:printer]")
-	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(taken off) labels:sale stock:-3 in all stock:10 title:printer]")
+	equal(t, "after the sale", asOf(t, acme, sold), "[comments:sold three labels:(removed) labels:sale stock:-3 in total stock:10 title:printer]")
 }
 
 // moment returns a time that parts what has happened from what will.
@@ -249,31 +251,28 @@ func moment(t *testing.T) time.Time {
 // asOf returns the first ticket as it was, but for its status.
 func asOf(t *testing.T, m *company.Company, at time.Time) (out []string) {
 	t.Helper()
-	trace, err := m.Admin().Trace(admin.TraceAsked{Record: "1", AsOf: &at})
+	trace, err := m.Admin().TraceRecord(t.Context(), &adminv1.TraceRecordRequest{Record: "1", AsOf: timestamppb.New(at)})
 	check(t, err)
 	for _, f := range trace.Past {
 		if f.Field != "status" {
-			out = append(out, f.Field+":"+*f.Version.Value)
+			out = append(out, f.Field+":"+admin.ValueText(f.Version.GetValue()))
 		}
 	}
 	slices.Sort(out)
 	return out
 }
 
-func TestFieldOfTheDraftAloneCountsWhenItChanges(t *testing.T) {
+func TestReplayCountsFieldThatOnlyCandidateBinds(t *testing.T) {
 	terms := rich
 	terms.Binding = strings.Replace(rich.Binding, "  status: {field: status, map: {todo: new, done: done}, unmapped: hold}\n", "", 1)
 	acme, globex := richPair(t, terms)
-	_, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "start", Source: rich.Binding})
-	check(t, err)
 	globex.Desk.Create("kim", fields{"title": value.Text("printer"), "status": value.Text("new")}, time.Time{})
-	company.Eventually(t, "the ticket is said", func() bool { return acme.Titles()["printer"] == 1 })
+	company.Eventually(t, "the ticket is shared", func() bool { return acme.Titles()["printer"] == 1 })
 	for i, status := range []string{"new", "done", "done", "new"} {
 		title := value.Text(strconv.Itoa(i))
 		check(t, globex.Desk.Edit("kim", "1", fields{"title": title, "status": value.Text(status)}, time.Time{}))
 		showing(t, fields{"title": title}, acme, globex)
 	}
-	d, err := globex.Admin().TellDraft(admin.DraftVerb{Verb: "stop", System: "desk"})
-	check(t, err)
-	equal(t, "found", differences(&d.Comparison), "[3 status:>edited]")
+	p := planOf(t, globex, &adminv1.StartPlanRequest{Source: rich.Binding, Since: timestamppb.New(time.Now().Add(-time.Hour))})
+	equal(t, "differences", differences(p.Replay), "[3 status:>edited]")
 }

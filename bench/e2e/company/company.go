@@ -27,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
@@ -204,9 +205,9 @@ func Eventually(tb testing.TB, what string, ok func() bool) {
 }
 
 // Status is what the agent says of itself.
-func (m *Company) Status() admin.Status {
+func (m *Company) Status() *adminv1.AgentStatus {
 	m.tb.Helper()
-	s, err := m.agent.Status()
+	s, err := m.agent.Admin().Status(context.Background())
 	if err != nil {
 		m.tb.Fatal(err)
 	}
@@ -219,12 +220,12 @@ func (m *Company) Settled() {
 	Eventually(m.tb, fmt.Sprintf("rest at %s", m.config.Site), func() bool {
 		s := m.Status()
 		p, d := s.Pacts[0], s.Systems[0]
-		return s.Hub.Connected && p.Outbox == 0 && !p.Offering && p.Cursor == p.Head && d.Reads == 0 && d.Intents == 0 && d.Notes == 0
+		return s.Hub.Connected && p.Outbox == 0 && !p.Reseeding && p.Cursor == p.Head && d.PendingReads == 0 && d.PendingWrites == 0 && d.PendingNotes == 0
 	})
 }
 
 // Admin is what the command line can ask of the agent, while it runs.
-func (m *Company) Admin() admin.Agent { return m.agent }
+func (m *Company) Admin() *admin.API { return m.agent.Admin() }
 
 // Ticket opens one at the desk.
 func (m *Company) Ticket(title string) { m.Desk.Create("ana", titled(title), time.Time{}) }

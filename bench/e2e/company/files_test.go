@@ -67,11 +67,11 @@ func TestFileOfSomebodyAway(t *testing.T) {
 	globex.Stop()
 	acme.Attach("printer", "plan.txt", []byte("the plan"))
 	// In this order: no file is pending before the agent has seen the attachment, either.
-	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].Files == 0 })
+	company.Eventually(t, "the entry at the hub", func() bool { return len(spooled(t, acme)) == 1 && acme.Status().Systems[0].PendingAttachments == 0 })
 	acme.Settled()
 	acme.Stop()
 	globex.Run()
-	company.Eventually(t, "a file that waits", func() bool { return globex.Status().Systems[0].Files == 1 })
+	company.Eventually(t, "a file that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 1 })
 	globex.Ticket("meanwhile")
 	globex.Settled()
 	for _, file := range spooled(t, acme) {
@@ -82,7 +82,7 @@ func TestFileOfSomebodyAway(t *testing.T) {
 	acme.Run()
 	sameFiles(t, 1, "printer", acme, globex)
 	both(t, acme, globex)
-	company.Eventually(t, "nothing that waits", func() bool { return globex.Status().Systems[0].Files == 0 })
+	company.Eventually(t, "nothing that waits", func() bool { return globex.Status().Systems[0].PendingAttachments == 0 })
 }
 
 func spooled(t *testing.T, m *company.Company) []string {

@@ -9,8 +9,9 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
@@ -18,6 +19,7 @@ import (
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/pact"
 )
 
@@ -275,12 +277,14 @@ func TestHeldEditGetsOneNote(t *testing.T) {
 
 func retryHolds(t *testing.T, c *company.Company) {
 	t.Helper()
-	holds, err := c.Admin().Holds()
+	holds, err := c.Admin().Holds(t.Context(), nil)
 	if err != nil || len(holds) == 0 {
 		t.Fatalf("holds: %v, %v", holds, err)
 	}
 	for _, h := range holds {
-		if err := c.Admin().Release(admin.Release{System: h.System, Record: h.Record, Field: h.Field}); err != nil {
+		if _, err := c.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{
+			Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: h.System, Record: h.Record, Field: h.Field},
+		}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -321,7 +325,7 @@ func TestRefusedNoteOpensNoHoldAndIsRetriedOnRequest(t *testing.T) {
 		t.Errorf("%d attempts, want 1", n)
 	}
 	acme.Desk.SetFaults()
-	requireSync(t, acme, "T-1", admin.SyncRefreshed)
+	requireSync(t, acme, "T-1", adminv1.SyncRecordResponse_STATE_REFRESHED)
 	awaitNote(t, acme, "kept in sync")
 }
 
@@ -361,9 +365,9 @@ func TestNoteDoesNotReopenATicket(t *testing.T) {
 	}
 }
 
-func requireSync(t *testing.T, c *company.Company, name string, want admin.SyncState) admin.SyncResult {
+func requireSync(t *testing.T, c *company.Company, name string, want adminv1.SyncRecordResponse_State) *adminv1.SyncRecordResponse {
 	t.Helper()
-	got, err := c.Admin().Sync(t.Context(), admin.SyncRequest{Record: name, WaitMillis: company.WaitMax.Milliseconds()})
+	got, err := c.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: name, Wait: durationpb.New(company.WaitMax)})
 	if err != nil || got.State != want {
 		t.Fatalf("sync %s: %+v, %v; want %s", name, got, err, want)
 	}
@@ -381,23 +385,25 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 	}
 	share(t, "From globex", globex, acme)
 
-	requireSync(t, acme, "t-1", admin.SyncShared)
+	requireSync(t, acme, "t-1", adminv1.SyncRecordResponse_STATE_SHARED)
 	waitForTitle(t, globex, "Printer", 1)
-	for name, reason := range map[string]string{"3": "match", "T-4": "restricted"} {
-		if got := requireSync(t, acme, name, admin.SyncNotShared); !strings.Contains(got.Reason, reason) {
-			t.Errorf("sync %s: the reason is %q", name, got.Reason)
+	for name, cause := range map[string]adminv1.SyncRecordResponse_Cause{
+		"3": adminv1.SyncRecordResponse_CAUSE_NO_MATCH, "T-4": adminv1.SyncRecordResponse_CAUSE_RESTRICTED,
+	} {
+		if got := requireSync(t, acme, name, adminv1.SyncRecordResponse_STATE_NOT_SHARED); got.Cause != cause {
+			t.Errorf("sync %s: the cause is %s", name, got.Cause)
 		}
 	}
-	if _, err := acme.Admin().Sync(t.Context(), admin.SyncRequest{Record: "T-99"}); err == nil {
+	if _, err := acme.Admin().SyncRecord(t.Context(), &adminv1.SyncRecordRequest{Record: "T-99"}); err == nil {
 		t.Error("an unknown number gave no error")
 	}
 	acme.Retitle("Secret", "No longer secret") // the refused request has no later effect
-	if _, err := acme.Admin().StartJob(admin.JobStart{Kind: "backfill", Name: "desk"}); err != nil {
+	if _, err := acme.Admin().StartJob(t.Context(), &adminv1.StartJobRequest{Kind: adminv1.Job_KIND_BACKFILL, Name: "desk"}); err != nil {
 		t.Fatal(err)
 	}
 	company.Eventually(t, "the backfill ends", func() bool {
-		jobs, err := acme.Admin().Jobs()
-		return err == nil && len(jobs) == 1 && jobs[0].State == "done"
+		jobs, err := acme.Admin().Jobs(t.Context())
+		return err == nil && len(jobs) == 1 && jobs[0].State == adminv1.Job_STATE_DONE
 	})
 	settle(all...)
 
@@ -412,8 +418,8 @@ func TestManualBindingSharesOnlyOnRequest(t *testing.T) {
 		title += "!"
 		waitForTitle(t, globex, title, 1)
 	}
-	if got := requireSync(t, acme, "T-1", admin.SyncRefreshed); len(got.Partners) != 1 || got.Partners[0].Title != "globex (desk) T-2" {
-		t.Errorf("partners: %+v", got.Partners)
+	if got := requireSync(t, acme, "T-1", adminv1.SyncRecordResponse_STATE_REFRESHED); len(got.Copies) != 1 || got.Copies[0].Site != "globex" || got.Copies[0].Number != "T-2" {
+		t.Errorf("partners: %+v", got.Copies)
 	}
 	requireNoHolds(t, all...)
 	if got := globex.Titles(); len(globex.Desk.Keys()) != 2 {

@@ -17,11 +17,11 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/notify"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/webhook"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // slackChannel is an incoming webhook that rejects every first attempt.
@@ -101,7 +101,7 @@ func TestNotifications(t *testing.T) {
 	globex.Run()
 
 	status.Store(http.StatusOK)
-	if _, err := globex.Admin().HandleHolds(admin.HoldVerb{Verb: "retry", Pick: admin.HoldsPicked{Code: "create.refused"}, By: "test"}); err != nil {
+	if _, err := globex.Admin().ResolveHolds(t.Context(), &adminv1.ResolveHoldsRequest{Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{Code: "create.refused"}}); err != nil {
 		t.Fatal(err)
 	}
 	expect("cleared: holds in desk")

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent"
+	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/bench/e2e/company"
 	"github.com/entente-sync/entente/connectors"
@@ -168,7 +169,7 @@ func TestExpiredCursorLeadsToARescan(t *testing.T) {
 	acme.Run()
 	waitForTitle(t, globex, "edited in the gap", 1)
 	requireNoHolds(t, acme, globex)
-	if f := acme.Status().Systems[0].Failure; f == nil || f.Code != "system.cursor_expired" || len(globex.Desk.Keys()) != 3 {
+	if f := acme.Status().Systems[0].LastFailure; f == nil || f.Code != "system.cursor_expired" || len(globex.Desk.Keys()) != 3 {
 		t.Errorf("status shows the failure %+v, and globex has %d tickets", f, len(globex.Desk.Keys()))
 	}
 }
@@ -188,9 +189,9 @@ func TestRejectedCredentialsPauseTheConnectionWithoutHolds(t *testing.T) {
 	globex.Retitle("ticket 2", "edited at globex")
 	company.Eventually(t, "the pause", func() bool {
 		s := globex.Status()
-		return s.Connections[0].Paused != nil && s.Systems[0].Reads+s.Systems[0].Intents >= 2
+		return s.Connections[0].AuthFailure != nil && s.Systems[0].PendingReads+s.Systems[0].PendingWrites >= 2
 	})
-	if s := globex.Status(); s.Ready || s.Holds != 0 || !strings.Contains(strings.Join(s.Problems, "\n"), "desk: authentication failed") {
+	if s := globex.Status(); s.Ready || s.Holds != 0 || !strings.Contains(admin.ProblemText(s), "desk: authentication failed") {
 		t.Errorf("ready %v, %d holds, problems %q", s.Ready, s.Holds, s.Problems)
 	}
 	globex.Desk.SetFaults()

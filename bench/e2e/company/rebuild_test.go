@@ -57,7 +57,7 @@ func history(t *testing.T, c *hubtest.Cluster, acme, globex *company.Company, ro
 	globex.Retitle(name("acme", 2), name("changed by globex", 2))
 	globex.Retitle(name("acme", 3), name("lost to acme or won", 3))
 	globex.Run()
-	company.Eventually(t, "this round's conflict", func() bool { return acme.Status().Pacts[0].Conflicts >= round })
+	company.Eventually(t, "this round's conflict", func() bool { return int(acme.Status().Pacts[0].Conflicts) >= round })
 	both(t, acme, globex)
 	before := ""
 	company.Eventually(t, "one state on all nodes", func() bool { before = held(c); return before != "" })
@@ -94,7 +94,7 @@ func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company
 	t.Helper()
 	company.Eventually(t, "the state of before, from the agents alone", func() bool { return held(c) == before })
 	company.Eventually(t, "an offer of each agent", func() bool {
-		return acme.Status().Pacts[0].Offered > 0 && globex.Status().Pacts[0].Offered > 0
+		return acme.Status().Pacts[0].ReseedAccepted > 0 && globex.Status().Pacts[0].ReseedAccepted > 0
 	})
 	both(t, acme, globex)
 	if after := held(c); after != before {
@@ -102,7 +102,7 @@ func same(t *testing.T, c *hubtest.Cluster, before string, acme, globex *company
 	}
 	for _, one := range []*company.Company{acme, globex} {
 		p := one.Status().Pacts[0]
-		if p.Offering || p.OfferRefused != 0 {
+		if p.Reseeding || p.ReseedRefused != 0 {
 			t.Errorf("an agent says of its offer: %+v", p)
 		}
 	}

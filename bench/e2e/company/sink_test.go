@@ -66,11 +66,11 @@ func editAndLoseStore(t *testing.T, acme, globex *company.Company, log func() []
 		expected := slices.DeleteFunc(slices.Clone(want[:i+1]), func(text string) bool { return text == "" })
 		company.Eventually(t, fmt.Sprintf("%q", expected), func() bool {
 			s := globex.Status().Systems[0]
-			return len(log()) >= len(expected) && s.Reads+s.Intents == 0
+			return len(log()) >= len(expected) && s.PendingReads+s.PendingWrites == 0
 		})
 		acme.Settled()
 		globex.Settled()
-		if holds, err := globex.Admin().Holds(); err != nil || len(holds) > 0 {
+		if holds, err := globex.Admin().Holds(t.Context(), nil); err != nil || len(holds) > 0 {
 			t.Fatalf("after step %d: holds %+v, error %v", i+1, holds, err)
 		}
 		if got := log(); !slices.EqualFunc(got, expected, strings.HasSuffix) {

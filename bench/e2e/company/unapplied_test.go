@@ -21,7 +21,7 @@ func rejectUpdates() memory.Config {
 
 func awaitHoldCount(t *testing.T, c *company.Company, want int) {
 	t.Helper()
-	company.Eventually(t, "the number of holds is as expected", func() bool { return c.Status().Holds == want })
+	company.Eventually(t, "the number of holds is as expected", func() bool { return int(c.Status().Holds) == want })
 }
 
 func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
@@ -30,7 +30,7 @@ func TestRejectedChangeGetsOneNoteWhereItIsHeld(t *testing.T) {
 	share(t, "Printer", all...)
 	edit(t, acme, "1", "title", "Scanner")
 	note := awaitNote(t, globex, "A change to title from acme could not be applied here", "Scanner", "What to do")
-	holds, err := globex.Admin().Holds()
+	holds, err := globex.Admin().Holds(t.Context(), nil)
 	if err != nil || len(holds) != 1 || !note.Internal || !strings.Contains(note.Body, holds[0].Message) {
 		t.Fatalf("want an internal note with the message of %+v (%v), got %+v", holds, err, note)
 	}

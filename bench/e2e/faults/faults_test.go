@@ -218,7 +218,7 @@ func (p *pair) disturb(ctx context.Context, round int) error {
 			if err != nil {
 				return err
 			}
-			if paused := status.Connections[0].Paused; paused == nil || time.Since(paused.At) < time.Second {
+			if paused := status.Connections[0].AuthFailure; paused == nil || time.Since(paused.At.AsTime()) < time.Second {
 				return errors.New("HTTP 401 has not paused the connection for a second")
 			}
 			return nil
@@ -273,8 +273,8 @@ func (p *pair) awaitPolls(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
-			if s := status.Systems[0]; s.Listed == nil || !s.Listed.After(began) {
-				return errors.Join(fmt.Errorf("%s was not polled; last failure: %+v", s.System, s.Failure), a.PollNow())
+			if s := status.Systems[0]; s.LastPoll == nil || !s.LastPoll.AsTime().After(began) {
+				return errors.Join(fmt.Errorf("%s was not polled; last failure: %+v", s.System, s.LastFailure), a.PollNow())
 			}
 		}
 		return p.rig.CheckIdle()

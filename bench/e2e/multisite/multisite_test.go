@@ -182,8 +182,8 @@ func awaitPolls(ctx context.Context, t *testing.T, r *rig.Rig, sites []*site) {
 			if err != nil {
 				return err
 			}
-			if system := status.Systems[0]; s.LateCalls() > 0 || system.Listed == nil || !system.Listed.After(began) {
-				errs = append(errs, fmt.Errorf("%s was not polled; last failure: %+v", s, system.Failure), s.agent.PollNow())
+			if system := status.Systems[0]; s.LateCalls() > 0 || system.LastPoll == nil || !system.LastPoll.AsTime().After(began) {
+				errs = append(errs, fmt.Errorf("%s was not polled; last failure: %+v", s, system.LastFailure), s.agent.PollNow())
 			}
 		}
 		return errors.Join(append(errs, r.CheckIdle())...)

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/bench/e2e/pair"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // movesPair is the pair that the subtests of TestBackfillMovesAndMerges share.
@@ -54,8 +54,8 @@ func (p movesPair) await(t *testing.T, what string, done func() bool) {
 }
 
 func (p movesPair) isHeld(site, key, code string) bool {
-	holds, _ := p.Agent(site).Holds(p.ctx) // an error counts as no hold
-	return slices.ContainsFunc(holds, func(h admin.Hold) bool { return h.Key == key && h.Code == code })
+	holds, _ := p.Agent(site).Holds(p.ctx, nil) // an error counts as no hold
+	return slices.ContainsFunc(holds, func(h *adminv1.Hold) bool { return h.Key == key && h.Code == code })
 }
 
 // titled returns the issue and the ticket with a title, once both agents are idle.

@@ -190,7 +190,7 @@ func (p *Pair) Log(name string) string {
 }
 
 // Agent returns the admin client of a site.
-func (p *Pair) Agent(site string) *admin.Client {
+func (p *Pair) Agent(site string) *admin.API {
 	return admin.NewClient(filepath.Join(p.Dir, "data", site, "admin.sock"))
 }
 

@@ -58,7 +58,7 @@ func TestSharingRules(t *testing.T) {
 	t.Run("group assignee", p.testGroupAssignee)
 	t.Run("private issues", p.testPrivateIssues)
 	for _, site := range []string{pair.Acme, pair.Globex} {
-		holds, err := p.Agent(site).Holds(ctx)
+		holds, err := p.Agent(site).Holds(ctx, nil)
 		must(t, err)
 		if len(holds) > 0 {
 			t.Errorf("%s has holds: %+v", site, holds)

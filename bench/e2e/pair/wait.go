@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // ErrNotSettled says that the pair did not come to rest in time.
@@ -31,10 +32,10 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 			status, err := p.Agent(site).Status(ctx)
 			if err != nil {
 				busy = fmt.Sprintf("%s: %v", site, err)
-			} else if reason := waits(&status); reason != "" {
+			} else if reason := waits(status); reason != "" {
 				busy = site + ": " + reason
 			}
-			listed = listed && listedSince(&status, since.Add(idle/2))
+			listed = listed && listedSince(status, since.Add(idle/2))
 		}
 		switch {
 		case busy != "":
@@ -53,9 +54,9 @@ func (p *Pair) SettleFor(ctx context.Context, idle time.Duration) error {
 }
 
 // listedSince reports whether every listing has reached its end since the second of t.
-func listedSince(s *admin.Status, t time.Time) bool {
+func listedSince(s *adminv1.AgentStatus, t time.Time) bool {
 	for _, system := range s.Systems {
-		if system.Listed == nil || system.Listed.Unix() < t.Unix() {
+		if system.LastPoll == nil || system.LastPoll.Seconds < t.Unix() {
 			return false
 		}
 	}
@@ -63,12 +64,12 @@ func listedSince(s *admin.Status, t time.Time) bool {
 }
 
 // waits says what an agent still has to do, "" if nothing.
-func waits(s *admin.Status) string {
+func waits(s *adminv1.AgentStatus) string {
 	switch {
 	case !s.Ready:
-		return fmt.Sprint(s.Problems)
+		return admin.ProblemText(s)
 	case !s.Hub.Connected:
-		return "no hub: " + s.Hub.Problem
+		return "no hub: " + s.Hub.Error
 	}
 	for _, pact := range s.Pacts {
 		if pact.Cursor < pact.Head || pact.Outbox > 0 {
@@ -76,8 +77,8 @@ func waits(s *admin.Status) string {
 		}
 	}
 	for _, system := range s.Systems {
-		if system.Reads+system.Intents > 0 {
-			return fmt.Sprintf("%d reads, %d writes (%d in doubt)", system.Reads, system.Intents, system.InDoubt)
+		if system.PendingReads+system.PendingWrites > 0 {
+			return fmt.Sprintf("%d reads, %d writes (%d in doubt)", system.PendingReads, system.PendingWrites, system.InDoubt)
 		}
 	}
 	return ""
@@ -87,7 +88,7 @@ func waits(s *admin.Status) string {
 func (p *Pair) Linked(ctx context.Context, site string, n int) error {
 	for {
 		status, err := p.Agent(site).Status(ctx)
-		if err == nil && len(status.Systems) == 1 && status.Systems[0].Linked >= n {
+		if err == nil && len(status.Systems) == 1 && int(status.Systems[0].Linked) >= n {
 			return nil
 		}
 		if waitErr := sleep(ctx, 50*time.Millisecond); waitErr != nil {

@@ -3,6 +3,7 @@
 package provider
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"reflect"
@@ -189,7 +190,7 @@ func (s *scenario) checkCopies() error {
 // checkHolds expects a hold for each issue that left a JQL scope, which looks like one
 // that is hidden from the account. An issue that leaves a match is detached instead.
 func (s *scenario) checkHolds() error {
-	holds, err := s.provider.Holds()
+	holds, err := s.provider.Admin().Holds(context.Background(), nil)
 	s.check(err)
 	var got []string
 	for _, h := range holds {
@@ -256,7 +257,7 @@ func (s *scenario) checkSharedQuota() {
 			window, charged = now, s.charged[now]
 			s.mu.Unlock()
 		}
-		status, err := s.provider.Status()
+		status, err := s.provider.Admin().Status(context.Background())
 		s.check(err)
 		if len(status.Connections) != 1 || len(status.Systems) != customerCount {
 			s.Fatalf("the provider has %d connections and %d systems", len(status.Connections), len(status.Systems))

@@ -253,7 +253,7 @@ func (w *world) await(step string, check func() error) {
 		if time.Since(polled) > 2*time.Second {
 			polled = time.Now()
 			for _, a := range w.agents() {
-				a.Poll()
+				_ = a.Admin().Poll(context.Background())
 			}
 		}
 		return check()
@@ -274,7 +274,7 @@ func (w *world) agents() []*agent.Agent {
 
 func (w *world) logHolds() {
 	for _, a := range w.agents() {
-		if holds, err := a.Holds(); len(holds) > 0 || err != nil {
+		if holds, err := a.Admin().Holds(context.Background(), nil); len(holds) > 0 || err != nil {
 			w.Logf("holds: %+v, error %v", holds, err)
 		}
 	}
@@ -283,7 +283,7 @@ func (w *world) logHolds() {
 // checkIdle returns an error while an agent has work left.
 func (w *world) checkIdle() error {
 	for _, a := range w.agents() {
-		status, err := a.Status()
+		status, err := a.Admin().Status(context.Background())
 		if err != nil {
 			return err
 		}
@@ -294,7 +294,7 @@ func (w *world) checkIdle() error {
 		}
 		for _, s := range status.Systems {
 			// The provider keeps retrying the reads of issues that are outside a scope.
-			if s.Intents > 0 || s.Reads > 0 && a != w.provider {
+			if s.PendingWrites > 0 || s.PendingReads > 0 && a != w.provider {
 				return fmt.Errorf("%s has pending reads or writes: %+v", status.Site, s)
 			}
 		}

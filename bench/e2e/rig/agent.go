@@ -20,6 +20,7 @@ import (
 	"github.com/entente-sync/entente/connectors/all"
 	"github.com/entente-sync/entente/connectors/kit/options"
 	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
@@ -193,10 +194,12 @@ func (a *Agent) Binds(field string) bool {
 }
 
 // Admin returns the admin API of the running agent.
-func (a *Agent) Admin() admin.Agent { return a.running }
+func (a *Agent) Admin() *admin.API { return a.running.Admin() }
 
 // Status returns the agent's status.
-func (a *Agent) Status() (admin.Status, error) { return a.running.Status() }
+func (a *Agent) Status() (*adminv1.AgentStatus, error) {
+	return a.running.Admin().Status(context.Background())
+}
 
 func (a *Agent) checkIdle() error {
 	status, err := a.Status()
@@ -206,7 +209,7 @@ func (a *Agent) checkIdle() error {
 	p, s := status.Pacts[0], status.Systems[0]
 	switch {
 	case status.Holds > 0:
-		holds, err := a.running.Holds()
+		holds, err := a.running.Admin().Holds(context.Background(), nil)
 		if err != nil {
 			return err
 		}
@@ -215,10 +218,10 @@ func (a *Agent) checkIdle() error {
 		return fmt.Errorf("not ready: %v", status.Problems)
 	case p.Outbox > 0 || p.Cursor != p.Head:
 		return fmt.Errorf("%d ops in the outbox, feed at %d of %d", p.Outbox, p.Cursor, p.Head)
-	case s.Notes > 0:
-		return fmt.Errorf("%d links or notes are pending", s.Notes)
-	case s.Reads+s.Intents > 0:
-		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.Reads, s.Intents, s.Failure)
+	case s.PendingNotes > 0:
+		return fmt.Errorf("%d links or notes are pending", s.PendingNotes)
+	case s.PendingReads+s.PendingWrites > 0:
+		return fmt.Errorf("%d reads and %d writes are pending; last failure: %+v", s.PendingReads, s.PendingWrites, s.LastFailure)
 	}
 	return nil
 }

@@ -13,12 +13,14 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/types/known/durationpb"
+
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/connectors/all/simulators"
 	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // The ready bindings, with Jira in manual mode. GitHub has no internal comments.
@@ -32,8 +34,8 @@ func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 	withRole.Scope["internal_role"] = "Administrators"
 	r := s.startManual(withRole, githubsim.Definition(), "Stays here", "Printer")
 
-	result, err := r.Agents[jira].Admin().Sync(ctx, admin.SyncRequest{Record: "OPS-2", WaitMillis: time.Minute.Milliseconds()})
-	if err != nil || result.State != admin.SyncShared {
+	result, err := r.Agents[jira].Admin().SyncRecord(ctx, &adminv1.SyncRecordRequest{Record: "OPS-2", Wait: durationpb.New(time.Minute)})
+	if err != nil || result.State != adminv1.SyncRecordResponse_STATE_SHARED {
 		t.Fatalf("sync: %+v, %v", result, err)
 	}
 	ticket := func(side int) simkit.Ticket { all := s.tickets(side); return all[len(all)-1] }
@@ -46,7 +48,7 @@ func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 
 	// Each side in turn loses a conflict, by editing while its agent is paused.
 	for _, loser := range []int{jira, github} {
-		_, err = r.Agents[loser].Admin().Pause(admin.PauseVerb{Verb: "pause"})
+		_, err = r.Agents[loser].Admin().PauseSystems(context.Background(), &adminv1.PauseSystemsRequest{})
 		s.must(err)
 		retitle := func(side int, title string) {
 			key := ticket(side).Key
@@ -56,14 +58,14 @@ func TestWhatUsersSeeInJiraAndGitHub(t *testing.T) {
 		retitle(loser, fmt.Sprint("Earlier @bob title ", loser))
 		time.Sleep(1100 * time.Millisecond) // GitHub's times are in seconds
 		retitle(1-loser, winning)
-		_, err = r.Agents[loser].Admin().Pause(admin.PauseVerb{Verb: "resume"})
+		_, err = r.Agents[loser].Admin().ResumeSystems(context.Background(), &adminv1.ResumeSystemsRequest{})
 		s.must(err)
 		s.must(rig.Await(ctx, func() error {
 			status, err := r.Agents[loser].Status()
 			if err != nil {
 				return err
 			}
-			if got := ticket(loser); got.Fields["title"] != winning || status.Pacts[0].Conflicts <= loser || len(ticket(jira).Comments) < 2 {
+			if got := ticket(loser); got.Fields["title"] != winning || int(status.Pacts[0].Conflicts) <= loser || len(ticket(jira).Comments) < 2 {
 				return fmt.Errorf("side %d shows %+v", loser, got)
 			}
 			return r.CheckIdle()
@@ -89,8 +91,8 @@ func TestSyncByNumberAndLinkInEachSystem(t *testing.T) {
 			s := &switchover{t: t, ctx: ctx}
 			r := s.startManual(d, githubsim.Definition(), "First", "Second")
 			number := s.tickets(0)[1].Number
-			result, err := r.Agents[0].Admin().Sync(ctx, admin.SyncRequest{Record: number, WaitMillis: time.Minute.Milliseconds()})
-			if err != nil || result.State != admin.SyncShared {
+			result, err := r.Agents[0].Admin().SyncRecord(ctx, &adminv1.SyncRecordRequest{Record: number, Wait: durationpb.New(time.Minute)})
+			if err != nil || result.State != adminv1.SyncRecordResponse_STATE_SHARED {
 				t.Fatalf("sync %s: %+v, %v", number, result, err)
 			}
 			s.must(rig.Await(ctx, func() error {

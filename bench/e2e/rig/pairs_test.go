@@ -11,11 +11,13 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/proto"
+
 	"github.com/entente-sync/entente/bench/e2e/rig"
 	"github.com/entente-sync/entente/connectors/github/githubsim"
 	"github.com/entente-sync/entente/connectors/jira/jirasim"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // switchover has a GitHub and a Jira simulator with three pairs of tickets that another
@@ -71,7 +73,7 @@ func (s *switchover) tickets(side int) (all []simkit.Ticket) {
 }
 
 // dryRun waits until the request's problems are the given codes, one per pair.
-func (s *switchover) dryRun(r admin.PairsRequest, codes ...string) (result admin.PairsResult) {
+func (s *switchover) dryRun(r *adminv1.LinkPairsRequest, codes ...string) (result *adminv1.LinkPairsResponse) {
 	s.t.Helper()
 	s.must(rig.Await(s.ctx, func() (err error) {
 		// The first agent has published everything once it is idle.
@@ -82,8 +84,8 @@ func (s *switchover) dryRun(r admin.PairsRequest, codes ...string) (result admin
 		if result, err = s.rig.Agents[1].Admin().LinkPairs(s.ctx, r); err != nil {
 			return err
 		}
-		if !slices.EqualFunc(result.Pairs, codes, func(p admin.PairResult, code string) bool { return p.Code == code }) {
-			return fmt.Errorf("got %+v, want the codes %q", result.Pairs, codes)
+		if !slices.EqualFunc(result.Results, codes, func(p *adminv1.LinkPairResult, code string) bool { return p.Code == code }) {
+			return fmt.Errorf("got %+v, want the codes %q", result.Results, codes)
 		}
 		return nil
 	}))
@@ -91,14 +93,14 @@ func (s *switchover) dryRun(r admin.PairsRequest, codes ...string) (result admin
 }
 
 // applyAndSync links the pairs, and checks that only a new comment is copied afterwards.
-func (s *switchover) applyAndSync(r admin.PairsRequest) {
+func (s *switchover) applyAndSync(r *adminv1.LinkPairsRequest) {
 	s.t.Helper()
 	before := [2][]simkit.Ticket{s.tickets(0), s.tickets(1)}
 	result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, r)
-	if err != nil || result.State != admin.PairsDone {
+	if err != nil || result.State != adminv1.ChangeState_CHANGE_STATE_DONE {
 		s.t.Fatalf("%+v, %v", result, err)
 	}
-	_, err = s.rig.Agents[1].Admin().Pause(admin.PauseVerb{Verb: "resume"})
+	_, err = s.rig.Agents[1].Admin().ResumeSystems(context.Background(), &adminv1.ResumeSystemsRequest{})
 	s.must(err)
 	s.sims[1].Use(func(tracker simkit.Tracker) { s.must(tracker.Comment(before[1][1].Key, "New comment")) })
 	s.must(rig.Await(s.ctx, func() error {
@@ -122,25 +124,25 @@ func (s *switchover) applyAndSync(r admin.PairsRequest) {
 
 func TestLinkPairsCreatesNothing(t *testing.T) {
 	s := newSwitchover(t)
-	var r admin.PairsRequest
+	r := &adminv1.LinkPairsRequest{}
 	for i, ticket := range s.tickets(1) {
-		r.Pairs = append(r.Pairs, admin.Pair{Local: ticket.Number, Partner: s.tickets(0)[i].Number})
+		r.Pairs = append(r.Pairs, &adminv1.LinkPair{Local: ticket.Number, Partner: s.tickets(0)[i].Number})
 	}
 	planned := s.dryRun(r, "", "", "")
 
-	wrong := admin.PairsRequest{Pairs: slices.Clone(r.Pairs)}
+	wrong := proto.CloneOf(r)
 	wrong.Pairs[1].Partner = wrong.Pairs[0].Partner
 	wrong.Pairs[2].Partner = "99"
-	wrong.Pairs = append(wrong.Pairs, admin.Pair{Local: "NONE-1", Partner: "3"})
-	wrong.Apply = s.dryRun(wrong, "link.ambiguous", "link.ambiguous", "link.unknown_partner", "link.unknown_local").Hash
-	if result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, wrong); err != nil || result.State != admin.PairsRefused {
+	wrong.Pairs = append(wrong.Pairs, &adminv1.LinkPair{Local: "NONE-1", Partner: "3"})
+	wrong.Hash = s.dryRun(wrong, "link.ambiguous", "link.ambiguous", "link.unknown_partner", "link.unknown_local").Hash
+	if result, err := s.rig.Agents[1].Admin().LinkPairs(s.ctx, wrong); err != nil || result.State != adminv1.ChangeState_CHANGE_STATE_REFUSED {
 		t.Fatalf("pairs with problems: %+v, %v", result, err)
 	}
 
-	r.Apply = planned.Hash
+	r.Hash = planned.Hash
 	s.applyAndSync(r)
 	again := s.dryRun(r, "", "", "")
-	if !again.Pairs[0].Already || again.UnpairedLocal+again.UnpairedPartner != 0 {
+	if !again.Results[0].AlreadyDone || again.UnpairedLocal+again.UnpairedPartner != 0 {
 		t.Errorf("repeated request: %+v", again)
 	}
 }
@@ -148,7 +150,7 @@ func TestLinkPairsCreatesNothing(t *testing.T) {
 func TestLinkByFieldKeepsUnmatchedRecordsOut(t *testing.T) {
 	s := newSwitchover(t)
 	s.create(1, "#99")
-	r := admin.PairsRequest{Field: "summary", Partial: true}
-	r.Apply = s.dryRun(r, "", "", "", "link.unknown_partner").Hash
+	r := &adminv1.LinkPairsRequest{Field: "summary", Partial: true}
+	r.Hash = s.dryRun(r, "", "", "", "link.unknown_partner").Hash
 	s.applyAndSync(r)
 }

@@ -32,7 +32,7 @@ func TestEditArrivesThroughTheRelayOfEveryNode(t *testing.T) {
 	})
 	w.sync(webhook.Server{}, true)
 	awaitStreams := func(n int) {
-		hubtest.Eventually(t, fmt.Sprint(n, " streams"), func() bool { return w.status().Relay.Connected == n })
+		hubtest.Eventually(t, fmt.Sprint(n, " streams"), func() bool { return int(w.status().Relay.Connected) == n })
 	}
 	awaitStreams(3)
 	for _, node := range w.hub.Nodes() {

@@ -17,7 +17,6 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/driver/webhook"
 	"github.com/entente-sync/entente/agent/pactfile"
@@ -31,6 +30,7 @@ import (
 	"github.com/entente-sync/entente/crdt/value"
 	"github.com/entente-sync/entente/hub"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/pact"
 	"github.com/entente-sync/entente/proto/wire"
@@ -105,7 +105,7 @@ func (w *world) sync(server webhook.Server, relay bool) {
 	w.target = memory.New(memory.Config{})
 	w.startAgent("globex", "title", agent.Config{Systems: []agent.System{{Object: w.target.Connector(), Poll: time.Hour}}})
 	w.awaitTitle("first")
-	hubtest.Eventually(w, "registration", func() bool { return w.status().Registrations[0].State == admin.RegistrationActive })
+	hubtest.Eventually(w, "registration", func() bool { return w.status().Registrations[0].State == adminv1.WebhookRegistration_STATE_REGISTERED })
 }
 
 func (w *world) startAgent(site crdt.Site, titleField string, c agent.Config) *agent.Agent {
@@ -125,8 +125,8 @@ func (w *world) startAgent(site crdt.Site, titleField string, c agent.Config) *a
 	return a
 }
 
-func (w *world) status() *admin.WebhookStatus {
-	status, err := w.source.Status()
+func (w *world) status() *adminv1.WebhookStatus {
+	status, err := w.source.Admin().Status(context.Background())
 	check(w.T, err)
 	return status.Connections[0].Webhooks
 }
@@ -169,7 +169,7 @@ func TestEditArrivesThroughTheListener(t *testing.T) {
 	w, l := newWorld(t, 1, nil), listen(t)
 	w.sync(webhook.Server{Listener: l, PublicURL: "http://" + l.Addr().String()}, false)
 	w.edit("second")
-	forged, err := http.Post(w.status().URL, "application/json", strings.NewReader("{}"))
+	forged, err := http.Post(w.status().Url, "application/json", strings.NewReader("{}"))
 	check(t, err)
 	forged.Body.Close()
 	w.edit("third")

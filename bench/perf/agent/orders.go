@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -73,7 +74,7 @@ func (s *staff) capture(n int, kind string, change func()) (answer, error) {
 	captured, acked := s.noticed(kind)+n, s.acked.Load()+int64(n)
 	change()
 	began := time.Now()
-	s.agent.Poll()
+	_ = s.agent.Admin().Poll(context.Background())
 	if err := until(fmt.Sprintf("%d of kind %s", n, kind), func() bool { return s.noticed(kind) >= captured }); err != nil {
 		return answer{}, err
 	}
@@ -87,13 +88,13 @@ func (s *staff) capture(n int, kind string, change func()) (answer, error) {
 func (s *staff) rest() error {
 	var problem error
 	err := until("rest", func() bool {
-		status, err := s.agent.Status()
+		status, err := s.agent.Admin().Status(context.Background())
 		if err != nil {
 			problem = err
 			return true
 		}
 		p, d := status.Pacts[0], status.Systems[0]
-		if status.Hub.Connected && p.Outbox == 0 && p.Cursor == p.Head && d.Reads == 0 && d.Intents == 0 {
+		if status.Hub.Connected && p.Outbox == 0 && p.Cursor == p.Head && d.PendingReads == 0 && d.PendingWrites == 0 {
 			return true
 		}
 		time.Sleep(100 * time.Millisecond)
@@ -106,12 +107,12 @@ func (s *staff) rest() error {
 func (s *staff) scan() (answer, error) {
 	end := s.desk.again()
 	began := time.Now()
-	s.agent.Poll()
+	_ = s.agent.Admin().Poll(context.Background())
 	for {
 		if err := until("listing", func() bool { return s.desk.listed.Load() >= end-pageRefs }); err != nil {
 			return answer{}, err
 		}
-		s.agent.Poll() // the place is known to be committed when the next listing begins there
+		_ = s.agent.Admin().Poll(context.Background()) // the place is known to be committed when the next listing begins there
 		if s.desk.listed.Load() >= end {
 			return answer{Seconds: time.Since(began).Seconds()}, nil
 		}
@@ -144,7 +145,7 @@ func (s *staff) singles(n int) (answer, error) {
 		acked := s.acked.Load()
 		began := time.Now()
 		s.desk.edit(1)
-		s.agent.Poll()
+		_ = s.agent.Admin().Poll(context.Background())
 		if err := until("an ack", func() bool { return s.acked.Load() > acked }); err != nil {
 			return a, err
 		}

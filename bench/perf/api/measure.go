@@ -128,7 +128,7 @@ func (b *bench) measureFirstLoad(ctx context.Context) (usage, error) {
 		if err != nil {
 			return err
 		}
-		if n := status.Systems[0].Linked; n < b.Tickets {
+		if n := int(status.Systems[0].Linked); n < b.Tickets {
 			return errors.Join(fmt.Errorf("%d tickets arrived", n), b.rig.CheckIdle())
 		}
 		return b.rig.CheckIdle()

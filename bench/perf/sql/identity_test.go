@@ -3,6 +3,7 @@
 package sql
 
 import (
+	"context"
 	"slices"
 	"strings"
 	"testing"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors/postgres"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // inEachMode runs test on a synced pair in which acme has the customers ann, bob and
@@ -30,11 +32,11 @@ func inEachMode(t *testing.T, test func(*pair)) {
 }
 
 // awaitHolds waits until acme's holds are the given "KEY CODE" pairs, and returns them.
-func (p *pair) awaitHolds(want ...string) (holds []admin.Hold) {
+func (p *pair) awaitHolds(want ...string) (holds []*adminv1.Hold) {
 	p.Helper()
 	p.await("the holds "+strings.Join(want, ", "), 50*time.Millisecond, func() bool {
 		var err error
-		holds, err = p.acme.agent.Holds()
+		holds, err = p.acme.agent.Admin().Holds(context.Background(), nil)
 		must(p.T, err)
 		var got []string
 		for _, h := range holds {
@@ -50,7 +52,7 @@ func TestChangedPrimaryKeyStopsTheTable(t *testing.T) {
 	t.Parallel()
 	inEachMode(t, func(p *pair) {
 		stopped := func() bool {
-			return strings.Contains(strings.Join(p.acme.status().Problems, ""), "changed from (id) to")
+			return strings.Contains(admin.ProblemText(p.acme.status()), "changed from (id) to")
 		}
 		p.acme.exec("ALTER TABLE customers DROP CONSTRAINT customers_pkey, ADD PRIMARY KEY (seats)")
 		p.await("the table to stop", 50*time.Millisecond, stopped)
@@ -87,14 +89,17 @@ func TestReusedKeyIsHeld(t *testing.T) {
 		// The remedies of the documentation page.
 		for _, h := range holds {
 			if h.Key == "3" {
-				must(p.T, p.acme.agent.Release(admin.Release{System: h.System, Record: h.Record}))
+				_, err := p.acme.agent.Admin().ResolveHolds(p.Context(), &adminv1.ResolveHoldsRequest{
+					Action: adminv1.HoldAction_HOLD_ACTION_RETRY, Filter: &adminv1.HoldFilter{System: h.System, Record: h.Record},
+				})
+				must(p.T, err)
 				continue
 			}
-			unlink := admin.TieAsked{Verb: "unlink", Pact: h.Pact, Record: h.Record}
-			plan, err := p.acme.agent.Tie(p.Context(), unlink)
+			unlink := &adminv1.ChangeLinkRequest{Action: adminv1.LinkAction_LINK_ACTION_UNLINK, Pact: h.Pact, Record: h.Record}
+			plan, err := p.acme.agent.Admin().ChangeLink(p.Context(), unlink)
 			must(p.T, err)
-			unlink.Apply = plan.Hash
-			_, err = p.acme.agent.Tie(p.Context(), unlink)
+			unlink.Hash = plan.Hash
+			_, err = p.acme.agent.Admin().ChangeLink(p.Context(), unlink)
 			must(p.T, err)
 		}
 		p.acme.exec("UPDATE customers SET id = DEFAULT WHERE name = 'zed'")

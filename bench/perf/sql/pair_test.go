@@ -20,7 +20,6 @@ import (
 	"google.golang.org/grpc/credentials"
 
 	"github.com/entente-sync/entente/agent"
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
 	"github.com/entente-sync/entente/agent/pactfile"
 	"github.com/entente-sync/entente/connectors"
@@ -28,6 +27,7 @@ import (
 	"github.com/entente-sync/entente/connectors/postgres/pgtest"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub/hubtest"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/wire"
 )
@@ -203,8 +203,8 @@ func (s *site) rows() map[string][]string {
 	return all
 }
 
-func (s *site) status() admin.Status {
-	status, err := s.agent.Status()
+func (s *site) status() *adminv1.AgentStatus {
+	status, err := s.agent.Admin().Status(context.Background())
 	must(s.T, err)
 	return status
 }
@@ -213,8 +213,8 @@ func (s *site) status() admin.Status {
 func (s *site) idle() bool {
 	status := s.status()
 	return status.Hub.Connected &&
-		!slices.ContainsFunc(status.Pacts, func(p admin.PactStatus) bool { return p.Outbox > 0 || p.Offering || p.Cursor != p.Head }) &&
-		!slices.ContainsFunc(status.Systems, func(y admin.SystemStatus) bool { return y.Listed == nil || y.Reads+y.Intents > 0 })
+		!slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Outbox > 0 || p.Reseeding || p.Cursor != p.Head }) &&
+		!slices.ContainsFunc(status.Systems, func(y *adminv1.SystemStatus) bool { return y.LastPoll == nil || y.PendingReads+y.PendingWrites > 0 })
 }
 
 func (p *pair) start() {
@@ -272,9 +272,9 @@ func (p *pair) describe() string {
 		status := s.status()
 		text += fmt.Sprintf("%s: %d holds, problems %q\n", s.name, status.Holds, status.Problems)
 		for _, system := range status.Systems {
-			text += fmt.Sprintf("  %+v, failure %+v\n", system, system.Failure)
+			text += fmt.Sprintf("  %+v, failure %+v\n", system, system.LastFailure)
 		}
-		holds, err := s.agent.Holds()
+		holds, err := s.agent.Admin().Holds(context.Background(), nil)
 		must(p.T, err)
 		for _, h := range holds[:min(5, len(holds))] {
 			text += fmt.Sprintf("  hold on %s %s %s: %s: %s\n", h.System, h.Key, h.Field, h.Code, h.Message)

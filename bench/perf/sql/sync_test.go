@@ -54,7 +54,7 @@ func TestExample(t *testing.T) {
 	p.globex.exec("UPDATE stock SET sku = 'renamed' WHERE sku = 'acme'")
 	p.converge()
 	p.want("SELECT count(*) FROM customers", 1)
-	if f := p.acme.status().Systems[0].Failure; f != nil && f.Code == "system.not_found" {
+	if f := p.acme.status().Systems[0].LastFailure; f != nil && f.Code == "system.not_found" {
 		t.Errorf("a delete left the failure %+v", f)
 	}
 	p.want("SELECT sum(quantity) FROM stock WHERE sku IN ('acme', 'renamed')", 5)

@@ -109,7 +109,7 @@ func rest(ts *testscript.TestScript, neg bool, args []string) {
 	for calm := 0; calm < 4; {
 		site := []string{"acme", "globex"}[calm%2]
 		s, err := admin.NewClient(filepath.Join(ts.Getenv("SOCKETS"), site+".sock")).Status(context.Background())
-		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].Reads+s.Systems[0].Intents == 0 &&
+		if err == nil && s.Ready && s.Pacts[0].Outbox == 0 && s.Systems[0].PendingReads+s.Systems[0].PendingWrites == 0 &&
 			s.Pacts[0].Cursor == s.Pacts[0].Head && (calm == 0 || head == s.Pacts[0].Head) {
 			calm, head = calm+1, s.Pacts[0].Head
 			continue

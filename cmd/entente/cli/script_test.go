@@ -66,7 +66,7 @@ func runScripts(t *testing.T, background bool) {
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
 			"exits": exits, "await": await, "grab": grab, "poke": poke, "person": person, "newcomers": newcomers, "ticket": ticket, "shown": shown,
-			"rest": rest,
+			"rest": rest, "paste": paste,
 		},
 	})
 }

@@ -13,21 +13,24 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// endless is an agent whose job never ends; who asks how far it is, is interrupted.
-type endless struct {
-	admin.Agent
+// endlessJob serves a job that never ends, and interrupts the first progress request.
+type endlessJob struct {
+	adminv1.UnimplementedJobServiceHandler
 	interrupt func()
 }
 
-func (endless) StartJob(j admin.JobStart) ([]admin.Job, error) {
-	return []admin.Job{{System: j.Name, Kind: j.Kind, State: "running"}}, nil
+var runningJob = []*adminv1.Job{{System: "desk", State: adminv1.Job_STATE_RUNNING}}
+
+func (endlessJob) StartJob(context.Context, *adminv1.StartJobRequest) (*adminv1.StartJobResponse, error) {
+	return &adminv1.StartJobResponse{Jobs: runningJob}, nil
 }
 
-func (e endless) Jobs() ([]admin.Job, error) {
+func (e endlessJob) ListJobs(context.Context, *adminv1.ListJobsRequest) (*adminv1.ListJobsResponse, error) {
 	e.interrupt()
-	return e.StartJob(admin.JobStart{Kind: "backfill", Name: "desk"})
+	return &adminv1.ListJobsResponse{Jobs: runningJob}, nil
 }
 
 func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
@@ -44,11 +47,13 @@ func TestInterruptedWaitSaysThatTheJobGoesOn(t *testing.T) {
 	ctx, interrupt := context.WithCancel(t.Context())
 	defer interrupt()
 	served := make(chan error)
-	go func() { served <- http.Serve(listener, admin.Handler(endless{interrupt: interrupt})) }()
+	go func() {
+		served <- http.Serve(listener, admin.Handler(&admin.API{JobServiceClient: endlessJob{interrupt: interrupt}}))
+	}()
 
 	var out, problems strings.Builder
 	code := Run(ctx, []string{"backfill", "start", "desk", "--wait", "--socket", socket}, Streams{Out: &out, Err: &problems})
-	want := "the backfill of desk goes on; only the wait has ended\nnext: entente backfill status --socket " + socket + "\n"
+	want := "stopped waiting; the backfill of desk continues\nnext: entente backfill status --socket " + socket + "\n"
 	if code != render.ExitDone || out.String() != want {
 		t.Errorf("exit code %d\n%s%s", code, &out, &problems)
 	}

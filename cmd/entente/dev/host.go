@@ -16,7 +16,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -32,6 +31,7 @@ import (
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/crdt"
 	"github.com/entente-sync/entente/hub"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/identity/authority"
 	"github.com/entente-sync/entente/proto/pact"
@@ -332,8 +332,8 @@ func (h *host) WaitForAgents(ctx context.Context) bool {
 }
 
 // statuses returns the status of each agent.
-func (h *host) statuses(ctx context.Context) ([]admin.Status, error) {
-	var all []admin.Status
+func (h *host) statuses(ctx context.Context) ([]*adminv1.AgentStatus, error) {
+	var all []*adminv1.AgentStatus
 	for _, site := range sites {
 		status, err := admin.NewClient(h.socket(site)).Status(ctx)
 		if err != nil {
@@ -352,7 +352,7 @@ func (h *host) checkIdle(ctx context.Context) error {
 	}
 	for _, st := range statuses {
 		if !st.Ready {
-			return fmt.Errorf("%s is not ready: %s", st.Site, strings.Join(st.Problems, "; "))
+			return fmt.Errorf("%s is not ready: %s", st.Site, admin.ProblemText(st))
 		}
 		for _, p := range st.Pacts {
 			if p.Outbox > 0 || p.Cursor != p.Head {
@@ -360,11 +360,11 @@ func (h *host) checkIdle(ctx context.Context) error {
 			}
 		}
 		for _, s := range st.Systems {
-			if s.Notes > 0 {
-				return fmt.Errorf("%s: %d links or notes are pending", st.Site, s.Notes)
+			if s.PendingNotes > 0 {
+				return fmt.Errorf("%s: %d links or notes are pending", st.Site, s.PendingNotes)
 			}
-			if s.Reads+s.Intents > 0 {
-				return fmt.Errorf("%s: %d reads and %d writes are pending", st.Site, s.Reads, s.Intents)
+			if s.PendingReads+s.PendingWrites > 0 {
+				return fmt.Errorf("%s: %d reads and %d writes are pending", st.Site, s.PendingReads, s.PendingWrites)
 			}
 		}
 	}

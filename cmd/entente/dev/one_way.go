@@ -193,7 +193,7 @@ func (o *OneWay) checkQuiet(ctx context.Context) (string, error) {
 func (o *OneWay) converge(ctx context.Context) error {
 	return await(ctx, func() error {
 		for _, site := range sites {
-			holds, err := admin.NewClient(o.socket(site)).Holds(ctx)
+			holds, err := admin.NewClient(o.socket(site)).Holds(ctx, nil)
 			if err != nil {
 				return err
 			}

@@ -10,6 +10,7 @@ import (
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/connectors"
 	"github.com/entente-sync/entente/connectors/kit/simkit"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // pairCheck is one check of a Pair in progress.
@@ -56,7 +57,7 @@ func (c *pairCheck) converge(ctx context.Context) error {
 
 func (c *pairCheck) checkNoHolds(ctx context.Context) error {
 	for _, s := range c.sides {
-		holds, err := admin.NewClient(c.socket(s.site)).Holds(ctx)
+		holds, err := admin.NewClient(c.socket(s.site)).Holds(ctx, nil)
 		if err != nil {
 			return err
 		}
@@ -216,7 +217,7 @@ func (c *pairCheck) checkLinks(ctx context.Context) (string, error) {
 }
 
 // awaitWebhooks waits until check accepts each connection that registers webhooks itself.
-func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*admin.WebhookStatus) error) (n int, err error) {
+func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*adminv1.WebhookStatus) error) (n int, err error) {
 	err = await(ctx, func() error {
 		statuses, err := c.statuses(ctx)
 		if err != nil {
@@ -237,8 +238,8 @@ func (c *pairCheck) awaitWebhooks(ctx context.Context, check func(*admin.Webhook
 }
 
 func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(w *admin.WebhookStatus) error {
-		if len(w.Registrations) == 0 || w.Registrations[0].State != admin.RegistrationActive {
+	n, err := c.awaitWebhooks(ctx, func(w *adminv1.WebhookStatus) error {
+		if len(w.Registrations) == 0 || w.Registrations[0].State != adminv1.WebhookRegistration_STATE_REGISTERED {
 			return fmt.Errorf("the webhook is not registered: %+v", w.Registrations)
 		}
 		return nil
@@ -247,7 +248,7 @@ func (c *pairCheck) awaitRegistration(ctx context.Context) (string, error) {
 }
 
 func (c *pairCheck) awaitDeliveries(ctx context.Context) (string, error) {
-	n, err := c.awaitWebhooks(ctx, func(w *admin.WebhookStatus) error {
+	n, err := c.awaitWebhooks(ctx, func(w *adminv1.WebhookStatus) error {
 		if w.Accepted == 0 || w.LastRejection != nil {
 			return fmt.Errorf("%d webhooks accepted, rejected: %v", w.Accepted, w.Rejected)
 		}

@@ -114,7 +114,7 @@ func TestLabelThatJiraRejects(t *testing.T) {
 
 	// Jira does not say which label it rejects, so the agent tries them one by one.
 	err = await(ctx, func() error {
-		holds, err := acme.Holds(ctx)
+		holds, err := acme.Holds(ctx, nil)
 		if err != nil {
 			return err
 		}

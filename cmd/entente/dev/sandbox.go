@@ -30,7 +30,7 @@ type Side struct {
 func (s *Side) Site() string { return string(s.site) }
 
 // Admin returns a client for the agent's socket.
-func (s *Side) Admin() *admin.Client { return admin.NewClient(s.Socket) }
+func (s *Side) Admin() *admin.API { return admin.NewClient(s.Socket) }
 
 // Open starts the hub and two sandboxes with initial tickets. Run starts the agents.
 func Open(ctx context.Context, cfg Config) (*SandboxDemo, error) {

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // Timing of the self-checks.
@@ -182,13 +182,13 @@ func (c *checker) fieldDiff(p keyPair) string {
 }
 
 // holds returns the holds on a ticket at one side.
-func (c *checker) holds(ctx context.Context, side int, key string) ([]admin.Hold, error) {
-	all, err := c.demo.Sides[side].Admin().Holds(ctx)
-	return slices.DeleteFunc(all, func(h admin.Hold) bool { return h.Key != key }), err
+func (c *checker) holds(ctx context.Context, side int, key string) ([]*adminv1.Hold, error) {
+	all, err := c.demo.Sides[side].Admin().Holds(ctx, nil)
+	return slices.DeleteFunc(all, func(h *adminv1.Hold) bool { return h.Key != key }), err
 }
 
 // waitForHold waits until a side has a hold with the given field and code on a ticket.
-func (c *checker) waitForHold(ctx context.Context, side int, key, field, code string) (held admin.Hold, err error) {
+func (c *checker) waitForHold(ctx context.Context, side int, key, field, code string) (held *adminv1.Hold, err error) {
 	err = c.waitUntil(ctx, func() string {
 		holds, err := c.holds(ctx, side, key)
 		if err != nil {

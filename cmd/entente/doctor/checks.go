@@ -17,6 +17,7 @@ import (
 	"github.com/entente-sync/entente/agent/store"
 	"github.com/entente-sync/entente/cmd/entente/config"
 	hubadmin "github.com/entente-sync/entente/hub/admin"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 	"github.com/entente-sync/entente/proto/identity"
 	"github.com/entente-sync/entente/proto/platform/atomicfile"
 )
@@ -134,14 +135,14 @@ func (d *doctor) checkRunningAgent(ctx context.Context, socket string) {
 	}
 	// Other problems, such as catching up with the hub, end by themselves.
 	stopped := !status.Hub.Connected ||
-		slices.ContainsFunc(status.Pacts, func(p admin.PactStatus) bool { return p.Refused != "" }) ||
-		slices.ContainsFunc(status.Connections, func(c admin.ConnectionStatus) bool { return c.Paused != nil })
+		slices.ContainsFunc(status.Pacts, func(p *adminv1.PactStatus) bool { return p.Refused != "" }) ||
+		slices.ContainsFunc(status.Connections, func(c *adminv1.ConnectionStatus) bool { return c.AuthFailure != nil })
 	if stopped {
-		d.add("sync", "agent", Failed, whoUser, "fix the failures above, and restart the agent if its files have changed", "%s", strings.Join(status.Problems, "; "))
+		d.add("sync", "agent", Failed, whoUser, "fix the failures above, and restart the agent if its files have changed", "%s", admin.ProblemText(status))
 		return
 	}
 	for _, problem := range status.Problems {
-		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem)
+		d.add("sync", "agent", Warning, whoUser, "entente status", "%s", problem.Message)
 	}
 }
 

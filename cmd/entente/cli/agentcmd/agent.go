@@ -1,7 +1,7 @@
 package agentcmd
 
 import (
-	"cmp"
+	"os/user"
 
 	"github.com/spf13/cobra"
 
@@ -41,20 +41,23 @@ func newAgentRun() *cobra.Command {
 			}
 			loaded.Config.TakeOver = takeOver
 			if paused {
-				loaded.Config.PausedBy = cmp.Or(whoami(), "operator")
+				loaded.Config.PausedBy = "operator"
+				if u, err := user.Current(); err == nil {
+					loaded.Config.PausedBy = u.Username
+				}
 			}
-			beside, err := cmdutil.ListenMetrics(loaded.Metrics)
+			listener, err := cmdutil.ListenMetrics(loaded.Metrics)
 			if err != nil {
 				return err
 			}
-			service := agent.NewService(loaded.Config, func() (agent.Config, error) {
-				again, err := load()
+			supervisor := agent.NewSupervisor(loaded.Config, func() (agent.Config, error) {
+				reloaded, err := load()
 				if err != nil {
 					return agent.Config{}, err
 				}
-				return again.Config, nil
+				return reloaded.Config, nil
 			})
-			return cmdutil.RunWithMetrics(c.Context(), beside, service, withNotifications(loaded.Notifications, log, service.Run))
+			return cmdutil.RunWithMetrics(c.Context(), listener, supervisor, withNotifications(loaded.Notifications, log, supervisor.Run))
 		},
 	}
 	cmdutil.AddAgentFileFlag(c, &file)

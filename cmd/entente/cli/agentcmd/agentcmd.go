@@ -1,4 +1,8 @@
 // Package agentcmd implements the commands that run an agent or call its admin API.
+//
+// A command that lists data queries all selected agents, and a command that changes
+// something needs exactly one. Output goes through package render. Every line that
+// starts with "next:" is a complete command that can be pasted into a shell.
 package agentcmd
 
 import (

@@ -1,18 +1,19 @@
 package agentcmd
 
 import (
-	"errors"
-	"fmt"
-	"time"
+	"cmp"
+	"io"
+	"slices"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func newBindingList() *cobra.Command {
-	var sockets socketsFlag
+	var agents selector
 	c := &cobra.Command{
 		Use:   "ls [SYSTEM]",
 		Short: "List the versions of each system's binding",
@@ -20,51 +21,27 @@ func newBindingList() *cobra.Command {
 			"active until another is applied or the binding file in the agent's configuration changes.",
 		Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			all, err := bindingsOf(c, &sockets, args)
+			versions, err := querySystem(c.Context(), &agents, args, (*admin.API).Bindings)
 			if err != nil {
 				return err
 			}
-			if render.Structured(c) {
-				return render.Print(c, all)
-			}
-			t := render.NewTable(c.OutOrStdout(), "AT", "SYSTEM", "VERSION", "REVISION", "IN FORCE", "SINCE", "BY", "PLAN", "FILE", "REASON")
-			for i := range all {
-				v := &all[i]
-				who := v.By
-				if who == "" {
-					who = "(file)"
+			return render.Show(c, versions.items, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "SYSTEM", "VERSION", "REVISION", "ACTIVE", "APPLIED", "BY", "PLAN", "FILE", "REASON")
+				for _, v := range versions.items {
+					t.Row(v.Site, v.System, v.Number, v.Revision, render.YesNo(v.Active), dateTime(v.At),
+						cmp.Or(v.By, "(file)"), render.OrDash(v.Plan), v.File, render.OrDash(v.Reason))
 				}
-				t.Row(v.Here, v.System, v.Number, v.Revision, render.YesNo(v.InForce), v.At.Format(time.DateTime),
-					who, render.OrDash(v.Plan), v.File, render.OrDash(render.OneLine(v.Reason)))
-			}
-			return t.Flush()
+				return t.Flush()
+			})
 		},
 	}
-	sockets.add(c)
-	render.AddOutputFlag(c, "system", "number")
+	agents.addFlags(c, "system", "number")
 	return c
 }
 
-func bindingsOf(c *cobra.Command, sockets *socketsFlag, args []string) ([]admin.BindingVersion, error) {
-	clients, err := sockets.clients()
-	if err != nil {
-		return nil, err
-	}
-	each, err := collect(c.Context(), clients, (*admin.Client).Bindings)
-	all := []admin.BindingVersion{}
-	for _, some := range each {
-		for i := range some {
-			if len(args) == 0 || some[i].System == args[0] {
-				all = append(all, some[i])
-			}
-		}
-	}
-	return all, err
-}
-
 func newBindingShow() *cobra.Command {
-	var sockets socketsFlag
-	var number uint64
+	var agents selector
+	var number uint32
 	c := &cobra.Command{
 		Use:   "show SYSTEM",
 		Short: "Print a system's binding",
@@ -72,29 +49,27 @@ func newBindingShow() *cobra.Command {
 			"entente binding plan.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			all, err := bindingsOf(c, &sockets, args)
+			versions, err := querySystem(c.Context(), &agents, args, (*admin.API).Bindings)
 			if err != nil {
 				return err
 			}
-			for i := range all {
-				if v := &all[i]; number == 0 && v.InForce || v.Number == number {
-					_, err := fmt.Fprint(c.OutOrStdout(), v.Source)
+			for _, v := range versions.items {
+				if number == 0 && v.Active || v.Number == number {
+					_, err := io.WriteString(c.OutOrStdout(), v.Source)
 					return err
 				}
 			}
-			return render.Usagef("no such version of the binding of %q; see %s", args[0], sockets.at("entente binding ls"))
+			return render.Usagef("the binding of %s has no version %d; see %s", args[0], number, render.Command(c, "entente binding ls"))
 		},
 	}
-	sockets.add(c)
-	c.Flags().Uint64Var(&number, "version", 0, "version to print (default: the active one)")
+	agents.add(c)
+	c.Flags().Uint32Var(&number, "version", 0, "version to print (default: the active one)")
 	return c
 }
 
 func newBindingRollback() *cobra.Command {
-	var f planFlags
-	var to uint64
-	var hash string
-	var dry bool
+	var p planner
+	var dryRun bool
 	c := &cobra.Command{
 		Use:   "rollback SYSTEM",
 		Short: "Return to an earlier version of a binding",
@@ -102,32 +77,25 @@ func newBindingRollback() *cobra.Command {
 			"data. Use --dry-run to preview the effect, then --plan to roll back only if it is unchanged.",
 		Args: cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			if to == 0 {
-				all, err := bindingsOf(c, &f.sockets, args)
+			p.req.System, p.req.Apply = args[0], !dryRun
+			if p.req.Version == 0 {
+				versions, err := querySystem(c.Context(), &p.agents, args, (*admin.API).Bindings)
 				if err != nil {
 					return err
 				}
-				for i := range all {
-					if all[i].InForce && i > 0 {
-						to = all[i-1].Number
-					}
+				active := slices.IndexFunc(versions.items, (*adminv1.BindingVersion).GetActive)
+				if active < 1 {
+					return render.Usagef("the binding of %s has no earlier version; see %s", args[0], render.Command(c, "entente binding ls"))
 				}
-				if to == 0 {
-					return render.UsageError(errors.New("the system's binding has no version before the one in force; see " + f.sockets.at("entente binding ls")))
-				}
+				p.req.Version = versions.items[active-1].Number
 			}
-			p := admin.PlanStart{System: args[0], Version: to, Apply: hash}
-			if hash == "" && !dry {
-				p.Apply = admin.ApplyAnything
-			}
-			return f.follow(c, p)
+			return p.run(c, args)
 		},
 	}
-	f.verbFlags.add(c)
-	f.addRate(c)
-	f.addReason(c)
-	c.Flags().Uint64Var(&to, "to", 0, "version to activate (default: the previous one)")
-	c.Flags().StringVar(&hash, "plan", "", "roll back only if the effect matches the plan with this hash")
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show the plan without changing anything")
+	p.addFlags(c)
+	addReasonFlag(c, &p.req.Reason)
+	c.Flags().Uint32Var(&p.req.Version, "to", 0, "version to activate (default: the previous one)")
+	c.Flags().StringVar(&p.req.Hash, "plan", "", "roll back only if the effect matches the plan with this hash")
+	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the plan without changing anything")
 	return c
 }

@@ -1,34 +1,32 @@
 package agentcmd
 
 import (
-	"cmp"
-	"context"
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func newBrakes() *cobra.Command {
 	c := newBrakesList("brakes", "Review mass changes that were stopped for approval")
 	c.AddCommand(
 		newBrakesList("ls", "List the engaged brakes"), newBrakeShow(),
-		newBrakeVerb("release", "Approve the changes that a brake stopped",
+		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_RELEASE, "released", "Approve the changes that a brake stopped",
 			"Sync all changes that a brake has stopped, and reset its counter. Preview them with entente brakes show, and\n"+
-				"pass its hash to --plan to approve exactly those changes.", "flow"),
-		newBrakeVerb("discard", "Reject the changes that a brake stopped",
+				"pass its hash to --plan to approve exactly those changes."),
+		newResolveBrake(adminv1.ResolveBrakeRequest_ACTION_DISCARD, "discarded", "Reject the changes that a brake stopped",
 			"Reject all changes that a brake has stopped. The shared data stays as it is, or is restored in your system.\n"+
-				"Preview the effect with entente brakes show, and pass its hash to --plan to reject exactly those changes.", "are given up"))
+				"Preview the effect with entente brakes show, and pass its hash to --plan to reject exactly those changes."))
 	return c
 }
 
 func newBrakesList(use, short string) *cobra.Command {
-	var sockets socketsFlag
+	var agents selector
 	c := &cobra.Command{
 		Use:   use,
 		Short: short,
@@ -36,46 +34,30 @@ func newBrakesList(use, short string) *cobra.Command {
 			"created, changed or deleted in a short time than the binding allows. Other changes keep syncing.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			clients, err := sockets.clients()
+			brakes, err := query(c.Context(), &agents, (*admin.API).Brakes)
 			if err != nil {
 				return err
 			}
-			each, err := collect(c.Context(), clients, (*admin.Client).Brakes)
-			if err != nil {
-				return err
-			}
-			all := []admin.Brake{}
-			for _, some := range each {
-				all = append(all, some...)
-			}
-			if render.Structured(c) {
-				err = render.Print(c, all)
-			} else {
-				err = writeBrakes(c.OutOrStdout(), all, &sockets)
-			}
-			return cmp.Or(err, render.ExitIfFound(c, slices.ContainsFunc(all, func(b admin.Brake) bool { return b.Waiting > 0 })))
+			waiting := func(b *adminv1.Brake) bool { return b.Waiting > 0 }
+			return showList(c, brakes.items, waiting, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "SYSTEM", "PACT", "KIND", "WAITING", "DISCARDED", "SINCE", "STOPS")
+				for _, b := range brakes.items {
+					t.Row(b.Site, b.System, b.Pact, b.Kind, b.Waiting, b.Discarded, dateTime(b.Since), admin.DescribeBrake(b.Kind).Changes)
+				}
+				if i := slices.IndexFunc(brakes.items, waiting); i >= 0 {
+					render.Next(t, brakes.agents[i].command("brakes show", brakes.items[i].System, brakes.items[i].Kind))
+				}
+				return t.Flush()
+			})
 		},
 	}
 	render.AddExitCodeFlag(c, "changes are waiting for approval")
-	sockets.add(c)
-	render.AddOutputFlag(c, "system", "kind")
+	agents.addFlags(c, "system", "kind")
 	return c
 }
 
-func writeBrakes(w io.Writer, all []admin.Brake, sockets *socketsFlag) error {
-	t := render.NewTable(w, "AT", "SYSTEM", "PACT", "KIND", "WAITING", "LEFT OUT", "SINCE", "STOPS")
-	for i := range all {
-		b := &all[i]
-		t.Row(b.Here, b.System, b.Pact, b.Kind, b.Waiting, b.Left, b.Since.Format(time.DateTime), b.Stops)
-	}
-	if len(all) > 0 {
-		fmt.Fprintln(t, "next:", sockets.at("entente brakes show SYSTEM KIND"))
-	}
-	return t.Flush()
-}
-
 func newBrakeShow() *cobra.Command {
-	var f verbFlags
+	var agents selector
 	c := &cobra.Command{
 		Use:   "show SYSTEM KIND",
 		Short: "Preview the effect of releasing or discarding a brake",
@@ -83,82 +65,75 @@ func newBrakeShow() *cobra.Command {
 			"changed. The printed hash identifies this exact set of changes.",
 		Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			client, err := f.client()
+			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
-			plan, err := client.PlanBrake(c.Context(), admin.BrakeNamed{System: args[0], Kind: args[1]})
+			resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: args[0], Kind: args[1]})
 			if err != nil {
 				return err
 			}
-			if render.Structured(c) {
-				return render.Print(c, plan)
-			}
-			return writeBrakePlan(c.OutOrStdout(), &plan, &f.sockets)
+			return render.Show(c, resp, func(w io.Writer) error { return writeBrake(w, agent, resp) })
 		},
 	}
-	f.add(c)
+	agents.addFlags(c)
 	return c
 }
 
-func writeBrakePlan(w io.Writer, p *admin.BrakePlan, sockets *socketsFlag) error {
-	fmt.Fprintf(w, "%d %s wait in %s of pact %s, since %s\n", p.Waiting, p.Stops, p.System, p.Pact, p.Since.Format(time.DateTime))
-	fmt.Fprintf(w, "release: all %d %s\n", p.Waiting, p.Release)
-	fmt.Fprintf(w, "discard: all %d %s\n", p.Waiting, p.Discard)
-	if p.Left > 0 {
-		fmt.Fprintf(w, "%d were discarded before and stay out\n", p.Left)
-	}
-	if err := writeHolds(w, p.First); err != nil {
+func writeBrake(w io.Writer, agent *client, resp *adminv1.GetBrakeResponse) error {
+	b, text := resp.Brake, admin.DescribeBrake(resp.Brake.Kind)
+	fmt.Fprintf(w, "system %s, pact %s: %s are stopped since %s; %d waiting, %d discarded earlier\n",
+		b.System, b.Pact, text.Changes, dateTime(b.Since), b.Waiting, b.Discarded)
+	fmt.Fprintf(w, "if released: %s\nif discarded: %s\n", text.Release, text.Discard)
+	if err := writeHolds(w, resp.Sample); err != nil {
 		return err
 	}
-	if more := p.Waiting - len(p.First); more > 0 {
+	if more := int(b.Waiting) - len(resp.Sample); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
-	_, err := fmt.Fprintln(w, "next:", sockets.at(fmt.Sprintf("entente brakes release|discard %s %s --plan %s", p.System, p.Kind, p.Plan)))
-	return err
+	fmt.Fprintln(w, "to release:", agent.command("brakes release", b.System, b.Kind, "--plan", resp.Hash))
+	fmt.Fprintln(w, "to discard:", agent.command("brakes discard", b.System, b.Kind, "--plan", resp.Hash))
+	return nil
 }
 
-// newBrakeVerb is a verb that says a word on all that a brake holds.
-func newBrakeVerb(verb, short, long, did string) *cobra.Command {
-	var f verbFlags
-	var plan string
-	var dry bool
+func newResolveBrake(action adminv1.ResolveBrakeRequest_Action, pastTense, short, long string) *cobra.Command {
+	var agents selector
+	var dryRun bool
+	req := &adminv1.ResolveBrakeRequest{Action: action}
 	c := &cobra.Command{
-		Use:   verb + " SYSTEM KIND",
-		Short: short,
-		Long:  long,
-		Args:  cobra.ExactArgs(2),
+		Use: enumName(action) + " SYSTEM KIND", Short: short, Long: long, Args: cobra.ExactArgs(2),
 		RunE: func(c *cobra.Command, args []string) error {
-			client, err := f.client()
+			req.System, req.Kind = args[0], args[1]
+			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
-			v := admin.BrakeVerb{Verb: verb, BrakeNamed: admin.BrakeNamed{System: args[0], Kind: args[1]}, Plan: plan, By: whoami(), Reason: f.reason}
-			if dry {
-				return dryBrake(c.Context(), c, client, v)
+			if dryRun {
+				return previewBrake(c, agent, req)
 			}
-			done, err := client.TellBrake(c.Context(), v)
+			resp, err := agent.ResolveBrake(c.Context(), req)
 			if err != nil {
 				return err
 			}
-			return render.Done(c, fmt.Sprintf("%d %s", done.Done, did), f.sockets.at("entente brakes ls"), done)
+			return render.Done(c, pastTense+" "+render.Count(int(resp.Resolved), "change"), agent.command("brakes ls"), resp)
 		},
 	}
-	f.add(c)
-	f.addReason(c)
-	c.Flags().StringVar(&plan, "plan", "", "proceed only if the stopped changes match this hash from entente brakes show")
-	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show the effect without changing anything")
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	c.Flags().StringVar(&req.Hash, "plan", "", "proceed only if the stopped changes match this hash from entente brakes show")
+	c.Flags().BoolVarP(&dryRun, "dry-run", "n", false, "show the effect without changing anything")
 	return c
 }
 
-func dryBrake(ctx context.Context, c *cobra.Command, client *admin.Client, v admin.BrakeVerb) error {
-	plan, err := client.PlanBrake(ctx, v.BrakeNamed)
+func previewBrake(c *cobra.Command, agent *client, req *adminv1.ResolveBrakeRequest) error {
+	resp, err := agent.GetBrake(c.Context(), &adminv1.GetBrakeRequest{System: req.System, Kind: req.Kind})
 	if err != nil {
 		return err
 	}
-	what := plan.Release
-	if v.Verb == "discard" {
-		what = plan.Discard
+	effect := admin.DescribeBrake(req.Kind).Release
+	if req.Action == adminv1.ResolveBrakeRequest_ACTION_DISCARD {
+		effect = admin.DescribeBrake(req.Kind).Discard
 	}
-	return render.Done(c, fmt.Sprintf("%d would be: %s; nothing was done", plan.Waiting, what), "", plan)
+	summary := fmt.Sprintf("dry run: would %s %s: %s", enumName(req.Action), render.Count(int(resp.Brake.Waiting), "change"), effect)
+	return render.Done(c, summary, agent.command("brakes "+enumName(req.Action), req.System, req.Kind, "--plan", resp.Hash), resp)
 }

@@ -2,20 +2,20 @@ package agentcmd
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 )
 
-// completeMax bounds how long a shell waits for names.
-const completeMax = time.Second
+// completionTimeout limits how long a shell waits for names.
+const completionTimeout = time.Second
 
-// CompleteNames completes the names of systems and pacts wherever a verb of an agent
-// takes one: as an argument that its usage calls so, or as a flag.
+// CompleteNames registers the completion of system and pact names for every agent command
+// under c: for --system and --pact, and for the arguments SYSTEM, PACT and NAME.
 func CompleteNames(c *cobra.Command) {
 	for _, sub := range c.Commands() {
 		CompleteNames(sub)
@@ -23,53 +23,33 @@ func CompleteNames(c *cobra.Command) {
 	if f := c.Flags().Lookup("socket"); f == nil || f.Value.Type() != "stringArray" {
 		return
 	}
-	for flag, word := range map[string]string{"system": "SYSTEM", "pact": "PACT"} {
+	for _, flag := range []string{"system", "pact"} {
 		if c.Flags().Lookup(flag) != nil {
-			cmdutil.CompleteFlag(c, flag, func() []string { return namesOf(c, word) })
+			cmdutil.CompleteFlag(c, flag, func() []string { return completions(c, strings.ToUpper(flag)) })
 		}
 	}
-	places := strings.Fields(c.Use)[1:]
-	if c.ValidArgsFunction == nil && len(places) > 0 {
+	placeholders := strings.Fields(c.Use)[1:]
+	if c.ValidArgsFunction == nil && len(placeholders) > 0 {
 		c.ValidArgsFunction = func(c *cobra.Command, args []string, _ string) ([]string, cobra.ShellCompDirective) {
-			if len(args) >= len(places) {
-				return nil, cobra.ShellCompDirectiveNoFileComp
-			}
-			return namesOf(c, strings.Trim(places[len(args)], "[]")), cobra.ShellCompDirectiveNoFileComp
+			return completions(c, optionalArg(placeholders, len(args))), cobra.ShellCompDirectiveNoFileComp
 		}
 	}
 }
 
-// namesOf asks the agents that a command is for what may stand in place of a word.
-func namesOf(c *cobra.Command, word string) []string {
-	systems := strings.Contains(word, "SYSTEM") || word == "NAME"
-	pacts := strings.Contains(word, "PACT") || word == "NAME"
-	if !systems && !pacts {
-		return nil
-	}
-	var f socketsFlag
+// completions returns the names that can replace a placeholder in a usage line.
+func completions(c *cobra.Command, placeholder string) (all []string) {
+	f := selector{cmd: c}
 	f.paths, _ = c.Flags().GetStringArray("socket") // CompleteNames checked that the flags exist
 	f.context.Name, _ = c.Flags().GetString("context")
 	f.agent, _ = c.Flags().GetString("agent")
-	clients, err := f.clients()
-	if err != nil {
-		return nil // a shell has nobody to tell
-	}
-	ctx, cancel := context.WithTimeout(c.Context(), completeMax)
+	ctx, cancel := context.WithTimeout(c.Context(), completionTimeout)
 	defer cancel()
-	all, err := collect(ctx, clients, (*admin.Client).Status)
-	if err != nil {
-		return nil
-	}
-	names := map[string]bool{}
-	for _, s := range all {
-		for _, one := range s.Systems {
-			if systems {
-				names[one.System] = true
-			}
-			if pacts {
-				names[one.Pact] = true
-			}
+	for _, kind := range []string{"system", "pact"} {
+		if strings.Contains(placeholder, strings.ToUpper(kind)) || placeholder == "NAME" {
+			names, _ := f.names(ctx, kind) // a shell cannot show an error
+			all = append(all, names...)
 		}
 	}
-	return cmdutil.SortedKeys(names)
+	slices.Sort(all)
+	return slices.Compact(all)
 }

@@ -3,19 +3,19 @@ package agentcmd
 import (
 	"fmt"
 	"io"
-	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 // writeConnection prints the authentication pause, quota and webhooks of a
 // connection, one line each. agent is SITE/NAME.
-func writeConnection(w io.Writer, agent string, c admin.ConnectionStatus) {
+func writeConnection(w io.Writer, agent string, c *adminv1.ConnectionStatus) {
 	line := func(format string, args ...any) {
-		fmt.Fprintf(w, "%s: connection %s: %s\n", agent, c.Connection, fmt.Sprintf(format, args...))
+		fmt.Fprintf(w, "%s: connection %s: %s\n", agent, c.Connection, render.OneLine(fmt.Sprintf(format, args...)))
 	}
-	if c.Paused != nil {
-		line("paused since %s: %s", c.Paused.At.Format(time.RFC3339), c.Paused.Message)
+	if c.AuthFailure != nil {
+		line("paused since %s: %s", rfc3339(c.AuthFailure.At), c.AuthFailure.Message)
 	}
 	if c.Quota != nil {
 		line("API quota: %s", describeQuota(c.Quota))
@@ -24,11 +24,11 @@ func writeConnection(w io.Writer, agent string, c admin.ConnectionStatus) {
 	if hooks == nil {
 		return
 	}
-	if hooks.URL != "" {
-		line("webhook URL: %s", hooks.URL)
+	if hooks.Url != "" {
+		line("webhook URL: %s", hooks.Url)
 	}
 	if r := hooks.Relay; r != nil {
-		line("webhook relay: %d of %d hub nodes connected%s", r.Connected, r.Nodes, withColon(r.Problem))
+		line("webhook relay: %d of %d hub nodes connected%s", r.Connected, r.Nodes, prefixed(": ", r.Error))
 	}
 	line("webhook deliveries: %s", describeDeliveries(hooks))
 	for _, r := range hooks.Registrations {
@@ -36,49 +36,34 @@ func writeConnection(w io.Writer, agent string, c admin.ConnectionStatus) {
 	}
 }
 
-func withColon(text string) string {
-	if text == "" {
-		return ""
-	}
-	return ": " + text
-}
-
-func describeQuota(q *admin.Quota) string {
+func describeQuota(q *adminv1.ConnectionQuota) string {
 	text := fmt.Sprintf("%d of %d left", q.Remaining, q.Limit)
-	if q.ResetUnix != 0 {
-		text += ", resets at " + time.Unix(q.ResetUnix, 0).UTC().Format(time.RFC3339)
+	if q.ResetAt != nil {
+		text += ", resets at " + rfc3339(q.ResetAt)
 	}
 	return text
 }
 
-func describeDeliveries(s *admin.WebhookStatus) string {
+func describeDeliveries(s *adminv1.WebhookStatus) string {
 	var rejected uint64
 	for _, n := range s.Rejected {
 		rejected += n
 	}
 	text := fmt.Sprintf("%d accepted, %d rejected", s.Accepted, rejected)
 	if f := s.LastRejection; f != nil {
-		text += fmt.Sprintf("; last rejected at %s: %s", f.At.Format(time.RFC3339), f.Message)
+		text += fmt.Sprintf("; last rejected at %s: %s", rfc3339(f.At), f.Message)
 	}
 	return text
 }
 
-func describeRegistration(r admin.WebhookRegistration) string {
+func describeRegistration(r *adminv1.WebhookRegistration) string {
 	switch {
 	case r.Failure != nil:
 		return "registration failed and will be retried; polling continues: " + r.Failure.Message
 	case r.Expires != nil:
-		return "registered until " + r.Expires.Format(time.RFC3339)
-	case r.State == admin.RegistrationPending:
+		return "registered until " + rfc3339(r.Expires)
+	case r.State == adminv1.WebhookRegistration_STATE_PENDING:
 		return "not registered yet"
 	}
-	return string(r.State)
-}
-
-// writeLastFailure prints the last failed call of a system that has work waiting. Polls may
-// succeed while reads or writes fail, and then the agent still counts as ready.
-func writeLastFailure(w io.Writer, agent string, s admin.SystemStatus) {
-	if f := s.Failure; f != nil && s.Reads+s.Intents > 0 {
-		fmt.Fprintf(w, "%s: system %s: last failed call at %s: %s: %s\n", agent, s.System, f.At.Format(time.RFC3339), f.Code, f.Message)
-	}
+	return enumName(r.State)
 }

@@ -5,26 +5,28 @@ import (
 	"testing"
 	"time"
 
-	"github.com/entente-sync/entente/agent/admin"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func TestStatusShowsConnections(t *testing.T) {
-	at := time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC)
-	status := admin.Status{Site: "acme", Agent: "main", Connections: []admin.ConnectionStatus{
+	at := timestamppb.New(time.Date(2026, 1, 31, 12, 0, 0, 0, time.UTC))
+	status := &adminv1.AgentStatus{Site: "acme", Agent: "main", Connections: []*adminv1.ConnectionStatus{
 		{Connection: "quiet"},
 		{
-			Connection: "github", Paused: &admin.Failure{At: at, Message: "authentication failed (HTTP 401)"},
-			Quota:    &admin.Quota{Limit: 5000, Remaining: 12, ResetUnix: at.Unix()},
-			Webhooks: &admin.WebhookStatus{Relay: &admin.RelayStatus{Connected: 2, Nodes: 3, Problem: "n3:443: down"}},
+			Connection: "github", AuthFailure: &adminv1.CallFailure{At: at, Message: "authentication failed (HTTP 401)"},
+			Quota:    &adminv1.ConnectionQuota{Limit: 5000, Remaining: 12, ResetAt: at},
+			Webhooks: &adminv1.WebhookStatus{Relay: &adminv1.WebhookRelayStatus{Connected: 2, Nodes: 3, Error: "n3:443: down"}},
 		},
-		{Connection: "jira", Webhooks: &admin.WebhookStatus{
-			URL: "https://agent.example/webhooks/jira", Accepted: 7, Rejected: map[string]uint64{"signature": 2, "oversized": 1},
-			LastRejection: &admin.Failure{At: at, Message: "wrong signature"},
-			Registrations: []admin.WebhookRegistration{
-				{System: "a", State: admin.RegistrationActive},
-				{System: "b", State: admin.RegistrationActive, Expires: &at},
-				{System: "c", State: admin.RegistrationPending},
-				{System: "d", State: admin.RegistrationFailed, Failure: &admin.Failure{Message: "denied"}},
+		{Connection: "jira", Webhooks: &adminv1.WebhookStatus{
+			Url: "https://agent.example/webhooks/jira", Accepted: 7, Rejected: map[string]uint64{"signature": 2, "oversized": 1},
+			LastRejection: &adminv1.CallFailure{At: at, Message: "wrong signature"},
+			Registrations: []*adminv1.WebhookRegistration{
+				{System: "a", State: adminv1.WebhookRegistration_STATE_REGISTERED},
+				{System: "b", State: adminv1.WebhookRegistration_STATE_REGISTERED, Expires: at},
+				{System: "c", State: adminv1.WebhookRegistration_STATE_PENDING},
+				{System: "d", State: adminv1.WebhookRegistration_STATE_FAILED, Failure: &adminv1.CallFailure{Message: "denied"}},
 			},
 		}},
 	}}
@@ -40,21 +42,17 @@ acme/main: connection jira: webhook of c: not registered yet
 acme/main: connection jira: webhook of d: registration failed and will be retried; polling continues: denied
 `
 	var out strings.Builder
-	if err := writeStatus(&out, []admin.Status{status}, false, &socketsFlag{}); err != nil {
-		t.Fatal(err)
-	}
-	if _, got, _ := strings.Cut(out.String(), "\n"); got != want {
+	writeStatusDetails(&out, &client{}, status)
+	if got := out.String(); got != want {
 		t.Errorf("got:\n%s\nwant:\n%s", got, want)
 	}
 }
 
-func TestStatusNamesTheFailureWhileWorkWaits(t *testing.T) {
+func TestStatusShowsLastFailureOnlyWithPendingWork(t *testing.T) {
 	for waiting, want := range []bool{false, true} {
-		system := admin.SystemStatus{System: "jira", Reads: waiting, Failure: &admin.Failure{Code: "system.malformed", Message: "bad JSON"}}
+		system := &adminv1.SystemStatus{System: "jira", PendingReads: uint32(waiting), LastFailure: &adminv1.CallFailure{Code: "system.malformed", Message: "bad JSON"}}
 		var out strings.Builder
-		if err := writeStatus(&out, []admin.Status{{Ready: true, Systems: []admin.SystemStatus{system}}}, false, &socketsFlag{}); err != nil {
-			t.Fatal(err)
-		}
+		writeStatusDetails(&out, &client{}, &adminv1.AgentStatus{Ready: true, Systems: []*adminv1.SystemStatus{system}})
 		if strings.Contains(out.String(), "system.malformed: bad JSON") != want {
 			t.Errorf("with %d waiting reads:\n%s", waiting, &out)
 		}

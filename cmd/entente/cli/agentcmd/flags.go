@@ -1,50 +1,115 @@
 package agentcmd
 
 import (
-	"os/user"
+	"errors"
+	"fmt"
+	"strconv"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
+	"google.golang.org/protobuf/types/known/timestamppb"
 
-	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
-// verbFlags are those of every verb that acts on one agent.
-type verbFlags struct {
-	sockets socketsFlag
-	reason  string
+// maxRate is the highest rate that the core accepts, in records per second.
+const maxRate = 1000
+
+// addFlags adds the flags that select agents and the output format. nameKeys are as in
+// render.AddOutputFlag.
+func (f *selector) addFlags(c *cobra.Command, nameKeys ...string) {
+	f.add(c)
+	render.AddOutputFlag(c, nameKeys...)
 }
 
-func (f *verbFlags) add(c *cobra.Command) {
-	f.sockets.add(c)
-	render.AddOutputFlag(c)
+func addReasonFlag(c *cobra.Command, reason *string) {
+	c.Flags().StringVar(reason, "reason", "", "reason to record in the agent's log")
 }
 
-func (f *verbFlags) addReason(c *cobra.Command) {
-	c.Flags().StringVar(&f.reason, "reason", "", "reason to record in the agent's log")
+func addPactFlag(c *cobra.Command, pact *string) {
+	c.Flags().StringVar(pact, "pact", "", "the record's pact, if RECORD is ambiguous")
 }
 
-// client is the agent to act on: a verb never guesses among several.
-func (f *verbFlags) client() (*admin.Client, error) {
-	clients, err := f.sockets.clients()
-	if err != nil {
-		return nil, err
+func addPlanFlag(c *cobra.Command, hash *string) {
+	c.Flags().StringVar(hash, "plan", "", "make the change, if it still matches the preview with this hash")
+}
+
+func addRateFlag(c *cobra.Command, rate *uint32) {
+	c.Flags().Var((*rateValue)(rate), "rate", "maximum records to read per second, up to 1000 (0: no limit)")
+}
+
+// rateValue is a flag value between 0 and maxRate.
+type rateValue uint32
+
+func (v *rateValue) Type() string   { return "int" }
+func (v *rateValue) String() string { return fmt.Sprint(uint32(*v)) }
+
+func (v *rateValue) Set(text string) error {
+	rate, err := strconv.ParseUint(text, 10, 32)
+	if err != nil || rate > maxRate {
+		return fmt.Errorf("want a number from 0 to %d", maxRate)
 	}
-	if len(clients) > 1 {
-		return nil, render.Usagef("%d agents run here: name one with --socket: %s", len(clients), strings.Join(cmdutil.SortedKeys(clients), ", "))
-	}
-	for _, client := range clients {
-		return client, nil
-	}
-	return nil, render.Usagef("name the agent with --socket")
+	*v = rateValue(rate)
+	return nil
 }
 
-// whoami names the person at the command line, for logs.
-func whoami() string {
-	if u, err := user.Current(); err == nil {
-		return u.Username
+// timeValue is a flag value that accepts a date, a time or a duration. A duration counts
+// back from now, or forward if future is set.
+type timeValue struct {
+	target **timestamppb.Timestamp
+	future bool
+}
+
+func pastTime(target **timestamppb.Timestamp) *timeValue { return &timeValue{target: target} }
+
+func (v *timeValue) Type() string { return "time" }
+
+// String returns an absolute time, so that a repeated command selects the same period.
+func (v *timeValue) String() string {
+	if *v.target == nil {
+		return ""
+	}
+	return (*v.target).AsTime().Format(time.RFC3339Nano)
+}
+
+func (v *timeValue) Set(text string) error {
+	now := time.Now().Truncate(time.Millisecond)
+	if d, ok := parseDuration(text); ok {
+		if !v.future {
+			d = -d
+		}
+		*v.target = timestamppb.New(now.Add(d))
+		return nil
+	}
+	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+		t, err := time.Parse(layout, text)
+		if err != nil {
+			continue
+		}
+		if v.future && !t.After(now) {
+			return errors.New("the time is in the past")
+		}
+		*v.target = timestamppb.New(t)
+		return nil
+	}
+	return errors.New("want a date (2026-01-31), a time (2026-01-31T08:00:00Z) or a duration (30d, 12h)")
+}
+
+// parseDuration parses a positive duration, or a number of days such as "30d".
+func parseDuration(text string) (time.Duration, bool) {
+	if digits, ok := strings.CutSuffix(text, "d"); ok {
+		days, err := strconv.ParseUint(digits, 10, 16)
+		return time.Duration(days) * 24 * time.Hour, err == nil
+	}
+	d, err := time.ParseDuration(text)
+	return d, err == nil && d > 0
+}
+
+// optionalArg returns args[i], or "" if there is no such argument.
+func optionalArg(args []string, i int) string {
+	if i < len(args) {
+		return args[i]
 	}
 	return ""
 }

@@ -9,12 +9,11 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 const linkPairsHelp = `
@@ -24,83 +23,67 @@ that was started with --paused, after the partner has shared its records. The fi
 your record, then that of the partner's. An optional first line reads local,partner. Existing comments and attachments are not
 copied again. See docs/switch-from-another-tool.md.`
 
-// pairsFlags are the flags of the bulk form of entente record link.
-type pairsFlags struct {
-	file, field, partner, since string
-	partial                     bool
+// pairLinker holds the flags of the bulk form of entente record link.
+type pairLinker struct {
+	file string
+	req  adminv1.LinkPairsRequest
 }
 
-func (p *pairsFlags) add(c *cobra.Command) {
+func (p *pairLinker) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&p.file, "file", "f", "", "CSV file of pairs to link")
-	c.Flags().StringVar(&p.field, "match-field", "", "local field that holds the partner's number or URL")
-	c.Flags().StringVar(&p.partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
-	c.Flags().StringVar(&p.since, "since", "", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
-	c.Flags().BoolVar(&p.partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
+	c.Flags().StringVar(&p.req.Field, "match-field", "", "local field that holds the partner's number or URL")
+	c.Flags().StringVar(&p.req.Partner, "partner", "", "site, or site/system, whose numbers the pairs use (default: any)")
+	c.Flags().Var(pastTime(&p.req.Since), "since", "also sync comments and attachments made since this time, such as 2026-03-01T18:00:00Z")
+	c.Flags().BoolVar(&p.req.Partial, "partial", false, "link the valid pairs, and keep the local records of the others out of the sync")
 	c.MarkFlagsMutuallyExclusive("file", "match-field")
 }
 
-func (p *pairsFlags) bulk() bool { return p.file != "" || p.field != "" }
+func (p *pairLinker) selected() bool { return p.file != "" || p.req.Field != "" }
 
 // checkArgs validates the arguments of both forms of entente record link.
-func (p *pairsFlags) checkArgs(c *cobra.Command, args []string) error {
+func (p *pairLinker) checkArgs(c *cobra.Command, args []string) error {
 	switch {
-	case p.bulk():
+	case p.selected():
 		return cobra.ExactArgs(0)(c, args)
-	case p.partner != "" || p.since != "" || p.partial:
+	case p.req.Partner != "" || p.req.Since != nil || p.req.Partial:
 		return errors.New("--partner, --since and --partial need --file or --match-field")
 	}
 	return cobra.ExactArgs(2)(c, args)
 }
 
-func (p *pairsFlags) run(c *cobra.Command, f *verbFlags, asked *admin.TieAsked) (err error) {
-	r := admin.PairsRequest{
-		System: asked.System, Pact: asked.Pact, Apply: asked.Apply, By: whoami(), Reason: f.reason,
-		Partner: p.partner, Field: p.field, Partial: p.partial,
-	}
-	if p.since != "" {
-		if r.Since, err = time.Parse(time.RFC3339, p.since); err != nil {
-			return render.Usagef("--since %q is not a time such as 2026-03-01T18:00:00Z", p.since)
-		}
-	}
+// run links the pairs. common has the flags that both forms of the command share.
+func (p *pairLinker) run(c *cobra.Command, common *linker) error {
+	p.req.System, p.req.Pact, p.req.Hash, p.req.Reason = common.req.System, common.req.Pact, common.req.Hash, common.req.Reason
 	if p.file != "" {
 		text, err := os.ReadFile(p.file)
 		if err != nil {
 			return render.UsageError(err)
 		}
-		if r.Pairs, err = parsePairs(p.file, text); err != nil {
+		if p.req.Pairs, err = parsePairs(p.file, text); err != nil {
 			return render.UsageError(err)
 		}
 	}
-	client, err := f.client()
+	agent, err := common.agents.client()
 	if err != nil {
 		return err
 	}
-	out, err := client.LinkPairs(c.Context(), r)
+	resp, err := agent.LinkPairs(c.Context(), &p.req)
 	if err != nil {
 		return err
 	}
-	ok := out.State == admin.PairsPlanned || out.State == admin.PairsDone
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: ok, Summary: pairsSummary(&out), Result: out})
-	} else {
-		err = writePairs(c.OutOrStdout(), p.file, &out)
-	}
-	if err == nil && !ok {
-		return render.Exit(render.ExitInvalid)
-	}
-	return err
+	return reportChange(c, pairsSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error { return writePairs(w, agent, p.file, resp) })
 }
 
 // parsePairs reads CSV (RFC 4180). It also accepts what spreadsheets write: a byte order
 // mark, and semicolons or tabs between the columns.
-func parsePairs(name string, text []byte) ([]admin.Pair, error) {
-	text = bytes.TrimPrefix(text, []byte("\ufeff"))
+func parsePairs(name string, text []byte) ([]*adminv1.LinkPair, error) {
+	text = bytes.ToValidUTF8(bytes.TrimPrefix(text, []byte("\ufeff")), []byte("\uFFFD"))
 	reader := csv.NewReader(bytes.NewReader(text))
 	reader.FieldsPerRecord = -1
 	if i := bytes.IndexAny(text, ",;\t"); i >= 0 {
 		reader.Comma = rune(text[i])
 	}
-	var pairs []admin.Pair
+	var pairs []*adminv1.LinkPair
 	for first := true; ; first = false {
 		row, err := reader.Read()
 		if errors.Is(err, io.EOF) {
@@ -113,7 +96,7 @@ func parsePairs(name string, text []byte) ([]admin.Pair, error) {
 		if len(row) != 2 || strings.TrimSpace(row[0]) == "" || strings.TrimSpace(row[1]) == "" {
 			return nil, fmt.Errorf("%s:%d: want two columns: your record's number, then the partner's", name, line)
 		}
-		pair := admin.Pair{Line: line, Local: strings.TrimSpace(row[0]), Partner: strings.TrimSpace(row[1])}
+		pair := &adminv1.LinkPair{Line: uint32(line), Local: strings.TrimSpace(row[0]), Partner: strings.TrimSpace(row[1])}
 		if !first || !strings.EqualFold(pair.Local, "local") || !strings.EqualFold(pair.Partner, "partner") {
 			pairs = append(pairs, pair)
 		}
@@ -124,63 +107,57 @@ func parsePairs(name string, text []byte) ([]admin.Pair, error) {
 	return pairs, nil
 }
 
-func pairsSummary(r *admin.PairsResult) string {
+func pairsSummary(resp *adminv1.LinkPairsResponse) string {
 	var valid, already, invalid int
-	for i := range r.Pairs {
+	for _, r := range resp.Results {
 		switch {
-		case r.Pairs[i].Code != "":
+		case r.Code != "":
 			invalid++
-		case r.Pairs[i].Already:
+		case r.AlreadyDone:
 			already++
 		default:
 			valid++
 		}
 	}
 	verb := "to link"
-	if r.State == admin.PairsDone {
+	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
 		verb = "linked"
 	}
-	return fmt.Sprintf("%s: %d %s, %d already linked, %d with a problem", r.System, valid, verb, already, invalid)
+	return fmt.Sprintf("%s: %d %s, %d already linked, %d with a problem", resp.System, valid, verb, already, invalid)
 }
 
 // writePairs lists the pairs that need attention, and then the totals.
-func writePairs(w io.Writer, file string, r *admin.PairsResult) error {
-	table := render.NewTable(w)
-	header := "LOCAL\tPARTNER\tNOTE\n"
-	for i := range r.Pairs {
-		p := &r.Pairs[i]
-		note := p.Code + ": " + p.Message
+func writePairs(w io.Writer, agent *client, file string, resp *adminv1.LinkPairsResponse) error {
+	t, hasHeader := render.NewTable(w), false
+	for _, r := range resp.Results {
+		note := r.Code + ": " + r.Message
 		switch {
-		case p.Code != "" && p.Line > 0:
-			note += fmt.Sprintf(" (%s:%d)", file, p.Line)
-		case p.Code != "":
-		case len(p.Differs) > 0:
-			note = "differs in " + strings.Join(p.Differs, ", ") + "; on_initial_sync decides"
+		case r.Code != "" && r.Pair.Line > 0:
+			note += fmt.Sprintf(" (%s:%d)", file, r.Pair.Line)
+		case r.Code != "":
+		case len(r.ChangedFields) > 0:
+			note = "differs in " + strings.Join(r.ChangedFields, ", ") + "; on_initial_sync decides"
 		default:
 			continue
 		}
-		fmt.Fprintf(table, "%s%s\t%s\t%s\n", header, render.Clip(&p.Local), render.Clip(&p.Partner), note)
-		header = ""
+		if !hasHeader {
+			t.Row("LOCAL", "PARTNER", "NOTE")
+			hasHeader = true
+		}
+		t.Row(render.Clip(&r.Pair.Local), render.Clip(&r.Pair.Partner), note)
 	}
-	if err := table.Flush(); err != nil {
-		return err
+	fmt.Fprintln(t, pairsSummary(resp))
+	if resp.UnpairedLocal+resp.UnpairedPartner > 0 {
+		fmt.Fprintf(t, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", resp.UnpairedLocal, resp.UnpairedPartner)
 	}
-	fmt.Fprintln(w, pairsSummary(r))
-	if r.UnpairedLocal+r.UnpairedPartner > 0 {
-		fmt.Fprintf(w, "in no pair: %d of your records and %d of the partner's; they will sync as new records\n", r.UnpairedLocal, r.UnpairedPartner)
+	if resp.UnpairedPartner > 0 && slices.ContainsFunc(resp.Results, func(r *adminv1.LinkPairResult) bool { return r.Code != "" }) {
+		fmt.Fprintln(t, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
 	}
-	if r.UnpairedPartner > 0 && slices.ContainsFunc(r.Pairs, func(p admin.PairResult) bool { return p.Code != "" }) {
-		fmt.Fprintln(w, "warning: if a pair above has a mistyped number, correct it before you resume, or the partner's record is duplicated here")
+	if resp.State == adminv1.ChangeState_CHANGE_STATE_REFUSED {
+		fmt.Fprintln(t, "nothing was linked: correct the pairs above, or add --partial to link the others")
 	}
-	switch {
-	case r.State == admin.PairsRefused:
-		fmt.Fprintln(w, "nothing was linked\nnext: correct the pairs above, or add --partial to link the others")
-	case r.State == admin.PairsStale:
-		fmt.Fprintf(w, "nothing was linked: the pairs have changed since the dry run\nnext: repeat the command with --plan %s\n", r.Hash)
-	case r.State == admin.PairsPlanned:
-		fmt.Fprintf(w, "dry run: nothing was linked\nnext: repeat the command with --plan %s\n", r.Hash)
-	case r.Paused:
-		fmt.Fprintf(w, "next: entente agent resume %s\n", r.System)
+	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE && resp.Paused {
+		render.Next(t, agent.command("agent resume", resp.System))
 	}
-	return nil
+	return t.Flush()
 }

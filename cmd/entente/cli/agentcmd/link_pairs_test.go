@@ -16,7 +16,11 @@ func TestParsePairs(t *testing.T) {
 		"1,2\n3,\"4":                          `pairs.csv: parse error on line 2, column 5: extraneous or missing " in quoted-field`,
 	} {
 		pairs, err := parsePairs("pairs.csv", []byte(text))
-		got := fmt.Sprint(pairs)
+		var rows []string
+		for _, p := range pairs {
+			rows = append(rows, fmt.Sprintf("{%d %s %s}", p.Line, p.Local, p.Partner))
+		}
+		got := fmt.Sprint(rows)
 		if err != nil {
 			got = err.Error()
 		}

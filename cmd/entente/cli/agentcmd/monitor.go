@@ -4,23 +4,27 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/driver/retry"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
-// everyMin is the shortest pause between two looks: each reads what it counts.
-const everyMin = 100 * time.Millisecond
+// minInterval is the shortest time between samples, each of which scans the agent's store.
+const minInterval = 100 * time.Millisecond
+
+// clearScreen moves the cursor home and erases the terminal.
+const clearScreen = "\x1b[H\x1b[J"
 
 func newMonitor() *cobra.Command {
-	var sockets socketsFlag
-	var every time.Duration
+	var agents selector
+	var check healthCheck
+	var interval time.Duration
 	var count int
-	var p probe
 	var once bool
 	c := &cobra.Command{
 		Use:   "monitor",
@@ -31,189 +35,154 @@ func newMonitor() *cobra.Command {
 			"3 (UNKNOWN).",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			if p.format != "" {
-				return p.run(c, &sockets)
-			}
-			if count < 0 || every < everyMin {
-				return render.Usagef("--count is 0 or more, --every %s or more", everyMin)
-			}
-			if once {
+			switch {
+			case check.format != "":
+				return check.run(c, &agents)
+			case count < 0 || interval < minInterval:
+				return render.Usagef("--count must not be negative, and --every must be at least %s", minInterval)
+			case once:
 				count = 1
 			}
-			clients, err := sockets.clients()
-			if err != nil {
-				return err
-			}
-			return watch(c.Context(), clients, count, every, newScreen(c))
+			return watch(c, &agents, count, interval)
 		},
 	}
-	sockets.add(c)
-	c.Flags().DurationVar(&every, "every", 2*time.Second, "time between updates")
+	agents.addFlags(c)
+	c.Flags().DurationVar(&interval, "every", 2*time.Second, "time between updates")
 	c.Flags().IntVar(&count, "count", 0, "exit after this many updates (0: run until interrupted)")
-	c.Flags().BoolVar(&once, "once", false, "print one update and exit; rates need at least two")
-	render.AddOutputFlag(c)
-	p.add(c)
+	c.Flags().BoolVar(&once, "once", false, "print one update and exit; rates need two updates")
+	check.addFlags(c)
 	c.MarkFlagsMutuallyExclusive("once", "count")
 	return c
 }
 
-// watched is one system at one moment.
-type watched struct {
+// sample is the state of one system at one time.
+type sample struct {
 	At     time.Time `json:"at"`
-	Here   string    `json:"here"`
+	Site   string    `json:"site"`
 	Agent  string    `json:"agent"`
 	System string    `json:"system"`
 	Pact   string    `json:"pact"`
-	State  string    `json:"state"` // runs, paused, waits (for the hub, or something else that status names)
-	// Edits a second since the look before; nil at the first.
-	OutPerSecond *float64       `json:"outPerSecond,omitempty"`
-	InPerSecond  *float64       `json:"inPerSecond,omitempty"`
-	Waiting      uint64         `json:"waiting"` // records to read, writes, and ops on their way to the hub
-	LagSeconds   float64        `json:"lagSeconds"`
-	Holds        int            `json:"holds"`
-	Failure      *admin.Failure `json:"failure,omitempty"`
+	State  string    `json:"state"` // running, paused, or waiting if the agent is not ready
+	// The rates are edits per second since the previous sample, and nil in the first.
+	OutPerSecond *float64 `json:"out_per_second,omitempty"`
+	InPerSecond  *float64 `json:"in_per_second,omitempty"`
+	Waiting      uint32   `json:"waiting"` // queued reads, writes, attachments and ops
+	LagSeconds   float64  `json:"lag_seconds"`
+	Holds        uint32   `json:"holds"`
+	LastError    string   `json:"last_error,omitempty"`
 
 	sent, written uint64
-	problems      []string // why its agent is not ready
+	problems      []string // why the agent is not ready
 }
 
-// watch looks and shows until count looks are made, or ctx ends. An agent that does
-// not answer at the first look is an error; later it may be starting anew.
-func watch(ctx context.Context, clients map[string]*admin.Client, count int, every time.Duration, s *screen) error {
-	var before []watched
+// watch prints samples until it has tried count times or the command is interrupted. An
+// unreachable agent is an error only the first and the last time: it may be restarting.
+func watch(c *cobra.Command, agents *selector, count int, interval time.Duration) error {
+	ctx := c.Context()
+	var previous []sample
 	for n := 1; ; n++ {
-		now, err := look(ctx, clients)
+		samples, err := takeSamples(ctx, agents)
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil && (n == 1 || n == count):
 			return err
 		case err != nil:
-			err = s.say(err)
+			fmt.Fprintln(c.ErrOrStderr(), time.Now().UTC().Format(time.TimeOnly), err)
 		default:
-			rates(now, before)
-			before = now
-			err = s.show(now)
-		}
-		if err != nil || n == count {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-time.After(every):
-		}
-	}
-}
-
-// look asks every agent how its systems stand.
-func look(ctx context.Context, clients map[string]*admin.Client) ([]watched, error) {
-	statuses, err := collect(ctx, clients, (*admin.Client).Status)
-	if err != nil {
-		return nil, err
-	}
-	causes, err := collect(ctx, clients, (*admin.Client).Causes)
-	if err != nil {
-		return nil, err
-	}
-	out := []watched{}
-	for i, s := range statuses {
-		for _, one := range s.Systems {
-			p := pactOf(s.Pacts, one.Pact)
-			w := watched{
-				At: time.Now().UTC(), Here: s.Site, Agent: s.Agent, System: one.System, Pact: one.Pact, State: "runs",
-				Waiting: uint64(one.Reads+one.Intents+one.Files) + p.Outbox, LagSeconds: p.LagSeconds, Failure: one.Failure,
-				sent: one.Sent, written: one.Written, problems: s.Problems,
-			}
-			switch {
-			case one.Paused != nil:
-				w.State = "paused"
-			case !s.Ready:
-				w.State = "waits"
-			}
-			for k := range causes[i] {
-				if causes[i][k].System == one.System {
-					w.Holds += causes[i][k].Waiting
+			setRates(samples, previous)
+			previous = samples
+			if err := render.Show(c, samples, func(w io.Writer) error {
+				if render.IsTerminal(w) {
+					fmt.Fprint(w, clearScreen)
 				}
+				return writeSamples(w, samples, n == 1 || render.IsTerminal(w))
+			}); err != nil {
+				return err
 			}
-			out = append(out, w)
 		}
-	}
-	return out, nil
-}
-
-// rates compares two looks. A count that went back is of an agent that began anew.
-func rates(now, before []watched) {
-	for i := range now {
-		for k := range before {
-			w, b := &now[i], &before[k]
-			span := w.At.Sub(b.At).Seconds()
-			if w.Here != b.Here || w.System != b.System || span <= 0 || w.sent < b.sent || w.written < b.written {
-				continue
-			}
-			out, in := float64(w.sent-b.sent)/span, float64(w.written-b.written)/span
-			w.OutPerSecond, w.InPerSecond = &out, &in
+		if n == count || !retry.Sleep(ctx, interval) {
+			return nil
 		}
 	}
 }
 
-// screen shows looks one after another: in one place on a terminal.
-type screen struct {
-	w, err io.Writer
-	c      *cobra.Command
-	renews bool
-	begun  bool
+// takeSamples returns a sample of every system of the selected agents.
+func takeSamples(ctx context.Context, agents *selector) ([]sample, error) {
+	samples, err := query(ctx, agents, func(api *admin.API, ctx context.Context) (samples []sample, err error) {
+		status, err := api.Status(ctx)
+		if err != nil {
+			return nil, err
+		}
+		groups, err := api.HoldGroups(ctx)
+		if err != nil {
+			return nil, err
+		}
+		for _, system := range status.Systems {
+			samples = append(samples, newSample(status, system, groups))
+		}
+		return samples, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return samples.items, nil
 }
 
-func newScreen(c *cobra.Command) *screen {
-	w := c.OutOrStdout()
-	return &screen{c: c, w: w, err: c.ErrOrStderr(), renews: !render.Structured(c) && render.IsTerminal(w)}
+func newSample(status *adminv1.AgentStatus, system *adminv1.SystemStatus, groups []*adminv1.HoldGroup) sample {
+	pact := findPact(status, system.Pact)
+	s := sample{
+		At: time.Now().UTC(), Site: status.Site, Agent: status.Agent, System: system.System, Pact: system.Pact, State: "running",
+		Waiting: system.PendingReads + system.PendingWrites + system.PendingAttachments + pact.Outbox, LagSeconds: pact.Lag.AsDuration().Seconds(),
+		sent: system.Sent, written: system.Written,
+	}
+	if system.Pause != nil {
+		s.State = "paused"
+	} else if !status.Ready {
+		s.State = "waiting"
+	}
+	if f := system.LastFailure; f != nil {
+		s.LastError = f.At.AsTime().Format(time.TimeOnly) + " " + f.Code + ": " + f.Message
+	}
+	for _, problem := range status.Problems {
+		s.problems = append(s.problems, problem.Message)
+	}
+	for _, g := range groups {
+		if g.System == system.System {
+			s.Holds += g.Waiting
+		}
+	}
+	return s
 }
 
-// clearScreen goes to the first place and empties what is behind it.
-const clearScreen = "\x1b[H\x1b[J"
-
-// say tells of a look that failed.
-func (s *screen) say(err error) error {
-	_, err = fmt.Fprintf(s.err, "%s %v\n", time.Now().UTC().Format(time.TimeOnly), err)
-	return err
+// setRates computes the rates of samples. It skips a system whose counters have
+// decreased, which means that its agent restarted.
+func setRates(samples, previous []sample) {
+	for i := range samples {
+		for j := range previous {
+			s, p := &samples[i], &previous[j]
+			if seconds := s.At.Sub(p.At).Seconds(); s.name() == p.name() && seconds > 0 && s.sent >= p.sent && s.written >= p.written {
+				s.OutPerSecond, s.InPerSecond = new(float64(s.sent-p.sent)/seconds), new(float64(s.written-p.written)/seconds)
+			}
+		}
+	}
 }
 
-func (s *screen) show(rows []watched) error {
-	if render.Structured(s.c) {
-		return render.Print(s.c, rows)
+func writeSamples(w io.Writer, samples []sample, withHeader bool) error {
+	rate := func(r *float64) string {
+		if r == nil {
+			return "-"
+		}
+		return fmt.Sprintf("%.1f", *r)
 	}
-	var text strings.Builder
-	t := render.NewTable(&text)
-	if s.renews {
-		text.WriteString(clearScreen)
+	t := render.NewTable(w)
+	if withHeader {
+		t.Row("TIME", "SITE", "SYSTEM", "PACT", "STATE", "OUT/S", "IN/S", "WAITING", "LAG", "HOLDS", "LAST ERROR")
 	}
-	if s.renews || !s.begun {
-		fmt.Fprintln(t, "TIME\tAT\tSYSTEM\tPACT\tSTATE\tOUT/S\tIN/S\tWAITING\tLAG\tHOLDS\tLAST ERROR")
+	for i := range samples {
+		s := &samples[i]
+		t.Row(s.At.Format(time.TimeOnly), s.Site, s.System, s.Pact, s.State, rate(s.OutPerSecond), rate(s.InPerSecond),
+			s.Waiting, time.Duration(s.LagSeconds)*time.Second, s.Holds, render.OrDash(s.LastError))
 	}
-	s.begun = true
-	for i := range rows {
-		r := &rows[i]
-		t.Row(r.At.Format(time.TimeOnly), r.Here, r.System, r.Pact, r.State,
-			rate(r.OutPerSecond), rate(r.InPerSecond), r.Waiting, (time.Duration(r.LagSeconds) * time.Second).String(), r.Holds, lastError(r.Failure))
-	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	_, err := io.WriteString(s.w, text.String())
-	return err
-}
-
-func rate(r *float64) string {
-	if r == nil {
-		return "-"
-	}
-	return fmt.Sprintf("%.1f", *r)
-}
-
-func lastError(f *admin.Failure) string {
-	if f == nil {
-		return "-"
-	}
-	return f.At.Format(time.TimeOnly) + " " + f.Code + ": " + render.OneLine(f.Message)
+	return t.Flush()
 }

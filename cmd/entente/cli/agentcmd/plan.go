@@ -1,8 +1,8 @@
 package agentcmd
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -14,15 +14,18 @@ import (
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/store/journal"
 	"github.com/entente-sync/entente/agent/yamlfile"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
+// maxStdinBindingBytes limits a binding that is read from standard input.
+const maxStdinBindingBytes = 1 << 20
+
 func newPlan() *cobra.Command {
-	var f planFlags
-	var asked admin.PlanStart
-	var since string
+	var p planner
 	c := &cobra.Command{
 		Use:   "plan -f FILE | --system SYSTEM",
 		Short: "Preview the effect of a binding change on live data",
@@ -32,34 +35,22 @@ func newPlan() *cobra.Command {
 			"For a paused system, the plan shows everything that would happen on resuming. If the system offers its own dry\n" +
 			"run, each write is validated with it.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			if since != "" {
-				at, err := timeOf("since", since, time.Now())
-				if err != nil {
-					return render.UsageError(err)
-				}
-				asked.Since = &at
-			}
-			if asked.System != "" {
-				return f.follow(c, asked)
-			}
-			return f.run(c, asked)
-		},
+		RunE: p.run,
 	}
-	f.add(c)
-	c.Flags().StringVar(&asked.System, "system", "", "plan this system's active binding instead of a file")
+	p.addFileFlag(c)
+	p.addFlags(c)
+	c.Flags().StringVar(&p.req.System, "system", "", "plan this system's active binding instead of a file")
 	c.MarkFlagsOneRequired("file", "system")
 	c.MarkFlagsMutuallyExclusive("file", "system")
-	c.Flags().StringVar(&since, "since", "", "also replay the edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().Var(pastTime(&p.req.Since), "since", "also replay the edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().Uint32Var(&p.req.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
 	render.AddExitCodeFlag(c, "the plan has changes")
-	c.Flags().IntVar(&asked.Sample, "sample", 0, "plan only this many records, evenly spread; such a plan cannot be applied (0: all)")
 	c.AddCommand(newPlanList(), newPlanCancel())
 	return c
 }
 
 func newApply() *cobra.Command {
-	var f planFlags
-	var hash string
+	var p planner
 	c := &cobra.Command{
 		Use:   "apply -f FILE --plan HASH",
 		Short: "Activate a binding change that you have planned",
@@ -67,328 +58,286 @@ func newApply() *cobra.Command {
 			"the given hash, nothing is applied and the new plan is shown. Otherwise all records are resynced with the new\n" +
 			"binding in the background.",
 		Args: cobra.NoArgs,
-		RunE: func(c *cobra.Command, _ []string) error {
-			return f.run(c, admin.PlanStart{Apply: hash})
+		RunE: func(c *cobra.Command, args []string) error {
+			if p.req.Hash == "" { // the agent would apply the binding unconditionally
+				return render.Usagef("--plan needs the hash that entente binding plan printed")
+			}
+			p.req.Apply = true
+			return p.run(c, args)
 		},
 	}
-	f.add(c)
-	f.addReason(c)
-	c.Flags().StringVar(&hash, "plan", "", "hash printed by entente binding plan")
+	p.addFileFlag(c)
+	p.addFlags(c)
+	addReasonFlag(c, &p.req.Reason)
+	c.Flags().StringVar(&p.req.Hash, "plan", "", "hash printed by entente binding plan")
 	cmdutil.RequireFlag(c, "plan")
 	cmdutil.RequireFlag(c, "file")
 	return c
 }
 
-// planFlags are those of commands that plan.
-type planFlags struct {
-	verbFlags
-	file string
-	rate int
+// planner holds the flags of the commands that run a plan.
+type planner struct {
+	agents selector
+	req    adminv1.StartPlanRequest
 }
 
-func (f *planFlags) add(c *cobra.Command) {
-	c.Flags().StringVarP(&f.file, "file", "f", "", "file with the new binding; - reads standard input")
-	f.verbFlags.add(c)
-	f.addRate(c)
+func (p *planner) addFileFlag(c *cobra.Command) {
+	c.Flags().StringVarP(&p.req.File, "file", "f", "", "file with the new binding; - reads standard input")
 }
 
-func (f *planFlags) addRate(c *cobra.Command) {
-	c.Flags().IntVar(&f.rate, "rate", 0, "maximum records to read per second, up to 1000 (0: no limit)")
+func (p *planner) addFlags(c *cobra.Command) {
+	p.agents.addFlags(c)
+	addRateFlag(c, &p.req.Rate)
 }
 
-func (f *planFlags) run(c *cobra.Command, p admin.PlanStart) error {
-	source, err := readDraft(c.InOrStdin(), f.file)
+// run starts a plan, shows its progress and prints the outcome.
+func (p *planner) run(c *cobra.Command, _ []string) error {
+	if p.req.System == "" {
+		source, err := readBinding(c.InOrStdin(), p.req.File)
+		if err != nil {
+			return render.UsageError(err)
+		}
+		p.req.Source = string(source)
+	}
+	agent, err := p.agents.client()
 	if err != nil {
 		return err
 	}
-	p.File, p.Source = f.file, string(source)
-	return f.follow(c, p)
-}
-
-// follow begins a plan, shows how far it is, and what came out.
-func (f *planFlags) follow(c *cobra.Command, p admin.PlanStart) error {
-	if f.rate < 0 || f.rate > rateMax || p.Sample < 0 {
-		return render.Usagef("--rate is 0 to %d, --sample 0 or more", rateMax)
-	}
-	p.Rate, p.By, p.Reason = f.rate, whoami(), f.reason
-	client, err := f.client()
+	started, err := agent.StartPlan(c.Context(), &p.req)
 	if err != nil {
 		return err
 	}
-	made, err := client.StartPlan(c.Context(), p)
-	if err == nil {
-		made, err = awaitPlan(c.Context(), client, made, render.NewProgress(c.ErrOrStderr()))
-	}
+	plan, err := waitForPlan(c.Context(), agent, started.Plan, render.NewProgress(c.ErrOrStderr()))
 	if err != nil {
 		return err
 	}
-	good := made.State == "done" || made.State == "applied"
-	if render.Structured(c) {
-		err = render.Print(c, render.Result{OK: good, Summary: planSummary(&made), Result: made})
-	} else {
-		err = writePlan(c.OutOrStdout(), &made, f.file, &f.sockets)
+	exitCode := render.ExitFailed
+	switch plan.State {
+	case adminv1.Plan_STATE_DONE, adminv1.Plan_STATE_APPLIED:
+		exitCode = render.ExitDone
+	case adminv1.Plan_STATE_STALE:
+		exitCode = render.ExitInvalid
 	}
-	switch {
-	case err != nil:
+	if err := report(c, planSummary(plan), plan, exitCode, func(w io.Writer) error { return p.writePlan(w, agent, plan) }); err != nil {
 		return err
-	case good:
-		return render.ExitIfFound(c, len(made.Effects) > 0 || made.Past != nil && made.Past.Differ > 0)
-	case made.State == "stale":
-		return render.Exit(render.ExitInvalid)
 	}
-	return render.Exit(render.ExitFailed)
+	return render.ExitIfFound(c, len(plan.Outcome.Effects) > 0 || plan.Outcome.Replay.GetDiffering() > 0)
 }
 
-func readDraft(in io.Reader, file string) ([]byte, error) {
+// readBinding returns the text of a binding, with the files that it refers to inlined.
+func readBinding(stdin io.Reader, file string) ([]byte, error) {
 	if file == "-" {
-		return io.ReadAll(io.LimitReader(in, draftBytesMax))
+		return io.ReadAll(io.LimitReader(stdin, maxStdinBindingBytes))
 	}
 	source, err := os.ReadFile(file)
 	if err != nil {
-		return nil, render.UsageError(err)
+		return nil, err
 	}
 	source, findings := binding.Bundle(file, source, func(path string) ([]byte, error) {
 		return os.ReadFile(filepath.Join(filepath.Dir(file), path))
 	})
 	if len(findings) > 0 {
-		return nil, render.UsageError(yamlfile.Err(findings))
+		return nil, yamlfile.Err(findings)
 	}
 	return source, nil
 }
 
-// draftBytesMax bounds what is read from the standard input.
-const draftBytesMax = 1 << 20
-
-// awaitPlan waits until a plan is made. Ctrl-C cancels it.
-func awaitPlan(ctx context.Context, client *admin.Client, p admin.Plan, bar *render.Progress) (admin.Plan, error) {
+// waitForPlan shows the progress of a plan until it ends. If ctx ends first, it cancels the plan.
+func waitForPlan(ctx context.Context, agent *client, plan *adminv1.Plan, bar *render.Progress) (*adminv1.Plan, error) {
 	defer bar.Clear()
-	for p.State == "running" {
-		select {
-		case <-ctx.Done():
-			return p, errors.Join(ctx.Err(), client.CancelPlan(context.WithoutCancel(ctx), p.ID))
-		case <-time.After(render.ProgressInterval):
+	for plan.State == adminv1.Plan_STATE_RUNNING {
+		time.Sleep(render.ProgressInterval)
+		resp, err := agent.GetPlan(ctx, &adminv1.GetPlanRequest{Id: plan.Id})
+		if ctx.Err() != nil {
+			_, err := agent.CancelPlan(context.WithoutCancel(ctx), &adminv1.CancelPlanRequest{Id: plan.Id})
+			return nil, cmp.Or(err, ctx.Err())
 		}
-		all, err := client.Plans(ctx)
 		if err != nil {
-			return p, err
+			return nil, err
 		}
-		found := false
-		for i := range all {
-			if all[i].ID == p.ID {
-				p, found = all[i], true
-			}
-		}
-		if !found {
-			return p, errors.New("the agent was started again; plan again")
-		}
-		bar.Update(time.Now(), p.Done, p.Total, "")
+		plan = resp.Plan
+		bar.Update(time.Now(), int(plan.Done), int(plan.Total), "")
 	}
-	return p, nil
+	return plan, nil
 }
 
-func planSummary(p *admin.Plan) string {
-	k := &p.Count
-	text := fmt.Sprintf("%d records: %d unchanged, %d changed, %d enter the pact, %d connect, %d held, %d stay out",
-		p.Done, k.Unchanged, k.Changed, k.Entered, k.Connected, k.Held, k.Left)
-	if k.Failed > 0 {
-		text += fmt.Sprintf(", %d not shown by the system", k.Failed)
+func planSummary(p *adminv1.Plan) string {
+	if p.Outcome == nil {
+		return enumName(p.State) + prefixed(": ", p.Error)
 	}
-	if p.Busy > 0 {
-		text += fmt.Sprintf(", %d not planned: a write is under way", p.Busy)
+	n := p.Outcome.Counts
+	text := fmt.Sprintf("%s: %d unchanged, %d changed, %d newly shared, %d linked, %d held, %d skipped",
+		render.Count(int(p.Done), "record"), n.Unchanged, n.Changed, n.Shared, n.Linked, n.Held, n.Skipped)
+	if n.Failed > 0 {
+		text += fmt.Sprintf(", %d unreadable", n.Failed)
+	}
+	if p.Outcome.Busy > 0 {
+		text += fmt.Sprintf(", %d not planned because a write is in progress", p.Outcome.Busy)
 	}
 	return text
 }
 
-func writePlan(w io.Writer, p *admin.Plan, file string, sockets *socketsFlag) error {
-	fmt.Fprintf(w, "%s: system %s, binding %s -> %s", p.Here, p.System, p.From, p.To)
-	if len(p.Changed) > 0 {
-		fmt.Fprintf(w, ", other: %s", strings.Join(p.Changed, ", "))
+func (p *planner) writePlan(w io.Writer, agent *client, plan *adminv1.Plan) error {
+	fmt.Fprintf(w, "%s: system %s, binding %s -> %s%s\n", plan.Site, plan.System, plan.ActiveRevision, plan.CandidateRevision,
+		prefixed(", changed: ", strings.Join(plan.Changed, ", ")))
+	fmt.Fprintln(w, planSummary(plan))
+	if plan.Outcome != nil {
+		if err := writeOutcome(w, plan); err != nil {
+			return err
+		}
 	}
-	fmt.Fprintln(w)
-	if p.State == "failed" || p.State == "cancelled" {
-		fmt.Fprintf(w, "%s: %s\nnothing was written\n", p.State, render.OneLine(p.Problem))
+	apply := agent.command("binding apply", "-f", p.req.File, "--plan", plan.Hash)
+	if p.req.System != "" {
+		apply = agent.command("binding rollback", plan.System, "--to", fmt.Sprint(p.req.Version), "--plan", plan.Hash)
+	}
+	switch plan.State {
+	case adminv1.Plan_STATE_APPLIED:
+		fmt.Fprintf(w, "applied as version %d; all records are now being compared under it\n", plan.Version)
+		fmt.Fprintln(w, "to revert:", agent.command("binding rollback", plan.System))
+		render.Next(w, agent.command("backfill status", plan.System))
+		return nil
+	case adminv1.Plan_STATE_STALE:
+		fmt.Fprintln(w, "not applied: the records, the pact or the active binding changed since the plan with that hash")
+		render.Next(w, apply)
 		return nil
 	}
-	fmt.Fprintln(w, planSummary(p))
-	if err := writeOutcome(w, p); err != nil {
-		return err
-	}
-	again := "entente binding apply -f " + file
-	if file == "" {
-		again = "entente binding rollback " + p.System
-	}
-	switch p.State {
-	case "stale":
-		fmt.Fprintf(w, "nothing was done: %s\nnext: %s\n", p.Problem, sockets.at(again+" --plan "+p.Hash))
-	case "applied":
-		fmt.Fprintf(w, "in force as version %d; all records are compared under it now\n", p.Version)
-		if p.Problem != "" {
-			fmt.Fprintln(w, p.Problem)
-		}
-		fmt.Fprintf(w, "next: %s; to take it back: %s\n",
-			sockets.at("entente backfill status "+p.System), sockets.at("entente binding rollback "+p.System))
-	case "done":
-		fmt.Fprintln(w, "nothing was written")
-		if p.Sample > 0 {
-			fmt.Fprintf(w, "of a sample: plan all records before you apply it\n")
-			return nil
-		}
-		switch {
-		case p.From == p.To && p.Paused:
-			fmt.Fprintln(w, "next:", sockets.at("entente agent resume "+p.System))
-		case p.From != p.To || file != "":
-			fmt.Fprintln(w, "next:", sockets.at(again+" --plan "+p.Hash))
-		}
+	fmt.Fprintln(w, "nothing was written")
+	switch {
+	case plan.State != adminv1.Plan_STATE_DONE:
+	case plan.Sample > 0:
+		fmt.Fprintln(w, "this is a sample; plan all records before you apply the binding")
+	case plan.ActiveRevision == plan.CandidateRevision && plan.Paused:
+		render.Next(w, agent.command("agent resume", plan.System))
+	case p.req.System == "" || p.req.Version != 0:
+		render.Next(w, apply)
 	}
 	return nil
 }
 
-// writeOutcome says what would happen, by side and by field, and what would have.
-func writeOutcome(w io.Writer, p *admin.Plan) error {
-	if p.Paused {
-		fmt.Fprintf(w, "%s is paused: this is all that would happen once it is resumed\n", p.System)
+func writeOutcome(w io.Writer, plan *adminv1.Plan) error {
+	outcome, t := plan.Outcome, render.NewTable(w)
+	if plan.Paused {
+		fmt.Fprintf(t, "%s is paused, so the plan shows everything that happens when it resumes\n", plan.System)
 	}
-	if len(p.Effects) > 0 {
-		fmt.Fprintf(w, "in %s: %s\nat the other sites: %s\n", p.System, sideText(&p.Inward), sideText(&p.Outward))
+	if len(outcome.Effects) > 0 {
+		fmt.Fprintf(t, "in %s: %s\nat the other sites: %s\n", plan.System, describeTotals(outcome.Incoming), describeTotals(outcome.Outgoing))
 	}
-	err := writeEffects(w, p.Effects)
-	if p.Asked > 0 {
-		fmt.Fprintf(w, "%s was asked about %d writes, in a dry run of its own\n", p.System, p.Asked)
+	for _, e := range outcome.Effects {
+		t.Row(fmt.Sprint("  ", e.Count), render.OrDash(e.Field), describeAction(e.Action), describeExamples(e.Examples, e.Count))
 	}
-	if p.Past != nil {
-		err = errors.Join(err, writeComparison(w, p.Past))
+	if outcome.ValidatedWrites > 0 {
+		fmt.Fprintf(t, "%s validated %s with its own dry run\n", plan.System, render.Count(int(outcome.ValidatedWrites), "write"))
 	}
-	for _, warning := range p.Warnings {
-		fmt.Fprintln(w, "warning: "+render.OneLine(warning))
+	if r := outcome.Replay; r != nil {
+		fmt.Fprintf(t, "replayed %s since %s UTC: %d with a different result\n", render.Count(int(r.Edits), "edit"), dateTime(r.Since), r.Differing)
+		if len(r.Differences) > 0 {
+			t.Row("  EDITS", "FIELD", "ACTIVE BINDING", "NEW BINDING", "EXAMPLES (ACTIVE -> NEW)")
+		}
+		for _, d := range r.Differences {
+			t.Row(fmt.Sprint("  ", d.Count), render.OrDash(d.Field), describeAction(d.Active), describeAction(d.Candidate), describeExamples(d.Examples, d.Count))
+		}
+		if r.Truncated {
+			fmt.Fprintf(t, "note: the pact keeps %d days of history (limits.history_days); values overwritten before then were not replayed\n", r.HistoryDays)
+		}
 	}
-	for _, limit := range p.Limits {
-		fmt.Fprintln(w, "note: "+limit)
-	}
-	return err
-}
-
-func sideText(s *admin.Side) string {
-	text := fmt.Sprintf("would create %d, change %d fields", s.Creates, s.Fields)
-	for _, field := range cmdutil.SortedKeys(s.Moves) {
-		text += fmt.Sprintf(", move %s of %d", field, s.Moves[field])
-	}
-	if s.Entries > 0 {
-		text += fmt.Sprintf(", write %d entries of logs", s.Entries)
-	}
-	for _, code := range cmdutil.SortedKeys(s.Holds) {
-		text += fmt.Sprintf(", hold %d: %s", s.Holds[code], code)
-	}
-	return text
-}
-
-func effectText(what, code string) string {
-	return strings.TrimSuffix(effectWords[what]+": "+code, ": ")
-}
-
-// effectWords say what an effect is to a person.
-var effectWords = map[string]string{
-	"shared": "enters the pact", "edited": "to the other sites", "writing": "to this system", "held": "held",
-	"left_scope": "leaves the match", "reentered_scope": "shared again", "created": "created in this system", "refused": "refused by this system", "": "nothing",
-}
-
-func writeEffects(w io.Writer, all []admin.Effect) error {
-	t := render.NewTable(w)
-	for i := range all {
-		e := &all[i]
-		fmt.Fprintf(t, "  %d\t%s\t%s\t%s\n", e.Count, render.OrDash(e.Field), effectText(e.What, e.Code), examples(e.Examples, e.Count))
+	writeWarnings(t, outcome.Warnings)
+	for _, problem := range plan.Problems {
+		fmt.Fprintln(t, "note: the agent is not ready, so changes from other sites may be missing:", render.OneLine(problem.Message))
 	}
 	return t.Flush()
 }
 
-func examples(some []admin.EffectExample, of uint64) string {
-	var out []string
-	for _, x := range some {
-		text := x.Key
+func describeTotals(t *adminv1.PlanTotals) string {
+	text := fmt.Sprintf("would create %s, change %s", render.Count(int(t.Creates), "record"), render.Count(int(t.Fields), "field"))
+	for _, field := range cmdutil.SortedKeys(t.Transitions) {
+		text += fmt.Sprintf(", change the %s of %d", field, t.Transitions[field])
+	}
+	if t.Entries > 0 {
+		text += fmt.Sprintf(", write %d comments or other entries", t.Entries)
+	}
+	for _, code := range cmdutil.SortedKeys(t.Holds) {
+		text += fmt.Sprintf(", hold %d (%s)", t.Holds[code], code)
+	}
+	return text
+}
+
+var actionTexts = map[journal.Kind]string{
+	"":                     "ignored",
+	journal.Shared:         "newly shared",
+	journal.Edited:         "sent to the other sites",
+	journal.Writing:        "written to this system",
+	journal.Created:        "created in this system",
+	journal.Refused:        "rejected by this system",
+	journal.LeftScope:      "no longer shared",
+	journal.ReenteredScope: "shared again",
+}
+
+func describeAction(a *adminv1.PlanAction) string {
+	return cmp.Or(actionTexts[journal.Kind(a.Kind)], a.Kind) + prefixed(": ", a.Code)
+}
+
+func describeExamples(examples []*adminv1.PlanExample, total uint32) string {
+	var texts []string
+	for _, e := range examples {
 		switch {
-		case x.From != nil:
-			text += ": " + render.Clip(x.From) + " -> " + render.Clip(x.To)
-		case x.To != nil:
-			text += ": " + render.Clip(x.To)
+		case e.From != nil:
+			texts = append(texts, e.Key+": "+cell(e.From)+" -> "+cell(e.To))
+		case e.To != nil:
+			texts = append(texts, e.Key+": "+cell(e.To))
+		default:
+			texts = append(texts, e.Key)
 		}
-		out = append(out, text)
 	}
-	if of > uint64(len(some)) {
-		out = append(out, "...")
+	if int(total) > len(examples) {
+		texts = append(texts, "...")
 	}
-	return strings.Join(out, "; ")
+	return strings.Join(texts, "; ")
 }
 
 func newPlanList() *cobra.Command {
-	var sockets socketsFlag
+	var agents selector
 	c := &cobra.Command{
 		Use:   "ls",
 		Short: "List recent plans and their progress",
 		Long:  "List recent plans and their progress. Plans are not kept when the agent restarts.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			clients, err := sockets.clients()
+			plans, err := query(c.Context(), &agents, (*admin.API).Plans)
 			if err != nil {
 				return err
 			}
-			each, err := collect(c.Context(), clients, (*admin.Client).Plans)
-			if err != nil {
-				return err
-			}
-			all := []admin.Plan{}
-			for _, some := range each {
-				all = append(all, some...)
-			}
-			if render.Structured(c) {
-				return render.Print(c, all)
-			}
-			t := render.NewTable(c.OutOrStdout(), "AT", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
-			for i := range all {
-				p := &all[i]
-				fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%d/%d\t%s\t%s\t%s\t%s\n", p.Here, p.ID, p.System, p.State, p.Done, p.Total, p.From, p.To,
-					render.OrDash(p.Hash), p.Started.Format(time.DateTime))
-			}
-			return t.Flush()
+			return render.Show(c, plans.items, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "ID", "SYSTEM", "STATE", "READ", "FROM", "TO", "HASH", "STARTED")
+				for _, p := range plans.items {
+					t.Row(p.Site, p.Id, p.System, enumName(p.State), fmt.Sprintf("%d/%d", p.Done, p.Total),
+						p.ActiveRevision, p.CandidateRevision, render.OrDash(p.Hash), dateTime(p.Started))
+				}
+				return t.Flush()
+			})
 		},
 	}
-	sockets.add(c)
-	render.AddOutputFlag(c, "id")
+	agents.addFlags(c, "id")
 	return c
 }
 
 func newPlanCancel() *cobra.Command {
-	var f verbFlags
+	var agents selector
 	c := &cobra.Command{
 		Use:   "cancel ID",
 		Short: "Cancel a running plan",
 		Long:  "Cancel a running plan. This has no effect on any data, because plans do not write.",
 		Args:  cobra.ExactArgs(1),
 		RunE: func(c *cobra.Command, args []string) error {
-			client, err := f.client()
+			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
-			if err := client.CancelPlan(c.Context(), args[0]); err != nil {
+			if _, err := agent.CancelPlan(c.Context(), &adminv1.CancelPlanRequest{Id: args[0]}); err != nil {
 				return err
 			}
-			return render.Done(c, "the plan "+args[0]+" ends; nothing was written", f.sockets.at("entente binding plan ls"), nil)
+			return render.Done(c, "canceled plan "+args[0], agent.command("binding plan ls"), nil)
 		},
 	}
-	f.add(c)
+	agents.addFlags(c)
 	return c
-}
-
-func comparisonSummary(c *admin.Comparison) string {
-	return fmt.Sprintf("%d edits since %s: %d would have gone otherwise", c.Edits, c.Since.Format(time.DateTime+" MST"), c.Differ)
-}
-
-func writeComparison(w io.Writer, c *admin.Comparison) error {
-	fmt.Fprintln(w, comparisonSummary(c))
-	t := render.NewTable(w)
-	for i, d := range c.Differences {
-		if i == 0 {
-			fmt.Fprintln(t, "  EDITS\tFIELD\tIN FORCE\tDRAFT\tEXAMPLES (IN FORCE -> DRAFT)")
-		}
-		fmt.Fprintf(t, "  %d\t%s\t%s\t%s\t%s\n", d.Count, render.OrDash(d.Field), effectText(d.Now.What, d.Now.Code), effectText(d.Draft.What, d.Draft.Code), examples(d.Examples, d.Count))
-	}
-	return t.Flush()
 }

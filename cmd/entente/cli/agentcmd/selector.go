@@ -8,13 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
 )
 
-// socketsFlag holds the flags that select the agents to connect to.
-type socketsFlag struct {
+// selector holds the flags that select the agents to connect to.
+type selector struct {
 	cmd     *cobra.Command
 	paths   []string
 	agent   string
@@ -23,7 +22,7 @@ type socketsFlag struct {
 
 // add adds the flags to c. Unless c already uses -f for another file, -f is a
 // synonym for --agent.
-func (f *socketsFlag) add(c *cobra.Command) {
+func (f *selector) add(c *cobra.Command) {
 	f.cmd = c
 	c.Flags().StringVar(&f.agent, "agent", "", "the agent's configuration file or directory (default: ./"+cmdutil.AgentFile+", the selected context, or entente dev)")
 	c.Flags().StringArrayVar(&f.paths, "socket", nil, "admin socket of an agent; may be repeated")
@@ -43,7 +42,7 @@ func (f *socketsFlag) add(c *cobra.Command) {
 // sockets returns the admin sockets of the selected agents. In order of precedence,
 // it uses the flags, ENTENTE_CONTEXT, agent.yaml in the working directory, the
 // selected context, and a running "entente dev".
-func (f *socketsFlag) sockets() ([]string, error) {
+func (f *selector) sockets() ([]string, error) {
 	if len(f.paths) > 0 {
 		return f.paths, nil
 	}
@@ -69,25 +68,4 @@ func (f *socketsFlag) sockets() ([]string, error) {
 		err = render.EnvironmentError(errors.New("no agent found: there is no " + cmdutil.AgentFile + " here and entente dev is not running; select an agent with --agent PATH"))
 	}
 	return paths, err
-}
-
-// clients returns a client for each selected agent, by socket path.
-func (f *socketsFlag) clients() (map[string]*admin.Client, error) {
-	paths, err := f.sockets()
-	if err != nil {
-		return nil, err
-	}
-	clients := make(map[string]*admin.Client, len(paths))
-	for _, p := range paths {
-		clients[p] = admin.NewClient(p)
-	}
-	return clients, nil
-}
-
-// at returns a suggested command line with the flags that select the same agents.
-func (f *socketsFlag) at(command string) string {
-	if f.cmd == nil {
-		return command
-	}
-	return render.Command(f.cmd, command)
 }

@@ -1,25 +1,19 @@
 package agentcmd
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"fmt"
 	"io"
 	"slices"
-	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
-	"github.com/entente-sync/entente/cmd/entente/cli/cmdutil"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
-	"github.com/entente-sync/entente/proto/adminhttp"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func newStatus() *cobra.Command {
-	var sockets socketsFlag
+	var agents selector
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether each agent is syncing, and if not, why",
@@ -28,129 +22,104 @@ func newStatus() *cobra.Command {
 			"but no longer sync.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			clients, err := sockets.clients()
+			statuses, err := queryOne(c.Context(), &agents, (*admin.API).Status)
 			if err != nil {
 				return err
 			}
-			all, err := collect(c.Context(), clients, (*admin.Client).Status)
-			if err != nil {
-				return err
-			}
-			if render.Structured(c) {
-				err = render.Print(c, all)
-			} else {
-				err = writeStatus(c.OutOrStdout(), all, render.Wide(c), &sockets)
-			}
-			return cmp.Or(err, render.ExitIfFound(c, slices.ContainsFunc(all, func(s admin.Status) bool { return !s.Ready || s.Holds > 0 })))
+			needsAttention := func(s *adminv1.AgentStatus) bool { return !s.Ready || s.Holds > 0 }
+			return showList(c, statuses.items, needsAttention, func(w io.Writer) error {
+				if err := writeStatusTable(w, statuses.items, render.Wide(c)); err != nil {
+					return err
+				}
+				for i, status := range statuses.items {
+					writeStatusDetails(w, statuses.agents[i], status)
+				}
+				return nil
+			})
 		},
 	}
 	render.AddExitCodeFlag(c, "an agent is not ready or a hold needs attention")
-	sockets.add(c)
-	render.AddOutputFlag(c, "site", "agent")
+	agents.addFlags(c, "site", "agent")
 	return c
 }
 
-// collect asks every agent, in the order of their sockets.
-func collect[T any](ctx context.Context, clients map[string]*admin.Client, ask func(*admin.Client, context.Context) (T, error)) ([]T, error) {
-	var out []T
-	for _, path := range cmdutil.SortedKeys(clients) {
-		one, err := ask(clients[path], ctx)
-		if _, refused := errors.AsType[*adminhttp.Error](err); refused {
-			return nil, fmt.Errorf("%s: %w", path, err)
-		}
-		if err != nil {
-			return nil, render.EnvironmentError(fmt.Errorf("%s: %w", path, err))
-		}
-		out = append(out, one)
-	}
-	return out, nil
-}
-
-func describeWaitingWrite(w admin.WaitingWrite) string {
-	write := "the create of record " + w.Record
-	if w.Key != "" {
-		write = fmt.Sprintf("a new entry in the %s of record %s", w.Collection, w.Key)
-	}
-	return fmt.Sprintf("%s has no known result; it is retried after %s unless it appears first (ambiguous_wait); other records keep syncing",
-		write, w.RetryAt.Format(time.RFC3339))
-}
-
-func writeStatus(w io.Writer, all []admin.Status, wide bool, sockets *socketsFlag) error {
+func writeStatusTable(w io.Writer, statuses []*adminv1.AgentStatus, wide bool) error {
 	t := render.NewTable(w)
-	fmt.Fprintln(t, "SITE\tAGENT\tREADY\tHUB\tPACT\tFEED\tOUTBOX\tCONFLICTS\tSYSTEM\tLINKED\tWAITING\tDOUBT\tHOLDS"+column(wide, "DETACHED"))
-	for _, s := range all {
-		for i, system := range s.Systems {
-			p := pactOf(s.Pacts, system.Pact)
-			site, agent, ready, hub, holds := s.Site, s.Agent, render.YesNo(s.Ready), hubState(s.Hub), strconv.Itoa(s.Holds)
-			if i > 0 {
-				site, agent, ready, hub, holds = "", "", "", "", ""
-			}
-			fmt.Fprintf(t, "%s\t%s\t%s\t%s\t%s@%d\t%d/%d\t%d\t%d\t%s\t%d\t%d\t%d\t%s%s\n", site, agent, ready, hub,
-				p.Pact, p.Version, p.Cursor, p.Head, p.Outbox, p.Conflicts, system.System, system.Linked,
-				system.Reads+system.Intents, system.InDoubt, holds, column(wide, strconv.Itoa(system.Detached)))
+	row := func(cells ...any) {
+		if !wide {
+			cells = cells[:len(cells)-1]
 		}
+		t.Row(cells...)
 	}
-	for _, s := range all {
-		for _, problem := range s.Problems {
-			fmt.Fprintf(t, "%s/%s: %s\n", s.Site, s.Agent, problem)
+	row("SITE", "AGENT", "READY", "HUB", "PACT", "FEED", "OUTBOX", "CONFLICTS", "SYSTEM", "LINKED", "WAITING", "IN DOUBT", "HOLDS", "DETACHED")
+	for _, s := range statuses {
+		site, agent, ready, hub, holds := s.Site, s.Agent, render.YesNo(s.Ready), "connected", fmt.Sprint(s.Holds)
+		if !s.Hub.GetConnected() {
+			hub = "disconnected"
 		}
 		for _, system := range s.Systems {
-			writeLastFailure(t, s.Site+"/"+s.Agent, system)
-			for _, name := range system.MissingFields {
-				fmt.Fprintf(t, "%s/%s: system %s: field %q is missing or hidden and is not synced; run entente agent check\n", s.Site, s.Agent, system.System, name)
-			}
-			for _, w := range system.WaitingWrites {
-				fmt.Fprintf(t, "%s/%s: system %s: %s\n", s.Site, s.Agent, system.System, describeWaitingWrite(w))
-			}
-		}
-		for _, p := range s.Pacts {
-			for i := range p.Paused {
-				writeNotice(t, s.Site, &p.Paused[i])
-			}
-			if p.Offering || p.OfferRefused > 0 {
-				fmt.Fprintf(t, "%s/%s: pact %s: offered to the hub: %d registers taken, %d refused, at most %d left\n",
-					s.Site, s.Agent, p.Pact, p.Offered, p.OfferRefused, p.OfferLeft)
-			}
-		}
-		for _, c := range s.Connections {
-			writeConnection(t, s.Site+"/"+s.Agent, c)
-		}
-		for _, system := range s.Systems {
-			if system.Paused != nil {
-				writePause(t, system.Paused, sockets)
-			}
-			if system.Files > 0 {
-				fmt.Fprintf(t, "%s/%s: %s: %d attachments are on their way, or wait for who has them; see: %s\n",
-					s.Site, s.Agent, system.System, system.Files, sockets.at("entente holds"))
-			}
-		}
-		if s.Holds > 0 {
-			fmt.Fprintf(t, "%s/%s: %d held; see: %s\n", s.Site, s.Agent, s.Holds, sockets.at("entente holds"))
+			p := findPact(s, system.Pact)
+			row(site, agent, ready, hub, fmt.Sprintf("%s@%d", p.Pact, p.Version), fmt.Sprintf("%d/%d", p.Cursor, p.Head), p.Outbox, p.Conflicts,
+				system.System, system.Linked, system.PendingReads+system.PendingWrites, system.InDoubt, holds, system.Detached)
+			site, agent, ready, hub, holds = "", "", "", "", "" // shown only in the agent's first row
 		}
 	}
 	return t.Flush()
 }
 
-// column is one more cell of a wide table.
-func column(wide bool, text string) string {
-	if !wide {
-		return ""
+// writeStatusDetails prints a line for each problem or other notable state of an agent.
+func writeStatusDetails(w io.Writer, agent *client, s *adminv1.AgentStatus) {
+	name := s.Site + "/" + s.Agent
+	line := func(format string, args ...any) {
+		fmt.Fprintf(w, "%s: %s\n", name, render.OneLine(fmt.Sprintf(format, args...)))
 	}
-	return "\t" + text
-}
-
-func pactOf(pacts []admin.PactStatus, name string) admin.PactStatus {
-	for _, p := range pacts {
-		if p.Pact == name {
-			return p
+	for _, problem := range s.Problems {
+		line("%s", problem.Message)
+	}
+	for _, p := range s.Pacts {
+		for _, pause := range p.PartnerPauses {
+			line("%s has paused %s %s", pause.Site, pause.System, describePause(pause))
+		}
+		if p.Reseeding || p.ReseedRefused > 0 {
+			line("pact %s: reseeding the hub: %d registers accepted, %d refused, at most %d remaining", p.Pact, p.ReseedAccepted, p.ReseedRefused, p.ReseedRemaining)
 		}
 	}
-	return admin.PactStatus{Pact: name}
+	for _, c := range s.Connections {
+		writeConnection(w, name, c)
+	}
+	for _, system := range s.Systems {
+		// The agent counts as ready while polls succeed, even if reads or writes fail.
+		if f := system.LastFailure; f != nil && system.PendingReads+system.PendingWrites > 0 {
+			line("system %s: last failed call at %s: %s: %s", system.System, rfc3339(f.At), f.Code, f.Message)
+		}
+		for _, field := range system.MissingFields {
+			line("system %s: field %q is missing or hidden and is not synced; run entente agent check", system.System, field)
+		}
+		for _, write := range system.AmbiguousWrites {
+			subject := "the create of record " + write.Record
+			if write.Key != "" {
+				subject = fmt.Sprintf("a new entry in the %s of record %s", write.Collection, write.Key)
+			}
+			line("system %s: %s has no known result; it is retried after %s unless it appears first (ambiguous_wait); other records keep syncing",
+				system.System, subject, rfc3339(write.RetryAt))
+		}
+		if n := system.PendingAttachments; n > 0 {
+			line("system %s: %s not transferred yet", system.System, render.Count(int(n), "attachment"))
+		}
+		if system.Pause != nil {
+			line("system %s is paused %s", system.System, describePause(system.Pause))
+			render.Next(w, agent.command("agent resume", system.System))
+		}
+	}
+	if s.Holds > 0 {
+		line("%s waiting for an operator", render.Count(int(s.Holds), "hold"))
+		render.Next(w, agent.command("holds"))
+	}
 }
 
-func hubState(h admin.HubStatus) string {
-	if h.Connected {
-		return "connected"
+func findPact(s *adminv1.AgentStatus, name string) *adminv1.PactStatus {
+	if i := slices.IndexFunc(s.Pacts, func(p *adminv1.PactStatus) bool { return p.Pact == name }); i >= 0 {
+		return s.Pacts[i]
 	}
-	return "away"
+	return &adminv1.PactStatus{Pact: name}
 }

@@ -3,145 +3,100 @@ package agentcmd
 import (
 	"fmt"
 	"io"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/entente-sync/entente/agent/admin"
 	"github.com/entente-sync/entente/cmd/entente/cli/render"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
 )
 
 func newUndo() *cobra.Command {
-	var f verbFlags
-	var asked admin.UndoAsked
-	var since, until string
+	var agents selector
+	req := &adminv1.UndoEditsRequest{}
 	c := &cobra.Command{
 		Use:   "undo",
-		Short: "Revert the edits of a site, person or binding revision",
-		Long: "Revert the edits that a site, person or binding revision made in a period. Each field gets its previous value\n" +
+		Short: "Revert the edits of a site, user or binding revision",
+		Long: "Revert the edits that a site, user or binding revision made in a period. Each field gets its previous value\n" +
 			"back as a new edit, unless it has been edited again since. Creations and deletions of records are not\n" +
 			"reverted. The pact must keep history.\n" +
 			"Without --plan, the command only shows a preview. Each undo gets a number, which you can pass to --number to\n" +
 			"revert the undo itself.",
 		Args: cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			for _, at := range []struct {
-				flag, text string
-				to         **time.Time
-			}{{"since", since, &asked.Since}, {"until", until, &asked.Until}} {
-				if at.text == "" {
-					continue
-				}
-				when, err := timeOf(at.flag, at.text, time.Now())
-				if err != nil {
-					return render.UsageError(err)
-				}
-				*at.to = &when
-			}
-			asked.By, asked.Reason = whoami(), f.reason
-			client, err := f.client()
+			agent, err := agents.client()
 			if err != nil {
 				return err
 			}
-			out, err := client.Undo(c.Context(), asked)
+			resp, err := agent.UndoEdits(c.Context(), req)
 			if err != nil {
 				return err
 			}
-			if render.Structured(c) {
-				err = render.Print(c, render.Result{OK: out.State != "stale", Summary: undoSummary(&out), Result: out})
-			} else {
-				err = writeUndo(c.OutOrStdout(), &out, &f.sockets)
-			}
-			if err == nil && out.State == "stale" {
-				return render.Exit(render.ExitInvalid)
-			}
-			return err
+			return reportChange(c, undoSummary(resp), resp, resp.State, resp.Hash, func(w io.Writer) error {
+				t := render.NewTable(w, "RECORD ID", "LOCAL RECORD", "FIELD", "AUTHOR", "EDITED", "CURRENT VALUE", "REVERT TO", "SKIP REASON")
+				for _, f := range resp.Fields {
+					t.Row(f.Record, localNames(f.LocalRecords), f.Field, author(f.Current, ""), dateTime(f.Current.At),
+						cell(f.Current.Value), cell(f.Previous), render.OrDash(f.Code))
+				}
+				fmt.Fprintf(t, "%s: %s\n", resp.Site, undoSummary(resp))
+				if resp.Number != 0 {
+					fmt.Fprintln(t, "to revert this undo:", agent.command("record undo", "--number", fmt.Sprint(resp.Number)))
+				}
+				return t.Flush()
+			})
 		},
 	}
-	f.add(c)
-	f.addReason(c)
-	c.Flags().StringVar(&since, "since", "", "only edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
-	c.Flags().StringVar(&until, "until", "", "only edits before a date, time or duration ago")
-	c.Flags().StringVar(&asked.Site, "site", "", "only edits from this site")
-	c.Flags().StringVar(&asked.Person, "person", "", "only edits by this person, as named in this agent's system")
-	c.Flags().StringVar(&asked.Binding, "binding", "", "only edits made with this binding revision")
-	c.Flags().Uint64Var(&asked.Undo, "number", 0, "revert the undo with this number")
-	c.Flags().StringVar(&asked.Pact, "pact", "", "only edits in this pact; required if the agent has several")
-	c.Flags().StringVar(&asked.Record, "record", "", "only edits of this record: a ticket number, local key or record ID")
-	c.Flags().StringVar(&asked.Field, "field", "", "only edits of this field")
-	c.Flags().StringVar(&asked.Apply, "plan", "", "make the change, if it still matches the preview with this hash")
+	agents.addFlags(c)
+	addReasonFlag(c, &req.Reason)
+	addPlanFlag(c, &req.Hash)
+	c.Flags().Var(pastTime(&req.Since), "since", "only edits since a date (2026-01-31), time (RFC 3339) or duration ago (7d, 12h)")
+	c.Flags().Var(pastTime(&req.Until), "until", "only edits before a date, time or duration ago")
+	c.Flags().StringVar(&req.Site, "site", "", "only edits from this site")
+	c.Flags().StringVar(&req.User, "user", "", "only edits by this user, as named in this agent's system")
+	c.Flags().StringVar(&req.Binding, "binding", "", "only edits made with this binding revision")
+	c.Flags().Uint32Var(&req.Undo, "number", 0, "revert the undo with this number")
+	c.Flags().StringVar(&req.Pact, "pact", "", "only edits in this pact; required if the agent has several")
+	c.Flags().StringVar(&req.Record, "record", "", "only edits of this record: a ticket number, local key or record ID")
+	c.Flags().StringVar(&req.Field, "field", "", "only edits of this field")
 	c.AddCommand(newUndoList())
 	return c
 }
 
-func undoSummary(u *admin.Undo) string {
-	put := 0
-	for i := range u.Fields {
-		if u.Fields[i].Code == "" {
-			put++
+func undoSummary(resp *adminv1.UndoEditsResponse) string {
+	reverted := 0
+	for _, f := range resp.Fields {
+		if f.Code == "" {
+			reverted++
 		}
 	}
-	word := map[string]string{"planned": "would be put back", "stale": "would be put back", "done": "are put back"}[u.State]
-	return fmt.Sprintf("%d fields %s, %d stay as they are", put, word, len(u.Fields)-put)
-}
-
-func writeUndo(w io.Writer, u *admin.Undo, sockets *socketsFlag) error {
-	t := render.NewTable(w, "RECORD", "KEY", "FIELD", "BY", "EDITED", "STANDS", "BACK TO", "STAYS BECAUSE")
-	for i := range u.Fields {
-		f := &u.Fields[i]
-		t.Row(f.Record, keysOf(f.Keys), f.Field, by(f.Stands), f.Stands.At.Format(time.DateTime),
-			render.Clip(f.Stands.Value), render.Clip(f.Back), render.OrDash(f.Code))
+	format := "would revert %s and skip %d"
+	if resp.State == adminv1.ChangeState_CHANGE_STATE_DONE {
+		format = "reverted %s and skipped %d"
 	}
-	if err := t.Flush(); err != nil {
-		return err
-	}
-	fmt.Fprintf(w, "%s: %s\n", u.Here, undoSummary(u))
-	switch u.State {
-	case "planned":
-		fmt.Fprintf(w, "nothing was written\nnext: the same with --plan %s\n", u.Hash)
-	case "stale":
-		fmt.Fprintf(w, "nothing was done: this is not what the plan showed\nnext: the same with --plan %s\n", u.Hash)
-	case "done":
-		if u.Number != 0 {
-			fmt.Fprintln(w, "to take it back:", sockets.at(fmt.Sprint("entente record undo --number ", u.Number)))
-		}
-	}
-	return nil
+	return fmt.Sprintf(format, render.Count(reverted, "field"), len(resp.Fields)-reverted)
 }
 
 func newUndoList() *cobra.Command {
-	var sockets socketsFlag
+	var agents selector
 	c := &cobra.Command{
 		Use:   "ls",
 		Short: "List earlier undos",
 		Long:  "List earlier undos with their number, operator and reason.",
 		Args:  cobra.NoArgs,
 		RunE: func(c *cobra.Command, _ []string) error {
-			clients, err := sockets.clients()
+			undos, err := query(c.Context(), &agents, (*admin.API).Undos)
 			if err != nil {
 				return err
 			}
-			each, err := collect(c.Context(), clients, (*admin.Client).Undos)
-			if err != nil {
-				return err
-			}
-			all := []admin.UndoDone{}
-			for _, some := range each {
-				all = append(all, some...)
-			}
-			if render.Structured(c) {
-				return render.Print(c, all)
-			}
-			t := render.NewTable(c.OutOrStdout(), "AT", "UNDO", "DONE", "BY", "PACT", "FIELDS", "WHAT", "REASON")
-			for i := range all {
-				u := &all[i]
-				t.Row(u.Here, u.Number, u.At.Format(time.DateTime), render.OrDash(u.By), u.Pact, u.Fields, u.What,
-					render.OrDash(render.OneLine(u.Reason)))
-			}
-			return t.Flush()
+			return render.Show(c, undos.items, func(w io.Writer) error {
+				t := render.NewTable(w, "SITE", "NUMBER", "TIME", "BY", "PACT", "FIELDS", "SELECTION", "REASON")
+				for _, u := range undos.items {
+					t.Row(u.Site, u.Number, dateTime(u.At), u.By, u.Pact, u.Fields, u.Selection, render.OrDash(u.Reason))
+				}
+				return t.Flush()
+			})
 		},
 	}
-	sockets.add(c)
-	render.AddOutputFlag(c, "number")
+	agents.addFlags(c, "number")
 	return c
 }

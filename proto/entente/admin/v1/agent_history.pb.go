@@ -1846,7 +1846,7 @@ type UndoEditsResponse struct {
 	Hash  string                 `protobuf:"bytes,4,opt,name=hash,proto3" json:"hash,omitempty"`
 	// The number of the undo. It is 0 unless a field was reverted.
 	Number uint32 `protobuf:"varint,5,opt,name=number,proto3" json:"number,omitempty"`
-	// At most 10,000; a request that selects more fails.
+	// At most 2,000; a request that selects more fails.
 	Fields        []*UndoField `protobuf:"bytes,6,rep,name=fields,proto3" json:"fields,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache

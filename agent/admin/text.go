@@ -1,0 +1,77 @@
+package admin
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/model"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// RecordName returns the most readable name of a held record: its number, or else its
+// local key, or else its ID. HoldFilter.Record accepts all three.
+func RecordName(h *adminv1.Hold) string { return cmp.Or(h.GetNumber(), h.GetKey(), h.GetRecord()) }
+
+// ProblemText joins the messages of an agent's problems with semicolons.
+func ProblemText(s *adminv1.AgentStatus) string {
+	var messages []string
+	for _, p := range s.GetProblems() {
+		messages = append(messages, p.Message)
+	}
+	return strings.Join(messages, "; ")
+}
+
+// ValueText returns a value as users see it, or "" if v is nil.
+func ValueText(v *adminv1.FieldValue) string {
+	switch v.GetKind() {
+	case adminv1.FieldValue_KIND_DELETED:
+		return "(deleted)"
+	case adminv1.FieldValue_KIND_REMOVED:
+		return "(removed)"
+	case adminv1.FieldValue_KIND_COUNTER_SHARE:
+		return v.Text + " in total"
+	}
+	return v.GetText()
+}
+
+// BrakeText describes a kind of brake to users.
+type BrakeText struct {
+	// Changes names the changes that the brake stops.
+	Changes string
+	// Release and Discard describe the effect of each action on those changes.
+	Release, Discard string
+}
+
+// DescribeBrake returns the texts for a kind of brake, or the zero BrakeText if the kind
+// is unknown.
+func DescribeBrake(kind string) BrakeText { return brakeTexts[model.BrakeKind(kind)] }
+
+var brakeTexts = map[model.BrakeKind]BrakeText{
+	model.BrakeDeleteOut: {
+		"local deletions", "the records are deleted in the pact, for every member", "the records stay in the pact; here they stay deleted and unlinked",
+	},
+	model.BrakeCreateOut: {
+		"new local records", "the records are shared, and created at every member", "the records are not shared; retrying a hold shares one later",
+	},
+	model.BrakeChangeOut: {
+		"local edits", "the edits are sent; a concurrent edit from another site causes a conflict",
+		"the edits are overwritten with the shared values; new comments are not sent",
+	},
+	model.BrakeDeleteIn: {
+		"incoming deletions", "the deletions are applied here, according to the binding", "the records stay here and no longer sync",
+	},
+	model.BrakeCreateIn: {
+		"new incoming records", "the records are created here", "the records are not created here; retrying a hold creates one later",
+	},
+	model.BrakeChangeIn: {
+		"incoming edits", "the edits are written here", "the fields keep their local values until a newer version arrives",
+	},
+	model.BrakeRestored: {
+		"records that reverted to an older state, as after a restore from backup",
+		"the current values are sent as edits; a concurrent edit from another site causes a conflict",
+		"the records are overwritten with the shared values",
+	},
+	model.BrakeSyncLoop: {
+		"fields in a sync loop", "the fields sync again", "the fields keep their local values until a newer version arrives",
+	},
+}

@@ -1,0 +1,98 @@
+package agent
+
+import (
+	"bytes"
+	"errors"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// closedAgent returns the configuration of an agent that has a store and a recovery key.
+func closedAgent(t *testing.T) Config {
+	t.Helper()
+	c := newConfig(t, &hub{}, newDesk())
+	c.Recovery = filepath.Join(t.TempDir(), "recovery.key")
+	if err := os.WriteFile(c.Recovery, []byte(recoveryPrefix+strings.Repeat("01", 32)), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	openAndClose(t, c)
+	return c
+}
+
+func openAndClose(t *testing.T, c Config) {
+	t.Helper()
+	a, err := Open(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := a.Close(); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func movedStores(c Config) []string {
+	moved, _ := filepath.Glob(filepath.Join(c.Dir, "store.damaged-*"))
+	return moved
+}
+
+func TestDamagedStoreIsMovedAside(t *testing.T) {
+	write := func(content []byte) func(string) error {
+		return func(path string) error { return os.WriteFile(path, content, 0o600) }
+	}
+	truncate := func(path string) error { return os.Truncate(path, 5) }
+	garbage := write(bytes.Repeat([]byte("garbage!"), 100))
+	for name, c := range map[string]struct {
+		file   string
+		damage func(path string) error
+	}{
+		"missing table":      {"db/000001.sst", os.Remove},
+		"truncated table":    {"db/000001.sst", truncate},
+		"corrupt manifest":   {"db/MANIFEST", garbage},
+		"truncated manifest": {"db/MANIFEST", truncate},
+		"corrupt format":     {"FORMAT", garbage},
+		"missing format":     {"FORMAT", os.Remove},
+	} {
+		t.Run(name, func(t *testing.T) {
+			config := closedAgent(t)
+			if err := c.damage(filepath.Join(config.Dir, "store", c.file)); err != nil {
+				t.Fatal(err)
+			}
+			var log bytes.Buffer
+			config.Log = slog.New(slog.NewTextHandler(&log, nil))
+			openAndClose(t, config)
+			moved := movedStores(config)
+			if len(moved) != 1 || !strings.Contains(log.String(), filepath.Base(moved[0])) {
+				t.Errorf("moved to %v; log: %s", moved, &log)
+			}
+		})
+	}
+}
+
+func TestStoreInUseIsNotMovedAside(t *testing.T) {
+	c := closedAgent(t)
+	a, err := Open(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer a.Close()
+	if _, err := Open(c); err == nil || len(movedStores(c)) > 0 {
+		t.Errorf("second Open: %v; moved to %v", err, movedStores(c))
+	}
+}
+
+func TestDamagedStoreWithoutRecoveryKeyFailsToOpen(t *testing.T) {
+	c := newConfig(t, &hub{}, newDesk())
+	a, err := Open(c)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := errors.Join(a.Close(), os.Remove(filepath.Join(c.Dir, "store", "db", "000001.sst"))); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(c); !errors.Is(err, ErrDamaged) || !strings.Contains(err.Error(), "recovery_key") {
+		t.Errorf("got %v", err)
+	}
+}

@@ -1,0 +1,228 @@
+// Package bindings implements BindingService, which lists the versions of each system's
+// binding, plans a candidate binding with package plan, and activates it.
+package bindings
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/revision"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// maxPlans is the number of plans that are kept in memory.
+const maxPlans = 16
+
+// Agent is the part of the agent that plans need in addition to service.Env.
+type Agent interface {
+	// Go runs task in the background until the agent stops. An error stops the agent.
+	Go(task func(context.Context) error)
+	// LoadSchema reloads the fields of a system.
+	LoadSchema(ctx context.Context, system string) error
+	// Activate stores b as the next version of its system's binding, makes it the active
+	// one and starts a rebind. It returns the version's number.
+	Activate(b *binding.Binding, by, reason, planHash string) (uint64, error)
+	// Problems returns the reasons why the agent is not ready.
+	Problems() []*adminv1.AgentProblem
+}
+
+// Service implements adminv1.BindingServiceHandler.
+type Service struct {
+	env   *service.Env
+	agent Agent
+	hub   service.HubHistory
+
+	mu   sync.Mutex // guards runs, and the plan of each run
+	runs []*run     // oldest first
+}
+
+// New returns the service.
+func New(env *service.Env, agent Agent, hub service.HubHistory) *Service {
+	return &Service{env: env, agent: agent, hub: hub}
+}
+
+// ListBindings returns the stored versions of each system's binding.
+func (s *Service) ListBindings(_ context.Context, req *adminv1.ListBindingsRequest) (*adminv1.ListBindingsResponse, error) {
+	all, err := service.Read(s.env, func(tx store.Tx) (all []*adminv1.BindingVersion, err error) {
+		for _, system := range s.env.Systems {
+			state, err := revision.StateOf(tx, system.Name)
+			if err != nil {
+				return nil, err
+			}
+			versions, err := revision.List(tx, system.Name)
+			if err != nil {
+				return nil, err
+			}
+			for _, v := range versions {
+				all = append(all, &adminv1.BindingVersion{
+					Site: string(s.env.Site), System: system.Name, Number: uint32(v.Number), Revision: service.Revision(v.Revision), Active: v.Number == state.Number,
+					At: service.Time(v.AtMillis), By: v.By, Reason: v.Reason, Plan: v.Plan, File: v.File, Source: string(v.Source),
+				})
+			}
+		}
+		return all, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	page, next, err := adminrpc.Paginate(req, all, func(v *adminv1.BindingVersion) string { return fmt.Sprintf("%s %010d", v.System, v.Number) })
+	return &adminv1.ListBindingsResponse{Versions: page, NextPageToken: next}, err
+}
+
+// StartPlan validates the candidate and starts its plan in the background.
+func (s *Service) StartPlan(ctx context.Context, req *adminv1.StartPlanRequest) (*adminv1.StartPlanResponse, error) {
+	candidate, system, err := s.loadCandidate(req)
+	if err != nil {
+		return nil, err
+	}
+	if req.Apply && req.Sample > 0 {
+		return nil, adminrpc.Errorf(adminrpc.Invalid, "plan.sampled", "the plan of a sample cannot be applied").WithHint("plan all records, then apply that plan")
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := &run{req: req, system: system, active: system.Binding(), candidate: candidate, sequence: 1}
+	if len(s.runs) > 0 {
+		last := s.runs[len(s.runs)-1]
+		if last.plan.State == adminv1.Plan_STATE_RUNNING {
+			return nil, adminrpc.Errorf(adminrpc.Refused, "plan.running", "another plan is running").
+				WithHint("wait for it, or run: entente binding plan cancel %s", last.plan.Id)
+		}
+		r.sequence = last.sequence + 1
+	}
+	r.plan = &adminv1.Plan{
+		Id: strings.ToLower(rand.Text()[:8]), Site: string(s.env.Site), System: system.Name, Pact: string(system.Pact.Name), State: adminv1.Plan_STATE_RUNNING,
+		ActiveRevision: service.Revision(r.active.Revision()), CandidateRevision: service.Revision(candidate.Revision()),
+		Sample: req.Sample, Changed: binding.Difference(r.active, candidate), Started: timestamppb.New(s.env.Now()),
+	}
+	// The plan outlives the request but keeps its caller.
+	ctx, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
+	s.runs = append(s.runs[max(0, len(s.runs)+1-maxPlans):], r)
+	s.agent.Go(func(agentCtx context.Context) error {
+		defer r.cancel()
+		defer context.AfterFunc(agentCtx, r.cancel)()
+		return s.execute(ctx, r)
+	})
+	return &adminv1.StartPlanResponse{Plan: proto.CloneOf(r.plan)}, nil
+}
+
+// loadCandidate parses the binding that a request names, and checks that it can replace
+// the active one while the agent runs.
+func (s *Service) loadCandidate(req *adminv1.StartPlanRequest) (*binding.Binding, *service.System, error) {
+	file, source, err := s.candidateSource(req)
+	if err != nil {
+		return nil, nil, err
+	}
+	candidate, findings := binding.Load(file, source, s.env.Pacts...)
+	if candidate == nil {
+		return nil, nil, invalidBinding(file, findings)
+	}
+	system := s.env.System(candidate.System())
+	if system == nil {
+		return nil, nil, unknownSystem(candidate.System())
+	}
+	if part := needsRestart(system.Binding(), candidate); part != "" {
+		return nil, nil, adminrpc.Errorf(adminrpc.Refused, "plan.restart", "the %s of a binding cannot change while the agent runs", part).
+			WithHint("change the agent's own binding file and restart the agent")
+	}
+	if findings := candidate.CheckWrites(system.Capabilities()); len(findings) > 0 {
+		return nil, nil, invalidBinding(file, findings)
+	}
+	return candidate, system, nil
+}
+
+func (s *Service) candidateSource(req *adminv1.StartPlanRequest) (file string, source []byte, err error) {
+	switch system := s.env.System(req.System); {
+	case req.System == "":
+		return req.File, []byte(req.Source), nil
+	case system == nil:
+		return "", nil, unknownSystem(req.System)
+	case req.Version == 0:
+		file, source = system.Binding().Source()
+		return file, source, nil
+	}
+	v, err := service.Read(s.env, func(tx store.Tx) (*revision.Version, error) { return revision.Get(tx, req.System, uint64(req.Version)) })
+	if errors.Is(err, revision.ErrUnknown) {
+		err = adminrpc.Errorf(adminrpc.NotFound, "plan.version", "the binding of %s has no version %d", req.System, req.Version).WithHint("entente binding ls")
+	}
+	return v.GetFile(), v.GetSource(), err
+}
+
+// needsRestart returns the name of a differing part that only a restart can change, or "".
+func needsRestart(active, candidate *binding.Binding) string {
+	switch {
+	case active.Pact() != candidate.Pact():
+		return "pact"
+	case active.Connector() != candidate.Connector():
+		return "connector"
+	case fmt.Sprint(active.Scope()) != fmt.Sprint(candidate.Scope()), active.Connection() != candidate.Connection(), active.Object() != candidate.Object():
+		return "scope"
+	}
+	return ""
+}
+
+func invalidBinding(file string, findings []binding.Finding) error {
+	e := adminrpc.Errorf(adminrpc.Invalid, "plan.invalid", "%s is not a valid binding", file).WithHint("fix the file and try again")
+	for _, f := range findings {
+		e.Message += "\n" + f.Error()
+	}
+	return e
+}
+
+func unknownSystem(name string) error {
+	return adminrpc.Errorf(adminrpc.NotFound, "plan.system", "the agent has no system %q", name).WithHint("use a name from: entente status")
+}
+
+// GetPlan returns the current state of a plan.
+func (s *Service) GetPlan(_ context.Context, req *adminv1.GetPlanRequest) (*adminv1.GetPlanResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r, err := s.findRun(req.Id)
+	if err != nil {
+		return nil, err
+	}
+	return &adminv1.GetPlanResponse{Plan: proto.CloneOf(r.plan)}, nil
+}
+
+// CancelPlan cancels a plan if it is still running.
+func (s *Service) CancelPlan(_ context.Context, req *adminv1.CancelPlanRequest) (*adminv1.CancelPlanResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r, err := s.findRun(req.Id)
+	if err != nil {
+		return nil, err
+	}
+	r.cancel()
+	return &adminv1.CancelPlanResponse{}, nil
+}
+
+// findRun requires s.mu.
+func (s *Service) findRun(id string) (*run, error) {
+	if i := slices.IndexFunc(s.runs, func(r *run) bool { return r.plan.Id == id }); i >= 0 {
+		return s.runs[i], nil
+	}
+	return nil, adminrpc.Errorf(adminrpc.NotFound, "plan.unknown", "the agent has no plan %q; plans do not survive a restart", id).WithHint("entente binding plan ls")
+}
+
+// ListPlans returns the plans in memory, oldest first.
+func (s *Service) ListPlans(_ context.Context, req *adminv1.ListPlansRequest) (*adminv1.ListPlansResponse, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	page, next, err := adminrpc.Paginate(req, s.runs, func(r *run) string { return fmt.Sprintf("%010d", r.sequence) })
+	resp := &adminv1.ListPlansResponse{NextPageToken: next}
+	for _, r := range page {
+		resp.Plans = append(resp.Plans, proto.CloneOf(r.plan))
+	}
+	return resp, err
+}

@@ -1,0 +1,253 @@
+// Package conflicts implements ConflictService, which lists the edits that lost against
+// a concurrent edit and restores their values.
+package conflicts
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	coreconflicts "github.com/entente-sync/entente/agent/core/conflicts"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/journal"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Service implements adminv1.ConflictServiceHandler.
+type Service struct{ env *service.Env }
+
+// New returns the service.
+func New(env *service.Env) *Service { return &Service{env} }
+
+// ListConflicts returns the conflicts of the agent's pacts, or of one record.
+func (s *Service) ListConflicts(ctx context.Context, req *adminv1.ListConflictsRequest) (*adminv1.ListConflictsResponse, error) {
+	return service.Read(s.env, func(tx store.Tx) (*adminv1.ListConflictsResponse, error) {
+		find := s.ofPacts
+		if req.Record != "" {
+			find = s.ofRecord
+		}
+		all, err := find(ctx, tx, req)
+		if err != nil {
+			return nil, err
+		}
+		page, next, err := adminrpc.Paginate(req, all, func(c coreconflicts.Conflict) string { return sortKey(&c) })
+		if err != nil {
+			return nil, err
+		}
+		resp := &adminv1.ListConflictsResponse{NextPageToken: next}
+		for i := range page {
+			conflict, err := Describe(s.env, tx, &page[i])
+			if err != nil {
+				return nil, err
+			}
+			if req.Record != "" { // for a whole pact, this would read too many journals
+				if err := addUsers(tx, page[i].Loser.Key, conflict); err != nil {
+					return nil, err
+				}
+			}
+			resp.Conflicts = append(resp.Conflicts, conflict)
+		}
+		return resp, nil
+	})
+}
+
+func sortKey(c *coreconflicts.Conflict) string {
+	key := c.Loser.Key
+	return string(key.Pact) + " " + string(key.Type) + " " + key.Record.String() + " " + string(key.Field) + " " + c.Loser.ID().String()
+}
+
+func matches(req *adminv1.ListConflictsRequest, c *coreconflicts.Conflict) bool {
+	return (req.IncludeResolved || c.State == crdt.ConflictOpen) && (req.Field == "" || req.Field == string(c.Loser.Key.Field))
+}
+
+// ofPacts returns the matching conflicts of all records, and at least those of the
+// requested page and one more.
+func (s *Service) ofPacts(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []coreconflicts.Conflict, err error) {
+	size, after, err := adminrpc.ParsePage(req)
+	if err != nil {
+		return nil, err
+	}
+	add := func(r crdt.Register) error {
+		if !r.Op.Key.Field.IsConflict() {
+			return nil
+		}
+		c, ok, err := coreconflicts.Decode(tx, &r)
+		if err != nil {
+			return err
+		}
+		if ok && matches(req, &c) && sortKey(&c) > after {
+			all = append(all, c)
+		}
+		if len(all) > 2*(size+1) { // bounds the memory
+			slices.SortFunc(all, func(a, b coreconflicts.Conflict) int { return strings.Compare(sortKey(&a), sortKey(&b)) })
+			all = all[:size+1]
+		}
+		return ctx.Err()
+	}
+	for _, p := range s.env.Pacts {
+		switch {
+		case req.Pact != "" && req.Pact != string(p.Name):
+		case req.IncludeResolved: // only open conflicts are indexed
+			err = inbox.Scan(tx, p.Name, nil, func(_ []byte, r crdt.Register) error { return add(r) })
+		default:
+			err = inbox.ScanConflicts(tx, p.Name, add)
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// ofRecord returns the matching conflicts of one record or entry. It fails for an
+// unknown record or field, because an empty list would suggest that all is well.
+func (s *Service) ofRecord(ctx context.Context, tx store.Tx, req *adminv1.ListConflictsRequest) (all []coreconflicts.Conflict, err error) {
+	found, err := s.env.FindRecords(ctx, tx, req.Record, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	if len(found) == 0 {
+		return nil, service.UnknownRecord(req.Record)
+	}
+	for _, key := range found {
+		for _, key.Type = range recordTypes(s.env.Pact(key.Pact)) {
+			conflicts, err := coreconflicts.OfRegister(tx, key)
+			if err != nil {
+				return nil, err
+			}
+			all = append(all, slices.DeleteFunc(conflicts, func(c coreconflicts.Conflict) bool { return !matches(req, &c) })...)
+		}
+	}
+	if len(all) > 0 || req.Field == "" {
+		return all, nil
+	}
+	for _, key := range found {
+		if _, err = service.ParseField(s.env.Pact(key.Pact), req.Field); err == nil {
+			break
+		}
+	}
+	return nil, err
+}
+
+// recordTypes returns the types that an ID can have in a pact: that of the records, and
+// that of each collection's entries.
+func recordTypes(p *pact.Pact) []crdt.Type {
+	types := []crdt.Type{p.Record}
+	for i := range p.Fields {
+		if f := &p.Fields[i]; f.Type.IsCollection() {
+			types = append(types, p.EntriesType(f.Name))
+		}
+	}
+	return types
+}
+
+// Describe returns the API message for a conflict.
+func Describe(env *service.Env, tx store.Tx, c *coreconflicts.Conflict) (out *adminv1.Conflict, err error) {
+	key, p := c.Loser.Key, env.Pact(c.Loser.Key.Pact)
+	// Only the loser and the current version still have their values.
+	version := func(id crdt.OpID, stamp crdt.Stamp) *adminv1.FieldVersion {
+		if id == c.Current.Op.ID() {
+			return service.OpVersion(p, &c.Current.Op)
+		}
+		return service.Version(id, stamp)
+	}
+	out = &adminv1.Conflict{
+		Site: string(env.Site), Pact: string(key.Pact), Record: key.Record.String(), Field: string(key.Field), State: adminv1.Conflict_STATE_OPEN,
+		Loser: service.OpVersion(p, &c.Loser), Winner: version(c.Winner.ID, c.Winner.Stamp), Current: service.OpVersion(p, &c.Current.Op),
+	}
+	switch field, known := p.Field(key.Field); {
+	case c.State == crdt.ConflictResolved:
+		out.State, out.Resolver = adminv1.Conflict_STATE_RESOLVED, version(c.Resolver.ID, c.Resolver.Stamp)
+	case c.Restoring:
+		out.State = adminv1.Conflict_STATE_RESTORING
+	case known && (field.Conflict == pact.PolicyAsk || field.Conflict == pact.PolicyMerge):
+		out.DecidingSite = out.Loser.Site
+	}
+	if err := env.NameRefs(tx, p, out.Field, out.Loser.Value, out.Winner.Value, out.Current.Value, out.Resolver.GetValue()); err != nil {
+		return nil, err
+	}
+	if out.OrderUncertain, err = orderUncertain(tx, c); err != nil {
+		return nil, err
+	}
+	out.LocalRecords, err = env.LocalRecords(tx, key)
+	return out, err
+}
+
+// addUsers sets the user of each version that has one in the journal.
+func addUsers(tx store.Tx, key crdt.Key, c *adminv1.Conflict) error {
+	return journal.Scan(tx, key.Pact, key.Record, 0, func(l journal.Line) error {
+		for _, v := range []*adminv1.FieldVersion{c.Loser, c.Winner, c.Current, c.Resolver} {
+			if v != nil && v.User == "" && v.Op == l.Op.String() {
+				v.User = l.By
+			}
+		}
+		return nil
+	})
+}
+
+// orderUncertain reports whether either edit may have been the first. If the winner has
+// been overwritten, only the journal has its evidence; without that, its stamp counts
+// as exact.
+func orderUncertain(tx store.Tx, c *coreconflicts.Conflict) (uncertain bool, err error) {
+	var winner crdt.Evidence
+	if c.Current.Op.ID() == c.Winner.ID {
+		winner = c.Current.Op.Evidence
+	} else {
+		err = journal.Scan(tx, c.Loser.Key.Pact, c.Loser.Key.Record, 0, func(l journal.Line) error {
+			if l.Op != c.Winner.ID || l.Evidence.Class == 0 {
+				return nil
+			}
+			winner = l.Evidence
+			return store.ErrStop
+		})
+	}
+	return earliestMillis(c.Winner.Stamp, winner) <= c.Loser.Stamp.Millis() &&
+		earliestMillis(c.Loser.Stamp, c.Loser.Evidence) <= c.Winner.Stamp.Millis(), err
+}
+
+// earliestMillis returns the earliest time at which an edit may have been made.
+func earliestMillis(stamp crdt.Stamp, e crdt.Evidence) int64 {
+	if e.Class == crdt.EvidencePoll && e.UncertaintyMillis == 0 {
+		return 0 // only the time of the poll is known
+	}
+	return stamp.Millis() - int64(e.UncertaintyMillis)
+}
+
+// RestoreConflict emits the losing value again, as a new edit.
+func (s *Service) RestoreConflict(ctx context.Context, req *adminv1.RestoreConflictRequest) (*adminv1.RestoreConflictResponse, error) {
+	op, err := crdt.ParseOpID(req.Op)
+	if err != nil {
+		return nil, adminrpc.Invalidf("%v", err)
+	}
+	field, err := crdt.ParseField(req.Field)
+	if err != nil {
+		return nil, adminrpc.Invalidf("%v", err)
+	}
+	key, err := s.env.FindRecord(ctx, req.Record, req.Pact)
+	if err != nil {
+		return nil, err
+	}
+	result, err := s.env.Command(func(now int64) event.Event {
+		return event.RestoreCommand{NowMillis: now, Pact: key.Pact, Record: key.Record, Field: field, Op: op}
+	})
+	switch {
+	case err != nil:
+		return nil, err
+	case result.Refusal.Code == pact.ReasonWriter:
+		return nil, service.RefusalError(result.Refusal, "ask a site that may write the field to restore the value")
+	case result.Refusal.Code != "":
+		return nil, service.RefusalError(result.Refusal, "entente conflicts show "+key.Record.String())
+	}
+	resp := &adminv1.RestoreConflictResponse{
+		Pact: string(key.Pact), Record: key.Record.String(), Field: req.Field, Op: result.Op.String(), AlreadyDone: result.AlreadyDone,
+	}
+	s.env.Audit(ctx, "conflicting value restored", req.Reason,
+		"pact", resp.Pact, "record", resp.Record, "field", req.Field, "loser", req.Op, "op", resp.Op, "already_done", resp.AlreadyDone)
+	return resp, nil
+}

@@ -1,0 +1,270 @@
+// Package holds implements HoldService, which lists and resolves holds and brakes.
+package holds
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// Service implements adminv1.HoldServiceHandler.
+type Service struct{ env *service.Env }
+
+// New returns the service.
+func New(env *service.Env) *Service { return &Service{env} }
+
+// Describe returns the API message for a hold.
+func Describe(env *service.Env, tx store.Tx, h *coreholds.Hold) (*adminv1.Hold, error) {
+	number, err := coreholds.LocalNumber(tx, h)
+	if err != nil {
+		return nil, err
+	}
+	out := &adminv1.Hold{
+		Site: string(env.Site), System: h.System, Record: h.Record.String(), Key: string(h.Key), Number: number, Field: string(h.Field),
+		Code: h.Code, Message: h.Message, Since: service.Time(h.SinceMillis), Quiet: h.Quiet, Outgoing: h.Outgoing,
+	}
+	if system := env.System(h.System); system != nil { // nil if it was removed from the configuration
+		out.Pact = string(system.Pact.Name)
+		if _, isElement := h.Field.ElementOf(); isElement {
+			r, err := inbox.Register(tx, system.RecordKey(h.Record).Sibling(h.Field))
+			if err != nil {
+				return nil, err
+			}
+			if v, err := crdt.OpenPlain(r.Op.Value); err == nil {
+				out.Element = v.AsText()
+			}
+		}
+	}
+	r, resolved, err := coreholds.ResolutionOf(tx, h)
+	if err != nil {
+		return nil, err
+	}
+	if resolved {
+		out.Resolution = &adminv1.HoldResolution{Action: adminv1.HoldAction_HOLD_ACTION_ACK, At: service.Time(r.AtMillis), By: r.By, Reason: r.Reason}
+		if r.Skip {
+			out.Resolution.Action = adminv1.HoldAction_HOLD_ACTION_SKIP
+		}
+	}
+	return out, nil
+}
+
+func (s *Service) describeAll(tx store.Tx, holds []coreholds.Hold) (out []*adminv1.Hold, err error) {
+	out = make([]*adminv1.Hold, len(holds))
+	for i := range holds {
+		if out[i], err = Describe(s.env, tx, &holds[i]); err != nil {
+			return nil, err
+		}
+	}
+	return out, nil
+}
+
+// ListHoldGroups summarizes the holds by cause.
+func (s *Service) ListHoldGroups(_ context.Context, req *adminv1.ListHoldGroupsRequest) (*adminv1.ListHoldGroupsResponse, error) {
+	var all []*adminv1.HoldGroup
+	err := s.env.Store.View(func(tx store.Tx) error {
+		groups, err := coreholds.Groups(tx)
+		if err != nil {
+			return err
+		}
+		for i := range groups {
+			g := &groups[i]
+			oldest, err := Describe(s.env, tx, &g.Example)
+			if err != nil {
+				return err
+			}
+			all = append(all, &adminv1.HoldGroup{
+				Site: oldest.Site, System: g.System, Pact: oldest.Pact, Code: g.Code, Field: string(g.Field), Outgoing: g.Outgoing,
+				Holds: uint32(g.Holds), Waiting: uint32(g.Holds - g.Quiet - g.Resolved), Oldest: oldest,
+			})
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	page, next, err := adminrpc.Paginate(req, all, func(g *adminv1.HoldGroup) string { return fmt.Sprintln(g.System, g.Code, g.Field, g.Outgoing) })
+	return &adminv1.ListHoldGroupsResponse{Groups: page, NextPageToken: next}, err
+}
+
+// ListHolds returns the holds that match a filter. It fails if the filter names an
+// unknown record, because an empty list would suggest that the record is fine.
+func (s *Service) ListHolds(ctx context.Context, req *adminv1.ListHoldsRequest) (*adminv1.ListHoldsResponse, error) {
+	return service.Read(s.env, func(tx store.Tx) (*adminv1.ListHoldsResponse, error) {
+		holds, next, err := s.page(tx, req, req.Filter)
+		if err != nil {
+			return nil, err
+		}
+		if record := req.Filter.GetRecord(); len(holds) == 0 && record != "" {
+			return &adminv1.ListHoldsResponse{}, s.checkRecordExists(ctx, tx, record)
+		}
+		page, err := s.describeAll(tx, holds)
+		return &adminv1.ListHoldsResponse{Holds: page, NextPageToken: next}, err
+	})
+}
+
+// checkRecordExists fails unless the named record is held or linked.
+func (s *Service) checkRecordExists(ctx context.Context, tx store.Tx, name string) error {
+	holds, _, err := s.page(tx, &adminv1.ListHoldsRequest{PageSize: 1}, &adminv1.HoldFilter{Record: name})
+	if err != nil {
+		return err
+	}
+	if len(holds) > 0 {
+		return nil
+	}
+	found, err := s.env.FindRecords(ctx, tx, name, "")
+	if err != nil {
+		return err
+	}
+	for _, key := range found {
+		locals, err := s.env.LocalRecords(tx, key)
+		if err != nil {
+			return err
+		}
+		if len(locals) > 0 {
+			return nil
+		}
+	}
+	return service.UnknownRecord(name)
+}
+
+// page returns one page of the holds that match a filter, and the next page's token.
+func (s *Service) page(tx store.Tx, req adminrpc.PageRequest, filter *adminv1.HoldFilter) (holds []coreholds.Hold, next string, err error) {
+	size, position, err := adminrpc.ParsePage(req)
+	if err != nil {
+		return nil, "", err
+	}
+	var after []byte
+	if position != "" {
+		after = []byte(position)
+	}
+	err = coreholds.Each(tx, filter.GetSystem(), after, func(h coreholds.Hold) error {
+		match, err := s.matches(tx, filter, &h)
+		switch {
+		case err != nil:
+			return err
+		case match && len(holds) == size:
+			next = adminrpc.PageToken(string(holds[size-1].Cursor()))
+			return store.ErrStop
+		case match:
+			holds = append(holds, h)
+		}
+		return nil
+	})
+	return holds, next, err
+}
+
+// matches compares the record's name with the hold itself, because a held record may
+// not be linked yet.
+func (s *Service) matches(tx store.Tx, f *adminv1.HoldFilter, h *coreholds.Hold) (bool, error) {
+	system, name := s.env.SplitName(f.GetRecord())
+	switch {
+	case f.GetCode() != "" && f.GetCode() != h.Code, f.GetField() != "" && f.GetField() != string(h.Field), system != "" && system != h.System:
+		return false, nil
+	case f.GetRecord() == "", name == h.Record.String(), name == string(h.Key) && name != "":
+		return true, nil
+	}
+	number, err := coreholds.LocalNumber(tx, h)
+	number = service.NormalizeNumber(cmp.Or(number, string(h.Key)))
+	return number != "" && number == service.NormalizeNumber(name), err
+}
+
+const codeUnreadableLink = "link.unreadable"
+
+// ResolveHolds retries, skips or acknowledges one page of holds, each in its own step.
+func (s *Service) ResolveHolds(ctx context.Context, req *adminv1.ResolveHoldsRequest) (*adminv1.ResolveHoldsResponse, error) {
+	action, known := map[adminv1.HoldAction]string{
+		adminv1.HoldAction_HOLD_ACTION_RETRY: "retried", adminv1.HoldAction_HOLD_ACTION_SKIP: "skipped", adminv1.HoldAction_HOLD_ACTION_ACK: "acknowledged",
+	}[req.Action]
+	if !known {
+		return nil, adminrpc.Invalidf("action must be retry, skip or ack")
+	}
+	retry := req.Action == adminv1.HoldAction_HOLD_ACTION_RETRY
+	resp := &adminv1.ResolveHoldsResponse{}
+	holds, err := service.Read(s.env, func(tx store.Tx) (holds []coreholds.Hold, err error) {
+		holds, resp.NextPageToken, err = s.page(tx, req, req.Filter)
+		return holds, err
+	})
+	mayDuplicate := func(h coreholds.Hold) bool { return h.Code == codeUnreadableLink && h.Outgoing }
+	switch {
+	case err != nil:
+		return nil, err
+	case len(holds) == 0 && req.PageToken == "":
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "hold.unknown", "no hold matches; it may have been resolved already").WithHint("entente holds ls")
+	case retry && req.Filter.GetRecord() == "" && slices.ContainsFunc(holds, mayDuplicate):
+		return nil, adminrpc.Errorf(adminrpc.Refused, codeUnreadableLink, "these records may already exist at the partner, and a retry would duplicate them").
+			WithHint("start the agent on an empty directory with its recovery_key, or use --record to retry each record that you know is new")
+	}
+	resp.Matched = uint32(len(holds))
+	if req.DryRun {
+		return resp, nil
+	}
+	var lastRefusal effect.Refusal
+	for i := range holds {
+		refusal, err := s.resolve(ctx, &holds[i], req)
+		if err != nil {
+			return nil, err
+		}
+		if refusal.Code != "" {
+			lastRefusal = refusal
+			resp.Refused++
+		}
+	}
+	resp.Resolved = resp.Matched - resp.Refused
+	s.env.Audit(ctx, "holds "+action, req.Reason, "matched", resp.Matched, "resolved", resp.Resolved,
+		"system", req.Filter.GetSystem(), "code", req.Filter.GetCode(), "field", req.Filter.GetField())
+	switch {
+	case resp.Resolved > 0 || resp.Refused == 0:
+		return resp, nil
+	case retry || lastRefusal.Temporary:
+		return nil, service.RefusalError(lastRefusal, "delete the record and try again, or close it and run: entente holds ack --code "+lastRefusal.Code)
+	}
+	return nil, adminrpc.Errorf(adminrpc.Refused, "hold.not_skippable", "holds of whole records cannot be skipped").
+		WithHint("fix the cause and retry the holds, or acknowledge them to stop the alerts")
+}
+
+func (s *Service) resolve(ctx context.Context, h *coreholds.Hold, req *adminv1.ResolveHoldsRequest) (effect.Refusal, error) {
+	if req.Action != adminv1.HoldAction_HOLD_ACTION_RETRY {
+		result, err := s.env.Command(func(now int64) event.Event {
+			return event.ResolveHoldCommand{
+				NowMillis: now, System: h.System, Record: h.Record, Field: h.Field,
+				Skip: req.Action == adminv1.HoldAction_HOLD_ACTION_SKIP, By: service.Operator(ctx), Reason: req.Reason,
+			}
+		})
+		return result.Refusal, err
+	}
+	// No read would open the hold of a merged record again, so it stays while the record exists.
+	if h.IsMerged() && !s.isDeleted(ctx, h) {
+		return effect.Refusal{Code: h.Code, Message: fmt.Sprintf("record %q was merged, and system %s does not report it as deleted", h.Key, h.System)}, nil
+	}
+	_, err := s.env.Command(func(now int64) event.Event {
+		return event.ReleaseHoldCommand{NowMillis: now, System: h.System, Record: h.Record, Field: h.Field}
+	})
+	return effect.Refusal{}, err
+}
+
+// isDeleted reports whether the system confirms that the held record no longer exists.
+func (s *Service) isDeleted(ctx context.Context, h *coreholds.Hold) bool {
+	system := s.env.System(h.System)
+	if system == nil {
+		return true
+	}
+	ctx, cancel := context.WithTimeout(ctx, service.CallTimeout)
+	defer cancel()
+	rec, err := connectors.ReadOne(ctx, system.Source, h.Key, connectors.Selection{})
+	if err != nil {
+		return connectors.ClassOf(err) == connectors.ClassNotFound
+	}
+	return rec.Deleted
+}

@@ -1,0 +1,51 @@
+package service
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+// HubHistory queries the history that the hub keeps. It is implemented by uplink.Loop.
+type HubHistory interface {
+	History(context.Context, wire.HistoryQuery) (wire.HistoryPage, error)
+	AsOf(context.Context, wire.AsOfQuery) (wire.AsOfPage, error)
+}
+
+// Versions returns all versions that match a query, oldest first. Errors are those of
+// [HistoryError].
+func Versions(ctx context.Context, hub HubHistory, query wire.HistoryQuery) ([]wire.Version, error) {
+	var all []wire.Version
+	for {
+		page, err := hub.History(ctx, query)
+		if err != nil {
+			return nil, HistoryError(err, query.Key.Pact)
+		}
+		all = append(all, page.Versions...)
+		if query.After = page.Next; query.After == 0 {
+			return all, nil
+		}
+	}
+}
+
+// HistoryError converts the error of a [HubHistory] call to an *adminrpc.Error.
+func HistoryError(err error, pactName crdt.Pact) error {
+	reason := wire.ReasonOf(err)
+	e := &adminrpc.Error{Status: adminrpc.Unavailable, Code: string(reason), Message: err.Error(), Hint: "check the hub connection with: entente status"}
+	switch {
+	case reason == wire.ReasonHistoryDisabled:
+		e.Status = adminrpc.Refused
+		e.Hint = fmt.Sprintf("set limits.history_days in a new version of pact %s; the history starts with that version", pactName)
+	case reason == wire.ReasonHistoryOutOfRange:
+		e.Status, e.Hint = adminrpc.Refused, "use a later time"
+	case reason == "" && errors.Is(err, context.DeadlineExceeded):
+		e.Code = "hub.timeout"
+	case reason == "":
+		e.Code = "hub.unreachable"
+	}
+	return e
+}

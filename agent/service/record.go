@@ -1,0 +1,186 @@
+package service
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// FindRecords returns the shared records that name refers to. The name is a record ID,
+// a local key or a number such as "OPS-12", and the last two may have the prefix
+// "SYSTEM:". Keys take precedence over numbers. If pactName is not empty, only that pact
+// is searched.
+//
+// A record ID is not checked for existence unless it could belong to several pacts.
+// There is no index of numbers, so finding one may read every shadow of a system.
+func (e *Env) FindRecords(ctx context.Context, tx store.Tx, name, pactName string) ([]crdt.Key, error) {
+	inPact := func(p *pact.Pact) bool { return pactName == "" || pactName == string(p.Name) }
+	if id, err := crdt.ParseRecordID(name); err == nil {
+		return e.findByID(tx, id, inPact)
+	}
+	system, local := e.SplitName(name)
+	var found []crdt.Key
+	for _, byNumber := range []bool{false, true} {
+		for _, s := range e.Systems {
+			if !inPact(s.Pact) || system != "" && system != s.Name {
+				continue
+			}
+			sh, err := LinkedShadow(tx, s.Name, connectors.Key(local))
+			if byNumber {
+				sh, err = ShadowByNumber(ctx, tx, s.Name, local)
+			}
+			if err != nil {
+				return nil, err
+			}
+			if sh != nil && !slices.Contains(found, s.RecordKey(sh.ID)) {
+				found = append(found, s.RecordKey(sh.ID))
+			}
+		}
+		if len(found) > 0 {
+			break
+		}
+	}
+	return found, nil
+}
+
+func (e *Env) findByID(tx store.Tx, id crdt.RecordID, inPact func(*pact.Pact) bool) ([]crdt.Key, error) {
+	var all, existing []crdt.Key
+	for _, p := range e.Pacts {
+		if !inPact(p) {
+			continue
+		}
+		key := recordKey(p, id)
+		registers, err := inbox.OfRecord(tx, key)
+		if err != nil {
+			return nil, err
+		}
+		locals, err := e.LocalRecords(tx, key)
+		if err != nil {
+			return nil, err
+		}
+		if all = append(all, key); len(registers) > 0 || len(locals) > 0 {
+			existing = append(existing, key)
+		}
+	}
+	if len(existing) > 0 {
+		return existing, nil
+	}
+	return all, nil // the ID may be that of a comment or an attachment
+}
+
+// SplitName splits "SYSTEM:KEY". If name has no such prefix, system is empty.
+func (e *Env) SplitName(name string) (system, local string) {
+	if system, local, ok := strings.Cut(name, ":"); ok && e.System(system) != nil {
+		return system, local
+	}
+	return "", name
+}
+
+// LinkedShadow returns the shadow of a local record, or nil if the key is not linked.
+func LinkedShadow(tx store.Tx, system string, key connectors.Key) (*shadow.Record, error) {
+	id, linked, err := shadow.ByKey(tx, system, key)
+	if err != nil {
+		return nil, err
+	}
+	if !linked {
+		return nil, nil
+	}
+	sh, _, err := shadow.Get(tx, system, id)
+	return sh, err
+}
+
+// ShadowByNumber returns the shadow of the linked record with the given number, or nil.
+func ShadowByNumber(ctx context.Context, tx store.Tx, system, number string) (found *shadow.Record, err error) {
+	number = NormalizeNumber(number)
+	check := func(key connectors.Key) error {
+		sh, err := LinkedShadow(tx, system, key)
+		if err != nil {
+			return err
+		}
+		if sh != nil && NormalizeNumber(cmp.Or(sh.Number, string(sh.Key))) == number {
+			found = sh
+			return store.ErrStop
+		}
+		return ctx.Err()
+	}
+	// In many systems, the record "#12" has the key "12".
+	if err := check(connectors.Key(number)); found != nil {
+		return found, nil
+	} else if err != nil {
+		return nil, err
+	}
+	err = shadow.Keys(tx, system, nil, check)
+	return found, err
+}
+
+// NormalizeNumber returns the form in which numbers are compared. It makes "#17" equal
+// to "17", and "ops-12" equal to "OPS-12".
+func NormalizeNumber(number string) string {
+	return strings.ToLower(strings.TrimPrefix(strings.TrimSpace(number), "#"))
+}
+
+// FindRecord is like [Env.FindRecords], but fails unless there is exactly one record.
+func (e *Env) FindRecord(ctx context.Context, name, pactName string) (crdt.Key, error) {
+	found, err := Read(e, func(tx store.Tx) ([]crdt.Key, error) { return e.FindRecords(ctx, tx, name, pactName) })
+	switch {
+	case err != nil:
+		return crdt.Key{}, err
+	case len(found) == 0:
+		return crdt.Key{}, UnknownRecord(name)
+	case len(found) > 1:
+		return crdt.Key{}, adminrpc.Errorf(adminrpc.Refused, "record.ambiguous", "%d records are named %q", len(found), name).
+			WithHint("write SYSTEM:NUMBER or the record ID, or add --pact")
+	}
+	return found[0], nil
+}
+
+// CodeUnknownRecord is the error code for a name that matches no record.
+const CodeUnknownRecord = "record.unknown"
+
+// UnknownRecord returns the error for a name that matches no record.
+func UnknownRecord(name string) error {
+	return adminrpc.Errorf(adminrpc.NotFound, CodeUnknownRecord, "no shared record has the number, key or ID %q", name).
+		WithHint("check the name; a record that is not shared yet cannot be found")
+}
+
+// ParseField returns the field of p with the given name. It accepts reserved fields.
+func ParseField(p *pact.Pact, name string) (crdt.Field, error) {
+	field, err := crdt.ParseField(name)
+	if err != nil {
+		return "", adminrpc.Invalidf("%v", err)
+	}
+	if _, known := p.Field(field); known || field.Reserved() {
+		return field, nil
+	}
+	var names []string
+	for i := range p.Fields {
+		names = append(names, string(p.Fields[i].Name))
+	}
+	return "", adminrpc.Errorf(adminrpc.NotFound, "field.unknown", "pact %s has no field %q", p.Name, name).
+		WithHint("use one of: %s", strings.Join(names, ", "))
+}
+
+// LocalRecords returns the copies of a record in the agent's systems.
+func (e *Env) LocalRecords(tx store.Tx, key crdt.Key) ([]*adminv1.LocalRecord, error) {
+	var locals []*adminv1.LocalRecord
+	for _, s := range e.SystemsOf(key.Pact) {
+		sh, linked, err := shadow.Get(tx, s.Name, key.Record)
+		if err != nil {
+			return nil, err
+		}
+		if linked {
+			locals = append(locals, &adminv1.LocalRecord{System: s.Name, Key: string(sh.Key), Number: sh.Number})
+		}
+	}
+	return locals, nil
+}

@@ -1,0 +1,44 @@
+package service_test
+
+import (
+	"cmp"
+	"fmt"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+func TestFindRecordAcceptsEveryName(t *testing.T) {
+	tickets, bugs := &pact.Pact{Name: "tickets", Record: "ticket"}, &pact.Pact{Name: "bugs", Record: "bug"}
+	env := &service.Env{
+		Store: store.NewMemory(), Pacts: []*pact.Pact{tickets, bugs},
+		Systems: []*service.System{{Name: "jira", Pact: tickets}, {Name: "snow", Pact: tickets}, {Name: "github", Pact: bugs}, {Name: "redmine", Pact: bugs}},
+	}
+	for i, r := range [][3]string{
+		{"jira", "10001", "PROJ-12"}, {"snow", "46d44a23", "INC0010001"}, {"github", "I_kwDO", "#12"}, {"github", "I_kwDP", "#7"}, {"redmine", "7", ""},
+	} {
+		err := env.Store.Update(func(tx store.Tx) error {
+			return shadow.Put(tx, r[0], &shadow.Record{ID: crdt.RecordID{byte(i + 1)}, Key: connectors.Key(r[1]), Number: r[2]})
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for name, want := range map[string]string{
+		"10001": "tickets 1", "PROJ-12": "tickets 1", "proj-12": "tickets 1", "jira:PROJ-12": "tickets 1", "INC0010001": "tickets 2",
+		"#12": "bugs 3", "12": "bugs 3", crdt.RecordID{3}.String(): "bugs 3",
+		"7": "bugs 5", "#7": "record.ambiguous", "github:#7": "bugs 4", "redmine:#7": "bugs 5",
+		"snow:PROJ-12": service.CodeUnknownRecord, "#": service.CodeUnknownRecord, "": service.CodeUnknownRecord,
+	} {
+		key, err := env.FindRecord(t.Context(), name, "")
+		if got := cmp.Or(adminrpc.CodeOf(err), fmt.Sprint(key.Pact, " ", key.Record[0])); got != want {
+			t.Errorf("FindRecord(%q) = %s, %v; want %s", name, got, err, want)
+		}
+	}
+}

@@ -1,0 +1,192 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/event"
+	coreholds "github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/pipeline"
+	"github.com/entente-sync/entente/agent/core/queue"
+	"github.com/entente-sync/entente/agent/core/refs"
+	"github.com/entente-sync/entente/agent/driver/retry"
+	"github.com/entente-sync/entente/agent/notes"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/holds"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/agent/store/shadow"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// syncCheckInterval is how often SyncRecord checks the store for the outcome.
+const syncCheckInterval = 50 * time.Millisecond
+
+// SyncRecord shares or refreshes one local record and waits for the outcome.
+func (s *Service) SyncRecord(ctx context.Context, req *adminv1.SyncRecordRequest) (*adminv1.SyncRecordResponse, error) {
+	prefix, _ := s.env.SplitName(req.Record)
+	system, err := s.systemToSync(cmp.Or(req.System, prefix))
+	if err != nil {
+		return nil, err
+	}
+	b := s.agent.BindingWithSchema(system.Name)
+	rec, err := s.readLocal(ctx, system, req.Record, system.Binding().Selection(), service.CodeUnknownRecord)
+	if err != nil {
+		return nil, err
+	}
+	resp := &adminv1.SyncRecordResponse{
+		Pact: string(system.Pact.Name), BindingFile: b.File(), State: adminv1.SyncRecordResponse_STATE_NOT_SHARED,
+		LocalRecord: &adminv1.LocalRecord{System: system.Name, Key: string(rec.Key), Number: rec.Number},
+	}
+	before, err := service.Read(s.env, func(tx store.Tx) (*shadow.Record, error) {
+		sh, err := service.LinkedShadow(tx, system.Name, rec.Key)
+		if err != nil {
+			return nil, err
+		}
+		return sh, setObstacle(tx, system, b, rec, sh, resp)
+	})
+	if err != nil {
+		return nil, err
+	}
+	if resp.Cause != adminv1.SyncRecordResponse_CAUSE_UNSPECIFIED {
+		return resp, nil // no request is stored, so that the record is not shared unexpectedly later
+	}
+	if _, err := s.env.Command(func(now int64) event.Event {
+		return event.SyncRequested{NowMillis: now, System: system.Name, Key: rec.Key}
+	}); err != nil {
+		return nil, err
+	}
+	s.env.Audit(ctx, "record sync requested", req.Reason, "system", system.Name, "key", string(rec.Key))
+	if before != nil {
+		if err := s.agent.RefreshNotes(system.Name, before.ID); err != nil {
+			return nil, err
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, req.Wait.AsDuration())
+	defer cancel()
+	for {
+		if err := s.env.Store.View(func(tx store.Tx) error { return s.setProgress(tx, system, rec.Key, resp) }); err != nil {
+			return nil, err
+		}
+		if resp.State != adminv1.SyncRecordResponse_STATE_PENDING || !retry.Sleep(ctx, syncCheckInterval) {
+			break
+		}
+	}
+	if resp.State == adminv1.SyncRecordResponse_STATE_SHARED && before != nil && before.Scope == shadow.InScope {
+		resp.State = adminv1.SyncRecordResponse_STATE_REFRESHED
+	}
+	return resp, s.env.Store.View(func(tx store.Tx) error { return s.addHoldsAndCopies(tx, system, rec.Key, resp) })
+}
+
+// systemToSync never chooses among several systems: each may share with another company.
+func (s *Service) systemToSync(name string) (*service.System, error) {
+	var names []string
+	for _, system := range s.env.Systems {
+		if system.Name == name || name == "" && len(s.env.Systems) == 1 {
+			return system, nil
+		}
+		names = append(names, system.Name)
+	}
+	return nil, adminrpc.Invalidf("set --system to one of: %s", strings.Join(names, ", "))
+}
+
+// setObstacle sets resp.Cause if a request cannot sync the record. sh is nil if the
+// record is not linked.
+func setObstacle(tx store.Tx, system *service.System, b *binding.Binding, rec *connectors.Record, sh *shadow.Record, resp *adminv1.SyncRecordResponse) error {
+	paused, err := system.IsPaused(tx)
+	if err != nil {
+		return err
+	}
+	_, unlinked, err := refs.UnlinkedFrom(tx, system.Name, rec.Key)
+	if err != nil {
+		return err
+	}
+	switch matches, problem := b.Enters(b.WithNumberAndURL(rec).Fields); {
+	case paused:
+		resp.Cause = adminv1.SyncRecordResponse_CAUSE_PAUSED
+	case b.IsRestricted(rec):
+		resp.Cause = adminv1.SyncRecordResponse_CAUSE_RESTRICTED
+	case sh != nil && sh.Scope != shadow.OutOfScope:
+	case sh == nil && unlinked:
+		resp.Cause = adminv1.SyncRecordResponse_CAUSE_UNLINKED
+	case problem != nil:
+		resp.Cause, resp.MatchError = adminv1.SyncRecordResponse_CAUSE_MATCH_FAILED, problem.Message
+	case !matches:
+		resp.Cause = adminv1.SyncRecordResponse_CAUSE_NO_MATCH
+	case sh == nil && !slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return b.Sends(f) && !b.UsesNumberOrURL(f) }):
+		resp.Cause = adminv1.SyncRecordResponse_CAUSE_NO_FIELDS
+	}
+	return nil
+}
+
+// setProgress sets the state and the cause of resp.
+func (s *Service) setProgress(tx store.Tx, system *service.System, key connectors.Key, resp *adminv1.SyncRecordResponse) error {
+	reading, err := queue.ReadPending(tx, system.Name, key)
+	if err != nil {
+		return err
+	}
+	sh, err := service.LinkedShadow(tx, system.Name, key)
+	if err != nil {
+		return err
+	}
+	var writing bool
+	var unsent []outbox.Entry
+	if sh != nil {
+		if writing, err = intents.WriteOpen(tx, system.Name, sh.ID); err != nil {
+			return err
+		}
+		if unsent, err = outbox.PendingOf(tx, system.RecordKey(sh.ID)); err != nil {
+			return err
+		}
+	}
+	const pending, notShared = adminv1.SyncRecordResponse_STATE_PENDING, adminv1.SyncRecordResponse_STATE_NOT_SHARED
+	switch {
+	case (reading || len(unsent) > 0) && !s.agent.HubConnected():
+		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_HUB_UNREACHABLE
+	case reading || writing || len(unsent) > 0:
+		resp.State, resp.Cause = pending, adminv1.SyncRecordResponse_CAUSE_IN_PROGRESS
+	case sh == nil:
+		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_HELD
+	case sh.Detached || sh.Scope == shadow.DeletedElsewhere:
+		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_DELETED
+	case sh.Scope != shadow.InScope:
+		resp.State, resp.Cause = notShared, adminv1.SyncRecordResponse_CAUSE_OUT_OF_SCOPE
+	default:
+		resp.State, resp.Cause = adminv1.SyncRecordResponse_STATE_SHARED, adminv1.SyncRecordResponse_CAUSE_UNSPECIFIED
+	}
+	return nil
+}
+
+func (s *Service) addHoldsAndCopies(tx store.Tx, system *service.System, key connectors.Key, resp *adminv1.SyncRecordResponse) error {
+	err := coreholds.Each(tx, system.Name, nil, func(h coreholds.Hold) error {
+		if h.Key != key || h.Quiet && !h.Outgoing {
+			return nil
+		}
+		hold, err := holds.Describe(s.env, tx, &h)
+		resp.Holds = append(resp.Holds, hold)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	id, _, err := shadow.ByKey(tx, system.Name, key)
+	if err != nil {
+		return err
+	}
+	numbers, err := pipeline.NumbersOf(tx, system.RecordKey(id))
+	for _, n := range numbers {
+		// LinkOf validates the number and the URL, which come from another site.
+		if link, ok := notes.LinkOf(n); ok && (n.Site != s.env.Site || n.System != system.Name) {
+			resp.Copies = append(resp.Copies, &adminv1.RecordCopy{Site: string(n.Site), System: n.System, Number: link.Number, Url: link.URL})
+		}
+	}
+	return err
+}

@@ -1,0 +1,170 @@
+// Package service contains the parts that the agent's admin services share: their view
+// of the agent ([Env]), the lookup of records by name, and the formatting of values.
+//
+// The subpackages status, holds, conflicts, history, undo, jobs, bindings and records
+// each implement one service of entente.admin.v1. A service reads the store directly,
+// and changes sync state only by sending a command to the engine.
+package service
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/pauses"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// CallTimeout limits the calls to the hub or to a system that one request makes. It is
+// shorter than the client's timeout, so that the client receives the cause.
+const CallTimeout = 20 * time.Second
+
+// Env is the part of an agent that the services use. It is safe for concurrent use.
+type Env struct {
+	Site    crdt.Site
+	Agent   crdt.AgentName
+	Pacts   []*pact.Pact
+	Systems []*System
+	Store   store.Store
+	Engine  Engine
+	// DryRunConfig returns a private copy of the core's configuration. A candidate that
+	// is not nil replaces the active binding of its system.
+	DryRunConfig func(candidate *binding.Binding) *model.Config
+	Now          func() time.Time
+	Log          *slog.Logger
+}
+
+// Engine runs the agent's core. It is implemented by engine.Engine.
+type Engine interface {
+	StepWithEffects(build func(nowMillis int64) event.Event) ([]effect.Effect, error)
+	Core() *model.Config
+}
+
+// System is one of the agent's systems.
+type System struct {
+	Name, Connection string
+	Pact             *pact.Pact
+	Object           connectors.Object
+	// Source reads the system, or its mirror if the system is write-only.
+	Source       connectors.Source
+	Capabilities func() connectors.Capabilities
+	// Binding returns the active binding.
+	Binding func() *binding.Binding
+}
+
+// RecordKey returns the key of a record in the system's pact.
+func (s *System) RecordKey(id crdt.RecordID) crdt.Key { return recordKey(s.Pact, id) }
+
+// IsPaused reports whether an operator has paused the system.
+func (s *System) IsPaused(tx store.Tx) (bool, error) {
+	_, paused, err := pauses.Get(tx, s.Name)
+	return paused, err
+}
+
+func recordKey(p *pact.Pact, id crdt.RecordID) crdt.Key {
+	return crdt.Key{Pact: p.Name, Type: p.Record, Record: id}
+}
+
+// System returns the system with the given name, or nil.
+func (e *Env) System(name string) *System {
+	if i := slices.IndexFunc(e.Systems, func(s *System) bool { return s.Name == name }); i >= 0 {
+		return e.Systems[i]
+	}
+	return nil
+}
+
+// Pact returns the pact with the given name, or nil.
+func (e *Env) Pact(name crdt.Pact) *pact.Pact {
+	if i := slices.IndexFunc(e.Pacts, func(p *pact.Pact) bool { return p.Name == name }); i >= 0 {
+		return e.Pacts[i]
+	}
+	return nil
+}
+
+// SystemsOf returns the systems that are bound to a pact.
+func (e *Env) SystemsOf(name crdt.Pact) []*System {
+	return slices.DeleteFunc(slices.Clone(e.Systems), func(s *System) bool { return s.Pact.Name != name })
+}
+
+// SystemsNamed returns the systems whose own name, binding name or pact name is name.
+// An empty name selects all systems.
+func (e *Env) SystemsNamed(name string) []*System {
+	return slices.DeleteFunc(slices.Clone(e.Systems), func(s *System) bool {
+		return name != "" && name != s.Name && name != s.Binding().Name() && name != string(s.Pact.Name)
+	})
+}
+
+// Send runs one step of the engine and returns its first effect of type T, or the zero T.
+func Send[T effect.Effect](e *Env, build func(nowMillis int64) event.Event) (result T, err error) {
+	effects, err := e.Engine.StepWithEffects(build)
+	for _, eff := range effects {
+		if result, ok := eff.(T); ok {
+			return result, err
+		}
+	}
+	return result, err
+}
+
+// Command sends an operator's command to the engine and returns its result.
+func (e *Env) Command(build func(nowMillis int64) event.Event) (effect.CommandResult, error) {
+	return Send[effect.CommandResult](e, build)
+}
+
+// Read calls read in a read-only transaction and returns its result.
+func Read[T any](e *Env, read func(store.Tx) (T, error)) (result T, err error) {
+	err = e.Store.View(func(tx store.Tx) (err error) {
+		result, err = read(tx)
+		return err
+	})
+	return result, err
+}
+
+// Operator returns the name of the caller, for storing with an action. It is never empty.
+func Operator(ctx context.Context) string { return cmp.Or(adminrpc.CallerFrom(ctx).Name, "unknown") }
+
+// Audit logs an operator's action with its caller. The attributes must not contain
+// field values.
+func (e *Env) Audit(ctx context.Context, action, reason string, attrs ...any) {
+	e.Log.Info("audit: "+action, append(attrs, "by", adminrpc.CallerFrom(ctx).String(), "reason", reason)...)
+}
+
+// RefusalError returns the error for a command that the core refused. The hint is used
+// unless the refusal is temporary.
+func RefusalError(r effect.Refusal, hint string) *adminrpc.Error {
+	if r.Temporary {
+		return &adminrpc.Error{Status: adminrpc.Unavailable, Code: r.Code, Message: r.Message, Hint: "try again in a moment"}
+	}
+	return &adminrpc.Error{Status: adminrpc.Refused, Code: r.Code, Message: r.Message, Hint: hint}
+}
+
+// Time converts Unix milliseconds to a timestamp. It returns nil for 0.
+func Time(millis int64) *timestamppb.Timestamp {
+	if millis == 0 {
+		return nil
+	}
+	return timestamppb.New(time.UnixMilli(millis))
+}
+
+// Millis is the inverse of [Time].
+func Millis(t *timestamppb.Timestamp) int64 {
+	if t == nil {
+		return 0
+	}
+	return t.AsTime().UnixMilli()
+}
+
+// Revision formats the revision of a binding.
+func Revision(revision uint32) string { return fmt.Sprintf("%08x", revision) }

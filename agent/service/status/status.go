@@ -1,0 +1,217 @@
+// Package status implements AgentService, which reports the state of the agent and its
+// drivers, and pauses and resumes systems. Metrics and health checks use the same data.
+package status
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"google.golang.org/protobuf/types/known/durationpb"
+	"google.golang.org/protobuf/types/known/timestamppb"
+
+	"github.com/entente-sync/entente/agent/core"
+	"github.com/entente-sync/entente/agent/core/brakes"
+	"github.com/entente-sync/entente/agent/core/holds"
+	"github.com/entente-sync/entente/agent/core/hubsync"
+	"github.com/entente-sync/entente/agent/core/intents"
+	"github.com/entente-sync/entente/agent/core/model"
+	"github.com/entente-sync/entente/agent/core/txn"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/uplink"
+	"github.com/entente-sync/entente/agent/notes"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/inbox"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// maxAmbiguousWrites limits SystemStatus.AmbiguousWrites.
+const maxAmbiguousWrites = 20
+
+// Service implements adminv1.AgentServiceHandler. All fields are required.
+type Service struct {
+	Env      *service.Env
+	Software string
+	Engine   interface {
+		Failed() bool
+		Progress() (steps uint64, stuck time.Duration)
+	}
+	Uplink interface {
+		Status() uplink.Status
+		LastContactUnix() int64
+	}
+	Webhooks interface {
+		Status(connection string) *adminv1.WebhookStatus
+	}
+	Connections []Connection
+	Systems     []*System
+}
+
+// Connection is the runtime state of an account that at least one system uses.
+type Connection struct {
+	Name  string
+	Gate  *authgate.Gate
+	Quota connectors.QuotaReporter // may be nil
+}
+
+// System is the runtime state of a system.
+type System struct {
+	*service.System
+	Gate     *authgate.Gate
+	Poller   *poller.Loop
+	Failures *poller.Failures
+	Notes    *notes.Writer // nil for a read-only or write-only system
+	// Poll and IdlePoll are the shortest and the longest interval between polls.
+	Poll, IdlePoll time.Duration
+	// Sent and Written count the outgoing changes and the writes since the agent started.
+	Sent, Written atomic.Uint64
+}
+
+// GetAgentStatus returns the state of the agent.
+func (s *Service) GetAgentStatus(context.Context, *adminv1.GetAgentStatusRequest) (*adminv1.GetAgentStatusResponse, error) {
+	status, err := s.Status()
+	return &adminv1.GetAgentStatusResponse{Status: status}, err
+}
+
+// Status returns the state of the agent.
+func (s *Service) Status() (*adminv1.AgentStatus, error) {
+	problems, up := s.Problems(), s.Uplink.Status()
+	status := &adminv1.AgentStatus{
+		Site: string(s.Env.Site), Agent: string(s.Env.Agent), Software: s.Software, Ready: len(problems) == 0, Problems: problems,
+		Hub: &adminv1.UplinkStatus{
+			Connected: up.Connected, Address: up.Address, Id: up.Hub, Error: up.Problem, LastContact: service.Time(1000 * s.Uplink.LastContactUnix()),
+		},
+	}
+	if up.Epoch != 0 {
+		status.Hub.Epoch = up.Epoch.String()
+	}
+	status.Steps, _ = s.Engine.Progress()
+	for _, c := range s.Connections {
+		status.Connections = append(status.Connections, s.connectionStatus(c))
+	}
+	return status, s.Env.Store.View(func(tx store.Tx) (err error) {
+		if status.Incarnation, err = txn.Incarnation(tx); err != nil {
+			return err
+		}
+		for _, p := range s.Env.Pacts {
+			one, err := s.pactStatus(tx, p, up.Pacts[p.Name])
+			if err != nil {
+				return err
+			}
+			status.Pacts = append(status.Pacts, one)
+		}
+		for _, system := range s.Systems {
+			one, err := s.systemStatus(tx, system)
+			if err != nil {
+				return err
+			}
+			status.Systems = append(status.Systems, one)
+		}
+		alerting, err := holds.CountAlerting(tx)
+		status.Holds = uint32(alerting)
+		return err
+	})
+}
+
+func (s *Service) connectionStatus(c Connection) *adminv1.ConnectionStatus {
+	status := &adminv1.ConnectionStatus{Connection: c.Name, Webhooks: s.Webhooks.Status(c.Name)}
+	if f := c.Gate.Failure(); f != nil {
+		status.AuthFailure = &adminv1.CallFailure{At: timestamppb.New(f.Since), Code: "system.unauthenticated", Message: describeAuthFailure(f)}
+	}
+	if c.Quota != nil {
+		if q, known := c.Quota.Quota(); known {
+			status.Quota = &adminv1.ConnectionQuota{Limit: q.Limit, Remaining: q.Remaining, ResetAt: service.Time(1000 * q.ResetUnix)}
+		}
+	}
+	return status
+}
+
+func (s *Service) pactStatus(tx store.Tx, p *pact.Pact, up uplink.PactStatus) (*adminv1.PactStatus, error) {
+	state, err := outbox.GetState(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	open, err := inbox.CountConflicts(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	reseed, err := hubsync.ReseedStatusOf(tx, p.Name)
+	if err != nil {
+		return nil, err
+	}
+	oldest, err := outbox.Unacked(tx, p.Name, 0, 1)
+	if err != nil {
+		return nil, err
+	}
+	var lag time.Duration
+	if len(oldest) > 0 { // the time of the edit would mislead: a backfill sends edits that are years old
+		lag = max(s.Env.Now().Sub(time.UnixMilli(oldest[0].SinceMillis)), 0)
+	}
+	announced, err := s.partnerPauses(tx, p)
+	return &adminv1.PactStatus{
+		Pact: string(p.Name), Version: p.Version, Refused: up.Refused, Cursor: uint64(up.Cursor), Head: uint64(up.Head),
+		Outbox: uint32(state.Len), Lag: durationpb.New(lag), Conflicts: uint32(open), PartnerPauses: announced,
+		Reseeding: reseed.Open, ReseedAccepted: uint32(reseed.Accepted), ReseedRefused: uint32(reseed.Refused), ReseedRemaining: uint32(reseed.Remaining),
+	}, err
+}
+
+func (s *Service) systemStatus(tx store.Tx, system *System) (*adminv1.SystemStatus, error) {
+	counts, err := core.StatusOf(tx, system.Name)
+	if err != nil {
+		return nil, err
+	}
+	status := &adminv1.SystemStatus{
+		System: system.Name, Connection: system.Connection, Pact: string(system.Pact.Name), LastPoll: service.Time(1000 * system.Poller.ListedUnix()),
+		Sent: system.Sent.Load(), Written: system.Written.Load(), Linked: uint32(counts.Linked), Detached: uint32(counts.Detached),
+		PendingReads: uint32(counts.Reads), PendingWrites: uint32(counts.Intents), InDoubt: uint32(counts.InDoubt),
+		PendingAttachments: uint32(counts.Files), PendingNotes: uint32(system.Notes.Pending()),
+	}
+	if f := system.Failures.Last(); f != nil {
+		status.LastFailure = &adminv1.CallFailure{At: timestamppb.New(f.At), Code: "system." + string(f.Fault.Class), Message: f.Fault.Message}
+	}
+	b := system.Binding()
+	for _, name := range system.Poller.MissingFields() {
+		// The poller also selects fields that the binding only sets on a create or delete.
+		if slices.ContainsFunc(b.Fields(), func(f crdt.Field) bool { return slices.Contains(b.Locals(f), name) }) {
+			status.MissingFields = append(status.MissingFields, name)
+		}
+	}
+	writes, err := intents.WaitingWrites(tx, s.Env.Engine.Core(), system.Name)
+	if err != nil {
+		return nil, err
+	}
+	for _, w := range writes[:min(len(writes), maxAmbiguousWrites)] {
+		status.AmbiguousWrites = append(status.AmbiguousWrites, &adminv1.AmbiguousWrite{
+			Record: w.Record.String(), Key: string(w.Key), Collection: string(w.Collection), RetryAt: service.Time(w.RetryMillis),
+		})
+	}
+	for _, kind := range model.BrakeKinds() {
+		braking, err := brakes.IsBraking(tx, system.Name, kind)
+		if err != nil {
+			return nil, err
+		}
+		if braking {
+			status.ActiveBrakes = append(status.ActiveBrakes, string(kind))
+		}
+	}
+	status.Pause, err = s.pauseOf(tx, system.System)
+	return status, err
+}
+
+// PollSystems retries rejected credentials and polls every system now.
+func (s *Service) PollSystems(context.Context, *adminv1.PollSystemsRequest) (*adminv1.PollSystemsResponse, error) {
+	for _, c := range s.Connections {
+		c.Gate.ProbeNow()
+	}
+	for _, system := range s.Systems {
+		system.Poller.PollNow()
+	}
+	return &adminv1.PollSystemsResponse{}, nil
+}

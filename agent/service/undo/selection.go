@@ -1,0 +1,126 @@
+package undo
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/undone"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/proto/adminrpc"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// selection is the parsed filter of a request.
+type selection struct {
+	req                      *adminv1.UndoEditsRequest
+	pact                     *pact.Pact
+	sinceMillis, untilMillis int64 // untilMillis is exclusive
+	revision                 uint32
+	ops                      map[crdt.OpID]bool     // the ops of an earlier undo; if set, the filters above do not apply
+	records                  map[crdt.RecordID]bool // nil selects all records
+}
+
+func (s *Service) parseSelection(ctx context.Context, req *adminv1.UndoEditsRequest) (*selection, error) {
+	sel := &selection{req: req, sinceMillis: service.Millis(req.Since), untilMillis: s.env.Now().UnixMilli() + 1}
+	if req.Until != nil {
+		sel.untilMillis = service.Millis(req.Until)
+	}
+	if req.Binding != "" {
+		if _, err := fmt.Sscanf(req.Binding, "%08x", &sel.revision); err != nil {
+			return nil, adminrpc.Invalidf("binding %q is not a revision such as 0a1b2c3d", req.Binding)
+		}
+	}
+	pactName := crdt.Pact(req.Pact)
+	switch {
+	case req.Undo != 0:
+		u, err := service.Read(s.env, func(tx store.Tx) (undone.Undo, error) { return undone.Get(tx, uint64(req.Undo)) })
+		if errors.Is(err, undone.ErrUnknown) {
+			return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.unknown", "there is no undo number %d", req.Undo).WithHint("entente undo ls")
+		}
+		if err != nil {
+			return nil, err
+		}
+		pactName, sel.sinceMillis, sel.ops, sel.records = u.Pact, 0, map[crdt.OpID]bool{}, map[crdt.RecordID]bool{}
+		for _, item := range u.Items {
+			sel.ops[item.Op], sel.records[item.Record] = true, true
+		}
+	case req.Since == nil:
+		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_since", "an undo needs a start time").WithHint("add --since")
+	case req.Site == "" && req.User == "" && req.Binding == "":
+		return nil, adminrpc.Errorf(adminrpc.Invalid, "undo.missing_filter", "an undo needs the source of the edits").WithHint("add --site, --user, --binding or --number")
+	}
+	if pactName == "" && len(s.env.Pacts) == 1 {
+		pactName = s.env.Pacts[0].Name
+	}
+	if sel.pact = s.env.Pact(pactName); sel.pact == nil {
+		return nil, adminrpc.Errorf(adminrpc.NotFound, "undo.pact", "the agent has no pact %q", pactName).WithHint("add --pact with a name from: entente status")
+	}
+	if req.Record != "" {
+		key, err := s.env.FindRecord(ctx, req.Record, string(pactName))
+		if err != nil {
+			return nil, err
+		}
+		sel.records = map[crdt.RecordID]bool{key.Record: true}
+	}
+	return sel, nil
+}
+
+// coversRegister reports whether the record and field filters include the register of op.
+func (s *selection) coversRegister(op *crdt.Op) bool {
+	field := crdt.Field(s.req.Field)
+	return !op.Key.Field.Reserved() && !op.Key.Field.IsConflict() &&
+		(s.records == nil || s.records[parentRecord(s.pact, op)]) &&
+		(field == "" || field == op.Key.Field || field == s.pact.FieldOf(op.Key))
+}
+
+// matches reports whether a version is selected. users has the user of each op, and is
+// needed only if the request names a user.
+func (s *selection) matches(op *crdt.Op, users map[crdt.OpID]string) bool {
+	if s.ops != nil {
+		return s.ops[op.ID()]
+	}
+	return s.matchesSiteSince(op) && op.Stamp.Millis() < s.untilMillis &&
+		(s.revision == 0 || s.revision == op.Binding) &&
+		(s.req.User == "" || strings.EqualFold(users[op.ID()], s.req.User))
+}
+
+func (s *selection) matchesSiteSince(op *crdt.Op) bool {
+	return op.Stamp.Millis() >= s.sinceMillis && (s.req.Site == "" || s.req.Site == string(op.Author.Site))
+}
+
+// String lists the filters, for the record of the undo.
+func (s *selection) String() string {
+	var parts []string
+	add := func(name string, set bool, value any) {
+		if set {
+			parts = append(parts, fmt.Sprint(name, " ", value))
+		}
+	}
+	r := s.req
+	add("site", r.Site != "", r.Site)
+	add("user", r.User != "", r.User)
+	add("binding", r.Binding != "", r.Binding)
+	add("record", r.Record != "", r.Record)
+	add("field", r.Field != "", r.Field)
+	add("undo", r.Undo != 0, r.Undo)
+	add("since", r.Since != nil, r.Since.AsTime().Format(time.DateTime))
+	add("until", r.Until != nil, r.Until.AsTime().Format(time.DateTime))
+	return strings.Join(parts, ", ")
+}
+
+// parentRecord returns the record of op, or the record that contains op's entry.
+func parentRecord(p *pact.Pact, op *crdt.Op) crdt.RecordID {
+	id := op.Key.Record
+	if op.Key.Type != p.Record {
+		v, _ := crdt.OpenPlain(op.Value) // an unreadable entry has no parent
+		parent, _ := v.Get("parent")
+		copy(id[:], parent.AsBytes())
+	}
+	return id
+}

@@ -1,0 +1,106 @@
+package service
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"github.com/entente-sync/entente/agent/core/dryrun"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+	"github.com/entente-sync/entente/proto/pact"
+)
+
+// Value formats a value for display. A reference to a record becomes the record's ID.
+func Value(v value.Value) *adminv1.FieldValue {
+	switch b := v.AsBytes(); {
+	case v.Kind() == value.KindText:
+		return &adminv1.FieldValue{Text: v.AsText()}
+	case len(b) == len(crdt.RecordID{}):
+		return &adminv1.FieldValue{Text: crdt.RecordID(b).String()}
+	}
+	return &adminv1.FieldValue{Text: v.String()}
+}
+
+// OpValue formats the value of an op according to the type of its register. It returns
+// nil if the value cannot be decoded.
+func OpValue(p *pact.Pact, op *crdt.Op) *adminv1.FieldValue {
+	v, err := crdt.OpenPlain(op.Value)
+	if err != nil {
+		return nil
+	}
+	_, _, isShare := op.Key.Field.ShareOf()
+	_, isBaseline := op.Key.Field.BaselineOf()
+	switch {
+	case IsDelete(op):
+		return &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_DELETED}
+	case op.Key.Type != p.Record && op.Key.Field == pact.FieldEntry:
+		return &adminv1.FieldValue{Text: dryrun.EntryText(v)}
+	case isShare:
+		return &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_COUNTER_SHARE, Text: fmt.Sprintf("%+d", v.AsInt())}
+	case isBaseline:
+		found, _ := v.Get("found")
+		return Value(found)
+	case op.Key.Field.IsPart() && v.IsNull():
+		return &adminv1.FieldValue{Kind: adminv1.FieldValue_KIND_REMOVED}
+	}
+	return Value(v)
+}
+
+// Version describes a version whose value is not known.
+func Version(id crdt.OpID, stamp crdt.Stamp) *adminv1.FieldVersion {
+	return &adminv1.FieldVersion{Op: id.String(), Site: string(id.Author.Site), Agent: string(id.Author.Agent), At: Time(stamp.Millis())}
+}
+
+// OpVersion describes an op with its value.
+func OpVersion(p *pact.Pact, op *crdt.Op) *adminv1.FieldVersion {
+	v := Version(op.ID(), op.Stamp)
+	v.Value = OpValue(p, op)
+	return v
+}
+
+// IsDelete reports whether op deletes a record or an entry of a collection.
+func IsDelete(op *crdt.Op) bool {
+	l, err := crdt.DecodeLifecycle(op.Value)
+	return op.Key.Field == crdt.FieldLifecycle && err == nil && l.Deleted
+}
+
+// EntryAuthor returns the author of a comment or another entry. It returns "" if op is
+// not an entry.
+func EntryAuthor(p *pact.Pact, op *crdt.Op) string {
+	v, err := crdt.OpenPlain(op.Value)
+	if err != nil || op.Key.Type == p.Record {
+		return ""
+	}
+	author, _ := v.Get("author")
+	name, _ := author.Get("name")
+	email, _ := author.Get("email")
+	return cmp.Or(email.AsText(), name.AsText())
+}
+
+// NameRefs replaces record IDs in the values of a reference field by the names that
+// users know, such as "tracker:OPS-12". It ignores other fields, nil values and records
+// that are not linked here.
+func (e *Env) NameRefs(tx store.Tx, p *pact.Pact, register string, values ...*adminv1.FieldValue) error {
+	if field, ok := p.Field(p.FieldOf(crdt.Key{Field: crdt.Field(register)})); !ok || !field.Type.IsRef() {
+		return nil
+	}
+	for _, v := range values {
+		id, err := crdt.ParseRecordID(v.GetText())
+		if err != nil {
+			continue // an empty reference
+		}
+		locals, err := e.LocalRecords(tx, recordKey(p, id))
+		if err != nil {
+			return err
+		}
+		var names []string
+		for _, l := range locals {
+			names = append(names, l.System+":"+cmp.Or(l.Number, l.Key))
+		}
+		v.Text = cmp.Or(strings.Join(names, " "), v.Text)
+	}
+	return nil
+}

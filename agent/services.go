@@ -1,0 +1,90 @@
+package agent
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/entente-sync/entente/agent/admin"
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/bindings"
+	"github.com/entente-sync/entente/agent/service/conflicts"
+	"github.com/entente-sync/entente/agent/service/history"
+	"github.com/entente-sync/entente/agent/service/holds"
+	"github.com/entente-sync/entente/agent/service/jobs"
+	"github.com/entente-sync/entente/agent/service/records"
+	"github.com/entente-sync/entente/agent/service/status"
+	"github.com/entente-sync/entente/agent/service/undo"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/revision"
+	"github.com/entente-sync/entente/connectors"
+	"github.com/entente-sync/entente/crdt"
+	adminv1 "github.com/entente-sync/entente/proto/entente/admin/v1"
+)
+
+// buildServices creates the services of the admin API. It needs all drivers.
+func (a *Agent) buildServices() {
+	c := &a.config
+	env := &service.Env{Site: c.Site, Agent: c.Name, Pacts: c.Pacts, Store: a.store, Engine: a.engine, DryRunConfig: a.coreConfig, Now: c.Now, Log: c.Log}
+	a.status = &status.Service{Env: env, Software: c.Software, Engine: a.engine, Uplink: a.uplink, Webhooks: a.webhooks}
+	inUse := map[string]bool{}
+	for _, config := range c.Systems {
+		s := a.systems[config.Name]
+		env.Systems, a.status.Systems = append(env.Systems, s.System.System), append(a.status.Systems, &s.System)
+		inUse[s.Connection] = true
+	}
+	for _, name := range slices.Sorted(maps.Keys(inUse)) {
+		conn := status.Connection{Name: name, Gate: a.gates[name]}
+		if i := slices.IndexFunc(c.Connections, func(conn Connection) bool { return conn.Name == name }); i >= 0 {
+			conn.Quota, _ = c.Connections[i].Connection.(connectors.QuotaReporter)
+		}
+		a.status.Connections = append(a.status.Connections, conn)
+	}
+	a.api = &admin.API{
+		AgentServiceClient:    a.status,
+		BindingServiceClient:  bindings.New(env, serviceHooks{a}, a.uplink),
+		ConflictServiceClient: conflicts.New(env),
+		HistoryServiceClient:  history.New(env, a.uplink, c.JournalKeep),
+		HoldServiceClient:     holds.New(env),
+		JobServiceClient:      jobs.New(env, a.uplink),
+		RecordServiceClient:   records.New(env, serviceHooks{a}),
+		UndoServiceClient:     undo.New(env, a.uplink),
+	}
+}
+
+// serviceHooks implements bindings.Agent and records.Agent.
+type serviceHooks struct{ *Agent }
+
+func (h serviceHooks) Go(task func(context.Context) error) { h.spawn(task) }
+func (h serviceHooks) Problems() []*adminv1.AgentProblem   { return h.status.Problems() }
+func (h serviceHooks) HubConnected() bool                  { return h.uplink.Status().Connected }
+
+func (h serviceHooks) LoadSchema(ctx context.Context, system string) error {
+	return h.loadSchema(ctx, h.systems[system])
+}
+
+func (h serviceHooks) BindingWithSchema(system string) *binding.Binding {
+	b, _ := h.systems[system].withSchema(h.systems[system].Binding())
+	return b
+}
+
+func (h serviceHooks) RefreshNotes(system string, record crdt.RecordID) error {
+	return h.systems[system].Notes.Refresh(record)
+}
+
+func (h serviceHooks) Activate(b *binding.Binding, by, reason, planHash string) (number uint64, err error) {
+	s, version := h.systems[b.System()], h.newVersion(b)
+	version.By, version.Reason, version.Plan = by, reason, planHash
+	err = h.store.Update(func(tx store.Tx) (err error) {
+		number, err = revision.Put(tx, s.Name, version, s.config.Binding.Revision())
+		return err
+	})
+	if err != nil {
+		return 0, err
+	}
+	s.binding.Store(b)
+	s.Notes.Rescan()
+	h.reconfigure()
+	return number, h.startRebind(s.Name, by)
+}

@@ -1,0 +1,74 @@
+package agent
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/agent/store/outbox"
+	"github.com/entente-sync/entente/crdt"
+	"github.com/entente-sync/entente/crdt/value"
+	"github.com/entente-sync/entente/proto/wire"
+)
+
+func TestPendingReturnsConsecutiveOps(t *testing.T) {
+	r := readerWithOutbox(t, 6, 3)
+	after, ops, next, err := r.Pending("tickets", 0, 10, 1<<20)
+	if err != nil || !after.IsZero() || seqs(ops) != "12" || next != 3 {
+		t.Errorf("before the acknowledged op: after %v, %s, next %d, %v", after, seqs(ops), next, err)
+	}
+	after, ops, next, err = r.Pending("tickets", next, 2, 1<<20)
+	if err != nil || after.Seq != 3 || seqs(ops) != "45" || next != 6 {
+		t.Errorf("after the acknowledged op: after %v, %s, next %d, %v", after, seqs(ops), next, err)
+	}
+	if _, ops, next, err = r.Pending("tickets", next, 10, 1); err != nil || seqs(ops) != "6" || next != 7 {
+		t.Errorf("with a limit of 1 byte: %s, next %d, %v", seqs(ops), next, err)
+	}
+	if _, ops, _, err = r.Pending("tickets", next, 10, 1<<20); err != nil || len(ops) != 0 {
+		t.Errorf("at the end: %s, %v", seqs(ops), err)
+	}
+	tinyLimit := wire.OpBytes(&crdt.Op{}) // less than any op
+	if _, ops, _, err = r.Pending("tickets", 4, 10, tinyLimit); err != nil || seqs(ops) != "4" {
+		t.Errorf("bytes: %s, %v", seqs(ops), err)
+	}
+}
+
+// readerWithOutbox returns a store whose outbox has n ops. The op number acked is acknowledged.
+func readerWithOutbox(t *testing.T, n, acked int) storeReader {
+	t.Helper()
+	db := store.NewMemory()
+	err := db.Update(func(tx store.Tx) error {
+		for i := range n {
+			op, err := outbox.Append(tx, crdt.Op{
+				Key:   crdt.Key{Pact: "tickets", Type: "ticket", Record: crdt.RecordID{1}, Field: "title"},
+				Stamp: crdt.StampOf(1000, uint16(i)), Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 1}, PactVersion: 1,
+				Evidence: crdt.Evidence{Class: crdt.EvidencePoll}, Value: crdt.Plain(value.Text("x")),
+			}, 0, nil)
+			if err != nil {
+				return err
+			}
+			if i+1 == acked {
+				e, _, err := outbox.Find(tx, "tickets", op.ID())
+				if err != nil {
+					return err
+				}
+				if err := outbox.Ack(tx, e, 9); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return storeReader{db}
+}
+
+func seqs(ops []crdt.Op) string {
+	var b strings.Builder
+	for i := range ops {
+		b.WriteByte('0' + byte(ops[i].Seq))
+	}
+	return b.String()
+}

@@ -1,0 +1,177 @@
+package agent
+
+import (
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/entente-sync/entente/agent/binding"
+	"github.com/entente-sync/entente/agent/core/effect"
+	"github.com/entente-sync/entente/agent/core/event"
+	corejobs "github.com/entente-sync/entente/agent/core/jobs"
+	"github.com/entente-sync/entente/agent/driver/authgate"
+	"github.com/entente-sync/entente/agent/driver/mirror"
+	"github.com/entente-sync/entente/agent/driver/poller"
+	"github.com/entente-sync/entente/agent/driver/transfer/spool"
+	"github.com/entente-sync/entente/agent/driver/writer"
+	"github.com/entente-sync/entente/agent/notes"
+	"github.com/entente-sync/entente/agent/service"
+	"github.com/entente-sync/entente/agent/service/status"
+	"github.com/entente-sync/entente/agent/store"
+	"github.com/entente-sync/entente/connectors"
+)
+
+// system is the runtime state of one configured system.
+type system struct {
+	status.System
+	config *System
+	writer *writer.Loop
+
+	binding atomic.Pointer[binding.Binding]   // the active binding: that of the file, or one applied since
+	schema  atomic.Pointer[connectors.Schema] // nil until it is loaded
+	// fileChanged means that the binding file has changed since the agent last ran.
+	fileChanged bool
+}
+
+func (s *system) count(kind effect.NoticeKind) {
+	switch kind {
+	case effect.NoticeEdit, effect.NoticeShared:
+		s.Sent.Add(1)
+	case effect.NoticeUpdated, effect.NoticeCreated, effect.NoticeEntryWritten:
+		s.Written.Add(1)
+	}
+}
+
+// loadSystems creates the gates and the systems, and loads their active bindings.
+func (a *Agent) loadSystems() error {
+	a.systems, a.gates = map[string]*system{}, map[string]*authgate.Gate{}
+	for _, conn := range a.config.Connections {
+		a.gates[conn.Name] = authgate.New(conn.Secret)
+	}
+	for i := range a.config.Systems {
+		c := &a.config.Systems[i]
+		if a.gates[c.Connection] == nil {
+			a.gates[c.Connection] = authgate.New(connectors.Secret{})
+		}
+		s := &system{config: c}
+		s.Gate, s.Poll, s.IdlePoll = a.gates[c.Connection], c.Poll, c.IdlePoll
+		s.System.System = &service.System{
+			Name: c.Name, Connection: c.Connection, Pact: a.config.pact(c.Binding.Pact()),
+			Object: c.Object, Capabilities: c.capabilities, Binding: s.binding.Load,
+		}
+		var readable bool
+		if s.Source, readable = c.Object.(connectors.Source); !readable {
+			sink := c.Object.(connectors.Sink) // Config.Validate requires one of the two
+			s.Source = mirror.New(c.Name, sink, c.Object.Capabilities(), a.store, func() []string { return s.Binding().Selection().Fields })
+		}
+		if _, discovers := c.Object.(connectors.Discoverer); !discovers {
+			s.schema.Store(&connectors.Schema{})
+		}
+		a.systems[c.Name] = s
+	}
+	return a.store.Update(func(tx store.Tx) error {
+		for _, c := range a.config.Systems {
+			if err := a.loadBinding(tx, a.systems[c.Name]); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
+// buildDrivers creates the poller, the writer and the note writer of a system.
+func (a *Agent) buildDrivers(s *system, files *spool.Spool) {
+	c := &a.config
+	listed, slots := &poller.ListedRecords{}, make(chan struct{}, s.config.Concurrency)
+	selection := func() connectors.Selection { return a.readSelection(s) }
+	readGate := s.Gate
+	if _, mirrored := s.Source.(*mirror.Object); mirrored {
+		readGate = nil // reading the mirror does not show that the credentials work
+	}
+	s.Failures = &poller.Failures{Now: c.Now}
+	s.Poller = poller.New(poller.Config{
+		System: s.Name, Connector: s.Source, ReadBatch: s.Capabilities().ReadBatch, Select: selection, Poll: s.Poll, IdlePoll: s.IdlePoll,
+		Engine: a.engine, Cursors: storeReader{a.store}, Now: c.Now, Log: c.Log, Failures: s.Failures, Gate: readGate, Listed: listed, Slots: slots,
+	})
+	s.writer = writer.New(writer.Config{
+		System: s.Name, Connector: s.Source, WriteBatch: s.Capabilities().WriteBatch, Select: selection, Engine: a.engine, Spool: files,
+		Failures: s.Failures, Gate: s.Gate, Listed: listed, Slots: slots,
+	})
+	if object, ok := s.Object.(notes.Object); ok {
+		s.Notes = notes.New(notes.Config{
+			Site: c.Site, System: s.Name, Pact: s.Pact, Object: object, Store: a.store, Gate: s.Gate,
+			Settings: func() binding.Notes { return s.Binding().Notes() },
+			Binding:  func() (*binding.Binding, *connectors.Schema) { return s.withSchema(s.Binding()) },
+			Delay:    min(max(s.Poll, 100*time.Millisecond), PollDefault), AmbiguousWait: s.config.AmbiguousWait, Now: c.Now, Log: c.Log,
+		})
+	}
+}
+
+// readSelection returns the parts of a record that the core needs. The filter of a job
+// may use any field.
+func (a *Agent) readSelection(s *system) connectors.Selection {
+	var job corejobs.Job
+	err := a.store.View(func(tx store.Tx) (err error) {
+		job, _, err = corejobs.Get(tx, s.Name)
+		return err
+	})
+	sel := s.Binding().Selection()
+	if err != nil || job.Open() && job.Filter != "" {
+		sel.Fields = nil
+	}
+	return sel
+}
+
+// Hint makes the systems of a connection read the hinted records, or poll if a
+// hint names no record. It blocks until the hints are stored. Call it only while
+// Run is running.
+func (a *Agent) Hint(connection string, hints []connectors.Hint) error {
+	for _, c := range a.config.Systems {
+		if c.Connection != connection {
+			continue
+		}
+		s := a.systems[c.Name]
+		partition := s.Capabilities().Partition
+		var keys []connectors.Key
+		revisions := map[connectors.Key]string{}
+		for _, h := range hints {
+			switch {
+			case h.Partition != "" && partition != "" && !strings.EqualFold(h.Partition, partition):
+			case h.Key == "":
+				s.Poller.PollNow()
+			case !slices.Contains(keys, h.Key):
+				keys, revisions[h.Key] = append(keys, h.Key), h.Revision
+			case revisions[h.Key] != h.Revision:
+				revisions[h.Key] = "" // which one is newer is unknown
+			}
+		}
+		if len(keys) == 0 {
+			continue
+		}
+		if err := a.engine.Step(func(now int64) event.Event {
+			return event.Hinted{NowMillis: now, System: s.Name, Keys: keys, Revisions: revisions}
+		}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkNotes returns a remark if the binding asks for notes that the system cannot show.
+func checkNotes(s *System) []string {
+	settings := s.Binding.Notes()
+	_, writable := s.Object.(notes.Object)
+	if !writable || notes.CanComment(s.capabilities(), settings) || !s.Object.Capabilities().Collections[connectors.Comments].Add {
+		return nil
+	}
+	const advice = "; the system has no internal comments (see notes.public in docs/ticket-users.md)"
+	_, native := s.Object.(connectors.Linker)
+	switch {
+	case settings.Links && !native && settings.LinkField == "":
+		return []string{"users see no partner links and no notes about lost or held edits" + advice}
+	case settings.Edits:
+		return []string{"users see no notes about lost or held edits" + advice}
+	}
+	return nil
+}
