@@ -72,7 +72,7 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-func TestRestoreIsGuarded(t *testing.T) {
+func TestRestoreRefusesUnsuitableBackups(t *testing.T) {
 	m := newState(t, 4)
 	b := encode(t, m)
 	full := t.TempDir()

@@ -124,9 +124,6 @@ func (c Config) WithDefaults() Config {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
-	if c.OnSync == nil {
-		c.OnSync = func(time.Duration) {}
-	}
 	if c.OnCommit == nil {
 		c.OnCommit = func(time.Duration, int) {}
 	}

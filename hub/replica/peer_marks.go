@@ -230,15 +230,15 @@ func (m *peerMarks) DialHandshake(conn net.Conn, peer string) error {
 	if _, err := conn.Write(hello); err != nil {
 		return err
 	}
-	var answer struct{ Peer, Self nodeMark }
-	if err := binary.Read(conn, binary.BigEndian, &answer); err != nil {
+	var response struct{ Peer, Self nodeMark }
+	if err := binary.Read(conn, binary.BigEndian, &response); err != nil {
 		return err
 	}
-	own, err := m.verify(peer, answer.Self)
+	own, err := m.verify(peer, response.Self)
 	if err != nil {
 		return err
 	}
-	m.update(peer, answer.Peer)
+	m.update(peer, response.Peer)
 	return binary.Write(conn, binary.BigEndian, own)
 }
 

@@ -121,8 +121,8 @@ func (r *Replica) enqueue(c command.Command, membership bool) (wait func(context
 
 // SetFeatureVersion sets the feature version that all members support. Commands that require a
 // higher one fail with ErrUnsupportedCommand.
-func (r *Replica) SetFeatureVersion(newest command.FeatureVersion) {
-	r.featureVersion.Store(uint32(max(newest, command.MinFeatureVersion)))
+func (r *Replica) SetFeatureVersion(version command.FeatureVersion) {
+	r.featureVersion.Store(uint32(max(version, command.MinFeatureVersion)))
 }
 
 // FeatureVersion returns the value last passed to SetFeatureVersion.

@@ -29,7 +29,7 @@ func withRemedy(node string, err error) error {
 	for _, cause := range unrecoverableErrors {
 		if errors.Is(err, cause) {
 			return fmt.Errorf("%w\n  lost: nothing, as long as a majority of the other nodes is intact\n"+
-				"  next: keep this directory; do not empty it and restart %s, because the node would lose its votes; "+
+				"  next: keep this directory and do not empty it, because %s would lose its votes; "+
 				"on another node run: entente hub replace %s --by NEW -f FILE", err, node, node)
 		}
 	}

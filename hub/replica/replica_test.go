@@ -198,7 +198,7 @@ func TestCloseAtAnyMoment(t *testing.T) {
 		}
 		for range cap(waits) {
 			if err := <-waits; err != nil && !errors.Is(err, ErrOutcomeUnknown) && !errors.Is(err, ErrNotLeader) {
-				t.Errorf("a waexit error: %v, want ErrStalled", err)
+				t.Errorf("wait returned %v, want ErrOutcomeUnknown or ErrNotLeader", err)
 			}
 		}
 		if err := c.start("n1"); err != nil {

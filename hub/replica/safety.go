@@ -161,7 +161,7 @@ func (v *ClusterView) CheckRemove(node string) *Refusal {
 
 // CheckReplaced checks whether node may be removed now that its successor votes. The removal must
 // not reduce the fault tolerance. If the hub would survive a failure with node reachable, it must
-// also do so without node: a brief outage of node must not lower the bar.
+// also do so without node: a brief outage of node must not weaken the check.
 func (v *ClusterView) CheckReplaced(node, successor string) *Refusal {
 	member, ok := v.member(successor)
 	if !ok || successor == node || !member.Voter || !member.Alive || member.Lag > maxLagEntries {

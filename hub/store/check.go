@@ -36,15 +36,15 @@ func SnapshotMeta(r io.Reader) (meta state.Meta, err error) {
 // each pact's digest. Because it retains no records, it cannot detect two that contradict each
 // other; state.Machine.Restore does. It returns the same errors as ReadSnapshot.
 func CheckSnapshot(r io.Reader) (Summary, error) {
-	t := &summarizer{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
-	err := readSnapshot(r, t.addRecord)
+	s := newSummarizer()
+	err := readSnapshot(r, s.addRecord)
 	if err == nil {
-		err = t.compare()
+		err = compareDigests(s.pacts, s.Meta.Pacts)
 	}
 	if err != nil {
 		return Summary{}, fmt.Errorf("hub snapshot: %w", err)
 	}
-	return t.Summary, nil
+	return s.Summary, nil
 }
 
 // summarizer recomputes the pact digests from rows.
@@ -56,55 +56,55 @@ type summarizer struct {
 	scratch state.Image // reused for each record
 }
 
-func (t *summarizer) addRecord(kind byte, value []byte) error {
+func newSummarizer() *summarizer {
+	return &summarizer{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
+}
+
+func (s *summarizer) addRecord(kind byte, value []byte) error {
 	if kind == kindHistory {
-		t.History++
-		_, _, err := decodeHistory(value, &t.opNames)
+		s.History++
+		_, _, err := decodeHistory(value, &s.opNames)
 		return err
 	}
-	img := &t.scratch
+	img := &s.scratch
 	*img = state.Image{Pacts: img.Pacts[:0], Authors: img.Authors[:0], Registers: img.Registers[:0]}
-	if err := decodeRow(img, kind, value, t.names); err != nil {
+	if err := decodeRow(img, kind, value, s.names); err != nil {
 		return err
 	}
 	if kind == kindMeta {
-		t.Meta = img.Meta
+		s.Meta = img.Meta
 	}
-	return t.addImage(img)
+	return s.addImage(img)
 }
 
-func (t *summarizer) addImage(img *state.Image) error {
+func (s *summarizer) addImage(img *state.Image) error {
 	for i := range img.Pacts {
-		if err := t.addPact(&img.Pacts[i]); err != nil {
+		if err := s.addPact(&img.Pacts[i]); err != nil {
 			return err
 		}
 	}
 	for i := range img.Authors {
 		row := &img.Authors[i]
-		sum, ok := t.pacts[row.Pact]
+		sum, ok := s.pacts[row.Pact]
 		if !ok {
 			return fmt.Errorf("%w: author %s without pact %s", ErrDamaged, row.State.Author, row.Pact)
 		}
-		t.Authors++
-		sum.Authors.Count++
-		sum.Authors.Seen += uint64(row.State.Seen) + uint64(row.State.Reseeded)
-		for _, run := range row.Refused {
-			sum.Authors.Refused += uint64(run.To-run.From) + 1
-		}
+		s.Authors++
+		addAuthor(&sum.Authors, row)
 	}
-	for _, s := range img.Registers {
-		sum, ok := t.pacts[s.Register.Op.Key.Pact]
+	for _, r := range img.Registers {
+		sum, ok := s.pacts[r.Register.Op.Key.Pact]
 		if !ok {
-			return fmt.Errorf("%w: register %s without its pact", ErrDamaged, s.Register.Op.Key)
+			return fmt.Errorf("%w: register %s without its pact", ErrDamaged, r.Register.Op.Key)
 		}
-		t.Registers++
-		sum.Registers.Add(s.Register.Digest)
-		sum.Head = max(sum.Head, s.Offset)
+		s.Registers++
+		sum.Registers.Add(r.Register.Digest)
+		sum.Head = max(sum.Head, r.Offset)
 	}
 	return nil
 }
 
-func (t *summarizer) addPact(row *state.PactRow) error {
+func (s *summarizer) addPact(row *state.PactRow) error {
 	doc, err := pact.Decode(row.Document)
 	switch {
 	case errors.Is(err, pact.ErrNewer):
@@ -112,23 +112,42 @@ func (t *summarizer) addPact(row *state.PactRow) error {
 	case err != nil:
 		return fmt.Errorf("pact %s: %w", row.Pact, classify(err))
 	}
-	if doc.Name != row.Pact || t.pacts[row.Pact] != nil {
+	if doc.Name != row.Pact || s.pacts[row.Pact] != nil {
 		return fmt.Errorf("%w: the row of pact %s contains pact %s, or is a duplicate", ErrDamaged, row.Pact, doc.Name)
 	}
-	t.Pacts++
-	t.pacts[row.Pact] = &command.PactDigest{Pact: row.Pact, Version: doc.Version}
+	s.Pacts++
+	s.pacts[row.Pact] = &command.PactDigest{Pact: row.Pact, Version: doc.Version}
 	return nil
 }
 
-// compare checks the recomputed digests against those in Meta.
-func (t *summarizer) compare() error {
-	for _, want := range t.Meta.Pacts {
-		if got := t.pacts[want.Pact]; got == nil || *got != want {
+func addAuthor(sum *command.AuthorSum, row *state.AuthorRow) {
+	sum.Count++
+	sum.Seen += uint64(row.State.Seen) + uint64(row.State.Reseeded)
+	for _, r := range row.Refused {
+		sum.Refused += uint64(r.To-r.From) + 1
+	}
+}
+
+// compareDigests checks recomputed digests against the recorded ones.
+func compareDigests(computed map[crdt.Pact]*command.PactDigest, recorded []command.PactDigest) error {
+	for _, want := range recorded {
+		if got := computed[want.Pact]; got == nil || *got != want {
 			return fmt.Errorf("%w: pact %s does not match its recorded digest", ErrDamaged, want.Pact)
 		}
 	}
-	if len(t.pacts) != len(t.Meta.Pacts) {
-		return fmt.Errorf("%w: %d pacts, %d recorded", ErrDamaged, len(t.pacts), len(t.Meta.Pacts))
+	if len(computed) != len(recorded) {
+		return fmt.Errorf("%w: %d pacts, %d recorded", ErrDamaged, len(computed), len(recorded))
 	}
 	return nil
+}
+
+// compareExceptRegisters is compareDigests for digests computed without the registers,
+// which the sum of the page rows covers.
+func compareExceptRegisters(computed map[crdt.Pact]*command.PactDigest, recorded []command.PactDigest) error {
+	for _, want := range recorded {
+		if got := computed[want.Pact]; got != nil {
+			got.Registers, got.Head = want.Registers, want.Head
+		}
+	}
+	return compareDigests(computed, recorded)
 }

@@ -153,16 +153,16 @@ func (w *checkpointWriter) writeRows(c *state.Changes) error {
 			return err
 		}
 	}
-	for _, t := range c.Compactions {
-		data, err := readPage(w.db, w.files, t.PageKey, w.prevTS)
+	for _, compaction := range c.Compactions {
+		data, err := readPage(w.db, w.files, compaction.PageKey, w.prevTS)
 		if err == nil {
-			data, err = t.Rewrite(data)
+			data, err = compaction.Rewrite(data)
 		}
 		if err == nil {
-			err = w.writePage(t.PageKey, data)
+			err = w.writePage(compaction.PageKey, data)
 		}
 		if err != nil {
-			return fmt.Errorf("page %d of pact %s: %w", t.First, t.Pact, err)
+			return fmt.Errorf("page %d of pact %s: %w", compaction.First, compaction.Pact, err)
 		}
 	}
 	for _, name := range c.RemovedPages {

@@ -196,7 +196,7 @@ func (s *Store) ScanAllHistory(index uint64, visit func(message []byte) error) e
 		return true, visit(message)
 	}, &want)
 	if err == nil && found != want.history {
-		err = fmt.Errorf("hub store: %w: history rows are missing, extra or stale", ErrDamaged)
+		err = fmt.Errorf("hub store: %w", errHistorySum)
 	}
 	return err
 }
@@ -258,7 +258,7 @@ func (s *Store) verifyHistory() (err error) {
 		found.add(row.hash)
 	}
 	if found != s.unverified {
-		return fmt.Errorf("%w: history rows are missing, extra or stale", ErrDamaged)
+		return errHistorySum
 	}
 	s.verifiedTS, s.unverified = s.ts, rowSum{}
 	return nil

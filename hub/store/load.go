@@ -6,8 +6,6 @@ import (
 
 	"github.com/dgraph-io/badger/v4"
 
-	"github.com/entente-sync/entente/crdt"
-	"github.com/entente-sync/entente/hub/command"
 	"github.com/entente-sync/entente/hub/state"
 	"github.com/entente-sync/entente/hub/state/table"
 	"github.com/entente-sync/entente/hub/store/pagefile"
@@ -50,7 +48,7 @@ func (s *Store) loadInto(m *state.Machine, source state.Source) error {
 	}
 	found, err := loadPages(s.db, s.files, s.ts, l)
 	if err == nil && found.sum != meta.pages {
-		err = fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
+		err = errPageSum
 	}
 	if err == nil {
 		err = m.Load(l, source, pageCacheBytes)
@@ -145,26 +143,26 @@ func (p *pageJob) addTo(l *state.Loader, found *pageIndex) error {
 // Load returns the newest checkpoint as an image, with the checks of LoadInto. Without a checkpoint
 // it returns the zero image.
 func (s *Store) Load() (*state.Image, error) {
-	f, err := s.openSnapshot()
+	snap, err := s.openSnapshot()
 	if err != nil {
 		return nil, err
 	}
-	defer f.Close()
-	if f.Meta.Index == 0 {
+	defer snap.Close()
+	if snap.Meta.Index == 0 {
 		return &state.Image{}, nil
 	}
-	return f.Image()
+	return snap.Image()
 }
 
 // Stream writes the newest checkpoint as a snapshot. It runs the checks of LoadInto before it
 // writes anything, so that damage does not spread.
 func (s *Store) Stream(w io.Writer) error {
-	f, err := s.openSnapshot()
+	snap, err := s.openSnapshot()
 	if err != nil {
 		return err
 	}
-	defer f.Close()
-	return StreamSnapshot(w, f)
+	defer snap.Close()
+	return StreamSnapshot(w, snap)
 }
 
 // openSnapshot loads the newest checkpoint, and pins its pages until the result is closed.
@@ -214,7 +212,11 @@ func (s *Store) verify() error {
 	if err := s.verifyHistory(); err != nil {
 		return err
 	}
-	return compareRows(img)
+	rows := newSummarizer()
+	if err := rows.addImage(img); err != nil {
+		return err
+	}
+	return compareExceptRegisters(rows.pacts, meta.Pacts)
 }
 
 func (s *Store) verifyPages(meta *metaRow) error {
@@ -230,24 +232,9 @@ func (s *Store) verifyPages(meta *metaRow) error {
 		return found.addRow(p.key, p.row)
 	})
 	if err == nil && found.sum != meta.pages {
-		err = fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
+		err = errPageSum
 	}
 	return err
-}
-
-// compareRows checks pacts and authors, but not registers, against the digests in img.Meta.
-func compareRows(img *state.Image) error {
-	t := &summarizer{pacts: map[crdt.Pact]*command.PactDigest{}, names: newInterner()}
-	if err := t.addImage(img); err != nil {
-		return err
-	}
-	t.Meta = img.Meta
-	for _, want := range img.Meta.Pacts {
-		if got := t.pacts[want.Pact]; got != nil {
-			got.Registers, got.Head = want.Registers, want.Head
-		}
-	}
-	return t.compare()
 }
 
 // decodeRow adds the value of a row or snapshot record to img.
@@ -258,8 +245,8 @@ func decodeRow(img *state.Image, kind byte, value []byte, names *interner) error
 		img.Meta = meta
 		return err
 	case kindMembership:
-		roster, err := readMembership(value)
-		img.Membership = roster
+		membership, err := readMembership(value)
+		img.Membership = membership
 		return err
 	case kindPact:
 		row, err := readPact(value)

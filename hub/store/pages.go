@@ -21,6 +21,12 @@ type rowSum struct{ count, sum uint64 }
 func (s *rowSum) add(hash uint64)    { s.count, s.sum = s.count+1, s.sum+hash }
 func (s *rowSum) remove(hash uint64) { s.count, s.sum = s.count-1, s.sum-hash }
 
+// Errors for a rowSum that differs from the one in the meta row.
+var (
+	errPageSum    = fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
+	errHistorySum = fmt.Errorf("%w: history rows are missing, extra or stale", ErrDamaged)
+)
+
 // rowHash returns a row's contribution to a rowSum. It hashes the key and the row's checksum, which
 // for a page row also covers the page's checksum.
 func rowHash(key, row []byte) uint64 {

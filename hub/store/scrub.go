@@ -136,12 +136,7 @@ func (c *Scrub) addToSums(img *state.Image) error {
 	}
 	for i := range img.Authors {
 		row := &img.Authors[i]
-		sum := &c.sum(row.Pact).Authors
-		sum.Count++
-		sum.Seen += uint64(row.State.Seen) + uint64(row.State.Reseeded)
-		for _, r := range row.Refused {
-			sum.Refused += uint64(r.To-r.From) + 1
-		}
+		addAuthor(&c.sum(row.Pact).Authors, row)
 	}
 	return nil
 }
@@ -154,24 +149,11 @@ func (c *Scrub) sum(name crdt.Pact) *command.PactDigest {
 }
 
 func (c *Scrub) compare() error {
-	if len(c.sums) != len(c.meta.Pacts) {
-		return fmt.Errorf("%w: %d pacts, %d recorded", ErrDamaged, len(c.sums), len(c.meta.Pacts))
-	}
 	if c.pages != c.meta.pages {
-		return fmt.Errorf("%w: pages are missing, extra or stale", ErrDamaged)
+		return errPageSum
 	}
 	if c.history != c.meta.history {
-		return fmt.Errorf("%w: history rows are missing, extra or stale", ErrDamaged)
+		return errHistorySum
 	}
-	for _, want := range c.meta.Pacts {
-		got := c.sums[want.Pact]
-		if got != nil {
-			got.Registers, got.Head = want.Registers, want.Head // the page sum covers the registers
-		}
-		if got == nil || *got != want {
-			return fmt.Errorf("%w: pact %s does not match its recorded digest",
-				ErrDamaged, want.Pact)
-		}
-	}
-	return nil
+	return compareExceptRegisters(c.sums, c.meta.Pacts)
 }

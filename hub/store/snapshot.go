@@ -41,13 +41,13 @@ func WriteSnapshot(w io.Writer, img *state.Image) error {
 }
 
 // StreamSnapshot is WriteSnapshot for a state that may not fit in memory.
-func StreamSnapshot(w io.Writer, f *state.Snapshot) error {
-	head := &state.Image{Meta: f.Meta, Membership: f.Membership, Pacts: f.Pacts, Authors: f.Authors}
+func StreamSnapshot(w io.Writer, snap *state.Snapshot) error {
+	head := &state.Image{Meta: snap.Meta, Membership: snap.Membership, Pacts: snap.Pacts, Authors: snap.Authors}
 	return writeSnapshot(w, head, func(out *recordWriter) error {
-		if err := writeChunks(out, f); err != nil {
+		if err := writeChunks(out, snap); err != nil {
 			return err
 		}
-		return f.ScanHistory(out.writeHistory)
+		return snap.ScanHistory(out.writeHistory)
 	})
 }
 
@@ -67,9 +67,9 @@ func (p *chunkJob) encode() {
 	})
 }
 
-func writeChunks(out *recordWriter, f *state.Snapshot) error {
+func writeChunks(out *recordWriter, snap *state.Snapshot) error {
 	return orderedPipeline(func(submit func(func(*chunkJob)) error) error {
-		for chunk := range f.Chunks() {
+		for chunk := range snap.Chunks() {
 			if err := submit(func(p *chunkJob) { p.Chunk = chunk }); err != nil {
 				return err
 			}
@@ -237,7 +237,7 @@ func ReadSnapshot(r io.Reader) (*state.Image, error) {
 }
 
 // errStop ends readSnapshot early, without an error.
-var errStop = errors.New("enough")
+var errStop = errors.New("stop")
 
 // readSnapshot calls visit for each record before the trailer. visit must not retain value.
 func readSnapshot(r io.Reader, visit func(kind byte, value []byte) error) error {

@@ -58,27 +58,27 @@ type Store struct {
 
 	index atomic.Uint64 // of the newest complete checkpoint; 0 before the first
 
-	mu          sync.Mutex        // guards the fields below, up to swapMu
-	generation  uint64            // of the active database
-	db          *badger.DB        // nil after Close
-	files       *pagefile.Set     // in the database's directory
-	ts          uint64            // Badger timestamp of the newest complete checkpoint
-	oldestTS    uint64            // of the oldest checkpoint that is still readable
-	unusedSince map[uint64]uint64 // by page file: timestamp of the first checkpoint that does not use it
-	newestTS    uint64            // highest timestamp of any row; 0 before prepareCheckpoint
-	leftovers   map[string]struct{}
-	pages       *pageIndex // nil before prepareCheckpoint or LoadInto
-	history     rowSum     // all history rows of the newest checkpoint
-	unverified  rowSum     // history rows written after verifiedTS
-	verifiedTS  uint64     // rows up to here have been read back, or existed at startup
-	pruneCursor []byte     // history key, without its kind, at which pruning resumes
-	writeErr    error      // the first failed write; no writes are allowed after it
+	mu          sync.Mutex          // guards the fields below, up to swapMu
+	generation  uint64              // of the active database
+	db          *badger.DB          // nil after Close
+	files       *pagefile.Set       // in the database's directory
+	ts          uint64              // Badger timestamp of the newest complete checkpoint
+	oldestTS    uint64              // of the oldest checkpoint that is still readable
+	unusedSince map[uint64]uint64   // by page file: timestamp of the first checkpoint that does not use it
+	newestTS    uint64              // highest timestamp of any row; 0 before prepareCheckpoint
+	leftovers   map[string]struct{} // keys written by an interrupted checkpoint
+	pages       *pageIndex          // nil before prepareCheckpoint or LoadInto
+	history     rowSum              // all history rows of the newest checkpoint
+	unverified  rowSum              // history rows written after verifiedTS
+	verifiedTS  uint64              // rows up to here have been read back, or existed at startup
+	pruneCursor []byte              // history key, without its kind, at which pruning resumes
+	writeErr    error               // the first failed write; no writes are allowed after it
 
 	swapMu sync.RWMutex // write-locked, after mu, to replace db and files
 
-	pinMu      sync.Mutex // guards timestamps and pins
-	timestamps map[uint64]uint64
-	pins       map[uint64]int // number of pins, by checkpoint index
+	pinMu      sync.Mutex        // guards timestamps and pins
+	timestamps map[uint64]uint64 // of the readable checkpoints, by index
+	pins       map[uint64]int    // number of pins, by checkpoint index
 }
 
 // Open opens or creates the store in dir, which it locks, and removes any files of an interrupted

@@ -108,7 +108,7 @@ func TestFlippedBitInEntry(t *testing.T) {
 }
 
 // Reading a damaged entry trips the latch.
-func TestDamageWhileRunning(t *testing.T) {
+func TestCorruptEntryTripsLatch(t *testing.T) {
 	l, err := openLog(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -128,7 +128,7 @@ func TestDamageWhileRunning(t *testing.T) {
 	}
 }
 
-func TestNewerEntry(t *testing.T) {
+func TestNewerEntryIsNotCorruption(t *testing.T) {
 	l, err := openLog(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -146,7 +146,7 @@ func TestNewerEntry(t *testing.T) {
 }
 
 // If the newest log file is missing, raft-wal silently creates an empty one.
-func TestLostTail(t *testing.T) {
+func TestLostTailIsDetected(t *testing.T) {
 	dir := t.TempDir()
 	l, err := openLog(dir)
 	if err != nil {
@@ -206,7 +206,7 @@ func (b *brokenWAL) StoreLogs(logs []*raft.Log) error {
 	return b.WAL.StoreLogs(logs)
 }
 
-func TestPoisonLatch(t *testing.T) {
+func TestNoWritesAfterFailedWrite(t *testing.T) {
 	exits := 0
 	l, err := Open(t.TempDir(), Options{Latch: failstop.New(func(error) { exits++ })})
 	if err != nil {

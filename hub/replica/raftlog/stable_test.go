@@ -104,7 +104,7 @@ func TestDamagedVote(t *testing.T) {
 
 // After a fatal error the term is still stored, because the library panics otherwise. After a
 // failed write nothing is stored.
-func TestTermOfAStoppedReplica(t *testing.T) {
+func TestStoppedReplicaStillStoresTerm(t *testing.T) {
 	m := &memoryMeta{values: map[string][]byte{}}
 	s := newStable(m)
 	diverged := errors.New("diverged")

@@ -256,15 +256,15 @@ type thresholdReader struct {
 	onThreshold func() error
 }
 
-func (s *thresholdReader) Read(b []byte) (int, error) {
-	if s.left <= 0 && s.onThreshold != nil {
-		if err := s.onThreshold(); err != nil {
+func (r *thresholdReader) Read(b []byte) (int, error) {
+	if r.left <= 0 && r.onThreshold != nil {
+		if err := r.onThreshold(); err != nil {
 			return 0, err
 		}
-		s.onThreshold = nil
+		r.onThreshold = nil
 	}
-	n, err := s.in.Read(b)
-	s.left -= n
+	n, err := r.in.Read(b)
+	r.left -= n
 	return n, err
 }
 

@@ -14,7 +14,7 @@ import (
 // ALPN protocols of the node port. A Raft connection negotiates no protocol.
 const (
 	ProtocolNode   = "entente-node/1"  // between nodes; both present a certificate
-	ProtocolEnroll = "entente-enrol/1" // from a joining node that has no certificate yet
+	ProtocolEnroll = "entente-enroll/1" // from a joining node that has no certificate yet
 )
 
 // ErrProtocol reports that the peer did not accept the requested ALPN protocol.
