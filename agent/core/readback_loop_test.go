@@ -23,19 +23,19 @@ func (d appendingClient) WriteOne(ctx context.Context, w connectors.Write) (conn
 	return d.Client.WriteOne(ctx, w)
 }
 
-// Two systems that keep rewriting a field stop within three rounds. That field is held and the
+// Two systems that keep rewriting a field stop within loopRounds. That field is held and the
 // others keep syncing. After a release it syncs again.
 func TestReadBackLoopHoldsOneField(t *testing.T) {
 	w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) {
 		c.History, c.WriteRevision, c.Conditional, c.Revisions = false, false, false, false
 	})
 	for i, s := range w.sites {
-		s.conn = appendingClient{s.sys.Connector(), string(rune('x' + i))}
+		s.conn = appendingClient{Client: s.sys.Connector(), suffix: string(rune('x' + i))}
 	}
 	acme.edit(a, "description", "it smokes ")
 	w.runUntilIdle()
 	n := acme.sys.Counts().Kinds[connectors.WriteUpdate] + globex.sys.Counts().Kinds[connectors.WriteUpdate]
-	if n > 3*2 { // a round is one write on each side
+	if n > loopRounds*2 { // a round is one write on each side
 		t.Errorf("%d writes for one edit", n)
 	}
 	heldAt := globex
@@ -57,6 +57,7 @@ func TestReadBackLoopHoldsOneField(t *testing.T) {
 	if _, ok := heldAt.holds()["description"]; ok {
 		t.Error("the field is still held after the release")
 	}
+	w.runSeconds(120) // an immediate edit would count as one more reaction
 	acme.edit(a, "description", "out")
 	w.runUntilIdle()
 	globex.wantField(b, "description", "out")

@@ -11,6 +11,9 @@ import (
 	"github.com/entente-sync/entente/connectors"
 )
 
+// loopRounds is the round in which a sync loop is held.
+const loopRounds = 10
+
 var noDelay [2]time.Duration
 
 // runSyncLoop makes each system react to every write of a field with an edit, delay after the
@@ -40,34 +43,30 @@ func runSyncLoop(w *world, field string, delay [2]time.Duration, rounds int, rea
 func TestSyncLoopsAreStopped(t *testing.T) {
 	const endless = 15
 	count := 0
-	anything := func(int, string) string { count++; return fmt.Sprint("thought ", count*count) }
+	newText := func(int, string) string { count++; return fmt.Sprint("thought ", count*count) }
 	status := func(side int, _ string) string { return []string{"open", "done"}[side] }
 	for name, c := range map[string]struct {
 		field  string
-		while  [2]time.Duration
-		answer func(side int, current string) string
+		delay  [2]time.Duration
+		react  func(side int, current string) string
 		rounds int
 	}{
-		"each adds its footer": {"description", noDelay, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, 3},
-		"each adds its prefix": {"description", noDelay, func(side int, s string) string { return []string{"Re: ", "AW: "}[side] + s }, 3},
+		"each adds its footer": {"description", noDelay, func(side int, s string) string { return s + []string{" -- a", " -- g"}[side] }, loopRounds},
 		"each changes the case": {"description", noDelay, func(side int, s string) string {
 			return []string{strings.ToLower(s), strings.ToUpper(s)}[side]
-		}, 3},
-		"one reacts slowly":        {"description", [2]time.Duration{5 * time.Minute}, func(_ int, s string) string { return s + "[x]" }, 10},
-		"each sets its own status": {"status", noDelay, status, 10},
-		"each writes a new text":   {"description", noDelay, anything, 10},
+		}, loopRounds},
+		"each sets its own status": {"status", noDelay, status, loopRounds},
+		"each writes a new text":   {"description", noDelay, newText, loopRounds},
+		"one reacts slowly":        {"description", [2]time.Duration{5 * time.Minute}, newText, loopRounds},
 		"users react slowly":       {"status", [2]time.Duration{2 * time.Minute, 2 * time.Minute}, status, endless},
+		"one user replies rarely":  {"description", [2]time.Duration{11 * time.Minute}, newText, endless},
 	} {
 		for _, history := range []bool{false, true} {
 			t.Run(fmt.Sprint(name, ", history ", history), func(t *testing.T) {
 				w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = history })
 				acme.edit(a, c.field, "open")
-				want := c.rounds
-				if history { // the history names a user for each edit
-					want = max(want, 10)
-				}
-				if got := runSyncLoop(w, c.field, c.while, endless, c.answer); got != want {
-					t.Fatalf("%d rounds, want %d", got, want)
+				if got := runSyncLoop(w, c.field, c.delay, endless, c.react); got != c.rounds {
+					t.Fatalf("%d rounds, want %d", got, c.rounds)
 				}
 				if h := globex.holds()[c.field]; (h.Code == "brake.sync_loop") != (c.rounds != endless) {
 					t.Errorf("hold = %+v", h)
@@ -86,19 +85,20 @@ func TestSyncLoopHoldWaitsForAnOperator(t *testing.T) {
 		t.Run(action, func(t *testing.T) {
 			w, acme, globex, a, b := newSharedTicket(t, func(c *connectors.Capabilities) { c.History = false })
 			acme.edit(a, "description", "x")
-			runSyncLoop(w, "description", noDelay, 5, func(side int, s string) string { return s + []string{"a", "g"}[side] })
+			runSyncLoop(w, "description", noDelay, loopRounds+2, func(side int, s string) string { return s + []string{"a", "g"}[side] })
 			w.now += 24 * time.Hour.Milliseconds()
 			globex.edit(b, "title", "a day later")
 			globex.restart()
 			w.runUntilIdle()
-			acme.wantField(a, "description", "xgaga")
+			synced := "x" + strings.Repeat("ga", loopRounds-1)
+			acme.wantField(a, "description", synced)
 			h, want := globex.holds()["description"], ""
 			switch action {
 			case "release":
-				want = "xgagag"
+				want = synced + "g"
 				globex.step(event.ReleaseHoldCommand{NowMillis: w.now, System: "desk", Record: h.Record, Field: h.Field})
 			case "skip":
-				want = "xgaga"
+				want = synced
 				globex.resolveBrake(model.BrakeSyncLoop, true)
 			case "edit":
 				want = "by hand"

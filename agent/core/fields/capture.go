@@ -150,7 +150,7 @@ func captureNewEdit(t *txn.Txn, rc *record.Context, f crdt.Field, observed model
 	if problem != nil {
 		return holdOutgoing(t, rc, f, problem)
 	}
-	if held, err := loops.Detect(t, rc, f, observed, val, when); err != nil || held {
+	if held, err := loops.Detect(t, rc, f, observed, when); err != nil || held {
 		return err
 	}
 	if stopped, err := applyOutgoingBrake(t, rc, f); err != nil || stopped {

@@ -4,7 +4,6 @@ import (
 	"github.com/entente-sync/entente/agent/core/fields/rules"
 	"github.com/entente-sync/entente/agent/core/holds"
 	"github.com/entente-sync/entente/agent/core/intents"
-	"github.com/entente-sync/entente/agent/core/loops"
 	"github.com/entente-sync/entente/agent/core/model"
 	"github.com/entente-sync/entente/agent/core/record"
 	"github.com/entente-sync/entente/agent/core/txn"
@@ -171,11 +170,6 @@ func captureAmbiguousEdit(t *txn.Txn, rc *record.Context, f crdt.Field, w intent
 // whether normalization or a user caused that. Capture treats it as an edit of the written version.
 // The pair of values is stored, so that its next occurrence counts as an echo.
 func confirmUnexplained(t *txn.Txn, rc *record.Context, f crdt.Field, w intents.Field, observed, want model.Tuple) error {
-	if held, err := loops.CountReadBackMismatch(t, rc, f, w); err != nil {
-		return err
-	} else if held {
-		return recordReadBack(t, rc, f, w, observed, t.SystemNow(rc.ClockAhead))
-	}
 	if err := recordReadBack(t, rc, f, w, want, t.SystemNow(rc.ClockAhead)); err != nil {
 		return err
 	}
