@@ -162,7 +162,7 @@ func (c *Client) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Posi
 		return nil, fromStatus(err)
 	}
 	first := &syncv1.SubscribeRequest{
-		Pact: string(pact), Cursor: encodePosition(cursor), Credits: FeedWindow, Canonical: crdt.OpFormat,
+		Pact: string(pact), Cursor: encodePosition(cursor), Credits: FeedWindow,
 	}
 	if err := stream.Send(first); err != nil && !errors.Is(err, io.EOF) {
 		return nil, fromStatus(err)

@@ -119,11 +119,8 @@ func TestOpBytesIsAnUpperBound(t *testing.T) {
 	biggest.PactVersion, biggest.Binding, biggest.Evidence.UncertaintyMillis = 1<<32-1, 1<<32-1, 1<<32-1
 	biggest.Value = make([]byte, crdt.ValueBytesMax)
 	check := func(t interface{ Fatalf(string, ...any) }, op crdt.Op) {
-		entry := &syncv1.Entry{
-			Offset: 1<<64 - 1, Birth: &syncv1.Position{Epoch: 1, Offset: 1<<64 - 1}, Op: encodeOp(&op),
-		}
 		const tagAndLength = 1 + 3
-		if size := proto.Size(entry) + tagAndLength; size > OpBytes(&op) {
+		if size := proto.Size(encodeOp(&op)) + tagAndLength; size > OpBytes(&op) {
 			t.Fatalf("%d bytes in a message, OpBytes %d", size, OpBytes(&op))
 		}
 	}
@@ -295,6 +292,7 @@ func FuzzDecodeBatch(f *testing.F) {
 
 func FuzzDecodeSlice(f *testing.F) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
+	op.Key.Pact = testPact
 	m, err := encodeSlice(FeedBatch{
 		Entries: []Entry{{Offset: 4, Register: crdt.NewRegister(op, crdt.Position{})}},
 		Cursor:  crdt.Position{Epoch: 1, Offset: 5}, Head: 9, PactVersion: 1,

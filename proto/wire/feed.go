@@ -6,29 +6,19 @@ import (
 )
 
 func encodeSlice(s FeedBatch) (*syncv1.SubscribeResponse, error) {
-	if n := len(s.Entries); n > MaxFeedEntries {
-		return nil, Errorf(ReasonOversize, "%d entries, limit %d", n, MaxFeedEntries)
-	}
 	m := &syncv1.SubscribeResponse{
 		Cursor: encodePosition(s.Cursor), Head: uint64(s.Head), PactVersion: s.PactVersion,
 		Lineage: encodeLineage(s.Lineage),
 	}
-	if s.Packed != nil {
-		return m, s.Packed.into(m)
-	}
-	m.Entries = make([]*syncv1.Entry, len(s.Entries))
-	size := 0
-	for i := range s.Entries {
-		e := &s.Entries[i]
-		size += OpBytes(&e.Register.Op)
-		m.Entries[i] = &syncv1.Entry{
-			Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Origin), Op: encodeOp(&e.Register.Op),
+	p := s.Packed
+	if p == nil {
+		p = new(PackedEntries)
+		for i := range s.Entries {
+			e := &s.Entries[i]
+			p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
 		}
 	}
-	if size > MaxFeedBytes && len(s.Entries) > 1 {
-		return nil, Errorf(ReasonOversize, "a slice of %d bytes, limit %d", size, MaxFeedBytes)
-	}
-	return m, nil
+	return m, p.into(m)
 }
 
 // entriesField is the number of SubscribeResponse.entries.

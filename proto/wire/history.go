@@ -124,7 +124,7 @@ func encodeVersions(in []Version) []*syncv1.Version {
 		v := &in[i]
 		out[i] = &syncv1.Version{
 			Entry: &syncv1.Entry{
-				Offset: uint64(v.Offset), Birth: encodePosition(v.Register.Origin), Op: encodeOp(&v.Register.Op),
+				Offset: uint64(v.Offset), Birth: encodePosition(v.Register.Origin), Op: v.Register.Op.AppendCanonical(nil),
 			},
 			AtMs: v.Millis, Replaced: uint64(v.Replaced),
 		}
@@ -139,10 +139,11 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 		return nil, Errorf(ReasonMalformed, "%d versions, limit %d", n, MaxFeedEntries)
 	}
 	out := make([]Version, len(in))
+	s := scanner{pact: key.Pact}
 	for i, m := range in {
 		e := m.GetEntry()
-		op, err := decodeOp(key.Pact, e.GetOp())
-		if err != nil {
+		var op crdt.Op
+		if err := s.canonical(e.GetOp(), &op); err != nil {
 			return nil, Errorf(ReasonOf(err), "version %d at offset %d: %w", i, e.GetOffset(), err)
 		}
 		want := key

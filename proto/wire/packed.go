@@ -36,42 +36,16 @@ func (p *PackedEntries) Offsets() (first, last crdt.Offset) { return p.first, p.
 // Add adds an entry behind the others, at a higher offset, whose op has these
 // canonical bytes. It keeps none of them.
 func (p *PackedEntries) Add(offset crdt.Offset, birth crdt.Position, canonical []byte) {
-	p.add(offset, birth, len(canonical), func(b []byte) []byte { return appendBytes(b, 4, canonical) })
-}
-
-func (p *PackedEntries) add(offset crdt.Offset, birth crdt.Position, size int, appendOp func(b []byte) []byte) {
 	if p.count == 0 {
 		p.first = offset
 	}
 	p.last = offset
 	p.count++
-	p.size += size
+	p.size += len(canonical)
 	b, entry := open(p.bytes, entriesField)
 	b = appendVarint(b, 1, uint64(offset))
 	b = appendPosition(b, 2, birth)
-	p.bytes = shut(appendOp(b), entry)
-}
-
-// plain returns p for a subscriber that reads no canonical bytes.
-func (p *PackedEntries) plain(pact crdt.Pact, names *crdt.Interner) (*PackedEntries, error) {
-	entries, err := apart(p.bytes, entriesField, &syncv1.SubscribeResponse{}, MaxFeedEntries)
-	if err != nil {
-		return nil, err
-	}
-	out := &PackedEntries{bytes: make([]byte, 0, len(p.bytes))}
-	s := scanner{pact: pact, names: names}
-	for _, b := range entries {
-		var e Entry
-		if _, err := s.version(b, &e); err != nil {
-			return nil, err
-		}
-		op := &e.Register.Op
-		out.add(e.Offset, e.Register.Origin, OpBytes(op), func(b []byte) []byte {
-			b, at := open(b, 3)
-			return shut(appendOp(b, op), at)
-		})
-	}
-	return out, nil
+	p.bytes = shut(appendBytes(b, 3, canonical), entry)
 }
 
 // into puts the entries into m, which is to be sent before the next Reset.

@@ -22,40 +22,25 @@ func pack(s FeedBatch) FeedBatch {
 	return s
 }
 
-// sent reads what s is on the wire.
-func sent(t *rapid.T, s FeedBatch, into *syncv1.SubscribeResponse) {
-	m, err := encodeSlice(s)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err := proto.Marshal(m)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := proto.Unmarshal(b, into); err != nil {
-		t.Fatal(err)
-	}
-}
-
-// Packed entries are on the wire what entries are, to a subscriber that reads no
-// canonical bytes.
-func TestPacked(t *testing.T) {
+// PackedEntries encodes the same message as the generated code.
+func TestPackedEntriesMatchProtobuf(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		slice := slicesOf().Draw(t, "slice")
-		if n := len(slice.Entries); n > 0 && rapid.Bool().Draw(t, "long") { // lengths of more than one byte
-			op := &slice.Entries[n-1].Register.Op
-			op.Value = make([]byte, rapid.SampledFrom([]int{60, 127, 128, 16_000, 16_384, 60_000}).Draw(t, "bytes"))
+		entries := slicesOf().Draw(t, "batch").Entries
+		if n := len(entries); n > 0 && rapid.Bool().Draw(t, "long") { // needs a multi-byte length
+			entries[n-1].Register.Op.Value = make([]byte, rapid.SampledFrom([]int{60, 127, 128, 16_000, 16_384, 60_000}).Draw(t, "bytes"))
 		}
-		var got, want syncv1.SubscribeResponse
-		sent(t, slice, &want)
-		packed := pack(slice)
-		var err error
-		if packed.Packed, err = packed.Packed.plain(testPact, new(crdt.Interner)); err != nil {
+		var want syncv1.SubscribeResponse
+		for _, e := range entries {
+			want.Entries = append(want.Entries, &syncv1.Entry{
+				Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Origin), Op: e.Register.Op.AppendCanonical(nil),
+			})
+		}
+		m, err := encodeSlice(pack(FeedBatch{Entries: entries}))
+		if err != nil {
 			t.Fatal(err)
 		}
-		sent(t, packed, &got)
-		if !proto.Equal(&got, &want) {
-			t.Fatalf("got %v, want %v", &got, &want)
+		if got := over(t, m, &syncv1.SubscribeResponse{}); !proto.Equal(got, &want) {
+			t.Fatalf("got %v, want %v", got, &want)
 		}
 	})
 }

@@ -133,23 +133,6 @@ func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
 // entry reads message Entry into e, which is zero before, and hashes its op. It
 // keeps nothing of b.
 func (s *scanner) entry(b []byte, e *Entry) error {
-	canonical, err := s.version(b, e)
-	if err != nil {
-		return err
-	}
-	op := &e.Register.Op
-	if len(canonical) > 0 {
-		e.Register.Digest = sha256.Sum256(canonical)
-	} else {
-		e.Register.Digest = op.Digest()
-	}
-	op.Value = bytes.Clone(op.Value)
-	return nil
-}
-
-// version reads message Entry into e but for the digest, and returns the op's canonical
-// bytes if they came. Both alias b.
-func (s *scanner) version(b []byte, e *Entry) (canonical []byte, err error) {
 	r := &e.Register
 	f := fields{rest: b}
 	var op []byte
@@ -161,28 +144,22 @@ func (s *scanner) version(b []byte, e *Entry) (canonical []byte, err error) {
 			r.Origin = positionOf(&f)
 		case 3<<3 | delimited:
 			op = f.bytes()
-		case 4<<3 | delimited:
-			canonical = f.bytes()
 		default:
 			f.odd = true
 		}
 	}
-	if !f.odd {
-		if len(canonical) > 0 {
-			return canonical, s.canonical(canonical, &r.Op)
+	if f.odd {
+		var m syncv1.Entry
+		if err := proto.Unmarshal(b, &m); err != nil {
+			return malformed(err)
 		}
-		return nil, s.op(op, &r.Op)
+		e.Offset, r.Origin, op = crdt.Offset(m.GetOffset()), decodePosition(m.GetBirth()), m.GetOp()
 	}
-	var m syncv1.Entry
-	if err := proto.Unmarshal(b, &m); err != nil {
-		return nil, malformed(err)
+	if err := s.canonical(op, &r.Op); err != nil {
+		return err
 	}
-	e.Offset, r.Origin = crdt.Offset(m.GetOffset()), decodePosition(m.GetBirth())
-	if canonical = m.GetCanonical(); len(canonical) > 0 {
-		return canonical, s.canonical(canonical, &r.Op)
-	}
-	r.Op, err = decodeOp(s.pact, m.GetOp())
-	return nil, err
+	r.Digest, r.Op.Value = sha256.Sum256(op), bytes.Clone(r.Op.Value)
+	return nil
 }
 
 // canonical reads an op's canonical bytes, and asks of it what a message must be.

@@ -96,14 +96,6 @@ func sameAsProtobuf(t interface{ Fatalf(string, ...any) }, s *scanner, b []byte)
 	}
 }
 
-// messageOf reads the op of an entry by way of generated messages.
-func messageOf(e *syncv1.Entry) (crdt.Op, error) {
-	if b := e.GetCanonical(); len(b) > 0 {
-		return crdt.DecodeOp(b)
-	}
-	return decodeOp(testPact, e.GetOp())
-}
-
 // So it does with an entry, and with the message around it.
 func TestScannedSliceIsProtobuf(t *testing.T) {
 	var names crdt.Interner
@@ -135,7 +127,7 @@ func TestScannedSliceIsProtobuf(t *testing.T) {
 			t.Fatalf("got %+v, want %v", got, &m)
 		}
 		for i, e := range m.GetEntries() {
-			op, err := messageOf(e)
+			op, err := crdt.DecodeOp(e.GetOp())
 			want := Entry{Offset: crdt.Offset(e.GetOffset()), Register: crdt.NewRegister(op, decodePosition(e.GetBirth()))}
 			if g := got.Entries[i]; err != nil || g.Offset != want.Offset || g.Register.Origin != want.Register.Origin || g.Register.Digest != want.Register.Digest {
 				t.Fatalf("entry %d: got %+v, want %+v, %v", i, g, want, err)

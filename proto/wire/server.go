@@ -219,9 +219,7 @@ func (a *adapter) Subscribe(stream syncv1.SyncService_SubscribeServer) error {
 	}
 	ctx, cancel := context.WithCancelCause(stream.Context())
 	defer cancel(nil)
-	s := &feedStream{
-		ctx: ctx, stream: stream, credits: newCredits(), pact: pact, canonical: first.GetCanonical() >= crdt.OpFormat,
-	}
+	s := &feedStream{ctx: ctx, stream: stream, credits: newCredits()}
 	s.credits.grant(n)
 	go s.grants(cancel)
 	err = a.server.Subscribe(ctx, pact, decodePosition(first.GetCursor()), s)
@@ -235,10 +233,6 @@ type feedStream struct {
 	ctx     context.Context //nolint:containedctx // the stream's own, as in grpc
 	stream  syncv1.SyncService_SubscribeServer
 	credits *credits
-
-	pact      crdt.Pact
-	canonical bool // it reads canonical bytes
-	names     crdt.Interner
 }
 
 // grants reads the subscriber's side until it closes or breaks, which ends the
@@ -263,12 +257,6 @@ func (s *feedStream) grants(cancel context.CancelCauseFunc) {
 }
 
 func (s *feedStream) Send(slice FeedBatch) error {
-	if slice.Packed != nil && !s.canonical {
-		var err error
-		if slice.Packed, err = slice.Packed.plain(s.pact, &s.names); err != nil {
-			return err
-		}
-	}
 	m, err := encodeSlice(slice)
 	if err != nil {
 		return err

@@ -1365,10 +1365,7 @@ type SubscribeRequest struct {
 	// any epoch reads from the start.
 	Cursor *Position `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
 	// Messages that the hub may send on top of earlier grants, 1 to 64.
-	Credits uint32 `protobuf:"varint,3,opt,name=credits,proto3" json:"credits,omitempty"`
-	// First message only: the newest format of an op's canonical bytes (package crdt)
-	// that the subscriber reads. 0 if it wants every op as a message.
-	Canonical     uint32 `protobuf:"varint,4,opt,name=canonical,proto3" json:"canonical,omitempty"`
+	Credits       uint32 `protobuf:"varint,3,opt,name=credits,proto3" json:"credits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1420,13 +1417,6 @@ func (x *SubscribeRequest) GetCursor() *Position {
 func (x *SubscribeRequest) GetCredits() uint32 {
 	if x != nil {
 		return x.Credits
-	}
-	return 0
-}
-
-func (x *SubscribeRequest) GetCanonical() uint32 {
-	if x != nil {
-		return x.Canonical
 	}
 	return 0
 }
@@ -1520,10 +1510,8 @@ type Entry struct {
 	// Where this version first became current; it differs from offset in a hub
 	// that was restored. Unset for conflict records' losers.
 	Birth *Position `protobuf:"bytes,2,opt,name=birth,proto3" json:"birth,omitempty"`
-	Op    *Op       `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
-	// In place of op, to a subscriber that reads them: the op's canonical bytes, whose
-	// SHA-256 is its digest. They name the pact of the feed.
-	Canonical     []byte `protobuf:"bytes,4,opt,name=canonical,proto3" json:"canonical,omitempty"`
+	// The canonical encoding of the op.
+	Op            []byte `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1572,16 +1560,9 @@ func (x *Entry) GetBirth() *Position {
 	return nil
 }
 
-func (x *Entry) GetOp() *Op {
+func (x *Entry) GetOp() []byte {
 	if x != nil {
 		return x.Op
-	}
-	return nil
-}
-
-func (x *Entry) GetCanonical() []byte {
-	if x != nil {
-		return x.Canonical
 	}
 	return nil
 }
@@ -2583,12 +2564,12 @@ func (x *WantsResponse) GetSite() string {
 // PutRequest is a part of the answer to a want.
 type PutRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	Chunk []byte                 `protobuf:"bytes,3,opt,name=chunk,proto3" json:"chunk,omitempty"`
+	Chunk []byte                 `protobuf:"bytes,1,opt,name=chunk,proto3" json:"chunk,omitempty"`
 	// First message only: of WantsResponse.
-	Want uint64 `protobuf:"varint,4,opt,name=want,proto3" json:"want,omitempty"`
+	Want uint64 `protobuf:"varint,2,opt,name=want,proto3" json:"want,omitempty"`
 	// First message only: why nothing comes, a code of package wire such as
 	// "blob.gone".
-	Refused       string `protobuf:"bytes,5,opt,name=refused,proto3" json:"refused,omitempty"`
+	Refused       string `protobuf:"bytes,3,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2897,23 +2878,21 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\aresults\x18\x02 \x03(\v2\x19.entente.sync.v1.OpResultR\aresults\x12\x17\n" +
 	"\atime_ms\x18\x03 \x01(\x03R\x06timeMs\x12$\n" +
 	"\x0eretry_after_ms\x18\x04 \x01(\rR\fretryAfterMs\x12\x16\n" +
-	"\x06leader\x18\x05 \x01(\tR\x06leader\"\x91\x01\n" +
+	"\x06leader\x18\x05 \x01(\tR\x06leader\"s\n" +
 	"\x10SubscribeRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x18\n" +
-	"\acredits\x18\x03 \x01(\rR\acredits\x12\x1c\n" +
-	"\tcanonical\x18\x04 \x01(\rR\tcanonical\"\xe0\x01\n" +
+	"\acredits\x18\x03 \x01(\rR\acredits\"\xe0\x01\n" +
 	"\x11SubscribeResponse\x120\n" +
 	"\aentries\x18\x01 \x03(\v2\x16.entente.sync.v1.EntryR\aentries\x121\n" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x12\n" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x12!\n" +
 	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12/\n" +
-	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"\x93\x01\n" +
+	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"`\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12/\n" +
-	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\x12#\n" +
-	"\x02op\x18\x03 \x01(\v2\x13.entente.sync.v1.OpR\x02op\x12\x1c\n" +
-	"\tcanonical\x18\x04 \x01(\fR\tcanonical\"\xca\x01\n" +
+	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\x12\x0e\n" +
+	"\x02op\x18\x03 \x01(\fR\x02op\"\xca\x01\n" +
 	"\x0fOfferedRegister\x12#\n" +
 	"\x02op\x18\x01 \x01(\v2\x13.entente.sync.v1.OpR\x02op\x12/\n" +
 	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\x12/\n" +
@@ -2981,13 +2960,13 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\rWantsResponse\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x125\n" +
 	"\acontent\x18\x02 \x01(\v2\x1b.entente.sync.v1.GetRequestR\acontent\x12\x12\n" +
-	"\x04site\x18\x03 \x01(\tR\x04site\"j\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\"P\n" +
 	"\n" +
 	"PutRequest\x12\x14\n" +
-	"\x05chunk\x18\x03 \x01(\fR\x05chunk\x12\x12\n" +
-	"\x04want\x18\x04 \x01(\x04R\x04want\x12\x18\n" +
-	"\arefused\x18\x05 \x01(\tR\arefusedJ\x04\b\x01\x10\x02J\x04\b\x02\x10\x03R\x04pactR\x06sha256\"!\n" +
-	"\vPutResponseJ\x04\b\x01\x10\x02R\fbytes_stored\"x\n" +
+	"\x05chunk\x18\x01 \x01(\fR\x05chunk\x12\x12\n" +
+	"\x04want\x18\x02 \x01(\x04R\x04want\x12\x18\n" +
+	"\arefused\x18\x03 \x01(\tR\arefused\"\r\n" +
+	"\vPutResponse\"x\n" +
 	"\n" +
 	"GetRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x16\n" +
@@ -3099,49 +3078,48 @@ var file_entente_sync_v1_sync_proto_depIdxs = []int32{
 	12, // 16: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
 	8,  // 17: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
 	12, // 18: entente.sync.v1.Entry.birth:type_name -> entente.sync.v1.Position
-	14, // 19: entente.sync.v1.Entry.op:type_name -> entente.sync.v1.Op
-	14, // 20: entente.sync.v1.OfferedRegister.op:type_name -> entente.sync.v1.Op
-	12, // 21: entente.sync.v1.OfferedRegister.birth:type_name -> entente.sync.v1.Position
-	12, // 22: entente.sync.v1.OfferedRegister.place:type_name -> entente.sync.v1.Position
-	21, // 23: entente.sync.v1.OfferRequest.registers:type_name -> entente.sync.v1.OfferedRegister
-	23, // 24: entente.sync.v1.OfferRequest.end:type_name -> entente.sync.v1.OfferEnd
-	8,  // 25: entente.sync.v1.OfferRequest.lineage:type_name -> entente.sync.v1.Fork
-	11, // 26: entente.sync.v1.OfferEnd.after:type_name -> entente.sync.v1.OpID
-	12, // 27: entente.sync.v1.OfferEnd.held:type_name -> entente.sync.v1.Position
-	16, // 28: entente.sync.v1.OfferResponse.results:type_name -> entente.sync.v1.OpResult
-	20, // 29: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
-	28, // 30: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
-	29, // 31: entente.sync.v1.HistoryResponse.reach:type_name -> entente.sync.v1.HistoryReach
-	28, // 32: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
-	29, // 33: entente.sync.v1.AsOfResponse.reach:type_name -> entente.sync.v1.HistoryReach
-	37, // 34: entente.sync.v1.WantsResponse.content:type_name -> entente.sync.v1.GetRequest
-	5,  // 35: entente.sync.v1.SyncService.Greet:input_type -> entente.sync.v1.GreetRequest
-	15, // 36: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
-	18, // 37: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
-	22, // 38: entente.sync.v1.SyncService.Offer:input_type -> entente.sync.v1.OfferRequest
-	25, // 39: entente.sync.v1.SyncService.OfferPact:input_type -> entente.sync.v1.OfferPactRequest
-	27, // 40: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
-	31, // 41: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
-	33, // 42: entente.sync.v1.BlobService.Wants:input_type -> entente.sync.v1.WantsRequest
-	35, // 43: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
-	37, // 44: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
-	2,  // 45: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
-	6,  // 46: entente.sync.v1.SyncService.Greet:output_type -> entente.sync.v1.GreetResponse
-	17, // 47: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
-	19, // 48: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
-	24, // 49: entente.sync.v1.SyncService.Offer:output_type -> entente.sync.v1.OfferResponse
-	26, // 50: entente.sync.v1.SyncService.OfferPact:output_type -> entente.sync.v1.OfferPactResponse
-	30, // 51: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
-	32, // 52: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
-	34, // 53: entente.sync.v1.BlobService.Wants:output_type -> entente.sync.v1.WantsResponse
-	36, // 54: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
-	38, // 55: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
-	3,  // 56: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
-	46, // [46:57] is the sub-list for method output_type
-	35, // [35:46] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	14, // 19: entente.sync.v1.OfferedRegister.op:type_name -> entente.sync.v1.Op
+	12, // 20: entente.sync.v1.OfferedRegister.birth:type_name -> entente.sync.v1.Position
+	12, // 21: entente.sync.v1.OfferedRegister.place:type_name -> entente.sync.v1.Position
+	21, // 22: entente.sync.v1.OfferRequest.registers:type_name -> entente.sync.v1.OfferedRegister
+	23, // 23: entente.sync.v1.OfferRequest.end:type_name -> entente.sync.v1.OfferEnd
+	8,  // 24: entente.sync.v1.OfferRequest.lineage:type_name -> entente.sync.v1.Fork
+	11, // 25: entente.sync.v1.OfferEnd.after:type_name -> entente.sync.v1.OpID
+	12, // 26: entente.sync.v1.OfferEnd.held:type_name -> entente.sync.v1.Position
+	16, // 27: entente.sync.v1.OfferResponse.results:type_name -> entente.sync.v1.OpResult
+	20, // 28: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
+	28, // 29: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
+	29, // 30: entente.sync.v1.HistoryResponse.reach:type_name -> entente.sync.v1.HistoryReach
+	28, // 31: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
+	29, // 32: entente.sync.v1.AsOfResponse.reach:type_name -> entente.sync.v1.HistoryReach
+	37, // 33: entente.sync.v1.WantsResponse.content:type_name -> entente.sync.v1.GetRequest
+	5,  // 34: entente.sync.v1.SyncService.Greet:input_type -> entente.sync.v1.GreetRequest
+	15, // 35: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
+	18, // 36: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
+	22, // 37: entente.sync.v1.SyncService.Offer:input_type -> entente.sync.v1.OfferRequest
+	25, // 38: entente.sync.v1.SyncService.OfferPact:input_type -> entente.sync.v1.OfferPactRequest
+	27, // 39: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
+	31, // 40: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
+	33, // 41: entente.sync.v1.BlobService.Wants:input_type -> entente.sync.v1.WantsRequest
+	35, // 42: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
+	37, // 43: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
+	2,  // 44: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
+	6,  // 45: entente.sync.v1.SyncService.Greet:output_type -> entente.sync.v1.GreetResponse
+	17, // 46: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
+	19, // 47: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
+	24, // 48: entente.sync.v1.SyncService.Offer:output_type -> entente.sync.v1.OfferResponse
+	26, // 49: entente.sync.v1.SyncService.OfferPact:output_type -> entente.sync.v1.OfferPactResponse
+	30, // 50: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
+	32, // 51: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
+	34, // 52: entente.sync.v1.BlobService.Wants:output_type -> entente.sync.v1.WantsResponse
+	36, // 53: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
+	38, // 54: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
+	3,  // 55: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse
+	45, // [45:56] is the sub-list for method output_type
+	34, // [34:45] is the sub-list for method input_type
+	34, // [34:34] is the sub-list for extension type_name
+	34, // [34:34] is the sub-list for extension extendee
+	0,  // [0:34] is the sub-list for field type_name
 }
 
 func init() { file_entente_sync_v1_sync_proto_init() }
