@@ -23,7 +23,7 @@ import (
 
 // methods are the gRPC methods of the agent port. Those that can change the state come first.
 var methods = []string{
-	"SyncService/Publish", "SyncService/Offer", "SyncService/OfferPact", "SyncService/Greet",
+	"SyncService/Publish", "SyncService/Reseed", "SyncService/AcceptPact", "SyncService/Handshake",
 	"SyncService/Subscribe", "SyncService/History", "SyncService/AsOf", "BlobService/Put", "BlobService/Get",
 }
 

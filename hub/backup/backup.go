@@ -85,7 +85,7 @@ func (h *Header) encode() []byte {
 	b := append([]byte(magic), Format, 0, 0, 0, 0)
 	b = wire.AppendBackupHeader(b, &wire.BackupHeader{
 		Hub: h.Hub, Epoch: h.Epoch, Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		CreatedMillis: h.Created.UnixMilli(), Voters: h.Voters, Sealed: h.Encrypted,
+		CreatedMillis: h.Created.UnixMilli(), Voters: h.Voters, Encrypted: h.Encrypted,
 	})
 	binary.BigEndian.PutUint32(b[len(magic)+1:], uint32(len(b)-len(magic)-5))
 	return binary.BigEndian.AppendUint32(b, codec.Checksum(b))
@@ -124,7 +124,7 @@ func readHeader(r io.Reader) (h Header, head []byte, err error) {
 	}
 	return Header{
 		Hub: m.Hub, Epoch: m.Epoch, Index: m.Index, Term: m.Term, Node: m.Node, Software: m.Software,
-		Created: time.UnixMilli(m.CreatedMillis).UTC(), Voters: m.Voters, Encrypted: m.Sealed,
+		Created: time.UnixMilli(m.CreatedMillis).UTC(), Voters: m.Voters, Encrypted: m.Encrypted,
 	}, append(head, rest...), nil
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/entente-sync/entente/crdt/crdttest"
 )
 
-// One op through the gate, both ways, as part of a batch of 256.
+// BenchmarkBatch measures encoding and decoding per op, in batches of 256.
 func BenchmarkBatch(b *testing.B) {
 	batch := Batch{Pact: testPact, Epoch: 1}
 	for i := range 256 {

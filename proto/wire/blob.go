@@ -11,10 +11,10 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// MaxChunkBytes bounds one part of a content.
+// MaxChunkBytes limits the size of one chunk of a blob.
 const MaxChunkBytes = 64 << 10
 
-// BlobRef is what an attachment holds: the entry that names it, and its SHA-256.
+// BlobRef identifies the content of an attachment by its entry and its SHA-256.
 type BlobRef struct {
 	Pact   crdt.Pact
 	Type   crdt.Type
@@ -22,23 +22,23 @@ type BlobRef struct {
 	Sum    [32]byte
 }
 
-// BlobRequest says that somebody asks for a content. The zero Want is a sign of life.
+// BlobRequest asks an agent for a blob on behalf of Site. The zero value is a heartbeat.
 type BlobRequest struct {
 	ID   uint64
 	Blob BlobRef
-	From int64 // bytes that the asker has already
+	From int64 // number of bytes that the receiver already has
 	Site crdt.Site
 }
 
-// BlobServer is what a hub implements to pass contents on; as Server.
+// BlobServer is the hub's side of the attachment relay. Concurrency and errors are as for Server.
 type BlobServer interface {
-	// WatchRequests sends what is asked of the caller, until ctx ends.
+	// WatchRequests sends the requests for the caller's blobs until ctx ends.
 	WatchRequests(ctx context.Context, send func(BlobRequest) error) error
-	// Put takes the answer to a want: recv gives chunks, then io.EOF, or an *Error if
-	// the caller cannot serve it, whose reason is any that the caller chose. recv may
-	// still be waiting when Put returns; it ends soon after.
-	Put(ctx context.Context, want uint64, recv func() ([]byte, error)) error
-	// Get sends a content from a place on.
+	// Put receives the response to a request. recv returns chunks followed by io.EOF, or an *Error
+	// with an arbitrary reason if the caller refuses. recv may still be blocked when Put returns;
+	// it returns soon afterwards.
+	Put(ctx context.Context, request uint64, recv func() ([]byte, error)) error
+	// Get sends a blob, starting at byte offset from.
 	Get(ctx context.Context, c BlobRef, from int64, send func([]byte) error) error
 }
 
@@ -52,11 +52,11 @@ type blobAdapter struct {
 	server BlobServer
 }
 
-func (a *blobAdapter) Wants(_ *syncv1.WantsRequest, stream syncv1.BlobService_WantsServer) error {
+func (a *blobAdapter) WatchRequests(_ *syncv1.WatchRequestsRequest, stream syncv1.BlobService_WatchRequestsServer) error {
 	return toStreamStatus(a.server.WatchRequests(stream.Context(), func(w BlobRequest) error {
-		m := &syncv1.WantsResponse{Id: w.ID}
+		m := &syncv1.WatchRequestsResponse{Id: w.ID}
 		if w.ID != 0 {
-			m.Content, m.Site = encodeContent(w.Blob, w.From), string(w.Site)
+			m.Blob, m.Site = encodeBlobRef(w.Blob, w.From), string(w.Site)
 		}
 		return fromStatus(stream.Send(m))
 	}))
@@ -67,17 +67,17 @@ func (a *blobAdapter) Put(stream syncv1.BlobService_PutServer) error {
 	if err != nil {
 		return toStreamStatus(fromStatus(err))
 	}
-	waiting := first // its chunk is the first one
-	err = a.server.Put(stream.Context(), first.GetWant(), func() ([]byte, error) {
-		m := waiting
-		if waiting = nil; m == nil {
-			var err error // Put may have returned
+	pending := first // also contains the first chunk
+	err = a.server.Put(stream.Context(), first.GetRequestId(), func() ([]byte, error) {
+		m := pending
+		if pending = nil; m == nil {
+			var err error // do not share the outer err: Put may have returned
 			if m, err = stream.Recv(); err != nil {
 				return nil, fromStatus(err)
 			}
 		}
 		if reason := Reason(m.GetRefused()); reason != "" {
-			return nil, Errorf(reason, "the agent that was asked does not serve it")
+			return nil, Errorf(reason, "the source agent refused the request")
 		}
 		return m.GetChunk(), checkChunk(m.GetChunk())
 	})
@@ -88,7 +88,7 @@ func (a *blobAdapter) Put(stream syncv1.BlobService_PutServer) error {
 }
 
 func (a *blobAdapter) Get(m *syncv1.GetRequest, stream syncv1.BlobService_GetServer) error {
-	c, from, err := decodeContent(m)
+	c, from, err := decodeBlobRef(m)
 	if err != nil {
 		return toStatus(err)
 	}
@@ -99,41 +99,41 @@ func (a *blobAdapter) Get(m *syncv1.GetRequest, stream syncv1.BlobService_GetSer
 
 func checkChunk(chunk []byte) error {
 	if len(chunk) > MaxChunkBytes {
-		return Errorf(ReasonMalformed, "a chunk of %d bytes, limit %d", len(chunk), MaxChunkBytes)
+		return Errorf(ReasonMalformed, "chunk has %d bytes, limit %d", len(chunk), MaxChunkBytes)
 	}
 	return nil
 }
 
-func encodeContent(c BlobRef, from int64) *syncv1.GetRequest {
+func encodeBlobRef(c BlobRef, from int64) *syncv1.GetRequest {
 	return &syncv1.GetRequest{Pact: string(c.Pact), Type: string(c.Type), Record: c.Record[:], Sha256: c.Sum[:], From: uint64(from)}
 }
 
-func decodeContent(m *syncv1.GetRequest) (c BlobRef, from int64, err error) {
+func decodeBlobRef(m *syncv1.GetRequest) (c BlobRef, from int64, err error) {
 	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), string(crdt.FieldLifecycle))
 	if err != nil {
 		return c, 0, err
 	}
 	if from = int64(m.GetFrom()); len(m.GetSha256()) != len(c.Sum) || from < 0 {
-		return c, 0, Errorf(ReasonMalformed, "a content with a SHA-256 of %d bytes, from byte %d", len(m.GetSha256()), from)
+		return c, 0, Errorf(ReasonMalformed, "invalid blob request: SHA-256 has %d bytes, offset is %d", len(m.GetSha256()), from)
 	}
 	return BlobRef{Pact: key.Pact, Type: key.Type, Record: key.Record, Sum: [32]byte(m.GetSha256())}, from, nil
 }
 
-// BlobClient is an agent's end of a connection for contents. Safe for concurrent
-// use; it owns nothing.
+// BlobClient is the agent's side of the attachment relay. It is safe for concurrent use.
 type BlobClient struct {
 	rpc syncv1.BlobServiceClient
 }
 
-// NewBlobClient speaks over c, which should be no connection of a Client.
+// NewBlobClient returns a client that uses c. The connection should not be shared with a Client,
+// and the caller must close it.
 func NewBlobClient(c grpc.ClientConnInterface) *BlobClient {
 	return &BlobClient{rpc: syncv1.NewBlobServiceClient(c)}
 }
 
-// WatchRequests calls serve with what is asked of this agent, and with signs of life,
-// until ctx ends or something breaks; it never returns nil.
+// WatchRequests calls serve with each request and heartbeat until ctx ends or the call fails. It
+// always returns an error.
 func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest)) error {
-	stream, err := c.rpc.Wants(ctx, &syncv1.WantsRequest{})
+	stream, err := c.rpc.WatchRequests(ctx, &syncv1.WatchRequestsRequest{})
 	if err != nil {
 		return fromStatus(err)
 	}
@@ -144,7 +144,7 @@ func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest))
 		}
 		w := BlobRequest{ID: m.GetId(), Site: crdt.Site(m.GetSite())}
 		if w.ID != 0 {
-			if w.Blob, w.From, err = decodeContent(m.GetContent()); err != nil {
+			if w.Blob, w.From, err = decodeBlobRef(m.GetBlob()); err != nil {
 				return err
 			}
 		}
@@ -152,24 +152,24 @@ func (c *BlobClient) WatchRequests(ctx context.Context, serve func(BlobRequest))
 	}
 }
 
-// Put answers a want with what from gives, to its end.
-func (c *BlobClient) Put(ctx context.Context, want uint64, from io.Reader) error {
+// Put responds to a request with the contents of from.
+func (c *BlobClient) Put(ctx context.Context, request uint64, from io.Reader) error {
 	ctx, cancel := context.WithCancel(ctx)
-	defer cancel() // a content that breaks off must not look like one that ended
+	defer cancel() // after a read error, the hub must not see a clean end of the stream
 	stream, err := c.rpc.Put(ctx)
 	if err != nil {
 		return fromStatus(err)
 	}
-	m := &syncv1.PutRequest{Want: want}
+	m := &syncv1.PutRequest{RequestId: request}
 	for {
-		chunk := make([]byte, MaxChunkBytes) // grpc may keep it
-		n, ended, err := fill(from, chunk)
+		chunk := make([]byte, MaxChunkBytes) // gRPC may retain it
+		n, ended, err := readChunk(from, chunk)
 		if err != nil {
 			return err
 		}
 		m.Chunk = chunk[:n]
 		if err := stream.Send(m); errors.Is(err, io.EOF) {
-			ended = true // the answer says why
+			ended = true // CloseAndRecv returns the cause
 		} else if err != nil {
 			return fromStatus(err)
 		}
@@ -181,9 +181,9 @@ func (c *BlobClient) Put(ctx context.Context, want uint64, from io.Reader) error
 	}
 }
 
-// fill reads until chunk is full or from ends. Unlike with io.ReadFull, what broke
-// off is never taken for what ended.
-func fill(from io.Reader, chunk []byte) (n int, ended bool, err error) {
+// readChunk reads until chunk is full or from ends. Unlike io.ReadFull, it distinguishes a short
+// final chunk from an io.ErrUnexpectedEOF returned by from.
+func readChunk(from io.Reader, chunk []byte) (n int, ended bool, err error) {
 	for n < len(chunk) && !ended && err == nil {
 		var more int
 		more, err = from.Read(chunk[n:])
@@ -194,25 +194,25 @@ func fill(from io.Reader, chunk []byte) (n int, ended bool, err error) {
 	return n, ended, err
 }
 
-// Refuse answers a want with why nothing comes.
-func (c *BlobClient) Refuse(ctx context.Context, want uint64, reason Reason) error {
+// Refuse responds to a request with the reason why the blob cannot be sent.
+func (c *BlobClient) Refuse(ctx context.Context, request uint64, reason Reason) error {
 	stream, err := c.rpc.Put(ctx)
 	if err != nil {
 		return fromStatus(err)
 	}
-	if err := stream.Send(&syncv1.PutRequest{Want: want, Refused: string(reason)}); err != nil && !errors.Is(err, io.EOF) {
+	if err := stream.Send(&syncv1.PutRequest{RequestId: request, Refused: string(reason)}); err != nil && !errors.Is(err, io.EOF) {
 		return fromStatus(err)
 	}
 	_, err = stream.CloseAndRecv()
 	return fromStatus(err)
 }
 
-// Get writes a content to to, from a place on. nil says that the hub sent all that
-// it got; whether that is the content only its SHA-256 tells.
-func (c *BlobClient) Get(ctx context.Context, content BlobRef, from int64, to io.Writer) error {
+// Get writes a blob to to, starting at byte offset from. A nil error means only that the stream
+// ended normally; the caller must verify the SHA-256.
+func (c *BlobClient) Get(ctx context.Context, ref BlobRef, from int64, to io.Writer) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	stream, err := c.rpc.Get(ctx, encodeContent(content, from))
+	stream, err := c.rpc.Get(ctx, encodeBlobRef(ref, from))
 	if err != nil {
 		return fromStatus(err)
 	}

@@ -11,40 +11,39 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Client is an agent's end of one connection. Safe for concurrent use; it owns
-// nothing: close the connection yourself.
+// Client is the agent's side of the sync service. It is safe for concurrent use.
 type Client struct {
 	rpc syncv1.SyncServiceClient
 }
 
-// NewClient speaks over c.
+// NewClient returns a client that uses c. The caller must close the connection.
 func NewClient(c grpc.ClientConnInterface) *Client {
 	return &Client{rpc: syncv1.NewSyncServiceClient(c)}
 }
 
-// Handshake opens a session. The answer has one PactState per pact of h, in order.
+// Handshake starts a session. The response has one PactState per pact of h, in order.
 func (c *Client) Handshake(ctx context.Context, h HandshakeRequest) (HandshakeResponse, error) {
-	m, err := c.rpc.Greet(ctx, encodeHello(h))
+	m, err := c.rpc.Handshake(ctx, encodeHandshakeRequest(h))
 	if err != nil {
 		return HandshakeResponse{}, fromStatus(err)
 	}
-	w, err := decodeWelcome(m)
+	w, err := decodeHandshakeResponse(m)
 	if err != nil {
 		return HandshakeResponse{}, err
 	}
 	if len(w.Pacts) != len(h.Pacts) {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts in the answer to %d", len(w.Pacts), len(h.Pacts))
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "response has %d pacts, want %d", len(w.Pacts), len(h.Pacts))
 	}
 	for i, p := range w.Pacts {
 		if p.Pact != h.Pacts[i] {
-			return HandshakeResponse{}, Errorf(ReasonMalformed, "pact %s in the place of %s", p.Pact, h.Pacts[i])
+			return HandshakeResponse{}, Errorf(ReasonMalformed, "response has pact %s, want %s", p.Pact, h.Pacts[i])
 		}
 	}
 	return w, nil
 }
 
-// Publish opens a stream of batches. Cancel ctx to end it at once; or CloseSend
-// and Recv until io.EOF.
+// Publish opens a stream of batches. To end it, cancel ctx, or call CloseSend and then Recv until
+// it returns io.EOF.
 func (c *Client) Publish(ctx context.Context) (*PublishClient, error) {
 	stream, err := c.rpc.Publish(ctx)
 	if err != nil {
@@ -59,10 +58,9 @@ type PublishClient struct {
 	stream syncv1.SyncService_PublishClient
 }
 
-// Send sends b, or refuses it with the reason that the hub would give. It does
-// not keep b. Keep at most MaxInFlight batches unanswered: the hub reads no
-// further, so that later ones wait in buffers. A broken stream gives io.EOF; Recv
-// then says why.
+// Send sends b, or returns the error with which the hub would reject it. It does not retain b. The
+// hub stops reading while MaxInFlight batches await their results. If the stream is broken, Send
+// returns io.EOF and Recv returns the cause.
 func (p *PublishClient) Send(b Batch) error {
 	m, err := encodeBatch(b)
 	if err != nil {
@@ -71,7 +69,7 @@ func (p *PublishClient) Send(b Batch) error {
 	return fromStatus(p.stream.SendMsg(m))
 }
 
-// Recv returns the next result; io.EOF after CloseSend and the last one.
+// Recv returns the next result, or io.EOF after CloseSend and the last result.
 func (p *PublishClient) Recv() (BatchResult, error) {
 	m, err := p.stream.Recv()
 	if err != nil {
@@ -80,82 +78,79 @@ func (p *PublishClient) Recv() (BatchResult, error) {
 	return decodeResult(m)
 }
 
-// CloseSend says that no batch follows.
+// CloseSend signals that no more batches follow.
 func (p *PublishClient) CloseSend() error { return fromStatus(p.stream.CloseSend()) }
 
-// Reseed opens a stream of offers. Cancel ctx to end it at once; or CloseSend and
-// Recv until io.EOF.
+// Reseed opens a stream of reseed batches. It is ended like a Publish stream.
 func (c *Client) Reseed(ctx context.Context) (*ReseedClient, error) {
-	stream, err := c.rpc.Offer(ctx)
+	stream, err := c.rpc.Reseed(ctx)
 	if err != nil {
 		return nil, fromStatus(err)
 	}
 	return &ReseedClient{stream: stream}, nil
 }
 
-// ReseedClient sends offers and receives their results, in order. One goroutine
-// may send while another receives.
+// ReseedClient is like PublishClient for reseed batches.
 type ReseedClient struct {
-	stream syncv1.SyncService_OfferClient
+	stream syncv1.SyncService_ReseedClient
 }
 
-// Send sends o, or refuses it with the reason that the hub would give. A broken
-// stream gives io.EOF; Recv then says why.
-func (o *ReseedClient) Send(part ReseedBatch) error {
-	m, err := encodeOffer(part)
+// Send sends a batch; see PublishClient.Send.
+func (o *ReseedClient) Send(b ReseedBatch) error {
+	m, err := encodeReseed(b)
 	if err != nil {
 		return err
 	}
 	return fromStatus(o.stream.Send(m))
 }
 
-// Recv returns the next result; io.EOF after CloseSend and the last one.
+// Recv returns the next result, or io.EOF after CloseSend and the last result.
 func (o *ReseedClient) Recv() (BatchResult, error) {
 	m, err := o.stream.Recv()
 	if err != nil {
 		return BatchResult{}, fromStatus(err)
 	}
-	return decodeOfferResult(m)
+	return decodeReseedResult(m)
 }
 
-// CloseSend says that nothing more is offered.
+// CloseSend signals that no more batches follow.
 func (o *ReseedClient) CloseSend() error { return fromStatus(o.stream.CloseSend()) }
 
-// AcceptPact says that the calling site has accepted a pact document.
+// AcceptPact reports that the caller's site has accepted a pact document.
 func (c *Client) AcceptPact(ctx context.Context, document []byte) (Acceptance, error) {
 	if err := checkDocument(document); err != nil {
 		return Acceptance{}, err
 	}
-	m, err := c.rpc.OfferPact(ctx, &syncv1.OfferPactRequest{Document: document})
+	m, err := c.rpc.AcceptPact(ctx, &syncv1.AcceptPactRequest{Document: document})
 	if err != nil {
 		return Acceptance{}, fromStatus(err)
 	}
 	return decodeAcceptance(m)
 }
 
-// History reads a page of versions of one register.
-func (c *Client) History(ctx context.Context, span HistoryQuery) (HistoryPage, error) {
-	m, err := c.rpc.History(ctx, encodeSpan(&span))
+// History returns one page of a register's versions.
+func (c *Client) History(ctx context.Context, query HistoryQuery) (HistoryPage, error) {
+	m, err := c.rpc.History(ctx, encodeHistoryQuery(&query))
 	if err != nil {
 		return HistoryPage{}, fromStatus(err)
 	}
-	return decodeTimeline(span.Key, m)
+	return decodeHistoryPage(query.Key, m)
 }
 
-// AsOf reads a page of a record's registers as they were.
-func (c *Client) AsOf(ctx context.Context, at AsOfQuery) (AsOfPage, error) {
-	m, err := c.rpc.AsOf(ctx, encodeMoment(&at))
+// AsOf returns one page of a record's registers at a point in time.
+func (c *Client) AsOf(ctx context.Context, query AsOfQuery) (AsOfPage, error) {
+	m, err := c.rpc.AsOf(ctx, encodeAsOfQuery(&query))
 	if err != nil {
 		return AsOfPage{}, fromStatus(err)
 	}
-	return decodePast(at.Key, m)
+	return decodeAsOfPage(query.Key, m)
 }
 
-// FeedWindow is how many messages of a feed may be under way to one subscriber.
+// FeedWindow is the number of feed batches that may be in flight to a FeedClient.
 const FeedWindow = 16
 
-// Subscribe reads the feed of pact after cursor, for ever. Cancel ctx to end it.
-// An error of the hub, such as ReasonEpochChanged, comes from the first Recv.
+// Subscribe streams the feed of a pact after cursor until ctx ends. Errors from the hub, such as
+// ReasonEpochChanged, are returned by the first Recv.
 func (c *Client) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Position) (*FeedClient, error) {
 	stream, err := c.rpc.Subscribe(ctx)
 	if err != nil {
@@ -170,21 +165,20 @@ func (c *Client) Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Posi
 	return &FeedClient{stream: stream, pact: pact}, nil
 }
 
-// FeedClient is one subscription; for one goroutine at a time.
+// FeedClient is one subscription. It is not safe for concurrent use.
 type FeedClient struct {
 	stream syncv1.SyncService_SubscribeClient
 	pact   crdt.Pact
-	used   uint32 // messages consumed since the last grant
+	used   uint32 // batches received since the last grant of credits
 	names  crdt.Interner
 }
 
-// Recv waits for the next slice; one without entries is a heartbeat. Calling it
-// says that the previous slice has been dealt with: a subscriber that stops
-// calling stops the hub after FeedWindow messages.
+// Recv waits for the next batch. A batch without entries is a heartbeat. Recv also grants credits,
+// so the hub sends at most FeedWindow batches to a subscriber that stops calling it.
 func (f *FeedClient) Recv() (FeedBatch, error) {
 	if f.used >= FeedWindow/2 {
 		err := f.stream.Send(&syncv1.SubscribeRequest{Credits: f.used})
-		if err != nil && !errors.Is(err, io.EOF) { // at EOF, Recv knows why
+		if err != nil && !errors.Is(err, io.EOF) { // on io.EOF, RecvMsg returns the cause
 			return FeedBatch{}, fromStatus(err)
 		}
 		f.used = 0
@@ -194,5 +188,5 @@ func (f *FeedClient) Recv() (FeedBatch, error) {
 		return FeedBatch{}, fromStatus(err)
 	}
 	f.used++
-	return decodeSlice(f.pact, m, &f.names)
+	return decodeFeedBatch(f.pact, m, &f.names)
 }

@@ -16,8 +16,8 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// over sends m through its bytes, as a connection does.
-func over[M proto.Message](t interface{ Fatal(...any) }, m, empty M) M {
+// roundTrip marshals m and unmarshals the result into empty.
+func roundTrip[M proto.Message](t interface{ Fatal(...any) }, m, empty M) M {
 	b, err := proto.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
@@ -28,8 +28,8 @@ func over[M proto.Message](t interface{ Fatal(...any) }, m, empty M) M {
 	return empty
 }
 
-// framed is m's bytes.
-func framed(t interface{ Fatal(...any) }, m proto.Message) frame {
+// toFrame marshals m.
+func toFrame(t interface{ Fatal(...any) }, m proto.Message) frame {
 	b, err := proto.Marshal(m)
 	if err != nil {
 		t.Fatal(err)
@@ -59,18 +59,18 @@ func TestBatchRoundTrip(t *testing.T) {
 	})
 }
 
-func TestSliceRoundTrip(t *testing.T) {
+func TestFeedBatchRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		want := slicesOf().Draw(t, "slice")
+		want := feedBatches().Draw(t, "batch")
 		sent := want
 		if rapid.Bool().Draw(t, "packed") {
 			sent = pack(want)
 		}
-		m, err := encodeSlice(sent)
+		m, err := encodeFeedBatch(sent)
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner))
+		got, err := decodeFeedBatch(testPact, toFrame(t, m), new(crdt.Interner))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -85,32 +85,31 @@ func TestSliceRoundTrip(t *testing.T) {
 	})
 }
 
-func TestGreetAndResultsRoundTrip(t *testing.T) {
+func TestHandshakeAndResultsRoundTrip(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		w := welcomes().Draw(t, "welcome")
-		gotWelcome, err := decodeWelcome(over(t, encodeWelcome(w), &syncv1.GreetResponse{}))
-		if err != nil || !reflect.DeepEqual(gotWelcome, w) {
-			t.Fatalf("got %+v, %v, want %+v", gotWelcome, err, w)
+		w := handshakeResponses().Draw(t, "response")
+		gotResponse, err := decodeHandshakeResponse(roundTrip(t, encodeHandshakeResponse(w), &syncv1.HandshakeResponse{}))
+		if err != nil || !reflect.DeepEqual(gotResponse, w) {
+			t.Fatalf("got %+v, %v, want %+v", gotResponse, err, w)
 		}
 		r := results().Draw(t, "result")
 		m, err := encodeResult(r)
 		if err != nil {
 			t.Fatal(err)
 		}
-		gotResult, err := decodeResult(over(t, m, &syncv1.PublishResponse{}))
+		gotResult, err := decodeResult(roundTrip(t, m, &syncv1.PublishResponse{}))
 		if err != nil || !reflect.DeepEqual(gotResult, r) {
 			t.Fatalf("got %+v, %v, want %+v", gotResult, err, r)
 		}
 		h := HandshakeRequest{Protocol: Protocol, Software: "x", Incarnation: 7, Pacts: []crdt.Pact{"a", "~b"}}
-		gotHello, err := decodeHello(over(t, encodeHello(h), &syncv1.GreetRequest{}))
-		if err != nil || !reflect.DeepEqual(gotHello, h) {
-			t.Fatalf("got %+v, %v, want %+v", gotHello, err, h)
+		gotRequest, err := decodeHandshakeRequest(roundTrip(t, encodeHandshakeRequest(h), &syncv1.HandshakeRequest{}))
+		if err != nil || !reflect.DeepEqual(gotRequest, h) {
+			t.Fatalf("got %+v, %v, want %+v", gotRequest, err, h)
 		}
 	})
 }
 
-// OpBytes must never be less than what an op takes in a message, or a batch
-// within its limit could be larger than a message may be.
+// OpBytes must not be less than the encoded size, or a valid batch could exceed the message limit.
 func TestOpBytesIsAnUpperBound(t *testing.T) {
 	biggest := crdttest.Op(crdt.StampMax-1, crdt.Site(strings.Repeat("s", crdt.NameBytesMax)), 1<<64-1, "x")
 	biggest.Author.Agent = crdt.AgentName(strings.Repeat("a", crdt.NameBytesMax))
@@ -128,7 +127,7 @@ func TestOpBytesIsAnUpperBound(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { check(t, ops().Draw(t, "op")) })
 }
 
-// valid returns a message that decodes; each case below breaks one thing.
+// validBatch returns a request that decodes without error.
 func validBatch() *syncv1.PublishRequest {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
@@ -138,7 +137,7 @@ func validBatch() *syncv1.PublishRequest {
 func TestMalformedBatches(t *testing.T) {
 	long := strings.Repeat("a", 300)
 	cases := map[string]struct {
-		spoil  func(m *syncv1.PublishRequest)
+		modify func(m *syncv1.PublishRequest)
 		reason Reason
 	}{
 		"valid":           {func(*syncv1.PublishRequest) {}, ""},
@@ -167,8 +166,8 @@ func TestMalformedBatches(t *testing.T) {
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
 			m := validBatch()
-			c.spoil(m)
-			_, err := decodeBatch(framed(t, m), new(crdt.Interner))
+			c.modify(m)
+			_, err := decodeBatch(toFrame(t, m), new(crdt.Interner))
 			if ReasonOf(err) != c.reason || (err == nil) != (c.reason == "") {
 				t.Fatalf("got %v, want reason %q", err, c.reason)
 			}
@@ -182,9 +181,8 @@ func repeat(m *syncv1.PublishRequest, n int) {
 	}
 }
 
-// An agent learns of a limit before it sends, with the reason that the hub
-// would give.
-func TestSenderRefusesTheSame(t *testing.T) {
+// The sender rejects an invalid batch with the same reason as the hub.
+func TestSenderEnforcesLimits(t *testing.T) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
 	big := op
@@ -208,12 +206,12 @@ func TestSenderRefusesTheSame(t *testing.T) {
 		t.Errorf("a result without outcome: %v", err)
 	}
 	entry := Entry{Offset: 1, Register: crdt.NewRegister(op, crdt.Position{})}
-	if _, err := encodeSlice(FeedBatch{Entries: slices.Repeat([]Entry{entry}, MaxFeedEntries+1)}); ReasonOf(err) != ReasonOversize {
-		t.Errorf("a slice of too many: %v", err)
+	if _, err := encodeFeedBatch(FeedBatch{Entries: slices.Repeat([]Entry{entry}, MaxFeedEntries+1)}); ReasonOf(err) != ReasonOversize {
+		t.Errorf("oversized feed batch: %v", err)
 	}
 }
 
-func TestMalformedSlices(t *testing.T) {
+func TestMalformedFeedBatches(t *testing.T) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
 	entry := func(offset crdt.Offset) Entry {
@@ -225,11 +223,11 @@ func TestMalformedSlices(t *testing.T) {
 		"twice":         {Entries: []Entry{entry(3), entry(3)}, Cursor: crdt.Position{Epoch: 1, Offset: 5}},
 		"beyond cursor": {Entries: []Entry{entry(6)}, Cursor: crdt.Position{Epoch: 1, Offset: 5}},
 	} {
-		m, err := encodeSlice(s)
+		m, err := encodeFeedBatch(s)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner)); ReasonOf(err) != ReasonMalformed {
+		if _, err := decodeFeedBatch(testPact, toFrame(t, m), new(crdt.Interner)); ReasonOf(err) != ReasonMalformed {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
@@ -252,8 +250,8 @@ func TestPactStateIsBounded(t *testing.T) {
 
 func TestProtocolVersions(t *testing.T) {
 	for version, reason := range map[uint32]Reason{0: ReasonVersionOlder, Protocol: "", Protocol + 1: ReasonVersionNewer} {
-		if _, err := decodeHello(&syncv1.GreetRequest{Protocol: version}); ReasonOf(err) != reason {
-			t.Errorf("hello of protocol %d: %v, want %q", version, err, reason)
+		if _, err := decodeHandshakeRequest(&syncv1.HandshakeRequest{Protocol: version}); ReasonOf(err) != reason {
+			t.Errorf("handshake with protocol %d: %v, want %q", version, err, reason)
 		}
 	}
 }
@@ -262,14 +260,14 @@ func TestRetryAfterIsRoundedUp(t *testing.T) {
 	for d, want := range map[time.Duration]uint32{
 		-time.Second: 0, 0: 0, 1: 1, time.Millisecond: 1, time.Millisecond + 1: 2, 1 << 62: 1<<32 - 1,
 	} {
-		if got := millisUp(d); got != want {
+		if got := ceilMillis(d); got != want {
 			t.Errorf("millisUp(%v) = %d, want %d", d, got, want)
 		}
 	}
 }
 
 func FuzzDecodeBatch(f *testing.F) {
-	f.Add([]byte(framed(f, validBatch())))
+	f.Add([]byte(toFrame(f, validBatch())))
 	f.Add([]byte{})
 	f.Fuzz(func(t *testing.T, b []byte) {
 		batch, err := decodeBatch(b, new(crdt.Interner))
@@ -290,10 +288,10 @@ func FuzzDecodeBatch(f *testing.F) {
 	})
 }
 
-func FuzzDecodeSlice(f *testing.F) {
+func FuzzDecodeFeedBatch(f *testing.F) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	op.Key.Pact = testPact
-	m, err := encodeSlice(FeedBatch{
+	m, err := encodeFeedBatch(FeedBatch{
 		Entries: []Entry{{Offset: 4, Register: crdt.NewRegister(op, crdt.Position{})}},
 		Cursor:  crdt.Position{Epoch: 1, Offset: 5}, Head: 9, PactVersion: 1,
 	})
@@ -306,7 +304,7 @@ func FuzzDecodeSlice(f *testing.F) {
 	}
 	f.Add(b)
 	f.Fuzz(func(t *testing.T, b []byte) {
-		s, err := decodeSlice(testPact, b, new(crdt.Interner))
+		s, err := decodeFeedBatch(testPact, b, new(crdt.Interner))
 		if err != nil {
 			if !ReasonOf(err).Known() {
 				t.Fatalf("an error without a known reason: %v", err)

@@ -5,17 +5,16 @@ import (
 	"sync"
 )
 
-// credits counts what a subscriber has granted and the hub has not used.
-// Safe for concurrent use.
+// credits counts the unused credits of a subscriber. It is safe for concurrent use.
 type credits struct {
 	mu   sync.Mutex
 	left int
-	more chan struct{} // holds a token after each grant
+	more chan struct{} // signaled by each grant
 }
 
 func newCredits() *credits { return &credits{more: make(chan struct{}, 1)} }
 
-// grant adds n, or nothing and false if that would exceed MaxCredits.
+// grant adds n credits, or returns false if that would exceed MaxCredits.
 func (c *credits) grant(n int) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -30,7 +29,7 @@ func (c *credits) grant(n int) bool {
 	return true
 }
 
-// take uses one, waiting for it until ctx ends. One taker at a time.
+// take waits for a credit and uses it. Only one goroutine may call it at a time.
 func (c *credits) take(ctx context.Context) error {
 	for {
 		if err := context.Cause(ctx); err != nil {

@@ -1,12 +1,12 @@
-// Package wire is the only gate between the protocol's messages and the types
-// of Entente: no generated type leaves it. Hub and agent speak through Server
-// and Client; both sides check every limit of sync.proto here, so that what gets
-// past this package has sane sizes.
+// Package wire converts between the generated protobuf messages and Entente's own types, so that no
+// other package depends on the generated sync and storage code.
 //
-// What wire checks is shape: sizes, counts, known enum values, names. Whether an
-// op may be written is the business of the hub and of each receiving agent,
-// since a refusal consumes a seq and belongs in the log.
+// A hub implements [Server] and serves it with [RegisterServer] and [ServerOptions]. An agent dials
+// with [DialOptions] and calls a [Client]. Their errors are an [*Error] with a [Reason], a context
+// error, or io.EOF at the end of a stream. The Append and Read functions encode the messages that a
+// hub stores.
 //
-// Every error of a Server or Client is an *Error with a Reason, or the error of
-// a context, or io.EOF at the end of a stream.
+// Both sides enforce the limits of sync.proto here: sizes, counts, enum values and names. Whether a
+// site may write an op is decided by the hub's state machine and by each receiving agent, because
+// such a refusal consumes a seq and must be in the log.
 package wire

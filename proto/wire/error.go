@@ -13,18 +13,18 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Error is why a call or stream failed. Equal on both sides of the wire, except
-// for the wrapped cause, which stays where it arose.
+// Error is the error of a failed call or stream. All fields are sent to the peer; the wrapped cause
+// is not.
 type Error struct {
 	Reason     Reason
-	Message    string        // what exactly, for people; holds no field values
-	RetryAfter time.Duration // wait at least this long; 0 leaves it to the agent
-	Leader     string        // with ReasonLeaderMoved: host:port
+	Message    string        // details for display; never contains field values
+	RetryAfter time.Duration // minimum delay before a retry, or 0
+	Leader     string        // host:port, for ReasonLeaderMoved
 
 	cause error
 }
 
-// Errorf makes an *Error; one %w becomes its cause.
+// Errorf returns an *Error with a formatted message. A single %w verb sets its cause.
 func Errorf(r Reason, format string, args ...any) *Error {
 	wrapped := fmt.Errorf(format, args...)
 	return &Error{Reason: r, Message: wrapped.Error(), cause: errors.Unwrap(wrapped)}
@@ -37,19 +37,19 @@ func (e *Error) Error() string {
 	return string(e.Reason) + ": " + e.Message
 }
 
-// Unwrap returns the cause, if it arose on this side.
+// Unwrap returns the local cause, if any.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Is makes errors.Is(err, &Error{Reason: r}) ask for the reason alone.
+// Is reports whether target is an *Error with the same reason.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
 	return ok && t.Reason == e.Reason
 }
 
-// Retryable reports whether the same call may succeed later without anybody acting.
+// Retryable reports whether the same call may succeed later without intervention.
 func (e *Error) Retryable() bool { return Describe(e.Reason).Retryable }
 
-// ReasonOf returns the reason of the *Error in err's chain, "" if there is none.
+// ReasonOf returns the reason of the first *Error in err's chain, or "".
 func ReasonOf(err error) Reason {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Reason
@@ -57,9 +57,8 @@ func ReasonOf(err error) Reason {
 	return ""
 }
 
-// toStatus makes the status that carries err. An error that is neither an
-// *Error nor a context's reaches the caller as ReasonHubInternal without its
-// text: whoever made it logs it.
+// toStatus converts err to a gRPC status. Unexpected errors become ReasonHubInternal without their
+// text, so the server must log them.
 func toStatus(err error) error {
 	if err == nil {
 		return nil
@@ -71,7 +70,7 @@ func toStatus(err error) error {
 		return status.FromContextError(err).Err()
 	default:
 		if s, ok := status.FromError(err); ok {
-			return s.Err() // of grpc itself, such as a broken stream
+			return s.Err() // from gRPC itself, such as a broken stream
 		}
 		e = &Error{Reason: ReasonHubInternal}
 	}
@@ -81,7 +80,7 @@ func toStatus(err error) error {
 	}
 	s := status.New(Describe(e.Reason).Code, message)
 	detailed, err := s.WithDetails(&syncv1.ErrorDetail{
-		Reason: string(e.Reason), RetryAfterMs: millisUp(e.RetryAfter), Leader: e.Leader,
+		Reason: string(e.Reason), RetryAfterMs: ceilMillis(e.RetryAfter), Leader: e.Leader,
 	})
 	if err != nil {
 		return s.Err()
@@ -89,8 +88,8 @@ func toStatus(err error) error {
 	return detailed.Err()
 }
 
-// toStreamStatus is toStatus where io.EOF itself, the end of the caller's side,
-// is a good end too. An error that wraps io.EOF is an error.
+// toStreamStatus is like toStatus, but treats an unwrapped io.EOF, which means that the client
+// closed its side, as success.
 func toStreamStatus(err error) error {
 	if err == io.EOF { //nolint:errorlint // see above
 		return nil
@@ -98,7 +97,7 @@ func toStreamStatus(err error) error {
 	return toStatus(err)
 }
 
-// fromStatus reads what a call of the generated client returned.
+// fromStatus converts an error from the generated gRPC code.
 func fromStatus(err error) error {
 	if err == nil || errors.Is(err, io.EOF) {
 		return err
@@ -125,7 +124,7 @@ func fromStatus(err error) error {
 	return &Error{Reason: reasonOfCode(s.Code()), Message: s.Message(), cause: err}
 }
 
-// reasonOfCode is for a status that no Server made: of grpc, or of a proxy.
+// reasonOfCode maps a status without an ErrorDetail, as produced by gRPC or a proxy.
 func reasonOfCode(c codes.Code) Reason {
 	switch c {
 	case codes.ResourceExhausted:
@@ -142,8 +141,9 @@ func reasonOfCode(c codes.Code) Reason {
 	return ReasonHubUnreachable
 }
 
-// millisUp rounds up, so that nobody comes back too early; it saturates.
-func millisUp(d time.Duration) uint32 {
+// ceilMillis converts d to milliseconds, rounding up so that no retry comes too early. It
+// saturates.
+func ceilMillis(d time.Duration) uint32 {
 	ms := (max(d, 0) + time.Millisecond - 1) / time.Millisecond
 	return uint32(min(ms, 1<<32-1))
 }

@@ -5,7 +5,7 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeSlice(s FeedBatch) (*syncv1.SubscribeResponse, error) {
+func encodeFeedBatch(s FeedBatch) (*syncv1.SubscribeResponse, error) {
 	m := &syncv1.SubscribeResponse{
 		Cursor: encodePosition(s.Cursor), Head: uint64(s.Head), PactVersion: s.PactVersion,
 		Lineage: encodeLineage(s.Lineage),
@@ -18,17 +18,17 @@ func encodeSlice(s FeedBatch) (*syncv1.SubscribeResponse, error) {
 			p.Add(e.Offset, e.Register.Origin, e.Register.Op.AppendCanonical(nil))
 		}
 	}
-	return m, p.into(m)
+	return m, p.attachTo(m)
 }
 
-// entriesField is the number of SubscribeResponse.entries.
+// entriesField is the field number of SubscribeResponse.entries.
 const entriesField = 1
 
-// decodeSlice reads a SubscribeResponse, whose bytes it does not keep. It hashes
-// each op once: Register.Digest is computed here, not trusted.
-func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (FeedBatch, error) {
+// decodeFeedBatch decodes a SubscribeResponse without retaining its bytes. It computes the digest
+// of each op itself.
+func decodeFeedBatch(pact crdt.Pact, message frame, names *crdt.Interner) (FeedBatch, error) {
 	var m syncv1.SubscribeResponse
-	entries, err := apart(message, entriesField, &m, MaxFeedEntries)
+	entries, err := splitRepeated(message, entriesField, &m, MaxFeedEntries)
 	if err != nil {
 		return FeedBatch{}, err
 	}
@@ -63,7 +63,7 @@ func decodeSlice(pact crdt.Pact, message frame, names *crdt.Interner) (FeedBatch
 
 func decodeCredits(m *syncv1.SubscribeRequest) (int, error) {
 	if n := m.GetCredits(); n == 0 || n > MaxCredits {
-		return 0, Errorf(ReasonCreditExcess, "a grant of %d credits, want 1 to %d", n, MaxCredits)
+		return 0, Errorf(ReasonCreditExcess, "grant of %d credits, want 1 to %d", n, MaxCredits)
 	}
 	return int(m.GetCredits()), nil
 }

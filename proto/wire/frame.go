@@ -7,22 +7,22 @@ import (
 	"google.golang.org/protobuf/proto"
 )
 
-// frame is a message as it is on the wire. Streams of batches and entries send and
-// receive frames, which this package reads in place: see scanner.
+// frame is an encoded message. Publish and feed streams use frames so that this package can parse
+// them in place; see scanner.
 type frame []byte
 
-// codec is grpc's own for protobuf, and passes on frames.
+// codec extends gRPC's protobuf codec to pass frames through unchanged.
 type codec struct{ encoding.CodecV2 }
 
-var frames = codec{encoding.GetCodecV2("proto")}
+var frameCodec = codec{encoding.GetCodecV2("proto")}
 
-// largeBytes is from where on messages are written into buffers of ours. Those of grpc
-// have 1 MiB from there on, all of which is cleared for each message.
+// largeBytes is the size above which messages use this package's buffer pool. gRPC's next buffer
+// size is 1 MiB, and it clears the whole buffer for each message.
 const largeBytes = 32 << 10
 
 var buffers = mem.NewTieredBufferPool(64<<10, 128<<10, 256<<10, 512<<10, 1<<20)
 
-// Marshal implements encoding.CodecV2. A frame is not copied: it must not change any more.
+// Marshal implements encoding.CodecV2. A frame is not copied and must not be modified afterwards.
 func (c codec) Marshal(v any) (mem.BufferSlice, error) {
 	if f, ok := v.(frame); ok {
 		return mem.BufferSlice{mem.SliceBuffer(f)}, nil

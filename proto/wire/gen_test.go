@@ -40,7 +40,7 @@ func ids() *rapid.Generator[crdt.OpID] {
 	})
 }
 
-func slicesOf() *rapid.Generator[FeedBatch] {
+func feedBatches() *rapid.Generator[FeedBatch] {
 	return rapid.Custom(func(t *rapid.T) FeedBatch {
 		s := FeedBatch{Entries: []Entry{}, PactVersion: rapid.Uint32().Draw(t, "version"), Lineage: lineages().Draw(t, "lineage")}
 		offset := crdt.Offset(0)
@@ -48,7 +48,7 @@ func slicesOf() *rapid.Generator[FeedBatch] {
 			offset += crdt.Offset(rapid.Uint64Range(1, 1<<50).Draw(t, "step"))
 			s.Entries = append(s.Entries, Entry{
 				Offset:   offset,
-				Register: crdt.NewRegister(ops().Draw(t, "op"), crdttest.Positions().Draw(t, "birth")),
+				Register: crdt.NewRegister(ops().Draw(t, "op"), crdttest.Positions().Draw(t, "origin")),
 			})
 		}
 		s.Cursor = crdt.Position{
@@ -65,7 +65,7 @@ func authorStates() *rapid.Generator[AuthorState] {
 		return AuthorState{
 			Author: crdttest.Authors().Draw(t, "author"),
 			Seen:   crdt.Seq(rapid.Uint64().Draw(t, "seen")), Applied: crdt.Seq(rapid.Uint64().Draw(t, "applied")),
-			Reseeded: crdt.Seq(rapid.Uint64().Draw(t, "heard")),
+			Reseeded: crdt.Seq(rapid.Uint64().Draw(t, "reseeded")),
 		}
 	})
 }
@@ -85,13 +85,13 @@ func lineages() *rapid.Generator[crdt.Lineage] {
 	})
 }
 
-func welcomes() *rapid.Generator[HandshakeResponse] {
+func handshakeResponses() *rapid.Generator[HandshakeResponse] {
 	return rapid.Custom(func(t *rapid.T) HandshakeResponse {
 		w := HandshakeResponse{
 			Protocol: Protocol, Hub: rapid.StringMatching("[0-9a-f]{32}").Draw(t, "hub"),
 			Epoch:      crdt.Epoch(rapid.Uint64().Draw(t, "epoch")),
 			TimeMillis: rapid.Int64().Draw(t, "time"),
-			MaxDrift:   time.Duration(rapid.Int64Range(0, driftMillisMax).Draw(t, "drift")) * time.Millisecond,
+			MaxDrift:   time.Duration(rapid.Int64Range(0, maxDriftMillis).Draw(t, "drift")) * time.Millisecond,
 		}
 		for range rapid.IntRange(0, 3).Draw(t, "pacts") {
 			p := PactState{

@@ -5,30 +5,30 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// HistoryQuery asks for versions of one register: see HistoryRequest of sync.proto.
+// HistoryQuery selects versions of one register; see HistoryRequest in sync.proto.
 type HistoryQuery struct {
 	Key                  crdt.Key
-	FromMillis, ToMillis int64       // 0 is as far back as is kept, or up to now
-	After                crdt.Offset // cursor; 0 for the first page
-	Limit                int         // 1 to MaxFeedEntries; 0 means that
+	FromMillis, ToMillis int64       // 0 means unbounded
+	After                crdt.Offset // HistoryPage.Next of the previous page, or 0
+	Limit                int         // page size, at most MaxFeedEntries; 0 means the maximum
 }
 
-// AsOfQuery asks for a record as it was, or for one register if Key has a field.
+// AsOfQuery selects a record at a point in time, or one register if Key has a field.
 type AsOfQuery struct {
 	Key    crdt.Key
 	Millis int64
-	After  crdt.Field // cursor; empty for the first page
-	Limit  int        // 1 to MaxFeedEntries; 0 means that
+	After  crdt.Field // AsOfPage.Next of the previous page, or empty
+	Limit  int        // page size, at most MaxFeedEntries; 0 means the maximum
 }
 
-// Version is a version of a register that is or was current.
+// Version is a current or past version of a register.
 type Version struct {
 	Entry
-	Millis   int64       // when it became current, by the leaders' clock; 0: before the history
-	Replaced crdt.Offset // 0: it was the first, or Millis is 0
+	Millis   int64       // log time at which it became current; 0 if before the history started
+	Replaced crdt.Offset // offset of the previous version; 0 if there is none or Millis is 0
 }
 
-// HistoryBounds is what the answering node knows. All nodes answer alike about times
+// HistoryBounds is the range that the responding node's history covers. All nodes agree about times
 // before ClockMillis.
 type HistoryBounds struct {
 	HorizonMillis, ClockMillis int64
@@ -37,50 +37,50 @@ type HistoryBounds struct {
 
 // HistoryPage is one page of a register's versions.
 type HistoryPage struct {
-	Versions []Version // ascending in offset
+	Versions []Version // ascending by offset
 	Next     crdt.Offset
 	Bounds   HistoryBounds
 }
 
-// AsOfPage is one page of a record's registers.
+// AsOfPage is one page of a record's registers at a point in time.
 type AsOfPage struct {
-	Versions []Version // ascending by field
+	Versions []Version // sorted by field
 	Unknown  []crdt.Field
 	Next     crdt.Field
 	Bounds   HistoryBounds
 }
 
-func encodeSpan(s *HistoryQuery) *syncv1.HistoryRequest {
+func encodeHistoryQuery(s *HistoryQuery) *syncv1.HistoryRequest {
 	return &syncv1.HistoryRequest{
 		Pact: string(s.Key.Pact), Type: string(s.Key.Type), Record: s.Key.Record[:], Field: string(s.Key.Field),
 		FromMs: s.FromMillis, ToMs: s.ToMillis, After: uint64(s.After), Limit: uint32(s.Limit),
 	}
 }
 
-func decodeSpan(m *syncv1.HistoryRequest) (HistoryQuery, error) {
+func decodeHistoryQuery(m *syncv1.HistoryRequest) (HistoryQuery, error) {
 	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), m.GetField())
 	if err != nil {
 		return HistoryQuery{}, err
 	}
 	s := HistoryQuery{Key: key, FromMillis: m.GetFromMs(), ToMillis: m.GetToMs(), After: crdt.Offset(m.GetAfter())}
 	if s.FromMillis < 0 || s.ToMillis < 0 || s.ToMillis != 0 && s.ToMillis < s.FromMillis {
-		return HistoryQuery{}, Errorf(ReasonMalformed, "a span from %d to %d", s.FromMillis, s.ToMillis)
+		return HistoryQuery{}, Errorf(ReasonMalformed, "invalid time range %d to %d", s.FromMillis, s.ToMillis)
 	}
 	s.Limit, err = decodeLimit(m.GetLimit())
 	return s, err
 }
 
-func encodeMoment(at *AsOfQuery) *syncv1.AsOfRequest {
+func encodeAsOfQuery(query *AsOfQuery) *syncv1.AsOfRequest {
 	return &syncv1.AsOfRequest{
-		Pact: string(at.Key.Pact), Type: string(at.Key.Type), Record: at.Key.Record[:], Field: string(at.Key.Field),
-		AtMs: at.Millis, After: string(at.After), Limit: uint32(at.Limit),
+		Pact: string(query.Key.Pact), Type: string(query.Key.Type), Record: query.Key.Record[:], Field: string(query.Key.Field),
+		AtMs: query.Millis, After: string(query.After), Limit: uint32(query.Limit),
 	}
 }
 
-func decodeMoment(m *syncv1.AsOfRequest) (AsOfQuery, error) {
+func decodeAsOfQuery(m *syncv1.AsOfRequest) (AsOfQuery, error) {
 	field := m.GetField()
 	if field == "" {
-		field = string(crdt.FieldLifecycle) // stands for all of them, to be checked
+		field = string(crdt.FieldLifecycle) // any valid field, so that the rest of the key can be validated
 	}
 	key, err := decodeKey(m.GetPact(), m.GetType(), m.GetRecord(), field)
 	if err != nil {
@@ -88,10 +88,10 @@ func decodeMoment(m *syncv1.AsOfRequest) (AsOfQuery, error) {
 	}
 	key.Field = crdt.Field(m.GetField())
 	if n := len(m.GetAfter()); n > crdt.FieldBytesMax {
-		return AsOfQuery{}, Errorf(ReasonMalformed, "a cursor of %d bytes", n)
+		return AsOfQuery{}, Errorf(ReasonMalformed, "cursor is too long: %d bytes", n)
 	}
 	if m.GetAtMs() < 0 {
-		return AsOfQuery{}, Errorf(ReasonMalformed, "a time of %d ms", m.GetAtMs())
+		return AsOfQuery{}, Errorf(ReasonMalformed, "invalid time %d ms", m.GetAtMs())
 	}
 	limit, err := decodeLimit(m.GetLimit())
 	return AsOfQuery{Key: key, Millis: m.GetAtMs(), After: crdt.Field(m.GetAfter()), Limit: limit}, err
@@ -99,7 +99,7 @@ func decodeMoment(m *syncv1.AsOfRequest) (AsOfQuery, error) {
 
 func decodeLimit(n uint32) (int, error) {
 	if n > MaxFeedEntries {
-		return 0, Errorf(ReasonMalformed, "%d versions wanted, limit %d", n, MaxFeedEntries)
+		return 0, Errorf(ReasonMalformed, "page size %d, limit %d", n, MaxFeedEntries)
 	}
 	if n == 0 {
 		n = MaxFeedEntries
@@ -124,7 +124,7 @@ func encodeVersions(in []Version) []*syncv1.Version {
 		v := &in[i]
 		out[i] = &syncv1.Version{
 			Entry: &syncv1.Entry{
-				Offset: uint64(v.Offset), Birth: encodePosition(v.Register.Origin), Op: v.Register.Op.AppendCanonical(nil),
+				Offset: uint64(v.Offset), Origin: encodePosition(v.Register.Origin), Op: v.Register.Op.AppendCanonical(nil),
 			},
 			AtMs: v.Millis, Replaced: uint64(v.Replaced),
 		}
@@ -132,8 +132,8 @@ func encodeVersions(in []Version) []*syncv1.Version {
 	return out
 }
 
-// decodeVersions takes versions of key's record, or of its register if that has a
-// field. It hashes each op.
+// decodeVersions decodes and hashes versions, and checks that they belong to key. If key has no
+// field, any register of its record matches.
 func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 	if n := len(in); n > MaxFeedEntries {
 		return nil, Errorf(ReasonMalformed, "%d versions, limit %d", n, MaxFeedEntries)
@@ -151,21 +151,21 @@ func decodeVersions(key crdt.Key, in []*syncv1.Version) ([]Version, error) {
 			want.Field = op.Key.Field
 		}
 		if op.Key != want || e.GetOffset() == 0 || m.GetAtMs() < 0 || m.GetReplaced() >= e.GetOffset() {
-			return nil, Errorf(ReasonMalformed, "version %d at offset %d of %s is not what was asked for", i, e.GetOffset(), op.Key)
+			return nil, Errorf(ReasonMalformed, "version %d at offset %d of %s does not match the query", i, e.GetOffset(), op.Key)
 		}
 		out[i] = Version{
-			Entry:  Entry{Offset: crdt.Offset(e.GetOffset()), Register: crdt.NewRegister(op, decodePosition(e.GetBirth()))},
+			Entry:  Entry{Offset: crdt.Offset(e.GetOffset()), Register: crdt.NewRegister(op, decodePosition(e.GetOrigin()))},
 			Millis: m.GetAtMs(), Replaced: crdt.Offset(m.GetReplaced()),
 		}
 	}
 	return out, nil
 }
 
-func encodeTimeline(t *HistoryPage) *syncv1.HistoryResponse {
-	return &syncv1.HistoryResponse{Versions: encodeVersions(t.Versions), Next: uint64(t.Next), Reach: encodeReach(t.Bounds)}
+func encodeHistoryPage(t *HistoryPage) *syncv1.HistoryResponse {
+	return &syncv1.HistoryResponse{Versions: encodeVersions(t.Versions), Next: uint64(t.Next), Bounds: encodeBounds(t.Bounds)}
 }
 
-func decodeTimeline(key crdt.Key, m *syncv1.HistoryResponse) (t HistoryPage, err error) {
+func decodeHistoryPage(key crdt.Key, m *syncv1.HistoryResponse) (t HistoryPage, err error) {
 	if t.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
 		return HistoryPage{}, err
 	}
@@ -174,19 +174,19 @@ func decodeTimeline(key crdt.Key, m *syncv1.HistoryResponse) (t HistoryPage, err
 			return HistoryPage{}, Errorf(ReasonMalformed, "version %d: offset %d after %d", i, t.Versions[i].Offset, t.Versions[i-1].Offset)
 		}
 	}
-	t.Next, t.Bounds = crdt.Offset(m.GetNext()), decodeReach(m.GetReach())
+	t.Next, t.Bounds = crdt.Offset(m.GetNext()), decodeBounds(m.GetBounds())
 	return t, nil
 }
 
-func encodePast(p *AsOfPage) *syncv1.AsOfResponse {
-	m := &syncv1.AsOfResponse{Versions: encodeVersions(p.Versions), Next: string(p.Next), Reach: encodeReach(p.Bounds)}
+func encodeAsOfPage(p *AsOfPage) *syncv1.AsOfResponse {
+	m := &syncv1.AsOfResponse{Versions: encodeVersions(p.Versions), Next: string(p.Next), Bounds: encodeBounds(p.Bounds)}
 	for _, f := range p.Unknown {
 		m.Unknown = append(m.Unknown, string(f))
 	}
 	return m
 }
 
-func decodePast(key crdt.Key, m *syncv1.AsOfResponse) (p AsOfPage, err error) {
+func decodeAsOfPage(key crdt.Key, m *syncv1.AsOfResponse) (p AsOfPage, err error) {
 	if p.Versions, err = decodeVersions(key, m.GetVersions()); err != nil {
 		return AsOfPage{}, err
 	}
@@ -195,20 +195,20 @@ func decodePast(key crdt.Key, m *syncv1.AsOfResponse) (p AsOfPage, err error) {
 	}
 	for _, name := range append(m.GetUnknown(), m.GetNext()) {
 		if len(name) > crdt.FieldBytesMax {
-			return AsOfPage{}, Errorf(ReasonMalformed, "field of %d bytes", len(name))
+			return AsOfPage{}, Errorf(ReasonMalformed, "field name is too long: %d bytes", len(name))
 		}
 	}
 	for _, name := range m.GetUnknown() {
 		p.Unknown = append(p.Unknown, crdt.Field(name))
 	}
-	p.Next, p.Bounds = crdt.Field(m.GetNext()), decodeReach(m.GetReach())
+	p.Next, p.Bounds = crdt.Field(m.GetNext()), decodeBounds(m.GetBounds())
 	return p, nil
 }
 
-func encodeReach(r HistoryBounds) *syncv1.HistoryReach {
-	return &syncv1.HistoryReach{HorizonMs: r.HorizonMillis, ClockMs: r.ClockMillis, Head: uint64(r.Head)}
+func encodeBounds(r HistoryBounds) *syncv1.HistoryBounds {
+	return &syncv1.HistoryBounds{HorizonMs: r.HorizonMillis, ClockMs: r.ClockMillis, Head: uint64(r.Head)}
 }
 
-func decodeReach(m *syncv1.HistoryReach) HistoryBounds {
+func decodeBounds(m *syncv1.HistoryBounds) HistoryBounds {
 	return HistoryBounds{HorizonMillis: m.GetHorizonMs(), ClockMillis: m.GetClockMs(), Head: crdt.Offset(m.GetHead())}
 }

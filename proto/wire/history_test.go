@@ -12,7 +12,7 @@ func registerKey() crdt.Key {
 	return crdt.Key{Pact: helpdesk, Type: "ticket", Record: crdt.RecordID{15: 1}, Field: "title"}
 }
 
-// versionsOf makes n versions of a register.
+// versionsOf returns n versions of a register.
 func versionsOf(t *testing.T, key crdt.Key, n int) (out []wire.Version) {
 	t.Helper()
 	for i := range n {
@@ -26,27 +26,27 @@ func versionsOf(t *testing.T, key crdt.Key, n int) (out []wire.Version) {
 	return out
 }
 
-// What a hub knows of the past arrives as it was said.
+// Queries and results arrive unchanged.
 func TestHistoryCalls(t *testing.T) {
 	key := registerKey()
-	timeline := wire.HistoryPage{Versions: versionsOf(t, key, 3), Next: 6, Bounds: wire.HistoryBounds{HorizonMillis: 1, ClockMillis: 9, Head: 7}}
-	past := wire.AsOfPage{Versions: timeline.Versions[:1], Unknown: []crdt.Field{"notes"}, Next: "title", Bounds: timeline.Bounds}
-	var span wire.HistoryQuery
+	history := wire.HistoryPage{Versions: versionsOf(t, key, 3), Next: 6, Bounds: wire.HistoryBounds{HorizonMillis: 1, ClockMillis: 9, Head: 7}}
+	asOf := wire.AsOfPage{Versions: history.Versions[:1], Unknown: []crdt.Field{"notes"}, Next: "title", Bounds: history.Bounds}
+	var query wire.HistoryQuery
 	var at wire.AsOfQuery
 	c := wire.NewClient(dial(t, hub{
-		history: func(s wire.HistoryQuery) (wire.HistoryPage, error) { span = s; return timeline, nil },
-		asOf:    func(m wire.AsOfQuery) (wire.AsOfPage, error) { at = m; return past, nil },
+		history: func(s wire.HistoryQuery) (wire.HistoryPage, error) { query = s; return history, nil },
+		asOf:    func(m wire.AsOfQuery) (wire.AsOfPage, error) { at = m; return asOf, nil },
 	}))
-	wantSpan := wire.HistoryQuery{Key: key, FromMillis: 3, ToMillis: 5, After: 4, Limit: 7}
-	got, err := c.History(t.Context(), wantSpan)
-	if err != nil || span != wantSpan {
-		t.Fatalf("asked %+v: %v", span, err)
+	wantQuery := wire.HistoryQuery{Key: key, FromMillis: 3, ToMillis: 5, After: 4, Limit: 7}
+	got, err := c.History(t.Context(), wantQuery)
+	if err != nil || query != wantQuery {
+		t.Fatalf("asked %+v: %v", query, err)
 	}
-	if len(got.Versions) != 3 || got.Next != 6 || got.Bounds != timeline.Bounds {
+	if len(got.Versions) != 3 || got.Next != 6 || got.Bounds != history.Bounds {
 		t.Fatalf("got %+v", got)
 	}
 	for i, v := range got.Versions {
-		want := timeline.Versions[i]
+		want := history.Versions[i]
 		if v.Register.Digest != want.Register.Digest || v.Millis != want.Millis || v.Replaced != want.Replaced || v.Offset != want.Offset {
 			t.Errorf("version %d: %+v, want %+v", i, v, want)
 		}
@@ -58,50 +58,50 @@ func TestHistoryCalls(t *testing.T) {
 	if err != nil || at != wantAt {
 		t.Fatalf("asked %+v: %v", at, err)
 	}
-	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Bounds != past.Bounds {
+	if len(was.Versions) != 1 || len(was.Unknown) != 1 || was.Unknown[0] != "notes" || was.Next != "title" || was.Bounds != asOf.Bounds {
 		t.Fatalf("got %+v", was)
 	}
 }
 
-// A question that makes no sense is refused before the hub looks at it, and an
-// answer to another question by the agent.
+// An invalid query does not reach the server, and the client rejects a result that does not match
+// its query.
 func TestHistoryCallsAreChecked(t *testing.T) {
 	key := registerKey()
 	asked := false
-	answer := wire.HistoryPage{}
+	page := wire.HistoryPage{}
 	c := wire.NewClient(dial(t, hub{
-		history: func(wire.HistoryQuery) (wire.HistoryPage, error) { asked = true; return answer, nil },
+		history: func(wire.HistoryQuery) (wire.HistoryPage, error) { asked = true; return page, nil },
 		asOf: func(wire.AsOfQuery) (wire.AsOfPage, error) {
 			asked = true
-			return wire.AsOfPage{Versions: answer.Versions}, nil
+			return wire.AsOfPage{Versions: page.Versions}, nil
 		},
 	}))
 	other := key
 	other.Field = "no field"
-	for name, span := range map[string]wire.HistoryQuery{
+	for name, query := range map[string]wire.HistoryQuery{
 		"field":     {Key: other},
 		"backwards": {Key: key, FromMillis: 5, ToMillis: 4},
 		"early":     {Key: key, FromMillis: -1},
 		"many":      {Key: key, Limit: wire.MaxFeedEntries + 1},
 	} {
-		if _, err := c.History(t.Context(), span); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
+		if _, err := c.History(t.Context(), query); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
 			t.Errorf("%s: %v, asked: %t", name, err, asked)
 		}
 	}
 	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key, Millis: -1}); wire.ReasonOf(err) != wire.ReasonMalformed || asked {
-		t.Errorf("a time before all: %v", err)
+		t.Errorf("negative time: %v", err)
 	}
 	foreign := key
 	foreign.Record[0] = 9
-	answer.Versions = versionsOf(t, foreign, 1)
+	page.Versions = versionsOf(t, foreign, 1)
 	if _, err := c.History(t.Context(), wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("another record's version: %v", err)
 	}
 	if _, err := c.AsOf(t.Context(), wire.AsOfQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("another record's version: %v", err)
 	}
-	answer.Versions = versionsOf(t, key, 2)
-	answer.Versions[1].Offset, answer.Versions[1].Replaced = 2, 0
+	page.Versions = versionsOf(t, key, 2)
+	page.Versions[1].Offset, page.Versions[1].Replaced = 2, 0
 	if _, err := c.History(t.Context(), wire.HistoryQuery{Key: key}); wire.ReasonOf(err) != wire.ReasonMalformed {
 		t.Errorf("versions out of order: %v", err)
 	}

@@ -17,9 +17,9 @@ import (
 	"github.com/entente-sync/entente/proto/wire"
 )
 
-// An idle subscription outlives ten minutes of pings: a server of grpc's own
-// settings ends it, since clients must not ping more than every five minutes.
-func TestIdleStreamLives(t *testing.T) {
+// An idle subscription survives ten minutes of pings. With gRPC's default settings the server would
+// close it, since they allow one ping every five minutes.
+func TestIdleStreamSurvivesPings(t *testing.T) {
 	idle := func(t *testing.T, options []grpc.ServerOption) (dials int32, err error) {
 		t.Helper()
 		synctest.Test(t, func(t *testing.T) {
@@ -66,6 +66,6 @@ func TestIdleStreamLives(t *testing.T) {
 		t.Errorf("with our settings: %v after %d dials", err, dials)
 	}
 	if _, err := idle(t, nil); wire.ReasonOf(err) != wire.ReasonHubUnreachable {
-		t.Errorf("with grpc's settings the stream lived on (%v): this test proves nothing", err)
+		t.Errorf("test setup: the stream also survived with gRPC's default settings (%v)", err)
 	}
 }

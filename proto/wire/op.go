@@ -22,10 +22,10 @@ func encodeOp(o *crdt.Op) *syncv1.Op {
 	}
 }
 
-// decodeOp reads an op of pact; its Value aliases m.
+// decodeOp decodes an op of pact. Its Value aliases m.
 func decodeOp(pact crdt.Pact, m *syncv1.Op) (crdt.Op, error) {
 	if m == nil {
-		return crdt.Op{}, Errorf(ReasonOpMalformed, "no op")
+		return crdt.Op{}, Errorf(ReasonOpMalformed, "missing op")
 	}
 	var o crdt.Op
 	switch {
@@ -57,7 +57,7 @@ func decodeOp(pact crdt.Pact, m *syncv1.Op) (crdt.Op, error) {
 	if o.Base.Pred, err = decodeID(m.GetBase().GetPred()); err != nil {
 		return crdt.Op{}, err
 	}
-	o.Base.Origin = decodePosition(m.GetBase().GetBirth())
+	o.Base.Origin = decodePosition(m.GetBase().GetOrigin())
 	return o, nil
 }
 
@@ -97,7 +97,7 @@ func encodeBase(b crdt.Base) *syncv1.Base {
 	if b == (crdt.Base{}) {
 		return nil
 	}
-	return &syncv1.Base{Pred: encodeID(b.Pred), Birth: encodePosition(b.Origin)}
+	return &syncv1.Base{Pred: encodeID(b.Pred), Origin: encodePosition(b.Origin)}
 }
 
 func encodePosition(p crdt.Position) *syncv1.Position {

@@ -7,44 +7,42 @@ import (
 	"google.golang.org/grpc/keepalive"
 )
 
-// Connection settings of the protocol. An agent pings every clientPing; a hub
-// bears twice that rate, since grpc ends a connection that pings too often.
+// Connection settings. gRPC closes a connection that pings too often, so a hub allows twice the
+// rate at which agents ping.
 const (
-	streamsMax     = 64
-	clientPing     = 20 * time.Second
-	clientPingMin  = 10 * time.Second
-	pingTimeout    = 10 * time.Second
-	connectTimeout = 20 * time.Second
-	headerBytesMax = 16 << 10 // of one call; ours are below 1 KiB
+	maxStreams      = 64
+	pingInterval    = 20 * time.Second
+	minPingInterval = 10 * time.Second
+	pingTimeout     = 10 * time.Second
+	connectTimeout  = 20 * time.Second
+	maxHeaderBytes  = 16 << 10 // per call; agents send less than 1 KiB
 )
 
-// ServerOptions is how every hub listens; add credentials. A Server is served in no
-// other way.
+// ServerOptions returns the options that a gRPC server needs to serve a Server. Add credentials.
 func ServerOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
-		grpc.ForceServerCodecV2(frames),
+		grpc.ForceServerCodecV2(frameCodec),
 		grpc.MaxRecvMsgSize(MaxMessageBytes),
 		grpc.MaxSendMsgSize(MaxMessageBytes),
-		grpc.MaxConcurrentStreams(streamsMax),
-		grpc.MaxHeaderListSize(headerBytesMax),
+		grpc.MaxConcurrentStreams(maxStreams),
+		grpc.MaxHeaderListSize(maxHeaderBytes),
 		grpc.ConnectionTimeout(connectTimeout),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
-			MinTime: clientPingMin, PermitWithoutStream: true,
+			MinTime: minPingInterval, PermitWithoutStream: true,
 		}),
-		grpc.KeepaliveParams(keepalive.ServerParameters{Time: clientPing, Timeout: pingTimeout}),
+		grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingInterval, Timeout: pingTimeout}),
 	}
 }
 
-// DialOptions is how every agent dials; add credentials. A Client speaks in no other
-// way.
+// DialOptions returns the options that the connection of a Client needs. Add credentials.
 func DialOptions() []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithDefaultCallOptions(
-			grpc.ForceCodecV2(frames),
+			grpc.ForceCodecV2(frameCodec),
 			grpc.MaxCallRecvMsgSize(MaxMessageBytes), grpc.MaxCallSendMsgSize(MaxMessageBytes),
 		),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{
-			Time: clientPing, Timeout: pingTimeout, PermitWithoutStream: true,
+			Time: pingInterval, Timeout: pingTimeout, PermitWithoutStream: true,
 		}),
 		grpc.WithDisableServiceConfig(),
 	}

@@ -11,7 +11,7 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// pack is s with its entries packed.
+// pack moves the entries of s into Packed.
 func pack(s FeedBatch) FeedBatch {
 	p := &PackedEntries{}
 	for i := range s.Entries {
@@ -25,32 +25,31 @@ func pack(s FeedBatch) FeedBatch {
 // PackedEntries encodes the same message as the generated code.
 func TestPackedEntriesMatchProtobuf(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		entries := slicesOf().Draw(t, "batch").Entries
+		entries := feedBatches().Draw(t, "batch").Entries
 		if n := len(entries); n > 0 && rapid.Bool().Draw(t, "long") { // needs a multi-byte length
 			entries[n-1].Register.Op.Value = make([]byte, rapid.SampledFrom([]int{60, 127, 128, 16_000, 16_384, 60_000}).Draw(t, "bytes"))
 		}
 		var want syncv1.SubscribeResponse
 		for _, e := range entries {
 			want.Entries = append(want.Entries, &syncv1.Entry{
-				Offset: uint64(e.Offset), Birth: encodePosition(e.Register.Origin), Op: e.Register.Op.AppendCanonical(nil),
+				Offset: uint64(e.Offset), Origin: encodePosition(e.Register.Origin), Op: e.Register.Op.AppendCanonical(nil),
 			})
 		}
-		m, err := encodeSlice(pack(FeedBatch{Entries: entries}))
+		m, err := encodeFeedBatch(pack(FeedBatch{Entries: entries}))
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got := over(t, m, &syncv1.SubscribeResponse{}); !proto.Equal(got, &want) {
+		if got := roundTrip(t, m, &syncv1.SubscribeResponse{}); !proto.Equal(got, &want) {
 			t.Fatalf("got %v, want %v", got, &want)
 		}
 	})
 }
 
-// An op's canonical bytes are refused where a message would be: of another pact, without
-// a type or a field, with an evidence that nobody knows, a name that is no text.
+// A canonical op is validated like an Op message.
 func TestCanonicalIsChecked(t *testing.T) {
 	good := crdttest.Op(1<<20, "acme", 3, "hello")
 	good.Key.Pact = testPact
-	for name, spoil := range map[string]func(op *crdt.Op){
+	for name, modify := range map[string]func(op *crdt.Op){
 		"":         func(*crdt.Op) {},
 		"pact":     func(op *crdt.Op) { op.Key.Pact = "other" },
 		"type":     func(op *crdt.Op) { op.Key.Type = "" },
@@ -59,14 +58,14 @@ func TestCanonicalIsChecked(t *testing.T) {
 		"text":     func(op *crdt.Op) { op.Author.Site = "\xff" },
 	} {
 		op := good
-		spoil(&op)
+		modify(&op)
 		var p PackedEntries
 		p.Add(1, crdt.Position{}, op.AppendCanonical(nil))
-		m, err := encodeSlice(FeedBatch{Packed: &p, Cursor: crdt.Position{Offset: 1}})
+		m, err := encodeFeedBatch(FeedBatch{Packed: &p, Cursor: crdt.Position{Offset: 1}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		got, err := decodeSlice(testPact, framed(t, m), new(crdt.Interner))
+		got, err := decodeFeedBatch(testPact, toFrame(t, m), new(crdt.Interner))
 		if name == "" && (err != nil || !sameOp(got.Entries[0].Register.Op, op)) || name != "" && ReasonOf(err) != ReasonOpMalformed {
 			t.Errorf("%s: got %+v, %v", name, got, err)
 		}
@@ -78,14 +77,14 @@ func TestCanonicalIsChecked(t *testing.T) {
 	}
 }
 
-// Limits hold for packed entries too, and a Packed can be used again.
+// The limits apply to packed entries, also after Reset.
 func TestPackedLimits(t *testing.T) {
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	var p PackedEntries
 	for i := range MaxFeedEntries + 1 {
 		p.Add(crdt.Offset(i+1), crdt.Position{}, op.AppendCanonical(nil))
 	}
-	if _, err := encodeSlice(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
+	if _, err := encodeFeedBatch(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
 		t.Errorf("%d entries: %v", p.Len(), err)
 	}
 	p.Reset()
@@ -93,7 +92,7 @@ func TestPackedLimits(t *testing.T) {
 	for i := range 18 {
 		p.Add(crdt.Offset(i+5), crdt.Position{}, op.AppendCanonical(nil))
 	}
-	if _, err := encodeSlice(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
+	if _, err := encodeFeedBatch(FeedBatch{Packed: &p}); ReasonOf(err) != ReasonOversize {
 		t.Errorf("%d bytes: %v", p.size, err)
 	}
 	if first, last := p.Offsets(); first != 5 || last != 22 {
@@ -101,12 +100,12 @@ func TestPackedLimits(t *testing.T) {
 	}
 }
 
-// One entry of a slice of 512 to the bytes of its message.
-func BenchmarkSlice(b *testing.B) {
-	var slice FeedBatch
+// BenchmarkFeedBatch measures encoding per entry, in batches of 512.
+func BenchmarkFeedBatch(b *testing.B) {
+	var batch FeedBatch
 	for i := range 512 {
 		op := crdttest.Op(crdt.StampOf(1000, uint16(i)), "acme", crdt.Seq(i+1), "a value of about a hundred bytes, as a title or a short description in a ticket system might be")
-		slice.Entries = append(slice.Entries, Entry{
+		batch.Entries = append(batch.Entries, Entry{
 			Offset: crdt.Offset(i + 1), Register: crdt.NewRegister(op, crdt.Position{Epoch: 1, Offset: crdt.Offset(i + 1)}),
 		})
 	}
@@ -115,29 +114,29 @@ func BenchmarkSlice(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			var p PackedEntries
 			var canonical [][]byte
-			for i := range slice.Entries {
-				canonical = append(canonical, slice.Entries[i].Register.Op.AppendCanonical(nil))
+			for i := range batch.Entries {
+				canonical = append(canonical, batch.Entries[i].Register.Op.AppendCanonical(nil))
 			}
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
-				s := slice
+				s := batch
 				if packed {
 					p.Reset()
-					for i := range slice.Entries {
-						e := &slice.Entries[i]
+					for i := range batch.Entries {
+						e := &batch.Entries[i]
 						p.Add(e.Offset, e.Register.Origin, canonical[i])
 					}
 					s = FeedBatch{Packed: &p}
 				}
-				m, err := encodeSlice(s)
+				m, err := encodeFeedBatch(s)
 				if err != nil {
 					b.Fatal(err)
 				}
 				if _, err := proto.Marshal(m); err != nil {
 					b.Fatal(err)
 				}
-				n += len(slice.Entries)
+				n += len(batch.Entries)
 			}
 			b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(n), "ns/entry")
 		})

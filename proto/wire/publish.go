@@ -9,10 +9,10 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// opsField is the number of PublishRequest.ops.
+// opsField is the field number of PublishRequest.ops.
 const opsField = 5
 
-// encodeBatch returns the bytes of a PublishRequest; its ops are the last field.
+// encodeBatch encodes a PublishRequest, appending the ops as the last field.
 func encodeBatch(b Batch) (frame, error) {
 	size, err := checkBatch(b.Ops)
 	if err != nil {
@@ -21,26 +21,26 @@ func encodeBatch(b Batch) (frame, error) {
 	m := &syncv1.PublishRequest{Batch: b.ID, Pact: string(b.Pact), Epoch: uint64(b.Epoch), After: encodeID(b.After)}
 	out, err := proto.MarshalOptions{}.MarshalAppend(make([]byte, 0, size+batchHeadBytes), m)
 	if err != nil {
-		return nil, Errorf(ReasonMalformed, "a batch: %w", err)
+		return nil, Errorf(ReasonMalformed, "encode batch: %w", err)
 	}
 	for i := range b.Ops {
 		if b.Ops[i].Key.Pact != b.Pact {
-			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s is of pact %s", i, b.Pact, b.Ops[i].Key.Pact)
+			return nil, Errorf(ReasonOpMalformed, "op %d of a batch of pact %s belongs to pact %s", i, b.Pact, b.Ops[i].Key.Pact)
 		}
 		var at int
-		out, at = open(out, opsField)
-		out = shut(appendOp(out, &b.Ops[i]), at)
+		out, at = beginMessage(out, opsField)
+		out = endMessage(appendOp(out, &b.Ops[i]), at)
 	}
 	return out, nil
 }
 
-// batchHeadBytes is about what a PublishRequest takes without its ops.
+// batchHeadBytes estimates the size of a PublishRequest without its ops.
 const batchHeadBytes = 256
 
-// decodeBatch reads a PublishRequest; the ops' values alias it.
+// decodeBatch decodes a PublishRequest. The values of the ops alias message.
 func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 	var m syncv1.PublishRequest
-	ops, err := apart(message, opsField, &m, MaxBatchOps)
+	ops, err := splitRepeated(message, opsField, &m, MaxBatchOps)
 	if err != nil {
 		return Batch{}, err
 	}
@@ -68,7 +68,7 @@ func decodeBatch(message frame, names *crdt.Interner) (Batch, error) {
 
 func checkBatchCount(n int) error {
 	if n == 0 {
-		return Errorf(ReasonMalformed, "a batch without ops")
+		return Errorf(ReasonMalformed, "batch has no ops")
 	}
 	if n > MaxBatchOps {
 		return Errorf(ReasonBatchOversize, "%d ops, limit %d", n, MaxBatchOps)
@@ -76,7 +76,7 @@ func checkBatchCount(n int) error {
 	return nil
 }
 
-// checkBatch returns the sum of OpBytes.
+// checkBatch checks the limits of a batch and returns the sum of OpBytes.
 func checkBatch(ops []crdt.Op) (size int, err error) {
 	if err := checkBatchCount(len(ops)); err != nil {
 		return 0, err
@@ -95,7 +95,7 @@ func checkBatch(ops []crdt.Op) (size int, err error) {
 
 func encodeResult(r BatchResult) (*syncv1.PublishResponse, error) {
 	m := &syncv1.PublishResponse{
-		Batch: r.Batch, TimeMs: r.TimeMillis, RetryAfterMs: millisUp(r.RetryAfter), Leader: r.Leader,
+		Batch: r.Batch, TimeMs: r.TimeMillis, RetryAfterMs: ceilMillis(r.RetryAfter), Leader: r.Leader,
 		Results: make([]*syncv1.OpResult, len(r.Results)),
 	}
 	for i, o := range r.Results {
@@ -110,11 +110,11 @@ func encodeResult(r BatchResult) (*syncv1.PublishResponse, error) {
 }
 
 func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
-	if n := len(m.GetResults()); n > MaxBatchOps+1 { // one more for the end of an offer
+	if n := len(m.GetResults()); n > MaxBatchOps+1 { // a reseed has one more, for its end
 		return BatchResult{}, Errorf(ReasonMalformed, "%d results, limit %d", n, MaxBatchOps+1)
 	}
-	if n := len(m.GetLeader()); n > hostPortBytesMax {
-		return BatchResult{}, Errorf(ReasonMalformed, "leader of %d bytes, limit %d", n, hostPortBytesMax)
+	if n := len(m.GetLeader()); n > maxHostPortBytes {
+		return BatchResult{}, Errorf(ReasonMalformed, "leader address has %d bytes, limit %d", n, maxHostPortBytes)
 	}
 	r := BatchResult{
 		Batch: m.GetBatch(), TimeMillis: m.GetTimeMs(), Leader: m.GetLeader(),
@@ -126,8 +126,8 @@ func decodeResult(m *syncv1.PublishResponse) (BatchResult, error) {
 		if outcome < syncv1.Outcome_OUTCOME_APPLIED || outcome > syncv1.Outcome_OUTCOME_GAP {
 			return BatchResult{}, Errorf(ReasonMalformed, "result %d: unknown outcome %d", i, outcome)
 		}
-		if len(reason) > reasonBytesMax {
-			return BatchResult{}, Errorf(ReasonMalformed, "result %d: reason of %d bytes", i, len(reason))
+		if len(reason) > maxReasonBytes {
+			return BatchResult{}, Errorf(ReasonMalformed, "result %d: reason is too long: %d bytes", i, len(reason))
 		}
 		r.Results[i] = OpResult{Outcome: Outcome(outcome), Reason: reason, Offset: crdt.Offset(o.GetOffset())}
 	}

@@ -6,28 +6,25 @@ import (
 	"google.golang.org/grpc/codes"
 )
 
-// Reason is a stable dotted code that says why something did not happen.
-// Codes are never renamed. One that this program does not know comes from a
-// newer peer: see Reason.Fate.
+// Reason is a stable code that explains a failure or a refusal. Released codes are never renamed. A
+// newer peer may send codes that this version does not know; see Describe.
 type Reason string
 
-// Reasons. Describe tells what each means.
+// The reason codes. Describe explains each.
 const (
-	ReasonPactUnknown   Reason = "pact.unknown"
-	ReasonPactNotMember Reason = "pact.not_member"
-	ReasonPactVersion   Reason = "pact.version"
-	ReasonPactType      Reason = "pact.type"
-	ReasonPactField     Reason = "pact.field"
-	ReasonPactWriter    Reason = "pact.writer"
-	ReasonPactDelete    Reason = "pact.delete"
-	ReasonPactValue     Reason = "pact.value"
-	ReasonPactInvalid   Reason = "pact.invalid"
-	// ReasonPactUnaccepted is about a document, not about an op.
+	ReasonPactUnknown    Reason = "pact.unknown"
+	ReasonPactNotMember  Reason = "pact.not_member"
+	ReasonPactVersion    Reason = "pact.version"
+	ReasonPactType       Reason = "pact.type"
+	ReasonPactField      Reason = "pact.field"
+	ReasonPactWriter     Reason = "pact.writer"
+	ReasonPactDelete     Reason = "pact.delete"
+	ReasonPactValue      Reason = "pact.value"
+	ReasonPactInvalid    Reason = "pact.invalid"
 	ReasonPactUnaccepted Reason = "pact.unaccepted"
 
-	ReasonAuthorUnknown Reason = "author.unknown"
-	ReasonAuthorForged  Reason = "author.forged"
-	// ReasonAuthorSuperseded tells a copy of an agent that it is not the only one.
+	ReasonAuthorUnknown    Reason = "author.unknown"
+	ReasonAuthorForged     Reason = "author.forged"
 	ReasonAuthorSuperseded Reason = "author.superseded"
 
 	ReasonOpMalformed   Reason = "op.malformed"
@@ -86,139 +83,137 @@ const (
 	ReasonHubUnreachable  Reason = "hub.unreachable"
 )
 
-// Disposition is what becomes of an op that was answered with a reason.
+// Disposition is what an agent does with an op that was not applied.
 type Disposition uint8
 
-// Fates.
 const (
-	DispositionNone    Disposition = iota // the reason is not about an op; the call fails
-	DispositionResend                     // stays in the outbox; the same bytes again, later
-	DispositionRewind                     // stays in the outbox, with its predecessors: start from the oldest
-	DispositionReissue                    // this op is spent; the change goes out again as a new op
-	DispositionHold                       // this op is spent; the change waits for a person or a new pact
+	DispositionNone    Disposition = iota // the reason does not apply to ops; the call fails
+	DispositionResend                     // keep the op in the outbox and resend it later
+	DispositionRewind                     // resend the outbox from its oldest unacknowledged op
+	DispositionReissue                    // drop the op and emit the change as a new op
+	DispositionHold                       // drop the op and open a hold for the change
 )
 
 func (f Disposition) String() string {
-	names := [...]string{"none", "resend", "rewind", "restamp", "hold"}
+	names := [...]string{"none", "resend", "rewind", "reissue", "hold"}
 	if int(f) < len(names) {
 		return names[f]
 	}
 	return "unknown"
 }
 
-// Text says for people what happens to an op with that fate; "" for DispositionNone.
+// Text describes the disposition for users. It returns "" for DispositionNone.
 func (f Disposition) Text() string {
-	sentences := [...]string{
+	texts := [...]string{
 		DispositionNone:    "",
-		DispositionResend:  "The op stays in the outbox and is sent again as it is; nothing is lost.",
-		DispositionRewind:  "The op stays in the outbox and is sent again behind its predecessors; nothing is lost.",
-		DispositionReissue: "The op is spent; its change goes out again as a new op; nothing is lost.",
-		DispositionHold:    "The op is spent; its change is held, with this reason, until a person or a new version of the pact settles it.",
+		DispositionResend:  "The op stays in the outbox and is resent. Nothing is lost.",
+		DispositionRewind:  "The op stays in the outbox and is resent after the ops before it. Nothing is lost.",
+		DispositionReissue: "The op is dropped and its change is sent again as a new op. Nothing is lost.",
+		DispositionHold:    "The op is dropped and its change is held until an operator or a new pact version resolves the hold.",
 	}
-	if int(f) < len(sentences) {
-		return sentences[f]
+	if int(f) < len(texts) {
+		return texts[f]
 	}
 	return ""
 }
 
-// Description is one row of the table of reasons.
+// Description describes a reason code.
 type Description struct {
 	Reason      Reason
-	Text        string      // for people
-	Retryable   bool        // the same call may succeed later without anybody acting
-	Disposition Disposition // of the op, where the reason answers one
-	Code        codes.Code  // of the status, where the reason ends a call
+	Text        string      // explanation for users
+	Retryable   bool        // the same call may succeed later without intervention
+	Disposition Disposition // if the reason is the result of an op
+	Code        codes.Code  // gRPC status code if the reason ends a call
 }
 
-// Describe returns the row of r. A code that is not in the table is final, and
-// an op refused with it is held.
+// Describe returns the description of r. An unknown code is not retryable, and an op that is
+// refused with it is held.
 func Describe(r Reason) Description {
 	if i := slices.IndexFunc(reasons, func(d Description) bool { return d.Reason == r }); i >= 0 {
 		return reasons[i]
 	}
 	return Description{
-		Reason: r, Text: "The peer answered with a code that this program does not know.",
+		Reason: r, Text: "The peer returned a code that this version of entente does not know.",
 		Disposition: DispositionHold, Code: codes.Unknown,
 	}
 }
 
-// Reasons lists the table, for documentation and tests.
+// Reasons returns the descriptions of all codes.
 func Reasons() []Description { return slices.Clone(reasons) }
 
-// Known reports whether r is in the table.
+// Known reports whether r is one of the codes in Reasons.
 func (r Reason) Known() bool {
 	return slices.ContainsFunc(reasons, func(d Description) bool { return d.Reason == r })
 }
 
-// reasons is the one table; it is never written.
 var reasons = []Description{
 	{ReasonPactUnknown, "The hub has no such pact.", false, DispositionResend, codes.NotFound},
 	{ReasonPactNotMember, "This site is not a member of the pact.", false, DispositionResend, codes.PermissionDenied},
-	{ReasonPactVersion, "The field has changed since the pact version that the op was made under, or that version is not known here.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonPactVersion, "The op was created under a pact version that the hub does not have, or the field has changed since that version.", false, DispositionReissue, codes.FailedPrecondition},
 	{ReasonPactType, "The pact has no such record type.", false, DispositionHold, codes.FailedPrecondition},
 	{ReasonPactField, "The pact has no such field.", false, DispositionHold, codes.FailedPrecondition},
 	{ReasonPactWriter, "This site may not write the field.", false, DispositionHold, codes.PermissionDenied},
 	{ReasonPactDelete, "This site may not delete records of the pact.", false, DispositionHold, codes.PermissionDenied},
 	{ReasonPactValue, "The value does not fit the field's type or limits.", false, DispositionHold, codes.InvalidArgument},
-	{ReasonPactInvalid, "The pact's document cannot be read or breaks a rule.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonPactInvalid, "The pact document is malformed or invalid.", false, DispositionNone, codes.InvalidArgument},
 	{ReasonPactUnaccepted, "Not every member has accepted this version of the pact.", true, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonAuthorUnknown, "The caller showed no certificate of an agent.", false, DispositionResend, codes.Unauthenticated},
-	{ReasonAuthorForged, "The op names another author than the caller.", false, DispositionHold, codes.PermissionDenied},
-	{ReasonAuthorSuperseded, "A newer incarnation of this agent has taken over: another copy of it runs.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonAuthorUnknown, "The caller did not present an agent certificate.", false, DispositionResend, codes.Unauthenticated},
+	{ReasonAuthorForged, "The op's author is not the caller.", false, DispositionHold, codes.PermissionDenied},
+	{ReasonAuthorSuperseded, "Another copy of this agent is running and has taken over.", false, DispositionReissue, codes.FailedPrecondition},
 
-	{ReasonOpMalformed, "The op is not well formed.", false, DispositionHold, codes.InvalidArgument},
+	{ReasonOpMalformed, "The op is malformed.", false, DispositionHold, codes.InvalidArgument},
 	{ReasonOpOversize, "The op's value is larger than 64 KiB.", false, DispositionHold, codes.InvalidArgument},
 	{ReasonBatchOversize, "The batch has more than 1024 ops or 1 MiB.", false, DispositionResend, codes.InvalidArgument},
-	{ReasonMalformed, "The message is not well formed.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonMalformed, "The message is malformed.", false, DispositionNone, codes.InvalidArgument},
 	{ReasonOversize, "The message is larger than 4 MiB.", false, DispositionNone, codes.ResourceExhausted},
 
 	{ReasonStampFuture, "The stamp is further ahead of the leader's clock than the hub allows.", false, DispositionReissue, codes.FailedPrecondition},
-	{ReasonStampBase, "The stamp is not greater than that of the version that the op was made on.", false, DispositionReissue, codes.FailedPrecondition},
-	{ReasonSeqGap, "The op's predecessor has not been answered.", true, DispositionRewind, codes.FailedPrecondition},
-	{ReasonSeqReused, "The author used this seq for another op.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonStampBase, "The op's base version does not exist or has a later stamp than the op.", false, DispositionReissue, codes.FailedPrecondition},
+	{ReasonSeqGap, "The hub has not received the previous op.", true, DispositionRewind, codes.FailedPrecondition},
+	{ReasonSeqReused, "The author has used this sequence number for a different op.", false, DispositionReissue, codes.FailedPrecondition},
 
-	{ReasonQuotaOps, "The ops per second of the site, or of its pact, are used up.", true, DispositionResend, codes.ResourceExhausted},
-	{ReasonQuotaBytes, "The bytes per second of the site, or of its pact, are used up.", true, DispositionResend, codes.ResourceExhausted},
-	{ReasonQuotaRecords, "The pact holds as many records as it may.", false, DispositionHold, codes.ResourceExhausted},
-	{ReasonQuotaRegisters, "The pact holds as many registers as it may.", false, DispositionHold, codes.ResourceExhausted},
-	{ReasonQuotaPacts, "The hub holds as many pacts as it may.", false, DispositionNone, codes.ResourceExhausted},
-	{ReasonQuotaAuthors, "The pact remembers as many incarnations of the site's agents as it may.", false, DispositionResend, codes.ResourceExhausted},
+	{ReasonQuotaOps, "The site or the pact has exceeded its limit of ops per second.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonQuotaBytes, "The site or the pact has exceeded its limit of bytes per second.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonQuotaRecords, "The pact has reached its limit of records.", false, DispositionHold, codes.ResourceExhausted},
+	{ReasonQuotaRegisters, "The pact has reached its limit of registers.", false, DispositionHold, codes.ResourceExhausted},
+	{ReasonQuotaPacts, "The hub has reached its limit of pacts.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonQuotaAuthors, "The pact has reached its limit of agent incarnations.", false, DispositionResend, codes.ResourceExhausted},
 
 	{ReasonLeaderNone, "The hub has no leader at the moment.", true, DispositionResend, codes.Unavailable},
-	{ReasonLeaderMoved, "Another node leads the hub.", true, DispositionResend, codes.Unavailable},
-	{ReasonLeaderLost, "The leader changed while the ops were under way; whether they were taken is unknown.", true, DispositionResend, codes.Unavailable},
+	{ReasonLeaderMoved, "Another node is the hub's leader.", true, DispositionResend, codes.Unavailable},
+	{ReasonLeaderLost, "The leader changed while the ops were in flight, so they may or may not have been applied.", true, DispositionResend, codes.Unavailable},
 
-	{ReasonEpochChanged, "The hub was restored or rebuilt: its epoch is another one.", false, DispositionResend, codes.FailedPrecondition},
-	{ReasonCursorOutOfRange, "The cursor lies beyond the head of the feed.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonEpochChanged, "The hub was restored or rebuilt and has a new epoch.", false, DispositionResend, codes.FailedPrecondition},
+	{ReasonCursorOutOfRange, "The cursor is beyond the head of the feed.", false, DispositionNone, codes.FailedPrecondition},
 	{ReasonCreditExcess, "The subscriber granted more credits than the protocol allows.", false, DispositionNone, codes.InvalidArgument},
 
-	{ReasonHistoryDisabled, "The pact keeps no history: its document states no history_days.", false, DispositionNone, codes.FailedPrecondition},
-	{ReasonHistoryOutOfRange, "The time is before what the pact's history reaches back to.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonHistoryDisabled, "The pact keeps no history because it does not set history_days.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonHistoryOutOfRange, "The time is before the start of the pact's history.", false, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonBlobUnknown, "No live entry of the pact names the content, or the one that has it does not serve it.", false, DispositionNone, codes.NotFound},
-	{ReasonBlobUnavailable, "No agent that has the content is connected.", true, DispositionNone, codes.Unavailable},
-	{ReasonBlobGone, "The system that had the content has it no more.", true, DispositionNone, codes.NotFound},
-	{ReasonBlobInterrupted, "The content broke off on its way.", true, DispositionNone, codes.Unavailable},
+	{ReasonBlobUnknown, "The attachment does not exist in the pact, or its source agent refused to send it.", false, DispositionNone, codes.NotFound},
+	{ReasonBlobUnavailable, "No agent that has the attachment is connected.", true, DispositionNone, codes.Unavailable},
+	{ReasonBlobGone, "The attachment no longer exists in its source system.", true, DispositionNone, codes.NotFound},
+	{ReasonBlobInterrupted, "The transfer of the attachment was interrupted.", true, DispositionNone, codes.Unavailable},
 
-	{ReasonVersionNewer, "What the caller speaks or sent is in a newer format than this program knows.", false, DispositionHold, codes.FailedPrecondition},
-	{ReasonVersionOlder, "The caller's protocol is older than any that this program speaks.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonVersionNewer, "The peer uses a newer protocol or format than this version of entente supports.", false, DispositionHold, codes.FailedPrecondition},
+	{ReasonVersionOlder, "The peer uses an older protocol than this version of entente supports.", false, DispositionNone, codes.FailedPrecondition},
 
-	{ReasonNodeMalformed, "What is said of the node is not well formed.", false, DispositionNone, codes.InvalidArgument},
-	{ReasonNodeUnknown, "The hub knows no node of that name.", false, DispositionNone, codes.NotFound},
-	{ReasonNodeExists, "A node of that name has joined the hub already.", false, DispositionNone, codes.AlreadyExists},
-	{ReasonNodeRemoved, "The node was removed from the hub; its name is not used again.", false, DispositionNone, codes.FailedPrecondition},
-	{ReasonQuotaNodes, "The hub has as many nodes as it may.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonNodeMalformed, "The node's name, address or version is invalid.", false, DispositionNone, codes.InvalidArgument},
+	{ReasonNodeUnknown, "The hub has no node with this name.", false, DispositionNone, codes.NotFound},
+	{ReasonNodeExists, "A node with this name has already joined the hub.", false, DispositionNone, codes.AlreadyExists},
+	{ReasonNodeRemoved, "The node was removed from the hub, and its name cannot be reused.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonQuotaNodes, "The hub has reached its limit of nodes.", false, DispositionNone, codes.ResourceExhausted},
 	{ReasonTokenInvalid, "The token is unknown, has expired, or was used.", false, DispositionNone, codes.PermissionDenied},
-	{ReasonQuotaTokens, "As many join tokens are valid as may be.", false, DispositionNone, codes.ResourceExhausted},
+	{ReasonQuotaTokens, "The hub has reached its limit of unexpired join tokens.", false, DispositionNone, codes.ResourceExhausted},
 
-	{ReasonMemberOutdated, "A node of the hub is of an older version that does not know this yet.", true, DispositionResend, codes.Unavailable},
+	{ReasonMemberOutdated, "A hub node runs an older version that does not support this request.", true, DispositionResend, codes.Unavailable},
 
-	{ReasonHubBootstrapped, "The hub has an identity already.", false, DispositionNone, codes.FailedPrecondition},
-	{ReasonHubReadonly, "The hub takes no writes at the moment.", true, DispositionResend, codes.Unavailable},
-	{ReasonHubDiskLow, "The hub's disk is almost full; it takes no writes until there is room.", true, DispositionResend, codes.Unavailable},
-	{ReasonHubDraining, "This node is about to stop; another one serves.", true, DispositionResend, codes.Unavailable},
-	{ReasonHubBusy, "The hub is at its limit of work under way.", true, DispositionResend, codes.ResourceExhausted},
-	{ReasonHubInternal, "The hub failed; its log says why.", true, DispositionResend, codes.Internal},
+	{ReasonHubBootstrapped, "The hub has already been bootstrapped.", false, DispositionNone, codes.FailedPrecondition},
+	{ReasonHubReadonly, "The hub is temporarily not accepting writes.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubDiskLow, "The hub's disk is almost full. It accepts no writes until space is freed.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubDraining, "This hub node is shutting down.", true, DispositionResend, codes.Unavailable},
+	{ReasonHubBusy, "The hub is overloaded.", true, DispositionResend, codes.ResourceExhausted},
+	{ReasonHubInternal, "The hub had an internal error. See its log.", true, DispositionResend, codes.Internal},
 	{ReasonHubUnreachable, "The hub cannot be reached.", true, DispositionResend, codes.Unavailable},
 }

@@ -14,26 +14,25 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// scanner reads ops and entries of one pact in place, on the wire format, since
-// nearly all that a hub and its subscribers decode is these. It reads what this
-// package writes: known fields, each at most once, of sane sizes. Whatever else it
-// meets it leaves to protobuf and decodeOp, which read it or say what is wrong. It
-// is for one goroutine, and for one message: it holds on to its bytes.
+// scanner parses the ops and entries of one pact directly from the protobuf wire format, since they
+// dominate decoding time. It handles only what this package writes: known fields of valid size,
+// each at most once. For anything else it falls back to the generated code. It retains input bytes,
+// so use a new scanner for each message.
 type scanner struct {
 	pact         crdt.Pact
 	names        *crdt.Interner
-	author, pred said // the ones read last
+	author, pred cachedAuthor // the most recently parsed authors
 }
 
-// said is an author, and the message that said so.
-type said struct {
+// cachedAuthor is an author and the bytes that it was parsed from.
+type cachedAuthor struct {
 	message []byte
 	author  crdt.Author
 }
 
-// apart reads m from b but for a repeated field of messages, which it returns: one
-// more than most of them at the most, for the caller to refuse.
-func apart(b []byte, field protowire.Number, m proto.Message, most int) (items [][]byte, err error) {
+// splitRepeated unmarshals b into m, except for one repeated message field, whose encoded items it
+// returns. It stops early after limit+1 items, which the caller must reject.
+func splitRepeated(b []byte, field protowire.Number, m proto.Message, limit int) (items [][]byte, err error) {
 	var others []byte
 	for len(b) > 0 {
 		number, kind, n := protowire.ConsumeTag(b)
@@ -45,7 +44,7 @@ func apart(b []byte, field protowire.Number, m proto.Message, most int) (items [
 			if size < 0 {
 				return nil, malformed(protowire.ParseError(size))
 			}
-			if items = append(items, item[:len(item):len(item)]); len(items) > most {
+			if items = append(items, item[:len(item):len(item)]); len(items) > limit {
 				return items, nil
 			}
 			b = b[n+size:]
@@ -64,9 +63,9 @@ func apart(b []byte, field protowire.Number, m proto.Message, most int) (items [
 	return items, nil
 }
 
-func malformed(err error) error { return Errorf(ReasonMalformed, "unmarshal a message: %w", err) }
+func malformed(err error) error { return Errorf(ReasonMalformed, "unmarshal message: %w", err) }
 
-// op reads message Op into o, which is zero before.
+// op parses an Op message into o, which must be zero.
 func (s *scanner) op(b []byte, o *crdt.Op) (err error) {
 	if s.tryOp(b, o) {
 		return nil
@@ -79,16 +78,16 @@ func (s *scanner) op(b []byte, o *crdt.Op) (err error) {
 	return err
 }
 
-// Tags of fields, whose numbers are below 16.
+// Wire types, for one-byte tags. All field numbers here are below 16.
 const (
 	varint    = byte(protowire.VarintType)
 	fixed64   = byte(protowire.Fixed64Type)
 	delimited = byte(protowire.BytesType)
 )
 
-// tryOp reads a usual op into o, which is zero before.
+// tryOp is the fast path of op. It reports whether it could parse b.
 func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
-	f := fields{rest: b}
+	f := fieldReader{rest: b}
 	var record []byte
 	var evidence uint64
 	for f.next() {
@@ -102,11 +101,11 @@ func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
 		case 4<<3 | fixed64:
 			o.Stamp = crdt.Stamp(f.fixed64())
 		case 5<<3 | delimited:
-			o.Author = s.authorOf(&f, &s.author)
+			o.Author = s.parseAuthor(&f, &s.author)
 		case 6 << 3:
 			o.Seq = crdt.Seq(f.uvarint())
 		case 7<<3 | delimited:
-			o.Base = s.baseOf(&f)
+			o.Base = s.parseBase(&f)
 		case 8 << 3:
 			o.PactVersion = uint32(f.uvarint())
 		case 9 << 3:
@@ -121,7 +120,7 @@ func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
 			return false
 		}
 	}
-	if f.odd || o.Key.Type == "" || o.Key.Field == "" || len(record) != len(o.Key.Record) ||
+	if f.fallback || o.Key.Type == "" || o.Key.Field == "" || len(record) != len(o.Key.Record) ||
 		len(o.Value) > o.Key.Field.ValueBytesMax() || evidence > uint64(syncv1.EvidenceClass_EVIDENCE_CLASS_POLL) {
 		return false
 	}
@@ -130,30 +129,30 @@ func (s *scanner) tryOp(b []byte, o *crdt.Op) bool {
 	return true
 }
 
-// entry reads message Entry into e, which is zero before, and hashes its op. It
-// keeps nothing of b.
+// entry parses an Entry message into e, which must be zero, and hashes its op. It does not retain
+// b.
 func (s *scanner) entry(b []byte, e *Entry) error {
 	r := &e.Register
-	f := fields{rest: b}
+	f := fieldReader{rest: b}
 	var op []byte
 	for f.next() {
 		switch f.tag {
 		case 1 << 3:
 			e.Offset = crdt.Offset(f.uvarint())
 		case 2<<3 | delimited:
-			r.Origin = positionOf(&f)
+			r.Origin = parsePosition(&f)
 		case 3<<3 | delimited:
 			op = f.bytes()
 		default:
-			f.odd = true
+			f.fallback = true
 		}
 	}
-	if f.odd {
+	if f.fallback {
 		var m syncv1.Entry
 		if err := proto.Unmarshal(b, &m); err != nil {
 			return malformed(err)
 		}
-		e.Offset, r.Origin, op = crdt.Offset(m.GetOffset()), decodePosition(m.GetBirth()), m.GetOp()
+		e.Offset, r.Origin, op = crdt.Offset(m.GetOffset()), decodePosition(m.GetOrigin()), m.GetOp()
 	}
 	if err := s.canonical(op, &r.Op); err != nil {
 		return err
@@ -162,7 +161,7 @@ func (s *scanner) entry(b []byte, e *Entry) error {
 	return nil
 }
 
-// canonical reads an op's canonical bytes, and asks of it what a message must be.
+// canonical decodes a canonical op and applies the same checks as decodeOp.
 func (s *scanner) canonical(b []byte, o *crdt.Op) error {
 	if err := s.names.DecodeOp(o, b); errors.Is(err, crdt.ErrNewer) {
 		return Errorf(ReasonVersionNewer, "%w", err)
@@ -174,28 +173,28 @@ func (s *scanner) canonical(b []byte, o *crdt.Op) error {
 	case o.Key.Pact != s.pact:
 		return Errorf(ReasonOpMalformed, "an op of pact %q in the feed of %s", o.Key.Pact, s.pact)
 	case o.Key.Type == "", o.Key.Field == "":
-		return Errorf(ReasonOpMalformed, "an op without a type or a field")
+		return Errorf(ReasonOpMalformed, "op has no type or field")
 	case o.Evidence.Class > crdt.EvidencePoll:
 		return Errorf(ReasonOpMalformed, "unknown evidence class %d", o.Evidence.Class)
-	case !text(o.Key.Type, o.Key.Field), !text(o.Author.Site, o.Author.Agent), !text(pred.Site, pred.Agent):
-		return Errorf(ReasonOpMalformed, "a name is no text")
+	case !validUTF8(o.Key.Type, o.Key.Field), !validUTF8(o.Author.Site, o.Author.Agent), !validUTF8(pred.Site, pred.Agent):
+		return Errorf(ReasonOpMalformed, "a name is not valid UTF-8")
 	}
 	return nil
 }
 
-func text[A, B ~string](a A, b B) bool {
+func validUTF8[A, B ~string](a A, b B) bool {
 	return utf8.ValidString(string(a)) && utf8.ValidString(string(b))
 }
 
-// authorOf reads message Author, which is nearly always that of last.
-func (s *scanner) authorOf(f *fields, last *said) crdt.Author {
+// parseAuthor parses an Author message, which usually equals the previous one.
+func (s *scanner) parseAuthor(f *fieldReader, last *cachedAuthor) crdt.Author {
 	message := f.bytes()
 	if bytes.Equal(message, last.message) {
 		return last.author
 	}
 	var site, agent []byte
 	var incarnation uint64
-	inner := fields{rest: message}
+	inner := fieldReader{rest: message}
 	for inner.next() {
 		switch inner.tag {
 		case 1<<3 | delimited:
@@ -205,55 +204,55 @@ func (s *scanner) authorOf(f *fields, last *said) crdt.Author {
 		case 3 << 3:
 			incarnation = inner.uvarint()
 		default:
-			inner.odd = true
+			inner.fallback = true
 		}
 	}
 	author := s.names.Author(site, agent, incarnation)
-	if inner.odd { // half read: protobuf reads it, each time anew
-		f.odd = true
+	if inner.fallback { // incomplete, so do not cache it
+		f.fallback = true
 		return author
 	}
-	*last = said{message, author}
+	*last = cachedAuthor{message, author}
 	return author
 }
 
-// baseOf reads message Base.
-func (s *scanner) baseOf(f *fields) (base crdt.Base) {
-	inner := fields{rest: f.bytes()}
+// parseBase parses a Base message.
+func (s *scanner) parseBase(f *fieldReader) (base crdt.Base) {
+	inner := fieldReader{rest: f.bytes()}
 	for inner.next() {
 		switch inner.tag {
 		case 1<<3 | delimited:
-			base.Pred = s.idOf(&inner)
+			base.Pred = s.parseOpID(&inner)
 		case 2<<3 | delimited:
-			base.Origin = positionOf(&inner)
+			base.Origin = parsePosition(&inner)
 		default:
-			inner.odd = true
+			inner.fallback = true
 		}
 	}
-	f.odd = f.odd || inner.odd
+	f.fallback = f.fallback || inner.fallback
 	return base
 }
 
-// idOf reads message OpID.
-func (s *scanner) idOf(f *fields) (id crdt.OpID) {
-	inner := fields{rest: f.bytes()}
+// parseOpID parses an OpID message.
+func (s *scanner) parseOpID(f *fieldReader) (id crdt.OpID) {
+	inner := fieldReader{rest: f.bytes()}
 	for inner.next() {
 		switch inner.tag {
 		case 1<<3 | delimited:
-			id.Author = s.authorOf(&inner, &s.pred)
+			id.Author = s.parseAuthor(&inner, &s.pred)
 		case 2 << 3:
 			id.Seq = crdt.Seq(inner.uvarint())
 		default:
-			inner.odd = true
+			inner.fallback = true
 		}
 	}
-	f.odd = f.odd || inner.odd
+	f.fallback = f.fallback || inner.fallback
 	return id
 }
 
-// positionOf reads message Position.
-func positionOf(f *fields) (p crdt.Position) {
-	inner := fields{rest: f.bytes()}
+// parsePosition parses a Position message.
+func parsePosition(f *fieldReader) (p crdt.Position) {
+	inner := fieldReader{rest: f.bytes()}
 	for inner.next() {
 		switch inner.tag {
 		case 1<<3 | fixed64:
@@ -261,38 +260,38 @@ func positionOf(f *fields) (p crdt.Position) {
 		case 2 << 3:
 			p.Offset = crdt.Offset(inner.uvarint())
 		default:
-			inner.odd = true
+			inner.fallback = true
 		}
 	}
-	f.odd = f.odd || inner.odd
+	f.fallback = f.fallback || inner.fallback
 	return p
 }
 
-// fields walks over a message. It is odd, and ends, where the message is cut off,
-// and where a field comes again, since protobuf may have to join the two.
-type fields struct {
-	rest []byte
-	tag  byte // of the field at hand
-	seen uint16
-	odd  bool
+// fieldReader iterates over the fields of a message. It stops and sets fallback if the message is
+// truncated, or if a field is repeated, since protobuf may merge the two values.
+type fieldReader struct {
+	rest     []byte
+	tag      byte // of the current field
+	seen     uint16
+	fallback bool
 }
 
-// next reads the tag of the next field; its content must be read then.
-func (f *fields) next() bool {
-	if len(f.rest) == 0 || f.odd {
+// next reads the next tag. The caller must then read the field's value.
+func (f *fieldReader) next() bool {
+	if len(f.rest) == 0 || f.fallback {
 		return false
 	}
 	f.tag, f.rest = f.rest[0], f.rest[1:]
 	bit := uint16(1) << (f.tag >> 3)
-	f.odd = f.seen&bit != 0
+	f.fallback = f.seen&bit != 0
 	f.seen |= bit
-	return !f.odd
+	return !f.fallback
 }
 
-func (f *fields) bytes() []byte {
+func (f *fieldReader) bytes() []byte {
 	size := f.uvarint()
 	if size > uint64(len(f.rest)) {
-		f.odd = true
+		f.fallback = true
 		return nil
 	}
 	out := f.rest[:size:size]
@@ -300,15 +299,15 @@ func (f *fields) bytes() []byte {
 	return out
 }
 
-// text is bytes that protobuf takes for a string, of at most that length.
-func (f *fields) text(bytesMax int) []byte {
+// text reads a string field, which must be valid UTF-8 of at most maxBytes.
+func (f *fieldReader) text(maxBytes int) []byte {
 	b := f.bytes()
-	f.odd = f.odd || len(b) > bytesMax || !utf8.Valid(b)
+	f.fallback = f.fallback || len(b) > maxBytes || !utf8.Valid(b)
 	return b
 }
 
-func (f *fields) uvarint() uint64 {
-	if len(f.rest) > 0 && f.rest[0] < 0x80 { // most of them
+func (f *fieldReader) uvarint() uint64 {
+	if len(f.rest) > 0 && f.rest[0] < 0x80 { // fast path
 		v := f.rest[0]
 		f.rest = f.rest[1:]
 		return uint64(v)
@@ -316,19 +315,19 @@ func (f *fields) uvarint() uint64 {
 	return f.longUvarint()
 }
 
-func (f *fields) longUvarint() uint64 {
+func (f *fieldReader) longUvarint() uint64 {
 	v, n := binary.Uvarint(f.rest)
 	if n <= 0 {
-		f.odd = true
+		f.fallback = true
 		return 0
 	}
 	f.rest = f.rest[n:]
 	return v
 }
 
-func (f *fields) fixed64() uint64 {
+func (f *fieldReader) fixed64() uint64 {
 	if len(f.rest) < 8 {
-		f.odd = true
+		f.fallback = true
 		return 0
 	}
 	v := binary.LittleEndian.Uint64(f.rest)

@@ -9,51 +9,49 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-// Server is what a hub implements; RegisterServer puts it behind gRPC. Its
-// methods are called from many goroutines at once, one per call or stream, and
-// must return when ctx ends. The caller's certificate is in ctx: see
-// grpc's peer and package identity.
+// Server is the hub's side of the sync service; see sync.proto for the semantics. Its methods are
+// called concurrently and must return when ctx ends. The caller's certificate is available from ctx
+// through gRPC's peer package.
 //
-// An *Error reaches the agent as it is. Any other error reaches it as
-// ReasonHubInternal without its text: log it before returning it.
+// An *Error is sent to the agent. Any other error is sent as ReasonHubInternal without its text, so
+// log it before returning it.
 type Server interface {
-	// Handshake answers with one PactState per pact of h, in order.
+	// Handshake returns one PactState per pact of h, in order.
 	Handshake(ctx context.Context, h HandshakeRequest) (HandshakeResponse, error)
-	// Publish answers each batch of s in order, until Recv gives io.EOF.
+	// Publish responds to each batch of s in order, until Recv returns io.EOF.
 	Publish(ctx context.Context, s PublishStream) error
-	// Reseed answers each part of s in order, until Recv gives io.EOF.
+	// Reseed responds to each batch of s in order, until Recv returns io.EOF.
 	Reseed(ctx context.Context, s ReseedStream) error
-	// AcceptPact takes in that the caller's site accepted document.
+	// AcceptPact records that the caller's site has accepted document.
 	AcceptPact(ctx context.Context, document []byte) (Acceptance, error)
 	// Subscribe sends the feed after cursor until ctx ends.
 	Subscribe(ctx context.Context, pact crdt.Pact, cursor crdt.Position, s FeedStream) error
-	// History reads versions of a register.
-	History(ctx context.Context, span HistoryQuery) (HistoryPage, error)
-	// AsOf reads a record as it was.
-	AsOf(ctx context.Context, at AsOfQuery) (AsOfPage, error)
+	// History returns one page of a register's versions.
+	History(ctx context.Context, query HistoryQuery) (HistoryPage, error)
+	// AsOf returns one page of a record's registers at a point in time.
+	AsOf(ctx context.Context, query AsOfQuery) (AsOfPage, error)
 }
 
-// PublishStream is one agent's stream of batches. Recv and Send may each be
-// used by one goroutine at a time, side by side.
+// PublishStream is an agent's stream of batches. One goroutine may call Recv while another calls
+// Send.
 type PublishStream interface {
-	// Recv returns the next batch, within all limits; io.EOF when the agent is
-	// done. It waits while MaxInFlight batches are unanswered. The ops alias
-	// memory that belongs to the caller.
+	// Recv returns the next batch, validated against all limits, or io.EOF when the agent is done.
+	// It blocks while MaxInFlight batches await their results. The caller owns the batch.
 	Recv() (Batch, error)
-	// Send answers the oldest unanswered batch.
+	// Send sends the result of the oldest outstanding batch.
 	Send(BatchResult) error
 }
 
-// ReseedStream is one agent's stream of offers; as PublishStream.
+// ReseedStream is like PublishStream for reseed batches.
 type ReseedStream interface {
 	Recv() (ReseedBatch, error)
 	Send(BatchResult) error
 }
 
-// FeedStream is one subscriber.
+// FeedStream is the stream to one subscriber.
 type FeedStream interface {
-	// Send waits for a credit of the subscriber, then sends s; it returns the
-	// context's error if that ends first. The slice is not kept.
+	// Send waits for a credit from the subscriber and sends the batch, without retaining it. It
+	// fails if the stream's context ends first.
 	Send(FeedBatch) error
 }
 
@@ -67,8 +65,8 @@ type adapter struct {
 	server Server
 }
 
-func (a *adapter) Greet(ctx context.Context, m *syncv1.GreetRequest) (*syncv1.GreetResponse, error) {
-	h, err := decodeHello(m)
+func (a *adapter) Handshake(ctx context.Context, m *syncv1.HandshakeRequest) (*syncv1.HandshakeResponse, error) {
+	h, err := decodeHandshakeRequest(m)
 	if err != nil {
 		return nil, toStatus(err)
 	}
@@ -76,7 +74,7 @@ func (a *adapter) Greet(ctx context.Context, m *syncv1.GreetRequest) (*syncv1.Gr
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	return encodeWelcome(w), nil
+	return encodeHandshakeResponse(w), nil
 }
 
 func (a *adapter) Publish(stream syncv1.SyncService_PublishServer) error {
@@ -84,13 +82,13 @@ func (a *adapter) Publish(stream syncv1.SyncService_PublishServer) error {
 	return toStreamStatus(a.server.Publish(stream.Context(), s))
 }
 
-// slots holds one token per unanswered message of a stream.
+// slots is a semaphore that limits the outstanding batches of a stream.
 type slots chan struct{}
 
 func newSlots() slots { return make(slots, MaxInFlight) }
 
-// take waits until a message may be read.
-func (s slots) take(ctx context.Context) error {
+// acquire waits until another batch may be read.
+func (s slots) acquire(ctx context.Context) error {
 	select {
 	case s <- struct{}{}:
 		return nil
@@ -99,22 +97,22 @@ func (s slots) take(ctx context.Context) error {
 	}
 }
 
-// answered gives a token back.
-func (s slots) answered() {
+// release frees the slot of a batch whose result was sent.
+func (s slots) release() {
 	select {
 	case <-s:
-	default: // an answer to nothing; the client will say so
+	default: // a result without a batch; the client reports that
 	}
 }
 
 type publishStream struct {
 	stream syncv1.SyncService_PublishServer
 	slots  slots
-	names  crdt.Interner // Recv's
+	names  crdt.Interner // used only by Recv
 }
 
 func (s *publishStream) Recv() (Batch, error) {
-	if err := s.slots.take(s.stream.Context()); err != nil {
+	if err := s.slots.acquire(s.stream.Context()); err != nil {
 		return Batch{}, err
 	}
 	var m frame
@@ -132,44 +130,44 @@ func (s *publishStream) Send(r BatchResult) error {
 	if err := s.stream.Send(m); err != nil {
 		return fromStatus(err)
 	}
-	s.slots.answered()
+	s.slots.release()
 	return nil
 }
 
-func (a *adapter) Offer(stream syncv1.SyncService_OfferServer) error {
-	s := &offerStream{stream: stream, slots: newSlots()}
+func (a *adapter) Reseed(stream syncv1.SyncService_ReseedServer) error {
+	s := &reseedStream{stream: stream, slots: newSlots()}
 	return toStreamStatus(a.server.Reseed(stream.Context(), s))
 }
 
-type offerStream struct {
-	stream syncv1.SyncService_OfferServer
+type reseedStream struct {
+	stream syncv1.SyncService_ReseedServer
 	slots  slots
 }
 
-func (s *offerStream) Recv() (ReseedBatch, error) {
-	if err := s.slots.take(s.stream.Context()); err != nil {
+func (s *reseedStream) Recv() (ReseedBatch, error) {
+	if err := s.slots.acquire(s.stream.Context()); err != nil {
 		return ReseedBatch{}, err
 	}
 	m, err := s.stream.Recv()
 	if err != nil {
 		return ReseedBatch{}, fromStatus(err)
 	}
-	return decodeOffer(m)
+	return decodeReseed(m)
 }
 
-func (s *offerStream) Send(r BatchResult) error {
-	m, err := encodeOfferResult(r)
+func (s *reseedStream) Send(r BatchResult) error {
+	m, err := encodeReseedResult(r)
 	if err != nil {
 		return err
 	}
 	if err := s.stream.Send(m); err != nil {
 		return fromStatus(err)
 	}
-	s.slots.answered()
+	s.slots.release()
 	return nil
 }
 
-func (a *adapter) OfferPact(ctx context.Context, m *syncv1.OfferPactRequest) (*syncv1.OfferPactResponse, error) {
+func (a *adapter) AcceptPact(ctx context.Context, m *syncv1.AcceptPactRequest) (*syncv1.AcceptPactResponse, error) {
 	if err := checkDocument(m.GetDocument()); err != nil {
 		return nil, toStatus(err)
 	}
@@ -181,27 +179,27 @@ func (a *adapter) OfferPact(ctx context.Context, m *syncv1.OfferPactRequest) (*s
 }
 
 func (a *adapter) History(ctx context.Context, m *syncv1.HistoryRequest) (*syncv1.HistoryResponse, error) {
-	span, err := decodeSpan(m)
+	query, err := decodeHistoryQuery(m)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	t, err := a.server.History(ctx, span)
+	t, err := a.server.History(ctx, query)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	return encodeTimeline(&t), nil
+	return encodeHistoryPage(&t), nil
 }
 
 func (a *adapter) AsOf(ctx context.Context, m *syncv1.AsOfRequest) (*syncv1.AsOfResponse, error) {
-	at, err := decodeMoment(m)
+	query, err := decodeAsOfQuery(m)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	p, err := a.server.AsOf(ctx, at)
+	p, err := a.server.AsOf(ctx, query)
 	if err != nil {
 		return nil, toStatus(err)
 	}
-	return encodePast(&p), nil
+	return encodeAsOfPage(&p), nil
 }
 
 func (a *adapter) Subscribe(stream syncv1.SyncService_SubscribeServer) error {
@@ -221,7 +219,7 @@ func (a *adapter) Subscribe(stream syncv1.SyncService_SubscribeServer) error {
 	defer cancel(nil)
 	s := &feedStream{ctx: ctx, stream: stream, credits: newCredits()}
 	s.credits.grant(n)
-	go s.grants(cancel)
+	go s.receiveGrants(cancel)
 	err = a.server.Subscribe(ctx, pact, decodePosition(first.GetCursor()), s)
 	if cause := context.Cause(ctx); err != nil && cause != nil {
 		err = cause
@@ -235,10 +233,9 @@ type feedStream struct {
 	credits *credits
 }
 
-// grants reads the subscriber's side until it closes or breaks, which ends the
-// subscription. grpc makes Recv fail once the call has returned, so it never
-// outlives the call for long.
-func (s *feedStream) grants(cancel context.CancelCauseFunc) {
+// receiveGrants reads credits until the subscriber closes its side or the stream fails, and then
+// cancels the subscription. gRPC makes Recv fail once the call has returned.
+func (s *feedStream) receiveGrants(cancel context.CancelCauseFunc) {
 	for {
 		m, err := s.stream.Recv()
 		if err != nil {
@@ -256,8 +253,8 @@ func (s *feedStream) grants(cancel context.CancelCauseFunc) {
 	}
 }
 
-func (s *feedStream) Send(slice FeedBatch) error {
-	m, err := encodeSlice(slice)
+func (s *feedStream) Send(batch FeedBatch) error {
+	m, err := encodeFeedBatch(batch)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,6 @@ import (
 
 	"go.uber.org/goleak"
 	"google.golang.org/grpc"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/status"
 	"google.golang.org/grpc/test/bufconn"
@@ -29,33 +28,33 @@ const helpdesk = crdt.Pact("helpdesk")
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// hub is a wire.Server made of functions.
+// hub implements wire.Server with functions.
 type hub struct {
-	greet     func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error)
-	publish   func(context.Context, wire.PublishStream) error
-	subscribe func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
-	offer     func(context.Context, wire.ReseedStream) error
-	offerPact func([]byte) (wire.Acceptance, error)
-	history   func(wire.HistoryQuery) (wire.HistoryPage, error)
-	asOf      func(wire.AsOfQuery) (wire.AsOfPage, error)
+	handshake  func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error)
+	publish    func(context.Context, wire.PublishStream) error
+	subscribe  func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error
+	reseed     func(context.Context, wire.ReseedStream) error
+	acceptPact func([]byte) (wire.Acceptance, error)
+	history    func(wire.HistoryQuery) (wire.HistoryPage, error)
+	asOf       func(wire.AsOfQuery) (wire.AsOfPage, error)
 }
 
-func (h hub) History(_ context.Context, span wire.HistoryQuery) (wire.HistoryPage, error) {
-	return h.history(span)
+func (h hub) History(_ context.Context, query wire.HistoryQuery) (wire.HistoryPage, error) {
+	return h.history(query)
 }
 
 func (h hub) AsOf(_ context.Context, at wire.AsOfQuery) (wire.AsOfPage, error) { return h.asOf(at) }
 
 func (h hub) Handshake(ctx context.Context, m wire.HandshakeRequest) (wire.HandshakeResponse, error) {
-	return h.greet(ctx, m)
+	return h.handshake(ctx, m)
 }
 
 func (h hub) Publish(ctx context.Context, s wire.PublishStream) error { return h.publish(ctx, s) }
 
-func (h hub) Reseed(ctx context.Context, s wire.ReseedStream) error { return h.offer(ctx, s) }
+func (h hub) Reseed(ctx context.Context, s wire.ReseedStream) error { return h.reseed(ctx, s) }
 
 func (h hub) AcceptPact(_ context.Context, document []byte) (wire.Acceptance, error) {
-	return h.offerPact(document)
+	return h.acceptPact(document)
 }
 
 func (h hub) Subscribe(ctx context.Context, p crdt.Pact, c crdt.Position, s wire.FeedStream) error {
@@ -105,8 +104,8 @@ func batch(id uint64) wire.Batch {
 	return wire.Batch{ID: id, Pact: helpdesk, Epoch: 7, Ops: []crdt.Op{op(crdt.Seq(id))}}
 }
 
-func TestGreet(t *testing.T) {
-	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+func TestHandshake(t *testing.T) {
+	c := wire.NewClient(dial(t, hub{handshake: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 		w := wire.HandshakeResponse{Hub: strings.Repeat("a", 32), Epoch: 7, MaxDrift: time.Minute}
 		for _, p := range h.Pacts {
 			w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Head: 4})
@@ -122,7 +121,7 @@ func TestGreet(t *testing.T) {
 		t.Fatalf("got %+v, %v", w, err)
 	}
 	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Software: "odd", Pacts: []crdt.Pact{"a", "b"}}); wire.ReasonOf(err) != wire.ReasonMalformed {
-		t.Fatalf("an answer in another order: %v", err)
+		t.Fatalf("response with reordered pacts: %v", err)
 	}
 	if _, err := c.Handshake(ctx, wire.HandshakeRequest{Protocol: wire.Protocol + 1}); wire.ReasonOf(err) != wire.ReasonVersionNewer {
 		t.Fatalf("a newer agent: %v", err)
@@ -166,7 +165,7 @@ func TestPublish(t *testing.T) {
 	}
 }
 
-// The hub reads no further while MaxInFlight batches are unanswered.
+// The hub stops reading while MaxInFlight batches await their results.
 func TestBatchesInFlight(t *testing.T) {
 	received := make(chan uint64, 2*wire.MaxInFlight)
 	answer := make(chan struct{})
@@ -212,7 +211,7 @@ func TestBatchesInFlight(t *testing.T) {
 	}
 	answer <- struct{}{}
 	if id := <-received; id != wire.MaxInFlight+1 {
-		t.Fatalf("after an answer: batch %d", id)
+		t.Fatalf("after one result: batch %d", id)
 	}
 }
 
@@ -229,12 +228,12 @@ func TestPublishRefusesOversize(t *testing.T) {
 		reason wire.Reason
 		want   string
 	}{
-		{nil, wire.ReasonMalformed, "a batch without ops"},
+		{nil, wire.ReasonMalformed, "batch has no ops"},
 		{[]*syncv1.Op{op(crdt.ValueBytesMax + 1)}, wire.ReasonOpOversize, "value of 65537 bytes, limit 65536"},
 		{slices.Repeat([]*syncv1.Op{op(1)}, wire.MaxBatchOps+1), wire.ReasonBatchOversize, "1025 ops, limit 1024"},
 		{slices.Repeat([]*syncv1.Op{op(crdt.ValueBytesMax)}, 16), wire.ReasonBatchOversize, "bytes, limit 1048576"},
 	} {
-		raw, err := syncv1.NewSyncServiceClient(conn).Publish(testContext(t)) // which checks nothing
+		raw, err := syncv1.NewSyncServiceClient(conn).Publish(testContext(t)) // the generated client does not validate
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -252,9 +251,9 @@ func TestPublishRefusesOversize(t *testing.T) {
 	}
 }
 
-// One byte beyond the message limit is refused, with a reason.
+// A message above the size limit fails with a reason.
 func TestMessageLimit(t *testing.T) {
-	c := wire.NewClient(dial(t, hub{greet: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+	c := wire.NewClient(dial(t, hub{handshake: func(_ context.Context, h wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 		w := wire.HandshakeResponse{Hub: strings.Repeat("a", 32)}
 		for _, p := range h.Pacts {
 			w.Pacts = append(w.Pacts, wire.PactState{Pact: p, Document: make([]byte, 1<<20)})
@@ -270,7 +269,7 @@ func TestMessageLimit(t *testing.T) {
 	}
 }
 
-// endless sends slices for as long as the subscriber lets it.
+// endless sends feed batches for as long as the subscriber grants credits.
 func endless(sent chan<- crdt.Offset) func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
 	return func(ctx context.Context, _ crdt.Pact, from crdt.Position, s wire.FeedStream) error {
 		for offset := from.Offset + 1; ; offset++ {
@@ -377,11 +376,11 @@ func TestClosingTheSenderEndsTheSubscription(t *testing.T) {
 	}
 }
 
-// Every reason crosses the wire with all that belongs to it.
+// Every reason reaches the client with all fields of the error.
 func TestErrorsCrossTheWire(t *testing.T) {
 	var fail error
 	c := wire.NewClient(dial(t, hub{
-		greet: func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error) {
+		handshake: func(context.Context, wire.HandshakeRequest) (wire.HandshakeResponse, error) {
 			return wire.HandshakeResponse{}, fail
 		},
 		subscribe: func(context.Context, crdt.Pact, crdt.Position, wire.FeedStream) error {
@@ -418,7 +417,7 @@ func TestErrorsCrossTheWire(t *testing.T) {
 			want = wire.ReasonHubInternal
 		}
 		if _, err := c.Handshake(ctx, wire.HandshakeRequest{}); wire.ReasonOf(err) != want {
-			t.Errorf("%v came as %v", fail, err)
+			t.Errorf("%v was received as %v", fail, err)
 		}
 	}
 	fail = context.DeadlineExceeded
@@ -442,16 +441,6 @@ func TestUnreachable(t *testing.T) {
 	}
 }
 
-func TestReservedServiceIsUnserved(t *testing.T) {
-	stream, err := syncv1.NewBlobServiceClient(dial(t, hub{})).Get(testContext(t), &syncv1.GetRequest{})
-	if err == nil {
-		_, err = stream.Recv()
-	}
-	if status.Code(err) != codes.Unimplemented {
-		t.Fatalf("got %v", err)
-	}
-}
-
 func TestReasonTable(t *testing.T) {
 	seen := map[wire.Reason]bool{}
 	for _, d := range wire.Reasons() {
@@ -459,8 +448,8 @@ func TestReasonTable(t *testing.T) {
 			t.Errorf("bad row %+v", d)
 		}
 		seen[d.Reason] = true
-		if fate := d.Disposition.Text(); (fate == "") != (d.Disposition == wire.DispositionNone) || d.Disposition.String() == "unknown" {
-			t.Errorf("%s does not say what happens to an op", d.Reason)
+		if text := d.Disposition.Text(); (text == "") != (d.Disposition == wire.DispositionNone) || d.Disposition.String() == "unknown" {
+			t.Errorf("%s has no valid disposition", d.Reason)
 		}
 		if d.Disposition == wire.DispositionRewind && !d.Retryable || (d.Disposition == wire.DispositionHold || d.Disposition == wire.DispositionReissue) && d.Retryable {
 			t.Errorf("%s: %s, and retryable is %v", d.Reason, d.Disposition, d.Retryable)
@@ -471,7 +460,7 @@ func TestReasonTable(t *testing.T) {
 		pact.ReasonWriter, pact.ReasonDelete, pact.ReasonValue, pact.ReasonForged, pact.ReasonMalformed, pact.ReasonNewer,
 	} {
 		if !wire.Reason(r).Known() {
-			t.Errorf("package pact answers %q, which is not in the table", r)
+			t.Errorf("package pact returns %q, which is not in the table", r)
 		}
 	}
 	if d := wire.Describe("future.reason"); d.Retryable || d.Disposition != wire.DispositionHold || wire.Reason("future.reason").Known() {

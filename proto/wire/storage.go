@@ -11,24 +11,23 @@ import (
 	storagev1 "github.com/entente-sync/entente/proto/entente/storage/v1"
 )
 
-// Bytes at rest: see storage.proto. AppendX appends one message, whose bytes
-// depend on its content alone; ReadX reads one, all of b, keeps none of b, never
-// panics, and gives an error that wraps crdt.ErrMalformed or, for an op of a newer
-// format, crdt.ErrNewer. Frames, checksums and versions are hub/store's.
+// This file encodes the messages of storage.proto. The Append functions are deterministic. The Read
+// functions decode all of b without retaining it, and their errors wrap crdt.ErrMalformed, or
+// crdt.ErrNewer for an op in a newer format. Package store adds framing, checksums and versions.
 
-// StoredRegister is the newest version of one register and its place in the feed.
+// StoredRegister is a version of a register and its feed offset.
 type StoredRegister struct {
 	Register crdt.Register
 	Offset   crdt.Offset
 }
 
-// RefusedRange is a run of seqs that were refused for one reason; To is inclusive.
+// RefusedRange is an inclusive range of seqs that were refused for the same reason.
 type RefusedRange struct {
 	From, To crdt.Seq
 	Reason   Reason
 }
 
-// StoredAuthor is everything known of one author of one pact.
+// StoredAuthor is the stored state of one author in one pact.
 type StoredAuthor struct {
 	Pact    crdt.Pact
 	State   AuthorState
@@ -38,30 +37,30 @@ type StoredAuthor struct {
 // StoredPact is a pact without its registers and authors.
 type StoredPact struct {
 	Pact     crdt.Pact
-	Document []byte // canonical bytes of package pact
+	Document []byte // canonical encoding of the pact
 	Lineage  crdt.Lineage
-	// Where the pact's history begins; zero if it keeps none.
+	// The log time and the head at which the pact's history starts; zero if it keeps none.
 	HistoryMillis int64
 	HistoryHead   crdt.Offset
 }
 
-// StateMeta sums up a state at Index.
+// StateMeta summarizes the state at Index.
 type StateMeta struct {
 	Index            uint64
-	Hub              [16]byte // zero before the hub was founded
+	Hub              [16]byte // zero before bootstrap
 	Epoch            crdt.Epoch
 	Pacts            []PactDigest // sorted
 	AuditIndex       uint64
 	AuditPacts       []PactDigest
-	MembershipDigest [sha256.Size]byte // zero while the roster is empty
-	// Pages and PagesSum say which pages a checkpoint has.
+	MembershipDigest [sha256.Size]byte // zero if the membership is empty
+	// Pages and PagesSum are the number and checksum of a checkpoint's page rows.
 	Pages, PagesSum uint64
-	// History and HistorySum say which old versions a checkpoint has.
+	// History and HistorySum are the same for its history rows.
 	History, HistorySum uint64
-	ClockMillis         int64 // 0 while no pact keeps history
+	ClockMillis         int64 // 0 if no pact keeps history
 }
 
-// PactDigest sums up one pact.
+// PactDigest summarizes one pact.
 type PactDigest struct {
 	Pact           crdt.Pact
 	Version        uint32
@@ -72,13 +71,13 @@ type PactDigest struct {
 	AuthorsRefused uint64
 }
 
-// SnapshotTrailer ends a snapshot.
+// SnapshotTrailer is the last record of a snapshot.
 type SnapshotTrailer struct {
 	Records uint64
 	SHA256  [sha256.Size]byte
 }
 
-// BackupHeader says what a backup holds.
+// BackupHeader describes a backup.
 type BackupHeader struct {
 	Hub            [16]byte
 	Epoch          crdt.Epoch
@@ -86,11 +85,11 @@ type BackupHeader struct {
 	Node, Software string
 	CreatedMillis  int64
 	Voters         []string
-	Sealed         bool
+	Encrypted      bool
 }
 
-// AppendRegister appends s. It is the one that is written by the million, so it
-// does without a message in memory.
+// AppendRegister appends the encoding of s to b. It is called for every register, so it avoids the
+// generated code.
 func AppendRegister(b []byte, s *StoredRegister) []byte {
 	var buf [2048]byte
 	b = protowire.AppendTag(b, 1, protowire.BytesType)
@@ -110,7 +109,7 @@ func appendVarint(b []byte, n protowire.Number, v uint64) []byte {
 	return protowire.AppendVarint(protowire.AppendTag(b, n, protowire.VarintType), v)
 }
 
-// ReadRegister reads what AppendRegister wrote, and hashes the op.
+// ReadRegister decodes a StoredRegister message and hashes its op.
 func ReadRegister(b []byte) (StoredRegister, error) {
 	var m storagev1.StoredRegister
 	if err := unmarshal(b, &m); err != nil {
@@ -127,14 +126,14 @@ func storedRegister(m *storagev1.StoredRegister) (StoredRegister, error) {
 	return StoredRegister{
 		Register: crdt.Register{
 			Op: op, Digest: sha256.Sum256(m.GetOp()),
-			Origin: crdt.Position{Epoch: crdt.Epoch(m.GetBirthEpoch()), Offset: crdt.Offset(m.GetBirthOffset())},
+			Origin: crdt.Position{Epoch: crdt.Epoch(m.GetOriginEpoch()), Offset: crdt.Offset(m.GetOriginOffset())},
 		},
 		Offset: crdt.Offset(m.GetOffset()),
 	}, nil
 }
 
-// ReadPage reads a page, all of its versions. Package hub/state, which writes
-// pages by the million, reads them by hand; this is what they mean.
+// ReadPage decodes a RegisterPage message with the generated code. Tests use it to check the
+// handwritten codec of package table.
 func ReadPage(b []byte) ([]StoredRegister, error) {
 	var m storagev1.RegisterPage
 	if err := unmarshal(b, &m); err != nil {
@@ -150,20 +149,20 @@ func ReadPage(b []byte) ([]StoredRegister, error) {
 	return out, nil
 }
 
-// AppendAuthor appends a.
+// AppendAuthor appends the encoding of a to b.
 func AppendAuthor(b []byte, a *StoredAuthor) []byte {
 	m := &storagev1.AuthorState{
 		Pact: string(a.Pact), Site: string(a.State.Author.Site), Agent: string(a.State.Author.Agent),
 		Incarnation: a.State.Author.Incarnation, Seen: uint64(a.State.Seen), Applied: uint64(a.State.Applied),
-		Heard: uint64(a.State.Reseeded),
+		Reseeded: uint64(a.State.Reseeded),
 	}
 	for _, r := range a.Refused {
-		m.Refused = append(m.Refused, &storagev1.RefusedRun{From: uint64(r.From), To: uint64(r.To), Reason: string(r.Reason)})
+		m.Refused = append(m.Refused, &storagev1.RefusedRange{From: uint64(r.From), To: uint64(r.To), Reason: string(r.Reason)})
 	}
 	return marshal(b, m)
 }
 
-// ReadAuthor reads what AppendAuthor wrote.
+// ReadAuthor decodes an AuthorState message.
 func ReadAuthor(b []byte) (StoredAuthor, error) {
 	var m storagev1.AuthorState
 	if err := unmarshal(b, &m); err != nil {
@@ -175,7 +174,7 @@ func ReadAuthor(b []byte) (StoredAuthor, error) {
 			Author: crdt.Author{
 				Site: crdt.Site(m.GetSite()), Agent: crdt.AgentName(m.GetAgent()), Incarnation: m.GetIncarnation(),
 			},
-			Seen: crdt.Seq(m.GetSeen()), Applied: crdt.Seq(m.GetApplied()), Reseeded: crdt.Seq(m.GetHeard()),
+			Seen: crdt.Seq(m.GetSeen()), Applied: crdt.Seq(m.GetApplied()), Reseeded: crdt.Seq(m.GetReseeded()),
 		},
 	}
 	last := crdt.Seq(0)
@@ -190,9 +189,9 @@ func ReadAuthor(b []byte) (StoredAuthor, error) {
 	return a, nil
 }
 
-// AppendPact appends p.
+// AppendPact appends the encoding of p to b.
 func AppendPact(b []byte, p *StoredPact) []byte {
-	m := &storagev1.PactHead{
+	m := &storagev1.StoredPact{
 		Pact: string(p.Pact), Document: p.Document,
 		HistorySinceMs: uint64(p.HistoryMillis), HistoryHead: uint64(p.HistoryHead),
 	}
@@ -204,9 +203,9 @@ func AppendPact(b []byte, p *StoredPact) []byte {
 	return marshal(b, m)
 }
 
-// ReadPact reads what AppendPact wrote.
+// ReadPact decodes a StoredPact message.
 func ReadPact(b []byte) (StoredPact, error) {
-	var m storagev1.PactHead
+	var m storagev1.StoredPact
 	if err := unmarshal(b, &m); err != nil {
 		return StoredPact{}, err
 	}
@@ -226,7 +225,7 @@ func ReadPact(b []byte) (StoredPact, error) {
 	return p, nil
 }
 
-// AppendMeta appends s.
+// AppendMeta appends the encoding of s to b.
 func AppendMeta(b []byte, s *StateMeta) []byte {
 	m := &storagev1.StateMeta{
 		Index: s.Index, Epoch: uint64(s.Epoch), Pacts: encodeDigests(s.Pacts),
@@ -237,12 +236,12 @@ func AppendMeta(b []byte, s *StateMeta) []byte {
 		m.Hub = s.Hub[:]
 	}
 	if s.MembershipDigest != [sha256.Size]byte{} {
-		m.Roster = s.MembershipDigest[:]
+		m.MembershipDigest = s.MembershipDigest[:]
 	}
 	return marshal(b, m)
 }
 
-// ReadMeta reads what AppendMeta wrote.
+// ReadMeta decodes a StateMeta message.
 func ReadMeta(b []byte) (StateMeta, error) {
 	var m storagev1.StateMeta
 	if err := unmarshal(b, &m); err != nil {
@@ -254,16 +253,16 @@ func ReadMeta(b []byte) (StateMeta, error) {
 		ClockMillis: int64(m.GetClockMs()),
 	}
 	if s.ClockMillis < 0 {
-		return StateMeta{}, fmt.Errorf("state meta: %w: a clock of %d ms", crdt.ErrMalformed, s.ClockMillis)
+		return StateMeta{}, fmt.Errorf("state meta: %w: invalid clock %d ms", crdt.ErrMalformed, s.ClockMillis)
 	}
 	if n := len(m.GetHub()); n != 0 && n != len(s.Hub) {
-		return StateMeta{}, fmt.Errorf("state meta: %w: hub id of %d bytes", crdt.ErrMalformed, n)
+		return StateMeta{}, fmt.Errorf("state meta: %w: hub id has %d bytes", crdt.ErrMalformed, n)
 	}
 	copy(s.Hub[:], m.GetHub())
-	if n := len(m.GetRoster()); n != 0 && n != len(s.MembershipDigest) {
-		return StateMeta{}, fmt.Errorf("state meta: %w: digest of the roster of %d bytes", crdt.ErrMalformed, n)
+	if n := len(m.GetMembershipDigest()); n != 0 && n != len(s.MembershipDigest) {
+		return StateMeta{}, fmt.Errorf("state meta: %w: membership digest has %d bytes", crdt.ErrMalformed, n)
 	}
-	copy(s.MembershipDigest[:], m.GetRoster())
+	copy(s.MembershipDigest[:], m.GetMembershipDigest())
 	var err error
 	if s.Pacts, err = decodeDigests(m.GetPacts()); err != nil {
 		return StateMeta{}, err
@@ -299,12 +298,12 @@ func decodeDigests(ms []*storagev1.PactDigest) ([]PactDigest, error) {
 	return out, nil
 }
 
-// AppendTrailer appends t.
+// AppendTrailer appends the encoding of t to b.
 func AppendTrailer(b []byte, t *SnapshotTrailer) []byte {
 	return marshal(b, &storagev1.SnapshotTrailer{Records: t.Records, Sha256: t.SHA256[:]})
 }
 
-// ReadTrailer reads what AppendTrailer wrote.
+// ReadTrailer decodes a SnapshotTrailer message.
 func ReadTrailer(b []byte) (SnapshotTrailer, error) {
 	var m storagev1.SnapshotTrailer
 	if err := unmarshal(b, &m); err != nil {
@@ -316,15 +315,15 @@ func ReadTrailer(b []byte) (SnapshotTrailer, error) {
 	return SnapshotTrailer{Records: m.GetRecords(), SHA256: [sha256.Size]byte(m.GetSha256())}, nil
 }
 
-// AppendBackupHeader appends h, whose texts must be UTF-8.
+// AppendBackupHeader appends the encoding of h to b. Its strings must be valid UTF-8.
 func AppendBackupHeader(b []byte, h *BackupHeader) []byte {
 	return marshal(b, &storagev1.BackupHeader{
 		Hub: h.Hub[:], Epoch: uint64(h.Epoch), Index: h.Index, Term: h.Term, Node: h.Node, Software: h.Software,
-		CreatedMillis: h.CreatedMillis, Voters: h.Voters, Sealed: h.Sealed,
+		CreatedMs: h.CreatedMillis, Voters: h.Voters, Encrypted: h.Encrypted,
 	})
 }
 
-// ReadBackupHeader reads what AppendBackupHeader wrote.
+// ReadBackupHeader decodes a BackupHeader message.
 func ReadBackupHeader(b []byte) (BackupHeader, error) {
 	var m storagev1.BackupHeader
 	if err := unmarshal(b, &m); err != nil {
@@ -332,10 +331,10 @@ func ReadBackupHeader(b []byte) (BackupHeader, error) {
 	}
 	h := BackupHeader{
 		Epoch: crdt.Epoch(m.GetEpoch()), Index: m.GetIndex(), Term: m.GetTerm(), Node: m.GetNode(), Software: m.GetSoftware(),
-		CreatedMillis: m.GetCreatedMillis(), Voters: m.GetVoters(), Sealed: m.GetSealed(),
+		CreatedMillis: m.GetCreatedMs(), Voters: m.GetVoters(), Encrypted: m.GetEncrypted(),
 	}
 	if n := len(m.GetHub()); n != len(h.Hub) {
-		return BackupHeader{}, fmt.Errorf("backup header: %w: hub id of %d bytes", crdt.ErrMalformed, n)
+		return BackupHeader{}, fmt.Errorf("backup header: %w: hub id has %d bytes", crdt.ErrMalformed, n)
 	}
 	copy(h.Hub[:], m.GetHub())
 	return h, nil
@@ -343,8 +342,8 @@ func ReadBackupHeader(b []byte) (BackupHeader, error) {
 
 func marshal(b []byte, m proto.Message) []byte {
 	out, err := proto.MarshalOptions{Deterministic: true}.MarshalAppend(b, m)
-	if err != nil { // only text that is not UTF-8; every name was parsed before it got into a state
-		panic(fmt.Sprintf("wire: a row that cannot be encoded: %v", err))
+	if err != nil { // fails only for invalid UTF-8, and all names were validated
+		panic(fmt.Sprintf("wire: cannot encode row: %v", err))
 	}
 	return out
 }

@@ -19,16 +19,16 @@ import (
 
 var update = flag.Bool("update", false, "rewrite the golden files")
 
-// The one message that is written by hand has the bytes of the schema.
-func TestRegisterHasTheBytesOfItsSchema(t *testing.T) {
+// The handwritten encoding of StoredRegister matches the generated code.
+func TestAppendRegisterMatchesProtobuf(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := StoredRegister{
-			Register: crdt.NewRegister(crdttest.WideOps().Draw(t, "op"), crdttest.Positions().Draw(t, "birth")),
+			Register: crdt.NewRegister(crdttest.WideOps().Draw(t, "op"), crdttest.Positions().Draw(t, "origin")),
 			Offset:   crdt.Offset(rapid.Uint64().Draw(t, "offset")),
 		}
 		want := marshal([]byte("head"), &storagev1.StoredRegister{
 			Op: s.Register.Op.AppendCanonical(nil), Offset: uint64(s.Offset),
-			BirthEpoch: uint64(s.Register.Origin.Epoch), BirthOffset: uint64(s.Register.Origin.Offset),
+			OriginEpoch: uint64(s.Register.Origin.Epoch), OriginOffset: uint64(s.Register.Origin.Offset),
 		})
 		got := AppendRegister([]byte("head"), &s)
 		if !bytes.Equal(got, want) {
@@ -43,7 +43,7 @@ func TestRegisterHasTheBytesOfItsSchema(t *testing.T) {
 
 func storedExamples() (StoredAuthor, StoredPact, StateMeta, SnapshotTrailer) {
 	author := StoredAuthor{
-		Pact: testPact, State: AuthorState{Author: crdt.Author{Site: "acme", Agent: "desk", Incarnation: 2}, Seen: 9, Applied: 7},
+		Pact: testPact, State: AuthorState{Author: crdt.Author{Site: "acme", Agent: "main", Incarnation: 2}, Seen: 9, Applied: 7},
 		Refused: []RefusedRange{{From: 3, To: 3, Reason: ReasonPactWriter}, {From: 8, To: 9, Reason: ReasonStampFuture}},
 	}
 	pact := StoredPact{Pact: testPact, Document: []byte{1, 2, 3}, Lineage: crdt.Lineage{{Child: 5, Parent: 4, At: 77}}}
@@ -60,7 +60,7 @@ func storedExamples() (StoredAuthor, StoredPact, StateMeta, SnapshotTrailer) {
 	return author, pact, meta, SnapshotTrailer{Records: 4, SHA256: [32]byte{0xcd}}
 }
 
-func rosterExample() Membership {
+func membershipExample() Membership {
 	return Membership{
 		Nodes: []MembershipNode{{
 			Name: "n1", NodeAddress: "n1:1", AgentAddress: "n1:2", Software: "v1", FeatureVersion: 9, ExpiresMillis: 5, Replaces: "n0", UpdatedMillis: 6,
@@ -80,9 +80,9 @@ func TestStoredRowsRoundTrip(t *testing.T) {
 	check(t, gotPact, pact, err)
 	gotMeta, err := ReadMeta(AppendMeta(nil, &meta))
 	check(t, gotMeta, meta, err)
-	roster := rosterExample()
-	gotRoster, err := ReadMembership(AppendMembership(nil, &roster))
-	check(t, gotRoster, roster, err)
+	membership := membershipExample()
+	gotMembership, err := ReadMembership(AppendMembership(nil, &membership))
+	check(t, gotMembership, membership, err)
 	meta.MembershipDigest = [32]byte{1}
 	gotMeta, err = ReadMeta(AppendMeta(nil, &meta))
 	check(t, gotMeta, meta, err)
@@ -92,7 +92,7 @@ func TestStoredRowsRoundTrip(t *testing.T) {
 	check(t, gotTrailer, trailer, err)
 	header := BackupHeader{
 		Hub: [16]byte{0xab}, Epoch: 5, Index: 40, Term: 3, Node: "n1", Software: "entente/v1", CreatedMillis: 1_800_000_000_000,
-		Voters: []string{"n1", "n2"}, Sealed: true,
+		Voters: []string{"n1", "n2"}, Encrypted: true,
 	}
 	gotHeader, err := ReadBackupHeader(AppendBackupHeader(nil, &header))
 	check(t, gotHeader, header, err)
@@ -105,17 +105,16 @@ func check[T any](t *testing.T, got, want T, err error) {
 	}
 }
 
-// Bytes at rest stay readable for ever: the golden files are never rewritten
-// for version 1.
+// The encoding of version 1 must not change.
 func TestStoredBytesAreFixed(t *testing.T) {
 	author, pact, meta, trailer := storedExamples()
 	register := StoredRegister{
 		Register: crdt.NewRegister(crdttest.Op(1<<20, "acme", 3, "hello"), crdt.Position{Epoch: 5, Offset: 8}), Offset: 11,
 	}
-	roster := rosterExample()
+	membership := membershipExample()
 	for name, got := range map[string][]byte{
-		"roster":   AppendMembership(nil, &roster),
-		"register": AppendRegister(nil, &register), "author": AppendAuthor(nil, &author), "pact": AppendPact(nil, &pact),
+		"membership": AppendMembership(nil, &membership),
+		"register":   AppendRegister(nil, &register), "author": AppendAuthor(nil, &author), "pact": AppendPact(nil, &pact),
 		"meta": AppendMeta(nil, &meta), "trailer": AppendTrailer(nil, &trailer),
 	} {
 		file := filepath.Join("testdata", "storage1_"+name+".bin")
@@ -136,7 +135,7 @@ func TestStoredBytesAreFixed(t *testing.T) {
 
 func TestDamagedRows(t *testing.T) {
 	author, _, meta, trailer := storedExamples()
-	author.Refused[1].To = 10 // beyond what was seen
+	author.Refused[1].To = 10 // greater than Seen
 	op := crdttest.Op(1<<20, "acme", 3, "hello")
 	newer := op.AppendCanonical(nil)
 	newer[0] = crdt.OpFormat + 1
@@ -144,24 +143,24 @@ func TestDamagedRows(t *testing.T) {
 		err  error
 		want error
 	}{
-		"author's runs": {second(ReadAuthor(AppendAuthor(nil, &author))), crdt.ErrMalformed},
+		"refused ranges": {second(ReadAuthor(AppendAuthor(nil, &author))), crdt.ErrMalformed},
 		"op of a newer format": {
 			second(ReadRegister(marshal(nil, &storagev1.StoredRegister{Op: newer}))), crdt.ErrNewer,
 		},
-		"no op":           {second(ReadRegister(nil)), crdt.ErrMalformed},
-		"hub id":          {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Hub: []byte{1}}))), crdt.ErrMalformed},
-		"cut meta":        {second(ReadMeta(AppendMeta(nil, &meta)[:9])), crdt.ErrMalformed},
-		"pact digest":     {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Pacts: []*storagev1.PactDigest{{}}}))), crdt.ErrMalformed},
-		"cut trailer":     {second(ReadTrailer(AppendTrailer(nil, &trailer)[:9])), crdt.ErrMalformed},
-		"no digest":       {second(ReadTrailer(nil)), crdt.ErrMalformed},
-		"roster's digest": {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Roster: []byte{1}}))), crdt.ErrMalformed},
-		"node speaks 256": {
-			second(ReadMembership(marshal(nil, &storagev1.Roster{Nodes: []*storagev1.RosterNode{{Speaks: 256}}}))), crdt.ErrMalformed,
+		"no op":             {second(ReadRegister(nil)), crdt.ErrMalformed},
+		"hub id":            {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Hub: []byte{1}}))), crdt.ErrMalformed},
+		"truncated meta":    {second(ReadMeta(AppendMeta(nil, &meta)[:9])), crdt.ErrMalformed},
+		"pact digest":       {second(ReadMeta(marshal(nil, &storagev1.StateMeta{Pacts: []*storagev1.PactDigest{{}}}))), crdt.ErrMalformed},
+		"truncated trailer": {second(ReadTrailer(AppendTrailer(nil, &trailer)[:9])), crdt.ErrMalformed},
+		"no digest":         {second(ReadTrailer(nil)), crdt.ErrMalformed},
+		"membership digest": {second(ReadMeta(marshal(nil, &storagev1.StateMeta{MembershipDigest: []byte{1}}))), crdt.ErrMalformed},
+		"feature version 256": {
+			second(ReadMembership(marshal(nil, &storagev1.Membership{Nodes: []*storagev1.MembershipNode{{FeatureVersion: 256}}}))), crdt.ErrMalformed,
 		},
 		"token without id": {
-			second(ReadMembership(marshal(nil, &storagev1.Roster{Tokens: []*storagev1.RosterToken{{Secret: make([]byte, 32)}}}))), crdt.ErrMalformed,
+			second(ReadMembership(marshal(nil, &storagev1.Membership{Tokens: []*storagev1.MembershipToken{{SecretHash: make([]byte, 32)}}}))), crdt.ErrMalformed,
 		},
-		"cut document": {second(ReadPact([]byte{0x12, 9, 1})), crdt.ErrMalformed},
+		"truncated document": {second(ReadPact([]byte{0x12, 9, 1})), crdt.ErrMalformed},
 	}
 	for name, c := range read {
 		if !errors.Is(c.err, c.want) {

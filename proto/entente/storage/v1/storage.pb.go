@@ -4,37 +4,14 @@
 // 	protoc        (unknown)
 // source: entente/storage/v1/storage.proto
 
-// Package entente.storage.v1 is what a hub keeps at rest: the rows of its
-// checkpoints, which are also the records of a snapshot. Package wire reads and
-// writes the messages, hub/store puts them into frames:
+// Package entente.storage.v1 defines the messages that a hub stores in checkpoints,
+// snapshots and backups. Package wire encodes and decodes them. Packages hub/store and
+// hub/backup add the framing, checksums and format versions.
 //
-// Checkpoint row: format byte (2), CRC32C (Castagnoli, big-endian) of format, key
-// and message, then the message. Format 1 had a row for each register, of kind 'r',
-// in place of pages. The key tells which message it is: 'v' RegisterPage, 'm'
-// StateMeta, 'n' Roster, 'p' PactHead, 'a' AuthorState, 'r' StoredRegister, 'h'
-// HistoryVersion. A row of kind 'h', and the StateMeta of a state in which a pact
-// keeps history, is of format 3.
+// Raft log entries (hub/command) and the agent's store are defined elsewhere.
 //
-// Snapshot: the magic "entente hub state\n", a format byte (1, or 2 where a pact
-// keeps history), then records: kind (as above, and 'z' for the trailer), length of
-// the message (4 bytes, big-endian), message, CRC32C of all three. The StateMeta
-// comes first, then the Roster if there is one, then pacts, authors, registers in
-// ascending offset of each pact, history in any order, then the SnapshotTrailer. A
-// stream without it, or with bytes behind it, is refused as a whole.
-//
-// Backup (package hub/backup): the magic "entente hub backup\n", a format byte
-// (1), length (4 bytes, big-endian), BackupHeader, CRC32C of all that; then the
-// body, which is an age file if the header says so: SHA-256 of everything before
-// the body (32), then a snapshot as above, to the end.
-//
-// A format byte greater than the reader's means "newer than this program", which
-// is another error than damage.
-//
-// Raft entries and the agent's store are not described here: their codecs stand
-// beside their code (hub/command, agent/store).
-//
-// Compatibility: fields are only ever added; a change that an old reader would
-// misread raises the format byte.
+// Compatibility: fields may only be added. A change that an older reader would misread
+// requires a new format version.
 
 package storagev1
 
@@ -53,19 +30,18 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// StoredRegister is the newest version of one register.
+// StoredRegister is one version of a register.
 type StoredRegister struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Canonical bytes of the op (crdt.Op), which carry their own format byte. The
-	// op's digest is their SHA-256 and is not stored: reading computes it, so that a
-	// damaged op cannot keep the digest of the one it was.
+	// Canonical encoding of the op (package crdt). The digest is not stored but computed
+	// when reading, so that a damaged op cannot keep its original digest.
 	Op []byte `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
-	// Place of this version in the feed of its pact.
+	// Position of this version in the pact's feed.
 	Offset uint64 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Where this version first became current; 0 and 0 while unknown. It differs
-	// from offset and the hub's epoch in a hub that was restored.
-	BirthEpoch    uint64 `protobuf:"fixed64,3,opt,name=birth_epoch,json=birthEpoch,proto3" json:"birth_epoch,omitempty"`
-	BirthOffset   uint64 `protobuf:"varint,4,opt,name=birth_offset,json=birthOffset,proto3" json:"birth_offset,omitempty"`
+	// Where this version first became current, or zero if unknown. For a reseeded
+	// version, this is in an earlier epoch.
+	OriginEpoch   uint64 `protobuf:"fixed64,3,opt,name=origin_epoch,json=originEpoch,proto3" json:"origin_epoch,omitempty"`
+	OriginOffset  uint64 `protobuf:"varint,4,opt,name=origin_offset,json=originOffset,proto3" json:"origin_offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -114,23 +90,23 @@ func (x *StoredRegister) GetOffset() uint64 {
 	return 0
 }
 
-func (x *StoredRegister) GetBirthEpoch() uint64 {
+func (x *StoredRegister) GetOriginEpoch() uint64 {
 	if x != nil {
-		return x.BirthEpoch
+		return x.OriginEpoch
 	}
 	return 0
 }
 
-func (x *StoredRegister) GetBirthOffset() uint64 {
+func (x *StoredRegister) GetOriginOffset() uint64 {
 	if x != nil {
-		return x.BirthOffset
+		return x.OriginOffset
 	}
 	return 0
 }
 
-// RegisterPage is a run of versions in ascending order of offset. A version that
-// was overwritten stays in its page for a while: of two versions of one register the
-// one at the greater offset counts.
+// RegisterPage is a sequence of versions in ascending order of offset. An overwritten
+// version stays until its page is compacted; the version with the greater offset is
+// the current one.
 type RegisterPage struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Registers     []*StoredRegister      `protobuf:"bytes,1,rep,name=registers,proto3" json:"registers,omitempty"`
@@ -175,14 +151,14 @@ func (x *RegisterPage) GetRegisters() []*StoredRegister {
 	return nil
 }
 
-// HistoryVersion is one version of a register that is or was current.
+// HistoryVersion is a current or past version of a register.
 type HistoryVersion struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Register *StoredRegister        `protobuf:"bytes,1,opt,name=register,proto3" json:"register,omitempty"`
-	// Clock of the leader when it became current, Unix milliseconds: the greatest of
-	// the log up to there, so that it never goes back.
+	// Log time at which it became current: the latest leader clock in the log up to that
+	// entry, in Unix milliseconds.
 	AtMs uint64 `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Offset of the version that it replaced; 0 if it was the register's first.
+	// Offset of the previous version, or 0 if there is none.
 	Replaced      uint64 `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -239,22 +215,21 @@ func (x *HistoryVersion) GetReplaced() uint64 {
 	return 0
 }
 
-// AuthorState is how far one author of one pact is known.
+// AuthorState is the hub's progress on the ops of one author in one pact.
 type AuthorState struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Pact        string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
 	Site        string                 `protobuf:"bytes,2,opt,name=site,proto3" json:"site,omitempty"`
 	Agent       string                 `protobuf:"bytes,3,opt,name=agent,proto3" json:"agent,omitempty"`
 	Incarnation uint64                 `protobuf:"varint,4,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// Newest seq that was answered for good.
+	// Highest seq that was applied or refused.
 	Seen uint64 `protobuf:"varint,5,opt,name=seen,proto3" json:"seen,omitempty"`
-	// Newest seq that was applied.
+	// Highest seq that was applied.
 	Applied uint64 `protobuf:"varint,6,opt,name=applied,proto3" json:"applied,omitempty"`
-	// What was refused, ascending, without overlap: a resent op gets the same
-	// answer again.
-	Refused []*RefusedRun `protobuf:"bytes,7,rep,name=refused,proto3" json:"refused,omitempty"`
-	// Newest seq among the ops that members offered to a hub that had lost them.
-	Heard         uint64 `protobuf:"varint,8,opt,name=heard,proto3" json:"heard,omitempty"`
+	// Refused seqs, ascending and disjoint, so that a resent op gets the same result.
+	Refused []*RefusedRange `protobuf:"bytes,7,rep,name=refused,proto3" json:"refused,omitempty"`
+	// Highest seq among reseeded ops.
+	Reseeded      uint64 `protobuf:"varint,8,opt,name=reseeded,proto3" json:"reseeded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -331,46 +306,46 @@ func (x *AuthorState) GetApplied() uint64 {
 	return 0
 }
 
-func (x *AuthorState) GetRefused() []*RefusedRun {
+func (x *AuthorState) GetRefused() []*RefusedRange {
 	if x != nil {
 		return x.Refused
 	}
 	return nil
 }
 
-func (x *AuthorState) GetHeard() uint64 {
+func (x *AuthorState) GetReseeded() uint64 {
 	if x != nil {
-		return x.Heard
+		return x.Reseeded
 	}
 	return 0
 }
 
-// RefusedRun is a run of seqs that were refused for one reason.
-type RefusedRun struct {
+// RefusedRange is a range of seqs that were refused for the same reason.
+type RefusedRange struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	From  uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
 	// Inclusive.
 	To uint64 `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
-	// Dotted code of package wire.
+	// A reason code of package wire.
 	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RefusedRun) Reset() {
-	*x = RefusedRun{}
+func (x *RefusedRange) Reset() {
+	*x = RefusedRange{}
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RefusedRun) String() string {
+func (x *RefusedRange) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RefusedRun) ProtoMessage() {}
+func (*RefusedRange) ProtoMessage() {}
 
-func (x *RefusedRun) ProtoReflect() protoreflect.Message {
+func (x *RefusedRange) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -382,62 +357,61 @@ func (x *RefusedRun) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RefusedRun.ProtoReflect.Descriptor instead.
-func (*RefusedRun) Descriptor() ([]byte, []int) {
+// Deprecated: Use RefusedRange.ProtoReflect.Descriptor instead.
+func (*RefusedRange) Descriptor() ([]byte, []int) {
 	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *RefusedRun) GetFrom() uint64 {
+func (x *RefusedRange) GetFrom() uint64 {
 	if x != nil {
 		return x.From
 	}
 	return 0
 }
 
-func (x *RefusedRun) GetTo() uint64 {
+func (x *RefusedRange) GetTo() uint64 {
 	if x != nil {
 		return x.To
 	}
 	return 0
 }
 
-func (x *RefusedRun) GetReason() string {
+func (x *RefusedRange) GetReason() string {
 	if x != nil {
 		return x.Reason
 	}
 	return ""
 }
 
-// PactHead is one pact without its registers and authors.
-type PactHead struct {
+// StoredPact is a pact without its registers and authors.
+type StoredPact struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Canonical bytes of the pact in force (package pact).
+	// Canonical encoding of the active version (package pact).
 	Document []byte `protobuf:"bytes,2,opt,name=document,proto3" json:"document,omitempty"`
 	// Ancestry of the epoch, oldest first.
 	Lineage []*Fork `protobuf:"bytes,3,rep,name=lineage,proto3" json:"lineage,omitempty"`
-	// Where the history that the pact keeps begins: a clock as in HistoryVersion, and
-	// the newest offset then. 0 and 0 if it keeps none.
+	// The log time and the head at which the pact's history starts; zero if it keeps none.
 	HistorySinceMs uint64 `protobuf:"varint,4,opt,name=history_since_ms,json=historySinceMs,proto3" json:"history_since_ms,omitempty"`
 	HistoryHead    uint64 `protobuf:"varint,5,opt,name=history_head,json=historyHead,proto3" json:"history_head,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
-func (x *PactHead) Reset() {
-	*x = PactHead{}
+func (x *StoredPact) Reset() {
+	*x = StoredPact{}
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *PactHead) String() string {
+func (x *StoredPact) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*PactHead) ProtoMessage() {}
+func (*StoredPact) ProtoMessage() {}
 
-func (x *PactHead) ProtoReflect() protoreflect.Message {
+func (x *StoredPact) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -449,48 +423,47 @@ func (x *PactHead) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use PactHead.ProtoReflect.Descriptor instead.
-func (*PactHead) Descriptor() ([]byte, []int) {
+// Deprecated: Use StoredPact.ProtoReflect.Descriptor instead.
+func (*StoredPact) Descriptor() ([]byte, []int) {
 	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{5}
 }
 
-func (x *PactHead) GetPact() string {
+func (x *StoredPact) GetPact() string {
 	if x != nil {
 		return x.Pact
 	}
 	return ""
 }
 
-func (x *PactHead) GetDocument() []byte {
+func (x *StoredPact) GetDocument() []byte {
 	if x != nil {
 		return x.Document
 	}
 	return nil
 }
 
-func (x *PactHead) GetLineage() []*Fork {
+func (x *StoredPact) GetLineage() []*Fork {
 	if x != nil {
 		return x.Lineage
 	}
 	return nil
 }
 
-func (x *PactHead) GetHistorySinceMs() uint64 {
+func (x *StoredPact) GetHistorySinceMs() uint64 {
 	if x != nil {
 		return x.HistorySinceMs
 	}
 	return 0
 }
 
-func (x *PactHead) GetHistoryHead() uint64 {
+func (x *StoredPact) GetHistoryHead() uint64 {
 	if x != nil {
 		return x.HistoryHead
 	}
 	return 0
 }
 
-// Fork says that epoch child knew parent's feed up to offset at: from its
-// beginning, or, where an offer brought it, for what was born at from or later.
+// Fork has the same meaning as entente.sync.v1.Fork.
 type Fork struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Child         uint64                 `protobuf:"fixed64,1,opt,name=child,proto3" json:"child,omitempty"`
@@ -559,34 +532,31 @@ func (x *Fork) GetFrom() uint64 {
 	return 0
 }
 
-// StateMeta sums up a state. In a checkpoint it is the one row that makes the
-// others valid: it is written and synced last, and names the index that they
-// belong to. In a snapshot it is the header.
+// StateMeta summarizes a state. It is the first record of a snapshot. In a checkpoint
+// it is written last, and commits the other rows.
 type StateMeta struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Newest raft entry in the state.
+	// Index of the last applied Raft entry.
 	Index uint64 `protobuf:"varint,1,opt,name=index,proto3" json:"index,omitempty"`
-	// Stable id of the hub, 16 bytes; empty before the hub was founded.
+	// Permanent id of the hub, 16 bytes; empty before bootstrap.
 	Hub   []byte `protobuf:"bytes,2,opt,name=hub,proto3" json:"hub,omitempty"`
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// One for each pact, sorted. A reader recomputes them from the rows and
-	// refuses a state that differs.
+	// One per pact, sorted. A reader recomputes them from the rows and rejects the state
+	// if they differ.
 	Pacts []*PactDigest `protobuf:"bytes,4,rep,name=pacts,proto3" json:"pacts,omitempty"`
-	// What the newest audit entry made this node remember.
+	// The index and digests that this node recorded at the latest audit.
 	AuditIndex uint64        `protobuf:"varint,5,opt,name=audit_index,json=auditIndex,proto3" json:"audit_index,omitempty"`
 	AuditPacts []*PactDigest `protobuf:"bytes,6,rep,name=audit_pacts,json=auditPacts,proto3" json:"audit_pacts,omitempty"`
-	// SHA-256 that the roster's content adds up to, 32 bytes; empty while the roster
-	// is. A reader recomputes it.
-	Roster []byte `protobuf:"bytes,7,opt,name=roster,proto3" json:"roster,omitempty"`
-	// In a checkpoint: how many rows of kind 'v' there are, and the sum, modulo 2^64,
-	// of what hub/store makes of each one's key and checksum.
+	// SHA-256 of the membership, which a reader verifies; empty if the membership is.
+	MembershipDigest []byte `protobuf:"bytes,7,opt,name=membership_digest,json=membershipDigest,proto3" json:"membership_digest,omitempty"`
+	// In a checkpoint: the number of page rows, and the sum modulo 2^64 of a hash of each
+	// one's key and checksum.
 	Pages    uint64 `protobuf:"varint,8,opt,name=pages,proto3" json:"pages,omitempty"`
 	PagesSum uint64 `protobuf:"fixed64,9,opt,name=pages_sum,json=pagesSum,proto3" json:"pages_sum,omitempty"`
-	// The same of rows of kind 'h'.
+	// The same for history rows.
 	History    uint64 `protobuf:"varint,10,opt,name=history,proto3" json:"history,omitempty"`
 	HistorySum uint64 `protobuf:"fixed64,11,opt,name=history_sum,json=historySum,proto3" json:"history_sum,omitempty"`
-	// Greatest clock of a leader in the log, Unix milliseconds, since some pact keeps
-	// history; 0 while none does.
+	// Latest log time in Unix milliseconds while any pact keeps history, otherwise 0.
 	ClockMs       uint64 `protobuf:"varint,12,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -664,9 +634,9 @@ func (x *StateMeta) GetAuditPacts() []*PactDigest {
 	return nil
 }
 
-func (x *StateMeta) GetRoster() []byte {
+func (x *StateMeta) GetMembershipDigest() []byte {
 	if x != nil {
-		return x.Roster
+		return x.MembershipDigest
 	}
 	return nil
 }
@@ -706,32 +676,32 @@ func (x *StateMeta) GetClockMs() uint64 {
 	return 0
 }
 
-// Roster is what the hub knows of its nodes besides who votes. It is one row,
-// which is there once anything was told of a node.
-type Roster struct {
+// Membership is the information about hub nodes that Raft does not have. It is stored
+// as one row, unless it is empty.
+type Membership struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Sorted by name.
-	Nodes []*RosterNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
+	Nodes []*MembershipNode `protobuf:"bytes,1,rep,name=nodes,proto3" json:"nodes,omitempty"`
 	// Sorted by id.
-	Tokens        []*RosterToken `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	Tokens        []*MembershipToken `protobuf:"bytes,2,rep,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *Roster) Reset() {
-	*x = Roster{}
+func (x *Membership) Reset() {
+	*x = Membership{}
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *Roster) String() string {
+func (x *Membership) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*Roster) ProtoMessage() {}
+func (*Membership) ProtoMessage() {}
 
-func (x *Roster) ProtoReflect() protoreflect.Message {
+func (x *Membership) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -743,63 +713,64 @@ func (x *Roster) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use Roster.ProtoReflect.Descriptor instead.
-func (*Roster) Descriptor() ([]byte, []int) {
+// Deprecated: Use Membership.ProtoReflect.Descriptor instead.
+func (*Membership) Descriptor() ([]byte, []int) {
 	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{8}
 }
 
-func (x *Roster) GetNodes() []*RosterNode {
+func (x *Membership) GetNodes() []*MembershipNode {
 	if x != nil {
 		return x.Nodes
 	}
 	return nil
 }
 
-func (x *Roster) GetTokens() []*RosterToken {
+func (x *Membership) GetTokens() []*MembershipToken {
 	if x != nil {
 		return x.Tokens
 	}
 	return nil
 }
 
-// RosterNode is one node that is, may become or was a member.
-type RosterNode struct {
+// MembershipNode is an admitted, current or removed node.
+type MembershipNode struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Name  string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	// host:port for other nodes, and for agents; empty before the node told.
-	Nodes  string `protobuf:"bytes,2,opt,name=nodes,proto3" json:"nodes,omitempty"`
-	Agents string `protobuf:"bytes,3,opt,name=agents,proto3" json:"agents,omitempty"`
-	// Version of its program, for people.
+	// Addresses (host:port) for other nodes and for agents; empty until the node has
+	// announced itself.
+	NodeAddress  string `protobuf:"bytes,2,opt,name=node_address,json=nodeAddress,proto3" json:"node_address,omitempty"`
+	AgentAddress string `protobuf:"bytes,3,opt,name=agent_address,json=agentAddress,proto3" json:"agent_address,omitempty"`
+	// Software version, for display.
 	Software string `protobuf:"bytes,4,opt,name=software,proto3" json:"software,omitempty"`
-	// Newest kind of log command that it knows.
-	Speaks uint32 `protobuf:"varint,5,opt,name=speaks,proto3" json:"speaks,omitempty"`
-	// When its certificate ends, Unix milliseconds.
+	// Newest feature version that the node supports.
+	FeatureVersion uint32 `protobuf:"varint,5,opt,name=feature_version,json=featureVersion,proto3" json:"feature_version,omitempty"`
+	// Expiry of its certificate, in Unix milliseconds.
 	ExpiresMs int64 `protobuf:"varint,6,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
-	// The node that leaves once this one votes.
+	// The node to remove once this one becomes a voter.
 	Replaces string `protobuf:"bytes,7,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	Removed  bool   `protobuf:"varint,8,opt,name=removed,proto3" json:"removed,omitempty"`
-	// Why it was removed.
-	Why string `protobuf:"bytes,9,opt,name=why,proto3" json:"why,omitempty"`
-	// When an operator's act last changed this, Unix milliseconds.
-	ActedMs       int64 `protobuf:"varint,10,opt,name=acted_ms,json=actedMs,proto3" json:"acted_ms,omitempty"`
+	// The operator's reason for removing it.
+	RemovalReason string `protobuf:"bytes,9,opt,name=removal_reason,json=removalReason,proto3" json:"removal_reason,omitempty"`
+	// Time of the last change by an operator, in Unix milliseconds.
+	UpdatedMs     int64 `protobuf:"varint,10,opt,name=updated_ms,json=updatedMs,proto3" json:"updated_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RosterNode) Reset() {
-	*x = RosterNode{}
+func (x *MembershipNode) Reset() {
+	*x = MembershipNode{}
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RosterNode) String() string {
+func (x *MembershipNode) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RosterNode) ProtoMessage() {}
+func (*MembershipNode) ProtoMessage() {}
 
-func (x *RosterNode) ProtoReflect() protoreflect.Message {
+func (x *MembershipNode) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -811,111 +782,111 @@ func (x *RosterNode) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RosterNode.ProtoReflect.Descriptor instead.
-func (*RosterNode) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembershipNode.ProtoReflect.Descriptor instead.
+func (*MembershipNode) Descriptor() ([]byte, []int) {
 	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{9}
 }
 
-func (x *RosterNode) GetName() string {
+func (x *MembershipNode) GetName() string {
 	if x != nil {
 		return x.Name
 	}
 	return ""
 }
 
-func (x *RosterNode) GetNodes() string {
+func (x *MembershipNode) GetNodeAddress() string {
 	if x != nil {
-		return x.Nodes
+		return x.NodeAddress
 	}
 	return ""
 }
 
-func (x *RosterNode) GetAgents() string {
+func (x *MembershipNode) GetAgentAddress() string {
 	if x != nil {
-		return x.Agents
+		return x.AgentAddress
 	}
 	return ""
 }
 
-func (x *RosterNode) GetSoftware() string {
+func (x *MembershipNode) GetSoftware() string {
 	if x != nil {
 		return x.Software
 	}
 	return ""
 }
 
-func (x *RosterNode) GetSpeaks() uint32 {
+func (x *MembershipNode) GetFeatureVersion() uint32 {
 	if x != nil {
-		return x.Speaks
+		return x.FeatureVersion
 	}
 	return 0
 }
 
-func (x *RosterNode) GetExpiresMs() int64 {
+func (x *MembershipNode) GetExpiresMs() int64 {
 	if x != nil {
 		return x.ExpiresMs
 	}
 	return 0
 }
 
-func (x *RosterNode) GetReplaces() string {
+func (x *MembershipNode) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
 	}
 	return ""
 }
 
-func (x *RosterNode) GetRemoved() bool {
+func (x *MembershipNode) GetRemoved() bool {
 	if x != nil {
 		return x.Removed
 	}
 	return false
 }
 
-func (x *RosterNode) GetWhy() string {
+func (x *MembershipNode) GetRemovalReason() string {
 	if x != nil {
-		return x.Why
+		return x.RemovalReason
 	}
 	return ""
 }
 
-func (x *RosterNode) GetActedMs() int64 {
+func (x *MembershipNode) GetUpdatedMs() int64 {
 	if x != nil {
-		return x.ActedMs
+		return x.UpdatedMs
 	}
 	return 0
 }
 
-// RosterToken is one join token; its secret is known to nobody who reads this.
-type RosterToken struct {
+// MembershipToken is a join token, without its secret.
+type MembershipToken struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// 8 bytes.
 	Id       []byte `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
 	Node     string `protobuf:"bytes,2,opt,name=node,proto3" json:"node,omitempty"`
 	Replaces string `protobuf:"bytes,3,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	// SHA-256 of the secret, 32 bytes.
-	Secret    []byte `protobuf:"bytes,4,opt,name=secret,proto3" json:"secret,omitempty"`
-	ExpiresMs int64  `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
-	// SHA-256 of the public key that spent it, 32 bytes; empty while nobody has.
-	Key           []byte `protobuf:"bytes,6,opt,name=key,proto3" json:"key,omitempty"`
+	SecretHash []byte `protobuf:"bytes,4,opt,name=secret_hash,json=secretHash,proto3" json:"secret_hash,omitempty"`
+	ExpiresMs  int64  `protobuf:"varint,5,opt,name=expires_ms,json=expiresMs,proto3" json:"expires_ms,omitempty"`
+	// SHA-256 of the public key that redeemed the token, 32 bytes; empty if unused.
+	KeyHash       []byte `protobuf:"bytes,6,opt,name=key_hash,json=keyHash,proto3" json:"key_hash,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *RosterToken) Reset() {
-	*x = RosterToken{}
+func (x *MembershipToken) Reset() {
+	*x = MembershipToken{}
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *RosterToken) String() string {
+func (x *MembershipToken) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*RosterToken) ProtoMessage() {}
+func (*MembershipToken) ProtoMessage() {}
 
-func (x *RosterToken) ProtoReflect() protoreflect.Message {
+func (x *MembershipToken) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_storage_v1_storage_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -927,64 +898,64 @@ func (x *RosterToken) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use RosterToken.ProtoReflect.Descriptor instead.
-func (*RosterToken) Descriptor() ([]byte, []int) {
+// Deprecated: Use MembershipToken.ProtoReflect.Descriptor instead.
+func (*MembershipToken) Descriptor() ([]byte, []int) {
 	return file_entente_storage_v1_storage_proto_rawDescGZIP(), []int{10}
 }
 
-func (x *RosterToken) GetId() []byte {
+func (x *MembershipToken) GetId() []byte {
 	if x != nil {
 		return x.Id
 	}
 	return nil
 }
 
-func (x *RosterToken) GetNode() string {
+func (x *MembershipToken) GetNode() string {
 	if x != nil {
 		return x.Node
 	}
 	return ""
 }
 
-func (x *RosterToken) GetReplaces() string {
+func (x *MembershipToken) GetReplaces() string {
 	if x != nil {
 		return x.Replaces
 	}
 	return ""
 }
 
-func (x *RosterToken) GetSecret() []byte {
+func (x *MembershipToken) GetSecretHash() []byte {
 	if x != nil {
-		return x.Secret
+		return x.SecretHash
 	}
 	return nil
 }
 
-func (x *RosterToken) GetExpiresMs() int64 {
+func (x *MembershipToken) GetExpiresMs() int64 {
 	if x != nil {
 		return x.ExpiresMs
 	}
 	return 0
 }
 
-func (x *RosterToken) GetKey() []byte {
+func (x *MembershipToken) GetKeyHash() []byte {
 	if x != nil {
-		return x.Key
+		return x.KeyHash
 	}
 	return nil
 }
 
-// PactDigest sums up one pact at one index.
+// PactDigest summarizes one pact at one log index.
 type PactDigest struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Pact    string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
 	Version uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
-	// Offset of the newest entry of its feed.
+	// Offset of the newest feed entry.
 	Head uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
-	// Multiset digest of every current version, 40 bytes (crdt.Multiset).
+	// Multiset digest of all current versions, 40 bytes (crdt.Multiset).
 	Registers []byte `protobuf:"bytes,4,opt,name=registers,proto3" json:"registers,omitempty"`
-	// How many authors there are, and the sums, modulo 2^64, of their newest seqs
-	// (seen and heard) and of their refused ops.
+	// The number of authors, the sum of their seen and reseeded seqs, and the number of
+	// refused seqs, modulo 2^64.
 	Authors        uint64 `protobuf:"varint,5,opt,name=authors,proto3" json:"authors,omitempty"`
 	AuthorsSeen    uint64 `protobuf:"fixed64,6,opt,name=authors_seen,json=authorsSeen,proto3" json:"authors_seen,omitempty"`
 	AuthorsRefused uint64 `protobuf:"fixed64,7,opt,name=authors_refused,json=authorsRefused,proto3" json:"authors_refused,omitempty"`
@@ -1071,12 +1042,12 @@ func (x *PactDigest) GetAuthorsRefused() uint64 {
 	return 0
 }
 
-// SnapshotTrailer ends a snapshot.
+// SnapshotTrailer is the last record of a snapshot.
 type SnapshotTrailer struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Records before this one, the StateMeta included.
+	// Number of preceding records, including the StateMeta.
 	Records uint64 `protobuf:"varint,1,opt,name=records,proto3" json:"records,omitempty"`
-	// SHA-256 of everything before this record.
+	// SHA-256 of all preceding bytes.
 	Sha256        []byte `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1126,25 +1097,24 @@ func (x *SnapshotTrailer) GetSha256() []byte {
 	return nil
 }
 
-// BackupHeader says what a backup holds. It is readable without the key of a
-// sealed one.
+// BackupHeader describes a backup. It is never encrypted.
 type BackupHeader struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As in the StateMeta of the snapshot behind it.
+	// As in the StateMeta of the snapshot that follows.
 	Hub   []byte `protobuf:"bytes,1,opt,name=hub,proto3" json:"hub,omitempty"`
 	Epoch uint64 `protobuf:"fixed64,2,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	Index uint64 `protobuf:"varint,3,opt,name=index,proto3" json:"index,omitempty"`
-	// Raft term that the entry at index belongs to, or a later one.
+	// Raft term of the entry at index, or a later one.
 	Term uint64 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`
-	// Name of the node that made the backup, and its software.
+	// Name and software version of the node that made the backup.
 	Node     string `protobuf:"bytes,5,opt,name=node,proto3" json:"node,omitempty"`
 	Software string `protobuf:"bytes,6,opt,name=software,proto3" json:"software,omitempty"`
-	// Clock of that node, Unix milliseconds.
-	CreatedMillis int64 `protobuf:"varint,7,opt,name=created_millis,json=createdMillis,proto3" json:"created_millis,omitempty"`
-	// Names of the nodes that voted then, for people: a restore does not use them.
+	// That node's clock, in Unix milliseconds.
+	CreatedMs int64 `protobuf:"varint,7,opt,name=created_ms,json=createdMs,proto3" json:"created_ms,omitempty"`
+	// The voters at that time, for display. A restore does not use them.
 	Voters []string `protobuf:"bytes,8,rep,name=voters,proto3" json:"voters,omitempty"`
-	// Whether the body is an age file.
-	Sealed        bool `protobuf:"varint,9,opt,name=sealed,proto3" json:"sealed,omitempty"`
+	// Whether the body is encrypted with age.
+	Encrypted     bool `protobuf:"varint,9,opt,name=encrypted,proto3" json:"encrypted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1221,9 +1191,9 @@ func (x *BackupHeader) GetSoftware() string {
 	return ""
 }
 
-func (x *BackupHeader) GetCreatedMillis() int64 {
+func (x *BackupHeader) GetCreatedMs() int64 {
 	if x != nil {
-		return x.CreatedMillis
+		return x.CreatedMs
 	}
 	return 0
 }
@@ -1235,9 +1205,9 @@ func (x *BackupHeader) GetVoters() []string {
 	return nil
 }
 
-func (x *BackupHeader) GetSealed() bool {
+func (x *BackupHeader) GetEncrypted() bool {
 	if x != nil {
-		return x.Sealed
+		return x.Encrypted
 	}
 	return false
 }
@@ -1246,34 +1216,33 @@ var File_entente_storage_v1_storage_proto protoreflect.FileDescriptor
 
 const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\n" +
-	" entente/storage/v1/storage.proto\x12\x12entente.storage.v1\"|\n" +
+	" entente/storage/v1/storage.proto\x12\x12entente.storage.v1\"\x80\x01\n" +
 	"\x0eStoredRegister\x12\x0e\n" +
 	"\x02op\x18\x01 \x01(\fR\x02op\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12\x1f\n" +
-	"\vbirth_epoch\x18\x03 \x01(\x06R\n" +
-	"birthEpoch\x12!\n" +
-	"\fbirth_offset\x18\x04 \x01(\x04R\vbirthOffset\"P\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\x12!\n" +
+	"\forigin_epoch\x18\x03 \x01(\x06R\voriginEpoch\x12#\n" +
+	"\rorigin_offset\x18\x04 \x01(\x04R\foriginOffset\"P\n" +
 	"\fRegisterPage\x12@\n" +
 	"\tregisters\x18\x01 \x03(\v2\".entente.storage.v1.StoredRegisterR\tregisters\"\x81\x01\n" +
 	"\x0eHistoryVersion\x12>\n" +
 	"\bregister\x18\x01 \x01(\v2\".entente.storage.v1.StoredRegisterR\bregister\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x04R\x04atMs\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\x04R\breplaced\"\xeb\x01\n" +
+	"\breplaced\x18\x03 \x01(\x04R\breplaced\"\xf3\x01\n" +
 	"\vAuthorState\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
 	"\x04site\x18\x02 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x03 \x01(\tR\x05agent\x12 \n" +
 	"\vincarnation\x18\x04 \x01(\x04R\vincarnation\x12\x12\n" +
 	"\x04seen\x18\x05 \x01(\x04R\x04seen\x12\x18\n" +
-	"\aapplied\x18\x06 \x01(\x04R\aapplied\x128\n" +
-	"\arefused\x18\a \x03(\v2\x1e.entente.storage.v1.RefusedRunR\arefused\x12\x14\n" +
-	"\x05heard\x18\b \x01(\x04R\x05heard\"H\n" +
-	"\n" +
-	"RefusedRun\x12\x12\n" +
+	"\aapplied\x18\x06 \x01(\x04R\aapplied\x12:\n" +
+	"\arefused\x18\a \x03(\v2 .entente.storage.v1.RefusedRangeR\arefused\x12\x1a\n" +
+	"\breseeded\x18\b \x01(\x04R\breseeded\"J\n" +
+	"\fRefusedRange\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x16\n" +
-	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xbb\x01\n" +
-	"\bPactHead\x12\x12\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"\xbd\x01\n" +
+	"\n" +
+	"StoredPact\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\fR\bdocument\x122\n" +
 	"\alineage\x18\x03 \x03(\v2\x18.entente.storage.v1.ForkR\alineage\x12(\n" +
@@ -1283,7 +1252,7 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\x05child\x18\x01 \x01(\x06R\x05child\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\x06R\x06parent\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x04R\x02at\x12\x12\n" +
-	"\x04from\x18\x04 \x01(\x04R\x04from\"\x82\x03\n" +
+	"\x04from\x18\x04 \x01(\x04R\x04from\"\x97\x03\n" +
 	"\tStateMeta\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x10\n" +
 	"\x03hub\x18\x02 \x01(\fR\x03hub\x12\x14\n" +
@@ -1292,40 +1261,42 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\vaudit_index\x18\x05 \x01(\x04R\n" +
 	"auditIndex\x12?\n" +
 	"\vaudit_pacts\x18\x06 \x03(\v2\x1e.entente.storage.v1.PactDigestR\n" +
-	"auditPacts\x12\x16\n" +
-	"\x06roster\x18\a \x01(\fR\x06roster\x12\x14\n" +
+	"auditPacts\x12+\n" +
+	"\x11membership_digest\x18\a \x01(\fR\x10membershipDigest\x12\x14\n" +
 	"\x05pages\x18\b \x01(\x04R\x05pages\x12\x1b\n" +
 	"\tpages_sum\x18\t \x01(\x06R\bpagesSum\x12\x18\n" +
 	"\ahistory\x18\n" +
 	" \x01(\x04R\ahistory\x12\x1f\n" +
 	"\vhistory_sum\x18\v \x01(\x06R\n" +
 	"historySum\x12\x19\n" +
-	"\bclock_ms\x18\f \x01(\x04R\aclockMs\"w\n" +
-	"\x06Roster\x124\n" +
-	"\x05nodes\x18\x01 \x03(\v2\x1e.entente.storage.v1.RosterNodeR\x05nodes\x127\n" +
-	"\x06tokens\x18\x02 \x03(\v2\x1f.entente.storage.v1.RosterTokenR\x06tokens\"\x84\x02\n" +
+	"\bclock_ms\x18\f \x01(\x04R\aclockMs\"\x83\x01\n" +
 	"\n" +
-	"RosterNode\x12\x12\n" +
-	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
-	"\x05nodes\x18\x02 \x01(\tR\x05nodes\x12\x16\n" +
-	"\x06agents\x18\x03 \x01(\tR\x06agents\x12\x1a\n" +
-	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12\x16\n" +
-	"\x06speaks\x18\x05 \x01(\rR\x06speaks\x12\x1d\n" +
+	"Membership\x128\n" +
+	"\x05nodes\x18\x01 \x03(\v2\".entente.storage.v1.MembershipNodeR\x05nodes\x12;\n" +
+	"\x06tokens\x18\x02 \x03(\v2#.entente.storage.v1.MembershipTokenR\x06tokens\"\xcc\x02\n" +
+	"\x0eMembershipNode\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12!\n" +
+	"\fnode_address\x18\x02 \x01(\tR\vnodeAddress\x12#\n" +
+	"\ragent_address\x18\x03 \x01(\tR\fagentAddress\x12\x1a\n" +
+	"\bsoftware\x18\x04 \x01(\tR\bsoftware\x12'\n" +
+	"\x0ffeature_version\x18\x05 \x01(\rR\x0efeatureVersion\x12\x1d\n" +
 	"\n" +
 	"expires_ms\x18\x06 \x01(\x03R\texpiresMs\x12\x1a\n" +
 	"\breplaces\x18\a \x01(\tR\breplaces\x12\x18\n" +
-	"\aremoved\x18\b \x01(\bR\aremoved\x12\x10\n" +
-	"\x03why\x18\t \x01(\tR\x03why\x12\x19\n" +
-	"\bacted_ms\x18\n" +
-	" \x01(\x03R\aactedMs\"\x96\x01\n" +
-	"\vRosterToken\x12\x0e\n" +
+	"\aremoved\x18\b \x01(\bR\aremoved\x12%\n" +
+	"\x0eremoval_reason\x18\t \x01(\tR\rremovalReason\x12\x1d\n" +
+	"\n" +
+	"updated_ms\x18\n" +
+	" \x01(\x03R\tupdatedMs\"\xac\x01\n" +
+	"\x0fMembershipToken\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\fR\x02id\x12\x12\n" +
 	"\x04node\x18\x02 \x01(\tR\x04node\x12\x1a\n" +
-	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x16\n" +
-	"\x06secret\x18\x04 \x01(\fR\x06secret\x12\x1d\n" +
+	"\breplaces\x18\x03 \x01(\tR\breplaces\x12\x1f\n" +
+	"\vsecret_hash\x18\x04 \x01(\fR\n" +
+	"secretHash\x12\x1d\n" +
 	"\n" +
-	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x10\n" +
-	"\x03key\x18\x06 \x01(\fR\x03key\"\xd2\x01\n" +
+	"expires_ms\x18\x05 \x01(\x03R\texpiresMs\x12\x19\n" +
+	"\bkey_hash\x18\x06 \x01(\fR\akeyHash\"\xd2\x01\n" +
 	"\n" +
 	"PactDigest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -1337,17 +1308,18 @@ const file_entente_storage_v1_storage_proto_rawDesc = "" +
 	"\x0fauthors_refused\x18\a \x01(\x06R\x0eauthorsRefused\"C\n" +
 	"\x0fSnapshotTrailer\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x16\n" +
-	"\x06sha256\x18\x02 \x01(\fR\x06sha256\"\xe7\x01\n" +
+	"\x06sha256\x18\x02 \x01(\fR\x06sha256\"\xe5\x01\n" +
 	"\fBackupHeader\x12\x10\n" +
 	"\x03hub\x18\x01 \x01(\fR\x03hub\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x06R\x05epoch\x12\x14\n" +
 	"\x05index\x18\x03 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x12\n" +
 	"\x04node\x18\x05 \x01(\tR\x04node\x12\x1a\n" +
-	"\bsoftware\x18\x06 \x01(\tR\bsoftware\x12%\n" +
-	"\x0ecreated_millis\x18\a \x01(\x03R\rcreatedMillis\x12\x16\n" +
-	"\x06voters\x18\b \x03(\tR\x06voters\x12\x16\n" +
-	"\x06sealed\x18\t \x01(\bR\x06sealedBDZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1b\x06proto3"
+	"\bsoftware\x18\x06 \x01(\tR\bsoftware\x12\x1d\n" +
+	"\n" +
+	"created_ms\x18\a \x01(\x03R\tcreatedMs\x12\x16\n" +
+	"\x06voters\x18\b \x03(\tR\x06voters\x12\x1c\n" +
+	"\tencrypted\x18\t \x01(\bR\tencryptedBDZBgithub.com/entente-sync/entente/proto/entente/storage/v1;storagev1b\x06proto3"
 
 var (
 	file_entente_storage_v1_storage_proto_rawDescOnce sync.Once
@@ -1367,13 +1339,13 @@ var file_entente_storage_v1_storage_proto_goTypes = []any{
 	(*RegisterPage)(nil),    // 1: entente.storage.v1.RegisterPage
 	(*HistoryVersion)(nil),  // 2: entente.storage.v1.HistoryVersion
 	(*AuthorState)(nil),     // 3: entente.storage.v1.AuthorState
-	(*RefusedRun)(nil),      // 4: entente.storage.v1.RefusedRun
-	(*PactHead)(nil),        // 5: entente.storage.v1.PactHead
+	(*RefusedRange)(nil),    // 4: entente.storage.v1.RefusedRange
+	(*StoredPact)(nil),      // 5: entente.storage.v1.StoredPact
 	(*Fork)(nil),            // 6: entente.storage.v1.Fork
 	(*StateMeta)(nil),       // 7: entente.storage.v1.StateMeta
-	(*Roster)(nil),          // 8: entente.storage.v1.Roster
-	(*RosterNode)(nil),      // 9: entente.storage.v1.RosterNode
-	(*RosterToken)(nil),     // 10: entente.storage.v1.RosterToken
+	(*Membership)(nil),      // 8: entente.storage.v1.Membership
+	(*MembershipNode)(nil),  // 9: entente.storage.v1.MembershipNode
+	(*MembershipToken)(nil), // 10: entente.storage.v1.MembershipToken
 	(*PactDigest)(nil),      // 11: entente.storage.v1.PactDigest
 	(*SnapshotTrailer)(nil), // 12: entente.storage.v1.SnapshotTrailer
 	(*BackupHeader)(nil),    // 13: entente.storage.v1.BackupHeader
@@ -1381,12 +1353,12 @@ var file_entente_storage_v1_storage_proto_goTypes = []any{
 var file_entente_storage_v1_storage_proto_depIdxs = []int32{
 	0,  // 0: entente.storage.v1.RegisterPage.registers:type_name -> entente.storage.v1.StoredRegister
 	0,  // 1: entente.storage.v1.HistoryVersion.register:type_name -> entente.storage.v1.StoredRegister
-	4,  // 2: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRun
-	6,  // 3: entente.storage.v1.PactHead.lineage:type_name -> entente.storage.v1.Fork
+	4,  // 2: entente.storage.v1.AuthorState.refused:type_name -> entente.storage.v1.RefusedRange
+	6,  // 3: entente.storage.v1.StoredPact.lineage:type_name -> entente.storage.v1.Fork
 	11, // 4: entente.storage.v1.StateMeta.pacts:type_name -> entente.storage.v1.PactDigest
 	11, // 5: entente.storage.v1.StateMeta.audit_pacts:type_name -> entente.storage.v1.PactDigest
-	9,  // 6: entente.storage.v1.Roster.nodes:type_name -> entente.storage.v1.RosterNode
-	10, // 7: entente.storage.v1.Roster.tokens:type_name -> entente.storage.v1.RosterToken
+	9,  // 6: entente.storage.v1.Membership.nodes:type_name -> entente.storage.v1.MembershipNode
+	10, // 7: entente.storage.v1.Membership.tokens:type_name -> entente.storage.v1.MembershipToken
 	8,  // [8:8] is the sub-list for method output_type
 	8,  // [8:8] is the sub-list for method input_type
 	8,  // [8:8] is the sub-list for extension type_name

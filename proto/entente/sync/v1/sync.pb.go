@@ -6,22 +6,19 @@
 
 // Package entente.sync.v1 is the protocol between an agent and a hub.
 //
-// The comments in this file are its specification. Names of registers and
-// authors follow package crdt; every limit stated here is enforced on both sides
-// before anything is decoded further.
+// The comments in this file are its specification. Register keys and author names
+// follow package crdt. Both sides enforce every limit stated here.
 //
-// Transport: gRPC over TLS 1.3, both sides with a certificate. The agent's names
-// its site and agent in a URI (package identity); a hub refuses ops of any other
-// author. Messages are at most 4 MiB, a connection carries at most 64 streams,
-// and either side may ping an idle connection every 10 s or more seldom.
+// Transport: gRPC over TLS 1.3 with certificates on both sides. An agent's
+// certificate names its site and agent in a URI (package identity), and a hub refuses
+// ops by any other author. A message has at most 4 MiB, a connection has at most 64
+// streams, and each side may ping at most once every 10 s.
 //
-// Errors: a call that fails carries one ErrorDetail among the details of its
-// gRPC status. Its reason is a stable dotted code; the table of all codes, with
-// what becomes of an op, stands in package wire. An unknown code is treated by
-// its gRPC status code alone.
+// Errors: the gRPC status of a failed call has one ErrorDetail with a stable reason
+// code. Package wire lists all codes and their effect on an op.
 //
-// Compatibility: fields are only ever added. A receiver ignores fields that it
-// does not know, but never an enum value: an unknown outcome ends the stream.
+// Compatibility: fields may only be added. A receiver ignores unknown fields, but not
+// unknown enum values: an unknown outcome ends the stream.
 
 package syncv1
 
@@ -40,18 +37,18 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
-// EvidenceClass says how the time of an edit is known.
+// EvidenceClass is the source of the time of an edit.
 type EvidenceClass int32
 
 const (
 	EvidenceClass_EVIDENCE_CLASS_UNSPECIFIED EvidenceClass = 0
-	// The system's own per-field history.
+	// The system's per-field history.
 	EvidenceClass_EVIDENCE_CLASS_HISTORY EvidenceClass = 1
 	// The commit time of the record.
 	EvidenceClass_EVIDENCE_CLASS_COMMIT EvidenceClass = 2
-	// When the system told us.
+	// The arrival of a webhook.
 	EvidenceClass_EVIDENCE_CLASS_WEBHOOK EvidenceClass = 3
-	// When we looked.
+	// The poll that found the edit.
 	EvidenceClass_EVIDENCE_CLASS_POLL EvidenceClass = 4
 )
 
@@ -100,18 +97,18 @@ func (EvidenceClass) EnumDescriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{0}
 }
 
-// Outcome of one op.
+// Outcome is the result of one op.
 type Outcome int32
 
 const (
 	Outcome_OUTCOME_UNSPECIFIED Outcome = 0
-	// Durable and merged (as winner, loser or duplicate: the feed tells).
+	// Durable and merged. The feed shows whether it won.
 	Outcome_OUTCOME_APPLIED Outcome = 1
-	// Refused for good; durable; reason says why. The seq is consumed.
+	// Permanently refused. The seq is consumed.
 	Outcome_OUTCOME_REFUSED Outcome = 2
-	// Not taken now; nothing consumed; send the same bytes later.
+	// Not acknowledged. Resend the same op later.
 	Outcome_OUTCOME_RETRY Outcome = 3
-	// The predecessor is missing; nothing consumed; rewind.
+	// The previous op is missing. The seq is not consumed; rewind the outbox.
 	Outcome_OUTCOME_GAP Outcome = 4
 )
 
@@ -261,14 +258,14 @@ func (x *ListenResponse) GetPosted() []uint32 {
 	return nil
 }
 
-// ErrorDetail goes with the status of every failed call.
+// ErrorDetail is attached to the status of every failed call.
 type ErrorDetail struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Stable dotted code, such as "epoch.changed".
+	// Stable code, such as "epoch.changed".
 	Reason string `protobuf:"bytes,1,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Wait at least this long before the next attempt; 0 leaves it to the agent.
+	// Minimum delay before a retry; 0 leaves the choice to the agent.
 	RetryAfterMs uint32 `protobuf:"varint,2,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With "leader.moved": where the leader is, as host:port.
+	// For "leader.moved": the leader's address as host:port.
 	Leader        string `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -325,37 +322,36 @@ func (x *ErrorDetail) GetLeader() string {
 	return ""
 }
 
-// GreetRequest names the agent's protocol and what it last knew.
-type GreetRequest struct {
+// HandshakeRequest describes the agent.
+type HandshakeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Protocol version of the agent; this file is version 1. A hub answers
-	// FAILED_PRECONDITION with "version.newer" or "version.older" to a version that
-	// it does not speak.
+	// The agent's protocol version; this file is version 1. An unsupported version fails
+	// with FAILED_PRECONDITION and "version.newer" or "version.older".
 	Protocol uint32 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	// Software of the agent, for people.
+	// The agent's software version, for display.
 	Software string `protobuf:"bytes,2,opt,name=software,proto3" json:"software,omitempty"`
-	// Incarnation that the agent writes with now.
+	// The agent's current incarnation.
 	Incarnation uint64 `protobuf:"varint,3,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
-	// Pacts that the agent takes part in.
+	// The pacts that the agent syncs.
 	Pacts         []string `protobuf:"bytes,4,rep,name=pacts,proto3" json:"pacts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GreetRequest) Reset() {
-	*x = GreetRequest{}
+func (x *HandshakeRequest) Reset() {
+	*x = HandshakeRequest{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GreetRequest) String() string {
+func (x *HandshakeRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GreetRequest) ProtoMessage() {}
+func (*HandshakeRequest) ProtoMessage() {}
 
-func (x *GreetRequest) ProtoReflect() protoreflect.Message {
+func (x *HandshakeRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -367,73 +363,73 @@ func (x *GreetRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GreetRequest.ProtoReflect.Descriptor instead.
-func (*GreetRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use HandshakeRequest.ProtoReflect.Descriptor instead.
+func (*HandshakeRequest) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{3}
 }
 
-func (x *GreetRequest) GetProtocol() uint32 {
+func (x *HandshakeRequest) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
 	}
 	return 0
 }
 
-func (x *GreetRequest) GetSoftware() string {
+func (x *HandshakeRequest) GetSoftware() string {
 	if x != nil {
 		return x.Software
 	}
 	return ""
 }
 
-func (x *GreetRequest) GetIncarnation() uint64 {
+func (x *HandshakeRequest) GetIncarnation() uint64 {
 	if x != nil {
 		return x.Incarnation
 	}
 	return 0
 }
 
-func (x *GreetRequest) GetPacts() []string {
+func (x *HandshakeRequest) GetPacts() []string {
 	if x != nil {
 		return x.Pacts
 	}
 	return nil
 }
 
-// GreetResponse describes the hub.
-type GreetResponse struct {
+// HandshakeResponse describes the hub.
+type HandshakeResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Protocol version of the hub.
+	// The hub's protocol version.
 	Protocol uint32 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	// Stable id of the hub, 32 hexadecimal digits. An agent refuses to continue
-	// with another hub than the one it knows until a person says so.
+	// Permanent id of the hub, 32 hexadecimal digits. An agent does not switch to a
+	// different hub without an operator's approval.
 	Hub string `protobuf:"bytes,2,opt,name=hub,proto3" json:"hub,omitempty"`
-	// Current epoch of every feed.
+	// Current epoch of all feeds.
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The hub's clock, Unix milliseconds.
+	// The hub's clock in Unix milliseconds.
 	TimeMs int64 `protobuf:"varint,4,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
 	// How far a stamp may be ahead of the hub's clock.
-	DriftMaxMs int64 `protobuf:"varint,5,opt,name=drift_max_ms,json=driftMaxMs,proto3" json:"drift_max_ms,omitempty"`
-	// One for each pact asked for, in that order.
+	MaxDriftMs int64 `protobuf:"varint,5,opt,name=max_drift_ms,json=maxDriftMs,proto3" json:"max_drift_ms,omitempty"`
+	// One per requested pact, in the same order.
 	Pacts         []*PactState `protobuf:"bytes,6,rep,name=pacts,proto3" json:"pacts,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *GreetResponse) Reset() {
-	*x = GreetResponse{}
+func (x *HandshakeResponse) Reset() {
+	*x = HandshakeResponse{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *GreetResponse) String() string {
+func (x *HandshakeResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*GreetResponse) ProtoMessage() {}
+func (*HandshakeResponse) ProtoMessage() {}
 
-func (x *GreetResponse) ProtoReflect() protoreflect.Message {
+func (x *HandshakeResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -445,69 +441,69 @@ func (x *GreetResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use GreetResponse.ProtoReflect.Descriptor instead.
-func (*GreetResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use HandshakeResponse.ProtoReflect.Descriptor instead.
+func (*HandshakeResponse) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{4}
 }
 
-func (x *GreetResponse) GetProtocol() uint32 {
+func (x *HandshakeResponse) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
 	}
 	return 0
 }
 
-func (x *GreetResponse) GetHub() string {
+func (x *HandshakeResponse) GetHub() string {
 	if x != nil {
 		return x.Hub
 	}
 	return ""
 }
 
-func (x *GreetResponse) GetEpoch() uint64 {
+func (x *HandshakeResponse) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
 	}
 	return 0
 }
 
-func (x *GreetResponse) GetTimeMs() int64 {
+func (x *HandshakeResponse) GetTimeMs() int64 {
 	if x != nil {
 		return x.TimeMs
 	}
 	return 0
 }
 
-func (x *GreetResponse) GetDriftMaxMs() int64 {
+func (x *HandshakeResponse) GetMaxDriftMs() int64 {
 	if x != nil {
-		return x.DriftMaxMs
+		return x.MaxDriftMs
 	}
 	return 0
 }
 
-func (x *GreetResponse) GetPacts() []*PactState {
+func (x *HandshakeResponse) GetPacts() []*PactState {
 	if x != nil {
 		return x.Pacts
 	}
 	return nil
 }
 
-// PactState is where one pact stands.
+// PactState is the status of one pact.
 type PactState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Name of the pact.
 	Pact string `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Empty, or why the agent may not take part ("pact.unknown", "pact.not_member").
+	// Empty, or why the agent cannot sync the pact: "pact.unknown" or "pact.not_member".
 	Refused string `protobuf:"bytes,2,opt,name=refused,proto3" json:"refused,omitempty"`
-	// Canonical bytes of the pact document in force, and its version.
+	// Canonical encoding of the active pact document, and its version.
 	Document []byte `protobuf:"bytes,3,opt,name=document,proto3" json:"document,omitempty"`
 	Version  uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
-	// Offset of the newest entry.
+	// Offset of the newest feed entry.
 	Head uint64 `protobuf:"varint,5,opt,name=head,proto3" json:"head,omitempty"`
-	// Ancestry of the epoch, oldest first: the newest 1024 forks.
+	// Ancestry of the epoch, oldest first; at most the newest 1024 forks.
 	Lineage []*Fork `protobuf:"bytes,6,rep,name=lineage,proto3" json:"lineage,omitempty"`
-	// Where the newest 64 incarnations of the calling agent stand. If there are 64,
-	// the hub has taken in whatever older ones said.
+	// The newest 64 incarnations of the calling agent. If there are 64, the ops of older
+	// incarnations count as processed.
 	Authors       []*AuthorState `protobuf:"bytes,7,rep,name=authors,proto3" json:"authors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -592,9 +588,10 @@ func (x *PactState) GetAuthors() []*AuthorState {
 	return nil
 }
 
-// Fork says that epoch child knew parent's feed up to and including offset at.
-// from is 0 if child began as a copy of it; otherwise an offer brought it up to
-// there, and what was born in child at from or later was judged against all of it.
+// Fork records that epoch child includes the feed of epoch parent up to and including
+// offset at. If child started as a copy of parent, from is 0. Otherwise a reseed added
+// that part, and only versions that originated in child at offset from or later were
+// merged against all of it.
 type Fork struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Child         uint64                 `protobuf:"fixed64,1,opt,name=child,proto3" json:"child,omitempty"`
@@ -663,17 +660,16 @@ func (x *Fork) GetFrom() uint64 {
 	return 0
 }
 
-// AuthorState is how far the hub knows one author of one pact.
+// AuthorState is the hub's progress on the ops of one author in one pact.
 type AuthorState struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Author *Author                `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
-	// Newest seq that was answered for good.
+	// Highest seq that was applied or refused.
 	Seen uint64 `protobuf:"varint,2,opt,name=seen,proto3" json:"seen,omitempty"`
-	// Newest seq that was applied.
+	// Highest seq that was applied.
 	Applied uint64 `protobuf:"varint,3,opt,name=applied,proto3" json:"applied,omitempty"`
-	// Newest seq among the ops that members offered; the hub may be asked about it
-	// as if it had never seen it.
-	Heard         uint64 `protobuf:"varint,4,opt,name=heard,proto3" json:"heard,omitempty"`
+	// Highest seq among reseeded ops. Seqs above seen can still be published.
+	Reseeded      uint64 `protobuf:"varint,4,opt,name=reseeded,proto3" json:"reseeded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -729,14 +725,14 @@ func (x *AuthorState) GetApplied() uint64 {
 	return 0
 }
 
-func (x *AuthorState) GetHeard() uint64 {
+func (x *AuthorState) GetReseeded() uint64 {
 	if x != nil {
-		return x.Heard
+		return x.Reseeded
 	}
 	return 0
 }
 
-// Author names one incarnation of one agent.
+// Author identifies one incarnation of one agent.
 type Author struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Site          string                 `protobuf:"bytes,1,opt,name=site,proto3" json:"site,omitempty"`
@@ -797,7 +793,7 @@ func (x *Author) GetIncarnation() uint64 {
 	return 0
 }
 
-// OpID names one op within a pact, for ever.
+// OpID permanently identifies an op within a pact.
 type OpID struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Author        *Author                `protobuf:"bytes,1,opt,name=author,proto3" json:"author,omitempty"`
@@ -850,7 +846,7 @@ func (x *OpID) GetSeq() uint64 {
 	return 0
 }
 
-// Position is a place in a pact's feed; offset 0 is before everything.
+// Position is a position in a pact's feed. Offset 0 is before the first entry.
 type Position struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"fixed64,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
@@ -903,13 +899,13 @@ func (x *Position) GetOffset() uint64 {
 	return 0
 }
 
-// Base says what the user had before his eyes (SEMANTICS rule 1).
+// Base identifies the version that an edit was made on.
 type Base struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The version that was shown.
+	// The op of that version.
 	Pred *OpID `protobuf:"bytes,1,opt,name=pred,proto3" json:"pred,omitempty"`
 	// Where that version first became current; unset if unknown.
-	Birth         *Position `protobuf:"bytes,2,opt,name=birth,proto3" json:"birth,omitempty"`
+	Origin        *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -951,14 +947,14 @@ func (x *Base) GetPred() *OpID {
 	return nil
 }
 
-func (x *Base) GetBirth() *Position {
+func (x *Base) GetOrigin() *Position {
 	if x != nil {
-		return x.Birth
+		return x.Origin
 	}
 	return nil
 }
 
-// Op is one assignment to one register of the batch's pact.
+// Op assigns a value to one register of the batch's pact.
 type Op struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Record type, 1 to 63 bytes.
@@ -967,21 +963,22 @@ type Op struct {
 	Record []byte `protobuf:"bytes,2,opt,name=record,proto3" json:"record,omitempty"`
 	// Register within the record, 1 to 255 bytes.
 	Field string `protobuf:"bytes,3,opt,name=field,proto3" json:"field,omitempty"`
-	// Hybrid logical clock: 48 bits of Unix milliseconds, 16 bits of counter.
+	// Hybrid logical clock: 48 bits of Unix milliseconds and a 16-bit counter.
 	Stamp  uint64  `protobuf:"fixed64,4,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Author *Author `protobuf:"bytes,5,opt,name=author,proto3" json:"author,omitempty"`
 	Seq    uint64  `protobuf:"varint,6,opt,name=seq,proto3" json:"seq,omitempty"`
 	Base   *Base   `protobuf:"bytes,7,opt,name=base,proto3" json:"base,omitempty"`
-	// Version of the pact that the op was made under.
+	// Pact version under which the op was created.
 	PactVersion uint32 `protobuf:"varint,8,opt,name=pact_version,json=pactVersion,proto3" json:"pact_version,omitempty"`
-	// Revision of the author's binding that made it.
+	// Revision of the author's binding that created it.
 	Binding  uint32        `protobuf:"varint,9,opt,name=binding,proto3" json:"binding,omitempty"`
 	Evidence EvidenceClass `protobuf:"varint,10,opt,name=evidence,proto3,enum=entente.sync.v1.EvidenceClass" json:"evidence,omitempty"`
 	// How much earlier than the stamp the edit may have happened.
 	UncertaintyMs uint32 `protobuf:"varint,11,opt,name=uncertainty_ms,json=uncertaintyMs,proto3" json:"uncertainty_ms,omitempty"`
-	// Envelope: format version, key id, body. At most 64 KiB. Opaque to the hub.
+	// Envelope of format version, key id and body, at most 64 KiB. The hub decodes only
+	// the values of reserved fields.
 	Value []byte `protobuf:"bytes,12,opt,name=value,proto3" json:"value,omitempty"`
-	// Reserved for signing: the op's path to the batch's root.
+	// Reserved for signing: the op's Merkle path to the batch's root.
 	Path          [][]byte `protobuf:"bytes,13,rep,name=path,proto3" json:"path,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1108,23 +1105,23 @@ func (x *Op) GetPath() [][]byte {
 	return nil
 }
 
-// PublishRequest is one batch.
+// PublishRequest is one batch of ops.
 type PublishRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Chosen by the agent, echoed in the answer.
+	// Chosen by the agent and echoed in the response.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	Pact  string `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Epoch that the agent believes in; another one ends the stream with
+	// The epoch from the handshake. If it is not current, the batch is rejected with
 	// "epoch.changed".
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	// The op before ops[0] in the agent's outbox, across incarnations; unset for
-	// the very first. If the hub has not applied or refused it, the answer is
-	// OUTCOME_GAP, and the agent rewinds to the oldest unacknowledged op.
+	// The op that precedes ops[0] in the agent's outbox, possibly from an earlier
+	// incarnation; unset for the agent's first op. If the hub has not processed it, the
+	// outcome is OUTCOME_GAP and the agent rewinds to its oldest unacknowledged op.
 	After *OpID `protobuf:"bytes,4,opt,name=after,proto3" json:"after,omitempty"`
 	// In outbox order.
 	Ops []*Op `protobuf:"bytes,5,rep,name=ops,proto3" json:"ops,omitempty"`
-	// Reserved for signing: Merkle root over the op digests, chained to the
-	// author's previous root, and the author's signature of it.
+	// Reserved for signing: the Merkle root of the op digests, chained to the author's
+	// previous root, and the author's signature of it.
 	Root          []byte `protobuf:"bytes,6,opt,name=root,proto3" json:"root,omitempty"`
 	Signature     []byte `protobuf:"bytes,7,opt,name=signature,proto3" json:"signature,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1210,15 +1207,14 @@ func (x *PublishRequest) GetSignature() []byte {
 	return nil
 }
 
-// OpResult is the answer to one op.
+// OpResult is the result of one op.
 type OpResult struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Outcome Outcome                `protobuf:"varint,1,opt,name=outcome,proto3,enum=entente.sync.v1.Outcome" json:"outcome,omitempty"`
-	// Stable dotted code where the outcome is not APPLIED ("pact.writer",
-	// "stamp.future", "quota.ops", "leader.none"): see package wire.
+	// Stable code, such as "pact.writer", unless the op was applied.
 	Reason string `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
-	// Feed offset that the op's effect has, if applied: once the agent's cursor
-	// has passed it the op may leave the outbox.
+	// Feed offset of an applied op's effect. The agent may drop the op from its outbox
+	// once its cursor has passed this offset.
 	Offset        uint64 `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1275,17 +1271,16 @@ func (x *OpResult) GetOffset() uint64 {
 	return 0
 }
 
-// PublishResponse answers one batch.
+// PublishResponse has the results of one batch.
 type PublishResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Batch   uint64                 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	Results []*OpResult            `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
-	// The leader's clock, Unix milliseconds: a refused stamp teaches the agent its
-	// clock error.
+	// The leader's clock in Unix milliseconds, from which the agent can correct its own.
 	TimeMs int64 `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// With OUTCOME_RETRY: wait at least this long.
+	// For OUTCOME_RETRY: the minimum delay.
 	RetryAfterMs uint32 `protobuf:"varint,4,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With reason "leader.moved": where the leader is, as host:port.
+	// For "leader.moved": the leader's address as host:port.
 	Leader        string `protobuf:"bytes,5,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1356,15 +1351,15 @@ func (x *PublishResponse) GetLeader() string {
 	return ""
 }
 
-// SubscribeRequest opens a subscription (first message) and grants credits.
+// SubscribeRequest opens a subscription and grants credits.
 type SubscribeRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// First message only.
 	Pact string `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// First message only: everything after this position is wanted. Offset 0 with
-	// any epoch reads from the start.
+	// First message only: send the entries after this position. Offset 0 reads from the
+	// start, in any epoch.
 	Cursor *Position `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Messages that the hub may send on top of earlier grants, 1 to 64.
+	// Number of additional responses that the hub may send, 1 to 64.
 	Credits       uint32 `protobuf:"varint,3,opt,name=credits,proto3" json:"credits,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1421,18 +1416,18 @@ func (x *SubscribeRequest) GetCredits() uint32 {
 	return 0
 }
 
-// SubscribeResponse is one slice of the feed.
+// SubscribeResponse is one batch of the feed.
 type SubscribeResponse struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Entries []*Entry               `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
-	// Where to resume: everything up to here has been sent.
+	// Where to resume. Everything up to this position has been sent.
 	Cursor *Position `protobuf:"bytes,2,opt,name=cursor,proto3" json:"cursor,omitempty"`
-	// Newest offset when this message was made; cursor = head means caught up.
+	// Newest offset at the time of this response. The subscriber has caught up if the
+	// cursor equals it.
 	Head uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
-	// Version of the pact in force when this message was made.
+	// Active pact version at the time of this response.
 	PactVersion uint32 `protobuf:"varint,4,opt,name=pact_version,json=pactVersion,proto3" json:"pact_version,omitempty"`
-	// With the first message, and again when it has changed: what PactState.lineage
-	// says.
+	// As in PactState. Set in the first response and whenever it has changed.
 	Lineage       []*Fork `protobuf:"bytes,5,rep,name=lineage,proto3" json:"lineage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1503,14 +1498,14 @@ func (x *SubscribeResponse) GetLineage() []*Fork {
 	return nil
 }
 
-// Entry is the newest version of one register.
+// Entry is one version of a register.
 type Entry struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Offset uint64                 `protobuf:"varint,1,opt,name=offset,proto3" json:"offset,omitempty"`
-	// Where this version first became current; it differs from offset in a hub
-	// that was restored. Unset for conflict records' losers.
-	Birth *Position `protobuf:"bytes,2,opt,name=birth,proto3" json:"birth,omitempty"`
-	// The canonical encoding of the op.
+	// Where this version first became current. For a reseeded version, this is in an
+	// earlier epoch.
+	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	// Canonical encoding of the op (package crdt). Its SHA-256 is the op's digest.
 	Op            []byte `protobuf:"bytes,3,opt,name=op,proto3" json:"op,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1553,9 +1548,9 @@ func (x *Entry) GetOffset() uint64 {
 	return 0
 }
 
-func (x *Entry) GetBirth() *Position {
+func (x *Entry) GetOrigin() *Position {
 	if x != nil {
-		return x.Birth
+		return x.Origin
 	}
 	return nil
 }
@@ -1567,39 +1562,38 @@ func (x *Entry) GetOp() []byte {
 	return nil
 }
 
-// OfferedRegister is one register as its bearer read it from a feed.
-type OfferedRegister struct {
+// ReseedRegister is a register as the agent read it from a feed.
+type ReseedRegister struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// As it was fed, whoever wrote it; a conflict record has seq 0. Its path field
-	// is reserved for signing, as in Publish.
+	// The op of a conflict record has seq 0.
 	Op *Op `protobuf:"bytes,1,opt,name=op,proto3" json:"op,omitempty"`
-	// Where this version first became current. Never unset.
-	Birth *Position `protobuf:"bytes,2,opt,name=birth,proto3" json:"birth,omitempty"`
-	// Where its bearer read it; unset if that is its birth. It differs in a hub to
-	// which the register was offered before.
-	Place *Position `protobuf:"bytes,3,opt,name=place,proto3" json:"place,omitempty"`
-	// Reserved for signing: root and signature of the batch that the op, or the
-	// loser that a conflict record keeps, was published in.
+	// Where this version first became current. Required.
+	Origin *Position `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	// Where the agent read it; unset if that equals origin. They differ if the version
+	// had been reseeded before.
+	ReadAt *Position `protobuf:"bytes,3,opt,name=read_at,json=readAt,proto3" json:"read_at,omitempty"`
+	// Reserved for signing: root and signature of the batch in which the op, or the
+	// losing op of a conflict record, was published.
 	Root          []byte `protobuf:"bytes,4,opt,name=root,proto3" json:"root,omitempty"`
 	Signature     []byte `protobuf:"bytes,5,opt,name=signature,proto3" json:"signature,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferedRegister) Reset() {
-	*x = OfferedRegister{}
+func (x *ReseedRegister) Reset() {
+	*x = ReseedRegister{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferedRegister) String() string {
+func (x *ReseedRegister) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferedRegister) ProtoMessage() {}
+func (*ReseedRegister) ProtoMessage() {}
 
-func (x *OfferedRegister) ProtoReflect() protoreflect.Message {
+func (x *ReseedRegister) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1611,80 +1605,79 @@ func (x *OfferedRegister) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferedRegister.ProtoReflect.Descriptor instead.
-func (*OfferedRegister) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReseedRegister.ProtoReflect.Descriptor instead.
+func (*ReseedRegister) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{19}
 }
 
-func (x *OfferedRegister) GetOp() *Op {
+func (x *ReseedRegister) GetOp() *Op {
 	if x != nil {
 		return x.Op
 	}
 	return nil
 }
 
-func (x *OfferedRegister) GetBirth() *Position {
+func (x *ReseedRegister) GetOrigin() *Position {
 	if x != nil {
-		return x.Birth
+		return x.Origin
 	}
 	return nil
 }
 
-func (x *OfferedRegister) GetPlace() *Position {
+func (x *ReseedRegister) GetReadAt() *Position {
 	if x != nil {
-		return x.Place
+		return x.ReadAt
 	}
 	return nil
 }
 
-func (x *OfferedRegister) GetRoot() []byte {
+func (x *ReseedRegister) GetRoot() []byte {
 	if x != nil {
 		return x.Root
 	}
 	return nil
 }
 
-func (x *OfferedRegister) GetSignature() []byte {
+func (x *ReseedRegister) GetSignature() []byte {
 	if x != nil {
 		return x.Signature
 	}
 	return nil
 }
 
-// OfferRequest is one part of an offer.
-type OfferRequest struct {
+// ReseedRequest is one batch of a reseed.
+type ReseedRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Chosen by the agent, echoed in the answer.
+	// Chosen by the agent and echoed in the response.
 	Batch uint64 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
 	Pact  string `protobuf:"bytes,2,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Epoch that the agent was greeted with; another one is answered with RETRY and
-	// "epoch.changed".
+	// The epoch from the handshake. If it is not current, the results are OUTCOME_RETRY
+	// with "epoch.changed".
 	Epoch uint64 `protobuf:"fixed64,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	// In any order.
-	Registers []*OfferedRegister `protobuf:"bytes,4,rep,name=registers,proto3" json:"registers,omitempty"`
-	// With the last part, which may be without registers.
-	End *OfferEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
-	// With the first part: ancestry of the epochs that the registers were read in,
-	// as their hubs told it.
+	Registers []*ReseedRegister `protobuf:"bytes,4,rep,name=registers,proto3" json:"registers,omitempty"`
+	// Set in the last batch, which may have no registers.
+	End *ReseedEnd `protobuf:"bytes,5,opt,name=end,proto3" json:"end,omitempty"`
+	// Set in the first batch: the ancestry of the epochs in which the registers were read.
 	Lineage       []*Fork `protobuf:"bytes,6,rep,name=lineage,proto3" json:"lineage,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferRequest) Reset() {
-	*x = OfferRequest{}
+func (x *ReseedRequest) Reset() {
+	*x = ReseedRequest{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferRequest) String() string {
+func (x *ReseedRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferRequest) ProtoMessage() {}
+func (*ReseedRequest) ProtoMessage() {}
 
-func (x *OfferRequest) ProtoReflect() protoreflect.Message {
+func (x *ReseedRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1696,82 +1689,81 @@ func (x *OfferRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferRequest.ProtoReflect.Descriptor instead.
-func (*OfferRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReseedRequest.ProtoReflect.Descriptor instead.
+func (*ReseedRequest) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{20}
 }
 
-func (x *OfferRequest) GetBatch() uint64 {
+func (x *ReseedRequest) GetBatch() uint64 {
 	if x != nil {
 		return x.Batch
 	}
 	return 0
 }
 
-func (x *OfferRequest) GetPact() string {
+func (x *ReseedRequest) GetPact() string {
 	if x != nil {
 		return x.Pact
 	}
 	return ""
 }
 
-func (x *OfferRequest) GetEpoch() uint64 {
+func (x *ReseedRequest) GetEpoch() uint64 {
 	if x != nil {
 		return x.Epoch
 	}
 	return 0
 }
 
-func (x *OfferRequest) GetRegisters() []*OfferedRegister {
+func (x *ReseedRequest) GetRegisters() []*ReseedRegister {
 	if x != nil {
 		return x.Registers
 	}
 	return nil
 }
 
-func (x *OfferRequest) GetEnd() *OfferEnd {
+func (x *ReseedRequest) GetEnd() *ReseedEnd {
 	if x != nil {
 		return x.End
 	}
 	return nil
 }
 
-func (x *OfferRequest) GetLineage() []*Fork {
+func (x *ReseedRequest) GetLineage() []*Fork {
 	if x != nil {
 		return x.Lineage
 	}
 	return nil
 }
 
-// OfferEnd completes an offer.
-type OfferEnd struct {
+// ReseedEnd completes a reseed.
+type ReseedEnd struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The op before the first that the agent has yet to publish: an older hub
-	// answered it and everything before it in the agent's outbox. Unset if there is
-	// none. Of the calling agent.
+	// The last op of the caller's outbox that need not be published again, because an
+	// earlier epoch processed it. Unset if there is none.
 	After *OpID `protobuf:"bytes,1,opt,name=after,proto3" json:"after,omitempty"`
-	// How far the agent had read each older epoch. Together with what the hub has,
-	// the offer is all of that; the hub tells of it in PactState.lineage, so that
-	// others need not bring the same.
-	Held          []*Position `protobuf:"bytes,2,rep,name=held,proto3" json:"held,omitempty"`
+	// The position up to which the agent had read each earlier epoch. The hub now has
+	// everything up to these positions and adds them to its lineage, so that other agents
+	// need not reseed the same registers.
+	Cursors       []*Position `protobuf:"bytes,2,rep,name=cursors,proto3" json:"cursors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferEnd) Reset() {
-	*x = OfferEnd{}
+func (x *ReseedEnd) Reset() {
+	*x = ReseedEnd{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferEnd) String() string {
+func (x *ReseedEnd) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferEnd) ProtoMessage() {}
+func (*ReseedEnd) ProtoMessage() {}
 
-func (x *OfferEnd) ProtoReflect() protoreflect.Message {
+func (x *ReseedEnd) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1783,55 +1775,55 @@ func (x *OfferEnd) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferEnd.ProtoReflect.Descriptor instead.
-func (*OfferEnd) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReseedEnd.ProtoReflect.Descriptor instead.
+func (*ReseedEnd) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{21}
 }
 
-func (x *OfferEnd) GetAfter() *OpID {
+func (x *ReseedEnd) GetAfter() *OpID {
 	if x != nil {
 		return x.After
 	}
 	return nil
 }
 
-func (x *OfferEnd) GetHeld() []*Position {
+func (x *ReseedEnd) GetCursors() []*Position {
 	if x != nil {
-		return x.Held
+		return x.Cursors
 	}
 	return nil
 }
 
-// OfferResponse answers one part of an offer.
-type OfferResponse struct {
+// ReseedResponse has the results of one reseed batch.
+type ReseedResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Batch uint64                 `protobuf:"varint,1,opt,name=batch,proto3" json:"batch,omitempty"`
-	// One per register, then one for the end; OUTCOME_GAP does not occur.
+	// One per register, then one for the end. OUTCOME_GAP does not occur.
 	Results []*OpResult `protobuf:"bytes,2,rep,name=results,proto3" json:"results,omitempty"`
-	// The leader's clock, Unix milliseconds.
+	// The leader's clock in Unix milliseconds.
 	TimeMs int64 `protobuf:"varint,3,opt,name=time_ms,json=timeMs,proto3" json:"time_ms,omitempty"`
-	// With OUTCOME_RETRY: wait at least this long.
+	// For OUTCOME_RETRY: the minimum delay.
 	RetryAfterMs uint32 `protobuf:"varint,4,opt,name=retry_after_ms,json=retryAfterMs,proto3" json:"retry_after_ms,omitempty"`
-	// With reason "leader.moved": where the leader is, as host:port.
+	// For "leader.moved": the leader's address as host:port.
 	Leader        string `protobuf:"bytes,5,opt,name=leader,proto3" json:"leader,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferResponse) Reset() {
-	*x = OfferResponse{}
+func (x *ReseedResponse) Reset() {
+	*x = ReseedResponse{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferResponse) String() string {
+func (x *ReseedResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferResponse) ProtoMessage() {}
+func (*ReseedResponse) ProtoMessage() {}
 
-func (x *OfferResponse) ProtoReflect() protoreflect.Message {
+func (x *ReseedResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1843,50 +1835,50 @@ func (x *OfferResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferResponse.ProtoReflect.Descriptor instead.
-func (*OfferResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use ReseedResponse.ProtoReflect.Descriptor instead.
+func (*ReseedResponse) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{22}
 }
 
-func (x *OfferResponse) GetBatch() uint64 {
+func (x *ReseedResponse) GetBatch() uint64 {
 	if x != nil {
 		return x.Batch
 	}
 	return 0
 }
 
-func (x *OfferResponse) GetResults() []*OpResult {
+func (x *ReseedResponse) GetResults() []*OpResult {
 	if x != nil {
 		return x.Results
 	}
 	return nil
 }
 
-func (x *OfferResponse) GetTimeMs() int64 {
+func (x *ReseedResponse) GetTimeMs() int64 {
 	if x != nil {
 		return x.TimeMs
 	}
 	return 0
 }
 
-func (x *OfferResponse) GetRetryAfterMs() uint32 {
+func (x *ReseedResponse) GetRetryAfterMs() uint32 {
 	if x != nil {
 		return x.RetryAfterMs
 	}
 	return 0
 }
 
-func (x *OfferResponse) GetLeader() string {
+func (x *ReseedResponse) GetLeader() string {
 	if x != nil {
 		return x.Leader
 	}
 	return ""
 }
 
-// OfferPactRequest brings a pact document.
-type OfferPactRequest struct {
+// AcceptPactRequest has the pact document that the caller's site has accepted.
+type AcceptPactRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Canonical bytes of the document that the calling site accepted.
+	// Canonical encoding of the document.
 	Document []byte `protobuf:"bytes,1,opt,name=document,proto3" json:"document,omitempty"`
 	// Reserved for signing: the site's signature of its acceptance.
 	Signature     []byte `protobuf:"bytes,2,opt,name=signature,proto3" json:"signature,omitempty"`
@@ -1894,20 +1886,20 @@ type OfferPactRequest struct {
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferPactRequest) Reset() {
-	*x = OfferPactRequest{}
+func (x *AcceptPactRequest) Reset() {
+	*x = AcceptPactRequest{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferPactRequest) String() string {
+func (x *AcceptPactRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferPactRequest) ProtoMessage() {}
+func (*AcceptPactRequest) ProtoMessage() {}
 
-func (x *OfferPactRequest) ProtoReflect() protoreflect.Message {
+func (x *AcceptPactRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1919,51 +1911,50 @@ func (x *OfferPactRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferPactRequest.ProtoReflect.Descriptor instead.
-func (*OfferPactRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use AcceptPactRequest.ProtoReflect.Descriptor instead.
+func (*AcceptPactRequest) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{23}
 }
 
-func (x *OfferPactRequest) GetDocument() []byte {
+func (x *AcceptPactRequest) GetDocument() []byte {
 	if x != nil {
 		return x.Document
 	}
 	return nil
 }
 
-func (x *OfferPactRequest) GetSignature() []byte {
+func (x *AcceptPactRequest) GetSignature() []byte {
 	if x != nil {
 		return x.Signature
 	}
 	return nil
 }
 
-// OfferPactResponse says what became of it.
-type OfferPactResponse struct {
+// AcceptPactResponse reports whether the document is active.
+type AcceptPactResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Version in force; 0 if the pact is unknown still.
+	// The active version, or 0 if the hub has none.
 	Version uint32 `protobuf:"varint,1,opt,name=version,proto3" json:"version,omitempty"`
-	// Members that have not told that they accepted these bytes; empty if they are
-	// in force.
+	// Members that have not accepted the document; empty if it is active.
 	Missing       []string `protobuf:"bytes,2,rep,name=missing,proto3" json:"missing,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *OfferPactResponse) Reset() {
-	*x = OfferPactResponse{}
+func (x *AcceptPactResponse) Reset() {
+	*x = AcceptPactResponse{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *OfferPactResponse) String() string {
+func (x *AcceptPactResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*OfferPactResponse) ProtoMessage() {}
+func (*AcceptPactResponse) ProtoMessage() {}
 
-func (x *OfferPactResponse) ProtoReflect() protoreflect.Message {
+func (x *AcceptPactResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -1975,26 +1966,26 @@ func (x *OfferPactResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use OfferPactResponse.ProtoReflect.Descriptor instead.
-func (*OfferPactResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use AcceptPactResponse.ProtoReflect.Descriptor instead.
+func (*AcceptPactResponse) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{24}
 }
 
-func (x *OfferPactResponse) GetVersion() uint32 {
+func (x *AcceptPactResponse) GetVersion() uint32 {
 	if x != nil {
 		return x.Version
 	}
 	return 0
 }
 
-func (x *OfferPactResponse) GetMissing() []string {
+func (x *AcceptPactResponse) GetMissing() []string {
 	if x != nil {
 		return x.Missing
 	}
 	return nil
 }
 
-// HistoryRequest names a register and a span of time.
+// HistoryRequest selects a register and a time range.
 type HistoryRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
@@ -2002,13 +1993,13 @@ type HistoryRequest struct {
 	// 16 bytes.
 	Record []byte `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
 	Field  string `protobuf:"bytes,4,opt,name=field,proto3" json:"field,omitempty"`
-	// Versions that were current in this span, Unix milliseconds, both ends included;
-	// 0 is as far back as is kept, or up to now.
+	// Selects the versions that were current in this range of Unix milliseconds,
+	// inclusive. 0 means unbounded.
 	FromMs int64 `protobuf:"varint,5,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	ToMs   int64 `protobuf:"varint,6,opt,name=to_ms,json=toMs,proto3" json:"to_ms,omitempty"`
-	// Cursor: versions behind this offset; 0 for the first page.
+	// HistoryResponse.next of the previous page, or 0.
 	After uint64 `protobuf:"varint,7,opt,name=after,proto3" json:"after,omitempty"`
-	// Versions wanted, 1 to 1024; 0 means 1024.
+	// Page size, 1 to 1024; 0 means 1024.
 	Limit         uint32 `protobuf:"varint,8,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2100,14 +2091,14 @@ func (x *HistoryRequest) GetLimit() uint32 {
 	return 0
 }
 
-// Version is a version of a register that is or was current.
+// Version is a current or past version of a register.
 type Version struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Entry *Entry                 `protobuf:"bytes,1,opt,name=entry,proto3" json:"entry,omitempty"`
-	// When it became current, by the leaders' clock, Unix milliseconds; 0: before the
-	// pact's history began.
+	// Log time at which it became current, in Unix milliseconds; 0 if that was before the
+	// history started.
 	AtMs int64 `protobuf:"varint,2,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Offset of the version that it replaced; 0 if it was the first, or at_ms is 0.
+	// Offset of the previous version; 0 if there is none or at_ms is 0.
 	Replaced      uint64 `protobuf:"varint,3,opt,name=replaced,proto3" json:"replaced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2164,32 +2155,32 @@ func (x *Version) GetReplaced() uint64 {
 	return 0
 }
 
-// HistoryReach is what a node knows at one moment.
-type HistoryReach struct {
+// HistoryBounds is the range that the responding node's history covers.
+type HistoryBounds struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Oldest time that may be asked about, Unix milliseconds.
+	// Earliest time that can be queried, in Unix milliseconds.
 	HorizonMs int64 `protobuf:"varint,1,opt,name=horizon_ms,json=horizonMs,proto3" json:"horizon_ms,omitempty"`
-	// Newest time in the log, and the newest offset of the pact.
+	// Latest log time, and the newest offset of the pact.
 	ClockMs       int64  `protobuf:"varint,2,opt,name=clock_ms,json=clockMs,proto3" json:"clock_ms,omitempty"`
 	Head          uint64 `protobuf:"varint,3,opt,name=head,proto3" json:"head,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *HistoryReach) Reset() {
-	*x = HistoryReach{}
+func (x *HistoryBounds) Reset() {
+	*x = HistoryBounds{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *HistoryReach) String() string {
+func (x *HistoryBounds) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*HistoryReach) ProtoMessage() {}
+func (*HistoryBounds) ProtoMessage() {}
 
-func (x *HistoryReach) ProtoReflect() protoreflect.Message {
+func (x *HistoryBounds) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2201,26 +2192,26 @@ func (x *HistoryReach) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use HistoryReach.ProtoReflect.Descriptor instead.
-func (*HistoryReach) Descriptor() ([]byte, []int) {
+// Deprecated: Use HistoryBounds.ProtoReflect.Descriptor instead.
+func (*HistoryBounds) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{27}
 }
 
-func (x *HistoryReach) GetHorizonMs() int64 {
+func (x *HistoryBounds) GetHorizonMs() int64 {
 	if x != nil {
 		return x.HorizonMs
 	}
 	return 0
 }
 
-func (x *HistoryReach) GetClockMs() int64 {
+func (x *HistoryBounds) GetClockMs() int64 {
 	if x != nil {
 		return x.ClockMs
 	}
 	return 0
 }
 
-func (x *HistoryReach) GetHead() uint64 {
+func (x *HistoryBounds) GetHead() uint64 {
 	if x != nil {
 		return x.Head
 	}
@@ -2230,11 +2221,11 @@ func (x *HistoryReach) GetHead() uint64 {
 // HistoryResponse is one page of a register's versions.
 type HistoryResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// In ascending offset.
+	// In ascending order of offset.
 	Versions []*Version `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`
-	// Cursor for the next page; 0 if there is none.
-	Next          uint64        `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
-	Reach         *HistoryReach `protobuf:"bytes,3,opt,name=reach,proto3" json:"reach,omitempty"`
+	// Cursor for the next page, or 0 on the last page.
+	Next          uint64         `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
+	Bounds        *HistoryBounds `protobuf:"bytes,3,opt,name=bounds,proto3" json:"bounds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2283,27 +2274,27 @@ func (x *HistoryResponse) GetNext() uint64 {
 	return 0
 }
 
-func (x *HistoryResponse) GetReach() *HistoryReach {
+func (x *HistoryResponse) GetBounds() *HistoryBounds {
 	if x != nil {
-		return x.Reach
+		return x.Bounds
 	}
 	return nil
 }
 
-// AsOfRequest names a record, or one register of it, and a time.
+// AsOfRequest selects a record, or one of its registers, and a time.
 type AsOfRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
 	Type  string                 `protobuf:"bytes,2,opt,name=type,proto3" json:"type,omitempty"`
 	// 16 bytes.
 	Record []byte `protobuf:"bytes,3,opt,name=record,proto3" json:"record,omitempty"`
-	// Empty: every register of the record.
+	// Empty for all registers of the record.
 	Field string `protobuf:"bytes,4,opt,name=field,proto3" json:"field,omitempty"`
 	// Unix milliseconds.
 	AtMs int64 `protobuf:"varint,5,opt,name=at_ms,json=atMs,proto3" json:"at_ms,omitempty"`
-	// Cursor: registers behind this one, by name; empty for the first page.
+	// AsOfResponse.next of the previous page, or empty.
 	After string `protobuf:"bytes,6,opt,name=after,proto3" json:"after,omitempty"`
-	// Registers wanted, 1 to 1024; 0 means 1024.
+	// Page size, 1 to 1024; 0 means 1024.
 	Limit         uint32 `protobuf:"varint,7,opt,name=limit,proto3" json:"limit,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2391,14 +2382,13 @@ func (x *AsOfRequest) GetLimit() uint32 {
 // AsOfResponse is one page of a record's registers.
 type AsOfResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// By field; a register that was not there yet is not in it.
+	// Sorted by field. Registers that did not exist yet are omitted.
 	Versions []*Version `protobuf:"bytes,1,rep,name=versions,proto3" json:"versions,omitempty"`
-	// Fields of which it is not known what was current: it came before the history
-	// began, and was replaced since.
+	// Fields whose version at that time predates the history and has since been replaced.
 	Unknown []string `protobuf:"bytes,2,rep,name=unknown,proto3" json:"unknown,omitempty"`
-	// Cursor for the next page; empty if there is none.
-	Next          string        `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
-	Reach         *HistoryReach `protobuf:"bytes,4,opt,name=reach,proto3" json:"reach,omitempty"`
+	// Cursor for the next page, or empty on the last page.
+	Next          string         `protobuf:"bytes,3,opt,name=next,proto3" json:"next,omitempty"`
+	Bounds        *HistoryBounds `protobuf:"bytes,4,opt,name=bounds,proto3" json:"bounds,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2454,34 +2444,34 @@ func (x *AsOfResponse) GetNext() string {
 	return ""
 }
 
-func (x *AsOfResponse) GetReach() *HistoryReach {
+func (x *AsOfResponse) GetBounds() *HistoryBounds {
 	if x != nil {
-		return x.Reach
+		return x.Bounds
 	}
 	return nil
 }
 
-// WantsRequest opens the list of wants.
-type WantsRequest struct {
+// WatchRequestsRequest opens the stream of blob requests.
+type WatchRequestsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WantsRequest) Reset() {
-	*x = WantsRequest{}
+func (x *WatchRequestsRequest) Reset() {
+	*x = WatchRequestsRequest{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WantsRequest) String() string {
+func (x *WatchRequestsRequest) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WantsRequest) ProtoMessage() {}
+func (*WatchRequestsRequest) ProtoMessage() {}
 
-func (x *WantsRequest) ProtoReflect() protoreflect.Message {
+func (x *WatchRequestsRequest) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2493,37 +2483,37 @@ func (x *WantsRequest) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WantsRequest.ProtoReflect.Descriptor instead.
-func (*WantsRequest) Descriptor() ([]byte, []int) {
+// Deprecated: Use WatchRequestsRequest.ProtoReflect.Descriptor instead.
+func (*WatchRequestsRequest) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{31}
 }
 
-// WantsResponse is one want, or without an id a sign of life, each 10 s.
-type WantsResponse struct {
+// WatchRequestsResponse is one blob request, or a heartbeat (every 10 s) if id is 0.
+type WatchRequestsResponse struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// Chosen by the hub, never 0.
-	Id      uint64      `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
-	Content *GetRequest `protobuf:"bytes,2,opt,name=content,proto3" json:"content,omitempty"`
-	// Who asks.
+	// Chosen by the hub.
+	Id   uint64      `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	Blob *GetRequest `protobuf:"bytes,2,opt,name=blob,proto3" json:"blob,omitempty"`
+	// The requesting site.
 	Site          string `protobuf:"bytes,3,opt,name=site,proto3" json:"site,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
-func (x *WantsResponse) Reset() {
-	*x = WantsResponse{}
+func (x *WatchRequestsResponse) Reset() {
+	*x = WatchRequestsResponse{}
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
 
-func (x *WantsResponse) String() string {
+func (x *WatchRequestsResponse) String() string {
 	return protoimpl.X.MessageStringOf(x)
 }
 
-func (*WantsResponse) ProtoMessage() {}
+func (*WatchRequestsResponse) ProtoMessage() {}
 
-func (x *WantsResponse) ProtoReflect() protoreflect.Message {
+func (x *WatchRequestsResponse) ProtoReflect() protoreflect.Message {
 	mi := &file_entente_sync_v1_sync_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
@@ -2535,40 +2525,39 @@ func (x *WantsResponse) ProtoReflect() protoreflect.Message {
 	return mi.MessageOf(x)
 }
 
-// Deprecated: Use WantsResponse.ProtoReflect.Descriptor instead.
-func (*WantsResponse) Descriptor() ([]byte, []int) {
+// Deprecated: Use WatchRequestsResponse.ProtoReflect.Descriptor instead.
+func (*WatchRequestsResponse) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{32}
 }
 
-func (x *WantsResponse) GetId() uint64 {
+func (x *WatchRequestsResponse) GetId() uint64 {
 	if x != nil {
 		return x.Id
 	}
 	return 0
 }
 
-func (x *WantsResponse) GetContent() *GetRequest {
+func (x *WatchRequestsResponse) GetBlob() *GetRequest {
 	if x != nil {
-		return x.Content
+		return x.Blob
 	}
 	return nil
 }
 
-func (x *WantsResponse) GetSite() string {
+func (x *WatchRequestsResponse) GetSite() string {
 	if x != nil {
 		return x.Site
 	}
 	return ""
 }
 
-// PutRequest is a part of the answer to a want.
+// PutRequest is one chunk of the response to a blob request.
 type PutRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Chunk []byte                 `protobuf:"bytes,1,opt,name=chunk,proto3" json:"chunk,omitempty"`
-	// First message only: of WantsResponse.
-	Want uint64 `protobuf:"varint,2,opt,name=want,proto3" json:"want,omitempty"`
-	// First message only: why nothing comes, a code of package wire such as
-	// "blob.gone".
+	// First message only: WatchRequestsResponse.id.
+	RequestId uint64 `protobuf:"varint,2,opt,name=request_id,json=requestId,proto3" json:"request_id,omitempty"`
+	// First message only: the reason for refusing the request, such as "blob.gone".
 	Refused       string `protobuf:"bytes,3,opt,name=refused,proto3" json:"refused,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2611,9 +2600,9 @@ func (x *PutRequest) GetChunk() []byte {
 	return nil
 }
 
-func (x *PutRequest) GetWant() uint64 {
+func (x *PutRequest) GetRequestId() uint64 {
 	if x != nil {
-		return x.Want
+		return x.RequestId
 	}
 	return 0
 }
@@ -2625,8 +2614,8 @@ func (x *PutRequest) GetRefused() string {
 	return ""
 }
 
-// PutResponse says that the hub has handed everything on, or heard why nothing comes.
-// Whether it arrived only the asker knows.
+// PutResponse confirms that the hub has relayed the blob or the refusal. It does not
+// imply that the receiver got it.
 type PutResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	unknownFields protoimpl.UnknownFields
@@ -2663,15 +2652,15 @@ func (*PutResponse) Descriptor() ([]byte, []int) {
 	return file_entente_sync_v1_sync_proto_rawDescGZIP(), []int{34}
 }
 
-// GetRequest names the content of an attachment.
+// GetRequest identifies a blob and the offset from which to send it.
 type GetRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Pact  string                 `protobuf:"bytes,1,opt,name=pact,proto3" json:"pact,omitempty"`
-	// Of the whole content, 32 bytes.
+	// SHA-256 of the whole blob, 32 bytes.
 	Sha256 []byte `protobuf:"bytes,2,opt,name=sha256,proto3" json:"sha256,omitempty"`
-	// Bytes that the asker has already.
+	// Number of bytes that the receiver already has.
 	From uint64 `protobuf:"varint,3,opt,name=from,proto3" json:"from,omitempty"`
-	// Type and id (16 bytes) of the entry that names it.
+	// Type and id (16 bytes) of the attachment entry.
 	Type          string `protobuf:"bytes,4,opt,name=type,proto3" json:"type,omitempty"`
 	Record        []byte `protobuf:"bytes,5,opt,name=record,proto3" json:"record,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2743,7 +2732,7 @@ func (x *GetRequest) GetRecord() []byte {
 	return nil
 }
 
-// GetResponse is the next part of the content.
+// GetResponse is the next chunk of a blob.
 type GetResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Chunk         []byte                 `protobuf:"bytes,1,opt,name=chunk,proto3" json:"chunk,omitempty"`
@@ -2801,19 +2790,19 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\vErrorDetail\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12$\n" +
 	"\x0eretry_after_ms\x18\x02 \x01(\rR\fretryAfterMs\x12\x16\n" +
-	"\x06leader\x18\x03 \x01(\tR\x06leader\"~\n" +
-	"\fGreetRequest\x12\x1a\n" +
+	"\x06leader\x18\x03 \x01(\tR\x06leader\"\x82\x01\n" +
+	"\x10HandshakeRequest\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x1a\n" +
 	"\bsoftware\x18\x02 \x01(\tR\bsoftware\x12 \n" +
 	"\vincarnation\x18\x03 \x01(\x04R\vincarnation\x12\x14\n" +
-	"\x05pacts\x18\x04 \x03(\tR\x05pacts\"\xc0\x01\n" +
-	"\rGreetResponse\x12\x1a\n" +
+	"\x05pacts\x18\x04 \x03(\tR\x05pacts\"\xc4\x01\n" +
+	"\x11HandshakeResponse\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\x12\x10\n" +
 	"\x03hub\x18\x02 \x01(\tR\x03hub\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12\x17\n" +
 	"\atime_ms\x18\x04 \x01(\x03R\x06timeMs\x12 \n" +
-	"\fdrift_max_ms\x18\x05 \x01(\x03R\n" +
-	"driftMaxMs\x120\n" +
+	"\fmax_drift_ms\x18\x05 \x01(\x03R\n" +
+	"maxDriftMs\x120\n" +
 	"\x05pacts\x18\x06 \x03(\v2\x1a.entente.sync.v1.PactStateR\x05pacts\"\xec\x01\n" +
 	"\tPactState\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x18\n" +
@@ -2827,12 +2816,12 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x05child\x18\x01 \x01(\x06R\x05child\x12\x16\n" +
 	"\x06parent\x18\x02 \x01(\x06R\x06parent\x12\x0e\n" +
 	"\x02at\x18\x03 \x01(\x04R\x02at\x12\x12\n" +
-	"\x04from\x18\x04 \x01(\x04R\x04from\"\x82\x01\n" +
+	"\x04from\x18\x04 \x01(\x04R\x04from\"\x88\x01\n" +
 	"\vAuthorState\x12/\n" +
 	"\x06author\x18\x01 \x01(\v2\x17.entente.sync.v1.AuthorR\x06author\x12\x12\n" +
 	"\x04seen\x18\x02 \x01(\x04R\x04seen\x12\x18\n" +
-	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x14\n" +
-	"\x05heard\x18\x04 \x01(\x04R\x05heard\"T\n" +
+	"\aapplied\x18\x03 \x01(\x04R\aapplied\x12\x1a\n" +
+	"\breseeded\x18\x04 \x01(\x04R\breseeded\"T\n" +
 	"\x06Author\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x14\n" +
 	"\x05agent\x18\x02 \x01(\tR\x05agent\x12 \n" +
@@ -2842,10 +2831,10 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x03seq\x18\x02 \x01(\x04R\x03seq\"8\n" +
 	"\bPosition\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x06R\x05epoch\x12\x16\n" +
-	"\x06offset\x18\x02 \x01(\x04R\x06offset\"b\n" +
+	"\x06offset\x18\x02 \x01(\x04R\x06offset\"d\n" +
 	"\x04Base\x12)\n" +
-	"\x04pred\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x04pred\x12/\n" +
-	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\"\x94\x03\n" +
+	"\x04pred\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x04pred\x121\n" +
+	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\"\x94\x03\n" +
 	"\x02Op\x12\x12\n" +
 	"\x04type\x18\x01 \x01(\tR\x04type\x12\x16\n" +
 	"\x06record\x18\x02 \x01(\fR\x06record\x12\x14\n" +
@@ -2888,37 +2877,37 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x06cursor\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06cursor\x12\x12\n" +
 	"\x04head\x18\x03 \x01(\x04R\x04head\x12!\n" +
 	"\fpact_version\x18\x04 \x01(\rR\vpactVersion\x12/\n" +
-	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"`\n" +
+	"\alineage\x18\x05 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"b\n" +
 	"\x05Entry\x12\x16\n" +
-	"\x06offset\x18\x01 \x01(\x04R\x06offset\x12/\n" +
-	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\x12\x0e\n" +
-	"\x02op\x18\x03 \x01(\fR\x02op\"\xca\x01\n" +
-	"\x0fOfferedRegister\x12#\n" +
-	"\x02op\x18\x01 \x01(\v2\x13.entente.sync.v1.OpR\x02op\x12/\n" +
-	"\x05birth\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x05birth\x12/\n" +
-	"\x05place\x18\x03 \x01(\v2\x19.entente.sync.v1.PositionR\x05place\x12\x12\n" +
+	"\x06offset\x18\x01 \x01(\x04R\x06offset\x121\n" +
+	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x12\x0e\n" +
+	"\x02op\x18\x03 \x01(\fR\x02op\"\xce\x01\n" +
+	"\x0eReseedRegister\x12#\n" +
+	"\x02op\x18\x01 \x01(\v2\x13.entente.sync.v1.OpR\x02op\x121\n" +
+	"\x06origin\x18\x02 \x01(\v2\x19.entente.sync.v1.PositionR\x06origin\x122\n" +
+	"\aread_at\x18\x03 \x01(\v2\x19.entente.sync.v1.PositionR\x06readAt\x12\x12\n" +
 	"\x04root\x18\x04 \x01(\fR\x04root\x12\x1c\n" +
-	"\tsignature\x18\x05 \x01(\fR\tsignature\"\xec\x01\n" +
-	"\fOfferRequest\x12\x14\n" +
+	"\tsignature\x18\x05 \x01(\fR\tsignature\"\xed\x01\n" +
+	"\rReseedRequest\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x12\x12\n" +
 	"\x04pact\x18\x02 \x01(\tR\x04pact\x12\x14\n" +
-	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12>\n" +
-	"\tregisters\x18\x04 \x03(\v2 .entente.sync.v1.OfferedRegisterR\tregisters\x12+\n" +
-	"\x03end\x18\x05 \x01(\v2\x19.entente.sync.v1.OfferEndR\x03end\x12/\n" +
-	"\alineage\x18\x06 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"f\n" +
-	"\bOfferEnd\x12+\n" +
-	"\x05after\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x12-\n" +
-	"\x04held\x18\x02 \x03(\v2\x19.entente.sync.v1.PositionR\x04held\"\xb1\x01\n" +
-	"\rOfferResponse\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x06R\x05epoch\x12=\n" +
+	"\tregisters\x18\x04 \x03(\v2\x1f.entente.sync.v1.ReseedRegisterR\tregisters\x12,\n" +
+	"\x03end\x18\x05 \x01(\v2\x1a.entente.sync.v1.ReseedEndR\x03end\x12/\n" +
+	"\alineage\x18\x06 \x03(\v2\x15.entente.sync.v1.ForkR\alineage\"m\n" +
+	"\tReseedEnd\x12+\n" +
+	"\x05after\x18\x01 \x01(\v2\x15.entente.sync.v1.OpIDR\x05after\x123\n" +
+	"\acursors\x18\x02 \x03(\v2\x19.entente.sync.v1.PositionR\acursors\"\xb2\x01\n" +
+	"\x0eReseedResponse\x12\x14\n" +
 	"\x05batch\x18\x01 \x01(\x04R\x05batch\x123\n" +
 	"\aresults\x18\x02 \x03(\v2\x19.entente.sync.v1.OpResultR\aresults\x12\x17\n" +
 	"\atime_ms\x18\x03 \x01(\x03R\x06timeMs\x12$\n" +
 	"\x0eretry_after_ms\x18\x04 \x01(\rR\fretryAfterMs\x12\x16\n" +
-	"\x06leader\x18\x05 \x01(\tR\x06leader\"L\n" +
-	"\x10OfferPactRequest\x12\x1a\n" +
+	"\x06leader\x18\x05 \x01(\tR\x06leader\"M\n" +
+	"\x11AcceptPactRequest\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\fR\bdocument\x12\x1c\n" +
-	"\tsignature\x18\x02 \x01(\fR\tsignature\"G\n" +
-	"\x11OfferPactResponse\x12\x18\n" +
+	"\tsignature\x18\x02 \x01(\fR\tsignature\"H\n" +
+	"\x12AcceptPactResponse\x12\x18\n" +
 	"\aversion\x18\x01 \x01(\rR\aversion\x12\x18\n" +
 	"\amissing\x18\x02 \x03(\tR\amissing\"\xc0\x01\n" +
 	"\x0eHistoryRequest\x12\x12\n" +
@@ -2933,16 +2922,16 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\aVersion\x12,\n" +
 	"\x05entry\x18\x01 \x01(\v2\x16.entente.sync.v1.EntryR\x05entry\x12\x13\n" +
 	"\x05at_ms\x18\x02 \x01(\x03R\x04atMs\x12\x1a\n" +
-	"\breplaced\x18\x03 \x01(\x04R\breplaced\"\\\n" +
-	"\fHistoryReach\x12\x1d\n" +
+	"\breplaced\x18\x03 \x01(\x04R\breplaced\"]\n" +
+	"\rHistoryBounds\x12\x1d\n" +
 	"\n" +
 	"horizon_ms\x18\x01 \x01(\x03R\thorizonMs\x12\x19\n" +
 	"\bclock_ms\x18\x02 \x01(\x03R\aclockMs\x12\x12\n" +
-	"\x04head\x18\x03 \x01(\x04R\x04head\"\x90\x01\n" +
+	"\x04head\x18\x03 \x01(\x04R\x04head\"\x93\x01\n" +
 	"\x0fHistoryResponse\x124\n" +
 	"\bversions\x18\x01 \x03(\v2\x18.entente.sync.v1.VersionR\bversions\x12\x12\n" +
-	"\x04next\x18\x02 \x01(\x04R\x04next\x123\n" +
-	"\x05reach\x18\x03 \x01(\v2\x1d.entente.sync.v1.HistoryReachR\x05reach\"\xa4\x01\n" +
+	"\x04next\x18\x02 \x01(\x04R\x04next\x126\n" +
+	"\x06bounds\x18\x03 \x01(\v2\x1e.entente.sync.v1.HistoryBoundsR\x06bounds\"\xa4\x01\n" +
 	"\vAsOfRequest\x12\x12\n" +
 	"\x04pact\x18\x01 \x01(\tR\x04pact\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x16\n" +
@@ -2950,21 +2939,22 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x05field\x18\x04 \x01(\tR\x05field\x12\x13\n" +
 	"\x05at_ms\x18\x05 \x01(\x03R\x04atMs\x12\x14\n" +
 	"\x05after\x18\x06 \x01(\tR\x05after\x12\x14\n" +
-	"\x05limit\x18\a \x01(\rR\x05limit\"\xa7\x01\n" +
+	"\x05limit\x18\a \x01(\rR\x05limit\"\xaa\x01\n" +
 	"\fAsOfResponse\x124\n" +
 	"\bversions\x18\x01 \x03(\v2\x18.entente.sync.v1.VersionR\bversions\x12\x18\n" +
 	"\aunknown\x18\x02 \x03(\tR\aunknown\x12\x12\n" +
-	"\x04next\x18\x03 \x01(\tR\x04next\x123\n" +
-	"\x05reach\x18\x04 \x01(\v2\x1d.entente.sync.v1.HistoryReachR\x05reach\"\x0e\n" +
-	"\fWantsRequest\"j\n" +
-	"\rWantsResponse\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\x04R\x02id\x125\n" +
-	"\acontent\x18\x02 \x01(\v2\x1b.entente.sync.v1.GetRequestR\acontent\x12\x12\n" +
-	"\x04site\x18\x03 \x01(\tR\x04site\"P\n" +
+	"\x04next\x18\x03 \x01(\tR\x04next\x126\n" +
+	"\x06bounds\x18\x04 \x01(\v2\x1e.entente.sync.v1.HistoryBoundsR\x06bounds\"\x16\n" +
+	"\x14WatchRequestsRequest\"l\n" +
+	"\x15WatchRequestsResponse\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12/\n" +
+	"\x04blob\x18\x02 \x01(\v2\x1b.entente.sync.v1.GetRequestR\x04blob\x12\x12\n" +
+	"\x04site\x18\x03 \x01(\tR\x04site\"[\n" +
 	"\n" +
 	"PutRequest\x12\x14\n" +
-	"\x05chunk\x18\x01 \x01(\fR\x05chunk\x12\x12\n" +
-	"\x04want\x18\x02 \x01(\x04R\x04want\x12\x18\n" +
+	"\x05chunk\x18\x01 \x01(\fR\x05chunk\x12\x1d\n" +
+	"\n" +
+	"request_id\x18\x02 \x01(\x04R\trequestId\x12\x18\n" +
 	"\arefused\x18\x03 \x01(\tR\arefused\"\r\n" +
 	"\vPutResponse\"x\n" +
 	"\n" +
@@ -2987,17 +2977,18 @@ const file_entente_sync_v1_sync_proto_rawDesc = "" +
 	"\x0fOUTCOME_APPLIED\x10\x01\x12\x13\n" +
 	"\x0fOUTCOME_REFUSED\x10\x02\x12\x11\n" +
 	"\rOUTCOME_RETRY\x10\x03\x12\x0f\n" +
-	"\vOUTCOME_GAP\x10\x042\xb2\x04\n" +
-	"\vSyncService\x12F\n" +
-	"\x05Greet\x12\x1d.entente.sync.v1.GreetRequest\x1a\x1e.entente.sync.v1.GreetResponse\x12P\n" +
+	"\vOUTCOME_GAP\x10\x042\xc4\x04\n" +
+	"\vSyncService\x12R\n" +
+	"\tHandshake\x12!.entente.sync.v1.HandshakeRequest\x1a\".entente.sync.v1.HandshakeResponse\x12P\n" +
 	"\aPublish\x12\x1f.entente.sync.v1.PublishRequest\x1a .entente.sync.v1.PublishResponse(\x010\x01\x12V\n" +
-	"\tSubscribe\x12!.entente.sync.v1.SubscribeRequest\x1a\".entente.sync.v1.SubscribeResponse(\x010\x01\x12J\n" +
-	"\x05Offer\x12\x1d.entente.sync.v1.OfferRequest\x1a\x1e.entente.sync.v1.OfferResponse(\x010\x01\x12R\n" +
-	"\tOfferPact\x12!.entente.sync.v1.OfferPactRequest\x1a\".entente.sync.v1.OfferPactResponse\x12L\n" +
+	"\tSubscribe\x12!.entente.sync.v1.SubscribeRequest\x1a\".entente.sync.v1.SubscribeResponse(\x010\x01\x12M\n" +
+	"\x06Reseed\x12\x1e.entente.sync.v1.ReseedRequest\x1a\x1f.entente.sync.v1.ReseedResponse(\x010\x01\x12U\n" +
+	"\n" +
+	"AcceptPact\x12\".entente.sync.v1.AcceptPactRequest\x1a#.entente.sync.v1.AcceptPactResponse\x12L\n" +
 	"\aHistory\x12\x1f.entente.sync.v1.HistoryRequest\x1a .entente.sync.v1.HistoryResponse\x12C\n" +
-	"\x04AsOf\x12\x1c.entente.sync.v1.AsOfRequest\x1a\x1d.entente.sync.v1.AsOfResponse2\xdf\x01\n" +
-	"\vBlobService\x12H\n" +
-	"\x05Wants\x12\x1d.entente.sync.v1.WantsRequest\x1a\x1e.entente.sync.v1.WantsResponse0\x01\x12B\n" +
+	"\x04AsOf\x12\x1c.entente.sync.v1.AsOfRequest\x1a\x1d.entente.sync.v1.AsOfResponse2\xf7\x01\n" +
+	"\vBlobService\x12`\n" +
+	"\rWatchRequests\x12%.entente.sync.v1.WatchRequestsRequest\x1a&.entente.sync.v1.WatchRequestsResponse0\x01\x12B\n" +
 	"\x03Put\x12\x1b.entente.sync.v1.PutRequest\x1a\x1c.entente.sync.v1.PutResponse(\x01\x12B\n" +
 	"\x03Get\x12\x1b.entente.sync.v1.GetRequest\x1a\x1c.entente.sync.v1.GetResponse0\x012b\n" +
 	"\x13WebhookRelayService\x12K\n" +
@@ -3018,54 +3009,54 @@ func file_entente_sync_v1_sync_proto_rawDescGZIP() []byte {
 var file_entente_sync_v1_sync_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
 var file_entente_sync_v1_sync_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_entente_sync_v1_sync_proto_goTypes = []any{
-	(EvidenceClass)(0),        // 0: entente.sync.v1.EvidenceClass
-	(Outcome)(0),              // 1: entente.sync.v1.Outcome
-	(*ListenRequest)(nil),     // 2: entente.sync.v1.ListenRequest
-	(*ListenResponse)(nil),    // 3: entente.sync.v1.ListenResponse
-	(*ErrorDetail)(nil),       // 4: entente.sync.v1.ErrorDetail
-	(*GreetRequest)(nil),      // 5: entente.sync.v1.GreetRequest
-	(*GreetResponse)(nil),     // 6: entente.sync.v1.GreetResponse
-	(*PactState)(nil),         // 7: entente.sync.v1.PactState
-	(*Fork)(nil),              // 8: entente.sync.v1.Fork
-	(*AuthorState)(nil),       // 9: entente.sync.v1.AuthorState
-	(*Author)(nil),            // 10: entente.sync.v1.Author
-	(*OpID)(nil),              // 11: entente.sync.v1.OpID
-	(*Position)(nil),          // 12: entente.sync.v1.Position
-	(*Base)(nil),              // 13: entente.sync.v1.Base
-	(*Op)(nil),                // 14: entente.sync.v1.Op
-	(*PublishRequest)(nil),    // 15: entente.sync.v1.PublishRequest
-	(*OpResult)(nil),          // 16: entente.sync.v1.OpResult
-	(*PublishResponse)(nil),   // 17: entente.sync.v1.PublishResponse
-	(*SubscribeRequest)(nil),  // 18: entente.sync.v1.SubscribeRequest
-	(*SubscribeResponse)(nil), // 19: entente.sync.v1.SubscribeResponse
-	(*Entry)(nil),             // 20: entente.sync.v1.Entry
-	(*OfferedRegister)(nil),   // 21: entente.sync.v1.OfferedRegister
-	(*OfferRequest)(nil),      // 22: entente.sync.v1.OfferRequest
-	(*OfferEnd)(nil),          // 23: entente.sync.v1.OfferEnd
-	(*OfferResponse)(nil),     // 24: entente.sync.v1.OfferResponse
-	(*OfferPactRequest)(nil),  // 25: entente.sync.v1.OfferPactRequest
-	(*OfferPactResponse)(nil), // 26: entente.sync.v1.OfferPactResponse
-	(*HistoryRequest)(nil),    // 27: entente.sync.v1.HistoryRequest
-	(*Version)(nil),           // 28: entente.sync.v1.Version
-	(*HistoryReach)(nil),      // 29: entente.sync.v1.HistoryReach
-	(*HistoryResponse)(nil),   // 30: entente.sync.v1.HistoryResponse
-	(*AsOfRequest)(nil),       // 31: entente.sync.v1.AsOfRequest
-	(*AsOfResponse)(nil),      // 32: entente.sync.v1.AsOfResponse
-	(*WantsRequest)(nil),      // 33: entente.sync.v1.WantsRequest
-	(*WantsResponse)(nil),     // 34: entente.sync.v1.WantsResponse
-	(*PutRequest)(nil),        // 35: entente.sync.v1.PutRequest
-	(*PutResponse)(nil),       // 36: entente.sync.v1.PutResponse
-	(*GetRequest)(nil),        // 37: entente.sync.v1.GetRequest
-	(*GetResponse)(nil),       // 38: entente.sync.v1.GetResponse
+	(EvidenceClass)(0),            // 0: entente.sync.v1.EvidenceClass
+	(Outcome)(0),                  // 1: entente.sync.v1.Outcome
+	(*ListenRequest)(nil),         // 2: entente.sync.v1.ListenRequest
+	(*ListenResponse)(nil),        // 3: entente.sync.v1.ListenResponse
+	(*ErrorDetail)(nil),           // 4: entente.sync.v1.ErrorDetail
+	(*HandshakeRequest)(nil),      // 5: entente.sync.v1.HandshakeRequest
+	(*HandshakeResponse)(nil),     // 6: entente.sync.v1.HandshakeResponse
+	(*PactState)(nil),             // 7: entente.sync.v1.PactState
+	(*Fork)(nil),                  // 8: entente.sync.v1.Fork
+	(*AuthorState)(nil),           // 9: entente.sync.v1.AuthorState
+	(*Author)(nil),                // 10: entente.sync.v1.Author
+	(*OpID)(nil),                  // 11: entente.sync.v1.OpID
+	(*Position)(nil),              // 12: entente.sync.v1.Position
+	(*Base)(nil),                  // 13: entente.sync.v1.Base
+	(*Op)(nil),                    // 14: entente.sync.v1.Op
+	(*PublishRequest)(nil),        // 15: entente.sync.v1.PublishRequest
+	(*OpResult)(nil),              // 16: entente.sync.v1.OpResult
+	(*PublishResponse)(nil),       // 17: entente.sync.v1.PublishResponse
+	(*SubscribeRequest)(nil),      // 18: entente.sync.v1.SubscribeRequest
+	(*SubscribeResponse)(nil),     // 19: entente.sync.v1.SubscribeResponse
+	(*Entry)(nil),                 // 20: entente.sync.v1.Entry
+	(*ReseedRegister)(nil),        // 21: entente.sync.v1.ReseedRegister
+	(*ReseedRequest)(nil),         // 22: entente.sync.v1.ReseedRequest
+	(*ReseedEnd)(nil),             // 23: entente.sync.v1.ReseedEnd
+	(*ReseedResponse)(nil),        // 24: entente.sync.v1.ReseedResponse
+	(*AcceptPactRequest)(nil),     // 25: entente.sync.v1.AcceptPactRequest
+	(*AcceptPactResponse)(nil),    // 26: entente.sync.v1.AcceptPactResponse
+	(*HistoryRequest)(nil),        // 27: entente.sync.v1.HistoryRequest
+	(*Version)(nil),               // 28: entente.sync.v1.Version
+	(*HistoryBounds)(nil),         // 29: entente.sync.v1.HistoryBounds
+	(*HistoryResponse)(nil),       // 30: entente.sync.v1.HistoryResponse
+	(*AsOfRequest)(nil),           // 31: entente.sync.v1.AsOfRequest
+	(*AsOfResponse)(nil),          // 32: entente.sync.v1.AsOfResponse
+	(*WatchRequestsRequest)(nil),  // 33: entente.sync.v1.WatchRequestsRequest
+	(*WatchRequestsResponse)(nil), // 34: entente.sync.v1.WatchRequestsResponse
+	(*PutRequest)(nil),            // 35: entente.sync.v1.PutRequest
+	(*PutResponse)(nil),           // 36: entente.sync.v1.PutResponse
+	(*GetRequest)(nil),            // 37: entente.sync.v1.GetRequest
+	(*GetResponse)(nil),           // 38: entente.sync.v1.GetResponse
 }
 var file_entente_sync_v1_sync_proto_depIdxs = []int32{
-	7,  // 0: entente.sync.v1.GreetResponse.pacts:type_name -> entente.sync.v1.PactState
+	7,  // 0: entente.sync.v1.HandshakeResponse.pacts:type_name -> entente.sync.v1.PactState
 	8,  // 1: entente.sync.v1.PactState.lineage:type_name -> entente.sync.v1.Fork
 	9,  // 2: entente.sync.v1.PactState.authors:type_name -> entente.sync.v1.AuthorState
 	10, // 3: entente.sync.v1.AuthorState.author:type_name -> entente.sync.v1.Author
 	10, // 4: entente.sync.v1.OpID.author:type_name -> entente.sync.v1.Author
 	11, // 5: entente.sync.v1.Base.pred:type_name -> entente.sync.v1.OpID
-	12, // 6: entente.sync.v1.Base.birth:type_name -> entente.sync.v1.Position
+	12, // 6: entente.sync.v1.Base.origin:type_name -> entente.sync.v1.Position
 	10, // 7: entente.sync.v1.Op.author:type_name -> entente.sync.v1.Author
 	13, // 8: entente.sync.v1.Op.base:type_name -> entente.sync.v1.Base
 	0,  // 9: entente.sync.v1.Op.evidence:type_name -> entente.sync.v1.EvidenceClass
@@ -3077,41 +3068,41 @@ var file_entente_sync_v1_sync_proto_depIdxs = []int32{
 	20, // 15: entente.sync.v1.SubscribeResponse.entries:type_name -> entente.sync.v1.Entry
 	12, // 16: entente.sync.v1.SubscribeResponse.cursor:type_name -> entente.sync.v1.Position
 	8,  // 17: entente.sync.v1.SubscribeResponse.lineage:type_name -> entente.sync.v1.Fork
-	12, // 18: entente.sync.v1.Entry.birth:type_name -> entente.sync.v1.Position
-	14, // 19: entente.sync.v1.OfferedRegister.op:type_name -> entente.sync.v1.Op
-	12, // 20: entente.sync.v1.OfferedRegister.birth:type_name -> entente.sync.v1.Position
-	12, // 21: entente.sync.v1.OfferedRegister.place:type_name -> entente.sync.v1.Position
-	21, // 22: entente.sync.v1.OfferRequest.registers:type_name -> entente.sync.v1.OfferedRegister
-	23, // 23: entente.sync.v1.OfferRequest.end:type_name -> entente.sync.v1.OfferEnd
-	8,  // 24: entente.sync.v1.OfferRequest.lineage:type_name -> entente.sync.v1.Fork
-	11, // 25: entente.sync.v1.OfferEnd.after:type_name -> entente.sync.v1.OpID
-	12, // 26: entente.sync.v1.OfferEnd.held:type_name -> entente.sync.v1.Position
-	16, // 27: entente.sync.v1.OfferResponse.results:type_name -> entente.sync.v1.OpResult
+	12, // 18: entente.sync.v1.Entry.origin:type_name -> entente.sync.v1.Position
+	14, // 19: entente.sync.v1.ReseedRegister.op:type_name -> entente.sync.v1.Op
+	12, // 20: entente.sync.v1.ReseedRegister.origin:type_name -> entente.sync.v1.Position
+	12, // 21: entente.sync.v1.ReseedRegister.read_at:type_name -> entente.sync.v1.Position
+	21, // 22: entente.sync.v1.ReseedRequest.registers:type_name -> entente.sync.v1.ReseedRegister
+	23, // 23: entente.sync.v1.ReseedRequest.end:type_name -> entente.sync.v1.ReseedEnd
+	8,  // 24: entente.sync.v1.ReseedRequest.lineage:type_name -> entente.sync.v1.Fork
+	11, // 25: entente.sync.v1.ReseedEnd.after:type_name -> entente.sync.v1.OpID
+	12, // 26: entente.sync.v1.ReseedEnd.cursors:type_name -> entente.sync.v1.Position
+	16, // 27: entente.sync.v1.ReseedResponse.results:type_name -> entente.sync.v1.OpResult
 	20, // 28: entente.sync.v1.Version.entry:type_name -> entente.sync.v1.Entry
 	28, // 29: entente.sync.v1.HistoryResponse.versions:type_name -> entente.sync.v1.Version
-	29, // 30: entente.sync.v1.HistoryResponse.reach:type_name -> entente.sync.v1.HistoryReach
+	29, // 30: entente.sync.v1.HistoryResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
 	28, // 31: entente.sync.v1.AsOfResponse.versions:type_name -> entente.sync.v1.Version
-	29, // 32: entente.sync.v1.AsOfResponse.reach:type_name -> entente.sync.v1.HistoryReach
-	37, // 33: entente.sync.v1.WantsResponse.content:type_name -> entente.sync.v1.GetRequest
-	5,  // 34: entente.sync.v1.SyncService.Greet:input_type -> entente.sync.v1.GreetRequest
+	29, // 32: entente.sync.v1.AsOfResponse.bounds:type_name -> entente.sync.v1.HistoryBounds
+	37, // 33: entente.sync.v1.WatchRequestsResponse.blob:type_name -> entente.sync.v1.GetRequest
+	5,  // 34: entente.sync.v1.SyncService.Handshake:input_type -> entente.sync.v1.HandshakeRequest
 	15, // 35: entente.sync.v1.SyncService.Publish:input_type -> entente.sync.v1.PublishRequest
 	18, // 36: entente.sync.v1.SyncService.Subscribe:input_type -> entente.sync.v1.SubscribeRequest
-	22, // 37: entente.sync.v1.SyncService.Offer:input_type -> entente.sync.v1.OfferRequest
-	25, // 38: entente.sync.v1.SyncService.OfferPact:input_type -> entente.sync.v1.OfferPactRequest
+	22, // 37: entente.sync.v1.SyncService.Reseed:input_type -> entente.sync.v1.ReseedRequest
+	25, // 38: entente.sync.v1.SyncService.AcceptPact:input_type -> entente.sync.v1.AcceptPactRequest
 	27, // 39: entente.sync.v1.SyncService.History:input_type -> entente.sync.v1.HistoryRequest
 	31, // 40: entente.sync.v1.SyncService.AsOf:input_type -> entente.sync.v1.AsOfRequest
-	33, // 41: entente.sync.v1.BlobService.Wants:input_type -> entente.sync.v1.WantsRequest
+	33, // 41: entente.sync.v1.BlobService.WatchRequests:input_type -> entente.sync.v1.WatchRequestsRequest
 	35, // 42: entente.sync.v1.BlobService.Put:input_type -> entente.sync.v1.PutRequest
 	37, // 43: entente.sync.v1.BlobService.Get:input_type -> entente.sync.v1.GetRequest
 	2,  // 44: entente.sync.v1.WebhookRelayService.Listen:input_type -> entente.sync.v1.ListenRequest
-	6,  // 45: entente.sync.v1.SyncService.Greet:output_type -> entente.sync.v1.GreetResponse
+	6,  // 45: entente.sync.v1.SyncService.Handshake:output_type -> entente.sync.v1.HandshakeResponse
 	17, // 46: entente.sync.v1.SyncService.Publish:output_type -> entente.sync.v1.PublishResponse
 	19, // 47: entente.sync.v1.SyncService.Subscribe:output_type -> entente.sync.v1.SubscribeResponse
-	24, // 48: entente.sync.v1.SyncService.Offer:output_type -> entente.sync.v1.OfferResponse
-	26, // 49: entente.sync.v1.SyncService.OfferPact:output_type -> entente.sync.v1.OfferPactResponse
+	24, // 48: entente.sync.v1.SyncService.Reseed:output_type -> entente.sync.v1.ReseedResponse
+	26, // 49: entente.sync.v1.SyncService.AcceptPact:output_type -> entente.sync.v1.AcceptPactResponse
 	30, // 50: entente.sync.v1.SyncService.History:output_type -> entente.sync.v1.HistoryResponse
 	32, // 51: entente.sync.v1.SyncService.AsOf:output_type -> entente.sync.v1.AsOfResponse
-	34, // 52: entente.sync.v1.BlobService.Wants:output_type -> entente.sync.v1.WantsResponse
+	34, // 52: entente.sync.v1.BlobService.WatchRequests:output_type -> entente.sync.v1.WatchRequestsResponse
 	36, // 53: entente.sync.v1.BlobService.Put:output_type -> entente.sync.v1.PutResponse
 	38, // 54: entente.sync.v1.BlobService.Get:output_type -> entente.sync.v1.GetResponse
 	3,  // 55: entente.sync.v1.WebhookRelayService.Listen:output_type -> entente.sync.v1.ListenResponse

@@ -6,22 +6,19 @@
 
 // Package entente.sync.v1 is the protocol between an agent and a hub.
 //
-// The comments in this file are its specification. Names of registers and
-// authors follow package crdt; every limit stated here is enforced on both sides
-// before anything is decoded further.
+// The comments in this file are its specification. Register keys and author names
+// follow package crdt. Both sides enforce every limit stated here.
 //
-// Transport: gRPC over TLS 1.3, both sides with a certificate. The agent's names
-// its site and agent in a URI (package identity); a hub refuses ops of any other
-// author. Messages are at most 4 MiB, a connection carries at most 64 streams,
-// and either side may ping an idle connection every 10 s or more seldom.
+// Transport: gRPC over TLS 1.3 with certificates on both sides. An agent's
+// certificate names its site and agent in a URI (package identity), and a hub refuses
+// ops by any other author. A message has at most 4 MiB, a connection has at most 64
+// streams, and each side may ping at most once every 10 s.
 //
-// Errors: a call that fails carries one ErrorDetail among the details of its
-// gRPC status. Its reason is a stable dotted code; the table of all codes, with
-// what becomes of an op, stands in package wire. An unknown code is treated by
-// its gRPC status code alone.
+// Errors: the gRPC status of a failed call has one ErrorDetail with a stable reason
+// code. Package wire lists all codes and their effect on an op.
 //
-// Compatibility: fields are only ever added. A receiver ignores fields that it
-// does not know, but never an enum value: an unknown outcome ends the stream.
+// Compatibility: fields may only be added. A receiver ignores unknown fields, but not
+// unknown enum values: an unknown outcome ends the stream.
 
 package syncv1
 
@@ -38,13 +35,13 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	SyncService_Greet_FullMethodName     = "/entente.sync.v1.SyncService/Greet"
-	SyncService_Publish_FullMethodName   = "/entente.sync.v1.SyncService/Publish"
-	SyncService_Subscribe_FullMethodName = "/entente.sync.v1.SyncService/Subscribe"
-	SyncService_Offer_FullMethodName     = "/entente.sync.v1.SyncService/Offer"
-	SyncService_OfferPact_FullMethodName = "/entente.sync.v1.SyncService/OfferPact"
-	SyncService_History_FullMethodName   = "/entente.sync.v1.SyncService/History"
-	SyncService_AsOf_FullMethodName      = "/entente.sync.v1.SyncService/AsOf"
+	SyncService_Handshake_FullMethodName  = "/entente.sync.v1.SyncService/Handshake"
+	SyncService_Publish_FullMethodName    = "/entente.sync.v1.SyncService/Publish"
+	SyncService_Subscribe_FullMethodName  = "/entente.sync.v1.SyncService/Subscribe"
+	SyncService_Reseed_FullMethodName     = "/entente.sync.v1.SyncService/Reseed"
+	SyncService_AcceptPact_FullMethodName = "/entente.sync.v1.SyncService/AcceptPact"
+	SyncService_History_FullMethodName    = "/entente.sync.v1.SyncService/History"
+	SyncService_AsOf_FullMethodName       = "/entente.sync.v1.SyncService/AsOf"
 )
 
 // SyncServiceClient is the client API for SyncService service.
@@ -53,112 +50,101 @@ const (
 //
 // SyncService is served by every node of a hub.
 type SyncServiceClient interface {
-	// Greet opens a session: it tells the agent which hub, epoch and pacts it
-	// talks to, and where its own authorship stands. Call it first on every
-	// connection and again after any answer of "epoch.changed".
+	// Handshake returns the hub's id and epoch, the status of the agent's pacts, and the
+	// hub's progress on the agent's ops. Call it first on every connection, and again
+	// after "epoch.changed".
 	//
-	// An agent that knows another epoch of a pact than the answer names talks to a
-	// hub that was restored from a backup, or lost everything and began anew. It
-	// offers what it holds (see Offer) before it reads the new feed or publishes.
-	// A pact that the hub lacks, or has in an older version than the agent's site
-	// accepted, it brings with OfferPact and greets again.
+	// If the epoch differs from the one that the agent last used, the hub was restored
+	// from a backup or rebuilt. The agent must then call Reseed before it subscribes or
+	// publishes. If the hub lacks a pact, or has an older version than the agent's site
+	// has accepted, the agent calls AcceptPact and repeats the handshake.
 	//
-	// Limits: 256 pacts, 255 bytes of software.
-	Greet(ctx context.Context, in *GreetRequest, opts ...grpc.CallOption) (*GreetResponse, error)
-	// Publish sends ops and receives their outcomes.
+	// Limits: 256 pacts; 255 bytes for software.
+	Handshake(ctx context.Context, in *HandshakeRequest, opts ...grpc.CallOption) (*HandshakeResponse, error)
+	// Publish sends ops and receives their results.
 	//
-	// Order: batches of one stream are admitted in the order sent; the ops of one
-	// author and pact must be contiguous in seq. Several batches may be in flight.
+	// Order: the batches of a stream are admitted in the order sent, and several may be
+	// in flight. The seqs of one author in one pact must be contiguous.
 	//
-	// Ack: one PublishResponse per batch, in order, with one OpResult per op in
-	// order. An op with outcome OUTCOME_APPLIED or OUTCOME_REFUSED is on stable
-	// storage of a majority, and consumed its seq. OUTCOME_RETRY consumed nothing:
-	// send the same bytes again after retry_after_ms.
+	// Results: there is one response per batch and one OpResult per op, in order. An op
+	// with OUTCOME_APPLIED or OUTCOME_REFUSED is durable on a majority of nodes and has
+	// consumed its seq. After OUTCOME_RETRY, resend the same op after retry_after_ms.
 	//
-	// Resume: after a broken stream the outcome of unacknowledged batches is
-	// unknown. Send the same ops again, byte for byte: a seq that the hub knows gets
-	// the same answer again and has no second effect.
+	// Retries: if a stream breaks, the outcome of unacknowledged batches is unknown.
+	// Resend the same ops unchanged. Publishing is idempotent: a seq that was already
+	// processed gets the same outcome and has no second effect.
 	//
-	// Limits: 1 to 1024 ops and 1 MiB a batch, 64 KiB a value. An op counts with
-	// the bytes of its names and value, and 192 for everything else. A batch beyond
-	// a limit, or with an op that cannot be read, ends the stream with
-	// "batch.oversize", "op.oversize" or "op.malformed"; nothing of it is consumed.
-	// The hub reads no further while 8 batches are unanswered.
+	// Limits: 1 to 1024 ops and 1 MiB per batch; 64 KiB per value. An op counts as the
+	// size of its names and value plus 192 bytes. An oversized or malformed batch ends
+	// the stream with "batch.oversize", "op.oversize" or "op.malformed" and consumes no
+	// seq. The hub stops reading while 8 batches await their response.
 	Publish(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[PublishRequest, PublishResponse], error)
-	// Subscribe reads the feed of one pact from a cursor, for ever.
+	// Subscribe streams the feed of one pact from a cursor, without end.
 	//
-	// Order: entries come in ascending offset. Completeness: each register's newest
-	// version appears; versions overwritten before they were sent do not. So
-	// reading from offset 0 is a snapshot and then the tail, and any cursor of
-	// this epoch resumes, however old.
+	// Entries come in ascending order of offset. The current version of every register
+	// is sent; versions that were overwritten before being sent are skipped. Reading from
+	// offset 0 therefore gives a snapshot followed by live changes, and a cursor of the
+	// current epoch never expires.
 	//
-	// The first message names the pact and cursor, each one grants credits: the
-	// hub sends one message per credit and then waits for the next grant. Idle
-	// streams carry a heartbeat (a response without entries) every 10 s, which
-	// costs a credit too. Closing the sending side ends the subscription.
+	// Flow control: the first request names the pact and cursor, and every request grants
+	// credits. The hub sends one response per credit. An idle stream gets a heartbeat (a
+	// response without entries) every 10 s, which also uses a credit. Closing the sending
+	// side ends the subscription.
 	//
-	// Limits: at most 64 credits granted and not used; more end the stream with
-	// "credit.excess". A response holds at most 1024 entries and about 1 MiB.
+	// Limits: more than 64 unused credits end the stream with "credit.excess". A response
+	// has at most 1024 entries and about 1 MiB.
 	//
-	// A cursor of another epoch, or beyond the head, ends the stream with
-	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond"; never with wrong
-	// data.
+	// A cursor from another epoch or beyond the head ends the stream with
+	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond".
 	Subscribe(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubscribeRequest, SubscribeResponse], error)
-	// Offer brings registers to a hub that may have lost them, as the agent read
-	// them from an older epoch's feed: anybody's ops, with their births, conflict
-	// records included. The agent fixes what it holds before it reads anything of
-	// the new epoch, leaves out what PactState.lineage says that the hub has seen
-	// (the new epoch's head covers birth or place), and completes the offer with a
-	// request that carries an end. Only then it publishes, with the ops that wait in
-	// its outbox, byte for byte and under their old seqs.
+	// Reseed uploads registers to a hub that may have lost them. They come from the feeds
+	// of earlier epochs and include other authors' ops and conflict records.
 	//
-	// Effect: an offered register only joins. The greater of (stamp, author, digest)
-	// stays, and keeps the birth that it was offered with. Nothing consumes a seq or
-	// needs one. No conflict record is made where one history decided already
-	// (births or places are of one lineage), and one is made where a version of the new epoch
-	// and an offered one have not seen each other: offers of several agents may come
-	// in any order, and twice.
+	// The agent selects the registers before it reads from the new epoch. It omits those
+	// whose origin or read_at the new head covers according to PactState.lineage, and
+	// completes the reseed with a request that has an end. It then publishes the ops in
+	// its outbox unchanged, with their original seqs.
 	//
-	// Ack: one OfferResponse per request, in order, with one result per register in
-	// order and, behind them, one for the end. APPLIED: on stable storage of a
-	// majority, as current version or as one that a newer version hides. REFUSED: the
-	// pact does not allow it to its author ("pact.writer" and such), the stamp is too
-	// far ahead of the hub's clock, or it is malformed; nothing was touched, and
-	// offering it again is of no use in this epoch. RETRY: send the same request
-	// again after retry_after_ms.
+	// Effect: the version with the greater (stamp, author, digest) wins and keeps its
+	// origin. No seq is consumed. A conflict record is created only if neither version
+	// has seen the other and no earlier hub had both. Reseeding is idempotent, and agents
+	// may reseed in any order.
 	//
-	// Limits: 1024 registers and 1 MiB a request, counted as ops are in Publish; 1024
-	// forks; 64 positions in an end. A request beyond a limit, or that cannot be
-	// read, ends the stream with "batch.oversize", "op.oversize" or "op.malformed";
-	// nothing of it is taken. The hub reads no further while 8 requests are
-	// unanswered. What is offered counts against the quotas of Publish.
-	Offer(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[OfferRequest, OfferResponse], error)
-	// OfferPact tells the hub that the calling site has accepted a version of a
-	// pact. A version that is higher than the hub's, or of a pact that it lacks,
-	// comes in force once every member, of this version and of the one in force, has
-	// told so with the same bytes; until then the hub remembers who did, for as long
-	// as its leader lives. Repeat it at each greeting.
+	// Results: there is one response per request, with one result per register followed
+	// by one for the end. APPLIED: the register is durable on a majority of nodes, or a
+	// greater version is. REFUSED: it is malformed, its stamp is too far ahead, or the
+	// pact does not allow it; nothing changed, and it should not be resent in this epoch.
+	// RETRY: resend the request after retry_after_ms.
 	//
-	// Limits: 240 KiB a document.
-	OfferPact(ctx context.Context, in *OfferPactRequest, opts ...grpc.CallOption) (*OfferPactResponse, error)
-	// History reads the versions of one register of a pact that states history_days,
-	// in the order in which they became current, page by page.
+	// Limits: 1024 registers and 1 MiB per request, counted as in Publish; 1024 forks; 64
+	// cursors. Oversized and malformed requests, flow control and quotas are handled as
+	// in Publish.
+	Reseed(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ReseedRequest, ReseedResponse], error)
+	// AcceptPact reports that the caller's site has accepted a version of a pact. A new
+	// pact or a higher version becomes active once every member of both it and the active
+	// version has accepted the same bytes. Pending acceptances are lost when the leader
+	// changes, so repeat the call at each handshake.
 	//
-	// Times are the leaders' clock of the log, which never goes back, not the time of
-	// the edit: that is the op's stamp. Any node answers, as of what it has applied
-	// (clock_ms, head); about times before clock_ms all nodes answer alike.
+	// Limits: 240 KiB per document.
+	AcceptPact(ctx context.Context, in *AcceptPactRequest, opts ...grpc.CallOption) (*AcceptPactResponse, error)
+	// History returns a page of the versions of one register, oldest first. The pact must
+	// set history_days.
 	//
-	// Refused with FAILED_PRECONDITION: "history.none" (the pact keeps none),
-	// "history.before" (from_ms is before what is kept; ask from horizon_ms on).
+	// Times are log times: the leader's clock when a version became current, made
+	// monotonic. The time of the edit is in the op's stamp. Any node serves the call from
+	// its own state, and all nodes agree about times before HistoryBounds.clock_ms.
 	//
-	// Limits: 1024 versions and about 1 MiB a response. An agent may have 16 calls of
-	// History and AsOf under way ("hub.busy").
+	// It fails with FAILED_PRECONDITION and "history.none" if the pact keeps no history,
+	// or "history.before" if from_ms is before HistoryBounds.horizon_ms.
+	//
+	// Limits: 1024 versions and about 1 MiB per response; 16 concurrent History and AsOf
+	// calls per agent ("hub.busy").
 	History(ctx context.Context, in *HistoryRequest, opts ...grpc.CallOption) (*HistoryResponse, error)
-	// AsOf reads a record, or one register of it, as it was at a time within the
-	// pact's history, conflict records included, however long before it was written.
-	// At a time from clock_ms on that is what is current now.
+	// AsOf returns a record, or one of its registers, as it was at a time within the
+	// pact's history. It includes conflict records and versions written before the
+	// horizon. For a time at or after clock_ms it returns the current versions.
 	//
-	// Refusals and limits: as of History; 1024 registers a response.
+	// Errors and limits are as for History.
 	AsOf(ctx context.Context, in *AsOfRequest, opts ...grpc.CallOption) (*AsOfResponse, error)
 }
 
@@ -170,10 +156,10 @@ func NewSyncServiceClient(cc grpc.ClientConnInterface) SyncServiceClient {
 	return &syncServiceClient{cc}
 }
 
-func (c *syncServiceClient) Greet(ctx context.Context, in *GreetRequest, opts ...grpc.CallOption) (*GreetResponse, error) {
+func (c *syncServiceClient) Handshake(ctx context.Context, in *HandshakeRequest, opts ...grpc.CallOption) (*HandshakeResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(GreetResponse)
-	err := c.cc.Invoke(ctx, SyncService_Greet_FullMethodName, in, out, cOpts...)
+	out := new(HandshakeResponse)
+	err := c.cc.Invoke(ctx, SyncService_Handshake_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -206,23 +192,23 @@ func (c *syncServiceClient) Subscribe(ctx context.Context, opts ...grpc.CallOpti
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type SyncService_SubscribeClient = grpc.BidiStreamingClient[SubscribeRequest, SubscribeResponse]
 
-func (c *syncServiceClient) Offer(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[OfferRequest, OfferResponse], error) {
+func (c *syncServiceClient) Reseed(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[ReseedRequest, ReseedResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &SyncService_ServiceDesc.Streams[2], SyncService_Offer_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &SyncService_ServiceDesc.Streams[2], SyncService_Reseed_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	x := &grpc.GenericClientStream[OfferRequest, OfferResponse]{ClientStream: stream}
+	x := &grpc.GenericClientStream[ReseedRequest, ReseedResponse]{ClientStream: stream}
 	return x, nil
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type SyncService_OfferClient = grpc.BidiStreamingClient[OfferRequest, OfferResponse]
+type SyncService_ReseedClient = grpc.BidiStreamingClient[ReseedRequest, ReseedResponse]
 
-func (c *syncServiceClient) OfferPact(ctx context.Context, in *OfferPactRequest, opts ...grpc.CallOption) (*OfferPactResponse, error) {
+func (c *syncServiceClient) AcceptPact(ctx context.Context, in *AcceptPactRequest, opts ...grpc.CallOption) (*AcceptPactResponse, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(OfferPactResponse)
-	err := c.cc.Invoke(ctx, SyncService_OfferPact_FullMethodName, in, out, cOpts...)
+	out := new(AcceptPactResponse)
+	err := c.cc.Invoke(ctx, SyncService_AcceptPact_FullMethodName, in, out, cOpts...)
 	if err != nil {
 		return nil, err
 	}
@@ -255,112 +241,101 @@ func (c *syncServiceClient) AsOf(ctx context.Context, in *AsOfRequest, opts ...g
 //
 // SyncService is served by every node of a hub.
 type SyncServiceServer interface {
-	// Greet opens a session: it tells the agent which hub, epoch and pacts it
-	// talks to, and where its own authorship stands. Call it first on every
-	// connection and again after any answer of "epoch.changed".
+	// Handshake returns the hub's id and epoch, the status of the agent's pacts, and the
+	// hub's progress on the agent's ops. Call it first on every connection, and again
+	// after "epoch.changed".
 	//
-	// An agent that knows another epoch of a pact than the answer names talks to a
-	// hub that was restored from a backup, or lost everything and began anew. It
-	// offers what it holds (see Offer) before it reads the new feed or publishes.
-	// A pact that the hub lacks, or has in an older version than the agent's site
-	// accepted, it brings with OfferPact and greets again.
+	// If the epoch differs from the one that the agent last used, the hub was restored
+	// from a backup or rebuilt. The agent must then call Reseed before it subscribes or
+	// publishes. If the hub lacks a pact, or has an older version than the agent's site
+	// has accepted, the agent calls AcceptPact and repeats the handshake.
 	//
-	// Limits: 256 pacts, 255 bytes of software.
-	Greet(context.Context, *GreetRequest) (*GreetResponse, error)
-	// Publish sends ops and receives their outcomes.
+	// Limits: 256 pacts; 255 bytes for software.
+	Handshake(context.Context, *HandshakeRequest) (*HandshakeResponse, error)
+	// Publish sends ops and receives their results.
 	//
-	// Order: batches of one stream are admitted in the order sent; the ops of one
-	// author and pact must be contiguous in seq. Several batches may be in flight.
+	// Order: the batches of a stream are admitted in the order sent, and several may be
+	// in flight. The seqs of one author in one pact must be contiguous.
 	//
-	// Ack: one PublishResponse per batch, in order, with one OpResult per op in
-	// order. An op with outcome OUTCOME_APPLIED or OUTCOME_REFUSED is on stable
-	// storage of a majority, and consumed its seq. OUTCOME_RETRY consumed nothing:
-	// send the same bytes again after retry_after_ms.
+	// Results: there is one response per batch and one OpResult per op, in order. An op
+	// with OUTCOME_APPLIED or OUTCOME_REFUSED is durable on a majority of nodes and has
+	// consumed its seq. After OUTCOME_RETRY, resend the same op after retry_after_ms.
 	//
-	// Resume: after a broken stream the outcome of unacknowledged batches is
-	// unknown. Send the same ops again, byte for byte: a seq that the hub knows gets
-	// the same answer again and has no second effect.
+	// Retries: if a stream breaks, the outcome of unacknowledged batches is unknown.
+	// Resend the same ops unchanged. Publishing is idempotent: a seq that was already
+	// processed gets the same outcome and has no second effect.
 	//
-	// Limits: 1 to 1024 ops and 1 MiB a batch, 64 KiB a value. An op counts with
-	// the bytes of its names and value, and 192 for everything else. A batch beyond
-	// a limit, or with an op that cannot be read, ends the stream with
-	// "batch.oversize", "op.oversize" or "op.malformed"; nothing of it is consumed.
-	// The hub reads no further while 8 batches are unanswered.
+	// Limits: 1 to 1024 ops and 1 MiB per batch; 64 KiB per value. An op counts as the
+	// size of its names and value plus 192 bytes. An oversized or malformed batch ends
+	// the stream with "batch.oversize", "op.oversize" or "op.malformed" and consumes no
+	// seq. The hub stops reading while 8 batches await their response.
 	Publish(grpc.BidiStreamingServer[PublishRequest, PublishResponse]) error
-	// Subscribe reads the feed of one pact from a cursor, for ever.
+	// Subscribe streams the feed of one pact from a cursor, without end.
 	//
-	// Order: entries come in ascending offset. Completeness: each register's newest
-	// version appears; versions overwritten before they were sent do not. So
-	// reading from offset 0 is a snapshot and then the tail, and any cursor of
-	// this epoch resumes, however old.
+	// Entries come in ascending order of offset. The current version of every register
+	// is sent; versions that were overwritten before being sent are skipped. Reading from
+	// offset 0 therefore gives a snapshot followed by live changes, and a cursor of the
+	// current epoch never expires.
 	//
-	// The first message names the pact and cursor, each one grants credits: the
-	// hub sends one message per credit and then waits for the next grant. Idle
-	// streams carry a heartbeat (a response without entries) every 10 s, which
-	// costs a credit too. Closing the sending side ends the subscription.
+	// Flow control: the first request names the pact and cursor, and every request grants
+	// credits. The hub sends one response per credit. An idle stream gets a heartbeat (a
+	// response without entries) every 10 s, which also uses a credit. Closing the sending
+	// side ends the subscription.
 	//
-	// Limits: at most 64 credits granted and not used; more end the stream with
-	// "credit.excess". A response holds at most 1024 entries and about 1 MiB.
+	// Limits: more than 64 unused credits end the stream with "credit.excess". A response
+	// has at most 1024 entries and about 1 MiB.
 	//
-	// A cursor of another epoch, or beyond the head, ends the stream with
-	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond"; never with wrong
-	// data.
+	// A cursor from another epoch or beyond the head ends the stream with
+	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond".
 	Subscribe(grpc.BidiStreamingServer[SubscribeRequest, SubscribeResponse]) error
-	// Offer brings registers to a hub that may have lost them, as the agent read
-	// them from an older epoch's feed: anybody's ops, with their births, conflict
-	// records included. The agent fixes what it holds before it reads anything of
-	// the new epoch, leaves out what PactState.lineage says that the hub has seen
-	// (the new epoch's head covers birth or place), and completes the offer with a
-	// request that carries an end. Only then it publishes, with the ops that wait in
-	// its outbox, byte for byte and under their old seqs.
+	// Reseed uploads registers to a hub that may have lost them. They come from the feeds
+	// of earlier epochs and include other authors' ops and conflict records.
 	//
-	// Effect: an offered register only joins. The greater of (stamp, author, digest)
-	// stays, and keeps the birth that it was offered with. Nothing consumes a seq or
-	// needs one. No conflict record is made where one history decided already
-	// (births or places are of one lineage), and one is made where a version of the new epoch
-	// and an offered one have not seen each other: offers of several agents may come
-	// in any order, and twice.
+	// The agent selects the registers before it reads from the new epoch. It omits those
+	// whose origin or read_at the new head covers according to PactState.lineage, and
+	// completes the reseed with a request that has an end. It then publishes the ops in
+	// its outbox unchanged, with their original seqs.
 	//
-	// Ack: one OfferResponse per request, in order, with one result per register in
-	// order and, behind them, one for the end. APPLIED: on stable storage of a
-	// majority, as current version or as one that a newer version hides. REFUSED: the
-	// pact does not allow it to its author ("pact.writer" and such), the stamp is too
-	// far ahead of the hub's clock, or it is malformed; nothing was touched, and
-	// offering it again is of no use in this epoch. RETRY: send the same request
-	// again after retry_after_ms.
+	// Effect: the version with the greater (stamp, author, digest) wins and keeps its
+	// origin. No seq is consumed. A conflict record is created only if neither version
+	// has seen the other and no earlier hub had both. Reseeding is idempotent, and agents
+	// may reseed in any order.
 	//
-	// Limits: 1024 registers and 1 MiB a request, counted as ops are in Publish; 1024
-	// forks; 64 positions in an end. A request beyond a limit, or that cannot be
-	// read, ends the stream with "batch.oversize", "op.oversize" or "op.malformed";
-	// nothing of it is taken. The hub reads no further while 8 requests are
-	// unanswered. What is offered counts against the quotas of Publish.
-	Offer(grpc.BidiStreamingServer[OfferRequest, OfferResponse]) error
-	// OfferPact tells the hub that the calling site has accepted a version of a
-	// pact. A version that is higher than the hub's, or of a pact that it lacks,
-	// comes in force once every member, of this version and of the one in force, has
-	// told so with the same bytes; until then the hub remembers who did, for as long
-	// as its leader lives. Repeat it at each greeting.
+	// Results: there is one response per request, with one result per register followed
+	// by one for the end. APPLIED: the register is durable on a majority of nodes, or a
+	// greater version is. REFUSED: it is malformed, its stamp is too far ahead, or the
+	// pact does not allow it; nothing changed, and it should not be resent in this epoch.
+	// RETRY: resend the request after retry_after_ms.
 	//
-	// Limits: 240 KiB a document.
-	OfferPact(context.Context, *OfferPactRequest) (*OfferPactResponse, error)
-	// History reads the versions of one register of a pact that states history_days,
-	// in the order in which they became current, page by page.
+	// Limits: 1024 registers and 1 MiB per request, counted as in Publish; 1024 forks; 64
+	// cursors. Oversized and malformed requests, flow control and quotas are handled as
+	// in Publish.
+	Reseed(grpc.BidiStreamingServer[ReseedRequest, ReseedResponse]) error
+	// AcceptPact reports that the caller's site has accepted a version of a pact. A new
+	// pact or a higher version becomes active once every member of both it and the active
+	// version has accepted the same bytes. Pending acceptances are lost when the leader
+	// changes, so repeat the call at each handshake.
 	//
-	// Times are the leaders' clock of the log, which never goes back, not the time of
-	// the edit: that is the op's stamp. Any node answers, as of what it has applied
-	// (clock_ms, head); about times before clock_ms all nodes answer alike.
+	// Limits: 240 KiB per document.
+	AcceptPact(context.Context, *AcceptPactRequest) (*AcceptPactResponse, error)
+	// History returns a page of the versions of one register, oldest first. The pact must
+	// set history_days.
 	//
-	// Refused with FAILED_PRECONDITION: "history.none" (the pact keeps none),
-	// "history.before" (from_ms is before what is kept; ask from horizon_ms on).
+	// Times are log times: the leader's clock when a version became current, made
+	// monotonic. The time of the edit is in the op's stamp. Any node serves the call from
+	// its own state, and all nodes agree about times before HistoryBounds.clock_ms.
 	//
-	// Limits: 1024 versions and about 1 MiB a response. An agent may have 16 calls of
-	// History and AsOf under way ("hub.busy").
+	// It fails with FAILED_PRECONDITION and "history.none" if the pact keeps no history,
+	// or "history.before" if from_ms is before HistoryBounds.horizon_ms.
+	//
+	// Limits: 1024 versions and about 1 MiB per response; 16 concurrent History and AsOf
+	// calls per agent ("hub.busy").
 	History(context.Context, *HistoryRequest) (*HistoryResponse, error)
-	// AsOf reads a record, or one register of it, as it was at a time within the
-	// pact's history, conflict records included, however long before it was written.
-	// At a time from clock_ms on that is what is current now.
+	// AsOf returns a record, or one of its registers, as it was at a time within the
+	// pact's history. It includes conflict records and versions written before the
+	// horizon. For a time at or after clock_ms it returns the current versions.
 	//
-	// Refusals and limits: as of History; 1024 registers a response.
+	// Errors and limits are as for History.
 	AsOf(context.Context, *AsOfRequest) (*AsOfResponse, error)
 	mustEmbedUnimplementedSyncServiceServer()
 }
@@ -372,8 +347,8 @@ type SyncServiceServer interface {
 // pointer dereference when methods are called.
 type UnimplementedSyncServiceServer struct{}
 
-func (UnimplementedSyncServiceServer) Greet(context.Context, *GreetRequest) (*GreetResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method Greet not implemented")
+func (UnimplementedSyncServiceServer) Handshake(context.Context, *HandshakeRequest) (*HandshakeResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method Handshake not implemented")
 }
 func (UnimplementedSyncServiceServer) Publish(grpc.BidiStreamingServer[PublishRequest, PublishResponse]) error {
 	return status.Error(codes.Unimplemented, "method Publish not implemented")
@@ -381,11 +356,11 @@ func (UnimplementedSyncServiceServer) Publish(grpc.BidiStreamingServer[PublishRe
 func (UnimplementedSyncServiceServer) Subscribe(grpc.BidiStreamingServer[SubscribeRequest, SubscribeResponse]) error {
 	return status.Error(codes.Unimplemented, "method Subscribe not implemented")
 }
-func (UnimplementedSyncServiceServer) Offer(grpc.BidiStreamingServer[OfferRequest, OfferResponse]) error {
-	return status.Error(codes.Unimplemented, "method Offer not implemented")
+func (UnimplementedSyncServiceServer) Reseed(grpc.BidiStreamingServer[ReseedRequest, ReseedResponse]) error {
+	return status.Error(codes.Unimplemented, "method Reseed not implemented")
 }
-func (UnimplementedSyncServiceServer) OfferPact(context.Context, *OfferPactRequest) (*OfferPactResponse, error) {
-	return nil, status.Error(codes.Unimplemented, "method OfferPact not implemented")
+func (UnimplementedSyncServiceServer) AcceptPact(context.Context, *AcceptPactRequest) (*AcceptPactResponse, error) {
+	return nil, status.Error(codes.Unimplemented, "method AcceptPact not implemented")
 }
 func (UnimplementedSyncServiceServer) History(context.Context, *HistoryRequest) (*HistoryResponse, error) {
 	return nil, status.Error(codes.Unimplemented, "method History not implemented")
@@ -414,20 +389,20 @@ func RegisterSyncServiceServer(s grpc.ServiceRegistrar, srv SyncServiceServer) {
 	s.RegisterService(&SyncService_ServiceDesc, srv)
 }
 
-func _SyncService_Greet_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(GreetRequest)
+func _SyncService_Handshake_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(HandshakeRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
 	if interceptor == nil {
-		return srv.(SyncServiceServer).Greet(ctx, in)
+		return srv.(SyncServiceServer).Handshake(ctx, in)
 	}
 	info := &grpc.UnaryServerInfo{
 		Server:     srv,
-		FullMethod: SyncService_Greet_FullMethodName,
+		FullMethod: SyncService_Handshake_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SyncServiceServer).Greet(ctx, req.(*GreetRequest))
+		return srv.(SyncServiceServer).Handshake(ctx, req.(*HandshakeRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -446,27 +421,27 @@ func _SyncService_Subscribe_Handler(srv interface{}, stream grpc.ServerStream) e
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type SyncService_SubscribeServer = grpc.BidiStreamingServer[SubscribeRequest, SubscribeResponse]
 
-func _SyncService_Offer_Handler(srv interface{}, stream grpc.ServerStream) error {
-	return srv.(SyncServiceServer).Offer(&grpc.GenericServerStream[OfferRequest, OfferResponse]{ServerStream: stream})
+func _SyncService_Reseed_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(SyncServiceServer).Reseed(&grpc.GenericServerStream[ReseedRequest, ReseedResponse]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type SyncService_OfferServer = grpc.BidiStreamingServer[OfferRequest, OfferResponse]
+type SyncService_ReseedServer = grpc.BidiStreamingServer[ReseedRequest, ReseedResponse]
 
-func _SyncService_OfferPact_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(OfferPactRequest)
+func _SyncService_AcceptPact_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(AcceptPactRequest)
 	if err := dec(in); err != nil {
 		return nil, err
 	}
 	if interceptor == nil {
-		return srv.(SyncServiceServer).OfferPact(ctx, in)
+		return srv.(SyncServiceServer).AcceptPact(ctx, in)
 	}
 	info := &grpc.UnaryServerInfo{
 		Server:     srv,
-		FullMethod: SyncService_OfferPact_FullMethodName,
+		FullMethod: SyncService_AcceptPact_FullMethodName,
 	}
 	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(SyncServiceServer).OfferPact(ctx, req.(*OfferPactRequest))
+		return srv.(SyncServiceServer).AcceptPact(ctx, req.(*AcceptPactRequest))
 	}
 	return interceptor(ctx, in, info, handler)
 }
@@ -515,12 +490,12 @@ var SyncService_ServiceDesc = grpc.ServiceDesc{
 	HandlerType: (*SyncServiceServer)(nil),
 	Methods: []grpc.MethodDesc{
 		{
-			MethodName: "Greet",
-			Handler:    _SyncService_Greet_Handler,
+			MethodName: "Handshake",
+			Handler:    _SyncService_Handshake_Handler,
 		},
 		{
-			MethodName: "OfferPact",
-			Handler:    _SyncService_OfferPact_Handler,
+			MethodName: "AcceptPact",
+			Handler:    _SyncService_AcceptPact_Handler,
 		},
 		{
 			MethodName: "History",
@@ -545,8 +520,8 @@ var SyncService_ServiceDesc = grpc.ServiceDesc{
 			ClientStreams: true,
 		},
 		{
-			StreamName:    "Offer",
-			Handler:       _SyncService_Offer_Handler,
+			StreamName:    "Reseed",
+			Handler:       _SyncService_Reseed_Handler,
 			ServerStreams: true,
 			ClientStreams: true,
 		},
@@ -555,43 +530,41 @@ var SyncService_ServiceDesc = grpc.ServiceDesc{
 }
 
 const (
-	BlobService_Wants_FullMethodName = "/entente.sync.v1.BlobService/Wants"
-	BlobService_Put_FullMethodName   = "/entente.sync.v1.BlobService/Put"
-	BlobService_Get_FullMethodName   = "/entente.sync.v1.BlobService/Get"
+	BlobService_WatchRequests_FullMethodName = "/entente.sync.v1.BlobService/WatchRequests"
+	BlobService_Put_FullMethodName           = "/entente.sync.v1.BlobService/Put"
+	BlobService_Get_FullMethodName           = "/entente.sync.v1.BlobService/Get"
 )
 
 // BlobServiceClient is the client API for BlobService service.
 //
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
-// BlobService passes attachments on, beside the log. A hub keeps nothing of them:
-// it asks an agent that has the content and hands the bytes through as they come.
+// BlobService relays attachment content (blobs) between agents, outside the log. The
+// hub stores nothing: it requests a blob from an agent that has it and streams it on.
 //
-// Only the node that leads serves it: any other one answers "leader.moved". Use a
-// connection of its own, so that files do not stand in the way of ops.
+// Only the leader serves it; other nodes fail with "leader.moved". Use a separate
+// connection, so that large files do not delay ops.
 type BlobServiceClient interface {
-	// Wants tells an agent which content others ask it for, for as long as the call
-	// lasts. Each want is to be answered with Put; one that is not begun within 30 s
-	// fails, and its asker comes again.
+	// WatchRequests streams the requests for the caller's blobs. The caller responds to
+	// each with Put. If it does not start within 30 s, the request fails and the receiver
+	// retries.
 	//
-	// The agent serves what an entry of the pact names that its own site wrote, and
-	// nothing else: what the hub cannot read (which content an entry names) it decides
-	// itself.
-	Wants(ctx context.Context, in *WantsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WantsResponse], error)
-	// Put answers one want: the content from the place on that it names, to its end.
-	// The first message says which want it is, or why it cannot be served.
+	// The hub does not decode values, so the caller must check that the entry was written
+	// by its own site and refers to the requested hash.
+	WatchRequests(ctx context.Context, in *WatchRequestsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRequestsResponse], error)
+	// Put responds to a request with the blob from the requested offset to its end. The
+	// first message identifies the request, and may refuse it.
 	//
-	// Limits: 64 KiB a chunk. The hub reads no faster than the asker does.
+	// Limits: 64 KiB per chunk. The hub reads only as fast as the receiver does.
 	Put(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PutRequest, PutResponse], error)
-	// Get streams the content that an entry names, from a place on, so that what was
-	// broken off is resumed. It is the asker's to compare the whole with its SHA-256.
+	// Get streams the blob of an attachment entry from a byte offset, so that an
+	// interrupted transfer can be resumed. The caller must verify the SHA-256.
 	//
-	// The caller's site must be a member of the pact, and the entry live. Refused with
-	// "blob.unknown"; with "blob.away" while no agent is connected that has it, and
-	// "blob.gone" where that has it no more.
+	// The caller's site must be a member of the pact. The call fails with "blob.unknown"
+	// if the entry does not exist or is deleted, "blob.away" if no source agent is
+	// connected, and "blob.gone" if the source no longer has the blob.
 	//
-	// Limits: 64 KiB a chunk; 8 calls of an agent at once; the bytes per second of the
-	// hub's configuration.
+	// Limits: 64 KiB per chunk; 8 concurrent calls per agent; the hub's configured rate.
 	Get(ctx context.Context, in *GetRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[GetResponse], error)
 }
 
@@ -603,13 +576,13 @@ func NewBlobServiceClient(cc grpc.ClientConnInterface) BlobServiceClient {
 	return &blobServiceClient{cc}
 }
 
-func (c *blobServiceClient) Wants(ctx context.Context, in *WantsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WantsResponse], error) {
+func (c *blobServiceClient) WatchRequests(ctx context.Context, in *WatchRequestsRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[WatchRequestsResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	stream, err := c.cc.NewStream(ctx, &BlobService_ServiceDesc.Streams[0], BlobService_Wants_FullMethodName, cOpts...)
+	stream, err := c.cc.NewStream(ctx, &BlobService_ServiceDesc.Streams[0], BlobService_WatchRequests_FullMethodName, cOpts...)
 	if err != nil {
 		return nil, err
 	}
-	x := &grpc.GenericClientStream[WantsRequest, WantsResponse]{ClientStream: stream}
+	x := &grpc.GenericClientStream[WatchRequestsRequest, WatchRequestsResponse]{ClientStream: stream}
 	if err := x.ClientStream.SendMsg(in); err != nil {
 		return nil, err
 	}
@@ -620,7 +593,7 @@ func (c *blobServiceClient) Wants(ctx context.Context, in *WantsRequest, opts ..
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type BlobService_WantsClient = grpc.ServerStreamingClient[WantsResponse]
+type BlobService_WatchRequestsClient = grpc.ServerStreamingClient[WatchRequestsResponse]
 
 func (c *blobServiceClient) Put(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PutRequest, PutResponse], error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -658,34 +631,32 @@ type BlobService_GetClient = grpc.ServerStreamingClient[GetResponse]
 // All implementations must embed UnimplementedBlobServiceServer
 // for forward compatibility.
 //
-// BlobService passes attachments on, beside the log. A hub keeps nothing of them:
-// it asks an agent that has the content and hands the bytes through as they come.
+// BlobService relays attachment content (blobs) between agents, outside the log. The
+// hub stores nothing: it requests a blob from an agent that has it and streams it on.
 //
-// Only the node that leads serves it: any other one answers "leader.moved". Use a
-// connection of its own, so that files do not stand in the way of ops.
+// Only the leader serves it; other nodes fail with "leader.moved". Use a separate
+// connection, so that large files do not delay ops.
 type BlobServiceServer interface {
-	// Wants tells an agent which content others ask it for, for as long as the call
-	// lasts. Each want is to be answered with Put; one that is not begun within 30 s
-	// fails, and its asker comes again.
+	// WatchRequests streams the requests for the caller's blobs. The caller responds to
+	// each with Put. If it does not start within 30 s, the request fails and the receiver
+	// retries.
 	//
-	// The agent serves what an entry of the pact names that its own site wrote, and
-	// nothing else: what the hub cannot read (which content an entry names) it decides
-	// itself.
-	Wants(*WantsRequest, grpc.ServerStreamingServer[WantsResponse]) error
-	// Put answers one want: the content from the place on that it names, to its end.
-	// The first message says which want it is, or why it cannot be served.
+	// The hub does not decode values, so the caller must check that the entry was written
+	// by its own site and refers to the requested hash.
+	WatchRequests(*WatchRequestsRequest, grpc.ServerStreamingServer[WatchRequestsResponse]) error
+	// Put responds to a request with the blob from the requested offset to its end. The
+	// first message identifies the request, and may refuse it.
 	//
-	// Limits: 64 KiB a chunk. The hub reads no faster than the asker does.
+	// Limits: 64 KiB per chunk. The hub reads only as fast as the receiver does.
 	Put(grpc.ClientStreamingServer[PutRequest, PutResponse]) error
-	// Get streams the content that an entry names, from a place on, so that what was
-	// broken off is resumed. It is the asker's to compare the whole with its SHA-256.
+	// Get streams the blob of an attachment entry from a byte offset, so that an
+	// interrupted transfer can be resumed. The caller must verify the SHA-256.
 	//
-	// The caller's site must be a member of the pact, and the entry live. Refused with
-	// "blob.unknown"; with "blob.away" while no agent is connected that has it, and
-	// "blob.gone" where that has it no more.
+	// The caller's site must be a member of the pact. The call fails with "blob.unknown"
+	// if the entry does not exist or is deleted, "blob.away" if no source agent is
+	// connected, and "blob.gone" if the source no longer has the blob.
 	//
-	// Limits: 64 KiB a chunk; 8 calls of an agent at once; the bytes per second of the
-	// hub's configuration.
+	// Limits: 64 KiB per chunk; 8 concurrent calls per agent; the hub's configured rate.
 	Get(*GetRequest, grpc.ServerStreamingServer[GetResponse]) error
 	mustEmbedUnimplementedBlobServiceServer()
 }
@@ -697,8 +668,8 @@ type BlobServiceServer interface {
 // pointer dereference when methods are called.
 type UnimplementedBlobServiceServer struct{}
 
-func (UnimplementedBlobServiceServer) Wants(*WantsRequest, grpc.ServerStreamingServer[WantsResponse]) error {
-	return status.Error(codes.Unimplemented, "method Wants not implemented")
+func (UnimplementedBlobServiceServer) WatchRequests(*WatchRequestsRequest, grpc.ServerStreamingServer[WatchRequestsResponse]) error {
+	return status.Error(codes.Unimplemented, "method WatchRequests not implemented")
 }
 func (UnimplementedBlobServiceServer) Put(grpc.ClientStreamingServer[PutRequest, PutResponse]) error {
 	return status.Error(codes.Unimplemented, "method Put not implemented")
@@ -727,16 +698,16 @@ func RegisterBlobServiceServer(s grpc.ServiceRegistrar, srv BlobServiceServer) {
 	s.RegisterService(&BlobService_ServiceDesc, srv)
 }
 
-func _BlobService_Wants_Handler(srv interface{}, stream grpc.ServerStream) error {
-	m := new(WantsRequest)
+func _BlobService_WatchRequests_Handler(srv interface{}, stream grpc.ServerStream) error {
+	m := new(WatchRequestsRequest)
 	if err := stream.RecvMsg(m); err != nil {
 		return err
 	}
-	return srv.(BlobServiceServer).Wants(m, &grpc.GenericServerStream[WantsRequest, WantsResponse]{ServerStream: stream})
+	return srv.(BlobServiceServer).WatchRequests(m, &grpc.GenericServerStream[WatchRequestsRequest, WatchRequestsResponse]{ServerStream: stream})
 }
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
-type BlobService_WantsServer = grpc.ServerStreamingServer[WantsResponse]
+type BlobService_WatchRequestsServer = grpc.ServerStreamingServer[WatchRequestsResponse]
 
 func _BlobService_Put_Handler(srv interface{}, stream grpc.ServerStream) error {
 	return srv.(BlobServiceServer).Put(&grpc.GenericServerStream[PutRequest, PutResponse]{ServerStream: stream})
@@ -765,8 +736,8 @@ var BlobService_ServiceDesc = grpc.ServiceDesc{
 	Methods:     []grpc.MethodDesc{},
 	Streams: []grpc.StreamDesc{
 		{
-			StreamName:    "Wants",
-			Handler:       _BlobService_Wants_Handler,
+			StreamName:    "WatchRequests",
+			Handler:       _BlobService_WatchRequests_Handler,
 			ServerStreams: true,
 		},
 		{

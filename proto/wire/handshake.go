@@ -8,9 +8,9 @@ import (
 	syncv1 "github.com/entente-sync/entente/proto/entente/sync/v1"
 )
 
-func encodeHello(h HandshakeRequest) *syncv1.GreetRequest {
-	m := &syncv1.GreetRequest{
-		Protocol: protocolOr(h.Protocol), Software: h.Software, Incarnation: h.Incarnation,
+func encodeHandshakeRequest(h HandshakeRequest) *syncv1.HandshakeRequest {
+	m := &syncv1.HandshakeRequest{
+		Protocol: protocolOrDefault(h.Protocol), Software: h.Software, Incarnation: h.Incarnation,
 		Pacts: make([]string, len(h.Pacts)),
 	}
 	for i, p := range h.Pacts {
@@ -19,12 +19,12 @@ func encodeHello(h HandshakeRequest) *syncv1.GreetRequest {
 	return m
 }
 
-func decodeHello(m *syncv1.GreetRequest) (HandshakeRequest, error) {
+func decodeHandshakeRequest(m *syncv1.HandshakeRequest) (HandshakeRequest, error) {
 	if err := checkProtocol(m.GetProtocol()); err != nil {
 		return HandshakeRequest{}, err
 	}
-	if n := len(m.GetSoftware()); n > softwareBytesMax {
-		return HandshakeRequest{}, Errorf(ReasonMalformed, "software of %d bytes, limit %d", n, softwareBytesMax)
+	if n := len(m.GetSoftware()); n > maxSoftwareBytes {
+		return HandshakeRequest{}, Errorf(ReasonMalformed, "software version has %d bytes, limit %d", n, maxSoftwareBytes)
 	}
 	if n := len(m.GetPacts()); n > MaxPacts {
 		return HandshakeRequest{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
@@ -40,10 +40,10 @@ func decodeHello(m *syncv1.GreetRequest) (HandshakeRequest, error) {
 	return h, nil
 }
 
-func encodeWelcome(w HandshakeResponse) *syncv1.GreetResponse {
-	m := &syncv1.GreetResponse{
-		Protocol: protocolOr(w.Protocol), Hub: w.Hub, Epoch: uint64(w.Epoch),
-		TimeMs: w.TimeMillis, DriftMaxMs: w.MaxDrift.Milliseconds(),
+func encodeHandshakeResponse(w HandshakeResponse) *syncv1.HandshakeResponse {
+	m := &syncv1.HandshakeResponse{
+		Protocol: protocolOrDefault(w.Protocol), Hub: w.Hub, Epoch: uint64(w.Epoch),
+		TimeMs: w.TimeMillis, MaxDriftMs: w.MaxDrift.Milliseconds(),
 		Pacts: make([]*syncv1.PactState, len(w.Pacts)),
 	}
 	for i := range w.Pacts {
@@ -52,22 +52,22 @@ func encodeWelcome(w HandshakeResponse) *syncv1.GreetResponse {
 	return m
 }
 
-func decodeWelcome(m *syncv1.GreetResponse) (HandshakeResponse, error) {
+func decodeHandshakeResponse(m *syncv1.HandshakeResponse) (HandshakeResponse, error) {
 	if err := checkProtocol(m.GetProtocol()); err != nil {
 		return HandshakeResponse{}, err
 	}
 	if raw, err := hex.DecodeString(m.GetHub()); err != nil || len(raw) != 16 {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id of %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "hub id has %d bytes, want 32 hexadecimal digits", len(m.GetHub()))
 	}
 	if n := len(m.GetPacts()); n > MaxPacts {
 		return HandshakeResponse{}, Errorf(ReasonMalformed, "%d pacts, limit %d", n, MaxPacts)
 	}
-	if ms := m.GetDriftMaxMs(); ms < 0 || ms > driftMillisMax {
-		return HandshakeResponse{}, Errorf(ReasonMalformed, "drift of %d ms", ms)
+	if ms := m.GetMaxDriftMs(); ms < 0 || ms > maxDriftMillis {
+		return HandshakeResponse{}, Errorf(ReasonMalformed, "invalid maximum drift of %d ms", ms)
 	}
 	w := HandshakeResponse{
 		Protocol: m.GetProtocol(), Hub: m.GetHub(), Epoch: crdt.Epoch(m.GetEpoch()),
-		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetDriftMaxMs()) * time.Millisecond,
+		TimeMillis: m.GetTimeMs(), MaxDrift: time.Duration(m.GetMaxDriftMs()) * time.Millisecond,
 	}
 	for _, p := range m.GetPacts() {
 		state, err := decodePactState(p)
@@ -87,7 +87,7 @@ func encodePactState(p *PactState) *syncv1.PactState {
 	m.Lineage = encodeLineage(p.Lineage)
 	for _, a := range p.Authors {
 		m.Authors = append(m.Authors, &syncv1.AuthorState{
-			Author: encodeAuthor(a.Author), Seen: uint64(a.Seen), Applied: uint64(a.Applied), Heard: uint64(a.Reseeded),
+			Author: encodeAuthor(a.Author), Seen: uint64(a.Seen), Applied: uint64(a.Applied), Reseeded: uint64(a.Reseeded),
 		})
 	}
 	return m
@@ -98,8 +98,8 @@ func decodePactState(m *syncv1.PactState) (PactState, error) {
 	if err != nil {
 		return PactState{}, err
 	}
-	if len(m.GetDocument()) > documentBytesMax || len(m.GetLineage()) > MaxLineage ||
-		len(m.GetAuthors()) > authorsMax || len(m.GetRefused()) > reasonBytesMax {
+	if len(m.GetDocument()) > maxDocumentBytes || len(m.GetLineage()) > MaxLineage ||
+		len(m.GetAuthors()) > MaxReportedAuthors || len(m.GetRefused()) > maxReasonBytes {
 		return PactState{}, Errorf(ReasonMalformed, "state of pact %s: document of %d bytes, %d forks, %d authors",
 			pact, len(m.GetDocument()), len(m.GetLineage()), len(m.GetAuthors()))
 	}
@@ -114,7 +114,7 @@ func decodePactState(m *syncv1.PactState) (PactState, error) {
 			return PactState{}, err
 		}
 		p.Authors = append(p.Authors, AuthorState{
-			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Reseeded: crdt.Seq(a.GetHeard()),
+			Author: author, Seen: crdt.Seq(a.GetSeen()), Applied: crdt.Seq(a.GetApplied()), Reseeded: crdt.Seq(a.GetReseeded()),
 		})
 	}
 	return p, nil
@@ -139,7 +139,7 @@ func decodeLineage(m []*syncv1.Fork) (out crdt.Lineage) {
 	return out
 }
 
-func protocolOr(v uint32) uint32 {
+func protocolOrDefault(v uint32) uint32 {
 	if v == 0 {
 		return Protocol
 	}
@@ -149,7 +149,7 @@ func protocolOr(v uint32) uint32 {
 func checkProtocol(v uint32) error {
 	switch {
 	case v > Protocol:
-		return Errorf(ReasonVersionNewer, "protocol %d, known up to %d", v, Protocol)
+		return Errorf(ReasonVersionNewer, "protocol %d, newest supported is %d", v, Protocol)
 	case v < Protocol:
 		return Errorf(ReasonVersionOlder, "protocol %d, want %d", v, Protocol)
 	}
