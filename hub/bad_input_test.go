@@ -88,7 +88,7 @@ func TestBadFrames(t *testing.T) {
 		{"too many ops", publishFrame(epoch, repeatOp(1025, opFrame(16, 1))...), "1025 ops, limit 1024"},
 		{"oversize frame", make(frame, wire.MaxMessageBytes+1), "(4194305 vs. 4194304)"},
 		{"short record id", publishFrame(epoch, opFrame(15, 1)), "record id of 15 bytes, want 16"},
-		{"no ops", publishFrame(epoch), "a batch without ops"},
+		{"no ops", publishFrame(epoch), "batch has no ops"},
 		{"garbage", frame("\xff\xff\xff\xff"), "unmarshal"},
 	} {
 		if err := sendFrame(t, conn, tc.frame); !strings.Contains(err.Error(), tc.want) {

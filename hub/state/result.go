@@ -47,13 +47,13 @@ const (
 	ReasonQuotaRecords    Reason = "quota.records"
 	ReasonQuotaAuthors    Reason = "quota.authors" // retry; maxSiteAuthors or maxReseededAuthors reached
 	ReasonQuotaRegisters  Reason = "quota.registers"
-	ReasonNotBootstrapped Reason = "hub.readonly" // Bootstrap has not been applied
-	ReasonBootstrapped    Reason = "hub.founded"  // Bootstrap was already applied
+	ReasonNotBootstrapped Reason = "hub.readonly"     // Bootstrap has not been applied
+	ReasonBootstrapped    Reason = "hub.bootstrapped" // Bootstrap was already applied
 
 	// Reasons for Node and Token commands.
 	ReasonNodeMalformed Reason = "node.malformed"
 	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeExists    Reason = "node.known"   // a node with this name has joined
+	ReasonNodeExists    Reason = "node.exists"  // a node with this name has joined
 	ReasonNodeRemoved   Reason = "node.removed" // names of removed nodes cannot be reused
 	ReasonQuotaNodes    Reason = "quota.nodes"  // MaxNodes reached
 	ReasonTokenInvalid  Reason = "token.invalid"

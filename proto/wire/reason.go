@@ -50,31 +50,31 @@ const (
 	ReasonLeaderLost  Reason = "leader.lost"
 
 	ReasonEpochChanged     Reason = "epoch.changed"
-	ReasonCursorOutOfRange Reason = "cursor.beyond"
+	ReasonCursorOutOfRange Reason = "cursor.out_of_range"
 	ReasonCreditExcess     Reason = "credit.excess"
 
-	ReasonHistoryDisabled   Reason = "history.none"
-	ReasonHistoryOutOfRange Reason = "history.before"
+	ReasonHistoryDisabled   Reason = "history.disabled"
+	ReasonHistoryOutOfRange Reason = "history.out_of_range"
 
 	ReasonBlobUnknown     Reason = "blob.unknown"
-	ReasonBlobUnavailable Reason = "blob.away"
+	ReasonBlobUnavailable Reason = "blob.unavailable"
 	ReasonBlobGone        Reason = "blob.gone"
-	ReasonBlobInterrupted Reason = "blob.broken"
+	ReasonBlobInterrupted Reason = "blob.interrupted"
 
 	ReasonVersionNewer Reason = "version.newer"
 	ReasonVersionOlder Reason = "version.older"
 
 	ReasonNodeMalformed Reason = "node.malformed"
 	ReasonNodeUnknown   Reason = "node.unknown"
-	ReasonNodeExists    Reason = "node.known"
+	ReasonNodeExists    Reason = "node.exists"
 	ReasonNodeRemoved   Reason = "node.removed"
 	ReasonQuotaNodes    Reason = "quota.nodes"
 	ReasonTokenInvalid  Reason = "token.invalid"
 	ReasonQuotaTokens   Reason = "quota.tokens"
 
-	ReasonMemberOutdated Reason = "member.older"
+	ReasonMemberOutdated Reason = "member.outdated"
 
-	ReasonHubBootstrapped Reason = "hub.founded"
+	ReasonHubBootstrapped Reason = "hub.bootstrapped"
 	ReasonHubReadonly     Reason = "hub.readonly"
 	ReasonHubDiskLow      Reason = "hub.disk_low"
 	ReasonHubDraining     Reason = "hub.draining"

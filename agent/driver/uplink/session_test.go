@@ -125,7 +125,7 @@ func TestRejectedCursorBacksOff(t *testing.T) {
 		if n := h.handshakeCount(); n < 15 || n > 60 {
 			t.Errorf("%d handshakes in 5 minutes", n)
 		}
-		if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, "cursor.beyond") {
+		if s := w.loop.Status(); s.Connected || !strings.Contains(s.Problem, "cursor.out_of_range") {
 			t.Errorf("status %+v", s)
 		}
 	})

@@ -95,7 +95,7 @@ type SyncServiceClient interface {
 	// has at most 1024 entries and about 1 MiB.
 	//
 	// A cursor from another epoch or beyond the head ends the stream with
-	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond".
+	// FAILED_PRECONDITION and "epoch.changed" or "cursor.out_of_range".
 	Subscribe(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[SubscribeRequest, SubscribeResponse], error)
 	// Reseed uploads registers to a hub that may have lost them. They come from the feeds
 	// of earlier epochs and include other authors' ops and conflict records.
@@ -134,8 +134,8 @@ type SyncServiceClient interface {
 	// monotonic. The time of the edit is in the op's stamp. Any node serves the call from
 	// its own state, and all nodes agree about times before HistoryBounds.clock_ms.
 	//
-	// It fails with FAILED_PRECONDITION and "history.none" if the pact keeps no history,
-	// or "history.before" if from_ms is before HistoryBounds.horizon_ms.
+	// It fails with FAILED_PRECONDITION and "history.disabled" if the pact keeps no history,
+	// or "history.out_of_range" if from_ms is before HistoryBounds.horizon_ms.
 	//
 	// Limits: 1024 versions and about 1 MiB per response; 16 concurrent History and AsOf
 	// calls per agent ("hub.busy").
@@ -286,7 +286,7 @@ type SyncServiceServer interface {
 	// has at most 1024 entries and about 1 MiB.
 	//
 	// A cursor from another epoch or beyond the head ends the stream with
-	// FAILED_PRECONDITION and "epoch.changed" or "cursor.beyond".
+	// FAILED_PRECONDITION and "epoch.changed" or "cursor.out_of_range".
 	Subscribe(grpc.BidiStreamingServer[SubscribeRequest, SubscribeResponse]) error
 	// Reseed uploads registers to a hub that may have lost them. They come from the feeds
 	// of earlier epochs and include other authors' ops and conflict records.
@@ -325,8 +325,8 @@ type SyncServiceServer interface {
 	// monotonic. The time of the edit is in the op's stamp. Any node serves the call from
 	// its own state, and all nodes agree about times before HistoryBounds.clock_ms.
 	//
-	// It fails with FAILED_PRECONDITION and "history.none" if the pact keeps no history,
-	// or "history.before" if from_ms is before HistoryBounds.horizon_ms.
+	// It fails with FAILED_PRECONDITION and "history.disabled" if the pact keeps no history,
+	// or "history.out_of_range" if from_ms is before HistoryBounds.horizon_ms.
 	//
 	// Limits: 1024 versions and about 1 MiB per response; 16 concurrent History and AsOf
 	// calls per agent ("hub.busy").
@@ -561,7 +561,7 @@ type BlobServiceClient interface {
 	// interrupted transfer can be resumed. The caller must verify the SHA-256.
 	//
 	// The caller's site must be a member of the pact. The call fails with "blob.unknown"
-	// if the entry does not exist or is deleted, "blob.away" if no source agent is
+	// if the entry does not exist or is deleted, "blob.unavailable" if no source agent is
 	// connected, and "blob.gone" if the source no longer has the blob.
 	//
 	// Limits: 64 KiB per chunk; 8 concurrent calls per agent; the hub's configured rate.
@@ -653,7 +653,7 @@ type BlobServiceServer interface {
 	// interrupted transfer can be resumed. The caller must verify the SHA-256.
 	//
 	// The caller's site must be a member of the pact. The call fails with "blob.unknown"
-	// if the entry does not exist or is deleted, "blob.away" if no source agent is
+	// if the entry does not exist or is deleted, "blob.unavailable" if no source agent is
 	// connected, and "blob.gone" if the source no longer has the blob.
 	//
 	// Limits: 64 KiB per chunk; 8 concurrent calls per agent; the hub's configured rate.
