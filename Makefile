@@ -1,6 +1,6 @@
 # Each noun is one thing to have. Tools are fetched at pinned versions (.ci/tool).
 .DEFAULT_GOAL := help
-.PHONY: certify help build run run-real smoke test test-integration test-system test-long lint generate sim crash crash-agent mutants bench bench-api bench-markup bench-sql fuzz-markup peers verify
+.PHONY: certify help build run run-real smoke test test-integration test-system test-long lint proto-baseline generate sim crash crash-agent mutants bench bench-api bench-markup bench-sql fuzz-markup peers verify
 
 # Seeds of make sim, rounds of make crash and make crash-agent, and the seed that
 # plans them.
@@ -53,6 +53,10 @@ certify: ## the conformance suite for every connector, on simulators and real se
 lint: ## linters and schemas
 	.ci/tool golangci-lint run ./...
 	.ci/tool buf lint
+	.ci/proto-breaking
+
+proto-baseline: ## at a release: record the protobuf schemas that later changes must stay compatible with
+	.ci/tool buf build --exclude-source-info -o proto/baseline.binpb
 
 generate: ## Go code of the protocol; JSON Schemas and the generated parts of the docs
 	.ci/tool buf generate
