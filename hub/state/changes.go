@@ -98,9 +98,6 @@ func (m *Machine) MarkPersisted(c *Changes) {
 	if c.generation != m.generation || m.source == nil {
 		return // the state was replaced, or pages could not be read back
 	}
-	if c.Archive != nil {
-		m.archive = nil
-	}
 	for _, p := range m.pacts {
 		p.history.markPersisted(c.Meta.Index)
 	}

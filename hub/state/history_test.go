@@ -20,8 +20,8 @@ func historyMessages(t *testing.T, m *state.Machine) (out []string) {
 	return out
 }
 
-// The history of a restored image is visible exactly once before, during and after the checkpoint
-// that stores it. Changes without a new index, which a store ignores, must not include it.
+// Each version in the history of an image appears exactly once after a restore, and after the image
+// is stored and loaded again.
 func TestRestoredHistoryAppearsOnce(t *testing.T) {
 	l := newLog(t)
 	p := testPact(2)
@@ -41,8 +41,7 @@ func TestRestoredHistoryAppearsOnce(t *testing.T) {
 	img, err := f.Image()
 	f.Close()
 	check(t, err)
-	l.disk = newDisk()
-	check(t, l.m.RestoreFrom(img, l.disk, 0))
+	check(t, l.m.Restore(img))
 	same := func(when string) {
 		t.Helper()
 		if got := historyMessages(t, l.m); !slices.Equal(got, want) {
@@ -50,14 +49,12 @@ func TestRestoredHistoryAppearsOnce(t *testing.T) {
 		}
 	}
 	same("restored")
-	if c := l.m.TakeChanges(); c.Archive != nil {
-		t.Error("changes without a new index include the archive")
-	}
-	l.apply(&command.PutPact{Document: p.Encode()})
-	l.disk.take(l.m)
-	same("taken")
-	l.disk.flush(t, l.m)
-	same("durable")
+	changes, err := state.FullChanges(img)
+	check(t, err)
+	l.disk = newDisk()
+	l.disk.write(t, changes)
+	l.m = l.disk.load(t)
+	same("stored and loaded")
 	l.apply(&command.PutPact{Document: p.Encode()})
 	l.disk.checkpoint(t, l.m)
 	same("at the next checkpoint")

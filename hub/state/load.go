@@ -19,20 +19,6 @@ var ErrDamaged = table.ErrDamaged
 // ErrDamaged or comes from package pact, and leaves the Machine unchanged. The next TakeChanges
 // returns all registers, but no pact or author rows.
 func (m *Machine) Restore(img *Image) error {
-	return m.restore(img, nil, 0)
-}
-
-// RestoreFrom is like Restore, but also sets the source. The registers are included in the first
-// TakeChanges after an entry has been applied.
-func (m *Machine) RestoreFrom(img *Image, source Source, cacheBytes int) error {
-	if err := m.restore(img, source, cacheBytes); err != nil {
-		return err
-	}
-	m.takenIndex = m.index
-	return nil
-}
-
-func (m *Machine) restore(img *Image, source Source, cacheBytes int) error {
 	l, err := NewImageLoader(img)
 	if err != nil {
 		return err
@@ -48,7 +34,7 @@ func (m *Machine) restore(img *Image, source Source, cacheBytes int) error {
 			return err
 		}
 	}
-	return m.replace(l, img.History, source, cacheBytes)
+	return m.replace(l, img.History, nil, 0)
 }
 
 // FullChanges verifies an image and returns the Changes that write all of it to an empty store.

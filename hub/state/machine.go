@@ -49,7 +49,7 @@ type Machine struct {
 	historyPacts int     // number of pacts that keep history
 	now          int64   // time of the current entry in ms
 	historyBytes int     // memory that the current entry added to histories
-	archive      Archive // history of a restored image, until it is persisted
+	archive      Archive // history of a restored image
 	archiveTaken bool    // TakeChanges has returned archive
 
 	dirty      dirty

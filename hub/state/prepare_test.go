@@ -158,7 +158,7 @@ func TestCommandsSeeEarlierCommandsOfEntry(t *testing.T) {
 	}
 	commands := []command.Command{
 		batch(tickets, 0, edit(acme, 1, key(7, "title"), 1, "new"), edit(acme, 2, key(1, "notes"), 1, "a new field")),
-		batch(tickets, 0, edit(globex, 1, key(7, "title"), 2, "has not seen it"), edit(globex, 2, key(1, "title"), 3, "nor what was there")),
+		batch(tickets, 0, edit(globex, 1, key(7, "title"), 2, "has not seen it"), edit(globex, 2, key(1, "title"), 3, "conflicts with the old title")),
 		batch(tickets, 2, withBase(edit(acme, 3, key(7, "title"), 4, "of two"), crdt.OpID{Author: acme, Seq: 1}, 0), edit(acme, 4, key(7, "notes"), 4, "too")),
 		&command.PutPact{Document: newPact.Encode()},
 		batch(news, 0, inNewPact(edit(acme, 1, key(7, "title"), 1, "in a new pact")), inNewPact(edit(acme, 2, key(7, "title"), 2, "again"))),
